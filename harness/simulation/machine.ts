@@ -13,7 +13,7 @@ import { DurableStore } from '../../impl/storage/durableStore.ts';
 import { type Manifest, readManifest } from '../../impl/storage/manifest.ts';
 import { PeerStores } from '../../impl/storage/peerStores.ts';
 import { recoverHost } from '../../impl/storage/recovery.ts';
-import { WriteAhead } from '../../impl/storage/writeAhead.ts';
+import { WriteAheadQueue } from '../../impl/storage/writeAhead.ts';
 import type { EndPoint } from '../../spec/framework/environment.ts';
 import type { StepWrites } from './durableHosts.ts';
 import { HostStorage, type SnapshotWrite } from './hostStorage.ts';
@@ -135,7 +135,7 @@ export class SimulatedMachine<Impl extends DurableHost> {
   /** The identities of the other machines' durable stores. */
   #peers: PeerStores;
   #storage: HostStorage;
-  #queue: WriteAhead;
+  #queue: WriteAheadQueue;
   /** Packets that arrived while the write-ahead queue was full. */
   #backlog: ReceivedPacket[] = [];
   /** Packets whose records have been written, in order. */
@@ -170,8 +170,8 @@ export class SimulatedMachine<Impl extends DurableHost> {
 
   /** Exchanges store identities with another machine, as servers do in their hellos. */
   exchangeHellos(other: SimulatedMachine<Impl>): void {
-    this.#peers.hear(other.#name, other.#peers.told);
-    other.#peers.hear(this.#name, this.#peers.told);
+    this.#peers.receiveIds(other.#name, other.#peers.knownIds);
+    other.#peers.receiveIds(this.#name, this.#peers.knownIds);
   }
 
   /**
@@ -269,7 +269,7 @@ export class SimulatedMachine<Impl extends DurableHost> {
       flush();
       // Write the next part of a long record immediately.
       if (!this.isReady) this.endTurn();
-    } else this.#storage.hasWork = this.#store.work(CHUNK_BYTES);
+    } else this.#storage.hasWork = this.#store.writeSnapshot(CHUNK_BYTES);
   }
 
   get pendingSnapshot(): SnapshotWrite | undefined {
@@ -355,7 +355,7 @@ export class SimulatedMachine<Impl extends DurableHost> {
     }
   }
 
-  #start(): [Impl, DurableStore, HostStorage, WriteAhead] {
+  #start(): [Impl, DurableStore, HostStorage, WriteAheadQueue] {
     const identity = { service: 'simulated', host: this.#name, parameters: {} };
     const store = DurableStore.open(this.#disk, identity, this.#name, {
       longLogBytes: SNAPSHOT_AFTER_BYTES,
@@ -369,7 +369,7 @@ export class SimulatedMachine<Impl extends DurableHost> {
       this.stopped ??= this.#disk.capacity === 0 ? 'full' : 'flush';
     };
     store.recover(host);
-    const queue = new WriteAhead(host, store, LONG_RECORD_BYTES);
+    const queue = new WriteAheadQueue(host, store, LONG_RECORD_BYTES);
     queue.onWrite = (packets) => {
       const batch = store.position + 1;
       this.#logged.push(...packets.map((packet) => ({ packet, batch })));

@@ -8,7 +8,7 @@
 import { UsageError } from '../../impl/commandLine/usageError.ts';
 import type { Disk } from '../../impl/storage/disk.ts';
 import { DurableStore } from '../../impl/storage/durableStore.ts';
-import { WriteAhead } from '../../impl/storage/writeAhead.ts';
+import { WriteAheadQueue } from '../../impl/storage/writeAhead.ts';
 import { RecoveryViolation } from '../../refinement/framework/violation.ts';
 import { Random } from '../simulation/random.ts';
 import { type DiskHooks, SimulatedDisk } from '../simulation/simulatedDisk.ts';
@@ -44,7 +44,7 @@ export class StoreRun {
   readonly #makeDisk: MakeDisk;
   disk: RunDisk;
   store: DurableStore;
-  #queue: WriteAhead;
+  #queue: WriteAheadQueue;
   /** The records of the batch that is about to be written. */
   #writing: readonly string[] = [];
   #written: string[] = [];
@@ -138,14 +138,14 @@ export class StoreRun {
     });
     this.#queue.push({ src: 'client', bytes: Buffer.from(`${++this.#count}`) });
     this.#endTurn();
-    this.store.work(Number.POSITIVE_INFINITY);
+    this.store.writeSnapshot(Number.POSITIVE_INFINITY);
     while (this.#completions.length > 0) this.#completions.shift()?.();
     if (!isSaved || this.#queue.ready === 0) throw this.#violation(CLAUSES.stalled);
   }
 
   /** Ends an event loop turn in which no packet arrived. */
   idle(): void {
-    this.store.rest();
+    this.store.markFlushed();
   }
 
   #createDisk(files: Files): RunDisk {
@@ -162,7 +162,7 @@ export class StoreRun {
     return disk;
   }
 
-  #open(): [DurableStore, WriteAhead] {
+  #open(): [DurableStore, WriteAheadQueue] {
     if (this.#filesAfterPowerCut !== undefined)
       this.disk = this.#createDisk(this.#filesAfterPowerCut);
     this.#filesAfterPowerCut = undefined;
@@ -178,7 +178,7 @@ export class StoreRun {
     };
     store.recover(this.#ledger);
     this.failures = flushFailureRate;
-    const queue = new WriteAhead(this.#ledger, store, LONG_BYTES);
+    const queue = new WriteAheadQueue(this.#ledger, store, LONG_BYTES);
     queue.onWrite = (packets) => {
       this.#writing = packets.map(({ bytes }) => Buffer.from(bytes).toString());
     };
@@ -194,7 +194,7 @@ export class StoreRun {
     else if (choice < 8) this.#completions.shift()?.();
     else if (choice < 10)
       for (let count = this.random.below(4); count > 0; count--) this.#receive();
-    else if (choice < 11) this.store.work(1 + this.random.below(900));
+    else if (choice < 11) this.store.writeSnapshot(1 + this.random.below(900));
     else this.#save();
   }
 

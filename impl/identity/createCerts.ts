@@ -23,7 +23,7 @@ import { availableParallelism } from 'node:os';
 import { join } from 'node:path';
 import { makeFolder } from '../commandLine/makeFolder.ts';
 import { UsageError } from '../commandLine/usageError.ts';
-import { flushNames } from '../storage/nodeDisk.ts';
+import { flushDirectory } from '../storage/nodeDisk.ts';
 import { createServerCredentials } from './certificate.ts';
 import {
   administratorName,
@@ -158,7 +158,7 @@ export async function writeFiles(directory: string, outputs: readonly OutputFile
         await copyPermissions(join(directory, name), join(tempDir, name), mode);
       }
       for (const { name } of files) await rename(join(tempDir, name), join(directory, name));
-      flushNames(directory);
+      flushDirectory(directory);
     } finally {
       await rm(tempDir, { recursive: true, force: true });
     }

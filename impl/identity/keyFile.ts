@@ -7,7 +7,7 @@
 import { unlinkSync } from 'node:fs';
 import { dirname } from 'node:path';
 import { UsageError } from '../commandLine/usageError.ts';
-import { flushNames } from '../storage/nodeDisk.ts';
+import { flushDirectory } from '../storage/nodeDisk.ts';
 
 /**
  * Deletes a private key file that has been read. Throws a {@link UsageError} on failure, or if the file is already
@@ -17,7 +17,7 @@ export function deleteKeyFile(path: string): void {
   try {
     unlinkSync(path);
     // Otherwise a power cut could undo the deletion.
-    flushNames(dirname(path));
+    flushDirectory(dirname(path));
   } catch (error) {
     if ((error as NodeJS.ErrnoException).code === 'ENOENT') {
       throw new UsageError(

@@ -10,7 +10,7 @@ import { parseKeyValues } from '../commandLine/keyValue.ts';
 import { UsageError } from '../commandLine/usageError.ts';
 import { type Surroundings, serve } from '../server/serve.ts';
 import type { ServerArguments } from '../server/serverArguments.ts';
-import { announceStart, commonSettings, whenFilesAreThere } from '../server/start.ts';
+import { announceStart, commonSettings, waitForFiles } from '../server/start.ts';
 import { DEFAULT_OPTIONS, LockHost, type LockHostOptions } from './host.ts';
 import { MAX_MESSAGE_BYTES } from './messages.ts';
 import { OPTIONS } from './serverOptions.ts';
@@ -30,7 +30,7 @@ export async function runLockServer(
 ): Promise<0 | 1> {
   announceStart('IronLockServer', options, surroundings);
   const initialOptions = parseKeyValues(options, OPTIONS);
-  const finalArgs = await whenFilesAreThere({ options, ...files }, initialOptions, surroundings);
+  const finalArgs = await waitForFiles({ options, ...files }, initialOptions, surroundings);
   const parsedOptions = parseKeyValues(finalArgs, OPTIONS);
   const common = commonSettings(SERVICE_TYPE, files, parsedOptions);
   const { service, me, data } = common;

@@ -56,7 +56,7 @@ test('store ids received before the server opens its own store are applied later
   const stores = new PeerStores(new SimulatedDisk(), 'me', { id: 'mine', isNew: true });
   exchange.stores = stores;
   stores.admitBy([server.endPoint]);
-  expect([stores.isAdmitted, stores.told]).toEqual([true, storeIds]);
+  expect([stores.isAdmitted, stores.knownIds]).toEqual([true, storeIds]);
 });
 
 describe('the hello of a server whose service has changed', () => {

@@ -86,14 +86,14 @@ export class HelloExchange {
   /** Includes the ids of this server's store and of known peer stores in later hellos to servers. */
   set stores(stores: PeerStores) {
     this.#stores = stores;
-    for (const [server, storeIds] of this.#pendingStoreIds) stores.hear(server, storeIds);
+    for (const [server, storeIds] of this.#pendingStoreIds) stores.receiveIds(server, storeIds);
     this.#pendingStoreIds.clear();
     this.refresh();
   }
 
   /** Re-encodes the hellos after the service or the known stores have changed. */
   refresh(): void {
-    const known = Object.entries(this.#stores?.told ?? {}).filter(([server]) =>
+    const known = Object.entries(this.#stores?.knownIds ?? {}).filter(([server]) =>
       this.#known.servers.has(server),
     );
     const stores = this.#stores && { stores: Object.fromEntries(known) };
@@ -211,9 +211,9 @@ export class HelloExchange {
       this.#pendingStoreIds.set(endPoint, stores);
       return undefined;
     }
-    const { told: storeIds } = this.#stores;
-    const rejection = this.#stores.hear(endPoint, stores);
-    if (storeIds !== this.#stores.told) this.refresh();
+    const { knownIds: storeIds } = this.#stores;
+    const rejection = this.#stores.receiveIds(endPoint, stores);
+    if (storeIds !== this.#stores.knownIds) this.refresh();
     return rejection;
   }
 

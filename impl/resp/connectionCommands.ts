@@ -31,11 +31,11 @@ export class RespSession {
   /** The logged-in user, if the service has users. */
   user: { readonly name: string; readonly key: string } | undefined;
   /** True if the client selected a database that does not exist. Its later commands must not affect database 0. */
-  isElsewhere = false;
+  hasInvalidDatabase = false;
   transaction = new RedisTransaction();
   readonly subscriptions = new Subscriptions();
   /** The number of upcoming replies to suppress; see `CLIENT REPLY`. */
-  unwanted = 0;
+  repliesToSkip = 0;
 
   constructor({ password, logins }: ServerState) {
     this.isAuthenticated = password === undefined && logins === undefined;
@@ -125,8 +125,8 @@ export const CONNECTION_COMMANDS: Readonly<Record<string, ConnectionCommand>> = 
     syntax: 'index',
     summary: 'Selects a database. Only database 0 exists',
     run({ session }, [index]) {
-      session.isElsewhere = index?.toString() !== '0';
-      return session.isElsewhere ? new ErrorReply('ERR DB index is out of range') : OK;
+      session.hasInvalidDatabase = index?.toString() !== '0';
+      return session.hasInvalidDatabase ? new ErrorReply('ERR DB index is out of range') : OK;
     },
   },
   RESET: {
@@ -136,11 +136,11 @@ export const CONNECTION_COMMANDS: Readonly<Record<string, ConnectionCommand>> = 
     isImmediate: true,
     isForSubscribers: true,
     run(state) {
-      const { unwanted: repliesToSkip } = state.session;
+      const { repliesToSkip } = state.session;
       state.server.notifications?.remove(state);
       state.session = new RespSession(state.server);
       // The reply to RESET itself may have to be skipped.
-      if (repliesToSkip === 1) state.session.unwanted = 1;
+      if (repliesToSkip === 1) state.session.repliesToSkip = 1;
       return new StatusReply('RESET');
     },
   },
@@ -214,7 +214,7 @@ function authenticate(
   return onSuccess();
 }
 
-/** `HELLO [2|3 [AUTH user password] [SETNAME name]]`. Changes nothing if it fails. */
+/** `HELLO [2|3 [AUTH user password] [SETNAME name]]`. A failed HELLO has no effect. */
 function hello(
   state: ClientState,
   [version, ...options]: readonly Buffer[],
@@ -330,9 +330,9 @@ function describeClient({ id, peer, session }: ClientState): string {
 
 /** Except in mode ON, the reply to this command is suppressed too. */
 function setReplyMode(session: RespSession, mode: string): RespReply {
-  if (mode === 'ON') session.unwanted = 0;
-  else if (mode === 'OFF') session.unwanted = Number.POSITIVE_INFINITY;
-  else if (mode === 'SKIP') session.unwanted = Math.max(session.unwanted, 2);
+  if (mode === 'ON') session.repliesToSkip = 0;
+  else if (mode === 'OFF') session.repliesToSkip = Number.POSITIVE_INFINITY;
+  else if (mode === 'SKIP') session.repliesToSkip = Math.max(session.repliesToSkip, 2);
   else return SYNTAX_ERROR;
   return OK;
 }

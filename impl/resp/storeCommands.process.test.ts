@@ -71,7 +71,7 @@ describe('a transaction', () => {
     expect(await execAfter(() => other.set('b', 1))).toEqual([[null, 1]]);
   });
 
-  test('executes nothing if it is too large, has a scan, or its WATCH failed', async () => {
+  test('is aborted if it is too large, has a scan, or its WATCH failed', async () => {
     await serve();
     const redis = client();
     const keys = Array.from({ length: 10_001 }, (_, number) => `${number}`);

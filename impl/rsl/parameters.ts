@@ -1,7 +1,7 @@
 /** # Parameters of a replicated service, which are equal on all its replicas */
 import { bytes, NO_LIMIT, type ParameterTable } from '../../spec/framework/parameter.ts';
 import * as protocol from '../../spec/rsl/parameters.ts';
-import { USUAL_STATE_BYTES } from '../server/stateBudget.ts';
+import { DEFAULT_STATE_BYTES } from '../server/stateBudget.ts';
 
 export type { Parameters } from '../../spec/rsl/parameters.ts';
 
@@ -18,7 +18,7 @@ export const PARAMETERS = {
   ...protocol.PARAMETERS,
   maxStateBytes: bytes(
     "maximum size of the service's state; a full key-value store rejects\nwrites that do not fit, and keeps serving",
-    USUAL_STATE_BYTES,
+    DEFAULT_STATE_BYTES,
     { name: 'storeBytes', most: 2 ** 40, original: NO_BUDGET },
   ),
 } satisfies ParameterTable;
@@ -26,4 +26,7 @@ export const PARAMETERS = {
 /** The original's behaviour and values, for clusters that include original IronFleet replicas. */
 export const COMPATIBLE: ServiceParameters = { ...protocol.COMPATIBLE, maxStateBytes: NO_BUDGET };
 
-export const DEFAULT: ServiceParameters = { ...protocol.DEFAULT, maxStateBytes: USUAL_STATE_BYTES };
+export const DEFAULT: ServiceParameters = {
+  ...protocol.DEFAULT,
+  maxStateBytes: DEFAULT_STATE_BYTES,
+};

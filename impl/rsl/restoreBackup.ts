@@ -110,7 +110,7 @@ function withInitialState(serviceClass: ServiceClass, backup: Backup): ServiceCl
 
 function loadBackup(serviceClass: ServiceClass, backup: Backup): Service {
   try {
-    return restoreFrom(serviceClass, backup.pieces());
+    return restoreFrom(serviceClass, backup.chunks());
   } catch (error) {
     if (!(error instanceof StateTooLargeError)) throw error;
     throw new UsageError(

@@ -15,10 +15,10 @@ import { UsageError } from '../commandLine/usageError.ts';
 import { describeEndPoint, endPointsByIndex, type ServiceIdentity } from '../identity/identity.ts';
 import { deleteKeyFile } from '../identity/keyFile.ts';
 import { respSettings } from '../resp/options.ts';
-import { type RequestWatch, type Surroundings, serve } from '../server/serve.ts';
+import { type RequestObserver, type Surroundings, serve } from '../server/serve.ts';
 import type { ServerArguments } from '../server/serverArguments.ts';
 import { asOptions } from '../server/sharedOptions.ts';
-import { announceStart, commonSettings, whenFilesAreThere } from '../server/start.ts';
+import { announceStart, commonSettings, waitForFiles } from '../server/start.ts';
 import {
   checkStateBytes,
   defaultStateBytes,
@@ -53,7 +53,7 @@ export async function runRslServer(
   const type = serviceTypeOf(serviceClass);
   const warn = announceStart(`${type}Server`, options, surroundings);
   const initialOptions = parseServerOptions(options);
-  const finalArgs = await whenFilesAreThere({ options, ...files }, initialOptions, surroundings);
+  const finalArgs = await waitForFiles({ options, ...files }, initialOptions, surroundings);
   const storedBudget = storedStateBytes(parseServerOptions(finalArgs).data);
   const parsedOptions = parseServerOptions(
     finalArgs,
@@ -168,7 +168,7 @@ export function membersOf(
 /** Returns an observer that notifies both arguments of requests and replies. */
 const combineObservers = (
   logger: ReplicaObserver | undefined,
-  requests: RequestWatch | undefined,
+  requests: RequestObserver | undefined,
 ): ReplicaObserver =>
   requests === undefined
     ? { ...logger }

@@ -8,7 +8,7 @@
 import { plural } from '../commandLine/counts.ts';
 import { UsageError } from '../commandLine/usageError.ts';
 import { describe, type ServerIdentity } from '../identity/identity.ts';
-import { LOST_DATA } from '../storage/dataNote.ts';
+import { LOST_DATA_ADVICE } from '../storage/dataMarker.ts';
 import type { PeerStores } from '../storage/peerStores.ts';
 
 export interface AdmissionContext {
@@ -50,21 +50,21 @@ export async function awaitAdmission(
   await new Promise<void>((resolve, reject) => {
     const check = (): void => {
       const servers = others();
-      const peer = servers.find(({ endPoint }) => stores.contradicting.includes(endPoint));
+      const peer = servers.find(({ endPoint }) => stores.conflictingPeers.includes(endPoint));
       if (peer !== undefined) reject(lostDataError(peer));
       else stores.admitBy(servers.map(({ endPoint }) => endPoint));
       if (stores.isAdmitted || signal.aborted) resolve();
     };
     signal.addEventListener('abort', check, { once: true });
-    stores.onHeard = check;
+    stores.onPeerReport = check;
     check();
   });
-  stores.onHeard = () => {};
+  stores.onPeerReport = () => {};
   if (stores.isAdmitted) print('Enough other servers know the data of this one now');
 }
 
 const lostDataError = (peer: ServerIdentity): UsageError =>
   new UsageError(
-    `${describe(peer)} remembers that this server has had other data. ${LOST_DATA}. To start again with `
+    `${describe(peer)} remembers that this server has had other data. ${LOST_DATA_ADVICE}. To start again with `
       + 'all servers, empty all their data folders',
   );

@@ -29,11 +29,11 @@ async function startAll(type: ServiceType, options: readonly string[] = []) {
     expect(samples).toHaveLength(ports.length);
     return samples.reduce((total, line) => total + Number(line.slice(metric.length)), 0);
   };
-  return { service, servers, ports, ask: fetchAll, sum };
+  return { service, servers, ports, fetchAll, sum };
 }
 
 test('replicas count the requests of clients and report readiness', async () => {
-  const { service, servers, ports, ask: fetchAll, sum } = await startAll('IronRSLKV');
+  const { service, servers, ports, fetchAll, sum } = await startAll('IronRSLKV');
   const ready = ['ok\n', 'ok\n', 'ok\n'];
   await expect.poll(() => fetchAll('/readyz'), { timeout: 60_000 }).toEqual(ready);
   const client = await KvClient.connect(service.serviceFile);
@@ -76,9 +76,9 @@ test.each<[ServiceType, Fill, number]>([
   ['IronRSLStore', fillStore, 3],
   ['IronSHT', fillTable, 1],
 ])('each server reports a full store of type %s', async (type, fill, count) => {
-  const { service, servers, ask: fetchAll, sum } = await startAll(type, ['storebytes=100000']);
+  const { service, servers, fetchAll, sum } = await startAll(type, ['storebytes=100000']);
   await fill(service.serviceFile, 120, new Uint8Array(1_000));
-  const warning = /The store refuses writes/;
+  const warning = /The store rejects writes/;
   await expect
     .poll(() => servers.filter(({ stderr }) => warning.test(stderr)).length, { timeout: 60_000 })
     .toBe(count);
@@ -92,9 +92,10 @@ test.each<[ServiceType, Fill, number]>([
 test('the dashboard uses only existing metrics', async () => {
   const replicas = await startAll('IronRSLKV');
   const hosts = await startAll('IronSHT');
-  const exported = [...(await replicas.ask('/metrics')), ...(await hosts.ask('/metrics'))].join(
-    '\n',
-  );
+  const exported = [
+    ...(await replicas.fetchAll('/metrics')),
+    ...(await hosts.fetchAll('/metrics')),
+  ].join('\n');
   // `promtool check metrics` rejects such gauges.
   expect(exported).not.toMatch(/^# TYPE \w+_total gauge$/m);
   const dashboard = new URL('../deployment/grafana-dashboard.json', import.meta.url);

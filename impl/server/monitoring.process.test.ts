@@ -2,7 +2,7 @@ import { request } from 'node:http';
 import { afterEach, describe, expect, test } from 'vitest';
 import { freePorts } from '../../harness/testing/serverProcess.ts';
 import { portAddress } from './extraPort.ts';
-import { type Answers, openMonitoring } from './serverMonitor.ts';
+import { type MonitoringSource, openMonitoring } from './serverMonitor.ts';
 
 describe('an HTTP address', () => {
   test.each([
@@ -19,7 +19,7 @@ describe('an HTTP address', () => {
 });
 
 describe('the monitoring server', () => {
-  const answers: Answers = {
+  const answers: MonitoringSource = {
     hasStarted: () => true,
     waitsFor: () => undefined,
     status: () => ({ keys: 1 }),
@@ -31,7 +31,7 @@ describe('the monitoring server', () => {
     for (const { close } of open.splice(0)) close();
   });
 
-  async function startServer(overrides: Partial<Answers> = {}): Promise<number> {
+  async function startServer(overrides: Partial<MonitoringSource> = {}): Promise<number> {
     const [port = 0] = await freePorts(1);
     open.push(await openMonitoring({ host: '127.0.0.1', port }, { ...answers, ...overrides }));
     return port;

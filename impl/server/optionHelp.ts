@@ -1,8 +1,8 @@
 /**
  * # Server options and their help text
  *
- * An option is one row in a table: how its value is read, and what its help says. Parsers take such a table, and the
- * environment and the file of `config=` have the same options.
+ * An option is a row in a table, with a parser for its value and its help text. The same table applies to the command
+ * line, the environment and the `config=` file.
  */
 import type { ValueKind } from '../commandLine/keyValue.ts';
 

@@ -1,8 +1,8 @@
 /**
- * # What the value of a server's option means
+ * # Interpreting option values
  *
- * Values in files and in the environment come with comments, quotes and line ends. These are left out, unless the value may
- * work as it stands: a path that exists, or a password.
+ * Values in files and in the environment may include comments, quotes and line endings. These are stripped, unless the
+ * literal value may be the intended one: an existing path, or a password.
  */
 import { passwordWarning, stripBomAndNewline } from '../commandLine/typedPassword.ts';
 import { expandPath, printWarning, type Warn } from '../commandLine/typedPath.ts';
@@ -13,26 +13,30 @@ const PATH_OPTIONS = [
 ];
 const PASSWORD_OPTION = 'resppassword';
 
-export interface TypedValue {
-  /** Where it is, as a message begins: `server.conf, line 3: `. */
+export interface RawOptionValue {
+  /** The value's source, as a prefix for messages: `server.conf, line 3: `. */
   readonly location: string;
-  /** The value as it stands; in a file, without the quotes around it. */
+  /** The value as written; in a file, without surrounding quotes. */
   readonly literal: string;
-  /** The same without a comment, quotes and blanks around it. */
+  /** The value without its comment, quotes and surrounding white space. */
   readonly cleaned: string;
-  /** Whether quotes in a file show that all of it is meant. */
+  /** True if the value was quoted in a file, which shows that all of it is intended. */
   readonly isQuoted?: boolean;
 }
 
-/** A comment begins with `#` or `;` after a blank, and outside quotes. */
+/** A comment begins with `#` or `;` after white space, outside quotes. */
 export function cleanedValue(value: string): string {
   const quoted = /^\s*(["'])(.*?)\1\s*(?:[#;].*)?$/s.exec(value)?.[2];
   return quoted ?? value.replace(/\s[#;].*/s, '').trim();
 }
 
-/** `name` is in lower case. */
-export function valueMeant(name: string, typed: TypedValue, warn: Warn = printWarning): string {
-  const { location, literal, cleaned, isQuoted } = typed;
+/** Returns the value that the user intended. `name` must be in lower case. */
+export function resolveOptionValue(
+  name: string,
+  raw: RawOptionValue,
+  warn: Warn = printWarning,
+): string {
+  const { location, literal, cleaned, isQuoted } = raw;
   const warnHere: Warn = (message) => warn(`${location}${message}`);
   if (PATH_OPTIONS.includes(name)) return expandPath(literal, warnHere, cleaned);
   if (name !== PASSWORD_OPTION) return cleaned;

@@ -1,7 +1,7 @@
 /**
  * # The ports of a server
  *
- * One for the service, and those for monitoring tools and Redis clients where options say so.
+ * The service port, and optional ports for monitoring and for Redis clients.
  */
 import { REQUESTS_VERSION } from '../apps/service.ts';
 import { fingerprint } from '../identity/identity.ts';
@@ -9,40 +9,40 @@ import { lowLimitWarning } from '../network/openFiles.ts';
 import { Transport } from '../network/transport.ts';
 import { DEFAULT_LIMITS } from '../network/transportLimits.ts';
 import type { RespServer } from '../resp/respServer.ts';
-import type { Extension, ServerSettings } from './serve.ts';
+import type { ServerExtension, ServerSettings } from './serve.ts';
 import { ServerMonitor } from './serverMonitor.ts';
-import { type StartWait, whenPossible } from './startWait.ts';
+import { retryUntilAvailable, type StartWait } from './startWait.ts';
 
-export interface Ports {
+export interface ServerPorts {
   readonly transport: Transport;
   readonly monitor: ServerMonitor | undefined;
   readonly redis: RespServer | undefined;
-  readonly extension: Extension | undefined;
+  readonly extension: ServerExtension | undefined;
   close(): Promise<void>;
 }
 
 /**
- * Opens all ports, that of the service last, and waits for those that are in use. Throws a {@link UsageError} if the
- * server cannot listen where it should; then all are closed.
+ * Opens all ports, the service port last, and waits for any that are in use. If the server cannot listen on one, closes
+ * them all and throws a {@link UsageError}.
  */
-export async function openPorts(settings: ServerSettings, wait: StartWait): Promise<Ports> {
-  const { signal, tell } = wait;
+export async function openPorts(settings: ServerSettings, wait: StartWait): Promise<ServerPorts> {
+  const { signal, log } = wait;
   const { service, me, addr: host, port, acceptClients, longestMessage } = settings;
   const { longestRequest = longestMessage, heartbeatMs, requestsVersion = 1 } = settings;
   const terms = settings.sharedOptions && {
     parameters: {
       ...settings.sharedOptions,
       servicefile: fingerprint(service),
-      // Servers of earlier releases would not notice that members change, so they are refused.
+      // Servers of earlier releases would not notice membership changes, so they are rejected.
       ...(settings.members && { members: true }),
-      // Nor do they know what later ones can be asked.
+      // Nor do they support newer requests.
       ...(requestsVersion > 1 && { [REQUESTS_VERSION]: requestsVersion }),
     },
-    warn: tell,
+    warn: log,
   };
   const { transport, listen } = Transport.prepare({
     ...{ service, me, host, port, acceptClients, terms, heartbeatMs },
-    log: settings.verbose ? tell : undefined,
+    log: settings.verbose ? log : undefined,
     limits: { payloadBytes: longestMessage, clientPayloadBytes: longestRequest },
   });
   const extension = settings.createExtension?.(transport);
@@ -57,20 +57,20 @@ export async function openPorts(settings: ServerSettings, wait: StartWait): Prom
     const { http, resp } = settings;
     if (http !== undefined) {
       const open = () => ServerMonitor.open(http, settings, transport, signal);
-      monitor = await whenPossible(open, wait);
+      monitor = await retryUntilAvailable(open, wait);
     }
     if (resp !== undefined) {
-      // Servers without Redis clients need not load what serves them.
+      // Loaded lazily, since it is needed only with `resp=`.
       const { serveRedisClients } = await import('../resp/serveRedisClients.ts');
-      redis = await whenPossible(
-        () => serveRedisClients(resp, transport, me, tell, extension?.forgottenEvents),
+      redis = await retryUntilAvailable(
+        () => serveRedisClients(resp, transport, me, log, extension?.forgottenEvents),
         wait,
       );
       monitor?.metrics.addRedisClients(redis);
     }
-    await whenPossible(listen, wait);
+    await retryUntilAvailable(listen, wait);
     const shortage = acceptClients ? lowLimitWarning(DEFAULT_LIMITS.clients) : undefined;
-    if (shortage !== undefined) tell(shortage);
+    if (shortage !== undefined) log(shortage);
     return { transport, monitor, redis, extension, close };
   } catch (error) {
     await close();

@@ -18,12 +18,12 @@ describe('the profiler', () => {
       ) ?? [];
     expect(Number(average)).toBe(5);
     expect(Number(deviation)).toBeCloseTo(stdev, 10);
-    // 2.3646 is what tables of the distribution have for 7 degrees of freedom.
+    // 2.3646 is the tabulated quantile for 7 degrees of freedom.
     expect(Number(interval)).toBeCloseTo((2.3646 * stdev) / Math.sqrt(8), 2);
     expect(lines.slice(2)).toEqual(['Aggregate decide: 3']);
   });
 
-  test('leaves out what comes first, and prints once in a period', () => {
+  test('ignores the warm-up, and prints once per period', () => {
     const lines: string[] = [];
     const profiler = new Profiler((line) => lines.push(line), { ignored: 3, period: 5 });
     for (let count = 0; count < 12; count++) profiler.record('vote', 1);
@@ -44,13 +44,13 @@ describe('the profiler', () => {
     [30, 2.042],
     [120, 1.98],
     [1e9, 1.96],
-  ])('knows Student’s t for %i degrees of freedom as tables have it', (degrees, t) => {
+  ])('matches the table of Student’s t for %i degrees of freedom', (degrees, t) => {
     expect(Math.abs(studentT975(degrees) - t)).toBeLessThan(0.002);
   });
 });
 
-describe('a host that is measured', () => {
-  test('does what the host does, and each step is measured under its action', () => {
+describe('ProfiledHost', () => {
+  test('delegates to the host and times each step by action', () => {
     const lines: string[] = [];
     const profiler = new Profiler((line) => lines.push(line), { ignored: 0 });
     const host: Host = {
@@ -59,12 +59,12 @@ describe('a host that is measured', () => {
       counters: { things: 3 },
       snapshot: () => ({ at: 'rest' }),
     };
-    const measured = new ProfiledHost(host, profiler);
+    const profiled = new ProfiledHost(host, profiler);
     const io = { receive: () => undefined, readClock: () => 0, send: () => {}, ...NO_FLOW_CONTROL };
-    expect(measured.step(io, 'packet')).toBe('vote');
-    expect(measured.step(io, 'packet')).toBe('vote');
-    expect(measured.step(io, 'deadline')).toBe('decide');
-    expect([measured.nextDeadline(), measured.counters, measured.snapshot()]).toEqual([
+    expect(profiled.step(io, 'packet')).toBe('vote');
+    expect(profiled.step(io, 'packet')).toBe('vote');
+    expect(profiled.step(io, 'deadline')).toBe('decide');
+    expect([profiled.nextDeadline(), profiled.counters, profiled.snapshot()]).toEqual([
       7,
       { things: 3 },
       { at: 'rest' },

@@ -1,20 +1,19 @@
 /**
- * # How long actions take
+ * # Step profiler
  *
- * Measures the steps of a host, a line for each action: on average, with the interval that holds
- * the true average with 95 % certainty, and in sum, all in microseconds. The first steps are left
- * out, for then the program is still being compiled.
+ * Times the steps of a host and prints one line per action: the mean, its 95% confidence interval and the sum, in
+ * microseconds. The first steps are ignored, because the JIT compiler is still warming up.
  *
- * Follows Profiler.cs of IronFleet and its lines; departs from it in that the names are those of
- * the protocol's actions, and in that the lines are printed at the end, too.
+ * Follows Profiler.cs of IronFleet and its output format, except that it uses the protocol's action names and also
+ * prints on exit.
  */
 import type { Host, Io, WakeReason } from '../framework/io.ts';
 
-/** How many measurements are left out at the beginning, and after how many it prints. */
-const IGNORED = 10_000;
-const PERIOD = 1_000_000;
+/** The number of initial measurements to ignore, and the number between two reports. */
+const WARM_UP_STEPS = 10_000;
+const PRINT_PERIOD = 1_000_000;
 
-/** What is known of one action. Sums are of microseconds and of their squares. */
+/** The statistics of one action, in microseconds. */
 class Aggregate {
   count = 0;
   sum = 0;
@@ -46,19 +45,21 @@ export class Profiler {
   readonly #aggregates = new Map<string, Aggregate>();
   #count = 0;
 
-  constructor(print: (line: string) => void, { ignored = IGNORED, period = PERIOD } = {}) {
+  constructor(
+    print: (line: string) => void,
+    { ignored = WARM_UP_STEPS, period = PRINT_PERIOD } = {},
+  ) {
     this.#print = print;
     this.#ignored = ignored;
     this.#period = period;
   }
 
-  /** Notes that something took so many microseconds. */
   record(name: string, microseconds: number): void {
     this.#count++;
     if (this.#count > this.#ignored) {
-      const known = this.#aggregates.get(name);
-      const aggregate = known ?? new Aggregate();
-      if (known === undefined) this.#aggregates.set(name, aggregate);
+      const existing = this.#aggregates.get(name);
+      const aggregate = existing ?? new Aggregate();
+      if (existing === undefined) this.#aggregates.set(name, aggregate);
       aggregate.add(microseconds);
     }
     if (this.#count % this.#period === 0) this.print();
@@ -70,7 +71,7 @@ export class Profiler {
   }
 }
 
-/** The same host, but its steps are measured. */
+/** Wraps a host and times its steps. */
 export class ProfiledHost implements Host {
   readonly #host: Host;
   readonly #profiler: Profiler;
@@ -81,9 +82,9 @@ export class ProfiledHost implements Host {
   }
 
   step(io: Io, wake: WakeReason): string {
-    const began = performance.now();
+    const startedAt = performance.now();
     const action = this.#host.step(io, wake);
-    this.#profiler.record(action, 1_000 * (performance.now() - began));
+    this.#profiler.record(action, 1_000 * (performance.now() - startedAt));
     return action;
   }
 
@@ -104,19 +105,16 @@ export class ProfiledHost implements Host {
   }
 }
 
-/** For 97.5 %, what the normal distribution has where Student's has no end of degrees. */
+/** The 97.5% quantile of the normal distribution, which Student's t approaches with infinite degrees of freedom. */
 const Z = 1.959963984540054;
 
-/** The first of them, as tables have them: the series below is right only after these. */
-const FIRST = [12.7062, 4.30265, 3.18245, 2.77645, 2.57058];
+/** Tabulated quantiles for 1 to 5 degrees of freedom, where the series below is inaccurate. */
+const T_TABLE = [12.7062, 4.30265, 3.18245, 2.77645, 2.57058];
 
-/**
- * The point below which 97.5 % of Student's t distribution lie, for so many degrees of freedom, by
- * Abramowitz and Stegun 26.7.5.
- */
+/** Returns the 97.5% quantile of Student's t distribution, using Abramowitz and Stegun 26.7.5. */
 export function studentT975(degrees: number): number {
-  const first = FIRST[degrees - 1];
-  if (first !== undefined) return first;
+  const tabulated = T_TABLE[degrees - 1];
+  if (tabulated !== undefined) return tabulated;
   const [z3, z5, z7] = [Z ** 3, Z ** 5, Z ** 7];
   return (
     Z

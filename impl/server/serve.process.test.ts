@@ -11,22 +11,21 @@ import { asOptions } from './sharedOptions.ts';
 
 let me: PrivateIdentity;
 let other: PrivateIdentity;
-let stopper: AbortController;
+let controller: AbortController;
 
 beforeAll(async () => {
   [me, other] = (await makeIdentities(2)) as [PrivateIdentity, PrivateIdentity];
 });
 
 beforeEach(() => {
-  stopper = new AbortController();
+  controller = new AbortController();
 });
 
 afterEach(() => {
-  stopper.abort();
+  controller.abort();
 });
 
-/** A stream that keeps what it is given. */
-class Kept extends Writable {
+class CapturedOutput extends Writable {
   text = '';
 
   override _write(chunk: Buffer, _encoding: string, done: () => void): void {
@@ -35,11 +34,11 @@ class Kept extends Writable {
   }
 }
 
-/** A host that sends something to itself, and does `onPacket` when it comes. */
-class Soliloquist implements Host {
+/** A host that sends itself one packet, and calls `onPacket` when it arrives. */
+class LoopbackHost implements Host {
   readonly counters = { malformed: 0 };
   readonly #onPacket: (io: Io) => void;
-  #spoken = false;
+  #hasSent = false;
 
   constructor(onPacket: (io: Io) => void) {
     this.#onPacket = onPacket;
@@ -49,12 +48,12 @@ class Soliloquist implements Host {
     if (wake === 'packet') this.#onPacket(io);
     else io.send(me.endPoint, Uint8Array.of(1));
     if (wake === 'packet') this.counters.malformed++;
-    this.#spoken = true;
+    this.#hasSent = true;
     return wake;
   }
 
   nextDeadline(): number {
-    return this.#spoken ? Number.POSITIVE_INFINITY : Number.NEGATIVE_INFINITY;
+    return this.#hasSent ? Number.POSITIVE_INFINITY : Number.NEGATIVE_INFINITY;
   }
 
   snapshot(): unknown {
@@ -62,9 +61,9 @@ class Soliloquist implements Host {
   }
 }
 
-/** Serves with such a host; the exit code comes when it ends. */
+/** Starts a server with a {@link LoopbackHost}. `code` resolves to its exit code. */
 function start(onPacket: (io: Io) => void, settings: Partial<ServerSettings> = {}) {
-  const [stdout, stderr] = [new Kept(), new Kept()];
+  const [stdout, stderr] = [new CapturedOutput(), new CapturedOutput()];
   const { pkcs12: _, ...server } = me;
   const code = serve(
     {
@@ -75,10 +74,10 @@ function start(onPacket: (io: Io) => void, settings: Partial<ServerSettings> = {
       acceptClients: false,
       longestMessage: 16,
       parameters: {},
-      createHost: () => new Soliloquist(onPacket),
+      createHost: () => new LoopbackHost(onPacket),
       ...settings,
     },
-    { stdout, stderr, signal: stopper.signal },
+    { stdout, stderr, signal: controller.signal },
   );
   return { stdout, stderr, code };
 }
@@ -92,27 +91,27 @@ describe('a running server', () => {
     expect(await code).toBe(1);
     expect(stdout.text).toBe('[[READY]]\n[[EXIT]]\n');
     expect(stderr.text).toMatch(
-      /^ERROR - The server stops, for its host failed: IoOrderViolation: .* to receive after .*\n$/,
+      /^ERROR - The server stops, because its host failed: IoOrderViolation: .* to receive after .*\n$/,
     );
   });
 
-  test('tells why its host failed in one line', async () => {
+  test('reports a host failure in one line', async () => {
     const { stderr, code } = start(() => {
       throw new Error('this\nand that\n');
     });
     expect(await code).toBe(1);
     expect(stderr.text).toBe(
-      'ERROR - The server stops, for its host failed: Error: this\\nand that\n',
+      'ERROR - The server stops, because its host failed: Error: this\\nand that\n',
     );
   });
 
-  test('stops when it is told to, and sums up what it did', async () => {
+  test('stops on its signal and prints a summary', async () => {
     let received = 0;
     const { stdout, stderr, code } = start((io) => {
       if (io.receive()) received++;
     });
     await until(() => received === 1);
-    stopper.abort();
+    controller.abort();
     expect(await code).toBe(0);
     expect(stdout.text).toMatch(
       /^\[\[READY\]\]\nSummary: steps 2, .*deadline 1, packet 1, malformed 1, .*\n\[\[EXIT\]\]\n$/,
@@ -120,7 +119,7 @@ describe('a running server', () => {
     expect(stderr.text).toBe('');
   });
 
-  test('says where its host failed if it is to say more', async () => {
+  test('prints the stack trace of a host failure if verbose', async () => {
     const fail = () => {
       throw new Error('here');
     };
@@ -129,29 +128,29 @@ describe('a running server', () => {
     expect(stderr.text).toMatch(/host failed: Error: here\nError: here\n +at .*serve\.process/);
   });
 
-  test('says what its host has to say only once nothing is left that prevents it', async () => {
-    const said: string[] = [];
+  test('buffers the output of its host until it is ready', async () => {
+    const calls: string[] = [];
     const { stdout, code } = start(() => {}, {
       createHost: (announce) => {
-        said.push('made');
+        calls.push('createHost');
         announce('I am here');
-        return new Soliloquist((io) => {
+        return new LoopbackHost((io) => {
           io.receive();
-          announce('I heard');
-          stopper.abort();
+          announce('Received');
+          controller.abort();
         });
       },
       beforeReady: (print) => {
-        said.push('asked');
+        calls.push('beforeReady');
         print('Here we go');
       },
     });
     expect(await code).toBe(0);
-    expect(said).toEqual(['made', 'asked']);
-    expect(stdout.text).toMatch(/^Here we go\n\[\[READY\]\]\nI am here\nI heard\nSummary: /);
+    expect(calls).toEqual(['createHost', 'beforeReady']);
+    expect(stdout.text).toMatch(/^Here we go\n\[\[READY\]\]\nI am here\nReceived\nSummary: /);
   });
 
-  test('does not serve if it is prevented in the last moment', async () => {
+  test('does not serve if beforeReady throws', async () => {
     const { stdout, code } = start(
       () => {
         throw new Error('it never steps');
@@ -166,7 +165,7 @@ describe('a running server', () => {
     expect(stdout.text).toBe('[[EXIT]]\n');
   });
 
-  test('tells in the end how long its actions took', async () => {
+  test('prints profiler statistics on exit', async () => {
     let received = 0;
     const { stdout, code } = start(
       (io) => {
@@ -175,14 +174,14 @@ describe('a running server', () => {
       { profile: true },
     );
     await until(() => received === 1);
-    stopper.abort();
+    controller.abort();
     expect(await code).toBe(0);
     expect(stdout.text).toMatch(/^\[\[READY\]\]\nProfiler statistics\nSummary: .*\n/);
   });
 });
 
 describe('a server of a service whose servers change', () => {
-  test('says who they are now', async () => {
+  test('logs the new members', async () => {
     const bench = new TransportFixture([me, other], true);
     for (const index of [0, 1]) await bench.assignFreePort(index);
     const { servers } = bench.service;
@@ -199,7 +198,7 @@ describe('a server of a service whose servers change', () => {
       sharedOptions: { compatible: false },
       createHost: (_, flow) => {
         flow.meet?.(Buffer.from(text), true);
-        return new Soliloquist(() => {});
+        return new LoopbackHost(() => {});
       },
     });
     const [one, two] = servers.map(({ friendlyName }) => friendlyName);
@@ -209,7 +208,7 @@ describe('a server of a service whose servers change', () => {
 });
 
 describe('two servers', () => {
-  /** Starts both, each with its own idea of the service and of the options. */
+  /** Starts two servers. `change` overrides the settings of the second. */
   async function startBoth(change: (settings: Partial<ServerSettings>) => Partial<ServerSettings>) {
     const bench = new TransportFixture([me, other], false);
     await bench.assignFreePort(0);
@@ -221,8 +220,8 @@ describe('two servers', () => {
     return [start(() => {}, mine), start(() => {}, { ...theirs, ...change(theirs) })] as const;
   }
 
-  /** What a server tells that has an option which earlier releases do not know. */
-  const later = (viewsAhead: number) => {
+  /** The settings of a server with an option that earlier releases lack. */
+  const withNewOption = (viewsAhead: number) => {
     const row = { takes: 'count', about: '', default: NO_LIMIT, since: '9.0' } as const;
     const window = { takes: 'count', about: '', default: 7 } as const;
     const parameters = { compatible: false, window: 7, viewsAhead };
@@ -230,8 +229,11 @@ describe('two servers', () => {
   };
 
   test.each([
-    ['say that they are connected, and whether that is enough', {}],
-    ['of different releases serve together while a new option has its default', later(NO_LIMIT)],
+    ['report that they are connected and have a quorum', {}],
+    [
+      'of different releases serve together while a new option has its default',
+      withNewOption(NO_LIMIT),
+    ],
   ])('%s', async (_, change) => {
     for (const { stdout, stderr } of await startBoth(() => change)) {
       await until(() =>
@@ -243,7 +245,11 @@ describe('two servers', () => {
 
   test.each<[string, RegExp, (settings: Partial<ServerSettings>) => Partial<ServerSettings>]>([
     ['options', /window=\d/, () => ({ sharedOptions: { compatible: false, window: 8 } })],
-    ['new options', /viewsahead=3.*no viewsahead=|no viewsahead=.*viewsahead=3/, () => later(3)],
+    [
+      'new options',
+      /viewsahead=3.*no viewsahead=|no viewsahead=.*viewsahead=3/,
+      () => withNewOption(3),
+    ],
     [
       'service files',
       /servicefile=[0-9a-f]{16}/,
@@ -251,7 +257,7 @@ describe('two servers', () => {
         service ? { service: { ...service, servers: service.servers.toReversed() } } : {},
     ],
   ])(
-    'with other %s refuse each other, and say so without verbose=true',
+    'with different %s reject each other, and log it even without verbose=true',
     async (_, names, change) => {
       for (const { stdout, stderr } of await startBoth(change)) {
         await until(() => stderr.text.includes('Refused '));

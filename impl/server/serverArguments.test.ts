@@ -9,7 +9,7 @@ import { serverArguments } from './serverArguments.ts';
 
 const directory = testFolder();
 const HOME = '/home/ann';
-const before = process.cwd();
+const originalCwd = process.cwd();
 let count = 0;
 
 beforeEach(() => {
@@ -20,7 +20,7 @@ beforeEach(() => {
 });
 
 afterEach(() => {
-  process.chdir(before);
+  process.chdir(originalCwd);
   vi.unstubAllEnvs();
 });
 
@@ -56,19 +56,22 @@ describe.each(Object.keys(SOURCES))('a path in %s', (source) => {
   });
 
   test.each(['~/kv', 'volume  # the second disk', '"kv" ', '~bob/kv', '$DIR/kv'])(
-    'is found where an earlier release has made it: %j',
+    'is used literally if an earlier release created it that way: %j',
     (path) => {
       const isPlain = source === 'the command line' && !/^[~$]/.test(path);
-      const made = source === 'a file' && path.startsWith('"') ? 'kv' : path;
-      mkdirSync(made, { recursive: true });
+      const existing = source === 'a file' && path.startsWith('"') ? 'kv' : path;
+      mkdirSync(existing, { recursive: true });
       const { value, warnings } = read(source, 'data', path);
-      expect([value, warnings === '']).toEqual([made, isPlain || made !== path]);
+      expect([value, warnings === '']).toEqual([existing, isPlain || existing !== path]);
     },
   );
 
-  test.each(['~bob/kv', '$DIR/kv'])('is refused if it is new and needs a shell: %s', (path) => {
-    expect(() => read(source, 'data', path)).toThrow('is not expanded');
-  });
+  test.each(['~bob/kv', '$DIR/kv'])(
+    'is rejected if it does not exist and needs shell expansion: %s',
+    (path) => {
+      expect(() => read(source, 'data', path)).toThrow('is not expanded');
+    },
+  );
 });
 
 test.each(['kv # a disk', '"kv"', 'kv\r'])(
@@ -78,12 +81,12 @@ test.each(['kv # a disk', '"kv"', 'kv\r'])(
   },
 );
 
-test('a comment is part of a path whose parent folder has it', () => {
+test('a # is part of the path if such a parent folder exists', () => {
   mkdirSync('disk #2');
   expect(read('a file', 'data', 'disk #2/kv').value).toBe('disk #2/kv');
 });
 
-test('the two files and the file of options may be in the home folder', () => {
+test('the identity files and the configuration file may be in the home folder', () => {
   vi.stubEnv('HOME', process.cwd());
   writeFileSync('server.conf', 'service=~/a # all have it\nprivate="~/b"\ndata=$DIR/overridden');
   const [a, b] = ['a', 'b'].map((name) => join(process.cwd(), name));
@@ -99,19 +102,19 @@ test.each([
   ['the environment', '"secret"', /IRONFLEET_RESPPASSWORD: .*is in quotes/],
   ['the environment', 'secret ', /ends with a blank/],
   ['the environment', '\ufeffsecret\r\n', /^$/],
-])('a password in %s stays as it is: %j', (source, password, warning) => {
+])('a password in %s is used literally: %j', (source, password, warning) => {
   const { value, warnings } = read(source, 'resppassword', password);
   expect([value, warnings]).toEqual([password, expect.stringMatching(warning)]);
   expect(warnings).not.toContain('secret');
 });
 
-test('quotes in a file show that all of a password is meant', () => {
+test('a quoted password in a file causes no warning', () => {
   expect(read('a file', 'resppassword', '"a #1 "')).toEqual({ value: 'a #1 ', warnings: '' });
 });
 
-test('a password counts with and without the marks of its file, and never as empty', () => {
-  const accepts = (password: string, given: string) =>
-    new Password(password).matches(Buffer.from(given));
+test('a password matches with or without BOM and line ending, but never matches an empty one', () => {
+  const accepts = (password: string, candidate: string) =>
+    new Password(password).matches(Buffer.from(candidate));
   const saved = '\ufeffsecret\r\n';
   expect([saved, 'secret', 'secre'].map((each) => accepts(saved, each))).toEqual([
     true,

@@ -2,21 +2,24 @@ import { positionalsFirst } from '../commandLine/keyValue.ts';
 import { printWarning, type Warn } from '../commandLine/typedPath.ts';
 import { serverLogStyle } from './errorLines.ts';
 import { readExternalOptions } from './optionSources.ts';
-import { type TypedValue, valueMeant } from './optionValues.ts';
+import { type RawOptionValue, resolveOptionValue } from './optionValues.ts';
 
-/** What every server's program is given. */
+/** The arguments common to all server programs. */
 export interface ServerArguments {
   readonly serviceFile: string;
   readonly privateKeyFile: string;
-  /** `key=value` each. */
+  /** Each has the form `key=value`. */
   readonly options: readonly string[];
-  /** The literal value of `data=`, if `options` has another. The data may be there, on a disk that is not mounted yet. */
+  /**
+   * The literal value of `data=`, if it differs from the one in `options`. The data may be at that path, on a disk that
+   * is not mounted yet.
+   */
   readonly literalData?: string | undefined;
 }
 
 /**
- * Finds the two files and the options of a server, whose options have these keys: among its arguments, and
- * where optionSources.ts looks. Throws a UsageError if a file is missing.
+ * Collects a server's two files and its options from the command line, the environment and the configuration file.
+ * `keys` lists the valid options. Throws a UsageError if a file is not specified.
  */
 export function serverArguments(
   args: readonly string[],
@@ -24,45 +27,52 @@ export function serverArguments(
   warn: Warn = (message) => printWarning(message, serverLogStyle(args)),
 ): ServerArguments {
   let literalData: string | undefined;
-  const meant = (name: string, typed: TypedValue): string => {
-    const value = valueMeant(name, typed, warn);
-    if (name === 'data') literalData = value === typed.literal ? undefined : typed.literal;
+  const resolveValue = (name: string, raw: RawOptionValue): string => {
+    const value = resolveOptionValue(name, raw, warn);
+    if (name === 'data') literalData = value === raw.literal ? undefined : raw.literal;
     return value;
   };
-  const argument = (name: string, literal: string): string =>
-    meant(name, { location: '', literal, cleaned: literal });
+  const resolveArgument = (name: string, literal: string): string =>
+    resolveValue(name, { location: '', literal, cleaned: literal });
 
   const isConfig = (arg: string): boolean => /^config=/i.test(arg);
   const config = args.findLast(isConfig)?.slice('config='.length);
-  const own = args.filter((arg) => !isConfig(arg));
+  const commandLine = args.filter((arg) => !isConfig(arg));
   const all = new Set([...keys, 'service', 'private', 'config']);
   const known = [...all].map((key) => key.toLowerCase());
-  // Files on the command line take the place of both.
-  const hasFiles = own.some((arg) => !arg.includes('='));
-  const overridden = [...own.map(nameOf), ...(hasFiles ? FILES : [])];
-  const elsewhere = new Map(
-    readExternalOptions(config && argument('config', config), known, process.env, (name, typed) =>
-      overridden.includes(name) ? typed.cleaned : meant(name, typed),
+  // Files on the command line override both `service=` and `private=`.
+  const hasFiles = commandLine.some((arg) => !arg.includes('='));
+  const overridden = [...commandLine.map(nameOf), ...(hasFiles ? FILES : [])];
+  const external = new Map(
+    readExternalOptions(
+      config && resolveArgument('config', config),
+      known,
+      process.env,
+      (name, raw) => (overridden.includes(name) ? raw.cleaned : resolveValue(name, raw)),
     ),
   );
-  const words = hasFiles ? [] : FILES.flatMap((name) => elsewhere.get(name) ?? []);
-  for (const name of [...FILES, 'config']) elsewhere.delete(name);
-  const others = [...elsewhere].map(([key, value]) => `${key}=${value}`);
+  const files = hasFiles ? [] : FILES.flatMap((name) => external.get(name) ?? []);
+  for (const name of [...FILES, 'config']) external.delete(name);
+  const externalOptions = [...external].map(([key, value]) => `${key}=${value}`);
   const names = ['service file', 'private key file'];
-  const [service = '', key = '', ...given] = positionalsFirst([...words, ...own], names, keys);
-  const options = given.map((arg) => {
+  const [service = '', key = '', ...rawOptions] = positionalsFirst(
+    [...files, ...commandLine],
+    names,
+    keys,
+  );
+  const options = rawOptions.map((arg) => {
     const start = arg.indexOf('=') + 1;
-    return arg.slice(0, start) + argument(nameOf(arg), arg.slice(start));
+    return arg.slice(0, start) + resolveArgument(nameOf(arg), arg.slice(start));
   });
   return {
-    serviceFile: hasFiles ? argument('service', service) : service,
-    privateKeyFile: hasFiles ? argument('private', key) : key,
-    options: [...others, ...options],
+    serviceFile: hasFiles ? resolveArgument('service', service) : service,
+    privateKeyFile: hasFiles ? resolveArgument('private', key) : key,
+    options: [...externalOptions, ...options],
     ...(literalData !== undefined && { literalData }),
   };
 }
 
 const FILES = ['service', 'private'];
 
-/** Empty for an argument that is no option. */
+/** Returns an option's name, or an empty string for a positional argument. */
 const nameOf = (arg: string): string => arg.slice(0, Math.max(arg.indexOf('='), 0)).toLowerCase();

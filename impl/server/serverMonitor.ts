@@ -1,7 +1,17 @@
 /**
- * # A server that can be asked how it is
+ * # HTTP monitoring
  *
- * Brings together what monitoring tools are answered.
+ * With `http=`, a server exposes four endpoints over plain HTTP, without authentication:
+ *
+ *     /livez      whether the process has started and is responsive
+ *     /readyz     whether it can serve
+ *     /status     its state, as JSON
+ *     /metrics    its metrics, in the Prometheus text format
+ *
+ * A server does not respond while it recovers its data, however long that takes. So `/livez` succeeds only after
+ * recovery, since probes allow a longer timeout until their first success.
+ *
+ * Responses contain no keys, values or secrets.
  */
 
 import { createServer, type IncomingMessage, type ServerResponse } from 'node:http';
@@ -21,7 +31,7 @@ export class ServerMonitor {
   readonly #transport: Transport;
   readonly #signal: AbortSignal;
   #hasStarted = false;
-  /** Once it serves. */
+  /** Set once the server is serving. */
   #host: Host | undefined;
   #health: () => Health = () => healthOf(undefined);
   #close = (): void => {};
@@ -45,7 +55,7 @@ export class ServerMonitor {
     transport: Transport,
     signal: AbortSignal,
   ): Promise<ServerMonitor> {
-    // Servers that are not asked need not load what counts.
+    // Loaded lazily, since it is needed only with `http=`.
     const { Metrics } = await import('./metrics.ts');
     const { service, me } = settings;
     const { friendlyName, serviceType } = service;
@@ -54,7 +64,7 @@ export class ServerMonitor {
     const monitor = new ServerMonitor(metrics, settings, transport, signal);
     const { close } = await openMonitoring(address, {
       hasStarted: () => monitor.#hasStarted,
-      waitsFor: () => monitor.#waitsFor(),
+      waitsFor: () => monitor.#notReadyReason(),
       status: () => monitor.#status(),
       metrics: () => metrics.text(),
     });
@@ -62,13 +72,12 @@ export class ServerMonitor {
     return monitor;
   }
 
-  /** The server has read its data. It may still wait for others. */
-  started(): void {
+  /** Called after recovery. The server may still have to wait for its peers. */
+  onStarted(): void {
     this.#hasStarted = true;
   }
 
-  /** The server serves from now on. */
-  serves(host: Host, health: () => Health): void {
+  onServing(host: Host, health: () => Health): void {
     this.#host = host;
     this.#health = health;
     this.metrics.addHost(host, health);
@@ -78,13 +87,13 @@ export class ServerMonitor {
     this.#close();
   }
 
-  #waitsFor(): string | undefined {
+  #notReadyReason(): string | undefined {
     if (this.#signal.aborted) return 'This server is stopping';
     if (this.#host === undefined) return STARTING;
-    const found = this.#reached();
-    return found?.needed === undefined || found.reached >= found.needed
+    const reach = this.#reached();
+    return reach?.needed === undefined || reach.reached >= reach.needed
       ? undefined
-      : formatReachable(found);
+      : formatReachable(reach);
   }
 
   #reached() {
@@ -95,7 +104,7 @@ export class ServerMonitor {
   #status(): object {
     const { service, me } = this.#settings;
     const { reached } = this.#transport;
-    const waitsFor = this.#waitsFor();
+    const waitsFor = this.#notReadyReason();
     return {
       service: service.friendlyName,
       type: service.serviceType,
@@ -114,24 +123,11 @@ export class ServerMonitor {
   }
 }
 
-// What monitoring tools ask a server. With `http=` a server answers four questions, in plain HTTP and to everyone who
-// reaches the address:
-//
-//     /livez      whether its process has started and works
-//     /readyz     whether it can serve
-//     /status     how it is doing, as JSON
-//     /metrics    what it counts and measures, in the text format of Prometheus
-//
-// While a server reads its data it answers nothing, for as long as that takes. So `/livez` succeeds only after that:
-// who asks has more patience until it has succeeded once.
-//
-// The answers have no keys, no values and no secrets.
-
-/** What a server can say of itself. */
-export interface Answers {
-  /** Whether it has read its data, and answers in time from now on. */
+/** The data behind the endpoints. */
+export interface MonitoringSource {
+  /** True once recovery is complete, after which the server responds promptly. */
   hasStarted(): boolean;
-  /** Why it cannot serve now; nothing if it can. */
+  /** Returns the reason why the server is not ready, or `undefined` if it is. */
   waitsFor(): string | undefined;
   status(): object;
   metrics(): Promise<string>;
@@ -142,7 +138,7 @@ export const STARTING = 'This server is starting';
 const TEXT = 'text/plain; charset=utf-8';
 const METRICS = 'text/plain; version=0.0.4; charset=utf-8';
 
-/** Enough for monitoring tools, which ask every few seconds. Times are in milliseconds. */
+/** Sufficient for monitoring tools, which poll every few seconds. */
 const LIMITS = {
   connections: 32,
   requestMs: 5_000,
@@ -150,10 +146,10 @@ const LIMITS = {
   headerBytes: 8 * 1024,
 };
 
-/** Answers until it is closed. Throws a UsageError if it cannot listen there. */
+/** Starts the HTTP server. Throws a UsageError if it cannot listen at the address. */
 export async function openMonitoring(
   address: PortAddress,
-  answers: Answers,
+  source: MonitoringSource,
 ): Promise<{ close(): void }> {
   const server = createServer(
     {
@@ -163,8 +159,8 @@ export async function openMonitoring(
       maxHeaderSize: LIMITS.headerBytes,
     },
     (request, response) => {
-      answer(request, response, answers).catch((error: unknown) => {
-        // The server goes on, whatever is wrong with what it says of itself.
+      handleRequest(request, response, source).catch((error: unknown) => {
+        // A failing endpoint must not stop the server.
         response.writeHead(500, { 'content-type': TEXT }).end(`${String(error)}\n`);
       });
     },
@@ -179,10 +175,10 @@ export async function openMonitoring(
   };
 }
 
-async function answer(
+async function handleRequest(
   { method, url = '' }: IncomingMessage,
   response: ServerResponse,
-  answers: Answers,
+  source: MonitoringSource,
 ): Promise<void> {
   const reply = (code: number, body: string, type = TEXT): void => {
     response.writeHead(code, { 'content-type': type, 'cache-control': 'no-store' });
@@ -195,20 +191,20 @@ async function answer(
   }
   switch (url.split('?')[0]) {
     case '/livez': {
-      const isAlive = answers.hasStarted();
+      const isAlive = source.hasStarted();
       reply(isAlive ? 200 : 503, isAlive ? 'ok\n' : `${STARTING}\n`);
       return;
     }
     case '/readyz': {
-      const reason = answers.waitsFor();
+      const reason = source.waitsFor();
       reply(reason === undefined ? 200 : 503, `${reason ?? 'ok'}\n`);
       return;
     }
     case '/status':
-      reply(200, `${JSON.stringify(answers.status(), undefined, 2)}\n`, 'application/json');
+      reply(200, `${JSON.stringify(source.status(), undefined, 2)}\n`, 'application/json');
       return;
     case '/metrics':
-      reply(200, await answers.metrics(), METRICS);
+      reply(200, await source.metrics(), METRICS);
       return;
     default:
       reply(404, 'There are /livez, /readyz, /status and /metrics\n');

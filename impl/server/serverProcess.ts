@@ -1,8 +1,8 @@
 /**
  * # A server's process
  *
- * What a program does that is nothing but a server, or a client that runs for long: it lends it its
- * output, stops it at the first signal, and ends with its exit code.
+ * Runs a server, or a long-running client, as the main task of this process: connects it to stdout and stderr, stops it
+ * on the first signal, and exits with its code.
  */
 
 import { execFile } from 'node:child_process';
@@ -13,12 +13,9 @@ import { logErrorsOfProcess, serverLogStyle } from './errorLines.ts';
 import type { Surroundings } from './serve.ts';
 import { stopSignal } from './stopSignals.ts';
 
-/**
- * Runs a server with these options in this process until a signal stops it, and sets the exit code. Whatever the
- * server throws is thrown on.
- */
+/** Runs a server until a signal stops it, and sets the exit code. Errors from the server are rethrown. */
 export async function serveInProcess(
-  server: (surroundings: Surroundings) => Promise<0 | 1>,
+  server: (environment: Surroundings) => Promise<0 | 1>,
   options: readonly string[] = [],
 ): Promise<void> {
   const { stdout, stderr } = process;
@@ -29,26 +26,28 @@ export async function serveInProcess(
   const style = serverLogStyle(options);
   logErrorsOfProcess(style);
   const warn = (line: string) => void stderr.write(`${formatLogLine(style, line)}\n`);
-  const endWatch = watchOpenFiles(warn);
+  const stopWatching = watchOpenFiles(warn);
   const signal = stopSignal();
   try {
-    const onReady = () => tellServiceManager(warn);
+    const onReady = () => notifySystemd(warn);
     process.exitCode = await server({ stdout, stderr, signal, onReady });
   } catch (error) {
     if (!signal.aborted || error !== signal.reason) throw error;
-    process.exitCode = 0; // Told to stop while it waited for its data.
+    process.exitCode = 0; // Stopped while waiting for its data.
   } finally {
-    endWatch();
+    stopWatching();
   }
-  // Output that nobody reads must not keep the process from ending.
+  // Unread output must not keep the process alive.
   if (stdout.writableLength + stderr.writableLength > 0) process.exit();
 }
 
-/** systemd waits for this where a unit has `Type=notify`. Node has no such sockets, so a program of systemd does it. */
-function tellServiceManager(warn: (line: string) => void): void {
+/**
+ * Reports readiness for units with `Type=notify`. Node lacks the required socket type, so this runs `systemd-notify`.
+ */
+function notifySystemd(warn: (line: string) => void): void {
   if (process.env['NOTIFY_SOCKET'] === undefined) return;
   execFile('systemd-notify', ['--ready'], (error) => {
     if (error !== null)
-      warn(`WARNING - systemd was not told that this server is ready: ${error.message}`);
+      warn(`WARNING - systemd was not notified that this server is ready: ${error.message}`);
   });
 }

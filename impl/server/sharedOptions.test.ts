@@ -18,15 +18,15 @@ const TABLE = {
 const BASE = { maxLogLength: 256, viewsAhead: NO_LIMIT, maxInteger: 9, compatible: false };
 const OPTIONS = sharedOptions(TABLE, 'as the original');
 
-describe('a row of the table is an option', () => {
-  test('that sets its parameter', () => {
-    const given = parseKeyValues(['window=7', 'ViewsAhead=3'], OPTIONS);
-    expect(withOptions(BASE, given, TABLE)).toEqual({ ...BASE, maxLogLength: 7, viewsAhead: 3 });
+describe('an option derived from the parameter table', () => {
+  test('sets its parameter', () => {
+    const values = parseKeyValues(['window=7', 'ViewsAhead=3'], OPTIONS);
+    expect(withOptions(BASE, values, TABLE)).toEqual({ ...BASE, maxLogLength: 7, viewsAhead: 3 });
     expect(() => parseKeyValues(['window=1000'], OPTIONS)).toThrow('from 1 to 999');
     expect(() => parseKeyValues(['maxinteger=3'], OPTIONS)).toThrow('There is no option');
   });
 
-  test('that help texts explain', () => {
+  test('appears in the help text', () => {
     expect(optionHelp(OPTIONS, { column: 18, width: 50 }).split('\n')).toEqual([
       '  compatible=BOOL as the original          (false)',
       '  window=N        its window            (256; 256)',
@@ -35,12 +35,12 @@ describe('a row of the table is an option', () => {
     ]);
   });
 
-  test('that the original may not have', () => {
+  test('is rejected with compatible=true if the original lacks it', () => {
     expect(() => requireOriginal({ window: 7 }, TABLE)).not.toThrow();
     expect(() => requireOriginal({ viewsahead: 7 }, TABLE)).toThrow('viewsahead= cannot be used');
   });
 
-  test('that is told to other servers, unless earlier releases do not know it and do the same', () => {
+  test('is announced to peers, unless it is new and has its default value', () => {
     expect(asOptions(BASE, TABLE)).toEqual({ compatible: false, window: 256 });
     expect(asOptions({ ...BASE, viewsAhead: 3 }, TABLE)).toEqual({
       compatible: false,

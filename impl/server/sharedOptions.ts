@@ -1,8 +1,8 @@
 /**
- * # Options that all servers of a service must be given alike
+ * # Options that must be equal on all servers
  *
- * Those that set parameters of its protocol. They follow from the table of the parameters, and servers compare them
- * when they connect.
+ * These options set protocol parameters. They are derived from the parameter table, and servers compare them when they
+ * connect.
  */
 import {
   isNew,
@@ -17,8 +17,8 @@ import type { NamedParameters } from '../network/hello.ts';
 import { option, type ServerOption } from './optionHelp.ts';
 
 const KINDS = {
-  count: (least: number, most = NO_LIMIT) => wholeNumber(least, most),
-  bytes: (least: number, most = NO_LIMIT) => byteCount(least, most),
+  count: (min: number, max = NO_LIMIT) => wholeNumber(min, max),
+  bytes: (min: number, max = NO_LIMIT) => byteCount(min, max),
   ms: milliseconds,
 };
 
@@ -34,7 +34,7 @@ const optionsIn = (table: ParameterTable): readonly SharedOption[] =>
     .filter(([, { isForTests }]) => !isForTests)
     .map(([name, row]) => ({ key: (row.name ?? name).toLowerCase(), name, row }));
 
-/** The options for these parameters, and `compatible=`, which is `about` this. */
+/** Returns the options for a parameter table, plus `compatible=` with the help text `about`. */
 export const sharedOptions = (table: ParameterTable, about: string) => ({
   compatible: option(flag, 'BOOL', about, 'false'),
   ...optionsFor(table),
@@ -45,58 +45,58 @@ const optionsFor = (table: ParameterTable): Readonly<Record<string, ServerOption
 
 function optionFor(row: Parameter): ServerOption<number> {
   const { takes, about, least = 1, most, original = row.default, originalWords } = row;
-  const usual = `${show(row.default)}; ${originalWords ?? show(original)}`;
-  return option(KINDS[takes](least, most), takes === 'ms' ? 'MS' : 'N', about, usual);
+  const defaults = `${show(row.default)}; ${originalWords ?? show(original)}`;
+  return option(KINDS[takes](least, most), takes === 'ms' ? 'MS' : 'N', about, defaults);
 }
 
 const show = (value: number): string => (value === NO_LIMIT ? 'no limit' : `${value}`);
 
-type Given = Readonly<Record<string, unknown>>;
+type ParsedOptions = Readonly<Record<string, unknown>>;
 
-/** The parameters in `base`, but for those that are given as options. */
+/** Returns `base`, overridden by the options that were given. */
 export function withOptions<Parameters>(
   base: Parameters,
-  given: Given,
+  values: ParsedOptions,
   table: ParameterTable,
 ): Parameters {
   const options = [{ key: 'compatible', name: 'compatible' }, ...optionsIn(table)];
-  const set = options.filter(({ key }) => given[key] !== undefined);
-  return { ...base, ...Object.fromEntries(set.map(({ key, name }) => [name, given[key]])) };
+  const overrides = options.filter(({ key }) => values[key] !== undefined);
+  return { ...base, ...Object.fromEntries(overrides.map(({ key, name }) => [name, values[key]])) };
 }
 
-/** The parameters by the names of their options, as servers tell them each other. */
+/** Returns the parameters by option name, as servers announce them to each other. */
 export function asOptions<Name extends string>(
   parameters: { readonly compatible: boolean } & Readonly<Record<NoInfer<Name>, number>>,
   table: ParameterTable<Name>,
 ): NamedParameters {
-  const told = optionsIn(table)
+  const announced = optionsIn(table)
     .map(({ key, name, row }) => ({ key, row, value: parameters[name as Name] }))
     .filter(({ row, value }) => row.since === undefined || value !== row.default);
   return {
     compatible: parameters.compatible,
-    ...Object.fromEntries(told.map(({ key, value }) => [key, value])),
+    ...Object.fromEntries(announced.map(({ key, value }) => [key, value])),
   };
 }
 
 /**
- * Throws a {@link UsageError} if options that come with `compatible=true` say what IronFleet's hosts could not follow,
- * or do not have, as they do not have `additions`.
+ * Validates options for `compatible=true`. Throws a {@link UsageError} if a value exceeds what the original's hosts
+ * support, or if the original lacks the option. `additions` lists further options that it lacks.
  */
 export function requireOriginal(
-  given: Given,
+  values: ParsedOptions,
   table: ParameterTable,
   additions: readonly string[] = [],
 ): void {
   const options = optionsIn(table);
   for (const { key, row } of options) {
     const { original = row.default, originalRule } = row;
-    if (originalRule === undefined || !(Number(given[key]) > original)) continue;
+    if (originalRule === undefined || !(Number(values[key]) > original)) continue;
     throw new UsageError(
-      `${key}=${given[key]} is not possible with compatible=true: ${originalRule}`,
+      `${key}=${values[key]} is not possible with compatible=true: ${originalRule}`,
     );
   }
-  const news = options.filter(({ row }) => isNew(row)).map(({ key }) => key);
-  const unknown = [...additions, ...news].find((key) => given[key] !== undefined);
+  const newOptions = options.filter(({ row }) => isNew(row)).map(({ key }) => key);
+  const unknown = [...additions, ...newOptions].find((key) => values[key] !== undefined);
   if (unknown === undefined) return;
   throw new UsageError(
     `${unknown}= cannot be used with compatible=true, which leaves out all that the original `

@@ -1,6 +1,6 @@
 import { afterEach, beforeEach, expect, test, vi } from 'vitest';
 import { TransientUsageError, UsageError } from '../commandLine/usageError.ts';
-import { longestWait, whenPossible } from './startWait.ts';
+import { retryUntilAvailable, startTimeout } from './startWait.ts';
 
 beforeEach(() => {
   vi.useFakeTimers({ toFake: ['setTimeout', 'clearTimeout', 'performance'] });
@@ -10,54 +10,54 @@ afterEach(() => {
   vi.useRealTimers();
 });
 
-/** Waits for something that is there after `thereAfterMs`. */
-function start(thereAfterMs: number, longestMs: number, signal = new AbortController().signal) {
-  const told: string[] = [];
+/** Waits for a resource that becomes available after a delay. */
+function start(availableAfterMs: number, timeoutMs: number, signal = new AbortController().signal) {
+  const lines: string[] = [];
   const attempt = (): string => {
-    if (performance.now() >= thereAfterMs) return 'there';
+    if (performance.now() >= availableAfterMs) return 'there';
     throw new TransientUsageError('No such host');
   };
-  const tell = (line: string) => told.push(line);
-  return { told, result: whenPossible(attempt, { longestMs, signal, tell }) };
+  const log = (line: string) => lines.push(line);
+  return { lines, result: retryUntilAvailable(attempt, { timeoutMs, signal, log }) };
 }
 
-test('a server says at once what is missing, waits for it, and repeats that once a minute', async () => {
-  const { told, result } = start(90_000, Number.POSITIVE_INFINITY);
+test('logs what is missing immediately and then once a minute, until it is available', async () => {
+  const { lines, result } = start(90_000, Number.POSITIVE_INFINITY);
   await vi.advanceTimersByTimeAsync(1);
-  expect(told).toEqual(['ERROR - No such host. This server waits for that, and tries again']);
+  expect(lines).toEqual(['ERROR - No such host. This server waits for that, and tries again']);
   await vi.advanceTimersByTimeAsync(95_000);
   expect(await result).toBe('there');
-  expect(told).toHaveLength(2);
+  expect(lines).toHaveLength(2);
 });
 
-test('a server ends when the time is over, and at once if it has none', async () => {
+test('fails on timeout, and immediately if the timeout is 0', async () => {
   const late = expect(start(2000, 1000).result).rejects.toThrow('No such host');
   const never = start(2000, 0);
   await expect(never.result).rejects.toThrow('No such host');
-  expect(never.told).toEqual([]);
+  expect(never.lines).toEqual([]);
   await vi.advanceTimersByTimeAsync(1000);
   await late;
 });
 
 test('a server that waits can be stopped', async () => {
-  const stopper = new AbortController();
-  const { result } = start(60_000, Number.POSITIVE_INFINITY, stopper.signal);
+  const controller = new AbortController();
+  const { result } = start(60_000, Number.POSITIVE_INFINITY, controller.signal);
   await vi.advanceTimersByTimeAsync(1);
-  stopper.abort('SIGTERM');
+  controller.abort('SIGTERM');
   await expect(result).rejects.toBe('SIGTERM');
 });
 
-test('what can never become right ends the server, however long it would wait', async () => {
+test('a permanent error is not retried', async () => {
   const attempt = (): never => {
     throw new UsageError('There is no such option');
   };
   const { signal } = new AbortController();
-  const wait = { longestMs: Number.POSITIVE_INFINITY, signal, tell: () => {} };
-  await expect(whenPossible(attempt, wait)).rejects.toThrow('no such option');
+  const wait = { timeoutMs: Number.POSITIVE_INFINITY, signal, log: () => {} };
+  await expect(retryUntilAvailable(attempt, wait)).rejects.toThrow('no such option');
 });
 
-test('a server with data waits for ever, unless it is told otherwise', () => {
-  expect(longestWait(undefined, '/var/lib/kv')).toBe(Number.POSITIVE_INFINITY);
-  expect(longestWait(0, '/var/lib/kv')).toBe(0);
-  expect(longestWait(undefined, undefined)).toBe(0);
+test('a server with data waits indefinitely by default', () => {
+  expect(startTimeout(undefined, '/var/lib/kv')).toBe(Number.POSITIVE_INFINITY);
+  expect(startTimeout(0, '/var/lib/kv')).toBe(0);
+  expect(startTimeout(undefined, undefined)).toBe(0);
 });

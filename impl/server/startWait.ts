@@ -1,66 +1,65 @@
 /**
- * # What a server waits for at its start
+ * # Waiting for resources at start-up
  *
- * When the power comes back, all machines of a site start at once. A server may be there before its name is known,
- * its machine has its address or the disk with its data or its keys is mounted, and while an earlier process still
- * has its port. A server with data was right before, so it says what is missing and waits; one without ends at once,
- * unless `startwait=` says otherwise, for it was started by hand, and its user has mistyped something.
+ * After a power cut, all machines of a site start together. A server may start before its name resolves, its address is
+ * assigned or its disks are mounted, or while an earlier process still holds its port. A server with `data=` has worked
+ * before, so it logs what is missing and waits. One without was probably started by hand with a typo, so it exits
+ * immediately, unless `startwait=` is set.
  */
 import { TransientUsageError } from '../commandLine/usageError.ts';
 
-/** The shortest and the longest pause between two attempts, in milliseconds. */
-const PAUSE_MS = [250, 2000] as const;
+/** The minimum and maximum delay between attempts. */
+const BACKOFF_MS = [250, 2000] as const;
 
-/** After how long the same is said again, in milliseconds. */
+/** The interval at which an unchanged error is logged again. */
 const REPEAT_MS = 60_000;
 
 export interface StartWait {
-  /** For how long, in milliseconds. */
-  readonly longestMs: number;
+  readonly timeoutMs: number;
   readonly signal: AbortSignal;
-  /** Told, in a line, what the server waits for. */
-  readonly tell: (line: string) => void;
+  /** Logs what the server is waiting for. */
+  readonly log: (line: string) => void;
 }
 
 /** How long a server with these options waits. */
-export const longestWait = (startwait: number | undefined, data: unknown): number =>
+export const startTimeout = (startwait: number | undefined, data: unknown): number =>
   startwait ?? (data === undefined ? 0 : Number.POSITIVE_INFINITY);
 
 /**
- * Repeats the attempt while it throws a {@link TransientUsageError}, and throws that when the time is over. Throws the
- * reason of the signal once that is aborted.
+ * Retries `attempt` while it throws a {@link TransientUsageError}, and rethrows that error on timeout. Throws the
+ * signal's reason if it is aborted.
  */
-export async function whenPossible<T>(
+export async function retryUntilAvailable<T>(
   attempt: () => T | Promise<T>,
-  { longestMs, signal, tell }: StartWait,
+  { timeoutMs, signal, log }: StartWait,
 ): Promise<T> {
-  const end = performance.now() + longestMs;
-  let told = { message: '', at: 0 };
-  for (let pause: number = PAUSE_MS[0]; ; pause = Math.min(2 * pause, PAUSE_MS[1])) {
+  const deadline = performance.now() + timeoutMs;
+  let lastLogged = { message: '', at: 0 };
+  for (let backoff: number = BACKOFF_MS[0]; ; backoff = Math.min(2 * backoff, BACKOFF_MS[1])) {
     signal.throwIfAborted();
     const now = performance.now();
     try {
       return await attempt();
     } catch (error) {
-      if (!(error instanceof TransientUsageError) || now >= end) throw error;
+      if (!(error instanceof TransientUsageError) || now >= deadline) throw error;
       const { message } = error;
-      if (message !== told.message || now - told.at >= REPEAT_MS) {
-        tell(`ERROR - ${message}. This server waits for that, and tries again`);
-        told = { message, at: now };
+      if (message !== lastLogged.message || now - lastLogged.at >= REPEAT_MS) {
+        log(`ERROR - ${message}. This server waits for that, and tries again`);
+        lastLogged = { message, at: now };
       }
     }
-    await rest(Math.min(pause, end - now), signal);
+    await abortableSleep(Math.min(backoff, deadline - now), signal);
   }
 }
 
-function rest(milliseconds: number, signal: AbortSignal): Promise<void> {
+function abortableSleep(milliseconds: number, signal: AbortSignal): Promise<void> {
   return new Promise((done) => {
-    const end = (): void => {
+    const wake = (): void => {
       clearTimeout(timer);
-      signal.removeEventListener('abort', end);
+      signal.removeEventListener('abort', wake);
       done();
     };
-    const timer = setTimeout(end, milliseconds);
-    signal.addEventListener('abort', end);
+    const timer = setTimeout(wake, milliseconds);
+    signal.addEventListener('abort', wake);
   });
 }

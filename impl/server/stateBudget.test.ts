@@ -1,16 +1,21 @@
 import { getHeapStatistics } from 'node:v8';
 import { describe, expect, test, vi } from 'vitest';
 import { UsageError } from '../commandLine/usageError.ts';
-import { checkStateBytes, defaultStateBytes, type Memory, memoryOfProcess } from './stateBudget.ts';
+import {
+  checkStateBytes,
+  defaultStateBytes,
+  type MemoryLimits,
+  memoryOfProcess,
+} from './stateBudget.ts';
 
 const MiB = 2 ** 20;
 const GiB = 2 ** 30;
 
-/** Of a process with --max-old-space-size=128 on a large machine. */
-const SMALL_HEAP: Memory = { heap: 128 * MiB, total: 16 * GiB };
+/** A process with --max-old-space-size=128 on a large machine. */
+const SMALL_HEAP: MemoryLimits = { heap: 128 * MiB, total: 16 * GiB };
 
-/** What is said of a budget: an error, a warning or nothing. */
-function said(bytes: number, memory: Memory): string | undefined {
+/** Checks a budget and returns the warning, if any. */
+function warningFor(bytes: number, memory: MemoryLimits): string | undefined {
   const warnings: string[] = [];
   checkStateBytes(bytes, (warning) => warnings.push(warning), memory);
   expect(warnings.length).toBeLessThanOrEqual(1);
@@ -18,43 +23,43 @@ function said(bytes: number, memory: Memory): string | undefined {
 }
 
 describe('the budget of a state', () => {
-  test.each<[string, Memory, number]>([
-    ['256 MiB with as much memory as people have', { heap: 4096 * MiB, total: 8 * GiB }, 256],
+  test.each<[string, MemoryLimits, number]>([
+    ['256 MiB with typical memory', { heap: 4096 * MiB, total: 8 * GiB }, 256],
     ['256 MiB where that just fits', { heap: 544 * MiB, total: 2 * GiB }, 256],
     ['half of it where the heap is too small', { heap: 543 * MiB, total: 2 * GiB }, 128],
     ['half of it where the machine is too small', { heap: 544 * MiB, total: 2 * GiB - 1 }, 128],
     ['less with a small heap', SMALL_HEAP, 32],
-    ['never nothing', { heap: 16 * MiB, total: 16 * MiB }, 1],
-  ])('is %s, unless it is given', (_, memory, expected) => {
+    ['at least 1 MiB', { heap: 16 * MiB, total: 16 * MiB }, 1],
+  ])('defaults to %s', (_, memory, expected) => {
     expect(defaultStateBytes(memory)).toBe(expected * MiB);
-    expect(said(expected * MiB, memory)).toBeUndefined();
+    expect(warningFor(expected * MiB, memory)).toBeUndefined();
   });
 
   test('may be as large as the heap can hold', () => {
-    expect(said(48 * MiB, SMALL_HEAP)).toBeUndefined();
-    expect(() => said(48 * MiB + 1, SMALL_HEAP)).toThrow(UsageError);
-    expect(() => said(100 * MiB, SMALL_HEAP)).toThrow(
-      'storebytes=104857600 does not fit into the heap of this process, which would end when the '
-        + 'store is full: start Node with --max-old-space-size=232, which may stand in '
+    expect(warningFor(48 * MiB, SMALL_HEAP)).toBeUndefined();
+    expect(() => warningFor(48 * MiB + 1, SMALL_HEAP)).toThrow(UsageError);
+    expect(() => warningFor(100 * MiB, SMALL_HEAP)).toThrow(
+      'storebytes=104857600 does not fit into the heap of this process, which would crash when the '
+        + 'store is full: start Node with --max-old-space-size=232, which can be set in '
         + 'NODE_OPTIONS, or give all servers storebytes=48MiB or less',
     );
   });
 
-  test('goes on as it was stored, with a warning if it no longer fits', () => {
+  test('keeps its stored value, with a warning if that no longer fits', () => {
     const lines: string[] = [];
     checkStateBytes(100 * MiB, (line) => lines.push(line), SMALL_HEAP, 100 * MiB);
     expect(lines).toEqual([expect.stringMatching(/^The store was made with storebytes=104857600/)]);
   });
 
-  test('may need more memory than there is, which is said', () => {
+  test('causes a warning if a state transfer may exhaust memory', () => {
     const memory = { heap: 4 * GiB, total: 4 * GiB };
-    expect(said(512 * MiB, memory)).toBeUndefined();
-    expect(said(GiB, memory)).toMatch(
+    expect(warningFor(512 * MiB, memory)).toBeUndefined();
+    expect(warningFor(GiB, memory)).toMatch(
       /^storebytes=1073741824 may need up to 8192MiB .* there are 4096MiB; .*storebytes=512MiB or/,
     );
   });
 
-  test('knows the memory of this process', () => {
+  test('is based on the memory of this process', () => {
     const { heap, total } = memoryOfProcess();
     expect(heap).toBeGreaterThan(16 * MiB);
     expect(total).toBeGreaterThan(16 * MiB);

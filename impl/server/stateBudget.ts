@@ -1,16 +1,13 @@
 /**
- * # How large a state fits into memory
+ * # The memory budget of a service's state
  *
- * A server that keeps its service's state in memory ends when that is full, and the others of the
- * service soon after it. So the state has a budget, the same at all servers, and each server sees
- * when it starts whether it has the memory.
+ * A server that keeps its state in memory crashes when memory runs out, and the other servers follow soon after. So the
+ * state has a budget, equal on all servers, and each server checks at start-up that it has enough memory.
  *
- * The factors were measured with replicas of a key-value store that were full. While a server takes
- * over the state of another, it has two states in its heap; and while it hands over its own, it has at
- * worst the state of then and that of now. Where a state goes in pieces, the receiver has the message
- * besides. To a server that takes no pieces, or while a trace is recorded, it goes as a whole, and then
- * it lies in the sender's memory several times: as it is, at rest, in the message, and in what the
- * network has not taken yet.
+ * The factors were measured on full key-value replicas. While receiving a snapshot, a server has two states in its
+ * heap. While sending one, it has at worst the snapshot and the current state. In a chunked transfer, the receiver also
+ * holds the message. If the receiver does not support chunks, or a trace is being recorded, the snapshot is sent as one
+ * message. The sender then holds several copies: live, serialised, in the message, and in the network buffer.
  */
 import { totalmem } from 'node:os';
 import { getHeapStatistics } from 'node:v8';
@@ -20,21 +17,21 @@ import { NodeDisk } from '../storage/nodeDisk.ts';
 
 const MEBIBYTE = 2 ** 20;
 
-/** How often a state is in the heap at once, and what else needs it. */
+/** The peak number of copies of the state in the heap, and the heap needed for everything else. */
 const STATES_IN_HEAP = 2;
-const OTHERS_IN_HEAP = 32 * MEBIBYTE;
+const HEAP_OVERHEAD_BYTES = 32 * MEBIBYTE;
 
-/** How much memory the whole process takes at worst, in states. */
+/** The worst-case memory use of the process, as a multiple of the state's size. */
 const STATES_IN_MEMORY = 8;
 
 /** The default budget of a state, where there is enough memory. */
-export const USUAL_STATE_BYTES = 256 * MEBIBYTE;
+export const DEFAULT_STATE_BYTES = 256 * MEBIBYTE;
 
-/** What a process may use, in bytes. */
-export interface Memory {
-  /** The old generation of its heap, where all objects are that live for long. */
+/** The memory available to a process, in bytes. */
+export interface MemoryLimits {
+  /** The heap's old generation, which holds long-lived objects. */
   readonly heap: number;
-  /** What the machine has, or its container. */
+  /** The memory of the machine or container. */
   readonly total: number;
 }
 
@@ -42,19 +39,19 @@ export interface Memory {
 const YOUNG_SHARE = 0.05;
 
 /**
- * The limit of the old generation, in bytes. V8 tells only that of the whole heap, and beside a small
+ * Returns the old generation's limit in bytes. V8 reports only the limit of the entire heap, and with a small
  * `--max-old-space-size` the young generation can be the larger part: 192 MiB in Node 24.
  */
 function oldGenerationLimit(): number {
   const { NODE_OPTIONS = '' } = process.env;
   const flags = [NODE_OPTIONS, ...process.execArgv].join(' ');
-  const given = [...flags.matchAll(/--max[-_]old[-_]space[-_]size=([1-9]\d*)/g)].at(-1);
-  if (given !== undefined) return Number(given[1]) * MEBIBYTE;
+  const match = [...flags.matchAll(/--max[-_]old[-_]space[-_]size=([1-9]\d*)/g)].at(-1);
+  if (match !== undefined) return Number(match[1]) * MEBIBYTE;
   return (1 - YOUNG_SHARE) * getHeapStatistics().heap_size_limit;
 }
 
-export function memoryOfProcess(): Memory {
-  // 0 where it is unknown, and more than the machine has where there is no limit.
+export function memoryOfProcess(): MemoryLimits {
+  // This is 0 if unknown, and exceeds the machine's memory if there is no limit.
   const constrained = process.constrainedMemory() || Number.POSITIVE_INFINITY;
   return {
     heap: oldGenerationLimit(),
@@ -67,14 +64,17 @@ export function memoryOfProcess(): Memory {
  * memory have the same default.
  */
 export function defaultStateBytes(memory = memoryOfProcess()): number {
-  let bytes = USUAL_STATE_BYTES;
-  while (bytes > MEBIBYTE && bytes > Math.min(fittingHeap(memory), fittingMemory(memory))) {
+  let bytes = DEFAULT_STATE_BYTES;
+  while (
+    bytes > MEBIBYTE
+    && bytes > Math.min(maxBudgetForHeap(memory), maxBudgetForMemory(memory))
+  ) {
     bytes /= 2;
   }
   return bytes;
 }
 
-/** The budget with which the store in a folder was made: it goes on, whatever memory there is by now. */
+/** Returns the budget with which a data folder was created. It still applies if the available memory has changed. */
 export function storedStateBytes(folder: string | undefined): number | undefined {
   if (folder === undefined) return undefined;
   const { storebytes } = storedParameters(new NodeDisk(folder));
@@ -82,9 +82,9 @@ export function storedStateBytes(folder: string | undefined): number | undefined
 }
 
 /**
- * Compares the budget that a server was given with its memory. Throws a {@link UsageError} if its
- * heap cannot hold the state, and warns if the machine may have too little memory to hand it over. If it
- * is the `stored` one, which cannot be changed any more, there are only warnings.
+ * Checks a budget against the available memory. Throws a {@link UsageError} if the heap cannot hold the state, and
+ * warns if a state transfer may exhaust the machine's memory. The `stored` budget cannot be changed, so it only causes
+ * warnings.
  */
 export function checkStateBytes(
   bytes: number,
@@ -93,29 +93,30 @@ export function checkStateBytes(
   stored?: number,
 ): void {
   if (bytes <= defaultStateBytes(memory)) return;
-  if (bytes > fittingHeap(memory)) {
-    const heap = Math.ceil((STATES_IN_HEAP * bytes + OTHERS_IN_HEAP) / MEBIBYTE);
+  if (bytes > maxBudgetForHeap(memory)) {
+    const heap = Math.ceil((STATES_IN_HEAP * bytes + HEAP_OVERHEAD_BYTES) / MEBIBYTE);
     const problem =
-      `storebytes=${bytes} does not fit into the heap of this process, which would end when the `
-      + `store is full: start Node with --max-old-space-size=${heap}, which may stand in NODE_OPTIONS`;
+      `storebytes=${bytes} does not fit into the heap of this process, which would crash when the `
+      + `store is full: start Node with --max-old-space-size=${heap}, which can be set in NODE_OPTIONS`;
     if (bytes !== stored) {
       throw new UsageError(
-        `${problem}, or give all servers storebytes=${show(fittingHeap(memory))} or less`,
+        `${problem}, or give all servers storebytes=${formatMiB(maxBudgetForHeap(memory))} or less`,
       );
     }
     warn(`The store was made with ${problem}`);
-  } else if (bytes > fittingMemory(memory)) {
+  } else if (bytes > maxBudgetForMemory(memory)) {
     warn(
-      `storebytes=${bytes} may need up to ${show(STATES_IN_MEMORY * bytes)} of memory while a full `
-        + `store is handed over, and there are ${show(memory.total)}; if that is too little, give `
-        + `all servers storebytes=${show(fittingMemory(memory))} or less`,
+      `storebytes=${bytes} may need up to ${formatMiB(STATES_IN_MEMORY * bytes)} of memory while a full `
+        + `store is handed over, and there are ${formatMiB(memory.total)}; if that is too little, give `
+        + `all servers storebytes=${formatMiB(maxBudgetForMemory(memory))} or less`,
     );
   }
 }
 
-const fittingHeap = ({ heap }: Memory): number => (heap - OTHERS_IN_HEAP) / STATES_IN_HEAP;
+const maxBudgetForHeap = ({ heap }: MemoryLimits): number =>
+  (heap - HEAP_OVERHEAD_BYTES) / STATES_IN_HEAP;
 
-const fittingMemory = ({ total }: Memory): number => total / STATES_IN_MEMORY;
+const maxBudgetForMemory = ({ total }: MemoryLimits): number => total / STATES_IN_MEMORY;
 
-/** A size as options take it. */
-const show = (bytes: number): string => `${Math.max(1, Math.floor(bytes / MEBIBYTE))}MiB`;
+/** Formats a size in the syntax of options. */
+const formatMiB = (bytes: number): string => `${Math.max(1, Math.floor(bytes / MEBIBYTE))}MiB`;

@@ -1,13 +1,11 @@
 /**
- * # Signals that end a process
+ * # Stop signals
  *
- * The first signal asks for an orderly end, if the program has one; the next ends the process at
- * once. Signals have handlers in every program, because Linux ignores a signal without one for the
- * first process of a container.
+ * The first signal starts a graceful shutdown, if the program supports one; the second terminates the process
+ * immediately. Every program installs handlers, because Linux ignores unhandled signals for PID 1 in a container.
  *
- * A closed terminal sends SIGHUP. Programs started with `nohup` must go on then, but Node takes
- * SIGHUP out of the signals that a process was told to ignore. What remains to be seen of `nohup`
- * is that input, output and errors are all redirected away from the terminal.
+ * A closed terminal sends SIGHUP. Programs started with `nohup` must survive it, but Node resets the inherited "ignore"
+ * disposition. So `nohup` is detected by stdin, stdout and stderr all being redirected away from the terminal.
  */
 import { constants } from 'node:os';
 import { isatty } from 'node:tty';
@@ -16,31 +14,29 @@ const SIGNALS = ['SIGINT', 'SIGTERM', 'SIGHUP'] as const;
 export type StopSignal = (typeof SIGNALS)[number];
 
 /**
- * One Ctrl-C may arrive twice, from the terminal and from `npx`, and a closed terminal sends one
- * signal itself and another by its shell. What comes so soon after the first signal, in
- * milliseconds, is the same request.
+ * One Ctrl-C may arrive twice, from the terminal and from `npx`. A closed terminal also signals twice, directly and
+ * through its shell. Signals within this time of the first are treated as duplicates.
  */
-const SAME_REQUEST_MS = 250;
+const DEBOUNCE_MS = 250;
 
-/** These belong to the process, as its signals do. */
+/** This state is global, because signals are process-wide. */
 const stop = new AbortController();
-let isHandled = false;
-let endsInOrder = false;
-let askedAt = Number.NEGATIVE_INFINITY;
+let isInstalled = false;
+let isGraceful = false;
+let firstSignalAt = Number.NEGATIVE_INFINITY;
 
-/** Ends this process at the first signal, unless the program asks for {@link stopSignal}. */
-export function endOnSignals(): void {
-  if (isHandled) return;
-  isHandled = true;
+/** Terminates the process on the first signal, unless the program has called {@link stopSignal}. */
+export function exitOnSignals(): void {
+  if (isInstalled) return;
+  isInstalled = true;
   const terminals = [0, 1, 2].filter((descriptor) => isatty(descriptor));
   for (const signal of SIGNALS) {
     const isIgnored = signal === 'SIGHUP' && terminals.length === 0;
     process.on(signal, () => {
-      if (!isIgnored) receive(signal);
+      if (!isIgnored) onSignal(signal);
     });
   }
-  // Node aborts, and may leave a core dump, when it finds at the end that its terminal is gone. This
-  // event is the last before that.
+  // Node aborts, and may dump core, if its terminal is gone when it exits. This is the last event before that.
   process.on('exit', () => {
     if (terminals.every((descriptor) => isatty(descriptor))) return;
     process.removeAllListeners('SIGHUP');
@@ -49,34 +45,34 @@ export function endOnSignals(): void {
 }
 
 /**
- * Aborted by the first signal, which is the reason. The program then comes to its end by itself;
- * another signal ends it at once.
+ * Returns an AbortSignal that the first signal aborts, with its name as the reason. The program must then shut down by
+ * itself; a second signal terminates it immediately.
  */
 export function stopSignal(): AbortSignal {
-  endOnSignals();
-  endsInOrder = true;
+  exitOnSignals();
+  isGraceful = true;
   return stop.signal;
 }
 
-/** Whether a signal has asked this process to end. */
+/** True if a graceful shutdown has been requested. */
 export const isStopping = (): boolean => stop.signal.aborted;
 
-/** What a shell gives as the exit code of a process that a signal has ended. */
+/** The exit code that a shell reports for a process killed by this signal. */
 export const exitCodeOf = (signal: StopSignal): number => 128 + constants.signals[signal];
 
-function receive(signal: StopSignal): void {
+function onSignal(signal: StopSignal): void {
   const now = performance.now();
-  if (endsInOrder && !stop.signal.aborted) {
-    askedAt = now;
+  if (isGraceful && !stop.signal.aborted) {
+    firstSignalAt = now;
     stop.abort(signal);
-  } else if (now - askedAt > SAME_REQUEST_MS) {
-    // Other handlers come first: a progress bar has hidden the cursor, and shows it again.
-    setImmediate(endBy, signal);
+  } else if (now - firstSignalAt > DEBOUNCE_MS) {
+    // Let other handlers run first, such as a progress bar that restores the cursor.
+    setImmediate(terminateBy, signal);
   }
 }
 
-/** Ends this process as if it had no handler; the first process of a container has to exit. */
-function endBy(signal: StopSignal): void {
+/** Terminates as if there were no handler. PID 1 in a container ignores that, and must exit explicitly. */
+function terminateBy(signal: StopSignal): void {
   process.removeAllListeners(signal);
   process.kill(process.pid, signal);
   process.exit(exitCodeOf(signal));

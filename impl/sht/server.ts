@@ -12,7 +12,7 @@ import { respSettings } from '../resp/options.ts';
 import { type Surroundings, serve } from '../server/serve.ts';
 import type { ServerArguments } from '../server/serverArguments.ts';
 import { asOptions } from '../server/sharedOptions.ts';
-import { announceStart, commonSettings, whenFilesAreThere } from '../server/start.ts';
+import { announceStart, commonSettings, waitForFiles } from '../server/start.ts';
 import {
   checkStateBytes,
   defaultStateBytes,
@@ -59,7 +59,7 @@ export async function runShtServer(
 ): Promise<0 | 1> {
   const warn = announceStart('IronSHTServer', options, surroundings);
   const initialOptions = parseServerOptions(options);
-  const finalArgs = await whenFilesAreThere({ options, ...files }, initialOptions, surroundings);
+  const finalArgs = await waitForFiles({ options, ...files }, initialOptions, surroundings);
   const storedBytes = storedStateBytes(parseServerOptions(finalArgs).data);
   const parsed = parseServerOptions(finalArgs, storedBytes ?? defaultStateBytes());
   const { parameters } = parsed;

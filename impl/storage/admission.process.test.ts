@@ -8,7 +8,7 @@ import { makeIdentities, TransportFixture, until } from '../../harness/testing/t
 import type { PrivateIdentity, ServerIdentity } from '../identity/identity.ts';
 import { serve } from '../server/serve.ts';
 
-class Lines extends Writable {
+class CapturedOutput extends Writable {
   text = '';
 
   override _write(chunk: Buffer, _encoding: string, done: () => void): void {
@@ -16,7 +16,7 @@ class Lines extends Writable {
     done();
   }
 
-  saying(text: string): Promise<void> {
+  waitFor(text: string): Promise<void> {
     return until(() => this.text.includes(text));
   }
 }
@@ -29,7 +29,7 @@ beforeAll(async () => {
   root = mkdtempSync(join(tmpdir(), 'admission-'));
   identities = await makeIdentities(3);
   const bench = new TransportFixture(identities, false);
-  for (const place of identities.keys()) await bench.assignFreePort(place);
+  for (const index of identities.keys()) await bench.assignFreePort(index);
   servers = bench.service.servers;
 });
 
@@ -37,11 +37,11 @@ afterAll(() => {
   rmSync(root, { recursive: true });
 });
 
-/** Runs a server whose private key file lies where nothing can be noted. */
-function run(place: number, { folder = `data${place}`, count = 3, compatible = false } = {}) {
-  const me = identities[place] as PrivateIdentity;
-  const [stdout, stderr] = [new Lines(), new Lines()];
-  const stopper = new AbortController();
+/** Runs a server that cannot write a marker next to its private key file. */
+function run(index: number, { folder = `data${index}`, count = 3, compatible = false } = {}) {
+  const me = identities[index] as PrivateIdentity;
+  const [stdout, stderr] = [new CapturedOutput(), new CapturedOutput()];
+  const controller = new AbortController();
   const service = {
     friendlyName: 'T',
     serviceType: 'T',
@@ -52,7 +52,7 @@ function run(place: number, { folder = `data${place}`, count = 3, compatible = f
     {
       service,
       me,
-      port: servers[place]?.port,
+      port: servers[index]?.port,
       verbose: false,
       overwrite: false,
       acceptClients: false,
@@ -62,44 +62,44 @@ function run(place: number, { folder = `data${place}`, count = 3, compatible = f
       data: { folder: join(root, folder), keyFile: join(root, 'missing', 'key') },
       createHost: () => new Ledger(),
     },
-    { stdout, stderr, signal: stopper.signal },
+    { stdout, stderr, signal: controller.signal },
   );
   const stop = async () => {
-    stopper.abort();
+    controller.abort();
     await ended;
   };
   return { stdout, ended, stop };
 }
 
-const BEGINS = 'Enough other servers know';
+const ADMITTED = 'Enough other servers know';
 
-describe('a server that cannot note beside its private key that it has data', () => {
-  test('begins when the others know it, and not with an empty folder later', async () => {
+describe('a server that cannot write its data marker', () => {
+  test('starts once its peers admit it, and is later rejected with an empty folder', async () => {
     const first = run(0);
     const second = run(1);
-    await first.stdout.saying('It begins once 2 of 2 other servers');
-    await second.stdout.saying('[[READY]]');
+    await first.stdout.waitFor('It begins once 2 of 2 other servers');
+    await second.stdout.waitFor('[[READY]]');
     const third = run(2);
-    await Promise.all([first, second, third].map(({ stdout }) => stdout.saying(BEGINS)));
+    await Promise.all([first, second, third].map(({ stdout }) => stdout.waitFor(ADMITTED)));
     await Promise.all([first.stop(), third.stop()]);
 
-    // It has lost its disk.
+    // Simulate the loss of its disk.
     await expect(run(0, { folder: 'empty' }).ended).rejects.toThrow(
       'remembers that this server has had other data. Without its latest data it would break',
     );
-    const again = run(0);
-    await again.stdout.saying('Connected to 1 of 2');
-    expect(again.stdout.text).not.toContain('It begins once');
-    await Promise.all([again.stop(), second.stop()]);
+    const restarted = run(0);
+    await restarted.stdout.waitFor('Connected to 1 of 2');
+    expect(restarted.stdout.text).not.toContain('It begins once');
+    await Promise.all([restarted.stop(), second.stop()]);
   });
 
-  test('warns where there is no other server', async () => {
+  test('warns if there is no other server', async () => {
     const alone = run(0, { folder: 'alone', count: 1 });
-    await alone.stdout.saying('the server begins anew and does not say so');
+    await alone.stdout.waitFor('the server starts empty without a warning');
     await alone.stop();
   });
 
-  test('is refused where servers do not tell each other about their data', async () => {
+  test('does not start if servers do not exchange store ids', async () => {
     await expect(run(0, { folder: 'original', compatible: true }).ended).rejects.toThrow(
       /could not be recorded beside its private key file .*: put the private key file into a folder/,
     );

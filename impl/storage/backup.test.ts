@@ -3,7 +3,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import { UsageError } from '../commandLine/usageError.ts';
-import { Backup, type BackupHeader, encodeBackup, received } from './backup.ts';
+import { Backup, type BackupHeader, encodeBackup, verifyBackupStream } from './backup.ts';
 
 const HEADER: BackupHeader = {
   format: 'ironfleet-backup',
@@ -17,54 +17,54 @@ const HEADER: BackupHeader = {
   time: '2026-01-01T00:00:00.000Z',
 };
 
-const backupOf = (...pieces: readonly string[]): Buffer =>
-  Buffer.concat([...encodeBackup(HEADER, pieces.map((piece) => Buffer.from(piece)).values())]);
+const backupOf = (...chunks: readonly string[]): Buffer =>
+  Buffer.concat([...encodeBackup(HEADER, chunks.map((chunk) => Buffer.from(chunk)).values())]);
 
-/** What is passed on of an answer that comes in such parts, and what it is said to be. */
-async function passedOn(answer: Buffer, partBytes: number) {
+/** Streams a response in parts of the given size. Returns the bytes passed through and the completion calls. */
+async function receive(response: Buffer, partBytes: number) {
   const parts = async function* () {
-    for (let at = 0; at < answer.length; at += partBytes) yield answer.subarray(at, at + partBytes);
+    for (let offset = 0; offset < response.length; offset += partBytes)
+      yield response.subarray(offset, offset + partBytes);
   };
   const ended: [BackupHeader, number][] = [];
   const bytes: Buffer[] = [];
-  for await (const some of received(parts(), (...what) => ended.push(what))) bytes.push(some);
+  for await (const part of verifyBackupStream(parts(), (...args) => ended.push(args)))
+    bytes.push(part);
   return { bytes: Buffer.concat(bytes), ended };
 }
 
-test('a backup that a server sends is passed on as it is', async () => {
+test('a backup from a server is passed through unchanged', async () => {
   const backup = backupOf('one', 'two');
   for (const partBytes of [1, 7, backup.length]) {
-    const { bytes, ended } = await passedOn(backup, partBytes);
+    const { bytes, ended } = await receive(backup, partBytes);
     expect(bytes).toEqual(backup);
     expect(ended).toEqual([[HEADER, backup.length]]);
   }
 });
 
-test('a backup that is cut off anywhere is not whole', async () => {
+test('truncation is detected at any offset', async () => {
   const backup = backupOf('one', 'two');
   for (let length = 1; length < backup.length; length++) {
-    await expect(passedOn(backup.subarray(0, length), 50)).rejects.toThrow(
-      'the server has stopped',
-    );
+    await expect(receive(backup.subarray(0, length), 50)).rejects.toThrow('the server has stopped');
   }
 });
 
-test('what a server says in place of a backup is an error, and not passed on', async () => {
-  const answer = passedOn(Buffer.from('The server is busy\n'), 5);
-  await expect(answer).rejects.toThrow(new UsageError('The server is busy'));
+test('an error response from the server is thrown', async () => {
+  const response = receive(Buffer.from('The server is busy\n'), 5);
+  await expect(response).rejects.toThrow(new UsageError('The server is busy'));
 });
 
-test('a file with anything after the end of its backup is refused', () => {
+test('a file with trailing data is rejected', () => {
   const folder = mkdtempSync(join(tmpdir(), 'backup-'));
   const read = (...parts: readonly Buffer[]): readonly string[] => {
     writeFileSync(join(folder, 'file'), Buffer.concat(parts));
-    return [...Backup.open(join(folder, 'file')).pieces()].map((piece) => `${Buffer.from(piece)}`);
+    return [...Backup.open(join(folder, 'file')).chunks()].map((chunk) => `${Buffer.from(chunk)}`);
   };
   try {
     const backup = backupOf('one', 'two');
     expect(read(backup)).toEqual(['one', 'two']);
-    for (const more of [backup, backupOf('three'), Buffer.from('\n')]) {
-      expect(() => read(backup, more)).toThrow('goes on after its end');
+    for (const trailing of [backup, backupOf('three'), Buffer.from('\n')]) {
+      expect(() => read(backup, trailing)).toThrow('has trailing data');
     }
   } finally {
     rmSync(folder, { recursive: true });

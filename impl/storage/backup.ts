@@ -1,24 +1,23 @@
 /**
  * # Backups
  *
- * The state of a replicated service in one file. Its first line says in JSON what it is. The pieces of the state follow
- * as entries, as in the files of a store; one without a record ends the file.
+ * The state of a replicated service in one file. The first line is a JSON header. The snapshot's chunks follow as
+ * entries, in the format of a durable store's files. An entry without records marks the end.
  */
 import { basename, dirname } from 'node:path';
 import { crc32 } from 'node:zlib';
 import { z } from 'zod';
 import { UsageError } from '../commandLine/usageError.ts';
-import { EntryReader, entryInParts } from './entries.ts';
+import { EntryReader, encodeEntry } from './entries.ts';
 import { NodeDisk } from './nodeDisk.ts';
 
-const header = z.object({
+const headerSchema = z.object({
   format: z.literal('ironfleet-backup'),
   version: z.literal(1),
-  /** Tells this backup from every other. */
   id: z.uuid(),
   service: z.string(),
   serviceType: z.string(),
-  /** The server that has made it, and whether it led then. */
+  /** The server that made the backup, and whether it was the leader. */
   server: z.string(),
   leads: z.boolean(),
   /** How many operations had been executed. */
@@ -26,135 +25,135 @@ const header = z.object({
   time: z.iso.datetime(),
 });
 
-export type BackupHeader = z.infer<typeof header>;
+export type BackupHeader = z.infer<typeof headerSchema>;
 
-/** The bytes of the file, in pieces that are made when they are asked for. */
+/** Yields the bytes of a backup file, encoding chunks lazily. */
 export function* encodeBackup(
-  described: BackupHeader,
-  pieces: Iterator<Uint8Array>,
+  header: BackupHeader,
+  chunks: Iterator<Uint8Array>,
 ): Generator<Uint8Array> {
-  const firstLine = Buffer.from(`${JSON.stringify(described)}\n`);
-  const start = crc32(firstLine);
+  const firstLine = Buffer.from(`${JSON.stringify(header)}\n`);
+  const seed = crc32(firstLine);
   yield firstLine;
   try {
     for (let number = 1; ; number++) {
-      const { done, value } = pieces.next();
-      yield* entryInParts(start, number, 0, done ? [] : [[value]]);
+      const { done, value } = chunks.next();
+      yield* encodeEntry(seed, number, 0, done ? [] : [[value]]);
       if (done) return;
     }
   } finally {
-    pieces.return?.();
+    chunks.return?.();
   }
 }
 
-/** The longest first line, in bytes. */
-const MAX_HEADER = 64 * 1024;
+const MAX_HEADER_BYTES = 64 * 1024;
 
 export class Backup {
   readonly header: BackupHeader;
   readonly path: string;
   readonly #firstLine: Uint8Array;
 
-  private constructor(path: string, { described, firstLine }: Beginning) {
+  private constructor(path: string, { described, firstLine }: HeaderLine) {
     this.path = path;
     this.header = described;
     this.#firstLine = firstLine;
   }
 
-  /** Throws a {@link UsageError} if the file cannot be read or is no backup. */
+  /** Throws a {@link UsageError} if the file cannot be read or is not a backup. */
   static open(path: string): Backup {
     let start: Buffer;
     try {
-      start = Buffer.from(diskOf(path).read(basename(path), 0, MAX_HEADER));
+      start = Buffer.from(diskOf(path).read(basename(path), 0, MAX_HEADER_BYTES));
     } catch (error) {
       throw new UsageError(`Could not read backup ${path}: ${(error as Error).message}`);
     }
-    const beginning = beginningIn(start);
-    if (beginning !== undefined) return new Backup(path, beginning);
+    const headerLine = parseHeaderLine(start);
+    if (headerLine !== undefined) return new Backup(path, headerLine);
     throw new UsageError(`${path} is no backup that this release can read`);
   }
 
   /**
-   * The pieces of the state. Throws a {@link UsageError} where the file is damaged or cut off, or goes on after the
-   * end of the backup.
+   * Yields the snapshot's chunks. Throws a {@link UsageError} if the file is damaged, is truncated or has trailing
+   * data.
    */
-  *pieces(): Generator<Uint8Array, void> {
+  *chunks(): Generator<Uint8Array, void> {
     const reader = new EntryReader(diskOf(this.path), basename(this.path), this.#firstLine);
     for (let number = 1; ; number++) {
       const entry = reader.next();
       if (entry?.number !== number) {
         throw new UsageError(`Backup ${this.path} is damaged or cut off; use another one`);
       }
-      const [piece] = entry.records;
-      if (piece === undefined) {
+      const [chunk] = entry.records;
+      if (chunk === undefined) {
         if (reader.isAtEnd) return;
         throw new UsageError(
-          `Backup ${this.path} goes on after its end, as if others had been appended to it; use a file that has one `
+          `Backup ${this.path} has trailing data, as if others had been appended to it; use a file that has one `
             + 'backup only',
         );
       }
-      yield piece;
+      yield chunk;
     }
   }
 }
 
-/** How many bytes the last entry has, which is without a record. */
-const LAST_ENTRY = 24;
+/** The size of the entry that marks the end. */
+const END_ENTRY_BYTES = 24;
 
-/** How much is shown of an answer that is no backup, in characters. */
-const LONGEST_REFUSAL = 1_000;
+/** The maximum number of characters shown of a server's error response. */
+const MAX_ERROR_LENGTH = 1_000;
 
 /**
- * Passes on what a server answers to who asks for a backup; `ended` is told what it was. Throws a {@link UsageError}
- * if it is no backup, and an Error if it ends too soon: a connection that breaks ends like any other.
+ * Passes through a server's response to a backup request, then calls `onComplete`. Throws a {@link UsageError} if the
+ * response is not a backup, and an Error if it is truncated: a broken connection looks like a normal close.
  */
-export async function* received(
-  answer: AsyncIterable<Buffer>,
-  ended: (header: BackupHeader, bytes: number) => void,
+export async function* verifyBackupStream(
+  response: AsyncIterable<Buffer>,
+  onComplete: (header: BackupHeader, bytes: number) => void,
 ): AsyncGenerator<Buffer> {
   let start: Buffer = Buffer.alloc(0);
-  let end = start;
-  let beginning: Beginning | undefined;
+  let tail = start;
+  let headerLine: HeaderLine | undefined;
   let count = 0;
-  for await (const bytes of answer) {
+  for await (const bytes of response) {
     let next = bytes;
-    if (beginning === undefined) {
+    if (headerLine === undefined) {
       start = Buffer.concat([start, bytes]);
-      if (!start.includes('\n') && start.length < MAX_HEADER) continue;
-      beginning = beginningIn(start);
-      if (beginning === undefined) {
-        throw new UsageError(start.toString().trim().slice(0, LONGEST_REFUSAL));
+      if (!start.includes('\n') && start.length < MAX_HEADER_BYTES) continue;
+      headerLine = parseHeaderLine(start);
+      if (headerLine === undefined) {
+        throw new UsageError(start.toString().trim().slice(0, MAX_ERROR_LENGTH));
       }
       next = start;
     }
-    end = Buffer.concat([end, next.subarray(-LAST_ENTRY)]).subarray(-LAST_ENTRY);
+    tail = Buffer.concat([tail, next.subarray(-END_ENTRY_BYTES)]).subarray(-END_ENTRY_BYTES);
     count += next.length;
     yield next;
   }
   if (start.length === 0) {
     throw new UsageError('The server has stopped, or is of a release that makes no backups');
   }
-  if (beginning === undefined || !isLastEntry(end, beginning)) {
+  if (headerLine === undefined || !isEndEntry(tail, headerLine)) {
     throw new Error('the server has stopped, or closed the connection');
   }
-  ended(beginning.described, count);
+  onComplete(headerLine.described, count);
 }
 
-function isLastEntry(bytes: Buffer, { firstLine }: Beginning): boolean {
-  if (bytes.length < LAST_ENTRY) return false;
+function isEndEntry(bytes: Buffer, { firstLine }: HeaderLine): boolean {
+  if (bytes.length < END_ENTRY_BYTES) return false;
   const number = bytes.readUIntLE(8, 6);
-  return Buffer.concat(entryInParts(crc32(firstLine), number, 0, [])).equals(bytes);
+  return Buffer.concat(encodeEntry(crc32(firstLine), number, 0, [])).equals(bytes);
 }
 
-interface Beginning {
+interface HeaderLine {
   readonly firstLine: Uint8Array;
+  /** The parsed header. */
   readonly described: BackupHeader;
 }
 
-/** The first line of a backup, if these bytes begin with one. */
-function beginningIn(bytes: Buffer): Beginning | undefined {
+/** Returns `undefined` unless the bytes start with a backup header. */
+function parseHeaderLine(bytes: Buffer): HeaderLine | undefined {
   const firstLine = bytes.subarray(0, bytes.indexOf('\n') + 1);
-  const { data: described } = header.safeParse(parseJson(firstLine.toString()));
+  const { data: described } = headerSchema.safeParse(parseJson(firstLine.toString()));
   return described && { firstLine, described };
 }
 

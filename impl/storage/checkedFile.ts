@@ -1,13 +1,13 @@
 /**
  * # Small files with a checksum
  *
- * One line of JSON and one with its checksum. Such a file is replaced as a whole: after a crash it has the
- * old content or the new one.
+ * One line of JSON, and one line with its checksum. The file is replaced atomically: after a crash it has either the
+ * old or the new content.
  */
 import { crc32 } from 'node:zlib';
-import { type Disk, replaceFile, type Steps } from './disk.ts';
+import { type Disk, type DiskSteps, replaceFile } from './disk.ts';
 
-/** What the file says; nothing if there is none, and 'damaged' if the checksum is wrong. */
+/** Returns the content, `undefined` if the file does not exist, or 'damaged' if the checksum is wrong. */
 export function readCheckedFile(
   disk: Disk,
   name: string,
@@ -19,7 +19,7 @@ export function readCheckedFile(
   return text === withChecksum(content) ? { content } : 'damaged';
 }
 
-export const replaceCheckedFile = (disk: Disk, name: string, content: unknown): Steps =>
+export const replaceCheckedFile = (disk: Disk, name: string, content: unknown): DiskSteps =>
   replaceFile(disk, name, withChecksum(JSON.stringify(content)));
 
 const withChecksum = (content: string): string =>

@@ -63,7 +63,7 @@ const open = (identity: Partial<StoreIdentity> = {}, path = folder): Promise<Dat
     (line) => warnings.push(line),
   );
 
-/** Starts, writes a record and stops; gives what the host had at the start. */
+/** Starts, writes a record and stops. Returns the records that were recovered. */
 async function serveOnce(record: string): Promise<readonly string[]> {
   const data = await open();
   const ledger = new Ledger();
@@ -75,12 +75,12 @@ async function serveOnce(record: string): Promise<readonly string[]> {
 }
 
 describe('a data folder', () => {
-  test('is made when it is missing, and serves again and again', async () => {
+  test('is created if missing, and survives repeated restarts', async () => {
     expect(await serveOnce('a')).toEqual([]);
     expect(await serveOnce('b')).toEqual(['a']);
     expect(await serveOnce('c')).toEqual(['a', 'b']);
     expect(printed[0]).toBe(`Keeping data in ${folder}, from now on`);
-    expect(printed[2]).toMatch(/^Recovered the data in .*: 2 pieces and batches in \d\.\d s$/);
+    expect(printed[2]).toMatch(/^Recovered the data in .*: 2 chunks and batches in \d\.\d s$/);
     expect(warnings).toEqual([]);
     expect(readdirSync(folder).filter((name) => name.startsWith('lock'))).toEqual([]);
   });
@@ -92,7 +92,7 @@ describe('a data folder', () => {
     expect(await serveOnce('b')).toEqual(['a']);
   });
 
-  test('serves one process at a time, whatever a killed one has left', async () => {
+  test('is locked by one process at a time, and stale locks are removed', async () => {
     const first = await open();
     await expect(open()).rejects.toThrow(`Another process uses the data folder ${folder}`);
     const lease = readdirSync(folder).find((name) => name.startsWith('lease')) ?? '';
@@ -109,7 +109,7 @@ describe('a data folder', () => {
     expect(warnings).toEqual([]);
   });
 
-  test('may have a long path, also without a temporary folder', async () => {
+  test('may have a long path, even without a temporary folder', async () => {
     vi.stubEnv('TMPDIR', join(root, 'missing'));
     const long = join(root, 'x'.repeat(100), 'y'.repeat(100));
     const first = await open({}, long);
@@ -120,12 +120,12 @@ describe('a data folder', () => {
     expect(warnings).toEqual([]);
   });
 
-  test('is neither written nor spoken for by a server that has lost it', async () => {
+  test('blocks writes and sends once the lease is lost', async () => {
     const data = await open();
     const events: string[] = [];
     const network = data.recover(new Ledger(), new FakeNetwork(events), () => {});
     data.store.write([Buffer.from('a')]);
-    // Another server has come and gone.
+    // Simulate another server that took over the folder and then stopped.
     const woken = new Promise<void>((done) => {
       network.onWaiting = done;
     });
@@ -142,12 +142,12 @@ describe('a data folder', () => {
     expect(contentsOf(folder)).toEqual(before);
   });
 
-  test('is not waited for by a server that is told to stop', async () => {
+  test('is no longer waited for once the server is stopped', async () => {
     mkdirSync(folder);
     writeFileSync(join(folder, 'lease-1'), '');
     const [me] = (await makeIdentities(1)) as [PrivateIdentity];
     const texts = { stdout: '', stderr: '' };
-    const into = (name: keyof typeof texts) =>
+    const capture = (name: keyof typeof texts) =>
       new Writable({
         write(chunk, _encoding, done) {
           texts[name] += chunk;
@@ -166,13 +166,13 @@ describe('a data folder', () => {
         data: { folder, keyFile: join(root, 'key') },
         createHost: () => new Ledger(),
       },
-      { stdout: into('stdout'), stderr: into('stderr'), signal: AbortSignal.timeout(100) },
+      { stdout: capture('stdout'), stderr: capture('stderr'), signal: AbortSignal.timeout(100) },
     );
     expect([code, texts.stdout]).toEqual([0, '[[EXIT]]\n']);
     expect(texts.stderr).toMatch(/^Waiting for up to 10 s to see whether a process on .*\n$/);
   });
 
-  test('is for its owner only, or for those who may enter the folder that is there', async () => {
+  test('is private to its owner, unless it already exists with other permissions', async () => {
     const modesIn = (path: string) =>
       new Set(readdirSync(path).map((name) => statSync(join(path, name)).mode & 0o777));
     await serveOnce('a');
@@ -188,16 +188,19 @@ describe('a data folder', () => {
 
   test.each([
     [{ service: 'IronLedger 2' }, 'server1 in another service (IronLedger 1, not IronLedger 2)'],
-    [{ host: 'b2', name: 'server2' }, 'that of server1, not of server2; give each server a folder'],
+    [
+      { host: 'b2', name: 'server2' },
+      'belongs to server1, not of server2; give each server a folder',
+    ],
     [{ parameters: { size: 4 } }, 'made with size=3, and the server is started with size=4'],
     [{ parameters: {} }, 'made with size=3, and the server is started without size'],
-  ])('is refused to %j', async (other, why) => {
+  ])('is rejected for identity %j', async (other, message) => {
     await serveOnce('a');
-    await expect(open(other)).rejects.toThrow(why);
+    await expect(open(other)).rejects.toThrow(message);
     expect(await serveOnce('b')).toEqual(['a']);
   });
 
-  test('is opened with a parameter of a later release, which does not change from then on', async () => {
+  test('accepts a new parameter from a later release, which is then fixed', async () => {
     await serveOnce('a');
     const data = await open({ parameters: { size: 3, pace: 1 } });
     data.recover(new Ledger(), new FakeNetwork([]), () => {});
@@ -205,16 +208,16 @@ describe('a data folder', () => {
     await expect(open({ parameters: { size: 3, pace: 2 } })).rejects.toThrow('made with pace=1');
   });
 
-  test('is refused when it is empty though the server has had data', async () => {
+  test('is rejected if empty although the server has had data', async () => {
     await serveOnce('a');
     rmSync(folder, { recursive: true });
     await expect(open()).rejects.toThrow(`kept its data in ${folder}, and ${folder} is empty`);
-    // The deliberate way to begin anew.
+    // Deleting the marker is the intended way to start afresh.
     rmSync(join(root, 'key.data'));
     expect(await serveOnce('a')).toEqual([]);
   });
 
-  test('may come later when the server has data and finds none', async () => {
+  test('causes a retryable error while its disk is not mounted', async () => {
     const settings = { folder, keyFile: join(root, 'key') };
     requireFolder(settings);
     await serveOnce('a');
@@ -231,7 +234,7 @@ describe('a data folder', () => {
     requireFolder(settings);
   });
 
-  test('is refused when it is an earlier one than the server used last', async () => {
+  test('is rejected if the server has used another store since', async () => {
     await serveOnce('a');
     renameSync(folder, join(root, 'old'));
     rmSync(join(root, 'key.data'));
@@ -239,7 +242,7 @@ describe('a data folder', () => {
     await expect(open({}, join(root, 'old'))).rejects.toThrow('has another store');
   });
 
-  test('is refused when it is an older copy of what the server used last', async () => {
+  test('is rejected if it is an outdated copy', async () => {
     await serveOnce('a');
     cpSync(folder, join(root, 'copy'), { recursive: true });
     cpSync(join(root, 'key.data'), join(root, 'note'));
@@ -247,30 +250,30 @@ describe('a data folder', () => {
     await expect(open({}, join(root, 'copy'))).rejects.toThrow(
       `kept its data in ${folder}, and ${join(root, 'copy')} has an older copy`,
     );
-    // All servers go back to copies that were made together, with their notes.
+    // All servers may be rolled back to copies taken together, including their markers.
     rmSync(folder, { recursive: true });
     renameSync(join(root, 'copy'), folder);
     renameSync(join(root, 'note'), join(root, 'key.data'));
     expect(await serveOnce('c')).toEqual(['a']);
   });
 
-  test('serves with a note that has no log, and not with one that makes no sense', async () => {
+  test('accepts a marker without a log number, but not a malformed one', async () => {
     await serveOnce('a');
-    const note = join(root, 'key.data');
-    const { id } = JSON.parse(readFileSync(note, 'utf8'));
-    writeFileSync(note, JSON.stringify({ id, folder }));
+    const markerFile = join(root, 'key.data');
+    const { id } = JSON.parse(readFileSync(markerFile, 'utf8'));
+    writeFileSync(markerFile, JSON.stringify({ id, folder }));
     expect(await serveOnce('b')).toEqual(['a']);
-    writeFileSync(note, '');
+    writeFileSync(markerFile, '');
     await expect(open()).rejects.toThrow('has another store');
   });
 
-  test('is not admitted when it cannot be noted that the server has data', async () => {
+  test('is not admitted if the marker cannot be written', async () => {
     const settings = { folder, keyFile: join(root, 'missing', 'key') };
     const data = await DataFolder.open(settings, IDENTITY, (line) => warnings.push(line));
     data.recover(new Ledger(), new FakeNetwork([]), () => {});
     data.close();
     expect(data.peers.isAdmitted).toBe(false);
-    expect(data.unnoted).toContain('ENOENT');
+    expect(data.markerError).toContain('ENOENT');
   });
 
   test('must be a folder', async () => {
@@ -285,7 +288,7 @@ describe('a data folder', () => {
     await expect(open({}, unwritable)).rejects.toThrow(`Cannot keep data in ${unwritable}: E`);
   });
 
-  test.runIf(existsSync('/proc'))('is refused where there can be no folders', async () => {
+  test.runIf(existsSync('/proc'))('is rejected where folders cannot be created', async () => {
     await expect(open({}, '/proc/ironfleet/data')).rejects.toThrow(
       'Cannot keep data in /proc/iron',
     );

@@ -1,9 +1,9 @@
 /**
  * # The data folder of a server
  *
- * What `data=DIR` means: the server keeps in this folder what it must remember, and starts again by
- * the same command, any number of times. A folder that is not this server's is refused, and so is one
- * without the latest data that the server has had: it would have forgotten what it promised.
+ * With `data=DIR`, a server keeps its durable state in that folder and can be restarted with the same command. It
+ * rejects a folder that belongs to another server, or that lacks its latest data, since it would have forgotten its
+ * promises.
  */
 import { randomUUID } from 'node:crypto';
 import { existsSync, readdirSync, statSync } from 'node:fs';
@@ -14,7 +14,7 @@ import { TransientUsageError, UsageError } from '../commandLine/usageError.ts';
 import type { DurableHost } from '../framework/durable.ts';
 import type { HostNetwork } from '../framework/hostRunner.ts';
 import type { Host } from '../framework/io.ts';
-import { DataNote } from './dataNote.ts';
+import { DataMarker } from './dataMarker.ts';
 import { DurableNetwork, type WriteTrace } from './durableNetwork.ts';
 import { DurableStore } from './durableStore.ts';
 import { FolderLock, LockedNetwork } from './folderLock.ts';
@@ -31,10 +31,10 @@ export interface DataSettings {
 export class DataFolder {
   readonly store: DurableStore;
   readonly peers: PeerStores;
-  /** Why it could not be noted beside the private key that the server has data, if so. */
-  unnoted: string | undefined;
+  /** The error, if the marker could not be written next to the private key. */
+  markerError: string | undefined;
   readonly #path: string;
-  readonly #note: DataNote;
+  readonly #marker: DataMarker;
   readonly #lock: FolderLock;
   #network: DurableNetwork | undefined;
 
@@ -42,20 +42,19 @@ export class DataFolder {
     store: DurableStore,
     peers: PeerStores,
     path: string,
-    note: DataNote,
+    marker: DataMarker,
     lock: FolderLock,
   ) {
     this.store = store;
     this.peers = peers;
     this.#path = path;
-    this.#note = note;
+    this.#marker = marker;
     this.#lock = lock;
   }
 
   /**
-   * Throws a {@link UsageError} that says why the folder cannot be used, and what to do; and the reason of
-   * `signal` if that is aborted while another process may still use the folder. `calls` flush in place of the
-   * system's.
+   * Locks and opens the folder. Throws a {@link UsageError} with advice if it is unusable, or the reason of `signal` if
+   * that aborts while waiting for the lock. `calls` overrides the system's flush calls.
    */
   static async open(
     { folder, keyFile }: DataSettings,
@@ -65,25 +64,22 @@ export class DataFolder {
     calls?: FlushCalls,
   ): Promise<DataFolder> {
     const path = resolve(folder);
-    prepare(path);
+    ensureFolder(path);
     const lock = await FolderLock.take(path, warn, { signal });
     try {
-      const note = new DataNote(keyFile);
+      const marker = new DataMarker(keyFile);
       const disk = new NodeDisk(path, { beforeChange: () => lock.require(), warn, calls });
       const store = DurableStore.open(disk, identity, randomUUID());
-      note.requireLatest(store, path);
+      marker.requireLatest(store, path);
       const peers = new PeerStores(disk, identity.host, store);
-      return new DataFolder(store, peers, path, note, lock);
+      return new DataFolder(store, peers, path, marker, lock);
     } catch (error) {
       lock.release();
       throw error;
     }
   }
 
-  /**
-   * Gives the host what it had, and the network that it is to be run on. `print` is told how far it
-   * is, if that takes long.
-   */
+  /** Restores the host's state, and returns the network to run it on. Prints progress if recovery is slow. */
   recover(
     host: Host,
     network: HostNetwork,
@@ -91,44 +87,44 @@ export class DataFolder {
     trace?: WriteTrace,
   ): HostNetwork {
     if (!isDurable(host)) throw new TypeError('A server with data needs a durable host');
-    const began = performance.now();
-    let told = began;
+    const startedAt = performance.now();
+    let lastReportAt = startedAt;
     let count = 0;
     if (this.store.isNew) this.peers.begin();
     this.store.recover(host, (read) => {
       count = read;
-      // Nothing else runs meanwhile that could renew it.
+      // Recovery blocks the event loop, so the timer cannot renew the lease.
       this.#lock.require();
       const now = performance.now();
-      if (now - told < PROGRESS_MS) return;
-      told = now;
-      print(`Reading the data in ${this.#path}: ${read} pieces and batches so far`);
+      if (now - lastReportAt < PROGRESS_MS) return;
+      lastReportAt = now;
+      print(`Reading the data in ${this.#path}: ${read} chunks and batches so far`);
     });
-    const seconds = ((performance.now() - began) / 1000).toFixed(1);
+    const seconds = ((performance.now() - startedAt) / 1000).toFixed(1);
     print(
       this.store.isNew
         ? `Keeping data in ${this.#path}, from now on`
-        : `Recovered the data in ${this.#path}: ${count} pieces and batches in ${seconds} s`,
+        : `Recovered the data in ${this.#path}: ${count} chunks and batches in ${seconds} s`,
     );
-    this.#noteDown();
+    this.#writeMarker();
     const durable = new DurableNetwork(
       new LockedNetwork(network, this.#lock),
       host,
       this.store,
       trace,
     );
-    // The host takes a turn, and fails at the end of it.
+    // Wake the host, which then fails at the end of its turn.
     this.#lock.onLost = () => durable.onWaiting();
     this.#network = durable;
     return durable;
   }
 
-  /** Serves a process on this machine that has connected to this one by way of the folder. */
+  /** Handles local connections to the socket in the folder. */
   set onConnection(serve: (socket: Socket) => void) {
     this.#lock.onConnection = serve;
   }
 
-  /** How much it takes of the disk; nothing if that cannot be told, which does not keep the server from serving. */
+  /** The folder's size on disk, or `undefined` if it cannot be read, which is not fatal. */
   get bytes(): number | undefined {
     try {
       const files = readdirSync(this.#path).map((name) => join(this.#path, name));
@@ -141,12 +137,12 @@ export class DataFolder {
     }
   }
 
-  #noteDown(): void {
+  #writeMarker(): void {
     try {
-      this.#note.write(this.store, this.#path);
+      this.#marker.write(this.store, this.#path);
       this.peers.admit();
     } catch (error) {
-      this.unnoted = error instanceof Error ? error.message : String(error);
+      this.markerError = error instanceof Error ? error.message : String(error);
     }
   }
 
@@ -161,14 +157,14 @@ export class DataFolder {
 }
 
 /**
- * Throws a {@link TransientUsageError} if the folder cannot be used, or is empty though the server has data: its disk may
- * not be mounted yet. Makes no folder in the place of that disk.
+ * Throws a {@link TransientUsageError} if the folder is unusable, or is empty although the server has had data: its
+ * disk may not be mounted yet. In that case the folder is not created.
  */
 export function requireFolder({ folder, keyFile }: DataSettings): void {
   const path = resolve(folder);
-  if (existsSync(path)) prepare(path);
-  if (manifestIn(path) === undefined) new DataNote(keyFile).requireSome(path);
-  prepare(path);
+  if (existsSync(path)) ensureFolder(path);
+  if (manifestIn(path) === undefined) new DataMarker(keyFile).requireAbsent(path);
+  ensureFolder(path);
 }
 
 /** The manifest of the store in a folder, if there is one. Throws a {@link UsageError} if it cannot be used. */
@@ -177,16 +173,15 @@ export const manifestIn = (folder: string): Manifest | undefined =>
 
 const isDurable = (host: Host): host is DurableHost => 'recordOf' in host && 'redo' in host;
 
-/** How often progress is told, in milliseconds. */
+/** The interval between progress messages. */
 const PROGRESS_MS = 1000;
 
-/** What only its owner may use. A folder that is there already keeps its permissions. */
-const PRIVATE = 0o700;
+/** The mode of a new folder. An existing folder keeps its permissions. */
+const OWNER_ONLY = 0o700;
 
-/** Makes the folder if it is missing. */
-function prepare(path: string): void {
+function ensureFolder(path: string): void {
   try {
-    makeFolder(path, undefined, PRIVATE);
+    makeFolder(path, undefined, OWNER_ONLY);
   } catch (error) {
     const { message, cause } = error as Error;
     const text = `Cannot keep data in ${path}: ${message}; give data= a folder that this user may write to`;

@@ -7,7 +7,7 @@ import { DurableStore } from './durableStore.ts';
 
 let flushes: (() => void)[];
 let events: string[];
-let arrived: FakeNetwork;
+let inner: FakeNetwork;
 let network: DurableNetwork;
 let failing: boolean;
 
@@ -22,18 +22,18 @@ beforeEach(() => {
   const store = DurableStore.open(disk, { service: 's', host: 'h', parameters: {} }, 'id');
   const ledger = new Ledger();
   store.recover(ledger);
-  arrived = new FakeNetwork(events);
-  network = new DurableNetwork(arrived, ledger, store);
+  inner = new FakeNetwork(events);
+  network = new DurableNetwork(inner, ledger, store);
   network.onWaiting = () => events.push('woken');
 });
 
-/** Without bytes a packet leaves no record. */
+/** An empty packet needs no record. */
 const arrive = (...packets: readonly string[]): void => {
-  for (const text of packets) arrived.packets.push({ src: 'a', bytes: Buffer.from(text) });
+  for (const text of packets) inner.packets.push({ src: 'a', bytes: Buffer.from(text) });
 };
 
 describe('the network of a durable host', () => {
-  test('gives a packet when its record is on disk, and wakes the host', () => {
+  test('delivers a packet once its record is on disk, and wakes the host', () => {
     arrive('x', 'y');
     expect(network.waiting).toBe(0);
     network.flush();
@@ -44,26 +44,26 @@ describe('the network of a durable host', () => {
     expect(Buffer.from(network.receive()?.bytes ?? []).toString()).toBe('x');
   });
 
-  test('leaves packets that need no disk where their senders can be held up', () => {
+  test('leaves packets without records in the network, for back-pressure', () => {
     arrive('x', '', '', '');
     expect(network.waiting).toBe(1);
-    expect(arrived.packets).toHaveLength(2);
+    expect(inner.packets).toHaveLength(2);
     network.receive();
     expect(network.waiting).toBe(1);
-    expect(arrived.packets).toHaveLength(1);
+    expect(inner.packets).toHaveLength(1);
   });
 
-  test('has the network send messages in pieces', () => {
+  test('delegates chunked sends', () => {
     const sent: string[] = [];
     const sendInPieces = (dst: string) => sent.push(dst);
-    Object.assign(arrived, { sendInPieces });
+    Object.assign(inner, { sendInPieces });
     network.sendInPieces('b', () => {
-      throw new Error('only the network asks for the pieces');
+      throw new Error('only the inner network may read the chunks');
     });
     expect(sent).toEqual(['b']);
   });
 
-  test('sends nothing more when a flush has failed', () => {
+  test('stops sending after a failed flush', () => {
     arrive('x');
     expect(network.waiting).toBe(0);
     network.flush();

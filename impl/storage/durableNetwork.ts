@@ -1,8 +1,8 @@
 /**
  * # The network of a durable host
  *
- * What the runner of a durable host takes for the network: packets come once what the host must
- * remember of them is on disk. Between the host's turns it writes whole states, in small pieces.
+ * Wraps the network so that a packet is delivered only once its record is on disk. Between the host's turns, it writes
+ * snapshots in small chunks.
  */
 import type { EndPoint } from '../../spec/framework/environment.ts';
 import { sendChunked } from '../framework/chunkedTransfer.ts';
@@ -10,19 +10,16 @@ import type { DurableHost } from '../framework/durable.ts';
 import type { HostNetwork } from '../framework/hostRunner.ts';
 import type { ChunkedMessage, ReceivedPacket } from '../framework/io.ts';
 import type { DurableStore } from './durableStore.ts';
-import { WriteAhead } from './writeAhead.ts';
+import { WriteAheadQueue } from './writeAhead.ts';
 
-/** How much of a whole state is written at once. */
-const PIECES_BYTES = 256 * 1024;
+/** How much of a snapshot is written at a time. */
+const SNAPSHOT_WRITE_BYTES = 256 * 1024;
 
-/**
- * After each flush of a whole state the disk is left to the records for this many times as long as
- * the flush took, but not for longer than that, in milliseconds.
- */
-const PAUSE = 2;
-const LONGEST_PAUSE = 100;
+/** After each snapshot flush, the disk is left to the log for this multiple of the flush time, up to a maximum. */
+const PAUSE_FACTOR = 2;
+const MAX_PAUSE_MS = 100;
 
-/** What records the steps of the host. */
+/** Records log writes in the host's trace. */
 export interface WriteTrace {
   noteWrite(batch: number, packets: readonly ReceivedPacket[]): void;
 }
@@ -30,18 +27,17 @@ export interface WriteTrace {
 export class DurableNetwork implements HostNetwork {
   readonly #network: HostNetwork;
   readonly #store: DurableStore;
-  readonly #queue: WriteAhead;
+  readonly #queue: WriteAheadQueue;
   #failure: Error | undefined;
-  /** When pieces of a whole state were last written, and when the next will be. */
-  #wrotePieces = 0;
+  #lastSnapshotWriteAt = 0;
   #timer: NodeJS.Timeout | undefined;
   onWaiting: () => void = () => {};
 
-  /** `trace` is told which packets' records are about to be written, and as which batch. */
+  /** `trace` is notified before each batch is written, with its number and packets. */
   constructor(network: HostNetwork, host: DurableHost, store: DurableStore, trace?: WriteTrace) {
     this.#network = network;
     this.#store = store;
-    this.#queue = new WriteAhead(host, store);
+    this.#queue = new WriteAheadQueue(host, store);
     if (trace !== undefined) {
       this.#queue.onWrite = (packets) => trace.noteWrite(store.position + 1, packets);
     }
@@ -52,18 +48,18 @@ export class DurableNetwork implements HostNetwork {
       this.onWaiting();
     };
     store.onWork = () => {
-      const pause = PAUSE * (performance.now() - this.#wrotePieces);
-      this.#writeLater(Math.min(pause, LONGEST_PAUSE));
+      const pause = PAUSE_FACTOR * (performance.now() - this.#lastSnapshotWriteAt);
+      this.#scheduleSnapshotWrite(Math.min(pause, MAX_PAUSE_MS));
     };
   }
 
   /**
-   * How many packets the host may receive; some, if any has arrived that need not wait. Throws if the
-   * disk has failed: then the host takes no further step, and nothing more is sent.
+   * The number of packets ready for the host: positive if any arrived packet need not wait. Throws if the disk has
+   * failed, so that the host takes no further step and sends no more.
    */
   get waiting(): number {
     if (this.#failure !== undefined) throw this.#failure;
-    this.#take();
+    this.#fillQueue();
     return this.#queue.ready;
   }
 
@@ -82,35 +78,35 @@ export class DurableNetwork implements HostNetwork {
   flush(): void {
     if (this.#failure !== undefined) throw this.#failure;
     this.#network.flush();
-    this.#take(); // What the host has sent itself.
+    this.#fillQueue(); // Pick up packets that the host sent to itself.
     this.#queue.write();
   }
 
-  /** Writes nothing: between two batches the host may find the store quiet. */
+  /** Flushes the network but starts no batch, so that the host can find the store quiet between batches. */
   flushEarly(): void {
     if (this.#failure !== undefined) throw this.#failure;
     this.#network.flush();
   }
 
-  /** Writes nothing more of a whole state. */
+  /** Stops writing the snapshot. */
   close(): void {
     this.#store.onWork = () => {};
     clearTimeout(this.#timer);
   }
 
-  /** Takes packets until the host may receive one. The others stay where their senders are held up. */
-  #take(): void {
+  /** Queues packets until one is ready. The rest stay in the network, which applies back-pressure to their senders. */
+  #fillQueue(): void {
     while (this.#queue.ready === 0 && this.#network.waiting > 0 && !this.#queue.isFull) {
       const packet = this.#network.receive();
       if (packet !== undefined) this.#queue.push(packet);
     }
   }
 
-  #writeLater(pause: number): void {
+  #scheduleSnapshotWrite(pause: number): void {
     clearTimeout(this.#timer);
     this.#timer = setTimeout(() => {
-      this.#wrotePieces = performance.now();
-      if (this.#store.work(PIECES_BYTES)) this.#writeLater(0);
+      this.#lastSnapshotWriteAt = performance.now();
+      if (this.#store.writeSnapshot(SNAPSHOT_WRITE_BYTES)) this.#scheduleSnapshotWrite(0);
     }, pause);
   }
 }

@@ -7,15 +7,15 @@ import { runOnDelayedFlushDisks } from '../../harness/testing/delayedFlushDisk.t
 import { Ledger } from '../../harness/testing/ledger.ts';
 import { DAMAGE_NAMES, damaged, IDENTITY, StoreRun } from '../../harness/testing/storeRuns.ts';
 import { UsageError } from '../commandLine/usageError.ts';
-import { type Disk, takeNow } from './disk.ts';
+import { type Disk, runStepsSync } from './disk.ts';
 import { DurableStore } from './durableStore.ts';
 import { type Manifest, readManifest, writeManifest } from './manifest.ts';
 import { NodeDisk } from './nodeDisk.ts';
 
 const SEEDS = Array.from({ length: 50 }, (_, index) => index + 1);
 
-describe('a store', () => {
-  test('keeps through power cuts, kills and failures what the host was based on', () => {
+describe('a durable store', () => {
+  test('keeps every record that the host acted on, through power cuts, kills and disk errors', () => {
     for (const seed of SEEDS) {
       const run = new StoreRun(seed);
       run.failures = 0.02;
@@ -25,44 +25,44 @@ describe('a store', () => {
     }
   });
 
-  test('goes on when a flush of the system ends, and not before', () => {
+  test('proceeds only after the system has completed a flush', () => {
     for (const seed of SEEDS) expect(() => runOnDelayedFlushDisks(seed)).not.toThrow();
   });
 
-  test.each(DAMAGE_NAMES)('is refused or repaired with a file %s', (damage) => {
-    let refused = 0;
+  test.each(DAMAGE_NAMES)('is rejected or repaired with a file %s', (damage) => {
+    let rejected = 0;
     for (const seed of SEEDS) {
       const run = new StoreRun(seed);
       run.runRandomly();
       run.idle();
-      if (!run.opensWith(damaged(run, run.disk.files, damage))) refused++;
+      if (!run.opensWith(damaged(run, run.disk.files, damage))) rejected++;
     }
-    expect(refused).toBeGreaterThan(0);
-    expect(refused).toBeLessThan(SEEDS.length);
+    expect(rejected).toBeGreaterThan(0);
+    expect(rejected).toBeLessThan(SEEDS.length);
   });
 
-  test('forgets one batch at most if the power goes and a file is damaged, too', () => {
+  test('loses at most one batch if a power cut coincides with a damaged file', () => {
     for (const seed of SEEDS) {
       const run = new StoreRun(seed);
       run.runRandomly();
       const files = run.disk.afterPowerCut(run.random);
       const damage = run.random.pick(['cut off', 'with a flipped bit'] as const);
-      // A record of the host's own may have been flushed together with the batch.
+      // A record written directly by the host may have been flushed together with the batch.
       run.opensWith(damaged(run, files, damage), run.longestBatch + 1);
     }
   });
 
-  test('is refused if a later release has written it', () => {
+  test('is rejected if a later release wrote it', () => {
     const disk = new SimulatedDisk();
     DurableStore.open(disk, IDENTITY, 'id').recover(new Ledger());
     const manifest = readManifest(disk) as Manifest;
-    takeNow(writeManifest(disk, { ...manifest, format: 5 }));
-    expect(recovered(disk)).toMatch(
+    runStepsSync(writeManifest(disk, { ...manifest, format: 5 }));
+    expect(tryRecover(disk)).toMatch(
       /has format 5, and this release reads 1 to 4; start the server/,
     );
   });
 
-  test('does not blame the release for a record that needs one that was not written', () => {
+  test('reports a missing record as an inconsistency, not as a version mismatch', () => {
     const disk = new SimulatedDisk();
     const store = DurableStore.open(disk, IDENTITY, 'id');
     store.recover(new Ledger());
@@ -77,7 +77,7 @@ describe('a store', () => {
     );
   });
 
-  test('is the same in files of the system', () => {
+  test('recovers identically on the real and the simulated disk', () => {
     const folder = mkdtempSync(join(tmpdir(), 'store-'));
     for (const seed of SEEDS.slice(0, 15)) {
       const run = new StoreRun(seed);
@@ -86,17 +86,17 @@ describe('a store', () => {
       const path = join(folder, `${seed}`);
       mkdirSync(path);
       for (const [name, bytes] of files) writeFileSync(join(path, name), bytes);
-      const expected = recovered(new SimulatedDisk({}, files));
-      expect(recovered(new NodeDisk(path))).toEqual(expected);
-      // It was refused before anything was changed, or is the same once more.
-      expect(recovered(new NodeDisk(path))).toEqual(expected);
+      const expected = tryRecover(new SimulatedDisk({}, files));
+      expect(tryRecover(new NodeDisk(path))).toEqual(expected);
+      // Recovery is idempotent, and does not modify a store that it rejects.
+      expect(tryRecover(new NodeDisk(path))).toEqual(expected);
     }
     rmSync(folder, { recursive: true });
   });
 });
 
-/** What a host is given, or why the store is refused. */
-function recovered(disk: Disk): readonly string[] | string {
+/** Returns the recovered records, or the reason why the store is rejected. */
+function tryRecover(disk: Disk): readonly string[] | string {
   const ledger = new Ledger();
   try {
     const store = DurableStore.open(disk, IDENTITY, 'id');

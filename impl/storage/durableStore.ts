@@ -1,22 +1,22 @@
 /**
- * # The store of a host
+ * # The durable store of a host
  *
- * A host's {@link Storage} on a disk: logs of records, and now and then a whole state that takes the
- * place of the records before it. Opened anew after each start; `recover` gives the host what it had.
+ * Implements a host's {@link Storage} on a disk: write-ahead logs, and periodic snapshots that replace the records
+ * before them. It is opened at each start, and `recover` restores the host's state.
  *
- * Everything that goes wrong with the disk is final: the store writes nothing more, and its user
- * is told once by `onFailure`, or by what `write` throws.
+ * Any disk error is fatal. The store stops writing and reports the error once, through `onFailure` or as an exception
+ * from `write`.
  */
 
 import { crc32 } from 'node:zlib';
 import type { DurableHost, RecordParts, SnapshotChunk, Storage } from '../framework/durable.ts';
-import { type Disk, type DiskFile, type Steps, take, takeNow } from './disk.ts';
-import { entryInParts } from './entries.ts';
+import { type Disk, type DiskFile, type DiskSteps, runSteps, runStepsSync } from './disk.ts';
+import { encodeEntry } from './entries.ts';
 import { firstLineOf, LogWriter, NEW_LOG } from './log.ts';
 import {
   type Manifest,
   requireSameIdentity,
-  type SavedState,
+  type SavedSnapshot,
   type StoreIdentity,
   VERSIONED_FORMAT,
   writeManifest,
@@ -26,28 +26,28 @@ import {
   type LogReplay,
   openManifest,
   recoverHost,
-  stateFile,
+  snapshotFile,
   storeFiles,
 } from './recovery.ts';
 
-export interface StoreOptions {
-  /** A whole state is due when the records since the latest take this many bytes. */
+export interface DurableStoreOptions {
+  /** A snapshot is due when the records since the last one reach this size. */
   readonly longLogBytes: number;
 }
 
-const DEFAULT_OPTIONS: StoreOptions = { longLogBytes: 64 * 1024 * 1024 };
+const DEFAULT_OPTIONS: DurableStoreOptions = { longLogBytes: 64 * 1024 * 1024 };
 
-/** So many logs are a reason for a whole state as well: each start begins one. */
-const MANY_LOGS = 100;
+/** A snapshot is also due beyond this number of logs. Each start adds one. */
+const MAX_LOGS = 100;
 
-/** How many starts the manifest lists. A client that has missed more takes the data for a copy. */
+/** How many starts the manifest lists. A client that has missed more assumes that the data is a copy. */
 const MAX_STARTS = 32;
 
-/** A whole state on its way to the disk. */
-interface Saving {
-  readonly writer: StateWriter;
+/** A snapshot that is being written. */
+interface PendingSnapshot {
+  readonly writer: SnapshotWriter;
   readonly number: number;
-  /** The last batch before it. */
+  /** The last batch that it covers. */
   readonly after: number;
   /** The log of the batches after it. */
   readonly log: number;
@@ -56,34 +56,38 @@ interface Saving {
 
 export class DurableStore implements Storage {
   readonly #disk: Disk;
-  readonly #options: StoreOptions;
-  /** Whether nothing was ever stored: the host begins as a new one does. */
+  readonly #options: DurableStoreOptions;
+  /** True if the disk had no store, so that the host starts in its initial state. */
   readonly isNew: boolean;
   #manifest: Manifest;
   #log: LogWriter | undefined;
-  /** The log after this one. It is made in advance, so that a whole state can begin at once. */
+  /** The next log, created in advance so that a snapshot can start immediately. */
   #nextLog: LogWriter | undefined;
-  #saving: Saving | undefined;
-  /** Whether a whole state is taking the place of the one before. */
+  #pendingSnapshot: PendingSnapshot | undefined;
+  /** True while a new snapshot is replacing the previous one. */
   #isReplacing = false;
-  #lastState = 0;
-  /** That of the last batch. */
-  #number = 0;
+  #lastSnapshot = 0;
+  #lastBatch = 0;
   #flushed = 0;
-  /** Up to where an entry tells what is on disk. */
-  #told = 0;
-  /** The size of the logs since the latest whole state, but for the last one. */
+  /** The highest batch that a log entry marks as flushed. */
+  #markedFlushed = 0;
+  /** The size of the logs since the latest snapshot, excluding the current log. */
   #bytesBefore = 0;
-  /** From this size on the logs are long. */
-  #longBytes = 0;
+  /** The total log size at which a snapshot is due. */
+  #snapshotThresholdBytes = 0;
   #failure: Error | undefined;
-  /** Told by who writes batches. */
+  /** Maintained by the writer of batches. */
   isQuiet = true;
-  /** Called when there is work again: a whole state to be written. */
+  /** Called when there is snapshot data to write. */
   onWork: () => void = () => {};
   onFailure: (error: Error) => void = () => {};
 
-  private constructor(disk: Disk, manifest: Manifest, isNew: boolean, options: StoreOptions) {
+  private constructor(
+    disk: Disk,
+    manifest: Manifest,
+    isNew: boolean,
+    options: DurableStoreOptions,
+  ) {
     this.#disk = disk;
     this.#manifest = manifest;
     this.isNew = isNew;
@@ -91,26 +95,26 @@ export class DurableStore implements Storage {
   }
 
   /**
-   * Opens the store of this host, or makes one, which is then given the id `newId`, where the disk is
-   * empty. Throws a {@link UsageError} if it is another's or cannot be used.
+   * Opens this host's store, or creates one with the id `newId` if the disk is empty. Throws a {@link UsageError} if
+   * the store belongs to another host or is unusable.
    */
   static open(
     disk: Disk,
     identity: StoreIdentity,
     newId: string,
-    options: Partial<StoreOptions> = {},
+    options: Partial<DurableStoreOptions> = {},
   ): DurableStore {
-    const found = openManifest(disk);
-    if (found !== undefined) requireSameIdentity(found, identity);
-    const format = Math.max(found?.format ?? 1, identity.format ?? 1);
-    const manifest = { id: newId, logs: [], ...found, ...identity, format };
-    return new DurableStore(disk, manifest, found === undefined, {
+    const existing = openManifest(disk);
+    if (existing !== undefined) requireSameIdentity(existing, identity);
+    const format = Math.max(existing?.format ?? 1, identity.format ?? 1);
+    const manifest = { id: newId, logs: [], ...existing, ...identity, format };
+    return new DurableStore(disk, manifest, existing === undefined, {
       ...DEFAULT_OPTIONS,
       ...options,
     });
   }
 
-  /** Tells this store from every other. */
+  /** The store's unique id. */
   get id(): string {
     return this.#manifest.id;
   }
@@ -120,25 +124,22 @@ export class DurableStore implements Storage {
     return Math.max(0, ...this.#manifest.logs);
   }
 
-  /**
-   * The number of the last batch. After a crash, a recovered store tells by it which batches were
-   * kept: all up to this number.
-   */
+  /** The number of the last batch. After recovery, exactly the batches up to this number have survived. */
   get position(): number {
-    return this.#number;
+    return this.#lastBatch;
   }
 
-  /** The number of the last batch whose records the latest whole state has taken the place of. */
+  /** The number of the last batch that the latest snapshot covers. */
   get savedUpTo(): number {
     return this.#manifest.state?.after ?? 0;
   }
 
   /**
-   * Gives the host what it had, and makes the store ready to be written. `progress` is told how many
-   * pieces and batches have been read. Throws a {@link UsageError} where the store is damaged.
+   * Restores the host's state and prepares the store for writing. Calls `progress` with the number of chunks and
+   * batches read so far. Throws a {@link UsageError} if the store is damaged.
    */
   recover(host: DurableHost, progress: (read: number) => void = () => {}): void {
-    this.#begin(recoverHost(this.#disk, this.#manifest, host, progress));
+    this.#startNewLog(recoverHost(this.#disk, this.#manifest, host, progress));
     if (!this.isNew) host.restarted();
   }
 
@@ -154,34 +155,31 @@ export class DurableStore implements Storage {
     return this.#manifest.requestsVersion ?? 1;
   }
 
-  /** Raises that version on disk; says whether it has. It does not while the manifest is being replaced. */
+  /** Raises `requestsVersion` on disk. Returns false on failure, or while the manifest is being replaced. */
   requireRequests(requestsVersion: number): boolean {
     if (this.#isReplacing || this.#failure !== undefined) return false;
     const format = Math.max(this.#manifest.format, VERSIONED_FORMAT);
     this.#attempt(() =>
-      takeNow(this.#replaceManifest({ ...this.#manifest, format, requestsVersion })),
+      runStepsSync(this.#replaceManifest({ ...this.#manifest, format, requestsVersion })),
     );
     return this.#failure === undefined;
   }
 
-  /**
-   * Begins a new log. What may not have been on disk yet is written again: from now on the host
-   * builds on it.
-   */
-  #begin(replay: LogReplay): void {
+  /** Starts a new log. Batches that may not be durable yet are rewritten, because the host now depends on them. */
+  #startNewLog(replay: LogReplay): void {
     const disk = this.#disk;
     const { id, state } = this.#manifest;
-    const named = filesOf(this.#manifest);
-    const unnamed = storeFiles(disk).filter((name) => !named.includes(name));
+    const listed = filesOf(this.#manifest);
+    const unlisted = storeFiles(disk).filter((name) => !listed.includes(name));
     const { lastLog } = this;
-    // The manifest that was read must last before what it does not name is removed.
+    // The manifest must be durable before files that it does not list are removed.
     disk.names.flushNow();
-    for (const name of unnamed) disk.remove(name);
+    for (const name of unlisted) disk.remove(name);
 
-    this.#number = replay.last;
+    this.#lastBatch = replay.last;
     this.#flushed = replay.last;
-    this.#lastState = state?.number ?? 0;
-    this.#longBytes = Math.max(this.#options.longLogBytes, this.#stateBytes());
+    this.#lastSnapshot = state?.number ?? 0;
+    this.#snapshotThresholdBytes = Math.max(this.#options.longLogBytes, this.#snapshotBytes());
     this.#bytesBefore = this.#bytesOf(replay.logs);
     const log = new LogWriter(disk, id, lastLog + 1);
     log.append(NEW_LOG, replay.flushed, []);
@@ -193,21 +191,21 @@ export class DurableStore implements Storage {
         hasPart,
       );
     }
-    log.takeTurns();
+    log.switchFiles();
     log.append(NEW_LOG, replay.last, []);
     const next = new LogWriter(disk, id, lastLog + 2);
     for (const file of [...log.files, ...next.files]) file.flushNow();
     this.#log = log;
     this.#nextLog = next;
     const logs = [...replay.logs, log.number, next.number];
-    takeNow(this.#replaceManifest({ ...this.#manifest, logs }));
-    log.append(replay.last, replay.last, []); // From now on it is in use.
-    this.#told = replay.last;
+    runStepsSync(this.#replaceManifest({ ...this.#manifest, logs }));
+    log.append(replay.last, replay.last, []); // Marks the log as in use.
+    this.#markedFlushed = replay.last;
   }
 
   /**
-   * Writes a batch of records and flushes it. Calls `done` when it is on disk, and never if that
-   * fails. The one before must be done. If it `hasPart`, the last of the records is a part of a long one.
+   * Writes and flushes a batch of records. Calls `done` when it is on disk, and never on failure. The previous batch
+   * must be done. With `hasPart`, the last record is a part of a long record.
    */
   append(records: readonly RecordParts[], done: () => void, hasPart?: boolean): void {
     if (this.#failure !== undefined) return;
@@ -216,7 +214,7 @@ export class DurableStore implements Storage {
     this.#current.file.flush((error) => {
       if (error !== undefined) this.#fail(error);
       if (this.#failure !== undefined) return;
-      this.#haveFlushed(number);
+      this.#onFlushed(number);
       done();
     });
   }
@@ -229,85 +227,84 @@ export class DurableStore implements Storage {
       this.#fail(error);
     }
     if (this.#failure !== undefined) throw this.#failure;
-    this.#haveFlushed(this.#number);
-    this.rest();
+    this.#onFlushed(this.#lastBatch);
+    this.markFlushed();
   }
 
-  /** No batch follows for now: what the last flush brought to disk is told by an entry of its own. */
-  rest(): void {
-    if (this.#told === this.#flushed || this.#flushed < this.#number) return;
-    this.#attempt(() => this.#current.append(this.#number, this.#flushed, []));
-    this.#told = this.#flushed;
+  /** Appends an empty entry that marks the last batch as flushed. Call it when no further batch is waiting. */
+  markFlushed(): void {
+    if (this.#markedFlushed === this.#flushed || this.#flushed < this.#lastBatch) return;
+    this.#attempt(() => this.#current.append(this.#lastBatch, this.#flushed, []));
+    this.#markedFlushed = this.#flushed;
   }
 
   get isLong(): boolean {
-    if (this.#saving !== undefined || this.#isReplacing) return false;
+    if (this.#pendingSnapshot !== undefined || this.#isReplacing) return false;
     const { state, parameters } = this.#manifest;
-    // What a service begins with is in no record.
+    // A state restored from a backup is not in any record, so it needs a snapshot.
     if (state === undefined && parameters['restored'] !== undefined) return true;
     return (
-      this.#bytesBefore + this.#current.bytes >= this.#longBytes
-      || this.#manifest.logs.length > MANY_LOGS
+      this.#bytesBefore + this.#current.bytes >= this.#snapshotThresholdBytes
+      || this.#manifest.logs.length > MAX_LOGS
     );
   }
 
-  save(pieces: Iterator<SnapshotChunk>, done: () => void = () => {}): void {
-    if (!this.isQuiet)
-      throw new Error('A whole state can be saved only while the storage is quiet');
+  save(chunks: Iterator<SnapshotChunk>, done: () => void = () => {}): void {
+    if (!this.isQuiet) throw new Error('A snapshot can be saved only while the storage is quiet');
     this.#attempt(() => {
-      this.#saving?.writer.abandon();
-      this.#saving = undefined;
+      this.#pendingSnapshot?.writer.abandon();
+      this.#pendingSnapshot = undefined;
       if (this.#nextLog !== undefined) {
         this.#current.close();
         this.#bytesBefore += this.#current.bytes;
         this.#log = this.#nextLog;
         this.#nextLog = undefined;
       }
-      const number = ++this.#lastState;
-      const after = this.#number;
-      const writer = new StateWriter(this.#disk, this.#manifest.id, { number, after }, pieces);
-      this.#saving = { writer, number, after, log: this.#current.number, done };
+      const number = ++this.#lastSnapshot;
+      const after = this.#lastBatch;
+      const writer = new SnapshotWriter(this.#disk, this.#manifest.id, { number, after }, chunks);
+      this.#pendingSnapshot = { writer, number, after, log: this.#current.number, done };
       this.onWork();
     });
   }
 
   /**
-   * Writes pieces of a whole state that is being saved, of about `bytes` bytes. Says whether there is
-   * more to write at once; if not, `onWork` is called when there is.
+   * Writes about `bytes` bytes of the pending snapshot. Returns true if more can be written immediately; otherwise
+   * `onWork` is called when it can.
    */
-  work(bytes: number): boolean {
-    const saving = this.#saving;
-    if (saving === undefined || this.#failure !== undefined) return false;
+  writeSnapshot(bytes: number): boolean {
+    const snapshot = this.#pendingSnapshot;
+    if (snapshot === undefined || this.#failure !== undefined) return false;
     let hasMore = false;
     this.#attempt(() => {
-      hasMore = saving.writer.write(bytes, (error) => {
+      hasMore = snapshot.writer.write(bytes, (error) => {
         if (error !== undefined) this.#fail(error);
         if (this.#failure !== undefined) return;
-        if (saving.writer.isComplete) this.#complete(saving);
+        if (snapshot.writer.isComplete) this.#complete(snapshot);
         else this.onWork();
       });
     });
     return hasMore;
   }
 
-  /** The whole state is on disk: it takes the place of the one before, and of its logs. */
-  #complete(saving: Saving): void {
-    // Another may be taking its place still; then this one is the next, unless it is replaced.
+  /** Called when a snapshot is on disk. It replaces the previous snapshot and its logs. */
+  #complete(snapshot: PendingSnapshot): void {
+    // If another snapshot is still being installed, this one follows, unless a newer one supersedes it.
     if (this.#isReplacing) return;
     this.#isReplacing = true;
-    this.#saving = undefined;
-    take(this.#putInPlace(saving), (error) => {
+    this.#pendingSnapshot = undefined;
+    runSteps(this.#installSnapshot(snapshot), (error) => {
       this.#isReplacing = false;
       if (error !== undefined) this.#fail(error);
       if (this.#failure !== undefined) return;
-      saving.done();
-      if (this.#saving?.writer.isComplete) this.#complete(this.#saving);
+      snapshot.done();
+      if (this.#pendingSnapshot?.writer.isComplete) this.#complete(this.#pendingSnapshot);
     });
   }
 
-  *#putInPlace({ writer, number, after, log }: Saving): Steps {
+  *#installSnapshot({ writer, number, after, log }: PendingSnapshot): DiskSteps {
     writer.close();
-    const logs = this.#manifest.logs.filter((one) => one >= log);
+    const logs = this.#manifest.logs.filter((each) => each >= log);
     let next = this.#nextLog;
     if (next === undefined) {
       next = new LogWriter(this.#disk, this.#manifest.id, this.#current.number + 1);
@@ -316,50 +313,50 @@ export class DurableStore implements Storage {
     }
     yield* this.#replaceManifest({ ...this.#manifest, state: { number, after }, logs });
     this.#nextLog = next;
-    this.#bytesBefore = this.#bytesOf(logs.filter((one) => one < this.#current.number));
-    this.#longBytes = Math.max(this.#options.longLogBytes, this.#stateBytes());
+    this.#bytesBefore = this.#bytesOf(logs.filter((each) => each < this.#current.number));
+    this.#snapshotThresholdBytes = Math.max(this.#options.longLogBytes, this.#snapshotBytes());
   }
 
-  #stateBytes(): number {
+  #snapshotBytes(): number {
     const { state } = this.#manifest;
-    return state === undefined ? 0 : this.#disk.size(stateFile(state.number));
+    return state === undefined ? 0 : this.#disk.size(snapshotFile(state.number));
   }
 
   #bytesOf(logs: readonly number[]): number {
     return filesOf({ logs }).reduce((sum, name) => sum + this.#disk.size(name), 0);
   }
 
-  /** Puts another manifest in place, and removes the files that it does not name any more. */
-  *#replaceManifest(manifest: Manifest): Steps {
+  /** Replaces the manifest, and removes the files that it no longer lists. */
+  *#replaceManifest(manifest: Manifest): DiskSteps {
     const { state, logs } = this.#manifest;
     yield* writeManifest(this.#disk, manifest);
     this.#manifest = manifest;
-    const unnamed = filesOf({
+    const unlisted = filesOf({
       state: state?.number === manifest.state?.number ? undefined : state,
       logs: logs.filter((log) => !manifest.logs.includes(log)),
     });
-    if (unnamed.length === 0) return;
-    const present = this.#disk.list();
-    for (const name of unnamed) if (present.includes(name)) this.#disk.remove(name);
+    if (unlisted.length === 0) return;
+    const files = this.#disk.list();
+    for (const name of unlisted) if (files.includes(name)) this.#disk.remove(name);
   }
 
-  /** The number of the batch; nothing if it could not be written. */
+  /** Returns the batch number, or `undefined` if the write failed. */
   #append(records: readonly RecordParts[], hasPart?: boolean): number | undefined {
-    this.#attempt(() => this.#current.append(this.#number + 1, this.#flushed, records, hasPart));
+    this.#attempt(() => this.#current.append(this.#lastBatch + 1, this.#flushed, records, hasPart));
     if (this.#failure !== undefined) return undefined;
-    this.#told = this.#flushed;
-    return ++this.#number;
+    this.#markedFlushed = this.#flushed;
+    return ++this.#lastBatch;
   }
 
-  #haveFlushed(number: number): void {
-    // A record of the host's own may have been flushed meanwhile, and all before it.
+  #onFlushed(number: number): void {
+    // A synchronous `write` may have flushed this batch in the meantime.
     if (number <= this.#flushed) return;
     this.#flushed = number;
-    this.#current.takeTurns();
+    this.#current.switchFiles();
   }
 
   get #current(): LogWriter {
-    if (this.#log === undefined) throw new Error('A store is written after it has been recovered');
+    if (this.#log === undefined) throw new Error('A store must be recovered before it is written');
     return this.#log;
   }
 
@@ -377,13 +374,13 @@ export class DurableStore implements Storage {
     try {
       if (log === undefined || this.#failure !== undefined) return;
       log.file.flushNow();
-      this.#haveFlushed(this.#number);
-      this.rest();
+      this.#onFlushed(this.#lastBatch);
+      this.markFlushed();
       log.file.flushNow();
     } finally {
       log?.close();
       this.#nextLog?.close();
-      this.#saving?.writer.close();
+      this.#pendingSnapshot?.writer.close();
       this.#log = undefined;
     }
   }
@@ -395,27 +392,26 @@ export class DurableStore implements Storage {
   }
 }
 
-/** How much is written before it is flushed: little, so that the logs' flushes need not wait long. */
+/** Snapshot bytes per flush. Kept small, so that log flushes are not delayed for long. */
 const FLUSH_BYTES = 1024 * 1024;
 
-const NOTHING = new Uint8Array(0);
+const EMPTY = new Uint8Array(0);
 
 /**
- * Writing a whole state. The pieces of a whole state go into a file of their own, between the host's steps. An entry
- * without a record ends the file: a state without it is no state.
+ * Writes a snapshot's chunks to a separate file, between the host's steps. An entry without records marks the end;
+ * without it the snapshot is invalid.
  */
-export class StateWriter {
+export class SnapshotWriter {
   readonly #disk: Disk;
   readonly #name: string;
-  readonly #start: number;
-  readonly #pieces: Iterator<SnapshotChunk>;
+  readonly #seed: number;
+  readonly #chunks: Iterator<SnapshotChunk>;
   readonly #file: DiskFile;
   readonly #after: number;
-  /** How many entries have been made, and what is still to be written of the latest. */
+  /** The number of entries encoded, and the unwritten remainder of the current one. */
   #count = 0;
-  #left: Uint8Array[] = [];
-  /** Whether that is the last. */
-  #isEnded = false;
+  #remaining: Uint8Array[] = [];
+  #isLastEntry = false;
   #unflushed = 0;
   #isFlushing = false;
   #isAbandoned = false;
@@ -425,24 +421,24 @@ export class StateWriter {
   constructor(
     disk: Disk,
     id: string,
-    { number, after }: SavedState,
-    pieces: Iterator<SnapshotChunk>,
+    { number, after }: SavedSnapshot,
+    chunks: Iterator<SnapshotChunk>,
   ) {
     this.#disk = disk;
     this.#after = after;
-    this.#name = stateFile(number);
+    this.#name = snapshotFile(number);
     const firstLine = firstLineOf(id, this.#name);
-    this.#start = crc32(firstLine);
-    this.#pieces = pieces;
+    this.#seed = crc32(firstLine);
+    this.#chunks = chunks;
     this.#file = disk.create(this.#name);
     this.#file.append([firstLine]);
   }
 
   /**
-   * Writes pieces of about `bytes` bytes. Says whether there is more to write now; if not, `flushed`
-   * is called when there is, when the state is complete, or with an error.
+   * Writes about `bytes` bytes. Returns true if more can be written now. Otherwise `onFlushed` is called when writing
+   * can continue, when the snapshot is complete, or on error.
    */
-  write(bytes: number, flushed: (error: Error | undefined) => void): boolean {
+  write(bytes: number, onFlushed: (error: Error | undefined) => void): boolean {
     if (this.#isFlushing || this.isComplete) return false;
     const end = this.bytes + bytes;
     while (this.bytes < end && !this.#isWritten) this.#writePart(bytes);
@@ -453,42 +449,42 @@ export class StateWriter {
       this.#isFlushing = false;
       this.#unflushed = 0;
       this.isComplete = isLast;
-      if (error !== undefined || !this.#isAbandoned) flushed(error);
+      if (error !== undefined || !this.#isAbandoned) onFlushed(error);
     });
     return false;
   }
 
   get #isWritten(): boolean {
-    return this.#isEnded && this.#left.length === 0;
+    return this.#isLastEntry && this.#remaining.length === 0;
   }
 
-  /** Writes an entry, or a part of it with at most `most` bytes. */
-  #writePart(most: number): void {
-    if (this.#left.length === 0) this.#left = [...this.#nextEntry()];
-    const [first = NOTHING] = this.#left;
-    const part = first.subarray(0, most);
-    if (part.length < first.length) this.#left[0] = first.subarray(most);
-    else this.#left.shift();
+  /** Writes up to `maxBytes` of the current entry. */
+  #writePart(maxBytes: number): void {
+    if (this.#remaining.length === 0) this.#remaining = [...this.#nextEntry()];
+    const [first = EMPTY] = this.#remaining;
+    const part = first.subarray(0, maxBytes);
+    if (part.length < first.length) this.#remaining[0] = first.subarray(maxBytes);
+    else this.#remaining.shift();
     this.bytes += part.length;
     this.#unflushed += part.length;
     this.#file.append([part]);
   }
 
   #nextEntry(): readonly Uint8Array[] {
-    const { done, value } = this.#pieces.next();
-    this.#isEnded = done === true;
+    const { done, value } = this.#chunks.next();
+    this.#isLastEntry = done === true;
     const records = done ? [] : [value instanceof Uint8Array ? [value] : value];
-    return entryInParts(this.#start, ++this.#count, this.#after, records);
+    return encodeEntry(this.#seed, ++this.#count, this.#after, records);
   }
 
   close(): void {
     this.#file.close();
   }
 
-  /** The state is not needed any more. */
+  /** Cancels the snapshot and deletes its file. */
   abandon(): void {
     this.#isAbandoned = true;
-    this.#pieces.return?.();
+    this.#chunks.return?.();
     this.#file.close();
     this.#disk.remove(this.#name);
   }

@@ -3,13 +3,13 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { afterEach, beforeEach, describe, expect, test } from 'vitest';
-import { FolderLock, type LockOptions } from './folderLock.ts';
+import { FolderLock, type FolderLockOptions } from './folderLock.ts';
 import { readLease, removeLease } from './lease.ts';
 import { DiskError } from './nodeDisk.ts';
 
 const TIMES = { renewalMs: 10, trustedMs: 200, expiryMs: 500 };
 
-/** Renews its lease only when it is about to do something. */
+/** Simulates a suspended process, which renews its lease only on demand. */
 const SUSPENDED = { ...TIMES, renewalMs: 1e6 };
 
 let folder: string;
@@ -24,10 +24,10 @@ afterEach(() => {
   rmSync(folder, { recursive: true });
 });
 
-const take = (options: LockOptions = { times: TIMES }): Promise<FolderLock> =>
+const take = (options: FolderLockOptions = { times: TIMES }): Promise<FolderLock> =>
   FolderLock.take(folder, (line) => warnings.push(line), options);
 
-/** Locks the folder on another machine, whose sockets do not reach here. */
+/** Simulates a lock held on another machine, whose socket is unreachable. */
 async function takeElsewhere(times = TIMES): Promise<FolderLock> {
   const lock = await take({ times });
   for (const name of readdirSync(folder)) {
@@ -37,7 +37,7 @@ async function takeElsewhere(times = TIMES): Promise<FolderLock> {
 }
 
 describe('a folder that another machine has locked', () => {
-  test('is refused as long as the lease there is renewed', async () => {
+  test('cannot be locked while the lease is being renewed', async () => {
     const other = await takeElsewhere();
     await expect(take()).rejects.toThrow(/^Another process on \S+ uses the data folder/);
     await sleep(2 * TIMES.trustedMs);
@@ -46,13 +46,13 @@ describe('a folder that another machine has locked', () => {
     expect(readdirSync(folder)).toEqual([]);
   });
 
-  test('is free when the lease has not been renewed for its time', async () => {
+  test('can be locked once the lease has expired', async () => {
     const lease = JSON.stringify({ machine: 'node7', system: 'another', renewals: 3 });
     writeFileSync(join(folder, 'lease-1'), lease);
-    writeFileSync(join(folder, 'lease-2'), ''); // Killed while it wrote it.
-    const began = performance.now();
+    writeFileSync(join(folder, 'lease-2'), ''); // Its owner was killed while writing it.
+    const startedAt = performance.now();
     const lock = await take();
-    expect(performance.now() - began).toBeGreaterThanOrEqual(TIMES.expiryMs);
+    expect(performance.now() - startedAt).toBeGreaterThanOrEqual(TIMES.expiryMs);
     expect(warnings).toContainEqual(
       `Waiting for up to 0.5 s to see whether a process on node7 still uses ${folder}`,
     );
@@ -60,16 +60,16 @@ describe('a folder that another machine has locked', () => {
     expect(readdirSync(folder)).toEqual([]);
   });
 
-  test('is not waited for by a process that is told to stop', async () => {
+  test('is no longer waited for once the signal aborts', async () => {
     writeFileSync(join(folder, 'lease-1'), '');
-    const stopper = new AbortController();
-    const taking = take({ signal: stopper.signal });
-    stopper.abort('SIGTERM');
-    await expect(taking).rejects.toBe('SIGTERM');
+    const controller = new AbortController();
+    const pending = take({ signal: controller.signal });
+    controller.abort('SIGTERM');
+    await expect(pending).rejects.toBe('SIGTERM');
     expect(readdirSync(folder)).toEqual(['lease-1']);
   });
 
-  test('is lost to one that was suspended for longer, before it does anything else', async () => {
+  test('is lost by a holder suspended past expiry, which notices before it acts', async () => {
     const suspended = await takeElsewhere(SUSPENDED);
     const next = await take();
     expect(() => suspended.require()).toThrow(DiskError);
@@ -80,7 +80,7 @@ describe('a folder that another machine has locked', () => {
     expect(readdirSync(folder)).toEqual([]);
   });
 
-  test('still belongs to one that was suspended while no other came', async () => {
+  test('is kept by a suspended holder if no other process took it', async () => {
     const suspended = await takeElsewhere(SUSPENDED);
     const [name = ''] = readdirSync(folder);
     const lease = readLease(join(folder, name));
@@ -90,7 +90,7 @@ describe('a folder that another machine has locked', () => {
     suspended.release();
   });
 
-  test('still belongs to one that renews its lease in the last moment', () => {
+  test('is kept by a holder that renews just before the lease is removed', () => {
     const path = join(folder, 'lease-1');
     writeFileSync(path, 'renewed');
     expect(removeLease(path, 'expired')).toBe(false);
@@ -99,7 +99,7 @@ describe('a folder that another machine has locked', () => {
     expect(readdirSync(folder)).toEqual([]);
   });
 
-  test('tells its owner that the lease is gone', async () => {
+  test('notifies the holder when the lease is lost', async () => {
     const lock = await take();
     const lost = new Promise<void>((done) => {
       lock.onLost = done;

@@ -1,12 +1,12 @@
 /**
- * # One process for a folder
+ * # Exclusive lock on a folder
  *
- * Each process first listens on a socket in the folder and has a lease there, both of a name that only it
- * has, and then looks for others. So of two that start at once neither overlooks the other.
+ * A process first creates a listening socket and a lease in the folder, both with a unique name, and only then looks
+ * for other holders. So two processes that start concurrently cannot miss each other.
  *
- * The socket answers as long as the process runs. If it refuses, the process was killed, and another can
- * start at once. Sockets do not reach from one machine to another, and some file systems have none: there,
- * the {@link Lease} tells whether the process runs, and to see that it does not takes as long as a lease lasts.
+ * The socket accepts connections as long as its process runs. A refused connection means that the process was killed,
+ * and another can start immediately. Sockets do not work across machines or on some file systems. There the
+ * {@link Lease} shows whether the holder is alive, and detecting a dead one takes until the lease expires.
  */
 import { execFileSync } from 'node:child_process';
 import { randomBytes, randomUUID } from 'node:crypto';
@@ -29,21 +29,21 @@ import { sendChunked } from '../framework/chunkedTransfer.ts';
 import type { HostNetwork } from '../framework/hostRunner.ts';
 import type { ChunkedMessage, ReceivedPacket } from '../framework/io.ts';
 import {
-  expires,
   LEASE_TIMES,
   Lease,
   type LeaseOwner,
   type LeaseTimes,
-  ownerOf,
+  parseOwner,
   readLease,
   removeLease,
+  waitForExpiry,
 } from './lease.ts';
 
 const socketOf = (id: string): string => `lock-${id}`;
 const leaseOf = (id: string): string => `lease-${id}`;
 
-export interface LockOptions {
-  /** Aborted when the lock is not wanted any more; its reason is thrown then. */
+export interface FolderLockOptions {
+  /** Cancels waiting for the lock. Its reason is then thrown. */
   readonly signal?: AbortSignal | undefined;
   readonly times?: LeaseTimes;
 }
@@ -51,7 +51,7 @@ export interface LockOptions {
 export class FolderLock {
   readonly #lease: Lease | undefined;
   readonly #closeSocket: () => void;
-  /** Serves a process that has connected to the socket. Those that only look whether it answers close at once. */
+  /** Handles a connection to the socket. Liveness probes disconnect immediately. */
   onConnection: (socket: Socket) => void = (socket) => socket.destroy();
 
   private constructor(lease: Lease | undefined, closeSocket: () => void) {
@@ -60,13 +60,13 @@ export class FolderLock {
   }
 
   /**
-   * Locks the folder for this process. Throws a {@link UsageError} if another process has locked it. `warn`
-   * is told when that takes long, and what the lock cannot prevent.
+   * Locks the folder for this process. Throws a {@link UsageError} if another process holds the lock. Calls `warn` if
+   * it has to wait, or if the lock offers only partial protection.
    */
   static async take(
     folder: string,
     warn: (line: string) => void,
-    { signal, times = LEASE_TIMES }: LockOptions = {},
+    { signal, times = LEASE_TIMES }: FolderLockOptions = {},
   ): Promise<FolderLock> {
     const id = randomBytes(4).toString('hex');
     const socket = socketOf(id);
@@ -74,18 +74,19 @@ export class FolderLock {
     const me = ownerIn(folder);
     let lock: FolderLock | undefined;
     try {
-      const serve = (asking: Socket) => (lock ? lock.onConnection(asking) : asking.destroy());
+      const serve = (connection: Socket) =>
+        lock ? lock.onConnection(connection) : connection.destroy();
       const server = await sockets.listen(socket, serve).catch(() => undefined);
       const lease = createLease(folder, id, { me, times, warn, isOnlyLock: server === undefined });
       lock = new FolderLock(lease, () => {
         server?.close();
         rmSync(join(folder, socket), { force: true });
       });
-      // Where not even the own socket answers, it means nothing that another refuses.
-      const system = (await sockets.ask(socket)) === 'used' ? me.system : undefined;
-      const search = { folder, sockets, system, times, signal, warn };
-      const others = idsIn(folder).filter((other) => other !== id);
-      await Promise.all(others.map((other) => takeOver(other, search)));
+      // If our own socket does not answer, a refusal from another socket proves nothing.
+      const system = (await sockets.probe(socket)) === 'used' ? me.system : undefined;
+      const context = { folder, sockets, system, times, signal, warn };
+      const others = holderIds(folder).filter((other) => other !== id);
+      await Promise.all(others.map((other) => takeOver(other, context)));
       return lock;
     } catch (error) {
       lock?.release();
@@ -95,12 +96,12 @@ export class FolderLock {
     }
   }
 
-  /** Called when another process may have taken the folder, soon after that. */
+  /** Called soon after another process may have taken over the folder. */
   set onLost(callback: () => void) {
     if (this.#lease !== undefined) this.#lease.onLost = callback;
   }
 
-  /** To be called before anything is done that only the user of the folder may do. Throws if it is another. */
+  /** Throws if the lock may have been lost. Call it before any action that requires the lock. */
   require(): void {
     this.#lease?.require();
   }
@@ -111,7 +112,7 @@ export class FolderLock {
   }
 }
 
-/** Locks the folder as {@link FolderLock.take} does; gives what releases it. */
+/** Like {@link FolderLock.take}, but returns a function that releases the lock. */
 export async function lockFolder(
   folder: string,
   warn: (line: string) => void,
@@ -120,14 +121,14 @@ export async function lockFolder(
   return () => lock.release();
 }
 
-/** A connection with the process that has locked the folder; nothing if none answers on this machine. */
-export async function connectToUser(folder: string): Promise<Socket | undefined> {
-  const ids = idsIn(folder);
+/** Connects to the process that holds the lock. Returns `undefined` if none answers on this machine. */
+export async function connectToHolder(folder: string): Promise<Socket | undefined> {
+  const ids = holderIds(folder);
   const sockets = new FolderSockets(folder, socketOf(ids[0] ?? ''));
   try {
     for (const id of ids) {
-      const answer = await sockets.connect(socketOf(id));
-      if (typeof answer !== 'string') return answer;
+      const result = await sockets.connect(socketOf(id));
+      if (typeof result !== 'string') return result;
     }
     return undefined;
   } finally {
@@ -135,79 +136,79 @@ export async function connectToUser(folder: string): Promise<Socket | undefined>
   }
 }
 
-/** Whether a process has locked the folder. `tell` is told if it takes long to find out. */
+/** Checks whether a process holds the lock. Calls `log` if that requires waiting. */
 export async function isLocked(
   folder: string,
-  tell: (line: string) => void = () => {},
+  log: (line: string) => void = () => {},
 ): Promise<boolean> {
-  const ids = idsIn(folder);
+  const ids = holderIds(folder);
   if (ids.length === 0) return false;
   const sockets = new FolderSockets(folder, socketOf(ids[0] ?? ''));
   const { system } = ownerIn(folder);
   try {
-    const search = { folder, sockets, system, times: LEASE_TIMES, warn: tell };
-    const found = await Promise.all(ids.map((id) => look(id, search)));
-    return found.some(({ objection }) => objection !== undefined);
+    const context = { folder, sockets, system, times: LEASE_TIMES, warn: log };
+    const statuses = await Promise.all(ids.map((id) => checkHolder(id, context)));
+    return statuses.some(({ conflict }) => conflict !== undefined);
   } finally {
     sockets.close();
   }
 }
 
-/** Of all processes that have locked the folder or tried to, and have left something there. */
-const idsIn = (folder: string): readonly string[] => [
+/** Returns the ids of all processes that have a socket or lease in the folder. */
+const holderIds = (folder: string): readonly string[] => [
   ...new Set(readdirSync(folder).flatMap((name) => /^(?:lock|lease)-(.+)$/.exec(name)?.[1] ?? [])),
 ];
 
-interface Search {
+interface ProbeContext {
   readonly folder: string;
   readonly sockets: FolderSockets;
-  /** The running system, if sockets can be relied on there: one that refuses has no process. */
+  /** This system's id, if its sockets are reliable, so that a refused connection implies a dead process. */
   readonly system: string | undefined;
   readonly times: LeaseTimes;
   readonly signal?: AbortSignal | undefined;
   readonly warn: (line: string) => void;
 }
 
-interface Found {
+interface HolderStatus {
   /** Why the folder cannot be used, if another process uses it. */
-  readonly objection?: string;
-  /** What its lease has said last, if it has one. */
+  readonly conflict?: string;
+  /** The last contents of its lease, if it has one. */
   readonly lease?: string | undefined;
 }
 
 /** Finds out whether another process still uses the folder. */
-async function look(id: string, search: Search): Promise<Found> {
-  const { folder, sockets, system, times, signal, warn } = search;
+async function checkHolder(id: string, context: ProbeContext): Promise<HolderStatus> {
+  const { folder, sockets, system, times, signal, warn } = context;
   const path = join(folder, leaseOf(id));
-  const answer = await sockets.ask(socketOf(id));
-  if (answer === 'used') return { objection: usedBy(folder) };
+  const result = await sockets.probe(socketOf(id));
+  if (result === 'used') return { conflict: inUseMessage(folder) };
   let lease: string | undefined;
   try {
     lease = readLease(path);
   } catch {
-    return { objection: forbiddenBy(folder, path) };
+    return { conflict: forbiddenMessage(folder, path) };
   }
   // Earlier releases have no leases.
   if (lease === undefined) {
-    return answer === 'forbidden'
-      ? { objection: forbiddenBy(folder, join(folder, socketOf(id))) }
+    return result === 'forbidden'
+      ? { conflict: forbiddenMessage(folder, join(folder, socketOf(id))) }
       : {};
   }
-  const owner = ownerOf(lease);
-  if (answer === 'refused' && owner !== undefined && owner.system === system) return { lease };
+  const owner = parseOwner(lease);
+  if (result === 'refused' && owner !== undefined && owner.system === system) return { lease };
   const machine = owner?.machine ?? 'another machine';
   warn(
     `Waiting for up to ${times.expiryMs / 1000} s to see whether a process on ${machine} still uses ${folder}`,
   );
-  const hasExpired = await expires(path, lease, times, signal);
-  return hasExpired ? { lease } : { objection: usedBy(folder, ` on ${machine}`) };
+  const hasExpired = await waitForExpiry(path, lease, times, signal);
+  return hasExpired ? { lease } : { conflict: inUseMessage(folder, ` on ${machine}`) };
 }
 
-/** Removes what another process has left in the folder. Throws a {@link UsageError} if it runs. */
-async function takeOver(id: string, search: Search): Promise<void> {
-  const { folder } = search;
-  const { objection, lease } = await look(id, search);
-  if (objection !== undefined) throw new UsageError(objection);
+/** Removes another process's socket and lease. Throws a {@link UsageError} if it is still running. */
+async function takeOver(id: string, context: ProbeContext): Promise<void> {
+  const { folder } = context;
+  const { conflict, lease } = await checkHolder(id, context);
+  if (conflict !== undefined) throw new UsageError(conflict);
   const path = join(folder, leaseOf(id));
   let isFree: boolean;
   try {
@@ -215,18 +216,18 @@ async function takeOver(id: string, search: Search): Promise<void> {
     if (isFree) rmSync(join(folder, socketOf(id)), { force: true });
   } catch (error) {
     throw new UsageError(
-      `Could not remove what a process that has ended left in ${folder}: ${(error as Error).message}; delete `
+      `Could not remove a stale lock file in ${folder}: ${(error as Error).message}; delete `
         + 'that file',
     );
   }
-  if (!isFree) throw new UsageError(usedBy(folder));
+  if (!isFree) throw new UsageError(inUseMessage(folder));
 }
 
-const usedBy = (folder: string, where = ''): string =>
+const inUseMessage = (folder: string, where = ''): string =>
   `Another process${where} uses the data folder ${folder}; stop it first, or give each server a folder of `
   + 'its own';
 
-const forbiddenBy = (folder: string, file: string): string =>
+const forbiddenMessage = (folder: string, file: string): string =>
   `A process of another user may use the data folder ${folder}; stop it first. If there is none, delete ${file}`;
 
 interface LeaseSettings {
@@ -237,7 +238,7 @@ interface LeaseSettings {
   readonly isOnlyLock: boolean;
 }
 
-/** The lease of this process; nothing if there can be none, as on a full disk. */
+/** Creates this process's lease. Returns `undefined` on failure, for example on a full disk. */
 function createLease(
   folder: string,
   id: string,
@@ -250,7 +251,7 @@ function createLease(
     rmSync(path, { force: true });
     warn(
       `WARNING - Nothing prevents a ${isOnlyLock ? 'second process' : 'process on another machine'} from `
-        + `using ${folder}, for it could not be locked (${error instanceof Error ? error.message : error}); `
+        + `using ${folder}, because it could not be locked (${error instanceof Error ? error.message : error}); `
         + 'make sure that there is none',
     );
     return undefined;
@@ -262,7 +263,7 @@ const ownerIn = (folder: string): LeaseOwner => ({
   system: `${systemId()} ${statSync(folder).dev}`,
 });
 
-/** Tells this system, since it was started, from every other. Containers have that of their machine. */
+/** Returns a unique id for this boot of the system. Containers share their machine's id. */
 function systemId(): string {
   try {
     return process.platform === 'darwin'
@@ -275,7 +276,7 @@ function systemId(): string {
   }
 }
 
-/** Sends nothing once another process may have taken the folder: that one speaks for the host then. */
+/** Stops sending once the lock may have been lost, since another process then acts as the host. */
 export class LockedNetwork implements HostNetwork {
   readonly #network: HostNetwork;
   readonly #lock: Pick<FolderLock, 'require'>;
@@ -297,7 +298,7 @@ export class LockedNetwork implements HostNetwork {
     return this.#network.receive();
   }
 
-  /** Is sent when it is flushed. */
+  /** Only buffers the packet; `flush` checks the lock. */
   send(dst: EndPoint, bytes: Uint8Array): void {
     this.#network.send(dst, bytes);
   }
@@ -313,32 +314,33 @@ export class LockedNetwork implements HostNetwork {
   }
 }
 
-/** The longest path that a socket can have on every system, in bytes. Longer ones are cut off. */
-const MAX_PATH = 100;
+/** The longest socket path that works on every system. Longer ones are truncated. */
+const MAX_SOCKET_PATH_BYTES = 100;
 
 /**
- * What came of asking at a socket. One that refuses has no process, unless it is that of another system,
- * where it may have one. Another user's can be asked only with permission to write there.
+ * The result of connecting to a socket. `refused` means that its process is dead, unless that runs on another system.
+ * `forbidden` means that there is no write permission for another user's socket.
  */
-export type Answer = 'used' | 'refused' | 'forbidden' | 'unknown';
+export type SocketProbeResult = 'used' | 'refused' | 'forbidden' | 'unknown';
 
 /**
- * Sockets in a folder. A process that listens on a socket in a folder answers there as long as it runs, to all
- * processes of the same system, in whatever container they are.
+ * Unix sockets in a folder. While its listener runs, a socket is reachable from every process on the same system, even
+ * across containers.
  */
 export class FolderSockets {
-  /** Nothing if the folder has a long path, and no short one could be made. */
+  /** Undefined if the folder's path is too long and no shortcut could be created. */
   readonly #path: string | undefined;
   #removeShortcut = (): void => {};
 
   /** All sockets in the folder have names that are as long as `name`. */
   constructor(folder: string, name: string) {
-    if (Buffer.byteLength(join(folder, name)) <= MAX_PATH) {
+    if (Buffer.byteLength(join(folder, name)) <= MAX_SOCKET_PATH_BYTES) {
       this.#path = folder;
       return;
     }
     try {
-      const { path, remove } = process.platform === 'linux' ? openedPath(folder) : linkTo(folder);
+      const { path, remove } =
+        process.platform === 'linux' ? pathViaDescriptor(folder) : linkTo(folder);
       this.#path = path;
       this.#removeShortcut = remove;
     } catch {
@@ -356,15 +358,15 @@ export class FolderSockets {
     });
   }
 
-  async ask(name: string): Promise<Answer> {
-    const answer = await this.connect(name);
-    if (typeof answer === 'string') return answer;
-    answer.destroy();
+  async probe(name: string): Promise<SocketProbeResult> {
+    const result = await this.connect(name);
+    if (typeof result === 'string') return result;
+    result.destroy();
     return 'used';
   }
 
-  /** A connection with the process that listens there, or why there is none. */
-  connect(name: string): Promise<Socket | Exclude<Answer, 'used'>> {
+  /** Returns a connection to the socket, or the reason for failure. */
+  connect(name: string): Promise<Socket | Exclude<SocketProbeResult, 'used'>> {
     return new Promise((done) => {
       if (this.#path === undefined) {
         done('unknown');
@@ -373,18 +375,18 @@ export class FolderSockets {
       const socket = connect(join(this.#path, name));
       socket.once('connect', () => done(socket));
       socket.once('error', ({ code }: NodeJS.ErrnoException) =>
-        done(ANSWERS[`${code}`] ?? 'unknown'),
+        done(PROBE_RESULTS[`${code}`] ?? 'unknown'),
       );
     });
   }
 
-  /** To be called when nothing more is asked. What listens goes on. */
+  /** Removes the shortcut, after the last connection attempt. Listeners keep running. */
   close(): void {
     this.#removeShortcut();
   }
 }
 
-const ANSWERS: Readonly<Record<string, 'refused' | 'forbidden'>> = {
+const PROBE_RESULTS: Readonly<Record<string, 'refused' | 'forbidden'>> = {
   ECONNREFUSED: 'refused',
   EACCES: 'forbidden',
 };
@@ -394,10 +396,10 @@ interface Shortcut {
   remove(): void;
 }
 
-/** Needs no place for a link: there may be none that can be written to. */
-function openedPath(folder: string): Shortcut {
-  const opened = openSync(folder, 'r');
-  return { path: `/proc/self/fd/${opened}`, remove: () => closeSync(opened) };
+/** Unlike a symbolic link, this needs no writable folder. */
+function pathViaDescriptor(folder: string): Shortcut {
+  const descriptor = openSync(folder, 'r');
+  return { path: `/proc/self/fd/${descriptor}`, remove: () => closeSync(descriptor) };
 }
 
 function linkTo(folder: string): Shortcut {

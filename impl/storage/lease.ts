@@ -1,14 +1,14 @@
 /**
  * # Leases
  *
- * A process that uses a folder keeps a file there, its lease, and changes it every few seconds. By that,
- * other machines see that the folder is in use. A lease has expired when it has not changed for a while, by
- * the clock of the process that watches it; the clocks of two machines are never compared.
+ * A process that uses a folder keeps a lease file there and rewrites it every few seconds, which shows other machines
+ * that the folder is in use. A lease expires when it stays unchanged for some time on the observer's clock; clocks of
+ * different machines are never compared.
  *
- * The owner may be suspended for any time, and another process may take the folder meanwhile. So an owner
- * whose last renewal is not recent renews its lease before it does anything else, and stops if that is gone.
- * It renews first and then looks whether the lease is in its place; the other moves the lease away first and
- * then looks whether it was renewed. So the two never both go on.
+ * The owner may be suspended for any length of time, during which another process may take over the folder. So unless
+ * its last renewal is recent, the owner renews before it acts, and stops if the lease is gone. The owner first renews
+ * and then checks that the file still exists. The other process first moves the file away and then checks that it was
+ * not renewed. Hence they never both proceed.
  */
 import {
   accessSync,
@@ -23,28 +23,27 @@ import {
 import { access, open } from 'node:fs/promises';
 import { dirname } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { attempt, DiskError, modeOfFilesIn } from './nodeDisk.ts';
+import { DiskError, modeOfFilesIn, withDiskError } from './nodeDisk.ts';
 
 export interface LeaseTimes {
   /** The time between two renewals. */
   readonly renewalMs: number;
-  /** For so long after a renewal the owner need not look at its lease. */
+  /** How long after a renewal the owner may act without checking its lease. */
   readonly trustedMs: number;
-  /** A lease that has not changed for so long has expired. */
+  /** A lease expires after staying unchanged for this long. */
   readonly expiryMs: number;
 }
 
 /**
- * A server may be busy with one thing for seconds. What it begins at the end of the trusted time has as much
- * time again before the lease expires.
+ * One operation may block a server for seconds. If it starts at the end of the trusted period, it has as long again
+ * before the lease expires.
  */
 export const LEASE_TIMES: LeaseTimes = { renewalMs: 2000, trustedMs: 5000, expiryMs: 10_000 };
 
-/** Who has a lease. */
 export interface LeaseOwner {
-  /** The name of the machine, for people. */
+  /** The machine's name, for messages. */
   readonly machine: string;
-  /** The running system and the file system in it. */
+  /** Identifies the running system and the file system. */
   readonly system: string;
 }
 
@@ -55,10 +54,10 @@ export class Lease {
   readonly #timer: NodeJS.Timeout;
   #renewals = 0;
   /**
-   * When the last successful renewal began. This clock may be set, which is only a reason to look at the
-   * lease; the monotonic one stands still while the machine sleeps.
+   * When the last successful renewal began. This uses the wall clock, because the monotonic clock stops while the
+   * machine sleeps. A clock adjustment merely triggers a check of the lease.
    */
-  #renewed = Date.now();
+  #renewedAt = Date.now();
   #isRenewing = false;
   #isLost = false;
   /** Called when the lease turns out to be gone. */
@@ -70,18 +69,18 @@ export class Lease {
     this.#owner = owner;
     this.#times = times;
     writeFileSync(path, this.#nextText(), { flag: 'wx', mode: modeOfFilesIn(dirname(path)) });
-    this.#timer = setInterval(() => void this.#renewBeside(), times.renewalMs).unref();
+    this.#timer = setInterval(() => void this.#renewAsync(), times.renewalMs).unref();
   }
 
   /** Throws a {@link DiskError} if another process may have taken the folder. */
   require(): void {
-    const age = Date.now() - this.#renewed;
+    const age = Date.now() - this.#renewedAt;
     const isRecent = age >= 0 && age < this.#times.trustedMs;
     if (!isRecent && !this.#isLost) this.#renew();
     if (!this.#isLost) return;
     throw new DiskError(
-      `Another server may have taken over the data folder, for ${this.#path}, by which this one shows that it `
-        + 'runs, is gone. A server loses its folder when it is suspended or cannot reach it for '
+      `Another server may have taken over the data folder, because the lease file ${this.#path} `
+        + 'is gone. A server loses its folder when it is suspended or cannot reach it for '
         + `${this.#times.expiryMs / 1000} s while another is started with it; start only one`,
     );
   }
@@ -94,8 +93,8 @@ export class Lease {
   }
 
   #renew(): void {
-    const began = Date.now();
-    attempt('renew', this.#path, () => {
+    const startedAt = Date.now();
+    withDiskError('renew', this.#path, () => {
       try {
         const file = openSync(this.#path, 'r+');
         try {
@@ -104,7 +103,7 @@ export class Lease {
           closeSync(file);
         }
         accessSync(this.#path);
-        this.#renewed = began;
+        this.#renewedAt = startedAt;
       } catch (error) {
         if (!isMissing(error)) throw error;
         this.#isLost = true;
@@ -112,16 +111,16 @@ export class Lease {
     });
   }
 
-  /** The same without waiting for the disk. If it fails, it is tried again. */
-  async #renewBeside(): Promise<void> {
+  /** Renews in the background. A failed renewal is retried at the next interval. */
+  async #renewAsync(): Promise<void> {
     if (this.#isRenewing) return;
     this.#isRenewing = true;
-    const began = Date.now();
+    const startedAt = Date.now();
     try {
       const file = await open(this.#path, 'r+');
       await file.write(this.#nextText(), 0).finally(() => file.close());
       await access(this.#path);
-      this.#renewed = began;
+      this.#renewedAt = startedAt;
     } catch (error) {
       this.#isLost ||= isMissing(error);
       if (this.#isLost) this.onLost();
@@ -130,13 +129,13 @@ export class Lease {
     }
   }
 
-  /** It never gets shorter, so a new one replaces the last as a whole. */
+  /** The text never gets shorter, so it completely overwrites the previous one. */
   #nextText(): string {
     return JSON.stringify({ ...this.#owner, renewals: ++this.#renewals });
   }
 }
 
-/** What a lease says now; nothing if there is none. */
+/** Returns the contents of a lease, or `undefined` if it does not exist. */
 export function readLease(path: string): string | undefined {
   try {
     return readFileSync(path, 'utf8');
@@ -146,8 +145,8 @@ export function readLease(path: string): string | undefined {
   }
 }
 
-/** Nothing if its owner was killed while it wrote the lease. */
-export function ownerOf(lease: string): LeaseOwner | undefined {
+/** Returns `undefined` if the owner was killed while writing the lease. */
+export function parseOwner(lease: string): LeaseOwner | undefined {
   try {
     const { machine, system } = JSON.parse(lease);
     return { machine: `${machine}`, system: `${system}` };
@@ -157,40 +156,40 @@ export function ownerOf(lease: string): LeaseOwner | undefined {
 }
 
 /**
- * Watches a lease that has said `lease`, until it changes or expires; tells whether it has expired or was
- * given back. Rejects with the reason of `signal` when that is aborted.
+ * Polls a lease whose contents were `lease`. Returns true if it expires or is released, and false if it is renewed.
+ * Rejects with the reason of `signal` if that aborts.
  */
-export async function expires(
+export async function waitForExpiry(
   path: string,
   lease: string,
   { expiryMs }: LeaseTimes,
   signal?: AbortSignal,
 ): Promise<boolean> {
-  const end = performance.now() + expiryMs;
+  const deadline = performance.now() + expiryMs;
   for (;;) {
     signal?.throwIfAborted();
-    // Seen before the lease is read, for this process may be suspended, too.
-    const isOver = performance.now() >= end;
+    // Read the clock before the lease, because this process may be suspended too.
+    const isPastDeadline = performance.now() >= deadline;
     const latest = readLease(path);
     if (latest !== lease) return latest === undefined;
-    if (isOver) return true;
+    if (isPastDeadline) return true;
     await sleep(expiryMs / 20);
   }
 }
 
-/** Removes a lease that has expired as `lease`; says whether it was not renewed after all. */
+/** Removes an expired lease whose contents were `lease`. Returns false, and keeps it, if it was renewed after all. */
 export function removeLease(path: string, lease: string): boolean {
-  const aside = `${path}-expired`;
+  const movedPath = `${path}-expired`;
   try {
-    renameSync(path, aside);
+    renameSync(path, movedPath);
   } catch (error) {
     if (isMissing(error)) return true;
     throw error;
   }
-  const latest = readLease(aside);
+  const latest = readLease(movedPath);
   const isExpired = latest === undefined || latest === lease;
-  if (isExpired) rmSync(aside, { force: true });
-  else renameSync(aside, path);
+  if (isExpired) rmSync(movedPath, { force: true });
+  else renameSync(movedPath, path);
   return isExpired;
 }
 

@@ -1,23 +1,22 @@
 /**
- * # A log of records
+ * # The write-ahead log
  *
- * Batches of records, in a pair of files that are written in turn: all that waits for a flush is in
- * one of them, and then the other has its turn. An entry tells how many batches were on disk when it
- * was written. So what is missing at the end of one file is known from the other:
+ * Batches of records are written alternately to a pair of files. All unflushed data is in one file, and after a flush
+ * the writer switches to the other. Each entry records how many batches were on disk when it was written, so one file
+ * reveals what is missing from the end of the other:
  *
- * - A batch that is missing or torn, and that no entry tells of, was not flushed when the power went.
- *   Nothing was based on it, and it is left out.
- * - A batch that is missing though an entry tells that it was on disk has been damaged or removed
- *   since. The store is refused.
+ * - A missing or torn batch that no entry marks as flushed was lost in a power cut. Nothing depended on it, so it is
+ *   dropped.
+ * - A missing batch that an entry marks as flushed has since been damaged or removed. The store is rejected.
  *
- * The last batch has no later entry. So when no batch follows, an entry without records tells of it.
- * That one is not flushed: if the power goes before it is on disk *and* the last batch is damaged,
- * this cannot be told from a batch that was never flushed. One flush for a batch leaves no more.
+ * The last batch has no later entry, so when the log goes idle, an entry without records marks it as flushed. That
+ * entry is not flushed itself. If the power fails before it reaches the disk *and* the last batch is damaged, the batch
+ * looks as if it was never flushed. This is unavoidable with one flush per batch.
  */
 import { crc32 } from 'node:zlib';
 import type { RecordParts } from '../framework/durable.ts';
 import type { Disk, DiskFile } from './disk.ts';
-import { type Entry, EntryReader, entryInParts } from './entries.ts';
+import { EntryReader, encodeEntry, type FileEntry } from './entries.ts';
 
 /** The first line of a file of the store with this id. */
 export const firstLineOf = (id: string, name: string): Uint8Array =>
@@ -26,41 +25,41 @@ export const firstLineOf = (id: string, name: string): Uint8Array =>
 /** The names of the two files of a log. */
 export const logFiles = (log: number): readonly [string, string] => [`log-${log}a`, `log-${log}b`];
 
-interface WrittenFile {
+interface LogFile {
   readonly file: DiskFile;
   /** The checksum of its first line. */
-  readonly start: number;
+  readonly seed: number;
 }
 
 /**
- * The number of the first entry, in both files, of a log that begins with a start of the server. The
- * log is in use when the second file has another entry.
+ * The number of the first entry in both files of a log created at start-up. The log is in use once the second file has
+ * another entry.
  */
 export const NEW_LOG = 0;
 
 export class LogWriter {
   readonly number: number;
-  readonly #files: readonly [WrittenFile, WrittenFile];
-  #turn: 0 | 1 = 0;
+  readonly #files: readonly [LogFile, LogFile];
+  #active: 0 | 1 = 0;
   /** The size of both files. */
   bytes = 0;
 
   /** Creates the files. They must be on disk before the manifest names them. */
   constructor(disk: Disk, id: string, number: number) {
     this.number = number;
-    const create = (name: string): WrittenFile => {
+    const create = (name: string): LogFile => {
       const firstLine = firstLineOf(id, name);
       const file = disk.create(name, true);
       file.append([firstLine]);
-      return { file, start: crc32(firstLine) };
+      return { file, seed: crc32(firstLine) };
     };
     const [a, b] = logFiles(number);
     this.#files = [create(a), create(b)];
   }
 
-  /** The file whose turn it is. */
+  /** The file currently being written. */
   get file(): DiskFile {
-    return this.#files[this.#turn].file;
+    return this.#files[this.#active].file;
   }
 
   append(
@@ -69,15 +68,15 @@ export class LogWriter {
     records: readonly RecordParts[],
     hasPart?: boolean,
   ): void {
-    const { file, start } = this.#files[this.#turn];
-    const entry = entryInParts(start, number, flushed, records, hasPart);
+    const { file, seed } = this.#files[this.#active];
+    const entry = encodeEntry(seed, number, flushed, records, hasPart);
     for (const { length } of entry) this.bytes += length;
     file.append(entry);
   }
 
-  /** All that was appended is on disk: the other file has its turn. */
-  takeTurns(): void {
-    this.#turn = this.#turn === 0 ? 1 : 0;
+  /** Call this once everything appended so far is on disk. */
+  switchFiles(): void {
+    this.#active = this.#active === 0 ? 1 : 0;
   }
 
   /** The files, to be flushed when they are new. */
@@ -90,12 +89,12 @@ export class LogWriter {
   }
 }
 
-/** A log as it is found after a restart. */
+/** Reads a log after a restart. */
 export class LogReader {
   readonly number: number;
   readonly #readers: readonly [EntryReader, EntryReader];
-  readonly #heads: [Entry | undefined, Entry | undefined];
-  /** The number with which its batches begin; nothing if it has none yet. */
+  readonly #heads: [FileEntry | undefined, FileEntry | undefined];
+  /** The number of the log's first batch, or `undefined` if the log is empty. */
   readonly first: number | undefined;
 
   constructor(disk: Disk, id: string, number: number) {
@@ -105,9 +104,9 @@ export class LogReader {
       new EntryReader(disk, a, firstLineOf(id, a)),
       new EntryReader(disk, b, firstLineOf(id, b)),
     ];
-    const [one, other] = [this.#readers[0].next(), this.#readers[1].next()];
-    this.#heads = [one, other];
-    const flushed = Math.min(one?.flushed ?? Infinity, other?.flushed ?? Infinity);
+    const [headA, headB] = [this.#readers[0].next(), this.#readers[1].next()];
+    this.#heads = [headA, headB];
+    const flushed = Math.min(headA?.flushed ?? Infinity, headB?.flushed ?? Infinity);
     this.first = flushed === Infinity ? undefined : flushed + 1;
   }
 
@@ -115,12 +114,12 @@ export class LogReader {
     return this.#readers.flatMap(({ problem }) => problem ?? []);
   }
 
-  /** The next entry, by their numbers; nothing when all have been read that can be. */
-  next(): Entry | undefined {
+  /** Returns the next entry of either file in order of number, or `undefined` after the last readable one. */
+  next(): FileEntry | undefined {
     const [a, b] = this.#heads;
-    const turn = b === undefined || (a !== undefined && a.number <= b.number) ? 0 : 1;
-    const entry = this.#heads[turn];
-    if (entry !== undefined) this.#heads[turn] = this.#readers[turn].next();
+    const index = b === undefined || (a !== undefined && a.number <= b.number) ? 0 : 1;
+    const entry = this.#heads[index];
+    if (entry !== undefined) this.#heads[index] = this.#readers[index].next();
     return entry;
   }
 }

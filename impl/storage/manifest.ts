@@ -1,48 +1,47 @@
 /**
  * # The manifest of a store
  *
- * One small file says whose store this is and which files belong to it. It is replaced as a whole,
- * after the files that it names are on disk; so a file that is missing is noticed, and files that it
- * does not name are left over from a crash.
+ * A small file that identifies the store's owner and lists its files. It is replaced atomically, after the files that
+ * it lists are on disk. So a missing file is detected, and unlisted files are leftovers from a crash.
  */
 import type { EndPoint } from '../../spec/framework/environment.ts';
 import { UsageError } from '../commandLine/usageError.ts';
 import { readCheckedFile, replaceCheckedFile } from './checkedFile.ts';
-import type { Disk, Steps } from './disk.ts';
+import type { Disk, DiskSteps } from './disk.ts';
 
-/** Whose store it is. A store is opened only by the host that made it. */
+/** The owner of a store. Only the host that created a store may open it. */
 export interface StoreIdentity {
-  /** The format that its records need; unless given, the first. */
+  /** The format that its records need. Defaults to 1. */
   readonly format?: number;
   /** The service: its type, and what its servers must agree on. */
   readonly service: string;
   readonly host: string;
-  /** How people call the host. It may change. */
+  /** The host's display name, which may change. */
   readonly name?: string;
-  /** All hosts of the service by their places; empty where one had been removed. */
+  /** All hosts of the service by index, with an empty string for each removed one. */
   readonly hosts?: readonly EndPoint[];
-  /** How the servers of the service may change; missing where they are fixed. */
+  /** The membership settings; absent if the members are fixed. */
   readonly members?: { readonly founders: number; readonly administrators: readonly EndPoint[] };
   /** The protocol parameters that must not change while there is state, by their names. */
   readonly parameters: Readonly<Record<string, string | number | boolean>>;
 }
 
-/** A whole state, and the number of the last batch before it. */
-export interface SavedState {
+/** A snapshot's number, and the number of the last batch that it covers. */
+export interface SavedSnapshot {
   readonly number: number;
   readonly after: number;
 }
 
 export interface Manifest extends StoreIdentity {
   readonly format: number;
-  /** Tells this store from every other, also from an earlier one of the same host. */
+  /** Unique, even among successive stores of the same host. */
   readonly id: string;
-  readonly state?: SavedState | undefined;
+  readonly state?: SavedSnapshot | undefined;
   /** The version of the application's requests that the log may have, if that is not 1. */
   readonly requestsVersion?: number;
   /** The ids of the latest starts of the server, oldest first. Earlier releases keep them and add none. */
   readonly starts?: readonly string[];
-  /** The numbers of the logs whose records came later, in their order. */
+  /** The numbers of the logs after the snapshot, in order. */
   readonly logs: readonly number[];
 }
 
@@ -51,7 +50,7 @@ export interface Manifest extends StoreIdentity {
  * is kept in harness/testing/stored. An earlier release would lose records that it does not know:
  *
  * - 2: changes of members;
- * - 3: several requests in one message, and proposals that say what is chosen;
+ * - 3: several requests in one message, and proposals that announce what is chosen;
  * - 4: a version of requests in the manifest.
  */
 export const LATEST_FORMAT = 4;
@@ -61,7 +60,7 @@ export const VERSIONED_FORMAT = 4;
 
 const MANIFEST = 'manifest';
 
-/** The manifest, or nothing if there is none. Throws a {@link UsageError} if it cannot be used. */
+/** Returns `undefined` if there is no manifest. Throws a {@link UsageError} if it is unusable. */
 export function readManifest(disk: Disk): Manifest | undefined {
   const file = readCheckedFile(disk, MANIFEST);
   if (file === undefined) return undefined;
@@ -76,61 +75,61 @@ export function readManifest(disk: Disk): Manifest | undefined {
   return manifest;
 }
 
-/** The parameters with which the store on a disk was made; none if there is none that can be read. */
+/** Returns the parameters with which a store was created, or none if it is missing or unreadable. */
 export function storedParameters(disk: Disk): StoreIdentity['parameters'] {
   try {
     return readManifest(disk)?.parameters ?? {};
   } catch {
-    return {}; // Who opens the store is told why.
+    return {}; // The error is reported when the store is opened.
   }
 }
 
-const OWN_FOLDER = 'give each server a folder of its own';
+const OWN_FOLDER_ADVICE = 'give each server a folder of its own';
 
 /**
- * Throws a {@link UsageError} that says what differs, if anything does. A parameter that the store does
- * not have is one of a later release.
+ * Throws a {@link UsageError} that describes the first mismatch. Parameters that the store lacks were added by a later
+ * release, and are accepted.
  */
-export function requireSameIdentity(stored: StoreIdentity, wanted: StoreIdentity): void {
-  const [theirs, ours] = [stored, wanted].map(({ name, host }) => name ?? host);
-  if (stored.service !== wanted.service) {
+export function requireSameIdentity(stored: StoreIdentity, expected: StoreIdentity): void {
+  const [theirs, ours] = [stored, expected].map(({ name, host }) => name ?? host);
+  if (stored.service !== expected.service) {
     throw new UsageError(
-      `The store is that of ${theirs} in another service (${stored.service}, not ${wanted.service}); `
-        + OWN_FOLDER,
+      `The store belongs to ${theirs} in another service (${stored.service}, not ${expected.service}); `
+        + OWN_FOLDER_ADVICE,
     );
   }
-  if (stored.host !== wanted.host) {
-    throw new UsageError(`The store is that of ${theirs}, not of ${ours}; ${OWN_FOLDER}`);
+  if (stored.host !== expected.host) {
+    throw new UsageError(`The store belongs to ${theirs}, not to ${ours}; ${OWN_FOLDER_ADVICE}`);
   }
   const differing = Object.keys(stored.parameters).find(
-    (name) => stored.parameters[name] !== wanted.parameters[name],
+    (name) => stored.parameters[name] !== expected.parameters[name],
   );
   if (differing === undefined) return;
-  const [had, given] = [stored, wanted].map(({ parameters }) => {
+  const [storedText, expectedText] = [stored, expected].map(({ parameters }) => {
     const value = parameters[differing];
     return value === undefined ? `without ${differing}` : `with ${differing}=${value}`;
   });
   throw new UsageError(
-    `The store was made ${had}, and the server is started ${given}; this cannot be changed while there `
+    `The store was made ${storedText}, and the server is started ${expectedText}; this cannot be changed while there `
       + 'is state',
   );
 }
 
 /** Replaces the manifest. The files that it names must be on disk. */
-export const writeManifest = (disk: Disk, manifest: Manifest): Steps =>
+export const writeManifest = (disk: Disk, manifest: Manifest): DiskSteps =>
   replaceCheckedFile(disk, MANIFEST, manifest);
 
-/** The refusal of a store that has lost something. */
+/** The store has lost data and must not be used. */
 export class DamagedStore extends UsageError {}
 
-export const damaged = (what: string): DamagedStore =>
-  new DamagedStore(`The store is damaged: ${what}; ${WAY_OUT}`);
+export const damaged = (problem: string): DamagedStore =>
+  new DamagedStore(`The store is damaged: ${problem}; ${RECOVERY_ADVICE}`);
 
-/** What people do about a server that has lost its data. */
-export const REPLACEMENT =
-  'in a replicated service with administrators, `ironfleet rsl-admin replace` puts a new one in its place';
+/** Advice for operators of a server that has lost its data. */
+export const REPLACEMENT_ADVICE =
+  'in a replicated service with administrators, `ironfleet rsl-admin replace` replaces it with a new one';
 
-const WAY_OUT =
-  'this server cannot be started again, for it would forget what it promised. The other servers go '
-  + 'on without it as long as there are enough of them. Copy the folder back if it was changed while '
-  + `the server was stopped; if not, ${REPLACEMENT}`;
+const RECOVERY_ADVICE =
+  'this server cannot be started again, because it would forget what it promised. The other servers '
+  + 'continue without it as long as there are enough of them. Copy the folder back if it was changed while '
+  + `the server was stopped; if not, ${REPLACEMENT_ADVICE}`;

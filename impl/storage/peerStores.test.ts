@@ -8,51 +8,51 @@ const server = (name: string, id = `${name}1`, disk = new SimulatedDisk(), isNew
 
 type Server = ReturnType<typeof server>;
 
-/** They greet each other, each with what it knows by then; gives why they refuse each other. */
-function greet(a: Server, b: Server): readonly (string | undefined)[] {
-  const first = b.hear(a.server, a.told);
-  return [first, a.hear(b.server, b.told), b.hear(a.server, a.told)];
+/** Exchanges store ids in three messages, and returns the rejection reason of each, if any. */
+function exchangeHellos(a: Server, b: Server): readonly (string | undefined)[] {
+  const first = b.receiveIds(a.server, a.knownIds);
+  return [first, a.receiveIds(b.server, b.knownIds), b.receiveIds(a.server, a.knownIds)];
 }
 
 describe('a new store', () => {
-  test('is admitted when more than half of the other servers have written it down', () => {
+  test('is admitted once a majority of the other servers have recorded it', () => {
     const [a, b, c] = [server('a'), server('b'), server('c')];
     a.admitBy(['b', 'c']);
-    expect(greet(a, b)).toEqual([undefined, undefined, undefined]);
+    expect(exchangeHellos(a, b)).toEqual([undefined, undefined, undefined]);
     a.admitBy(['b', 'c']);
     expect(a.isAdmitted).toBe(false);
-    greet(a, c);
+    exchangeHellos(a, c);
     a.admitBy(['b', 'c']);
     expect(a.isAdmitted).toBe(true);
     expect(server('a', 'a1', a.disk, false).isAdmitted).toBe(true);
   });
 
-  test('is refused by those that know another one of its server, also after they have started again', () => {
+  test('is rejected by peers that recorded another id, even after they restart', () => {
     const [a, b] = [server('a'), server('b')];
-    greet(a, b);
+    exchangeHellos(a, b);
     const empty = server('a', 'a2');
-    const [refusal, objection] = greet(empty, server('b', 'b1', b.disk, false));
-    expect(refusal).toMatch(/^has other data than before/);
-    expect(objection).toMatch(/^remembers other data of this server/);
-    expect(empty.contradicting).toEqual(['b']);
+    const [peerRejection, ownRejection] = exchangeHellos(empty, server('b', 'b1', b.disk, false));
+    expect(peerRejection).toMatch(/^has other data than before/);
+    expect(ownRejection).toMatch(/^remembers other data of this server/);
+    expect(empty.conflictingPeers).toEqual(['b']);
     empty.admitBy(['b']);
     expect(empty.isAdmitted).toBe(false);
   });
 
-  test('of an earlier release need not be admitted, and greetings without stores say nothing', () => {
+  test('of an earlier release needs no admission, and hellos without ids are ignored', () => {
     const old = server('a', 'a1', new SimulatedDisk(), false);
     expect(old.isAdmitted).toBe(true);
-    expect(old.hear('b', {})).toBe(undefined);
-    expect(old.told).toEqual({ a: 'a1' });
+    expect(old.receiveIds('b', {})).toBe(undefined);
+    expect(old.knownIds).toEqual({ a: 'a1' });
   });
 
-  test('is damaged if it had been admitted, and only the list of stores is left of it', () => {
+  test('counts as damaged if it was admitted and only its peers file remains', () => {
     const a = server('a');
     a.admit();
     expect(() => server('a', 'a2', a.disk)).toThrow('its file peers belongs to another manifest');
-    // One that had not may have been made by a start that the power ended.
+    // A store that was never admitted may be left from a start interrupted by a power cut.
     const b = server('b');
     b.begin();
-    expect(server('b', 'b2', b.disk).told).toEqual({ b: 'b2' });
+    expect(server('b', 'b2', b.disk).knownIds).toEqual({ b: 'b2' });
   });
 });

@@ -11,22 +11,27 @@ import type { Io, WakeReason } from '../framework/io.ts';
 import { fingerprint, type PrivateIdentity } from '../identity/identity.ts';
 import { serve } from '../server/serve.ts';
 
-/** Sends itself messages of a fixed length, each when the one before has come, and keeps them all. */
-class Diarist extends Ledger {
+/** Sends itself fixed-size messages, one at a time, and records them all. */
+class RecordingHost extends Ledger {
   readonly #me: string;
   readonly #storage: Storage;
   readonly #size: number;
-  readonly #received: (diarist: Diarist) => void;
+  readonly #onReceived: (host: RecordingHost) => void;
   saves = 0;
   #isSaving = false;
   #isWaiting = false;
 
-  constructor(me: string, storage: Storage, size: number, received: (diarist: Diarist) => void) {
+  constructor(
+    me: string,
+    storage: Storage,
+    size: number,
+    onReceived: (host: RecordingHost) => void,
+  ) {
     super();
     this.#me = me;
     this.#storage = storage;
     this.#size = size;
-    this.#received = received;
+    this.#onReceived = onReceived;
   }
 
   override step(
@@ -37,7 +42,7 @@ class Diarist extends Ledger {
     this.#isWaiting = packet === undefined;
     if (packet !== undefined) {
       this.records.push(Buffer.from(packet.bytes).toString());
-      this.#received(this);
+      this.#onReceived(this);
       return 'note';
     }
     if (this.#storage.isQuiet && !this.#isSaving) {
@@ -56,7 +61,7 @@ class Diarist extends Ledger {
   }
 }
 
-class Kept extends Writable {
+class CapturedOutput extends Writable {
   text = '';
 
   override _write(chunk: Buffer, _encoding: string, done: () => void): void {
@@ -80,15 +85,19 @@ afterEach(() => {
   rmSync(root, { recursive: true });
 });
 
-/** Serves until the host has `more` further records and has saved as often as asked, or fails. */
-async function run(folder: string, more: number, { size = 10, saves = 0, isLater = false } = {}) {
-  const [stdout, stderr] = [new Kept(), new Kept()];
+/** Serves until the host has added `newRecords` records and saved `saves` snapshots, or fails. */
+async function run(
+  folder: string,
+  newRecords: number,
+  { size = 10, saves = 0, isLater = false } = {},
+) {
+  const [stdout, stderr] = [new CapturedOutput(), new CapturedOutput()];
   const { pkcs12: _, ...server } = me;
   const first = { friendlyName: 'Test', serviceType: 'Test', servers: [server], useSsl: false };
   const change = { number: 2, first: fingerprint(first), founders: 1 };
-  const stopper = new AbortController();
-  let diarist: Diarist | undefined;
-  let had: number | undefined;
+  const controller = new AbortController();
+  let host: RecordingHost | undefined;
+  let recovered: number | undefined;
   const code = await serve(
     {
       service: isLater ? { ...first, administrators: [], change } : first,
@@ -100,38 +109,39 @@ async function run(folder: string, more: number, { size = 10, saves = 0, isLater
       parameters: {},
       data: { folder, keyFile: join(root, 'key') },
       createHost: (_announce, _flow, storage) => {
-        diarist = new Diarist(me.endPoint, storage as Storage, size, (now) => {
-          had ??= now.records.length - 1;
-          if (now.records.length >= had + more && now.saves >= saves) stopper.abort();
+        host = new RecordingHost(me.endPoint, storage as Storage, size, (current) => {
+          recovered ??= current.records.length - 1;
+          if (current.records.length >= recovered + newRecords && current.saves >= saves)
+            controller.abort();
         });
-        return diarist;
+        return host;
       },
     },
-    { stdout, stderr, signal: stopper.signal },
+    { stdout, stderr, signal: controller.signal },
   );
-  return { code, stdout: stdout.text, stderr: stderr.text, had, diarist };
+  return { code, stdout: stdout.text, stderr: stderr.text, recovered, host };
 }
 
 describe('a server with data', () => {
-  test('goes on where it was, with whole states saved between its turns', async () => {
-    // A fast disk takes more messages than these until the first state is saved.
+  test('resumes after a restart, with snapshots saved between turns', async () => {
+    // On a fast disk, more messages than this are processed before the first snapshot is saved.
     const first = await run(join(root, 'data'), 500, { saves: 1 });
-    expect([first.code, first.stderr, first.had]).toEqual([0, '', 0]);
+    expect([first.code, first.stderr, first.recovered]).toEqual([0, '', 0]);
     expect(first.stdout).toMatch(/^Keeping data in .*\n\[\[READY\]\]\n/);
     const second = await run(join(root, 'data'), 5);
-    expect([second.code, second.diarist?.restarts]).toEqual([0, 1]);
-    expectAll(second, first.diarist?.records.length ?? 0);
+    expect([second.code, second.host?.restarts]).toEqual([0, 1]);
+    expectNoLoss(second, first.host?.records.length ?? 0);
   });
 
-  test('knows its service by a later service file, too', async () => {
+  test('recognises its service from a later service file', async () => {
     const first = await run(join(root, 'data'), 5);
     const second = await run(join(root, 'data'), 5, { isLater: true });
     expect(second.code).toBe(0);
-    expectAll(second, first.diarist?.records.length ?? 0);
+    expectNoLoss(second, first.host?.records.length ?? 0);
   });
 
   // Only root may mount.
-  test.runIf(canMount())('stops on a full disk, and goes on when there is room', async () => {
+  test.runIf(canMount())('stops on a full disk, and resumes once there is space', async () => {
     const folder = join(root, 'small');
     mkdirSync(folder);
     execFileSync('mount', ['-t', 'tmpfs', '-o', 'size=1m', 'tmpfs', folder]);
@@ -139,28 +149,31 @@ describe('a server with data', () => {
       const first = await run(folder, 1e6, { size: 50_000 });
       expect(first.code).toBe(1);
       expect(first.stderr).toMatch(
-        /^ERROR - The server stops: Could not write .*: there is no room; make some and start/m,
+        /^ERROR - The server stops: Could not write .*: the disk is full; free some space and start/m,
       );
-      const known = first.diarist?.records.length ?? 0;
+      const known = first.host?.records.length ?? 0;
       expect(known).toBeGreaterThan(3);
       const second = await run(folder, 1e6, { size: 50_000 });
       expect(second.code).toBe(1);
-      const then = second.diarist?.records.length ?? 0;
+      const knownLater = second.host?.records.length ?? 0;
       execFileSync('mount', ['-o', 'remount,size=9m', folder]);
       const third = await run(folder, 1, { size: 50_000 });
       expect([third.code, third.stderr]).toEqual([0, expect.not.stringContaining('ERROR')]);
-      expectAll(third, Math.max(known, then));
+      expectNoLoss(third, Math.max(known, knownLater));
     } finally {
       execFileSync('umount', ['--lazy', folder]);
     }
   });
 });
 
-/** It began with the records that it had, perhaps with one that was on its way, and has each once. */
-function expectAll({ had = 0, diarist }: Awaited<ReturnType<typeof run>>, known: number): void {
-  expect([known, known + 1]).toContain(had);
-  const records = diarist?.records ?? [];
-  expect(records.length).toBeGreaterThan(had);
+/** Checks that the host recovered all known records, perhaps plus one in flight, and has each exactly once. */
+function expectNoLoss(
+  { recovered = 0, host }: Awaited<ReturnType<typeof run>>,
+  known: number,
+): void {
+  expect([known, known + 1]).toContain(recovered);
+  const records = host?.records ?? [];
+  expect(records.length).toBeGreaterThan(recovered);
   expect(records.map(Number)).toEqual(records.map((_, index) => index));
 }
 

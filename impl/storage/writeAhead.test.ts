@@ -2,13 +2,13 @@ import { beforeEach, describe, expect, test } from 'vitest';
 import { SimulatedDisk } from '../../harness/simulation/simulatedDisk.ts';
 import { Ledger } from '../../harness/testing/ledger.ts';
 import { DurableStore } from './durableStore.ts';
-import { WriteAhead } from './writeAhead.ts';
+import { WriteAheadQueue } from './writeAhead.ts';
 
 const IDENTITY = { service: 'IronLedger', host: 'server1', parameters: {} };
 
 let flushes: (() => void)[];
 let store: DurableStore;
-let queue: WriteAhead;
+let queue: WriteAheadQueue;
 let readyCalls: number;
 
 beforeEach(() => {
@@ -21,7 +21,7 @@ beforeEach(() => {
   );
   const ledger = new Ledger();
   store.recover(ledger);
-  queue = new WriteAhead(ledger, store);
+  queue = new WriteAheadQueue(ledger, store);
   queue.onReady = () => readyCalls++;
 });
 
@@ -34,8 +34,8 @@ const receive = (): string | undefined => {
   return packet && Buffer.from(packet.bytes).toString();
 };
 
-describe('the queue before a durable host', () => {
-  test('hands out a packet once its record is on disk', () => {
+describe('the write-ahead queue', () => {
+  test('delivers a packet once its record is on disk', () => {
     arrive('a', 'b');
     expect(queue.ready).toBe(0);
     queue.write();
@@ -47,7 +47,7 @@ describe('the queue before a durable host', () => {
     expect(receive()).toBeUndefined();
   });
 
-  test('lets packets pass that leave no record', () => {
+  test('delivers packets without a record immediately', () => {
     arrive('a', '', 'b');
     queue.write();
     expect(queue.ready).toBe(1);
@@ -70,11 +70,11 @@ describe('the queue before a durable host', () => {
     expect(store.position).toBe(2);
   });
 
-  test('writes a long record in parts, beside all others', () => {
+  test('writes a long record in parts, interleaved with other records', () => {
     const disk = new SimulatedDisk({ flushing: (end) => flushes.push(end) });
     store = DurableStore.open(disk, IDENTITY, 'id');
     store.recover(new Ledger());
-    queue = new WriteAhead(new Ledger(), store, 12);
+    queue = new WriteAheadQueue(new Ledger(), store, 12);
     arrive('a long record', 'a');
     const received: (string | undefined)[] = [];
     const wasQuiet: boolean[] = [];
@@ -92,7 +92,7 @@ describe('the queue before a durable host', () => {
     expect(ledger.records).toEqual(received);
   });
 
-  test('is full when much waits for the disk', () => {
+  test('is full at its byte limit or its packet limit', () => {
     queue.push({ src: 'client', bytes: new Uint8Array(2 ** 24 - 1) });
     expect(queue.isFull).toBe(false);
     arrive('a');

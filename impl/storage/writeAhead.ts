@@ -1,15 +1,14 @@
 /**
- * # The queue of packets before a durable host
+ * # The write-ahead queue of a durable host
  *
- * Holds each packet until what the host must remember of it is on disk. One flush serves all packets
- * that came during the one before; packets that leave no record pass at once. A batch is written only
- * when the host has received the one before entirely; between two batches the store is quiet, so a
- * host under load finds its quiet moments too.
+ * Holds each packet until its record is on disk. One flush commits all packets that arrived during the previous one;
+ * packets without a record pass immediately. A batch is written only after the host has received all of the previous
+ * one. The store is therefore quiet between batches, even under load.
  *
- * A packet with a long record, such as a whole state, does not hold up the others: each batch takes a
- * part of the record along. Until all of it is written, the store is not quiet.
+ * A packet with a long record, such as a snapshot, does not block the others: each batch carries one part of the
+ * record. The store is not quiet until all parts are written.
  *
- * It has no timers of its own: the runner of the host says when a turn is over.
+ * The queue has no timers; the host's runner calls `write` after each turn.
  */
 import type { DurableHost, RecordParts } from '../framework/durable.ts';
 import { Fifo } from '../framework/fifo.ts';
@@ -17,39 +16,36 @@ import type { ReceivedPacket } from '../framework/io.ts';
 import type { DurableStore } from './durableStore.ts';
 import { cutPart, lengthOf } from './longRecords.ts';
 
-/** How many packets wait at most before no more should be taken from the network. */
+/** The queue is full when this many packets are waiting. */
 const MAX_HELD = 16_384;
 
-/**
- * From this length on a record is written in parts; in bytes. When so much waits, no more packets should be
- * taken either.
- */
+/** Records of at least this size are written in parts. The queue is also full when this many bytes are waiting. */
 const LONG_BYTES = 16 * 1024 * 1024;
-/** How many parts make as much. */
+/** Each part has `LONG_BYTES / PARTS` bytes. */
 const PARTS = 4;
 
-interface Held {
+interface HeldPacket {
   readonly packet: ReceivedPacket;
   readonly record: RecordParts;
 }
 
-export class WriteAhead {
+export class WriteAheadQueue {
   readonly #host: Pick<DurableHost, 'recordOf'>;
   readonly #store: DurableStore;
-  /** Packets that leave no record. */
-  readonly #others = new Fifo<ReceivedPacket>();
+  /** Packets that need no record. */
+  readonly #unlogged = new Fifo<ReceivedPacket>();
   /** Packets whose records wait to be written. */
-  #held: Held[] = [];
+  #held: HeldPacket[] = [];
   #heldBytes = 0;
-  /** Packets whose records are written in parts, and how much of the first one's has been. */
-  readonly #long: Held[] = [];
-  #longAt = 0;
+  /** Packets whose records are written in parts, and the offset reached in the first one. */
+  readonly #long: HeldPacket[] = [];
+  #longOffset = 0;
   readonly #longBytes: number;
   /** Whether the host has received all packets of the latest batch. */
-  #isReceived = true;
+  #isBatchDelivered = true;
   /** Packets whose records are on disk, in their order. */
   readonly #written = new Fifo<ReceivedPacket>();
-  /** Told which packets' records are about to be written. */
+  /** Called with the packets whose records are about to be written. */
   onWrite: (packets: readonly ReceivedPacket[]) => void = () => {};
   /** Called when packets are ready after a flush. */
   onReady: () => void = () => {};
@@ -62,19 +58,19 @@ export class WriteAhead {
 
   /** How many packets the host may receive now. */
   get ready(): number {
-    return this.#written.length + this.#others.length;
+    return this.#written.length + this.#unlogged.length;
   }
 
-  /** Whether so much waits for the disk that no more should be put in. */
+  /** True if the caller should stop pushing packets. */
   get isFull(): boolean {
     return this.#heldBytes >= this.#longBytes || this.#held.length >= MAX_HELD;
   }
 
-  /** A packet that has arrived. */
+  /** Queues an incoming packet. */
   push(packet: ReceivedPacket): void {
     const record = this.#host.recordOf(packet);
     if (record === undefined) {
-      this.#others.push(packet);
+      this.#unlogged.push(packet);
       return;
     }
     const length = lengthOf(record);
@@ -84,40 +80,40 @@ export class WriteAhead {
 
   /** The next packet for the host. */
   shift(): ReceivedPacket | undefined {
-    if (this.#written.length === 0) return this.#others.shift();
+    if (this.#written.length === 0) return this.#unlogged.shift();
     const packet = this.#written.shift();
     if (this.#written.length === 0) this.#endBatch();
     return packet;
   }
 
   /**
-   * Begins to write what is held, if the batch before is on disk and the host has received all of it.
-   * To be called after each turn of the host.
+   * Starts writing the held packets, if the previous batch is on disk and fully delivered. Call it after each turn of
+   * the host.
    */
   write(): void {
-    if (!this.#isReceived) return;
+    if (!this.#isBatchDelivered) return;
     const batch = this.#held;
     const [long] = this.#long;
     if (batch.length === 0 && long === undefined) {
-      this.#store.rest();
+      this.#store.markFlushed();
       return;
     }
     const records = batch.map(({ record }) => record);
     if (long !== undefined) {
       const bytes = this.#longBytes / PARTS;
-      records.push(cutPart(long.record, this.#longAt, bytes));
-      this.#longAt += bytes;
-      if (this.#longAt >= lengthOf(long.record)) {
-        this.#longAt = 0;
+      records.push(cutPart(long.record, this.#longOffset, bytes));
+      this.#longOffset += bytes;
+      if (this.#longOffset >= lengthOf(long.record)) {
+        this.#longOffset = 0;
         this.#long.shift();
         batch.push(long);
       }
     }
     this.#held = [];
-    // The one that is being written holds up no other.
+    // The long record being written is not counted, so that it does not block other packets.
     this.#heldBytes = 0;
     for (const { record } of this.#long.slice(1)) this.#heldBytes += lengthOf(record);
-    this.#isReceived = false;
+    this.#isBatchDelivered = false;
     this.#store.isQuiet = false;
     this.onWrite(batch.map(({ packet }) => packet));
     const onDisk = (): void => {
@@ -128,9 +124,9 @@ export class WriteAhead {
     this.#store.append(records, onDisk, long !== undefined);
   }
 
-  /** The host has received all packets of the latest batch. */
+  /** Called when the host has received all packets of the latest batch. */
   #endBatch(): void {
-    this.#isReceived = true;
-    this.#store.isQuiet = this.#longAt === 0;
+    this.#isBatchDelivered = true;
+    this.#store.isQuiet = this.#longOffset === 0;
   }
 }

@@ -12,7 +12,7 @@ import { systemTimers } from '../framework/timers.ts';
 import type { ServiceIdentity } from '../identity/identity.ts';
 import type { Transport } from '../network/transport.ts';
 import type { Replica } from '../rsl/replica.ts';
-import type { Extension } from '../server/serve.ts';
+import type { ServerExtension } from '../server/serve.ts';
 import { StoreGate } from './gate.ts';
 import { OwnRequests } from './ownRequests.ts';
 import { Readiness } from './readiness.ts';
@@ -29,7 +29,7 @@ export function storeExtension(
   { initialize }: ServiceClass,
   { clients, useSsl, friendlyName }: ServiceIdentity,
   { compatible }: { readonly compatible: boolean },
-): ((transport: Transport, restored?: string) => Extension) | undefined {
+): ((transport: Transport, restored?: string) => ServerExtension) | undefined {
   // Servers that do only what the original does tell each other nothing.
   const isExtended = initialize === StoreService.initialize && !compatible;
   if (clients === undefined || (isExtended && useSsl)) return isExtended ? extensionOf : undefined;
@@ -39,7 +39,7 @@ export function storeExtension(
 }
 
 /** `restored` is the value of the option `restored=`. */
-function extensionOf(transport: Transport, restored?: string): Extension {
+function extensionOf(transport: Transport, restored?: string): ServerExtension {
   let replica: Replica | undefined;
   let starts: readonly string[] | undefined;
   // A replica that takes over the state of another has a new store.

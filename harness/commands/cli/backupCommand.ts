@@ -17,10 +17,10 @@ import { prepareFile } from '../../../impl/commandLine/outputFile.ts';
 import { terminalLine } from '../../../impl/commandLine/terminalText.ts';
 import { UsageError } from '../../../impl/commandLine/usageError.ts';
 import { BACKUP_REQUEST } from '../../../impl/server/backupRequests.ts';
-import { Backup, type BackupHeader, received } from '../../../impl/storage/backup.ts';
+import { Backup, type BackupHeader, verifyBackupStream } from '../../../impl/storage/backup.ts';
 import { manifestIn } from '../../../impl/storage/dataFolder.ts';
-import { connectToUser } from '../../../impl/storage/folderLock.ts';
-import { flushNames } from '../../../impl/storage/nodeDisk.ts';
+import { connectToHolder } from '../../../impl/storage/folderLock.ts';
+import { flushDirectory } from '../../../impl/storage/nodeDisk.ts';
 import { DatedBackup, type PrunedFile } from '../data/backupSeries.ts';
 
 interface Options {
@@ -84,7 +84,7 @@ async function save(
   server.write(BACKUP_REQUEST);
   let report: BackupReport | undefined;
   const extractBackup = (reply: AsyncIterable<Buffer>) =>
-    received(reply, ({ format: _, version: _version, ...header }, bytes) => {
+    verifyBackupStream(reply, ({ format: _, version: _version, ...header }, bytes) => {
       report = { ...header, bytes };
     });
   try {
@@ -137,9 +137,9 @@ async function writeAtomically(
 ): Promise<void> {
   try {
     await write(createWriteStream(tempFile, { mode: 0o600, flush: true }));
-    for (const _ of Backup.open(tempFile).pieces());
+    for (const _ of Backup.open(tempFile).chunks());
     renameSync(tempFile, file);
-    flushNames(dirname(file));
+    flushDirectory(dirname(file));
   } finally {
     rmSync(tempFile, { force: true });
   }
@@ -161,7 +161,7 @@ function requireDataFolder(data: string): void {
 
 async function connectTo(data: string): Promise<Socket> {
   requireDataFolder(data);
-  const server = await connectToUser(data);
+  const server = await connectToHolder(data);
   if (server === undefined) throw noServerError(data);
   return server;
 }

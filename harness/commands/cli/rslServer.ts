@@ -46,7 +46,9 @@ export function register(program: Command): void {
       const { parseServerOptions, SERVER_KEYS } = await import(
         '../../../impl/rsl/serverOptions.ts'
       );
-      const { whenServiceIsThere } = await import('../../../impl/server/start.ts');
+      const { waitForServiceFile: whenServiceIsThere } = await import(
+        '../../../impl/server/start.ts'
+      );
       const { serveInProcess } = await import('../../../impl/server/serverProcess.ts');
       const serverArgs = serverArguments(args, SERVER_KEYS);
       await serveInProcess(async (context) => {

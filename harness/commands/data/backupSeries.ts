@@ -78,7 +78,7 @@ function backupOf({ service, serviceType }: BackupHeader, file: string): Backup 
 function isIntact(backup: Backup | undefined): boolean {
   if (backup === undefined) return false;
   try {
-    for (const _ of backup.pieces());
+    for (const _ of backup.chunks());
     return true;
   } catch {
     return false; // A wrong checksum, or a disk error.

@@ -10,7 +10,7 @@ import type { DurableHost } from '../../../impl/framework/durable.ts';
 import { isLocked } from '../../../impl/storage/folderLock.ts';
 import { type Manifest, readManifest } from '../../../impl/storage/manifest.ts';
 import { DiskError, NodeDisk } from '../../../impl/storage/nodeDisk.ts';
-import { openManifest, recoverHost, stateFile } from '../../../impl/storage/recovery.ts';
+import { openManifest, recoverHost, snapshotFile } from '../../../impl/storage/recovery.ts';
 import type { Contents, StoredHost, StoredService } from './storedService.ts';
 
 /** What can be told even while a server uses the folder. */
@@ -91,7 +91,7 @@ export class DataFolderReader {
     const files = readdirSync(folder)
       .filter((name) => /^(?:log-\d|state|manifest)/.test(name))
       .flatMap((name) => statOf(name) ?? []);
-    const whole = state && statOf(stateFile(state.number));
+    const whole = state && statOf(snapshotFile(state.number));
     return {
       folder,
       service,

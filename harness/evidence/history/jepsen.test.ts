@@ -271,7 +271,7 @@ test.each<[string, string, string]>([
     '[\n{:type :invoke, :process 1, :f :write, :value 1}',
     'line 3: the file ends before its last',
   ],
-  ['goes on after its end', '[] {}', 'line 1: something follows'],
+  ['has trailing data', '[] {}', 'line 1: something follows'],
   ['has a bracket too many', '{:type )}', 'line 1: ")" closes nothing'],
   ['has no operations', '\n[1 2]', 'line 2: this is no operation of a history'],
   ['has no clients', '{:process :nemesis, :type :info}', 'there is no operation of a client'],

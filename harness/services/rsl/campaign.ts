@@ -1,6 +1,6 @@
 /** # Campaigns on the replicated service: settings and generated configurations */
 import fc from 'fast-check';
-import { USUAL_STATE_BYTES } from '../../../impl/server/stateBudget.ts';
+import { DEFAULT_STATE_BYTES } from '../../../impl/server/stateBudget.ts';
 import {
   COMPATIBLE,
   configurationErrors,
@@ -252,7 +252,7 @@ export const rslProtocolCampaign: CampaignService<RslConfig, RslSettings> = {
           ),
           stateBytes:
             storeBytes === undefined
-              ? fc.constantFrom(undefined, USUAL_STATE_BYTES, ...SMALL_BUDGETS)
+              ? fc.constantFrom(undefined, DEFAULT_STATE_BYTES, ...SMALL_BUDGETS)
               : fc.constant(storeBytes),
           parameters: parametersWith(fixedIn(options)),
           clients: clients === undefined ? fc.constantFrom(1, 2, 4, 6, 6) : fc.constant(clients),

@@ -132,7 +132,7 @@ describe.each(STORED)('what servers of $name wrote in $format', (stored) => {
     const path = join(folder, 'data');
     cpSync(filesOf(stored.directory, 1).data, path, { recursive: true });
     expect(() => restarted(stored, 2, path)).toThrow(
-      /The store is that of .*server1, not of .*server2/,
+      /The store belongs to .*server1, not of .*server2/,
     );
     renameSync(join(path, 'manifest'), join(path, 'other'));
     expect(() => restarted(stored, 1, path)).toThrow('its manifest is missing');

@@ -1,0 +1,85 @@
+/**
+ * # The data marker next to a private key file
+ *
+ * A server must never start without its promises, as it would with an empty folder or an outdated copy. So on each
+ * start it writes a marker file next to its key, with the id of its durable store and the number of the last log, which
+ * increases with each start.
+ */
+import { existsSync, readFileSync } from 'node:fs';
+import { basename, dirname, resolve } from 'node:path';
+import { TransientUsageError, UsageError } from '../commandLine/usageError.ts';
+import { replaceFile, runStepsSync } from './disk.ts';
+import type { DurableStore } from './durableStore.ts';
+import { REPLACEMENT_ADVICE } from './manifest.ts';
+import { NodeDisk } from './nodeDisk.ts';
+
+export const LOST_DATA_ADVICE =
+  'Without its latest data it would break what it promised to the others: give data= the folder that has '
+  + `it. If it is lost, leave this server stopped; ${REPLACEMENT_ADVICE}`;
+
+interface MarkerContent {
+  readonly id: string;
+  readonly folder: string;
+  readonly log: number;
+}
+
+export class DataMarker {
+  readonly #path: string;
+
+  constructor(keyFile: string) {
+    this.#path = resolve(`${keyFile}.data`);
+  }
+
+  /** The data folder that the server last used, if any. */
+  get folder(): string | undefined {
+    return this.#read()?.folder;
+  }
+
+  /** Throws a {@link UsageError} if the marker names another store, or a later state of this one. */
+  requireLatest(store: DurableStore, folder: string): void {
+    const marker = this.#read();
+    if (marker === undefined || (marker.id === store.id && marker.log <= store.lastLog)) return;
+    const isOlder = marker.id === store.id;
+    const problem = store.isNew ? 'is empty' : isOlder ? 'has an older copy' : 'has another store';
+    throw new UsageError(this.#formatError(marker, folder, `${problem}.`));
+  }
+
+  /**
+   * For a folder without a store: throws a {@link TransientUsageError} if a marker exists, since the disk may be
+   * mounted later.
+   */
+  requireAbsent(folder: string): void {
+    const marker = this.#read();
+    if (marker === undefined) return;
+    const problem = existsSync(folder) ? 'is empty' : 'does not exist';
+    throw new TransientUsageError(
+      this.#formatError(marker, folder, `${problem}: is its disk mounted?`),
+    );
+  }
+
+  #formatError(marker: MarkerContent, folder: string, problem: string): string {
+    return (
+      `This server has kept its data in ${marker.folder}, and ${folder} ${problem} ${LOST_DATA_ADVICE}. To start afresh `
+      + 'with all servers, or to go back to copies of all that were made while all were stopped, delete the '
+      + `marker files beside their private key files; this server's is ${this.#path}`
+    );
+  }
+
+  /** Throws if the marker cannot be written. */
+  write(store: DurableStore, folder: string): void {
+    const marker: MarkerContent = { id: store.id, folder, log: store.lastLog };
+    const disk = new NodeDisk(dirname(this.#path));
+    runStepsSync(replaceFile(disk, basename(this.#path), `${JSON.stringify(marker)}\n`));
+  }
+
+  /** Returns `undefined` if there is no marker. A malformed one is treated as naming another store. */
+  #read(): MarkerContent | undefined {
+    if (!existsSync(this.#path)) return undefined;
+    try {
+      const { id, folder, log = 0 } = JSON.parse(readFileSync(this.#path, 'utf8'));
+      return { id: `${id}`, folder: `${folder}`, log: Number(log) };
+    } catch {
+      return { id: '', folder: 'a folder', log: 0 };
+    }
+  }
+}
