@@ -13,8 +13,8 @@ import { advanceService, corresponds } from './service.ts';
 
 const { packetInvariants, hostInvariants, stepInvariants, systemInvariants } = invariants;
 
-/** The invariants, of which a test may change some. */
-const LAWS = {
+/** The invariant checks. A test may replace some of them. */
+const CHECKS = {
   packet: invariantCheck({
     ...packetInvariants,
     B4: (packet: Packet<Message>, { ghost }: { readonly ghost: State }) =>
@@ -24,7 +24,7 @@ const LAWS = {
   system: invariantCheck(systemInvariants),
   step: invariantCheck(stepInvariants),
 };
-type Laws = typeof LAWS;
+type Checks = typeof CHECKS;
 
 /** A step from a state that the invariants allow to one that they do not. */
 interface Counterexample {
@@ -34,60 +34,60 @@ interface Counterexample {
   readonly because: Verdict;
 }
 
-interface Findings {
+interface InductionResult {
   states: number;
   steps: number;
   readonly counterexamples: Counterexample[];
 }
 
-/** The instance in which the invariants are tried: every history of this length or less. */
+/** A finite instance of the protocol, covering every history of up to `maxEpoch` holders. */
 interface Instance {
   readonly ring: readonly EndPoint[];
-  readonly longest: number;
+  readonly maxEpoch: number;
   readonly compatible: boolean;
 }
 
 const NOW = 100;
 
 /**
- * Takes every step from every state that the invariants allow, reachable or not, and looks whether
- * they allow where it leads. Every packet that they allow is in the network: they speak of each
- * packet by itself, so whatever could happen with fewer can happen with all of them.
+ * Takes every step from every state that satisfies the invariants, reachable or not, and checks that the next state
+ * satisfies them too. The network contains every packet that they allow: they constrain each packet separately, so
+ * anything that can happen with fewer packets can happen with all of them.
  */
-function tryAll(instance: Instance, laws: Laws = LAWS): Findings {
-  const { ring, longest, compatible } = instance;
-  const findings: Findings = { states: 0, steps: 0, counterexamples: [] };
+function checkInduction(instance: Instance, checks: Checks = CHECKS): InductionResult {
+  const { ring, maxEpoch, compatible } = instance;
+  const result: InductionResult = { states: 0, steps: 0, counterexamples: [] };
   const durable = !compatible;
   const { actions, restart } = lock(ring, {
-    maxEpoch: longest,
+    maxEpoch,
     retryPeriod: NOW,
     compatible,
     durable,
   });
-  for (const history of historiesOf(ring, longest)) {
+  for (const history of historiesOf(ring, maxEpoch)) {
     const s: State = { hosts: new Set(ring), history: Log.of(...history) };
-    const packets = packetsOf(ring, longest).filter(
-      (packet) => !findViolation(laws.packet, packet, { ghost: s }),
+    const packets = packetsOf(ring, maxEpoch).filter(
+      (packet) => !findViolation(checks.packet, packet, { ghost: s }),
     );
     const candidates = ring.map((me) =>
-      statesOf(me, instance).filter((h) => !findViolation(laws.host, h, { ghost: s })),
+      statesOf(me, instance).filter((h) => !findViolation(checks.host, h, { ghost: s })),
     );
     for (const hosts of product(candidates)) {
-      if (findViolation(laws.system, { states: hosts, ghost: s })) continue;
-      findings.states++;
+      if (findViolation(checks.system, { states: hosts, ghost: s })) continue;
+      result.states++;
       hosts.forEach((h, index) => {
         const steps = [...everyStepOf(h, actions, packets)];
         if (restart) steps.push([RESTART, { state: restart(h), sends: [] }]);
         for (const [action, step] of steps) {
-          findings.steps++;
-          const because = check(laws, s, hosts, index, action, step);
+          result.steps++;
+          const because = checkStep(checks, s, hosts, index, action, step);
           if (because === undefined) continue;
-          findings.counterexamples.push({ history: history.join(''), hosts, action, because });
+          result.counterexamples.push({ history: history.join(''), hosts, action, because });
         }
       });
     }
   }
-  return findings;
+  return result;
 }
 
 function* everyStepOf(
@@ -103,9 +103,9 @@ function* everyStepOf(
   }
 }
 
-/** Whether everything holds after one host's step that held before it. */
-function check(
-  laws: Laws,
+/** Checks that a host's step refines the specification and preserves all invariants. */
+function checkStep(
+  checks: Checks,
   s: State,
   hosts: readonly Host[],
   index: number,
@@ -114,13 +114,13 @@ function check(
 ): Verdict {
   const t = advanceService(s, action, step);
   const states = hosts.with(index, step.state);
-  const whole = { states, ghost: t };
+  const globalState = { states, ghost: t };
   return (
     (t === s ? undefined : next(s, t))
-    ?? findViolation(laws.step, hosts[index] as Host, step.state)
-    ?? forAll(states, (h) => findViolation(laws.host, h, whole))
-    ?? findViolation(laws.system, whole)
-    ?? forAll(step.sends, (packet) => findViolation(laws.packet, packet, whole))
+    ?? findViolation(checks.step, hosts[index] as Host, step.state)
+    ?? forAll(states, (h) => findViolation(checks.host, h, globalState))
+    ?? findViolation(checks.system, globalState)
+    ?? forAll(step.sends, (packet) => findViolation(checks.packet, packet, globalState))
   );
 }
 
@@ -133,11 +133,11 @@ const product = <T>(choices: readonly (readonly T[])[]): readonly (readonly T[])
     [[]],
   );
 
-const historiesOf = (ring: readonly EndPoint[], longest: number) =>
-  range(1, longest).flatMap((length) => product(range(1, length).map(() => ring)));
+const historiesOf = (ring: readonly EndPoint[], maxEpoch: number) =>
+  range(1, maxEpoch).flatMap((length) => product(range(1, length).map(() => ring)));
 
 const statesOf = (me: EndPoint, instance: Instance): readonly Host[] =>
-  range(0, instance.longest + 1).flatMap((epoch) =>
+  range(0, instance.maxEpoch + 1).flatMap((epoch) =>
     [false, true].flatMap((held) =>
       (instance.compatible ? [undefined] : [undefined, 0]).map((offeredAt) =>
         hostAt(me, instance, { held, epoch, offeredAt }),
@@ -145,8 +145,8 @@ const statesOf = (me: EndPoint, instance: Instance): readonly Host[] =>
     ),
   );
 
-const packetsOf = (ring: readonly EndPoint[], longest: number): readonly Packet<Message>[] => {
-  const messages = range(0, longest + 2).flatMap((epoch): Message[] => [
+const packetsOf = (ring: readonly EndPoint[], maxEpoch: number): readonly Packet<Message>[] => {
+  const messages = range(0, maxEpoch + 2).flatMap((epoch): Message[] => [
     { type: 'transfer', epoch },
     { type: 'locked', epoch },
   ]);
@@ -155,40 +155,46 @@ const packetsOf = (ring: readonly EndPoint[], longest: number): readonly Packet<
   );
 };
 
-const hostAt = (me: EndPoint, { ring, longest, compatible }: Instance, part: Partial<Host>) => ({
-  constants: { me, ring, parameters: { maxEpoch: longest, retryPeriod: NOW, compatible } },
+const hostAt = (
+  me: EndPoint,
+  { ring, maxEpoch, compatible }: Instance,
+  overrides: Partial<Host>,
+) => ({
+  constants: { me, ring, parameters: { maxEpoch, retryPeriod: NOW, compatible } },
   held: false,
   epoch: 0,
   offeredAt: undefined,
-  ...part,
+  ...overrides,
 });
 
-const INSTANCES: readonly (Instance & { readonly atLeast: number })[] = [
-  { ring: ['a'], longest: 12, compatible: false, atLeast: 30 },
-  { ring: ['a', 'b'], longest: 7, compatible: false, atLeast: 500 },
-  { ring: ['a', 'b', 'c'], longest: 6, compatible: false, atLeast: 5_000 },
-  { ring: ['a', 'b', 'c'], longest: 4, compatible: true, atLeast: 100 },
+const INSTANCES: readonly (Instance & { readonly minStates: number })[] = [
+  { ring: ['a'], maxEpoch: 12, compatible: false, minStates: 30 },
+  { ring: ['a', 'b'], maxEpoch: 7, compatible: false, minStates: 500 },
+  { ring: ['a', 'b', 'c'], maxEpoch: 6, compatible: false, minStates: 5_000 },
+  { ring: ['a', 'b', 'c'], maxEpoch: 4, compatible: true, minStates: 100 },
 ];
 
 describe('the invariants of the lock are inductive', () => {
-  test.each(INSTANCES)('in at least $atLeast states of $ring, with $longest epochs', (instance) => {
-    const { states, steps, counterexamples } = tryAll(instance);
-    expect(counterexamples.slice(0, 1)).toEqual([]);
-    expect(states).toBeGreaterThan(instance.atLeast);
-    expect(steps).toBeGreaterThan(states);
-  });
+  test.each(INSTANCES)(
+    'in at least $minStates states of $ring, with $maxEpoch epochs',
+    (instance) => {
+      const { states, steps, counterexamples } = checkInduction(instance);
+      expect(counterexamples.slice(0, 1)).toEqual([]);
+      expect(states).toBeGreaterThan(instance.minStates);
+      expect(steps).toBeGreaterThan(states);
+    },
+  );
 
-  // Then b, which has never held the lock, may be offering the first epoch to its successor, which
-  // began with it.
-  test('and L7 would not be, if whoever offers need not have held the lock', () => {
+  // Otherwise b, which has never held the lock, could offer the first epoch to its successor, the initial holder.
+  test('but not without the clause of L7 that an offering host has held the lock', () => {
     const weaker: (typeof hostInvariants)['L7'] = (h, { ghost: s }) =>
       h.offeredAt === undefined
         ? undefined
         : (clause('it does not hold', !h.held)
           ?? clause('it has granted', s.history.at(h.epoch) === successor(h.constants)));
-    const instance: Instance = { ring: ['a', 'b'], longest: 2, compatible: false };
-    const { counterexamples } = tryAll(instance, {
-      ...LAWS,
+    const instance: Instance = { ring: ['a', 'b'], maxEpoch: 2, compatible: false };
+    const { counterexamples } = checkInduction(instance, {
+      ...CHECKS,
       host: invariantCheck({ ...hostInvariants, L7: weaker }),
     });
     expect(new Set(counterexamples.map(({ action }) => action))).toEqual(new Set(['offer']));

@@ -17,26 +17,28 @@ const stateOf = (holders: readonly EndPoint[]): State => ({
   history: Log.of(...holders),
 });
 
-/** Every invariant of a table that does not hold. */
-const broken = <Subject extends readonly unknown[]>(
+/** Lists the violated invariants of a table. */
+const violations = <Subject extends readonly unknown[]>(
   table: NamedInvariants<Subject>,
   ...subject: Subject
 ) =>
   Object.entries(table).flatMap(([number, holds]) => {
-    const refusal = holds(...subject);
-    return refusal === undefined ? [] : [`${number}: ${refusal.failed}`];
+    const violation = holds(...subject);
+    return violation === undefined ? [] : [`${number}: ${violation.failed}`];
   });
 
-// Wrong steps never come to these, which are about the state of the specification.
+// These clauses constrain the state of the specification, so generated wrong steps never violate them.
 test.each([
   ['L6: history has begun', ''],
   ['L6: the last holder is a host', 'ax'],
-])('✗ %s', (because, history) => {
-  expect(broken(systemInvariants, { states: [], ghost: stateOf([...history]) })).toEqual([because]);
+])('✗ %s', (expected, history) => {
+  expect(violations(systemInvariants, { states: [], ghost: stateOf([...history]) })).toEqual([
+    expected,
+  ]);
 });
 
 // A monitor checks a packet once, when it is sent.
-test('what is true of a packet stays true as history grows', () => {
+test('packet invariants stay true as the history grows', () => {
   const name = fc.constantFrom(...RING, 'mallory');
   const epoch = fc.nat({ max: 5 });
   const packets = fc.record<Packet<Message>>({
@@ -49,16 +51,16 @@ test('what is true of a packet stays true as history grows', () => {
     ...packetInvariants,
     B4: (p: Packet<Message>, { ghost }: { readonly ghost: State }) => corresponds(p, ghost),
   };
-  let stayed = 0;
+  let preserved = 0;
   fc.assert(
     fc.property(packets, histories, fc.constantFrom(...RING), (p, history, holder) => {
       const [s, t] = [stateOf(history), stateOf([...history, holder])];
       expect(next(s, t)).toBeUndefined();
-      if (broken(table, p, { states: [], ghost: s }).length > 0) return;
-      expect(broken(table, p, { states: [], ghost: t })).toEqual([]);
-      if (p.src !== 'mallory') stayed++;
+      if (violations(table, p, { states: [], ghost: s }).length > 0) return;
+      expect(violations(table, p, { states: [], ghost: t })).toEqual([]);
+      if (p.src !== 'mallory') preserved++;
     }),
     { numRuns: 2_000 },
   );
-  expect(stayed).toBeGreaterThan(100);
+  expect(preserved).toBeGreaterThan(100);
 });

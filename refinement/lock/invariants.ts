@@ -20,7 +20,10 @@ import type { State } from '../../spec/lock/service.ts';
 import { invariantTables } from '../framework/invariantTables.ts';
 import { type Invariants, quantifiers } from '../framework/quantifiers.ts';
 
-/** The ghost state is the state of the service. It knows no last step, so every invariant is evaluated each time. */
+/**
+ * The ghost state is the state of the service. It does not record the last step, so every invariant is evaluated each
+ * time.
+ */
 interface Ghost extends State {
   readonly last?: undefined;
 }
@@ -31,7 +34,7 @@ const { everyHost, everyMessage, everyStep, allHosts, allSenders } = quantifiers
   Ghost
 >();
 
-const lock: Invariants<Host, Message, Ghost> = {
+const lockInvariants: Invariants<Host, Message, Ghost> = {
   /** A transfer goes to the holder of its epoch. */
   L1: everyMessage(
     'transfer',
@@ -101,8 +104,8 @@ const lock: Invariants<Host, Message, Ghost> = {
   ),
 
   /**
-   * A host that no longer holds the lock has granted it to its successor. Therefore a host that
-   * starts again may offer the lock, whether or not its last offer was answered.
+   * A host that no longer holds the lock has granted it to its successor. Therefore a restarted host may offer the
+   * lock, whether or not its last offer was answered.
    */
   L8: everyHost(['constants', 'held', 'epoch'], ({ constants, held, epoch }, { history }) => {
     const { me, ring } = constants;
@@ -117,7 +120,7 @@ const lock: Invariants<Host, Message, Ghost> = {
   }),
 };
 
-/** The last epoch of a host before the present one; 0 if there is none. */
+/** The last epoch before the current one in which the host held the lock; 0 if there is none. */
 function lastGranted(history: Log<EndPoint>, me: EndPoint): number {
   let epoch = history.length - 1;
   while (epoch > 0 && history.at(epoch - 1) !== me) epoch--;
@@ -126,5 +129,5 @@ function lastGranted(history: Log<EndPoint>, me: EndPoint): number {
 
 export const invariants = invariantTables<Host, Message, Ghost>(
   ({ src }, { hosts }) => (hosts.has(src) ? [...hosts].indexOf(src) : undefined),
-  [lock],
+  [lockInvariants],
 );

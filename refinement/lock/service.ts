@@ -28,10 +28,10 @@ const FORMAT = messages<Message>([
 ]);
 const INVALID: Message = { type: 'invalid' };
 
-/** The message that bytes are by the definition of the wire format. */
+/** Decodes bytes with the reference wire format. */
 export const readMessage = (bytes: Uint8Array): Message => decode(FORMAT, bytes) ?? INVALID;
 
-/** The message that the implementation reads from bytes. */
+/** Decodes bytes with the implementation's parser. */
 export const readMessageAsImpl = (bytes: Uint8Array): Message => {
   const msg = parse(bytes);
   return msg === undefined ? INVALID : { type: msg.type, epoch: msg.epoch };
@@ -63,13 +63,13 @@ export function advanceService(
     : s;
 }
 
-/** B4 for one packet: only a holder says `locked`. */
+/** B4 for one packet: only a holder sends `locked`. */
 export const corresponds = ({ src, dst, msg }: Packet<Message>, s: service.State): Verdict =>
   msg.type === 'locked' ? service.announcedByHolder({ src, dst, msg }, s) : undefined;
 
 /**
- * All checks of a system of lock hosts in `ring`. The ghost state is the service itself, because the only thing to
- * know of the past is who held the lock.
+ * All checks of a system of lock hosts in `ring`. The ghost state is the service's state, because the only history
+ * needed is the sequence of holders.
  */
 export const lockSystem = (
   ring: readonly EndPoint[],

@@ -1,9 +1,9 @@
 /**
  * # Primary and backup refine the replicated service
  *
- * The service executes a request when the primary does. If both hosts have become primaries, the service has executed
- * the requests of the one with more. No order of requests then explains both hosts, and the next step that shows it
- * is refused.
+ * The service executes a request when the primary does. If both hosts have become primaries, the service follows the
+ * one that has executed more requests. No order of requests then explains both hosts, and the next step that reveals
+ * this is a violation.
  */
 import { APPLICATION, type Host, type Message } from '../../protocol/primaryBackup/host.ts';
 import { Log } from '../../spec/framework/log.ts';
@@ -11,8 +11,8 @@ import * as service from '../../spec/replication/service.ts';
 import type { SystemSnapshot, ViewSpec } from '../framework/viewRefinement.ts';
 
 /**
- * The state of the service. It remembers all executed requests, because hosts know only the last one and their
- * number.
+ * Computes the state of the service. It accumulates all executed requests, because hosts keep only the last one and a
+ * count.
  */
 function view<S>(
   { hosts }: SystemSnapshot<Host, S>,

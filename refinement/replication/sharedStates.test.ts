@@ -6,8 +6,8 @@ import { areEqualStates, withSharedStates } from './sharedStates.ts';
 
 const set = (key: string) => encodeRequest({ type: 'set', key, value: '1' });
 
-/** The store, and how many requests it has executed. */
-function counted() {
+/** The key-value application with shared states, and a count of its real executions. */
+function countingApplication() {
   const count = { executed: 0 };
   const handle: Application['handle'] = (state, request) => {
     count.executed++;
@@ -17,7 +17,7 @@ function counted() {
 }
 
 test('a request is executed once in each state', () => {
-  const { application, count } = counted();
+  const { application, count } = countingApplication();
   const first = application.handle(application.initial, set('a'));
   const read = application.handle(first.state, encodeRequest({ type: 'get', key: 'a' }));
   expect(read.state).toBe(first.state);
@@ -28,8 +28,8 @@ test('a request is executed once in each state', () => {
   expect(application.handle(first.state, set('c')).state).not.toBe(next.state);
 });
 
-test('states that were found to be equal lead to the same object', () => {
-  const { application } = counted();
+test('states that compared equal share their successors', () => {
+  const { application } = countingApplication();
   const { state } = application.handle(application.initial, set('a'));
   const restored = application.deserialize(application.serialize(state));
   expect(areEqualStates(restored, application.initial)).toBe(false);

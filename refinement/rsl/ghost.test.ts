@@ -5,7 +5,7 @@ import { CHOSEN, SETTING, X, Y } from '../../harness/testing/rslScenes.ts';
 import type { Message, Request } from '../../protocol/rsl/messages.ts';
 import { counter } from '../../spec/apps/counter.ts';
 import type { EndPoint, Packet } from '../../spec/framework/environment.ts';
-import { Ghost, ghostOf, type Setting } from './ghost.ts';
+import { ghostOf, RslGhost, type RslSetting } from './ghost.ts';
 import { rslRefinement } from './service.ts';
 
 /** A vote in the ballot (seqno, 0). */
@@ -25,38 +25,38 @@ const chosenBy = (seqno: number, operation: number, ...batch: readonly Request[]
   vote('c', seqno, operation, ...batch),
 ];
 
-/** What has taken effect, as clients and numbers. */
-const executed = (packets: Iterable<Packet<Message>>, setting: Setting = SETTING) =>
+/** The executed requests, each as its client and sequence number. */
+const executed = (packets: Iterable<Packet<Message>>, setting: RslSetting = SETTING) =>
   [...ghostOf(packets, setting).history.state.executed].map(
     ({ client, seqno }) => `${client}${seqno}`,
   );
 
-describe('the replicas stand for what majorities have voted for', () => {
-  test('in one ballot, for one batch, and each replica counts once', () => {
+describe('the history executes a batch', () => {
+  test('if a majority of distinct replicas has voted for it in one ballot', () => {
     expect(executed(chosenBy(1, 0, X, Y))).toEqual(['x1', 'y1']);
     expect(executed([vote('a', 1, 0, X)])).toEqual([]);
     expect(executed([vote('a', 1, 0, X), vote('b', 2, 0, X)])).toEqual([]);
     expect(executed([vote('a', 1, 0, X), vote('b', 1, 0, Y)])).toEqual([]);
-    const again = { ...vote('a', 1, 0, X), dst: 'b' };
-    expect(executed([vote('a', 1, 0, X), again])).toEqual([]);
+    const repeated = { ...vote('a', 1, 0, X), dst: 'b' };
+    expect(executed([vote('a', 1, 0, X), repeated])).toEqual([]);
     expect(executed([vote('a', 1, 0, X), vote('mallory', 1, 0, X)])).toEqual([]);
   });
 
-  test('from operation 0 on, without gaps', () => {
+  test('only after all earlier operations are chosen', () => {
     const later = chosenBy(1, 1, Y);
     expect(executed(later)).toEqual([]);
     expect(executed([...later, ...chosenBy(1, 0, X)])).toEqual(['x1', 'y1']);
     expect(executed([...chosenBy(1, 0), ...later])).toEqual(['y1']);
   });
 
-  test('and not for what is settled, unless that is executed again', () => {
+  test('without its duplicate requests, except in compatible mode', () => {
     const packets = [...chosenBy(1, 0, X, X), ...chosenBy(1, 1, Y, X, request('x', 2), X)];
     expect(executed(packets)).toEqual(['x1', 'y1', 'x2']);
-    const again = executed(packets, { ...SETTING, parameters: COMPATIBLE });
-    expect(again).toEqual(['x1', 'x1', 'y1', 'x1', 'x2', 'x1']);
+    const repeated = executed(packets, { ...SETTING, parameters: COMPATIBLE });
+    expect(repeated).toEqual(['x1', 'x1', 'y1', 'x1', 'x2', 'x1']);
   });
 
-  test('but for what a client asks that is not remembered any more', () => {
+  test('including duplicates from a client that was evicted from the reply cache', () => {
     expect(PARAMETERS.maxCachedReplies).toBe(2);
     const [z, y2] = [request('z', 1), request('y', 2)];
     expect(executed([...chosenBy(1, 0, X, Y, y2, X), ...chosenBy(1, 1, z, X)])).toEqual([
@@ -69,7 +69,7 @@ describe('the replicas stand for what majorities have voted for', () => {
   });
 });
 
-describe('the ghost', () => {
+describe('the ghost state', () => {
   const packets = [
     ...CHOSEN.packets,
     ...chosenBy(2, 1, Y),
@@ -80,40 +80,40 @@ describe('the ghost', () => {
 
   const shuffled = fc.shuffledSubarray(packets, { minLength: packets.length });
 
-  /** All that can be asked of a ghost. */
-  const told = (ghost: Ghost) => ({
+  /** The results of the ghost state's queries. */
+  const queryAll = (ghost: RslGhost) => ({
     spec: ghost.history.state,
     reflected: [0, 1, 2, 3].map((operation) => ghost.history.reflectedBefore(operation)),
-    folds: [0, 1, 2, 3].map((operation) => ghost.history.foldBefore(operation)),
+    folds: [0, 1, 2, 3].map((operation) => ghost.history.stateBefore(operation)),
     operations: [0, 1, 2].map((operation) => ghost.operation(operation)),
-    marks: [0, 1, 2].map((place) => ghost.marks.of(place)),
+    marks: [0, 1, 2].map((index) => ghost.marks.of(index)),
     truncation: ghost.marks.truncation,
-    requests: [X, Y, request('x', 2)].map((asked) => ghost.requestFor(asked)),
-    promises: [0, 1, 2].map((place) => ghost.promisesOf(place)),
+    requests: [X, Y, request('x', 2)].map((sent) => ghost.requestFor(sent)),
+    promises: [0, 1, 2].map((index) => ghost.promisesOf(index)),
   });
 
-  /** The same with what has no order in some order. */
-  const sorted = (value: unknown): string =>
+  /** Serialises a value with its lists sorted, so that their order does not matter. */
+  const canonicalJson = (value: unknown): string =>
     JSON.stringify(value, (_, part) => {
       if (typeof part === 'bigint') return String(part);
       if (part instanceof Map) return [...part];
       if (part !== null && typeof part === 'object' && Symbol.iterator in part) {
         const items: unknown[] = [...part];
-        return items.map((item) => sorted(item)).sort();
+        return items.map((item) => canonicalJson(item)).sort();
       }
       return part;
     });
 
   test('does not depend on the order of the packets', () => {
-    const expected = sorted(told(ghostOf(packets, SETTING)));
+    const expected = canonicalJson(queryAll(ghostOf(packets, SETTING)));
     fc.assert(
       fc.property(shuffled, (order) => {
-        expect(sorted(told(ghostOf(order, SETTING)))).toBe(expected);
+        expect(canonicalJson(queryAll(ghostOf(order, SETTING)))).toBe(expected);
       }),
     );
   });
 
-  test('knows the lowest ballot in which an operation was chosen, whenever that was', () => {
+  test('tracks the lowest ballot in which an operation was chosen, even if its votes are late', () => {
     const ghost = ghostOf([...chosenBy(3, 0, X), ...chosenBy(2, 1, Y)], SETTING);
     expect(ghost.history.reflectedBefore(2)).toEqual(ballot(3, 0));
     for (const packet of chosenBy(1, 0, X)) ghost.record(packet);
@@ -122,7 +122,7 @@ describe('the ghost', () => {
     expect(ghost.history.reflectedBefore(3)).toBeUndefined();
   });
 
-  test('has another past where another value was chosen in a lower ballot', () => {
+  test('rewrites the history if a different value is chosen in a lower ballot', () => {
     const ghost = ghostOf([...chosenBy(3, 0, X), ...chosenBy(3, 1, Y)], SETTING);
     const { next, spec } = rslRefinement(counter, SETTING.replicas, PARAMETERS);
     const before = spec(ghost);
@@ -131,7 +131,7 @@ describe('the ghost', () => {
     expect(next(before, spec(ghost))).toEqual({ failed: 'what was executed is never rewritten' });
   });
 
-  test('stands for the same state as long as nothing takes effect', () => {
+  test('keeps the same specification state until a request takes effect', () => {
     const ghost = ghostOf(chosenBy(1, 0, X), SETTING);
     const { state } = ghost.history;
     for (const packet of [...chosenBy(1, 1), ...chosenBy(1, 2, X), ...chosenBy(2, 0, X)]) {
@@ -141,29 +141,29 @@ describe('the ghost', () => {
     expect(ghost.history.length).toBe(3);
   });
 
-  test('grows apart from its copy', () => {
+  test('is independent of its copy', () => {
     const [first, rest] = [packets.slice(0, 12), packets.slice(12)];
     const ghost = ghostOf(first, SETTING);
-    const before = sorted(told(ghost));
+    const before = canonicalJson(queryAll(ghost));
     const copy = ghost.copy();
     for (const packet of rest) copy.record(packet);
-    expect(sorted(told(ghost))).toBe(before);
-    expect(sorted(told(copy))).toBe(sorted(told(ghostOf(packets, SETTING))));
+    expect(canonicalJson(queryAll(ghost))).toBe(before);
+    expect(canonicalJson(queryAll(copy))).toBe(canonicalJson(queryAll(ghostOf(packets, SETTING))));
     for (const packet of rest) ghost.record(packet);
-    expect(sorted(told(ghost))).toBe(sorted(told(copy)));
+    expect(canonicalJson(queryAll(ghost))).toBe(canonicalJson(queryAll(copy)));
   });
 
-  test('knows where each operation led, however long ago', () => {
-    const ghost = new Ghost(SETTING);
+  test('returns the state after any operation, however old', () => {
+    const ghost = new RslGhost(SETTING);
     for (let operation = 0; operation < 1500; operation++) {
       for (const packet of chosenBy(1, operation, request('x', operation))) ghost.record(packet);
     }
     for (const operation of [0, 1, 500, 1023, 1024, 1025, 1243, 1244, 1245, 1499, 1500]) {
-      expect(ghost.history.foldBefore(operation)?.app).toBe(BigInt(operation));
+      expect(ghost.history.stateBefore(operation)?.app).toBe(BigInt(operation));
       expect(
-        [...(ghost.history.foldBefore(operation)?.latest ?? [])].map(([, row]) => row.seqno),
+        [...(ghost.history.stateBefore(operation)?.latest ?? [])].map(([, row]) => row.seqno),
       ).toEqual(operation === 0 ? [] : [operation - 1]);
     }
-    expect(ghost.history.foldBefore(1501)).toBeUndefined();
+    expect(ghost.history.stateBefore(1501)).toBeUndefined();
   });
 });

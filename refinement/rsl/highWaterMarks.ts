@@ -7,7 +7,7 @@
  */
 import type { Ballot } from '../../protocol/rsl/ballot.ts';
 import type { Operation } from '../../protocol/rsl/messages.ts';
-import { below, LOWEST, same } from './values.ts';
+import { below, LOWEST_BALLOT, same } from './values.ts';
 
 /** The marks of one replica. */
 export interface Marks {
@@ -17,20 +17,11 @@ export interface Marks {
   readonly voted: Ballot;
   /** The highest checkpoint in a heartbeat of this replica. */
   readonly checkpoint: Operation;
-  /**
-   * The views whose leaders this replica has suspected in a heartbeat, in the order in which it
-   * did.
-   */
+  /** The views whose leaders this replica has suspected in a heartbeat, oldest first. */
   readonly suspected: readonly Ballot[];
-  /**
-   * Of the ballots that this replica leads, the highest that any message uses as if phase 1 were
-   * over.
-   */
+  /** The highest ballot led by this replica that any message uses as if phase 1 were complete. */
   readonly used: Ballot;
-  /**
-   * Of the ballots that this replica leads, the highest with a proposal, and its last operation or
-   * −1.
-   */
+  /** The highest ballot led by this replica that has a proposal, and the last operation proposed in it, or −1. */
   readonly proposed: Ballot;
   readonly operation: Operation;
   /** The highest ballot that this replica has confirmed to its leader, and the latest round. */
@@ -39,18 +30,18 @@ export interface Marks {
 }
 
 export const NO_MARKS: Marks = {
-  started: LOWEST,
-  voted: LOWEST,
+  started: LOWEST_BALLOT,
+  voted: LOWEST_BALLOT,
   checkpoint: 0,
   suspected: [],
-  used: LOWEST,
-  proposed: LOWEST,
+  used: LOWEST_BALLOT,
+  proposed: LOWEST_BALLOT,
   operation: -1,
-  confirmed: LOWEST,
+  confirmed: LOWEST_BALLOT,
   round: 0,
 };
 
-/** The marks of all replicas, by their places. */
+/** The marks of all replicas, by index. */
 export class HighWaterMarks {
   readonly #marks: Marks[];
   /** The highest operation before which the log of some replica is truncated. */
@@ -61,41 +52,41 @@ export class HighWaterMarks {
     this.truncation = truncation;
   }
 
-  /** Marks that rise independently of these. */
+  /** Returns an independent copy. */
   copy(): HighWaterMarks {
     return new HighWaterMarks(this.#marks, this.truncation);
   }
 
-  of(place: number): Marks {
-    return this.#marks[place] ?? NO_MARKS;
+  of(replica: number): Marks {
+    return this.#marks[replica] ?? NO_MARKS;
   }
 
-  /** A ballot may name a replica that does not exist, and that has no marks. */
-  #raise(place: number, changes: Partial<Marks>): void {
-    const marks = this.#marks[place];
-    if (marks !== undefined) this.#marks[place] = { ...marks, ...changes };
+  /** Ignores unknown indices, because a ballot may name a replica that does not exist. */
+  #raise(replica: number, changes: Partial<Marks>): void {
+    const marks = this.#marks[replica];
+    if (marks !== undefined) this.#marks[replica] = { ...marks, ...changes };
   }
 
-  start(place: number, ballot: Ballot): void {
-    if (below(this.of(place).started, ballot)) this.#raise(place, { started: ballot });
+  start(replica: number, ballot: Ballot): void {
+    if (below(this.of(replica).started, ballot)) this.#raise(replica, { started: ballot });
   }
 
-  vote(place: number, ballot: Ballot): void {
-    if (below(this.of(place).voted, ballot)) this.#raise(place, { voted: ballot });
+  vote(replica: number, ballot: Ballot): void {
+    if (below(this.of(replica).voted, ballot)) this.#raise(replica, { voted: ballot });
   }
 
-  checkpoint(place: number, operation: Operation): void {
-    if (operation > this.of(place).checkpoint) this.#raise(place, { checkpoint: operation });
+  checkpoint(replica: number, operation: Operation): void {
+    if (operation > this.of(replica).checkpoint) this.#raise(replica, { checkpoint: operation });
   }
 
-  suspect(place: number, view: Ballot): void {
-    if (this.hasSuspected(place, view)) return;
-    this.#raise(place, { suspected: [...this.of(place).suspected, view] });
+  suspect(replica: number, view: Ballot): void {
+    if (this.hasSuspected(replica, view)) return;
+    this.#raise(replica, { suspected: [...this.of(replica).suspected, view] });
   }
 
   /** Whether a replica has reported that it suspects the leader of a view. */
-  hasSuspected(place: number, view: Ballot): boolean {
-    return this.of(place).suspected.findLast((one) => same(one, view)) !== undefined;
+  hasSuspected(replica: number, view: Ballot): boolean {
+    return this.of(replica).suspected.findLast((one) => same(one, view)) !== undefined;
   }
 
   use(ballot: Ballot): void {
@@ -111,10 +102,10 @@ export class HighWaterMarks {
     }
   }
 
-  confirm(place: number, ballot: Ballot, round: number): void {
-    const { confirmed, round: last } = this.of(place);
+  confirm(replica: number, ballot: Ballot, round: number): void {
+    const { confirmed, round: last } = this.of(replica);
     if (below(confirmed, ballot) || (same(confirmed, ballot) && last < round)) {
-      this.#raise(place, { confirmed: ballot, round });
+      this.#raise(replica, { confirmed: ballot, round });
     }
   }
 

@@ -1,18 +1,18 @@
 import { expect, test } from 'vitest';
 import { encodeCommand } from '../../protocol/rsl/membership.ts';
 import { counter, INCREMENT } from '../../spec/apps/counter.ts';
-import { History } from './history.ts';
+import { RslHistory } from './history.ts';
 
-test('all states from the first that is not forgotten on are known', () => {
+test('all states after the forgotten prefix remain available', () => {
   const execution = { application: counter, sessions: 9, replyBytes: 100 };
-  const history = new History(execution, new Set(['a']));
+  const history = new RslHistory(execution, new Set(['a']));
   const appendUpTo = (length: number): void => {
     while (history.length < length) {
       const batch = [{ client: 'x', seqno: history.length, request: INCREMENT }];
       history.append({ ballot: { seqno: 1, proposer: 0 }, batch });
     }
   };
-  const countBefore = (operation: number) => history.foldBefore(operation)?.app;
+  const countBefore = (operation: number) => history.stateBefore(operation)?.app;
   for (const [first, length] of [
     [10, 600],
     [500, 1_500],
@@ -30,22 +30,22 @@ test('all states from the first that is not forgotten on are known', () => {
 test.each([
   ['admin', 'a removed member does not come back'],
   ['mallory', 'only administrators give orders'],
-])('a replica that obeys %s and takes a member back is told: %s', (client, failed) => {
+])('a replica that lets %s readmit a removed member violates: %s', (client, failed) => {
   const changes = { founders: 2, administrators: ['admin'], replicas: 3, window: 1, last: 9 };
-  const history = new History(
+  const history = new RslHistory(
     { application: counter, sessions: 9, replyBytes: 99, changes },
     new Set(),
   );
   const removal = { after: 0, voters: [0], learners: [], file: '' };
-  const back = { ...removal, after: 1, learners: [1] };
-  for (const [seqno, order] of [removal, back].entries()) {
+  const readmission = { ...removal, after: 1, learners: [1] };
+  for (const [seqno, command] of [removal, readmission].entries()) {
     const batch = [
-      { client: seqno === 0 ? 'admin' : client, seqno, request: encodeCommand(order) },
+      { client: seqno === 0 ? 'admin' : client, seqno, request: encodeCommand(command) },
     ];
     history.append({ ballot: { seqno: 1, proposer: 0 }, batch });
   }
-  const right = history.foldBefore(2);
-  const configurations = [{ ...back, number: 2, from: 2, next: 2 }];
-  expect(history.wrongOrderIn(1, right)).toBeUndefined();
-  expect(history.wrongOrderIn(1, { ...right, configurations })).toEqual({ failed });
+  const expected = history.stateBefore(2);
+  const configurations = [{ ...readmission, number: 2, from: 2, next: 2 }];
+  expect(history.commandViolationIn(1, expected)).toBeUndefined();
+  expect(history.commandViolationIn(1, { ...expected, configurations })).toEqual({ failed });
 });

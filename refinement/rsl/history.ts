@@ -2,8 +2,8 @@
  * # The history of a replicated service
  *
  * The batches of all chosen operations from operation 0 up to the first that is not chosen, and the state of the
- * service after them. The state after fewer operations can be asked, too, because replicas execute operations later
- * than they are chosen, each at its own pace.
+ * service after them. Earlier states can be queried too, because replicas execute operations some time after they are
+ * chosen, each at its own pace.
  */
 
 import type { Ballot } from '../../protocol/rsl/ballot.ts';
@@ -16,28 +16,34 @@ import { Log } from '../../spec/framework/log.ts';
 import { clause, forAll, type Verdict } from '../../spec/framework/verdict.ts';
 import type { ExecutedRequest, ReplyOrLength } from '../../spec/replication/service.ts';
 import * as service from '../../spec/replication/service.ts';
-import { beginningWith, type Changes, mayBeAccepted, obeyed, orderOf } from './members.ts';
-import { highest, LOWEST } from './values.ts';
+import {
+  applyCommand,
+  initialConfiguration,
+  type MembershipRules,
+  parseCommand,
+  validateCommand,
+} from './members.ts';
+import { highest, LOWEST_BALLOT } from './values.ts';
 
-/** The last `RECENT` states are kept, and one in `SELDOM` of the earlier ones. */
-const RECENT = 256;
-const SELDOM = 1024;
+/** The last `RECENT_STATES` states are cached, and one in every `SNAPSHOT_INTERVAL` of the earlier ones. */
+const RECENT_STATES = 256;
+const SNAPSHOT_INTERVAL = 1024;
 
 type Row = service.ExecutedRequest;
 
-export class History {
-  readonly #execution: Execution;
+export class RslHistory {
+  readonly #execution: ExecutionOptions;
   #state: service.State;
-  /** The first operation whose batch is known, and that batch and all later ones. */
+  /** The first operation that is not forgotten, and the batches from there on. */
   #first: Operation = 0;
   #batches: Log<Batch>;
   /** How many requests had taken effect before each operation. */
-  #rows: number[] = [];
+  #rowsBefore: number[] = [];
   /** For each operation, the ballot in which it was chosen, and the highest ballot before it. */
   #ballots: Ballot[];
   #reflected: Ballot[];
-  #head: Fold;
-  #folds: Map<Operation, Fold>;
+  #head: ExecutionState;
+  #states: Map<Operation, ExecutionState>;
   /**
    * For each row of the log, the previous row of the same client, or −1; and the last row of each
    * client.
@@ -45,48 +51,48 @@ export class History {
   #previous: Log<number>;
   #last: Map<EndPoint, number>;
   /** Replies to administrators. They are not in the log. */
-  #answers: Log<service.ExecutedRequest>;
+  #administratorReplies: Log<service.ExecutedRequest>;
   /** All configurations of members; empty if replicas are fixed. */
   #configurations: readonly MemberConfiguration[];
 
-  constructor(execution: Execution, servers: ReadonlySet<EndPoint>) {
+  constructor(execution: ExecutionOptions, servers: ReadonlySet<EndPoint>) {
     this.#execution = execution;
-    this.#head = beginningOf(execution);
+    this.#head = initialState(execution);
     this.#state = { servers, app: this.#head.app, executed: Log.of() };
     this.#batches = Log.of();
     this.#ballots = [];
-    this.#reflected = [LOWEST];
-    this.#folds = new Map([[0, this.#head]]);
+    this.#reflected = [LOWEST_BALLOT];
+    this.#states = new Map([[0, this.#head]]);
     this.#previous = Log.of();
     this.#last = new Map();
-    this.#answers = Log.of();
+    this.#administratorReplies = Log.of();
     this.#configurations = this.#head.configurations ?? [];
   }
 
   /** A copy that changes independently. */
-  copy(): History {
-    const copy = this.fresh();
+  copy(): RslHistory {
+    const copy = this.emptyCopy();
     copy.#state = this.#state;
     copy.#first = this.#first;
     copy.#batches = this.#batches;
-    copy.#rows = this.#rows.slice();
+    copy.#rowsBefore = this.#rowsBefore.slice();
     copy.#ballots = this.#ballots.slice();
     copy.#reflected = this.#reflected.slice();
     copy.#head = this.#head;
-    copy.#folds = new Map(this.#folds);
+    copy.#states = new Map(this.#states);
     copy.#previous = this.#previous;
     copy.#last = new Map(this.#last);
-    copy.#answers = this.#answers;
+    copy.#administratorReplies = this.#administratorReplies;
     copy.#configurations = this.#configurations;
     return copy;
   }
 
   /** The history of the same service before anything was chosen. */
-  fresh(): History {
-    return new History(this.#execution, this.#state.servers);
+  emptyCopy(): RslHistory {
+    return new RslHistory(this.#execution, this.#state.servers);
   }
 
-  /** How many operations it has. */
+  /** The number of operations, including forgotten ones. */
   get length(): number {
     return this.#first + this.#batches.length;
   }
@@ -97,137 +103,156 @@ export class History {
   }
 
   /**
-   * The lowest ballot that a replica may reflect after it has executed all operations before this
-   * one; nothing if not all of them are chosen.
+   * The lowest ballot that a replica may reflect after it has executed all operations before this one. Returns
+   * `undefined` unless all of them are chosen.
    */
   reflectedBefore(operation: Operation): Ballot | undefined {
     return this.#reflected[operation];
   }
 
-  /** The next operation was chosen. */
+  /** Appends and executes the next chosen operation. */
   append({ ballot, batch }: Vote): void {
     const { fold, rows, answers } = executeBatch(this.#head, batch, this.#execution, this.length);
     this.#head = fold;
-    for (const answer of answers) this.#answers = this.#answers.append(answer);
+    for (const answer of answers)
+      this.#administratorReplies = this.#administratorReplies.append(answer);
     const { configurations = [] } = fold;
-    const known = this.#configurations.at(-1)?.number ?? -1;
-    const changed = configurations.filter(({ number }) => number > known);
+    const lastNumber = this.#configurations.at(-1)?.number ?? -1;
+    const changed = configurations.filter(({ number }) => number > lastNumber);
     if (changed.length > 0) this.#configurations = [...this.#configurations, ...changed];
-    this.#rows.push(this.#state.executed.length);
+    this.#rowsBefore.push(this.#state.executed.length);
     this.#batches = this.#batches.append(batch);
     this.#ballots.push(ballot);
-    this.#reflected.push(highest(this.#reflected.at(-1) ?? LOWEST, ballot));
+    this.#reflected.push(highest(this.#reflected.at(-1) ?? LOWEST_BALLOT, ballot));
     if (rows.length > 0) this.#execute(rows);
-    this.#keep(this.length, fold);
+    this.#cacheState(this.length, fold);
   }
 
-  /** An operation was chosen in a lower ballot as well. */
-  lower(operation: Operation, ballot: Ballot): void {
+  /** Records that an operation was also chosen in a lower ballot. */
+  lowerBallot(operation: Operation, ballot: Ballot): void {
     this.#ballots[operation] = ballot;
-    for (let at = operation; at < this.length; at++) {
-      const before = this.#reflected[at] ?? LOWEST;
-      this.#reflected[at + 1] = highest(before, this.#ballots[at] ?? LOWEST);
+    for (let index = operation; index < this.length; index++) {
+      const before = this.#reflected[index] ?? LOWEST_BALLOT;
+      this.#reflected[index + 1] = highest(before, this.#ballots[index] ?? LOWEST_BALLOT);
     }
   }
 
   /**
-   * Forgets the operations before this one. No replica has a state from before it, so of each client only the last
-   * reply from then can be sent again.
+   * Forgets the operations before this one. No replica has an older state, so only each client's last reply from those
+   * operations can be sent again.
    */
   forget(before: Operation): void {
-    const fold = this.foldBefore(before);
+    const fold = this.stateBefore(before);
     if (fold === undefined || before <= this.#first) return;
     this.#batches = Log.from(this.#batches.from(before - this.#first));
-    this.#ballots.fill(LOWEST, this.#first, before);
+    this.#ballots.fill(LOWEST_BALLOT, this.#first, before);
     this.#first = before;
-    this.#folds.set(before, fold);
-    for (const operation of this.#folds.keys()) {
-      if (operation < before) this.#folds.delete(operation);
+    this.#states.set(before, fold);
+    for (const operation of this.#states.keys()) {
+      if (operation < before) this.#states.delete(operation);
     }
-    this.#thin(this.#rows[before] ?? this.#state.executed.length);
+    this.#compactRows(this.#rowsBefore[before] ?? this.#state.executed.length);
   }
 
-  /** Replaces each of the first rows by the last one of the same client among them. */
-  #thin(count: number): void {
+  /** Replaces each of the first `count` rows with its client's last row among them. */
+  #compactRows(count: number): void {
     const { executed } = this.#state;
     const last = new Map<EndPoint, Row>();
     for (let row = count - 1; row >= 0; row--) {
       const found = executed.at(row) as Row;
       if (!last.has(found.client)) last.set(found.client, found);
     }
-    const thinned = function* (): Generator<Row> {
-      for (const row of executed) yield thinnedRows++ < count ? (last.get(row.client) ?? row) : row;
+    const compacted = function* (): Generator<Row> {
+      for (const row of executed) yield rowIndex++ < count ? (last.get(row.client) ?? row) : row;
     };
-    let thinnedRows = 0;
-    this.#state = { ...this.#state, executed: Log.from(thinned()) };
+    let rowIndex = 0;
+    this.#state = { ...this.#state, executed: Log.from(compacted()) };
     const previous = [...this.#previous];
     this.#previous = Log.from(previous.fill(-1, 0, count));
   }
 
-  /** The state after all operations before this one; nothing if not all of them are chosen, or if it is forgotten. */
-  foldBefore(operation: Operation): Fold | undefined {
+  /**
+   * The state after all operations before this one. Returns `undefined` if it is forgotten, or if not all of them are
+   * chosen.
+   */
+  stateBefore(operation: Operation): ExecutionState | undefined {
     if (operation > this.length || operation < this.#first) return undefined;
     let from = operation;
-    while (from > 0 && !this.#folds.has(from)) from--;
-    let fold = this.#folds.get(from);
-    for (let at = from; at < operation && fold !== undefined; at++) {
-      fold = executeBatch(fold, this.#batches.at(at - this.#first) ?? [], this.#execution, at).fold;
+    while (from > 0 && !this.#states.has(from)) from--;
+    let fold = this.#states.get(from);
+    for (let index = from; index < operation && fold !== undefined; index++) {
+      fold = executeBatch(
+        fold,
+        this.#batches.at(index - this.#first) ?? [],
+        this.#execution,
+        index,
+      ).fold;
     }
     return fold;
   }
 
-  /** The rule about orders that a replica has broken, if that explains its state after an operation. */
-  wrongOrderIn(operation: Operation, actual: Omit<Fold, 'app'>): Verdict {
+  /**
+   * Returns the rule for membership commands that a replica has violated, if that explains its state after an
+   * operation.
+   */
+  commandViolationIn(operation: Operation, actual: Omit<ExecutionState, 'app'>): Verdict {
     const { changes } = this.#execution;
-    const before = this.foldBefore(operation)?.configurations?.at(-1);
-    const expected = this.foldBefore(operation + 1);
+    const before = this.stateBefore(operation)?.configurations?.at(-1);
+    const expected = this.stateBefore(operation + 1);
     if (changes === undefined || before === undefined || expected === undefined) return undefined;
-    const [members, right] = [actual, expected].map((fold) => fold.configurations?.at(-1));
+    const [members, expectedMembers] = [actual, expected].map((fold) =>
+      fold.configurations?.at(-1),
+    );
     return forAll(this.#batches.at(operation - this.#first) ?? [], (request) => {
-      const order = orderOf(request, { ...changes, administrators: [request.client] });
-      if (order === undefined) return undefined;
+      const command = parseCommand(request, { ...changes, administrators: [request.client] });
+      if (command === undefined) return undefined;
       const isAccepted =
-        members?.number !== right?.number
-        && equal([members?.voters, members?.learners], [order.voters, order.learners]);
+        members?.number !== expectedMembers?.number
+        && equal([members?.voters, members?.learners], [command.voters, command.learners]);
       if (changes.administrators.includes(request.client)) {
-        return isAccepted ? mayBeAccepted(before, operation, order, changes) : undefined;
+        return isAccepted ? validateCommand(before, operation, command, changes) : undefined;
       }
-      const { reply } = obeyed([before], operation, order, changes);
-      const has = ({ latest }: typeof actual) => latest.get(request.client)?.reply === reply;
-      const isObeyed = isAccepted || (has(actual) && !has(expected));
-      return clause('only administrators give orders', !isObeyed);
+      const { reply } = applyCommand([before], operation, command, changes);
+      const hasReply = ({ latest }: typeof actual) => latest.get(request.client)?.reply === reply;
+      const wasApplied = isAccepted || (hasReply(actual) && !hasReply(expected));
+      return clause('only administrators give orders', !wasApplied);
     });
   }
 
-  /** The index in the log of a reply to a client; nothing if it is not there. */
-  positionOf(client: EndPoint, seqno: number, told: service.ReplyOrLength): number | undefined {
+  /** Returns the log index of a reply to a client, or `undefined`. */
+  positionOf(client: EndPoint, seqno: number, reply: service.ReplyOrLength): number | undefined {
     const { executed } = this.#state;
     let position = this.#last.get(client) ?? -1;
     while (position >= 0) {
       const row = executed.at(position);
-      if (row?.seqno === seqno && service.matchesReply(told, row.reply)) return position;
+      if (row?.seqno === seqno && service.matchesReply(reply, row.reply)) return position;
       position = this.#previous.at(position) ?? -1;
     }
     return undefined;
   }
 
   /** Whether an administrator got this reply. */
-  hasAnswered(client: EndPoint, seqno: number, told: service.ReplyOrLength): boolean {
-    const isThis = (answer: service.ExecutedRequest): boolean =>
+  hasRepliedToAdministrator(
+    client: EndPoint,
+    seqno: number,
+    reply: service.ReplyOrLength,
+  ): boolean {
+    const matches = (answer: service.ExecutedRequest): boolean =>
       answer.client === client
       && answer.seqno === seqno
-      && service.matchesReply(told, answer.reply);
-    return this.#answers.findLast(isThis) !== undefined;
+      && service.matchesReply(reply, answer.reply);
+    return this.#administratorReplies.findLast(matches) !== undefined;
   }
 
   /** Whether a client or an administrator got this reply. */
-  hasReplied(client: EndPoint, seqno: number, told: service.ReplyOrLength): boolean {
+  hasReplied(client: EndPoint, seqno: number, reply: service.ReplyOrLength): boolean {
     return (
-      this.positionOf(client, seqno, told) !== undefined || this.hasAnswered(client, seqno, told)
+      this.positionOf(client, seqno, reply) !== undefined
+      || this.hasRepliedToAdministrator(client, seqno, reply)
     );
   }
 
-  /** The members that vote on an operation; nothing while they may still change. */
+  /** The members that vote on an operation, or `undefined` while they may still change. */
   configurationOf(operation: Operation): MemberConfiguration | undefined {
     const { changes } = this.#execution;
     if (changes === undefined || operation >= this.length + changes.window) return undefined;
@@ -244,104 +269,100 @@ export class History {
     this.#state = { servers: this.#state.servers, app: this.#head.app, executed };
   }
 
-  #keep(operation: Operation, fold: Fold): void {
-    this.#folds.set(operation, fold);
-    const old = operation - RECENT;
-    // All states after the first one follow from it.
-    if (old > this.#first && old % SELDOM !== 0) this.#folds.delete(old);
+  #cacheState(operation: Operation, fold: ExecutionState): void {
+    this.#states.set(operation, fold);
+    const old = operation - RECENT_STATES;
+    // The first state is always kept, because later ones are recomputed from it.
+    if (old > this.#first && old % SNAPSHOT_INTERVAL !== 0) this.#states.delete(old);
   }
 }
 
-// Executing batches, for the checker. Runs the application over chosen batches, as the specification does, and
-// remembers for each client the latest reply. It is written independently of the protocol's executor, so that the two
-// can be compared. A request of a remembered client takes effect only if its number is higher than that of the
-// client's last one. Only the clients served last are remembered, and of long replies only the lengths.
+// The checker's executor. It runs the application over chosen batches, as the specification does, and caches the latest
+// reply to each client. It is written independently of the protocol's executor, so that the two can be compared. A
+// request of a cached client takes effect only if its sequence number is higher than that of the client's last one.
+// Only the most recently served clients are cached, and long replies are reduced to their lengths.
 
-/** The latest reply to a client, and the number of its request. */
-interface Latest {
+/** The latest reply to a client, and the sequence number of its request. */
+interface LatestReply {
   readonly seqno: number;
   readonly reply: ReplyOrLength;
 }
 
 /** The state after some batches. */
-export interface Fold {
+export interface ExecutionState {
   readonly app: AppState;
-  /**
-   * The latest reply to each remembered client; the client served longest ago comes first. Empty if
-   * every request takes effect.
-   */
-  readonly latest: ReadonlyMap<EndPoint, Latest>;
+  /** The latest reply to each cached client, oldest first. Empty if requests are not deduplicated. */
+  readonly latest: ReadonlyMap<EndPoint, LatestReply>;
   /** The latest configurations of members; absent if replicas are fixed. */
   readonly configurations?: readonly MemberConfiguration[] | undefined;
 }
 
 /** The state after one more batch, and which of its requests took effect. */
-export interface Folded {
-  readonly fold: Fold;
+export interface BatchResult {
+  readonly fold: ExecutionState;
   readonly rows: readonly ExecutedRequest[];
-  /** Replies to administrators whose orders took effect. They are not in the service's log. */
+  /** Replies to administrators' commands. They are not in the service's log. */
   readonly answers: readonly ExecutedRequest[];
 }
 
-/** How batches take effect. */
-export interface Execution {
+export interface ExecutionOptions {
   readonly application: Application;
-  /** How many clients are remembered; nothing if every request takes effect. */
+  /** The number of clients in the reply cache; `undefined` if requests are not deduplicated. */
   readonly sessions: number | undefined;
-  /** How many bytes of replies are remembered. */
+  /** The capacity of the reply cache in bytes. */
   readonly replyBytes: number;
   /** How members may change; absent if replicas are fixed. */
-  readonly changes?: Changes | undefined;
+  readonly changes?: MembershipRules | undefined;
 }
 
-export const beginningOf = ({ application, changes }: Execution): Fold => ({
+export const initialState = ({ application, changes }: ExecutionOptions): ExecutionState => ({
   app: application.initial,
   latest: new Map(),
-  ...(changes && { configurations: [beginningWith(changes)] }),
+  ...(changes && { configurations: [initialConfiguration(changes)] }),
 });
 
-const NOTHING: readonly never[] = [];
+const EMPTY: readonly never[] = [];
 
 /** Runs the batch of an operation. */
 export function executeBatch(
-  fold: Fold,
+  fold: ExecutionState,
   batch: Batch,
-  execution: Execution,
+  execution: ExecutionOptions,
   operation: Operation,
-): Folded {
+): BatchResult {
   const { application, changes, sessions } = execution;
   const latest = sessions === undefined ? undefined : new Map(fold.latest);
   const rows: ExecutedRequest[] = [];
   const answers: ExecutedRequest[] = [];
   let { app, configurations } = fold;
-  for (const asked of batch) {
-    const { client, seqno, request } = asked;
+  for (const clientRequest of batch) {
+    const { client, seqno, request } = clientRequest;
     const last = latest?.get(client);
     if (last !== undefined && last.seqno >= seqno) continue;
-    const order = changes && orderOf(asked, changes);
+    const command = changes && parseCommand(clientRequest, changes);
     let row: ExecutedRequest;
-    if (changes === undefined || configurations === undefined || order === undefined) {
-      const handled = application.handle(app, request);
-      app = handled.state;
-      row = { client, seqno, request, reply: handled.reply };
+    if (changes === undefined || configurations === undefined || command === undefined) {
+      const result = application.handle(app, request);
+      app = result.state;
+      row = { client, seqno, request, reply: result.reply };
       rows.push(row);
     } else {
-      const obeying = obeyed(configurations, operation, order, changes);
-      configurations = obeying.configurations;
-      row = { client, seqno, request, reply: obeying.reply };
+      const outcome = applyCommand(configurations, operation, command, changes);
+      configurations = outcome.configurations;
+      row = { client, seqno, request, reply: outcome.reply };
       answers.push(row);
     }
-    if (latest !== undefined) remember(latest, row, execution);
+    if (latest !== undefined) cacheReply(latest, row, execution);
   }
-  if (rows.length + answers.length === 0) return { fold, rows: NOTHING, answers: NOTHING };
-  const known = configurations && { configurations };
-  return { fold: { app, latest: latest ?? fold.latest, ...known }, rows, answers };
+  if (rows.length + answers.length === 0) return { fold, rows: EMPTY, answers: EMPTY };
+  const membership = configurations && { configurations };
+  return { fold: { app, latest: latest ?? fold.latest, ...membership }, rows, answers };
 }
 
-function remember(
-  latest: Map<EndPoint, Latest>,
+function cacheReply(
+  latest: Map<EndPoint, LatestReply>,
   { client, seqno, reply }: ExecutedRequest,
-  { sessions = 0, replyBytes }: Execution,
+  { sessions = 0, replyBytes }: ExecutionOptions,
 ): void {
   latest.delete(client);
   if (latest.size >= sessions) {
@@ -352,11 +373,11 @@ function remember(
   }
   const isKept = reply.length <= Math.min(replyBytes, MAX_REPLY_BYTES);
   latest.set(client, { seqno, reply: isKept ? reply : reply.length });
-  if (isKept) makeRoom(latest, replyBytes);
+  if (isKept) evictReplies(latest, replyBytes);
 }
 
 /** Keeps only the lengths of the oldest replies, until the rest fits. */
-function makeRoom(latest: Map<EndPoint, Latest>, replyBytes: number): void {
+function evictReplies(latest: Map<EndPoint, LatestReply>, replyBytes: number): void {
   let excess = -replyBytes;
   for (const { reply } of latest.values()) if (typeof reply !== 'number') excess += reply.length;
   if (excess <= 0) return;

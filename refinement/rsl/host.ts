@@ -1,12 +1,12 @@
 /**
  * # The running replica refines the protocol
  *
- * All checks of running replicas: that bytes mean what the wire format says (B0), that each step is a step of the
- * protocol (B1), and the checks of the protocol itself (B3, B4).
+ * All checks of running replicas: that bytes follow the wire format (B0), that each step is a step of the protocol
+ * (B1), and the checks of the protocol itself (B3, B4).
  *
- * The protocol leaves two choices open, which follow from what a replica does. The replica that it asks for a state
- * is the destination of its message. The clients whose replies a compatible replica forgets are missing in its cache
- * afterwards.
+ * The protocol has two nondeterministic choices, which are inferred from what a replica does. The replica from which it
+ * requests a state is the destination of its message. The clients that a compatible replica evicts are those missing
+ * from its reply cache afterwards.
  */
 
 import type { ServiceClass } from '../../impl/apps/service.ts';
@@ -27,33 +27,33 @@ import { withDecodedFields } from '../apps/decoded.ts';
 import type { Comparison } from '../framework/comparison.ts';
 import type { HostRefinement, NondeterministicStep } from '../framework/hostStep.ts';
 import type { Refinement } from '../framework/monitor.ts';
-import type { Ghost } from './ghost.ts';
+import type { RslGhost } from './ghost.ts';
 import { readerOf } from './messages.ts';
 import { replicaComparison } from './replica.ts';
 import { rslRefinement } from './service.ts';
 import { INVALID, wireOf } from './wire.ts';
 
-/** The replicated application: the class that runs, and its specification. */
-export interface Replicated {
+/** The replicated application: its implementation class and its specification. */
+export interface ReplicatedApplication {
   readonly service: ServiceClass;
   readonly application: Application;
 }
 
-/** The same with a budget in bytes, if the application can have one. */
+/** Limits the size of the application's state, if the application supports that. */
 export const limitedTo = (
   stateBytes: number,
-  { service, application }: Replicated,
-): Replicated => ({
+  { service, application }: ReplicatedApplication,
+): ReplicatedApplication => ({
   service: service.limitedTo?.(stateBytes) ?? service,
   application: application.limitedTo?.(stateBytes) ?? application,
 });
 
-/** The parameters of running replicas. They are not durable unless this says so. */
+/** The parameters of running replicas. `durable` is false by default. */
 export interface HostParameters extends Parameters {
   readonly durable?: boolean;
 }
 
-/** The same parameters for the protocol. */
+/** Converts host parameters to protocol parameters. */
 export const protocolParameters = (parameters: HostParameters): ProtocolParameters => ({
   durable: false,
   ...parameters,
@@ -64,52 +64,55 @@ export const protocolParameters = (parameters: HostParameters): ProtocolParamete
  * valid.
  */
 export const replicaRefinement = (
-  { service, application }: Replicated,
+  { service, application }: ReplicatedApplication,
   replicas: readonly EndPoint[],
   parameters: HostParameters,
   members?: MembershipOptions,
-): Refinement<ReplicaState, Replica, Message, Ghost, State> => ({
+): Refinement<ReplicaState, Replica, Message, RslGhost, State> => ({
   ...rslRefinement(application, replicas, protocolParameters(parameters), members),
-  ...bytesIn({ service, application }, parameters),
-  compare: decoding(application, replicaComparison(application)),
-  decode: (found) => withDecodedFields(application, found),
+  ...messageReaders({ service, application }, parameters),
+  compare: withDecodedDifferences(application, replicaComparison(application)),
+  decode: (diff) => withDecodedFields(application, diff),
   choiceOf: ({ action, before, sends, impl }) => {
-    if (action === 'askForState') return asked(sends);
+    if (action === 'askForState') return stateSourceChoice(sends);
     return parameters.compatible && action === 'execute'
-      ? forgotten(before, impl.executor.replyCache)
+      ? evictionChoice(before, impl.executor.replyCache)
       : undefined;
   },
 });
 
-const decoding =
+const withDecodedDifferences =
   (application: Application, compare: Comparison<ReplicaState, Replica>): typeof compare =>
   (actual, expected) => {
-    const found = compare(actual, expected);
-    return found && withDecodedFields(application, found);
+    const diff = compare(actual, expected);
+    return diff && withDecodedFields(application, diff);
   };
 
-type Reading = Pick<HostRefinement<unknown, Replica, Message>, 'read' | 'readAsImpl' | 'invalid'>;
+type MessageReaders = Pick<
+  HostRefinement<unknown, Replica, Message>,
+  'read' | 'readAsImpl' | 'invalid'
+>;
 
-/** How bytes are read, by the definition and by the implementation. */
-export const bytesIn = (
-  { service, application }: Replicated,
+/** The reference decoder and the implementation's decoder. */
+export const messageReaders = (
+  { service, application }: ReplicatedApplication,
   { compatible }: Parameters,
-): Reading => ({
+): MessageReaders => ({
   read: wireOf(application, compatible).read,
   readAsImpl: readerOf(service, application, compatible),
   invalid: INVALID,
 });
 
-/** The replica that was asked for its state. */
-export function asked(
+/** Infers the replica from which a state was requested. */
+export function stateSourceChoice(
   sends: NondeterministicStep<unknown, Replica, Message>['sends'],
 ): StateSource | undefined {
   const [request] = sends;
   return request && { ask: request.dst };
 }
 
-/** The clients that were remembered or served, and no longer are in the cache. */
-function forgotten(before: Replica, after: ReadonlyMap<EndPoint, unknown>): EvictionChoice {
+/** Infers the evicted clients: they were cached or just served, and are no longer in the cache. */
+function evictionChoice(before: Replica, after: ReadonlyMap<EndPoint, unknown>): EvictionChoice {
   const { replyCache, decided } = before.executor;
   const forget = new Set<EndPoint>();
   for (const client of replyCache.keys()) if (!after.has(client)) forget.add(client);

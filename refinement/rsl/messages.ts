@@ -13,7 +13,7 @@ import type { Application, AppState } from '../../spec/apps/application.ts';
 import { toBytes } from '../framework/byteStrings.ts';
 import { INVALID } from './wire.ts';
 
-/** The function that reads bytes as the implementation does, for the replicated service. */
+/** Returns a decoder that uses the implementation's parser. */
 export const readerOf =
   (service: ServiceClass, application: Application, compatible: boolean) =>
   (bytes: Uint8Array): Message => {
@@ -32,7 +32,10 @@ function abstractMessage(
     case 'reply':
       return { ...msg, reply: abstractReply(msg.reply) };
     case '1b':
-      return { ...msg, votes: new Map(msg.votes.map(([at, vote]) => [at, abstractVote(vote)])) };
+      return {
+        ...msg,
+        votes: new Map(msg.votes.map(([operation, vote]) => [operation, abstractVote(vote)])),
+      };
     case '2a':
     case '2b':
       return { ...msg, batch: abstractBatch(msg.batch) };
@@ -45,12 +48,12 @@ function abstractMessage(
   }
 }
 
-const abstractReply = (told: impl.ReplyOrLength): ReplyOrLength =>
-  typeof told === 'number' ? told : toBytes(told);
+const abstractReply = (reply: impl.ReplyOrLength): ReplyOrLength =>
+  typeof reply === 'number' ? reply : toBytes(reply);
 
-const abstractRequest = (asked: batch.Request): Request => ({
-  ...asked,
-  request: toBytes(asked.request),
+const abstractRequest = (implRequest: batch.Request): Request => ({
+  ...implRequest,
+  request: toBytes(implRequest.request),
 });
 
 const abstractBatch = ({ requests }: batch.Batch): Batch => requests.map(abstractRequest);
@@ -60,7 +63,7 @@ const abstractVote = ({ ballot, batch }: impl.Vote): Vote => ({
   batch: abstractBatch(batch),
 });
 
-/** A supply of an invalid state counts as invalid, because its receiver ignores it. */
+/** A message with an invalid application state counts as invalid, because its receiver ignores it. */
 function abstractSupply(
   msg: impl.Message & { readonly type: 'appStateSupply' },
   service: ServiceClass,
@@ -82,7 +85,7 @@ function abstractSupply(
   };
 }
 
-/** The state of a service that is restored from these bytes; nothing if they are invalid. */
+/** Restores a service from bytes and returns its abstract state, or `undefined` if they are invalid. */
 function abstractState(
   bytes: Uint8Array,
   service: ServiceClass,

@@ -1,12 +1,12 @@
 /**
  * # Comparing replicas (B1)
  *
- * Compares the state of a running replica with the state that the protocol says it is in, field by field and without
- * copies. Order counts in queues and in the reply cache.
+ * Compares the state of a running replica with its protocol state, field by field and without copies. Order matters in
+ * queues and in the reply cache.
  *
- * Batches and promises never change. So pairs that were found to be equal are remembered, and not compared again. The
- * state of the application is compared only if the protocol's has changed. From time to time everything remembered is
- * forgotten, so that a forbidden change in place is found, too.
+ * Batches and promises are immutable, so pairs that compared equal are cached and not compared again. The application
+ * state is compared only if the protocol's has changed. The cache is cleared periodically, so that an illegal mutation
+ * is also detected.
  */
 
 import type * as batch from '../../impl/rsl/batch.ts';
@@ -42,70 +42,68 @@ import {
 
 /** Compares replicas that run this application. */
 export const replicaComparison = (application: Application): Comparison<ReplicaState, Replica> =>
-  perHostComparison(() => new OneReplica(application).compare);
+  perHostComparison(() => new ReplicaComparer(application).compare);
 
-/** After this many comparisons of a replica, everything remembered of it is forgotten. */
-const FORGET_EVERY = 64;
+/** A replica's cache is cleared after this many comparisons. */
+const CACHE_RESET_INTERVAL = 64;
 
 /** Compares one running replica after each of its steps. */
-class OneReplica {
+class ReplicaComparer {
   readonly compare: Comparison<ReplicaState, Replica>;
   readonly #application: Application;
-  /**
-   * For objects of the running replica, the objects of the protocol that were found to be equal.
-   */
-  readonly #found = new Map<object, object>();
-  /** The protocol's application state that was last found to be equal; nothing if not known. */
+  /** Maps objects of the protocol to the objects of the running replica that compared equal to them. */
+  readonly #knownEqual = new Map<object, object>();
+  /** The protocol's application state that last compared equal, if any. */
   #app: { readonly state: AppState } | undefined;
 
   constructor(application: Application) {
     this.#application = application;
-    const inAll = inReplica(
-      (compare) => this.#remembering(compare),
+    const compareAll = buildReplicaComparison(
+      (compare) => this.#memoise(compare),
       (actual, expected) => this.#sameApp(actual, expected),
     );
     let comparisons = 0;
     this.compare = (actual, expected, known) => {
-      if (comparisons++ % FORGET_EVERY === 0) {
-        this.#found.clear();
+      if (comparisons++ % CACHE_RESET_INTERVAL === 0) {
+        this.#knownEqual.clear();
         this.#app = undefined;
       }
-      return inAll(actual, expected, known);
+      return compareAll(actual, expected, known);
     };
   }
 
-  #remembering<A extends object, E extends object>(compare: Comparison<A, E>): Comparison<A, E> {
+  #memoise<A extends object, E extends object>(compare: Comparison<A, E>): Comparison<A, E> {
     return (actual, expected) => {
-      if (this.#found.get(expected) === actual) return undefined;
-      const differs = compare(actual, expected);
-      if (differs === undefined) this.#found.set(expected, actual);
-      return differs;
+      if (this.#knownEqual.get(expected) === actual) return undefined;
+      const diff = compare(actual, expected);
+      if (diff === undefined) this.#knownEqual.set(expected, actual);
+      return diff;
     };
   }
 
   /** Compares serialized states: equal states have equal bytes. */
   #sameApp(app: ReplicaState['executor']['app'], state: AppState): Difference | undefined {
     if (this.#app !== undefined && Object.is(this.#app.state, state)) return undefined;
-    const differs = sameBytes(app.serialize(), this.#application.serialize(state));
-    if (differs === undefined) this.#app = { state };
-    return differs;
+    const diff = sameBytes(app.serialize(), this.#application.serialize(state));
+    if (diff === undefined) this.#app = { state };
+    return diff;
   }
 }
 
 const sameBallot = (actual: impl.Ballot, expected: Ballot): Difference | undefined =>
   actual.seqno === expected.seqno && actual.proposer === expected.proposer
     ? undefined
-    : inBallot(actual, expected);
+    : compareBallot(actual, expected);
 
-const inBallot = compareFields<impl.Ballot, Ballot>({ seqno: same, proposer: same });
+const compareBallot = compareFields<impl.Ballot, Ballot>({ seqno: same, proposer: same });
 
-const inRequest = compareFields<batch.Request, Request>({
+const compareRequest = compareFields<batch.Request, Request>({
   client: same,
   seqno: same,
   request: sameBytes,
 });
 
-const inReply = compareFields<impl.CachedReply, CachedReply>({
+const compareReply = compareFields<impl.CachedReply, CachedReply>({
   seqno: same,
   reply: (reply, expected) =>
     typeof reply === 'number' || typeof expected === 'number'
@@ -113,13 +111,13 @@ const inReply = compareFields<impl.CachedReply, CachedReply>({
       : sameBytes(reply, expected),
 });
 
-const inEntry: Comparison<
+const compareCacheEntry: Comparison<
   readonly [client: string, impl.CachedReply],
   readonly [client: string, CachedReply]
 > = ([client, actual], [expectedClient, expected]) =>
-  same(client, expectedClient) ?? inReply(actual, expected);
+  same(client, expectedClient) ?? compareReply(actual, expected);
 
-const inConfiguration = compareFields<running.Configuration, MemberConfiguration>({
+const compareConfiguration = compareFields<running.Configuration, MemberConfiguration>({
   number: same,
   from: same,
   voters: listComparison(same),
@@ -128,82 +126,83 @@ const inConfiguration = compareFields<running.Configuration, MemberConfiguration
   file: sameBytes,
 });
 
-const inRetry = compareFields<ReplicaState['retry'], Retry>({
+const compareRetry = compareFields<ReplicaState['retry'], Retry>({
   time: same,
   view: sameBallot,
   operation: same,
   tries: same,
 });
 
-const inElection = compareFields<ReplicaState['election'], Election>({
+const compareElection = compareFields<ReplicaState['election'], Election>({
   view: sameBallot,
   suspectors: compareSets,
   epochEnd: same,
   epochLength: same,
-  receivedThisEpoch: listComparison(inRequest),
-  receivedEarlier: listComparison(inRequest),
+  receivedThisEpoch: listComparison(compareRequest),
+  receivedEarlier: listComparison(compareRequest),
 });
 
-/** A comparison that remembers which objects were found to be equal. */
-type Remembering = <A extends object, E extends object>(
-  compare: Comparison<A, E>,
-) => Comparison<A, E>;
+/** Wraps a comparison so that it caches equal pairs. */
+type Memoiser = <A extends object, E extends object>(compare: Comparison<A, E>) => Comparison<A, E>;
 
 type Parts = ReplicaState;
 type ImplTally = NonNullable<ReturnType<Parts['learner']['tallies']['get']>>;
 
-function inReplica(
-  remembering: Remembering,
-  inApp: Comparison<Parts['executor']['app'], AppState>,
+function buildReplicaComparison(
+  memoise: Memoiser,
+  compareApp: Comparison<Parts['executor']['app'], AppState>,
 ): Comparison<ReplicaState, Replica> {
-  const inBatch = remembering<batch.Batch, Batch>(({ requests }, expected) =>
-    compareSequences(requests, expected, inRequest),
+  const compareBatch = memoise<batch.Batch, Batch>(({ requests }, expected) =>
+    compareSequences(requests, expected, compareRequest),
   );
-  const inVote = compareFields<impl.Vote, Vote>({ ballot: sameBallot, batch: inBatch });
-  const inKeptPromise = remembering(inPromise(inVote));
-  const inProposer = compareFields<Parts['proposer'], Proposer>({
+  const compareVote = compareFields<impl.Vote, Vote>({ ballot: sameBallot, batch: compareBatch });
+  const comparePromise = memoise(promiseComparison(compareVote));
+  const compareProposer = compareFields<Parts['proposer'], Proposer>({
     phase: same,
-    requestQueue: listComparison(inRequest),
+    requestQueue: listComparison(compareRequest),
     maxBallotSent1a: sameBallot,
     nextOperation: same,
-    received1bs: mapComparison(inKeptPromise),
+    received1bs: mapComparison(comparePromise),
     highestRequested: mapComparison(same),
     batchDeadline: same,
-    proposed: mapComparison(inBatch),
+    proposed: mapComparison(compareBatch),
     toldChosen: same,
   });
-  const inAcceptor = compareFields<Parts['acceptor'], Acceptor>({
+  const compareAcceptor = compareFields<Parts['acceptor'], Acceptor>({
     maxBallot: sameBallot,
-    votes: mapComparison(inVote),
+    votes: mapComparison(compareVote),
     lastCheckpointed: listComparison(same),
     logTruncationPoint: same,
   });
-  const inTally = compareFields<ImplTally, VoteTally>({ voters: compareSets, batch: inBatch });
-  const inLearner = compareFields<Parts['learner'], Learner>({
+  const compareTally = compareFields<ImplTally, VoteTally>({
+    voters: compareSets,
+    batch: compareBatch,
+  });
+  const compareLearner = compareFields<Parts['learner'], Learner>({
     maxBallotSeen: sameBallot,
-    tallies: mapComparison(inTally),
+    tallies: mapComparison(compareTally),
     chosen: compareFields<Parts['learner']['chosen'], ChosenPrefix>({
       ballot: sameBallot,
       before: same,
     }),
   });
-  const inExecutor = compareFields<Parts['executor'], Executor>({
-    app: inApp,
+  const compareExecutor = compareFields<Parts['executor'], Executor>({
+    app: compareApp,
     operationsComplete: same,
     maxBallotReflected: sameBallot,
-    replyCache: listComparison(inEntry),
-    configurations: compareOptional(listComparison(inConfiguration)),
-    decided: compareOptional(inVote),
+    replyCache: listComparison(compareCacheEntry),
+    configurations: compareOptional(listComparison(compareConfiguration)),
+    decided: compareOptional(compareVote),
     // A running replica has the state of its checkpoint only on disk.
     checkpoint: (actual, expected) => same(actual, expected?.operationsComplete),
   });
-  const inReads = compareFields<Parts['reads'], Reads>({
-    waiting: listComparison(inRequest),
+  const compareReads = compareFields<Parts['reads'], Reads>({
+    waiting: listComparison(compareRequest),
     rounds: same,
     round: compareOptional(
       compareFields<NonNullable<Parts['reads']['round']>, ReadRound>({
         ballot: sameBallot,
-        reads: listComparison(inRequest),
+        reads: listComparison(compareRequest),
         operation: same,
         confirmedBy: compareSets,
         deadline: same,
@@ -213,20 +212,22 @@ function inReplica(
   return compareFields<ReplicaState, Replica>({
     constants: 'constant',
     nextHeartbeat: same,
-    retry: inRetry,
-    proposer: inProposer,
-    election: inElection,
-    acceptor: inAcceptor,
-    learner: inLearner,
-    executor: inExecutor,
-    reads: inReads,
+    retry: compareRetry,
+    proposer: compareProposer,
+    election: compareElection,
+    acceptor: compareAcceptor,
+    learner: compareLearner,
+    executor: compareExecutor,
+    reads: compareReads,
   });
 }
 
-const inPromise = (inVote: Comparison<impl.Vote, Vote>): Comparison<impl.Promise1b, Promise1b> =>
+const promiseComparison = (
+  compareVote: Comparison<impl.Vote, Vote>,
+): Comparison<impl.Promise1b, Promise1b> =>
   compareFields<impl.Promise1b, Promise1b>({
     type: same,
     ballot: sameBallot,
     logTruncationPoint: same,
-    votes: (actual, expected) => compareMaps(new Map(actual), expected, inVote),
+    votes: (actual, expected) => compareMaps(new Map(actual), expected, compareVote),
   });

@@ -40,62 +40,68 @@ const chosenBy = (seqno: number, operation: number, ...batch: readonly Request[]
   vote('c', seqno, operation, ...batch),
 ];
 
-describe('what the world sees (B4)', () => {
-  const reply = (dst: EndPoint, seqno: number, what: ReplyOrLength): Packet<Message> => ({
+describe('packet correspondence (B4)', () => {
+  const reply = (dst: EndPoint, seqno: number, content: ReplyOrLength): Packet<Message> => ({
     src: 'b',
     dst,
-    msg: { type: 'reply', seqno, reply: what },
+    msg: { type: 'reply', seqno, reply: content },
   });
 
-  test('is a reply only to what took effect, the one that it got', () => {
+  test('accepts only the reply that an executed request produced', () => {
     const ghost = ghostOf(CHOSEN.packets, SETTING);
-    const right = CHOSEN.packets.find(({ msg }) => msg.type === 'reply') as Packet<Message>;
-    expect(corresponds(right, ghost)).toBeUndefined();
-    const { msg } = right as Packet<Message & { type: 'reply' }>;
-    const refused = { failed: 'what a server replies was executed' };
-    expect(corresponds(reply('y', 1, msg.reply), ghost)).toEqual(refused);
-    expect(corresponds(reply('x', 2, msg.reply), ghost)).toEqual(refused);
-    expect(corresponds(reply('x', 1, ''), ghost)).toEqual(refused);
+    const correctReply = CHOSEN.packets.find(({ msg }) => msg.type === 'reply') as Packet<Message>;
+    expect(corresponds(correctReply, ghost)).toBeUndefined();
+    const { msg } = correctReply as Packet<Message & { type: 'reply' }>;
+    const violation = { failed: 'what a server replies was executed' };
+    expect(corresponds(reply('y', 1, msg.reply), ghost)).toEqual(violation);
+    expect(corresponds(reply('x', 2, msg.reply), ghost)).toEqual(violation);
+    expect(corresponds(reply('x', 1, ''), ghost)).toEqual(violation);
     expect(corresponds(reply('x', 1, 8), ghost)).toBeUndefined();
-    expect(corresponds(reply('x', 1, 7), ghost)).toEqual(refused);
-    expect(corresponds(reply('x', 2, 8), ghost)).toEqual(refused);
+    expect(corresponds(reply('x', 1, 7), ghost)).toEqual(violation);
+    expect(corresponds(reply('x', 2, 8), ghost)).toEqual(violation);
     expect(corresponds({ ...reply('x', 1, ''), src: 'mallory' }, ghost)).toBeUndefined();
   });
 
-  test('is of every repeated execution the reply that it got', () => {
+  test('accepts the reply of each execution of a repeated request', () => {
     const setting = { ...SETTING, parameters: COMPATIBLE };
     const ghost = ghostOf([...chosenBy(1, 0, X, X, Y)], setting);
     const replies = [...ghost.history.state.executed].map((row) => row.reply);
-    for (const [position, given] of replies.entries()) {
-      const verdict = corresponds(reply('x', 1, given), ghost);
+    for (const [position, content] of replies.entries()) {
+      const verdict = corresponds(reply('x', 1, content), ghost);
       expect(verdict === undefined).toBe(position < 2);
     }
   });
 
-  test('is the request of everything that takes effect', () => {
-    const refused = { failed: 'what was executed was sent by its client to a server' };
+  test('requires that every executed request was sent by its client', () => {
+    const violation = { failed: 'what was executed was sent by its client to a server' };
     const [, last] = chosenBy(1, 0, X);
-    const judged = (...packets: readonly Packet<Message>[]) =>
+    const verdictWith = (...packets: readonly Packet<Message>[]) =>
       corresponds(last as Packet<Message>, ghostOf([...packets, ...chosenBy(1, 0, X)], SETTING));
-    expect(judged(requestPacket(X))).toBeUndefined();
-    expect(judged()).toEqual(refused);
-    expect(judged({ ...requestPacket(X), dst: 'mallory' })).toEqual(refused);
-    expect(judged({ ...requestPacket(X), src: 'y' })).toEqual(refused);
-    expect(judged(requestPacket({ ...X, request: '' }))).toEqual(refused);
-    expect(judged(requestPacket({ ...X, seqno: 2 }))).toEqual(refused);
+    expect(verdictWith(requestPacket(X))).toBeUndefined();
+    expect(verdictWith()).toEqual(violation);
+    expect(verdictWith({ ...requestPacket(X), dst: 'mallory' })).toEqual(violation);
+    expect(verdictWith({ ...requestPacket(X), src: 'y' })).toEqual(violation);
+    expect(verdictWith(requestPacket({ ...X, request: '' }))).toEqual(violation);
+    expect(verdictWith(requestPacket({ ...X, seqno: 2 }))).toEqual(violation);
   });
 
-  test('is asked of the vote that completes a majority, and not before', () => {
+  test('checks requests at the vote that completes a majority, and not before', () => {
     const ghost = ghostOf([vote('a', 1, 0, X)], SETTING);
     const [before] = CHOSEN.states as [Replica];
-    const completing = vote('c', 1, 0, X);
+    const decidingVote = vote('c', 1, 0, X);
     expect(corresponds(vote('a', 1, 0, X), ghost)).toBeUndefined();
-    const step = { state: before, sends: [completing] };
-    ghost.act({ host: 2, action: 'vote', before, packet: undefined, step });
-    expect(corresponds(completing, ghost)?.failed).toContain('was sent by its client');
-    // What took effect before the last step was judged then.
-    ghost.act({ host: 2, action: 'vote', before, packet: undefined, step: { ...step, sends: [] } });
-    expect(corresponds(completing, ghost)).toBeUndefined();
+    const step = { state: before, sends: [decidingVote] };
+    ghost.onStep({ host: 2, action: 'vote', before, packet: undefined, step });
+    expect(corresponds(decidingVote, ghost)?.failed).toContain('was sent by its client');
+    // Requests that took effect in earlier steps are not checked again.
+    ghost.onStep({
+      host: 2,
+      action: 'vote',
+      before,
+      packet: undefined,
+      step: { ...step, sends: [] },
+    });
+    expect(corresponds(decidingVote, ghost)).toBeUndefined();
   });
 });
 
@@ -108,21 +114,26 @@ test('there are 38 invariants', () => {
   );
 });
 
-test('the invariants that are asked now and then see what was wrong before', () => {
+test('sampled invariants detect a violation that predates the last step', () => {
   const { packets, states } = withReplica(CHOSEN, 'c', { executor: { app: 5n } });
   const ghost = ghostOf(packets, SETTING);
   const [before] = states as [Replica];
   const step = { state: before, sends: [] };
-  ghost.act({ host: 0, action: 'idle', before, packet: undefined, step });
-  for (const [place, state] of states.entries()) {
-    const refusal = findViolation(invariantCheck(hostInvariants), state, { states, ghost }, place);
-    expect(refusal).toBeUndefined();
+  ghost.onStep({ host: 0, action: 'idle', before, packet: undefined, step });
+  for (const [index, state] of states.entries()) {
+    const violation = findViolation(
+      invariantCheck(hostInvariants),
+      state,
+      { states, ghost },
+      index,
+    );
+    expect(violation).toBeUndefined();
   }
   expect(findViolation(invariantCheck(sampledInvariants), { states, ghost })?.failed).toBe('R22');
 });
 
 describe.each(SERVICES)('a service of $replicas', (config) => {
-  test('passes every law, and its ghost is that of its packets', () => {
+  test('satisfies every invariant, and its ghost state can be rebuilt from its packets', () => {
     const sent: Packet<Message>[] = [];
     const { monitor } = simulate(rslProtocol(config), 4, 1500, {
       act: ({ step }) => sent.push(...step.sends),
@@ -133,18 +144,20 @@ describe.each(SERVICES)('a service of $replicas', (config) => {
     const setting = { application: counter, replicas: replicasOf(config.replicas), parameters };
     const ghost = ghostOf(sent, setting);
     expect(difference(monitor.spec, ghost.history.state)).toBeUndefined();
-    const whole = { states: monitor.states, ghost };
+    const globalState = { states: monitor.states, ghost };
     for (const packet of sent) {
-      expect(findViolation(invariantCheck(packetInvariants), packet, whole)).toBeUndefined();
+      expect(findViolation(invariantCheck(packetInvariants), packet, globalState)).toBeUndefined();
       expect(corresponds(packet, ghost)).toBeUndefined();
     }
     for (const [host, state] of monitor.states.entries()) {
-      expect(findViolation(invariantCheck(hostInvariants), state, whole, host)).toBeUndefined();
+      expect(
+        findViolation(invariantCheck(hostInvariants), state, globalState, host),
+      ).toBeUndefined();
     }
-    expect(findViolation(invariantCheck(sampledInvariants), whole)).toBeUndefined();
+    expect(findViolation(invariantCheck(sampledInvariants), globalState)).toBeUndefined();
   });
 });
 
-test('what makes no service is refused with the reason', () => {
+test('an empty list of replicas is rejected', () => {
   expect(() => rslRefinement(counter, [], PARAMETERS)).toThrow(RangeError);
 });

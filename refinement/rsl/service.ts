@@ -1,10 +1,9 @@
 /**
  * # The replicas refine the replicated service
  *
- * The abstraction function: an operation is *chosen* when a majority of replicas has voted for the same batch in the same
- * ballot, as their messages tell. The service has executed the batches of all operations from 0 up to the first that is
- * not chosen, in their order. So an operation takes effect when the last vote that it needs is sent, not when a replica
- * executes it.
+ * The abstraction function: an operation is *chosen* when a majority of replicas has sent votes for the same batch in
+ * the same ballot. The service has executed the batches of all operations from 0 up to the first that is not chosen, in
+ * order. So an operation takes effect when the last vote that it needs is sent, not when a replica executes it.
  *
  * A reply to a read need not be in the log. It must be right in a state that the service has had since the read was
  * first sent.
@@ -29,19 +28,19 @@ import * as service from '../../spec/replication/service.ts';
 import { onlyRow } from '../framework/onlyRow.ts';
 import type { SystemRefinement } from '../framework/systemRefinement.ts';
 import { withSharedStates } from '../replication/sharedStates.ts';
-import { Ghost } from './ghost.ts';
+import { RslGhost } from './ghost.ts';
 import { invariants } from './invariants.ts';
 
 /**
  * B4 for one packet: a reply is in the log or answers a read, and the requests that just took effect were sent by
  * their clients.
  */
-export function corresponds({ src, dst, msg }: Packet<Message>, ghost: Ghost): Verdict {
+export function corresponds({ src, dst, msg }: Packet<Message>, ghost: RslGhost): Verdict {
   const { state } = ghost.history;
   const { application } = ghost.setting;
   if (msg.type === 'reply') {
     // Replies to administrators are not part of the service.
-    if (ghost.history.hasAnswered(dst, msg.seqno, msg.reply)) return undefined;
+    if (ghost.history.hasRepliedToAdministrator(dst, msg.seqno, msg.reply)) return undefined;
     const position = ghost.history.positionOf(dst, msg.seqno, msg.reply);
     const reads = position === undefined ? ghost.readsOf(dst, msg.seqno) : [];
     if (reads.length > 0)
@@ -49,19 +48,19 @@ export function corresponds({ src, dst, msg }: Packet<Message>, ghost: Ghost): V
     const executed = onlyRow(state.executed, position);
     return service.replyWasExecuted({ src, dst, msg }, { ...state, executed });
   }
-  if (!VOTES.has(msg.type)) return undefined;
+  if (!VOTE_TYPES.has(msg.type)) return undefined;
   const { executed } = state;
   for (let position = ghost.executedBefore; position < executed.length; position++) {
-    const refusal = wasRequested(executed.at(position) as service.ExecutedRequest, ghost);
-    if (refusal !== undefined) return refusal;
+    const violation = wasRequested(executed.at(position) as service.ExecutedRequest, ghost);
+    if (violation !== undefined) return violation;
   }
   return undefined;
 }
 
-/** With these an operation may be chosen. */
-const VOTES: ReadonlySet<Message['type']> = new Set(['2a', '2b', 'accepted']);
+/** The message types that can complete a quorum. */
+const VOTE_TYPES: ReadonlySet<Message['type']> = new Set(['2a', '2b', 'accepted']);
 
-/** The first operation that a replica may still refer to, also if it starts again. */
+/** The first operation that a replica may still refer to, even after a restart. */
 const firstNeeded = ({ acceptor, executor, learner }: Replica): Operation =>
   Math.min(
     acceptor.logTruncationPoint,
@@ -71,9 +70,9 @@ const firstNeeded = ({ acceptor, executor, learner }: Replica): Operation =>
   );
 
 /** B4 for one row of the log: its client has sent the request. */
-function wasRequested(row: service.ExecutedRequest, ghost: Ghost): Verdict {
-  const asked = ghost.requestFor(row);
-  return service.requestWasSent(row, asked === undefined ? [] : [asked], ghost.history.state);
+function wasRequested(row: service.ExecutedRequest, ghost: RslGhost): Verdict {
+  const packet = ghost.requestFor(row);
+  return service.requestWasSent(row, packet === undefined ? [] : [packet], ghost.history.state);
 }
 
 /**
@@ -81,26 +80,26 @@ function wasRequested(row: service.ExecutedRequest, ghost: Ghost): Verdict {
  * parameters are not valid.
  */
 export function rslRefinement(
-  executed: Application,
+  baseApplication: Application,
   replicas: readonly EndPoint[],
   parameters: Parameters,
   members?: MembershipOptions,
-): SystemRefinement<Replica, Message, Ghost, service.State> {
-  const application = withSharedStates(executed);
+): SystemRefinement<Replica, Message, RslGhost, service.State> {
+  const application = withSharedStates(baseApplication);
   const servers = new Set(replicas);
-  // Administrators are remembered like clients, and take the place of some.
+  // Administrators occupy entries of the reply cache, which leaves fewer for clients.
   const sessions = parameters.maxCachedReplies - (members?.administrators.length ?? 0);
   return {
     protocol: rsl(application, replicas, parameters, members),
-    begin: () => new Ghost({ application, replicas, parameters, members }),
+    begin: () => new RslGhost({ application, replicas, parameters, members }),
     copy: (ghost) => ghost.copy(),
-    act: (ghost, act) => {
-      ghost.act(act);
+    act: (ghost, step) => {
+      ghost.onStep(step);
       return ghost;
     },
     ...(!parameters.compatible && {
-      forget: (ghost: Ghost, all: readonly Replica[]) =>
-        ghost.forget(Math.min(...all.map(firstNeeded))),
+      forget: (ghost: RslGhost, states: readonly Replica[]) =>
+        ghost.forget(Math.min(...states.map(firstNeeded))),
     }),
     hear: (ghost, packet) => {
       ghost.record(packet);

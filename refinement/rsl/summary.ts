@@ -1,9 +1,9 @@
 /**
  * # Comparing replicas with summaries (B1)
  *
- * A trace has no whole states of running replicas, only numbers and sizes. The checker follows the packets with the
- * protocol, which gives the replica's whole state, and compares each number with it. What a summary does not show is
- * found later, in what the replica sends.
+ * A trace does not contain the complete states of running replicas, only counters and sizes. The checker replays the
+ * packets through the protocol to compute the complete state, and compares each number with it. An error that a summary
+ * does not show is detected later, in the packets that the replica sends.
  */
 import type { ReplicaSummary } from '../../impl/rsl/summary.ts';
 import type { Ballot } from '../../protocol/rsl/ballot.ts';
@@ -15,13 +15,13 @@ import type { EndPoint } from '../../spec/framework/environment.ts';
 import type { State } from '../../spec/replication/service.ts';
 import { summaryComparison } from '../framework/comparison.ts';
 import type { Refinement } from '../framework/monitor.ts';
-import type { Ghost } from './ghost.ts';
+import type { RslGhost } from './ghost.ts';
 import {
-  asked,
-  bytesIn,
   type HostParameters,
+  messageReaders,
   protocolParameters,
-  type Replicated,
+  type ReplicatedApplication,
+  stateSourceChoice,
 } from './host.ts';
 import { rslRefinement } from './service.ts';
 
@@ -66,48 +66,48 @@ export const compareSummary = summaryComparison<ReplicaSummary, Replica>({
 });
 
 /**
- * All checks of replicas of which only summaries are known. Throws a RangeError with the reason if the replicas or
- * the parameters are not valid.
+ * All checks of replicas whose states are known only from summaries. Throws a RangeError if the replicas or the
+ * parameters are invalid.
  */
 export const summaryRefinement = (
-  replicated: Replicated,
+  replicated: ReplicatedApplication,
   replicas: readonly EndPoint[],
   parameters: HostParameters,
   members?: MembershipOptions,
-): Refinement<ReplicaSummary, Replica, Message, Ghost, State> => {
+): Refinement<ReplicaSummary, Replica, Message, RslGhost, State> => {
   const { application } = replicated;
   return {
     ...rslRefinement(application, replicas, protocolParameters(parameters), members),
-    ...bytesIn(replicated, parameters),
+    ...messageReaders(replicated, parameters),
     compare: compareSummary,
     choiceOf: ({ action, before, sends }) => {
-      if (action === 'askForState') return asked(sends);
-      return parameters.compatible && action === 'execute' ? servedLongestAgo(before) : undefined;
+      if (action === 'askForState') return stateSourceChoice(sends);
+      return parameters.compatible && action === 'execute' ? lruEvictionChoice(before) : undefined;
     },
   };
 };
 
 /**
- * The clients that a compatible replica forgets, which a summary does not show: those served longest ago, as running
- * replicas do.
+ * The clients that a compatible replica evicts from its reply cache. A summary does not show them, so this assumes LRU
+ * eviction, as in running replicas.
  */
-function servedLongestAgo({
+function lruEvictionChoice({
   constants,
   executor: { replyCache, decided },
 }: Replica): EvictionChoice {
   const { maxCachedReplies } = constants.parameters;
-  const remembered = new Set(replyCache.keys());
-  const forgotten = new Set<EndPoint>();
+  const cached = new Set(replyCache.keys());
+  const evicted = new Set<EndPoint>();
   for (const { client } of decided?.batch ?? []) {
-    remembered.delete(client);
-    remembered.add(client);
-    forgotten.delete(client);
-    if (remembered.size <= maxCachedReplies) continue;
-    for (const longestAgo of remembered) {
-      remembered.delete(longestAgo);
-      forgotten.add(longestAgo);
+    cached.delete(client);
+    cached.add(client);
+    evicted.delete(client);
+    if (cached.size <= maxCachedReplies) continue;
+    for (const oldest of cached) {
+      cached.delete(oldest);
+      evicted.add(oldest);
       break;
     }
   }
-  return { forget: [...forgotten] };
+  return { forget: [...evicted] };
 }

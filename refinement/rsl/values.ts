@@ -1,25 +1,25 @@
 /**
  * # Ballots, batches, votes and numbers
  *
- * The checker's own order of ballots and equality of values. The protocol has them, too, but a checker that used them
- * would share their mistakes.
+ * The checker's own ordering of ballots and equality of values. The protocol has these functions too, but a checker
+ * that used them would share their bugs.
  */
 import type { Ballot } from '../../protocol/rsl/ballot.ts';
 import type { Batch, CachedReply, Request, Vote, Votes } from '../../protocol/rsl/messages.ts';
 import type { EndPoint } from '../../spec/framework/environment.ts';
 
 /** Negative if `a` is below `b`, zero if they are the same, positive if it is above. */
-export const order = (a: Ballot, b: Ballot): number =>
+export const compareBallots = (a: Ballot, b: Ballot): number =>
   a.seqno === b.seqno ? a.proposer - b.proposer : a.seqno - b.seqno;
 
 /** Lower than every ballot in use. */
-export const LOWEST: Ballot = { seqno: 0, proposer: 0 };
+export const LOWEST_BALLOT: Ballot = { seqno: 0, proposer: 0 };
 
-export const same = (a: Ballot, b: Ballot): boolean => order(a, b) === 0;
-export const below = (a: Ballot, b: Ballot): boolean => order(a, b) < 0;
-export const atMost = (a: Ballot, b: Ballot): boolean => order(a, b) <= 0;
+export const same = (a: Ballot, b: Ballot): boolean => compareBallots(a, b) === 0;
+export const below = (a: Ballot, b: Ballot): boolean => compareBallots(a, b) < 0;
+export const atMost = (a: Ballot, b: Ballot): boolean => compareBallots(a, b) <= 0;
 
-export const highest = (a: Ballot, b: Ballot): Ballot => (order(a, b) < 0 ? b : a);
+export const highest = (a: Ballot, b: Ballot): Ballot => (compareBallots(a, b) < 0 ? b : a);
 
 const sameRequest = (a: Request, b: Request): boolean =>
   a === b || (a.client === b.client && a.seqno === b.seqno && a.request === b.request);
@@ -35,7 +35,7 @@ export function sameBatch(a: Batch, b: Batch): boolean {
 }
 
 /** An arbitrary but fixed order of different batches. */
-export const orderOfBatches = (a: Batch, b: Batch): number => {
+export const compareBatches = (a: Batch, b: Batch): number => {
   const [left, right] = [textOf(a), textOf(b)];
   return left < right ? -1 : left > right ? 1 : 0;
 };
@@ -44,7 +44,7 @@ const textOf = (batch: Batch): string =>
   JSON.stringify(batch.map(({ client, seqno, request }) => [client, seqno, request]));
 
 export const sameVote = (a: Vote, b: Vote): boolean =>
-  a === b || (order(a.ballot, b.ballot) === 0 && sameBatch(a.batch, b.batch));
+  a === b || (compareBallots(a.ballot, b.ballot) === 0 && sameBatch(a.batch, b.batch));
 
 /** Whether two logs hold the same votes. */
 export function sameVotes(a: Votes, b: Votes): boolean {
@@ -73,7 +73,7 @@ export function sameReplies(
   return true;
 }
 
-/** The whole numbers from `from` to `last`, both included. */
+/** The integers from `from` to `last`, inclusive. */
 export function* range(from: number, last: number): Iterable<number> {
   for (let number = from; number <= last; number++) yield number;
 }

@@ -22,13 +22,13 @@ const asImpl = (compatible: boolean) => readerOf(CounterService, counter, compat
 const ballot = { seqno: 1, proposer: 0 };
 const BALLOT = `${n(1)} ${n(0)}`;
 const NAME = `${'ab'.repeat(32)}`;
-const ask = (client: string, seqno: number, request = u64(0)): Request => ({
+const requestOf = (client: string, seqno: number, request = u64(0)): Request => ({
   client,
   seqno,
   request,
 });
 
-/** The test vectors of the original, and what they say. */
+/** IronFleet's test vectors, with the messages that they encode. */
 const VECTORS: readonly (readonly [bytes: string, Message])[] = [
   [`${n(0)} ${n(0)} ${n(8)} ${n(0)}`, { type: 'request', seqno: 0, request: u64(0) }],
   [`${n(6)} ${n(0)} ${n(8)} ${n(1)}`, { type: 'reply', seqno: 0, reply: u64(1) }],
@@ -51,12 +51,12 @@ const VECTORS: readonly (readonly [bytes: string, Message])[] = [
       type: '1b',
       ballot,
       logTruncationPoint: 3,
-      votes: new Map([[4, { ballot, batch: [ask(NAME, 5)] }]]),
+      votes: new Map([[4, { ballot, batch: [requestOf(NAME, 5)] }]]),
     },
   ],
   [
     `${n(4)} ${BALLOT} ${n(2)} ${n(2)} ${n(1)}01 ${n(1)} ${n(0)} ${n(0)} ${n(2)} ${n(1)}ff`,
-    { type: '2b', ballot, operation: 2, batch: [ask('01', 1, ''), ask('', 2, '\xff')] },
+    { type: '2b', ballot, operation: 2, batch: [requestOf('01', 1, ''), requestOf('', 2, '\xff')] },
   ],
   [
     `${n(8)} ${BALLOT} ${n(3)} ${n(8)} ${n(9)}`,
@@ -64,8 +64,8 @@ const VECTORS: readonly (readonly [bytes: string, Message])[] = [
   ],
 ];
 
-/** What the original does not know. */
-const NEW: readonly (readonly [bytes: string, Message])[] = [
+/** Messages that IronFleet does not have. */
+const EXTENSION_VECTORS: readonly (readonly [bytes: string, Message])[] = [
   [`${n(10)} ${n(7)}`, { type: 'voteRequest', operation: 7 }],
   [
     `${n(11)} ${BALLOT} ${n(3)} ${n(8)} ${n(9)} ${n(1)} ${n(1)}01 ${n(4)} ${n(8)} ${n(9)}`,
@@ -93,7 +93,7 @@ const NEW: readonly (readonly [bytes: string, Message])[] = [
   ],
   [
     `${n(14)} ${n(1)}01 ${n(4)} ${n(2)}abcd`,
-    { type: 'passedRequest', request: ask('01', 4, '\xab\xcd') },
+    { type: 'passedRequest', request: requestOf('01', 4, '\xab\xcd') },
   ],
   [
     `${n(15)} ${BALLOT} ${n(3)} ${n(8)} ${n(9)} ${n(1)} ${n(1)}01 ${n(0)} ${n(4)} ${n(0)} ${n(1)} ${n(2)} ${n(7)} ${n(2)} ${n(1)} ${n(2)} ${n(1)} ${n(3)} ${n(4)} ${n(1)}ff`,
@@ -110,8 +110,8 @@ const NEW: readonly (readonly [bytes: string, Message])[] = [
   ],
 ];
 
-describe('messages as bytes', () => {
-  test.each(VECTORS)('%s is what the original writes', (bytes, msg) => {
+describe('the RSL wire format', () => {
+  test.each(VECTORS)("%s matches IronFleet's encoding", (bytes, msg) => {
     for (const compatible of [COMPATIBLE, DEFAULT]) {
       expect(wire(compatible).read(hex(bytes))).toEqual(msg);
       expect(wire(compatible).write(msg)).toEqual(hex(bytes));
@@ -119,43 +119,49 @@ describe('messages as bytes', () => {
     }
   });
 
-  test.each(NEW)('%s says nothing to the original, and something to others', (bytes, msg) => {
-    expect(wire(DEFAULT).read(hex(bytes))).toEqual(msg);
-    expect(wire(DEFAULT).write(msg)).toEqual(hex(bytes));
-    expect(asImpl(DEFAULT)(hex(bytes))).toEqual(msg);
-    expect(wire(COMPATIBLE).read(hex(bytes))).toEqual(INVALID);
-    expect(() => wire(COMPATIBLE).write(msg)).toThrow(RangeError);
-    expect(asImpl(COMPATIBLE)(hex(bytes))).toEqual(INVALID);
-  });
+  test.each(EXTENSION_VECTORS)(
+    '%s is valid by default, and invalid in compatible mode',
+    (bytes, msg) => {
+      expect(wire(DEFAULT).read(hex(bytes))).toEqual(msg);
+      expect(wire(DEFAULT).write(msg)).toEqual(hex(bytes));
+      expect(asImpl(DEFAULT)(hex(bytes))).toEqual(msg);
+      expect(wire(COMPATIBLE).read(hex(bytes))).toEqual(INVALID);
+      expect(() => wire(COMPATIBLE).write(msg)).toThrow(RangeError);
+      expect(asImpl(COMPATIBLE)(hex(bytes))).toEqual(INVALID);
+    },
+  );
 
   test.each([
-    ['nothing at all', ''],
-    ['a case that is none', n(16)],
-    ['the largest case there could be', 'f'.repeat(16)],
+    ['empty input', ''],
+    ['a case number without its fields', n(16)],
+    ['the largest possible case number', 'f'.repeat(16)],
     ['a byte too many', `${n(1)} ${BALLOT} 00`],
     ['a byte too few', `${n(1)} ${BALLOT}`.slice(0, -2)],
-    ['a number beyond what is counted', `${n(10)} 0020000000000000`],
-    ['a suspicion beyond what is counted', `${n(5)} ${BALLOT} ffffffffffffffff ${n(0)}`],
-    ['a state that no counter wrote', `${n(8)} ${BALLOT} ${n(3)} ${n(7)} 00000000000000`],
-    ['more requests than there is room for', `${n(3)} ${BALLOT} ${n(0)} ${n(100)} ${n(0)}`],
-    ['more votes than there is room for', `${n(2)} ${BALLOT} ${n(0)} ${n(2 ** 50)}`],
-    ['more replies than there is room for', `${n(11)} ${BALLOT} ${n(0)} ${n(8)}${n(0)} ${n(9)}`],
+    ['a number above the safe integer range', `${n(10)} 0020000000000000`],
     [
-      'a state without the members that it promises',
+      'a `suspicious` flag above the safe integer range',
+      `${n(5)} ${BALLOT} ffffffffffffffff ${n(0)}`,
+    ],
+    ['a malformed counter state', `${n(8)} ${BALLOT} ${n(3)} ${n(7)} 00000000000000`],
+    ['a request count that exceeds the input', `${n(3)} ${BALLOT} ${n(0)} ${n(100)} ${n(0)}`],
+    ['a vote count that exceeds the input', `${n(2)} ${BALLOT} ${n(0)} ${n(2 ** 50)}`],
+    ['a reply count that exceeds the input', `${n(11)} ${BALLOT} ${n(0)} ${n(8)}${n(0)} ${n(9)}`],
+    [
+      'a state with a truncated configuration',
       `${n(15)} ${BALLOT} ${n(0)} ${n(8)}${n(0)} ${n(0)} ${n(1)} ${n(0)}`,
     ],
     [
-      'a reply that is neither whole nor a length',
+      'a cached reply that is neither bytes nor a length',
       `${n(13)} ${BALLOT} ${n(0)} ${n(8)}${n(0)} ${n(1)} ${n(1)}01 ${n(2)} ${n(4)} ${n(0)}`,
     ],
-  ])('%s says nothing', (_, bytes) => {
+  ])('%s is invalid', (_, bytes) => {
     for (const compatible of [COMPATIBLE, DEFAULT]) {
       expect(wire(compatible).read(hex(bytes))).toEqual(INVALID);
       expect(asImpl(compatible)(hex(bytes))).toEqual(INVALID);
     }
   });
 
-  test('any suspicion but none is one, and of votes for one operation the first counts', () => {
+  test('any non-zero `suspicious` flag is true, and the first vote for an operation wins', () => {
     const suspicion = hex(`${n(5)} ${BALLOT} 001fffffffffffff ${n(0)}`);
     const vote = (seqno: number) => `${n(4)} ${n(seqno)} ${n(0)} ${n(0)}`;
     const votes = hex(`${n(2)} ${BALLOT} ${n(0)} ${n(3)} ${vote(7)} ${vote(8)} ${vote(9)}`);
@@ -166,19 +172,19 @@ describe('messages as bytes', () => {
     }
   });
 
-  test('nothing is not written, nor is a client whose name is no bytes', () => {
+  test('encoding rejects the invalid message, and a client name that is not hexadecimal', () => {
     expect(() => wire(DEFAULT).write(INVALID)).toThrow(RangeError);
-    const batch = [ask('somebody', 1)];
+    const batch = [requestOf('not-hex!', 1)];
     expect(() => wire(DEFAULT).write({ type: '2a', ballot, operation: 0, batch })).toThrow(
       SyntaxError,
     );
   });
 });
 
-const [MEBIBYTE, LONGEST] = [2 ** 20, 2 ** 27];
+const [MEBIBYTE, MAX_LENGTH] = [2 ** 20, 2 ** 27];
 
-/** Bytes that begin so, and then so many zeros. */
-function long(start: string, zeros: number): Uint8Array {
+/** A hexadecimal prefix followed by zero bytes. */
+function zeroPadded(start: string, zeros: number): Uint8Array {
   const bytes = new Uint8Array(hex(start).length + zeros);
   bytes.set(hex(start));
   return bytes;
@@ -187,45 +193,55 @@ function long(start: string, zeros: number): Uint8Array {
 const batchOf = (requests: number): string =>
   `${n(3)} ${BALLOT} ${n(0)} ${n(requests)}${`${n(0)}${n(1)}${n(0)}`.repeat(requests)}`;
 const votesOf = (votes: number): string =>
-  `${n(2)} ${BALLOT} ${n(0)} ${n(votes)}${Array.from({ length: votes }, (_, at) => `${n(at)} ${BALLOT} ${n(0)}`).join('')}`;
+  `${n(2)} ${BALLOT} ${n(0)} ${n(votes)}${Array.from({ length: votes }, (_, index) => `${n(index)} ${BALLOT} ${n(0)}`).join('')}`;
 
 type Limit = readonly [
   what: string,
   compatible: boolean,
-  most: number,
+  limit: number,
   (size: number) => Uint8Array,
 ];
 
 const LIMITS: readonly Limit[] = [
-  ['bytes of a request', DEFAULT, LONGEST, (size) => long(`${n(0)} ${n(1)} ${n(size)}`, size)],
-  ['bytes of a reply', DEFAULT, LONGEST, (size) => long(`${n(6)} ${n(1)} ${n(size)}`, size)],
+  [
+    'bytes of a request',
+    DEFAULT,
+    MAX_LENGTH,
+    (size) => zeroPadded(`${n(0)} ${n(1)} ${n(size)}`, size),
+  ],
+  [
+    'bytes of a reply',
+    DEFAULT,
+    MAX_LENGTH,
+    (size) => zeroPadded(`${n(6)} ${n(1)} ${n(size)}`, size),
+  ],
   [
     'bytes of a request in a batch',
     DEFAULT,
-    LONGEST,
-    (size) => long(`${n(4)} ${BALLOT} ${n(0)} ${n(1)} ${n(0)} ${n(1)} ${n(size)}`, size),
+    MAX_LENGTH,
+    (size) => zeroPadded(`${n(4)} ${BALLOT} ${n(0)} ${n(1)} ${n(0)} ${n(1)} ${n(size)}`, size),
   ],
   [
     'bytes of a client’s name',
     DEFAULT,
     MEBIBYTE - 1,
-    (size) => long(`${n(4)} ${BALLOT} ${n(0)} ${n(1)} ${n(size)}`, size + 16),
+    (size) => zeroPadded(`${n(4)} ${BALLOT} ${n(0)} ${n(1)} ${n(size)}`, size + 16),
   ],
   ['requests in a batch', DEFAULT, 100, (size) => hex(batchOf(size))],
-  ['votes in a promise to the original', COMPATIBLE, 7, (size) => hex(votesOf(size))],
+  ['votes in a promise in compatible mode', COMPATIBLE, 7, (size) => hex(votesOf(size))],
 ];
 
 describe('limits', () => {
-  test.each(LIMITS)('%s: at the limit they are read, and beyond it they say nothing', (...row) => {
-    const [, compatible, most, bytesOf] = row;
-    const [atLimit, beyond] = [bytesOf(most), bytesOf(most + 1)];
+  test.each(LIMITS)('%s: valid at the limit, and invalid above it', (...row) => {
+    const [, compatible, limit, bytesOf] = row;
+    const [atLimit, beyond] = [bytesOf(limit), bytesOf(limit + 1)];
     expect(wire(compatible).read(atLimit).type).not.toBe('invalid');
     expect(wire(compatible).read(beyond).type).toBe('invalid');
     expect(parse(atLimit, compatible)).toBeDefined();
     expect(parse(beyond, compatible)).toBeUndefined();
   });
 
-  test('of votes there are none where all replicas are of this kind', () => {
+  test('the number of votes is unlimited outside compatible mode', () => {
     for (const read of [wire(DEFAULT).read, asImpl(DEFAULT)]) {
       expect(read(hex(votesOf(300)))).toMatchObject({ type: '1b', logTruncationPoint: 0 });
     }
@@ -235,92 +251,92 @@ describe('limits', () => {
 const counts = fc.oneof(fc.nat({ max: 3 }), fc.maxSafeNat());
 const ballots = fc.record({ seqno: counts, proposer: counts });
 const names = fc.constantFrom('', '01', 'a0', NAME);
-const asked = fc.string({ unit: fc.nat({ max: 255 }).map((c) => String.fromCharCode(c)) });
-const batches = fc.array(fc.record({ client: names, seqno: counts, request: asked }), {
+const byteStrings = fc.string({ unit: fc.nat({ max: 255 }).map((c) => String.fromCharCode(c)) });
+const batches = fc.array(fc.record({ client: names, seqno: counts, request: byteStrings }), {
   maxLength: 3,
 });
 const votes = fc
   .array(fc.tuple(counts, fc.record({ ballot: ballots, batch: batches })), { maxLength: 3 })
   .map((entries) => new Map(entries));
-const said = <Type extends Message['type']>(type: Type) => fc.constant(type);
+const tag = <Type extends Message['type']>(type: Type) => fc.constant(type);
 const stores = fc
   .array(fc.tuple(fc.string({ maxLength: 2 }), fc.string({ maxLength: 2 })), { maxLength: 3 })
   .map((entries) => new Map(entries));
-const told = fc.oneof(asked, asked, counts);
-const replies = fc.array(fc.tuple(names, fc.record({ seqno: counts, reply: told })), {
+const replyOrLength = fc.oneof(byteStrings, byteStrings, counts);
+const replies = fc.array(fc.tuple(names, fc.record({ seqno: counts, reply: replyOrLength })), {
   maxLength: 3,
 });
-const places = fc.array(counts, { maxLength: 3 });
+const indices = fc.array(counts, { maxLength: 3 });
 const configurations = fc.array(
   fc.record({
     number: counts,
     from: counts,
-    voters: places,
-    learners: places,
+    voters: indices,
+    learners: indices,
     next: counts,
-    file: asked,
+    file: byteStrings,
   }),
   { maxLength: 2 },
 );
 const supply = {
-  type: said('appStateSupply'),
+  type: tag('appStateSupply'),
   ballot: ballots,
   operation: counts,
   app: stores,
 };
 
 const messages: fc.Arbitrary<Message> = fc.oneof(
-  fc.record({ type: said('request'), seqno: counts, request: asked }),
-  fc.record({ type: said('reply'), seqno: counts, reply: told }),
-  fc.record({ type: said('1a'), ballot: ballots }),
-  fc.record({ type: said('1b'), ballot: ballots, logTruncationPoint: counts, votes }),
-  fc.record({ type: said('2a'), ballot: ballots, operation: counts, batch: batches }),
-  fc.record({ type: said('2b'), ballot: ballots, operation: counts, batch: batches }),
+  fc.record({ type: tag('request'), seqno: counts, request: byteStrings }),
+  fc.record({ type: tag('reply'), seqno: counts, reply: replyOrLength }),
+  fc.record({ type: tag('1a'), ballot: ballots }),
+  fc.record({ type: tag('1b'), ballot: ballots, logTruncationPoint: counts, votes }),
+  fc.record({ type: tag('2a'), ballot: ballots, operation: counts, batch: batches }),
+  fc.record({ type: tag('2b'), ballot: ballots, operation: counts, batch: batches }),
   fc.record({
-    type: said('heartbeat'),
+    type: tag('heartbeat'),
     view: ballots,
     suspicious: fc.boolean(),
     checkpoint: counts,
   }),
-  fc.record({ type: said('startingPhase2'), ballot: ballots, logTruncationPoint: counts }),
-  fc.record({ type: said('appStateRequest'), ballot: ballots, operation: counts }),
+  fc.record({ type: tag('startingPhase2'), ballot: ballots, logTruncationPoint: counts }),
+  fc.record({ type: tag('appStateRequest'), ballot: ballots, operation: counts }),
   fc.record({ ...supply, replyCache: fc.option(replies, { nil: undefined }) }),
   fc.record({ ...supply, replyCache: replies, configurations }),
-  fc.record({ type: said('voteRequest'), operation: counts }),
+  fc.record({ type: tag('voteRequest'), operation: counts }),
   fc.record({
-    type: said('passedRequest'),
-    request: fc.record({ client: names, seqno: counts, request: asked }),
+    type: tag('passedRequest'),
+    request: fc.record({ client: names, seqno: counts, request: byteStrings }),
   }),
 );
 
-const damage = fc.oneof(
-  fc.nat().map((at) => (bytes: Uint8Array) => bytes.subarray(0, at % bytes.length)),
+const anyCorruption = fc.oneof(
+  fc.nat().map((index) => (bytes: Uint8Array) => bytes.subarray(0, index % bytes.length)),
   fc.nat({ max: 255 }).map((more) => (bytes: Uint8Array) => Uint8Array.of(...bytes, more)),
   fc.tuple(fc.nat(), fc.nat({ max: 255 })).map(
-    ([at, byte]) =>
+    ([index, byte]) =>
       (bytes: Uint8Array) =>
-        bytes.with(at % bytes.length, byte),
+        bytes.with(index % bytes.length, byte),
   ),
   fc.tuple(fc.nat(), fc.nat({ max: 16 })).map(
-    ([at, byte]) =>
+    ([index, byte]) =>
       (bytes: Uint8Array) =>
-        bytes.with(8 * (at % Math.floor(bytes.length / 8)) + 7, byte),
+        bytes.with(8 * (index % Math.floor(bytes.length / 8)) + 7, byte),
   ),
 );
 
-test('what is written is read back, and the implementation reads all bytes as the definition does', () => {
+test('messages round-trip, and the implementation agrees with the reference on corrupted bytes', () => {
   const seen = { compatible: 0, damaged: 0, none: 0 };
   fc.assert(
-    fc.property(messages, damage, fc.boolean(), (msg, harm, compatible) => {
+    fc.property(messages, anyCorruption, fc.boolean(), (msg, corrupt, compatible) => {
       const { read } = wireOf(keyValue, compatible);
       const implReads = readerOf(KeyValueService, keyValue, compatible);
-      const whole = wireOf(keyValue, false).write(msg);
-      if (!compatible) expect(read(whole)).toEqual(msg);
-      else if (read(whole).type !== 'invalid') seen.compatible++;
-      expect(implReads(whole)).toEqual(read(whole));
-      const harmed = harm(whole);
-      expect(implReads(harmed)).toEqual(read(harmed));
-      if (read(harmed).type === 'invalid') seen.none++;
+      const encoded = wireOf(keyValue, false).write(msg);
+      if (!compatible) expect(read(encoded)).toEqual(msg);
+      else if (read(encoded).type !== 'invalid') seen.compatible++;
+      expect(implReads(encoded)).toEqual(read(encoded));
+      const corrupted = corrupt(encoded);
+      expect(implReads(corrupted)).toEqual(read(corrupted));
+      if (read(corrupted).type === 'invalid') seen.none++;
       else seen.damaged++;
     }),
     { numRuns: 1_500 },
@@ -328,7 +344,7 @@ test('what is written is read back, and the implementation reads all bytes as th
   expect(Math.min(...Object.values(seen))).toBeGreaterThan(50);
 });
 
-test('a state may be spelt in another way than a service would', () => {
+test('a non-canonical encoding of a state is accepted', () => {
   const entry = (key: string, value: string) =>
     `${'0000000'}${key.length}${Buffer.from(key).toString('hex')}0000000${value.length}${Buffer.from(value).toString('hex')}`;
   const state = hex(entry('b', 'x') + entry('a', 'y'));

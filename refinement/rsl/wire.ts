@@ -45,12 +45,12 @@ import {
 } from '../framework/formats.ts';
 import type { Grammar } from '../framework/wire.ts';
 
-/** How messages are written for an application, and whether replicas are compatible. */
-export interface Wire {
+/** The message codec for one application and compatibility mode. */
+export interface RslWireFormat {
   readonly grammar: Grammar;
-  /** The message with these bytes. */
+  /** Decodes a message. Returns `INVALID` for malformed bytes. */
   read(bytes: Uint8Array): Message;
-  /** The bytes of a message. Throws a RangeError or a SyntaxError if it cannot be written. */
+  /** Encodes a message. Throws a RangeError or a SyntaxError if the format cannot represent it. */
   write(msg: Message): Uint8Array;
 }
 
@@ -59,7 +59,7 @@ export const INVALID: Message = { type: 'invalid' };
 /** The name of a client is shorter than a mebibyte. */
 const CLIENT = endPoint(0x10_0000 - 1);
 const MAX_BATCH = 100;
-/** The most votes in a promise that IronFleet's replicas can read. */
+/** The maximum number of votes in a promise that IronFleet's replicas can read. */
 const MAX_COMPATIBLE_VOTES = 7;
 
 const BALLOT = record<Ballot>({ seqno: COUNT, proposer: COUNT });
@@ -75,38 +75,38 @@ const FLAG = mapFormat(
   (isSet) => (isSet ? 1 : 0),
 );
 
-/** No bytes: the number of the case says it. */
-const MARKED = mapFormat(
+/** Encoded as zero bytes: the case number implies the value. */
+const IMPLICIT_TRUE = mapFormat(
   UNIT,
   (): true => true,
   () => undefined,
 );
 
-const isLength = (told: ReplyOrLength): told is number => typeof told === 'number';
+const isLength = (reply: ReplyOrLength): reply is number => typeof reply === 'number';
 
 /** A reply, or only its length. */
-const TOLD = union<CachedReply>(
+const REPLY_OR_LENGTH = union<CachedReply>(
   [record({ seqno: COUNT, reply: REPLY }), record({ seqno: COUNT, reply: COUNT })],
   ({ reply }) => (isLength(reply) ? 1 : 0),
 );
 
-type Entry = readonly [EndPoint, CachedReply];
+type CacheEntry = readonly [EndPoint, CachedReply];
 
-const WHOLE_REPLIES = list(
+const FULL_REPLIES = list(
   mapFormat(
     record<CachedReply & { readonly client: EndPoint }>({
       client: CLIENT,
       seqno: COUNT,
       reply: REPLY,
     }),
-    ({ client, ...cached }): Entry => [client, cached],
+    ({ client, ...cached }): CacheEntry => [client, cached],
     ([client, cached]) => ({ client, ...cached }),
   ),
 );
-const TOLD_REPLIES = list(
+const REPLIES_OR_LENGTHS = list(
   mapFormat(
-    record({ client: CLIENT, cached: TOLD }),
-    ({ client, cached }): Entry => [client, cached],
+    record({ client: CLIENT, cached: REPLY_OR_LENGTH }),
+    ({ client, cached }): CacheEntry => [client, cached],
     ([client, cached]) => ({ client, cached }),
   ),
 );
@@ -122,7 +122,7 @@ const CONFIGURATIONS = list(
   }),
 );
 
-/** Of several votes for one operation the first counts. */
+/** If there are several votes for one operation, the first wins. */
 function firstVotes(votes: readonly (Vote & { readonly operation: Operation })[]): Votes {
   const first = new Map<Operation, Vote>();
   for (const { operation, ...vote } of votes) {
@@ -132,12 +132,12 @@ function firstVotes(votes: readonly (Vote & { readonly operation: Operation })[]
 }
 
 function casesOf({ deserialize, serialize }: Application, compatible: boolean): Cases<Message> {
-  const known = new KnownRequests();
+  const interner = new RequestInterner();
   const request: Format<Request> = {
     ...REQUEST,
     of(value) {
       const [client, seqno, content] = value as readonly [Uint8Array, number, Uint8Array];
-      return known.of(client, seqno, toBytes(content));
+      return interner.of(client, seqno, toBytes(content));
     },
   };
   const batch = list(request, MAX_BATCH);
@@ -172,12 +172,15 @@ function casesOf({ deserialize, serialize }: Application, compatible: boolean): 
     ...original,
     // IronFleet does not have these.
     ['voteRequest', { operation: COUNT }],
-    ['appStateSupply', { ...supply, replyCache: WHOLE_REPLIES }],
+    ['appStateSupply', { ...supply, replyCache: FULL_REPLIES }],
     ['reply', { seqno: COUNT, reply: COUNT }],
-    ['appStateSupply', { ...supply, replyCache: TOLD_REPLIES }],
+    ['appStateSupply', { ...supply, replyCache: REPLIES_OR_LENGTHS }],
     ['passedRequest', { request }],
-    ['appStateSupply', { ...supply, replyCache: TOLD_REPLIES, configurations: CONFIGURATIONS }],
-    ['request', { seqno: COUNT, request: bytes(MAX_REQUEST_BYTES), isRead: MARKED }],
+    [
+      'appStateSupply',
+      { ...supply, replyCache: REPLIES_OR_LENGTHS, configurations: CONFIGURATIONS },
+    ],
+    ['request', { seqno: COUNT, request: bytes(MAX_REQUEST_BYTES), isRead: IMPLICIT_TRUE }],
     ['confirm', { ballot: BALLOT, round: COUNT }],
     ['confirmed', { ballot: BALLOT, round: COUNT }],
     ['2a', { ballot: BALLOT, operation: COUNT, chosen: COUNT, batch }],
@@ -186,7 +189,7 @@ function casesOf({ deserialize, serialize }: Application, compatible: boolean): 
   ];
 }
 
-/** Which of the cases of its type a message is; the first if there is no other. */
+/** Returns the case number of a message, or `undefined` to use the first case of its type. */
 function caseOf(msg: Message): number | undefined {
   if (msg.type === 'request') return msg.isRead ? 16 : undefined;
   if (msg.type === '2a') return msg.chosen === undefined ? undefined : 19;
@@ -196,7 +199,7 @@ function caseOf(msg: Message): number | undefined {
   return msg.replyCache.some(([, { reply }]) => isLength(reply)) ? 13 : 11;
 }
 
-export function wireOf(application: Application, compatible: boolean): Wire {
+export function wireOf(application: Application, compatible: boolean): RslWireFormat {
   const cases = casesOf(application, compatible);
   const format = messages(
     cases,
@@ -209,11 +212,11 @@ export function wireOf(application: Application, compatible: boolean): Wire {
   };
 }
 
-/** How many clients are known before all are forgotten, and how many requests of each. */
-const CLIENTS = 4_096;
-const REQUESTS = 8;
+/** The number of clients at which the interner is cleared, and the number of requests kept for each. */
+const MAX_CLIENTS = 4_096;
+const REQUESTS_PER_CLIENT = 8;
 
-interface Client {
+interface ClientEntry {
   readonly name: EndPoint;
   /** The latest requests of the client. Each new one replaces the oldest. */
   readonly requests: Request[];
@@ -221,29 +224,29 @@ interface Client {
 }
 
 /**
- * Known requests. The same request is in a proposal, in every vote for it, and in promises that report these votes.
- * This makes equal requests one object for a while, which saves memory and makes them faster to compare.
+ * Interns recent requests. The same request occurs in a proposal, in every vote for it, and in promises that report
+ * these votes. Sharing one object saves memory and makes comparisons faster.
  */
-export class KnownRequests {
-  readonly #clients = new Map<Bytes, Client>();
+export class RequestInterner {
+  readonly #clients = new Map<Bytes, ClientEntry>();
 
-  /** The request with these fields. */
+  /** Returns the shared object for a request with these fields. */
   of(client: Uint8Array, seqno: number, request: Bytes): Request {
-    const known = this.#client(client);
-    for (const other of known.requests) {
+    const entry = this.#client(client);
+    for (const other of entry.requests) {
       if (other.seqno === seqno && other.request === request) return other;
     }
-    const found = { client: known.name, seqno, request };
-    known.requests[known.next] = found;
-    known.next = (known.next + 1) % REQUESTS;
-    return found;
+    const created = { client: entry.name, seqno, request };
+    entry.requests[entry.next] = created;
+    entry.next = (entry.next + 1) % REQUESTS_PER_CLIENT;
+    return created;
   }
 
-  #client(bytes: Uint8Array): Client {
+  #client(bytes: Uint8Array): ClientEntry {
     const key = toBytes(bytes);
     let client = this.#clients.get(key);
     if (client === undefined) {
-      if (this.#clients.size === CLIENTS) this.#clients.clear();
+      if (this.#clients.size === MAX_CLIENTS) this.#clients.clear();
       client = { name: toDigits(bytes), requests: [], next: 0 };
       this.#clients.set(key, client);
     }

@@ -21,9 +21,9 @@ import type { Batch, Message, Promise1b, Request, Votes } from '../../../protoco
 import type { Replica as State } from '../../../protocol/rsl/replica.ts';
 import { ofBytes } from '../../../refinement/framework/byteStrings.ts';
 import type { HostRefinement } from '../../../refinement/framework/hostStep.ts';
-import type { Ghost } from '../../../refinement/rsl/ghost.ts';
-import { type Replicated, replicaRefinement } from '../../../refinement/rsl/host.ts';
-import { type Wire, wireOf } from '../../../refinement/rsl/wire.ts';
+import type { RslGhost } from '../../../refinement/rsl/ghost.ts';
+import { type ReplicatedApplication, replicaRefinement } from '../../../refinement/rsl/host.ts';
+import { type RslWireFormat, wireOf } from '../../../refinement/rsl/wire.ts';
 import type { Application } from '../../../spec/apps/application.ts';
 import type { EndPoint, Packet } from '../../../spec/framework/environment.ts';
 import type { State as Spec } from '../../../spec/replication/service.ts';
@@ -59,7 +59,7 @@ const CURRENT_RELEASE_FLOW = { ...NO_FLOW_CONTROL, takesChosen: () => true };
 
 interface SmallSystem {
   readonly config: SmallConfig;
-  readonly induction: Induction<State, Message, Ghost, Spec>;
+  readonly induction: Induction<State, Message, RslGhost, Spec>;
 }
 
 const systemCache = new Map<Application, readonly SmallSystem[]>();
@@ -91,7 +91,7 @@ const NAMES: ReadonlyMap<EndPoint, EndPoint> = new Map([
 
 /** Generates steps of implementation replicas from one arbitrary global state. */
 export function arbitraryReplicas(
-  service: Replicated,
+  service: ReplicatedApplication,
   random: Random,
 ): ArbitraryStates<Replica, State, Message> {
   const { config, induction } = random.pick(systemsOf(service.application));
@@ -123,10 +123,10 @@ export function arbitraryReplicas(
 interface StartState {
   readonly system: InductionState<State, Message>;
   readonly refinement: HostRefinement<Replica, State, Message>;
-  readonly service: Replicated;
+  readonly service: ReplicatedApplication;
   readonly parameters: Parameters;
   readonly names: readonly EndPoint[];
-  readonly wire: Wire;
+  readonly wire: RslWireFormat;
 }
 
 function* situationsIn(
@@ -246,7 +246,7 @@ function withByteNames<T>(data: T): T {
  */
 export function replicaFromState(
   state: State,
-  { service, application }: Replicated,
+  { service, application }: ReplicatedApplication,
   parameters: Parameters,
 ): Replica {
   const { me, replicas, members } = state.constants;

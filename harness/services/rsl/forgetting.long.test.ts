@@ -1,6 +1,6 @@
 import { afterEach, describe, expect, test, vi } from 'vitest';
 import { SystemMonitor } from '../../../refinement/framework/systemMonitor.ts';
-import { Ghost } from '../../../refinement/rsl/ghost.ts';
+import { RslGhost } from '../../../refinement/rsl/ghost.ts';
 import { runBatch } from '../../search/campaign/batch.ts';
 import { campaignAt } from '../../system/system.ts';
 import { withChange } from '../../testing/mutants/testDrivers.ts';
@@ -17,7 +17,7 @@ function pruneAfterEachStep(): () => number {
     observe.call(this, step);
     this.forget();
     const { ghost } = this;
-    if (ghost instanceof Ghost && ghost.history.foldBefore(0) === undefined) prunedSteps++;
+    if (ghost instanceof RslGhost && ghost.history.stateBefore(0) === undefined) prunedSteps++;
   });
   return () => prunedSteps;
 }

@@ -15,7 +15,7 @@ import {
 } from '../../../protocol/rsl/messages.ts';
 import type { Replica } from '../../../protocol/rsl/replica.ts';
 import { isSettled } from '../../../protocol/rsl/replyCache.ts';
-import type { Ghost } from '../../../refinement/rsl/ghost.ts';
+import type { RslGhost } from '../../../refinement/rsl/ghost.ts';
 import { encodeReply } from '../../../spec/apps/keyValueMessages.ts';
 import type { GoalPredicates, GoalStep, StepGoals } from '../../search/campaign/goals.ts';
 import { hasNoReads } from './clauses.ts';
@@ -34,7 +34,7 @@ const TYPICAL_BALLOTS = 3;
 
 const always = (): boolean => true;
 
-type RslGoals = StepGoals<Replica, Message, Ghost>;
+type RslGoals = StepGoals<Replica, Message, RslGhost>;
 
 /** The goals that a configuration can meet. */
 export const goalsOf = (config: RslConfig): RslGoals => ({
@@ -167,7 +167,7 @@ function leaderVoteGoals(): RslGoals {
   const counted = new Set<string>();
   const unannounced = new Set<Operation>();
   let latest: Accept2a | undefined;
-  const propose: GoalPredicates<Replica, Message, Ghost> = {
+  const propose: GoalPredicates<Replica, Message, RslGhost> = {
     proposeVoted: changesVoteRouting,
     proposeBatch: changesVoteRouting,
     fillGap: changesVoteRouting,

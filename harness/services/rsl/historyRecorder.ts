@@ -16,7 +16,7 @@ import { HistoryViolation } from '../../../refinement/framework/violation.ts';
 import { counterCalls } from '../../../refinement/rsl/histories/counter.ts';
 import { KeyValueCalls } from '../../../refinement/rsl/histories/keyValue.ts';
 import { StoreCalls } from '../../../refinement/rsl/histories/store.ts';
-import { type Wire, wireOf } from '../../../refinement/rsl/wire.ts';
+import { type RslWireFormat, wireOf } from '../../../refinement/rsl/wire.ts';
 import type { Bytes } from '../../../spec/framework/bytes.ts';
 import type { EndPoint, Packet } from '../../../spec/framework/environment.ts';
 import { HistoryRecorder } from '../../simulation/historyRecorder.ts';
@@ -49,7 +49,7 @@ const UNKNOWN = { completed: undefined, reply: undefined };
 
 export class RslHistoryRecorder extends HistoryRecorder {
   readonly #application: ApplicationName;
-  readonly #read: Wire['read'];
+  readonly #read: RslWireFormat['read'];
   readonly #calls = new Map<EndPoint, Map<number, RecordedCall>>();
   /** Clients whose packets are not recorded: programs, which report their own calls, and administrators. */
   readonly #ignored: ReadonlySet<EndPoint>;

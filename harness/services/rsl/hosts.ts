@@ -26,8 +26,12 @@ import { requestSnapshot } from '../../../protocol/rsl/retry.ts';
 import { ignore, RECEIVED_BY } from '../../../protocol/rsl/rsl.ts';
 import { adoptState, requestState, supplyState } from '../../../protocol/rsl/stateTransfer.ts';
 import { type CheckedClass, checkedService } from '../../../refinement/apps/checkedService.ts';
-import type { Ghost } from '../../../refinement/rsl/ghost.ts';
-import { limitedTo, type Replicated, replicaRefinement } from '../../../refinement/rsl/host.ts';
+import type { RslGhost } from '../../../refinement/rsl/ghost.ts';
+import {
+  limitedTo,
+  type ReplicatedApplication,
+  replicaRefinement,
+} from '../../../refinement/rsl/host.ts';
 import { wireOf } from '../../../refinement/rsl/wire.ts';
 import { counter } from '../../../spec/apps/counter.ts';
 import type { EndPoint } from '../../../spec/framework/environment.ts';
@@ -71,7 +75,7 @@ const ARBITRARY_STATES_EVERY = 12;
 const FORGED_EVERY = 3;
 
 /** The application used for arbitrary states. */
-const COUNTER: Replicated = { service: CounterService, application: counter };
+const COUNTER: ReplicatedApplication = { service: CounterService, application: counter };
 
 const ADMINISTRATORS: Readonly<Record<'impl' | 'protocol', readonly EndPoint[]>> = {
   impl: ['ad', 'ae'],
@@ -98,7 +102,7 @@ export function executesOnce({ parameters, clients, founders }: RslConfig): bool
 function simulatedSystem(
   config: RslConfig,
   level: Level,
-): SimulatedSystem<Replica, ProtocolReplica, Message, Ghost, State> {
+): SimulatedSystem<Replica, ProtocolReplica, Message, RslGhost, State> {
   const { application: name, parameters, stateBytes = NO_BUDGET, clientLibrary, founders } = config;
   const isImpl = level === 'impl';
   const replicated = limitedTo(stateBytes, {

@@ -76,7 +76,7 @@ import {
 } from '../../../protocol/rsl/membership.ts';
 import type { Message } from '../../../protocol/rsl/messages.ts';
 import type { Replica } from '../../../protocol/rsl/replica.ts';
-import { areMost } from '../../../refinement/rsl/members.ts';
+import { isMajorityOf } from '../../../refinement/rsl/members.ts';
 import type { EndPoint } from '../../../spec/framework/environment.ts';
 import type {
   BoundedLiveness,
@@ -426,7 +426,7 @@ function membersAmong(indexes: readonly number[], states: readonly Replica[]): r
   const live = indexes.map((index) => states[index] as Replica);
   const deciding = decidingConfigurations(states, live) ?? [];
   const latest = deciding.at(-1);
-  if (latest === undefined || !deciding.every((each) => areMost(indexes, each))) return [];
+  if (latest === undefined || !deciding.every((each) => isMajorityOf(indexes, each))) return [];
   return indexes.filter(
     (index) =>
       (latest.voters.includes(index) || latest.learners.includes(index))

@@ -16,7 +16,7 @@ import type { Message } from '../../../protocol/rsl/messages.ts';
 import type { Replica } from '../../../protocol/rsl/replica.ts';
 import { ignore } from '../../../protocol/rsl/rsl.ts';
 import type { NondeterministicStep } from '../../../refinement/framework/hostStep.ts';
-import { limitedTo, type Replicated } from '../../../refinement/rsl/host.ts';
+import { limitedTo, type ReplicatedApplication } from '../../../refinement/rsl/host.ts';
 import { summaryRefinement } from '../../../refinement/rsl/summary.ts';
 import { counter } from '../../../spec/apps/counter.ts';
 import { keyValue } from '../../../spec/apps/keyValue.ts';
@@ -77,7 +77,7 @@ const state = z
   );
 
 /** The traces of servers of a replicated service. */
-export const replicaTrace = (replicated: Replicated): TracedService =>
+export const replicaTrace = (replicated: ReplicatedApplication): TracedService =>
   tracedService(
     { state, parameters: rslServiceParameters },
     (replicas, { maxStateBytes, ...parameters }: ServiceParameters, members) => {

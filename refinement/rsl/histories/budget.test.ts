@@ -1,52 +1,52 @@
 import fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
-import { Moments, Steps, sumOf } from './budget.ts';
+import { StepFunction, sumOf, TimePoints } from './budget.ts';
 
-test('moments are the different times at which something began or ended, in their order', () => {
+test('time points are the distinct finite start and end times, in ascending order', () => {
   const never = Number.POSITIVE_INFINITY;
-  const moments = new Moments([
+  const timePoints = new TimePoints([
     { from: 30, to: never },
     { from: 10, to: 30 },
     { from: -never, to: 20 },
   ]);
-  expect(moments.count).toBe(3);
-  expect([-never, 10, 20, 25, 30, never].map((time) => moments.indexOf(time))).toEqual([
+  expect(timePoints.count).toBe(3);
+  expect([-never, 10, 20, 25, 30, never].map((time) => timePoints.indexOf(time))).toEqual([
     0, 0, 1, 2, 2, 2,
   ]);
 });
 
-const MOMENTS = 12;
+const POINT_COUNT = 12;
 
 const INTERVALS = fc.array(
   fc
-    .tuple(fc.nat(MOMENTS - 1), fc.nat(MOMENTS - 1), fc.integer({ min: 1, max: 9 }))
+    .tuple(fc.nat(POINT_COUNT - 1), fc.nat(POINT_COUNT - 1), fc.integer({ min: 1, max: 9 }))
     .map(([a, b, value]) => ({ first: Math.min(a, b), last: Math.max(a, b), value })),
   { maxLength: 8 },
 );
 
-const EACH = Array.from({ length: MOMENTS }, (_, moment) => moment);
+const ALL_POINTS = Array.from({ length: POINT_COUNT }, (_, point) => point);
 
-describe('a number that changes at some moments', () => {
-  test('is the value of the first interval in which a moment lies', () => {
+describe('a step function', () => {
+  test('has the value of the first interval that contains a time point', () => {
     fc.assert(
       fc.property(INTERVALS, (intervals) => {
-        const steps = new Steps(intervals);
-        const expected = EACH.map(
-          (moment) =>
-            intervals.find(({ first, last }) => first <= moment && moment <= last)?.value ?? 0,
+        const steps = new StepFunction(intervals);
+        const expected = ALL_POINTS.map(
+          (point) =>
+            intervals.find(({ first, last }) => first <= point && point <= last)?.value ?? 0,
         );
-        expect(EACH.map((moment) => steps.at(moment))).toEqual(expected);
+        expect(ALL_POINTS.map((point) => steps.at(point))).toEqual(expected);
       }),
     );
   });
 
-  test('is added to others moment by moment', () => {
+  test('is summed pointwise', () => {
     fc.assert(
       fc.property(fc.array(INTERVALS, { maxLength: 4 }), (all) => {
-        const numbers = all.map((intervals) => new Steps(intervals));
-        const sum = sumOf(numbers, MOMENTS);
-        for (const moment of EACH) {
-          expect(sum[moment]).toBe(numbers.reduce((total, steps) => total + steps.at(moment), 0));
+        const functions = all.map((intervals) => new StepFunction(intervals));
+        const sum = sumOf(functions, POINT_COUNT);
+        for (const point of ALL_POINTS) {
+          expect(sum[point]).toBe(functions.reduce((total, steps) => total + steps.at(point), 0));
         }
       }),
     );

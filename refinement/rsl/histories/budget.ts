@@ -1,142 +1,144 @@
 /**
- * # What a budget allows
+ * # Checking "store is full" replies
  *
- * A store with a budget in bytes refuses a set that does not fit. So calls to different keys depend on each other:
- * the store cannot be full with less in it than it held at another time. A history does not say what the budget was,
- * but some budget must explain all replies:
+ * A store with a budget in bytes rejects a set that does not fit. So calls to different keys depend on each other: the
+ * store cannot be full while it holds less than it did at another time. A history does not record the budget, but some
+ * budget must explain all replies:
  *
  * 1. It is at least the size of the store when a set succeeded or a value was read.
- * 2. It is less than the size that the store would have had after a set that was refused.
+ * 2. It is less than the size that the store would have had after a rejected set.
  *
- * If calls overlap, the exact size of the store is unknown. But for each key it is known which values it can have had
- * at a moment: those whose set had begun, and that were not certainly replaced since. The smallest and the largest of
- * them limit the size of the key. A history is refused only if even these limits leave no budget, so no correct store
- * is refused.
+ * If calls overlap, the exact size of the store is unknown. But the possible values of each key at any time are known:
+ * those whose set had been invoked, and that were not certainly overwritten since. The smallest and the largest of them
+ * bound the size of the key. A violation is reported only if no budget fits even these bounds, so there are no false
+ * positives.
  */
 import { firstIndex } from '../../framework/firstIndex.ts';
 
-/** The size of a key at some moment between two. */
-export interface Sized {
+/** The size of a key at some time between `from` and `to`. */
+export interface SizeObservation {
   readonly from: number;
   /** Infinite for a call without a reply, which may never have taken effect. */
   readonly to: number;
   readonly bytes: number;
 }
 
-/** What the calls to a key say about its size. Without a value it is 0. */
+/** The sizes of a key that its calls imply. A key without a value has size 0. */
 export interface KeySizes {
   /** The size after each call that changed it. */
-  readonly changes: readonly Sized[];
+  readonly changes: readonly SizeObservation[];
   /** The sizes that clients have read. */
-  readonly seen: readonly Sized[];
-  /** The sizes that it would have had after each refused set. */
-  readonly refused: readonly Sized[];
+  readonly seen: readonly SizeObservation[];
+  /** The size that it would have had after each rejected set. */
+  readonly refused: readonly SizeObservation[];
 }
 
-/** A refused set that no budget explains: the index of its key, and its own. */
-export interface Unexplained {
+/** A rejected set that no budget explains: the index of its key, and its index among that key's rejected sets. */
+export interface UnexplainedRejection {
   readonly key: number;
   readonly refused: number;
 }
 
-export function findUnexplained(keys: readonly KeySizes[]): Unexplained | undefined {
+export function findUnexplained(keys: readonly KeySizes[]): UnexplainedRejection | undefined {
   if (keys.every(({ refused }) => refused.length === 0)) return undefined;
-  const moments = new Moments(keys.flatMap((key) => [...key.changes, ...key.seen, ...key.refused]));
-  const sizes = keys.map(({ changes }) => possibleSizes(changes, moments));
-  const least = new Contents(
-    sizes.map(([fewest]) => fewest),
-    moments,
+  const timePoints = new TimePoints(
+    keys.flatMap((key) => [...key.changes, ...key.seen, ...key.refused]),
   );
-  const most = new Contents(
-    sizes.map(([, greatest]) => greatest),
-    moments,
+  const sizes = keys.map(({ changes }) => possibleSizes(changes, timePoints));
+  const lowerBound = new StoreSize(
+    sizes.map(([smallest]) => smallest),
+    timePoints,
+  );
+  const upperBound = new StoreSize(
+    sizes.map(([, largest]) => largest),
+    timePoints,
   );
   let budget = 0;
   for (const [key, { seen }] of keys.entries()) {
-    for (const each of seen) budget = Math.max(budget, least.smallestWith(key, each, budget));
+    for (const each of seen) budget = Math.max(budget, lowerBound.smallestWith(key, each, budget));
   }
   for (const [key, { refused }] of keys.entries()) {
-    const unexplained = refused.findIndex((each) => !most.everExceeds(budget, key, each));
+    const unexplained = refused.findIndex((each) => !upperBound.everExceeds(budget, key, each));
     if (unexplained !== -1) return { key, refused: unexplained };
   }
   return undefined;
 }
 
-/** The size of a store at each moment, for given sizes of its keys. */
-class Contents {
-  readonly #sizes: readonly Steps[];
-  readonly #moments: Moments;
+/** The size of a store at each time point, for given sizes of its keys. */
+class StoreSize {
+  readonly #sizes: readonly StepFunction[];
+  readonly #timePoints: TimePoints;
   readonly #total: Float64Array;
 
-  constructor(sizes: readonly Steps[], moments: Moments) {
+  constructor(sizes: readonly StepFunction[], timePoints: TimePoints) {
     this.#sizes = sizes;
-    this.#moments = moments;
-    this.#total = sumOf(sizes, moments.count);
+    this.#timePoints = timePoints;
+    this.#total = sumOf(sizes, timePoints.count);
   }
 
-  /**
-   * The smallest size of the store while a key had this size. Nothing smaller than `enough` is
-   * searched for.
-   */
-  smallestWith(key: number, sized: Sized, enough: number): number {
+  /** The smallest size of the store while a key had this size. Stops early once it finds a size of `enough` or less. */
+  smallestWith(key: number, observation: SizeObservation, enough: number): number {
     let smallest = Number.POSITIVE_INFINITY;
-    for (const held of this.#heldWith(key, sized)) {
-      smallest = Math.min(smallest, held);
+    for (const total of this.#totalsWith(key, observation)) {
+      smallest = Math.min(smallest, total);
       if (smallest <= enough) break;
     }
     return smallest;
   }
 
-  /** Whether the store would have exceeded a budget at some moment, if a key had had this size. */
-  everExceeds(budget: number, key: number, sized: Sized): boolean {
-    for (const held of this.#heldWith(key, sized)) if (held > budget) return true;
+  /** True if the store would have exceeded the budget at some point, had the key been this size. */
+  everExceeds(budget: number, key: number, observation: SizeObservation): boolean {
+    for (const total of this.#totalsWith(key, observation)) if (total > budget) return true;
     return false;
   }
 
-  *#heldWith(key: number, { from, to, bytes }: Sized): Generator<number> {
-    const own = this.#sizes[key] as Steps;
-    const last = this.#moments.indexOf(to);
-    for (let moment = this.#moments.indexOf(from); moment <= last; moment++) {
-      yield (this.#total[moment] as number) - own.at(moment) + bytes;
+  *#totalsWith(key: number, { from, to, bytes }: SizeObservation): Generator<number> {
+    const keySize = this.#sizes[key] as StepFunction;
+    const last = this.#timePoints.indexOf(to);
+    for (let point = this.#timePoints.indexOf(from); point <= last; point++) {
+      yield (this.#total[point] as number) - keySize.at(point) + bytes;
     }
   }
 }
 
-/** The smallest and the largest possible size of a key at each moment. */
+/** The smallest and the largest possible size of a key at each time point. */
 function possibleSizes(
-  changes: readonly Sized[],
-  moments: Moments,
-): readonly [least: Steps, most: Steps] {
-  const beginning = { from: Number.NEGATIVE_INFINITY, to: Number.NEGATIVE_INFINITY, bytes: 0 };
-  const certain = changes
+  changes: readonly SizeObservation[],
+  timePoints: TimePoints,
+): readonly [min: StepFunction, max: StepFunction] {
+  const initial = { from: Number.NEGATIVE_INFINITY, to: Number.NEGATIVE_INFINITY, bytes: 0 };
+  const acknowledged = changes
     .filter(({ to }) => to !== Number.POSITIVE_INFINITY)
     .sort((a, b) => a.from - b.from);
-  // For each index, when the first of this and all later calls had ended.
-  const ended: number[] = [];
-  for (let index = certain.length - 1; index >= 0; index--) {
-    ended[index] = Math.min(
-      certain[index]?.to as number,
-      ended[index + 1] ?? Number.POSITIVE_INFINITY,
+  // For each index, the earliest completion among this call and all later ones.
+  const earliestEnd: number[] = [];
+  for (let index = acknowledged.length - 1; index >= 0; index--) {
+    earliestEnd[index] = Math.min(
+      acknowledged[index]?.to as number,
+      earliestEnd[index + 1] ?? Number.POSITIVE_INFINITY,
     );
   }
-  const lives = [beginning, ...changes].map(({ from, to, bytes }): Interval => {
-    const next = firstIndex(certain.length, (index) => (certain[index] as Sized).from > to);
-    const undone = ended[next];
+  const lifetimes = [initial, ...changes].map(({ from, to, bytes }): ValueInterval => {
+    const next = firstIndex(
+      acknowledged.length,
+      (index) => (acknowledged[index] as SizeObservation).from > to,
+    );
+    const overwrittenAt = earliestEnd[next];
     return {
-      first: moments.indexOf(from),
-      last: moments.indexOf(undone ?? Number.POSITIVE_INFINITY),
+      first: timePoints.indexOf(from),
+      last: timePoints.indexOf(overwrittenAt ?? Number.POSITIVE_INFINITY),
       value: bytes,
     };
   });
-  lives.sort((a, b) => a.value - b.value);
-  return [new Steps(lives), new Steps(lives.reverse())];
+  lifetimes.sort((a, b) => a.value - b.value);
+  return [new StepFunction(lifetimes), new StepFunction(lifetimes.reverse())];
 }
 
-// Moments. Only the times at which something in a history began or ended matter. They are numbered from 0, and a
-// value that changes with time is stored as the few moments at which it changes.
-
-/** The times at which something began or ended, in order. */
-export class Moments {
+/**
+ * The distinct times at which calls were invoked or completed, numbered from 0 in ascending order. No other times
+ * matter.
+ */
+export class TimePoints {
   readonly #times: Float64Array;
 
   constructor(spans: readonly { readonly from: number; readonly to: number }[]) {
@@ -151,31 +153,29 @@ export class Moments {
     return this.#times.length;
   }
 
-  /**
-   * The moment of a time. A time before or after all others counts as the first or the last moment.
-   */
+  /** Returns the number of a time point. Times out of range are clamped to the first or the last point. */
   indexOf(time: number): number {
     const times = this.#times;
     const last = Math.max(times.length - 1, 0);
-    return firstIndex(last, (moment) => (times[moment] as number) >= time);
+    return firstIndex(last, (point) => (times[point] as number) >= time);
   }
 }
 
-/** Something may have this value from the first moment to the last, both included. */
-export interface Interval {
+/** A possible value between two time points, inclusive. */
+export interface ValueInterval {
   readonly first: number;
   readonly last: number;
   readonly value: number;
 }
 
-/** A number that changes at some moments. */
-export class Steps {
-  /** The moments at which the number may change, and its value from each on. */
+/** A piecewise constant function of time, stored as the few points at which it changes. */
+export class StepFunction {
+  /** The time point at which each step starts, and its value. */
   readonly starts: Int32Array;
   readonly values: Float64Array;
 
-  /** If several intervals overlap, the first one counts. Without an interval the value is 0. */
-  constructor(intervals: readonly Interval[]) {
+  /** If intervals overlap, the first one wins. Outside all intervals the value is 0. */
+  constructor(intervals: readonly ValueInterval[]) {
     const bounds = new Set(intervals.flatMap(({ first, last }) => [first, last + 1]));
     this.starts = Int32Array.from(bounds).sort();
     this.values = new Float64Array(this.starts.length);
@@ -198,21 +198,21 @@ export class Steps {
     }
   }
 
-  at(moment: number): number {
-    return this.values[this.#stepAt(moment)] ?? 0;
+  at(point: number): number {
+    return this.values[this.#stepAt(point)] ?? 0;
   }
 
-  /** The last step that begins at a moment or before; -1 if there is none. */
-  #stepAt(moment: number): number {
+  /** The last step that starts at or before a time point; -1 if there is none. */
+  #stepAt(point: number): number {
     const { starts } = this;
-    return firstIndex(starts.length, (step) => (starts[step] as number) > moment) - 1;
+    return firstIndex(starts.length, (step) => (starts[step] as number) > point) - 1;
   }
 }
 
-/** The sum of changing numbers at each moment. */
-export function sumOf(numbers: readonly Steps[], moments: number): Float64Array {
-  const sum = new Float64Array(moments + 1);
-  for (const { starts, values } of numbers) {
+/** The sum of step functions at each time point. */
+export function sumOf(functions: readonly StepFunction[], pointCount: number): Float64Array {
+  const sum = new Float64Array(pointCount + 1);
+  for (const { starts, values } of functions) {
     let before = 0;
     for (const [step, start] of starts.entries()) {
       const value = values[step] as number;
@@ -220,8 +220,8 @@ export function sumOf(numbers: readonly Steps[], moments: number): Float64Array 
       before = value;
     }
   }
-  for (let moment = 1; moment < moments; moment++) {
-    (sum[moment] as number) += sum[moment - 1] as number;
+  for (let point = 1; point < pointCount; point++) {
+    (sum[point] as number) += sum[point - 1] as number;
   }
   return sum;
 }

@@ -20,40 +20,39 @@ import type { CallTable } from '../../framework/linearizing/timeline.ts';
 
 const PARTITION = 'the counter';
 
-/** An increment without a reply. One with a reply is its count, which is at least 1. */
+/** The operation for an unanswered increment. An answered one is encoded as its count, which is at least 1. */
 const UNANSWERED = 0;
 
-/** A call that increments nothing, with the reply `count`, is the operation −1 − `count`. */
-const observing = (count: number): number => -1 - count;
+/** A read that returned `count` is encoded as the operation −1 − `count`. */
+const readOp = (count: number): number => -1 - count;
 
 export const counterCalls: CallModel = {
   service: 'counter',
   initial: 0,
-  // In a count that no call wants, only calls without a reply are legal, and they are legal
-  // everywhere.
+  // In a count that no call requires, only unanswered calls are legal, and they are legal everywhere.
   others: [0],
 
   read: (request, reply) => {
-    const counts = request === INCREMENT;
-    if (reply === undefined) return counts ? inPartition(UNANSWERED) : undefined;
+    const isIncrement = request === INCREMENT;
+    if (reply === undefined) return isIncrement ? inPartition(UNANSWERED) : undefined;
     const count = reply.length === 8 ? readU64(reply) : undefined;
-    if (count === undefined || count > Number.MAX_SAFE_INTEGER || (counts && count === 0n)) {
+    if (count === undefined || count > Number.MAX_SAFE_INTEGER || (isIncrement && count === 0n)) {
       throw new ImpossibleReply(
         'a counter answers with its count, in eight bytes',
-        counts ? 'increment' : shown(request),
-        shown(reply),
+        isIncrement ? 'increment' : formatBytes(request),
+        formatBytes(reply),
       );
     }
-    return inPartition(counts ? Number(count) : observing(Number(count)));
+    return inPartition(isIncrement ? Number(count) : readOp(Number(count)));
   },
 
   step: (count, op) => {
-    if (op < 0) return op === observing(count) ? count : ILLEGAL;
+    if (op < 0) return op === readOp(count) ? count : ILLEGAL;
     return op === UNANSWERED || op === count + 1 ? count + 1 : ILLEGAL;
   },
 
   judge: (table) =>
-    objectionToCounting(table, (row) => {
+    findCounterViolation(table, (row) => {
       const op = table.op[row] as number;
       return { count: op === UNANSWERED ? undefined : countOf(op), increments: op >= 0 };
     }),
@@ -70,62 +69,64 @@ export const counterCalls: CallModel = {
 
   anonymous: (op) => op,
 
-  showRequest: (op) => (op < 0 ? 'what counts nothing' : 'increment'),
+  showRequest: (op) => (op < 0 ? 'read' : 'increment'),
   showReply: (op) => (op === UNANSWERED ? 'no answer' : `${countOf(op)}`),
   showState: String,
 };
 
 const inPartition = (op: number): PartitionedCall => ({ partition: PARTITION, op });
 
-const countOf = (op: number): number => (op < 0 ? observing(op) : op);
+const countOf = (op: number): number => (op < 0 ? readOp(op) : op);
 
-const LONGEST = 32;
+const MAX_SHOWN_BYTES = 32;
 
-const shown = (bytes: Bytes): string =>
-  bytes.length <= LONGEST
+const formatBytes = (bytes: Bytes): string =>
+  bytes.length <= MAX_SHOWN_BYTES
     ? `0x${toHex(bytes)}`
-    : `${bytes.length} bytes 0x${toHex(bytes.slice(0, LONGEST))}…`;
+    : `${bytes.length} bytes 0x${toHex(bytes.slice(0, MAX_SHOWN_BYTES))}…`;
 
-// What counting allows. The reply to an increment says where it stands in the order, so no search is needed. Clients
-// have seen one counter if and only if
+// The reply to an increment determines its position in the order, so no search is needed. A counter's history is
+// linearizable if and only if
 //
-// 1. no two increments got the same count,
-// 2. no call got a lower count than a reply that came before it was made, and no increment got the same count as such
-//    a reply,
-// 3. each count up to the highest reply has an increment: one with this reply, or one without a reply that was made
-//    before the first reply came that includes it.
+// 1. no two increments returned the same count,
+// 2. no call returned a lower count than a call that completed before its invocation, and no increment returned the
+//    same count as such a call,
+// 3. each count up to the highest reply has an increment: one that returned it, or an unanswered one that was invoked
+//    before the first reply that includes it.
 //
-// Then the order of the calls is that of their counts. Calls that only observe come after the increment with their
-// count.
+// The calls are then ordered by their counts. Reads follow the increment with the same count.
 
-/** What a call says about the count. */
-export interface Counted {
-  /** The count in the reply; nothing if there was none. */
+export interface CounterCall {
+  /** The count in the reply; `undefined` if the call was unanswered. */
   readonly count: number | undefined;
   readonly increments: boolean;
 }
 
-/** The first of the three conditions that does not hold; nothing if all do. */
-export function objectionToCounting(
+/** Returns a violation of the first of the three conditions that fails, or `undefined`. */
+export function findCounterViolation(
   table: CallTable,
-  counted: (row: number) => Counted,
+  callAt: (row: number) => CounterCall,
 ): OrderViolation | undefined {
-  const calls = table.op.map((_, row) => ({ row, ...counted(row) }));
-  const known: Known[] = [];
+  const calls = table.op.map((_, row) => ({ row, ...callAt(row) }));
+  const answered: AnsweredCall[] = [];
   const unanswered: number[] = [];
   for (const { row, count, increments } of calls) {
     const invoked = table.invoked[row] as number;
     if (count === undefined) unanswered.push(invoked);
     else {
       const completed = table.completed[row] as number;
-      known.push({ row, count, increments, invoked, completed });
+      answered.push({ row, count, increments, invoked, completed });
     }
   }
-  const byCount = known.toSorted((a, b) => keyOf(a) - keyOf(b));
-  return sameCount(byCount) ?? goesBack(known) ?? skips(byCount, unanswered.sort(ascending));
+  const byCount = answered.toSorted((a, b) => rankOf(a) - rankOf(b));
+  return (
+    findDuplicateCount(byCount)
+    ?? findDecrease(answered)
+    ?? findGap(byCount, unanswered.sort(ascending))
+  );
 }
 
-interface Known {
+interface AnsweredCall {
   readonly row: number;
   readonly count: number;
   readonly increments: boolean;
@@ -135,69 +136,69 @@ interface Known {
 
 const ascending = (a: number, b: number): number => a - b;
 
-/** The place of a call in the order. */
-const keyOf = ({ count, increments }: Known): number => 2 * count + (increments ? 0 : 1);
+/** The position of a call in the linearization. */
+const rankOf = ({ count, increments }: AnsweredCall): number => 2 * count + (increments ? 0 : 1);
 
-function sameCount(byCount: readonly Known[]): OrderViolation | undefined {
+function findDuplicateCount(byCount: readonly AnsweredCall[]): OrderViolation | undefined {
   for (let index = 1; index < byCount.length; index++) {
-    const [one, other] = [byCount[index - 1] as Known, byCount[index] as Known];
+    const [one, other] = [byCount[index - 1] as AnsweredCall, byCount[index] as AnsweredCall];
     if (one.increments && other.increments && one.count === other.count) {
-      return objection('no two increments come to the same count', one, other);
+      return violationOf('no two increments come to the same count', one, other);
     }
   }
   return undefined;
 }
 
-function goesBack(known: readonly Known[]): OrderViolation | undefined {
-  const made = known.toSorted((a, b) => a.invoked - b.invoked);
-  const ended = known.toSorted((a, b) => a.completed - b.completed);
-  let highest: Known | undefined;
+function findDecrease(answered: readonly AnsweredCall[]): OrderViolation | undefined {
+  const byInvocation = answered.toSorted((a, b) => a.invoked - b.invoked);
+  const byCompletion = answered.toSorted((a, b) => a.completed - b.completed);
+  let highest: AnsweredCall | undefined;
   let next = 0;
-  for (const call of made) {
-    for (; (ended[next] as Known).completed < call.invoked; next++) {
-      const earlier = ended[next] as Known;
-      if (highest === undefined || keyOf(earlier) > keyOf(highest)) highest = earlier;
+  for (const call of byInvocation) {
+    for (; (byCompletion[next] as AnsweredCall).completed < call.invoked; next++) {
+      const earlier = byCompletion[next] as AnsweredCall;
+      if (highest === undefined || rankOf(earlier) > rankOf(highest)) highest = earlier;
     }
-    if (highest !== undefined && keyOf(highest) > keyOf(call)) {
-      return objection('the count never goes back, and an increment raises it', highest, call);
+    if (highest !== undefined && rankOf(highest) > rankOf(call)) {
+      return violationOf('the count never goes back, and an increment raises it', highest, call);
     }
   }
   return undefined;
 }
 
-function skips(
-  byCount: readonly Known[],
+function findGap(
+  byCount: readonly AnsweredCall[],
   unanswered: readonly number[],
 ): OrderViolation | undefined {
   // For each index, the call from there on with the earliest reply, which includes all lower
   // counts.
-  const firstToEnd: Known[] = [];
+  const firstToEnd: AnsweredCall[] = [];
   for (let index = byCount.length - 1; index >= 0; index--) {
-    const call = byCount[index] as Known;
+    const call = byCount[index] as AnsweredCall;
     const later = firstToEnd[index + 1];
     firstToEnd[index] = later !== undefined && later.completed < call.completed ? later : call;
   }
   let used = 0;
   let last = 0;
   for (const [index, { count, increments }] of byCount.entries()) {
-    const witness = firstToEnd[index] as Known;
+    const witness = firstToEnd[index] as AnsweredCall;
     const missingBefore = increments ? count : count + 1;
     for (let missing = last + 1; missing < missingBefore; missing++) {
-      const made = unanswered[used++];
-      if (made !== undefined && made <= witness.completed) continue;
-      return objection('some increment comes to each count before more is counted', witness);
+      const invokedAt = unanswered[used++];
+      if (invokedAt !== undefined && invokedAt <= witness.completed) continue;
+      return violationOf('some increment comes to each count before more is counted', witness);
     }
     last = Math.max(last, count);
   }
   return undefined;
 }
 
-/** The objection of some calls, in the order in which they were made. The latest reply is refused. */
-function objection(law: string, ...calls: readonly Known[]): OrderViolation {
+/** Builds a violation from the calls, in invocation order. It is reported at the latest reply. */
+function violationOf(law: string, ...calls: readonly AnsweredCall[]): OrderViolation {
   const [last] = calls.toSorted((a, b) => b.completed - a.completed);
   return {
     law,
-    row: (last as Known).row,
+    row: (last as AnsweredCall).row,
     rows: calls.toSorted((a, b) => a.invoked - b.invoked).map(({ row }) => row),
   };
 }

@@ -17,19 +17,22 @@ import { type CallModel, checkHistory } from '../../framework/linearizability.ts
 import { counterCalls } from './counter.ts';
 import { KeyValueCalls } from './keyValue.ts';
 
-const { judge: _, ...searched } = counterCalls;
+const { judge: _, ...withoutDirectCheck } = counterCalls;
 
 const SUBJECTS: readonly (readonly [string, HistoryWorkload])[] = [
   ['a counter', COUNTER_WORKLOAD],
-  ['a counter, searched for an order', { ...COUNTER_WORKLOAD, model: (): CallModel => searched }],
+  [
+    'a counter, checked by search',
+    { ...COUNTER_WORKLOAD, model: (): CallModel => withoutDirectCheck },
+  ],
   ['a key-value store', keyValueWorkload('a', 'b')],
   ['a store', STORE_WORKLOAD],
 ];
 
-describe.each(SUBJECTS)('histories of %s', (__, asked) => {
-  const { application, model, request } = asked;
+describe.each(SUBJECTS)('histories of %s', (__, subject) => {
+  const { application, model, request } = subject;
 
-  test('are linearizable where calls took effect one after the other', () => {
+  test('are linearizable if the calls took effect sequentially', () => {
     fc.assert(
       fc.property(fc.array(arbitraryCall(request), { maxLength: 40 }), (calls) => {
         const { verdict } = checkHistory(model(), observedHistory(application, calls));
@@ -38,10 +41,10 @@ describe.each(SUBJECTS)('histories of %s', (__, asked) => {
     );
   });
 
-  test('are linearizable if and only if there is an order, whatever was answered', () => {
+  test('get the same verdict as a brute-force search, for arbitrary replies', () => {
     const verdicts = { linearizable: 0, refused: 0, undecided: 0 };
     fc.assert(
-      fc.property(possiblyWrongHistory(asked), (history) => {
+      fc.property(possiblyWrongHistory(subject), (history) => {
         const { verdict } = checkHistory(model(), history);
         verdicts[verdict]++;
         expect(verdict).toBe(hasLinearization(application, history) ? 'linearizable' : 'refused');
@@ -53,7 +56,7 @@ describe.each(SUBJECTS)('histories of %s', (__, asked) => {
   });
 });
 
-test('histories with time and revisions are linearizable where calls took effect one after the other', () => {
+test('histories with time and revisions are linearizable if the calls took effect sequentially', () => {
   const { application, model, request } = LATEST_STORE_WORKLOAD;
   fc.assert(
     fc.property(fc.array(arbitraryCall(request), { maxLength: 30, size: 'max' }), (calls) => {
@@ -65,17 +68,17 @@ test('histories with time and revisions are linearizable where calls took effect
   );
 });
 
-/** The budgets that make a difference to two keys, of one letter each, with these values. */
+/** The budgets at which the behaviour changes, for two one-letter keys and the generated values. */
 const BUDGETS = [0, 102, 103, 204, 205, 206];
 
 describe.each([['one key', ['a']] as const, ['two keys', ['a', 'b']] as const])(
   'histories of a store with a budget, and %s',
   (_, keys) => {
-    const asked = BUDGETS.map((budget) => fullStoreWorkload(budget, ...keys));
-    const drawn = fc.constantFrom(...asked);
+    const subjects = BUDGETS.map((budget) => fullStoreWorkload(budget, ...keys));
+    const anySubject = fc.constantFrom(...subjects);
 
-    test('are linearizable where calls took effect one after the other', () => {
-      const calls = drawn.chain((each) =>
+    test('are linearizable if the calls took effect sequentially', () => {
+      const calls = anySubject.chain((each) =>
         fc.tuple(fc.constant(each), fc.array(arbitraryCall(each.request), { maxLength: 40 })),
       );
       fc.assert(
@@ -88,10 +91,10 @@ describe.each([['one key', ['a']] as const, ['two keys', ['a', 'b']] as const])(
       );
     });
 
-    test('are refused if no budget gives them an order, nearly always, and only then', () => {
+    test('always pass if some budget explains them, and nearly always fail otherwise', () => {
       const seen = { linearizable: 0, refused: 0, undecided: 0, missed: 0 };
       fc.assert(
-        fc.property(drawn.chain(possiblyWrongHistory), (history) => {
+        fc.property(anySubject.chain(possiblyWrongHistory), (history) => {
           const { verdict } = checkHistory(new KeyValueCalls(), history);
           seen[verdict]++;
           const isPossible = BUDGETS.some((budget) =>

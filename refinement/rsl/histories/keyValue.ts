@@ -4,13 +4,12 @@
  * Each key is a partition, because calls to different keys are independent. The state of a key is its value, or that
  * it has none. Requests that are malformed or too long get an `invalidRequest` and change nothing.
  *
- * If the store has a budget, keys do depend on each other: a set fails if the others leave no room for it. Two things
- * are known about such failures. A full store still accepts a value that is no longer than the present one, so a
- * failure is wrong if the key has a value as long as the new one. And some budget must explain all failures: see
+ * If the store has a budget, keys do depend on each other: a set fails if the other keys leave too little space. Two
+ * things are checked about such failures. A full store still accepts a value that is no longer than the current one, so
+ * a failure is wrong if the key has a value as long as the new one. And some budget must explain all failures: see
  * `budget.ts`.
  *
- * Values are numbered from 3; 0 means that there is none. An operation is the number of its value, if it has one,
- * followed by its type.
+ * Values are numbered from 3; 0 means no value. An operation is encoded as `value * KINDS + kind`.
  */
 import { MAX_REPLY_BYTES } from '../../../spec/apps/application.ts';
 import { ENTRY_BYTES, keyValue } from '../../../spec/apps/keyValue.ts';
@@ -31,7 +30,7 @@ import {
 } from '../../framework/linearizability.ts';
 import { ILLEGAL, NO_STATE } from '../../framework/linearizing/machine.ts';
 import type { CallTable } from '../../framework/linearizing/timeline.ts';
-import { findUnexplained, type KeySizes, type Sized } from './budget.ts';
+import { findUnexplained, type KeySizes, type SizeObservation } from './budget.ts';
 
 /** The state of a key that has no value. */
 const NONE = 0;
@@ -42,7 +41,7 @@ const ANY = 1;
 /** A value that is set and never read, although it could be. */
 const UNREAD = 2;
 
-/** The types of requests and replies. */
+/** The kinds of operations: each is a request type with a reply type. */
 const GET_FOUND = 0;
 const GET_UNFOUND = 1;
 /** The value is too long for a reply. */
@@ -63,7 +62,7 @@ const REPLIES: Readonly<Record<KeyValueRequest['type'], Readonly<Record<string, 
   delete: { deleteFound: DELETE_FOUND, deleteUnfound: DELETE_UNFOUND },
 };
 
-const LAWS: Readonly<Record<KeyValueRequest['type'], string>> = {
+const REPLY_CLAUSES: Readonly<Record<KeyValueRequest['type'], string>> = {
   get: 'a get is answered with a value, or that there is none',
   set: 'a set is answered with success, or that the store is full',
   delete: 'a delete is answered with whether there was a value',
@@ -71,10 +70,10 @@ const LAWS: Readonly<Record<KeyValueRequest['type'], string>> = {
 
 const INVALID = encodeReply({ type: 'invalidRequest' });
 
-/** No shorter request has a key or a value that is too long. */
+/** Only requests longer than this can have an oversized key or value. */
 const LONG_REQUEST = 0x10_0000;
 
-/** No shorter value is too long for a reply; a code unit is at most three bytes. */
+/** Only values longer than this can be too long for a reply; a code unit is at most three bytes. */
 const LONG_VALUE = Math.floor(MAX_REPLY_BYTES / 3) - 8;
 
 export class KeyValueCalls implements CallModel {
@@ -83,31 +82,32 @@ export class KeyValueCalls implements CallModel {
   readonly others = [NONE, ANY];
   readonly #numbers = new Map<string, number>();
   readonly #values: string[] = ['', 'some value', 'some value'];
-  /** The lengths of values in UTF-8, as far as they were needed. */
+  /** The UTF-8 lengths of values, computed on demand. */
   readonly #sizes: number[] = [];
-  /** The state that stands for all values of a size that are never read. */
+  /** For each size, the state that represents all unread values of that size. */
   readonly #unread = new Map<number, number>();
-  /** Whether the store was ever full: then it matters how long values are. */
+  /** Whether the store was ever full. Only then do the lengths of values matter. */
   #wasFull = false;
 
   read(request: Bytes, reply: Bytes | undefined): PartitionedCall | undefined {
-    const asked = decodeRequest(request);
-    if (asked === undefined || isTooLong(request)) {
+    const decodedRequest = decodeRequest(request);
+    if (decodedRequest === undefined || isTooLong(request)) {
       if (reply === undefined || reply === INVALID) return undefined;
-      throw impossible('what is no request is answered so', asked, reply);
+      throw impossibleReply('what is no request is answered so', decodedRequest, reply);
     }
-    const partition = asked.key;
+    const partition = decodedRequest.key;
     if (reply === undefined) {
-      if (asked.type === 'get') return undefined;
-      const isSet = asked.type === 'set';
-      const op = isSet ? this.#op(SET_UNANSWERED, asked.value) : DELETE_UNANSWERED;
+      if (decodedRequest.type === 'get') return undefined;
+      const isSet = decodedRequest.type === 'set';
+      const op = isSet ? this.#op(SET_UNANSWERED, decodedRequest.value) : DELETE_UNANSWERED;
       return { partition, op };
     }
-    const answered = decodeReply(reply);
-    const kind = answered && REPLIES[asked.type][answered.type];
-    if (kind === undefined) throw impossible(LAWS[asked.type], asked, reply);
+    const decodedReply = decodeReply(reply);
+    const kind = decodedReply && REPLIES[decodedRequest.type][decodedReply.type];
+    if (kind === undefined)
+      throw impossibleReply(REPLY_CLAUSES[decodedRequest.type], decodedRequest, reply);
     if (kind === SET_FAILED) this.#wasFull = true;
-    const value = asked.type === 'set' ? asked.value : valueFound(answered);
+    const value = decodedRequest.type === 'set' ? decodedRequest.value : valueFound(decodedReply);
     return { partition, op: value === undefined ? kind : this.#op(kind, value) };
   }
 
@@ -116,7 +116,7 @@ export class KeyValueCalls implements CallModel {
       case GET_FOUND:
         return state === valueIn(op) ? state : ILLEGAL;
       case GET_INVALID:
-        return state !== NONE && this.#cannotBeGot(state) ? state : ILLEGAL;
+        return state !== NONE && this.#isTooLongToRead(state) ? state : ILLEGAL;
       case GET_UNFOUND:
       case DELETE_UNFOUND:
         return state === NONE ? NONE : ILLEGAL;
@@ -187,18 +187,19 @@ export class KeyValueCalls implements CallModel {
   anonymous(op: number): number {
     if (kindOf(op) !== SET_UNANSWERED) return op;
     const value = valueIn(op);
-    if (!this.#wasFull) return (this.#cannotBeGot(value) ? ANY : UNREAD) * KINDS + SET_UNANSWERED;
-    return this.#cannotBeGot(value) ? op : this.#unreadLike(value) * KINDS + SET_UNANSWERED;
+    if (!this.#wasFull)
+      return (this.#isTooLongToRead(value) ? ANY : UNREAD) * KINDS + SET_UNANSWERED;
+    return this.#isTooLongToRead(value) ? op : this.#unreadLike(value) * KINDS + SET_UNANSWERED;
   }
 
   judgeTogether(partitions: ReadonlyMap<string, CallTable>): CrossPartitionViolation | undefined {
     if (!this.#wasFull) return undefined;
     const keys = [...partitions].map(([key, table]) => this.#sizesIn(key, table));
-    const found = findUnexplained(keys);
-    if (found === undefined) return undefined;
-    const [partition, table] = [...partitions][found.key] as [string, CallTable];
+    const unexplained = findUnexplained(keys);
+    if (unexplained === undefined) return undefined;
+    const [partition, table] = [...partitions][unexplained.key] as [string, CallTable];
     const failed = [...table.op.keys()].filter((row) => kindOf(table.op[row]) === SET_FAILED);
-    const row = failed[found.refused] as number;
+    const row = failed[unexplained.refused] as number;
     return {
       partition,
       row,
@@ -207,22 +208,22 @@ export class KeyValueCalls implements CallModel {
     };
   }
 
-  /** What the calls to a key say about its size. */
+  /** Collects the sizes of a key that its calls imply. */
   #sizesIn(key: string, { op, invoked, completed }: CallTable): KeySizes {
-    const changes: Sized[] = [];
-    const seen: Sized[] = [];
-    const refused: Sized[] = [];
-    const ownBytes = ENTRY_BYTES + ofUtf8(key).length;
-    for (const [row, each] of op.entries()) {
-      const kind = kindOf(each);
+    const changes: SizeObservation[] = [];
+    const seen: SizeObservation[] = [];
+    const rejected: SizeObservation[] = [];
+    const overhead = ENTRY_BYTES + ofUtf8(key).length;
+    for (const [row, operation] of op.entries()) {
+      const kind = kindOf(operation);
       const isDeleted = kind === DELETE_FOUND || kind === DELETE_UNANSWERED;
-      const bytes = isDeleted ? 0 : ownBytes + this.#sizeOf(valueIn(each));
-      const sized = { from: invoked[row] as number, to: completed[row] as number, bytes };
-      if (isDeleted || kind === SET || kind === SET_UNANSWERED) changes.push(sized);
-      if (kind === SET || kind === GET_FOUND) seen.push(sized);
-      if (kind === SET_FAILED) refused.push(sized);
+      const bytes = isDeleted ? 0 : overhead + this.#sizeOf(valueIn(operation));
+      const observation = { from: invoked[row] as number, to: completed[row] as number, bytes };
+      if (isDeleted || kind === SET || kind === SET_UNANSWERED) changes.push(observation);
+      if (kind === SET || kind === GET_FOUND) seen.push(observation);
+      if (kind === SET_FAILED) rejected.push(observation);
     }
-    return { changes, seen, refused };
+    return { changes, seen, refused: rejected };
   }
 
   showRequest(op: number): string {
@@ -256,7 +257,7 @@ export class KeyValueCalls implements CallModel {
 
   showState(state: number): string {
     if (state === ANY || state === UNREAD) return 'some value';
-    return state === NONE ? 'no value' : show(this.#values[state], LONGEST);
+    return state === NONE ? 'no value' : show(this.#values[state], MAX_SHOWN_LENGTH);
   }
 
   #op(kind: number, value: string): number {
@@ -268,10 +269,7 @@ export class KeyValueCalls implements CallModel {
     return number * KINDS + kind;
   }
 
-  /**
-   * Whether a key may be shorter in a state than with a value. If its present value is unknown, it
-   * may.
-   */
+  /** True if the key's value in `state` may be shorter than `value`. That includes an unknown value. */
   #isShorter(state: number, value: number): boolean {
     return state <= UNREAD || this.#sizeOf(state) < this.#sizeOf(value);
   }
@@ -281,7 +279,7 @@ export class KeyValueCalls implements CallModel {
     return this.#sizes[value];
   }
 
-  /** The state that stands for all values of the same size that are never read. */
+  /** Returns the state that represents all unread values of the same size. */
   #unreadLike(value: number): number {
     const size = this.#sizeOf(value);
     let number = this.#unread.get(size);
@@ -293,13 +291,13 @@ export class KeyValueCalls implements CallModel {
     return number;
   }
 
-  #cannotBeGot(state: number): boolean {
+  #isTooLongToRead(state: number): boolean {
     const value = this.#values[state] as string;
     return state === ANY || (value.length > LONG_VALUE && !fitsIntoReply(value));
   }
 }
 
-const LONGEST = 60;
+const MAX_SHOWN_LENGTH = 60;
 
 const kindOf = (op = 0): number => op % KINDS;
 
@@ -315,9 +313,13 @@ const fitsIntoReply = (value: string): boolean =>
 const isTooLong = (request: Bytes): boolean =>
   request.length > LONG_REQUEST && keyValue.handle(keyValue.initial, request).reply === INVALID;
 
-const impossible = (
-  law: string,
-  asked: KeyValueRequest | undefined,
+const impossibleReply = (
+  clauseName: string,
+  decodedRequest: KeyValueRequest | undefined,
   reply: Bytes,
 ): ImpossibleReply =>
-  new ImpossibleReply(law, show(asked ?? 'no request'), show(decodeReply(reply) ?? reply));
+  new ImpossibleReply(
+    clauseName,
+    show(decodedRequest ?? 'no request'),
+    show(decodeReply(reply) ?? reply),
+  );

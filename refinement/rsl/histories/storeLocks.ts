@@ -1,8 +1,8 @@
 /**
  * # Locks in the history of a store
  *
- * The store knows nothing of locks, so a history has them as ordinary messages. This module recognizes them, so that a
- * refusal speaks of the calls that the program made, and of their fencing tokens.
+ * The store knows nothing of locks, so they appear in a history as ordinary messages. This module recognises them, so
+ * that a violation refers to the calls that the program made, and to their fencing tokens.
  *
  * | call | in the history |
  * | --- | --- |
@@ -30,7 +30,7 @@ export interface LockCall {
   readonly written?: Bytes | undefined;
 }
 
-/** Undefined for other calls. */
+/** Recognises a lock call. Returns `undefined` for other calls. */
 export function lockCallOf(request: StoreRequest, reply?: StoreReply): LockCall | undefined {
   if (request.type === 'as' && request.user.startsWith(LOCK_USER_PREFIX)) {
     const token = reply?.type === 'status' ? reply.revision : undefined;
@@ -40,37 +40,37 @@ export function lockCallOf(request: StoreRequest, reply?: StoreReply): LockCall 
   if (request.type !== 'batch' || (reply !== undefined && reply.type !== 'batched'))
     return undefined;
   const { watched, requests } = request;
-  const [only, ...more] = watched;
-  if (only === undefined) return claimOf(requests, reply?.replies);
-  if (more.length > 0 || requests.length > 0) return undefined;
-  return { type: 'isHeld', key: only.key, holds: reply?.holds, token: only.since };
+  const [watch, ...rest] = watched;
+  if (watch === undefined) return parseAttemptOrRenewal(requests, reply?.replies);
+  if (rest.length > 0 || requests.length > 0) return undefined;
+  return { type: 'isHeld', key: watch.key, holds: reply?.holds, token: watch.since };
 }
 
 /** The library sets the key if it is missing, renews it if it has the client's value, and reads the revision. */
-function claimOf(
+function parseAttemptOrRenewal(
   requests: readonly BatchedRequest[],
   replies: readonly StoreReply[] | undefined,
 ): LockCall | undefined {
-  const [status, renew, take, ...more] = requests.toReversed();
-  if (status?.type !== 'status' || renew?.type !== 'transaction' || more.length > 0)
+  const [status, renew, acquire, ...rest] = requests.toReversed();
+  if (status?.type !== 'status' || renew?.type !== 'transaction' || rest.length > 0)
     return undefined;
   const [condition] = renew.conditions;
   if (condition?.type !== 'is' || renew.operations[0]?.type !== 'expire') return undefined;
   const { key, value } = condition;
-  const type = take === undefined ? 'renewal' : 'attempt';
+  const type = acquire === undefined ? 'renewal' : 'attempt';
   if (replies === undefined) return { type, key };
-  const [revision, renewed, taken] = replies.toReversed();
+  const [revision, renewed, acquired] = replies.toReversed();
   if (revision?.type !== 'status' || renewed?.type !== 'committed') return undefined;
   const { holds } = renewed;
   const token = holds && type === 'attempt' ? revision.revision : undefined;
-  const written = taken?.type === 'committed' && taken.holds ? value : undefined;
+  const written = acquired?.type === 'committed' && acquired.holds ? value : undefined;
   return { type, key, holds, token, written };
 }
 
-const MAX_KEY = 60;
+const MAX_SHOWN_KEY_LENGTH = 60;
 
 export function showLockRequest({ type, key, token }: LockCall): string {
-  const lock = `lock ${show(key, MAX_KEY)}`;
+  const lock = `lock ${show(key, MAX_SHOWN_KEY_LENGTH)}`;
   if (type === 'isHeld') return `isHeld of ${lock} with token ${token}`;
   return { lock, attempt: `attempt to acquire ${lock}`, renewal: `renewal of ${lock}` }[type];
 }
@@ -87,9 +87,9 @@ export interface TokenRange {
   readonly max: number;
 }
 
-const TOKEN = 'the fencing token of a lock is the revision at which it was acquired';
+const TOKEN_CLAUSE = 'the fencing token of a lock is the revision at which it was acquired';
 
-export class Locks {
+export class LockChecker {
   readonly #calls = new Map<TimedCall, LockCall>();
   /** The successful attempts, by client and key. */
   readonly #attempts = new Map<string, TimedCall[]>();
@@ -104,19 +104,26 @@ export class Locks {
     else attempts.push(call);
   }
 
-  /** The program must get the token that the store gave to one of the attempts during its call. */
+  /** Checks that each lock call returned the token that the store issued to one of the attempts during that call. */
   check(): CallConflict | undefined {
     for (const attempts of this.#attempts.values())
       attempts.sort((a, b) => a.completed - b.completed);
     for (const [call, lock] of this.#calls) {
       if (lock.type !== 'lock') continue;
-      const violation = this.#unlessGiven(this.#attemptsIn(call.invoked, call, lock), call, lock);
+      const violation = this.#checkTokenIssued(
+        this.#attemptsIn(call.invoked, call, lock),
+        call,
+        lock,
+      );
       if (violation !== undefined) return violation;
     }
     return undefined;
   }
 
-  /** The same violation of the revisions, after `check`. If a wrong token explains it, it names the token that was expected. */
+  /**
+   * Refines a conflict between revisions: if a wrong token explains it, adds the expected token. Call this after
+   * `check`.
+   */
   explain(
     violation: CallConflict,
     rangeOf: (call: TimedCall, lock: LockCall) => TokenRange,
@@ -125,12 +132,12 @@ export class Locks {
       const lock = this.#calls.get(call);
       if (lock?.token === undefined) continue;
       if (lock.type === 'isHeld') {
-        const unknown = this.#unlessGiven(
+        const wrongToken = this.#checkTokenIssued(
           this.#attemptsIn(Number.NEGATIVE_INFINITY, call, lock),
           call,
           lock,
         );
-        if (unknown !== undefined) return unknown;
+        if (wrongToken !== undefined) return wrongToken;
         continue;
       }
       const { min, max } = rangeOf(call, lock);
@@ -142,7 +149,7 @@ export class Locks {
     return violation;
   }
 
-  /** The attempts of a call's client for its lock that ended between a time and the end of the call. */
+  /** The client's attempts on this lock that completed between `from` and the end of the call. */
   #attemptsIn(from: number, call: TimedCall, lock: LockCall): readonly TimedCall[] {
     const attempts = this.#attempts.get(nameOf(call, lock)) ?? [];
     const endOf = (index: number): number => (attempts[index] as TimedCall).completed;
@@ -152,8 +159,8 @@ export class Locks {
     );
   }
 
-  /** Undefined if one of the attempts gave the call's token, or if the history lacks them. */
-  #unlessGiven(
+  /** Returns a conflict unless one of the attempts returned the call's token, or the history has no attempts. */
+  #checkTokenIssued(
     attempts: readonly TimedCall[],
     call: TimedCall,
     lock: LockCall,
@@ -164,8 +171,8 @@ export class Locks {
       return undefined;
     const details = tokenDetails(call, lock, tokenOf(latest));
     return {
-      law: TOKEN,
-      about: `the lock ${show(lock.key, MAX_KEY)}`,
+      law: TOKEN_CLAUSE,
+      about: `the lock ${show(lock.key, MAX_SHOWN_KEY_LENGTH)}`,
       calls: [latest, call],
       details,
     };
@@ -176,7 +183,7 @@ const nameOf = ({ client }: TimedCall, { key }: LockCall): string =>
   `${client.length} ${client}${key}`;
 
 const tokenDetails = ({ client }: TimedCall, { key, token }: LockCall, expected: unknown) => [
-  `at        the fencing token that ${client} got for lock ${show(key, MAX_KEY)}`,
+  `at        the fencing token that ${client} got for lock ${show(key, MAX_SHOWN_KEY_LENGTH)}`,
   `expected  ${expected}`,
   `actual    ${token}`,
 ];

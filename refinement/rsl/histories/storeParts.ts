@@ -1,8 +1,8 @@
 /**
  * # The parts of a call to a store
  *
- * A batch has several parts, and any other request has one. Each part is what the pure application can execute without
- * knowing the store's users and revisions.
+ * A batch has several parts, and any other request has one. The pure application can execute each part without knowing
+ * the store's users and revisions.
  */
 import {
   decodeRequest,
@@ -18,54 +18,53 @@ import {
 } from '../../../spec/apps/storeMessages.ts';
 import type { Bytes } from '../../../spec/framework/bytes.ts';
 
-export interface Part {
-  /** A batch stands only for its watched keys. */
+export interface CallPart {
+  /** A batch here represents only the check of its watched keys. */
   readonly request: UserRequest;
   readonly reply: StoreReply | undefined;
 }
 
-/** The parts that were executed, or may have been. Nothing if the reply does not fit the request. */
+/** Returns the parts that were or may have been executed, or `undefined` if the reply does not match the request. */
 export function partsOf(
   request: StoreRequest,
   reply: StoreReply | undefined,
-): readonly Part[] | undefined {
+): readonly CallPart[] | undefined {
   if (reply?.type === 'denied') return [];
-  // A store of version 1 refuses all later requests.
+  // A store of version 1 rejects all request types of later versions.
   if (reply?.type === 'invalid' && !decodeRequest(encodeRequest(request), 1)) return [];
   if (request.type === 'as') return partsOf(request.request, reply);
   if (request.type !== 'batch') return [{ request, reply }];
   const { watched, requests } = request;
   if (reply?.type !== 'batched') return requests.map((each) => ({ request: each, reply }));
   if (!reply.holds) return watched.length > 0 && reply.replies.length === 0 ? [] : undefined;
-  const parts = requests.map((each, at) => ({ request: each, reply: reply.replies[at] }));
-  const fits = parts.every((part) => part.reply && isValidReply(part.reply, part.request));
-  if (!fits || reply.replies.length > parts.length) return undefined;
+  const parts = requests.map((each, index) => ({ request: each, reply: reply.replies[index] }));
+  const repliesMatch = parts.every((part) => part.reply && isValidReply(part.reply, part.request));
+  if (!repliesMatch || reply.replies.length > parts.length) return undefined;
   return [{ request, reply }, ...parts];
 }
 
-/** The keys that a part concerns; of a range the first, whether it is there or not. */
-export function keysOf({ request }: Part): readonly Bytes[] {
+/** The keys that a part accesses. For a range, this is its start key, whether or not that exists. */
+export function keysOf({ request }: CallPart): readonly Bytes[] {
   if (request.type === 'range') return [request.from];
   if (request.type !== 'transaction') return 'key' in request ? [request.key] : [];
   const { conditions, operations, otherwise } = request;
   return [...conditions, ...operations, ...otherwise].map(({ key }) => key);
 }
 
-type Executed = readonly [operation: StoreOperation, reply: OperationReply | undefined];
+type ExecutedOperation = readonly [operation: StoreOperation, reply: OperationReply | undefined];
 
 /** The operations that were executed. Without a reply, those that may have been. */
-export function operationsOf({ request, reply }: Part): readonly Executed[] {
+export function operationsOf({ request, reply }: CallPart): readonly ExecutedOperation[] {
   if (reply !== undefined && isFailure(reply)) return [];
   if (request.type !== 'transaction')
     return 'key' in request ? [[request, reply as OperationReply | undefined]] : [];
   const { operations, otherwise } = request;
   if (reply === undefined) return [...operations, ...otherwise].map((each) => [each, undefined]);
   if (reply.type !== 'committed') return [];
-  return (reply.holds ? operations : otherwise).map((each, at) => [each, reply.replies[at]]);
+  return (reply.holds ? operations : otherwise).map((each, index) => [each, reply.replies[index]]);
 }
 
-/** Whether a part has changed nothing. */
-export const isWithoutEffect = (part: Part): boolean =>
+export const hasNoEffect = (part: CallPart): boolean =>
   operationsOf(part).every(
     ([{ type }, reply]) =>
       'reads' in OPERATIONS[type]
@@ -74,12 +73,15 @@ export const isWithoutEffect = (part: Part): boolean =>
       || reply?.type === 'notFound',
   );
 
-/** Whether a condition asks how much time is left. */
-export const dependsOnTime = ({ request }: Part): boolean =>
+/** True if a condition tests the remaining time to live. */
+export const dependsOnTime = ({ request }: CallPart): boolean =>
   request.type === 'transaction' && request.conditions.some((condition) => 'ttl' in condition);
 
-/** The part whose conditions hold, or fail, wherever they can once some time has passed. */
-export function assuming(part: Part, holds: boolean): Part {
+/**
+ * Rewrites the time conditions of a part so that they evaluate to `holds` whenever the passage of time could make them
+ * do so.
+ */
+export function assumeTimeConditions(part: CallPart, holds: boolean): CallPart {
   const { request } = part;
   if (request.type !== 'transaction') return part;
   const conditions = request.conditions.map((condition) =>

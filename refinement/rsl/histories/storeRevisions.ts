@@ -1,13 +1,13 @@
 /**
  * # Revisions in the history of a store
  *
- * Three kinds of replies tell of revisions:
+ * Three kinds of replies reveal revisions:
  *
- * - That to `changes` lists all changes of some keys in a span of revisions. The server may lag, so the reply shows
- *   only that these revisions had been reached when it came.
- * - That to `status` has the revision at some moment of its call. In a batch it also numbers the batch's own changes.
- * - A batch that holds says that its watched keys were unchanged since a revision. The holder of a lock believes just
- *   that of the lock's key and its token, so its beliefs are recorded as such calls.
+ * - A `changes` reply lists all changes of some keys in a span of revisions. The server may lag, so the reply shows
+ *   only that these revisions had been reached when it arrived.
+ * - A `status` reply has the revision at some time during its call. In a batch it also numbers the batch's own changes.
+ * - A successful batch shows that its watched keys were unchanged since a revision. The holder of a lock assumes
+ *   exactly that about the lock's key and its token, so those assumptions are recorded as such calls.
  *
  * The checks are necessary conditions, and need no search. They are strongest if each value is written once.
  */
@@ -21,9 +21,9 @@ import type { Bytes } from '../../../spec/framework/bytes.ts';
 import { firstIndex } from '../../framework/firstIndex.ts';
 import type { CallConflict, TimedCall } from '../../framework/linearizability.ts';
 import type { LockCall, TokenRange } from './storeLocks.ts';
-import { operationsOf, type Part } from './storeParts.ts';
+import { type CallPart, operationsOf } from './storeParts.ts';
 
-/** A key and what happens to it, as one text. */
+/** A key and the change to it, encoded as one string. */
 type Effect = string;
 
 interface Write {
@@ -32,8 +32,8 @@ interface Write {
   readonly effect: Effect;
 }
 
-/** A write whose revision is known; `call` is the first that tells it. */
-interface Known extends Write {
+/** A write whose revision is known; `call` is the first call that reported it. */
+interface NumberedWrite extends Write {
   readonly revision: number;
 }
 
@@ -46,24 +46,24 @@ interface Span {
   readonly revisions: readonly number[];
 }
 
-/** The revision was at most `before` when the call was made, and at least `after` when its reply came. */
+/** The revision was at most `before` when the call was invoked, and at least `after` when it completed. */
 interface Bounds {
   readonly call: TimedCall;
   readonly before: number;
   readonly after: number;
-  /** The call that gave the revision of a write. */
-  readonly toldBy?: TimedCall;
+  /** The call that reported the revision of a write. */
+  readonly reportedBy?: TimedCall;
 }
 
-/** When a key expired, and who saw it. */
-type Expired = Pick<TimedCall, 'client' | 'invoked' | 'completed'> & { readonly key: Bytes };
+/** The interval in which a key expired, and the client that saw it. */
+type Expiry = Pick<TimedCall, 'client' | 'invoked' | 'completed'> & { readonly key: Bytes };
 
 const NEVER = Number.POSITIVE_INFINITY;
 
-export class Revisions {
-  /** Those that were acknowledged, and those that may have happened. */
+export class RevisionChecker {
+  /** Acknowledged writes, and unanswered ones that may have taken effect. */
   readonly #writes: Write[] = [];
-  readonly #known = new Map<number, Known>();
+  readonly #known = new Map<number, NumberedWrite>();
   readonly #spans: Span[] = [];
   readonly #bounds: Bounds[] = [];
   readonly #unchanged: { call: TimedCall; key: Bytes; since: number }[] = [];
@@ -71,13 +71,13 @@ export class Revisions {
   readonly #watched = new Map<Effect, number>();
   #violation: CallConflict | undefined;
 
-  add(call: TimedCall, parts: readonly Part[]): void {
+  add(call: TimedCall, parts: readonly CallPart[]): void {
     const writes: Write[] = [];
     let before: number | undefined;
     for (const part of parts) {
       const { request, reply } = part;
-      for (const [operation, own] of operationsOf(part)) {
-        const effect = effectOf(operation, own);
+      for (const [operation, operationReply] of operationsOf(part)) {
+        const effect = effectOf(operation, operationReply);
         if (effect !== undefined) writes.push({ call, key: operation.key, effect });
       }
       if (reply?.type === 'status') before = reply.revision - writes.length;
@@ -92,117 +92,135 @@ export class Revisions {
     for (const write of writes) this.#writes.push(write);
     if (before === undefined) return;
     this.#bounds.push({ call, before, after: before + writes.length });
-    for (const [at, write] of writes.entries())
-      if (write.effect !== anyValue(write.key)) this.#know({ ...write, revision: before + at + 1 });
+    for (const [index, write] of writes.entries())
+      if (write.effect !== anyValue(write.key))
+        this.#recordChange({ ...write, revision: before + index + 1 });
   }
 
   #addSpan(span: Span, changes: readonly ChangeMessage[]): void {
     const { call, prefix, since, until } = span;
     const isInOrder = changes.every(
-      ({ key, revision }, at) =>
-        key.startsWith(prefix) && revision > (changes[at - 1]?.revision ?? since),
+      ({ key, revision }, index) =>
+        key.startsWith(prefix) && revision > (changes[index - 1]?.revision ?? since),
     );
     if (!isInOrder || until < (changes.at(-1)?.revision ?? since))
-      this.#refuse('a watcher gets each change of its keys once, and in order', call);
-    if (prefix === '' && changes.length !== until - since) this.#refuse(NO_GAPS, call);
+      this.#reportViolation('a watcher gets each change of its keys once, and in order', call);
+    if (prefix === '' && changes.length !== until - since) this.#reportViolation(NO_GAPS, call);
     for (const change of changes) {
       const { key, revision } = change;
       const effect = effectIn(change);
-      this.#know({ call, key, revision, effect });
+      this.#recordChange({ call, key, revision, effect });
       this.#watched.set(effect, revision);
     }
     this.#spans.push(span);
     if (until > since) this.#bounds.push({ call, before: NEVER, after: until });
   }
 
-  #know(change: Known): void {
+  #recordChange(change: NumberedWrite): void {
     const other = this.#known.get(change.revision);
     if (other !== undefined && other.effect !== change.effect)
-      this.#refuse('all clients agree on the change that a revision is', other.call, change.call);
+      this.#reportViolation(
+        'all clients agree on the change that a revision is',
+        other.call,
+        change.call,
+      );
     if (other === undefined || change.call.completed < other.call.completed)
       this.#known.set(change.revision, change);
   }
 
-  #refuse(law: string, ...calls: readonly (TimedCall | undefined)[]): void {
+  #reportViolation(law: string, ...calls: readonly (TimedCall | undefined)[]): void {
     const shown = calls.filter((call) => call !== undefined);
     this.#violation ??= { law, about: 'the revisions', calls: shown };
   }
 
-  /** Gives the first violation, or else the expiries that watchers saw. */
-  check(): CallConflict | readonly Expired[] {
+  /** Returns the first violation, or else the expiries that watchers saw. */
+  check(): CallConflict | readonly Expiry[] {
     if (this.#bounds.length === 0) return this.#violation ?? [];
     const known = [...this.#known.values()].sort((a, b) => a.revision - b.revision);
-    const bounds = [...this.#bounds, ...this.#findWriters(known, new Progress(this.#bounds))];
-    const progress = new Progress(bounds);
+    const bounds = [
+      ...this.#bounds,
+      ...this.#findWriters(known, new RevisionTimeline(this.#bounds)),
+    ];
+    const timeline = new RevisionTimeline(bounds);
     this.#checkSpans(known);
-    for (const { call, before, toldBy } of bounds) {
-      const earlier = progress.reachedAt(call.invoked);
+    for (const { call, before, reportedBy } of bounds) {
+      const earlier = timeline.lowerBoundAt(call.invoked);
       if (earlier !== undefined && earlier.after > before)
-        this.#refuse('revisions grow in real time', earlier.toldBy, earlier.call, toldBy, call);
+        this.#reportViolation(
+          'revisions grow in real time',
+          earlier.reportedBy,
+          earlier.call,
+          reportedBy,
+          call,
+        );
     }
-    this.#checkWrites(known, progress);
-    this.#checkUnchanged(known, progress);
+    this.#checkWrites(known, timeline);
+    this.#checkUnchanged(known, timeline);
     const expired = known.filter(({ key, effect }) => effect === `expired ${key}`);
     const start = this.#writes.reduce((time, { call }) => Math.min(time, call.invoked), NEVER);
     return (
       this.#violation
       ?? expired.map(({ call: { client }, key, revision }) => {
-        const completed = progress.reachedBy(revision);
-        const invoked = progress.notReachedUntil(revision) ?? Math.min(start, completed);
+        const completed = timeline.reachedBy(revision);
+        const invoked = timeline.notReachedUntil(revision) ?? Math.min(start, completed);
         return { client, key, invoked, completed };
       })
     );
   }
 
-  /** The tokens that a call which acquired a lock can have, by what watchers and the calls before and after it saw. */
+  /** The possible tokens of a call that acquired a lock, according to watchers and to the calls before and after it. */
   tokenRange({ invoked, completed }: TimedCall, { key, written }: LockCall): TokenRange {
     const watched = written === undefined ? undefined : this.#watched.get(setTo(key, written));
     if (watched !== undefined) return { min: watched, max: watched };
-    const progress = new Progress(this.#bounds);
-    const min = (progress.reachedAt(invoked)?.after ?? 0) + Number(written !== undefined);
-    return { min, max: progress.boundAt(completed)?.before ?? NEVER };
+    const timeline = new RevisionTimeline(this.#bounds);
+    const min = (timeline.lowerBoundAt(invoked)?.after ?? 0) + Number(written !== undefined);
+    return { min, max: timeline.upperBoundAt(completed)?.before ?? NEVER };
   }
 
-  /** Each change has a write of its own. If only one write fits, the change happened during that call. */
-  #findWriters(known: readonly Known[], progress: Progress): readonly Bounds[] {
+  /** Checks that each change has a separate write. If only one write matches, the change happened during that call. */
+  #findWriters(known: readonly NumberedWrite[], timeline: RevisionTimeline): readonly Bounds[] {
     const writes = this.#writes.toSorted((a, b) => a.call.invoked - b.call.invoked);
-    const byEffect = grouped(writes, ({ effect }) => effect);
+    const byEffect = groupBy(writes, ({ effect }) => effect);
     const counts = new Map<Effect, number>();
     return known.flatMap(({ call, key, effect, revision }) => {
       if (effect === `expired ${key}`) return [];
-      const time = progress.reachedBy(revision);
+      const time = timeline.reachedBy(revision);
       const kinds = effect === `deleted ${key}` ? [effect] : [effect, anyValue(key)];
-      let [fitting, writer]: [number, TimedCall | undefined] = [0, undefined];
+      let [candidates, writer]: [number, TimedCall | undefined] = [0, undefined];
       for (const all of kinds.map((kind) => byEffect.get(kind) ?? [])) {
-        const made = countWhile(all, (write) => write.call.invoked <= time);
-        if (made > 0) [fitting, writer] = [fitting + made, all[0]?.call];
+        const invokedInTime = countWhile(all, (write) => write.call.invoked <= time);
+        if (invokedInTime > 0) [candidates, writer] = [candidates + invokedInTime, all[0]?.call];
       }
       const count = (counts.get(effect) ?? 0) + 1;
       counts.set(effect, count);
-      if (count > fitting) this.#refuse('each change is that of another write', writer, call);
-      if (fitting > 1 || writer === undefined) return [];
-      return [{ call: writer, before: revision - 1, after: revision, toldBy: call }];
+      if (count > candidates)
+        this.#reportViolation('each change is that of another write', writer, call);
+      if (candidates > 1 || writer === undefined) return [];
+      return [{ call: writer, before: revision - 1, after: revision, reportedBy: call }];
     });
   }
 
-  #checkSpans(known: readonly Known[]): void {
+  #checkSpans(known: readonly NumberedWrite[]): void {
     for (const { call, prefix, since, until, revisions } of this.#spans) {
       const [from, to] = [since, until].map((end) => countWhile(known, (c) => c.revision <= end));
       const seen = new Set(revisions);
       const missed = known
         .slice(from, to)
         .find(({ key, revision }) => key.startsWith(prefix) && !seen.has(revision));
-      if (missed !== undefined) this.#refuse(NO_GAPS, missed.call, call);
+      if (missed !== undefined) this.#reportViolation(NO_GAPS, missed.call, call);
     }
   }
 
-  /** An acknowledged write is among the changes, if all revisions that it can have were watched. */
-  #checkWrites(known: readonly Known[], progress: Progress): void {
-    const watched = joined(this.#spans);
-    const byEffect = grouped(known, ({ effect }) => effect);
+  /** Checks that an acknowledged write is among the changes, if all its possible revisions were watched. */
+  #checkWrites(known: readonly NumberedWrite[], timeline: RevisionTimeline): void {
+    const watched = mergeSpans(this.#spans);
+    const byEffect = groupBy(known, ({ effect }) => effect);
     for (const { call, key, effect } of this.#writes) {
       // Without an earlier revision the store may still have had version 1, which counts no changes.
-      const [earlier, later] = [progress.reachedAt(call.invoked), progress.boundAt(call.completed)];
+      const [earlier, later] = [
+        timeline.lowerBoundAt(call.invoked),
+        timeline.upperBoundAt(call.completed),
+      ];
       if (earlier === undefined || later === undefined || effect === anyValue(key)) continue;
       const changes = byEffect.get(effect) ?? [];
       const next = changes[countWhile(changes, ({ revision }) => revision <= earlier.after)];
@@ -211,17 +229,23 @@ export class Revisions {
         key.startsWith(prefix) && since <= earlier.after && later.before <= until;
       if (!watched.some(covers)) continue;
       const last = this.#spans.find((span) => covers({ ...span, since: 0 }))?.call;
-      this.#refuse('watchers get every acknowledged write', earlier.call, call, later.call, last);
+      this.#reportViolation(
+        'watchers get every acknowledged write',
+        earlier.call,
+        call,
+        later.call,
+        last,
+      );
     }
   }
 
-  #checkUnchanged(known: readonly Known[], progress: Progress): void {
-    const byKey = grouped(known, ({ key }) => key);
+  #checkUnchanged(known: readonly NumberedWrite[], timeline: RevisionTimeline): void {
+    const byKey = groupBy(known, ({ key }) => key);
     for (const { call, key, since } of this.#unchanged) {
       const changes = byKey.get(key) ?? [];
       const next = changes[countWhile(changes, ({ revision }) => revision <= since)];
-      if (next !== undefined && progress.reachedBy(next.revision) < call.invoked)
-        this.#refuse(UNCHANGED, next.call, call);
+      if (next !== undefined && timeline.reachedBy(next.revision) < call.invoked)
+        this.#reportViolation(UNCHANGED, next.call, call);
     }
   }
 }
@@ -230,55 +254,55 @@ const NO_GAPS = 'a watcher misses no change';
 const UNCHANGED =
   'a lock is held, and a watched batch is executed, only while its key is unchanged';
 
-/** What is known of the revision at each time. */
-class Progress {
-  /** By the time of the reply, and for each place the highest `after` up to there. */
+/** Lower and upper bounds on the revision over time. */
+class RevisionTimeline {
+  /** Sorted by completion time, with the running maximum of `after`. */
   readonly #completed: readonly Bounds[];
   readonly #highest: Bounds[] = [];
-  /** By the time of the request, the latest first, and for each place the lowest `before` up to there. */
+  /** Sorted by invocation time, latest first, with the running minimum of `before`. */
   readonly #invoked: readonly Bounds[];
   readonly #lowest: Bounds[] = [];
 
   constructor(bounds: readonly Bounds[]) {
     const answered = bounds.filter(({ call }) => call.completed < NEVER);
     this.#completed = answered.sort((a, b) => a.call.completed - b.call.completed);
-    for (const each of this.#completed) {
-      const best = this.#highest.at(-1) ?? each;
-      this.#highest.push(each.after > best.after ? each : best);
+    for (const bound of this.#completed) {
+      const best = this.#highest.at(-1) ?? bound;
+      this.#highest.push(bound.after > best.after ? bound : best);
     }
     this.#invoked = bounds.toSorted((a, b) => b.call.invoked - a.call.invoked);
-    for (const each of this.#invoked) {
-      const best = this.#lowest.at(-1) ?? each;
-      this.#lowest.push(each.before <= best.before ? each : best);
+    for (const bound of this.#invoked) {
+      const best = this.#lowest.at(-1) ?? bound;
+      this.#lowest.push(bound.before <= best.before ? bound : best);
     }
   }
 
-  /** The best lower bound, and the best upper bound, of the revision at a time. */
-  reachedAt(time: number): Bounds | undefined {
+  lowerBoundAt(time: number): Bounds | undefined {
     return this.#highest[countWhile(this.#completed, ({ call }) => call.completed < time) - 1];
   }
 
-  boundAt(time: number): Bounds | undefined {
+  upperBoundAt(time: number): Bounds | undefined {
     return this.#lowest[countWhile(this.#invoked, ({ call }) => call.invoked > time) - 1];
   }
 
-  /** The first time at which a revision had certainly been reached, and the last at which it had not. */
+  /** The first time at which a revision had certainly been reached. */
   reachedBy(revision: number): number {
     const first = this.#highest[countWhile(this.#highest, ({ after }) => after < revision)];
     return first?.call.completed ?? NEVER;
   }
 
+  /** The last time at which a revision had certainly not been reached. */
   notReachedUntil(revision: number): number | undefined {
     return this.#lowest[countWhile(this.#lowest, ({ before }) => before >= revision)]?.call.invoked;
   }
 }
 
-/** The spans of each prefix, joined where they touch. */
-function joined(spans: readonly Span[]): readonly Span[] {
-  const inOrder = spans.toSorted((a, b) => a.since - b.since);
-  return [...grouped(inOrder, ({ prefix }) => prefix).values()].flatMap((same) => {
+/** Merges adjacent and overlapping spans with the same prefix. */
+function mergeSpans(spans: readonly Span[]): readonly Span[] {
+  const sorted = spans.toSorted((a, b) => a.since - b.since);
+  return [...groupBy(sorted, ({ prefix }) => prefix).values()].flatMap((group) => {
     const all: Span[] = [];
-    for (const span of same) {
+    for (const span of group) {
       const last = all.at(-1);
       if (last === undefined || last.until < span.since) all.push(span);
       else all[all.length - 1] = { ...last, until: Math.max(last.until, span.until) };
@@ -287,7 +311,7 @@ function joined(spans: readonly Span[]): readonly Span[] {
   });
 }
 
-/** The effect of a write whose value cannot be told from its call. */
+/** The effect of a write whose value cannot be inferred from its call. */
 const anyValue = (key: Bytes): Effect => `any ${key}`;
 
 const setTo = (key: Bytes, value: Bytes): Effect =>
@@ -316,11 +340,11 @@ function effectOf(
   }
 }
 
-/** How many items at the beginning have a property that none has after the first without it. */
-const countWhile = <Item>(items: readonly Item[], has: (item: Item) => boolean): number =>
-  firstIndex(items.length, (at) => !has(items[at] as Item));
+/** Counts the leading items that satisfy the predicate, by binary search. No later item may satisfy it. */
+const countWhile = <Item>(items: readonly Item[], predicate: (item: Item) => boolean): number =>
+  firstIndex(items.length, (index) => !predicate(items[index] as Item));
 
-function grouped<Item>(items: readonly Item[], nameOf: (item: Item) => string) {
+function groupBy<Item>(items: readonly Item[], nameOf: (item: Item) => string) {
   const groups = new Map<string, Item[]>();
   for (const item of items) {
     const group = groups.get(nameOf(item));

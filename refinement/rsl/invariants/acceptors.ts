@@ -18,7 +18,7 @@
 import type { Acceptor } from '../../../protocol/rsl/acceptor.ts';
 import type { Promise1b } from '../../../protocol/rsl/messages.ts';
 import { clause, forAll, mismatch, type Verdict } from '../../../spec/framework/verdict.ts';
-import type { Ghost } from '../ghost.ts';
+import type { RslGhost } from '../ghost.ts';
 import { atMost, below, same, sameBatch, sameVote } from '../values.ts';
 import {
   every,
@@ -36,7 +36,7 @@ import {
 /** R14 for the votes of an acceptor, or those that a promise reports. */
 const isInWindow = (
   { votes, logTruncationPoint: from }: Acceptor | Promise1b,
-  { setting }: Ghost,
+  { setting }: RslGhost,
 ): Verdict =>
   forAll(votes.keys(), (operation) =>
     clause(

@@ -9,8 +9,8 @@
  * - Therefore all ballots after the one that chose a value propose the same value (R6).
  * - Acceptors vote for nothing but proposals (R7).
  *
- * If votes go to the leader only, it tells the others what is chosen (R38). They have voted for the same batch, because
- * by R6 the leader has proposed no other.
+ * If votes are sent only to the leader, it notifies the others of what is chosen (R38). They have voted for the same
+ * batch, because by R6 the leader has proposed no other.
  *
  * `protocol/rsl/proposer.ts` explains which value the votes permit. R5 relies on what promises report: see
  * `acceptors.ts`.
@@ -22,21 +22,21 @@
 import type { Ballot } from '../../../protocol/rsl/ballot.ts';
 import type { Operation, Vote } from '../../../protocol/rsl/messages.ts';
 import { clause, forAll, mismatch, type Verdict } from '../../../spec/framework/verdict.ts';
-import type { Ghost } from '../ghost.ts';
+import type { RslGhost } from '../ghost.ts';
 import { atMost, below, same, sameBatch } from '../values.ts';
 import {
   everyInstance,
   everyMessage,
   everyValue,
   implies,
-  type Report,
+  type PromiseReport,
   type RslInvariants,
   reportsFor,
   wasProposed,
 } from './terms.ts';
 
-/** R38 for the operations before one. */
-function wereChosen({ history }: Ghost, before: Operation, ballot: Ballot): Verdict {
+/** R38 for all operations below `before`. */
+function wereChosen({ history }: RslGhost, before: Operation, ballot: Ballot): Verdict {
   const highest = history.reflectedBefore(before);
   return clause(
     'what a leader says to be chosen was chosen, in no higher ballot',
@@ -59,12 +59,12 @@ export const agreement: RslInvariants = {
    * A ballot has only one value for an operation. IronFleet:
    * `2aMessagesFromSameBallotAndOperationMatch`.
    */
-  R3: everyMessage('2a', (one, ghost) =>
-    forAll(ghost.operation(one.operation).proposals, (other) =>
+  R3: everyMessage('2a', (proposal, ghost) =>
+    forAll(ghost.operation(proposal.operation).proposals, (other) =>
       clause(
         'a ballot has one value for an operation',
-        implies(same(one.ballot, other.ballot), sameBatch(one.batch, other.batch))
-          || mismatch('the proposed batch', other.batch, one.batch),
+        implies(same(proposal.ballot, other.ballot), sameBatch(proposal.batch, other.batch))
+          || mismatch('the proposed batch', other.batch, proposal.batch),
       ),
     ),
   ),
@@ -75,8 +75,8 @@ export const agreement: RslInvariants = {
    */
   R5: everyMessage('2a', ({ ballot, operation, batch }, ghost) => {
     const reports = reportsFor(ghost, ballot, operation);
-    const isMajority = (some: readonly Report[]): boolean =>
-      ghost.isQuorum([...new Set(some.map(({ replica }) => replica))], operation);
+    const isMajority = (subset: readonly PromiseReport[]): boolean =>
+      ghost.isQuorum([...new Set(subset.map(({ replica }) => replica))], operation);
     const isHighest = (highest: Vote): boolean =>
       isMajority(reports.filter(({ vote }) => !vote || atMost(vote.ballot, highest.ballot)));
     return clause(
@@ -119,8 +119,8 @@ export const agreement: RslInvariants = {
   ],
 
   /**
-   * What a leader says to be chosen was chosen, in its ballot or a lower one. So do replicas remember
-   * it.
+   * Operations that a leader announces as chosen were chosen, in its ballot or a lower one. This also holds for the
+   * announcements that learners store.
    */
   R38: [
     everyMessage('chosen', ({ ballot, operation }, ghost) => wereChosen(ghost, operation, ballot)),

@@ -1,9 +1,9 @@
 /**
  * # Bounds
  *
- * Everything that a replica counts, keeps or proposes at once has a bound (R30). And each timer ends at most its
- * period after the clock reading with which it was set, so a replica whose clock is right never waits too long.
- * Ballots are bounded where they are first used; by R18 to R20 all others are at most as high.
+ * Every counter, collection and batch of a replica is bounded (R30). Each timer expires at most one period after the
+ * clock reading with which it was set, so a replica with a correct clock never waits too long. Ballots are bounded
+ * where they are first used; by R18 to R20 all others are at most as high.
  *
  * ## Departures from IronFleet
  *
@@ -24,7 +24,8 @@ import {
 
 const sum = (numbers: readonly number[]): number => numbers.reduce((a, b) => a + b, 0);
 
-const isSame = (a: Request, b: Request): boolean => a.client === b.client && a.seqno === b.seqno;
+const isSameRequest = (a: Request, b: Request): boolean =>
+  a.client === b.client && a.seqno === b.seqno;
 
 /** The parts of a replica that have counters or timers. */
 const COUNTERS = [
@@ -38,7 +39,7 @@ const COUNTERS = [
 ] as const;
 
 export const bounds: RslInvariants = {
-  /** Everything that a replica counts, keeps or proposes at once has a bound. */
+  /** Every counter, collection and batch of a replica is bounded. */
   R30: [
     every('acceptor', ({ votes }, { setting: { parameters } }) =>
       clause(
@@ -68,7 +69,9 @@ export const bounds: RslInvariants = {
       return (
         clause(
           'no waiting request is listed twice',
-          waiting.every((one, at) => waiting.findIndex((other) => isSame(one, other)) === at),
+          waiting.every(
+            (one, index) => waiting.findIndex((other) => isSameRequest(one, other)) === index,
+          ),
         )
         ?? clause(
           'the number of waiting requests is within the limit',
@@ -122,18 +125,22 @@ export const bounds: RslInvariants = {
     everyTimedStep(
       ['nextHeartbeat', 'retry', 'proposer', 'election'],
       ({ before, step: { state: after } }, now, { setting: { parameters } }) => {
-        const isNear = (timer: number | undefined, old: number | undefined, period: number) =>
+        const isWithinPeriod = (
+          timer: number | undefined,
+          old: number | undefined,
+          period: number,
+        ) =>
           timer === undefined
           || timer === old
           || timer <= Math.min(now + period, parameters.maxInteger);
         return (
           clause(
             'the next heartbeat is at most a period away',
-            isNear(after.nextHeartbeat, before.nextHeartbeat, parameters.heartbeatPeriod),
+            isWithinPeriod(after.nextHeartbeat, before.nextHeartbeat, parameters.heartbeatPeriod),
           )
           ?? clause(
             'the batch deadline is at most its delay away',
-            isNear(
+            isWithinPeriod(
               after.proposer.batchDeadline,
               before.proposer.batchDeadline,
               parameters.maxBatchDelay,
@@ -141,11 +148,15 @@ export const bounds: RslInvariants = {
           )
           ?? clause(
             'the next retry is at most a period away',
-            isNear(after.retry.time, before.retry.time, parameters.retryPeriod),
+            isWithinPeriod(after.retry.time, before.retry.time, parameters.retryPeriod),
           )
           ?? clause(
             'the epoch ends at most its length from now',
-            isNear(after.election.epochEnd, before.election.epochEnd, after.election.epochLength),
+            isWithinPeriod(
+              after.election.epochEnd,
+              before.election.epochEnd,
+              after.election.epochLength,
+            ),
           )
         );
       },

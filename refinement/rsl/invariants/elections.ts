@@ -1,10 +1,10 @@
 /**
  * # Constants, views and epochs
  *
- * A replica never changes its configuration (R1). It suspects a leader and ends a view only for a reason, and only
- * then do its epochs become longer (R29). Otherwise views could follow each other although no request waits, and
- * epochs could stay long forever. A leader may also hand over at any time, and other replicas may believe that it has
- * crashed; how often, the protocol does not say. `protocol/rsl/election.ts` explains what an epoch is.
+ * A replica never changes its configuration (R1). It suspects a leader and ends a view only for a reason, and only then
+ * do its epochs become longer (R29). Otherwise views could keep changing although no request is waiting, and epochs
+ * could stay long forever. A leader may also hand over at any time, and other replicas may believe that it has crashed;
+ * the protocol does not limit how often. `protocol/rsl/election.ts` explains what an epoch is.
  *
  * R31 supports R29: replicas follow others into their views, so each view in a message must have a leader.
  *
@@ -17,8 +17,8 @@
 import type { Replica } from '../../../protocol/rsl/replica.ts';
 import { equal } from '../../../spec/framework/equal.ts';
 import { clause, forAll } from '../../../spec/framework/verdict.ts';
-import type { Ghost } from '../ghost.ts';
-import { areMost } from '../members.ts';
+import type { RslGhost } from '../ghost.ts';
+import { isMajorityOf } from '../members.ts';
 import { same } from '../values.ts';
 import { configurationInForce } from './members.ts';
 import { every, everyLocalStep, everyMessage, implies, type RslInvariants } from './terms.ts';
@@ -64,18 +64,18 @@ export const elections: RslInvariants = {
       const { setting, majority } = ghost;
       const [before, after] = [replica.election, step.state.election];
       if (!same(before.view, after.view)) {
-        const isOver =
+        const mayEndView =
           setting.members === undefined
             ? before.suspectors.size >= majority
-            : endsForMembers(replica);
+            : mayEndViewWithMembership(replica);
         return (
           clause(
             'a replica ends a view only if it leads, a quorum suspects the leader, or the members change',
-            isOver || replica.proposer.phase === 2,
+            mayEndView || replica.proposer.phase === 2,
           )
           ?? clause(
             'a leader begins another view of its own only if new members must promise it',
-            isOver || after.view.proposer !== host || !isPromised(replica, ghost),
+            mayEndView || after.view.proposer !== host || !hasQuorumOfPromises(replica, ghost),
           )
         );
       }
@@ -111,18 +111,18 @@ export const elections: RslInvariants = {
   ),
 };
 
-/** Whether a leader has the promises that it needs to go on. */
-function isPromised({ proposer }: Replica, ghost: Ghost): boolean {
+/** True if a leader has the promises that it needs for its next operation. */
+function hasQuorumOfPromises({ proposer }: Replica, ghost: RslGhost): boolean {
   const { received1bs, nextOperation } = proposer;
-  const places = [...received1bs.keys()].map((replica) => ghost.placeOf(replica) ?? -1);
-  return ghost.isQuorum(places, nextOperation);
+  const indices = [...received1bs.keys()].map((replica) => ghost.indexOf(replica) ?? -1);
+  return ghost.isQuorum(indices, nextOperation);
 }
 
 /**
  * Whether a replica that does not lead may end a view if members can change: a majority of the members suspects the
  * leader, or the leader is no longer a member.
  */
-function endsForMembers(before: Replica): boolean {
+function mayEndViewWithMembership(before: Replica): boolean {
   const configuration = configurationInForce(before);
   if (configuration === undefined) return false;
   const { view, suspectors } = before.election;
@@ -131,6 +131,7 @@ function endsForMembers(before: Replica): boolean {
       from >= configuration.from && [...voters, ...learners].includes(view.proposer),
   );
   return (
-    areMost([...suspectors], configuration) || (!isMember && view.proposer < configuration.next)
+    isMajorityOf([...suspectors], configuration)
+    || (!isMember && view.proposer < configuration.next)
   );
 }

@@ -5,8 +5,8 @@
  * the decided batches in their order and nothing else (R22). Therefore all replies are those of one state machine
  * (R25, R26). A replica may forget an operation only after a majority has a later checkpoint (R15, R17).
  *
- * The replica in whose ballot an operation was decided replies to its clients (R32). The others keep the replies for
- * clients that ask again.
+ * The replica in whose ballot an operation was decided replies to its clients (R32). The others cache the replies for
+ * clients that retry.
  *
  * ## Departures from IronFleet
  *
@@ -28,7 +28,7 @@ import {
   withDetails,
 } from '../../../spec/framework/verdict.ts';
 import { areEqualStates } from '../../replication/sharedStates.ts';
-import type { Ghost } from '../ghost.ts';
+import type { RslGhost } from '../ghost.ts';
 import { supporters } from '../operation.ts';
 import { atMost, sameBatch, sameReplies } from '../values.ts';
 import {
@@ -44,15 +44,15 @@ import {
 } from './terms.ts';
 
 /** The first operation that a replica would execute again after a crash. */
-const lastingProgress = ({ checkpoint, operationsComplete }: Replica['executor']): Operation =>
+const durableProgress = ({ checkpoint, operationsComplete }: Replica['executor']): Operation =>
   checkpoint?.operationsComplete ?? operationsComplete;
 
 /** R22 for a state that a replica has executed, saved or received. */
 function followsFromChosen(
   { app, configurations, operationsComplete, maxBallotReflected, replyCache }: ExecutedState,
-  { history, setting }: Ghost,
+  { history, setting }: RslGhost,
 ): Verdict {
-  const expected = history.foldBefore(operationsComplete);
+  const expected = history.stateBefore(operationsComplete);
   const reflected = history.reflectedBefore(operationsComplete);
   if (expected === undefined || reflected === undefined) {
     return clause(
@@ -60,13 +60,13 @@ function followsFromChosen(
       mismatch('the number of executed operations', history.length, operationsComplete, 'at most'),
     );
   }
-  // Wrong members or a wrong state lead to wrong replies, so replies come last.
-  const wrong =
+  // Wrong members or a wrong state lead to wrong replies, so replies are checked last.
+  const violation =
     clause(
       'the chosen batches lead to the members',
       equal(configurations, expected.configurations)
         || (configurations?.length === 0 && operationsComplete === 0)
-        || otherMembers(expected.configurations, configurations, setting.replicas),
+        || membersMismatch(expected.configurations, configurations, setting.replicas),
     )
     ?? clause(
       'the chosen batches lead to the application state',
@@ -76,36 +76,43 @@ function followsFromChosen(
       'the chosen batches lead to the reply cache',
       setting.parameters.compatible
         || sameReplies(replyCache, expected.latest)
-        || otherReplies(expected.latest, replyCache),
+        || repliesMismatch(expected.latest, replyCache),
     );
-  if (wrong === undefined) {
+  if (violation === undefined) {
     return clause(
       'no executed ballot is above the reflected one',
       atMost(reflected, maxBallotReflected)
         || mismatch('the reflected ballot', reflected, maxBallotReflected, 'at least'),
     );
   }
-  const cause = history.wrongOrderIn(operationsComplete - 1, {
+  const cause = history.commandViolationIn(operationsComplete - 1, {
     configurations,
     latest: replyCache,
   });
-  return cause ? withDetails(cause, wrong.details) : wrong;
+  return cause ? withDetails(cause, violation.details) : violation;
 }
 
 type Configurations = ExecutedState['configurations'];
 
-/** The latest members by their names; if these are right, all configurations. */
-function otherMembers(expected: Configurations, actual: Configurations, names: readonly string[]) {
-  const named = (places: readonly number[]) => places.map((place) => names[place]);
-  const [wanted, found] = [expected?.at(-1), actual?.at(-1)].map(
-    (latest) => latest && { voters: named(latest.voters), learners: named(latest.learners) },
+/** Reports the latest members by name if they differ, and otherwise all configurations. */
+function membersMismatch(
+  expected: Configurations,
+  actual: Configurations,
+  names: readonly string[],
+) {
+  const namesOf = (indices: readonly number[]) => indices.map((index) => names[index]);
+  const [expectedMembers, actualMembers] = [expected?.at(-1), actual?.at(-1)].map(
+    (latest) => latest && { voters: namesOf(latest.voters), learners: namesOf(latest.learners) },
   );
-  return equal(wanted, found)
+  return equal(expectedMembers, actualMembers)
     ? mismatch('the configurations', expected, actual)
-    : mismatch('the members', wanted, found);
+    : mismatch('the members', expectedMembers, actualMembers);
 }
 
-function otherReplies(expected: ExecutedState['replyCache'], actual: ExecutedState['replyCache']) {
+function repliesMismatch(
+  expected: ExecutedState['replyCache'],
+  actual: ExecutedState['replyCache'],
+) {
   const clients = [...expected.keys(), ...actual.keys()];
   const client = clients.find((each) => !equal(expected.get(each), actual.get(each)));
   return client === undefined
@@ -134,7 +141,7 @@ export const executors: RslInvariants = {
       'a majority has a checkpoint after all truncated operations',
       ghost.isQuorum(
         [...replicas.keys()].filter(
-          (index) => lastingProgress((replicas[index] as Replica).executor) >= truncated,
+          (index) => durableProgress((replicas[index] as Replica).executor) >= truncated,
         ),
         truncated,
       ),
@@ -149,11 +156,11 @@ export const executors: RslInvariants = {
     everySender('executor', (executor, { marks }, me) =>
       clause(
         'no replica is behind the checkpoint that it has sent',
-        marks.of(me).checkpoint <= lastingProgress(executor)
+        marks.of(me).checkpoint <= durableProgress(executor)
           || mismatch(
             'the checkpoint',
             marks.of(me).checkpoint,
-            lastingProgress(executor),
+            durableProgress(executor),
             'at least',
           ),
       ),
@@ -169,7 +176,7 @@ export const executors: RslInvariants = {
           ?? clause(
             'no replica is behind the checkpoint that others know of it',
             replicas.every(
-              ({ executor }, index) => (lastCheckpointed[index] ?? 0) <= lastingProgress(executor),
+              ({ executor }, index) => (lastCheckpointed[index] ?? 0) <= durableProgress(executor),
             ),
           ),
       ),
@@ -287,7 +294,7 @@ export const executors: RslInvariants = {
         sends.length === 0,
       );
     }
-    // Of several requests of one client only the last is in the cache and needs a reply.
+    // If a client has several requests in the batch, only the last is cached and needs a reply.
     const { replyCache } = state.executor;
     const last = decided.batch.filter(
       ({ client, seqno }) => replyCache.get(client)?.seqno === seqno,

@@ -1,9 +1,9 @@
 /**
- * # Members that change
+ * # Membership changes
  *
- * Which replicas vote on an operation is decided `maxLogLength` operations before it, and no replica leads or decides
- * before it knows them. R22 says that all replicas know the same members after the same operations. R2, R5, R6, R15
- * and R24 are about majorities of these members.
+ * The voters of an operation are fixed `maxLogLength` operations before it, and no replica leads or decides before it
+ * knows them. By R22, all replicas know the same members after the same operations. R2, R5, R6, R15 and R24 are about
+ * majorities of these members.
  *
  * ## Departures from IronFleet
  *

@@ -2,7 +2,7 @@
  * # Progress
  *
  * From one step to the next a replica only moves forward (R28), and a leader proposes one operation after the other
- * (R34). A restart is no such step, because it undoes what the replica has learned and executed since its checkpoint.
+ * (R34). A restart is exempt, because it undoes what the replica has learned and executed since its checkpoint.
  * What must survive a restart follows from what the replica has sent: its votes and promises (R8, R9), the ballots
  * that it has begun (R18, R4) and its checkpoint (R17).
  *
@@ -36,7 +36,9 @@ export const progress: RslInvariants = {
         )
         ?? clause(
           'the known checkpoints never decrease',
-          before.lastCheckpointed.every((known, at) => known <= (after.lastCheckpointed[at] ?? -1)),
+          before.lastCheckpointed.every(
+            (known, index) => known <= (after.lastCheckpointed[index] ?? -1),
+          ),
         ),
     ),
     everyStep(

@@ -1,10 +1,10 @@
 /**
  * # Proposers
  *
- * Each ballot belongs to one replica. It asks for promises (`1a`) and proposes only values that the promises permit
- * (`2a`), at most one for each operation (R4). Therefore a ballot has one value for an operation (R3). A replica
- * knows which of its ballots it has begun (R18), also after a restart. A restarted proposer has forgotten everything
- * else, so R4 says nothing about its next operation while it does not lead.
+ * Each ballot belongs to one replica. It requests promises (`1a`) and proposes only values that the promises permit
+ * (`2a`), at most one for each operation (R4). Therefore a ballot has one value for an operation (R3). A replica knows
+ * which of its ballots it has begun (R18), even after a restart. A restarted proposer has forgotten everything else, so
+ * R4 does not constrain its next operation while it does not lead.
  *
  * Follows `Protocol/RSL/CommonProof/{MaxBallotISent1a,Received1b,Message2a,PrimaryState,MaxBallot}.i.dfy` of
  * IronFleet.
@@ -12,7 +12,7 @@
 import type { Ballot } from '../../../protocol/rsl/ballot.ts';
 import type { Proposer } from '../../../protocol/rsl/proposer.ts';
 import { clause, forAll, type Verdict } from '../../../spec/framework/verdict.ts';
-import type { Ghost } from '../ghost.ts';
+import type { RslGhost } from '../ghost.ts';
 import { supporters } from '../operation.ts';
 import { atMost, below, same, sameVotes } from '../values.ts';
 import {
@@ -27,17 +27,20 @@ import {
   type RslInvariants,
 } from './terms.ts';
 
-const isItsOwn = ({ ballot }: { readonly ballot: Ballot }, _ghost: Ghost, sender: number) =>
-  clause('only its proposer leads a ballot', ballot.proposer === sender);
+const senderOwnsBallot = (
+  { ballot }: { readonly ballot: Ballot },
+  _ghost: RslGhost,
+  sender: number,
+) => clause('only its proposer leads a ballot', ballot.proposer === sender);
 
 /** R20 for a ballot in a message, which need not be in any replica's state. */
-const namesReplica = ({ ballot }: { readonly ballot: Ballot }, { setting }: Ghost): Verdict =>
+const namesReplica = ({ ballot }: { readonly ballot: Ballot }, { setting }: RslGhost): Verdict =>
   clause('each ballot in use names a replica', ballot.proposer in setting.replicas);
 
 export const proposers: RslInvariants = {
   /** A proposer knows what it has proposed. IronFleet: `2aMessageImplicationsForProposerState`. */
   R4: [
-    everyMessage('2a', isItsOwn),
+    everyMessage('2a', senderOwnsBallot),
     everySender('proposer', ({ phase, maxBallotSent1a, nextOperation }, { marks }, me) => {
       const last = marks.of(me);
       return (
@@ -82,8 +85,8 @@ export const proposers: RslInvariants = {
    * A replica begins only its own ballots, each once. IronFleet: `MaxBallotISent1aHasMeAsProposer`.
    */
   R18: [
-    everyMessage('1a', isItsOwn),
-    everyMessage('startingPhase2', isItsOwn),
+    everyMessage('1a', senderOwnsBallot),
+    everyMessage('startingPhase2', senderOwnsBallot),
     everySender(
       'proposer',
       ({ maxBallotSent1a }, { marks }, me) =>
@@ -160,10 +163,10 @@ export const proposers: RslInvariants = {
       ?? clause(
         'the collected promises were sent',
         ghost
-          .promisesOf(ghost.placeOf(from) ?? -1)
+          .promisesOf(ghost.indexOf(from) ?? -1)
           .some(
             ({ dst, msg }) =>
-              ghost.placeOf(dst) === me
+              ghost.indexOf(dst) === me
               && same(msg.ballot, promise.ballot)
               && msg.logTruncationPoint === promise.logTruncationPoint
               && sameVotes(msg.votes, promise.votes),

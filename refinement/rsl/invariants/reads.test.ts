@@ -24,21 +24,28 @@ import { ghostOf } from '../ghost.ts';
 import { invariants } from '../invariants.ts';
 
 const READ = request('z', 1);
-const asked = requestPacket(READ);
-const SENT = { ...asked, msg: { ...asked.msg, isRead: true } as typeof asked.msg };
+const basePacket = requestPacket(READ);
+const READ_PACKET = {
+  ...basePacket,
+  msg: { ...basePacket.msg, isRead: true } as typeof basePacket.msg,
+};
 
-const confirms = (src: string, of: Ballot): Packet<Message> => ({
+const confirmation = (src: string, confirmedBallot: Ballot): Packet<Message> => ({
   src,
   dst: 'a',
-  msg: { type: 'confirmed', ballot: of, round: 1 },
+  msg: { type: 'confirmed', ballot: confirmedBallot, round: 1 },
 });
 
-/** All have confirmed a, after a read was sent. */
-const ASKED = withPackets(CHOSEN, SENT, ...REPLICAS.map((src) => confirms(src, FIRST_BALLOT)));
+/** A read was sent, and then all replicas confirmed leader a. */
+const ALL_CONFIRMED = withPackets(
+  CHOSEN,
+  READ_PACKET,
+  ...REPLICAS.map((src) => confirmation(src, FIRST_BALLOT)),
+);
 
-/** Replica a, which leads, has been confirmed by all, for a read that was sent once operation 0 was chosen. */
-const confirmed = (round: Partial<ReadRound>) =>
-  withReplica(ASKED, 'a', {
+/** Leader a has a round that all replicas have confirmed, for a read that was sent after operation 0 was chosen. */
+const withRound = (round: Partial<ReadRound>) =>
+  withReplica(ALL_CONFIRMED, 'a', {
     reads: {
       rounds: 1,
       round: {
@@ -61,22 +68,22 @@ const ANSWERED =
 
 describe('reads', () => {
   test(`✗ ${ANSWERED}, ${CONFIRMED}`, () => {
-    const { packets, states } = confirmed({});
+    const { packets, states } = withRound({});
     const before = states[0] as Replica;
     const state = { ...before, reads: { ...before.reads, round: undefined } };
-    const asked = confirmed({ confirmedBy: new Set([2]) }).states[0] as Replica;
+    const withoutQuorum = withRound({ confirmedBy: new Set([2]) }).states[0] as Replica;
     const answer: Packet<Message> = {
       src: 'a',
       dst: 'z',
       msg: { type: 'reply', seqno: 1, reply: '' },
     };
-    const wrongAfter = (
+    const violationsAfter = (
       sent: readonly Packet<Message>[],
       sends: readonly Packet<Message>[],
       from = before,
     ) => {
       const ghost = ghostOf(sent, SETTING);
-      ghost.act({
+      ghost.onStep({
         host: 1,
         action: 'act',
         packet: undefined,
@@ -86,55 +93,63 @@ describe('reads', () => {
       return [
         ...violatedInvariants(invariants.hostInvariants, state, { states: [], ghost }, 1),
         ...violatedInvariants(invariants.stepInvariants, from, state),
-      ].filter((found) => found.startsWith('R37'));
+      ].filter((violation) => violation.startsWith('R37'));
     };
-    expect(wrongAfter(packets, [answer])).toEqual([`R37: ${ANSWERED}`]);
-    expect(wrongAfter(packets, [])).toEqual([]);
-    expect(wrongAfter([SENT, ...packets], [answer])).toEqual([]);
-    expect(wrongAfter([SENT, ...packets], [answer], asked)).toEqual([`R37: ${CONFIRMED}`]);
+    expect(violationsAfter(packets, [answer])).toEqual([`R37: ${ANSWERED}`]);
+    expect(violationsAfter(packets, [])).toEqual([]);
+    expect(violationsAfter([READ_PACKET, ...packets], [answer])).toEqual([]);
+    expect(violationsAfter([READ_PACKET, ...packets], [answer], withoutQuorum)).toEqual([
+      `R37: ${CONFIRMED}`,
+    ]);
   });
 
   test(`✗ ${UNSENT}`, () => {
-    const { packets, states } = confirmed({ operation: 1 });
+    const { packets, states } = withRound({ operation: 1 });
     const sent = packets.filter(({ src, msg }) => src !== 'c' || msg.type !== 'confirmed');
     expectViolated(violationsIn({ packets: sent, states }), 'R37', UNSENT);
   });
 
   test(`✗ ${LACKING}`, () => {
-    expectViolated(violationsIn(confirmed({})), 'R37', LACKING);
-    const ghost = ghostOf(ASKED.packets, SETTING);
-    const hear = (packet: Packet<Message>) => ghost.record(packet);
-    const found = violationsAfterSteps(invariants, ASKED, confirmed({}), ghost, hear);
-    expect(found).toContain(`R37: ${LACKING}`);
+    expectViolated(violationsIn(withRound({})), 'R37', LACKING);
+    const ghost = ghostOf(ALL_CONFIRMED.packets, SETTING);
+    const record = (packet: Packet<Message>) => ghost.record(packet);
+    const violations = violationsAfterSteps(
+      invariants,
+      ALL_CONFIRMED,
+      withRound({}),
+      ghost,
+      record,
+    );
+    expect(violations).toContain(`R37: ${LACKING}`);
   });
 
   test.each<[string, Partial<ReadRound>]>([
-    ['waits for what was chosen', { operation: 1 }],
+    ['waits for the chosen operations', { operation: 1 }],
     ['is not confirmed by a quorum', { confirmedBy: new Set([2]) }],
-    ['is of another ballot', { ballot: { ...FIRST_BALLOT, seqno: 0 } }],
+    ['belongs to another ballot', { ballot: { ...FIRST_BALLOT, seqno: 0 } }],
   ])('may be served by a round that %s', (_, round) => {
-    expect(violationsIn(confirmed(round))).toEqual([]);
+    expect(violationsIn(withRound(round))).toEqual([]);
   });
 
   test(`✗ ${BELOW}`, () => {
     const b = replica();
-    const wrongAfter = (of: Ballot): readonly string[] => {
+    const violationsAfter = (confirmedBallot: Ballot): readonly string[] => {
       const ghost = ghostOf(CHOSEN.packets, SETTING);
-      const packet = confirms('b', of);
+      const packet = confirmation('b', confirmedBallot);
       const step = { state: b, sends: [packet] };
-      ghost.act({ host: 1, action: 'confirm', before: b, packet: undefined, step });
+      ghost.onStep({ host: 1, action: 'confirm', before: b, packet: undefined, step });
       return violatedInvariants(invariants.packetInvariants, packet, { states: [], ghost });
     };
-    expect(wrongAfter(FIRST_BALLOT)).toEqual([]);
-    expect(wrongAfter(ballot(0, 0))).toEqual([`R37: ${BELOW}`]);
+    expect(violationsAfter(FIRST_BALLOT)).toEqual([]);
+    expect(violationsAfter(ballot(0, 0))).toEqual([`R37: ${BELOW}`]);
   });
 
-  test('may be served without what was chosen after they were sent', () => {
-    const { packets, states } = confirmed({});
-    expect(violationsIn({ packets: [SENT, ...packets], states })).toEqual([]);
+  test('need not reflect operations that were chosen after they were sent', () => {
+    const { packets, states } = withRound({});
+    expect(violationsIn({ packets: [READ_PACKET, ...packets], states })).toEqual([]);
   });
 
-  test('have no clause that never fails', () => {
+  test('have a failing test case for every clause', () => {
     expectAllClausesTested(
       new URL('./reads.ts', import.meta.url),
       [UNSENT],

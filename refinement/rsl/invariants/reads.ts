@@ -1,30 +1,31 @@
 /**
  * # Reads
  *
- * A leader answers a read from its own state, which must have everything that had taken effect when the read was sent
- * (R37). From this follows what the specification asks of a reply to a read. Why it holds is said in
- * `protocol/rsl/reads.ts`.
+ * A leader answers a read from its own state, which must include everything that had taken effect when the read was
+ * sent (R37). This implies the specification's condition on replies to reads. `protocol/rsl/reads.ts` explains why it
+ * holds.
  *
  * ## Departures from IronFleet
  *
- * All of this is new. In IronFleet every request has a place in the log.
+ * All of this is new. In IronFleet every request goes through the log.
  */
 import { clause, forAll } from '../../../spec/framework/verdict.ts';
-import { atMost, below, highest, LOWEST, range, same } from '../values.ts';
+import { atMost, below, highest, LOWEST_BALLOT, range, same } from '../values.ts';
 import { every, everyLocalStep, everyMessage, everyReplica, type RslInvariants } from './terms.ts';
 
 export const reads: RslInvariants = {
   /**
-   * A member confirms a ballot only if it has promised no higher one, and the leader counts that for the round that it
-   * asked in. A round serves reads once all operations before a certain one are executed. If a later operation had been chosen
-   * when one of the reads was sent, its quorum does not confirm the leader in this round. So the leader has executed
-   * everything that was chosen then when it answers, with a quorum's confirmation.
+   * A member confirms a ballot only if it has promised no higher one, and the leader counts a confirmation only for the
+   * round that requested it. A round serves its reads once all operations before `round.operation` are executed. If a
+   * later operation had been chosen when one of the reads was sent, that operation's quorum does not confirm the leader
+   * in this round. So a leader that answers with a quorum's confirmation has executed everything that was chosen before
+   * the read was sent.
    */
   R37: [
     everyMessage('confirmed', ({ ballot }, ghost, sender) => {
-      // Only as it is sent: later its sender may promise more.
+      // Checked only when the message is sent, because the sender may promise a higher ballot later.
       if (ghost.last === undefined) return undefined;
-      const promised = ghost.promisesOf(sender).at(-1)?.msg.ballot ?? LOWEST;
+      const promised = ghost.promisesOf(sender).at(-1)?.msg.ballot ?? LOWEST_BALLOT;
       return clause(
         'no member confirms a ballot below its promise',
         atMost(highest(promised, ghost.marks.of(sender).voted), ballot),
@@ -33,7 +34,7 @@ export const reads: RslInvariants = {
     every('reads', ({ round, rounds }, { marks }) =>
       forAll(round?.confirmedBy ?? [], (member) => {
         const { confirmed, round: last } = marks.of(member);
-        const ballot = round?.ballot ?? LOWEST;
+        const ballot = round?.ballot ?? LOWEST_BALLOT;
         return clause(
           'every counted confirmation was sent',
           below(ballot, confirmed) || (same(ballot, confirmed) && rounds <= last),
@@ -45,7 +46,7 @@ export const reads: RslInvariants = {
       if (round === undefined || phase !== 2 || !same(round.ballot, maxBallotSent1a)) {
         return undefined;
       }
-      const promised = [...received1bs.keys()].map((replica) => ghost.placeOf(replica) ?? -1);
+      const promised = [...received1bs.keys()].map((replica) => ghost.indexOf(replica) ?? -1);
       const confirmed = [...round.confirmedBy];
       return forAll(round.reads, (read) =>
         forAll(range(round.operation, (ghost.sinceOf(read) ?? 0) - 1), (operation) =>

@@ -13,10 +13,10 @@
 import type { Request } from '../../../protocol/rsl/messages.ts';
 import { MAX_REQUEST_BYTES } from '../../../spec/apps/application.ts';
 import { clause, forAll, type Verdict } from '../../../spec/framework/verdict.ts';
-import type { Ghost } from '../ghost.ts';
+import type { RslGhost } from '../ghost.ts';
 import { everyMessage, everyReplica, everyValue, type RslInvariants } from './terms.ts';
 
-const wereSent = (requests: readonly Request[], ghost: Ghost): Verdict =>
+const wereSent = (requests: readonly Request[], ghost: RslGhost): Verdict =>
   forAll(
     requests,
     (request) =>

@@ -27,12 +27,12 @@ import {
   SENT,
 } from '../../framework/quantifiers.ts';
 import { RESTART, type SystemStep } from '../../framework/systemRefinement.ts';
-import type { Ghost } from '../ghost.ts';
+import type { RslGhost } from '../ghost.ts';
 import { supporters } from '../operation.ts';
 import { atMost, below, same } from '../values.ts';
 
-type RslStatement = QuantifiedStatement<Replica, Message, Ghost>;
-export type RslInvariants = Invariants<Replica, Message, Ghost>;
+type RslStatement = QuantifiedStatement<Replica, Message, RslGhost>;
+export type RslInvariants = Invariants<Replica, Message, RslGhost>;
 
 export const {
   every,
@@ -44,7 +44,7 @@ export const {
   everyStep,
   allHosts: allReplicas,
   allSenders,
-} = quantifiers<Replica, Message, Ghost>();
+} = quantifiers<Replica, Message, RslGhost>();
 
 const NONE: readonly never[] = [];
 
@@ -53,39 +53,43 @@ const NONE: readonly never[] = [];
 export const implies = (a: boolean, b: boolean): boolean => !a || b;
 
 /** Whether a value was proposed for an operation in a ballot. */
-export const wasProposed = (ghost: Ghost, operation: Operation, value: Vote): boolean =>
+export const wasProposed = (ghost: RslGhost, operation: Operation, value: Vote): boolean =>
   supporters(ghost.operation(operation).proposals, value).length > 0;
 
 /** The votes that a replica has cast for an operation. */
-export const votesBy = (ghost: Ghost, replica: number, operation: Operation): readonly Vote[] =>
+export const votesBy = (ghost: RslGhost, replica: number, operation: Operation): readonly Vote[] =>
   ghost.operation(operation).votes.filter(({ by }) => by.includes(replica));
 
-/** The promises of a replica for ballots above one, or all of them. */
+/** A replica's promises for ballots above `ballot`; all its promises if that is `undefined`. */
 export function promisesAbove(
-  ghost: Ghost,
+  ghost: RslGhost,
   replica: number,
   ballot: Ballot | undefined,
 ): readonly Promise1b[] {
   const promises = ghost.promisesOf(replica);
-  // They are in the order of their ballots.
+  // Promises are sorted by ballot.
   const first =
     ballot === undefined ? 0 : 1 + promises.findLastIndex(({ msg }) => atMost(msg.ballot, ballot));
   return first === promises.length ? NONE : promises.slice(first).map(({ msg }) => msg);
 }
 
-/** What a promise says about one operation: the replica that promises, and its vote if it reports one. */
-export interface Report {
+/** A promise's report on one operation: the promising replica, and its vote, if any. */
+export interface PromiseReport {
   readonly replica: number;
   readonly vote: Vote | undefined;
 }
 
-/** What the promises for a ballot report about an operation. */
-export function reportsFor(ghost: Ghost, ballot: Ballot, operation: Operation): readonly Report[] {
-  const reports: Report[] = [];
+/** The reports on an operation in all promises for a ballot. */
+export function reportsFor(
+  ghost: RslGhost,
+  ballot: Ballot,
+  operation: Operation,
+): readonly PromiseReport[] {
+  const reports: PromiseReport[] = [];
   for (let replica = 0; replica < ghost.setting.replicas.length; replica++) {
     const promises = ghost.promisesOf(replica);
-    for (let at = promises.length - 1; at >= 0; at--) {
-      const { msg } = promises[at] as (typeof promises)[number];
+    for (let index = promises.length - 1; index >= 0; index--) {
+      const { msg } = promises[index] as (typeof promises)[number];
       if (below(msg.ballot, ballot)) break;
       if (same(msg.ballot, ballot) && msg.logTruncationPoint <= operation) {
         reports.push({ replica, vote: msg.votes.get(operation) });
@@ -97,14 +101,14 @@ export function reportsFor(ghost: Ghost, ballot: Ballot, operation: Operation): 
 
 // Quantifiers
 
-/** What was proposed and chosen for one operation, each in its ballot. */
-export interface Instance {
+/** The values proposed and chosen for one operation, with their ballots. */
+export interface PaxosInstance {
   readonly proposals: readonly Vote[];
   readonly chosen: readonly Vote[];
 }
 
 /** Every instance of Paxos. */
-export const everyInstance = (holds: (instance: Instance) => Verdict): RslStatement => ({
+export const everyInstance = (holds: (instance: PaxosInstance) => Verdict): RslStatement => ({
   dependsOn: ['2a', '2b', 'accepted'],
   ofPacket: ({ msg }, ghost) => {
     const { operation } = msg as Message & { readonly type: '2a' | '2b' | 'accepted' };
@@ -124,7 +128,7 @@ export interface InstanceAcceptor {
 
 /** Every acceptor in every instance from its log's truncation point on. */
 export const everyAcceptor = (
-  holds: (acceptor: InstanceAcceptor, ghost: Ghost) => Verdict,
+  holds: (acceptor: InstanceAcceptor, ghost: RslGhost) => Verdict,
 ): RslStatement => ({
   dependsOn: ['acceptor', SENT],
   ofHost: ({ acceptor }, ghost, replica, before) =>
@@ -133,34 +137,34 @@ export const everyAcceptor = (
     ),
 });
 
-/** The operations about which an acceptor may have voted; after a step, those whose votes it concerns. */
+/** The operations on which an acceptor may have voted. After a step, only those whose votes the step affects. */
 function operationsOf(
   { votes, logTruncationPoint }: Acceptor,
-  ghost: Ghost,
+  ghost: RslGhost,
   before: Acceptor | undefined,
 ): readonly Operation[] {
-  const { news } = ghost;
+  const { news: newPackets } = ghost;
   // A promise concerns the votes for all operations.
-  const isAboutAll =
+  const affectsAll =
     before === undefined
     || before.logTruncationPoint > logTruncationPoint
-    || news.some(({ msg }) => msg.type === '1b');
-  if (!isAboutAll && votes === before.votes && news.length === 0) return NONE;
+    || newPackets.some(({ msg }) => msg.type === '1b');
+  if (!affectsAll && votes === before.votes && newPackets.length === 0) return NONE;
   const operations = new Set(
-    isAboutAll
+    affectsAll
       ? [...votes.keys(), ...ghost.operationsFrom(logTruncationPoint)]
       : differingKeys(before.votes, votes),
   );
-  for (const { msg } of news) {
+  for (const { msg } of newPackets) {
     const vote = ghost.voteIn(msg);
     if (vote !== undefined) operations.add(vote.operation);
   }
   return [...operations].filter((operation) => operation >= logTruncationPoint);
 }
 
-/** Every vote that a replica has told of, in whatever message. */
+/** Every vote that a replica has sent, in any type of message. */
 export const everyVote = (
-  holds: (vote: CastVote, ghost: Ghost, sender: number) => Verdict,
+  holds: (vote: CastVote, ghost: RslGhost, sender: number) => Verdict,
 ): RslStatement => ({
   dependsOn: ['2a', '2b', 'accepted'],
   ofPacket: ({ msg }, ghost, sender) => {
@@ -170,38 +174,38 @@ export const everyVote = (
 });
 
 /**
- * Every vote that a replica has cast, with every promise that it has made for a higher ballot and that covers the
- * operation: the vote, and the vote that the promise reports.
+ * Every pair of a replica's vote and its promise for a higher ballot that covers the operation. `holds` receives that
+ * vote and the vote that the promise reports.
  */
 export function everyVoteBelowPromise(
   holds: (vote: Vote, reported: Vote | undefined) => Verdict,
 ): readonly RslStatement[] {
-  const ask = (promise: Promise1b, operation: Operation, vote: Vote): Verdict =>
+  const check = (promise: Promise1b, operation: Operation, vote: Vote): Verdict =>
     operation < promise.logTruncationPoint || !below(vote.ballot, promise.ballot)
       ? undefined
       : holds(vote, promise.votes.get(operation));
   return [
     everyVote((vote, ghost, sender) =>
       forAll(promisesAbove(ghost, sender, vote.ballot), (promise) =>
-        ask(promise, vote.operation, vote),
+        check(promise, vote.operation, vote),
       ),
     ),
     everyMessage('1b', (promise, ghost, sender) =>
       forAll(ghost.operationsFrom(promise.logTruncationPoint), (operation) =>
-        forAll(votesBy(ghost, sender, operation), (vote) => ask(promise, operation, vote)),
+        forAll(votesBy(ghost, sender, operation), (vote) => check(promise, operation, vote)),
       ),
     ),
   ];
 }
 
-const everyAct = (
+const everyMatchingStep = (
   parts: readonly (keyof Replica)[],
-  isMeant: (act: SystemStep<Replica, Message>) => boolean,
-  holds: (act: SystemStep<Replica, Message>, ghost: Ghost) => Verdict,
+  matches: (step: SystemStep<Replica, Message>) => boolean,
+  holds: (step: SystemStep<Replica, Message>, ghost: RslGhost) => Verdict,
 ): RslStatement => ({
   dependsOn: parts,
   ofHost: (_state, ghost, _index, before) =>
-    before !== undefined && ghost.last !== undefined && isMeant(ghost.last)
+    before !== undefined && ghost.last !== undefined && matches(ghost.last)
       ? holds(ghost.last, ghost)
       : undefined,
 });
@@ -209,29 +213,33 @@ const everyAct = (
 /** Every step that changes this part of a replica without receiving a packet, restarts excepted. */
 export const everyLocalStep = (
   part: keyof Replica,
-  holds: (act: SystemStep<Replica, Message>, ghost: Ghost) => Verdict,
+  holds: (step: SystemStep<Replica, Message>, ghost: RslGhost) => Verdict,
 ): RslStatement =>
-  everyAct([part], ({ packet, action }) => packet === undefined && action !== RESTART, holds);
+  everyMatchingStep(
+    [part],
+    ({ packet, action }) => packet === undefined && action !== RESTART,
+    holds,
+  );
 
-/** Every step that changes one of these parts of a replica and reads its clock, as far as the reading is known. */
+/** Every step that changes one of these parts of a replica and has a known clock reading. */
 export const everyTimedStep = (
   parts: readonly (keyof Replica)[],
-  holds: (act: SystemStep<Replica, Message>, now: number, ghost: Ghost) => Verdict,
+  holds: (step: SystemStep<Replica, Message>, now: number, ghost: RslGhost) => Verdict,
 ): RslStatement =>
-  everyAct(
+  everyMatchingStep(
     parts,
     ({ now }) => now !== undefined,
-    (act, ghost) => holds(act, act.now ?? 0, ghost),
+    (step, ghost) => holds(step, step.now ?? 0, ghost),
   );
 
 /**
- * The index of the replica that sent a packet. Promises, proposals and votes count once, also when they are sent
- * again or to others.
+ * The index of the replica that sent a packet. Returns `undefined` for a promise, proposal or vote that was sent
+ * before, to any destination, so that each is checked once.
  */
-export const senderOf = (packet: Packet<Message>, ghost: Ghost): number | undefined =>
-  ghost.last !== undefined && isOfPaxos(packet.msg) && !ghost.news.includes(packet)
+export const senderOf = (packet: Packet<Message>, ghost: RslGhost): number | undefined =>
+  ghost.last !== undefined && isPaxosMessage(packet.msg) && !ghost.news.includes(packet)
     ? undefined
-    : ghost.placeOf(packet.src);
+    : ghost.indexOf(packet.src);
 
-const OF_PAXOS: ReadonlySet<Message['type']> = new Set(['1b', '2a', '2b', 'accepted']);
-const isOfPaxos = ({ type }: Message): boolean => OF_PAXOS.has(type);
+const PAXOS_TYPES: ReadonlySet<Message['type']> = new Set(['1b', '2a', '2b', 'accepted']);
+const isPaxosMessage = ({ type }: Message): boolean => PAXOS_TYPES.has(type);

@@ -9,7 +9,7 @@ import type { MembershipOptions } from '../../../../protocol/rsl/configuration.t
 import { encodeCommand, type MembershipCommand } from '../../../../protocol/rsl/membership.ts';
 import type { Message } from '../../../../protocol/rsl/messages.ts';
 import type { Replica } from '../../../../protocol/rsl/replica.ts';
-import type { Ghost } from '../../../../refinement/rsl/ghost.ts';
+import type { RslGhost } from '../../../../refinement/rsl/ghost.ts';
 import type { EndPoint, Packet } from '../../../../spec/framework/environment.ts';
 import type { State as Service } from '../../../../spec/replication/service.ts';
 import type { InitialSystemState } from '../../../search/explorer/systemModel.ts';
@@ -17,8 +17,8 @@ import { namesOf } from '../../../simulation/names.ts';
 import { ballotsOf, type InstanceSize, replicasOf } from './instance.ts';
 import type { SetupRun } from './setupRun.ts';
 
-export type RslSetupRun = SetupRun<Replica, Message, Ghost, Service>;
-export type RslInitialState = InitialSystemState<Replica, Message, Ghost>;
+export type RslSetupRun = SetupRun<Replica, Message, RslGhost, Service>;
+export type RslInitialState = InitialSystemState<Replica, Message, RslGhost>;
 
 type PacketFilter = (packet: Packet<Message>) => boolean;
 

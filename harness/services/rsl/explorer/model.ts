@@ -11,7 +11,7 @@ import type { Replica } from '../../../../protocol/rsl/replica.ts';
 import { initRetry, type Retry } from '../../../../protocol/rsl/retry.ts';
 import { ignore } from '../../../../protocol/rsl/rsl.ts';
 import type { SystemRefinement } from '../../../../refinement/framework/systemRefinement.ts';
-import type { Ghost } from '../../../../refinement/rsl/ghost.ts';
+import type { RslGhost } from '../../../../refinement/rsl/ghost.ts';
 import { rslRefinement } from '../../../../refinement/rsl/service.ts';
 import { type Application, application } from '../../../../spec/apps/application.ts';
 import type { Bytes } from '../../../../spec/framework/bytes.ts';
@@ -54,10 +54,10 @@ export const journal: Application = application<string>({
   deserialize: (bytes) => (bytes === '' || bytes.endsWith(';') ? bytes : undefined),
 });
 
-export type RslRefinement = SystemRefinement<Replica, Message, Ghost, Service>;
-export type RslModel = SystemModel<Replica, Message, Ghost, Service>;
-export type RslState = SystemState<Replica, Message, Ghost>;
-export type RslMove = Transition<Replica, Message, Ghost>;
+export type RslRefinement = SystemRefinement<Replica, Message, RslGhost, Service>;
+export type RslModel = SystemModel<Replica, Message, RslGhost, Service>;
+export type RslState = SystemState<Replica, Message, RslGhost>;
+export type RslMove = Transition<Replica, Message, RslGhost>;
 
 /** Expensive invariants are checked in one of this many states. */
 export const SAMPLE_EVERY = 64;
@@ -213,5 +213,5 @@ export function showReplica(r: Replica): string {
 }
 
 /** Formats the requests that have taken effect. */
-export const showChosen = ({ history }: Ghost): string =>
+export const showChosen = ({ history }: RslGhost): string =>
   `effective ⟨${[...history.state.executed].map(({ client, seqno }) => `${client}#${seqno}`).join(' ')}⟩`;

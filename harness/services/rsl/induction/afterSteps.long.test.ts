@@ -3,7 +3,7 @@ import type { Message } from '../../../../protocol/rsl/messages.ts';
 import type { Replica } from '../../../../protocol/rsl/replica.ts';
 import { findViolation, invariantCheck } from '../../../../refinement/framework/invariantCheck.ts';
 import { RESTART, type SystemStep } from '../../../../refinement/framework/systemRefinement.ts';
-import type { Ghost } from '../../../../refinement/rsl/ghost.ts';
+import type { RslGhost } from '../../../../refinement/rsl/ghost.ts';
 import type { Verdict } from '../../../../spec/framework/verdict.ts';
 import { enabledSteps, stateAfter } from '../../../search/induction/event.ts';
 import { Induction } from '../../../search/induction/induction.ts';
@@ -18,7 +18,7 @@ import { rslModel, SMALL_CONFIGS, type SmallConfig } from './model.ts';
 /** Checks a step as a monitor does, evaluating only the invariants that the step can have broken. */
 function checkIncrementally(
   refinement: RslRefinement,
-  before: StateWithGhost<Replica, Message, Ghost>,
+  before: StateWithGhost<Replica, Message, RslGhost>,
   systemStep: SystemStep<Replica, Message>,
 ): Verdict {
   const { host, action, step } = systemStep;

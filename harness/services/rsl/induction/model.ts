@@ -12,7 +12,7 @@ import { encodeCommand, type MembershipCommand } from '../../../../protocol/rsl/
 import type { Message, Request } from '../../../../protocol/rsl/messages.ts';
 import type { Replica } from '../../../../protocol/rsl/replica.ts';
 import type { SystemRefinement } from '../../../../refinement/framework/systemRefinement.ts';
-import { type Ghost, ghostOf } from '../../../../refinement/rsl/ghost.ts';
+import { ghostOf, type RslGhost } from '../../../../refinement/rsl/ghost.ts';
 import { rslRefinement } from '../../../../refinement/rsl/service.ts';
 import type { Application } from '../../../../spec/apps/application.ts';
 import { counter, INCREMENT } from '../../../../spec/apps/counter.ts';
@@ -136,9 +136,9 @@ export const REQUESTS = [
   requestOf(CLIENTS[0], 1, ''),
 ] as const;
 
-export type RslInductionModel = InductionModel<Replica, Message, Ghost, State>;
+export type RslInductionModel = InductionModel<Replica, Message, RslGhost, State>;
 type RslSystemState = InductionState<Replica, Message>;
-export type RslRefinement = SystemRefinement<Replica, Message, Ghost, State>;
+export type RslRefinement = SystemRefinement<Replica, Message, RslGhost, State>;
 
 /** The probability of a client request before each step. */
 const REQUEST_RATE = 0.1;

@@ -7,7 +7,7 @@
 import type { Parameters } from '../../../../protocol/rsl/configuration.ts';
 import type { Message } from '../../../../protocol/rsl/messages.ts';
 import type { Replica } from '../../../../protocol/rsl/replica.ts';
-import type { Ghost } from '../../../../refinement/rsl/ghost.ts';
+import type { RslGhost } from '../../../../refinement/rsl/ghost.ts';
 import { INCREMENT } from '../../../../spec/apps/counter.ts';
 import type { EndPoint } from '../../../../spec/framework/environment.ts';
 import type { State } from '../../../../spec/replication/service.ts';
@@ -19,7 +19,7 @@ import type { RslChange } from '../mistakes/builders.ts';
 const ROUND_MS = 5;
 
 export class FairService {
-  readonly world: ProtocolWorld<Replica, Message, Ghost, State>;
+  readonly world: ProtocolWorld<Replica, Message, RslGhost, State>;
   /** Whether a packet gets lost; tests may change this at any time. */
   loses: (packet: SimPacket<Message>) => boolean = () => false;
   /** How long a packet takes, in milliseconds, besides waiting for the next round. */

@@ -16,17 +16,17 @@ import { checkHistory, type HistoryCall } from '../../framework/linearizability.
 import { counterCalls } from './counter.ts';
 import { KeyValueCalls } from './keyValue.ts';
 
-const ask = (request: KeyValueRequest): Bytes => encodeRequest(request);
-const answer = (reply: KeyValueReply): Bytes => encodeReply(reply);
-const get = ask({ type: 'get', key: 'x' });
-const del = ask({ type: 'delete', key: 'x' });
-const set = (value: string): Bytes => ask({ type: 'set', key: 'x', value });
-const found = (value: string): Bytes => answer({ type: 'getFound', value });
-const unfound = answer({ type: 'getUnfound' });
-const done = answer({ type: 'setSuccess' });
-const deleted = answer({ type: 'deleteFound' });
-const invalid = answer({ type: 'invalidRequest' });
-const full = answer({ type: 'setFailure' });
+const requestBytes = (request: KeyValueRequest): Bytes => encodeRequest(request);
+const replyBytes = (reply: KeyValueReply): Bytes => encodeReply(reply);
+const get = requestBytes({ type: 'get', key: 'x' });
+const del = requestBytes({ type: 'delete', key: 'x' });
+const set = (value: string): Bytes => requestBytes({ type: 'set', key: 'x', value });
+const found = (value: string): Bytes => replyBytes({ type: 'getFound', value });
+const unfound = replyBytes({ type: 'getUnfound' });
+const done = replyBytes({ type: 'setSuccess' });
+const deleted = replyBytes({ type: 'deleteFound' });
+const invalid = replyBytes({ type: 'invalidRequest' });
+const full = replyBytes({ type: 'setFailure' });
 
 const call = (): HistoryCall => ({
   client: 'a',
@@ -38,9 +38,9 @@ const call = (): HistoryCall => ({
 
 const NEVER = Number.POSITIVE_INFINITY;
 
-describe('what clients of a key-value store see is linearizable', () => {
+describe('a key-value history is linearizable', () => {
   test.each<[string, ...HistoryRow[]]>([
-    ['if nobody asks anything'],
+    ['if it is empty'],
     [
       'if a read that overlaps with a write sees it, or does not',
       ['a', 0, 9, set('1'), done],
@@ -48,66 +48,66 @@ describe('what clients of a key-value store see is linearizable', () => {
       ['b', 3, 4, get, found('1')],
     ],
     [
-      'if two writes at a time are seen in the order in which they did not begin',
+      'if two concurrent writes take effect in reverse order of invocation',
       ['a', 0, 9, set('1'), done],
       ['b', 1, 9, set('2'), done],
       ['c', 2, 3, get, found('2')],
       ['c', 4, 5, get, found('1')],
     ],
     [
-      'if what ends when something else begins is taken for concurrent',
+      'if a read that starts exactly when a write completes does not see it',
       ['a', 0, 1, set('1'), done],
       ['b', 1, 2, get, unfound],
     ],
     [
-      'if a write of unknown fate took effect, and late',
+      'if an unanswered write took effect late',
       ['a', 0, NEVER, set('1')],
       ['b', 5, 6, get, unfound],
       ['b', 7, 8, get, found('1')],
     ],
     [
-      'if writes of unknown fate never took effect',
+      'if unanswered writes never took effect',
       ['a', 0, NEVER, set('1')],
       ['a', 1, NEVER, del],
       ['b', 5, 6, get, unfound],
     ],
     [
-      'if a key is deleted by somebody who was never told',
+      'if an unanswered delete took effect',
       ['a', 0, 1, set('1'), done],
       ['b', 2, NEVER, del],
       ['c', 3, 4, get, found('1')],
       ['c', 5, 6, get, unfound],
     ],
     [
-      'if keys are told apart',
+      'if a write does not affect another key',
       ['a', 0, 1, set('1'), done],
-      ['b', 2, 3, ask({ type: 'get', key: 'y' }), unfound],
+      ['b', 2, 3, requestBytes({ type: 'get', key: 'y' }), unfound],
     ],
     [
-      'if keys are the same that read the same',
+      'if keys that decode to the same text are the same key',
       ['a', 0, 1, `${i32(2)}${i32(1)}\xff${i32(1)}1`, done],
       ['b', 2, 3, `${i32(1)}${i32(1)}\xfe`, found('1')],
     ],
     [
-      'if what means nothing is called so, and changes nothing',
+      'if malformed requests are rejected and change nothing',
       ['a', 0, 1, set('1'), done],
       ['b', 2, 3, '\x00\xff', invalid],
       ['b', 2, 3, '', invalid],
       ['b', 4, NEVER, '\x00\x00\x00\x02'],
       ['c', 5, 6, get, found('1')],
     ],
-    ['if the store has no room for a new key', ['a', 0, 1, set('1'), full]],
+    ['if the store is too full for a new key', ['a', 0, 1, set('1'), full]],
     [
-      'if it has none for a longer value, and the key keeps the one that it has',
+      'if the store is too full for a longer value, and the key keeps its old one',
       ['a', 0, 1, set('1'), done],
       ['b', 2, 3, set('22'), full],
       ['c', 4, 5, get, found('1')],
     ],
     [
-      'if it has none because a write of unknown fate is undone by another',
+      'if an unanswered write freed space that another key then used',
       ['a', 0, 1, set('4444'), done],
       ['a', 2, NEVER, set('1')],
-      ['c', 3, 4, ask({ type: 'set', key: 'y', value: '1' }), done],
+      ['c', 3, 4, requestBytes({ type: 'set', key: 'y', value: '1' }), done],
       ['b', 5, 6, set('333'), full],
     ],
   ])('%s', (_, ...lines) => {
@@ -115,7 +115,7 @@ describe('what clients of a key-value store see is linearizable', () => {
   });
 });
 
-describe('what clients of a key-value store see is refused', () => {
+describe('a key-value history is not linearizable', () => {
   test.each<[string, string, ...HistoryRow[]]>([
     [
       'if a read is stale',
@@ -155,7 +155,7 @@ describe('what clients of a key-value store see is refused', () => {
       ['a', 2, 3, set('1'), done],
     ],
     [
-      'if two clients see it go back',
+      'if a later read sees an older value',
       `These 2 calls cannot be linearized, from any earlier state, whatever another did:
     3 – 4  b  get: "2"
     5 – 6  c  get: "1"
@@ -175,13 +175,13 @@ describe('what clients of a key-value store see is refused', () => {
       ['b', 2, 6, del, deleted],
     ],
     [
-      'if a write of unknown fate is to have taken effect before it was made',
+      'if an unanswered write is read before its invocation',
       'This call cannot be linearized',
       ['b', 0, 1, get, found('1')],
       ['a', 2, NEVER, set('1')],
     ],
     [
-      'if a write of unknown fate is to have taken effect twice',
+      'if an unanswered write takes effect twice',
       'get',
       ['a', 0, NEVER, set('1')],
       ['b', 1, 2, get, found('1')],
@@ -189,7 +189,7 @@ describe('what clients of a key-value store see is refused', () => {
       ['b', 5, 6, get, found('1')],
     ],
     [
-      'if somebody gets the answer of another',
+      'if a get receives the reply to a set',
       '✗ a get is answered with a value, or that there is none',
       ['a', 0, 1, get, done],
     ],
@@ -202,14 +202,14 @@ describe('what clients of a key-value store see is refused', () => {
       ['b', 2, 3, set('é'), full],
     ],
     [
-      'if it is, and a longer one was never read',
+      'if a store is too full for a value that is shorter than every possible current one',
       'the history is linearizable',
       ['a', 0, 1, set('333'), done],
       ['a', 2, NEVER, set('4444')],
       ['b', 3, 4, set('22'), full],
     ],
     [
-      'if a store is full that held more before',
+      'if a store is full although it held more before',
       `✗ a store is not full that held more before or after
     about     x
     answer    the store is full
@@ -222,23 +222,23 @@ describe('what clients of a key-value store see is refused', () => {
       ['b', 6, 7, set('1'), full],
     ],
     [
-      'if a store is full that holds more afterwards, of another key',
+      'if a store is full although it later holds more under another key',
       '✗ a store is not full that held more before or after',
       ['b', 0, 1, set('1'), full],
-      ['a', 2, 3, ask({ type: 'set', key: 'y', value: '22' }), done],
+      ['a', 2, 3, requestBytes({ type: 'set', key: 'y', value: '22' }), done],
     ],
     [
-      'if a set is answered as a get is',
+      'if a set receives the reply to a get',
       '✗ a set is answered with success, or that the store is full',
       ['a', 0, 1, set('1'), unfound],
     ],
     [
-      'if the answer means nothing',
+      'if a reply is malformed',
       '✗ a delete is answered with whether there was a value',
       ['a', 0, 1, del, '\x00'],
     ],
     [
-      'if what means nothing is answered',
+      'if a malformed request succeeds',
       '✗ what is no request is answered so',
       ['a', 0, 1, '\x00\xff', done],
     ],
@@ -247,19 +247,23 @@ describe('what clients of a key-value store see is refused', () => {
   });
 });
 
-describe('what clients of a counter see', () => {
+describe('a counter history', () => {
   const inc = INCREMENT;
 
   test.each<[string, ...HistoryRow[]]>([
     [
-      'if increments at a time come in any order',
+      'if concurrent increments take effect in any order',
       ['a', 0, 9, inc, u64(2)],
       ['b', 1, 9, inc, u64(1)],
     ],
-    ['if one of unknown fate fills a gap', ['a', 0, NEVER, inc], ['b', 5, 6, inc, u64(2)]],
-    ['if those of unknown fate never took effect', ['a', 0, NEVER, inc], ['b', 1, 2, inc, u64(1)]],
+    ['if an unanswered increment fills a gap', ['a', 0, NEVER, inc], ['b', 5, 6, inc, u64(2)]],
     [
-      'if what counts nothing is told the count',
+      'if an unanswered increment never took effect',
+      ['a', 0, NEVER, inc],
+      ['b', 1, 2, inc, u64(1)],
+    ],
+    [
+      'if a read returns the current count',
       ['a', 0, 1, inc, u64(1)],
       ['b', 2, 3, '', u64(1)],
       ['b', 4, 5, inc, u64(2)],
@@ -270,7 +274,7 @@ describe('what clients of a counter see', () => {
 
   test.each<[string, string, ...HistoryRow[]]>([
     [
-      'if two increments come to the same count',
+      'if two increments return the same count',
       `✗ no two increments come to the same count
     about     the counter
     answer    1
@@ -287,36 +291,36 @@ describe('what clients of a counter see', () => {
       ['a', 0, 1, inc, u64(2)],
     ],
     [
-      'if the count goes back',
+      'if the count decreases',
       '✗ the count never goes back, and an increment raises it',
       ['c', 0, NEVER, inc],
       ['a', 0, 1, inc, u64(2)],
       ['b', 2, 3, inc, u64(1)],
     ],
     [
-      'if one of unknown fate was made too late to fill a gap',
+      'if an unanswered increment was invoked too late to fill a gap',
       '✗ some increment comes to each count before more is counted',
       ['b', 0, 1, inc, u64(2)],
       ['a', 2, NEVER, inc],
     ],
     [
-      'if one counts that counts nothing',
+      'if a read increments the count',
       '✗ some increment comes to each count before more is counted',
       ['a', 0, 1, '', u64(1)],
     ],
-    ['if the answer is no count', '✗ a counter answers with its count', ['a', 0, 1, inc, '']],
-    ['if an increment comes to 0', '✗ a counter answers with its count', ['a', 0, 1, inc, u64(0)]],
-  ])('is refused %s', (_, message, ...lines) => {
+    ['if the reply is not a count', '✗ a counter answers with its count', ['a', 0, 1, inc, '']],
+    ['if an increment returns 0', '✗ a counter answers with its count', ['a', 0, 1, inc, u64(0)]],
+  ])('is not linearizable %s', (_, message, ...lines) => {
     expect(violationMessage(counterCalls, lines)).toContain(message);
   });
 });
 
 describe('a history', () => {
   test.each<[string, HistoryCall]>([
-    ['is answered before it is made', { ...call(), invoked: 2, completed: 1 }],
-    ['is answered only half', { ...call(), reply: undefined }],
-    ['has no time', { ...call(), invoked: Number.NaN }],
-  ])('takes no call that %s', (_, wrong) => {
-    expect(() => checkHistory(counterCalls, [wrong])).toThrow(TypeError);
+    ['completes before its invocation', { ...call(), invoked: 2, completed: 1 }],
+    ['completes without a reply', { ...call(), reply: undefined }],
+    ['has an invalid time', { ...call(), invoked: Number.NaN }],
+  ])('rejects a call that %s', (_, malformed) => {
+    expect(() => checkHistory(counterCalls, [malformed])).toThrow(TypeError);
   });
 });
