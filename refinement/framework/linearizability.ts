@@ -357,7 +357,7 @@ export class CallHistory {
   }
 
   #conflictViolation(
-    { law, about, calls, details = [] }: CallConflict,
+    { law: clauseName, about, calls, details = [] }: CallConflict,
     options: HistoryOptions,
   ): HistoryViolation {
     const sorted = [...new Set(calls)].sort((a, b) => a.invoked - b.invoked);
@@ -365,7 +365,10 @@ export class CallHistory {
     for (const call of sorted) this.#addTimedCall({ ...call, partition: about });
     const [row, rows] = [sorted.indexOf(calls.at(-1) as TimedCall), [...sorted.keys()]];
     const table = this.#partition(about);
-    const violation = this.#violation({ partition: about, table, law, row, rows }, options);
+    const violation = this.#violation(
+      { partition: about, table, law: clauseName, row, rows },
+      options,
+    );
     violation.story = [...details.map((line) => `    ${line}`), ...violation.story];
     return violation;
   }

@@ -298,7 +298,7 @@ export interface ExecutionState {
 }
 
 /** The state after one more batch, and which of its requests took effect. */
-export interface BatchResult {
+export interface BatchExecutionResult {
   readonly fold: ExecutionState;
   readonly rows: readonly ExecutedRequest[];
   /** Replies to administrators' commands. They are not in the service's log. */
@@ -329,7 +329,7 @@ export function executeBatch(
   batch: Batch,
   execution: ExecutionOptions,
   operation: Operation,
-): BatchResult {
+): BatchExecutionResult {
   const { application, changes, sessions } = execution;
   const latest = sessions === undefined ? undefined : new Map(fold.latest);
   const rows: ExecutedRequest[] = [];

@@ -194,10 +194,10 @@ function findGap(
 }
 
 /** Builds a violation from the calls, in invocation order. It is reported at the latest reply. */
-function violationOf(law: string, ...calls: readonly AnsweredCall[]): OrderViolation {
+function violationOf(clauseName: string, ...calls: readonly AnsweredCall[]): OrderViolation {
   const [last] = calls.toSorted((a, b) => b.completed - a.completed);
   return {
-    law,
+    law: clauseName,
     row: (last as AnsweredCall).row,
     rows: calls.toSorted((a, b) => a.invoked - b.invoked).map(({ row }) => row),
   };

@@ -143,7 +143,7 @@ describe('a key-value history is not linearizable', () => {
     ],
     [
       'if a value is read that was never written',
-      `This call cannot be linearized, whatever another did:
+      `This call cannot be linearized, whatever one other call did:
     0 – 1  b  get: "7"`,
       ['a', 0, 1, set('1'), done],
       ['b', 2, 3, get, found('7')],
@@ -156,7 +156,7 @@ describe('a key-value history is not linearizable', () => {
     ],
     [
       'if a later read sees an older value',
-      `These 2 calls cannot be linearized, from any earlier state, whatever another did:
+      `These 2 calls cannot be linearized, from any earlier state, whatever one other call did:
     3 – 4  b  get: "2"
     5 – 6  c  get: "1"
   The values that they read were written by:

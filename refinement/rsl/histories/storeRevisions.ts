@@ -128,9 +128,9 @@ export class RevisionChecker {
       this.#known.set(change.revision, change);
   }
 
-  #reportViolation(law: string, ...calls: readonly (TimedCall | undefined)[]): void {
+  #reportViolation(clauseName: string, ...calls: readonly (TimedCall | undefined)[]): void {
     const shown = calls.filter((call) => call !== undefined);
-    this.#violation ??= { law, about: 'the revisions', calls: shown };
+    this.#violation ??= { law: clauseName, about: 'the revisions', calls: shown };
   }
 
   /** Returns the first violation, or else the expiries that watchers saw. */

@@ -143,7 +143,7 @@ function operationsOf(
   ghost: RslGhost,
   before: Acceptor | undefined,
 ): readonly Operation[] {
-  const { news: newPackets } = ghost;
+  const { newPackets } = ghost;
   // A promise concerns the votes for all operations.
   const affectsAll =
     before === undefined
@@ -237,7 +237,7 @@ export const everyTimedStep = (
  * before, to any destination, so that each is checked once.
  */
 export const senderOf = (packet: Packet<Message>, ghost: RslGhost): number | undefined =>
-  ghost.last !== undefined && isPaxosMessage(packet.msg) && !ghost.news.includes(packet)
+  ghost.last !== undefined && isPaxosMessage(packet.msg) && !ghost.newPackets.includes(packet)
     ? undefined
     : ghost.indexOf(packet.src);
 
