@@ -140,7 +140,7 @@ describe('a hash table history is a violation', () => {
     ],
     [
       'if a get returns a value that was never set',
-      'This call cannot be linearized, whatever another did',
+      'This call cannot be linearized, whatever one other call did',
       ['a', 0, 1, set('1'), replied('1')],
       ['b', 2, 3, get, replied('7')],
     ],
