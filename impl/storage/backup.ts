@@ -69,7 +69,7 @@ export class Backup {
     }
     const headerLine = parseHeaderLine(start);
     if (headerLine !== undefined) return new Backup(path, headerLine);
-    throw new UsageError(`${path} is no backup that this release can read`);
+    throw new UsageError(`${path} is not a backup that this release can read`);
   }
 
   /**

@@ -190,7 +190,7 @@ describe('a data folder', () => {
     [{ service: 'IronLedger 2' }, 'server1 in another service (IronLedger 1, not IronLedger 2)'],
     [
       { host: 'b2', name: 'server2' },
-      'belongs to server1, not of server2; give each server a folder',
+      'belongs to server1, not to server2; give each server a folder',
     ],
     [{ parameters: { size: 4 } }, 'made with size=3, and the server is started with size=4'],
     [{ parameters: {} }, 'made with size=3, and the server is started without size'],

@@ -96,7 +96,7 @@ export class EntryReader {
     this.#size = disk.size(name);
     const offset = this.#load(firstLine.length);
     if (!this.#window.subarray(offset, offset + firstLine.length).equals(firstLine)) {
-      throw damaged(`${name} has the wrong first line for this store`);
+      throw damaged(`${name} does not begin as expected for this store`);
     }
     this.#offset = firstLine.length;
   }

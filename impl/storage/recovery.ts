@@ -155,7 +155,7 @@ export function openManifest(disk: Disk): Manifest | undefined {
   for (const log of new Set(logs.filter((each) => each > lastLog))) {
     const [a, b] = logFiles(log).map((name) => firstNumbers(disk, name));
     const isNew = (a?.[0] ?? NEW_LOG) === NEW_LOG && (b?.length ?? 0) < 2;
-    if (!isNew) throw damaged(`its manifest is missing or outdated: it lacks log ${log}`);
+    if (!isNew) throw damaged(`its manifest is missing or an older one: it lacks log ${log}`);
   }
   return manifest;
 }
