@@ -56,7 +56,7 @@ describe('check-history reports', () => {
     expect(await ironfleet('check-history', ...files)).toEqual({
       code: 0,
       stdout:
-        'LINEARIZABLE: what clients of kv saw is what one machine can have answered\n'
+        'LINEARIZABLE: what clients of kv saw is consistent with a single machine\n'
         + 'Checked 3 calls by 2 clients, from 2 files; 1 of them were not answered\n',
       stderr: '',
     });
@@ -113,7 +113,7 @@ describe('check-history rejects', () => {
     [
       'an unknown service',
       () => [editFile(writeHistory('1', SETS), (text) => text.replace('kv', 'lock'))],
-      /1 is of a service "lock"; this can check: counter, kv, /,
+      /1 is for the service "lock"; this can check: counter, kv, /,
     ],
     [
       'histories with different clocks',

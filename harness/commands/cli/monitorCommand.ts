@@ -33,9 +33,9 @@ export async function monitor(
   const display = new Display(process.stdout, json);
   const live = new LiveCheck(Object.assign({}, ...systems.map(({ traces }) => traces)), files, {
     isRecorded: folder !== undefined,
-    tell: (server, message) => display.tell(server, message),
+    tell: (server, message) => display.logEvent(server, message),
   });
-  const stopHeapWatch = watchHeap((line) => display.tell('monitor', line), memoryWarning);
+  const stopHeapWatch = watchHeap((line) => display.logEvent('monitor', line), memoryWarning);
   try {
     await follow(live, display, stop);
     const report = live.end();

@@ -33,7 +33,7 @@ export function annotateSteps(
   page: PageBehaviour,
   record: BehaviourRecord,
   correctProtocol: AnyProtocol,
-  { sources, formatHost: tellHost }: Pick<SteppedSystem, 'sources' | 'formatHost'>,
+  { sources, formatHost }: Pick<SteppedSystem, 'sources' | 'formatHost'>,
 ): PageBehaviour {
   const actions: Record<string, Notes['actions'][string]> = {
     ...page.notes.actions,
@@ -48,7 +48,7 @@ export function annotateSteps(
     const action = `${IGNORED_PREFIX}${type}`;
     actions[action] = actions[taken.action] ?? [];
     const fieldsRead = new Set(step.dependsOn?.map(({ field }) => field));
-    const reasons = tellHost(taken.before).filter(({ field }) => fieldsRead.has(field));
+    const reasons = formatHost(taken.before).filter(({ field }) => fieldsRead.has(field));
     const note = `it ${reasons.map(({ text }) => text).join(' and ')}`;
     return { ...step, action, ...(reasons.length > 0 && { note }) };
   });

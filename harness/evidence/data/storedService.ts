@@ -1,38 +1,38 @@
 /**
- * # What a service says of the data of its hosts
+ * # Service-specific inspection of stored data
  *
- * It makes hosts of the stores, each as it would start again, and tells what people want to know of one,
- * and what several must agree on.
+ * A service recovers a host from each durable store, as a restart would. It can then summarise one store, or check that
+ * several are consistent.
  */
 import type { DurableHost } from '../../../impl/framework/durable.ts';
 import type { StoreIdentity } from '../../../impl/storage/manifest.ts';
 import type { EndPoint } from '../../../spec/framework/environment.ts';
 
-/** The store of a host that is stopped. */
+/** The durable store of a stopped host. */
 export interface StoredHost {
-  /** As people call the host. */
+  /** The host's display name. */
   readonly name: string;
   readonly endPoint: EndPoint;
   /** All hosts of the service, in their order. */
   readonly hosts: readonly EndPoint[];
-  /** How the hosts may change, if they may. */
+  /** The membership configuration, if membership can change. */
   readonly members?: StoreIdentity['members'];
-  /** What all of them were given alike, by the names of the options. */
+  /** The options that are the same on all hosts, by name. */
   readonly parameters: Readonly<Record<string, string | number | boolean>>;
-  /** Gives a new host what is stored. */
+  /** Replays the stored data into a new host. */
   recover(host: DurableHost): void;
 }
 
-/** What a store has, by names for people. */
-export type Contents = Readonly<Record<string, string | number>>;
+/** Facts about a store, keyed by display label. */
+export type StoreSummary = Readonly<Record<string, string | number>>;
 
 export interface StoredService {
-  describe(store: StoredHost): Contents;
-  /** The name of the content that grows alike at all hosts, and so tells how far each is. */
+  describe(store: StoredHost): StoreSummary;
+  /** The key of the summary entry that grows in the same way on all hosts, and so measures their progress. */
   readonly progress?: string;
   /**
-   * Gives a line for each contradiction. The stores may be those of some hosts only; nothing if these cannot
-   * be compared without the others.
+   * Returns one line per inconsistency. `stores` may cover only some hosts; returns `undefined` if they cannot be
+   * compared without the others.
    */
   compare(stores: readonly StoredHost[]): readonly string[] | undefined;
 }

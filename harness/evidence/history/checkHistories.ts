@@ -1,11 +1,11 @@
 /**
- * # Checking what clients saw
+ * # Checking client histories
  *
- * Puts history files together to one history and checks that it is linearizable (B7). Of files in
- * the project's own format, no more than a line each is in memory; of the calls, what the check needs.
+ * Merges history files and checks that the result is linearizable (B7). Files in the project's own format are streamed
+ * line by line, and only the data that the check needs is kept of each call.
  *
- * A client that was there but whose history is not given is no longer explained: a history is of
- * all clients that ever changed anything, from when the service began.
+ * The files must cover every client that changed the state since the service started. Otherwise the effects of the
+ * missing calls cannot be explained.
  */
 import { statSync } from 'node:fs';
 import { showCount } from '../../../impl/commandLine/counts.ts';
@@ -17,83 +17,92 @@ import {
 } from '../../../refinement/framework/linearizability.ts';
 import type { HistoryRecord } from '../record/history.ts';
 import { recordHistory } from '../record/historyRecord.ts';
-import { hasOperations } from './ednFile.ts';
+import { isJepsenHistory } from './ednFile.ts';
 import { type JepsenOptions, JepsenReader } from './jepsen.ts';
 import { HistoryReader, type RecordedCall } from './reader.ts';
 import { describeReport } from './report.ts';
 
-/** What came of a check. */
+/** The result of checking a history. */
 export interface HistoryReport {
   readonly service: string;
   readonly files: readonly string[];
   readonly calls: number;
-  /** Calls of unknown fate. */
+  /** The number of calls with an unknown outcome. */
   readonly unanswered: number;
   readonly clients: number;
   readonly partitions: number;
-  /** Reads that were answered with nil in a history of Jepsen, where that tells nothing. */
+  /** The number of reads in a Jepsen history that returned nil and therefore carry no information. */
   readonly nilReads?: number;
   readonly outcome: HistoryOutcome;
-  /** Whether the time was up before all was decided. */
+  /** True if the search timed out before reaching a verdict. */
   readonly isLate?: boolean;
-  /** If it was asked for. */
+  /** Present if the `record` option was set. */
   readonly record?: HistoryRecord;
 }
 
 /**
- * Told every now and then how much of the work is done, of how much, where reading takes as many
- * units as checking; and how many calls have been read or checked. The total is 0 of pipes.
+ * Called periodically. Reading and checking each account for half of `total`, which is 0 for pipes. `note` has the
+ * number of calls read or checked.
  */
 export type HistoryProgress = (done: number, total: number, note: string) => void;
 
-export interface CheckOptions extends JepsenOptions {
+export interface HistoryCheckOptions extends JepsenOptions {
   readonly progress?: HistoryProgress;
-  /** How long to search where there are many orders, in seconds. */
+  /** The time limit, in seconds, for searches with many candidate orders. */
   readonly time?: number | undefined;
-  /** Told every second for how many it has been searched there. */
+  /** Called every second of such a search, with the elapsed time. */
   readonly searching?: (seconds: number) => void;
-  /** Whether a record is made, for views. */
+  /** Whether to build a record for the views. */
   readonly record?: boolean;
 }
 
-/** What calls of services mean, by the names that history files have. */
+/** The model of each service's calls, keyed by the service name in the history's header. */
 export type CallModels = Readonly<Record<string, () => CallModel>>;
 
-/** How many calls are read between two reports of progress. */
-const CALLS_A_REPORT = 10_000;
+const CALLS_PER_PROGRESS_REPORT = 10_000;
 
 /**
- * Checks histories as one. Throws a {@link UsageError} if they are not of one service and clock, or
- * one of them cannot be read, is not complete, or is given twice.
+ * Checks the files as one history. Throws a {@link UsageError} if their services or clocks differ, or if a file is
+ * unreadable, incomplete or given twice.
  */
 export function checkHistoriesOf(
   models: CallModels,
   paths: readonly string[],
-  options: CheckOptions = {},
+  options: HistoryCheckOptions = {},
 ): HistoryReport {
-  const { progress = () => {}, time, searching = () => {}, record = false, ...about } = options;
+  const {
+    progress = () => {},
+    time,
+    searching = () => {},
+    record = false,
+    ...jepsenOptions
+  } = options;
   const readers: Reader[] = [];
   try {
-    for (const path of paths) readers.push(open(path, about));
+    for (const path of paths) readers.push(openReader(path, jepsenOptions));
     const [first] = readers;
-    if (first === undefined) throw new UsageError('No history is given; give at least one');
-    refuseStrangers(first, readers);
+    if (first === undefined)
+      throw new UsageError('No history file was given; specify at least one');
+    requireCompatible(first, readers);
     const { service } = first.header;
     const history = new CallHistory(modelOf(models, first));
     const size = readers.reduce((sum, reader) => sum + reader.size, 0);
-    readAll(readers, history, (read) => progress(read, 2 * size, `${count(history)} calls read`));
+    readAll(readers, history, (read) =>
+      progress(read, 2 * size, `${formatCallCount(history)} calls read`),
+    );
     const unit = first instanceof JepsenReader ? first.unit : 'nanoseconds';
-    const patience = new Patience(time, searching);
+    const deadline = new SearchDeadline(time, searching);
     const outcome = history.check({
-      showTime: unit === 'events' ? String : milliseconds,
+      showTime: unit === 'events' ? String : formatMs,
       progress: (calls) => {
         const done = size + (size * calls) / Math.max(1, history.calls);
         progress(done, 2 * size, `${showCount(calls)} calls checked`);
       },
-      isOver: () => patience.isOver(),
+      isOver: () => deadline.isOver(),
     });
     const { calls, unanswered, clients, partitions } = history;
-    const nilReads = about.initial !== 'nil' && first instanceof JepsenReader && first.nilReads;
+    const nilReads =
+      jepsenOptions.initial !== 'nil' && first instanceof JepsenReader && first.nilReads;
     const report = {
       service,
       files: paths,
@@ -102,7 +111,7 @@ export function checkHistoriesOf(
       clients,
       partitions,
       ...(nilReads && { nilReads }),
-      ...(patience.isLate && { isLate: true }),
+      ...(deadline.isLate && { isLate: true }),
       outcome,
     };
     if (!record) return report;
@@ -113,40 +122,40 @@ export function checkHistoriesOf(
   }
 }
 
-/** A time that begins when it is first asked whether it is over. */
-class Patience {
+/** A timeout that starts at the first call of `isOver`. */
+class SearchDeadline {
   isLate = false;
   readonly #seconds: number;
-  readonly #tell: (seconds: number) => void;
+  readonly #onTick: (seconds: number) => void;
   #start: number | undefined;
-  #told = 0;
+  #reportedSeconds = 0;
 
-  constructor(seconds = Number.POSITIVE_INFINITY, tell: (seconds: number) => void) {
+  constructor(seconds = Number.POSITIVE_INFINITY, onTick: (seconds: number) => void) {
     this.#seconds = seconds;
-    this.#tell = tell;
+    this.#onTick = onTick;
   }
 
   isOver(): boolean {
     this.#start ??= performance.now();
-    const passed = Math.floor((performance.now() - this.#start) / 1_000);
-    if (passed > this.#told) {
-      this.#told = passed;
-      this.#tell(passed);
+    const elapsed = Math.floor((performance.now() - this.#start) / 1_000);
+    if (elapsed > this.#reportedSeconds) {
+      this.#reportedSeconds = elapsed;
+      this.#onTick(elapsed);
     }
-    this.isLate ||= passed >= this.#seconds;
+    this.isLate ||= elapsed >= this.#seconds;
     return this.isLate;
   }
 }
 
 type Reader = HistoryReader | JepsenReader;
 
-/** A history of either kind: its first characters tell. */
-function open(path: string, about: JepsenOptions): Reader {
-  const isAbout = about.model !== undefined || about.initial !== undefined;
-  if (hasOperations(path) ?? isAbout) return JepsenReader.open(path, about);
-  if (about.initial === undefined) return HistoryReader.open(path);
+/** Opens a native or Jepsen history, detecting the format from its first characters. */
+function openReader(path: string, jepsenOptions: JepsenOptions): Reader {
+  const hasJepsenOptions = jepsenOptions.model !== undefined || jepsenOptions.initial !== undefined;
+  if (isJepsenHistory(path) ?? hasJepsenOptions) return JepsenReader.open(path, jepsenOptions);
+  if (jepsenOptions.initial === undefined) return HistoryReader.open(path);
   throw new UsageError(
-    `${path} is no history of Jepsen, so it is known how its service begins; leave out --initial`,
+    `${path} is not a Jepsen history, so its initial state is known; leave out --initial`,
   );
 }
 
@@ -157,39 +166,39 @@ function modelOf(models: CallModels, reader: Reader): CallModel {
   if (model !== undefined) return model();
   const known = Object.keys(models).join(', ');
   throw new UsageError(
-    `${path} is of a service "${header.service}"; this can check: ${known || 'nothing'}; `
+    `${path} is for the service "${header.service}"; this can check: ${known || 'nothing'}; `
       + 'for a system of your own, give its module before the histories',
   );
 }
 
-/** Histories are only put together if they are of one service, of one clock, and not one file. */
-function refuseStrangers(first: Reader, readers: readonly Reader[]): void {
-  const known = new Map<string, string>();
+/** Histories can only be merged if they share a service and a clock, and are distinct files. */
+function requireCompatible(first: Reader, readers: readonly Reader[]): void {
+  const pathByInode = new Map<string, string>();
   for (const { path, header } of readers) {
-    for (const what of ['service', 'clock'] as const) {
-      if (header[what] === first.header[what]) continue;
-      const [one, other] = [first.header[what] ?? 'unknown', header[what] ?? 'unknown'];
+    for (const field of ['service', 'clock'] as const) {
+      if (header[field] === first.header[field]) continue;
+      const [one, other] = [first.header[field] ?? 'unknown', header[field] ?? 'unknown'];
       throw new UsageError(
-        `${first.path} and ${path} do not agree on ${what} (${one} and ${other}); `
-          + 'histories are put together if they were recorded on one machine, of one service',
+        `${first.path} and ${path} do not agree on ${field} (${one} and ${other}); `
+          + 'histories can only be merged if they were recorded on one machine, for one service',
       );
     }
     if (readers.length > 1 && header.clock === undefined) {
       throw new UsageError(
-        `${path} does not say of which clock its times are; check each history alone, `
+        `${path} does not identify its clock; check each history alone, `
           + 'or have one program record all calls',
       );
     }
     const { dev, ino } = statSync(path);
-    const same = known.get(`${dev}:${ino}`);
-    if (same !== undefined) {
-      throw new UsageError(`${same} and ${path} are the same file; give every history once`);
+    const duplicate = pathByInode.get(`${dev}:${ino}`);
+    if (duplicate !== undefined) {
+      throw new UsageError(`${duplicate} and ${path} are the same file; give every history once`);
     }
-    known.set(`${dev}:${ino}`, path);
+    pathByInode.set(`${dev}:${ino}`, path);
   }
 }
 
-/** Adds all calls. Times become numbers since the first call that is read, so they are exact. */
+/** Adds all calls. Times are made relative to the first call read, so that they fit a `number` exactly. */
 function readAll(
   readers: readonly Reader[],
   history: CallHistory,
@@ -199,21 +208,21 @@ function readAll(
   for (const reader of readers) {
     for (let call = reader.next(); call !== undefined; call = reader.next()) {
       start ??= call.invoked;
-      add(history, call, start, reader);
-      if (history.calls % CALLS_A_REPORT === 0) {
+      addCall(history, call, start, reader);
+      if (history.calls % CALLS_PER_PROGRESS_REPORT === 0) {
         progress(readers.reduce((sum, { bytesRead }) => sum + bytesRead, 0));
       }
     }
   }
 }
 
-function add(
+function addCall(
   history: CallHistory,
   { client, invoked, request, answer }: RecordedCall,
   start: bigint,
   { path, line }: Reader,
 ): void {
-  const since = (time: bigint): number => {
+  const sinceStart = (time: bigint): number => {
     const number = Number(time - start);
     if (Number.isSafeInteger(number)) return number;
     throw new UsageError(
@@ -222,8 +231,8 @@ function add(
   };
   history.add({
     client,
-    invoked: since(invoked),
-    completed: answer && since(answer.completed),
+    invoked: sinceStart(invoked),
+    completed: answer && sinceStart(answer.completed),
     request: bytesOf(request),
     reply: answer && bytesOf(answer.reply),
   });
@@ -232,7 +241,7 @@ function add(
 const bytesOf = (bytes: Uint8Array): string =>
   Buffer.from(bytes.buffer, bytes.byteOffset, bytes.byteLength).toString('latin1');
 
-const milliseconds = (ns: number): string =>
+const formatMs = (ns: number): string =>
   Number.isFinite(ns) ? `${(ns / 1e6).toFixed(3)} ms` : 'never';
 
-const count = ({ calls }: CallHistory): string => showCount(calls);
+const formatCallCount = ({ calls }: CallHistory): string => showCount(calls);

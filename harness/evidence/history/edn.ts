@@ -1,99 +1,100 @@
 /**
  * # Reading EDN
  *
- * The data format of Clojure, in which Jepsen writes histories. Values stay texts: so nothing is lost
- * of a number, and to compare two values is to compare their {@link canonical} texts.
+ * EDN is Clojure's data format, in which Jepsen writes histories. Values are kept as strings, so numbers lose no
+ * precision. Two values are equal if their {@link canonical} strings are.
  */
 
-/** That there is no value. */
 export const NIL = 'nil';
 
-const CLOSED_BY: Readonly<Record<string, string>> = { '(': ')', '[': ']', '{': '}' };
-/** White space, commas and comments mean nothing. */
+const CLOSING_BRACKETS: Readonly<Record<string, string>> = { '(': ')', '[': ']', '{': '}' };
+/** Whitespace, commas and comments are ignored. */
 const SPACE = /(?:[\s,]|;[^\n]*(?:\n|$))*/y;
-/** A number, symbol, keyword or character, and what may be before a form: the name of its type. */
+/** A number, symbol, keyword or character, or the tag before a form. */
 const TOKEN = /#?(?:\\.)?[^\s,;()[\]{}"]*/suy;
 const STRING = /"(?:[^"\\]|\\.)*"/suy;
 
-function matchAt(pattern: RegExp, text: string, at: number): number {
-  pattern.lastIndex = at;
-  return pattern.test(text) ? pattern.lastIndex : at;
+function matchAt(pattern: RegExp, text: string, offset: number): number {
+  pattern.lastIndex = offset;
+  return pattern.test(text) ? pattern.lastIndex : offset;
 }
 
-/** The place of the next form, or of what closes a collection, or the end of the text. */
-export function formAfter(text: string, at: number): number {
-  const next = matchAt(SPACE, text, at);
+/** Returns the offset of the next form or closing bracket, or the end of the text. */
+export function skipToForm(text: string, offset: number): number {
+  const next = matchAt(SPACE, text, offset);
   if (!text.startsWith('#_', next)) return next;
-  // The next form is left out.
-  const end = endOf(text, formAfter(text, next + 2));
-  return end === undefined ? text.length : formAfter(text, end);
+  // `#_` discards the next form.
+  const end = endOfForm(text, skipToForm(text, next + 2));
+  return end === undefined ? text.length : skipToForm(text, end);
 }
 
 /**
- * The place behind the form that begins here; nothing if the text ends before it does. Throws a SyntaxError
- * at what closes nothing.
+ * Returns the offset after the form at `start`, or `undefined` if the form is incomplete. Throws a SyntaxError on an
+ * unmatched closing bracket.
  */
-export function endOf(text: string, start: number): number | undefined {
+export function endOfForm(text: string, start: number): number | undefined {
   const open: string[] = [];
-  for (let at = start; at < text.length; at = formAfter(text, at)) {
-    const first = text[at] as string;
-    const closedBy = CLOSED_BY[first];
-    if (closedBy !== undefined) {
-      open.push(closedBy);
-      at++;
+  for (let offset = start; offset < text.length; offset = skipToForm(text, offset)) {
+    const first = text[offset] as string;
+    const closing = CLOSING_BRACKETS[first];
+    if (closing !== undefined) {
+      open.push(closing);
+      offset++;
       continue;
     }
     if (first === '"') {
-      const end = matchAt(STRING, text, at);
-      if (end === at) return undefined;
-      at = end;
+      const end = matchAt(STRING, text, offset);
+      if (end === offset) return undefined;
+      offset = end;
     } else if (')]}'.includes(first)) {
-      const wanted = open.pop();
-      if (wanted !== first) throw new SyntaxError(`"${first}" closes nothing`);
-      at++;
+      const expected = open.pop();
+      if (expected !== first) throw new SyntaxError(`"${first}" has no matching opening bracket`);
+      offset++;
     } else {
-      const isNumber = text.startsWith('##', at); // Such as `##Inf`.
-      at = matchAt(TOKEN, text, at);
-      if (at === text.length) return undefined;
-      // A type belongs to the form behind it.
+      const isNumber = text.startsWith('##', offset); // Such as `##Inf`.
+      offset = matchAt(TOKEN, text, offset);
+      if (offset === text.length) return undefined;
+      // A tag is part of the form that follows it.
       if (first === '#' && !isNumber) continue;
     }
-    if (open.length === 0) return at;
+    if (open.length === 0) return offset;
   }
   return undefined;
 }
 
-/** The forms in a collection, as texts. */
+/** Splits a collection into its forms. */
 export function formsIn(collection: string): readonly string[] {
   const forms: string[] = [];
-  let at = formAfter(collection, collection.search(/[([{]/) + 1);
-  while (at < collection.length - 1) {
-    const end = endOf(collection, at) as number;
-    forms.push(collection.slice(at, end));
-    at = formAfter(collection, end);
+  let offset = skipToForm(collection, collection.search(/[([{]/) + 1);
+  while (offset < collection.length - 1) {
+    const end = endOfForm(collection, offset) as number;
+    forms.push(collection.slice(offset, end));
+    offset = skipToForm(collection, end);
   }
   return forms;
 }
 
-/** A whole number, which may be printed as a big one. */
+/** An integer, with an optional bigint suffix. */
 const INTEGER = /^([+-]?)(\d+)N?$/;
 
-/** The text that all equal values have, however they were printed. */
+/** Normalises a form, so that equal values have equal strings. */
 export function canonical(form: string): string {
   const [, sign, digits] = INTEGER.exec(form) ?? [];
   if (digits !== undefined) return sign === '-' && digits !== '0' ? form.replace('N', '') : digits;
-  const opened = /^(#\{|[([{])/.exec(form)?.[0];
-  if (opened === undefined) return form;
+  const opening = /^(#\{|[([{])/.exec(form)?.[0];
+  if (opening === undefined) return form;
   const forms = formsIn(form).map(canonical);
-  if (opened === '#{') return `#{${forms.sort().join(' ')}}`;
+  if (opening === '#{') return `#{${forms.sort().join(' ')}}`;
   // A list equals a vector.
-  if (opened !== '{') return `[${forms.join(' ')}]`;
-  const entries = forms.flatMap((key, at) => (at % 2 === 0 ? [`${key} ${forms[at + 1]}`] : []));
+  if (opening !== '{') return `[${forms.join(' ')}]`;
+  const entries = forms.flatMap((key, index) =>
+    index % 2 === 0 ? [`${key} ${forms[index + 1]}`] : [],
+  );
   return `{${entries.sort().join(' ')}}`;
 }
 
-/** A value in JSON as the same in EDN. Names of fields stay texts. */
-export const ednOfJson = (json: string): string =>
+/** Converts JSON to EDN. Object keys remain strings. */
+export const jsonToEdn = (json: string): string =>
   json.replace(/"(?:[^"\\]|\\.)*"|:|\bnull\b/gsu, (part) =>
     part === ':' ? ' ' : part === 'null' ? NIL : part,
   );

@@ -1,43 +1,42 @@
 /**
- * # A file of EDN
+ * # A streaming reader of EDN files
  *
- * Gives its forms one after the other, however large the file is: those of the vector or list that it
- * consists of, or else all. The values in a file of JSON are found in the same way.
+ * Returns one form at a time, so the file may have any size. If the file is a single vector or list, returns its
+ * elements. JSON values are split in the same way.
  */
 import { closeSync, openSync, readSync, statSync } from 'node:fs';
 import { StringDecoder } from 'node:string_decoder';
 import { UsageError } from '../../../impl/commandLine/usageError.ts';
 import { InputFile } from '../trace/inputFile.ts';
-import { endOf, formAfter } from './edn.ts';
+import { endOfForm, skipToForm } from './edn.ts';
 
-const CHUNK = 1024 * 1024;
+const CHUNK_BYTES = 1024 * 1024;
 
-/** No operation is longer than that. */
-const LONGEST = 64 * CHUNK;
+const MAX_FORM_LENGTH = 64 * CHUNK_BYTES;
 
-/** How a file of EDN begins, and none of JSON but an array. */
-const EDN = /^\uFEFF?[\s,]*(?:\{[\s,]*:|[;([#])/;
+/** Matches the start of an EDN file. The only JSON that matches is an array. */
+const EDN_START = /^\uFEFF?[\s,]*(?:\{[\s,]*:|[;([#])/;
 
-/** How operations of Jepsen begin that are written in JSON, one a line. */
+/** Matches the start of a Jepsen history in JSON Lines. */
 const JSON_OPERATION = /^\uFEFF?\s*\{[^\n]*?"(?:process|type|f)"\s*:/;
 
 /**
- * Whether a file begins as EDN does, and JSON does not. Nothing if there is no such file, or it is a pipe, which
- * can be read only once.
+ * True if the file starts like EDN rather than JSON. Returns `undefined` for a missing file, and for a pipe, which can
+ * be read only once.
  */
-export const isEdn = (path: string): boolean | undefined => beginsWith(path, EDN);
+export const isEdn = (path: string): boolean | undefined => beginsWith(path, EDN_START);
 
-/** Whether a file has operations of Jepsen, in EDN or JSON. Nothing where that cannot be seen. */
-export const hasOperations = (path: string): boolean | undefined =>
+/** True if the file holds Jepsen operations, in EDN or JSON. Returns `undefined` if it cannot be inspected. */
+export const isJepsenHistory = (path: string): boolean | undefined =>
   isEdn(path) || beginsWith(path, JSON_OPERATION);
 
 function beginsWith(path: string, pattern: RegExp): boolean | undefined {
   if (!statSync(path, { throwIfNoEntry: false })?.isFile()) return undefined;
   const file = openSync(path, 'r');
   try {
-    const beginning = Buffer.alloc(1024);
-    const length = readSync(file, beginning);
-    return pattern.test(beginning.toString('utf8', 0, length));
+    const prefix = Buffer.alloc(1024);
+    const length = readSync(file, prefix);
+    return pattern.test(prefix.toString('utf8', 0, length));
   } finally {
     closeSync(file);
   }
@@ -45,103 +44,106 @@ function beginsWith(path: string, pattern: RegExp): boolean | undefined {
 
 export class EdnFile extends InputFile {
   readonly #decoder = new StringDecoder('utf8');
-  readonly #chunk = Buffer.allocUnsafe(CHUNK);
-  /** What has been read, how much of it was given, and on which line that ends. */
+  readonly #chunk = Buffer.allocUnsafe(CHUNK_BYTES);
+  /** The buffered text, the offset up to which it is consumed, and the line number at that offset. */
   #text = '';
-  #at = 0;
+  #offset = 0;
   #endLine = 1;
-  /** The next place at which a line ends. */
-  #newline = Number.POSITIVE_INFINITY;
+  /** The offset of the next line break. */
+  #nextNewline = Number.POSITIVE_INFINITY;
   #line = 1;
-  #isRead = false;
-  /** What closes the vector or list around the forms; nothing if there is none. */
-  #closedBy: string | undefined;
+  #isAtEof = false;
+  /** Closes the enclosing vector or list, if there is one. */
+  #closingBracket: string | undefined;
 
   /** Throws a {@link UsageError} if the file cannot be read. */
   constructor(path: string) {
     super(path, 'history');
-    const first = this.#toForm();
-    this.#closedBy = first === '[' ? ']' : first === '(' ? ')' : undefined;
-    if (this.#closedBy !== undefined) this.#at++;
+    const first = this.#skipToForm();
+    this.#closingBracket = first === '[' ? ']' : first === '(' ? ')' : undefined;
+    if (this.#closingBracket !== undefined) this.#offset++;
   }
 
-  /** Where the latest form begins, counted from 1. */
+  /** The line on which the latest form starts, counted from 1. */
   get line(): number {
     return this.#line;
   }
 
-  /** The next form; nothing after the last. Throws a {@link UsageError} at what is no EDN. */
+  /** Returns the next form, or `undefined` after the last. Throws a {@link UsageError} on invalid EDN. */
   next(): string | undefined {
-    const first = this.#toForm();
-    if (first === this.#closedBy) {
+    const first = this.#skipToForm();
+    if (first === this.#closingBracket) {
       if (first === undefined) return undefined;
-      this.#at++;
-      this.#closedBy = undefined;
-      if (this.#toForm() === undefined) return undefined;
-      throw this.wrong('something follows the end of the history');
+      this.#offset++;
+      this.#closingBracket = undefined;
+      if (this.#skipToForm() === undefined) return undefined;
+      throw this.parseError('unexpected data after the end of the history');
     }
-    if (first === undefined) throw this.wrong(`the file ends before its last "${this.#closedBy}"`);
+    if (first === undefined)
+      throw this.parseError(`the file ends before its last "${this.#closingBracket}"`);
     for (;;) {
       const end = this.#endOfForm();
       if (end !== undefined) {
-        const form = this.#text.slice(this.#at, end);
+        const form = this.#text.slice(this.#offset, end);
         this.#moveTo(end);
         return form;
       }
-      const isTooLong = this.#text.length - this.#at > LONGEST;
-      if (isTooLong) throw this.wrong('what begins here is too long for an operation');
-      if (!this.#readOn()) throw this.wrong('the file ends before the operation that begins here');
+      const isTooLong = this.#text.length - this.#offset > MAX_FORM_LENGTH;
+      if (isTooLong) throw this.parseError('the operation that starts here is too long');
+      if (!this.#readChunk())
+        throw this.parseError('the file ends inside the operation that starts here');
     }
   }
 
-  /** An error about the latest form, or another. */
-  wrong(problem: string, line = this.#line): UsageError {
+  /** Creates an error for a line, by default that of the latest form. */
+  parseError(problem: string, line = this.#line): UsageError {
     return new UsageError(`History ${this.path}, line ${line}: ${problem}`);
   }
 
   #endOfForm(): number | undefined {
     try {
-      return endOf(this.#text, this.#at);
+      return endOfForm(this.#text, this.#offset);
     } catch (error) {
-      if (error instanceof SyntaxError) throw this.wrong(error.message);
+      if (error instanceof SyntaxError) throw this.parseError(error.message);
       throw error;
     }
   }
 
-  /** Goes on to the next form, or to what closes them all; gives its first character. */
-  #toForm(): string | undefined {
-    let next = formAfter(this.#text, this.#at);
-    while (next === this.#text.length && this.#readOn()) next = formAfter(this.#text, this.#at);
+  /** Advances to the next form or the closing bracket, and returns its first character. */
+  #skipToForm(): string | undefined {
+    let next = skipToForm(this.#text, this.#offset);
+    while (next === this.#text.length && this.#readChunk())
+      next = skipToForm(this.#text, this.#offset);
     this.#moveTo(next);
     this.#line = this.#endLine;
     return this.#text[next];
   }
 
-  #moveTo(place: number): void {
-    while (this.#newline < place) {
+  #moveTo(offset: number): void {
+    while (this.#nextNewline < offset) {
       this.#endLine++;
-      this.#newline = this.#newlineAfter(this.#newline + 1);
+      this.#nextNewline = this.#newlineAfter(this.#nextNewline + 1);
     }
-    this.#at = place;
+    this.#offset = offset;
   }
 
-  #newlineAfter(place: number): number {
-    const found = this.#text.indexOf('\n', place);
-    return found < 0 ? Number.POSITIVE_INFINITY : found;
+  #newlineAfter(offset: number): number {
+    const index = this.#text.indexOf('\n', offset);
+    return index < 0 ? Number.POSITIVE_INFINITY : index;
   }
 
-  /** Reads another chunk behind what there is; says whether there was more to come. */
-  #readOn(): boolean {
-    if (this.#isRead) return false;
+  /** Appends the next chunk to the buffer. Returns false if the end of the file had already been reached. */
+  #readChunk(): boolean {
+    if (this.#isAtEof) return false;
     const isFirst = this.bytesRead === 0;
     const count = this.readInto(this.#chunk);
     const bytes = this.#chunk.subarray(0, count);
     const chunk = isFirst ? this.withoutMark(bytes) : bytes;
-    this.#isRead = count === 0;
-    const more = this.#isRead ? `${this.#decoder.end()}\n` : this.#decoder.write(chunk);
-    this.#text = this.#text.slice(this.#at) + more;
-    this.#at = 0;
-    this.#newline = this.#newlineAfter(0);
+    this.#isAtEof = count === 0;
+    const decoded = this.#isAtEof ? `${this.#decoder.end()}\n` : this.#decoder.write(chunk);
+    this.#text = this.#text.slice(this.#offset) + decoded;
+    this.#offset = 0;
+    this.#nextNewline = this.#newlineAfter(0);
     return true;
   }
 }

@@ -24,18 +24,18 @@ function check(content: string, options?: JepsenOptions) {
   return checkHistoriesOf({}, [path], options);
 }
 
-/** Operations as `process type f value`, one a line, and what else each has. */
-const edn = (lines: string, others: readonly string[] = []): string =>
+/** Expands lines of the form `process type f value` to EDN, with optional extra fields per line. */
+const edn = (lines: string, extraFields: readonly string[] = []): string =>
   lines
     .trim()
     .split('\n')
-    .map((line, at) => {
+    .map((line, index) => {
       const [, process, type, f, value] = /^\s*(\S+) (\S+) (\S+) (.*)$/.exec(line) ?? [];
-      return `{:process ${process}, :type :${type}, :f :${f}, :value ${value} ${others[at] ?? ''}}`;
+      return `{:process ${process}, :type :${type}, :f :${f}, :value ${value} ${extraFields[index] ?? ''}}`;
     })
     .join('\n');
 
-/** The same in JSON: keywords and symbols are texts, and vectors have commas. */
+/** Like `edn`, but in JSON: keywords and symbols become strings, and vectors get commas. */
 const json = (lines: string): readonly string[] =>
   edn(lines)
     .split('\n')
@@ -49,7 +49,7 @@ const json = (lines: string): readonly string[] =>
     )
     .map((line) => JSON.stringify(JSON.parse(line)));
 
-describe('a history of Jepsen is checked', () => {
+describe('checks a Jepsen history', () => {
   test.each<[string, string, string, number]>([
     [
       'of a register',
@@ -70,25 +70,25 @@ describe('a history of Jepsen is checked', () => {
       3,
     ],
     [
-      'with a read that tells nothing',
+      'with an uninformative nil read',
       'linearizable',
       '1 invoke write 3\n1 ok write 3\n2 invoke read nil\n2 ok read nil',
       2,
     ],
     [
-      'whose completions tell what was written',
+      'whose written values appear only in completions',
       'linearizable',
       '1 invoke write nil\n1 ok write 3\n1 invoke cas nil\n1 ok cas [3 4]\n2 invoke read nil\n2 ok read 4',
       3,
     ],
     [
-      'whose completions tell what was written, which is not read',
+      'with a read that contradicts the value in a completion',
       'refused',
       '1 invoke write nil\n1 ok write 3\n2 invoke read nil\n2 ok read 4',
       2,
     ],
     [
-      'whose numbers are big or not, and values lists or vectors',
+      'with equal values in different notations',
       'linearizable',
       '1 invoke write 3\n1 ok write 3\n2 invoke read nil\n2 ok read 3N\n'
         + '1 invoke write [1 {2 3, 4 5}]\n1 ok write nil\n2 invoke read nil\n2 ok read (1 {4 5, 2 3})',
@@ -125,7 +125,7 @@ describe('a history of Jepsen is checked', () => {
       3,
     ],
     [
-      'of a counter that forgets',
+      'of a counter that loses an addition',
       'refused',
       '1 invoke add 2\n1 ok add 2\n2 invoke read nil\n2 ok read 0',
       2,
@@ -146,7 +146,7 @@ describe('a history of Jepsen is checked', () => {
 });
 
 /** Adds digits to a sum. */
-const ASKED_SUM: Pick<HistoryWorkload, 'application' | 'request' | 'reply'> = {
+const SUM_WORKLOAD: Pick<HistoryWorkload, 'application' | 'request' | 'reply'> = {
   application: application<number>({
     name: 'sum',
     initial: 0,
@@ -161,15 +161,15 @@ const ASKED_SUM: Pick<HistoryWorkload, 'application' | 'request' | 'reply'> = {
   reply: fc.constantFrom('0', '1', '3', 'ok'),
 };
 
-/** A register that answers with its version, and a read with its value too, such as `3:1`. */
-const ASKED_VERSIONED: Pick<HistoryWorkload, 'application' | 'request' | 'reply'> = {
+/** A register that replies with its version, and for reads also its value, as in `3:1`. */
+const VERSIONED_WORKLOAD: Pick<HistoryWorkload, 'application' | 'request' | 'reply'> = {
   application: application<readonly [version: number, value: string]>({
     name: 'versioned',
     initial: [0, 'nil'],
-    handle: ([version, value], [what, a = '', b = '']) => {
-      if (what === 'r') return { state: [version, value], reply: `${version}:${value}` };
-      if (what === 'c' && value !== a) return { state: [version, value], reply: 'fail' };
-      return { state: [version + 1, what === 'c' ? b : a], reply: `${version + 1}:` };
+    handle: ([version, value], [kind, a = '', b = '']) => {
+      if (kind === 'r') return { state: [version, value], reply: `${version}:${value}` };
+      if (kind === 'c' && value !== a) return { state: [version, value], reply: 'fail' };
+      return { state: [version + 1, kind === 'c' ? b : a], reply: `${version + 1}:` };
     },
     serialize: String,
     deserialize: (state) => [Number(state.split(',')[0]), state.split(',')[1] ?? ''],
@@ -178,63 +178,67 @@ const ASKED_VERSIONED: Pick<HistoryWorkload, 'application' | 'request' | 'reply'
   reply: fc.constantFrom('1:1', '2:1', '2:2', '1:', '2:', 'fail'),
 };
 
-/** What was asked in the words of Jepsen: the function, its value, and the key if it has a field. */
-type Said = readonly [f: string, value: string, key?: string];
+/** A request as Jepsen's `:f`, `:value` and optional `:key`. */
+type JepsenRequest = readonly [f: string, value: string, key?: string];
 
 describe.each<
-  [string, Pick<HistoryWorkload, 'application' | 'request' | 'reply'>, (request: string) => Said]
+  [
+    string,
+    Pick<HistoryWorkload, 'application' | 'request' | 'reply'>,
+    (request: string) => JepsenRequest,
+  ]
 >([
   [
     'a register',
     REGISTER_WORKLOAD,
-    ([what, a = '', b = '']) =>
-      what === 'r' ? ['read', 'nil'] : what === 'w' ? ['write', a] : ['cas', `[${a} ${b}]`],
+    ([kind, a = '', b = '']) =>
+      kind === 'r' ? ['read', 'nil'] : kind === 'w' ? ['write', a] : ['cas', `[${a} ${b}]`],
   ],
   [
     'a key-value store',
     GROWING_LIST_WORKLOAD,
-    ([what, value = '']) =>
-      what === 'r' ? ['get', 'nil', '"k"'] : [what === 'a' ? 'append' : 'put', `"${value}"`, '"k"'],
+    ([kind, value = '']) =>
+      kind === 'r' ? ['get', 'nil', '"k"'] : [kind === 'a' ? 'append' : 'put', `"${value}"`, '"k"'],
   ],
-  ['a counter', ASKED_SUM, (request) => (request === 'r' ? ['read', 'nil'] : ['add', request])],
+  ['a counter', SUM_WORKLOAD, (request) => (request === 'r' ? ['read', 'nil'] : ['add', request])],
   [
     'a register with versions',
-    ASKED_VERSIONED,
-    ([what, a = '', b = '']) =>
-      what === 'r'
+    VERSIONED_WORKLOAD,
+    ([kind, a = '', b = '']) =>
+      kind === 'r'
         ? ['read', '[7 [nil nil]]']
-        : what === 'w'
+        : kind === 'w'
           ? ['write', `[7 [nil ${a}]]`]
           : ['cas', `[7 [nil [${a} ${b}]]]`],
   ],
-])('random histories of %s', (_, asked, say) => {
+])('random histories of %s', (_, workload, toJepsen) => {
   const isRead = ({ request }: HistoryCall): boolean => request === 'r';
-  /** Whether the answer is one that a client of Jepsen could write down. */
-  const isSayable = (call: HistoryCall): boolean =>
+  /** True if a Jepsen history can represent the reply. */
+  const isExpressible = (call: HistoryCall): boolean =>
     call.reply === undefined
     || (isRead(call) ? /^(\d*|\d:\w+)$/ : /^(ok|fail|\d:)$/).test(call.reply);
-  /** What a completion has of a value with a version: that, and what was read. */
-  const versioned = (value: string, [version, read]: readonly string[]): string =>
+  /** Replaces the nils in an invocation's value with the version and the value read. */
+  const fillVersion = (value: string, [version, read]: readonly string[]): string =>
     value.replace('[nil', `[${version}`).replace(/nil/, read || 'nil');
 
-  function told(calls: readonly HistoryCall[]): string {
+  function formatHistory(calls: readonly HistoryCall[]): string {
     const operations = calls.flatMap((call, process) => {
-      const [f, value, key] = say(call.request);
+      const [f, value, key] = toJepsen(call.request);
       const line = (type: string, result: string, time: number) => ({
         time: 2 * time + Number(type !== 'invoke'),
         text: `{:type :${type}, :f :${f}, :value ${result}, :process ${process}${key ? `, :key ${key}` : ''}}`,
       });
       const { invoked, completed, reply } = call;
-      const ends = reply === 'fail' ? 'fail' : 'ok';
+      const completionType = reply === 'fail' ? 'fail' : 'ok';
       const read = key ? `"${reply}"` : reply || 'nil';
       const answer = reply?.includes(':')
-        ? versioned(value, reply.split(':'))
+        ? fillVersion(value, reply.split(':'))
         : isRead(call)
           ? read
           : value;
       return [
         line('invoke', value, invoked),
-        ...(completed === undefined ? [] : [line(ends, answer, completed)]),
+        ...(completed === undefined ? [] : [line(completionType, answer, completed)]),
       ];
     });
     return operations
@@ -243,16 +247,16 @@ describe.each<
       .join('\n');
   }
 
-  test('are linearizable if and only if there is an order', () => {
+  test('are reported as linearizable if and only if a linearization exists', () => {
     const seen = { linearizable: 0, refused: 0 };
     fc.assert(
-      fc.property(possiblyWrongHistory(asked as HistoryWorkload, 2), (calls) => {
-        fc.pre(calls.every(isSayable) && calls.some(({ request }) => request !== 'r'));
+      fc.property(possiblyWrongHistory(workload as HistoryWorkload, 2), (calls) => {
+        fc.pre(calls.every(isExpressible) && calls.some(({ request }) => request !== 'r'));
         const effective = calls.filter(({ reply }) => reply !== 'fail');
-        // What the register reads before it is written is a value here.
-        const initial = asked === REGISTER_WORKLOAD ? 'nil' : undefined;
-        const { verdict } = check(told(calls), { initial }).outcome;
-        const expected = hasLinearization(asked.application, effective)
+        // Here, reading nil from an unwritten register counts as reading a value.
+        const initial = workload === REGISTER_WORKLOAD ? 'nil' : undefined;
+        const { verdict } = check(formatHistory(calls), { initial }).outcome;
+        const expected = hasLinearization(workload.application, effective)
           ? 'linearizable'
           : 'refused';
         expect(verdict).toBe(expected);
@@ -265,36 +269,40 @@ describe.each<
 });
 
 test.each<[string, string, string]>([
-  ['is cut off', '[{:type :invoke, :f :write', 'line 1: the file ends before the operation'],
+  ['is cut off', '[{:type :invoke, :f :write', 'line 1: the file ends inside the operation'],
   [
-    'has no end',
+    'has no closing bracket',
     '[\n{:type :invoke, :process 1, :f :write, :value 1}',
     'line 3: the file ends before its last',
   ],
-  ['has trailing data', '[] {}', 'line 1: something follows'],
-  ['has a bracket too many', '{:type )}', 'line 1: ")" closes nothing'],
-  ['has no operations', '\n[1 2]', 'line 2: this is no operation of a history'],
-  ['has no clients', '{:process :nemesis, :type :info}', 'there is no operation of a client'],
-  ['is of something else', edn('1 invoke txn [[:r 1 nil]]'), 'line 1: :txn is not known here'],
+  ['has trailing data', '[] {}', 'line 1: unexpected data'],
+  ['has a stray bracket', '{:type )}', 'line 1: ")" has no matching opening bracket'],
+  ['has no operations', '\n[1 2]', 'line 2: this is not an operation'],
+  ['has no clients', '{:process :nemesis, :type :info}', 'there are no client operations'],
+  ['has transactions', edn('1 invoke txn [[:r 1 nil]]'), 'line 1: :txn is not supported'],
   [
-    'is of a set',
+    'tests a set',
     edn('1 invoke add 1\n2 invoke read nil\n2 ok read #{1}'),
-    'line 3: counters have',
+    'line 3: counter values must be integers',
   ],
   ['has only reads', edn('1 invoke read nil'), '--model register, kv, counter'],
-  ['ends what never began', edn('1 ok write 1'), 'line 1: process 1 has no call'],
-  ['asks twice', edn('1 invoke write 1\n1 invoke write 1'), 'line 2: process 1 invokes while'],
-])('a file that %s is refused with the line', (_, content, problem) => {
+  ['completes a call that was never invoked', edn('1 ok write 1'), 'line 1: process 1 has no call'],
+  [
+    'invokes twice in a row',
+    edn('1 invoke write 1\n1 invoke write 1'),
+    'line 2: process 1 invokes while',
+  ],
+])('a file that %s is rejected with a line number', (_, content, problem) => {
   expect(() => check(content)).toThrow(problem);
 });
 
-test('a model is given where the file does not say it', () => {
+test('the model can be specified if it cannot be inferred', () => {
   const reads = edn('1 invoke read nil\n1 ok read 0');
   expect(verdictOf(check(reads, { model: 'counter' }))).toBe('linearizable');
   expect(verdictOf(check(reads, { model: 'register' }))).toBe('refused');
 });
 
-test('the first value can be given', () => {
+test('the initial value can be specified', () => {
   const reads = (value: string): string =>
     edn(`1 invoke read nil\n1 ok read ${value}\n1 invoke cas [0 1]\n1 fail cas [0 1]`);
   expect(verdictOf(check(reads('0'), { initial: '0' }))).toBe('linearizable');
@@ -303,59 +311,63 @@ test('the first value can be given', () => {
   const counter = edn('1 invoke add 1\n1 ok add 1\n1 invoke read nil\n1 ok read 6');
   expect(verdictOf(check(counter, { initial: '5' }))).toBe('linearizable');
   for (const initial of ['text', '"text', '[1', '1 2', '']) {
-    expect(() => check(reads('0'), { initial })).toThrow('--initial is as it is in the history');
+    expect(() => check(reads('0'), { initial })).toThrow('--initial must be an EDN value');
   }
-  expect(() => check(counter, { initial: 'nil' })).toThrow('--initial is a whole number, not nil');
+  expect(() => check(counter, { initial: 'nil' })).toThrow('--initial must be an integer, not nil');
 });
 
-describe('operations are put in order', () => {
+describe('operations are ordered', () => {
   /** Two values are written, one after the other, and then the first is read. */
-  const stale = (order: readonly number[], others: readonly string[]): string => {
+  const staleRead = (order: readonly number[], extraFields: readonly string[]): string => {
     const lines = edn(
       '0 invoke write 1\n0 ok write 1\n2 invoke write 2\n2 ok write 2\n1 invoke read nil\n1 ok read 1',
-      others,
+      extraFields,
     ).split('\n');
-    return order.map((at) => lines[at]).join('\n');
+    return order.map((index) => lines[index]).join('\n');
   };
   const numbered = (name: string, numbers = [0, 1, 2, 3, 4, 5]): readonly string[] =>
     numbers.map((number) => `${name} ${number}`);
   const byClient = [0, 1, 4, 5, 2, 3];
 
   test.each([
-    [':index, whatever :time says', numbered(':time 9, :index')],
-    [':index, also where some are left out', numbered(':index', [3, 4, 5, 8, 13, 21])],
+    [':index, regardless of :time', numbered(':time 9, :index')],
+    [':index, even with gaps', numbered(':index', [3, 4, 5, 8, 13, 21])],
     [':time, where there is no :index', numbered(':index -1, :time')],
-  ])('of %s', (_, others) => {
+  ])('by %s', (_, extraFields) => {
     for (const order of [[0, 1, 2, 3, 4, 5], byClient]) {
-      expect(verdictOf(check(stale(order, others)))).toBe('refused');
+      expect(verdictOf(check(staleRead(order, extraFields)))).toBe('refused');
     }
   });
 
-  test('of :index, also where a call ends before it begins', () => {
-    expect(verdictOf(check(stale([5, 3, 0, 4, 2, 1], numbered(':index'))))).toBe('refused');
+  test('by :index, even if a completion is listed before its invocation', () => {
+    expect(verdictOf(check(staleRead([5, 3, 0, 4, 2, 1], numbered(':index'))))).toBe('refused');
   });
 
-  test('of the lines where nothing else tells it', () => {
-    expect(verdictOf(check(stale(byClient, [])))).toBe('linearizable');
+  test('by line, if there is no usable :index or :time', () => {
+    expect(verdictOf(check(staleRead(byClient, [])))).toBe('linearizable');
     // The clocks are not the same, or one was set back.
-    const others = numbered(':time', [5, 4, 0, 1, 2, 3]);
-    expect(verdictOf(check(stale(byClient, others)))).toBe('linearizable');
+    const extraFields = numbered(':time', [5, 4, 0, 1, 2, 3]);
+    expect(verdictOf(check(staleRead(byClient, extraFields)))).toBe('linearizable');
   });
 
-  test('and what happened at one time is concurrent', () => {
-    const others = numbered(':time', [0, 1, 2, 3, 3, 4]);
-    expect(verdictOf(check(stale(byClient, others)))).toBe('linearizable');
+  test('with equal times treated as concurrent', () => {
+    const extraFields = numbered(':time', [0, 1, 2, 3, 3, 4]);
+    expect(verdictOf(check(staleRead(byClient, extraFields)))).toBe('linearizable');
   });
 
-  test('unless it is not known', () => {
-    const twice = numbered(':index', [0, 1, 0, 1, 2, 3]);
-    expect(() => check(stale(byClient, twice))).toThrow(/line 5: another .* :index 0, too/);
-    const some = numbered(':index', [0, 1, 2, 3, 4]);
-    expect(() => check(stale(byClient, some))).toThrow(/line 4: this operation has no :index/);
+  test('or rejected, if the order is ambiguous', () => {
+    const duplicated = numbered(':index', [0, 1, 0, 1, 2, 3]);
+    expect(() => check(staleRead(byClient, duplicated))).toThrow(
+      /line 5: another .* :index 0, too/,
+    );
+    const incomplete = numbered(':index', [0, 1, 2, 3, 4]);
+    expect(() => check(staleRead(byClient, incomplete))).toThrow(
+      /line 4: this operation has no :index/,
+    );
   });
 });
 
-test('keys, comments, types and large numbers are read as they are meant', () => {
+test('parses sets, comments, tags and large numbers', () => {
   const history = `#jepsen.history.Op{:process 1 :type :invoke :f :write :value 9007199254740993}
     {:process 1 :type :ok :f :write #_ :ignored :value 9007199254740993} ; done
     {:process 1 :type :invoke :f :read :value nil} {:process 1 :type :ok :f :read :value 9007199254740992}`;

@@ -1,8 +1,8 @@
 /**
- * # Histories of Jepsen
+ * # Jepsen histories
  *
- * Clients ask (`:invoke`) and are answered (`:ok`); or it is certain that a call had no effect (`:fail`), or
- * unknown (`:info`). This gives the calls that operations make up, to
+ * A call is an `:invoke` operation and its completion: `:ok` if it succeeded, `:fail` if it certainly had no effect, or
+ * `:info` if its outcome is unknown. The reader pairs operations into calls. It supports
  *
  * - registers, with `:read`, `:write` and `:cas`;
  * - registers with versions, where each value is a pair of a version and a value, as in Jepsen's tests of etcd;
@@ -10,24 +10,24 @@
  * - many of any of these, where every value is a tuple with a key, as `jepsen.independent` has it;
  * - key-value stores, as in the logs that come with Porcupine: `:get`, `:put` and `:append`, with a `:key`.
  *
- * What a client does not know when it asks is nil, and the completion tells it.
+ * A value that the client does not know at invocation is nil, and the completion supplies it.
  */
 import { UsageError } from '../../../impl/commandLine/usageError.ts';
 import type { CallModel } from '../../../refinement/framework/linearizability.ts';
 import { FileReader, readerOf } from '../trace/fileReader.ts';
-import { type AskedCall, writeAsked } from './askedCall.ts';
+import { type CallRequest, encodeCallRequest } from './callRequest.ts';
 import { CounterCalls } from './counterCalls.ts';
-import { canonical, endOf, formsIn, NIL } from './edn.ts';
-import { type Operation, OperationFile } from './jepsenOperations.ts';
+import { canonical, endOfForm, formsIn, NIL } from './edn.ts';
+import { type JepsenOperation, OperationFile } from './jepsenOperations.ts';
 import type { RecordedCall } from './reader.ts';
 import { RegisterCalls } from './registerCalls.ts';
 import { VersionedRegisterCalls } from './versionedRegisterCalls.ts';
 
-/** What a history can be of: one register, many, or counters. */
+/** The system under test: one register, many registers, or counters. */
 export const JEPSEN_MODELS = ['register', 'kv', 'counter'] as const;
 export type JepsenModel = (typeof JEPSEN_MODELS)[number];
 
-const FUNCTIONS: Readonly<Record<string, AskedCall['f']>> = {
+const FUNCTIONS: Readonly<Record<string, CallRequest['f']>> = {
   ':read': 'read',
   ':get': 'read',
   ':write': 'write',
@@ -37,16 +37,16 @@ const FUNCTIONS: Readonly<Record<string, AskedCall['f']>> = {
   ':add': 'add',
 };
 
-/** The elements of a value that has two. */
-function pairIn(value: string): readonly [string, string] | undefined {
+/** Returns the elements of a two-element vector, or `undefined` for any other value. */
+function parsePair(value: string): readonly [string, string] | undefined {
   const [first, second, ...others] = value.startsWith('[') ? formsIn(value) : [];
   return first === undefined || second === undefined || others.length > 0
     ? undefined
     : [first, second];
 }
 
-/** What the values of a history are like, as far as that is known. */
-interface Shape {
+/** The structure of a history's values. A field is `undefined` while it is unknown. */
+interface ValueLayout {
   readonly isCounter?: boolean | undefined;
   /** Whether each value is a tuple with a key. */
   readonly hasKeys?: boolean | undefined;
@@ -54,16 +54,16 @@ interface Shape {
   readonly hasVersions?: boolean | undefined;
 }
 
-/** What an operation tells. A pair that is written may be just a value. */
-function shapeOf({ type, f, key, value }: Operation): Shape {
+/** Infers what it can from one operation. A written pair is ambiguous: it may be a plain value. */
+function inferLayout({ type, f, key, value }: JepsenOperation): ValueLayout {
   const isCounter = FUNCTIONS[f] === 'read' ? undefined : f === ':add';
   if (key !== undefined) return { isCounter, hasKeys: false, hasVersions: false };
   if (type !== ':invoke') return { isCounter };
   const isCas = FUNCTIONS[f] === 'cas';
-  /** Whether this is a version that is not known yet, and what is asked. */
+  /** True if the pair is a still unknown (nil) version followed by the request's argument. */
   const isVersioned = (pair: readonly [string, string]): boolean =>
-    pair[0] === NIL && (isCas ? pairIn(pair[1]) !== undefined : pair[1] === NIL);
-  const pair = pairIn(value);
+    pair[0] === NIL && (isCas ? parsePair(pair[1]) !== undefined : pair[1] === NIL);
+  const pair = parsePair(value);
   if (pair === undefined) {
     return isCas && value === NIL
       ? { isCounter }
@@ -71,7 +71,7 @@ function shapeOf({ type, f, key, value }: Operation): Shape {
   }
   if (!isCas && FUNCTIONS[f] !== 'read') return { isCounter };
   if (isVersioned(pair)) return { isCounter, hasKeys: false, hasVersions: true };
-  const inner = pairIn(pair[1]);
+  const inner = parsePair(pair[1]);
   return {
     isCounter,
     hasKeys: !isCas || inner !== undefined,
@@ -79,33 +79,33 @@ function shapeOf({ type, f, key, value }: Operation): Shape {
   };
 }
 
-/** What an operation says, apart from what it does. */
-interface Said {
+/** The decoded key, version and value of an operation. */
+interface Payload {
   readonly key: string | undefined;
   readonly version: string;
   readonly value: string;
 }
 
 interface OpenCall {
-  readonly asked: Operation;
+  readonly invocation: JepsenOperation;
   readonly invoked: bigint;
 }
 
-/** A history of Jepsen, and what to know of it that it does not say. */
+/** Facts about a Jepsen history that the file itself does not contain. */
 export interface JepsenOptions {
   readonly model?: JepsenModel | undefined;
-  /** The value at the beginning, in EDN. */
+  /** The initial value, in EDN. */
   readonly initial?: string | undefined;
 }
 
 export class JepsenReader extends FileReader<OperationFile> {
-  /** What it is of, in words; times of two such files are of no common clock. */
+  /** `service` describes the inferred model. Jepsen files never share a clock. */
   readonly header: { readonly service: string; readonly clock: undefined };
   readonly model: CallModel;
   readonly unit: 'nanoseconds' | 'events';
   readonly #order: OperationOrder;
-  /** Operations that were read to find out what the history is of; the next one is the last. */
-  readonly #first: Operation[] = [];
+  /** Operations read ahead to infer the model, in reverse order. */
+  readonly #lookahead: JepsenOperation[] = [];
   readonly #isCounter: boolean;
   readonly #hasKeys: boolean;
   readonly #hasVersions: boolean;
@@ -122,19 +122,21 @@ export class JepsenReader extends FileReader<OperationFile> {
     do {
       const operation = this.#order.next();
       if (operation === undefined) break;
-      this.#first.push(operation);
-      const shape = shapeOf(operation);
-      isCounter ??= shape.isCounter;
-      hasKeys ??= shape.hasKeys;
-      hasVersions ??= shape.hasVersions;
+      this.#lookahead.push(operation);
+      const layout = inferLayout(operation);
+      isCounter ??= layout.isCounter;
+      hasKeys ??= layout.hasKeys;
+      hasVersions ??= layout.hasVersions;
     } while (isCounter === undefined || hasKeys === undefined || hasVersions === undefined);
-    const [first] = this.#first;
-    this.#first.reverse();
+    const [first] = this.#lookahead;
+    this.#lookahead.reverse();
     if (first === undefined) {
-      throw file.wrong('there is no operation of a client, whose :process is a number');
+      throw file.parseError('there are no client operations (with a numeric :process)');
     }
     if (isCounter === undefined) {
-      throw file.wrong(`there are only reads; say of what by --model ${JEPSEN_MODELS.join(', ')}`);
+      throw file.parseError(
+        `there are only reads; specify the model with --model ${JEPSEN_MODELS.join(', ')}`,
+      );
     }
     this.#isCounter = isCounter;
     this.#hasKeys = hasKeys ?? true;
@@ -144,7 +146,7 @@ export class JepsenReader extends FileReader<OperationFile> {
     const service = this.#hasKeys || first.key ? (isCounter ? 'counters' : store) : single;
     this.header = { service, clock: undefined };
     this.unit = first.time === undefined ? 'events' : 'nanoseconds';
-    const value = initial === undefined ? first.key && '""' : valueIn(initial, isCounter);
+    const value = initial === undefined ? first.key && '""' : parseInitialValue(initial, isCounter);
     this.model = isCounter
       ? new CounterCalls(initial && value)
       : this.#hasVersions
@@ -153,23 +155,23 @@ export class JepsenReader extends FileReader<OperationFile> {
   }
 
   /**
-   * Throws a UsageError if the file cannot be read or is no such history, and if it does not say what it
-   * is of and no `model` is given.
+   * Throws a UsageError if the file is unreadable or not a Jepsen history, or if no `model` is given and none can be
+   * inferred.
    */
   static open(path: string, options: JepsenModel | JepsenOptions = {}): JepsenReader {
-    const about = typeof options === 'string' ? { model: options } : options;
-    return readerOf(new OperationFile(path), (file) => new JepsenReader(file, about));
+    const resolvedOptions = typeof options === 'string' ? { model: options } : options;
+    return readerOf(new OperationFile(path), (file) => new JepsenReader(file, resolvedOptions));
   }
 
-  /** How many reads of registers were answered with nil so far. */
+  /** The number of register reads so far that returned nil. */
   get nilReads(): number {
     return this.#nilReads;
   }
 
-  /** The next call that ended, and behind them those that did not; nothing after the last. */
+  /** Returns the next call, or `undefined` after the last. Calls that never completed are returned at the end. */
   next(): RecordedCall | undefined {
     for (let operation = this.#read(); operation !== undefined; operation = this.#read()) {
-      const call = this.#take(operation);
+      const call = this.#process(operation);
       if (call !== undefined) return call;
     }
     const [open] = this.#open;
@@ -178,102 +180,107 @@ export class JepsenReader extends FileReader<OperationFile> {
     return this.#callOf(open[1]);
   }
 
-  #read(): Operation | undefined {
-    return this.#first.pop() ?? this.#order.next();
+  #read(): JepsenOperation | undefined {
+    return this.#lookahead.pop() ?? this.#order.next();
   }
 
-  /** Gives a call if it ends here and may have had an effect. */
-  #take(operation: Operation): RecordedCall | undefined {
+  /** Returns the call that this operation completes, unless it certainly had no effect. */
+  #process(operation: JepsenOperation): RecordedCall | undefined {
     const { type, process, time = 0, line } = operation;
-    // Where the order is known, two events are never at once.
+    // If the order is known, no two events get the same time.
     this.#now = this.#order.isByTime ? time : Math.max(time, this.#now + 1);
     const open = this.#open.get(process);
     if (type === ':invoke') {
       if (open !== undefined) {
-        throw this.file.wrong(`process ${process} invokes while its last call is not over`, line);
+        throw this.file.parseError(
+          `process ${process} invokes while its previous call is pending`,
+          line,
+        );
       }
-      this.#requireKnown(operation);
-      this.#open.set(process, { asked: operation, invoked: BigInt(this.#now) });
+      this.#requireSupported(operation);
+      this.#open.set(process, { invocation: operation, invoked: BigInt(this.#now) });
       return undefined;
     }
     if (open === undefined) {
-      throw this.file.wrong(`process ${process} has no call that could end here`, line);
+      throw this.file.parseError(`process ${process} has no call to complete`, line);
     }
     this.#open.delete(process);
     if (type === ':fail') return undefined;
     return this.#callOf(open, type === ':ok' ? operation : undefined);
   }
 
-  #requireKnown({ f, line }: Operation): void {
-    const known = FUNCTIONS[f];
-    if (known !== undefined && (known === 'read' || this.#isCounter === (known === 'add'))) return;
-    const all = this.#isCounter ? ':read and :add' : ':read, :write, :cas, :get, :put and :append';
-    throw this.file.wrong(`${f} is not known here, only ${all}`, line);
+  #requireSupported({ f, line }: JepsenOperation): void {
+    const kind = FUNCTIONS[f];
+    if (kind !== undefined && (kind === 'read' || this.#isCounter === (kind === 'add'))) return;
+    const supported = this.#isCounter
+      ? ':read and :add'
+      : ':read, :write, :cas, :get, :put and :append';
+    throw this.file.parseError(`${f} is not supported, only ${supported}`, line);
   }
 
-  /** A call of unknown fate, or one that was answered. */
-  #callOf({ asked, invoked }: OpenCall, answered?: Operation): RecordedCall {
-    const said = this.#saidBy(asked);
-    const answer = answered && this.#answeredBy(answered, said);
+  /** Builds a call. Without `completion`, its outcome is unknown. */
+  #callOf({ invocation, invoked }: OpenCall, completion?: JepsenOperation): RecordedCall {
+    const payload = this.#payloadOf(invocation);
+    const answer = completion && this.#completedPayload(completion, payload);
     const call = {
-      client: `process ${asked.process}`,
+      client: `process ${invocation.process}`,
       invoked,
-      request: writeAsked(this.#askedBy(asked, answer ?? said)),
+      request: encodeCallRequest(this.#requestOf(invocation, answer ?? payload)),
     };
-    if (answered === undefined || answer === undefined) return { ...call, answer: undefined };
-    const reply = this.#replyIn(answered, answer);
+    if (completion === undefined || answer === undefined) return { ...call, answer: undefined };
+    const reply = this.#replyOf(completion, answer);
     return { ...call, answer: { completed: BigInt(this.#now), reply: Buffer.from(reply) } };
   }
 
-  #askedBy({ f, line }: Operation, { key, value }: Said): AskedCall {
-    const known = FUNCTIONS[f] as AskedCall['f'];
-    const values = known === 'read' ? [] : known === 'cas' ? pairIn(value) : [value];
+  #requestOf({ f, line }: JepsenOperation, { key, value }: Payload): CallRequest {
+    const kind = FUNCTIONS[f] as CallRequest['f'];
+    const values = kind === 'read' ? [] : kind === 'cas' ? parsePair(value) : [value];
     if (values === undefined) {
-      throw this.file.wrong(
-        `a :cas has what it expects and what it sets, not ${brief(value)}`,
+      throw this.file.parseError(
+        `a :cas needs an [expected new] pair, not ${abbreviate(value)}`,
         line,
       );
     }
-    if (known === 'add') this.#requireNumber(value, line);
-    if (known === 'append' && !value.startsWith('"')) {
-      throw this.file.wrong(`only texts can be appended, not ${brief(value)}`, line);
+    if (kind === 'add') this.#requireNumber(value, line);
+    if (kind === 'append' && !value.startsWith('"')) {
+      throw this.file.parseError(`only strings can be appended, not ${abbreviate(value)}`, line);
     }
-    return { f: known, key, values };
+    return { f: kind, key, values };
   }
 
-  #replyIn({ f, line }: Operation, { version, value }: Said): string {
-    const reads = FUNCTIONS[f] === 'read';
-    if (reads && value !== NIL && this.#isCounter) this.#requireNumber(value, line);
-    if (reads && value === NIL && !this.#isCounter) this.#nilReads++;
-    if (this.#hasVersions) return `[${version} ${reads ? value : NIL}]`;
-    return reads ? value : 'ok';
+  #replyOf({ f, line }: JepsenOperation, { version, value }: Payload): string {
+    const isRead = FUNCTIONS[f] === 'read';
+    if (isRead && value !== NIL && this.#isCounter) this.#requireNumber(value, line);
+    if (isRead && value === NIL && !this.#isCounter) this.#nilReads++;
+    if (this.#hasVersions) return `[${version} ${isRead ? value : NIL}]`;
+    return isRead ? value : 'ok';
   }
 
   #requireNumber(value: string, line: number): void {
     if (Number.isSafeInteger(Number(value))) return;
-    throw this.file.wrong(`counters have whole numbers, not ${brief(value)}`, line);
+    throw this.file.parseError(`counter values must be integers, not ${abbreviate(value)}`, line);
   }
 
-  /** What is known of a call that was answered. What a client writes it mostly knows when it asks. */
-  #answeredBy(operation: Operation, asked: Said): Said {
-    const isKnown = FUNCTIONS[operation.f] !== 'read' && asked.value !== NIL;
-    if (operation.value === NIL || (isKnown && !this.#hasVersions)) return asked;
-    const { version, value } = this.#saidBy(operation);
-    return { key: asked.key, version, value: isKnown ? asked.value : value };
+  /** Merges a completion's payload with that of its invocation, which normally has the written value already. */
+  #completedPayload(operation: JepsenOperation, request: Payload): Payload {
+    const isKnown = FUNCTIONS[operation.f] !== 'read' && request.value !== NIL;
+    if (operation.value === NIL || (isKnown && !this.#hasVersions)) return request;
+    const { version, value } = this.#payloadOf(operation);
+    return { key: request.key, version, value: isKnown ? request.value : value };
   }
 
-  #saidBy({ key, value, line }: Operation): Said {
-    const tuple = key === undefined && this.#hasKeys ? pairIn(value) : ([key, value] as const);
+  #payloadOf({ key, value, line }: JepsenOperation): Payload {
+    const tuple = key === undefined && this.#hasKeys ? parsePair(value) : ([key, value] as const);
     if (tuple === undefined) {
-      throw this.file.wrong(
-        `each value has a key here, as in [3 nil], but not ${brief(value)}`,
+      throw this.file.parseError(
+        `expected a value with a key, such as [3 nil], not ${abbreviate(value)}`,
         line,
       );
     }
-    const pair = this.#hasVersions ? pairIn(tuple[1]) : ([NIL, tuple[1]] as const);
+    const pair = this.#hasVersions ? parsePair(tuple[1]) : ([NIL, tuple[1]] as const);
     if (pair === undefined) {
-      throw this.file.wrong(
-        `each value has a version here, as in [1 3], but not ${brief(value)}`,
+      throw this.file.parseError(
+        `expected a value with a version, such as [1 3], not ${abbreviate(value)}`,
         line,
       );
     }
@@ -281,96 +288,94 @@ export class JepsenReader extends FileReader<OperationFile> {
   }
 }
 
-/** A value in a message. */
-const brief = (value: string): string => (value.length > 60 ? `${value.slice(0, 60)}…` : value);
+/** Shortens a value for an error message. */
+const abbreviate = (value: string): string =>
+  value.length > 60 ? `${value.slice(0, 60)}…` : value;
 
-/** A value that a user gives. */
-function valueIn(text: string, isCounter: boolean): string {
+/** Parses the argument of `--initial`. */
+function parseInitialValue(text: string, isCounter: boolean): string {
   const form = text.trim();
-  const value = isWhole(form) ? canonical(form) : '';
+  const value = isSingleForm(form) ? canonical(form) : '';
   const isValue = isCounter
     ? Number.isSafeInteger(Number(value || NIL))
     : /^(?:[-+\d:"#[{]|(?:nil|true|false)$)/.test(value);
   if (isValue) return value;
-  const known = isCounter
-    ? 'a whole number'
-    : `as it is in the history, such as 0, nil or '"text"'`;
-  throw new UsageError(`--initial is ${known}, not ${text}`);
+  const expected = isCounter ? 'an integer' : `an EDN value, such as 0, nil or '"text"'`;
+  throw new UsageError(`--initial must be ${expected}, not ${text}`);
 }
 
-function isWhole(form: string): boolean {
+function isSingleForm(form: string): boolean {
   try {
-    return endOf(`${form} `, 0) === form.length;
+    return endOfForm(`${form} `, 0) === form.length;
   } catch {
     return false;
   }
 }
 
 /**
- * The order in which operations happened. It is that of `:index`, where operations have one: the lines of a file may
- * be in another, as when clients have written a file each, and these were put together. Without `:index` it is that
- * of `:time`, and without both that of the lines.
+ * Returns operations in the order in which they happened: by `:index` if present, otherwise by `:time`, otherwise by
+ * line. The lines may be out of order, for example if per-client files were concatenated.
  *
- * As long as the index of an operation is its place in the file, nothing can come before it any more. So a file that
- * Jepsen has written is read on the way; any other is read as a whole.
+ * While each operation's index equals its position in the file, no later line can precede it. So a file written by
+ * Jepsen is streamed; any other is read into memory.
  */
 export class OperationOrder {
   readonly #file: OperationFile;
-  /** All operations from the first on whose index is not its place; the next one is the last. */
-  #rest: Operation[] | undefined;
-  #given = -1;
+  /** The operations from the first whose index differs from its position, in reverse order. */
+  #rest: JepsenOperation[] | undefined;
+  #lastIndex = -1;
   #isByTime = false;
 
   constructor(file: OperationFile) {
     this.#file = file;
   }
 
-  /** Whether only times tell the order: then what has the same time is concurrent. */
+  /** True if the order is derived from times alone. Operations with equal times are then concurrent. */
   get isByTime(): boolean {
     return this.#isByTime;
   }
 
-  /** The next operation of a client. Throws a UsageError if it is not known which that is. */
-  next(): Operation | undefined {
+  /** Returns the next client operation. Throws a UsageError if the order is ambiguous. */
+  next(): JepsenOperation | undefined {
     if (this.#rest !== undefined) return this.#rest.pop();
     const operation = this.#file.nextOperation();
     if (operation === undefined) return undefined;
     if (operation.index === operation.place) {
-      this.#given = operation.place;
+      this.#lastIndex = operation.place;
       return operation;
     }
     const rest = [operation];
     for (let more = this.#file.nextOperation(); more; more = this.#file.nextOperation()) {
       rest.push(more);
     }
-    this.#rest = this.#inOrder(rest).reverse();
+    this.#rest = this.#sort(rest).reverse();
     return this.#rest.pop();
   }
 
-  #inOrder(operations: Operation[]): Operation[] {
+  #sort(operations: JepsenOperation[]): JepsenOperation[] {
     const indexed = operations.filter(({ index }) => index !== undefined);
     if (indexed.length > 0) {
-      const isInOrder = (indexed[0]?.index ?? 0) > this.#given && ascends(indexed, 'index');
-      return isInOrder ? operations : this.#byIndex(operations);
+      const isInOrder = (indexed[0]?.index ?? 0) > this.#lastIndex && isSortedBy(indexed, 'index');
+      return isInOrder ? operations : this.#sortByIndex(operations);
     }
-    if (ascends(operations, 'time') || !areOfOneClock(operations)) return operations;
+    if (isSortedBy(operations, 'time') || !haveConsistentTimes(operations)) return operations;
     this.#isByTime = true;
     return operations.sort((a, b) => (a.time as number) - (b.time as number));
   }
 
-  #byIndex(operations: Operation[]): Operation[] {
-    const unknown = operations.find(({ index }) => index === undefined);
-    if (unknown !== undefined) {
-      throw this.#file.wrong(
-        'this operation has no :index, and the others are not in the order of theirs; number all',
-        unknown.line,
+  #sortByIndex(operations: JepsenOperation[]): JepsenOperation[] {
+    const unindexed = operations.find(({ index }) => index === undefined);
+    if (unindexed !== undefined) {
+      throw this.#file.parseError(
+        'this operation has no :index, and the others are out of order; add an :index to every operation',
+        unindexed.line,
       );
     }
     const sorted = operations.sort((a, b) => (a.index as number) - (b.index as number));
-    let last = this.#given;
+    let last = this.#lastIndex;
     for (const { index = last, line } of sorted) {
       if (index <= last) {
-        throw this.#file.wrong(
+        throw this.#file.parseError(
           `another operation has the :index ${index}, too, so it is not known which was first; `
             + 'number all operations in the order in which they happened, '
             + 'or leave :index out if the lines are in that order',
@@ -383,13 +388,13 @@ export class OperationOrder {
   }
 }
 
-const ascends = (operations: readonly Operation[], by: 'index' | 'time'): boolean =>
+const isSortedBy = (operations: readonly JepsenOperation[], by: 'index' | 'time'): boolean =>
   operations.every(
-    (operation, at) => at === 0 || (operations[at - 1]?.[by] ?? 0) <= (operation[by] ?? 0),
+    (operation, index) => index === 0 || (operations[index - 1]?.[by] ?? 0) <= (operation[by] ?? 0),
   );
 
-/** Whether all operations have times, and those of each process are in the order of theirs. */
-function areOfOneClock(operations: readonly Operation[]): boolean {
+/** True if every operation has a time, and times never decrease within a process. */
+function haveConsistentTimes(operations: readonly JepsenOperation[]): boolean {
   const latest = new Map<string, number>();
   return operations.every(({ process, time = -1 }) => {
     const isLater = time >= (latest.get(process) ?? 0);

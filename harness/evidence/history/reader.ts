@@ -1,10 +1,9 @@
 /**
  * # Reading a history
  *
- * Gives the calls of a history file one by one, each checked for its shape. A file that cannot be
- * trusted is no history: nothing is said of the service then. In particular a file without a last
- * line misses calls that may have taken effect. Without them neither verdict is worth anything: a
- * reply may be explained only by a call that is missing, and a wrong one only be shown by it.
+ * Returns the calls of a history file one by one, each validated against a schema. An invalid file is rejected without
+ * a verdict on the service. In particular, a file without an end marker lacks calls that may have taken effect. Neither
+ * verdict would be sound: a missing call may be needed to explain a correct reply, or to expose a wrong one.
  */
 import { z } from 'zod';
 import { firstIssue } from '../../../impl/commandLine/firstIssue.ts';
@@ -17,16 +16,16 @@ import { HISTORY_FORMAT, HISTORY_VERSION } from './writer.ts';
 /** The first line. */
 export interface HistoryHeader {
   readonly service: string;
-  /** Which clock the times are of; nothing where the system had no name for it. */
+  /** Identifies the clock of the timestamps; `undefined` if the operating system has no id for it. */
   readonly clock: string | undefined;
 }
 
-/** A call as a history has it. Times are nanoseconds. */
+/** A call read from a history. Times are in nanoseconds. */
 export interface RecordedCall {
   readonly client: string;
   readonly invoked: bigint;
   readonly request: Uint8Array;
-  /** Nothing where its fate is unknown. */
+  /** `undefined` if the outcome is unknown. */
   readonly answer: { readonly completed: bigint; readonly reply: Uint8Array } | undefined;
 }
 
@@ -43,80 +42,85 @@ export class HistoryReader extends FileReader<LineReader> {
       throw new UsageError(`History ${path} has no first line; nothing was recorded in it`);
     }
     requireFormat(path, first, HISTORY);
-    const { service, clock } = this.#shaped(header, first);
+    const { service, clock } = this.#validate(headerSchema, first);
     this.header = { service, clock };
   }
 
-  /**
-   * Reads the first line. Throws a {@link UsageError} if the file cannot be read or is no history.
-   */
+  /** Reads the header. Throws a {@link UsageError} if the file is unreadable or not a history. */
   static open(path: string, maxLine = MAX_LINE): HistoryReader {
     return readerOf(new LineReader(path, maxLine, 'history'), (file) => new HistoryReader(file));
   }
 
   /**
-   * The next call; nothing after the last line. Throws a {@link UsageError} that says which line is
-   * not as in a history, or that the last one is missing.
+   * Returns the next call, or `undefined` after the end marker. Throws a {@link UsageError} if a line is malformed or
+   * the end marker is missing.
    */
   next(): RecordedCall | undefined {
     const content = this.#nextLine();
     if (content === undefined) return this.#atEnd();
     if (typeof content === 'object' && content !== null && 'end' in content) {
-      const { calls } = this.#shaped(end, content);
-      if (calls !== this.#calls) throw this.#wrong(`there were ${this.#calls} calls, not ${calls}`);
+      const { calls } = this.#validate(endSchema, content);
+      if (calls !== this.#calls)
+        throw this.#parseError(`there were ${this.#calls} calls, not ${calls}`);
       this.#ended = true;
       return this.next();
     }
     this.#calls++;
-    return this.#callOf(this.#shaped(call, content));
+    return this.#callOf(this.#validate(callSchema, content));
   }
 
   #atEnd(): undefined {
     if (this.#ended) return undefined;
     throw new UsageError(
       `History ${this.path} has no last line: its program was killed or still runs, and calls that `
-        + 'may have taken effect are missing, so nothing can be said; record another',
+        + 'may have taken effect are missing, so it cannot be checked; record a new history',
     );
   }
 
-  #callOf({ client, invoked, completed, request, reply }: z.infer<typeof call>): RecordedCall {
+  #callOf({
+    client,
+    invoked,
+    completed,
+    request,
+    reply,
+  }: z.infer<typeof callSchema>): RecordedCall {
     if ((completed === undefined) !== (reply === undefined)) {
-      throw this.#wrong('a call has a reply if and only if it has a time of completion');
+      throw this.#parseError('a call has a reply if and only if it has a time of completion');
     }
-    const made = {
+    const invocation = {
       client,
       invoked: BigInt(invoked),
       request: Buffer.from(request, 'hex'),
     };
-    if (completed === undefined || reply === undefined) return { ...made, answer: undefined };
+    if (completed === undefined || reply === undefined) return { ...invocation, answer: undefined };
     const answer = { completed: BigInt(completed), reply: Buffer.from(reply, 'hex') };
-    if (answer.completed < made.invoked) {
-      throw this.#wrong('the reply came before the call was made');
+    if (answer.completed < invocation.invoked) {
+      throw this.#parseError('the reply came before the call was made');
     }
-    return { ...made, answer };
+    return { ...invocation, answer };
   }
 
   #nextLine(): unknown {
     const line = this.file.next();
     if (line === undefined) return undefined;
-    if (this.#ended) throw this.#wrong('something follows the line that says that nothing does');
+    if (this.#ended) throw this.#parseError('unexpected data after the end marker');
     try {
       return JSON.parse(line.toString('utf8'));
     } catch {
       if (this.line === 1) requireFormat(this.path, undefined, HISTORY);
-      // A line that its program was still writing is as good as none.
+      // A torn last line is treated as missing.
       if (this.file.isTorn) return undefined;
-      throw this.#wrong('the line is not JSON');
+      throw this.#parseError('the line is not JSON');
     }
   }
 
-  #shaped<Shape>(shape: z.ZodType<Shape>, content: unknown): Shape {
-    const parsed = shape.safeParse(content);
+  #validate<Parsed>(schema: z.ZodType<Parsed>, content: unknown): Parsed {
+    const parsed = schema.safeParse(content);
     if (parsed.success) return parsed.data;
-    throw this.#wrong(`this is not as in a history: ${firstIssue(parsed.error)}`);
+    throw this.#parseError(`invalid history record: ${firstIssue(parsed.error)}`);
   }
 
-  #wrong(problem: string): UsageError {
+  #parseError(problem: string): UsageError {
     return new UsageError(`History ${this.path}, line ${this.line}: ${problem}`);
   }
 }
@@ -128,24 +132,24 @@ const hexadecimal = z
   .regex(/^[0-9a-f]*$/, 'not bytes in hexadecimal')
   .refine(({ length }) => length % 2 === 0, 'half a byte');
 
-/** No clock of nanoseconds comes so far. */
-const NO_TIME = 2n ** 63n;
+/** No nanosecond clock reaches this value. */
+const TIME_LIMIT_NS = 2n ** 63n;
 
 const isTime = (value: unknown): boolean =>
   typeof value === 'string'
-    ? /^[0-9]{1,19}$/.test(value) && BigInt(value) < NO_TIME
+    ? /^[0-9]{1,19}$/.test(value) && BigInt(value) < TIME_LIMIT_NS
     : Number.isSafeInteger(value) && (value as number) >= 0;
 
 const nanoseconds = z.custom<number | string>(isTime, 'not a time in nanoseconds');
 
-const header = z.strictObject({
+const headerSchema = z.strictObject({
   format: z.literal(HISTORY_FORMAT),
   version: z.literal(HISTORY_VERSION),
   service: z.string().min(1),
   clock: z.string().min(1).optional(),
 });
 
-const call = z.strictObject({
+const callSchema = z.strictObject({
   client: z.string(),
   invoked: nanoseconds,
   completed: nanoseconds.optional(),
@@ -153,4 +157,4 @@ const call = z.strictObject({
   reply: hexadecimal.optional(),
 });
 
-const end = z.strictObject({ end: z.literal(true), calls: z.int().min(0) });
+const endSchema = z.strictObject({ end: z.literal(true), calls: z.int().min(0) });

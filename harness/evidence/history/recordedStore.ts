@@ -1,8 +1,8 @@
 /**
- * # A client of a store that records its history
+ * # A store client that records its history
  *
- * Requests are recorded as they are sent. Watches and locks are recorded as the program sees them, each as the store's
- * message that says the same:
+ * Requests are recorded as they are sent. Watch and lock events are recorded when the program observes them, each as an
+ * equivalent store request:
  *
  * | the program sees | the history has |
  * | --- | --- |
@@ -64,39 +64,39 @@ export class RecordedStore extends StoreClient {
     for await (const change of changes) {
       const { type, revision, key, value } = change;
       const request = encodeRequest({ type: 'changes', prefix, since: since ?? revision - 1 });
-      const seen =
+      const observedChange =
         value === undefined
           ? ({ type: type === 'set' ? 'setLong' : type, revision, key } as const)
           : ({ type: 'set', revision, key, value } as const);
       await this.#record(request, async () =>
-        encodeReply({ type: 'changed', revision, changes: [seen] }),
+        encodeReply({ type: 'changed', revision, changes: [observedChange] }),
       );
       since = revision;
       yield change;
     }
   }
 
-  async #recordLock(key: Text, take: () => Promise<StoreLock | undefined>) {
+  async #recordLock(key: Text, acquire: () => Promise<StoreLock | undefined>) {
     let lock: StoreLock | undefined;
     const user = Buffer.concat([Buffer.from(LOCK_USER_PREFIX), Buffer.from(key)]);
     await this.#record(
       encodeRequest({ type: 'as', user, request: { type: 'status' } }),
       async () => {
-        lock = await take();
+        lock = await acquire();
         // Without a lock the call proves nothing.
         if (lock === undefined) return encodeReply({ type: 'denied' });
         return encodeReply({ type: 'status', revision: lock.token, keys: 0, expiring: 0 });
       },
     );
-    return lock && this.#recordBeliefs(key, lock);
+    return lock && this.#recordIsHeld(key, lock);
   }
 
-  #recordBeliefs(key: Text, lock: StoreLock): StoreLock {
+  #recordIsHeld(key: Text, lock: StoreLock): StoreLock {
     const watched = [{ type: 'unchanged', key, since: lock.token }] as const;
     const request = encodeRequest({ type: 'batch', watched, requests: [] });
     const get = (): boolean => {
       let holds = false;
-      // The call begins before the lock looks at its clock.
+      // The recorded call must start before the lock reads its clock.
       void this.#record(request, async () => {
         holds = Reflect.get(Object.getPrototypeOf(lock), 'isHeld', lock);
         return encodeReply({ type: 'batched', holds, replies: [] });

@@ -1,27 +1,26 @@
 /**
- * # What calls to registers mean
+ * # The call model of registers
  *
- * A register has a value, which is read, written, or compared with one value and set to another; a text can be
- * appended to. A key-value store is many registers, and each is a partition. Values are texts in EDN,
- * and states are their numbers.
+ * A register supports read, write, compare-and-set and, for strings, append. A key-value store is a set of registers,
+ * one per partition. Values are EDN strings, and states are their interned numbers.
  */
 import type { CallModel, PartitionedCall } from '../../../refinement/framework/linearizability.ts';
 import { ILLEGAL, NO_STATE } from '../../../refinement/framework/linearizing/machine.ts';
 import { type Bytes, toUtf8 } from '../../../spec/framework/bytes.ts';
 import { Interner } from '../../simulation/interner.ts';
-import { type AskedCall, readAsked } from './askedCall.ts';
+import { type CallRequest, decodeCallRequest } from './callRequest.ts';
 import { NIL } from './edn.ts';
 
 interface Operation {
-  readonly f: AskedCall['f'];
-  /** What is read, written, appended or expected. */
+  readonly f: CallRequest['f'];
+  /** The value read, written, appended or expected. */
   readonly value: number;
-  /** What a compare-and-set writes. */
+  /** The new value of a compare-and-set. */
   readonly next: number;
   readonly isAnswered: boolean;
 }
 
-/** The value at the beginning, and one that no call expects. */
+/** The initial value, and a value that no call expects. */
 const INITIAL = 0;
 const ANY = 1;
 
@@ -31,26 +30,26 @@ export class RegisterCalls implements CallModel {
   readonly others = [ANY];
   readonly #values = new Interner<string>();
   readonly #ops = new Interner<Operation>((operation) => Object.values(operation).join());
-  /** Whether there are calls whose effect depends on the value before. */
-  #appends = false;
-  /** The values that some compare-and-set expects, and those that it writes. */
-  readonly #expected = new Set<number>();
-  readonly #set = new Set<number>();
-  /** Whether to read nil is to read a value. */
-  readonly #hasNil: boolean;
+  /** The result of an append depends on the previous value. */
+  #hasAppends = false;
+  /** The expected and the new values of all compare-and-sets. */
+  readonly #casExpected = new Set<number>();
+  readonly #casWritten = new Set<number>();
+  readonly #isNilAValue: boolean;
 
-  /** A read that gives nil tells nothing, as for Jepsen, unless it is said that registers begin with nil. */
+  /** As in Jepsen, a read that returns nil carries no information, unless `initial` is explicitly nil. */
   constructor(initial?: string) {
-    this.#hasNil = initial === NIL;
+    this.#isNilAValue = initial === NIL;
     for (const value of [initial ?? NIL, 'some value']) this.#values.idOf(value);
   }
 
   read(request: Bytes, reply: Bytes | undefined): PartitionedCall | undefined {
-    const { f, key, values } = readAsked(request);
+    const { f, key, values } = decodeCallRequest(request);
     const read = reply === undefined || f !== 'read' ? undefined : toUtf8(reply);
-    if (f === 'read' && (read === undefined || (read === NIL && !this.#hasNil))) return undefined;
+    if (f === 'read' && (read === undefined || (read === NIL && !this.#isNilAValue)))
+      return undefined;
     const [value, next] = f === 'read' ? [read] : values;
-    if (f === 'append') this.#appends = true;
+    if (f === 'append') this.#hasAppends = true;
     const operation = {
       f,
       value: this.#values.idOf(value as string),
@@ -58,8 +57,8 @@ export class RegisterCalls implements CallModel {
       isAnswered: reply !== undefined,
     };
     if (f === 'cas') {
-      this.#expected.add(operation.value);
-      this.#set.add(operation.next);
+      this.#casExpected.add(operation.value);
+      this.#casWritten.add(operation.next);
     }
     return {
       partition: key === undefined ? 'the register' : `key ${key}`,
@@ -76,7 +75,7 @@ export class RegisterCalls implements CallModel {
         if (state === value) return next;
         return isAnswered ? ILLEGAL : state;
       case 'append':
-        return this.#values.idOf(joined(this.#values.at(state), this.#values.at(value)));
+        return this.#values.idOf(concatQuoted(this.#values.at(state), this.#values.at(value)));
       default:
         return value;
     }
@@ -89,8 +88,8 @@ export class RegisterCalls implements CallModel {
 
   enables(earlier: number, op: number): boolean {
     if (this.observes(earlier) || this.wants(op) === NO_STATE) return false;
-    const depends = this.#appends || this.#expected.size > 0;
-    return depends || this.#ops.at(earlier).value === this.wants(op);
+    const dependsOnState = this.#hasAppends || this.#casExpected.size > 0;
+    return dependsOnState || this.#ops.at(earlier).value === this.wants(op);
   }
 
   wants(op: number): number {
@@ -104,10 +103,10 @@ export class RegisterCalls implements CallModel {
     return f === 'append' ? NO_STATE : value;
   }
 
-  /** A text becomes one that begins with it, and what is expected may become what is set. */
+  /** An append extends a string, and a compare-and-set turns an expected value into a new one. */
   mayBecome(state: number, other: number): boolean {
-    if (this.#expected.has(state) && this.#set.has(other)) return true;
-    return this.#appends && isBeginning(this.#values.at(state), this.#values.at(other));
+    if (this.#casExpected.has(state) && this.#casWritten.has(other)) return true;
+    return this.#hasAppends && isQuotedPrefix(this.#values.at(state), this.#values.at(other));
   }
 
   forget(op: number): number {
@@ -136,7 +135,8 @@ export class RegisterCalls implements CallModel {
   }
 }
 
-/** Two texts in quotation marks as one. */
-const joined = (text: string, more: string): string => text.slice(0, -1) + more.slice(1);
+/** Concatenates two quoted strings. */
+const concatQuoted = (text: string, suffix: string): string => text.slice(0, -1) + suffix.slice(1);
 
-const isBeginning = (text: string, other: string): boolean => other.startsWith(text.slice(0, -1));
+const isQuotedPrefix = (text: string, other: string): boolean =>
+  other.startsWith(text.slice(0, -1));

@@ -12,7 +12,7 @@ const undecided = (...partitions: readonly string[]): HistoryReport => ({
   outcome: { verdict: 'undecided', partitions },
 });
 
-test('what is undecided is never said to be linearizable, but named, with what to do', () => {
+test('an undecided report names the partitions and suggests what to do', () => {
   const report = undecided('a', 'b\n');
   expect(verdictOf(report)).toBe('undecided');
   expect(describeReport(report)).toMatch(
@@ -25,7 +25,7 @@ test('what is undecided is never said to be linearizable, but named, with what t
   });
 });
 
-test('where much is undecided, not all of it is named to people', () => {
+test('the text report lists only the first ten undecided partitions', () => {
   const names = Array.from({ length: 30 }, (_, index) => `k${index}`);
   expect(describeReport(undecided(...names))).toMatch(/ "k9", and 20 more\n/);
 });

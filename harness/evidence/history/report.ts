@@ -1,12 +1,10 @@
-/**
- * # What came of checking histories, for people and for programs
- */
+/** # The result of a history check, as text and as JSON */
 import { plural, showCount } from '../../../impl/commandLine/counts.ts';
 import type { HistoryReport } from './checkHistories.ts';
 
 /**
- * The verdict in one word, from which the exit code follows. Without an answer there is nothing to
- * explain: such a history is vacuous.
+ * Returns the verdict that determines the exit code. A history without any reply has nothing to check, so it is
+ * vacuous.
  */
 export function verdictOf({
   outcome,
@@ -17,65 +15,67 @@ export function verdictOf({
   return calls > unanswered ? 'linearizable' : 'vacuous';
 }
 
-/** How many undecided partitions are named. */
-const NAMED = 10;
+const MAX_LISTED_PARTITIONS = 10;
 
-/** For people. */
+/** Formats the report as text. */
 export function describeReport(report: HistoryReport): string {
   const { outcome, service } = report;
   switch (outcome.verdict) {
     case 'refused':
       return [
-        `REFUSED: what clients of ${service} saw no single machine can have answered`,
+        `REFUSED: what clients of ${service} saw is not linearizable`,
         outcome.refusal.message,
         '  If other clients took part, or calls were made before, their histories are needed, too.',
-        figures(report),
+        formatStatistics(report),
       ].join('\n');
     case 'undecided': {
       const { partitions } = outcome;
-      const names = partitions.slice(0, NAMED).map((name) => JSON.stringify(name));
+      const names = partitions.slice(0, MAX_LISTED_PARTITIONS).map((name) => JSON.stringify(name));
       const more =
-        partitions.length > NAMED ? `, and ${showCount(partitions.length - NAMED)} more` : '';
+        partitions.length > MAX_LISTED_PARTITIONS
+          ? `, and ${showCount(partitions.length - MAX_LISTED_PARTITIONS)} more`
+          : '';
       return [
         `UNDECIDED: there are too many orders of the calls to ${names.join(', ')}${more}`,
         '  They may be linearizable or not; all else is. Record a shorter history, with fewer calls',
-        '  under way at once or on more keys, or with fewer sets of one value.',
-        ...(report.isLate ? ['  The time was up; --time gives more.'] : []),
-        figures(report),
+        '  running concurrently, with more keys, or with fewer writes of the same value.',
+        ...(report.isLate ? ['  The search timed out; raise the limit with --time.'] : []),
+        formatStatistics(report),
       ].join('\n');
     }
     default:
       return verdictOf(report) === 'vacuous'
-        ? `NOTHING CHECKED: no call was answered\n${figures(report)}`
-        : `LINEARIZABLE: what clients of ${service} saw is what one machine can have answered\n`
-            + figures(report);
+        ? `NOTHING CHECKED: no call was answered\n${formatStatistics(report)}`
+        : `LINEARIZABLE: what clients of ${service} saw is consistent with a single machine\n`
+            + formatStatistics(report);
   }
 }
 
-function figures(report: HistoryReport): string {
+function formatStatistics(report: HistoryReport): string {
   const { calls, unanswered, clients, partitions, files, nilReads = 0 } = report;
-  const parts = partitions > 1 ? `, on ${plural(partitions, 'key')}` : '';
-  const from = files.length > 1 ? `, from ${showCount(files.length)} files` : '';
-  const lost = unanswered === 0 ? '' : `; ${showCount(unanswered)} of them were not answered`;
-  const nothing =
+  const keysNote = partitions > 1 ? `, on ${plural(partitions, 'key')}` : '';
+  const filesNote = files.length > 1 ? `, from ${showCount(files.length)} files` : '';
+  const unansweredNote =
+    unanswered === 0 ? '' : `; ${showCount(unanswered)} of them were not answered`;
+  const nilNote =
     nilReads === 0
       ? ''
-      : `; ${plural(nilReads, 'read')} gave nil, which tells nothing without --initial nil`;
-  return `Checked ${plural(calls, 'call')} by ${plural(clients, 'client')}${parts}${from}${lost}${nothing}`;
+      : `; ${plural(nilReads, 'read')} returned nil, which is ignored without --initial nil`;
+  return `Checked ${plural(calls, 'call')} by ${plural(clients, 'client')}${keysNote}${filesNote}${unansweredNote}${nilNote}`;
 }
 
-/** For programs: one line of JSON. */
+/** Formats the report as one line of JSON. */
 export function reportJson(report: HistoryReport): string {
   const { outcome, record: _, ...rest } = report;
   return JSON.stringify({
     verdict: verdictOf(report),
     ...rest,
     ...(outcome.verdict === 'undecided' && { undecided: outcome.partitions }),
-    ...(outcome.verdict === 'refused' && { refusal: refusalJson(outcome.refusal) }),
+    ...(outcome.verdict === 'refused' && { refusal: violationJson(outcome.refusal) }),
   });
 }
 
-const refusalJson = ({
+const violationJson = ({
   boundary,
   clause,
   place,

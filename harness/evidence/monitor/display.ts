@@ -1,17 +1,17 @@
 /**
- * # How the monitor tells how far it is
+ * # The monitor's progress display
  *
- * On a terminal a few lines that are renewed; elsewhere a line every few seconds, or one of JSON.
+ * On a terminal it redraws a small table. Otherwise it prints a line of text or JSON every few seconds.
  */
 import { plural, showCount } from '../../../impl/commandLine/counts.ts';
 import { terminalLine } from '../../../impl/commandLine/terminalText.ts';
 import type { ServerProgress } from './liveCheck.ts';
 
-/** What was checked until some moment. */
-export interface Progress {
+/** The totals checked so far. */
+export interface MonitorProgress {
   readonly service: string | undefined;
   readonly steps: number;
-  /** Of late. */
+  /** The recent rate. */
   readonly stepsPerSecond: number;
   readonly servers: readonly ServerProgress[];
 }
@@ -22,54 +22,55 @@ interface Output {
   write(text: string): unknown;
 }
 
-/** Who is less behind than this is up to date. */
+/** A lag below this is shown as "up to date". */
 const UP_TO_DATE_MS = 1_000;
 
-/** Seconds between two words of progress. */
+/** Seconds between progress updates. */
 const TERMINAL_PERIOD = 0.5;
 const PLAIN_PERIOD = 5;
 
 export class Display {
-  /** Seconds between two words of progress. */
+  /** Seconds between progress updates. */
   readonly period: number;
   readonly #output: Output;
   readonly #json: boolean;
-  readonly #renews: boolean;
-  /** Lines on the terminal that will be replaced. */
+  readonly #redraws: boolean;
+  /** The number of terminal lines that the next update replaces. */
   #lines = 0;
 
   constructor(output: Output, json: boolean) {
     this.#output = output;
     this.#json = json;
-    this.#renews = !json && output.isTTY === true;
-    this.period = this.#renews ? TERMINAL_PERIOD : PLAIN_PERIOD;
+    this.#redraws = !json && output.isTTY === true;
+    this.period = this.#redraws ? TERMINAL_PERIOD : PLAIN_PERIOD;
   }
 
-  show(progress: Progress): void {
+  show(progress: MonitorProgress): void {
     if (this.#json) this.#print([JSON.stringify(progressJson(progress))]);
-    else if (!this.#renews)
-      this.#print([`${time()}  ${[summary(progress), ...remarks(progress)].join('; ')}`]);
+    else if (!this.#redraws)
+      this.#print([
+        `${timestamp()}  ${[formatSummary(progress), ...formatWarnings(progress)].join('; ')}`,
+      ]);
     else {
       this.clear();
       const width = (this.#output.columns ?? 80) - 1;
       const lines = [
-        `${progress.service ?? 'The monitor'}: ${summary(progress)}`,
-        ...table(progress),
+        `${progress.service ?? 'The monitor'}: ${formatSummary(progress)}`,
+        ...formatTable(progress),
       ];
       this.#print(lines.map((line) => terminalLine(line).slice(0, width)));
       this.#lines = lines.length;
     }
   }
 
-  /** Something has happened to a server. */
-  tell(server: string, what: string): void {
+  logEvent(server: string, event: string): void {
     this.clear();
     this.#print([
-      this.#json ? JSON.stringify({ server, event: what }) : `${time()}  ${server} ${what}`,
+      this.#json ? JSON.stringify({ server, event }) : `${timestamp()}  ${server} ${event}`,
     ]);
   }
 
-  /** Removes what would be renewed. */
+  /** Erases the last table from the terminal. */
   clear(): void {
     if (this.#lines > 0) this.#output.write(`\u001b[${this.#lines}A\u001b[J`);
     this.#lines = 0;
@@ -80,58 +81,60 @@ export class Display {
   }
 }
 
-const time = (): string => new Date().toTimeString().slice(0, 8);
+const timestamp = (): string => new Date().toTimeString().slice(0, 8);
 
-/** How many seconds the server that is furthest behind is so. */
-const behind = ({ servers }: Progress): number =>
+const maxLagSeconds = ({ servers }: MonitorProgress): number =>
   Math.max(0, ...servers.filter(isFollowed).map(({ behindMs }) => behindMs / 1_000));
 
-const isFollowed = ({ trouble, ended }: ServerProgress): boolean => trouble === undefined && !ended;
+const isFollowed = ({ trouble: problem, ended }: ServerProgress): boolean =>
+  problem === undefined && !ended;
 
-function summary(progress: Progress): string {
+function formatSummary(progress: MonitorProgress): string {
   const { steps, stepsPerSecond } = progress;
   if (steps === 0) return 'no step is recorded yet';
-  return `${plural(steps, 'step')} checked, all allowed; ${showCount(stepsPerSecond)} a second; ${lagOf(behind(progress))}`;
+  return `${plural(steps, 'step')} checked, all allowed; ${showCount(stepsPerSecond)} a second; ${formatLag(maxLagSeconds(progress))}`;
 }
 
-const lagOf = (seconds: number): string =>
+const formatLag = (seconds: number): string =>
   seconds * 1_000 < UP_TO_DATE_MS ? 'up to date' : `${showCount(seconds)} s behind`;
 
-const remarks = ({ servers }: Progress): readonly string[] =>
+const formatWarnings = ({ servers }: MonitorProgress): readonly string[] =>
   servers.flatMap((server) => {
-    const what = server.trouble ?? waiting(server);
-    return what === undefined ? [] : [`${server.name} ${what}`];
+    const warning = server.trouble ?? formatWait(server);
+    return warning === undefined ? [] : [`${server.name} ${warning}`];
   });
 
-/** Steps wait for others at any moment, but not for long. */
-const waiting = ({ waitsFor, behindMs }: ServerProgress): string | undefined =>
+/** Short waits for another trace are normal, so only long ones are shown. */
+const formatWait = ({ waitsFor, behindMs }: ServerProgress): string | undefined =>
   waitsFor === undefined || behindMs < UP_TO_DATE_MS
     ? undefined
     : `waits for the trace of ${waitsFor}`;
 
-function table({ servers }: Progress): readonly string[] {
+function formatTable({ servers }: MonitorProgress): readonly string[] {
   const rows = servers.map((server) => {
-    const { name, steps, behindMs, behindBytes = 0, ended, trouble } = server;
+    const { name, steps, behindMs, behindBytes = 0, ended, trouble: problem } = server;
     const isLate = behindMs >= UP_TO_DATE_MS && behindBytes > 0;
     const size = isLate ? ` (${showCount(behindBytes / 1024)} KiB)` : '';
-    const how = ended ? 'stopped' : (waiting(server) ?? `${lagOf(behindMs / 1_000)}${size}`);
-    return [name, plural(steps, 'step'), trouble ?? how];
+    const status = ended
+      ? 'stopped'
+      : (formatWait(server) ?? `${formatLag(behindMs / 1_000)}${size}`);
+    return [name, plural(steps, 'step'), problem ?? status];
   });
   const widths = [0, 1].map((column) => Math.max(...rows.map((row) => row[column]?.length ?? 0)));
   return rows.map(
-    ([name = '', steps = '', how]) =>
-      `  ${name.padEnd(widths[0] ?? 0)}  ${steps.padStart(widths[1] ?? 0)}  ${how}`,
+    ([name = '', steps = '', status]) =>
+      `  ${name.padEnd(widths[0] ?? 0)}  ${steps.padStart(widths[1] ?? 0)}  ${status}`,
   );
 }
 
-const progressJson = (progress: Progress) => ({
+const progressJson = (progress: MonitorProgress) => ({
   steps: progress.steps,
   stepsPerSecond: Math.round(progress.stepsPerSecond),
-  secondsBehind: seconds(behind(progress)),
+  secondsBehind: roundToTenths(maxLagSeconds(progress)),
   servers: progress.servers.map(({ behindMs, ...server }) => ({
     ...server,
-    secondsBehind: seconds(behindMs / 1_000),
+    secondsBehind: roundToTenths(behindMs / 1_000),
   })),
 });
 
-const seconds = (value: number): number => Math.round(value * 10) / 10;
+const roundToTenths = (value: number): number => Math.round(value * 10) / 10;

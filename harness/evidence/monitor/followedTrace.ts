@@ -1,8 +1,8 @@
 /**
- * # A trace that is followed while its server runs
+ * # Following the trace of a running server
  *
- * The server may not have started yet, and it may be killed and start again. The file may be lost. Then the
- * others are followed as far as their steps do not depend on this one.
+ * The server may not have started yet, and may be killed and restarted. If the file is lost, the other traces are still
+ * checked as far as their steps do not depend on this one.
  */
 import { closeSync, openSync, readSync, type Stats, statSync } from 'node:fs';
 import { UsageError } from '../../../impl/commandLine/usageError.ts';
@@ -17,13 +17,13 @@ import type { CheckedSource } from '../trace/checkTraces.ts';
 import { LineReader } from '../trace/lines.ts';
 import { type RecordedStep, TraceReader } from '../trace/reader.ts';
 
-/** How often it is asked whether a file is still there, in milliseconds. */
-const LOOK_EVERY_MS = 1_000;
+/** How often to check that the file still exists. */
+const POLL_INTERVAL_MS = 1_000;
 
-/** How much later a copy of a trace may come than others, in milliseconds. */
-const LATE_MS = 10_000;
+/** How far the copy of one trace may lag behind the others. */
+const MAX_COPY_DELAY_MS = 10_000;
 
-const CHANGES: Readonly<Record<Change, string>> = {
+const CHANGE_MESSAGES: Readonly<Record<FileChange, string>> = {
   deleted: 'its file was deleted or moved; what its server still writes there is read on',
   continued: 'its file was moved, and its server goes on in a new one',
   replaced: 'its file was replaced by another trace; start the monitor again',
@@ -32,32 +32,32 @@ const CHANGES: Readonly<Record<Change, string>> = {
 
 export class FollowedTrace implements CheckedSource {
   readonly path: string;
-  readonly lag = new Lag();
-  readonly #tell: (what: string) => void;
-  #lines: GrowingLines | undefined;
+  readonly lag = new LagEstimator();
+  readonly #onEvent: (event: string) => void;
+  #lines: TailReader | undefined;
   #reader: TraceReader | undefined;
-  /** Why it cannot be followed any more. */
-  #trouble: string | undefined;
-  #change: Change | undefined;
-  #lookedAt = 0;
-  /** When it had all been read last, with more steps than before. */
+  /** The reason why the trace can no longer be followed. */
+  #failure: string | undefined;
+  #change: FileChange | undefined;
+  #polledAt = 0;
+  /** The last time that the end of the file was reached after new steps. */
   #grewAt = 0;
-  #stepsThen = 0;
-  #isLast = false;
+  #stepsAtLastGrowth = 0;
+  #isFinal = false;
 
-  /** `tell` is told what happens to it. */
-  constructor(path: string, tell: (what: string) => void) {
+  /** `onEvent` receives a message for each event, such as a restart. */
+  constructor(path: string, onEvent: (event: string) => void) {
     this.path = path;
-    this.#tell = tell;
+    this.#onEvent = onEvent;
   }
 
-  /** Gives its reader as soon as there is a first line. Throws a {@link UsageError} if it is no trace. */
-  begin(): TraceReader | undefined {
+  /** Returns the reader once the header has been written. Throws a {@link UsageError} if the file is not a trace. */
+  tryOpen(): TraceReader | undefined {
     if (this.#reader !== undefined) return this.#reader;
     if (this.#lines === undefined) {
       const file = statSync(this.path, { throwIfNoEntry: false });
       if (file === undefined || file.isDirectory()) return undefined;
-      this.#lines = new GrowingLines(this.path);
+      this.#lines = new TailReader(this.path);
     }
     this.#reader = TraceReader.begin(this.#lines);
     return this.#reader;
@@ -83,8 +83,8 @@ export class FollowedTrace implements CheckedSource {
     return this.#reader?.early;
   }
 
-  get trouble(): string | undefined {
-    return this.#trouble ?? (this.#lines?.isClosed && this.#reader ? CLOSED : undefined);
+  get failure(): string | undefined {
+    return this.#failure ?? (this.#lines?.isClosed && this.#reader ? CLOSED : undefined);
   }
 
   get isPipe(): boolean {
@@ -92,31 +92,33 @@ export class FollowedTrace implements CheckedSource {
   }
 
   get isBehind(): boolean {
-    if (this.#trouble !== undefined || this.#reader === undefined) return true;
-    return !this.#isLast && (this.isPipe || this.#change === 'cut' || this.#change === 'continued');
+    if (this.#failure !== undefined || this.#reader === undefined) return true;
+    return (
+      !this.#isFinal && (this.isPipe || this.#change === 'cut' || this.#change === 'continued')
+    );
   }
 
   /**
-   * Whether it would have this by now, if the server had recorded it before that moment. A file may be a copy
-   * that comes late, and a pipe does not tell.
+   * True if every step recorded before `time` must have been read by now. A file may be a delayed copy, and a pipe's
+   * backlog is unknown.
    */
-  hasAllUntil(time: number): boolean {
-    return !this.isBehind && this.early === undefined && this.#grewAt > time + LATE_MS;
+  isCompleteUpTo(time: number): boolean {
+    return !this.isBehind && this.early === undefined && this.#grewAt > time + MAX_COPY_DELAY_MS;
   }
 
-  /** Nothing will be recorded any more. */
-  endsHere(): void {
-    this.#isLast = true;
+  /** Declares that no more steps will be recorded. */
+  markFinal(): void {
+    this.#isFinal = true;
   }
 
   next(): RecordedStep | undefined {
-    if (this.#trouble !== undefined || this.#reader === undefined) return undefined;
+    if (this.#failure !== undefined || this.#reader === undefined) return undefined;
     const { ended, early } = this.#reader;
     const step = this.#read(this.#reader);
-    if (step?.isRestart) this.#tell('has started again');
-    if (this.early !== early) this.#tell(`records no more steps: ${this.early}`);
-    else if (this.ended && !ended) this.#tell('was stopped in good order');
-    if (step === undefined) this.#look();
+    if (step?.isRestart) this.#onEvent('has started again');
+    if (this.early !== early) this.#onEvent(`records no more steps: ${this.early}`);
+    else if (this.ended && !ended) this.#onEvent('was stopped in good order');
+    if (step === undefined) this.#onEndOfData();
     return step;
   }
 
@@ -124,42 +126,43 @@ export class FollowedTrace implements CheckedSource {
     try {
       return reader.next();
     } catch (error) {
-      const isOther = this.#change === 'cut' || this.#lines?.change() === 'replaced';
-      if (!isOther && !(error instanceof UsageError)) throw error;
-      this.#lose(isOther ? CHANGES.replaced : (error as Error).message);
+      const isReplaced = this.#change === 'cut' || this.#lines?.detectChange() === 'replaced';
+      if (!isReplaced && !(error instanceof UsageError)) throw error;
+      this.#abandon(isReplaced ? CHANGE_MESSAGES.replaced : (error as Error).message);
       return undefined;
     }
   }
 
-  /** There is nothing more to read now. */
-  #look(): void {
+  /** Updates the lag, and polls for changes to the file. */
+  #onEndOfData(): void {
     const now = performance.now();
-    this.lag.readAll(now);
-    if (this.steps > this.#stepsThen) [this.#grewAt, this.#stepsThen] = [now, this.steps];
-    if (now - this.#lookedAt < LOOK_EVERY_MS) return;
-    this.#lookedAt = now;
-    const change = this.#lines?.change();
+    this.lag.markCaughtUp(now);
+    if (this.steps > this.#stepsAtLastGrowth)
+      [this.#grewAt, this.#stepsAtLastGrowth] = [now, this.steps];
+    if (now - this.#polledAt < POLL_INTERVAL_MS) return;
+    this.#polledAt = now;
+    const change = this.#lines?.detectChange();
     if (change === 'continued' && change === this.#change) {
-      // All of the file before has been read, for its server had stopped when the new one was there.
-      this.#lines?.goOn();
+      // The old file has been read completely, because its server stopped before the new one appeared.
+      this.#lines?.switchToNewFile();
       this.#change = undefined;
       return;
     }
     if (change === this.#change) return;
     this.#change = change;
-    if (change === 'replaced') this.#lose(CHANGES.replaced);
-    else if (change !== undefined) this.#tell(CHANGES[change]);
+    if (change === 'replaced') this.#abandon(CHANGE_MESSAGES.replaced);
+    else if (change !== undefined) this.#onEvent(CHANGE_MESSAGES[change]);
   }
 
-  /** Notes how much there is to read. */
+  /** Samples the number of unread bytes. */
   measure(): void {
     const { isPipe = true, size = 0, position = 0 } = this.#lines ?? {};
     if (!isPipe) this.lag.measure(performance.now(), size, position);
   }
 
-  #lose(why: string): void {
-    this.#trouble = why;
-    this.#tell(`cannot be followed any more: ${why}`);
+  #abandon(reason: string): void {
+    this.#failure = reason;
+    this.#onEvent(`cannot be followed any more: ${reason}`);
   }
 
   close(): void {
@@ -169,26 +172,25 @@ export class FollowedTrace implements CheckedSource {
 
 const CLOSED = 'its pipe is closed';
 
-/** What has become of a file while it was read. */
-export type Change = 'deleted' | 'continued' | 'replaced' | 'cut';
+/** A change to a file while it is being read. */
+export type FileChange = 'deleted' | 'continued' | 'replaced' | 'cut';
 
-/** How the file begins in which a server goes on whose trace was moved away. */
-const CONTINUED = Buffer.from(
+/** The start of the file that a server creates after its trace was moved away. */
+const CONTINUED_PREFIX = Buffer.from(
   JSON.stringify({ format: TRACE_FORMAT, version: CONTINUED_TRACE_VERSION }).slice(0, -1),
 );
 
 /**
- * The lines of a trace that is being written. They may come from a pipe, such as that of `ssh kv1 tail -c +1 -F
- * kv1.trace`. When a server starts again after it was killed, it cuts a torn line off its trace. `tail` then prints
- * the file again from its beginning, and so does a pipe that is connected anew. Lines that were given before are left
- * out.
+ * Reads the lines of a trace that is still being written, possibly through a pipe such as
+ * `ssh kv1 tail -c +1 -F kv1.trace`. When a killed server restarts, it truncates a torn line from its trace. `tail`
+ * then prints the file again from the start, as does a reconnected pipe. Such repeated lines are skipped.
  */
-export class GrowingLines extends LineReader {
-  #first: Buffer | undefined;
-  #given = 0;
-  /** Lines to come that were given before, and all such lines so far. */
-  #known = 0;
-  #repeated = 0;
+export class TailReader extends LineReader {
+  #firstLine: Buffer | undefined;
+  #linesReturned = 0;
+  /** The numbers of repeated lines still to skip, and skipped so far. */
+  #linesToSkip = 0;
+  #linesSkipped = 0;
   #file: Pick<Stats, 'dev' | 'ino'> | undefined;
 
   constructor(path: string) {
@@ -197,51 +199,53 @@ export class GrowingLines extends LineReader {
   }
 
   override get line(): number {
-    return super.line - this.#repeated;
+    return super.line - this.#linesSkipped;
   }
 
-  /** Whether it is read from a pipe, which does not tell how much is still to come. */
+  /** With a pipe, the amount of unread data is unknown. */
   get isPipe(): boolean {
     return !this.canGoBack;
   }
 
   override next(): Buffer | undefined {
     for (let line = super.next(); line !== undefined; line = super.next()) {
-      this.#first ??= Buffer.from(line);
-      const begins = this.isPipe && this.#given > 0 && endsWith(line, this.#first);
-      if (!begins && this.#known === 0) {
-        this.#given++;
+      this.#firstLine ??= Buffer.from(line);
+      const isReplayStart =
+        this.isPipe && this.#linesReturned > 0 && endsWith(line, this.#firstLine);
+      if (!isReplayStart && this.#linesToSkip === 0) {
+        this.#linesReturned++;
         return line;
       }
-      this.#known = (begins ? this.#given : this.#known) - 1;
-      this.#repeated++;
+      this.#linesToSkip = (isReplayStart ? this.#linesReturned : this.#linesToSkip) - 1;
+      this.#linesSkipped++;
     }
     return undefined;
   }
 
-  /** What has become of the file. A copy of the same trace that takes its place is read on. */
-  change(): Change | undefined {
+  /** Checks the file for changes. If a copy of the same trace has replaced it, reading continues in the copy. */
+  detectChange(): FileChange | undefined {
     if (this.isPipe) return undefined;
-    const now = statSync(this.path, { throwIfNoEntry: false });
-    if (now === undefined) return 'deleted';
-    const first = this.#first ?? Buffer.alloc(0);
-    if (!beginningOf(this.path, first.length).equals(first)) {
-      if (beginningOf(this.path, CONTINUED.length).equals(CONTINUED)) return 'continued';
-      return now.size < first.length ? 'cut' : 'replaced';
+    const stats = statSync(this.path, { throwIfNoEntry: false });
+    if (stats === undefined) return 'deleted';
+    const first = this.#firstLine ?? Buffer.alloc(0);
+    if (!readPrefix(this.path, first.length).equals(first)) {
+      if (readPrefix(this.path, CONTINUED_PREFIX.length).equals(CONTINUED_PREFIX))
+        return 'continued';
+      return stats.size < first.length ? 'cut' : 'replaced';
     }
-    if (now.size < this.position) return 'cut';
-    if (now.ino !== this.#file?.ino || now.dev !== this.#file.dev) {
+    if (stats.size < this.position) return 'cut';
+    if (stats.ino !== this.#file?.ino || stats.dev !== this.#file.dev) {
       this.reopen();
-      this.#file = now;
+      this.#file = stats;
     }
     return undefined;
   }
 
-  /** Goes on in the file that has the path now, from its beginning. */
-  goOn(): void {
+  /** Continues at the start of the file that is now at the path. */
+  switchToNewFile(): void {
     this.goBack(this.bytesRead);
     this.reopen();
-    this.#first = undefined;
+    this.#firstLine = undefined;
     this.#file = statSync(this.path, { throwIfNoEntry: false });
   }
 }
@@ -249,7 +253,7 @@ export class GrowingLines extends LineReader {
 const endsWith = (line: Buffer, end: Buffer): boolean =>
   line.length >= end.length && line.subarray(line.length - end.length).equals(end);
 
-function beginningOf(path: string, length: number): Buffer {
+function readPrefix(path: string, length: number): Buffer {
   const file = openSync(path, 'r');
   try {
     const bytes = Buffer.alloc(length);
@@ -259,40 +263,40 @@ function beginningOf(path: string, length: number): Buffer {
   }
 }
 
-/** The most sizes that are kept. */
-const MOST = 256;
+const MAX_SAMPLES = 256;
 
 /**
- * How far behind a reader is. A file does not say when each of its bytes was written. So its size is noted every now
- * and then: what has been read since was not written before.
+ * Estimates how far behind a reader is. A file has no timestamps for its bytes, so its size is sampled periodically:
+ * bytes beyond a sampled size were written after that sample.
  */
-export class Lag {
-  /** Bytes that have not been read, if that is known. */
+export class LagEstimator {
+  /** The number of unread bytes, if known. */
   bytes: number | undefined;
-  /** Sizes that have not been reached. */
-  #sizes: { readonly time: number; readonly size: number }[] = [];
-  /** When all that there was had been read, or written. */
-  #reached: number | undefined;
+  /** The sampled sizes that the reader has not reached yet. */
+  #samples: { readonly time: number; readonly size: number }[] = [];
+  /** Everything written before this time has been read. */
+  #caughtUpTo: number | undefined;
 
-  /** Of a file. */
+  /** Records the file's size and the reader's position. */
   measure(now: number, size: number, position: number): void {
-    this.#sizes.push({ time: now, size });
-    const next = this.#sizes.findIndex((noted) => noted.size > position);
-    const count = next < 0 ? this.#sizes.length : next;
-    this.#reached = this.#sizes[count - 1]?.time ?? this.#reached ?? now;
-    this.#sizes = this.#sizes.slice(count);
-    if (this.#sizes.length > MOST) this.#sizes = this.#sizes.filter((_, index) => index % 2 === 0);
+    this.#samples.push({ time: now, size });
+    const next = this.#samples.findIndex((sample) => sample.size > position);
+    const count = next < 0 ? this.#samples.length : next;
+    this.#caughtUpTo = this.#samples[count - 1]?.time ?? this.#caughtUpTo ?? now;
+    this.#samples = this.#samples.slice(count);
+    if (this.#samples.length > MAX_SAMPLES)
+      this.#samples = this.#samples.filter((_, index) => index % 2 === 0);
     this.bytes = Math.max(size - position, 0);
   }
 
-  /** There was nothing more to read. */
-  readAll(now: number): void {
-    this.#reached = now;
-    this.#sizes = [];
+  /** Records that the reader has reached the end. */
+  markCaughtUp(now: number): void {
+    this.#caughtUpTo = now;
+    this.#samples = [];
   }
 
-  /** How long ago the latest step that was read was recorded, at most; in milliseconds. */
+  /** Returns an upper bound on the age of the latest step read, in milliseconds. */
   at(now: number): number {
-    return this.#reached === undefined ? 0 : now - this.#reached;
+    return this.#caughtUpTo === undefined ? 0 : now - this.#caughtUpTo;
   }
 }

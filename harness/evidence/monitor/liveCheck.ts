@@ -110,7 +110,7 @@ export class LiveCheck {
       server.waiting = { steps: server.steps, since: now };
     // Those that wait for each other will not get anything.
     if (last === undefined) return true;
-    return this.#servers[last]?.trace?.hasAllUntil(server.waiting.since) ?? false;
+    return this.#servers[last]?.trace?.isCompleteUpTo(server.waiting.since) ?? false;
   }
 
   /** Whether nothing more can be checked: a step is refused, or all servers have ended or cannot be followed. */
@@ -126,7 +126,7 @@ export class LiveCheck {
   /** What came of it. Nothing more is checked after that. */
   end(): TraceReport | undefined {
     const allEnded = this.#servers.every(({ ended }) => ended);
-    for (const trace of allEnded ? this.#traces : []) trace.endsHere();
+    for (const trace of allEnded ? this.#traces : []) trace.markFinal();
     if (allEnded) this.#check?.end();
     else this.#check?.checkAll();
     return this.#check?.report();
@@ -152,7 +152,7 @@ export class LiveCheck {
         behindBytes: trace?.lag.bytes,
         behindMs: trace?.lag.at(now) ?? 0,
         waitsFor: last?.name !== name && last?.isBehind ? last.name : undefined,
-        trouble: trace === undefined ? 'has recorded nothing yet' : (trace.early ?? trace.trouble),
+        trouble: trace === undefined ? 'has recorded nothing yet' : (trace.early ?? trace.failure),
       };
     });
   }
@@ -162,7 +162,7 @@ export class LiveCheck {
     for (const path of this.#files()) {
       if (!this.#traces.some((trace) => trace.path === path)) this.#traces.push(this.#follow(path));
     }
-    const readers = this.#traces.flatMap((trace) => trace.begin() ?? []);
+    const readers = this.#traces.flatMap((trace) => trace.tryOpen() ?? []);
     for (const trace of this.#traces) trace.measure();
     const [first] = readers;
     if (first !== undefined && readers.length > this.#begun) this.#join(first, readers);
@@ -269,7 +269,7 @@ class Server implements CheckedSource {
 
   /** Whether it has ended, or cannot be followed any more. */
   get isOver(): boolean {
-    return this.ended || (this.early ?? this.trace?.trouble) !== undefined;
+    return this.ended || (this.early ?? this.trace?.failure) !== undefined;
   }
 
   next(): RecordedStep | undefined {

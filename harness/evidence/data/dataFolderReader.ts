@@ -1,7 +1,7 @@
 /**
  * # The data folder of a server
  *
- * Read as the server would read it at its next start, and left as it is.
+ * Reads the folder as the server would at its next start, without modifying it.
  */
 import { existsSync, readdirSync, statSync } from 'node:fs';
 import { dirname, join } from 'node:path';
@@ -11,9 +11,9 @@ import { isLocked } from '../../../impl/storage/folderLock.ts';
 import { type Manifest, readManifest } from '../../../impl/storage/manifest.ts';
 import { DiskError, NodeDisk } from '../../../impl/storage/nodeDisk.ts';
 import { openManifest, recoverHost, snapshotFile } from '../../../impl/storage/recovery.ts';
-import type { Contents, StoredHost, StoredService } from './storedService.ts';
+import type { StoredHost, StoredService, StoreSummary } from './storedService.ts';
 
-/** What can be told even while a server uses the folder. */
+/** Metadata that can be read even while a server uses the folder. */
 export interface FolderOutline {
   readonly folder: string;
   readonly service: string;
@@ -23,27 +23,27 @@ export interface FolderOutline {
   readonly isRunning: boolean;
   readonly files: number;
   readonly bytes: number;
-  /** When anything was written last. */
+  /** The time of the last write. */
   readonly written: string;
-  /** The latest whole state: the last batch before it, its size, and when it was completed. */
+  /** The latest snapshot: the last batch that it covers, its size, and when it was completed. */
   readonly state?: { readonly after: number; readonly bytes: number; readonly written: string };
 }
 
 export interface FolderReport extends FolderOutline {
   /** The number of the last batch. */
   readonly position: number;
-  /** How many batches and records came after the whole state. */
+  /** The numbers of batches and records after the snapshot. */
   readonly batches: number;
   readonly records: number;
-  /** What the service tells of it, if it is known, and which of that says how far it is. */
-  readonly contents?: Contents;
+  /** The service's summary of the data, if the service is known. `progress` names the entry that measures progress. */
+  readonly contents?: StoreSummary;
   readonly progress?: string;
 }
 
 export class DataFolderReader {
   readonly folder: string;
   readonly manifest: Manifest;
-  /** Whether a server uses the folder: then only its {@link outline} can be told. */
+  /** True if a server is using the folder. Only its {@link outline} can be read then. */
   readonly isRunning: boolean;
   readonly #disk: NodeDisk;
 
@@ -55,26 +55,25 @@ export class DataFolderReader {
   }
 
   /**
-   * Throws a {@link UsageError} if there is no store in the folder that this release can read, and a
-   * {@link DamagedStore} if its manifest is damaged or missing. `tell` is told if it takes long to see
-   * whether a server uses the folder.
+   * Throws a {@link UsageError} if the folder has no store that this release can read, and a {@link DamagedStore} if
+   * its manifest is damaged or missing. Calls `log` if checking for a running server takes long.
    */
-  static async open(folder: string, tell?: (line: string) => void): Promise<DataFolderReader> {
-    return readable(async () =>
-      DataFolderReader.read(folder, isFolder(folder) && (await isLocked(folder, tell))),
+  static async open(folder: string, log?: (line: string) => void): Promise<DataFolderReader> {
+    return withUsageErrors(async () =>
+      DataFolderReader.read(folder, isFolder(folder) && (await isLocked(folder, log))),
     );
   }
 
-  /** The same where it is known whether a server uses the folder. */
+  /** Like `open`, for callers that already know whether a server is using the folder. */
   static read(folder: string, isRunning: boolean): DataFolderReader {
     const disk = new NodeDisk(folder);
     const read = isRunning ? readManifest : openManifest;
     const manifest = isFolder(folder) ? read(disk) : undefined;
-    if (manifest === undefined) throw new UsageError(`${folder} ${whatIsWrongWith(folder)}`);
+    if (manifest === undefined) throw new UsageError(`${folder} ${explainMissingData(folder)}`);
     return new DataFolderReader(folder, disk, manifest, isRunning);
   }
 
-  /** The type that the service file has. */
+  /** The service type, as in the service file. */
   get serviceType(): string {
     return this.manifest.service.split(' ')[0] ?? '';
   }
@@ -91,7 +90,7 @@ export class DataFolderReader {
     const files = readdirSync(folder)
       .filter((name) => /^(?:log-\d|state|manifest)/.test(name))
       .flatMap((name) => statOf(name) ?? []);
-    const whole = state && statOf(snapshotFile(state.number));
+    const snapshotStat = state && statOf(snapshotFile(state.number));
     return {
       folder,
       service,
@@ -102,11 +101,11 @@ export class DataFolderReader {
       files: files.length,
       bytes: files.reduce((sum, { size }) => sum + size, 0),
       written: new Date(Math.max(...files.map(({ mtimeMs }) => mtimeMs))).toISOString(),
-      ...(whole && {
+      ...(snapshotStat && {
         state: {
           after: state?.after ?? 0,
-          bytes: whole.size,
-          written: whole.mtime.toISOString(),
+          bytes: snapshotStat.size,
+          written: snapshotStat.mtime.toISOString(),
         },
       }),
     };
@@ -114,13 +113,13 @@ export class DataFolderReader {
 
   /** Throws a {@link DamagedStore} if a checksum is wrong or anything is missing. */
   inspect(service?: StoredService): FolderReport {
-    let read = { last: 0, records: 0 };
+    let recovered = { last: 0, records: 0 };
     const recover = (host?: DurableHost): void => {
-      read = this.#recover(host);
+      recovered = this.#recover(host);
     };
     const contents = service?.describe({ ...this.stored(), recover });
     if (service === undefined) recover();
-    const { last: position, records } = read;
+    const { last: position, records } = recovered;
     const batches = position - (this.manifest.state?.after ?? 0);
     const { progress } = service ?? {};
     return {
@@ -140,13 +139,13 @@ export class DataFolderReader {
     return { ...common, ...(members && { members }) };
   }
 
-  /** Reads everything, and so sees every checksum; gives it to a host if there is one. */
+  /** Reads all data, which verifies every checksum, and replays it into `host` if given. */
   #recover(host?: DurableHost): { readonly last: number; readonly records: number } {
     let records = 0;
     const { last } = recoverHost(this.#disk, this.manifest, {
-      restore(pieces) {
-        if (host === undefined) for (const _ of pieces);
-        else host.restore(pieces);
+      restore(chunks) {
+        if (host === undefined) for (const _ of chunks);
+        else host.restore(chunks);
       },
       redo(record) {
         records++;
@@ -162,8 +161,8 @@ function isFolder(path: string): boolean {
   return statSync(path, { throwIfNoEntry: false })?.isDirectory() ?? false;
 }
 
-/** That this user may not read something is no fault of the program. */
-async function readable<T>(read: () => Promise<T>): Promise<T> {
+/** Converts disk and permission errors to usage errors: they are not bugs in this program. */
+async function withUsageErrors<T>(read: () => Promise<T>): Promise<T> {
   try {
     return await read();
   } catch (error) {
@@ -173,15 +172,15 @@ async function readable<T>(read: () => Promise<T>): Promise<T> {
   }
 }
 
-/** Why a path has no data, and where there is some. */
-function whatIsWrongWith(path: string): string {
+/** Explains why `path` is not a data folder, and suggests nearby ones. */
+function explainMissingData(path: string): string {
   if (!existsSync(path)) return 'does not exist; give what data= was given';
-  // Beside data folders there may be notes with the same ending, which `*.data` gives as well.
-  const [what, parent] = isFolder(path)
+  // The glob `*.data` may also match plain files next to the data folders.
+  const [problem, parent] = isFolder(path)
     ? ['has no data of a server', path]
     : ['is not a folder', dirname(path)];
-  const inside = readdirSync(parent)
+  const dataFolders = readdirSync(parent)
     .map((name) => join(parent, name))
     .filter((folder) => existsSync(join(folder, 'manifest')));
-  return `${what}; give ${inside.join(' ') || 'what data= was given'}`;
+  return `${problem}; give ${dataFolders.join(' ') || 'what data= was given'}`;
 }
