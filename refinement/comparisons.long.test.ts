@@ -3,7 +3,7 @@ import { expect, test } from 'vitest';
 import { arbitraryReplicas } from '../harness/services/rsl/arbitraryReplicas.ts';
 import { rslProtocolCampaign } from '../harness/services/rsl/campaign.ts';
 import { rslProtocol } from '../harness/services/rsl/hosts.ts';
-import { anyHosts } from '../harness/services/sht/anyHost.ts';
+import { arbitraryHosts } from '../harness/services/sht/arbitraryHosts.ts';
 import { shtHostCampaign } from '../harness/services/sht/campaign.ts';
 import { shtProtocol } from '../harness/services/sht/hosts.ts';
 import { Random } from '../harness/simulation/random.ts';
@@ -36,7 +36,7 @@ const HOSTS = [
   // A host only receives what was sent to itself.
   [
     'host of the hash table',
-    (random) => anyHosts(random.pick(SHT_CONFIGS), random),
+    (random) => arbitraryHosts(random.pick(SHT_CONFIGS), random),
     SHT_CONFIGS.map(shtProtocol),
     /^received\.(dst|msg\.dst)$/,
   ],

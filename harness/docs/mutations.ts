@@ -3,7 +3,7 @@ import type { PacketAction, Protocol } from '../../protocol/framework/action.ts'
 import { type Mutation, mutationsNamed } from '../search/campaign/mutation.ts';
 import { MUTATIONS as lock } from '../services/lock/mistakes.ts';
 import { MUTATIONS as rsl } from '../services/rsl/mistakes.ts';
-import { MISTAKES as sht } from '../services/sht/mistakes.ts';
+import { MUTATIONS as sht } from '../services/sht/mistakes.ts';
 import { type DocumentedService, isInvariantNumber } from './invariants.ts';
 
 export interface MutationSummary {

@@ -115,7 +115,9 @@ export default defineSystem({
   },
   invariants: {
     'each server has a prefix of what its predecessor has': ({ roles }) =>
-      histories(roles.server).every((history, i, all) => isPrefix(history, all[i - 1] ?? history)),
+      histories(roles.server).every((history, index, all) =>
+        isPrefix(history, all[index - 1] ?? history),
+      ),
   },
   eventually: {
     'all updates reach the tail': ({ roles }) => histories(roles.server).at(-1)?.length === UPDATES,

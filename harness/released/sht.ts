@@ -7,7 +7,11 @@ export * from '../services/sht/campaign.ts';
 export { shtProtocolCampaign as shtCampaign } from '../services/sht/campaign.ts';
 export type { ShtConfig as ShtShape } from '../services/sht/configuration.ts';
 export * from '../services/sht/configuration.ts';
-export { contentIn, forgedMessage as lie, type Scenery } from '../services/sht/forgedMessages.ts';
+export {
+  forgedMessage as lie,
+  randomContent,
+  type ShtForgeryContext,
+} from '../services/sht/forgedMessages.ts';
 export { impossible, showTable, shtProtocol as shtService, urgent } from '../services/sht/hosts.ts';
 
 export type Hope = string;

@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
 import type { ShtConfig } from '../../harness/services/sht/configuration.ts';
 import { shtProtocol } from '../../harness/services/sht/hosts.ts';
-import { MISTAKES, SAFE } from '../../harness/services/sht/mistakes.ts';
+import { MUTATIONS, SAFE_VARIANTS } from '../../harness/services/sht/mistakes.ts';
 import { SERVICES } from '../../harness/services/sht/testing/services.ts';
 import type { ProtocolChange } from '../../harness/simulation/protocolChanges.ts';
 import { violationsIn } from '../../harness/testing/shtScenes.ts';
@@ -65,14 +65,14 @@ function findsViolation(
   }
 }
 
-test.each(SAFE)('the ghost state follows a protocol that %s', (_, change) => {
+test.each(SAFE_VARIANTS)('the ghost state follows a protocol that %s', (_, change) => {
   for (const config of SERVICES) expect(findsViolation(config, change, 1)).toBe(false);
 });
 
 test('mutants are killed at the first step that violates an invariant', () => {
   // Try three hosts with extensions first: that kills the majority of mutants soonest.
   const services = new Set([SERVICES[2], ...SERVICES]);
-  const killed = MISTAKES.filter(
+  const killed = MUTATIONS.filter(
     ({ change, refusedBy }) =>
       refusedBy !== 'liveness'
       && [...services].some((config) => findsViolation(config, change, 1, STEPS)),

@@ -15,17 +15,17 @@ const configs = (options: Options) =>
     .map(({ config }) => config);
 
 describe('campaigns on the hash table', () => {
-  test('try configurations of every kind, each of which makes a service', () => {
-    const tried = configs({});
-    for (const config of tried) {
+  test('generate valid configurations of every kind', () => {
+    const generated = configs({});
+    for (const config of generated) {
       expect(shtProtocolCampaign.config.parse(config)).toEqual(config);
       expect(() => shtProtocolCampaign.behaviours(config)).not.toThrow();
     }
-    const parameters = tried.map((config) => config.parameters);
-    expect(new Set(tried.map(({ hosts }) => hosts))).toEqual(new Set([1, 2, 3, 4, 5, 7]));
-    for (const some of [
-      tried.filter(({ administrators }) => administrators),
-      tried.filter(({ keys }) => keys < 4),
+    const parameters = generated.map((config) => config.parameters);
+    expect(new Set(generated.map(({ hosts }) => hosts))).toEqual(new Set([1, 2, 3, 4, 5, 7]));
+    for (const subset of [
+      generated.filter(({ administrators }) => administrators),
+      generated.filter(({ keys }) => keys < 4),
       parameters.filter(({ compatible }) => compatible),
       parameters.filter(({ maxDelegationKeys }) => maxDelegationKeys === 1),
       parameters.filter(({ maxDelegationBytes }) => maxDelegationBytes < 10),
@@ -36,12 +36,12 @@ describe('campaigns on the hash table', () => {
       parameters.filter(({ maxSeqno }) => maxSeqno < 31),
       parameters.filter(({ maxDelegations }) => maxDelegations < 13),
     ]) {
-      expect(some.length).toBeGreaterThan(10);
-      expect(some.length).toBeLessThan(tried.length);
+      expect(subset.length).toBeGreaterThan(10);
+      expect(subset.length).toBeLessThan(generated.length);
     }
   });
 
-  test('try what people will run, as it is', () => {
+  test('include the unmodified presets', () => {
     const [any = [], compatible = []] = [{}, { compatible: true }].map((options) =>
       configs(options).map(({ parameters }) => parameters),
     );
@@ -53,13 +53,13 @@ describe('campaigns on the hash table', () => {
     expect(count(compatible, DEFAULT)).toBe(0);
   });
 
-  test('try what servers run by default', () => {
+  test('include the default parameters of servers', () => {
     const { parameters } = parseServerOptions([]);
-    const served = configs({}).filter((config) => equals(config.parameters, parameters));
-    expect(served.length).toBeGreaterThan(30);
+    const defaults = configs({}).filter((config) => equals(config.parameters, parameters));
+    expect(defaults.length).toBeGreaterThan(30);
   });
 
-  test('leave to chance only what is not fixed', () => {
+  test('randomise only what is not fixed', () => {
     const settings = {
       clients: 3,
       keys: 5,
@@ -107,11 +107,11 @@ describe('campaigns on the hash table', () => {
         },
       });
     }
-    // The original moves no more keys at a time, so nobody who wants that is given it.
+    // The original cannot move this many keys at a time, so compatible mode is never generated.
     for (const { parameters } of configs({ settings: { delegationKeys: 62 } })) {
       expect(parameters).toMatchObject({ maxDelegationKeys: 62, compatible: false });
     }
-    // Fewer peers leave room for fewer hosts only.
+    // A low peer limit also limits the number of hosts.
     for (const { hosts } of configs({ settings: { peers: 2 } })) expect(hosts).toBeLessThan(3);
   });
 
@@ -125,17 +125,17 @@ describe('campaigns on the hash table', () => {
       { compatible: true, settings: { delegationKeys: 62 } },
       'the original moves at most 61 keys at a time',
     ],
-  ])('object to %j', (options, reason) => {
+  ])('reject %j', (options, reason) => {
     expect(shtProtocolCampaign.objections(options).join('; ')).toContain(reason);
   });
 
-  test('object to nothing else, and remark on nothing', () => {
+  test('accept valid options without remarks', () => {
     expect(shtProtocolCampaign.objections({})).toEqual([]);
     expect(shtProtocolCampaign.objections({ hosts: 26, settings: { keys: 10_000 } })).toEqual([]);
     expect(shtProtocolCampaign.remarks({ hosts: 4 })).toEqual([]);
   });
 
-  test('know no settings of other services', () => {
+  test('reject the settings of other services', () => {
     const service = anyService(shtProtocolCampaign);
     expect(() => service.shapes({ settings: { window: 3 } })).toThrow(
       'sht has no setting "window"',

@@ -1,4 +1,4 @@
-/** # Campaigns on the hash table: which configurations are tried. */
+/** # Campaigns of the hash table: their settings and generated configurations */
 import fc from 'fast-check';
 import {
   COMPATIBLE,
@@ -31,8 +31,8 @@ import {
 import { namesOf } from '../../simulation/names.ts';
 import {
   MAX_CLIENTS,
-  MISTAKEN,
-  type Mistake,
+  MISCONFIGURABLE,
+  type Misconfiguration,
   type ShtConfig,
   shtConfig,
   shtHostConfig,
@@ -45,27 +45,27 @@ const SHT_SETTINGS = {
   keys: { takes: 'count', about: 'how many different keys they use (default: 2 to 150)' },
   administrators: {
     takes: 'nothing',
-    about: 'only an administrator may have keys moved',
-    otherwise: 'anybody may have keys moved, as in the original',
+    about: 'only an administrator may move keys',
+    otherwise: 'any client may move keys, as in the original',
   },
   ...settingsFor(PARAMETERS, {
-    maxValueBytes: 'bytes of a value, at most (default: a few)',
-    maxStoreBytes: 'bytes that a table may take, with 64 for each key',
-    maxDelegationKeys: 'keys that move at a time, at most (default: 1 to 1000)',
-    maxDelegationBytes: 'bytes of values that move at a time, at most, unless one has more',
-    maxDelegationsUnderWay: 'delegations under way to one host, at most',
-    maxOrders: 'orders that a host keeps in mind, at most',
-    maxRanges: 'ranges in a map, above which no more orders are taken',
-    maxUnacked: 'messages that a client may leave unacknowledged, at most',
-    maxUnackedBytes: 'bytes of values in these answers, at most',
-    maxPeers: 'with how many others a host converses, at most',
-    resendPeriod: 'after how long something unacknowledged is sent again',
-    maxResent: 'messages that are sent again to one peer at a time, at most',
+    maxValueBytes: 'maximum bytes in a value (default: a few)',
+    maxStoreBytes: 'maximum bytes in a table, counting 64 for each key',
+    maxDelegationKeys: 'maximum keys in a delegation (default: 1 to 1000)',
+    maxDelegationBytes: 'maximum bytes of values in a delegation, unless one value is larger',
+    maxDelegationsUnderWay: 'maximum delegations in flight to one host',
+    maxOrders: 'maximum shard commands that a host queues',
+    maxRanges: 'ranges in a map above which shard commands are rejected',
+    maxUnacked: 'maximum messages that a client may leave unacknowledged',
+    maxUnackedBytes: 'maximum bytes of values in those messages',
+    maxPeers: 'maximum peers for which a host keeps state',
+    resendPeriod: 'time after which an unacknowledged message is resent',
+    maxResent: 'maximum messages resent to one peer at a time',
   }),
   durable: {
     takes: 'nothing',
-    about: 'hosts persist their state and may restart after a crash',
-    otherwise: 'crashed hosts never restart',
+    about: 'hosts persist their state, and may restart after a crash',
+    otherwise: 'hosts that stop never restart',
   },
 } as const satisfies SettingDefinitions;
 
@@ -74,11 +74,11 @@ export type ShtSettings = SettingsOf<typeof SHT_SETTINGS>;
 const fixedIn = (options: CampaignOptions<ShtSettings>) =>
   fixedParameters<Parameters>(SHT_SETTINGS, options);
 
-/** Parameters at random; what is fixed is not drawn. */
+/** Generates random values for the parameters that are not fixed. */
 function parametersWith(fixed: Partial<Parameters>): fc.Arbitrary<Parameters> {
-  const drawn = fc.record({
+  const generated = fc.record({
     maxValueBytes: fc.constantFrom(0, 1, 6, 6, 20, COMPATIBLE.maxValueBytes),
-    // Room for no key, for one, for a few, and for all.
+    // Capacity for no key, one, a few, and all.
     maxStoreBytes: orElse(5, DEFAULT.maxStoreBytes, fc.constantFrom(1, 80, 80, 150, 300, 900)),
     maxDelegationKeys: fc.constantFrom(1, 1, 1, 2, 4, COMPATIBLE.maxDelegationKeys),
     maxDelegationBytes: fc.constantFrom(1, 6, 12, 20, DEFAULT.maxDelegationBytes),
@@ -87,7 +87,7 @@ function parametersWith(fixed: Partial<Parameters>): fc.Arbitrary<Parameters> {
     maxRanges: fc.constantFrom(2, 4, 8, DEFAULT.maxRanges, DEFAULT.maxRanges),
     maxUnacked: fc.constantFrom(1, 2, 4, COMPATIBLE.maxUnacked, COMPATIBLE.maxUnacked),
     maxUnackedBytes: orElse(2, COMPATIBLE.maxUnackedBytes, fc.constantFrom(1, 10)),
-    maxPeers: orElse(3, COMPATIBLE.maxPeers, fc.integer({ min: MAX_HOSTS_DRAWN, max: 12 })),
+    maxPeers: orElse(3, COMPATIBLE.maxPeers, fc.integer({ min: MAX_GENERATED_HOSTS, max: 12 })),
     resendPeriod: fc.constantFrom(20, 100, 100, 1_000),
     maxResent: fc.constantFrom(1, 2, COMPATIBLE.maxResent),
     maxSeqno: orElse(11, Number.MAX_SAFE_INTEGER, fc.integer({ min: 1, max: 30 })),
@@ -95,9 +95,8 @@ function parametersWith(fixed: Partial<Parameters>): fc.Arbitrary<Parameters> {
     compatible: fc.constantFrom(true, false, false),
     forgetsClients: fc.constant(true),
   });
-  const objectionsOf = (parameters: Parameters) =>
-    configurationErrors({ hosts: ['a'] }, parameters);
-  return arbitraryParameters(drawn, fixed, { COMPATIBLE, DEFAULT }, objectionsOf).map(
+  const validate = (parameters: Parameters) => configurationErrors({ hosts: ['a'] }, parameters);
+  return arbitraryParameters(generated, fixed, { COMPATIBLE, DEFAULT }, validate).map(
     (parameters) => ({
       ...parameters,
       forgetsClients: !parameters.compatible,
@@ -105,35 +104,34 @@ function parametersWith(fixed: Partial<Parameters>): fc.Arbitrary<Parameters> {
   );
 }
 
-/** What is different about the last host, mostly nothing; small enough for the original, too. */
-function mistakes(fixed: Partial<Parameters>): fc.Arbitrary<Mistake | undefined> {
-  if (['maxStoreBytes', ...Object.keys(MISTAKEN)].some((name) => name in fixed))
+/** Generates different limits for the last host, normally none. They are valid in compatible mode too. */
+function misconfigurations(fixed: Partial<Parameters>): fc.Arbitrary<Misconfiguration | undefined> {
+  if (['maxStoreBytes', ...Object.keys(MISCONFIGURABLE)].some((name) => name in fixed))
     return fc.constant(undefined);
   const limits = fc.record({
     maxValueBytes: fc.constantFrom(0, 1, 20),
     maxDelegationKeys: fc.constantFrom(1, 4, COMPATIBLE.maxDelegationKeys),
-    // With room for a key or two, it makes the others wait who hand keys on to it.
+    // With capacity for only a key or two, it stalls the hosts that delegate to it.
     maxStoreBytes: fc.constantFrom(80, 150, DEFAULT.maxStoreBytes),
   });
   return orElse(3, undefined, limits);
 }
 
-/** Mostly few, so that they often meet; and now and then so many that to move them takes long. */
+/** Mostly few keys, so that requests collide; occasionally enough to make moves slow. */
 const KEY_COUNTS = [2, 2, 3, 3, 6, 6, 12, 12, 24, 24, 150];
 
-/** The most hosts that are drawn. */
-const MAX_HOSTS_DRAWN = 7;
+const MAX_GENERATED_HOSTS = 7;
 const hostCounts = fc.oneof(
   weighted(1, 1),
   weighted(3, 2),
   weighted(5, 3),
   weighted(2, 4),
   weighted(2, 5),
-  weighted(1, MAX_HOSTS_DRAWN),
+  weighted(1, MAX_GENERATED_HOSTS),
 );
 
-const between = (name: string, value: number, most: number): readonly string[] =>
-  value >= 1 && value <= most ? [] : [`${name} must be from 1 to ${most}, not ${value}`];
+const checkRange = (name: string, value: number, max: number): readonly string[] =>
+  value >= 1 && value <= max ? [] : [`${name} must be from 1 to ${max}, not ${value}`];
 
 export const shtProtocolCampaign: CampaignService<ShtConfig, ShtSettings> = {
   name: 'sht',
@@ -147,8 +145,8 @@ export const shtProtocolCampaign: CampaignService<ShtConfig, ShtSettings> = {
     const hosts = namesOf(options.hosts ?? 1);
     return [
       ...configurationErrors({ hosts }, { ...preset, ...fixed }),
-      ...between('clients', clients, MAX_CLIENTS),
-      ...between('keys', keys, MAX_KEYS),
+      ...checkRange('clients', clients, MAX_CLIENTS),
+      ...checkRange('keys', keys, MAX_KEYS),
     ];
   },
   remarks: () => [],
@@ -158,25 +156,26 @@ export const shtProtocolCampaign: CampaignService<ShtConfig, ShtSettings> = {
     const { hosts, steps = DEFAULT_STEPS, settings = {} } = options;
     const { clients, keys, administrators, durable } = settings;
     const fixed = fixedIn(options);
-    const drawn = fc.record({
+    const generated = fc.record({
       hosts: hosts === undefined ? hostCounts : fc.constant(hosts),
       clients: clients === undefined ? fc.constantFrom(1, 2, 4, 6) : fc.constant(clients),
       keys: keys === undefined ? fc.constantFrom(...KEY_COUNTS) : fc.constant(keys),
       administrators: administrators === undefined ? fc.boolean() : fc.constant(administrators),
       parameters: parametersWith(fixed),
-      lastHost: mistakes(fixed),
+      lastHost: misconfigurations(fixed),
       durable: durable === undefined ? fc.boolean() : fc.constant(durable),
     });
-    const config = drawn.map((config) => {
+    const config = generated.map((config) => {
       const { maxPeers } = config.parameters;
-      // There is always room for all hosts, unless options fix it.
-      const room = fixed.maxPeers ?? Math.max(maxPeers, config.hosts);
-      const most = fixed.maxPeers === undefined ? config.hosts : Math.min(config.hosts, room);
-      const parameters = { ...config.parameters, maxPeers: room };
-      const { lastHost, durable, ...others } = { ...config, hosts: most, parameters };
+      // `maxPeers` must cover all hosts: raise it, or use fewer hosts if an option fixes it.
+      const peerLimit = fixed.maxPeers ?? Math.max(maxPeers, config.hosts);
+      const hostCount =
+        fixed.maxPeers === undefined ? config.hosts : Math.min(config.hosts, peerLimit);
+      const parameters = { ...config.parameters, maxPeers: peerLimit };
+      const { lastHost, durable, ...rest } = { ...config, hosts: hostCount, parameters };
       return {
-        ...others,
-        ...(lastHost !== undefined && most > 1 && { lastHost }),
+        ...rest,
+        ...(lastHost !== undefined && hostCount > 1 && { lastHost }),
         ...(durable && { durable }),
       };
     });
@@ -190,7 +189,7 @@ export const shtProtocolCampaign: CampaignService<ShtConfig, ShtSettings> = {
 /** One in this many behaviours with client libraries has hosts that often forget clients. */
 const FORGETTING_EVERY = 4;
 
-/** Hosts with room for one participant besides all hosts. Decides by other digits of the seed. */
+/** Limits peers to all hosts and one client. Uses other digits of the seed than `withClientLibrary`. */
 const withForgetting =
   (options: CampaignOptions<ShtSettings>) =>
   ({ config, plan }: TestCase<ShtConfig>): TestCase<ShtConfig> => {
@@ -201,24 +200,24 @@ const withForgetting =
     return { config: { ...config, parameters }, plan };
   };
 
-/** One in this many behaviours has answers in parts. Their steps are slow, so there are few. */
+/** One in this many behaviours has answers that span several messages. Their steps are slow, so they are short. */
 const LONG_VALUES_EVERY = 32;
 const LONG_VALUES_STEPS = 20;
 
-/** Decides by the seed, and only where no option says otherwise. */
+/** Selects test cases by their seed, and only if no option fixes the configuration. */
 const withLongValues =
   (options: CampaignOptions<ShtSettings>) =>
   ({ config, plan }: TestCase<ShtConfig>): TestCase<ShtConfig> => {
     if (!fixesNothing(options) || (plan.seed >>> 0) % LONG_VALUES_EVERY !== 1)
       return { config, plan };
-    const few = { hosts: 1, clients: 1, keys: 2 };
+    const small = { hosts: 1, clients: 1, keys: 2 };
     return {
-      config: { ...few, administrators: true, parameters: DEFAULT, longValues: true },
+      config: { ...small, administrators: true, parameters: DEFAULT, longValues: true },
       plan: { ...plan, steps: Math.min(plan.steps, LONG_VALUES_STEPS) },
     };
   };
 
-/** Running hosts, in the same configurations; some clients use the client library. */
+/** Implementation hosts, in the same configurations. Some clients use the client library. */
 export const shtHostCampaign: CampaignService<ShtConfig, ShtSettings> = {
   ...shtProtocolCampaign,
   level: 'impl',

@@ -1,8 +1,8 @@
 /**
- * # The clauses of the hosts' guards that never refuse anything
+ * # Guard clauses that are exempt from coverage
  *
- * A campaign counts how often each clause refuses an action: for all that the campaign knows, one that
- * never does may as well not be there. These cannot, which a test compares with what happens.
+ * A campaign counts how often each clause disables an action, because a clause that never does is untested. The clauses
+ * below can never be false, which a test confirms against actual runs.
  */
 import {
   clausesOfGuards,
@@ -10,31 +10,36 @@ import {
   falsifiableClauses,
 } from '../../simulation/guardClauses.ts';
 import type { Clauses } from '../../simulation/service.ts';
-import { forgets, isEndless, leastStoreBytes, type ShtConfig } from './configuration.ts';
+import {
+  forgetsClients,
+  hasUnboundedCounters,
+  minStoreBytes,
+  type ShtConfig,
+} from './configuration.ts';
 
 export const CLAUSES = clausesOfGuards(new URL('../../../protocol/sht/', import.meta.url));
 
-/** No behaviour writes as many bytes. */
+/** No behaviour writes this many bytes. */
 const MANY_BYTES = 2_000;
 
 const isCompatible = ({ parameters }: ShtConfig): boolean => parameters.compatible;
-const isAlone = ({ hosts }: ShtConfig): boolean => hosts === 1;
+const isSingleHost = ({ hosts }: ShtConfig): boolean => hosts === 1;
 
 export const EXEMPT: readonly Exemption<ShtConfig>[] = [
   {
     clause: 'the message is of the type that the action takes',
-    because: 'no action is asked about messages of other types',
+    because: 'an action is never evaluated for messages of other types',
   },
-  { clause: 'the mode is not compatible', because: 'there is no such action then' },
+  { clause: 'the mode is not compatible', because: 'the action does not exist in compatible mode' },
   {
     clause: 'the acknowledged message was sent',
-    because: 'the original takes every acknowledgement',
+    because: 'the original accepts every acknowledgement',
     where: isCompatible,
   },
   {
     clause: 'its sender is known, or there is room for a new one',
-    because: 'a host makes room by forgetting clients',
-    where: forgets,
+    because: 'a host frees capacity by forgetting clients',
+    where: forgetsClients,
   },
   ...[
     'its sender cannot have been forgotten',
@@ -43,28 +48,28 @@ export const EXEMPT: readonly Exemption<ShtConfig>[] = [
   ].map((clause) => ({
     clause,
     because: 'no client is forgotten',
-    where: (shape: ShtConfig) => !forgets(shape),
+    where: (config: ShtConfig) => !forgetsClients(config),
   })),
   {
     clause: 'it is no request for numbers',
-    because: 'the original does not know how',
+    because: 'the original has no such request',
     where: isCompatible,
   },
   {
     clause: 'a sequence number is left for the reply',
-    because: 'no behaviour comes to the last number',
+    because: 'no behaviour exhausts the sequence numbers',
     where: ({ parameters }) => parameters.maxSeqno === Number.MAX_SAFE_INTEGER,
   },
   {
     clause: 'the number of delegations is within the limit',
-    because: 'no host takes part in so many',
+    because: 'no host reaches the limit',
     where: ({ parameters }) => parameters.maxDelegations === Number.MAX_SAFE_INTEGER,
   },
   {
     clause: 'the number of delegations is within the limit',
     action: 'delegate',
-    because: 'an order is taken only where a delegation may follow, and the others under way count',
-    where: (shape) => isEndless(shape) || isAlone(shape),
+    because: 'a command is accepted only if a delegation may follow, counting those in flight',
+    where: (config) => hasUnboundedCounters(config) || isSingleHost(config),
   },
   {
     clause: 'the value is not too long',
@@ -75,39 +80,39 @@ export const EXEMPT: readonly Exemption<ShtConfig>[] = [
   {
     clause: 'there is room for the value',
     because: 'no behaviour fills the store',
-    where: (shape) => leastStoreBytes(shape) > MANY_BYTES,
+    where: (config) => minStoreBytes(config) > MANY_BYTES,
   },
   {
     clause: 'the value is not too long',
     action: 'redirect',
-    because: 'a host alone has all keys',
-    where: isAlone,
+    because: 'a single host owns all keys',
+    where: isSingleHost,
   },
   {
     clause: 'a sequence number is left for the reply',
     action: 'redirect',
-    because: 'a host alone has all keys',
-    where: isAlone,
+    because: 'a single host owns all keys',
+    where: isSingleHost,
   },
   {
     clause: 'this host owns the key',
-    because: 'a host alone has all keys',
-    where: isAlone,
+    because: 'a single host owns all keys',
+    where: isSingleHost,
   },
   {
     clause: 'the recipient of an order has room',
-    because: 'a host alone takes no order',
-    where: isAlone,
+    because: 'a single host accepts no shard command',
+    where: isSingleHost,
   },
   {
     clause: 'a resend period has passed',
-    because: 'a host alone waits for no other',
-    where: isAlone,
+    because: 'a single host has no other host to resend to',
+    where: isSingleHost,
   },
 ];
 
-/** What the original does not do at all. */
-const NEW: readonly string[] = [
+/** Actions that the original does not have. */
+const EXTENSION_ACTIONS: readonly string[] = [
   'tellBeginning',
   'tellNumbers',
   'delegate',
@@ -117,8 +122,9 @@ const NEW: readonly string[] = [
   'serve',
 ];
 
-/** The clauses that may refuse something in a configuration. */
+/** The clauses that can disable an action in a configuration. */
 export const clausesFor = (config: ShtConfig): Clauses => ({
   ...falsifiableClauses(CLAUSES, EXEMPT, config),
-  ...(config.parameters.compatible && Object.fromEntries(NEW.map((action) => [action, []]))),
+  ...(config.parameters.compatible
+    && Object.fromEntries(EXTENSION_ACTIONS.map((action) => [action, []]))),
 });

@@ -8,64 +8,64 @@ import { HEX_STRANGERS, hexClientName, hexHostNames, namesOf } from '../../simul
 import { STRANGERS } from '../../simulation/strangers.ts';
 import { MAX_KEYS } from './keys.ts';
 
-/** More hosts than there are letters to name them would be no service of this harness. */
+/** Hosts are named by single letters. */
 export const MAX_HOSTS = 26;
 export const MAX_CLIENTS = 90;
 
-/** What an operator may have given one host differently from the rest. */
-export const MISTAKEN = { maxValueBytes: true, maxDelegationKeys: true } as const;
-const mistake = shtParameters
-  .pick(MISTAKEN)
+/** Parameters that an operator may have set differently on one host. */
+export const MISCONFIGURABLE = { maxValueBytes: true, maxDelegationKeys: true } as const;
+const misconfiguration = shtParameters
+  .pick(MISCONFIGURABLE)
   .extend({ maxStoreBytes: z.int().min(1).exactOptional() });
-export type Mistake = Readonly<z.infer<typeof mistake>>;
+export type Misconfiguration = Readonly<z.infer<typeof misconfiguration>>;
 
 export const shtConfig = z.strictObject({
   hosts: z.int().min(1).max(MAX_HOSTS),
-  /** How many clients use the table, besides those who have keys moved. */
+  /** The number of clients that read and write, excluding those that move keys. */
   clients: z.int().min(1).max(MAX_CLIENTS),
   /** How many different keys they use. */
   keys: z.int().min(1).max(MAX_KEYS),
-  /** Whether only an administrator may have keys moved. */
+  /** Whether only an administrator may move keys. */
   administrators: z.boolean(),
   parameters: shtParameters,
-  /** With what the last host was started instead, by mistake. */
-  lastHost: mistake.optional(),
-  /** Whether hosts write down what must survive a crash, and may start again. */
+  /** Parameters that are misconfigured on the last host. */
+  lastHost: misconfiguration.optional(),
+  /** Whether hosts persist their state, and may restart after a crash. */
   durable: z.boolean().optional(),
 });
 
-/** Hosts that run may have clients that use the client library; otherwise they are simulated. */
+/** With implementation hosts, clients may use the real client library instead of being simulated. */
 export const shtHostConfig = shtConfig.extend({
   clientLibrary: librarySettings.optional(),
-  /** Whether values are so long that the answers to one ask do not fit into one message. */
+  /** Whether values are so long that the answers to one batch do not fit into one message. */
   longValues: z.boolean().optional(),
 });
 
 export type ShtConfig = Readonly<z.infer<typeof shtHostConfig>>;
 
 /** The names of all participants. */
-export interface Names {
+export interface ShtNames {
   readonly hosts: readonly EndPoint[];
-  /** The client at a place, counting from 1. */
-  readonly client: (place: number) => EndPoint;
-  /** Who has keys moved: an administrator, where there are any. */
+  /** The name of a client, numbered from 1. */
+  readonly client: (number: number) => EndPoint;
+  /** The client that moves keys. It is the administrator, if the configuration has one. */
   readonly administrator: EndPoint;
   readonly strangers: readonly EndPoint[];
-  /** Who comes when the network works again, and has never been there before. */
+  /** A new client that first appears after the network has healed. */
   readonly newcomer: EndPoint;
-  /** By other names for hosts, who is meant. */
+  /** Maps each alias to its host. */
   readonly aliases: ReadonlyMap<EndPoint, EndPoint>;
 }
 
-const aliasesOf = (hosts: readonly EndPoint[], mark: string): ReadonlyMap<EndPoint, EndPoint> =>
-  new Map(hosts.map((host) => [`${mark}${host}`, host]));
+const aliasesOf = (hosts: readonly EndPoint[], prefix: string): ReadonlyMap<EndPoint, EndPoint> =>
+  new Map(hosts.map((host) => [`${prefix}${host}`, host]));
 
-/** Names in messages. */
-export function namesInMessages({ hosts: count }: ShtConfig): Names {
+/** Names for the protocol level. */
+export function readableNames({ hosts: count }: ShtConfig): ShtNames {
   const hosts = namesOf(count);
   return {
     hosts,
-    client: (place) => `client${place}`,
+    client: (number) => `client${number}`,
     administrator: 'admin1',
     strangers: STRANGERS,
     newcomer: 'newcomer',
@@ -73,8 +73,8 @@ export function namesInMessages({ hosts: count }: ShtConfig): Names {
   };
 }
 
-/** The same where names are bytes. */
-export function namesInBytes({ hosts: count }: ShtConfig): Names {
+/** Names for the implementation level, where endpoints are bytes in hexadecimal. */
+export function hexNames({ hosts: count }: ShtConfig): ShtNames {
   const hosts = hexHostNames(count);
   return {
     hosts,
@@ -86,8 +86,8 @@ export function namesInBytes({ hosts: count }: ShtConfig): Names {
   };
 }
 
-/** What those are whom a behaviour names and who are neither hosts nor clients. */
-export const rolesIn = ({ administrator, aliases }: Names): ReadonlyMap<EndPoint, string> =>
+/** Describes the names in a behaviour that belong to neither hosts nor clients. */
+export const rolesIn = ({ administrator, aliases }: ShtNames): ReadonlyMap<EndPoint, string> =>
   new Map([
     [administrator, 'administrator'],
     ...[...aliases].map(([alias, host]) => [alias, `another name of ${host}`] as const),
@@ -95,7 +95,7 @@ export const rolesIn = ({ administrator, aliases }: Names): ReadonlyMap<EndPoint
 
 export const configurationOf = (
   { administrators, lastHost, durable }: ShtConfig,
-  { hosts, administrator, aliases }: Names,
+  { hosts, administrator, aliases }: ShtNames,
 ): ShtConfiguration => ({
   hosts,
   ...(administrators && { administrators: [administrator] }),
@@ -104,29 +104,29 @@ export const configurationOf = (
   ...(durable && { durable }),
 });
 
-/** The least room that a host has for its table, in bytes. */
-export const leastStoreBytes = ({ parameters, lastHost }: ShtConfig): number =>
+/** The smallest table capacity of any host. */
+export const minStoreBytes = ({ parameters, lastHost }: ShtConfig): number =>
   Math.min(parameters.maxStoreBytes, lastHost?.maxStoreBytes ?? Number.POSITIVE_INFINITY);
 
 /** Whether no behaviour fills the table of a host. */
 export const isNeverFull = (config: ShtConfig): boolean =>
-  leastStoreBytes(config) >= COMPATIBLE.maxStoreBytes;
+  minStoreBytes(config) >= COMPATIBLE.maxStoreBytes;
 
-/** Whether hosts never run out of numbers for messages, or of delegations. */
-export const isEndless = ({ parameters }: ShtConfig): boolean =>
+/** Whether hosts never run out of sequence numbers or delegations. */
+export const hasUnboundedCounters = ({ parameters }: ShtConfig): boolean =>
   parameters.maxSeqno === Number.MAX_SAFE_INTEGER
   && parameters.maxDelegations === Number.MAX_SAFE_INTEGER;
 
-/** Whether hosts have room for all participants that ever send them messages. */
-export const isRoomy = ({ parameters, hosts, clients }: ShtConfig): boolean =>
-  parameters.maxPeers >= hosts + clients + OTHERS;
+/** Whether `maxPeers` covers every participant that may send to a host. */
+export const fitsAllPeers = ({ parameters, hosts, clients }: ShtConfig): boolean =>
+  parameters.maxPeers >= hosts + clients + OTHER_PARTICIPANTS;
 
-/** Whether hosts forget clients when they have no room for another. */
-export const forgets = (config: ShtConfig): boolean =>
-  !isRoomy(config)
+/** Whether hosts forget clients to admit new ones. */
+export const forgetsClients = (config: ShtConfig): boolean =>
+  !fitsAllPeers(config)
   && !config.parameters.compatible
   && config.parameters.forgetsClients
   && config.parameters.maxSeqno === Number.MAX_SAFE_INTEGER;
 
 /** An administrator, two strangers and a newcomer. */
-const OTHERS = 4;
+const OTHER_PARTICIPANTS = 4;

@@ -9,7 +9,7 @@ import { TestService } from '../../testing/testService.ts';
 
 const directory = perTestFolder();
 
-/** The memory that servers have, all together, in MiB. */
+/** The total resident memory of the servers. */
 const residentMiB = (hosts: readonly ServerProcess[]): number =>
   hosts.reduce((sum, { pid }) => {
     const kilobytes = /^VmRSS:\s+(\d+)/m.exec(readFileSync(`/proc/${pid}/status`, 'utf8'))?.[1];
@@ -17,12 +17,12 @@ const residentMiB = (hosts: readonly ServerProcess[]): number =>
   }, 0);
 
 const MODES = [
-  ['as they are', []],
-  ['doing only what the original does', ['compatible=true']],
+  ['in default mode', []],
+  ['in compatible mode', ['compatible=true']],
 ] as const;
 
 describe.each(MODES)('hosts over TLS, %s', (_, options) => {
-  test('serve everyone in turn while some flood, who acknowledge or do not', async () => {
+  test('serve clients fairly during floods with and without acknowledgements', async () => {
     const service = await TestService.create('IronSHT', directory, { count: 1 });
     const hosts = await service.startAll(options);
     const honest = await ShtClient.connect(service.serviceFile);
@@ -32,28 +32,30 @@ describe.each(MODES)('hosts over TLS, %s', (_, options) => {
       new Flooder(service.serviceFile, { value: 1000, table: { acknowledges, keys: 100 } });
     const silent = flood(false);
     const flooder = flood(true);
-    // It is warm, and so is the host.
+    // Warm up the flooder and the host.
     const { calls: answered } = await flooder.until(({ calls }) => calls >= 5_000);
     const before = residentMiB(hosts);
-    let most = before;
+    let peak = before;
     const CALLS = 100;
     for (let call = 0; call < CALLS; call++) {
       if (call % 2 === 0) await honest.set(7_777n, value);
       else expect(await honest.get(7_777n)).toEqual(new Uint8Array(value));
-      most = Math.max(most, residentMiB(hosts));
+      peak = Math.max(peak, residentMiB(hosts));
     }
-    // Whoever asks waits for what the others may have waiting, and not for all that they have sent.
+    // A request waits only behind the others' bounded queues, not behind everything that they have sent.
     const { calls = 0 } = flooder.progress ?? {};
     expect((calls - answered) / CALLS).toBeLessThan(1_500);
-    expect(most - before).toBeLessThan(250);
-    // Who acknowledges nothing is answered no more, but what it says is still heard.
-    const { sent: taken } = await silent.until((said) => said.calls >= 1_024 && said.sent > 10_000);
-    await silent.until((said) => said.sent > taken + 10_000);
+    expect(peak - before).toBeLessThan(250);
+    // A client that never acknowledges gets no more answers, but its messages are still read.
+    const { sent: taken } = await silent.until(
+      (progress) => progress.calls >= 1_024 && progress.sent > 10_000,
+    );
+    await silent.until((progress) => progress.sent > taken + 10_000);
     expect((await silent.stop()).calls).toBe(1_024);
     await flooder.stop();
     honest.close();
-    const ended = await Promise.all(hosts.map((host) => host.stop()));
-    expect(ended.map(({ code, stderr }) => [code, stderr])).toEqual([[0, '']]);
-    expect(sumOfCounter(ended, 'notListening')).toBeGreaterThan(0);
+    const exits = await Promise.all(hosts.map((host) => host.stop()));
+    expect(exits.map(({ code, stderr }) => [code, stderr])).toEqual([[0, '']]);
+    expect(sumOfCounter(exits, 'notListening')).toBeGreaterThan(0);
   });
 });

@@ -8,7 +8,7 @@ import { lastSent } from '../../../protocol/sht/singleDelivery.ts';
 import { type Ghost, rowsOf, servedIn } from '../../../refinement/sht/ghost.ts';
 import type { EndPoint, Packet } from '../../../spec/framework/environment.ts';
 import type { GoalPredicates, GoalStep, StepGoals } from '../../search/campaign/goals.ts';
-import { forgets, leastStoreBytes, type ShtConfig } from './configuration.ts';
+import { forgetsClients, minStoreBytes, type ShtConfig } from './configuration.ts';
 
 type Step = GoalStep<Host, Message>;
 type ShtGoals = StepGoals<Host, Message, Ghost>;
@@ -19,117 +19,119 @@ const MANY = 100;
 /** No behaviour has longer values. */
 const LONG_BYTES = 2_000;
 
-/** The goals of a configuration; `declines` is whether hosts may refuse one another. */
-export const goalsOf = (config: ShtConfig, declines = true): ShtGoals => ({
-  ...ofMoves(config),
-  ...ofDelivery(config),
-  ...ofAsks(config),
-  ...refusals(config, declines),
+/** The goals of a configuration. `mayDecline` is true if hosts may reject one another. */
+export const goalsOf = (config: ShtConfig, mayDecline = true): ShtGoals => ({
+  ...moveGoals(config),
+  ...deliveryGoals(config),
+  ...batchGoals(config),
+  ...rejectionGoals(config, mayDecline),
 });
 
-/** Whether keys move from host to host. */
-const moves = ({ hosts, parameters }: ShtConfig): boolean =>
+const keysCanMove = ({ hosts, parameters }: ShtConfig): boolean =>
   hosts > 1 && parameters.maxDelegations > 3;
 
-/** Whether hosts remember orders, so that ranges can move in pieces. */
-const hasOrders = (config: ShtConfig): boolean =>
-  moves(config) && !config.parameters.compatible && config.parameters.maxDelegations > 4;
+/** Whether hosts queue shard commands, so that ranges can move in chunks. */
+const queuesCommands = (config: ShtConfig): boolean =>
+  keysCanMove(config) && !config.parameters.compatible && config.parameters.maxDelegations > 4;
 
-function ofMoves(config: ShtConfig): ShtGoals {
+function moveGoals(config: ShtConfig): ShtGoals {
   const { hosts, keys, parameters } = config;
   const { maxDelegationKeys, maxDelegationBytes, maxOrders, maxValueBytes } = parameters;
-  const isEachShort = maxDelegationBytes >= maxValueBytes * 2 && maxDelegationBytes > MANY;
-  const splits = hasOrders(config) && !(keys <= maxDelegationKeys && isEachShort);
+  const neverExceedsBytes = maxDelegationBytes >= maxValueBytes * 2 && maxDelegationBytes > MANY;
+  const splits = queuesCommands(config) && !(keys <= maxDelegationKeys && neverExceedsBytes);
   return {
-    'a key that had a value was deleted': answers(
+    'a key that had a value was deleted': whenAnswered(
       ({ request, answer }, { before: { table } }) =>
         request.type === 'set'
         && request.value === undefined
         && isReply(answer)
         && table.has(request.key),
     ),
-    'a redirect was followed to a reply': moves(config) && redirectFollowed(),
+    'a redirect was followed to a reply': keysCanMove(config) && redirectFollowed(),
     'a client was sent away while the key was on its way':
-      moves(config)
-      && answers(
+      keysCanMove(config)
+      && whenAnswered(
         ({ answer }, _, { delegations }) =>
           answer?.type === 'redirect'
           && delegations.some(({ range }) => contains(range, answer.key)),
       ),
     'a key was served where it had come to before the rest of its range':
-      splits && answers(isServedEarly),
-    'a range moved in several pieces': splits && { delegate: isPiece },
-    'a piece was cut because it would have had too many bytes': hasOrders(config)
-      && !(isEachShort || keys === 1 || maxDelegationKeys === 1) && {
-        delegate: (act) => isPiece(act) && (delegationIn(act)?.table.size ?? 0) < maxKeysOf(act),
+      splits && whenAnswered(isServedEarly),
+    'a range moved in several pieces': splits && { delegate: isPartialMove },
+    'a piece was cut because it would have had too many bytes': queuesCommands(config)
+      && !(neverExceedsBytes || keys === 1 || maxDelegationKeys === 1) && {
+        delegate: (event) =>
+          isPartialMove(event) && (delegationIn(event)?.table.size ?? 0) < maxKeysOf(event),
       },
     'a range without any values moved':
-      moves(config) && handsOn((act) => delegationIn(act)?.table.size === 0),
-    'a range came back to where it had been before': moves(config) && {
+      keysCanMove(config) && whenDelegated((event) => delegationIn(event)?.table.size === 0),
+    'a range came back to where it had been before': keysCanMove(config) && {
       adopt: ({ before: { constants } }) => constants.me === constants.hosts[0],
     },
-    'two ranges were on the move from one host': hasOrders(config)
+    'two ranges were on the move from one host': queuesCommands(config)
       && maxOrders > 1 && { shard: ({ step }) => step.state.orders.length > 1 },
-    'an order was put off because its recipient had no room': hasOrders(config)
+    'an order was put off because its recipient had no room': queuesCommands(config)
       && maxOrders > 1
       && hosts > 2
       && parameters.maxDelegationsUnderWay <= MANY && {
         delegate: ({ before, step }) => before.orders[0] === step.state.orders[0],
       },
-    'two delegations passed each other': moves(config) && handsOn(isCrossed),
-    'a host adopted what it would not have handed on itself': isUnequal(config) && {
+    'two delegations passed each other': keysCanMove(config) && whenDelegated(isCrossed),
+    'a host adopted what it would not have handed on itself': hasStricterLastHost(config) && {
       adopt: ({ before }) => {
-        const content = waiting(before);
+        const content = pendingContent(before);
         if (content?.type !== 'delegate') return false;
-        const own = before.constants.parameters;
-        const isLong = [...content.table].some(([, value]) => value.length > own.maxValueBytes);
-        return isLong || content.table.size > own.maxDelegationKeys;
+        const limits = before.constants.parameters;
+        const isLong = [...content.table].some(([, value]) => value.length > limits.maxValueBytes);
+        return isLong || content.table.size > limits.maxDelegationKeys;
       },
     },
   };
 }
 
-function ofDelivery(config: ShtConfig): ShtGoals {
+function deliveryGoals(config: ShtConfig): ShtGoals {
   const { hosts, clients, durable = false, parameters } = config;
   const { compatible, maxDelegations } = parameters;
   return {
-    'a delegation was sent again': moves(config) && { resend: ({ step }) => step.sends.length > 0 },
-    'a host that had too much made another wait': hasOrders(config)
-      && !isAmple(config) && { accept: isSilent, acceptAgain: isSilent },
-    'a delegation that came again was not adopted again': moves(config) && {
+    'a delegation was sent again': keysCanMove(config) && {
+      resend: ({ step }) => step.sends.length > 0,
+    },
+    'a host that had too much made another wait': queuesCommands(config)
+      && !hasAmpleCapacity(config) && { accept: sendsNothing, acceptAgain: sendsNothing },
+    'a delegation that came again was not adopted again': keysCanMove(config) && {
       acceptAgain: ({ before, packet }) =>
         contentOf(packet)?.type === 'delegate' && isHost(before.constants, packet?.src ?? ''),
     },
     'keys that a stranger handed on were not adopted': {
       discard: ({ before }) =>
-        waiting(before)?.type === 'delegate'
+        pendingContent(before)?.type === 'delegate'
         && !isHost(before.constants, before.received?.src ?? ''),
     },
     'an order was not obeyed, and nothing said': compatible && {
-      discard: ({ before }) => waiting(before)?.type === 'shard',
+      discard: ({ before }) => pendingContent(before)?.type === 'shard',
     },
     'a client that asked again was answered again': {
       acceptAgain: ({ step }) => step.sends.length > 1,
     },
     'a client was not listened to because it acknowledges nothing': !(
       parameters.maxUnacked > MANY && parameters.maxUnackedBytes > MANY * MANY
-    ) && { ignore: (act) => isNext(act) && act.before.peers.has(act.packet?.src ?? '') },
+    ) && { ignore: (event) => isNext(event) && event.before.peers.has(event.packet?.src ?? '') },
     'a client was turned away because there was no room': !(
-      parameters.maxPeers >= hosts + clients || forgets(config)
+      parameters.maxPeers >= hosts + clients || forgetsClients(config)
     ) && {
-      ignore: (act) =>
-        isNext(act)
-        && !act.before.peers.has(act.packet?.src ?? '')
-        && act.before.peers.size >= act.before.constants.parameters.maxPeers,
+      ignore: (event) =>
+        isNext(event)
+        && !event.before.peers.has(event.packet?.src ?? '')
+        && event.before.peers.size >= event.before.constants.parameters.maxPeers,
     },
-    'clients were forgotten because there was no room': forgets(config) && {
+    'clients were forgotten because there was no room': forgetsClients(config) && {
       accept: isForgetting,
       serve: isForgetting,
     },
-    ...ofForgotten(forgets(config)),
+    ...forgottenClientGoals(forgetsClients(config)),
     'a message came before the one before it': {
       ignore: ({ before, packet }) =>
-        numberOf(packet) > peerAt(before, packet?.src ?? '').accepted + 1,
+        seqnoOf(packet) > peerAt(before, packet?.src ?? '').accepted + 1,
     },
     'what was never sent was acknowledged, and that was ignored': !compatible && {
       ignore: ({ before, packet }) =>
@@ -137,7 +139,7 @@ function ofDelivery(config: ShtConfig): ShtGoals {
     },
     'a host had come to its end': maxDelegations <= MANY && {
       ignore: ({ before, packet }) => {
-        const content = waiting(before);
+        const content = pendingContent(before);
         const isMove = content !== undefined && 'range' in content;
         return packet?.msg.type === 'single' && isMove && !mayDelegate(before);
       },
@@ -146,99 +148,102 @@ function ofDelivery(config: ShtConfig): ShtGoals {
       restart: ({ before }) => before.received !== undefined,
     },
     'a host started again while keys were on their way from it': durable
-      && moves(config) && { restart: ({ step }) => step.state.noted.size > 0 },
+      && keysCanMove(config) && { restart: ({ step }) => step.state.noted.size > 0 },
   };
 }
 
-function ofAsks(config: ShtConfig): ShtGoals {
+function batchGoals(config: ShtConfig): ShtGoals {
   const { compatible, maxUnacked, maxUnackedBytes } = config.parameters;
-  const areServed = !compatible;
+  const hasBatches = !compatible;
   const isRepeated = ({ before, packet }: Step): boolean =>
-    numberOf(packet) <= peerAt(before, packet?.src ?? '').accepted;
+    seqnoOf(packet) <= peerAt(before, packet?.src ?? '').accepted;
   return {
-    'several requests of an ask took effect': areServed && {
-      serve: (act) => rowsOf(act).length > 1,
+    'several requests of an ask took effect': hasBatches && {
+      serve: (event) => rowsOf(event).length > 1,
     },
-    'an ask that came again was answered again, and nothing was done again': areServed && {
-      serve: (act) => isRepeated(act) && act.step.sends.length > 0 && servedIn(act).length === 0,
+    'an ask that came again was answered again, and nothing was done again': hasBatches && {
+      serve: (event) =>
+        isRepeated(event) && event.step.sends.length > 0 && servedIn(event).length === 0,
     },
     'the answers to an ask were sent in several parts': config.longValues === true && {
       serve: ({ step }) => step.sends.filter(({ msg }) => msg.type === 'answer').length > 1,
     },
-    'an ask had old requests, and new ones': areServed && {
-      serve: (act) => isRepeated(act) && servedIn(act).length > 0,
+    'an ask had old requests, and new ones': hasBatches && {
+      serve: (event) => isRepeated(event) && servedIn(event).length > 0,
     },
-    'an ask was cut short because its client acknowledges too little': areServed
+    'an ask was cut short because its client acknowledges too little': hasBatches
       && (maxUnacked <= MANY || maxUnackedBytes <= MANY * MANY) && {
         serve: ({ packet, step }) => {
           const requests = packet?.msg.type === 'ask' ? packet.msg.requests : [];
           const { accepted, unacked, unackedBytes } = peerAt(step.state, packet?.src ?? '');
           const isFull = unacked.length >= maxUnacked || unackedBytes >= maxUnackedBytes;
-          return isFull && accepted < numberOf(packet) + requests.length - 1;
+          return isFull && accepted < seqnoOf(packet) + requests.length - 1;
         },
       },
-    'an ask was answered in part, and redirected in part': areServed
-      && moves(config) && {
-        serve: (act) => {
-          const types = servedIn(act).map(({ answer }) => answer?.content.type);
+    'an ask was answered in part, and redirected in part': hasBatches
+      && keysCanMove(config) && {
+        serve: (event) => {
+          const types = servedIn(event).map(({ answer }) => answer?.content.type);
           return types.includes('redirect') && types.some((type) => type !== 'redirect');
         },
       },
   };
 }
 
-/** By their reasons, the refusals that a configuration can have. */
-function refusals(config: ShtConfig, declines: boolean): ShtGoals {
+/** One goal for each rejection reason that is possible in the configuration. */
+function rejectionGoals(config: ShtConfig, mayDecline: boolean): ShtGoals {
   const { compatible, maxValueBytes, maxDelegations, maxOrders, maxRanges } = config.parameters;
-  const takesOrders = maxDelegations > 3;
+  const acceptsCommands = maxDelegations > 3;
   const possible: Readonly<Record<RejectionReason, boolean>> = {
     'the value is too long': maxValueBytes <= LONG_BYTES,
-    'only an administrator may move keys': takesOrders && config.administrators,
-    'the range is empty': takesOrders,
-    'the recipient is no host': takesOrders,
-    'the recipient is this host itself': takesOrders,
-    'the keys are not all here': moves(config),
-    'some of the keys are on the move already': hasOrders(config),
-    'there are too many orders': moves(config) && !(maxOrders > MANY && maxRanges > MANY),
-    'the store is full': !isAmple(config),
-    'the recipient was started with other options': moves(config) && declines,
+    'only an administrator may move keys': acceptsCommands && config.administrators,
+    'the range is empty': acceptsCommands,
+    'the recipient is no host': acceptsCommands,
+    'the recipient is this host itself': acceptsCommands,
+    'the keys are not all here': keysCanMove(config),
+    'some of the keys are on the move already': queuesCommands(config),
+    'there are too many orders': keysCanMove(config) && !(maxOrders > MANY && maxRanges > MANY),
+    'the store is full': !hasAmpleCapacity(config),
+    'the recipient was started with other options': keysCanMove(config) && mayDecline,
   };
   return Object.fromEntries(
     Object.entries(possible).map(([reason, isPossible]) => {
-      const steps = answers(({ answer }) => answer?.type === 'refusal' && answer.reason === reason);
+      const steps = whenAnswered(
+        ({ answer }) => answer?.type === 'refusal' && answer.reason === reason,
+      );
       return [`a request was refused: ${reason}`, !compatible && isPossible && steps];
     }),
   );
 }
 
-/** Whether there is room for all keys, several times. */
-const isAmple = (config: ShtConfig): boolean => leastStoreBytes(config) > config.keys * MANY;
+/** Whether every host can hold all keys several times over. */
+const hasAmpleCapacity = (config: ShtConfig): boolean => minStoreBytes(config) > config.keys * MANY;
 
-/** Whether the last host would hand on fewer keys at a time, or takes shorter values. */
-const isUnequal = ({ parameters, lastHost = parameters }: ShtConfig): boolean =>
+/** Whether the last host delegates fewer keys at a time than the others, or accepts only shorter values. */
+const hasStricterLastHost = ({ parameters, lastHost = parameters }: ShtConfig): boolean =>
   lastHost.maxDelegationKeys < parameters.maxDelegationKeys
   || lastHost.maxValueBytes < parameters.maxValueBytes;
 
 const contentOf = (packet: Packet<Message> | undefined): Content | undefined =>
   packet?.msg.type === 'single' ? packet.msg.content : undefined;
 
-const waiting = ({ received }: Host): Content | undefined => received?.msg.content;
+const pendingContent = ({ received }: Host): Content | undefined => received?.msg.content;
 
-/** The number of a message of single delivery, or of the first request of an `ask`; otherwise 0. */
-const numberOf = (packet: Packet<Message> | undefined): number =>
+/** The sequence number of a single message, or of the first request of a batch; otherwise 0. */
+const seqnoOf = (packet: Packet<Message> | undefined): number =>
   packet?.msg.type === 'single' || packet?.msg.type === 'ask' ? packet.msg.seqno : 0;
 
-/** What a client has sent, and what it is answered. */
-interface Answered {
+/** A client's request and the host's answer. */
+interface Exchange {
   readonly src: EndPoint;
   readonly request: Content;
   readonly answer: Content | undefined;
 }
 
-function answeredIn(act: Step): readonly Answered[] {
-  const { before, packet, step } = act;
+function exchangesIn(event: Step): readonly Exchange[] {
+  const { before, packet, step } = event;
   if (packet?.msg.type === 'ask') {
-    return servedIn(act).map(({ request, answer }) => ({
+    return servedIn(event).map(({ request, answer }) => ({
       src: packet.src,
       request,
       answer: answer?.content,
@@ -252,14 +257,16 @@ function answeredIn(act: Step): readonly Answered[] {
 const isReply = (answer: Content | undefined): boolean =>
   answer?.type === 'reply' || answer?.type === 'done';
 
-/** A client is answered, and this holds. */
-function answers(holds: (answered: Answered, act: Step, ghost: Ghost) => boolean): ShtMetBy {
-  const isMet = (act: Step, ghost: Ghost) =>
-    answeredIn(act).some((answered) => holds(answered, act, ghost));
+/** A goal that is met when a host answers a client and `predicate` holds. */
+function whenAnswered(
+  predicate: (exchange: Exchange, event: Step, ghost: Ghost) => boolean,
+): ShtMetBy {
+  const isMet = (event: Step, ghost: Ghost) =>
+    exchangesIn(event).some((exchange) => predicate(exchange, event, ghost));
   return { get: isMet, set: isMet, redirect: isMet, refuse: isMet, decline: isMet, serve: isMet };
 }
 
-const isSilent = ({ step }: Step): boolean => step.sends.length === 0;
+const sendsNothing = ({ step }: Step): boolean => step.sends.length === 0;
 
 const maxKeysOf = ({ before }: Step): number => before.constants.parameters.maxDelegationKeys;
 
@@ -268,15 +275,17 @@ function delegationIn({ step: { sends } }: Step) {
   return content?.type === 'delegate' ? content : undefined;
 }
 
-/** Keys are handed on, and this holds. */
-function handsOn(holds: (act: Step, ghost: Ghost) => boolean): ShtMetBy {
-  const isMet = (act: Step, ghost: Ghost) => delegationIn(act) !== undefined && holds(act, ghost);
+/** A goal that is met when a host delegates keys and `predicate` holds. */
+function whenDelegated(predicate: (event: Step, ghost: Ghost) => boolean): ShtMetBy {
+  const isMet = (event: Step, ghost: Ghost) =>
+    delegationIn(event) !== undefined && predicate(event, ghost);
   return { shard: isMet, delegate: isMet };
 }
 
-/** Whether part of an ordered range is handed on, and the rest is not. */
-const isPiece = (act: Step): boolean =>
-  delegationIn(act) !== undefined && act.before.orders.length === act.step.state.orders.length;
+/** Whether the step delegates only part of a command's range. */
+const isPartialMove = (event: Step): boolean =>
+  delegationIn(event) !== undefined
+  && event.before.orders.length === event.step.state.orders.length;
 
 /** Whether the recipient of a delegation has sent one that has not arrived. */
 function isCrossed({ before, step: { sends } }: Step, { hosts }: Ghost): boolean {
@@ -287,7 +296,7 @@ function isCrossed({ before, step: { sends } }: Step, { hosts }: Ghost): boolean
   return peerAt(to, before.constants.me).unacked.some(({ seqno }) => seqno > accepted);
 }
 
-function isServedEarly({ request, answer }: Answered, { before }: Step, { hosts }: Ghost): boolean {
+function isServedEarly({ request, answer }: Exchange, { before }: Step, { hosts }: Ghost): boolean {
   const { me } = before.constants;
   return (
     isReply(answer)
@@ -301,15 +310,15 @@ function isServedEarly({ request, answer }: Answered, { before }: Step, { hosts 
   );
 }
 
-/** Whether the host has room for a message, which is the next from its sender. */
+/** Whether the host has no pending message, and the packet is next in sequence from its sender. */
 const isNext = ({ before, packet }: Step): boolean =>
   before.received === undefined
-  && numberOf(packet) === peerAt(before, packet?.src ?? '').accepted + 1;
+  && seqnoOf(packet) === peerAt(before, packet?.src ?? '').accepted + 1;
 
 function redirectFollowed(): ShtMetBy {
   /** By client and key, the host that has redirected the client. */
   const redirected = new Map<string, EndPoint>();
-  return answers(({ src, request, answer }, { before: { constants } }) => {
+  return whenAnswered(({ src, request, answer }, { before: { constants } }) => {
     const name = `${src} ${'key' in request ? request.key : ''}`;
     if (answer?.type === 'redirect') redirected.set(name, constants.me);
     return isReply(answer) && (redirected.get(name) ?? constants.me) !== constants.me;
@@ -320,12 +329,12 @@ const isForgetting = ({ before, step: { state } }: Step): boolean =>
   state.forgotten !== before.forgotten;
 
 /** By host and client, the last number that the host had accepted when it forgot the client. */
-class Forgotten {
+class ForgottenClients {
   readonly #accepted = new Map<string, number>();
 
-  note(act: Step): void {
-    if (!isForgetting(act)) return;
-    const { constants, peers } = act.before;
+  record(event: Step): void {
+    if (!isForgetting(event)) return;
+    const { constants, peers } = event.before;
     for (const [id, { accepted }] of peers) this.#accepted.set(`${constants.me} ${id}`, accepted);
   }
 
@@ -334,16 +343,16 @@ class Forgotten {
   }
 }
 
-function ofForgotten(isPossible: boolean): ShtGoals {
-  const [served, repeated] = [new Forgotten(), new Forgotten()];
-  const isServedAgain = (act: Step): boolean => {
-    const isBack = !act.before.peers.has(act.packet?.src ?? '');
-    const isMet = isBack && served.lastOf(act) !== undefined;
-    served.note(act);
+function forgottenClientGoals(isPossible: boolean): ShtGoals {
+  const [served, repeated] = [new ForgottenClients(), new ForgottenClients()];
+  const isServedAgain = (event: Step): boolean => {
+    const isBack = !event.before.peers.has(event.packet?.src ?? '');
+    const isMet = isBack && served.lastOf(event) !== undefined;
+    served.record(event);
     return isMet;
   };
-  const notes = (act: Step): boolean => {
-    repeated.note(act);
+  const recordOnly = (event: Step): boolean => {
+    repeated.record(event);
     return false;
   };
   return {
@@ -352,9 +361,9 @@ function ofForgotten(isPossible: boolean): ShtGoals {
       serve: isServedAgain,
     },
     'an old message of a forgotten client came again, and was not accepted': isPossible && {
-      accept: notes,
-      serve: notes,
-      tellBeginning: (act) => numberOf(act.packet) <= (repeated.lastOf(act) ?? -1),
+      accept: recordOnly,
+      serve: recordOnly,
+      tellBeginning: (event) => seqnoOf(event.packet) <= (repeated.lastOf(event) ?? -1),
     },
   };
 }

@@ -1,4 +1,4 @@
-/** # The hash table, as the harness simulates it: hosts of the protocol, and hosts that run. */
+/** # The hash table in the simulator, at the protocol and implementation levels */
 import type { Storage } from '../../../impl/framework/durable.ts';
 import { type FlowControl, NO_FLOW_CONTROL } from '../../../impl/framework/io.ts';
 import { marshal } from '../../../impl/sht/messages.ts';
@@ -32,23 +32,23 @@ import { runningHosts } from '../../simulation/runningHosts.ts';
 import type { SimulatedSystem } from '../../simulation/service.ts';
 import { withConnectDelay } from '../../simulation/simulatedFlow.ts';
 import type { Level } from '../../simulation/simulatedLevel.ts';
-import { anyHosts } from './anyHost.ts';
+import { arbitraryHosts } from './arbitraryHosts.ts';
 import { shtCallers } from './callers.ts';
-import { ShtHistoryRecorder } from './calls.ts';
 import { clausesFor } from './clauses.ts';
 import { clientsOf } from './clients.ts';
 import {
   configurationOf,
-  isEndless,
-  namesInBytes,
-  namesInMessages,
+  hasUnboundedCounters,
+  hexNames,
+  readableNames,
   rolesIn,
   type ShtConfig,
 } from './configuration.ts';
 import { forgedMessage } from './forgedMessages.ts';
 import { goalsOf } from './goals.ts';
+import { ShtHistoryRecorder } from './historyRecorder.ts';
 import { LONG_BYTES } from './keys.ts';
-import { expectAllLands } from './liveness.ts';
+import { expectDelegationsComplete } from './liveness.ts';
 
 const ONLY_IGNORED = [ignore.name];
 
@@ -63,22 +63,30 @@ const RECEIVERS: Readonly<Record<Message['type'], readonly string[]>> = {
   invalid: ONLY_IGNORED,
 };
 
-/** What is done with a message that has been accepted, before the next is. */
-const PROCESSING = [get, set, redirect, shard, adopt, sendStatus, decline, refuse, discard].map(
-  ({ name }) => name,
-);
+/** Actions that process an accepted message. One must run before the next message is accepted. */
+const PROCESSING_ACTIONS = [
+  get,
+  set,
+  redirect,
+  shard,
+  adopt,
+  sendStatus,
+  decline,
+  refuse,
+  discard,
+].map(({ name }) => name);
 
 /** A busy host has accepted a message, which it must process before the next. */
 export const urgent = ({ received }: Host): readonly string[] | undefined =>
-  received === undefined ? undefined : PROCESSING;
+  received === undefined ? undefined : PROCESSING_ACTIONS;
 
-/** Of so many behaviours one begins with steps from arbitrary states. */
-const ANY_STATES_EVERY = 4;
+/** One in this many behaviours starts with steps from arbitrary states. */
+const ARBITRARY_STATES_EVERY = 4;
 
-/** Of this many forged messages, one is at the limits and one is a host's with another number. */
+/** Of this many forged messages, one is an edge case, and one is a host's message with an altered number. */
 const FORGED_EVERY = 4;
 
-/** As client programs do, which is faster than by the definition. Only hosts hand keys on. */
+/** Uses the clients' encoder, which is faster than the reference one, except for messages that only hosts send. */
 function encode(msg: Message): Uint8Array {
   if (msg.type === 'invalid') throw new RangeError('an invalid message has no bytes');
   if (msg.type === 'answer') return writeMessage(msg, false);
@@ -87,35 +95,36 @@ function encode(msg: Message): Uint8Array {
   return content.type === 'delegate' ? writeMessage(msg, false) : marshal({ ...msg, content });
 }
 
-/** The hash table at both levels, which differ in names, and in whom hosts refuse. */
-function simulated(
+/** The hash table at either level. The levels differ in their names, and in which peers a host rejects. */
+function simulatedSht(
   config: ShtConfig,
   level: Level,
 ): SimulatedSystem<PacedHost, Host, Message, Ghost, State> {
   const { parameters, clientLibrary } = config;
-  const runs = level === 'impl';
-  const names = runs ? namesInBytes(config) : namesInMessages(config);
+  const isImpl = level === 'impl';
+  const names = isImpl ? hexNames(config) : readableNames(config);
   const configuration = configurationOf(config, names);
-  // Of hosts that were started with different options only two refuse each other, so that keys still
-  // come to both. In the protocol any host may refuse any other.
+  // If options differ, only one pair of hosts rejects each other, so that keys still reach both. In the protocol any
+  // host may reject any other.
   const [first, last] = [names.hosts[0], names.hosts.at(-1)];
-  const refuses = config.lastHost !== undefined && names.hosts.length > 2 && !parameters.compatible;
+  const rejectsLastHost =
+    config.lastHost !== undefined && names.hosts.length > 2 && !parameters.compatible;
   const createHost = (
     me: EndPoint,
     flow: FlowControl = NO_FLOW_CONTROL,
     storage?: Storage,
   ): PacedHost => {
-    const own = parametersOf(configuration, parameters, me);
+    const hostParameters = parametersOf(configuration, parameters, me);
     const limited: FlowControl = {
       hold: (src) => flow.hold(src),
       release: (src) => flow.release(src),
       connect: (host) => flow.connect?.(host) ?? true,
       refusal: (host) =>
-        refuses && me === first && host === last ? 'it runs with other options' : undefined,
+        rejectsLastHost && me === first && host === last ? 'it runs with other options' : undefined,
     };
-    return new PacedHost(me, configuration, own, limited, storage);
+    return new PacedHost(me, configuration, hostParameters, limited, storage);
   };
-  const declines = !runs || refuses;
+  const mayDecline = !isImpl || rejectsLastHost;
   return {
     name: 'sht',
     refinement: shtRefinement(configuration, parameters),
@@ -126,10 +135,10 @@ function simulated(
     createHost,
     ...(config.durable && { createDurable: createHost }),
     arbitraryStates: (random) =>
-      random.below(ANY_STATES_EVERY) === 0 ? anyHosts(config, random) : undefined,
+      random.below(ARBITRARY_STATES_EVERY) === 0 ? arbitraryHosts(config, random) : undefined,
     clients: (random) => {
       const clients = clientsOf(config, names, random);
-      // Those that have keys moved come last, and are simulated always.
+      // The clients that move keys are last in the list, and are always simulated.
       return clientLibrary ? clients.slice(config.clients) : clients;
     },
     ...(clientLibrary && { callers: () => shtCallers(config, clientLibrary, names) }),
@@ -137,57 +146,57 @@ function simulated(
     encode,
     lie: (random) => forgedMessage(config, names, random),
     atLimits: { every: FORGED_EVERY, grammar: GRAMMAR },
-    watch: () => watchGoals(goalsOf(config, declines)),
-    boundaries: isEndless(config) ? ['B7', 'liveness'] : ['B7'],
+    watch: () => watchGoals(goalsOf(config, mayDecline)),
+    boundaries: hasUnboundedCounters(config) ? ['B7', 'liveness'] : ['B7'],
     historyRecorder: (reported) => new ShtHistoryRecorder(parameters.compatible, reported),
-    // Where numbers come to their end, nothing is promised.
-    ...(isEndless(config) && {
+    // Liveness is not guaranteed if sequence numbers or delegations can run out.
+    ...(hasUnboundedCounters(config) && {
       expect: (states: readonly Host[]) => {
-        const promised = expectAllLands(config, names, states);
-        return runs ? withConnectDelay(promised) : promised;
+        const liveness = expectDelegationsComplete(config, names, states);
+        return isImpl ? withConnectDelay(liveness) : liveness;
       },
     }),
     holds: parameters.maxValueBytes >= LONG_BYTES && parameters.maxStoreBytes > 9 * LONG_BYTES,
-    never: [...impossible(config), ...(declines ? [] : [decline.name])],
+    never: [...impossible(config), ...(mayDecline ? [] : [decline.name])],
     clauses: clausesFor(config),
     roles: rolesIn(names),
     showSpec: showTable,
   };
 }
 
-/** Hosts of the protocol. */
-export const shtProtocol = (config: ShtConfig) => simulated(config, 'protocol');
+/** The protocol level. */
+export const shtProtocol = (config: ShtConfig) => simulatedSht(config, 'protocol');
 
-/** Hosts that run. */
-export const shtHosts = (config: ShtConfig) => runningHosts(simulated(config, 'impl'));
+/** The implementation level. */
+export const shtHosts = (config: ShtConfig) => runningHosts(simulatedSht(config, 'impl'));
 
 export const showTable = ({ map, executed }: State): string =>
   `${executed.length} executed, ${map.size} keys`;
 
-/** Takes two hosts, as none sends anything to itself. */
+/** Needs two hosts, because no host sends to itself. */
 const OVERTAKING = 'a packet overtook another';
 
-/** What this configuration cannot have. */
+/** The actions, faults and disabled guards that cannot occur in this configuration. */
 export function impossible({ hosts, parameters }: ShtConfig): readonly string[] {
-  const moving = [shard, adopt, delegate, resend, redirect].map(({ name }) => name);
+  const moveActions = [shard, adopt, delegate, resend, redirect].map(({ name }) => name);
   return [
-    // Every client that asks for numbers is told them, and the original is never asked.
+    // A request for sequence numbers is always answered, and none is sent in compatible mode.
     disabledKey(sendSeqnos.name),
     // One host delegates no keys.
-    ...(hosts === 1 ? [...LINK_FAULTS, OVERTAKING, ...moving] : []),
+    ...(hosts === 1 ? [...LINK_FAULTS, OVERTAKING, ...moveActions] : []),
     // A host begins with one delegation, and the last two are never made.
-    ...(parameters.maxDelegations <= 3 ? moving : []),
+    ...(parameters.maxDelegations <= 3 ? moveActions : []),
   ];
 }
 
-/** After how long a host looks again that has put something off, in milliseconds. */
-const PUTS_OFF = 15;
+/** The delay before a host retries deferred work. */
+const DEFERRAL_MS = 15;
 
-/** When a host looks again for what to send once more, or for what it has put off. */
+/** The next time at which a host checks for messages to resend, or for deferred work. */
 function nextDeadline({ constants, peers, resentAt, ...h }: Host, clock: number): number {
   const { hosts, parameters } = constants;
-  const waits = hosts.some((host) => (peers.get(host)?.unacked.length ?? 0) > 0);
-  const resend = waits ? resentAt + parameters.resendPeriod : Number.POSITIVE_INFINITY;
+  const hasUnacked = hosts.some((host) => (peers.get(host)?.unacked.length ?? 0) > 0);
+  const resend = hasUnacked ? resentAt + parameters.resendPeriod : Number.POSITIVE_INFINITY;
   const isBusy = h.received !== undefined || h.orders.length > 0;
-  return isBusy ? Math.min(resend, clock + PUTS_OFF) : resend;
+  return isBusy ? Math.min(resend, clock + DEFERRAL_MS) : resend;
 }

@@ -1,8 +1,8 @@
 /**
- * # Keys that often meet
+ * # Keys, ranges and values for simulations
  *
- * Few keys, so that requests and moves collide, and those at the ends of what there is: the first
- * and the last keys, and the ends of what other kinds of numbers can tell apart.
+ * There are few keys, so that requests and moves collide. They include edge cases: the first and last keys, and the
+ * limits of 32-bit, 53-bit and 63-bit integers.
  */
 import {
   type Bound,
@@ -14,14 +14,14 @@ import {
 } from '../../../protocol/sht/keys.ts';
 import type { Random } from '../../simulation/random.ts';
 
-const LAST: Key = KEY_INF - 1n;
+const MAX_KEY: Key = KEY_INF - 1n;
 
-const EDGES: readonly Key[] = [
+const EDGE_KEYS: readonly Key[] = [
   0n,
-  LAST,
+  MAX_KEY,
   1n,
   1n << 63n,
-  LAST - 1n,
+  MAX_KEY - 1n,
   (1n << 53n) + 1n,
   1n << 53n,
   (1n << 63n) - 1n,
@@ -29,77 +29,76 @@ const EDGES: readonly Key[] = [
   (1n << 32n) - 1n,
 ];
 
-/** More keys than this are no few any more. */
 export const MAX_KEYS = 10_000;
 
-/** First those at the ends of something, then small ones in a row. */
+/** The edge cases first, then consecutive small keys. */
 const KEYS = Array.from(
   { length: MAX_KEYS },
-  (_, place) => EDGES[place] ?? BigInt(place - EDGES.length + 2),
+  (_, index) => EDGE_KEYS[index] ?? BigInt(index - EDGE_KEYS.length + 2),
 );
 
 /** The first `count` keys. */
 export const keysOf = (count: number): readonly Key[] => KEYS.slice(0, count);
 
-/** How often a bound is none of the keys', but what lies before or behind all of them. */
-const OUTSIDE = 0.2;
-/** How often it is just behind a key. */
-const BEHIND = 0.3;
-/** How often a range has its bounds the wrong way round, or only one of them. */
-const EMPTY = 0.04;
-/** How often it is everything. */
-const EVERYTHING = 0.05;
+/** The probability that a bound lies before or after all keys. */
+const OPEN_BOUND_RATE = 0.2;
+/** The probability that a bound lies just after a key. */
+const AFTER_KEY_RATE = 0.3;
+/** The probability that a range has reversed or equal bounds. */
+const EMPTY_RANGE_RATE = 0.04;
+const FULL_RANGE_RATE = 0.05;
 
-function boundIn(keys: readonly Key[], random: Random): Bound {
-  if (random.happens(OUTSIDE)) return random.happens(0.5) ? KEY_ZERO : KEY_INF;
+function randomBound(keys: readonly Key[], random: Random): Bound {
+  if (random.happens(OPEN_BOUND_RATE)) return random.happens(0.5) ? KEY_ZERO : KEY_INF;
   const key = random.pick(keys);
-  return random.happens(BEHIND) ? key + 1n : key;
+  return random.happens(AFTER_KEY_RATE) ? key + 1n : key;
 }
 
-/** A range with bounds at these keys; now and then there is nothing in it. */
-export function rangeIn(keys: readonly Key[], random: Random): KeyRange {
-  if (random.happens(EVERYTHING)) return { low: KEY_ZERO, high: KEY_INF };
-  const [one, other] = [boundIn(keys, random), boundIn(keys, random)];
+/** Generates a range with bounds near these keys. It is occasionally empty. */
+export function randomRange(keys: readonly Key[], random: Random): KeyRange {
+  if (random.happens(FULL_RANGE_RATE)) return { low: KEY_ZERO, high: KEY_INF };
+  const [one, other] = [randomBound(keys, random), randomBound(keys, random)];
   const [low, high] = one < other ? [one, other] : [other, one];
-  if (random.happens(EMPTY)) return { low: high, high: low };
+  if (random.happens(EMPTY_RANGE_RATE)) return { low: high, high: low };
   return low === high ? { low, high: low < KEY_INF ? low + 1n : low } : { low, high };
 }
 
-/** How often a value is one byte too long, where that does not take too long. */
-const TOO_LONG = 0.05;
-export const TEDIOUS = 2_000;
+/** The probability that a value is one byte too long. For speed, only limits below the cutoff are exceeded. */
+const TOO_LONG_RATE = 0.05;
+export const OVERSIZE_CUTOFF_BYTES = 2_000;
 /**
- * How often a value is long where that is allowed, and how long. A host stops reading for a while
- * from a client that asks for such a value again.
+ * The probability and length of a long value, where one is allowed. A host stops reading for a while from a client that
+ * repeats its request for such a value.
  */
-const LONG = 0.1;
+const LONG_VALUE_RATE = 0.1;
 export const LONG_BYTES = 16 * 1024;
-/** How often a key is set to nothing, which deletes it. */
-const DELETES = 0.12;
+/** The probability that a set has no value, which deletes the key. */
+const DELETE_RATE = 0.12;
 
-/** An answer has room for 256 KiB of values: two of the first length, just two of the second, and not one of the third. */
+/** An answer holds 256 KiB of values: two of the first length, exactly two of the second, and none of the third. */
 const HUGE_BYTES = [100 * 1024, 128 * 1024, 256 * 1024 + 1] as const;
 
-export const hugeValueBy = (name: string, count: number, random: Random): Value =>
+export const randomHugeValue = (name: string, count: number, random: Random): Value =>
   `${count}${name}`.padEnd(random.pick(HUGE_BYTES), '.');
 
-/** What a key may be set to: mostly something that no other client sets any key to. */
-export function valueBy(
+/** Generates the value of a set, normally unique to this client. `undefined` deletes the key. */
+export function randomValue(
   name: string,
   count: number,
   maxValueBytes: number,
   random: Random,
 ): Value | undefined {
-  if (random.happens(DELETES)) return undefined;
-  if (maxValueBytes < TEDIOUS && random.happens(TOO_LONG)) return 'x'.repeat(maxValueBytes + 1);
-  if (maxValueBytes >= LONG_BYTES && random.happens(LONG)) {
+  if (random.happens(DELETE_RATE)) return undefined;
+  if (maxValueBytes < OVERSIZE_CUTOFF_BYTES && random.happens(TOO_LONG_RATE))
+    return 'x'.repeat(maxValueBytes + 1);
+  if (maxValueBytes >= LONG_BYTES && random.happens(LONG_VALUE_RATE)) {
     return `${count}${name}`.padEnd(LONG_BYTES, '.');
   }
-  const longest = Math.min(maxValueBytes, 8);
+  const maxLength = Math.min(maxValueBytes, 8);
   // Some have bytes that are not ASCII.
-  const odd = count % 4 === 3 ? '\u00ff' : '';
-  return `${odd}${count}${name}`.slice(
+  const nonAscii = count % 4 === 3 ? '\u00ff' : '';
+  return `${nonAscii}${count}${name}`.slice(
     0,
-    random.happens(0.2) ? random.below(longest + 1) : longest,
+    random.happens(0.2) ? random.below(maxLength + 1) : maxLength,
   );
 }

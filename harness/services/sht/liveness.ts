@@ -1,36 +1,31 @@
 /**
- * # How long keys may be on their way
+ * # A time bound for delegations
  *
- * The theorem of the original promises that every delegation lands, not when: whatever is sent
- * between hosts again and again is accepted at last. Here is a bound, from the parameters and from
- * what is under way when the network works again. It is no tight one; but a protocol that is not
- * live exceeds every bound.
+ * The original's liveness theorem guarantees that every delegation arrives, but not when: a message that is resent for
+ * ever is eventually accepted. This module derives a bound from the parameters, and from what is in flight when the
+ * network heals. It is not tight, but a protocol that is not live exceeds every bound.
  *
- * In what follows, a packet takes less than L, and a host that may do something of its own accord
- * begins within R and goes on until there is nothing more to do; P is the period after which
- * messages are sent again, and n the number of hosts.
+ * Below, a packet takes less than L. A host with an enabled spontaneous action starts within R, and continues until
+ * none is enabled. P is the resend period, and n the number of hosts.
  *
- * - *A look*: while something is not acknowledged, a host looks every P + R for what to send again.
- *   The first time may be later: it has set its alarm for P after the last time, and whatever its
- *   clock was set back by since then, B at most, has to pass once more: so within F = B + P + R.
- * - *A message* that is the first which its recipient has not acknowledged is noted with the next
- *   look, and with the one after that sent again, if it still is the first. It arrives within L, and
- *   the recipient has accepted nothing after what came before it: so it is accepted, and the
- *   acknowledgement is there within another L. That is M = 2(P + R) + 2L + R. While all that it
- *   waits for is room, a message is sent within R of the acknowledgement before it.
- * - *All messages* from one host to another take one M after the other: those that are not
- *   acknowledged, and those that are still to be sent. An order makes as many pieces as its range
- *   has entries, at most, and one if it has none; the newcomer's own key may be one more. An order
- *   that has been accepted may be waiting, too, and no other is given. Let m be the most that any
- *   host has for any other. So everything has landed within D = F + R + m·M.
- * - *A host beyond its budget* makes others wait until keys are deleted. What waits for it is
- *   not expected to land.
- * - *A client* asks some host, and is sent from one host to the next. From where a host has sent a
- *   key last, it was sent on only later: so once all keys have landed it takes n hosts at most, and
- *   one before them that never had the key. With each of them it takes the time until it asks again
- *   (A), since it may ask for more before its last acknowledgement has come (L), and then there and
- *   back (2L + R), twice if it is first told with which number to begin: that is C = A + 5L + 2R. It
- *   sets a key, and then gets it: 2(n + 1)C.
+ * - *A resend check* happens every P + R while a message is unacknowledged. The first may be later: the timer is set
+ *   for P after the previous check, and the clock may since have been set back by up to B. So it happens within F = B +
+ *   P + R.
+ * - *A message* that is the oldest unacknowledged one is recorded at the next check, and resent at the one after if it
+ *   is still the oldest. It arrives within L and is next in sequence, so it is accepted, and the acknowledgement
+ *   arrives within another L. That is M = 2(P + R) + 2L + R. A message that waits only for the window to open is sent
+ *   within R of the preceding acknowledgement.
+ * - *All messages* from one host to another, unacknowledged or still to be sent, take M each. A shard command produces
+ *   at most one chunk for each entry in its range, and one if the range has none; the newcomer's key may add one. An
+ *   accepted command may also be pending, and no new ones are issued. Let m be the maximum over all pairs of hosts.
+ *   Then everything has arrived within D = F + R + m·M.
+ * - *A host that is over its budget* stalls the others until keys are deleted. Delegations to it are not expected to
+ *   complete.
+ * - *A client* starts at some host and follows redirects. Each redirect leads to a later owner of the key, so once all
+ *   delegations have arrived the client visits at most n hosts, after one that never had the key. Each visit takes one
+ *   retry period (A), since a request may overtake the last acknowledgement (L), and then a round trip (2L + R), or two
+ *   if the host first replies with the sequence number to start from. That is C = A + 5L + 2R. The client sets a key
+ *   and then gets it: 2(n + 1)C.
  */
 import { plural } from '../../../impl/commandLine/counts.ts';
 import { isOverBudget } from '../../../protocol/sht/budget.ts';
@@ -43,73 +38,79 @@ import type {
   HealedConditions,
   LivenessCheck,
 } from '../../simulation/liveness.ts';
-import { Line } from './client.ts';
-import { forgets, isNeverFull, isRoomy, type Names, type ShtConfig } from './configuration.ts';
+import { SimulatedSession } from './client.ts';
+import {
+  fitsAllPeers,
+  forgetsClients,
+  isNeverFull,
+  type ShtConfig,
+  type ShtNames,
+} from './configuration.ts';
 import { keysOf } from './keys.ts';
 
-/** How often the client asks again, in milliseconds. */
-const PERIOD = 50;
+/** The client's retry period, A above. */
+const RETRY_MS = 50;
 
-/** Everything that is on its way lands, and a client who has never been there is served. */
-export function expectAllLands(
+/** Expects that all delegations complete, and that a new client is served. */
+export function expectDelegationsComplete(
   config: ShtConfig,
-  names: Names,
+  names: ShtNames,
   states: readonly Host[],
 ): BoundedLiveness<Message> {
   const begin = (healed: HealedConditions): LivenessCheck<Message> => {
-    const bound = landingBound(states, healed);
-    const unfinished = new Unfinished(states);
-    const waitsFor = (): readonly string[] => unfinished.first;
-    const landed = { bound, observe: () => {}, waitsFor };
-    // Hosts in the original's way that have as many peers as they may do not listen to newcomers.
-    if (!isRoomy(config) && !forgets(config)) {
+    const bound = deliveryBound(states, healed);
+    const pendingWork = new PendingWork(states);
+    const waitsFor = (): readonly string[] => pendingWork.first;
+    const delivery = { bound, observe: () => {}, waitsFor };
+    // Hosts that do not forget clients, like the original's, ignore newcomers once they reach `maxPeers`.
+    if (!fitsAllPeers(config) && !forgetsClients(config)) {
       const law = 'once the network delivers, all that hosts hand on lands in time';
-      return { law, ...landed };
+      return { law, ...delivery };
     }
     const client = new Newcomer(config, names);
-    // Its key may be on its way to a host that takes no more until it has room.
+    // The client's key may be in flight to a host that accepts no more until it has free capacity.
     const mayWait = (): boolean => !isNeverFull(config) && states.some(isOverBudget);
     return {
       law: 'once the network delivers, all that hosts hand on lands in time, and clients are served',
-      ...landed,
+      ...delivery,
       bound: bound + servingBound(states.length, healed),
       client,
       waitsFor: () => (client.waitsFor.length > 0 && !mayWait() ? client.waitsFor : waitsFor()),
     };
   };
-  // Keys that are on their way to a host that is silent for ever are on their way for ever.
+  // No host may stay silent: a delegation to it would never complete.
   return { silent: 0, begin };
 }
 
-const NOTHING: readonly never[] = [];
+const NONE: readonly never[] = [];
 
-/** What hosts have not done yet. This is asked very often, and mostly nothing has changed. */
-class Unfinished {
+/** The hosts' unfinished work. Cached, because it is queried very often and rarely changes. */
+class PendingWork {
   readonly #states: readonly Host[];
   #host = 0;
   #state: Host | undefined;
-  #found: readonly string[] = NOTHING;
+  #cached: readonly string[] = NONE;
 
   constructor(states: readonly Host[]) {
     this.#states = states;
   }
 
-  /** Of one host that has something left to do; nothing if none has. */
+  /** The unfinished work of one host that has any; empty if none has. */
   get first(): readonly string[] {
-    if (this.#found.length > 0 && this.#states[this.#host] === this.#state) return this.#found;
+    if (this.#cached.length > 0 && this.#states[this.#host] === this.#state) return this.#cached;
     for (const [host, state] of this.#states.entries()) {
-      this.#found = underWay(state, this.#states);
-      if (this.#found.length === 0) continue;
+      this.#cached = pendingWorkOf(state, this.#states);
+      if (this.#cached.length === 0) continue;
       this.#host = host;
       this.#state = state;
       break;
     }
-    return this.#found;
+    return this.#cached;
   }
 }
 
-/** What a host has not done yet, but for what waits until another host has room. */
-function underWay(
+/** Describes a host's unfinished work, except work that is blocked by a host over its budget. */
+function pendingWorkOf(
   { constants, peers, orders, received }: Host,
   states: readonly Host[],
 ): readonly string[] {
@@ -117,7 +118,7 @@ function underWay(
   const isReady = (host: EndPoint): boolean =>
     !states.some((other) => other.constants.me === host && isOverBudget(other));
   const hosts = constants.hosts.filter(isReady);
-  const waiting =
+  const pending =
     received === undefined ? [] : [`${me}'s handling of the message that it has accepted`];
   const unacked = hosts.flatMap((host) => {
     const count = peers.get(host)?.unacked.length ?? 0;
@@ -126,7 +127,7 @@ function underWay(
       : [`${host}'s acknowledgement of ${plural(count, 'message')} from ${me}`];
   });
   return [
-    ...waiting,
+    ...pending,
     ...orders
       .filter(({ recipient }) => isReady(recipient))
       .map(({ recipient }) => `${me}'s delegation of keys to ${recipient}`),
@@ -134,67 +135,67 @@ function underWay(
   ];
 }
 
-/** How long it takes until everything has landed, in milliseconds, as derived above. */
-export function landingBound(
+/** The time until all delegations have arrived, in milliseconds: D above. */
+export function deliveryBound(
   states: readonly Host[],
   { latency: L, reaction: R, clocks }: HealedConditions,
 ): number {
   const { resendPeriod: P } = (states[0] as Host).constants.parameters;
-  const setBack = states.map(({ resentAt }, place) => resentAt - (clocks[place] as number));
+  const setBack = states.map(({ resentAt }, index) => resentAt - (clocks[index] as number));
   const first = Math.max(0, ...setBack) + P + R;
   const message = 2 * (P + R) + 2 * L + R;
-  return first + R + mostMessages(states) * message;
+  return first + R + maxMessagesPerLink(states) * message;
 }
 
-/** How many messages one host has for another, at most. */
-function mostMessages(states: readonly Host[]): number {
-  let most = 0;
+/** The maximum number of messages that one host must deliver to another: m above. */
+function maxMessagesPerLink(states: readonly Host[]): number {
+  let max = 0;
   for (const { constants, peers, orders, table, received } of states) {
-    const waiting = received?.msg.content.type === 'shard' ? table.size + 1 : 0;
+    const pending = received?.msg.content.type === 'shard' ? table.size + 1 : 0;
     for (const host of constants.hosts) {
-      let messages = (peers.get(host)?.unacked.length ?? 0) + waiting;
+      let messages = (peers.get(host)?.unacked.length ?? 0) + pending;
       for (const { range, recipient } of orders) {
         if (recipient === host) messages += table.within(range.low, range.high).size + 1;
       }
-      most = Math.max(most, messages);
+      max = Math.max(max, messages);
     }
   }
-  return most;
+  return max;
 }
 
 /** How long it takes a client to be served after that, in milliseconds, as derived above. */
 const servingBound = (
   hosts: number,
   { latency: L, reaction: R }: Pick<HealedConditions, 'latency' | 'reaction'>,
-): number => 2 * (hosts + 1) * (PERIOD + 5 * L + 2 * R);
+): number => 2 * (hosts + 1) * (RETRY_MS + 5 * L + 2 * R);
 
 const VALUE = 'n';
 
-/** Sets a key and then gets it, wherever it is sent, and asks again until it is answered. */
+/** A client that sets a key and then gets it. It follows redirects, and retries until it is answered. */
 class Newcomer implements SimulatedClient<Message> {
   readonly name: EndPoint;
   wakeAt = 0;
-  readonly #lines: ReadonlyMap<EndPoint, Line>;
-  /** What it wants, one after the other, and whom it asks. */
-  #wants: readonly Content[];
+  readonly #sessions: ReadonlyMap<EndPoint, SimulatedSession>;
+  /** The remaining requests, in order. */
+  #requests: readonly Content[];
   #waitsFor: readonly string[];
   #host: EndPoint;
 
-  constructor(config: ShtConfig, { hosts, newcomer }: Names) {
+  constructor(config: ShtConfig, { hosts, newcomer }: ShtNames) {
     const { keys, parameters, lastHost = parameters } = config;
     const key = keysOf(keys).at(-1) as bigint;
-    // Every host takes it: the original says nothing to a value that is too long or does not fit.
-    const isTaken = !parameters.compatible || isNeverFull(config);
+    // Choose a value that every host answers: the original ignores one that is too long or does not fit.
+    const isAnswered = !parameters.compatible || isNeverFull(config);
     const longest = Math.min(parameters.maxValueBytes, lastHost.maxValueBytes);
-    const value = isTaken ? VALUE.slice(0, longest) : undefined;
+    const value = isAnswered ? VALUE.slice(0, longest) : undefined;
     this.name = newcomer;
-    this.#lines = new Map(hosts.map((host) => [host, new Line(host)]));
-    this.#wants = [
+    this.#sessions = new Map(hosts.map((host) => [host, new SimulatedSession(host)]));
+    this.#requests = [
       { type: 'set', key, value },
       { type: 'get', key },
     ];
     this.#host = hosts.at(-1) as EndPoint;
-    this.#waitsFor = this.#wants.map(({ type }) => `${newcomer}'s ${type}`);
+    this.#waitsFor = this.#requests.map(({ type }) => `${newcomer}'s ${type}`);
   }
 
   get waitsFor(): readonly string[] {
@@ -204,34 +205,34 @@ class Newcomer implements SimulatedClient<Message> {
   act(now: number): readonly Packet<Message>[] {
     const { name: src } = this;
     const sends: Packet<Message>[] = [];
-    for (const [dst, { heard }] of this.#lines) {
-      if (heard === 0) continue;
-      sends.push({ src, dst, msg: { type: 'ack', seqno: heard } });
+    for (const [dst, { lastReceived }] of this.#sessions) {
+      if (lastReceived === 0) continue;
+      sends.push({ src, dst, msg: { type: 'ack', seqno: lastReceived } });
     }
-    const [content] = this.#wants;
-    this.wakeAt = content === undefined ? Number.POSITIVE_INFINITY : now + PERIOD;
+    const [content] = this.#requests;
+    this.wakeAt = content === undefined ? Number.POSITIVE_INFINITY : now + RETRY_MS;
     if (content === undefined) return sends;
     const dst = this.#host;
-    const line = this.#lines.get(dst) as Line;
-    sends.push({ src, dst, msg: (line.underWay[0] ?? line.ask(content)).msg });
+    const session = this.#sessions.get(dst) as SimulatedSession;
+    sends.push({ src, dst, msg: (session.inFlight[0] ?? session.ask(content)).msg });
     return sends;
   }
 
   hear({ src, msg }: Packet<Message>, now: number): void {
     if (msg.type === 'beginAfter') {
-      this.#lines.get(src)?.beginAfter(msg);
+      this.#sessions.get(src)?.beginAfter(msg);
       this.wakeAt = now + 1;
     }
     if (msg.type !== 'single') return;
     const { content } = msg;
-    const answered = this.#lines.get(src)?.hear(msg);
+    const answered = this.#sessions.get(src)?.receive(msg);
     if (answered === undefined) return;
     if (content.type === 'redirect') this.#host = content.owner;
-    else this.#served();
+    else this.#completeRequest();
     this.wakeAt = now + 1;
   }
-  #served(): void {
-    this.#wants = this.#wants.slice(1);
+  #completeRequest(): void {
+    this.#requests = this.#requests.slice(1);
     this.#waitsFor = this.#waitsFor.slice(1);
   }
 }

@@ -1,7 +1,7 @@
 /**
- * # Mistakes of the hash table's protocol
+ * # Mutations of the hash table's protocol
  *
- * Each must be refused by one of the invariants that it names.
+ * Each must be killed by one of the invariants that it names.
  */
 import type { Host } from '../../../protocol/sht/host.ts';
 import type { Message } from '../../../protocol/sht/messages.ts';
@@ -12,14 +12,17 @@ import { delivery, liveness } from './mistakes/delivery.ts';
 import { moving } from './mistakes/moving.ts';
 import { requests } from './mistakes/requests.ts';
 
-/** Protocols that differ from ours and are safe. */
-export const SAFE: readonly (readonly [name: string, change: ProtocolChange<Host, Message>])[] = [
+/** Variants of the protocol that preserve safety. */
+export const SAFE_VARIANTS: readonly (readonly [
+  name: string,
+  change: ProtocolChange<Host, Message>,
+])[] = [
   ['does as ours', (protocol) => protocol],
-  ['sends again at any time', allows('resend', (h, _, rightly) => rightly || h.noted.size > 0)],
+  ['sends again at any time', allows('resend', (h, _, isEnabled) => isEnabled || h.noted.size > 0)],
   ...liveness.map(({ name, change }) => [name, change] as const),
 ];
 
-export const MISTAKES: readonly Mutation<Host, Message>[] = [
+export const MUTATIONS: readonly Mutation<Host, Message>[] = [
   ...delivery,
   ...moving,
   ...requests,

@@ -5,12 +5,12 @@ import type { Content } from '../../../protocol/sht/messages.ts';
 import { GRAMMAR, readMessage } from '../../../refinement/sht/wire.ts';
 import { edgeCaseMessage } from '../../simulation/edgeCaseMessages.ts';
 import { Random } from '../../simulation/random.ts';
-import { ShtClient, type Wish } from './client.ts';
-import { Orders, Uses } from './clients.ts';
-import { namesInMessages, type ShtConfig } from './configuration.ts';
+import { type PlannedRequest, SimulatedShtClient } from './client.ts';
+import { AdminProfile, ReadWriteProfile } from './clients.ts';
+import { readableNames, type ShtConfig } from './configuration.ts';
 import { forgedMessage } from './forgedMessages.ts';
 import { goalsOf } from './goals.ts';
-import { keysOf, rangeIn, valueBy } from './keys.ts';
+import { keysOf, randomRange, randomValue } from './keys.ts';
 
 const SHAPE: ShtConfig = {
   hosts: 3,
@@ -19,7 +19,7 @@ const SHAPE: ShtConfig = {
   administrators: true,
   parameters: { ...DEFAULT, maxValueBytes: 4 },
 };
-const NAMES = namesInMessages(SHAPE);
+const NAMES = readableNames(SHAPE);
 
 const drawn = <T>(count: number, draw: (random: Random) => T): readonly T[] => {
   const random = new Random(1);
@@ -35,7 +35,7 @@ describe('keys', () => {
   });
 
   test('bound ranges of all kinds: all keys, few, and now and then none', () => {
-    const ranges = drawn(600, (random) => rangeIn(keysOf(4), random));
+    const ranges = drawn(600, (random) => randomRange(keysOf(4), random));
     const share = (holds: (range: (typeof ranges)[number]) => boolean): number =>
       ranges.filter(holds).length;
     expect(share(({ low, high }) => low === KEY_ZERO && high === KEY_INF)).toBeGreaterThan(20);
@@ -46,10 +46,10 @@ describe('keys', () => {
   });
 
   test('are set to values of every length, to nothing, and to what is just too long', () => {
-    const values = drawn(400, (random) => valueBy('somebody', random.below(9), 4, random));
+    const values = drawn(400, (random) => randomValue('somebody', random.below(9), 4, random));
     const lengths = new Set(values.map((value) => value?.length));
     expect(lengths).toEqual(new Set([undefined, 0, 1, 2, 3, 4, 5]));
-    expect(drawn(200, (random) => valueBy('x', 1, 9_999, random)?.length ?? 0)).not.toContain(
+    expect(drawn(200, (random) => randomValue('x', 1, 9_999, random)?.length ?? 0)).not.toContain(
       10_000,
     );
   });
@@ -86,12 +86,12 @@ describe('forged messages', () => {
 });
 
 /** What a client says at a time, to whom. */
-const says = (client: ShtClient, now: number) =>
+const says = (client: SimulatedShtClient, now: number) =>
   client.act(now).map(({ dst, msg }) => ({ dst, msg }));
 
 /** A client that wants these things, of `a`, one after the other. */
-function clientWith(...contents: readonly Content[]): ShtClient {
-  const wishes: Wish[] = contents.map((content) => ({ content, host: 'a' }));
+function clientWith(...contents: readonly Content[]): SimulatedShtClient {
+  const wishes: PlannedRequest[] = contents.map((content) => ({ content, host: 'a' }));
   const habits = {
     wish: () => wishes.shift() ?? { content: { type: 'get', key: 9n }, host: 'c' },
     mayForget: false,
@@ -99,7 +99,7 @@ function clientWith(...contents: readonly Content[]): ShtClient {
     timeouts: [20],
   } as const;
   for (let seed = 0; ; seed++) {
-    const client = new ShtClient('x', NAMES.hosts, habits, new Random(seed));
+    const client = new SimulatedShtClient('x', NAMES.hosts, habits, new Random(seed));
     // One that has one request in flight at a time, and does not stop.
     const [first, ...others] = says(client, 0);
     if (first?.dst === 'a' && others.length === 0) return client;
@@ -132,7 +132,7 @@ describe('a client', () => {
 describe('who uses the table', () => {
   test('asks and sets, as many keys as there are', () => {
     const random = new Random(3);
-    const uses = new Uses('x', SHAPE, random);
+    const uses = new ReadWriteProfile('x', SHAPE, random);
     const wishes = Array.from({ length: 300 }, () => uses.wish(random).content);
     expect(new Set(wishes.map(({ type }) => type))).toEqual(
       new Set(['get', 'set', 'statusRequest']),
@@ -143,7 +143,7 @@ describe('who uses the table', () => {
 
   test('orders what should be possible, what is not, and what makes no sense', () => {
     const random = new Random(3);
-    const orders = new Orders(NAMES, SHAPE, random);
+    const orders = new AdminProfile(NAMES, SHAPE, random);
     const wishes = Array.from({ length: 900 }, () => orders.wish(random));
     const named = wishes.flatMap(({ content }) =>
       content.type === 'shard' ? [content.recipient] : [],

@@ -8,8 +8,8 @@ import {
   testSimulation,
 } from '../../testing/simulationSuite.ts';
 import { shtProtocolCampaign } from './campaign.ts';
-import { isEndless, type ShtConfig } from './configuration.ts';
-import { MISTAKES } from './mistakes.ts';
+import { hasUnboundedCounters, type ShtConfig } from './configuration.ts';
+import { MUTATIONS } from './mistakes.ts';
 
 const changed = (config: ShtConfig, change: ProtocolChange<Host, Message>) =>
   shtProtocolCampaign.behaviours(config).changed?.(change as never);
@@ -21,7 +21,7 @@ describe('the protocol of the hash table, simulated', () => {
     runs: 6,
     steps: 300,
     livenessRuns: 10,
-    expectsProgress: isEndless,
+    expectsProgress: hasUnboundedCounters,
   });
 });
 
@@ -45,7 +45,7 @@ describe('a wrong protocol of the hash table', () => {
     'adopts nothing',
     'adopts a key less',
   ])('that %s is refused, and cut down to what breaks the same law', (what) => {
-    const { change } = MISTAKES.find(({ name }) => name === what) ?? {};
+    const { change } = MUTATIONS.find(({ name }) => name === what) ?? {};
     if (change === undefined) throw new Error(`nothing ${what}`);
     expectShrinks(
       firstCounterexample(shtProtocolCampaign, OPTIONS, (config) => changed(config, change)),

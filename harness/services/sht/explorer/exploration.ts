@@ -11,7 +11,7 @@ import type { ExploredInstance, SystemExploration } from '../../../search/explor
 import type { LivenessProperty } from '../../../search/explorer/liveness.ts';
 import { variantOf } from '../../../search/explorer/variant.ts';
 import { withMutations } from '../../../search/explorer/withMutations.ts';
-import { MISTAKES } from '../mistakes.ts';
+import { MUTATIONS } from '../mistakes.ts';
 import type { Instance } from './instance.ts';
 import { INSTANCES } from './instances.ts';
 import {
@@ -157,7 +157,7 @@ const right: SystemExploration = {
   },
 };
 
-export const exploration = withMutations(right, MISTAKES, (name) => [{ part: instanceFor(name) }]);
+export const exploration = withMutations(right, MUTATIONS, (name) => [{ part: instanceFor(name) }]);
 
 /** By default, of the protocol as it is. */
 export function shtInstance(

@@ -2,7 +2,7 @@ import { describe, expect, test } from 'vitest';
 import type { Violation } from '../../../../spec/framework/verdict.ts';
 import { explore } from '../../../search/explorer/breadthFirst.ts';
 import { withoutInvariants } from '../../../search/explorer/variant.ts';
-import { MISTAKES } from '../mistakes.ts';
+import { MUTATIONS } from '../mistakes.ts';
 import { instanceFor } from './exploration.ts';
 import type { Instance } from './instance.ts';
 import { INSTANCES } from './instances.ts';
@@ -24,7 +24,7 @@ type Change = (right: ShtRefinement) => ShtRefinement;
 const hunt = (what: string, change: Change) => huntIn(instanceFor(what), change);
 
 const changeNamed = (what: string) =>
-  MISTAKES.find(({ name }) => name === what)?.change as (typeof MISTAKES)[number]['change'];
+  MUTATIONS.find(({ name }) => name === what)?.change as (typeof MUTATIONS)[number]['change'];
 
 function huntIn(name: string, change: Change) {
   const instance = INSTANCES.find((each) => each.name === name) as Instance;
@@ -45,7 +45,7 @@ const path = ({ failed, because = [] }: Violation): string[] => [
 ];
 
 describe('a protocol with a mistake is refused', () => {
-  const shown = MISTAKES.filter(
+  const shown = MUTATIONS.filter(
     ({ name, refusedBy }) => refusedBy !== 'liveness' && !SHOWN_NOWHERE.includes(name),
   );
 

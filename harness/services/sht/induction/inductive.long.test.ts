@@ -3,7 +3,7 @@ import { mutationsNamed } from '../../../search/campaign/mutation.ts';
 import { type Claim, fullClaim, Induction } from '../../../search/induction/induction.ts';
 import { search } from '../../../search/induction/search.ts';
 import { breaksInvariant } from '../../../testing/breaksInvariant.ts';
-import { MISTAKES } from '../mistakes.ts';
+import { MUTATIONS } from '../mistakes.ts';
 import { type ShtModel, SMALL_CONFIGS, shtModel } from './model.ts';
 
 const MODELS = SMALL_CONFIGS.map((config) => shtModel(config));
@@ -67,7 +67,7 @@ const SHOWN_SOON = [
 describe('a protocol that is wrong is seen to be, within a step', () => {
   const isBroken = breaksInvariant(MODELS, 300);
 
-  test.each(mutationsNamed(MISTAKES, SHOWN_SOON))('if it $name', ({ change }) => {
+  test.each(mutationsNamed(MUTATIONS, SHOWN_SOON))('if it $name', ({ change }) => {
     expect(isBroken(change)).toBe(true);
   });
 });

@@ -29,7 +29,7 @@ import {
   type InductionModel,
 } from '../../../search/induction/model.ts';
 import type { Random } from '../../../simulation/random.ts';
-import { rangeIn } from '../keys.ts';
+import { randomRange } from '../keys.ts';
 
 // Small instances of the hash table. Instances so small that chance brings their parts together: two or three hosts,
 // a few keys, bounds and values, two clients.
@@ -159,7 +159,7 @@ const KEYS: readonly Key[] = [0n, 1n, 2n, KEY_INF - 1n];
 
 const orderOf = (hosts: readonly Host[], random: Random): Content => ({
   type: 'shard',
-  range: rangeIn(KEYS, random),
+  range: randomRange(KEYS, random),
   recipient: random.pick(hosts).constants.me,
 });
 

@@ -7,10 +7,10 @@
  */
 import { followed } from '../../../testing/mutants/bothLevels.ts';
 import { patch } from '../../../testing/mutants/mutant.ts';
-import { MISTAKES } from '../mistakes.ts';
+import { MUTATIONS } from '../mistakes.ts';
 import { CONFIGURATION, HOST, MAP, MESSAGES, MOVING, PEER } from './impl/terms.ts';
 
-export const bothLevels = followed(MISTAKES, {
+export const bothLevels = followed(MUTATIONS, {
   'takes every client for an administrator': [
     patch(CONFIGURATION, 'this.#administrators?.has(id) ?? true;', "id !== '';"),
   ],
