@@ -10,9 +10,9 @@ const SOURCE = `
     )
     ?? either('one or the other', {});
   const again = () => clause('there is one', true);
-  const law = 'there is no other rule';
-  if (!s.one) refuse('what is not one', because);
-  throw new Refusal({ failed: 'nothing else' });
+  const clauseName = 'there is no other rule';
+  if (!s.one) fail('what is not one', because);
+  throw new Violation({ failed: 'nothing else' });
 `;
 
 describe('the clauses of a module', () => {

@@ -8,7 +8,7 @@ import { readFileSync } from 'node:fs';
 
 const CALL = /(?<!\w)(?:clause|either)\(/g;
 const NAMED_CALL = /(?<!\w)(?:clause|either)\(\s*(?:'([^'\\]+)'|"([^"\\]+)")/g;
-const LITERAL = /(?<!\w)(?:failed: |law = |refuse\()\s*(?:'([^'\\]+)'|"([^"\\]+)")/g;
+const LITERAL = /(?<!\w)(?:failed: |clauseName = |fail\()\s*(?:'([^'\\]+)'|"([^"\\]+)")/g;
 
 /**
  * Returns the clause names in `source`, one for each occurrence.

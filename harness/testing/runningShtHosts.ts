@@ -43,7 +43,7 @@ export interface RunningShtOptions {
   /** If true, hosts do not resend the reply to a repeated request, as in IronFleet. */
   readonly neverAgain?: boolean;
   /** A host closes any connection on which it receives a longer message. */
-  readonly longestMessage?: number;
+  readonly maxMessageBytes?: number;
 }
 
 export const HOST_NAMES: readonly EndPoint[] = ['a0', 'b0', 'c0'];
@@ -92,7 +92,7 @@ export class RunningShtHosts {
     const {
       supportsBatches = true,
       parameters,
-      longestMessage: maxMessageBytes = Number.POSITIVE_INFINITY,
+      maxMessageBytes = Number.POSITIVE_INFINITY,
     } = this.#options;
     const { timers } = this.#timing;
     const hello = parameters?.compatible ? undefined : { takesAsks: supportsBatches };

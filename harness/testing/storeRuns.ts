@@ -60,7 +60,7 @@ export class StoreRun {
   #steps = 0;
   #hasFailed = false;
   /** The probability that a flush fails. */
-  failures = 0;
+  flushFailureRate = 0;
   /** The probability of a power cut before each disk operation. */
   powerCutRate = 0;
   #filesAfterPowerCut: Files | undefined;
@@ -150,7 +150,8 @@ export class StoreRun {
 
   #createDisk(files: Files): RunDisk {
     const before = (operation: string): void => {
-      if (operation === 'flush' && this.random.happens(this.failures)) throw new Error('EIO');
+      if (operation === 'flush' && this.random.happens(this.flushFailureRate))
+        throw new Error('EIO');
       if (this.#filesAfterPowerCut === undefined && !this.random.happens(this.powerCutRate)) return;
       this.#filesAfterPowerCut ??= disk.afterPowerCut(this.random);
       throw new Error('Simulated power cut');
@@ -169,15 +170,15 @@ export class StoreRun {
     this.#ledger.records = [];
     this.#completions = [];
     this.#hasFailed = false;
-    const { failures: flushFailureRate } = this;
-    this.failures = 0;
+    const { flushFailureRate } = this;
+    this.flushFailureRate = 0;
     const id = `id${this.random.below(1e9)}`;
     const store = DurableStore.open(this.disk, IDENTITY, id, { longLogBytes: 2000 });
     store.onFailure = () => {
       this.#hasFailed = true;
     };
     store.recover(this.#ledger);
-    this.failures = flushFailureRate;
+    this.flushFailureRate = flushFailureRate;
     const queue = new WriteAheadQueue(this.#ledger, store, LONG_BYTES);
     queue.onWrite = (packets) => {
       this.#writing = packets.map(({ bytes }) => Buffer.from(bytes).toString());

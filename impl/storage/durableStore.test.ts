@@ -18,7 +18,7 @@ describe('a durable store', () => {
   test('keeps every record that the host acted on, through power cuts, kills and disk errors', () => {
     for (const seed of SEEDS) {
       const run = new StoreRun(seed);
-      run.failures = 0.02;
+      run.flushFailureRate = 0.02;
       run.powerCutRate = 0.01;
       run.runRandomly();
       run.restart('after a power cut');

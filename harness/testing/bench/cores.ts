@@ -19,7 +19,7 @@ import {
   type Stats,
   type Throughput,
 } from './stats.ts';
-import { type LoadTarget, SETS, startLoad } from './storeLoad.ts';
+import { type BenchTarget, SETS, startLoad } from './storeLoad.ts';
 
 const CLIENTS = 200;
 const SERVERS = 3;
@@ -32,7 +32,7 @@ const WARM_UP_MS = 5000;
  * time per request.
  */
 async function startCapacityLoad(
-  target: LoadTarget,
+  target: BenchTarget,
   inFlight = 1,
 ): Promise<() => Promise<Throughput>> {
   const workload = { ...SETS, clients: CLIENTS, inFlight, warmUpMs: 300, measuredMs: 2000 };

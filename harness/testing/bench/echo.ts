@@ -12,7 +12,7 @@ import { createServer as createTlsServer } from 'node:tls';
 import { fileURLToPath } from 'node:url';
 import { createClientCredentials } from '../../../impl/identity/certificate.ts';
 import { ServerProcess } from '../serverProcess.ts';
-import type { LoadTarget } from './storeLoad.ts';
+import type { BenchTarget } from './storeLoad.ts';
 
 const PROGRAM = fileURLToPath(import.meta.url);
 
@@ -24,7 +24,7 @@ export async function startEcho(
   useTls: boolean,
   frameBytes?: number,
   prefix: readonly string[] = [],
-): Promise<LoadTarget> {
+): Promise<BenchTarget> {
   const server = new ServerProcess([PROGRAM, `${useTls}`], {}, prefix);
   await server.waitForOutput('\n');
   return { type: 'echo', port: Number(server.stdout), useTls, frameBytes, pids: [server.pid] };

@@ -7,7 +7,7 @@
 import { execFile } from 'node:child_process';
 import { fileURLToPath } from 'node:url';
 import { promisify } from 'node:util';
-import type { Summary } from '../mutants/report.ts';
+import type { MutantSummary } from '../mutants/report.ts';
 import { type ReportRow, row } from './stats.ts';
 
 const MUTANTS = fileURLToPath(new URL('../mutants/main.js', import.meta.url));
@@ -23,7 +23,7 @@ export async function benchMutants(): Promise<readonly ReportRow[]> {
   const { stdout } = await promisify(execFile)(process.execPath, args, {
     maxBuffer: MAX_OUTPUT_BYTES,
   });
-  const { summaries } = JSON.parse(stdout) as { readonly summaries: readonly Summary[] };
+  const { summaries } = JSON.parse(stdout) as { readonly summaries: readonly MutantSummary[] };
   return summaries.flatMap(({ service, mutants, seconds }) =>
     seconds === undefined
       ? []

@@ -9,11 +9,11 @@ import { createInterface } from 'node:readline';
 import { promisify } from 'node:util';
 import { selfSignedFile } from '../selfSigned.ts';
 import { freePorts } from '../serverProcess.ts';
+import type { RequestSpec } from './loadCodecs.ts';
 import { isInstalled, newFolder } from './machine.ts';
 import { LOAD_PROCESSOR, pinPrefix, SERVER_PROCESSOR, watchProcessors } from './processors.ts';
 import type { Throughput } from './stats.ts';
-import type { LoadTarget } from './storeLoad.ts';
-import type { Asked } from './storeSpeakers.ts';
+import type { BenchTarget } from './storeLoad.ts';
 
 /** True if both programs are installed. The Debian packages are `redis-server` and `redis-tools`. */
 export const hasRedis = (): boolean => ['redis-server', 'redis-benchmark'].every(isInstalled);
@@ -24,7 +24,7 @@ interface RedisOptions {
   readonly isDurable?: boolean;
 }
 
-type RedisTarget = Extract<LoadTarget, { readonly type: 'redis' }>;
+type RedisTarget = Extract<BenchTarget, { readonly type: 'redis' }>;
 
 /** Starts a server and waits until it listens. Returns `undefined` if Redis is not installed. */
 export async function startRedis({
@@ -61,7 +61,7 @@ async function tlsOptions(directory: string) {
   };
 }
 
-interface RedisBenchmarkOptions extends Asked {
+interface RedisBenchmarkOptions extends RequestSpec {
   readonly clients: number;
   readonly inFlight: number;
   readonly keys: number;

@@ -33,8 +33,8 @@ export async function benchResp(): Promise<readonly ReportRow[]> {
     const requests = REQUESTS * Math.min(inFlight, 4);
     const resp = () => benchmarkRedis(redis, { ...workload, inFlight, keys: 1, requests });
     await resp(); // Warm-up. The native load has its own.
-    const { served: viaResp, own: native } = await alternate(
-      { served: resp, own: () => measure({ inFlight }) },
+    const { viaResp, native } = await alternate(
+      { viaResp: resp, native: () => measure({ inFlight }) },
       RUNS,
     );
     rows.push(

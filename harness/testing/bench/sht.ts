@@ -26,7 +26,7 @@ import {
   type Stats,
   type Throughput,
 } from './stats.ts';
-import { type BenchWorkload, type LoadTarget, SETS, startLoad } from './storeLoad.ts';
+import { type BenchTarget, type BenchWorkload, SETS, startLoad } from './storeLoad.ts';
 
 const KEYS = 10_000;
 const HOSTS = 3;
@@ -48,7 +48,8 @@ export async function benchSht(
   const plan = { ...(useTls ? TLS : PLAIN), ...(quick && QUICK) };
   const { times } = plan;
   const defaults = { ...SETS, ...times, clients: Math.max(...plan.clients) };
-  const load = (target: LoadTarget) => startLoad(target, defaults, KEYS, pinPrefix(LOAD_PROCESSOR));
+  const load = (target: BenchTarget) =>
+    startLoad(target, defaults, KEYS, pinPrefix(LOAD_PROCESSOR));
   const loadTable = async (count: number) =>
     load((await startService('IronSHT', { count, useSsl: useTls, isPinned: true })).target);
   const [one, three] = [await loadTable(1), await loadTable(HOSTS)];

@@ -13,13 +13,13 @@
 import { fork } from 'node:child_process';
 import { once } from 'node:events';
 import { fileURLToPath } from 'node:url';
+import type { RequestSpec } from './loadCodecs.ts';
 import type { Throughput } from './stats.ts';
-import type { Asked } from './storeSpeakers.ts';
 
 const PROGRAM = fileURLToPath(new URL('./storeLoadProcess.js', import.meta.url));
 
 /** The servers to load, and the pids whose CPU time is measured. */
-export type LoadTarget = { readonly pids: readonly number[] } & (
+export type BenchTarget = { readonly pids: readonly number[] } & (
   | { readonly type: 'redis'; readonly port: number; readonly useTls: boolean }
   | {
       readonly type: 'echo';
@@ -38,14 +38,14 @@ export type LoadTarget = { readonly pids: readonly number[] } & (
 );
 
 export interface LoadProcessSettings {
-  readonly target: LoadTarget;
+  readonly target: BenchTarget;
   /** The number of keys. */
   readonly keys: number;
   /** The maximum number of clients. */
   readonly clients: number;
 }
 
-export interface BenchWorkload extends Asked {
+export interface BenchWorkload extends RequestSpec {
   readonly clients: number;
   /** How many requests of each client are in flight. */
   readonly inFlight: number;
@@ -58,7 +58,7 @@ export interface BenchWorkload extends Asked {
  * shares are those of the servers, then of the load generator. `prefix` is a wrapper command, such as `taskset`.
  */
 export async function startLoad(
-  target: LoadTarget,
+  target: BenchTarget,
   workload: BenchWorkload,
   keys = 1,
   prefix: readonly string[] = [],

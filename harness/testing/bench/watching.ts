@@ -1,9 +1,9 @@
 /**
- * # How fast watching is
+ * # Watch performance
  *
- * How soon a change reaches many watchers, and what they cost writes; beside etcd, in turn. Watchers ask the leader.
- * All are in one process, which shares the cores with the servers and the writers. The numbers are how many connections
- * the watchers have, and how many runs there are.
+ * Measures how soon a change reaches many watchers, and how much they slow down writes, in alternating runs with etcd.
+ * The watchers use the leader. They all run in one process, which shares the cores with the servers and the writers.
+ * The arguments are the number of watcher connections and the number of runs.
  */
 import { setTimeout as sleep } from 'node:timers/promises';
 import { showCount } from '../../../impl/commandLine/counts.ts';
@@ -16,13 +16,13 @@ import { type ClientTarget, cpuMicrosecondsPerRequest, startClients } from './st
 
 const WATCHERS = 1000;
 const WRITERS = 50;
-/** A server of the store admits no more clients than these and the writers. */
+/** Together with the writers, this is a store server's client limit. */
 const CONNECTIONS = DEFAULT_LIMITS.clients - WRITERS;
 const MEASURED_MS = 2000;
 /** How long servers get to become idle. */
 const SETTLE_MS = 700;
 
-/** What each watcher watches; `#` is its number. */
+/** The watched prefix in each case; `#` is the watcher's number. */
 const PREFIXES = {
   nothing: undefined,
   'other keys': 'other/#/',
@@ -30,12 +30,15 @@ const PREFIXES = {
   'all keys': 'key/',
 };
 
-async function startSide(name: string, servers: ClientTarget, count: number) {
+async function startVariant(name: string, servers: ClientTarget, count: number) {
   const [writers, watchers] = [
     await startClients(servers, WRITERS),
     await startClients(servers, count),
   ];
-  const watched = async <Result>(prefix: string | undefined, measure: () => Promise<Result>) => {
+  const withWatchers = async <Result>(
+    prefix: string | undefined,
+    measure: () => Promise<Result>,
+  ) => {
     if (prefix !== undefined) await watchers.command('watch', prefix, WATCHERS);
     await sleep(SETTLE_MS);
     const result = await measure();
@@ -43,13 +46,13 @@ async function startSide(name: string, servers: ClientTarget, count: number) {
     await sleep(SETTLE_MS);
     return { ...result, changes };
   };
-  const notify = () => watched('news', () => watchers.command('notify', 'news', WATCHERS));
-  const write = (prefix?: string) => watched(prefix, () => writers.load('set', MEASURED_MS));
+  const notify = () => withWatchers('news', () => watchers.command('notify', 'news', WATCHERS));
+  const write = (prefix?: string) => withWatchers(prefix, () => writers.load('set', MEASURED_MS));
   await notify();
   await write(PREFIXES['one of the 1,000 keys']);
   const delays: Awaited<ReturnType<typeof notify>>[] = [];
-  const cases = Object.entries(PREFIXES).map(([what, prefix]) => {
-    return { what, prefix, runs: [] as Awaited<ReturnType<typeof write>>[] };
+  const cases = Object.entries(PREFIXES).map(([label, prefix]) => {
+    return { label, prefix, runs: [] as Awaited<ReturnType<typeof write>>[] };
   });
   const run = async (): Promise<void> => {
     delays.push(await notify());
@@ -60,14 +63,16 @@ async function startSide(name: string, servers: ClientTarget, count: number) {
 
 export const benchWatching: Benchmark = async ({ numbers: [count = CONNECTIONS, times = 5] }) => {
   const etcd = await startEtcdCluster(newFolder(IN_MEMORY));
-  const sides = [await startSide('store', (await startService('IronRSLStore')).target, count)];
-  if (etcd !== undefined) sides.push(await startSide('etcd', etcd, count));
-  for (let time = 0; time < times; time++) for (const { run } of sides) await run();
+  const variants = [
+    await startVariant('store', (await startService('IronRSLStore')).target, count),
+  ];
+  if (etcd !== undefined) variants.push(await startVariant('etcd', etcd, count));
+  for (let round = 0; round < times; round++) for (const { run } of variants) await run();
   return [
     {
       title: `Milliseconds from a set until ${showCount(WATCHERS)} watchers on ${count} connections have the change; target: as etcd`,
       columns: ['', 'half of them', 'all'],
-      lines: sides.map(({ name, delays }) => [
+      lines: variants.map(({ name, delays }) => [
         name,
         formatStats(summarise(delays.map(({ median }) => median))),
         formatStats(summarise(delays.map(({ last }) => last))),
@@ -76,10 +81,10 @@ export const benchWatching: Benchmark = async ({ numbers: [count = CONNECTIONS, 
     {
       title: `Sets of ${WRITERS} clients beside these watchers; target 0.90`,
       columns: ['', 'each watches', 'sets a second', 'ratio', 'µs of the servers', 'delivered'],
-      lines: sides.flatMap(({ name, cases }) =>
-        cases.map(({ what, runs }) => [
+      lines: variants.flatMap(({ name, cases }) =>
+        cases.map(({ label, runs }) => [
           name,
-          what,
+          label,
           formatStats(summarise(runs)),
           ratio(summarise(runs), summarise(cases[0]?.runs ?? runs)),
           formatStats(summarise(runs.map((run) => cpuMicrosecondsPerRequest(run, 3)))),

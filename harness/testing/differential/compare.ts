@@ -1,8 +1,9 @@
 /**
- * # The checkers, compared on one description
+ * # Differential test of the checkers on one description
  *
- * The explorer must have the naive search's verdict, its states and its deadlocks, and must not claim liveness that
- * it does not have. What a campaign reaches or refuses, the explorer must reach or refuse, or name as not checked.
+ * The explorer must find the same verdict, states and deadlocks as the naive search, and must not wrongly claim
+ * liveness. It must also find every state and violation that a campaign finds, unless it reports the feature as not
+ * checked.
  */
 import { compileFunction } from 'node:vm';
 import fc from 'fast-check';
@@ -13,19 +14,19 @@ import { exploreInstance, type InstanceResult } from '../../search/explorer/expl
 import { instanceReport, summary } from '../../search/explorer/systemReport.ts';
 import { defineSystem } from '../../system/defineSystem.ts';
 import { campaignAt } from '../../system/system.ts';
-import { type Feature, type Generated, generate } from './generate.ts';
-import { textOf, type Untyped } from './naiveHost.ts';
+import { type Feature, type GeneratedDescription, generate } from './generate.ts';
+import { serialise, type Untyped } from './naiveHost.ts';
 import { naiveLiveness } from './naiveLiveness.ts';
 import { type Node, naiveSearch } from './naiveSearch.ts';
 
 const MAX_NAIVE_STATES = 600;
-/** The explorer has more states than the naive search where time passes host by host. */
+/** The explorer has more states than the naive search, because it advances time host by host. */
 const MAX_EXPLORED_STATES = 50_000;
 const BEHAVIOURS = 4;
 const STEPS = 60;
 
-export interface Comparison {
-  /** What was found, such as `holds` or `liveness starves`. */
+export interface CheckerComparison {
+  /** The results, such as `holds` or `liveness starves`. */
   readonly outcomes: readonly string[];
   /** How the checkers disagree, if they do: the kind, a colon, and details. */
   readonly disagreement?: string;
@@ -33,7 +34,7 @@ export interface Comparison {
 
 class Disagreement extends Error {}
 
-export async function compareCheckers(seed: number): Promise<Comparison> {
+export async function compareCheckers(seed: number): Promise<CheckerComparison> {
   const outcomes: string[] = [];
   try {
     await compare(generate(seed), seed, outcomes);
@@ -45,11 +46,11 @@ export async function compareCheckers(seed: number): Promise<Comparison> {
   }
 }
 
-/** A new copy of the description, and the snapshots that its invariants are given. */
-function load({ source }: Generated) {
+/** Compiles a fresh copy of the description. `snapshots` collects the states passed to its invariants. */
+function load({ source }: GeneratedDescription) {
   const snapshots = new Set<string>();
   const observe = ({ hosts, time }: Untyped): boolean => {
-    snapshots.add(textOf({ hosts, time }));
+    snapshots.add(serialise({ hosts, time }));
     return true;
   };
   const description: Untyped = compileFunction(`'use strict';\n${source}`, ['observe'])(observe);
@@ -57,7 +58,7 @@ function load({ source }: Generated) {
 }
 
 /** `explored` is absent if the explorer reports a function that is not pure. */
-async function explore(generated: Generated, keepOrder = false) {
+async function explore(generated: GeneratedDescription, keepOrder = false) {
   const { description, snapshots } = load(generated);
   const [instance] = (await defineSystem(description).exploration()).instances({});
   const options = { maxStates: MAX_EXPLORED_STATES, keepOrder };
@@ -67,7 +68,10 @@ async function explore(generated: Generated, keepOrder = false) {
   return { explored, snapshots };
 }
 
-function unlessImpure<Result>({ features }: Generated, check: () => Result): Result | undefined {
+function unlessImpure<Result>(
+  { features }: GeneratedDescription,
+  check: () => Result,
+): Result | undefined {
   try {
     return check();
   } catch (error) {
@@ -76,7 +80,11 @@ function unlessImpure<Result>({ features }: Generated, check: () => Result): Res
   }
 }
 
-async function compare(generated: Generated, seed: number, outcomes: string[]): Promise<void> {
+async function compare(
+  generated: GeneratedDescription,
+  seed: number,
+  outcomes: string[],
+): Promise<void> {
   const { description, snapshots: reachable } = load(generated);
   const naive = naiveSearch(description, MAX_NAIVE_STATES);
   outcomes.push(naive.verdict);
@@ -86,17 +94,17 @@ async function compare(generated: Generated, seed: number, outcomes: string[]): 
   const { counterexample } = explored.found;
   if (naive.verdict !== 'holds') {
     if (counterexample === undefined)
-      throw new Disagreement(`the explorer passes what is ${naive.verdict}`);
+      throw new Disagreement(`the explorer passes a system that is ${naive.verdict}`);
     return;
   }
   if (counterexample !== undefined) {
-    throw new Disagreement(`the explorer refuses what holds: ${instanceReport(explored)}`);
+    throw new Disagreement(`the explorer reports a false violation: ${instanceReport(explored)}`);
   }
   requireSubset(reachable, snapshots, 'the explorer misses a state');
-  // While it merges orders, the explorer may see states that no behaviour has.
+  // While it ignores the order of collections, the explorer may visit unreachable states.
   const exact =
     snapshots.size === reachable.size ? snapshots : (await explore(generated, true)).snapshots;
-  requireSubset(exact, reachable, 'the explorer has a state too many');
+  requireSubset(exact, reachable, 'the explorer visits an unreachable state');
   if (!generated.features.has('quorum')) compareDeadlocks(naive.nodes, explored, outcomes);
   if (explored.liveness !== undefined) {
     const expected = naiveLiveness(naive.nodes, description.eventually.goal);
@@ -114,22 +122,31 @@ async function compare(generated: Generated, seed: number, outcomes: string[]): 
   }
 }
 
-/** A campaign must not demand faults of packets from a system that sends none. */
-function requireNoPacketGoals(generated: Generated, seed: number, outcomes: string[]): void {
+/** A campaign must not require coverage of packet faults from a system that sends no packets. */
+function requireNoPacketGoals(
+  generated: GeneratedDescription,
+  seed: number,
+  outcomes: string[],
+): void {
   if (generated.features.has('strangers') || generated.features.has('eventually')) return;
   const campaign = campaignAt(defineSystem(load(generated).description), 'protocol');
   const { tally } = runBatch(campaign, { options: { steps: STEPS }, seed, runs: 1 });
   const goal = Object.keys(tally.faults).find((fault) => fault.includes('packet'));
-  if (goal !== undefined) throw new Disagreement(`a campaign demands what cannot happen: ${goal}`);
+  if (goal !== undefined)
+    throw new Disagreement(`a campaign has an unreachable coverage goal: ${goal}`);
   outcomes.push('no packets');
 }
 
-function requireSubset(some: ReadonlySet<string>, all: ReadonlySet<string>, kind: string): void {
-  const missing = [...some].find((snapshot) => !all.has(snapshot));
+function requireSubset(
+  subset: ReadonlySet<string>,
+  superset: ReadonlySet<string>,
+  kind: string,
+): void {
+  const missing = [...subset].find((snapshot) => !superset.has(snapshot));
   if (missing !== undefined) throw new Disagreement(`${kind}: ${missing}`);
 }
 
-/** Not for quorums: in the explorer it is no step to collect a message. */
+/** Does not apply to quorums, because the explorer does not count collecting a message as a step. */
 function compareDeadlocks(
   nodes: readonly Node[],
   { found }: InstanceResult,
@@ -144,7 +161,7 @@ function compareDeadlocks(
   }
 }
 
-/** The features of which campaigns try more than the explorer, and how its verdict must name them. */
+/** Features that campaigns cover better than the explorer, and how the explorer's verdict must report each gap. */
 const GAPS: readonly (readonly [Feature, RegExp])[] = [
   ['strangers', /not checked: .*strangers/],
   ['clients', /not checked: .*clients/],
@@ -153,7 +170,7 @@ const GAPS: readonly (readonly [Feature, RegExp])[] = [
 ];
 
 function compareCampaign(
-  generated: Generated,
+  generated: GeneratedDescription,
   seed: number,
   explored: InstanceResult,
   reachable: ReadonlySet<string>,
@@ -161,29 +178,30 @@ function compareCampaign(
 ): void {
   const { description, snapshots } = load(generated);
   const campaign: AnyCampaignService = campaignAt(defineSystem(description), 'protocol');
-  const shapes = fc.sample(campaign.shapes({ steps: STEPS }) as fc.Arbitrary<Untyped>, {
+  const testCases = fc.sample(campaign.shapes({ steps: STEPS }) as fc.Arbitrary<Untyped>, {
     seed,
     numRuns: BEHAVIOURS,
   });
-  // A verdict that refuses names no gaps.
+  // A failing verdict lists no gaps, so omit the liveness result.
   const verdict = summary([{ ...explored, liveness: undefined }]);
-  const isNamed = GAPS.some(
+  const isGapReported = GAPS.some(
     ([feature, name]) => generated.features.has(feature) && name.test(verdict),
   );
-  for (const { config, plan } of shapes) {
-    const { refusal } = campaign.behaviours(config).run(plan);
-    if (refusal === undefined) continue;
-    const isLiveness = refusal.boundary === 'liveness';
+  for (const { config, plan } of testCases) {
+    const { refusal: violation } = campaign.behaviours(config).run(plan);
+    if (violation === undefined) continue;
+    const isLiveness = violation.boundary === 'liveness';
     // In a campaign no time passes while a host has something to do, so it misses the deadline.
-    const isLate = refusal.message.includes('no time passes');
-    const isOpen = isLiveness && (explored.liveness?.holds !== true || isLate);
-    if (!isNamed && !isOpen) throw new Disagreement(`only a campaign refuses: ${refusal.message}`);
+    const isLate = violation.message.includes('no time passes');
+    const isExpected = isLiveness && (explored.liveness?.holds !== true || isLate);
+    if (!isGapReported && !isExpected)
+      throw new Disagreement(`only a campaign finds a violation: ${violation.message}`);
     outcomes.push(
-      `a campaign refuses ${isLiveness ? 'liveness' : 'what was named as not checked'}`,
+      `a campaign finds a violation of ${isLiveness ? 'liveness' : 'a feature reported as unchecked'}`,
     );
     break;
   }
-  // A handler can change its module without changing its result, and no repeated call shows that.
-  if (!isNamed && !generated.features.has('moduleState'))
+  // A handler can mutate module state without changing its result, which repeating the call does not detect.
+  if (!isGapReported && !generated.features.has('moduleState'))
     requireSubset(snapshots, reachable, 'only a campaign reaches a state');
 }

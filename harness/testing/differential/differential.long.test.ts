@@ -8,7 +8,7 @@ test('the explorer agrees with a naive search and with campaigns on random descr
     expect(disagreement, `npm run differential -- --seed ${seed} --print`).toBeUndefined();
     for (const outcome of outcomes) seen.add(outcome);
   }
-  // Otherwise a comparison was never made.
+  // Every kind of comparison must have occurred.
   expect([...seen]).toEqual(
     expect.arrayContaining([
       'holds',
@@ -19,8 +19,8 @@ test('the explorer agrees with a naive search and with campaigns on random descr
       'liveness holds',
       'liveness violated',
       'liveness starves',
-      'a campaign refuses liveness',
-      'a campaign refuses what was named as not checked',
+      'a campaign finds a violation of liveness',
+      'a campaign finds a violation of a feature reported as unchecked',
     ]),
   );
 });

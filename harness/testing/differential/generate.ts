@@ -1,12 +1,13 @@
 /**
  * # Random descriptions
  *
- * Small systems that combine the parts of the language, as source text: a description on which checkers disagree can
- * be saved and run like any other. Values have tiny domains, so that most systems have few states.
+ * Generates small systems that combine the features of the description language. The output is source text, so a
+ * description on which checkers disagree can be saved and run like any other. Values have tiny domains, to keep state
+ * spaces small.
  */
 import { Random } from '../../simulation/random.ts';
 
-/** How often a description uses each feature. */
+/** The probability that a description uses each feature. */
 const FEATURES = {
   timers: 0.55,
   after: 0.4,
@@ -38,13 +39,13 @@ const FEATURES = {
 
 export type Feature = keyof typeof FEATURES;
 
-export interface Generated {
+export interface GeneratedDescription {
   /** The body of a function that gets `observe`, an invariant that is always true, and returns the description. */
   readonly source: string;
   readonly features: ReadonlySet<Feature>;
 }
 
-export function generate(seed: number): Generated {
+export function generate(seed: number): GeneratedDescription {
   const random = new Random(seed);
   const names = Object.keys(FEATURES) as Feature[];
   const features = new Set(names.filter((name) => random.happens(FEATURES[name])));
@@ -53,7 +54,7 @@ export function generate(seed: number): Generated {
   if (features.has('silent')) {
     for (const name of ['quorum', 'defer', 'clients', 'strangers'] as const) features.delete(name);
   }
-  return { source: new Writer(random, features).description(), features };
+  return { source: new DescriptionWriter(random, features).description(), features };
 }
 
 const NETWORKS = ["'lossy'", "'lossy'", "'reliable'", "'in order'", "['reliable', 'in order']"];
@@ -64,7 +65,7 @@ const EXPIRE = '(h) => { h.update({ f: true }); }';
 /** The type of the message that a handler receives; the empty string for actions and timers. */
 type Trigger = '' | 'p' | 'q';
 
-class Writer {
+class DescriptionWriter {
   readonly #random: Random;
   readonly #features: ReadonlySet<Feature>;
   readonly #network: string;
@@ -97,8 +98,8 @@ class Writer {
       has('clients') && CLIENTS,
       ...this.#properties(),
     ];
-    const hidden = has('moduleState') ? 'const seen = new Set();\n' : '';
-    return `${hidden}return {\n${join(parts, ',\n')},\n};`;
+    const moduleState = has('moduleState') ? 'const seen = new Set();\n' : '';
+    return `${moduleState}return {\n${join(parts, ',\n')},\n};`;
   }
 
   readonly #has = (feature: Feature): boolean => this.#features.has(feature);
@@ -111,7 +112,7 @@ class Writer {
     return this.#random.happens(probability) && text;
   }
 
-  /** One of the options that are not `false`. */
+  /** Picks a random option, ignoring those that are `false`. */
   #pick(...options: readonly (string | false)[]): string {
     return this.#random.pick(options.filter((option) => option !== false));
   }
@@ -233,7 +234,7 @@ class Writer {
     );
   }
 
-  /** A number from 0 to 2. */
+  /** Returns an expression whose value is 0, 1 or 2. */
   #value(trigger: Trigger): string {
     const has = this.#has;
     return this.#pick(
@@ -280,19 +281,19 @@ class Writer {
       has('roles') && trigger === '' && 'h.roles.y',
     );
     const send = `h.send(${to}, { ${message} });`;
-    // Where messages queue up, their number needs a bound. A reply to one message keeps it the same.
+    // If the network queues messages, their number must be bounded. Replying to a message does not increase it.
     if (this.#network === "'lossy'" || has('constraint') || trigger !== '') return send;
     return `if (h.state.left > 0) { h.update({ left: h.state.left - 1 }); ${send} }`;
   }
 
   #quorum(): string {
     const size = this.#pick('1', 'Math.min(2, h.hosts.length)');
-    const like = this.#pick('', ', v: 0', ', v: h.state.n');
+    const pattern = this.#pick('', ', v: 0', ', v: h.state.n');
     const change = this.#pick(
       'f: true',
       'n: Math.max(0, ...votes.map(({ message }) => message.v))',
     );
-    return `const votes = h.quorum(${size}, { type: 'vote'${like} }); h.update({ ${change} });`;
+    return `const votes = h.quorum(${size}, { type: 'vote'${pattern} }); h.update({ ${change} });`;
   }
 
   #properties(): readonly (string | false)[] {

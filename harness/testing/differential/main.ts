@@ -15,7 +15,7 @@ const {
   )
   .option('--seed <number>', 'the seed of the first description', wholeNumber(0), 0)
   .option('--count <number>', 'how many descriptions', wholeNumber(1), 2_000)
-  .option('--print', 'print the first description as a module, and compare nothing')
+  .option('--print', 'print the first description as a module and exit')
   .parse()
   .opts<{ seed: number; count: number; print?: true }>();
 

@@ -8,56 +8,56 @@
 // biome-ignore lint/suspicious/noExplicitAny: the descriptions are compiled at run time
 export type Untyped = any;
 
-export interface Packet {
+export interface NaivePacket {
   readonly src: string;
   readonly dst: string;
   readonly msg: Untyped;
 }
 
-export interface Host {
+export interface NaiveHost {
   readonly name: string;
   readonly state: Untyped;
   /** For each timer that is set, the clock reading from which it may fire. */
   readonly timers: Readonly<Record<string, number>>;
   /** The clock reading from which `after` counts. */
   readonly since: number;
-  readonly collected: readonly Packet[];
-  /** What `initial` has chosen, the world's time at the latest start, and the speed of the clock. */
+  readonly collected: readonly NaivePacket[];
+  /** The choices made in `initial`, the global time of the latest start, and the clock rate. */
   readonly choices: readonly number[];
   readonly startedAt: number;
   readonly rate: number;
 }
 
-/** What a host knows of its surroundings. */
-export interface Context {
+/** The configuration and clock readings that a handler can access. */
+export interface HandlerContext {
   readonly configuration: object;
   readonly now: number;
   readonly wallClock: readonly number[];
   readonly hasClocks: boolean;
 }
 
-export interface Effect {
+export interface HandlerEffect {
   state: Untyped;
   timers: Record<string, number>;
-  readonly sends: Packet[];
+  readonly sends: NaivePacket[];
   readonly timersSet: string[];
   isBlocked: boolean;
   hasThrown: boolean;
 }
 
-const texts = new WeakMap<object, string>();
+const serialisedCache = new WeakMap<object, string>();
 
-/** A text for a value. Unless `isSorted`, it distinguishes the orders of Sets, Maps and records. */
-export function textOf(value: unknown, isSorted = false): string {
+/** Converts a value to a string for comparison. Unless `isSorted`, the order within Sets, Maps and records matters. */
+export function serialise(value: unknown, isSorted = false): string {
   if (typeof value !== 'object' || value === null) return String(value);
-  const known = isSorted ? undefined : texts.get(value);
-  if (known !== undefined) return known;
+  const cached = isSorted ? undefined : serialisedCache.get(value);
+  if (cached !== undefined) return cached;
   const isList = Array.isArray(value);
   const parts =
     Symbol.iterator in value ? [...(value as Iterable<unknown>)] : Object.entries(value);
-  const inner = parts.map((part) => textOf(part, isSorted));
+  const inner = parts.map((part) => serialise(part, isSorted));
   const text = `[${isSorted && !isList ? inner.sort() : inner}]`;
-  if (!isSorted && Object.isFrozen(value)) texts.set(value, text);
+  if (!isSorted && Object.isFrozen(value)) serialisedCache.set(value, text);
   return text;
 }
 
@@ -69,7 +69,7 @@ export function freeze<Value>(value: Value): Value {
 
 export type Choose = <Option>(options: readonly Option[]) => Option;
 
-/** The results of `run` for all sequences of choices. It gets the indices that it has chosen so far. */
+/** Returns the results of `run` for all sequences of choices. `indices` holds the choices made so far. */
 export function allChoices<Result>(
   run: (choose: Choose, indices: readonly number[]) => Result,
 ): Result[] {
@@ -91,19 +91,19 @@ export function allChoices<Result>(
 
 /** Chooses the options with these indices. */
 export function replay(indices: readonly number[]): Choose {
-  const left = [...indices];
-  return (options) => options[left.shift() ?? 0] as never;
+  const remaining = [...indices];
+  return (options) => options[remaining.shift() ?? 0] as never;
 }
 
-/** Runs a handler once. The result of `initial` is taken for the state. */
+/** Runs a handler once. If it returns a value, as `initial` does, that becomes the state. */
 export function runHandler(
   handler: (argument: object) => unknown,
-  host: Pick<Host, 'name' | 'state' | 'timers' | 'collected'>,
-  { configuration, now, wallClock, hasClocks }: Context,
+  host: Pick<NaiveHost, 'name' | 'state' | 'timers' | 'collected'>,
+  { configuration, now, wallClock, hasClocks }: HandlerContext,
   choose: Choose,
-  packet?: Packet,
-): Effect {
-  const effect: Effect = {
+  packet?: NaivePacket,
+): HandlerEffect {
+  const effect: HandlerEffect = {
     state: host.state,
     timers: { ...host.timers },
     sends: [],
@@ -132,8 +132,8 @@ export function runHandler(
     defer() {
       effect.isBlocked = true;
     },
-    quorum(size: number, like: object) {
-      const quorums = quorumsOf(host.collected, size, like);
+    quorum(size: number, pattern: object) {
+      const quorums = quorumsOf(host.collected, size, pattern);
       effect.isBlocked ||= quorums.length === 0;
       const quorum = quorums.length === 0 ? [] : choose(quorums);
       return quorum.map(({ src, msg }) => ({ from: src, message: msg }));
@@ -150,11 +150,15 @@ export function runHandler(
   return effect;
 }
 
-function quorumsOf(collected: readonly Packet[], size: number, like: object): Packet[][] {
+function quorumsOf(
+  collected: readonly NaivePacket[],
+  size: number,
+  pattern: object,
+): NaivePacket[][] {
   const matching = collected.filter(({ msg }) =>
-    Object.entries(like).every(([field, value]) => msg[field] === value),
+    Object.entries(pattern).every(([field, value]) => msg[field] === value),
   );
-  const subsets = matching.reduce<Packet[][]>(
+  const subsets = matching.reduce<NaivePacket[][]>(
     (all, packet) => all.flatMap((subset) => [subset, [...subset, packet]]),
     [[]],
   );

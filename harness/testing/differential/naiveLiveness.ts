@@ -1,10 +1,11 @@
 /**
- * # `eventually`, decided naively
+ * # A naive liveness check for `eventually`
  *
- * For each state `then`: removes from the graph the states in which the goal is met, and then, until nothing changes,
- * the steps that a fair behaviour cannot take for ever. What remains and is fair to every action is a counterexample.
+ * For each start state `then`, removes the states in which the goal holds. Then repeatedly removes the steps that a
+ * fair behaviour cannot take infinitely often. Any remaining component that is fair to every action is a
+ * counterexample.
  */
-import { textOf, type Untyped } from './naiveHost.ts';
+import { serialise, type Untyped } from './naiveHost.ts';
 import type { Node } from './naiveSearch.ts';
 
 type Edge = Node['edges'][number] & { readonly from: Node };
@@ -18,7 +19,7 @@ export function naiveLiveness(
 ): NaiveLiveness {
   const starts = new Map<string, Node[]>();
   // States for which the goal is the same condition are searched together.
-  const snapshots = new Map(nodes.map(({ snapshot }) => [textOf(snapshot), snapshot]));
+  const snapshots = new Map(nodes.map(({ snapshot }) => [serialise(snapshot), snapshot]));
   const conditions = new Map(
     [...snapshots].map(([text, then]) => [
       text,
@@ -26,12 +27,13 @@ export function naiveLiveness(
     ]),
   );
   for (const node of nodes) {
-    const condition = conditions.get(textOf(node.snapshot)) as string;
+    const condition = conditions.get(serialise(node.snapshot)) as string;
     starts.set(condition, [...(starts.get(condition) ?? []), node]);
   }
-  const verdicts = [...starts.values()].flatMap((first) => {
-    const isWaiting = ({ isCut, snapshot }: Node) => !isCut && !goal(snapshot, first[0]?.snapshot);
-    const waiting = new Set(first.filter(isWaiting));
+  const verdicts = [...starts.values()].flatMap((startNodes) => {
+    const isWaiting = ({ isCut, snapshot }: Node) =>
+      !isCut && !goal(snapshot, startNodes[0]?.snapshot);
+    const waiting = new Set(startNodes.filter(isWaiting));
     for (const node of waiting) for (const { to } of node.edges) if (isWaiting(to)) waiting.add(to);
     const edges = [...waiting].flatMap((from) =>
       from.edges
@@ -46,25 +48,28 @@ export function naiveLiveness(
 }
 
 const verdictsIn = (nodes: readonly Node[], edges: readonly Edge[]): NaiveLiveness[] =>
-  componentsOf(nodes, edges).flatMap(([members, inside]) => {
-    const sent = new Set(inside.flatMap(({ sends = [] }) => sends.map((packet) => textOf(packet))));
-    const received = new Set(inside.map(({ receives }) => textOf(receives)));
-    // What a host sends for ever arrives for ever, and nothing else does. Clients are outside of that.
-    const fair = inside.filter(
+  componentsOf(nodes, edges).flatMap(([members, internalEdges]) => {
+    const sent = new Set(
+      internalEdges.flatMap(({ sends = [] }) => sends.map((packet) => serialise(packet))),
+    );
+    const received = new Set(internalEdges.map(({ receives }) => serialise(receives)));
+    // A packet is received infinitely often if and only if it is sent infinitely often. Clients are exempt.
+    const fair = internalEdges.filter(
       ({ sends = [], receives }) =>
-        sends.every((packet) => packet.dst.startsWith('client') || received.has(textOf(packet)))
+        sends.every((packet) => packet.dst.startsWith('client') || received.has(serialise(packet)))
         && (receives === undefined
           || receives.src.startsWith('client')
-          || sent.has(textOf(receives))),
+          || sent.has(serialise(receives))),
     );
-    if (fair.length < inside.length) return verdictsIn(members, fair);
-    const neglected = (members[0]?.edges ?? [])
+    if (fair.length < internalEdges.length) return verdictsIn(members, fair);
+    const starved = (members[0]?.edges ?? [])
       .flatMap(({ turn }) => turn ?? [])
       .filter((turn) => members.every((node) => node.edges.some((edge) => edge.turn === turn)))
-      .filter((turn) => inside.every((edge) => edge.turn !== turn));
-    if (neglected.length === 0) return 'violated';
-    const isRestarted = (turn: string) => inside.some(({ restarts }) => restarts?.includes(turn));
-    return neglected.every(isRestarted) ? 'starves' : 'holds';
+      .filter((turn) => internalEdges.every((edge) => edge.turn !== turn));
+    if (starved.length === 0) return 'violated';
+    const isRestarted = (turn: string) =>
+      internalEdges.some(({ restarts }) => restarts?.includes(turn));
+    return starved.every(isRestarted) ? 'starves' : 'holds';
   });
 
 /** The strongly connected components with their edges, by Kosaraju's algorithm. */

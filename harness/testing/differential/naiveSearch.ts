@@ -1,27 +1,27 @@
 /**
  * # A naive search of a description
  *
- * Written from the manual, to be compared with the explorer. It has none of its optimisations: a state is its text,
- * with Sets and Maps in their order; handlers run anew in each state; collected messages arrive one by one; time passes
- * for all hosts in one step. It supports one client, and no strangers.
+ * A reference for the explorer, written from the manual and without its optimisations. States are compared as strings,
+ * including the order of Sets and Maps. Handlers are not memoised. Collected messages arrive one at a time, and time
+ * advances for all hosts in one step. It supports one client and no strangers.
  */
 import {
   allChoices,
-  type Context,
-  type Effect,
   freeze,
-  type Host,
-  type Packet,
+  type HandlerContext,
+  type HandlerEffect,
+  type NaiveHost,
+  type NaivePacket,
   replay,
   runHandler,
-  textOf,
+  serialise,
   type Untyped,
 } from './naiveHost.ts';
 
 interface World {
-  readonly hosts: readonly Host[];
+  readonly hosts: readonly NaiveHost[];
   /** The packets that may still arrive, oldest first. */
-  readonly packets: readonly Packet[];
+  readonly packets: readonly NaivePacket[];
   readonly time: number;
   readonly view: unknown;
   /** The client's request, once it is made. */
@@ -29,15 +29,15 @@ interface World {
   readonly isAnswered: boolean;
 }
 
-/** What fairness needs to know of a step. */
+/** The facts about a step that the fairness check needs. */
 export interface Label {
   /** The action, timer or reliable channel that gets its turn. */
   readonly turn?: string;
-  /** The timers and delayed actions whose wait starts again. */
+  /** The timers and delayed actions that the step restarts. */
   readonly restarts?: readonly string[];
   /** The packets that may be lost: those that are sent, and the one that arrives. */
-  readonly sends?: readonly Packet[];
-  readonly receives?: Packet;
+  readonly sends?: readonly NaivePacket[];
+  readonly receives?: NaivePacket;
   readonly isCrash?: true;
   /** The step is a fault, or one that the manual does not count as a step. */
   readonly isNoStep?: boolean;
@@ -45,7 +45,7 @@ export interface Label {
 
 export interface Node {
   readonly snapshot: Untyped;
-  readonly packets: readonly Packet[];
+  readonly packets: readonly NaivePacket[];
   /** Whether `exploreWhile` is false. */
   readonly isCut: boolean;
   readonly edges: (Label & { readonly to: Node })[];
@@ -58,18 +58,18 @@ export type NaiveResult =
 const TICK = 100;
 const CLIENT = 'client1';
 
-class Verdict extends Error {}
+class SearchAborted extends Error {}
 
 export function naiveSearch(description: Untyped, maxStates: number): NaiveResult {
   try {
     return { verdict: 'holds', nodes: new Search(description, maxStates).run() };
   } catch (error) {
-    if (error instanceof Verdict) return { verdict: error.message as 'violated' };
+    if (error instanceof SearchAborted) return { verdict: error.message as 'violated' };
     throw error;
   }
 }
 
-/** A check that throws is violated, too. */
+/** A check that throws counts as violated. */
 function requireAll(checks: object | undefined, ...args: readonly unknown[]): void {
   const holds = (check: Untyped): boolean => {
     try {
@@ -78,7 +78,7 @@ function requireAll(checks: object | undefined, ...args: readonly unknown[]): vo
       return false;
     }
   };
-  if (!Object.values(checks ?? {}).every(holds)) throw new Verdict('violated');
+  if (!Object.values(checks ?? {}).every(holds)) throw new SearchAborted('violated');
 }
 
 class Search {
@@ -136,19 +136,19 @@ class Search {
   #add(world: World): Node {
     const hosts = world.hosts.map(
       ({ state, timers, collected, since, choices, startedAt, rate }) =>
-        `${textOf(state)} ${Object.entries(timers).sort()} ${collected.map((each) => textOf(each)).sort()} `
+        `${serialise(state)} ${Object.entries(timers).sort()} ${collected.map((each) => serialise(each)).sort()} `
         + `${since} ${choices} ${startedAt} ${rate}`,
     );
     // The order of packets matters only within a channel that keeps it.
     const channels = Object.fromEntries(
       world.packets.map((packet) => [this.#channelOf(packet), '']),
     );
-    for (const packet of world.packets) channels[this.#channelOf(packet)] += textOf(packet);
+    for (const packet of world.packets) channels[this.#channelOf(packet)] += serialise(packet);
     const { time, view, request, isAnswered } = world;
-    const key = textOf([hosts, Object.values(channels).sort(), time, view, request, isAnswered]);
+    const key = serialise([hosts, Object.values(channels).sort(), time, view, request, isAnswered]);
     const known = this.#nodes.get(key);
     if (known !== undefined) return known.node;
-    if (this.#nodes.size === this.#maxStates) throw new Verdict('too large');
+    if (this.#nodes.size === this.#maxStates) throw new SearchAborted('too large');
     const { invariants, packetInvariants, exploreWhile } = this.#system;
     const snapshot = snapshotOf(world.hosts, world.time);
     for (const invariant of Object.values(invariants)) {
@@ -167,21 +167,21 @@ class Search {
   }
 
   /** Whether a packet leaves the network when it arrives. */
-  #arrivesOnce({ src, dst }: Packet): boolean {
+  #arrivesOnce({ src, dst }: NaivePacket): boolean {
     return !this.#network.includes('lossy') && this.#programs.has(src) && this.#programs.has(dst);
   }
 
-  #isReliable(packet: Packet): boolean {
+  #isReliable(packet: NaivePacket): boolean {
     return this.#arrivesOnce(packet) && this.#network.includes('reliable');
   }
 
-  /** Of the packets of a channel, only the oldest can arrive. */
-  #channelOf(packet: Packet): string {
+  /** Returns the packet's channel. Only the oldest packet of a channel can arrive. */
+  #channelOf(packet: NaivePacket): string {
     const isInOrder = this.#arrivesOnce(packet) && this.#network.includes('in order');
-    return isInOrder ? `${packet.src}>${packet.dst}` : textOf(packet);
+    return isInOrder ? `${packet.src}>${packet.dst}` : serialise(packet);
   }
 
-  #contextOf(me: string, now: number, time: number): Context {
+  #contextOf(me: string, now: number, time: number): HandlerContext {
     const hosts = this.#names;
     const next = hosts[(hosts.indexOf(me) + 1) % hosts.length];
     const { clocks } = this.#system;
@@ -208,7 +208,7 @@ class Search {
 
   *#steps(world: World): Iterable<[Label, World]> {
     const { clocks, clients } = this.#system;
-    if (clocks) yield [{}, this.#after(world, { time: world.time + TICK }, [])];
+    if (clocks) yield [{}, this.#nextWorld(world, { time: world.time + TICK }, [])];
     for (const host of world.hosts) yield* this.#localSteps(world, host);
     for (const index of world.packets.keys()) yield* this.#packetSteps(world, index);
     if (clients === undefined || world.isAnswered) return;
@@ -218,23 +218,23 @@ class Search {
     for (const request of requests) {
       for (const dst of this.#names) {
         const packet = freeze({ src: CLIENT, dst, msg: request });
-        if (world.packets.some((sent) => textOf(sent) === textOf(packet))) continue;
-        yield [{ sends: [packet] }, this.#after(world, { request }, [packet])];
+        if (world.packets.some((sent) => serialise(sent) === serialise(packet))) continue;
+        yield [{ sends: [packet] }, this.#nextWorld(world, { request }, [packet])];
       }
     }
   }
 
-  *#localSteps(world: World, host: Host): Iterable<[Label, World]> {
+  *#localSteps(world: World, host: NaiveHost): Iterable<[Label, World]> {
     const { actions, timers, durable } = this.#programs.get(host.name);
     const now = clockOf(host, world);
     for (const [name, action] of Object.entries<Untyped>(actions)) {
       if (this.#system.clocks && now - host.since < (action.after ?? 0)) continue;
       const turn = `${host.name} ${name}`;
       const effects = this.#effects(action.do ?? action, world, host);
-      const possible = effects.filter((effect) => doesSomething(host, effect));
-      for (const effect of possible) yield this.#step(world, host, effect, { turn }, action.after);
-      // A host that may choose to do nothing may always choose so.
-      if (possible.length > 0 && possible.length < effects.length) yield [{ turn }, world];
+      const enabled = effects.filter((effect) => hasEffect(host, effect));
+      for (const effect of enabled) yield this.#step(world, host, effect, { turn }, action.after);
+      // If a host can choose to do nothing, doing so counts as its turn.
+      if (enabled.length > 0 && enabled.length < effects.length) yield [{ turn }, world];
     }
     for (const [name, due] of Object.entries(host.timers)) {
       if (now < due) continue;
@@ -245,14 +245,16 @@ class Search {
     }
     if (durable === undefined) return;
     const fresh = this.#start(host.name, world.time, replay(host.choices));
-    const kept = Object.fromEntries(durable.map((field: string) => [field, host.state[field]]));
-    const state = { ...fresh.state, ...kept };
-    const hosts = replaced(world, { ...host, ...fresh, state, collected: host.collected });
-    yield [{ isCrash: true, isNoStep: true }, this.#after(world, { hosts }, [])];
+    const durableFields = Object.fromEntries(
+      durable.map((field: string) => [field, host.state[field]]),
+    );
+    const state = { ...fresh.state, ...durableFields };
+    const hosts = withHost(world, { ...host, ...fresh, state, collected: host.collected });
+    yield [{ isCrash: true, isNoStep: true }, this.#nextWorld(world, { hosts }, [])];
   }
 
   *#packetSteps(world: World, index: number): Iterable<[Label, World]> {
-    const packet = world.packets[index] as Packet;
+    const packet = world.packets[index] as NaivePacket;
     const host = world.hosts.find(({ name }) => name === packet.dst);
     if (host === undefined) return;
     const [once, channel] = [this.#arrivesOnce(packet), this.#channelOf(packet)];
@@ -263,89 +265,102 @@ class Search {
     const label = isReliable ? { turn: channel } : { receives: packet };
     const { on = {}, collects = [] } = this.#programs.get(host.name);
     if (collects.includes(packet.msg.type)) {
-      const isNew = host.collected.every((each) => textOf(each) !== textOf(packet));
+      const isNew = host.collected.every((each) => serialise(each) !== serialise(packet));
       const collected = isNew ? [...host.collected, packet] : host.collected;
-      yield [label, { ...rest, hosts: replaced(world, { ...host, collected }) }];
+      yield [label, { ...rest, hosts: withHost(world, { ...host, collected }) }];
       return;
     }
     const effects = this.#effects(on[packet.msg.type] ?? (() => {}), world, host, packet);
     for (const effect of effects) {
-      const isNoStep = !once && !doesSomething(host, effect) && effect.timersSet.length === 0;
+      const isNoStep = !once && !hasEffect(host, effect) && effect.timersSet.length === 0;
       yield this.#step(rest, host, effect, { ...label, isNoStep });
     }
     if (effects.length === 0 && !isReliable) yield [{ ...label, isNoStep: true }, world];
   }
 
-  /** What a handler can do, apart from deferring or missing a quorum. */
-  #effects(handler: Untyped, world: World, host: Host, packet?: Packet): readonly Effect[] {
+  /** Returns all possible effects of a handler, except those that defer or lack a quorum. */
+  #effects(
+    handler: Untyped,
+    world: World,
+    host: NaiveHost,
+    packet?: NaivePacket,
+  ): readonly HandlerEffect[] {
     const context = this.#contextOf(host.name, clockOf(host, world), world.time);
     const effects = allChoices((choose, indices) => {
       const effect = runHandler(handler, host, context, choose, packet);
-      const again = runHandler(handler, host, context, replay(indices), packet);
-      if (resultOf(effect) !== resultOf(again)) throw new Verdict('impure');
+      const repeated = runHandler(handler, host, context, replay(indices), packet);
+      if (resultOf(effect) !== resultOf(repeated)) throw new SearchAborted('impure');
       return effect;
     }).filter(({ isBlocked }) => !isBlocked);
-    if (effects.some(({ hasThrown }) => hasThrown)) throw new Verdict('violated');
+    if (effects.some(({ hasThrown }) => hasThrown)) throw new SearchAborted('violated');
     return effects;
   }
 
   /** `delay` is the `after` of the action that is taken. */
-  #step(world: World, host: Host, effect: Effect, label: Label, delay?: number): [Label, World] {
+  #step(
+    world: World,
+    host: NaiveHost,
+    effect: HandlerEffect,
+    label: Label,
+    delay?: number,
+  ): [Label, World] {
     const { state, timers, sends, timersSet } = effect;
-    const waitsAgain = delay !== undefined || textOf(state, true) !== textOf(host.state, true);
+    const restartsDelay =
+      delay !== undefined || serialise(state, true) !== serialise(host.state, true);
     const delayed = Object.entries<Untyped>(this.#programs.get(host.name).actions).filter(
       ([, action]) => action.after !== undefined,
     );
-    const since = waitsAgain && delayed.length > 0 ? clockOf(host, world) : host.since;
-    const heldUp = delayed.filter(([, { after }]) => waitsAgain && after >= (delay ?? 0));
-    const restarts = [...timersSet, ...heldUp.map(([name]) => name)];
-    const hosts = replaced(world, { ...host, state, timers, since });
+    const since = restartsDelay && delayed.length > 0 ? clockOf(host, world) : host.since;
+    const postponed = delayed.filter(([, { after }]) => restartsDelay && after >= (delay ?? 0));
+    const restarts = [...timersSet, ...postponed.map(([name]) => name)];
+    const hosts = withHost(world, { ...host, state, timers, since });
     return [
       {
         ...label,
         restarts: restarts.map((name) => `${host.name} ${name}`),
         sends: sends.filter((packet) => !this.#isReliable(packet)),
       },
-      this.#after(world, { hosts }, sends),
+      this.#nextWorld(world, { hosts }, sends),
     ];
   }
 
-  /** The world after a change in which these packets are sent. Checks the specification. */
-  #after(before: World, change: Partial<World>, sends: readonly Packet[]): World {
+  /** Applies `change`, sends the packets, and checks the specification. */
+  #nextWorld(before: World, change: Partial<World>, sends: readonly NaivePacket[]): World {
     const { spec, clients } = this.#system;
     const world = { ...before, ...change, packets: [...before.packets] };
     world.view = spec?.view(snapshotOf(world.hosts, world.time), before.view);
     if (world.view !== before.view) requireAll(spec.next, before.view, world.view);
     for (const packet of sends) {
       requireAll(spec?.packets, packet, world.view);
-      const isSent = world.packets.some((each) => textOf(each) === textOf(packet));
+      const isSent = world.packets.some((each) => serialise(each) === serialise(packet));
       if (!isSent || this.#arrivesOnce(packet)) world.packets.push(packet);
       if (packet.dst !== CLIENT || world.isAnswered) continue;
       if (!clients.answers(packet.msg, world.request)) continue;
       const { reply } = clients.machine.handle(clients.machine.initial, world.request);
-      if (textOf(reply, true) !== textOf(packet.msg, true)) throw new Verdict('violated');
+      if (serialise(reply, true) !== serialise(packet.msg, true))
+        throw new SearchAborted('violated');
       world.isAnswered = true;
     }
     return world;
   }
 }
 
-const resultOf = ({ state, sends, timersSet }: Effect): string =>
-  `${textOf(state)} ${textOf(sends)} ${timersSet}`;
+const resultOf = ({ state, sends, timersSet }: HandlerEffect): string =>
+  `${serialise(state)} ${serialise(sends)} ${timersSet}`;
 
-const clockOf = ({ startedAt, rate }: Host, { time }: World): number =>
+const clockOf = ({ startedAt, rate }: NaiveHost, { time }: World): number =>
   Math.floor((time - startedAt) * rate);
 
-const snapshotOf = (hosts: readonly Host[], time: number) => ({
+const snapshotOf = (hosts: readonly NaiveHost[], time: number) => ({
   hosts: hosts.map(({ name, state }) => ({ name, state })),
   time,
 });
 
-const replaced = ({ hosts }: World, host: Host): readonly Host[] =>
+const withHost = ({ hosts }: World, host: NaiveHost): readonly NaiveHost[] =>
   hosts.map((each) => (each.name === host.name ? host : each));
 
-/** To set a timer that is set already does not make an action possible. */
-const doesSomething = (host: Host, { state, sends, timers }: Effect): boolean =>
+/** Resetting a timer that is already set does not make an action enabled. */
+const hasEffect = (host: NaiveHost, { state, sends, timers }: HandlerEffect): boolean =>
   sends.length > 0
-  || textOf(state) !== textOf(host.state)
+  || serialise(state) !== serialise(host.state)
   || `${Object.keys(timers).sort()}` !== `${Object.keys(host.timers).sort()}`;

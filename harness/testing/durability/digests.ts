@@ -6,13 +6,13 @@ import { formatStep } from '../../programs/difference.ts';
 import { Random } from '../../simulation/random.ts';
 import { deploymentOf } from './systems.ts';
 
-/** Throws if a behaviour is refused. */
+/** Returns one hash for each seed. Throws if a behaviour has a violation. */
 export function digestsOf(kind: DatabaseKind, seeds: readonly number[]): readonly string[] {
   const deployment = deploymentOf(kind);
   return seeds.map((seed) => {
     const scenario = deployment.draw(new Random(seed), undefined);
-    const { judge, refusal } = run(deployment, scenario, seed, undefined);
-    if (refusal) throw refusal;
-    return createHash('sha256').update(judge.steps.map(formatStep).join('\n')).digest('hex');
+    const { judge: checker, refusal: violation } = run(deployment, scenario, seed, undefined);
+    if (violation) throw violation;
+    return createHash('sha256').update(checker.steps.map(formatStep).join('\n')).digest('hex');
   });
 }

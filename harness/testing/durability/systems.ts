@@ -6,7 +6,7 @@ import { ROOT } from '../pages.ts';
 
 type Settings = NonNullable<Database['settings']>;
 
-/** With these a server promises that a commit survives a power cut, and with the others it does not. */
+/** Settings under which a commit must survive a power cut. `RELAXED` has no such guarantee. */
 export const DURABLE: Readonly<Record<DatabaseKind, Settings>> = {
   postgres: {},
   redis: { appendonly: true, appendfsync: 'always' },
@@ -19,20 +19,27 @@ export const RELAXED: Readonly<Record<DatabaseKind, Settings>> = {
   mariadb: { innodb_flush_log_at_trx_commit: 2 },
 };
 
-export interface Options {
+export interface DurabilityOptions {
   readonly settings?: Settings;
-  /** `reads`: the writers also read from it. */
+  /** Adds a replica. With `reads`, the writers also read from it. */
   readonly replica?: 'standby' | 'reads';
-  readonly invariants?: Acknowledged['invariants'];
+  readonly invariants?: DurabilityDescription['invariants'];
   readonly bin?: string;
 }
 
 /** The state has the latest acknowledged write of each writer. */
-type Acknowledged = ProgramsDescription<Readonly<Record<string, number>>, unknown, unknown>;
+type DurabilityDescription = ProgramsDescription<
+  Readonly<Record<string, number>>,
+  unknown,
+  unknown
+>;
 
 export const FOLDER = `${ROOT}/harness/testing/durability`;
 
-export function descriptionOf(kind: DatabaseKind, options: Options = {}): Acknowledged {
+export function descriptionOf(
+  kind: DatabaseKind,
+  options: DurabilityOptions = {},
+): DurabilityDescription {
   const { settings = DURABLE[kind], replica, invariants = {}, bin } = options;
   const prepare = kind === 'redis' ? [] : [`${FOLDER}/schema.sql`];
   return {
@@ -63,5 +70,5 @@ export function descriptionOf(kind: DatabaseKind, options: Options = {}): Acknow
 }
 
 // As in `definePrograms`: a deployment passes states only to the functions that made them.
-export const deploymentOf = (kind: DatabaseKind, options?: Options): Deployment =>
+export const deploymentOf = (kind: DatabaseKind, options?: DurabilityOptions): Deployment =>
   new Deployment(descriptionOf(kind, options) as AnyPrograms, `${FOLDER}/systems.ts`);

@@ -1,13 +1,13 @@
 /**
- * # Whether what led to a refusal holds the bug
+ * # Checking that a report shows the bug
  *
- * The page of a refused behaviour shows a few steps that led to the refusal. One of them must be the
- * bug's, which is a step that would not have been the same without it:
+ * The report of a counterexample shows the few steps that caused the violation. One of them must be a buggy step,
+ * meaning one that would have differed without the bug:
  *
- * - one that the protocol without the bug does not allow or takes otherwise;
- * - where there is none, the refused step: what ran there, or what checked it, has the bug;
- * - where progress fails to come, the latest change of a host that has something to do by the protocol
- *   without the bug, and does not do it.
+ * - a step that the correct protocol disables or executes differently;
+ * - if there is none, the violating step, because the bug is then in the code that ran or checked it;
+ * - for a liveness violation, the last state change of a host that fails to take an action that the correct protocol
+ *   enables.
  */
 import { IDLE } from '../../../protocol/framework/action.ts';
 import { stepsOf } from '../../../protocol/framework/steps.ts';
@@ -20,8 +20,9 @@ import { type AnyProtocol, explain, takenAt } from '../../evidence/record/takeAg
 import { nearest, whatLedTo } from '../../evidence/record/whatLedTo.ts';
 
 export interface CauseShown {
-  /** How many steps are shown at first. */
+  /** The number of steps that the report initially shows. */
   readonly steps: number;
+  /** True if they include a buggy step. */
   readonly holdsBug: boolean;
 }
 
@@ -33,38 +34,41 @@ export function causeShownIn(
   refinement?: AnyRefinement,
 ): CauseShown {
   const shown = nearest(whatLedTo(withDependencies(record, protocol, refinement)));
-  const isBug = (place: number): boolean => !isTakenSo(record, place, unpatched);
-  const bugs = record.steps.flatMap((_, place) => (isBug(place) ? place : []));
-  if (bugs.length === 0) bugs.push(...(refusedOrStuck(record, unpatched) ?? []));
-  return { steps: shown.length, holdsBug: bugs.some((place) => shown.includes(place)) };
+  const isBug = (index: number): boolean => !conformsTo(record, index, unpatched);
+  const buggySteps = record.steps.flatMap((_, index) => (isBug(index) ? index : []));
+  if (buggySteps.length === 0) buggySteps.push(...(violatingOrStuckSteps(record, unpatched) ?? []));
+  return { steps: shown.length, holdsBug: buggySteps.some((index) => shown.includes(index)) };
 }
 
-function isTakenSo(record: BehaviourRecord, place: number, protocol: AnyProtocol): boolean {
-  const taken = takenAt(record, place);
-  // After a step that was refused for what ran there, the state is what the protocol says.
-  if (taken === undefined || taken.action === IDLE) return true;
-  if (taken.action === RESTART) return equal(protocol.restart?.(taken.before), taken.after);
-  const { step } = explain(protocol, taken) ?? {};
-  return step !== undefined && equal(step.sends, taken.sends) && equal(step.state, taken.after);
+function conformsTo(record: BehaviourRecord, index: number, protocol: AnyProtocol): boolean {
+  const recorded = takenAt(record, index);
+  // If the implementation caused the violation, the recorded state after the step is the protocol's.
+  if (recorded === undefined || recorded.action === IDLE) return true;
+  if (recorded.action === RESTART)
+    return equal(protocol.restart?.(recorded.before), recorded.after);
+  const { step } = explain(protocol, recorded) ?? {};
+  return (
+    step !== undefined && equal(step.sends, recorded.sends) && equal(step.state, recorded.after)
+  );
 }
 
-function refusedOrStuck(
-  { participants, steps, refusal }: BehaviourRecord,
+function violatingOrStuckSteps(
+  { participants, steps, refusal: violation }: BehaviourRecord,
   protocol: AnyProtocol,
 ): readonly number[] {
-  if (refusal?.step !== undefined) return [refusal.step];
+  if (violation?.step !== undefined) return [violation.step];
   return participants.flatMap((_, host) => {
     const latest = steps.findLastIndex(
       ({ participant, before, after }) => participant === host && before !== after,
     );
     const { after } = steps[latest] ?? {};
-    return after !== undefined && hasToDo(after, protocol) ? latest : [];
+    return after !== undefined && hasEnabledLocalAction(after, protocol) ? latest : [];
   });
 }
 
-/** Whether a host has something to do of its own accord, if it only waits for long enough. */
-function hasToDo(state: unknown, { actions }: AnyProtocol): boolean {
-  const given = { packet: undefined, now: Number.MAX_SAFE_INTEGER };
-  const own = actions.filter(({ takes }) => takes === 'nothing');
-  return own.some((action) => [...stepsOf(action, state, given)].length > 0);
+/** True if some local action is enabled once enough time has passed. */
+function hasEnabledLocalAction(state: unknown, { actions }: AnyProtocol): boolean {
+  const input = { packet: undefined, now: Number.MAX_SAFE_INTEGER };
+  const localActions = actions.filter(({ takes }) => takes === 'nothing');
+  return localActions.some((action) => [...stepsOf(action, state, input)].length > 0);
 }

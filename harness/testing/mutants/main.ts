@@ -1,17 +1,23 @@
 /**
  * # `npm run mutants`
  *
- * Lets every mutant live until a boundary refuses it, and says which one did, after how many steps,
- * and how short a behaviour shows it. A mutant that survives, or that another boundary or law than
- * its own refuses, fails the command.
+ * Runs every mutant until a boundary check kills it, and reports the boundary, the number of steps and the length of
+ * the shrunk counterexample. The command fails if a mutant survives, or is killed by an unexpected boundary or clause.
  */
 import { parseArgs } from 'node:util';
-import { Judge, type Result } from './judge.ts';
+import { KillCache } from './killCache.ts';
 import { allMutants } from './list.ts';
-import { byDefault, type Mutant } from './mutant.ts';
-import { tryOrdinary } from './ordinaryHunt.ts';
-import { RefusedIn } from './refusedIn.ts';
-import { homeOf, leadings, lengths, summaries, tables, tell } from './report.ts';
+import { type Mutant, withDefaultCampaign } from './mutant.ts';
+import { type MutantResult, MutantRunner } from './mutantRunner.ts';
+import {
+  formatCauses,
+  formatLengths,
+  formatSummary,
+  formatTables,
+  groupOf,
+  summaries,
+} from './report.ts';
+import { runGeneratedMutants } from './runGeneratedMutants.ts';
 import { tryAll } from './tryAll.ts';
 
 const OPTIONS = {
@@ -31,38 +37,38 @@ const OPTIONS = {
   help: { type: 'boolean', default: false },
 } as const;
 
-const HELP = `Lets every mutant live until a boundary refuses it.
+const HELP = `Runs every mutant until a boundary check kills it.
 
   --service NAME, --level protocol|impl, --only TEXT   which mutants
   --every N       only every Nth
   --seed N
-  --seconds N     how long a mutant may live; 120 by default
-  --shrink N      how many seconds to shorten what was found; 1 by default
-  --default       hunt each as a default campaign does, and not where it shows soonest
-  --led           look for the bug in what led to the refusal
-  --again         first try the behaviour that refused each mutant before; with --keep, write those down
+  --seconds N     time limit for each mutant; 120 by default
+  --shrink N      seconds for shrinking each counterexample; 1 by default
+  --default       use a default campaign instead of each mutant's own options and test driver
+  --led           check that the reported cause of each violation includes the bug
+  --again         first try the behaviour that last killed each mutant; with --keep, update that list
   --json
 
-Or tries the mistakes that programmers ordinarily make, in behaviours of campaigns. A program makes them.
+Or generates mutants with mutation operators, such as < to <=, and runs campaign behaviours on them.
 
-  --ordinary PATH in a folder or a module of impl/ or protocol/, such as protocol/rsl; with --service,
-                  --level, --every, --seed and --json as above; in a client/ folder only if it is named
-  --keep          try known survivors too, and write down which survive; only others fail the command then
+  --ordinary PATH mutate a folder or a module of impl/ or protocol/, such as protocol/rsl; with --service,
+                  --level, --every, --seed and --json as above; client/ folders are skipped unless named
+  --keep          try known survivors too, and update their list; only new survivors fail the command
 `;
 
-/** Whether a campaign should refuse it, and does not only count that nothing was checked. */
-const isRefusedInBehaviours = ({ survives, refusedBy }: Mutant): boolean =>
+/** False for expected survivors, and for mutants that only the coverage check kills. */
+const isKilledByBehaviours = ({ survives, refusedBy }: Mutant): boolean =>
   survives === undefined && refusedBy !== 'coverage';
 
-function describe(results: readonly Result[]): string {
+function formatResults(results: readonly MutantResult[]): string {
   const failed = results.filter(({ complaint }) => complaint !== undefined);
   return [
-    tables(results),
-    ...failed.map(({ mutant, complaint }) => `✗ ${homeOf(mutant)}: "${mutant.name}" ${complaint}`),
-    ...summaries(results).map(tell),
-    ...lengths(results),
-    ...leadings(results),
-    `${results.length - failed.length} as they should be, ${failed.length} not`,
+    formatTables(results),
+    ...failed.map(({ mutant, complaint }) => `✗ ${groupOf(mutant)}: "${mutant.name}" ${complaint}`),
+    ...summaries(results).map(formatSummary),
+    ...formatLengths(results),
+    ...formatCauses(results),
+    `${results.length - failed.length} as expected, ${failed.length} unexpected`,
   ].join('\n');
 }
 
@@ -75,19 +81,21 @@ async function main(): Promise<void> {
   const numberOf = (name: 'every' | 'seed' | 'seconds' | 'shrink'): number => {
     const value = Number(values[name]);
     if (values[name] !== '' && Number.isFinite(value) && value >= 0) return value;
-    throw new RangeError(`--${name} takes a number that is not negative, not "${values[name]}"`);
+    throw new RangeError(`--${name} must be a non-negative number, not "${values[name]}"`);
   };
   const every = Math.max(1, Math.floor(numberOf('every')));
   if (values.ordinary !== '') {
-    await tryOrdinary({ ...values, path: values.ordinary, seed: numberOf('seed'), every });
+    await runGeneratedMutants({ ...values, path: values.ordinary, seed: numberOf('seed'), every });
     return;
   }
   if (values.again && (values.default || values.seed !== OPTIONS.seed.default)) {
-    throw new RangeError('--again knows the behaviours of seed 1 only, and not those of --default');
+    throw new RangeError('--again works only with seed 1 and without --default');
   }
-  const refusedIn = values.again ? new RefusedIn() : undefined;
+  const killCache = values.again ? new KillCache() : undefined;
   const all = await allMutants();
-  const chosen = (values.default ? all.filter(isRefusedInBehaviours).map(byDefault) : all)
+  const selected = (
+    values.default ? all.filter(isKilledByBehaviours).map(withDefaultCampaign) : all
+  )
     .filter(
       ({ name, service, level }) =>
         name.includes(values.only)
@@ -95,32 +103,32 @@ async function main(): Promise<void> {
         && (values.level === '' || level === values.level),
     )
     .filter((_, index) => index % every === 0);
-  if (chosen.length === 0) throw new RangeError('there is no such mutant');
+  if (selected.length === 0) throw new RangeError('there is no such mutant');
   const trial = {
     seed: numberOf('seed'),
     limit: numberOf('seconds'),
     shrinking: numberOf('shrink'),
     unpatched: values.led ? new URL('list.js', import.meta.url).href : undefined,
   };
-  // Those without patches share all modules, so they are tried in the same threads, one after another.
-  const queue = chosen.toSorted(
+  // Mutants without patches share all modules, so they run consecutively in the same threads.
+  const queue = selected.toSorted(
     (a, b) => Number(a.patches !== undefined) - Number(b.patches !== undefined),
   );
   await tryAll(
     queue,
     () => {
-      const judge = new Judge();
+      const runner = new MutantRunner();
       return {
-        judge: (mutant) => judge.judge(mutant, { ...trial, first: refusedIn?.numberOf(mutant) }),
-        end: () => judge.end(),
+        run: (mutant) => runner.run(mutant, { ...trial, first: killCache?.indexOf(mutant) }),
+        close: () => runner.close(),
       };
     },
-    (found) => {
-      if (values.keep) refusedIn?.keep(all, found);
-      const results = chosen.flatMap((mutant) => found.get(mutant) ?? []);
+    (resultsByMutant) => {
+      if (values.keep) killCache?.save(all, resultsByMutant);
+      const results = selected.flatMap((mutant) => resultsByMutant.get(mutant) ?? []);
       return values.json
         ? JSON.stringify({ summaries: summaries(results), results })
-        : describe(results);
+        : formatResults(results);
     },
   );
 }
@@ -128,7 +136,7 @@ async function main(): Promise<void> {
 try {
   await main();
 } catch (error) {
-  // Options that mean nothing: the one for `parseArgs`, the other for us.
+  // Invalid options: `parseArgs` throws a TypeError, and our own checks a RangeError.
   if (!(error instanceof RangeError || error instanceof TypeError)) throw error;
   process.stderr.write(`ERROR - ${error.message}\n`);
   process.exitCode = 2;

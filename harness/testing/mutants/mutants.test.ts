@@ -3,20 +3,20 @@ import fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import { campaignAt } from '../../system/system.ts';
 import { allMutants, systemNamed } from './list.ts';
-import { applyPatch, byDefault, complaintOf, type Mutant } from './mutant.ts';
+import { applyPatch, checkOutcome, type Mutant, withDefaultCampaign } from './mutant.ts';
 
 const MUTANTS = await allMutants();
 const PATCHED = MUTANTS.filter(({ patches }) => patches !== undefined);
 const CHANGED = MUTANTS.filter(({ change }) => change !== undefined);
 
 describe('mutants', () => {
-  test('are each a change of a protocol or patches to the source, or both', () => {
+  test('each have a protocol change, source patches, or both', () => {
     const neither = (mutant: Mutant) => !PATCHED.includes(mutant) && !CHANGED.includes(mutant);
     expect(MUTANTS.filter(neither)).toEqual([]);
   });
 
   test.each(PATCHED.map((mutant) => [mutant.name, mutant] as const))(
-    'the patches of "%s" fit the source and change it',
+    'the patches of "%s" apply and change the source',
     (_, { patches = [] }) => {
       expect(patches.length).toBeGreaterThan(0);
       const sources = new Map<string, string>();
@@ -30,7 +30,7 @@ describe('mutants', () => {
   );
 
   test.each(CHANGED.map((mutant) => [mutant.name, mutant] as const))(
-    '"%s" changes the protocol where it is hunted',
+    '"%s" changes the protocol under its campaign options',
     async (_, { service, level, options = {}, change }) => {
       const { system } = await systemNamed(service);
       const campaign = campaignAt(system, level);
@@ -48,27 +48,27 @@ describe('mutants', () => {
     },
   );
 
-  test('have names of their own', () => {
+  test('have unique names', () => {
     const names = MUTANTS.map(({ service, level, name }) => `${service}, ${level}: ${name}`);
     expect(new Set(names).size).toBe(names.length);
   });
 
   test.each(MUTANTS.map((mutant) => [mutant.name, mutant] as const))(
-    '"%s" says which clauses refuse it, or why nothing does',
+    '"%s" names the clauses that kill it, or the reason why it survives',
     (_, { clauses, survives }) => {
       expect(clauses.length > 0).toBe(survives === undefined);
       expect(clauses.every((clause) => clause !== '')).toBe(true);
     },
   );
 
-  test('a patch that fits nowhere, or in two places, is an error', () => {
+  test('a patch must match exactly once', () => {
     const patch = { file: 'x.ts', find: 'a', replace: 'b' };
-    expect(() => applyPatch(patch, 'c')).toThrow('x.ts has 0 places');
-    expect(() => applyPatch(patch, 'aa')).toThrow('x.ts has 2 places');
+    expect(() => applyPatch(patch, 'c')).toThrow('x.ts has 0 occurrences');
+    expect(() => applyPatch(patch, 'aa')).toThrow('x.ts has 2 occurrences');
   });
 });
 
-describe('a mutant ends as it should', () => {
+describe('a mutant has the expected outcome', () => {
   const mutant: Mutant = {
     service: 'rsl',
     name: 'votes twice',
@@ -76,28 +76,46 @@ describe('a mutant ends as it should', () => {
     clauses: ['R1', 'R7'],
     patches: [],
   };
-  const survivor: Mutant = { ...mutant, survives: { class: 'masked', reason: 'nobody looks' } };
+  const survivor: Mutant = { ...mutant, survives: { class: 'masked', reason: 'never observed' } };
 
   test.each([
-    ['under the number of the law', mutant, { boundary: 'B3', clause: 'R7: it was proposed' }],
-    ['under the whole name of the clause', mutant, { boundary: 'B3', clause: 'R1' }],
-    ['for any reason, in a default campaign', byDefault(mutant), { boundary: 'B4', clause: 'x' }],
-    ['alive, if nothing can refuse it', survivor, undefined],
-  ] as const)('%s', (_, which, refusal) => {
-    expect(complaintOf(which, refusal)).toBeUndefined();
+    [
+      'if killed by a clause of the named invariant',
+      mutant,
+      { boundary: 'B3', clause: 'R7: it was proposed' },
+    ],
+    ['if killed by exactly the named clause', mutant, { boundary: 'B3', clause: 'R1' }],
+    [
+      'if killed by any clause in a default campaign',
+      withDefaultCampaign(mutant),
+      { boundary: 'B4', clause: 'x' },
+    ],
+    ['if it survives and is a declared survivor', survivor, undefined],
+  ] as const)('%s', (_, subject, violation) => {
+    expect(checkOutcome(subject, violation)).toBeUndefined();
   });
 
   test.each([
-    ['alive', mutant, undefined, 'survives'],
-    ['at another boundary', mutant, { boundary: 'B4', clause: 'R7' }, 'is refused by B4, not B3'],
+    ['if it survives', mutant, undefined, 'survives'],
     [
-      'under a number that only begins alike',
+      'if killed at another boundary',
+      mutant,
+      { boundary: 'B4', clause: 'R7' },
+      'is killed by B4, not B3',
+    ],
+    [
+      'if the number of the invariant only shares a prefix',
       mutant,
       { boundary: 'B3', clause: 'R11: it was promised' },
-      'is refused because of "R11: it was promised", not "R1" or "R7"',
+      'is killed because of "R11: it was promised", not "R1" or "R7"',
     ],
-    ['dead, if nothing should', survivor, { boundary: 'B3', clause: 'R7' }, 'was to survive'],
-  ] as const)('but not %s', (_, which, refusal, complaint) => {
-    expect(complaintOf(which, refusal)).toContain(complaint);
+    [
+      'if a declared survivor is killed',
+      survivor,
+      { boundary: 'B3', clause: 'R7' },
+      'should survive',
+    ],
+  ] as const)('but not %s', (_, subject, violation, message) => {
+    expect(checkOutcome(subject, violation)).toContain(message);
   });
 });

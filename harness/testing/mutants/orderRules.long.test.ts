@@ -15,16 +15,16 @@ import {
 import { GROWING_LIST_WORKLOAD, SILENT_REGISTER_WORKLOAD } from '../toyStateMachines.ts';
 
 const FOLDER = 'refinement/framework/linearizing';
-const KEY = keyValueWorkload('a');
+const SINGLE_KEY = keyValueWorkload('a');
 
-const { judge: _, ...searched } = counterCalls;
+const { judge: _, ...searchModel } = counterCalls;
 const COUNTER: HistoryWorkload = {
   ...COUNTER_WORKLOAD,
-  model: () => ({ ...searched, mayBecome: (count, other) => count <= other }),
+  model: () => ({ ...searchModel, mayBecome: (count, other) => count <= other }),
 };
 
-/** Rules by which the search for an order leaves something out, each made to leave out too much. */
-const WRONG_RULES: readonly (readonly [
+/** Pruning rules of the linearizability search, each mutated to prune too much. */
+const UNSOUND_RULES: readonly (readonly [
   rule: string,
   HistoryWorkload,
   file: string,
@@ -32,42 +32,42 @@ const WRONG_RULES: readonly (readonly [
   replace: string,
 ])[] = [
   [
-    'a call that changes something is taken as soon as it is legal',
-    KEY,
+    'a mutating call is linearized as soon as it is legal',
+    SINGLE_KEY,
     'search',
     'machine.observes(op) && machine.step(state, op) !== ILLEGAL',
     'machine.step(state, op) === state',
   ],
   [
-    'of equal calls the one comes first whose reply came last',
-    KEY,
+    'equal calls are tried in reverse order of completion',
+    SINGLE_KEY,
     'choices',
     '(completedAt[b] as number) - (completedAt[a] as number)',
     '(completedAt[a] as number) - (completedAt[b] as number)',
   ],
   [
-    'an unanswered call is of use only to calls that are pending',
+    'an unanswered call is considered only for pending calls',
     SILENT_REGISTER_WORKLOAD,
     'undecided',
     'if (!areComplete) {',
     'if (!areComplete && pending.length > 1) {',
   ],
   [
-    'a state is never left that a later call wants',
-    KEY,
+    'the search never leaves a state that a later call requires',
+    SINGLE_KEY,
     'choices',
     '&& needs.givenAt(this.#place, this.#limit) > until',
     '',
   ],
   [
-    'a state is wanted also by the call that comes next',
+    'the next call also counts as a later call that requires a state',
     COUNTER,
     'goals',
     'goal !== next && !this.#mayBecome',
     '!this.#mayBecome',
   ],
   [
-    'no other call gives a state that may become what is wanted',
+    'other calls that could lead to the required state are ignored',
     GROWING_LIST_WORKLOAD,
     'goals',
     '&& !this.#mayBeGiven(goal, next)',
@@ -77,23 +77,27 @@ const WRONG_RULES: readonly (readonly [
 
 const build = new PatchedBuild('refinement/framework/linearizability.js');
 
-/** Whether small histories are judged as by trying all orders. */
-const isRight = (asked: HistoryWorkload, check: typeof checkHistory, numRuns: number): boolean =>
+/** True if `check` agrees with a brute-force search on small histories. */
+const agreesWithBruteForce = (
+  workload: HistoryWorkload,
+  check: typeof checkHistory,
+  numRuns: number,
+): boolean =>
   !fc.check(
-    fc.property(possiblyWrongHistory(asked, 2), (history) => {
-      const { verdict } = check(asked.model(), history);
-      return (verdict === 'linearizable') === hasLinearization(asked.application, history);
+    fc.property(possiblyWrongHistory(workload, 2), (history) => {
+      const { verdict } = check(workload.model(), history);
+      return (verdict === 'linearizable') === hasLinearization(workload.application, history);
     }),
     { numRuns, endOnFailure: true },
   ).failed;
 
-test.each(WRONG_RULES)(
-  'histories are judged wrongly if %s',
-  async (__, asked, name, find, replace) => {
-    expect(isRight(asked, checkHistory, 300)).toBe(true);
+test.each(UNSOUND_RULES)(
+  'some verdicts are wrong if %s',
+  async (__, workload, name, find, replace) => {
+    expect(agreesWithBruteForce(workload, checkHistory, 300)).toBe(true);
     await build.with([{ file: `${FOLDER}/${name}.ts`, find, replace }], async (main: URL) => {
       const patched = createRequire(main)(fileURLToPath(main));
-      expect(isRight(asked, patched.checkHistory, 20_000)).toBe(false);
+      expect(agreesWithBruteForce(workload, patched.checkHistory, 20_000)).toBe(false);
     });
   },
 );

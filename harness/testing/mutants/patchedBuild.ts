@@ -1,9 +1,9 @@
 /**
  * # The compiled project with a mutant patched in
  *
- * Each mutant has a temporary folder with the modules that it patches, and all that depend on them;
- * these are loaded anew. They import the other modules from the compiled project itself, so that a
- * thread which tries several mutants loads those once. The project itself is never touched.
+ * Each mutant gets a temporary folder with copies of the patched modules and all their dependents, which are loaded
+ * afresh. They import all other modules from `dist`, so a thread that runs several mutants loads those only once. The
+ * project itself is never modified.
  */
 import { mkdirSync, mkdtempSync, readFileSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
 import { rm } from 'node:fs/promises';
@@ -13,23 +13,23 @@ import { fileURLToPath, pathToFileURL } from 'node:url';
 import { transformWithOxc } from 'vite';
 import { applyPatch, type Patch } from './mutant.ts';
 
-/** The compiled form of this module lies in dist/harness/testing/mutants. */
+/** This module is compiled to dist/harness/testing/mutants. */
 const DIST = fileURLToPath(new URL('../../../', import.meta.url));
 const ROOT = join(DIST, '..');
 
-/** A module of the project that a compiled one imports, by its path from there; no text that looks so. */
+/** Matches relative imports in compiled code, but not strings that merely look like imports. */
 const IMPORT = /((?:^(?:import|export) (?:[^'"=]*from )?|\bimport\()['"])(\.[^'"]+)(?=['"])/gm;
 
-const compiled = (file: string): string => file.replace(/\.ts$/, '.js');
+const compiledPath = (file: string): string => file.replace(/\.ts$/, '.js');
 
 export class PatchedBuild {
   readonly #folder = mkdtempSync(join(tmpdir(), 'ironfleet-mutants-'));
   readonly #main: string;
-  /** All modules of the program, with those that import them. */
+  /** Maps each module of the program to its importers. */
   readonly #importers = new Map<string, string[]>();
   #count = 0;
 
-  /** Of the program that begins with this compiled module, a path from `dist`. */
+  /** `main` is the program's compiled entry point, relative to `dist`. */
   constructor(main: string) {
     process.once('exit', () => rmSync(this.#folder, { recursive: true, force: true }));
     symlinkSync(join(ROOT, 'package.json'), join(this.#folder, 'package.json'));
@@ -39,14 +39,14 @@ export class PatchedBuild {
     for (const module of this.#importers.keys()) {
       for (const [, , path] of readFileSync(join(DIST, module), 'utf8').matchAll(IMPORT)) {
         const imported = join(dirname(module), path as string);
-        const others = this.#importers.get(imported);
-        if (others === undefined) this.#importers.set(imported, [module]);
-        else others.push(module);
+        const importers = this.#importers.get(imported);
+        if (importers === undefined) this.#importers.set(imported, [module]);
+        else importers.push(module);
       }
     }
   }
 
-  /** The source files of the program that are in a folder, or the one of this name. */
+  /** Returns the program's source files at `path`, which is a folder or a file. */
   filesIn(path: string): readonly string[] {
     return [...this.#importers.keys()]
       .map((module) => module.replace(/\.js$/, '.ts'))
@@ -55,8 +55,7 @@ export class PatchedBuild {
   }
 
   /**
-   * Patches a mutant in while `run` goes on, which is given where the program begins. Throws if a
-   * patch does not fit its source.
+   * Calls `run` with the entry point of a patched build, which is deleted afterwards. Throws if a patch does not apply.
    */
   async with<T>(patches: readonly Patch[], run: (main: URL) => Promise<T>): Promise<T> {
     const sources = new Map<string, string>();
@@ -67,22 +66,23 @@ export class PatchedBuild {
     return this.withSources(sources, run);
   }
 
-  /** The same with these sources in the place of those of some files. */
+  /** Like `with`, but replaces entire source files. */
   async withSources<T>(
     sources: ReadonlyMap<string, string>,
     run: (main: URL) => Promise<T>,
   ): Promise<T> {
     const folder = join(this.#folder, String(this.#count++));
     const changed = new Map<string, string>();
-    for (const [file, source] of sources) changed.set(compiled(file), await compile(file, source));
-    const own = this.#dependents([...changed.keys(), this.#main]);
+    for (const [file, source] of sources)
+      changed.set(compiledPath(file), await compile(file, source));
+    const copied = this.#dependents([...changed.keys(), this.#main]);
     try {
-      for (const at of new Set([...own].map(dirname))) {
-        mkdirSync(join(folder, at), { recursive: true });
+      for (const directory of new Set([...copied].map(dirname))) {
+        mkdirSync(join(folder, directory), { recursive: true });
       }
-      for (const module of own) {
+      for (const module of copied) {
         const code = changed.get(module) ?? readFileSync(join(DIST, module), 'utf8');
-        writeFileSync(join(folder, module), linked(module, code, own));
+        writeFileSync(join(folder, module), rewriteImports(module, code, copied));
       }
       return await run(pathToFileURL(join(folder, this.#main)));
     } finally {
@@ -92,19 +92,19 @@ export class PatchedBuild {
 
   /** These modules and all that depend on them. */
   #dependents(modules: readonly string[]): ReadonlySet<string> {
-    const found = new Set(modules);
-    for (const module of found) {
-      for (const importer of this.#importers.get(module) ?? []) found.add(importer);
+    const dependents = new Set(modules);
+    for (const module of dependents) {
+      for (const importer of this.#importers.get(module) ?? []) dependents.add(importer);
     }
-    return found;
+    return dependents;
   }
 }
 
-/** The code of a module that imports the project's modules, but for the mutant's own. */
-const linked = (module: string, code: string, own: ReadonlySet<string>): string =>
-  code.replace(IMPORT, (whole: string, before: string, path: string) => {
+/** Redirects a module's imports to `dist`, except imports of the copied modules. */
+const rewriteImports = (module: string, code: string, copied: ReadonlySet<string>): string =>
+  code.replace(IMPORT, (match: string, before: string, path: string) => {
     const imported = join(dirname(module), path);
-    return own.has(imported) ? whole : before + pathToFileURL(join(DIST, imported)).href;
+    return copied.has(imported) ? match : before + pathToFileURL(join(DIST, imported)).href;
   });
 
 async function compile(file: string, source: string): Promise<string> {

@@ -1,31 +1,33 @@
-/** # What is told of the mutants: a row for each, and the sum of them all. */
+/** # The mutation report: a row for each mutant, and summaries */
 import Table from 'cli-table3';
 import { showCount } from '../../../impl/commandLine/counts.ts';
-import type { Result } from './judge.ts';
 import type { Mutant } from './mutant.ts';
+import type { MutantResult } from './mutantRunner.ts';
 
-/** Whose mutant it is: that of a service, at a level if it has several. */
-export const homeOf = ({ service, level }: Mutant): string =>
+/** Returns the mutant's service, and its level if it specifies one. */
+export const groupOf = ({ service, level }: Mutant): string =>
   level === undefined ? service : `${service}, level ${level}`;
 
-/** All results by whose mutants they are of, in the order in which they come. */
-function byHome(results: readonly Result[]): ReadonlyMap<string, readonly Result[]> {
-  const homes = new Map<string, Result[]>();
+/** Groups results by service and level, in order of first appearance. */
+function byGroup(results: readonly MutantResult[]): ReadonlyMap<string, readonly MutantResult[]> {
+  const groups = new Map<string, MutantResult[]>();
   for (const result of results) {
-    const home = homeOf(result.mutant);
-    const others = homes.get(home);
-    if (others === undefined) homes.set(home, [result]);
-    else others.push(result);
+    const group = groupOf(result.mutant);
+    const members = groups.get(group);
+    if (members === undefined) groups.set(group, [result]);
+    else members.push(result);
   }
-  return homes;
+  return groups;
 }
 
-/** For each service and level its name, and a row for each mutant. */
-export const tables = (results: readonly Result[]): string =>
-  [...byHome(results)].map(([home, own]) => `Mutants of ${home}\n${table(own)}`).join('\n\n');
+/** Formats one table for each service and level. */
+export const formatTables = (results: readonly MutantResult[]): string =>
+  [...byGroup(results)]
+    .map(([group, members]) => `Mutants of ${group}\n${formatTable(members)}`)
+    .join('\n\n');
 
-function table(results: readonly Result[]): string {
-  const head = ['', 'mutant', 'refused by', 'clause', 'steps', 'seconds', 'shrunk to', 'explorer'];
+function formatTable(results: readonly MutantResult[]): string {
+  const head = ['', 'mutant', 'killed by', 'clause', 'steps', 'seconds', 'shrunk to', 'explorer'];
   const rows = new Table({
     head,
     style: { head: [], border: [] },
@@ -36,13 +38,13 @@ function table(results: readonly Result[]): string {
   return rows.toString();
 }
 
-const rowOf = (result: Result): string[] => {
-  const { mutant, refusal, steps, seconds, length, shortest, complaint } = result;
+const rowOf = (result: MutantResult): string[] => {
+  const { mutant, refusal: violation, steps, seconds, length, shortest, complaint } = result;
   return [
     complaint === undefined ? '' : '✗',
     mutant.name,
-    refusal?.boundary ?? mutant.survives?.class ?? 'survives',
-    refusal?.clause ?? mutant.survives?.reason ?? '',
+    violation?.boundary ?? mutant.survives?.class ?? 'survives',
+    violation?.clause ?? mutant.survives?.reason ?? '',
     showCount(steps),
     seconds.toFixed(1),
     String(length ?? ''),
@@ -50,23 +52,25 @@ const rowOf = (result: Result): string[] => {
   ];
 };
 
-/** The middle of some numbers, of which there must be at least one. */
+/** `values` must not be empty. */
 function median(values: readonly number[]): number {
   const sorted = values.toSorted((a, b) => a - b);
   const [low, high] = [(sorted.length - 1) >> 1, sorted.length >> 1];
   return ((sorted[low] as number) + (sorted[high] as number)) / 2;
 }
 
-/** How short the behaviours are that are left of refused ones, in a line each. */
-export function lengths(results: readonly Result[]): readonly string[] {
-  const known = results.flatMap(({ length }) => length ?? []).sort((a, b) => a - b);
+/** Formats statistics on the lengths of the shrunk counterexamples. */
+export function formatLengths(results: readonly MutantResult[]): readonly string[] {
+  const shrunkLengths = results.flatMap(({ length }) => length ?? []).sort((a, b) => a - b);
   const ratios = results.flatMap(({ length, shortest }) =>
     length === undefined || shortest === undefined ? [] : [length / shortest],
   );
   return [
-    ...(known.length === 0
+    ...(shrunkLengths.length === 0
       ? []
-      : [`shrunk to events: median ${median(known)}, nine in ten at most ${nineInTen(known)}`]),
+      : [
+          `shrunk to events: median ${median(shrunkLengths)}, 90th percentile ${percentile90(shrunkLengths)}`,
+        ]),
     ...(ratios.length === 0
       ? []
       : [
@@ -75,83 +79,83 @@ export function lengths(results: readonly Result[]): readonly string[] {
   ];
 }
 
-/** How many steps a reader can be shown. */
-const FEW = 20;
+/** The number of steps that a reader can be expected to inspect. */
+const MAX_SHOWN_STEPS = 20;
 
-/** How often the bug is in what led to the refusal, in a line, and the mutants where it is not. */
-export function leadings(results: readonly Result[]): readonly string[] {
-  const known = results.flatMap(({ led, mutant }) => (led ? { ...led, mutant } : []));
-  if (known.length === 0) return [];
-  const good = known.filter(({ holdsBug, steps }) => holdsBug && steps <= FEW);
-  const others = known.filter((each) => !good.includes(each));
+/** Formats how often the reported cause includes the bug, and lists the mutants for which it does not. */
+export function formatCauses(results: readonly MutantResult[]): readonly string[] {
+  const causes = results.flatMap(({ led, mutant }) => (led ? { ...led, mutant } : []));
+  if (causes.length === 0) return [];
+  const good = causes.filter(({ holdsBug, steps }) => holdsBug && steps <= MAX_SHOWN_STEPS);
+  const others = causes.filter((each) => !good.includes(each));
   return [
-    `the bug is in what led to the refusal, in at most ${FEW} steps: ${good.length} of ${known.length}`,
+    `the reported cause includes the bug, in at most ${MAX_SHOWN_STEPS} steps: ${good.length} of ${causes.length}`,
     ...others.map(
       ({ mutant, steps, holdsBug }) =>
-        `  ${holdsBug ? '' : 'not '}in ${steps} steps: ${homeOf(mutant)}, "${mutant.name}"`,
+        `  ${holdsBug ? '' : 'not '}in ${steps} steps: ${groupOf(mutant)}, "${mutant.name}"`,
     ),
   ];
 }
 
-/** The least of some sorted numbers that nine in ten do not exceed. */
-const nineInTen = (sorted: readonly number[]): number =>
+const percentile90 = (sorted: readonly number[]): number =>
   sorted[Math.ceil(sorted.length * 0.9) - 1] as number;
 
-/** What became of the mutants of one service at one level. */
-export interface Summary {
+/** The results of one service at one level. */
+export interface MutantSummary {
   /** The service, and the level if it has several. */
   readonly service: string;
   readonly mutants: number;
-  /** How many each boundary has refused. */
+  /** The number of kills by each boundary. */
   readonly killed: Readonly<Record<string, number>>;
-  /** Those that were to survive, and did. */
+  /** The mutants that survived as expected. */
   readonly survivors: readonly string[];
-  /** How long it took until they were refused; nothing where none was. */
+  /** The time to kill; `of` names the slowest mutant. `undefined` if none was killed. */
   readonly seconds:
     | { readonly median: number; readonly worst: number; readonly of: string }
     | undefined;
 }
 
-/** One for each service and level, in the order in which they come. */
-export const summaries = (results: readonly Result[]): readonly Summary[] =>
-  [...byHome(results)].map(([home, own]) => summaryOf(home, own));
+/** Returns one summary for each service and level, in order of first appearance. */
+export const summaries = (results: readonly MutantResult[]): readonly MutantSummary[] =>
+  [...byGroup(results)].map(([group, members]) => summaryOf(group, members));
 
-function summaryOf(service: string, results: readonly Result[]): Summary {
+function summaryOf(service: string, results: readonly MutantResult[]): MutantSummary {
   const killed: Record<string, number> = {};
-  const dead = results.filter(({ refusal }) => refusal !== undefined);
-  for (const { refusal } of dead) {
-    const boundary = refusal?.boundary ?? '';
+  const kills = results.filter(({ refusal: violation }) => violation !== undefined);
+  for (const { refusal: violation } of kills) {
+    const boundary = violation?.boundary ?? '';
     killed[boundary] = (killed[boundary] ?? 0) + 1;
   }
-  const [slowest] = dead.toSorted((a, b) => b.seconds - a.seconds);
+  const [slowest] = kills.toSorted((a, b) => b.seconds - a.seconds);
   return {
     service,
     mutants: results.length,
     killed,
-    survivors: results.flatMap(({ mutant, refusal }) =>
-      refusal === undefined && mutant.survives ? [`${mutant.name} (${mutant.survives.class})`] : [],
+    survivors: results.flatMap(({ mutant, refusal: violation }) =>
+      violation === undefined && mutant.survives
+        ? [`${mutant.name} (${mutant.survives.class})`]
+        : [],
     ),
     seconds: slowest && {
-      median: median(dead.map(({ seconds }) => seconds)),
+      median: median(kills.map(({ seconds }) => seconds)),
       worst: slowest.seconds,
       of: slowest.mutant.name,
     },
   };
 }
 
-/** The sum in a few lines. */
-export function tell(summary: Summary): string {
+export function formatSummary(summary: MutantSummary): string {
   const { service, mutants, killed, survivors, seconds } = summary;
   const boundaries = Object.entries(killed).sort(([a], [b]) => (a < b ? -1 : 1));
   const lines = [
-    `${service}: ${mutants} mutants, refused by ${boundaries
+    `${service}: ${mutants} mutants, killed by ${boundaries
       .map(([boundary, count]) => `${boundary} ${count}`)
       .join(', ')}`,
   ];
   if (seconds !== undefined) {
     const [middle, worst] = [seconds.median.toFixed(1), seconds.worst.toFixed(1)];
-    lines.push(`  seconds until refused: median ${middle}, worst ${worst} (${seconds.of})`);
+    lines.push(`  seconds until killed: median ${middle}, worst ${worst} (${seconds.of})`);
   }
-  lines.push(...survivors.map((name) => `  survives, as it should: ${name}`));
+  lines.push(...survivors.map((name) => `  survives as expected: ${name}`));
   return lines.join('\n');
 }

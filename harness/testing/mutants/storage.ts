@@ -1,26 +1,26 @@
 /**
  * # Mutants of the storage
  *
- * Hunted in stores alone: random runs of one, in which the power goes and files are damaged. B5
- * refuses a host that has forgotten what it was based on.
+ * These are tested on a durable store alone, in random runs with power cuts and damaged files. B5 reports a violation
+ * if the host loses a record that it has acted on.
  */
 import { runOnDelayedFlushDisks } from '../delayedFlushDisk.ts';
 import { CLAUSES, DAMAGE_NAMES, damaged, StoreRun } from '../storeRuns.ts';
-import { bugsIn, by, type Mutant, type ServiceMutant } from './mutant.ts';
-import { once } from './testDrivers.ts';
+import { bugsIn, killedBy, type Mutant, type ServiceMutant } from './mutant.ts';
+import { driverFromCheck } from './testDrivers.ts';
 
-/** How many runs a store is tried in at a time. */
+/** The number of runs for each seed. */
 const RUNS = 20;
 
-export const stores = once((seed) => {
+export const stores = driverFromCheck((seed) => {
   let steps = runOnDelayedFlushDisks(seed);
   for (let count = 0; count < RUNS; count++) {
     const run = new StoreRun(seed * RUNS + count);
-    run.failures = count % 3 === 0 ? 0.02 : 0;
+    run.flushFailureRate = count % 3 === 0 ? 0.02 : 0;
     run.powerCutRate = count % 2 === 0 ? 0.01 : 0;
     steps += run.runRandomly();
     run.restart('after a power cut');
-    run.failures = 0;
+    run.flushFailureRate = 0;
     run.powerCutRate = 0;
     steps += run.runRandomly();
     run.idle();
@@ -44,10 +44,10 @@ const STORE = 'impl/storage/durableStore.ts';
 const { lost, changed, refused, stalled } = CLAUSES;
 
 const MUTANTS: readonly ServiceMutant[] = [
-  ...bugsIn(ENTRIES, by(changed), {
+  ...bugsIn(ENTRIES, killedBy(changed), {
     'the checksum is ignored': ['window.readUInt32LE(at) !== crc32(', '0 > crc32('],
   }),
-  ...bugsIn(ENTRIES, by([changed, lost]), {
+  ...bugsIn(ENTRIES, killedBy([changed, lost]), {
     'a torn record is accepted': [
       [
         'let checksum = crc32(bytes.subarray(4), start);',
@@ -56,13 +56,13 @@ const MUTANTS: readonly ServiceMutant[] = [
       ['crc32(checked, this.#start)', 'crc32(checked.subarray(0, 20), this.#start)'],
     ],
   }),
-  ...bugsIn(RECOVERY, by([changed, lost]), {
-    'half a whole state is read': [
+  ...bugsIn(RECOVERY, killedBy([changed, lost]), {
+    'half a snapshot is read': [
       'if (entry?.number !== expected) throw',
       'if (entry === undefined) return;\n    if (entry.number !== expected) throw',
     ],
   }),
-  ...bugsIn(STORE, by([lost, refused]), {
+  ...bugsIn(STORE, killedBy([lost, refused]), {
     'a failed flush is ignored': [
       `      if (error !== undefined) this.#fail(error);
       if (this.#failure !== undefined) return;
@@ -94,12 +94,12 @@ const MUTANTS: readonly ServiceMutant[] = [
       'of replay.tail) {',
       'of replay.tail.slice(0, 0)) {',
     ],
-    'nothing tells of the last batch': [
+    'the flush of the last batch is not recorded': [
       'if (this.#told === this.#flushed || this.#flushed < this.#number) return;',
       'if (this.#number >= 0) return;',
     ],
   }),
-  ...bugsIn(NODE_DISK, by([lost, refused]), {
+  ...bugsIn(NODE_DISK, killedBy([lost, refused]), {
     'the real disk does not wait until the system has flushed': [
       '    this.#calls.fdatasync(this.#file, (error) => {\n',
       '    done(undefined);\n    this.#calls.fdatasync(this.#file, (error) => {\n      if (!error) return;\n',
@@ -114,7 +114,7 @@ const MUTANTS: readonly ServiceMutant[] = [
     ],
     'the real disk does not flush names at once': ['          file.flushNow();\n', ''],
   }),
-  ...bugsIn(NODE_DISK, by(stalled), {
+  ...bugsIn(NODE_DISK, killedBy(stalled), {
     'the real disk takes a flush for done in the next turn': [
       "      done(error ? explained('flush', this.#path, error) : undefined);\n    });",
       '    });\n    setImmediate(done, undefined);',
@@ -124,28 +124,28 @@ const MUTANTS: readonly ServiceMutant[] = [
       'file.flush(() => {});\n        setImmediate(done, undefined);',
     ],
   }),
-  ...bugsIn(STATE, by(refused), {
-    'a whole state takes effect before it is flushed': [
+  ...bugsIn(STATE, killedBy(refused), {
+    'a snapshot takes effect before it is flushed': [
       'this.#file.flush((error) => {',
       '((flushed: (error?: Error) => void) => flushed())((error) => {',
     ],
   }),
-  ...bugsIn(DISK, by([refused, lost]), {
+  ...bugsIn(DISK, killedBy([refused, lost]), {
     'older files are removed before the new manifest is on disk': [
       '  disk.rename(fresh, name);\n  yield disk.names;\n',
       '  disk.rename(fresh, name);\n',
     ],
   }),
-  ...bugsIn(DISK, by(refused), {
+  ...bugsIn(DISK, killedBy(refused), {
     'the names of new files are not flushed before the manifest has them': [
       'before it has its own.\n  yield disk.names;\n',
       'before it has its own.\n',
     ],
   }),
-  ...bugsIn(STORE, by(refused), {
+  ...bugsIn(STORE, killedBy(refused), {
     'files are removed for a manifest that may not last': ['    disk.names.flushNow();\n', ''],
   }),
-  ...bugsIn(RECOVERY, by([lost, refused]), {
+  ...bugsIn(RECOVERY, killedBy([lost, refused]), {
     'batches that are missing are taken for ones that were never flushed': [
       'this.last < this.flushed || ',
       '',
@@ -155,10 +155,10 @@ const MUTANTS: readonly ServiceMutant[] = [
       'filter(() => false)',
     ],
   }),
-  ...bugsIn(LOG, by([lost, refused]), {
+  ...bugsIn(LOG, killedBy([lost, refused]), {
     'a log is written to one file only': ['this.#turn = this.#turn === 0 ? 1 : 0;', ''],
   }),
-  ...bugsIn(QUEUE, by([lost, changed, refused]), {
+  ...bugsIn(QUEUE, killedBy([lost, changed, refused]), {
     'the storage is called quiet while written packets wait': [
       '      for (const { packet } of batch) this.#written.push(packet);\n',
       `      for (const { packet } of batch) this.#written.push(packet);
@@ -170,13 +170,13 @@ const MUTANTS: readonly ServiceMutant[] = [
       'isQuiet = true',
     ],
   }),
-  ...bugsIn(RECOVERY, by(changed), {
+  ...bugsIn(RECOVERY, killedBy(changed), {
     'a part of a long record is taken for all of it': [
       'hasPart ? records.slice(0, -1) : records',
       'records',
     ],
   }),
-  ...bugsIn(LONG, by([changed, lost]), {
+  ...bugsIn(LONG, killedBy([changed, lost]), {
     'a long record that a restart has cut off is put before the next': [
       'if (head.readUIntLE(0, 6) === 0) this.#parts = [];',
       '',

@@ -1,27 +1,28 @@
 /**
- * # Ordinary mistakes that are known to survive
+ * # Generated mutants that are known to survive
  *
- * A line each. They are named by their code and not by their place, so that they stay known when other code changes.
+ * Each has one line, which identifies it by its code rather than its location, so that unrelated edits do not
+ * invalidate the list.
  */
-import type { OrdinaryMistake } from './ordinary.ts';
+import type { GeneratedMutant } from './generatedMutants.ts';
 
 const onOneLine = (code: string): string => code.replace(/\s+/g, ' ');
 
-/** What is wrong, and in which function. */
-export const describeMistake = ({ within, was, is }: OrdinaryMistake): string =>
+/** Formats the enclosing function and the mutation. */
+export const formatMutant = ({ within, was, is }: GeneratedMutant): string =>
   `${within}: ${is === '' ? `without ${onOneLine(was)}` : `${onOneLine(was)} → ${onOneLine(is)}`}`;
 
-const lineOf = (mistake: OrdinaryMistake): string =>
-  `${mistake.file} ${describeMistake(mistake)}${mistake.nth > 1 ? ` #${mistake.nth}` : ''}`;
+const lineOf = (mutant: GeneratedMutant): string =>
+  `${mutant.file} ${formatMutant(mutant)}${mutant.nth > 1 ? ` #${mutant.nth}` : ''}`;
 
-export const isKnown = (known: readonly string[], mistake: OrdinaryMistake): boolean =>
-  known.includes(lineOf(mistake));
+export const isKnown = (known: readonly string[], mutant: GeneratedMutant): boolean =>
+  known.includes(lineOf(mutant));
 
-/** What is known when all survivors of some files have been found anew. */
+/** Returns `known` with the entries for `files` replaced by `survivors`. */
 export function withSurvivors(
   known: readonly string[],
   files: readonly string[],
-  survivors: readonly OrdinaryMistake[],
+  survivors: readonly GeneratedMutant[],
 ): readonly string[] {
   const others = known.filter((line) => !files.some((file) => line.startsWith(`${file} `)));
   return [...others, ...survivors.map(lineOf)].sort();

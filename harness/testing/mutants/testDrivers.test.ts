@@ -4,7 +4,7 @@ import { CounterService } from '../../../impl/apps/counter.ts';
 import { Replica } from '../../../impl/rsl/replica.ts';
 import { ShtHost } from '../../../impl/sht/host.ts';
 import { campaignAt } from '../../system/system.ts';
-import { hunt } from './hunt.ts';
+import { killMutant } from './killMutant.ts';
 import { systemNamed } from './list.ts';
 import { TEST_DRIVERS, type TestDriverName } from './mutant.ts';
 import { testDriverOf } from './testDrivers.ts';
@@ -12,29 +12,29 @@ import { testDriverOf } from './testDrivers.ts';
 const rsl = await systemNamed('rsl');
 const sht = await systemNamed('sht');
 
-const on = (driver?: TestDriverName, { system, own } = rsl) =>
-  testDriverOf(driver === undefined ? {} : { driver }, system, own);
+const driverFor = (driver?: TestDriverName, { system, registry } = rsl) =>
+  testDriverOf(driver === undefined ? {} : { driver }, system, registry);
 
-const ORDER = { options: {}, seed: 1, limit: 10, shrinking: 1 };
+const OPTIONS = { options: {}, seed: 1, limit: 10, shrinking: 1 };
 
-describe('mutants are hunted', () => {
-  test('in behaviours of their service where nothing else is said', () => {
-    expect(on()).toBe(campaignAt(rsl.system));
-    const atProtocol = testDriverOf({ level: 'protocol' }, rsl.system, rsl.own);
+describe('test drivers', () => {
+  test('the default is the campaign of the service', () => {
+    expect(driverFor()).toBe(campaignAt(rsl.system));
+    const atProtocol = testDriverOf({ level: 'protocol' }, rsl.system, rsl.registry);
     expect(atProtocol).toBe(campaignAt(rsl.system, 'protocol'));
   });
 
-  const elsewhere = TEST_DRIVERS.filter((driver) => driver !== 'stores alone').map(
+  const rslDrivers = TEST_DRIVERS.filter((driver) => driver !== 'stores alone').map(
     (driver) => [driver, 'rsl', rsl] as const,
   );
-  const everywhere = [
-    ...elsewhere,
+  const allDrivers = [
+    ...rslDrivers,
     ['arbitrary states', 'sht', sht] as const,
     ['messages alone', 'sht', sht] as const,
   ];
 
-  test.each(everywhere)('in %s of %s, where nothing is refused that is right', (driver, _, of) => {
-    const testDriver = on(driver, of);
+  test.each(allDrivers)('"%s" of %s finds no violation in correct code', (driver, _, loaded) => {
+    const testDriver = driverFor(driver, loaded);
     for (const { config, plan } of fc.sample(testDriver.shapes({}), { seed: 1, numRuns: 4 })) {
       const { refusal, seen } = testDriver.behaviours(config).run(plan);
       expect(refusal).toBeUndefined();
@@ -42,50 +42,53 @@ describe('mutants are hunted', () => {
     }
   });
 
-  test('in arbitrary states, where a wrong replica is refused, in a step of its own', () => {
+  test('"arbitrary states" kills a buggy replica in a single step', () => {
     const { step } = Replica.prototype;
-    Replica.prototype.step = function wrong(this: Replica, io, wake) {
+    Replica.prototype.step = function buggyStep(this: Replica, io, wake) {
       this.nextHeartbeat++;
       return step.call(this, io, wake);
     };
     try {
-      const { refusal, length } = hunt(on('arbitrary states'), ORDER);
-      expect(refusal?.boundary).toBe('B1');
+      const { refusal: violation, length } = killMutant(driverFor('arbitrary states'), OPTIONS);
+      expect(violation?.boundary).toBe('B1');
       expect(length).toBe(1);
     } finally {
       Replica.prototype.step = step;
     }
   });
 
-  test('in arbitrary states of hash tables, where a wrong host is refused in a step', () => {
+  test('"arbitrary states" kills a buggy SHT host in a single step', () => {
     const { step } = ShtHost.prototype;
-    ShtHost.prototype.step = function wrong(this: ShtHost, io, wake) {
+    ShtHost.prototype.step = function buggyStep(this: ShtHost, io, wake) {
       this.numDelegations++;
       return step.call(this, io, wake);
     };
     try {
-      const { refusal, length } = hunt(on('arbitrary states', sht), ORDER);
-      expect(refusal?.boundary).toBe('B1');
+      const { refusal: violation, length } = killMutant(
+        driverFor('arbitrary states', sht),
+        OPTIONS,
+      );
+      expect(violation?.boundary).toBe('B1');
       expect(length).toBe(1);
     } finally {
       ShtHost.prototype.step = step;
     }
   });
 
-  test('nowhere where their service has nothing to be asked', () => {
-    expect(() => on('applications alone', sht)).toThrow(
-      'no mutant of sht is hunted in applications alone',
+  test('a driver that the service lacks is an error', () => {
+    expect(() => driverFor('applications alone', sht)).toThrow(
+      'sht has no test driver "applications alone"',
     );
   });
 
-  test('in applications alone, where one that counts wrongly is refused', () => {
+  test('"applications alone" kills a counter that counts twice', () => {
     const { handleRequest } = CounterService.prototype;
     CounterService.prototype.handleRequest = function twice(this: CounterService, request) {
       handleRequest.call(this, request);
       return handleRequest.call(this, request);
     };
     try {
-      expect(hunt(on('applications alone'), ORDER).refusal?.boundary).toBe('B6');
+      expect(killMutant(driverFor('applications alone'), OPTIONS).refusal?.boundary).toBe('B6');
     } finally {
       CounterService.prototype.handleRequest = handleRequest;
     }

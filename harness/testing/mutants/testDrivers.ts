@@ -1,9 +1,9 @@
 /**
- * # Where mutants are hunted
+ * # Test drivers for mutants
  *
- * In behaviours of their service, which is what campaigns try; unless a mutant says that it shows
- * sooner elsewhere: in single steps from arbitrary states, of which a campaign takes some as well,
- * or where an application is asked by itself, as a test does.
+ * By default a mutant is tested in behaviours of its service, as in a campaign. It can instead name a driver that kills
+ * it sooner, such as single steps from arbitrary states (which campaigns also sample), or direct requests to an
+ * application.
  */
 import fc from 'fast-check';
 import { type Protocol, unchanged } from '../../../protocol/framework/action.ts';
@@ -18,33 +18,35 @@ import { malformedBytes } from '../../simulation/strangers.ts';
 import { campaignAt, type System } from '../../system/system.ts';
 import type { Mutant, SystemMutants, TestDriver } from './mutant.ts';
 
-/** What reading takes of hosts that run. */
-interface Listening {
+/** The part of a simulated service that is needed to check message parsing. */
+interface ParsingHosts {
   readonly refinement: Pick<
     HostRefinement<unknown, unknown, unknown>,
     'read' | 'readAsImpl' | 'invalid'
   >;
-  lie?(random: Random, heard: readonly Uint8Array[]): Uint8Array;
+  lie?(random: Random, received: readonly Uint8Array[]): Uint8Array;
 }
 
-/** Something that is done for each seed, and gives how many steps it checked. */
-export const each = (act: (seed: number) => number): ReturnType<TestDriver['behaviours']> => ({
+/** Wraps a check as behaviours. The check receives a seed and returns the number of steps checked. */
+export const behavioursFromCheck = (
+  check: (seed: number) => number,
+): ReturnType<TestDriver['behaviours']> => ({
   never: [],
-  run: ({ seed }) => outcomeOf(() => act(seed)),
+  run: ({ seed }) => outcomeOf(() => check(seed)),
   replay: () => outcomeOf(() => 0),
 });
 
-/** The same, where all seeds are of one configuration. */
-export const once = (act: (seed: number) => number): TestDriver => ({
+/** Wraps such a check as a test driver that has no configuration. */
+export const driverFromCheck = (check: (seed: number) => number): TestDriver => ({
   shapes: () =>
     fc
       .noShrink(fc.integer())
       .map((seed) => ({ config: undefined, plan: { seed, steps: 0, faults: NO_FAULTS } })),
-  behaviours: () => each(act),
+  behaviours: () => behavioursFromCheck(check),
 });
 
-/** What a host is in which only its reading is checked: it ignores all that it receives. */
-const LISTENER: Protocol<undefined, unknown> = {
+/** A host that ignores every packet, so that only its parsing is checked. */
+const IGNORING_PROTOCOL: Protocol<undefined, unknown> = {
   name: 'listener',
   hosts: ['a'],
   actions: [
@@ -54,34 +56,33 @@ const LISTENER: Protocol<undefined, unknown> = {
   describe: String,
 };
 
-/** How many messages are read at a time. */
-const MESSAGES = 200;
+const MESSAGES_PER_SEED = 200;
 
-/** What strangers say to the hosts of a service, which read it (B0) and do no more. */
+/** A driver that feeds forged and malformed messages to a service's parser, and checks only B0. */
 export const messagesAlone = <Config>(
   { shapes }: Pick<CampaignService<Config>, 'shapes'>,
-  hosts: (config: Config) => Listening,
+  hosts: (config: Config) => ParsingHosts,
 ): TestDriver => ({
   shapes,
   behaviours: (config) => {
-    const { refinement, lie } = hosts(config as Config);
-    const reading = { ...refinement, protocol: LISTENER, compare: () => undefined };
-    return each((seed) => {
-      const checker = new HostStepChecker<undefined, undefined, unknown>(reading);
+    const { refinement, lie: forge } = hosts(config as Config);
+    const parseOnly = { ...refinement, protocol: IGNORING_PROTOCOL, compare: () => undefined };
+    return behavioursFromCheck((seed) => {
+      const checker = new HostStepChecker<undefined, undefined, unknown>(parseOnly);
       const random = new Random(seed);
-      const heard: Uint8Array[] = [];
-      for (let step = 0; step < MESSAGES; step++) {
-        const bytes = lie?.(random, heard) ?? malformedBytes(random, heard);
-        heard.push(bytes);
-        const place = { host: 'a', step, action: 'ignore' };
-        checker.check(place, 'a', undefined, [{ type: 'receive', src: 'b', bytes }], undefined);
+      const received: Uint8Array[] = [];
+      for (let step = 0; step < MESSAGES_PER_SEED; step++) {
+        const bytes = forge?.(random, received) ?? malformedBytes(random, received);
+        received.push(bytes);
+        const location = { host: 'a', step, action: 'ignore' };
+        checker.check(location, 'a', undefined, [{ type: 'receive', src: 'b', bytes }], undefined);
       }
-      return MESSAGES;
+      return MESSAGES_PER_SEED;
     });
   },
 });
 
-/** The same service with a changed protocol. */
+/** Returns the service with `change` applied to its protocol. */
 export const withChange = (
   service: AnyCampaignService,
   change: AnyProtocolChange | undefined,
@@ -97,34 +98,34 @@ export const withChange = (
         },
       };
 
-function outcomeOf(act: () => number): BehaviourOutcome {
+function outcomeOf(check: () => number): BehaviourOutcome {
   let steps = 0;
-  let refusal: BoundaryViolation | undefined;
+  let violation: BoundaryViolation | undefined;
   try {
-    steps = act();
+    steps = check();
   } catch (error) {
     if (!(error instanceof BoundaryViolation)) throw error;
-    refusal = error;
+    violation = error;
   }
   const empty = emptyOutcome();
-  // It is as short as it can be.
+  // `anyState` marks the outcome as already minimal.
   return {
     ...empty,
     seen: { ...empty.seen, steps },
     anyStateSteps: steps,
-    refusal,
+    refusal: violation,
     anyState: true,
   };
 }
 
-/** Throws a RangeError if mutants of this system are not hunted there. */
+/** Returns a mutant's test driver. Throws a RangeError if the system does not have it. */
 export function testDriverOf(
   { level, driver, change }: Pick<Mutant, 'level' | 'driver' | 'change'>,
   system: System,
-  own: SystemMutants | undefined,
+  registry: SystemMutants | undefined,
 ): TestDriver {
   if (driver === undefined) return withChange(campaignAt(system, level), change);
-  const found = own?.testDrivers?.[driver];
-  if (found !== undefined) return found;
-  throw new RangeError(`no mutant of ${system.name} is hunted in ${driver}`);
+  const testDriver = registry?.testDrivers?.[driver];
+  if (testDriver !== undefined) return testDriver;
+  throw new RangeError(`${system.name} has no test driver "${driver}"`);
 }

@@ -1,11 +1,10 @@
-/** # A thread in which mutants live, one after another */
+/** # A worker thread that runs mutants sequentially */
 import { once } from 'node:events';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { Worker } from 'node:worker_threads';
 import { Watchdog } from '../../simulation/watchdog.ts';
 
-/** How long a program may take to be loaded, in seconds. */
-const PATIENCE = 30;
+const LOAD_TIMEOUT_SECONDS = 30;
 const POLL_MS = 500;
 
 export class MutantThread {
@@ -14,36 +13,40 @@ export class MutantThread {
   readonly #id = new Int32Array(new SharedArrayBuffer(4));
 
   /**
-   * What the program `main` gives for an order, which should take at most `limit` seconds. Where it breaks down or goes
-   * on for ever, this throws, and the next order has a new thread.
+   * Runs `job` with the module `main`, which should take at most `limit` seconds. Throws if the thread crashes or
+   * hangs; the next job then gets a new thread.
    */
-  async live<End>(main: URL, order: object, limit: number): Promise<End> {
+  async run<Result>(main: URL, job: object, limit: number): Promise<Result> {
     this.#thread ??= new Worker(new URL('worker.js', import.meta.url), { workerData: this.#id });
-    this.#thread.postMessage({ main: main.href, order });
-    const patience = new AbortController();
-    const { signal } = patience;
+    this.#thread.postMessage({ main: main.href, job });
+    const controller = new AbortController();
+    const { signal } = controller;
     const outcomes = [
       once(this.#thread, 'message', { signal }).then(
-        ([end]) =>
+        ([result]) =>
           () =>
-            end as End,
+            result as Result,
       ),
-      once(this.#thread, 'exit', { signal }).then(() => failing('it ends without a word')),
-      this.#hasUsed(PATIENCE + 2 * limit, signal).then(() => failing('it does not end')),
+      once(this.#thread, 'exit', { signal }).then(() =>
+        throwing('the thread exited without a result'),
+      ),
+      this.#timeout(LOAD_TIMEOUT_SECONDS + 2 * limit, signal).then(() =>
+        throwing('the thread timed out'),
+      ),
     ];
     try {
       return (await Promise.race(outcomes))();
     } catch (error) {
-      await this.end();
+      await this.terminate();
       throw error;
     } finally {
-      patience.abort();
+      controller.abort();
       await Promise.allSettled(outcomes);
     }
   }
 
   /** Resolves when the thread has computed or been blocked for this long. */
-  async #hasUsed(seconds: number, signal: AbortSignal): Promise<void> {
+  async #timeout(seconds: number, signal: AbortSignal): Promise<void> {
     const heartbeat = { thread: 0, beats: 0 };
     const watchdog = new Watchdog(heartbeat);
     while (watchdog.stalledMs() < seconds * 1_000) {
@@ -52,13 +55,13 @@ export class MutantThread {
     }
   }
 
-  /** Ends the thread; another begins with the next order. */
-  async end(): Promise<void> {
+  /** Terminates the thread. The next job starts a new one. */
+  async terminate(): Promise<void> {
     await this.#thread?.terminate();
     this.#thread = undefined;
   }
 }
 
-const failing = (message: string) => (): never => {
+const throwing = (message: string) => (): never => {
   throw new Error(message);
 };

@@ -1,75 +1,83 @@
 /**
- * # The program that hunts a mutant, and says how it ended
+ * # The worker entry point that tries to kill one mutant
  *
- * Patches are already in the source from which it was loaded.
+ * It is loaded from a build that already contains the mutant's patches.
  */
 import { campaignAt } from '../../system/system.ts';
 import { type CauseShown, causeShownIn } from './causeShown.ts';
-import { campaign } from './disabledChecks.ts';
-import { type HuntRequest, hunt, type KillResult } from './hunt.ts';
+import { runVacuityCheck } from './disabledChecks.ts';
+import { type KillOptions, type KillResult, killMutant } from './killMutant.ts';
 import { systemNamed } from './list.ts';
 import type { Mutant, TestDriver } from './mutant.ts';
 import { testDriverOf } from './testDrivers.ts';
 
-export interface MutantOrder extends Omit<HuntRequest, 'options' | 'onShrunk'> {
-  /** Without its change: threads are sent no functions. */
+export interface MutantJob extends Omit<KillOptions, 'options' | 'onShrunk'> {
+  /** `change` is omitted because functions cannot be sent to a thread. */
   readonly mutant: Omit<Mutant, 'change'>;
-  /** This project without the mutant: its `list.ts`. Given if it is asked what led to the refusal. */
+  /** The URL of the unpatched `list.js`. If set, the reported cause of the violation is checked. */
   readonly unpatched?: string | undefined;
 }
 
-export interface MutantEnd extends KillResult {
+export interface MutantOutcome extends KillResult {
   /**
-   * How many steps the explorer's shortest counterexample has; nothing where the behaviour was not
-   * cut down, where the bug is not in what the explorer explores, or where it finds none.
+   * The length of the explorer's shortest counterexample. `undefined` if the behaviour was not shrunk, the bug is
+   * outside the explored levels, or the explorer finds none.
    */
   readonly shortest: number | undefined;
-  /** What led to the refusal; nothing where it was not asked, or the behaviour was not cut down. */
+  /** The check of the reported cause. `undefined` if not requested, or if the behaviour was not shrunk. */
   readonly led?: CauseShown | undefined;
 }
 
-/** How long a mutant is hunted that is to survive: on fast machines not in more behaviours. */
-const SURVIVING = { runs: 20, limit: 2 };
+/** Limits for an expected survivor. `runs` keeps fast machines from trying more behaviours. */
+const SURVIVOR_LIMITS = { runs: 20, limit: 2 };
 
 /** The levels that the explorer explores. */
 const EXPLORED = /^(spec|protocol|refinement)\//;
 
-export async function live({ mutant, unpatched, ...order }: MutantOrder): Promise<MutantEnd> {
+export async function runJob({ mutant, unpatched, ...job }: MutantJob): Promise<MutantOutcome> {
   const { service, level, patches } = mutant;
   const options = [mutant.options ?? {}].flat();
-  const { system, own } = await systemNamed(service);
-  const change = own?.mutants.find(
+  const { system, registry } = await systemNamed(service);
+  const change = registry?.mutants.find(
     (each) => each.name === mutant.name && each.level === level,
   )?.change;
   if (mutant.refusedBy === 'coverage') {
-    const found = campaign(campaignAt(system, level), { options: options[0] ?? {}, ...order });
-    return { ...found, shortest: undefined };
+    const result = runVacuityCheck(campaignAt(system, level), {
+      options: options[0] ?? {},
+      ...job,
+    });
+    return { ...result, shortest: undefined };
   }
-  const testDriver = testDriverOf({ ...mutant, ...(change && { change }) }, system, own);
-  const others = unpatched === undefined ? undefined : await groundsIn(unpatched, mutant);
-  let led: CauseShown | undefined;
-  const onShrunk: HuntRequest['onShrunk'] = ({ config, schedule }) => {
+  const testDriver = testDriverOf({ ...mutant, ...(change && { change }) }, system, registry);
+  const unpatchedDriver =
+    unpatched === undefined ? undefined : await loadUnpatchedDriver(unpatched, mutant);
+  let cause: CauseShown | undefined;
+  const onShrunk: KillOptions['onShrunk'] = ({ config, schedule }) => {
     const behaviours = testDriver.behaviours(config);
-    const protocol = others?.behaviours(config).protocol;
+    const protocol = unpatchedDriver?.behaviours(config).protocol;
     if (behaviours.protocol === undefined || protocol === undefined) return;
     const { record } = behaviours.replay(schedule, { record: true });
     if (record === undefined || record.steps.length === 0) return;
-    led = causeShownIn(record, behaviours.protocol, protocol, behaviours.refinement);
+    cause = causeShownIn(record, behaviours.protocol, protocol, behaviours.refinement);
   };
-  const found = hunt(testDriver, {
+  const result = killMutant(testDriver, {
     options,
-    ...order,
-    ...(mutant.survives && SURVIVING),
+    ...job,
+    ...(mutant.survives && SURVIVOR_LIMITS),
     onShrunk,
   });
   const isCompared =
-    found.length !== undefined && (patches?.some(({ file }) => EXPLORED.test(file)) ?? true);
-  return { ...found, shortest: isCompared ? own?.shortestRefusal?.(change) : undefined, led };
+    result.length !== undefined && (patches?.some(({ file }) => EXPLORED.test(file)) ?? true);
+  return {
+    ...result,
+    shortest: isCompared ? registry?.shortestCounterexample?.(change) : undefined,
+    led: cause,
+  };
 }
 
-/** Where a mutant is hunted, in the project without it. */
-async function groundsIn(list: string, mutant: MutantOrder['mutant']): Promise<TestDriver> {
+/** Loads the mutant's test driver from the unpatched build. */
+async function loadUnpatchedDriver(list: string, mutant: MutantJob['mutant']): Promise<TestDriver> {
   const unpatched: typeof import('./list.ts') = await import(list);
-  const { system, own } = await unpatched.systemNamed(mutant.service);
-  return testDriverOf(mutant, system, own);
+  const { system, registry } = await unpatched.systemNamed(mutant.service);
+  return testDriverOf(mutant, system, registry);
 }

@@ -1,50 +1,50 @@
-/** # Trying many mutants on all cores, until all are tried or a signal comes */
+/** # Running mutants on all cores, until done or interrupted */
 import { once } from 'node:events';
 import { availableParallelism } from 'node:os';
 import { exitCodeOf, stopSignal } from '../../../impl/server/stopSignals.ts';
 import { showProgress } from '../../commands/cli/progress.ts';
 
-/** Tries one after another, on one core. */
-export interface Trier<Item, Result> {
-  judge(item: Item): Promise<Result>;
-  end(): Promise<void>;
+/** Runs items sequentially on one core. */
+export interface ItemRunner<Item, Result> {
+  run(item: Item): Promise<Result>;
+  close(): Promise<void>;
 }
 
 /**
- * Tries all, and prints what `describe` makes of the results. The command fails if a result has a complaint: why it is
- * not as it should be.
+ * Runs all items and prints the formatted results. Sets exit code 1 if any result has a `complaint`, which describes an
+ * unexpected outcome.
  */
 export async function tryAll<Item, Result extends { readonly complaint: string | undefined }>(
   items: readonly Item[],
-  trier: () => Trier<Item, Result>,
-  describe: (results: ReadonlyMap<Item, Result>) => string,
+  createRunner: () => ItemRunner<Item, Result>,
+  format: (results: ReadonlyMap<Item, Result>) => string,
 ): Promise<void> {
   const progress = showProgress('mutants', items.length);
   const results = new Map<Item, Result>();
   const queue = items.values();
-  let wrong = 0;
+  let unexpected = 0;
   const work = async (): Promise<void> => {
-    const one = trier();
+    const runner = createRunner();
     for (const item of queue) {
-      const result = await one.judge(item);
+      const result = await runner.run(item);
       results.set(item, result);
-      if (result.complaint !== undefined) wrong++;
+      if (result.complaint !== undefined) unexpected++;
       const tried = `${results.size} of ${items.length} tried`;
-      progress.update(results.size, `${tried}, ${wrong} not as they should be`);
+      progress.update(results.size, `${tried}, ${unexpected} unexpected`);
     }
-    await one.end();
+    await runner.close();
   };
   const stop = stopSignal();
-  const ended = Promise.all(Array.from({ length: availableParallelism() }, work));
-  await Promise.race([ended, once(stop, 'abort')]);
+  const finished = Promise.all(Array.from({ length: availableParallelism() }, work));
+  await Promise.race([finished, once(stop, 'abort')]);
   progress.stop();
-  const text = `${describe(results)}\n`;
+  const text = `${format(results)}\n`;
   if (stop.aborted) {
     process.stderr.write(`Interrupted: ${results.size} of ${items.length} mutants were tried\n`);
-    // Threads in which mutants live would go on.
+    // Exit explicitly, because the worker threads are still running.
     process.stdout.write(text, () => process.exit(exitCodeOf(stop.reason)));
     return;
   }
   process.stdout.write(text);
-  process.exitCode = wrong > 0 ? 1 : 0;
+  process.exitCode = unexpected > 0 ? 1 : 0;
 }

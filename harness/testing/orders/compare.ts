@@ -5,21 +5,21 @@ import { join } from 'node:path';
 import { run } from '../../programs/behaviour.ts';
 import { Deployment } from '../../programs/deployment.ts';
 import { Random } from '../../simulation/random.ts';
-import { drawProgram, formatTask, sourceOf } from './program.ts';
+import { formatTask, generateProgram, sourceOf } from './program.ts';
 import { violatedRule } from './rules.ts';
 
-export interface Comparison {
+export interface OrderComparison {
   readonly source: string;
-  /** How many different orders there were. */
+  /** The numbers of distinct orders observed. */
   readonly real: number;
   readonly simulated: number;
   readonly disagreements: readonly string[];
 }
 
-export interface Effort {
+export interface ComparisonBudget {
   readonly tasks: number;
   readonly realRepeats: number;
-  /** Seeds are tried until each real order was seen. */
+  /** Within these bounds, seeds are tried until every real order has been seen. */
   readonly minSeeds: number;
   readonly maxSeeds: number;
 }
@@ -31,25 +31,29 @@ function simulatedOrders(file: string, seed: number): readonly string[] {
   const deployment = new Deployment({ name: 'orders', programs: { program } }, file);
   const times = { latency: 1, healsAt: 0, endsAt: 2_000 };
   const scenario = { counts: {}, leftOut: [], faults: [], calls: [], ...times };
-  const { judge, refusal } = run(deployment, scenario, seed, undefined);
-  if (refusal) throw refusal;
-  const output = judge.steps.flatMap((step) => step.output);
-  if (!output.some(({ type }) => type === 'exit')) throw new Error(`${file} does not end`);
+  const { judge: checker, refusal: violation } = run(deployment, scenario, seed, undefined);
+  if (violation) throw violation;
+  const output = checker.steps.flatMap((step) => step.output);
+  if (!output.some(({ type }) => type === 'exit')) throw new Error(`${file} did not exit`);
   return output.flatMap((each) => (each.type === 'line' ? [each.text] : []));
 }
 
-/** Draws a program from the seed, and writes it into the folder. */
-export function compareOrders(folder: string, seed: number, effort: Effort): Comparison {
-  const tasks = drawProgram(new Random(seed), effort.tasks);
+/** Generates a program from `seed`, writes it into `folder`, and compares its real and simulated callback orders. */
+export function compareOrders(
+  folder: string,
+  seed: number,
+  budget: ComparisonBudget,
+): OrderComparison {
+  const tasks = generateProgram(new Random(seed), budget.tasks);
   const file = join(folder, `orders${seed}.mjs`);
   writeFileSync(file, sourceOf(tasks));
-  const args = [file, `${effort.realRepeats}`, 'with stalls'];
+  const args = [file, `${budget.realRepeats}`, 'with stalls'];
   const real = execFileSync(process.execPath, args, { cwd: folder, encoding: 'utf8', env: {} })
     .trim()
     .split('\n');
   const simulated = new Set<string>();
   const missing = (): string[] => real.filter((order) => !simulated.has(order));
-  for (let next = 0; next < (missing().length > 0 ? effort.maxSeeds : effort.minSeeds); next++)
+  for (let next = 0; next < (missing().length > 0 ? budget.maxSeeds : budget.minSeeds); next++)
     for (const order of simulatedOrders(file, next)) simulated.add(order);
   // A real order that violates a rule shows that the rule is wrong.
   const violations = (where: string, orders: Iterable<string>): string[] =>

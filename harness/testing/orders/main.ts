@@ -21,10 +21,10 @@ const {
 const folder = realpathSync(mkdtempSync(join(tmpdir(), 'ironfleet-orders-')));
 process.on('exit', () => rmSync(folder, { recursive: true }));
 
-const effort = { tasks, realRepeats: 200, minSeeds: 10, maxSeeds: 500 };
+const budget = { tasks, realRepeats: 200, minSeeds: 10, maxSeeds: 500 };
 const total = { real: 0, simulated: 0, disagreements: 0 };
 for (let seed = first; seed < first + count; seed++) {
-  const { source, real, simulated, disagreements } = compareOrders(folder, seed, effort);
+  const { source, real, simulated, disagreements } = compareOrders(folder, seed, budget);
   total.real += real;
   total.simulated += simulated;
   total.disagreements += disagreements.length;

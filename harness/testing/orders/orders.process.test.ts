@@ -3,11 +3,11 @@ import { projectWith } from '../programs.ts';
 import { compareOrders } from './compare.ts';
 import { violatedRule } from './rules.ts';
 
-const EFFORT = { tasks: 4, realRepeats: 60, minSeeds: 4, maxSeeds: 2_000 };
+const BUDGET = { tasks: 4, realRepeats: 60, minSeeds: 4, maxSeeds: 2_000 };
 
 test('each real order of callbacks is simulated, and no simulated one is forbidden', () => {
   const folder = projectWith({});
-  const all = Array.from({ length: 16 }, (_, seed) => compareOrders(folder, seed, EFFORT));
+  const all = Array.from({ length: 16 }, (_, seed) => compareOrders(folder, seed, BUDGET));
   expect(all.filter(({ disagreements }) => disagreements.length > 0)).toEqual([]);
   expect(all.filter(({ simulated }) => simulated > 1).length).toBeGreaterThan(4);
 });

@@ -13,37 +13,40 @@ const SCHEDULE = {
   socket: (callback: string) => `send(${callback})`,
 };
 
-export type Kind = keyof typeof SCHEDULE;
-const KINDS = Object.keys(SCHEDULE) as Kind[];
+export type CallbackKind = keyof typeof SCHEDULE;
+const KINDS = Object.keys(SCHEDULE) as CallbackKind[];
 
 /** A callback that prints its index, and then schedules the tasks whose parent it is. Task 0 has no parent. */
-export interface Task {
-  readonly kind: Kind;
+export interface CallbackTask {
+  readonly kind: CallbackKind;
   readonly parent: number | undefined;
 }
 
-export function drawProgram(random: Random, size: number): readonly Task[] {
+export function generateProgram(random: Random, size: number): readonly CallbackTask[] {
   return Array.from({ length: size }, (_, index) =>
     index === 0
-      ? { kind: random.pick<Kind>(['timer1', 'immediate', 'file', 'socket']), parent: undefined }
+      ? {
+          kind: random.pick<CallbackKind>(['timer1', 'immediate', 'file', 'socket']),
+          parent: undefined,
+        }
       : { kind: random.pick(KINDS), parent: random.happens(0.6) ? 0 : random.below(index) },
   );
 }
 
 /** The statement that schedules a task. */
-export function formatTask(tasks: readonly Task[], index = 0): string {
+export function formatTask(tasks: readonly CallbackTask[], index = 0): string {
   const children = tasks.flatMap(({ parent }, child) =>
     parent === index ? [formatTask(tasks, child)] : [],
   );
   const body = [`log(${index});`, ...children].join(' ');
-  return `${SCHEDULE[(tasks[index] as Task).kind](`() => { ${body} }`)};`;
+  return `${SCHEDULE[(tasks[index] as CallbackTask).kind](`() => { ${body} }`)};`;
 }
 
 /**
- * A module that runs the tasks as often as its first argument says, and prints each order once. With a second argument
- * it sometimes computes for a few milliseconds, as if it had lost the processor.
+ * Returns a module that runs the tasks repeatedly (first argument) and prints each distinct order. With a second
+ * argument it sometimes busy-waits for a few milliseconds, as if it had been preempted.
  */
-export const sourceOf = (tasks: readonly Task[]): string => `
+export const sourceOf = (tasks: readonly CallbackTask[]): string => `
 import crypto from 'node:crypto';
 import { once } from 'node:events';
 import fs from 'node:fs';

@@ -1,20 +1,25 @@
-/** # The orders of callbacks that Node documents. Written from its manual, without a look at the simulated loop. */
-import type { Kind, Task } from './program.ts';
+/** # Node's documented rules for callback order, written from its manual and independently of the simulated loop */
+import type { CallbackKind, CallbackTask } from './program.ts';
 
-const isMicrotask = (kind: Kind | undefined): boolean => kind === 'tick' || kind === 'promise';
-const isIo = (kind: Kind | undefined): boolean =>
+const isMicrotask = (kind: CallbackKind | undefined): boolean =>
+  kind === 'tick' || kind === 'promise';
+const isIo = (kind: CallbackKind | undefined): boolean =>
   kind === 'file' || kind === 'hash' || kind === 'socket';
 
 /** Returns the first rule that this order of the tasks' indexes violates. */
-export function violatedRule(tasks: readonly Task[], order: readonly number[]): string | undefined {
+export function violatedRule(
+  tasks: readonly CallbackTask[],
+  order: readonly number[],
+): string | undefined {
   if (new Set(order).size !== tasks.length) return 'each callback runs once';
   const ranAt = (index: number | undefined): number => order.indexOf(index ?? -1);
-  const kindOf = (index: number | undefined): Kind | undefined => tasks[index ?? -1]?.kind;
+  const kindOf = (index: number | undefined): CallbackKind | undefined => tasks[index ?? -1]?.kind;
   for (const [a, first] of tasks.entries()) {
     if (ranAt(a) <= ranAt(first.parent)) return 'a callback runs after it was scheduled';
-    // Bytes that were joined into one read have their callbacks in one call.
+    // Socket writes that are coalesced into one read run their callbacks in a single call.
     const between = order.slice(ranAt(first.parent) + 1, ranAt(a)).map(kindOf);
-    const isJoined = (kind?: Kind) => kind === 'socket' && kindOf(first.parent) === 'socket';
+    const isJoined = (kind?: CallbackKind) =>
+      kind === 'socket' && kindOf(first.parent) === 'socket';
     if (isMicrotask(first.kind) && !between.every((kind) => isMicrotask(kind) || isJoined(kind)))
       return 'ticks and promises run before the loop continues';
     for (const [b, second] of tasks.entries()) {
@@ -30,7 +35,12 @@ export function violatedRule(tasks: readonly Task[], order: readonly number[]): 
 }
 
 /** The rule by which a task must run before another. `origin` is the kind of the task that has scheduled both, if any. */
-function ruleFor(first: Kind, second: Kind, isEarlier: boolean, origin: Kind | undefined) {
+function ruleFor(
+  first: CallbackKind,
+  second: CallbackKind,
+  isEarlier: boolean,
+  origin: CallbackKind | undefined,
+) {
   if (first === second && isEarlier && first !== 'file' && first !== 'hash')
     return `callbacks of the kind ${first} run in the order in which they were scheduled`;
   if (first === 'immediate' && second.startsWith('timer') && isIo(origin))

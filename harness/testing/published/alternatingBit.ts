@@ -10,7 +10,9 @@ const VALUES = ['x', 'y'] as const;
 export default defineSystem({
   name: 'alternating bit',
   hosts: { sender: 1, receiver: 1 },
-  settings: { wrong: { none: 'the right rules', 'any-order': 'a message may overtake another' } },
+  settings: {
+    wrong: { none: 'the correct protocol', 'any-order': 'a message may overtake another' },
+  },
   onlyIfAsked: ['wrong'],
   network: ({ settings }) => (settings.wrong === 'any-order' ? 'reliable' : 'in order'),
   messages: { data: { bit: 'number', value: VALUES }, ack: { bit: 'number' } },

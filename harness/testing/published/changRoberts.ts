@@ -7,19 +7,19 @@ import { defineSystem } from 'ironfleet/harness';
 export default defineSystem({
   name: 'chang roberts',
   hosts: 3,
-  settings: { wrong: { none: 'the right rules', silent: 'a loser passes nothing on' } },
+  settings: { wrong: { none: 'the correct protocol', silent: 'a loser forwards no messages' } },
   onlyIfAsked: ['wrong'],
   network: 'reliable',
   messages: { candidate: { name: 'string' } },
   initial({ choose }) {
-    const stands = choose([true, false]);
-    return { stands, hasStarted: false, hasLost: !stands, hasWon: false };
+    const isCandidate = choose([true, false]);
+    return { isCandidate, hasStarted: false, hasLost: !isCandidate, hasWon: false };
   },
   actions: {
     start({ state, me, next, send, update }) {
       if (state.hasStarted) return;
       update({ hasStarted: true });
-      if (state.stands) send(next, { type: 'candidate', name: me });
+      if (state.isCandidate) send(next, { type: 'candidate', name: me });
     },
   },
   on: {
@@ -38,6 +38,6 @@ export default defineSystem({
   },
   eventually: {
     'a host wins, if any stands': ({ hosts }) =>
-      hosts.some(({ state }) => state.hasWon) || hosts.every(({ state }) => !state.stands),
+      hosts.some(({ state }) => state.hasWon) || hosts.every(({ state }) => !state.isCandidate),
   },
 });

@@ -7,7 +7,9 @@ import { defineSystem } from 'ironfleet/harness';
 export default defineSystem({
   name: 'echo',
   hosts: 3,
-  settings: { wrong: { none: 'the right rules', latest: 'the latest sender becomes the parent' } },
+  settings: {
+    wrong: { none: 'the correct protocol', latest: 'the latest sender becomes the parent' },
+  },
   onlyIfAsked: ['wrong'],
   network: 'reliable',
   messages: { wave: { isEcho: 'boolean' } },

@@ -9,19 +9,21 @@ const NODES = [0, 1, 2];
 export default defineSystem({
   name: 'ewd840',
   hosts: 1,
-  settings: { wrong: { none: 'the right rules', clean: 'a node that wakes another stays white' } },
+  settings: {
+    wrong: { none: 'the correct protocol', clean: 'a node that wakes another stays white' },
+  },
   onlyIfAsked: ['wrong'],
   messages: {},
   initial({ choose }) {
     const flags = (): boolean[] => NODES.map(() => choose([false, true]));
-    return { active: flags(), black: flags(), at: choose(NODES), isDirty: true };
+    return { active: flags(), black: flags(), tokenAt: choose(NODES), isDirty: true };
   },
   actions: {
-    pass({ state: { active, black, at, isDirty }, update }) {
-      const isBlack = isDirty || black[at] === true;
-      if (!isBlack && (at === 0 || active[at])) return;
-      update({ at: (at || NODES.length) - 1, isDirty: at > 0 && isBlack });
-      update({ black: black.with(at, false) });
+    pass({ state: { active, black, tokenAt, isDirty }, update }) {
+      const isBlack = isDirty || black[tokenAt] === true;
+      if (!isBlack && (tokenAt === 0 || active[tokenAt])) return;
+      update({ tokenAt: (tokenAt || NODES.length) - 1, isDirty: tokenAt > 0 && isBlack });
+      update({ black: black.with(tokenAt, false) });
     },
     // A node that chooses itself becomes passive.
     work({ state: { active, black }, settings, choose, update }) {
@@ -33,6 +35,6 @@ export default defineSystem({
   },
   invariants: {
     'the end is detected only when all are passive': ({ hosts: [{ state }] }) =>
-      state.at > 0 || state.isDirty || state.black[0] || state.active.indexOf(true) <= 0,
+      state.tokenAt > 0 || state.isDirty || state.black[0] || state.active.indexOf(true) <= 0,
   },
 });

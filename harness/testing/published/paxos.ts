@@ -9,7 +9,9 @@ const BALLOTS = [0, 1];
 export default defineSystem({
   name: 'paxos',
   hosts: { leader: 1, acceptor: 3 },
-  settings: { wrong: { none: 'the right rules', 'own-value': 'the leader ignores earlier votes' } },
+  settings: {
+    wrong: { none: 'the correct protocol', 'own-value': 'the leader ignores earlier votes' },
+  },
   onlyIfAsked: ['wrong'],
   messages: {
     prepare: { ballot: 'number' },
@@ -29,7 +31,7 @@ export default defineSystem({
         pick({ state: { used }, settings, roles, choose, quorum, send, update }) {
           const ballot = choose(BALLOTS);
           if (used.has(ballot)) return;
-          // With two ballots, all earlier votes are of the first.
+          // With only two ballots, any earlier vote belongs to the first.
           const last = quorum(2, { type: 'promise', ballot }).find((p) => p.message.last);
           const value = (settings.wrong === 'none' && last?.message.last) || choose(['x', 'y']);
           update({ used: new Set(used).add(ballot) });
@@ -37,7 +39,7 @@ export default defineSystem({
         },
       },
     }),
-    // Its votes stand for the messages that announce them.
+    // An acceptor's `votes` represent its 2b messages.
     acceptor: role({
       initial: () => ({ promised: -1, votes: new Map<number, string>() }),
       on: {

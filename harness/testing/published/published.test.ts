@@ -14,16 +14,16 @@ test.each([
   { system: ewd840, states: 302, wrong: 'clean' },
   { system: paxos, states: 3921, wrong: 'own-value' },
   { system: twoPhase, states: 288, wrong: 'majority' },
-])('$system.name has the $states states of TLC; $wrong is refused', async (published) => {
+])('$system.name has the $states states of TLC; the mutant $wrong is killed', async (published) => {
   const exploration = await published.system.exploration?.();
-  const explored = (wrong: string) =>
+  const explore = (wrong: string) =>
     exploration?.instances({ wrong }).map((instance) => exploreInstance(instance)) ?? [];
-  const right = explored('none');
-  expect(right.map(hasCounterexample)).toEqual([false]);
+  const correct = explore('none');
+  expect(correct.map(hasCounterexample)).toEqual([false]);
   // TLC does not count the states beyond a constraint.
-  const counts = right.map(({ found: { distinctStates, bounds } }) =>
+  const counts = correct.map(({ found: { distinctStates, bounds } }) =>
     bounds.reduce((count, { unexpanded }) => count - unexpanded, distinctStates),
   );
   expect(counts).toEqual([published.states]);
-  expect(explored(published.wrong).map(hasCounterexample)).toEqual([true]);
+  expect(explore(published.wrong).map(hasCounterexample)).toEqual([true]);
 });

@@ -9,7 +9,7 @@ type Phase = 'working' | 'prepared' | 'committed' | 'aborted';
 export default defineSystem({
   name: 'two-phase commit',
   hosts: { coordinator: 1, manager: 3 },
-  settings: { wrong: { none: 'the right rules', majority: 'a majority is enough to commit' } },
+  settings: { wrong: { none: 'the correct protocol', majority: 'a majority is enough to commit' } },
   onlyIfAsked: ['wrong'],
   messages: { prepared: {}, decision: { phase: ['committed', 'aborted'] } },
   roles: (role) => ({
@@ -46,6 +46,8 @@ export default defineSystem({
   }),
   invariants: {
     'no manager commits if another aborts': ({ roles: { manager } }) =>
-      !['committed', 'aborted'].every((end) => manager.some(({ state }) => state.phase === end)),
+      !['committed', 'aborted'].every((outcome) =>
+        manager.some(({ state }) => state.phase === outcome),
+      ),
   },
 });

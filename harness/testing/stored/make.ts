@@ -1,10 +1,10 @@
 /**
- * # Making data to be kept with the project
+ * # Generating fixtures of the on-disk format
  *
  *     npm run stored FOLDER SERVICE…
  *
- * Runs servers of these services with their data on disk, uses them, and puts what they wrote into a new
- * folder. Whole states are due after few records here, so that the files are small.
+ * Runs durable servers of these services under a small workload, and copies their data into a new folder. Snapshots are
+ * taken after few records, to keep the files small.
  */
 import { cpSync, existsSync, mkdtempSync, renameSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -29,15 +29,15 @@ import { StoreUsers } from '../../../impl/store/users.ts';
 import { until } from '../transports.ts';
 import {
   filesOf,
-  KIND_NAMES,
-  KINDS,
-  type Kind,
-  plain,
   SERVERS,
+  STORED_SERVICE_NAMES,
+  STORED_SERVICES,
   StoredServers,
+  type StoredServiceName,
+  toPlainJson,
 } from './services.ts';
 
-/** The hosts that run, by their end points. */
+/** The running hosts, by end point. */
 const hosts = new Map<string, DurableHost>();
 
 const open = DurableStore.open;
@@ -51,40 +51,40 @@ DurableStore.open = (disk, identity, id) => {
   return store;
 };
 
-const running = <Host extends DurableHost>(): readonly Host[] => [...hosts.values()] as Host[];
+const runningHosts = <Host extends DurableHost>(): readonly Host[] => [...hosts.values()] as Host[];
 
-/** Everything that was executed can be recovered. */
-const areLevel = (): boolean => {
-  const [first, ...others] = running<Replica>().map(({ executor }) => executor);
+/** True once all replicas have executed and checkpointed the same operations. */
+const areCheckpointed = (): boolean => {
+  const [first, ...others] = runningHosts<Replica>().map(({ executor }) => executor);
   return [first, ...others].every(
-    (one) =>
-      one?.checkpoint === one?.operationsComplete
-      && one?.operationsComplete === first?.operationsComplete,
+    (each) =>
+      each?.checkpoint === each?.operationsComplete
+      && each?.operationsComplete === first?.operationsComplete,
   );
 };
 
-const keyFileOf = (whose: string): string => `Stored.IronRSLStore.${whose}.private.txt`;
+const keyFileOf = (owner: string): string => `Stored.IronRSLStore.${owner}.private.txt`;
 
-const USES: Readonly<Record<Kind, (serviceFile: string) => Promise<void>>> = {
-  lock: () => until(() => running<LockHost>().every(({ epoch }) => epoch > 100)),
+const WORKLOADS: Readonly<Record<StoredServiceName, (serviceFile: string) => Promise<void>>> = {
+  lock: () => until(() => runningHosts<LockHost>().every(({ epoch }) => epoch > 100)),
   async counter(serviceFile) {
     for (let round = 0; round < 3; round++) {
       const client = await CounterClient.connect(serviceFile);
       for (let count = 0; count < 9; count++) await client.increment();
       client.close();
     }
-    await until(areLevel);
+    await until(areCheckpointed);
   },
   async kv(serviceFile) {
     const client = await KvClient.connect(serviceFile);
     for (let key = 0; key < 20; key++) await client.set(`key${key % 12}`, `value ${key}`);
     await client.delete('key3');
     await client.set('größe', '♥');
-    await until(areLevel);
+    await until(areCheckpointed);
     client.close();
   },
   async store(serviceFile) {
-    const keyOf = (whose: string) => join(dirname(serviceFile), keyFileOf(whose));
+    const keyOf = (owner: string) => join(dirname(serviceFile), keyFileOf(owner));
     const administrator = await StoreClient.connect(serviceFile, { key: keyOf('admin1') });
     await new StoreUsers(administrator.client).grant('ann', 'closed', 'none');
     const ann = await StoreClient.connect(serviceFile, { key: keyOf('ann') });
@@ -92,7 +92,7 @@ const USES: Readonly<Record<Kind, (serviceFile: string) => Promise<void>>> = {
     await ann.set('lasting', 'there', { ttl: 3_600_000 });
     for (let key = 0; key < 20; key++) await ann.set(`key${key % 12}`, `value ${key}`);
     await ann.delete('key3');
-    await until(areLevel);
+    await until(areCheckpointed);
     administrator.close();
     ann.close();
   },
@@ -102,18 +102,18 @@ const USES: Readonly<Record<Kind, (serviceFile: string) => Promise<void>>> = {
     const outputDir = dirname(serviceFile);
     const key = readCredentials(join(outputDir, 'Stored.IronRSLCounter.admin1.private.txt'));
     const administrator = await RslAdministrator.connect(serviceFile, { key });
-    const survey = await administrator.survey();
-    // It is never started, so it goes on learning for ever.
-    const joining = await newcomer(administrator, survey, {
+    const poll = await administrator.survey();
+    // The new server is never started, so it remains a learner.
+    const joining = await newcomer(administrator, poll, {
       address: { host: '127.0.0.1', port: 4 },
       leaving: undefined,
       outputDir,
       now: new Date(),
       keyBits: 2048,
     });
-    await administrator.order(survey, { voters: [0, 1, 2], learners: [3] }, joining);
+    await administrator.order(poll, { voters: [0, 1, 2], learners: [3] }, joining);
     for (let count = 0; count < 20; count++) await client.increment();
-    await until(areLevel);
+    await until(areCheckpointed);
     administrator.close();
     client.close();
   },
@@ -121,69 +121,80 @@ const USES: Readonly<Record<Kind, (serviceFile: string) => Promise<void>>> = {
     const value = (key: number) => Buffer.from(`value ${key} `.padEnd(60, '.'));
     // More clients than the host remembers.
     for (let key = 0; key < 8; key++) {
-      const passing = await ShtClient.connect(serviceFile);
-      await passing.set(key, value(key));
-      passing.close();
+      const shortLived = await ShtClient.connect(serviceFile);
+      await shortLived.set(key, value(key));
+      shortLived.close();
     }
     const client = await ShtClient.connect(serviceFile);
     const administrator = await ShtAdministrator.connect(serviceFile);
     await administrator.arrange([{ range: { low: 0n, high: 8n }, recipient: 1 }]);
     for (let key = 8; key < 24; key++) await client.set(key, value(key));
-    // The second host has no room for all: it accepts some without acknowledging them, others wait.
+    // The second host lacks the capacity for all keys: it accepts some without acknowledging them, and the rest wait.
     await administrator.order(0, { low: 8n, high: 24n }, 1);
-    await until(() => running<ShtHost>().some(({ isBeyondBudget }) => isBeyondBudget));
+    await until(() => runningHosts<ShtHost>().some(({ isBeyondBudget }) => isBeyondBudget));
     client.close();
     administrator.close();
   },
   election: () =>
     until(() =>
-      running<HostAdapter<RunningHost>>().every(({ state }) => Number(state['term']) > 100),
+      runningHosts<HostAdapter<RunningHost>>().every(({ state }) => Number(state['term']) > 100),
     ),
 };
 
-async function make(name: Kind, target: string): Promise<void> {
-  const { type, remembered } = KINDS[name] as (typeof KINDS)['lock'];
-  const work = mkdtempSync(join(tmpdir(), 'stored-'));
+async function generateFixture(name: StoredServiceName, target: string): Promise<void> {
+  const { type, durableState: remembered } = STORED_SERVICES[
+    name
+  ] as (typeof STORED_SERVICES)['lock'];
+  const workFolder = mkdtempSync(join(tmpdir(), 'stored-'));
   const addresses = SERVERS.flatMap((server) => [
     `addr${server}=127.0.0.1`,
     `port${server}=${server}`,
   ]);
   const admins = name === 'members' ? ['admins=1'] : name === 'store' ? ['clients=ann'] : [];
-  await createCerts(['name=Stored', `type=${type}`, `outputdir=${work}`, ...admins, ...addresses], {
-    now: new Date(),
-    print: () => {},
-    keyBits: 2048,
-  });
-  renameSync(join(work, `Stored.${type}.service.txt`), filesOf(work, 1).service);
+  await createCerts(
+    ['name=Stored', `type=${type}`, `outputdir=${workFolder}`, ...admins, ...addresses],
+    {
+      now: new Date(),
+      print: () => {},
+      keyBits: 2048,
+    },
+  );
+  renameSync(join(workFolder, `Stored.${type}.service.txt`), filesOf(workFolder, 1).service);
   for (const server of SERVERS) {
-    renameSync(join(work, `Stored.${type}.server${server}.private.txt`), filesOf(work, server).key);
+    renameSync(
+      join(workFolder, `Stored.${type}.server${server}.private.txt`),
+      filesOf(workFolder, server).key,
+    );
   }
   hosts.clear();
-  const servers = await StoredServers.start(name, work);
-  await USES[name](servers.serviceFile);
+  const servers = await StoredServers.start(name, workFolder);
+  await WORKLOADS[name](servers.serviceFile);
   await servers.stop();
   makeFolder(target);
-  if (name === 'store') cpSync(join(work, keyFileOf('ann')), join(target, 'ann.private.txt'));
+  if (name === 'store') cpSync(join(workFolder, keyFileOf('ann')), join(target, 'ann.private.txt'));
   for (const [index, server] of SERVERS.entries()) {
-    const files = filesOf(work, server);
-    const kept = filesOf(target, server);
+    const files = filesOf(workFolder, server);
+    const targetFiles = filesOf(target, server);
     for (const each of ['service', 'key', 'data'] as const) {
-      cpSync(files[each], kept[each], { recursive: true });
+      cpSync(files[each], targetFiles[each], { recursive: true });
     }
-    const host = running<LockHost>()[index] as LockHost;
-    writeFileSync(kept.remembered, `${JSON.stringify(plain(remembered(host)), null, 1)}\n`);
+    const host = runningHosts<LockHost>()[index] as LockHost;
+    writeFileSync(
+      targetFiles.expectedState,
+      `${JSON.stringify(toPlainJson(remembered(host)), null, 1)}\n`,
+    );
   }
-  rmSync(work, { recursive: true });
+  rmSync(workFolder, { recursive: true });
 }
 
 const [target, ...names] = process.argv.slice(2);
-const wanted = KIND_NAMES.filter((name) => names.includes(name));
+const selected = STORED_SERVICE_NAMES.filter((name) => names.includes(name));
 if (target === undefined || existsSync(target)) {
-  console.error('Give a folder that does not exist: data that was released never changes');
+  console.error('Specify a folder that does not exist yet: released data must never change');
   process.exitCode = 2;
-} else if (names.length === 0 || wanted.length < names.length) {
-  console.error(`Give services whose data to make, of ${KIND_NAMES.join(', ')}`);
+} else if (names.length === 0 || selected.length < names.length) {
+  console.error(`Specify one or more of these services: ${STORED_SERVICE_NAMES.join(', ')}`);
   process.exitCode = 2;
 } else {
-  for (const name of wanted) await make(name, join(target, name));
+  for (const name of selected) await generateFixture(name, join(target, name));
 }

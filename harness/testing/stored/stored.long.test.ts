@@ -12,7 +12,14 @@ import { openManifest, recoverHost } from '../../../impl/storage/recovery.ts';
 import { verifyData } from '../../commands/data/verify.ts';
 import { builtInSystems } from '../../system/registry.ts';
 import election from '../election.ts';
-import { filesOf, KINDS, plain, SERVERS, STORED, type Stored } from './services.ts';
+import {
+  FIXTURES,
+  filesOf,
+  SERVERS,
+  STORED_SERVICES,
+  type StoredFixture,
+  toPlainJson,
+} from './services.ts';
 
 let folder: string;
 
@@ -24,73 +31,79 @@ afterEach(() => {
   rmSync(folder, { recursive: true });
 });
 
-const remembered = (stored: Stored, server: number): unknown =>
-  JSON.parse(readFileSync(filesOf(stored.directory, server).remembered, 'utf8'));
+const expectedState = (fixture: StoredFixture, server: number): unknown =>
+  JSON.parse(readFileSync(filesOf(fixture.directory, server).expectedState, 'utf8'));
 
-/** What a host remembers to which the store of a server is given. */
-function valuesOf(stored: Stored, server: number, recover: (host: DurableHost) => void): unknown {
-  const { recover: hostOf, remembered: valuesIn } = KINDS[stored.name] as (typeof KINDS)['lock'];
-  const { host: endPoint, hosts = [], ...others } = identityOf(stored, server);
-  return plain(valuesIn(hostOf({ ...others, name: '', endPoint, hosts, recover })));
+/** Returns the durable state of a host after `recover` has restored it. */
+function recoveredState(
+  fixture: StoredFixture,
+  server: number,
+  recover: (host: DurableHost) => void,
+): unknown {
+  const { recover: hostOf, durableState } = STORED_SERVICES[
+    fixture.name
+  ] as (typeof STORED_SERVICES)['lock'];
+  const { host: endPoint, hosts = [], ...others } = identityOf(fixture, server);
+  return toPlainJson(durableState(hostOf({ ...others, name: '', endPoint, hosts, recover })));
 }
 
-function identityOf(stored: Stored, server: number): StoreIdentity {
-  const manifest = readManifest(new NodeDisk(filesOf(stored.directory, server).data));
+function identityOf(fixture: StoredFixture, server: number): StoreIdentity {
+  const manifest = readManifest(new NodeDisk(filesOf(fixture.directory, server).data));
   if (manifest === undefined) throw new Error('there is no data');
   const { service, host, name, hosts, members, parameters } = manifest;
   const optional = { ...(name && { name }), ...(hosts && { hosts }), ...(members && { members }) };
   return { service, host, parameters, ...optional };
 }
 
-/** What a server remembers that is started with the data in a folder, and stopped. */
-const restarted = (stored: Stored, server: number, path: string): unknown =>
-  valuesOf(stored, server, (host) => {
-    const store = DurableStore.open(new NodeDisk(path), identityOf(stored, server), 'new');
+/** Opens the store at `path`, recovers the host and closes the store. Returns the host's durable state. */
+const stateAfterRestart = (fixture: StoredFixture, server: number, path: string): unknown =>
+  recoveredState(fixture, server, (host) => {
+    const store = DurableStore.open(new NodeDisk(path), identityOf(fixture, server), 'new');
     store.recover(host);
     store.close();
   });
 
-/** The same without writing anything, which takes a tenth of the time. */
-const read = (stored: Stored, server: number, path: string): unknown =>
-  valuesOf(stored, server, (host) => {
+/** Like `stateAfterRestart`, but writes nothing, which is ten times faster. */
+const stateReadOnly = (fixture: StoredFixture, server: number, path: string): unknown =>
+  recoveredState(fixture, server, (host) => {
     const disk = new NodeDisk(path);
     const manifest = openManifest(disk);
-    if (manifest === undefined) throw new Error('a store with logs is not taken for a new one');
+    if (manifest === undefined) throw new Error('a store with logs must not be treated as new');
     recoverHost(disk, manifest, host);
     host.restarted();
   });
 
-/** What happens to files while no server runs. `at` is anywhere in a file, from 0 to 1. */
+/** Ways to corrupt a file while the server is down. `position` is a fraction of the file's length. */
 const DAMAGES = {
-  'is cut off': (path, at) => {
+  'is truncated': (path, position) => {
     const bytes = readFileSync(path);
-    writeFileSync(path, bytes.subarray(0, Math.floor(at * bytes.length)));
+    writeFileSync(path, bytes.subarray(0, Math.floor(position * bytes.length)));
   },
-  'has a flipped bit': (path, at) => {
+  'has a flipped bit': (path, position) => {
     const bytes = readFileSync(path);
-    const bit = Math.floor(at * 8 * bytes.length);
+    const bit = Math.floor(position * 8 * bytes.length);
     bytes[bit >> 3] = (bytes[bit >> 3] ?? 0) ^ (1 << (bit & 7));
     writeFileSync(path, bytes);
   },
   'is deleted': (path) => rmSync(path),
-  'is that of another server': (path, _, other) => cpSync(other, path),
-} satisfies Record<string, (path: string, at: number, other: string) => void>;
+  'comes from another server': (path, _, other) => cpSync(other, path),
+} satisfies Record<string, (path: string, position: number, other: string) => void>;
 
-describe.each(STORED)('what servers of $name wrote in $format', (stored) => {
+describe.each(FIXTURES)('the data of $name in $format', (fixture) => {
   test.each(SERVERS)(
-    'has all that server %i remembered, record by record and as a whole state',
+    'restores the state of server %i, from the log and from a snapshot',
     (server) => {
       const path = join(folder, 'data');
-      cpSync(filesOf(stored.directory, server).data, path, { recursive: true });
-      const expected = remembered(stored, server);
-      expect(restarted(stored, server, path)).toEqual(expected);
-      // It has been written by this release now.
-      expect(restarted(stored, server, path)).toEqual(expected);
+      cpSync(filesOf(fixture.directory, server).data, path, { recursive: true });
+      const expected = expectedState(fixture, server);
+      expect(stateAfterRestart(fixture, server, path)).toEqual(expected);
+      // This time the data was written by the current release.
+      expect(stateAfterRestart(fixture, server, path)).toEqual(expected);
     },
   );
 
   test('is allowed by the specification', async () => {
-    const folders = SERVERS.map((server) => filesOf(stored.directory, server).data);
+    const folders = SERVERS.map((server) => filesOf(fixture.directory, server).data);
     const { problems, isCompared } = await verifyData(
       [...(await builtInSystems()), election],
       folders,
@@ -98,8 +111,8 @@ describe.each(STORED)('what servers of $name wrote in $format', (stored) => {
     expect({ problems, isCompared }).toEqual({ problems: [], isCompared: true });
   });
 
-  test.each(Object.entries(DAMAGES))('is refused or whole if a file %s', (_, damage) => {
-    const outcomes = { refused: 0, whole: 0 };
+  test.each(Object.entries(DAMAGES))('is rejected or fully recovered if a file %s', (_, damage) => {
+    const outcomes = { rejected: 0, intact: 0 };
     const path = join(folder, 'data');
     const cases = fc.tuple(
       fc.constantFrom(...SERVERS),
@@ -107,34 +120,34 @@ describe.each(STORED)('what servers of $name wrote in $format', (stored) => {
       fc.double({ min: 0, max: 1, maxExcluded: true, noNaN: true }),
     );
     fc.assert(
-      fc.property(cases, ([server, file, at]) => {
+      fc.property(cases, ([server, file, position]) => {
         rmSync(path, { recursive: true, force: true });
-        cpSync(filesOf(stored.directory, server).data, path, { recursive: true });
+        cpSync(filesOf(fixture.directory, server).data, path, { recursive: true });
         const names = new NodeDisk(path).list();
         const damaged = names[file % names.length] ?? '';
-        const other = filesOf(stored.directory, (server % SERVERS.length) + 1).data;
+        const other = filesOf(fixture.directory, (server % SERVERS.length) + 1).data;
         if (!new NodeDisk(other).list().includes(damaged)) return;
-        damage(join(path, damaged), at, join(other, damaged));
+        damage(join(path, damaged), position, join(other, damaged));
         try {
-          expect(read(stored, server, path)).toEqual(remembered(stored, server));
-          outcomes.whole++;
+          expect(stateReadOnly(fixture, server, path)).toEqual(expectedState(fixture, server));
+          outcomes.intact++;
         } catch (error) {
           if (!(error instanceof UsageError)) throw error;
-          outcomes.refused++;
+          outcomes.rejected++;
         }
       }),
       { numRuns: 20 },
     );
-    expect(outcomes.refused).toBeGreaterThan(0);
+    expect(outcomes.rejected).toBeGreaterThan(0);
   });
 
-  test('is refused to another server', () => {
+  test('is rejected by another server', () => {
     const path = join(folder, 'data');
-    cpSync(filesOf(stored.directory, 1).data, path, { recursive: true });
-    expect(() => restarted(stored, 2, path)).toThrow(
+    cpSync(filesOf(fixture.directory, 1).data, path, { recursive: true });
+    expect(() => stateAfterRestart(fixture, 2, path)).toThrow(
       /The store belongs to .*server1, not of .*server2/,
     );
     renameSync(join(path, 'manifest'), join(path, 'other'));
-    expect(() => restarted(stored, 1, path)).toThrow('its manifest is missing');
+    expect(() => stateAfterRestart(fixture, 1, path)).toThrow('its manifest is missing');
   });
 });

@@ -7,35 +7,38 @@ import { KvClient } from '../../../impl/rsl/client/keyValueClient.ts';
 import { StoreClient } from '../../../impl/rsl/client/storeClient.ts';
 import { ShtClient } from '../../../impl/sht/client/client.ts';
 import { until } from '../transports.ts';
-import { type Kind, STORED, StoredServers } from './services.ts';
+import { FIXTURES, StoredServers, type StoredServiceName } from './services.ts';
 
-/** Starts servers with copies of what is kept, asks them, and stops them. */
-async function serve(wanted: Kind, ask: (servers: StoredServers) => Promise<void>): Promise<void> {
-  for (const { directory } of STORED.filter(({ name }) => name === wanted)) {
+/** For each fixture of `service`, starts servers on a copy, runs `check`, and stops them. */
+async function withServers(
+  service: StoredServiceName,
+  check: (servers: StoredServers) => Promise<void>,
+): Promise<void> {
+  for (const { directory } of FIXTURES.filter(({ name }) => name === service)) {
     const folder = mkdtempSync(join(tmpdir(), 'stored-'));
     cpSync(directory, folder, { recursive: true });
-    const servers = await StoredServers.start(wanted, folder);
-    await ask(servers);
+    const servers = await StoredServers.start(service, folder);
+    await check(servers);
     expect(await servers.stop()).toEqual([0, 0, 0]);
     expect(servers.printed[0]).toContain('Recovered the data');
     rmSync(folder, { recursive: true });
   }
 }
 
-test('lock servers go on passing the lock around', () =>
-  serve('lock', (servers) =>
+test('lock servers resume passing the lock', () =>
+  withServers('lock', (servers) =>
     until(() => servers.printed.every((text) => text.includes('I hold the lock!'))),
   ));
 
-test('a counter goes on counting', () =>
-  serve('counter', async ({ serviceFile }) => {
+test('a counter resumes from its stored value', () =>
+  withServers('counter', async ({ serviceFile }) => {
     const client = await CounterClient.connect(serviceFile);
     expect(await client.increment()).toBe(28n);
     client.close();
   }));
 
-test('a key-value store has its values', () =>
-  serve('kv', async ({ serviceFile }) => {
+test('a key-value store recovers its values', () =>
+  withServers('kv', async ({ serviceFile }) => {
     const client = await KvClient.connect(serviceFile);
     expect(await Promise.all(['key3', 'key7', 'größe'].map((key) => client.get(key)))).toEqual([
       undefined,
@@ -45,8 +48,8 @@ test('a key-value store has its values', () =>
     client.close();
   }));
 
-test('a store has its users, times to live and changes', () =>
-  serve('store', async ({ serviceFile }) => {
+test('a store recovers its users, TTLs and changes', () =>
+  withServers('store', async ({ serviceFile }) => {
     const ann = await StoreClient.connect(serviceFile, {
       key: join(serviceFile, '..', 'ann.private.txt'),
     });
@@ -57,8 +60,8 @@ test('a store has its users, times to live and changes', () =>
     ann.close();
   }));
 
-test('a hash table has its values, also those that were on their way', () =>
-  serve('sht', async ({ serviceFile }) => {
+test('a hash table recovers its values, including those being moved', () =>
+  withServers('sht', async ({ serviceFile }) => {
     const client = await ShtClient.connect(serviceFile);
     for (let key = 0; key < 24; key++) {
       expect(Buffer.from((await client.get(key)) ?? []).toString()).toContain(`value ${key} .`);
@@ -66,7 +69,7 @@ test('a hash table has its values, also those that were on their way', () =>
     client.close();
   }));
 
-test('hosts of a described system go on voting', () =>
-  serve('election', (servers) =>
+test('hosts of a described system recover and reconnect', () =>
+  withServers('election', (servers) =>
     until(() => servers.printed.every((text) => text.includes('Connected to 2 of 2'))),
   ));

@@ -21,7 +21,7 @@ describe('a value that is too long', () => {
   });
 
   test('is abandoned if the host keeps hanging up, and later requests succeed', async () => {
-    const { hosts, client, get, set, settled } = setUp({}, { longestMessage: 2 * MIB });
+    const { hosts, client, get, set, settled } = setUp({}, { maxMessageBytes: 2 * MIB });
     const before = set(1, 'x');
     const long = settled(client.set(2, TOO_LONG));
     const after = get(1);

@@ -1,5 +1,9 @@
 import { describe, expect, test } from 'vitest';
-import { deploymentOf, type Options, RELAXED } from '../../../testing/durability/systems.ts';
+import {
+  type DurabilityOptions,
+  deploymentOf,
+  RELAXED,
+} from '../../../testing/durability/systems.ts';
 import { type Run, run } from '../../behaviour.ts';
 import { DATABASE_KINDS, type DatabaseKind } from '../../databases/definitions.ts';
 import { formatStep } from '../../difference.ts';
@@ -8,7 +12,12 @@ import type { Fault } from '../../scenario.ts';
 const LOST = 'the specification allows `read`';
 const HEALS_AT = 1_800;
 
-function simulate(kind: DatabaseKind, faults: Partial<Fault>[], options?: Options, seed = 1): Run {
+function simulate(
+  kind: DatabaseKind,
+  faults: Partial<Fault>[],
+  options?: DurabilityOptions,
+  seed = 1,
+): Run {
   const scenario = {
     ...{ counts: { writer: 2 }, leftOut: [], latency: 5, healsAt: HEALS_AT, endsAt: 0, calls: [] },
     faults: faults.map(

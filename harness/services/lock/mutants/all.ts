@@ -5,10 +5,10 @@ import { explore } from '../../../search/explorer/breadthFirst.ts';
 import type { ProtocolChange } from '../../../simulation/protocolChanges.ts';
 import { disabledChecks } from '../../../testing/mutants/disabledChecks.ts';
 import {
+  hostMutants,
   type Mutant,
-  ofHosts,
-  ofProtocol,
   patch,
+  protocolMutants,
   type ServiceMutant,
   type SystemMutants,
 } from '../../../testing/mutants/mutant.ts';
@@ -35,9 +35,9 @@ export const mutants: SystemMutants['mutants'] = [
   ...killedAt('B3', abstraction),
   ...killedAt('B4', packets),
   ...killedAt('B5', durable),
-  ...ofProtocol(MUTATIONS),
-  ...ofHosts(MUTATIONS, lockHostCampaign),
-  ...ofProtocol(clauseMutations),
+  ...protocolMutants(MUTATIONS),
+  ...hostMutants(MUTATIONS, lockHostCampaign),
+  ...protocolMutants(clauseMutations),
   ...bothLevels,
   ...killedAt('liveness', liveness),
   ...killedAt('determinism', determinism),

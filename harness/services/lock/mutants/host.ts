@@ -1,7 +1,7 @@
 /** # Mutants of the lock's implementation: wire format, I/O order and durability */
 
 import { RECOVERS } from '../../../testing/mutants/clauses.ts';
-import { bugsIn, by, type ServiceMutant } from '../../../testing/mutants/mutant.ts';
+import { bugsIn, killedBy, type ServiceMutant } from '../../../testing/mutants/mutant.ts';
 
 const HOST = 'impl/lock/host.ts';
 
@@ -9,7 +9,7 @@ const HOST = 'impl/lock/host.ts';
 export const order: readonly ServiceMutant[] = [
   ...bugsIn(
     HOST,
-    by(
+    killedBy(
       'a step receives, then reads the clock at most once, then sends: R* (C|T)? S*: this one did S R',
     ),
     {
@@ -24,7 +24,7 @@ export const order: readonly ServiceMutant[] = [
   ),
   ...bugsIn(
     HOST,
-    by(
+    killedBy(
       'a step receives, then reads the clock at most once, then sends: R* (C|T)? S*: this one did C S C',
     ),
     {
@@ -38,7 +38,7 @@ export const order: readonly ServiceMutant[] = [
   ),
   ...bugsIn(
     HOST,
-    by('a step receives, then reads the clock at most once, then sends: R* (C|T)? S*'),
+    killedBy('a step receives, then reads the clock at most once, then sends: R* (C|T)? S*'),
     {
       'reads the clock twice': [
         '    this.#heldSince ??= now;',
@@ -48,7 +48,7 @@ export const order: readonly ServiceMutant[] = [
   ),
   ...bugsIn(
     HOST,
-    by(
+    killedBy(
       'a step receives, then reads the clock at most once, then sends: R* (C|T)? S*: this one did C R',
     ),
     {
@@ -67,7 +67,7 @@ const MARSHAL = 'impl/framework/marshal.ts';
 
 /** B0: the bytes do not match the wire format. */
 export const wire: readonly ServiceMutant[] = [
-  ...bugsIn(MARSHAL, by('a host sends only valid messages'), {
+  ...bugsIn(MARSHAL, killedBy('a host sends only valid messages'), {
     'integers are written little-endian': [
       `    const middle = writeHalf(Math.floor(value / 2 ** 32), bytes, at);
     return writeHalf(value >>> 0, bytes, middle);`,
@@ -75,7 +75,7 @@ export const wire: readonly ServiceMutant[] = [
     return at + 8;`,
     ],
   }),
-  ...bugsIn(MARSHAL, by('the implementation parses the bytes as the wire format defines'), {
+  ...bugsIn(MARSHAL, killedBy('the implementation parses the bytes as the wire format defines'), {
     'bytes left over after a message are accepted': [
       'return input.at === bytes.length ? value : undefined;',
       'return value;',
@@ -95,7 +95,7 @@ export const wire: readonly ServiceMutant[] = [
   }),
   ...bugsIn(
     'impl/lock/messages.ts',
-    by('the implementation parses the bytes as the wire format defines'),
+    killedBy('the implementation parses the bytes as the wire format defines'),
     {
       'transfer and locked swap their case numbers': [
         `  transfer: { epoch: u64 },
@@ -105,16 +105,20 @@ export const wire: readonly ServiceMutant[] = [
       ],
     },
   ),
-  ...bugsIn('impl/network/frame.ts', by('a frame is the length of its payload, then the payload'), {
-    'the length of a frame counts its header': [
-      '  writeWord(into, at + 4, length);',
-      '  writeWord(into, at + 4, length + HEADER);',
-    ],
-    'a frame that arrives in two chunks loses a byte': [
-      'const payload = this.#partial.subarray(HEADER);',
-      'const payload = this.#partial.subarray(HEADER + 1);',
-    ],
-  }),
+  ...bugsIn(
+    'impl/network/frame.ts',
+    killedBy('a frame is the length of its payload, then the payload'),
+    {
+      'the length of a frame counts its header': [
+        '  writeWord(into, at + 4, length);',
+        '  writeWord(into, at + 4, length + HEADER);',
+      ],
+      'a frame that arrives in two chunks loses a byte': [
+        'const payload = this.#partial.subarray(HEADER);',
+        'const payload = this.#partial.subarray(HEADER + 1);',
+      ],
+    },
+  ),
 ];
 
 const REMEMBER_GRANT = '    this.#remember(false, this.epoch);\n';
@@ -126,7 +130,7 @@ const GRANT_SENDS =
  * yet durable.
  */
 export const durable: readonly ServiceMutant[] = [
-  ...bugsIn(HOST, by(RECOVERS), {
+  ...bugsIn(HOST, killedBy(RECOVERS), {
     'does not persist that it has granted the lock': [REMEMBER_GRANT, ''],
     'does not persist that it has accepted the lock': ['      this.#remember(true, epoch);\n', ''],
     'continues when a record could not be written': [
@@ -138,13 +142,13 @@ export const durable: readonly ServiceMutant[] = [
       'storage.save([writeRecord(this)].values())',
     ],
   }),
-  ...bugsIn(HOST, by('a step sends nothing before its record is on disk'), {
+  ...bugsIn(HOST, killedBy('a step sends nothing before its record is on disk'), {
     'persists a grant after it has sent the transfer': [
       [REMEMBER_GRANT, ''],
       [GRANT_SENDS, GRANT_SENDS + REMEMBER_GRANT],
     ],
   }),
-  ...bugsIn(HOST, by('a step changes nothing before its record is on disk'), {
+  ...bugsIn(HOST, killedBy('a step changes nothing before its record is on disk'), {
     'releases the lock before the grant is persisted': [
       REMEMBER_GRANT,
       `    this.held = false;\n${REMEMBER_GRANT}`,

@@ -4,8 +4,8 @@
  * Either the implementation and the protocol share a bug, or the checker misinterprets a step, or the hosts are safe
  * but make no progress.
  */
-import { followed } from '../../../testing/mutants/bothLevels.ts';
-import { bugsIn, by, patch, type ServiceMutant } from '../../../testing/mutants/mutant.ts';
+import { mutantsOfBothLevels } from '../../../testing/mutants/bothLevels.ts';
+import { bugsIn, killedBy, patch, type ServiceMutant } from '../../../testing/mutants/mutant.ts';
 import { MUTATIONS } from '../mistakes.ts';
 
 const HOST = 'impl/lock/host.ts';
@@ -13,7 +13,7 @@ const HOST = 'impl/lock/host.ts';
 const GRANTS =
   "    io.send(this.#successor, marshal({ type: 'transfer', epoch: this.epoch + 1 }));\n";
 
-export const bothLevels = followed(MUTATIONS, {
+export const bothLevels = mutantsOfBothLevels(MUTATIONS, {
   'accepts its own epoch again': [
     patch(HOST, '!this.held && epoch > this.epoch', '!this.held && epoch >= this.epoch'),
   ],
@@ -57,7 +57,9 @@ export const bothLevels = followed(MUTATIONS, {
 export const abstraction: readonly ServiceMutant[] = [
   ...bugsIn(
     'refinement/lock/service.ts',
-    by('L8: a host that has held the lock and no longer does has granted it to its successor'),
+    killedBy(
+      'L8: a host that has held the lock and no longer does has granted it to its successor',
+    ),
     {
       'abstraction: the host that grants is put into history': [
         'const destination = sends[0]?.dst;',
@@ -71,7 +73,7 @@ export const abstraction: readonly ServiceMutant[] = [
   ),
   ...bugsIn(
     'refinement/lock/service.ts',
-    by('L2: the epoch of a host is not below the last one that it granted away'),
+    killedBy('L2: the epoch of a host is not below the last one that it granted away'),
     {
       'abstraction: every transfer is put into history, offered again or not': [
         "return action === 'grant' && destination !== undefined",
@@ -83,16 +85,20 @@ export const abstraction: readonly ServiceMutant[] = [
 
 /** B4: the packets on the network contradict the specification. */
 export const packets: readonly ServiceMutant[] = [
-  ...bugsIn('harness/simulation/network.ts', by('a packet is received only after it was sent'), {
-    'network: packets reach other recipients': [
-      '    return this.#indexOf.get(dst);',
-      '    return ((this.#indexOf.get(dst) ?? 0) + 1) % this.#indexOf.size;',
-    ],
-  }),
+  ...bugsIn(
+    'harness/simulation/network.ts',
+    killedBy('a packet is received only after it was sent'),
+    {
+      'network: packets reach other recipients': [
+        '    return this.#indexOf.get(dst);',
+        '    return ((this.#indexOf.get(dst) ?? 0) + 1) % this.#indexOf.size;',
+      ],
+    },
+  ),
 ];
 /** Liveness: the hosts are safe but make no progress. */
 export const liveness: readonly ServiceMutant[] = [
-  ...bugsIn(HOST, by('once the network delivers, every host comes to accept in time'), {
+  ...bugsIn(HOST, killedBy('once the network delivers, every host comes to accept in time'), {
     'sets no timer to repeat an offer': [
       'return this.offeredAt + this.#options.retryPeriod;',
       'return Number.POSITIVE_INFINITY;',
@@ -105,7 +111,7 @@ export const liveness: readonly ServiceMutant[] = [
 ];
 
 export const determinism: readonly ServiceMutant[] = [
-  ...bugsIn(HOST, by('the same seed leads to the same behaviour'), {
+  ...bugsIn(HOST, killedBy('the same seed leads to the same behaviour'), {
     'waits a random time before it offers again': [
       'return this.offeredAt + this.#options.retryPeriod;',
       'return this.offeredAt + this.#options.retryPeriod * (1 + Math.random());',

@@ -4,7 +4,7 @@
  * The B0 mutants show that the implementation and the checker share only the table of messages, not the bugs of their
  * codecs.
  */
-import { ofProtocol, patch, type SystemMutants } from '../../../testing/mutants/mutant.ts';
+import { patch, protocolMutants, type SystemMutants } from '../../../testing/mutants/mutant.ts';
 import { MUTATIONS } from '../mistakes.ts';
 
 const IMPL_CODEC = 'impl/framework/messageBytes.ts';
@@ -61,5 +61,5 @@ export const mutants: SystemMutants['mutants'] = [
     clauses: ['the host reaches the state that the protocol reaches'],
     patches: [patch(HOST, '    this.last = last;\n', '')],
   },
-  ...ofProtocol(MUTATIONS),
+  ...protocolMutants(MUTATIONS),
 ];

@@ -4,7 +4,7 @@
  * Bugs that cannot be expressed as a mutation of one action: in definitions that all roles share, in the abstraction
  * (another invariant must catch these, although the protocol is correct), and in the simulated network.
  */
-import { followed } from '../../../testing/mutants/bothLevels.ts';
+import { mutantsOfBothLevels } from '../../../testing/mutants/bothLevels.ts';
 import { patch, type ServiceMutant } from '../../../testing/mutants/mutant.ts';
 import { MUTATIONS } from '../mistakes.ts';
 import { ELECTION, PROPOSER as RUNNING } from './impl/sourcePaths.ts';
@@ -147,7 +147,7 @@ const ONLY_THE_LEADER = [
 ];
 
 /** Protocol mutations that are applied to the implementation too. */
-export const bothLevels = followed(MUTATIONS, {
+export const bothLevels = mutantsOfBothLevels(MUTATIONS, {
   'a new leader begins where it has executed': startsPhase2At('r.executor.operationsComplete'),
   'a new leader that is behind begins where it has executed': startsPhase2At(
     'Math.min(logTruncationPoint, r.executor.operationsComplete)',

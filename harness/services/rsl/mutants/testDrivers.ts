@@ -5,7 +5,7 @@ import { checkArbitraryStates } from '../../../simulation/arbitraryStates.ts';
 import { checkChunkedTransfer } from '../../../simulation/chunkedTransfer.ts';
 import { Random } from '../../../simulation/random.ts';
 import type { SystemMutants } from '../../../testing/mutants/mutant.ts';
-import { messagesAlone, once } from '../../../testing/mutants/testDrivers.ts';
+import { driverFromCheck, messagesAlone } from '../../../testing/mutants/testDrivers.ts';
 import { checkApplication } from '../../apps/guidedTrials.ts';
 import { arbitraryReplicas } from '../arbitraryReplicas.ts';
 import { rslHostCampaign } from '../campaign.ts';
@@ -23,12 +23,12 @@ function checkApplications(seed: number): number {
 }
 
 export const testDrivers: SystemMutants['testDrivers'] = {
-  'arbitrary states': once((seed) =>
+  'arbitrary states': driverFromCheck((seed) =>
     checkArbitraryStates(
       arbitraryReplicas({ service: CounterService, application: counter }, new Random(seed)),
     ),
   ),
-  'applications alone': once(checkApplications),
+  'applications alone': driverFromCheck(checkApplications),
   'messages alone': messagesAlone(rslHostCampaign, rslHosts),
-  'messages in pieces': once(checkChunkedTransfer),
+  'messages in pieces': driverFromCheck(checkChunkedTransfer),
 };

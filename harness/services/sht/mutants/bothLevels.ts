@@ -5,12 +5,12 @@
  * hosts decide by functions of their own, and so do the invariants: if they shared one, all would be
  * wrong alike.
  */
-import { followed } from '../../../testing/mutants/bothLevels.ts';
+import { mutantsOfBothLevels } from '../../../testing/mutants/bothLevels.ts';
 import { patch } from '../../../testing/mutants/mutant.ts';
 import { MUTATIONS } from '../mistakes.ts';
 import { CONFIGURATION, HOST, MAP, MESSAGES, MOVING, PEER } from './impl/terms.ts';
 
-export const bothLevels = followed(MUTATIONS, {
+export const bothLevels = mutantsOfBothLevels(MUTATIONS, {
   'takes every client for an administrator': [
     patch(CONFIGURATION, 'this.#administrators?.has(id) ?? true;', "id !== '';"),
   ],

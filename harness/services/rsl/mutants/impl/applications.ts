@@ -1,5 +1,5 @@
 /** # Mutants of the application implementations, killed at B6 unless B0 fails first */
-import { bugsIn, by, patch, type ServiceMutant } from '../../../../testing/mutants/mutant.ts';
+import { bugsIn, killedBy, patch, type ServiceMutant } from '../../../../testing/mutants/mutant.ts';
 
 const COUNTER = 'impl/apps/counter.ts';
 const KEY_VALUE = 'impl/apps/keyValue.ts';
@@ -28,7 +28,7 @@ const FULL = {
 type AppMutant = ServiceMutant & Partial<Pick<ServiceMutant, 'refusedBy'>>;
 
 const counter: readonly AppMutant[] = [
-  ...bugsIn(COUNTER, by(REPLY), {
+  ...bugsIn(COUNTER, killedBy(REPLY), {
     'replies with the previous count': [
       [
         '    if (isIncrement(request)) {\n',
@@ -37,7 +37,7 @@ const counter: readonly AppMutant[] = [
       ['    }\n    return this.serialize();', '    }\n    return before;'],
     ],
   }),
-  ...bugsIn(COUNTER, by('a service does not change bytes that it has returned'), {
+  ...bugsIn(COUNTER, killedBy('a service does not change bytes that it has returned'), {
     'writes every reply into the same bytes': [
       ['const bytes = new Uint8Array(BYTES);', 'const bytes = THE_BYTES;'],
       ['const BYTES = 8;', 'const BYTES = 8;\nconst THE_BYTES = new Uint8Array(8);'],
@@ -46,28 +46,28 @@ const counter: readonly AppMutant[] = [
 ];
 
 const keyValue: readonly AppMutant[] = [
-  ...bugsIn(KEY_VALUE, by(REPLY), {
+  ...bugsIn(KEY_VALUE, killedBy(REPLY), {
     'replies to a delete as if it were a set': [
       '? DELETE_FOUND : DELETE_UNFOUND',
       '? SET_SUCCESS : DELETE_UNFOUND',
     ],
   }),
-  ...bugsIn(ENTRIES, by([REPLY, STATE]), {
+  ...bugsIn(ENTRIES, killedBy([REPLY, STATE]), {
     'keeps the value that was set first': [
       'const before = values.get(key);\n',
       'const before = values.get(key);\n    if (before !== undefined) return true;\n',
     ],
   }),
-  ...bugsIn(ENTRIES, by([STATE, RESTORED]), {
+  ...bugsIn(ENTRIES, killedBy([STATE, RESTORED]), {
     'serialises entries in insertion order': ['[...values.keys()].sort()', '[...values.keys()]'],
   }),
-  ...bugsIn(KEY_VALUE, by(REPLY, {}, ALONE), {
+  ...bugsIn(KEY_VALUE, killedBy(REPLY, {}, ALONE), {
     'measures values in bytes': [
       '(value.length > valueLength && isLonger(bytesOf(value), valueLength))',
       'value.length > valueLength',
     ],
   }),
-  ...bugsIn(KEY_VALUE, by([REPLY, STATE, RESTORED], {}, ALONE), {
+  ...bugsIn(KEY_VALUE, killedBy([REPLY, STATE, RESTORED], {}, ALONE), {
     'decodes keys as Latin-1': [
       `    const key = bytes.toString('utf8', 2 * LENGTH, keyEnd);
     const value =`,
@@ -83,13 +83,13 @@ const keyValue: readonly AppMutant[] = [
 
 /** Bugs in the byte budget. */
 const budget: readonly AppMutant[] = [
-  ...bugsIn(ENTRIES, by([REPLY, RESTORABLE], {}, ALONE), {
+  ...bugsIn(ENTRIES, killedBy([REPLY, RESTORABLE], {}, ALONE), {
     'rejects an entry that fits exactly': [
       '+ growth > this.#stateBytes',
       '+ growth >= this.#stateBytes',
     ],
   }),
-  ...bugsIn(ENTRIES, by([REPLY, REJECTS_INVALID], {}, ALONE), {
+  ...bugsIn(ENTRIES, killedBy([REPLY, REJECTS_INVALID], {}, ALONE), {
     'ignores the overhead of an entry': [
       '+ growth > this.#stateBytes',
       '+ growth - ENTRY_BYTES > this.#stateBytes',
@@ -99,13 +99,13 @@ const budget: readonly AppMutant[] = [
       'deserialize: (state) => finish(create(Number.POSITIVE_INFINITY)',
     ],
   }),
-  ...bugsIn(SPEC, by([REPLY, STATE, RESTORABLE, REJECTS_INVALID], {}, ALONE), {
+  ...bugsIn(SPEC, killedBy([REPLY, STATE, RESTORABLE, REJECTS_INVALID], {}, ALONE), {
     'is specified to count keys only': [
       '+ ofUtf8(key).length + ofUtf8(value).length',
       '+ ofUtf8(key).length',
     ],
   }),
-  ...bugsIn(SPEC, by(REPLY, {}, ALONE), {
+  ...bugsIn(SPEC, killedBy(REPLY, {}, ALONE), {
     'is specified to be full for new keys only': [
       'return isAllowed(after, limits)',
       'return store.has(key) || isAllowed(after, limits)',
@@ -115,7 +115,7 @@ const budget: readonly AppMutant[] = [
 
 /** Bugs in states that are transferred incrementally. */
 const snapshots: readonly AppMutant[] = [
-  ...bugsIn(ENTRIES, by([RESTORED, INITIAL], {}, ALONE), {
+  ...bugsIn(ENTRIES, killedBy([RESTORED, INITIAL], {}, ALONE), {
     'restores only what it reads in the first step': [
       'while (at < bytes.length) {\n        at = this.#read',
       'if (at < bytes.length) {\n        at = this.#read',
@@ -164,19 +164,19 @@ const THROWS = 'handleRequest throws no error';
 const SETTINGS = { settings: { application: 'store' } };
 
 export const store: readonly ServiceMutant[] = [
-  ...bugsIn(KEYS, by(REPLY, SETTINGS), {
+  ...bugsIn(KEYS, killedBy(REPLY, SETTINGS), {
     'store: lists keys in insertion order': [
       'const at = firstFrom(block, key);\n    block.splice(at',
       'const at = block.length;\n    block.splice(at',
     ],
   }),
-  ...bugsIn(STORE, by([REPLY, THROWS], SETTINGS), {
+  ...bugsIn(STORE, killedBy([REPLY, THROWS], SETTINGS), {
     'store: executes operations whatever the value is': [
       "if (condition.type === 'is') return isSameValue(present, condition.value);",
       "if (condition.type === 'is') return present !== undefined;",
     ],
   }),
-  ...bugsIn(STORE, by(REPLY, {}, ALONE), {
+  ...bugsIn(STORE, killedBy(REPLY, {}, ALONE), {
     'store: lists one entry more than requested': [
       'entries.length >= Math.min(limit, rangeEntries)',
       'entries.length > Math.min(limit, rangeEntries)',
@@ -186,11 +186,11 @@ export const store: readonly ServiceMutant[] = [
       "if (to !== '' && key >= to) more = true;\n      if (more) break;",
     ],
   }),
-  ...bugsIn(STORE, by([REPLY, STATE], {}, ALONE), {
+  ...bugsIn(STORE, killedBy([REPLY, STATE], {}, ALONE), {
     'store: leaves a part of a failed transaction behind': ['        this.#undo(before);\n', ''],
     'store: rolls changes back in the wrong order': ['before.toReversed()', 'before'],
   }),
-  ...bugsIn(STORE, by([REPLY, STATE], SETTINGS), {
+  ...bugsIn(STORE, killedBy([REPLY, STATE], SETTINGS), {
     'store: executes a new request before the upgrade': [
       'decodeRequest(bytes, this.version)',
       'decodeRequest(bytes)',
@@ -200,7 +200,7 @@ export const store: readonly ServiceMutant[] = [
       '!isAllowed(user, { ...request.request, otherwise: [] })',
     ],
   }),
-  ...bugsIn(STORE, by([REPLY, STATE, SNAPSHOT], {}, ALONE), {
+  ...bugsIn(STORE, killedBy([REPLY, STATE, SNAPSHOT], {}, ALONE), {
     'store: forgets timers in a snapshot': [
       'this.#recordPieces(iterable(timers))',
       'this.#recordPieces([])',
@@ -214,7 +214,7 @@ export const store: readonly ServiceMutant[] = [
       'if',
     ],
   }),
-  ...bugsIn(STORE, by(REPLY, {}, ALONE), {
+  ...bugsIn(STORE, killedBy(REPLY, {}, ALONE), {
     'store: compares only the first 64 bytes of values': [
       'isSameValue(present, condition.value)',
       'present?.length === condition.value.length && isSameValue(present.slice(0, 64), condition.value.slice(0, 64))',
@@ -240,13 +240,13 @@ export const store: readonly ServiceMutant[] = [
       ],
     ],
   }),
-  ...bugsIn(FIELDS, by(REPLY, {}, ALONE), {
+  ...bugsIn(FIELDS, killedBy(REPLY, {}, ALONE), {
     'store: treats equal values of a megabyte as different': [
       "(typeof a !== 'string' || typeof b !== 'string')",
       'typeof a !== typeof b',
     ],
   }),
-  ...bugsIn(TIME, by([REPLY, STATE, RESTORED], {}, ALONE), {
+  ...bugsIn(TIME, killedBy([REPLY, STATE, RESTORED], {}, ALONE), {
     'store: counts a stale tick': ['from !== this.now || ', ''],
     'store: starts a timer at the time before the tick': ['to + ttl', 'from + ttl'],
     'store: starts timers that a tick has not seen': ['if (number <= seen) ', ''],

@@ -5,7 +5,7 @@
  */
 import {
   bugsIn,
-  by,
+  killedBy,
   type Patch,
   patch,
   type ServiceMutant,
@@ -58,33 +58,33 @@ const UNSTABLE_LEADERS = {
 } as const;
 
 const paxos: readonly ServiceMutant[] = [
-  ...bugsIn(CONSTANTS, by([ONE_ANSWER, LINEARIZABLE], UNSTABLE_LEADERS), {
+  ...bugsIn(CONSTANTS, killedBy([ONE_ANSWER, LINEARIZABLE], UNSTABLE_LEADERS), {
     'unseen: treats one replica as a quorum': ['Math.floor(replicas.length / 2) + 1', '1'],
   }),
-  ...bugsIn(ACCEPTOR, by([ONE_ANSWER, LINEARIZABLE], UNSTABLE_LEADERS), {
+  ...bugsIn(ACCEPTOR, killedBy([ONE_ANSWER, LINEARIZABLE], UNSTABLE_LEADERS), {
     'unseen: omits its votes from promises': [
       'const votes = acceptor.votesFrom(logTruncationPoint);',
       'const votes: [] = [];',
     ],
   }),
-  ...bugsIn(PROPOSER, by([ONE_ANSWER, LINEARIZABLE, ONE_COUNT], UNSTABLE_LEADERS), {
+  ...bugsIn(PROPOSER, killedBy([ONE_ANSWER, LINEARIZABLE, ONE_COUNT], UNSTABLE_LEADERS), {
     'unseen: proposes something new where there was a vote': [
       '        this.votes.set(operation, vote);\n',
       '',
     ],
   }),
-  ...bugsIn(LEARNER, by([ONE_ANSWER, LINEARIZABLE, ONE_COUNT], UNSTABLE_LEADERS), {
+  ...bugsIn(LEARNER, killedBy([ONE_ANSWER, LINEARIZABLE, ONE_COUNT], UNSTABLE_LEADERS), {
     'unseen: counts votes of different ballots together': ['      this.tallies.clear();\n', ''],
   }),
 ];
 
 const service: readonly ServiceMutant[] = [
-  ...bugsIn(EXECUTOR, by([ONE_ANSWER, LINEARIZABLE], OPTIONS), {
+  ...bugsIn(EXECUTOR, killedBy([ONE_ANSWER, LINEARIZABLE], OPTIONS), {
     'unseen: executes a duplicate request': ['latest.seqno < seqno', 'latest.seqno <= seqno'],
   }),
   ...bugsIn(
     CLIENTS,
-    by([ONE_ANSWER, LINEARIZABLE], {
+    killedBy([ONE_ANSWER, LINEARIZABLE], {
       ...OPTIONS,
       settings: { ...OPTIONS.settings, application: 'kv' },
     }),
@@ -107,7 +107,10 @@ const service: readonly ServiceMutant[] = [
   ),
   ...bugsIn(
     EXECUTOR,
-    by([WAS_REQUESTED, ONE_ANSWER], { ...OPTIONS, settings: { ...OPTIONS.settings, batch: 16 } }),
+    killedBy([WAS_REQUESTED, ONE_ANSWER], {
+      ...OPTIONS,
+      settings: { ...OPTIONS.settings, batch: 16 },
+    }),
     {
       'unseen: answers all of a batch to its first client': [
         'continue;\n    io.send(client, latest.message);',
@@ -115,13 +118,13 @@ const service: readonly ServiceMutant[] = [
       ],
     },
   ),
-  ...bugsIn(TRANSFER, by([ONE_ANSWER, LINEARIZABLE, ONE_COUNT], UNSTABLE_LEADERS), {
+  ...bugsIn(TRANSFER, killedBy([ONE_ANSWER, LINEARIZABLE, ONE_COUNT], UNSTABLE_LEADERS), {
     'unseen: adopts the operation number of a state, but not the state': [
       '  executor.app = app;\n',
       '',
     ],
   }),
-  ...bugsIn(REPLY_CACHE, by([ONE_ANSWER, LINEARIZABLE], OPTIONS), {
+  ...bugsIn(REPLY_CACHE, killedBy([ONE_ANSWER, LINEARIZABLE], OPTIONS), {
     'unseen: remembers only the client that it has served last': [
       'cache.size > maxCachedReplies',
       'cache.size > 1',

@@ -6,7 +6,7 @@
  */
 import type { CampaignOptions } from '../../../../search/campaign/services.ts';
 import { RECOVERS } from '../../../../testing/mutants/clauses.ts';
-import { bugsIn, by, type ServiceMutant } from '../../../../testing/mutants/mutant.ts';
+import { bugsIn, killedBy, type ServiceMutant } from '../../../../testing/mutants/mutant.ts';
 import { EXECUTOR, JOURNAL, RECOVERY, SNAPSHOT } from './sourcePaths.ts';
 
 const CAN_RECOVER = 'a host can recover from what its disk has kept';
@@ -17,8 +17,8 @@ const DURABLE: CampaignOptions = { settings: { durable: true } };
 /** A single replica restarts often. */
 const SINGLE_REPLICA: CampaignOptions = { hosts: 1, settings: { durable: true } };
 
-const BAD_RECOVERY = by([RECOVERS, CAN_RECOVER], DURABLE);
-const BAD_RECOVERY_ALONE = by([RECOVERS, CAN_RECOVER], SINGLE_REPLICA);
+const BAD_RECOVERY = killedBy([RECOVERS, CAN_RECOVER], DURABLE);
+const BAD_RECOVERY_ALONE = killedBy([RECOVERS, CAN_RECOVER], SINGLE_REPLICA);
 
 export const durable: readonly ServiceMutant[] = [
   ...bugsIn(PEERS, BAD_RECOVERY, {
@@ -47,7 +47,7 @@ export const durable: readonly ServiceMutant[] = [
       '> Number.MAX_VALUE;',
     ],
   }),
-  ...bugsIn(RECOVERY, by([RECOVERS, CAN_RECOVER]), {
+  ...bugsIn(RECOVERY, killedBy([RECOVERS, CAN_RECOVER]), {
     'recovers from the latest state that it received, though it ignored that one': [
       '[...this.#beyond(msg.operation), msg]',
       '[msg]',

@@ -10,13 +10,13 @@ import {
   SENDS_PROMPTLY,
 } from '../../../../simulation/connectionRules.ts';
 import {
-  ENDS,
-  NEVER,
-  ONCE,
+  AT_MOST_ONCE,
+  NO_EFFECT_IF_UNEXECUTED,
   ONE_RESULT,
   ONLY_MEMBERS,
+  REQUESTS_COMPLETE,
 } from '../../../../testing/mutants/clauses.ts';
-import { bugsIn, by, patch, type ServiceMutant } from '../../../../testing/mutants/mutant.ts';
+import { bugsIn, killedBy, patch, type ServiceMutant } from '../../../../testing/mutants/mutant.ts';
 
 const CALL = 'impl/rsl/client/call.ts';
 const CLIENT = 'impl/rsl/client/client.ts';
@@ -27,8 +27,8 @@ const SESSION = 'impl/rsl/client/session.ts';
 /** The B7 clauses that a buggy client library violates. */
 const LINEARIZABLE = 'the history is linearizable';
 const COUNTER_CLAUSES = [
-  ONCE,
-  NEVER,
+  AT_MOST_ONCE,
+  NO_EFFECT_IF_UNEXECUTED,
   LINEARIZABLE,
   'no two increments come to the same count',
   'some increment comes to each count before more is counted',
@@ -67,43 +67,43 @@ export const library: readonly ServiceMutant[] = [
       ),
     ],
   },
-  ...bugsIn(SESSION, by(COUNTER_CLAUSES, SMALL), {
+  ...bugsIn(SESSION, killedBy(COUNTER_CLAUSES, SMALL), {
     'client library: matches an old reply to the newest request': [
       'read && requests.get(read.seqno);',
       'read && (requests.get(read.seqno) ?? requests.get(requests.next - 1));',
     ],
   }),
-  ...bugsIn(SESSION, by([NEVER, ONE_RESULT]), {
+  ...bugsIn(SESSION, killedBy([NO_EFFECT_IF_UNEXECUTED, ONE_RESULT]), {
     'client library: sends a request later that was aborted before it was sent': [
       '    this.#requests.remove(request);\n    this.#admit();\n    this.#setAlarm();\n  }\n\n  /** Abandons all',
       '    this.#admit();\n    this.#setAlarm();\n  }\n\n  /** Abandons all',
     ],
   }),
-  ...bugsIn(SESSION, by(ONLY_MEMBERS, { settings: { members: true } }), {
+  ...bugsIn(SESSION, killedBy(ONLY_MEMBERS, { settings: { members: true } }), {
     'client library: sends to servers that are no longer members': [
       'link.member = members.includes(server);',
       'link.member ||= members.includes(server);',
     ],
   }),
-  ...bugsIn(SESSION, by([SENDS_PROMPTLY, ENDS], SMALL), {
+  ...bugsIn(SESSION, killedBy([SENDS_PROMPTLY, REQUESTS_COMPLETE], SMALL), {
     'client library: does not use a connection again that was full when it broke': [
       'connected: true, wanted: false, full: false',
       'connected: true, wanted: false',
     ],
   }),
-  ...bugsIn(SESSION, by([IN_ORDER, SENDS_PROMPTLY], SMALL), {
+  ...bugsIn(SESSION, killedBy([IN_ORDER, SENDS_PROMPTLY], SMALL), {
     'client library: does not resend requests after a reconnection': [
       'link.next = this.#requests.oldest;\n      link.wanted',
       'link.next = Math.max(link.next, this.#requests.oldest);\n      link.wanted',
     ],
   }),
-  ...bugsIn(CLIENT, by(RESPECTS_HELLO, { hosts: 1, settings: { application: 'kv' } }), {
+  ...bugsIn(CLIENT, killedBy(RESPECTS_HELLO, { hosts: 1, settings: { application: 'kv' } }), {
     'client library: sends reads to a server that came back as an earlier release': [
       'this.#session.takesReads =\n',
       'this.#session.takesReads ||=\n',
     ],
   }),
-  ...bugsIn(CALL, by(COUNTER_CLAUSES, SMALL), {
+  ...bugsIn(CALL, killedBy(COUNTER_CLAUSES, SMALL), {
     'client library: reports never sent for a request that was sent and timed out': [
       'const asked = this.request?.asked ?? [];',
       'const asked = [];',
@@ -113,7 +113,7 @@ export const library: readonly ServiceMutant[] = [
       'this.request.asked.length > 9',
     ],
   }),
-  ...bugsIn(ERRORS, by(COUNTER_CLAUSES, SMALL), {
+  ...bugsIn(ERRORS, killedBy(COUNTER_CLAUSES, SMALL), {
     'client library: reports not executed for an abandoned request': [
       "(sent ? 'unknown' : 'never sent')",
       "(sent ? 'not executed' : 'never sent')",

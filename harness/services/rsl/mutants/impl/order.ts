@@ -1,8 +1,13 @@
 /** # Mutants of the replica implementation: I/O order, scheduling and membership */
 
 import type { CampaignOptions } from '../../../../search/campaign/services.ts';
-import { ENDS, READS, SENDS, STATE } from '../../../../testing/mutants/clauses.ts';
-import { bugsIn, by, patch, type ServiceMutant } from '../../../../testing/mutants/mutant.ts';
+import {
+  PARSES_CORRECTLY,
+  REQUESTS_COMPLETE,
+  SENDS,
+  STATE,
+} from '../../../../testing/mutants/clauses.ts';
+import { bugsIn, killedBy, patch, type ServiceMutant } from '../../../../testing/mutants/mutant.ts';
 import { PROGRESS, QUIESCENT } from '../../mistakes/builders.ts';
 import {
   ACCEPTOR,
@@ -23,13 +28,13 @@ const OBSERVED_ORDER = `${ORDER}: this one did`;
 
 /** B2: a step performs its I/O in the wrong order. */
 export const order: readonly ServiceMutant[] = [
-  ...bugsIn(RECEIVING, by(ORDER), {
+  ...bugsIn(RECEIVING, killedBy(ORDER), {
     'sends before it receives': [
       '  const packet = io.receive();\n',
       '  io.send(r.constants.me, Uint8Array.of());\n  const packet = io.receive();\n',
     ],
   }),
-  ...bugsIn(REPLICA, by(`${OBSERVED_ORDER} C C S S S`, { hosts: 3 }), {
+  ...bugsIn(REPLICA, killedBy(`${OBSERVED_ORDER} C C S S S`, { hosts: 3 }), {
     'reads the clock a second time for a batch': [
       'return proposeBatch(this, io, now);',
       'return proposeBatch(this, io);',
@@ -39,19 +44,19 @@ export const order: readonly ServiceMutant[] = [
       ': sendHeartbeat(this, io);',
     ],
   }),
-  ...bugsIn(REPLICA, by(ORDER), {
+  ...bugsIn(REPLICA, killedBy(ORDER), {
     'reads the clock before it receives': [
       "if (wake === 'packet') return receive(this, io);",
       "if (wake === 'packet' && io.readClock() >= 0) return receive(this, io);",
     ],
   }),
-  ...bugsIn(PROPOSER, by(`${OBSERVED_ORDER} S S S C`, { hosts: 3 }), {
+  ...bugsIn(PROPOSER, killedBy(`${OBSERVED_ORDER} S S S C`, { hosts: 3 }), {
     'reads the clock after it has sent its 1a messages': [
       "  return 'startPhase1';\n",
       "  io.readClock();\n  return 'startPhase1';\n",
     ],
   }),
-  ...bugsIn(HEARTBEAT, by(`${OBSERVED_ORDER} C S S S C`, { hosts: 3 }), {
+  ...bugsIn(HEARTBEAT, killedBy(`${OBSERVED_ORDER} C S S S C`, { hosts: 3 }), {
     'reads the clock after its heartbeat': [
       "  return 'sendHeartbeat';\n",
       "  r.nextHeartbeat = io.readClock() + parameters.heartbeatPeriod;\n  return 'sendHeartbeat';\n",
@@ -61,31 +66,31 @@ export const order: readonly ServiceMutant[] = [
 
 /** B1: the I/O order is legal, but the step does not match its action. */
 export const clocks: readonly ServiceMutant[] = [
-  ...bugsIn(RECEIVING, by('only an idle step finds no packet'), {
+  ...bugsIn(RECEIVING, killedBy('only an idle step finds no packet'), {
     'receives again in the same step': [
       "    case '2b':\n",
       "    case '2b':\n      io.receive();\n",
     ],
   }),
-  ...bugsIn(ACCEPTOR, by('the action does not read the clock'), {
+  ...bugsIn(ACCEPTOR, killedBy('the action does not read the clock'), {
     'reads the clock where it votes': [
       "  if (!voteFor(r, msg)) return 'ignore';\n",
       "  if (!voteFor(r, msg)) return 'ignore';\n  io.readClock();\n",
     ],
   }),
-  ...bugsIn(ELECTION, by('the action reads the clock'), {
+  ...bugsIn(ELECTION, killedBy('the action reads the clock'), {
     'does not read the clock where it changes its view': [
       'nextView(r.election.view), io.readClock());',
       'nextView(r.election.view), r.election.epochEnd);',
     ],
   }),
-  ...bugsIn(REPLICA, by('a host that is woken by a packet receives it'), {
+  ...bugsIn(REPLICA, killedBy('a host that is woken by a packet receives it'), {
     'does not receive packets before its first heartbeat': [
       "if (wake === 'packet') return receive(this, io);",
       "if (wake === 'packet' && this.nextHeartbeat > 0) return receive(this, io);",
     ],
   }),
-  ...bugsIn(LEARNER, by('the protocol has this action'), {
+  ...bugsIn(LEARNER, killedBy('the protocol has this action'), {
     'reports a wrong action name for a counted vote': ["? 'learn'", "? 'learnt'"],
   }),
 ];
@@ -100,7 +105,7 @@ const SHORT_LOG = patch(PROPOSER, 'MAX_LOG_BYTES = 64 * 1024 * 1024', 'MAX_LOG_B
  * check kills them.
  */
 export const liveness: readonly ServiceMutant[] = [
-  ...bugsIn(REPLICA, by(PROGRESS), {
+  ...bugsIn(REPLICA, killedBy(PROGRESS), {
     'sleeps while there is something to do': [
       'return Number.NEGATIVE_INFINITY;',
       'return Number.POSITIVE_INFINITY;',
@@ -124,7 +129,7 @@ export const liveness: readonly ServiceMutant[] = [
       ),
     ],
   },
-  ...bugsIn(IN_FLIGHT, by([...PROGRESS, ENDS]), {
+  ...bugsIn(IN_FLIGHT, killedBy([...PROGRESS, REQUESTS_COMPLETE]), {
     'never releases a client whose requests were in flight': [
       [
         'this.#operations.get(client) ?? -1;\n      if (this.#obstacle >= complete) return true;',
@@ -147,13 +152,13 @@ const UNSTABLE_MEMBERSHIP: CampaignOptions = {
 
 /** B1: membership is handled differently from the protocol. */
 export const membership: readonly ServiceMutant[] = [
-  ...bugsIn(CONFIGURATION, by([STATE, SENDS], CHANGING_MEMBERS), {
+  ...bugsIn(CONFIGURATION, killedBy([STATE, SENDS], CHANGING_MEMBERS), {
     'running members: a command is decoded with learners and voters swapped': [
       'LISTS = tuple({ after: u64, voters: PLACES, learners: PLACES })',
       'LISTS = tuple({ after: u64, learners: PLACES, voters: PLACES })',
     ],
   }),
-  ...bugsIn(MEMBERSHIP, by(STATE, UNSTABLE_MEMBERSHIP), {
+  ...bugsIn(MEMBERSHIP, killedBy(STATE, UNSTABLE_MEMBERSHIP), {
     'running members: the next view may be that of a learner': [
       'const later = inForce.voters',
       'const later = [...inForce.voters, ...inForce.learners]',
@@ -163,7 +168,7 @@ export const membership: readonly ServiceMutant[] = [
 
 /** B0: a configuration is decoded wrongly. */
 export const membershipDecoding: readonly ServiceMutant[] = [
-  ...bugsIn(CONFIGURATION, by(READS, CHANGING_MEMBERS), {
+  ...bugsIn(CONFIGURATION, killedBy(PARSES_CORRECTLY, CHANGING_MEMBERS), {
     'running members: the number and start of a configuration are swapped': [
       '  number: u64,\n  from: u64,\n',
       '  from: u64,\n  number: u64,\n',

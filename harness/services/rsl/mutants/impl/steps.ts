@@ -3,8 +3,8 @@
  *
  * These insert or replace code in ways that no mutation operator does. All other mutants of steps are generated.
  */
-import { BEGINS, SENDS, STATE, unless } from '../../../../testing/mutants/clauses.ts';
-import { bugsIn, by, type ServiceMutant } from '../../../../testing/mutants/mutant.ts';
+import { INITIAL_STATE, SENDS, STATE, unless } from '../../../../testing/mutants/clauses.ts';
+import { bugsIn, killedBy, type ServiceMutant } from '../../../../testing/mutants/mutant.ts';
 import { HANDS_OVER, ONE_IN_FLIGHT } from '../../leaderRules.ts';
 import { READ_CAMPAIGN } from '../../mistakes/reads.ts';
 import {
@@ -20,13 +20,13 @@ import {
 } from './sourcePaths.ts';
 
 export const steps: readonly ServiceMutant[] = [
-  ...bugsIn(ACCEPTOR, by(unless('its ballot is above the promise')), {
+  ...bugsIn(ACCEPTOR, killedBy(unless('its ballot is above the promise')), {
     'promises what it has promised already': [
       'const isNew = isBelow(acceptor.maxBallot, ballot);',
       'const isNew = !isBelow(ballot, acceptor.maxBallot);',
     ],
   }),
-  ...bugsIn(ACCEPTOR, by(STATE), {
+  ...bugsIn(ACCEPTOR, killedBy(STATE), {
     'forgets one vote too few': [
       'operation = logTruncationPoint; operation < from;',
       'operation = logTruncationPoint + 1; operation < from;',
@@ -42,7 +42,7 @@ export const steps: readonly ServiceMutant[] = [
   }),
   ...bugsIn(
     PROPOSER,
-    by([STATE, SENDS, unless('more is chosen than it has told')], {}, 'arbitrary states'),
+    killedBy([STATE, SENDS, unless('more is chosen than it has told')], {}, 'arbitrary states'),
     {
       'announces its proposals as chosen though a higher ballot decided': [
         'isBelow(proposer.maxBallotSent1a, executor.maxBallotReflected) ? 0 : executor',
@@ -52,7 +52,7 @@ export const steps: readonly ServiceMutant[] = [
   ),
   ...bugsIn(
     TRANSFER,
-    by(
+    killedBy(
       unless('the state includes the reply cache, or the mode is compatible'),
       {},
       'arbitrary states',
@@ -65,31 +65,31 @@ export const steps: readonly ServiceMutant[] = [
       ],
     },
   ),
-  ...bugsIn(BALLOT, by(BEGINS), {
+  ...bugsIn(BALLOT, killedBy(INITIAL_STATE), {
     'begins in a view of the second replica': [
       'FIRST_VIEW: Ballot = { seqno: 1, proposer: 0 }',
       'FIRST_VIEW: Ballot = { seqno: 1, proposer: 1 }',
     ],
   }),
-  ...bugsIn(ELECTION, by(STATE), {
+  ...bugsIn(ELECTION, killedBy(STATE), {
     're-enters its current view': [
       'const isLater = isBelow(this.view, view);',
       'const isLater = !isBelow(view, this.view);',
     ],
   }),
-  ...bugsIn(ELECTION, by(HANDS_OVER, { compatible: false }), {
+  ...bugsIn(ELECTION, killedBy(HANDS_OVER, { compatible: false }), {
     'does not hand over while requests are queued': [
       "if (next.proposer === index) return 'idle';",
       "if (next.proposer === index || r.proposer.requestQueue.length > 0) return 'idle';",
     ],
   }),
-  ...bugsIn(IN_FLIGHT, by(ONE_IN_FLIGHT), {
+  ...bugsIn(IN_FLIGHT, killedBy(ONE_IN_FLIGHT), {
     'remembers only the clients of its latest operation as in flight': [
       '    if (operation < complete) return;\n',
       '    if (operation < complete) return;\n    this.#operations.clear();\n',
     ],
   }),
-  ...bugsIn(HEARTBEAT, by(SENDS), {
+  ...bugsIn(HEARTBEAT, killedBy(SENDS), {
     'reports its own last ballot as the view': [
       'const { view } = election;',
       'const view = r.proposer.maxBallotSent1a;',
@@ -98,7 +98,7 @@ export const steps: readonly ServiceMutant[] = [
   ...bugsIn(
     RETRY,
     {
-      ...by([]),
+      ...killedBy([]),
       survives: {
         class: 'masked',
         reason:
@@ -107,7 +107,7 @@ export const steps: readonly ServiceMutant[] = [
     },
     { 'sees nothing outstanding in its own votes': ['    || acceptor.hasVotedFrom(next)\n', ''] },
   ),
-  ...bugsIn(READS, by(STATE, READ_CAMPAIGN), {
+  ...bugsIn(READS, killedBy(STATE, READ_CAMPAIGN), {
     'loses the reads of an abandoned round': [
       '    return [...this.takeRound(), ...waiting];',
       '    return waiting;',

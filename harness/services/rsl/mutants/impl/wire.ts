@@ -1,10 +1,15 @@
 /** # Mutants of the replica's message encoding and decoding */
 
-import { MEANS, READS, SENDS, STATE } from '../../../../testing/mutants/clauses.ts';
+import {
+  PARSES_CORRECTLY,
+  SENDS,
+  SENDS_VALID_MESSAGES,
+  STATE,
+} from '../../../../testing/mutants/clauses.ts';
 import {
   bugsIn,
-  by,
   type Edit,
+  killedBy,
   patch,
   type ServiceMutant,
 } from '../../../../testing/mutants/mutant.ts';
@@ -43,7 +48,7 @@ const writes = (type: string, expression: string): Edit =>
 const SWAPPED_HEARTBEAT =
   '{ ...msg, suspicious: msg.checkpoint !== 0, checkpoint: msg.suspicious ? 1 : 0 }';
 
-const MISREAD = by(READS, {}, 'messages alone');
+const MISREAD = killedBy(PARSES_CORRECTLY, {}, 'messages alone');
 
 /** B0: the replica decodes bytes differently from the wire format. */
 export const decoding: readonly ServiceMutant[] = [
@@ -137,7 +142,7 @@ export const decoding: readonly ServiceMutant[] = [
 const SENDER = 'impl/framework/chunkedTransfer.ts';
 const RECEIVER = 'impl/framework/chunkedTransfer.ts';
 
-const LOST = by('a message in pieces arrives as it was sent', {}, 'messages in pieces');
+const LOST = killedBy('a message in pieces arrives as it was sent', {}, 'messages in pieces');
 
 /** B0: the transport loses or duplicates part of a chunked message. */
 export const chunking: readonly ServiceMutant[] = [
@@ -183,37 +188,41 @@ const withCountDecremented = (args: string, offset: number): string =>
 
 /** B0: the replica sends invalid messages. */
 export const encoding: readonly ServiceMutant[] = [
-  ...bugsIn(MESSAGES, by(MEANS, { compatible: false, settings: { cachedBytes: 8 } }), {
-    'writes lengths where complete replies are required': [
-      'type: formOf(told), ballot',
-      "type: formOf(told).replace('WithReplies', 'WithWholeReplies'), ballot",
-    ],
-  }),
-  ...bugsIn(MESSAGES, by(MEANS), {
+  ...bugsIn(
+    MESSAGES,
+    killedBy(SENDS_VALID_MESSAGES, { compatible: false, settings: { cachedBytes: 8 } }),
+    {
+      'writes lengths where complete replies are required': [
+        'type: formOf(told), ballot',
+        "type: formOf(told).replace('WithReplies', 'WithWholeReplies'), ballot",
+      ],
+    },
+  ),
+  ...bugsIn(MESSAGES, killedBy(SENDS_VALID_MESSAGES), {
     'declares one vote fewer than it writes': writesBytes(
       '1b',
       withCountDecremented('MESSAGE, msg', 39),
     ),
   }),
-  ...bugsIn(BATCH, by(MEANS), {
+  ...bugsIn(BATCH, killedBy(SENDS_VALID_MESSAGES), {
     'declares one request fewer than it writes': [
       'return write(REQUESTS, requests);',
       `return ${withCountDecremented('REQUESTS, requests', 7)};`,
     ],
   }),
-  ...bugsIn(END_POINTS, by(MEANS), {
+  ...bugsIn(END_POINTS, killedBy(SENDS_VALID_MESSAGES), {
     'counts the digits of a name as its bytes': [
       'u64.write(endPointSize(id), bytes, at)',
       'u64.write(id.length, bytes, at)',
     ],
   }),
-  ...bugsIn('impl/rsl/stateTransfer.ts', by(MEANS, { compatible: true }), {
+  ...bugsIn('impl/rsl/stateTransfer.ts', killedBy(SENDS_VALID_MESSAGES, { compatible: true }), {
     'writes messages that the original does not know': [
       'const replyCache = compatible ? undefined : [',
       'const replyCache = [',
     ],
   }),
-  ...bugsIn('impl/rsl/stateTransfer.ts', by(CHUNKED_IS_STABLE), {
+  ...bugsIn('impl/rsl/stateTransfer.ts', killedBy(CHUNKED_IS_STABLE), {
     'puts newer replies into a chunked state': [
       'operation, replyCache, configurations };',
       `operation, configurations,
@@ -227,7 +236,7 @@ export const encoding: readonly ServiceMutant[] = [
       `,
     ],
   }),
-  ...bugsIn('impl/rsl/stateTransfer.ts', by(MEANS), {
+  ...bugsIn('impl/rsl/stateTransfer.ts', killedBy(SENDS_VALID_MESSAGES), {
     'omits chunk lengths from the size of a chunked state': [
       '    this.#appBytes += value.length;\n',
       '',
@@ -237,7 +246,7 @@ export const encoding: readonly ServiceMutant[] = [
 
 /** B1: the replica sends valid messages with the wrong contents. */
 export const wrongContents: readonly ServiceMutant[] = [
-  ...bugsIn(MESSAGES, by(SENDS), {
+  ...bugsIn(MESSAGES, killedBy(SENDS), {
     'writes a ballot the wrong way round': swapsBallot('write'),
     'writes a heartbeat the wrong way round': writes('heartbeat', SWAPPED_HEARTBEAT),
     'writes startingPhase2 as a state request': writes(
@@ -245,7 +254,7 @@ export const wrongContents: readonly ServiceMutant[] = [
       "{ type: 'appStateRequest', ballot: msg.ballot, operation: msg.logTruncationPoint }",
     ),
   }),
-  ...bugsIn(MESSAGES, by([SENDS, STATE]), {
+  ...bugsIn(MESSAGES, killedBy([SENDS, STATE]), {
     'treats any batch as the one that it knows': [
       '  if (!isRest(input, batch)) return undefined;\n',
       '',
@@ -254,7 +263,10 @@ export const wrongContents: readonly ServiceMutant[] = [
   // Any message may be wrong then.
   ...bugsIn(
     'impl/framework/allocate.ts',
-    { ...by([READS, MEANS, CHUNKED_IS_STABLE, SENDS, STATE]), refusedBy: undefined },
+    {
+      ...killedBy([PARSES_CORRECTLY, SENDS_VALID_MESSAGES, CHUNKED_IS_STABLE, SENDS, STATE]),
+      refusedBy: undefined,
+    },
     {
       'writes the next messages over the last ones': [
         'slab = new ArrayBuffer(SLAB);\n    used = 0;',
@@ -262,7 +274,7 @@ export const wrongContents: readonly ServiceMutant[] = [
       ],
     },
   ),
-  ...bugsIn('impl/rsl/clientRequests.ts', by(STATE, { settings: { application: 'kv' } }), {
+  ...bugsIn('impl/rsl/clientRequests.ts', killedBy(STATE, { settings: { application: 'kv' } }), {
     'allocates a copy of a request, but does not fill it': ['  copy.set(request);\n', ''],
   }),
 ];

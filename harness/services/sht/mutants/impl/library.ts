@@ -5,8 +5,13 @@
  */
 import type { CampaignOptions } from '../../../../search/campaign/services.ts';
 import { RESPECTS_HELLO, SENDS_PROMPTLY } from '../../../../simulation/connectionRules.ts';
-import { ENDS, NEVER, ONCE, ONE_RESULT } from '../../../../testing/mutants/clauses.ts';
-import { bugsIn, by, patch, type ServiceMutant } from '../../../../testing/mutants/mutant.ts';
+import {
+  AT_MOST_ONCE,
+  NO_EFFECT_IF_UNEXECUTED,
+  ONE_RESULT,
+  REQUESTS_COMPLETE,
+} from '../../../../testing/mutants/clauses.ts';
+import { bugsIn, killedBy, patch, type ServiceMutant } from '../../../../testing/mutants/mutant.ts';
 import { RESTLESS } from '../../mistakes/terms.ts';
 
 const CALL = 'impl/sht/client/call.ts';
@@ -21,12 +26,12 @@ const BUSY: CampaignOptions = { hosts: 1, settings: { keys: 1, clients: 6 } };
 
 const ORIGINAL: CampaignOptions = { ...BUSY, compatible: true };
 
-const ONE_ORDER = ['the history is linearizable', ONCE, NEVER];
+const ONE_ORDER = ['the history is linearizable', AT_MOST_ONCE, NO_EFFECT_IF_UNEXECUTED];
 
 /** For mutants that take an answer for that to another request. */
 const ITS_ANSWER = [...ONE_ORDER, 'a set is answered with the value set'];
 
-const STALLS = { ...by(ENDS, BUSY), refusedBy: 'liveness' } as const;
+const STALLS = { ...killedBy(REQUESTS_COMPLETE, BUSY), refusedBy: 'liveness' } as const;
 
 const ANSWERS_AGAIN = {
   class: 'out of scope',
@@ -38,7 +43,7 @@ export const library: readonly ServiceMutant[] = [
     name: 'client library: sends a request again under a new number',
     // B7 or liveness.
     refusedBy: undefined,
-    clauses: [...ONE_ORDER, ENDS],
+    clauses: [...ONE_ORDER, REQUESTS_COMPLETE],
     options: BUSY,
     patches: [
       patch(
@@ -84,7 +89,11 @@ export const library: readonly ServiceMutant[] = [
   },
   ...bugsIn(
     CONVERSATION,
-    by(ONE_ORDER, { hosts: 1, compatible: false, settings: { keys: 1, clients: 6, peers: 2 } }),
+    killedBy(ONE_ORDER, {
+      hosts: 1,
+      compatible: false,
+      settings: { keys: 1, clients: 6, peers: 2 },
+    }),
     {
       'client library: sends again what a host may have accepted before it forgot the client': [
         'Math.max(seqno, this.#questions.sentAgainBelow)',
@@ -92,19 +101,19 @@ export const library: readonly ServiceMutant[] = [
       ],
     },
   ),
-  ...bugsIn(QUESTIONS, by([NEVER, ONE_RESULT]), {
+  ...bugsIn(QUESTIONS, killedBy([NO_EFFECT_IF_UNEXECUTED, ONE_RESULT]), {
     'client library: sends a request later that was aborted before it was sent': [
       'this.#waiting.delete(question.entry);',
       '',
     ],
   }),
-  ...bugsIn(CONVERSATION, by([SENDS_PROMPTLY, ENDS], BUSY), {
+  ...bugsIn(CONVERSATION, killedBy([SENDS_PROMPTLY, REQUESTS_COMPLETE], BUSY), {
     'client library: does not use a connection again that was full when it broke': [
       '    this.#isFull = false;\n    this.#backoff.heard();',
       '    this.#backoff.heard();',
     ],
   }),
-  ...bugsIn(CONVERSATION, by(RESPECTS_HELLO), {
+  ...bugsIn(CONVERSATION, killedBy(RESPECTS_HELLO), {
     'client library: sends asks to a host that came back as an earlier release': [
       '    this.#chooseKind();\n    this.#kind.onConnected',
       '    if (!this.#isOwn) this.#chooseKind();\n    this.#kind.onConnected',
@@ -116,25 +125,25 @@ export const library: readonly ServiceMutant[] = [
       'askMessage(from, acks.take() + 1, ',
     ],
   }),
-  ...bugsIn(CALL, by(ONE_ORDER), {
+  ...bugsIn(CALL, killedBy(ONE_ORDER), {
     'client library: reports never sent for a request that was sent and timed out': [
       'const asked = this.#isInFlight ?',
       'const asked = false ?',
     ],
   }),
-  ...bugsIn(ERRORS, by(ONE_ORDER), {
+  ...bugsIn(ERRORS, killedBy(ONE_ORDER), {
     'client library: reports not executed for an abandoned request': [
       "(sent ? 'unknown' : 'never sent')",
       "(sent ? 'not executed' : 'never sent')",
     ],
   }),
-  ...bugsIn(CONVERSATION, by(ONE_ORDER, BUSY), {
+  ...bugsIn(CONVERSATION, killedBy(ONE_ORDER, BUSY), {
     'client library: believes that a server which refuses it never knew it': [
       'reason !== undefined && this.#isTurnedAway',
       'reason',
     ],
   }),
-  ...bugsIn(KINDS, by(ITS_ANSWER, ORIGINAL), {
+  ...bugsIn(KINDS, killedBy(ITS_ANSWER, ORIGINAL), {
     'client library: takes the acknowledgement of an original host for all that it will say': [
       'const isDone = ',
       'const isDone = true || ',
@@ -142,7 +151,7 @@ export const library: readonly ServiceMutant[] = [
   }),
   ...bugsIn(
     KINDS,
-    { ...by([], ORIGINAL), survives: ANSWERS_AGAIN },
+    { ...killedBy([], ORIGINAL), survives: ANSWERS_AGAIN },
     {
       'client library: says not executed where an original host has lost the answer': [
         "? 'lost' : 'unanswered'",
@@ -153,7 +162,7 @@ export const library: readonly ServiceMutant[] = [
 ];
 
 export const outdated: readonly ServiceMutant[] = [
-  ...bugsIn(CLIENT, by(ENDS, RESTLESS), {
+  ...bugsIn(CLIENT, killedBy(REQUESTS_COMPLETE, RESTLESS), {
     'client library: always asks the owner that it knew first': [
       ['    this.#owners.redirected(call.key, owner);\n', ''],
       ['    this.#learner.learn(from, call.key);\n', ''],

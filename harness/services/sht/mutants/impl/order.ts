@@ -2,7 +2,7 @@
 
 import type { CampaignOptions } from '../../../../search/campaign/services.ts';
 import { RECOVERS } from '../../../../testing/mutants/clauses.ts';
-import { bugsIn, by, type ServiceMutant } from '../../../../testing/mutants/mutant.ts';
+import { bugsIn, killedBy, type ServiceMutant } from '../../../../testing/mutants/mutant.ts';
 import { DURABLE, LANDS, RESTLESS } from '../../mistakes/terms.ts';
 import { HOST, MOVING, OURS, PACING, PROCESSING, RECEIVING, RESENDING } from './terms.ts';
 
@@ -10,19 +10,19 @@ const ORDER = 'a step receives, then reads the clock at most once, then sends: R
 
 /** B2. */
 export const order: readonly ServiceMutant[] = [
-  ...bugsIn(RECEIVING, by(ORDER), {
+  ...bugsIn(RECEIVING, killedBy(ORDER), {
     'acknowledges before it receives': [
       '  const packet = io.receive();\n',
       "  io.send(h.constants.me, marshal({ type: 'ack', seqno: 0 }));\n  const packet = io.receive();\n",
     ],
   }),
-  ...bugsIn(RESENDING, by(ORDER, RESTLESS), {
+  ...bugsIn(RESENDING, killedBy(ORDER, RESTLESS), {
     'reads the clock after it has sent again': [
       '  h.resentAt = now;\n',
       '  h.resentAt = io.readClock();\n',
     ],
   }),
-  ...bugsIn(MOVING, by(ORDER, RESTLESS), {
+  ...bugsIn(MOVING, killedBy(ORDER, RESTLESS), {
     'hands keys over and then looks for packets': [
       '  handOver(h, io, { low, high: next }, recipient, entries);\n',
       '  handOver(h, io, { low, high: next }, recipient, entries);\n  io.receive();\n',
@@ -32,7 +32,7 @@ export const order: readonly ServiceMutant[] = [
 
 /** B1, for the order is legal. */
 export const clocks: readonly ServiceMutant[] = [
-  ...bugsIn(MOVING, by('the action does not read the clock', RESTLESS), {
+  ...bugsIn(MOVING, killedBy('the action does not read the clock', RESTLESS), {
     'reads the clock where it hands keys over': [
       '  h.numDelegations++;\n  // The',
       '  io.readClock();\n  h.numDelegations++;\n  // The',
@@ -40,7 +40,7 @@ export const clocks: readonly ServiceMutant[] = [
   }),
   ...bugsIn(
     RECEIVING,
-    by(['only an idle step finds no packet', 'an action receives at most one packet']),
+    killedBy(['only an idle step finds no packet', 'an action receives at most one packet']),
     {
       'receives two packets in a step': [
         '  const packet = io.receive();\n',
@@ -48,22 +48,26 @@ export const clocks: readonly ServiceMutant[] = [
       ],
     },
   ),
-  ...bugsIn(HOST, by('the action receives nothing'), {
+  ...bugsIn(HOST, killedBy('the action receives nothing'), {
     'receives a packet and processes what was waiting in one step': [
       'if (this.received !== undefined && this.isBusy) return',
       "if (this.isBusy && wake === 'packet') io.receive();\n    if (this.received !== undefined && this.isBusy) return",
     ],
   }),
-  ...bugsIn(PROCESSING, by('the action is enabled: it is of a type that the action processes'), {
-    'calls a get a set': ["'redirect' : request.type;", "'redirect' : 'set';"],
-  }),
-  ...bugsIn(RECEIVING, by('a step ends without an exception'), {
+  ...bugsIn(
+    PROCESSING,
+    killedBy('the action is enabled: it is of a type that the action processes'),
+    {
+      'calls a get a set': ["'redirect' : request.type;", "'redirect' : 'set';"],
+    },
+  ),
+  ...bugsIn(RECEIVING, killedBy('a step ends without an exception'), {
     'breaks down where a message means nothing': [
       "      h.counters.malformed++;\n      return 'ignore';",
       "      throw new RangeError('what is this?');",
     ],
   }),
-  ...bugsIn(HOST, by('a host that is woken by a packet receives it', OURS), {
+  ...bugsIn(HOST, killedBy('a host that is woken by a packet receives it', OURS), {
     'receives packets only once nothing is to be handed on': [
       "    if (wake === 'packet') return receive(this, io);\n    const place = this.#placeOfNext;\n",
       "    const place = this.orders.length > 0 ? (placeOfNext(this) ?? -1) : undefined;\n    if (place === -1) return resend(this, io);\n    if (place === undefined && wake === 'packet') return receive(this, io);\n",
@@ -74,7 +78,7 @@ export const clocks: readonly ServiceMutant[] = [
 const CAN_RECOVER = 'a host can recover from what its disk has kept';
 
 export const durable: readonly ServiceMutant[] = [
-  ...bugsIn('impl/framework/snapshotChunks.ts', by([RECOVERS, CAN_RECOVER], DURABLE), {
+  ...bugsIn('impl/framework/snapshotChunks.ts', killedBy([RECOVERS, CAN_RECOVER], DURABLE), {
     'recovery: saves no entries but those of the last piece': [
       'if (bytes < most) continue;\n    yield group;\n',
       'if (bytes < 99) continue;\n',
@@ -87,13 +91,13 @@ export const durable: readonly ServiceMutant[] = [
  * who waits for something notices.
  */
 export const liveness: readonly ServiceMutant[] = [
-  ...bugsIn(HOST, by(LANDS, RESTLESS), {
+  ...bugsIn(HOST, killedBy(LANDS, RESTLESS), {
     'wakes to carry orders out and sends again instead': [
       'const place = this.#placeOfNext;\n    if (place !== undefined) {',
       'const place = this.#placeOfNext;\n    if (place !== undefined) return resend(this, io);\n    if (place !== undefined) {',
     ],
   }),
-  ...bugsIn(HOST, by(LANDS, { ...RESTLESS, steps: 100 }), {
+  ...bugsIn(HOST, killedBy(LANDS, { ...RESTLESS, steps: 100 }), {
     'sleeps while the recipient of an order is not connected': [
       '    if (this.#isHoldingKeys) return this.#lookedAt + resendPeriod;\n',
       '',
@@ -114,13 +118,13 @@ const RELEASED = 'once the network delivers, a host releases the clients that it
 
 /** B1. */
 export const pacing: readonly ServiceMutant[] = [
-  ...bugsIn(PACING, by(HELD, LONG_VALUES), {
+  ...bugsIn(PACING, killedBy(HELD, LONG_VALUES), {
     'pacing: holds the client that it has known longest': [
       '    this.#flow.hold(client);',
       '    this.#flow.hold([...this.peers.keys()][0] ?? client);',
     ],
   }),
-  ...bugsIn(PACING, by('the action is enabled', LONG_VALUES), {
+  ...bugsIn(PACING, killedBy('the action is enabled', LONG_VALUES), {
     'pacing: drops the packets of a client instead of letting them wait': [
       ['    this.#flow.hold(client);\n', ''],
       [
@@ -133,7 +137,7 @@ export const pacing: readonly ServiceMutant[] = [
 
 /** Liveness. */
 export const releasing: readonly ServiceMutant[] = [
-  ...bugsIn(PACING, by(RELEASED, LONG_VALUES), {
+  ...bugsIn(PACING, killedBy(RELEASED, LONG_VALUES), {
     'pacing: sleeps while a client is to be released': [
       'return Math.min(this.#deadline, super.nextDeadline());',
       'return super.nextDeadline();',

@@ -2,10 +2,15 @@
  * # Wrong steps of running hosts of the hash table that are no ordinary mistakes
  *
  * They insert code, put other code in its place, or need blocks so small that few keys fill several. A program makes all
- * others: see `harness/testing/mutants/ordinary.ts`.
+ * others: see `harness/testing/mutants/generatedMutants.ts`.
  */
-import { OF_USE, SENDS, STATE, unless } from '../../../../testing/mutants/clauses.ts';
-import { bugsIn, by, patch, type ServiceMutant } from '../../../../testing/mutants/mutant.ts';
+import {
+  PACKET_WRONGLY_IGNORED,
+  SENDS,
+  STATE,
+  unless,
+} from '../../../../testing/mutants/clauses.ts';
+import { bugsIn, killedBy, patch, type ServiceMutant } from '../../../../testing/mutants/mutant.ts';
 import { BLOCKS, MESSAGES, MOVING, OURS, PEER, PROCESSING, RECEIVING, TABLE } from './terms.ts';
 
 const SMALL_BLOCKS = patch(TABLE, 'const BLOCK = 256;', 'const BLOCK = 4;');
@@ -13,14 +18,14 @@ const MANY_KEYS = { settings: { keys: 40 } } as const;
 
 /** B1. */
 export const steps: readonly ServiceMutant[] = [
-  ...bugsIn('impl/sht/batchedRequests.ts', by(SENDS), {
+  ...bugsIn('impl/sht/batchedRequests.ts', killedBy(SENDS), {
     'ask: repeats the first part of a long answer in the second': ['      contents = [];\n', ''],
     'ask: numbers a part of a long answer after it has kept the next reply': [
       ['    peer.keep(dst, content);\n', ''],
       ['    if (bytes > MAX', '    peer.keep(dst, content);\n    if (bytes > MAX'],
     ],
   }),
-  ...bugsIn(PROCESSING, by([STATE, SENDS], OURS), {
+  ...bugsIn(PROCESSING, killedBy([STATE, SENDS], OURS), {
     'ask: answers a set with its value': [
       '  return DONE;\n',
       "  return { type: 'reply', key, value };\n",
@@ -28,7 +33,7 @@ export const steps: readonly ServiceMutant[] = [
   }),
   ...bugsIn(
     MOVING,
-    by([
+    killedBy([
       unless('the request must be refused'),
       unless('the order is valid'),
       unless('no other action processes it'),
@@ -41,25 +46,25 @@ export const steps: readonly ServiceMutant[] = [
       ],
     },
   ),
-  ...bugsIn(PROCESSING, by(STATE, OURS, 'arbitrary states'), {
+  ...bugsIn(PROCESSING, killedBy(STATE, OURS, 'arbitrary states'), {
     'declines an order and keeps it': [
       'return isDeclined(h, waiting, content) ?',
       'if (isDeclined(h, waiting, content)) takeOrder(h, io, content);\n      return isDeclined(h, waiting, content) ?',
     ],
   }),
-  ...bugsIn(PROCESSING, by(unless('no other action processes it'), { hosts: 2 }), {
+  ...bugsIn(PROCESSING, killedBy(unless('no other action processes it'), { hosts: 2 }), {
     'discards values that are longer than it takes from clients': [
       'h.constants.hosts.has(src) ? adopt(h, content)',
       'h.constants.hosts.has(src) && [...content.entries].every(([, value]) => value.length <= h.constants.parameters.maxValueBytes) ? adopt(h, content)',
     ],
   }),
-  ...bugsIn(PROCESSING, by(SENDS, { ...OURS, settings: { keys: 12 } }), {
+  ...bugsIn(PROCESSING, killedBy(SENDS, { ...OURS, settings: { keys: 12 } }), {
     'tells all of its keys however few were asked for': [
       'Math.min(wanted, MAX_SAMPLES, size)',
       'Math.min(MAX_SAMPLES, size)',
     ],
   }),
-  ...bugsIn(TABLE, by(STATE), {
+  ...bugsIn(TABLE, killedBy(STATE), {
     'table: counts a key again that it sets again': [
       '      this.#replace(value);\n',
       '      this.#replace(value);\n      this.#size++;\n',
@@ -90,13 +95,13 @@ export const steps: readonly ServiceMutant[] = [
       patch(BLOCKS, 'block.packed = { entries, from,', 'block.packed = { entries, from: from + 1,'),
     ],
   },
-  ...bugsIn(PEER, by(SENDS, { settings: { resent: 1, clients: 4 } }), {
+  ...bugsIn(PEER, killedBy(SENDS, { settings: { resent: 1, clients: 4 } }), {
     'sends everything again at once': [
       'const count = Math.min(most, this.unacked.length);',
       'const count = this.unacked.length;',
     ],
   }),
-  ...bugsIn(RECEIVING, by(STATE, OURS), {
+  ...bugsIn(RECEIVING, killedBy(STATE, OURS), {
     'accepts a message that has not come when it tells its numbers': [
       '      const { accepted, acked } = h.peers.get(src) ?? h.stranger(src);\n',
       `      const { accepted, acked } = h.peers.get(src) ?? h.stranger(src);
@@ -104,7 +109,7 @@ export const steps: readonly ServiceMutant[] = [
       if (peer !== undefined) peer.accepted++;\n`,
     ],
   }),
-  ...bugsIn(RECEIVING, by([OF_USE, unless('it acknowledges nothing new')]), {
+  ...bugsIn(RECEIVING, killedBy([PACKET_WRONGLY_IGNORED, unless('it acknowledges nothing new')]), {
     'makes no use of acknowledgements': ['return hearAck(h, src, msg.seqno);', "return 'ignore';"],
   }),
 ];

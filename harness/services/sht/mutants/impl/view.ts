@@ -6,7 +6,7 @@
  */
 import {
   bugsIn,
-  by,
+  killedBy,
   type Patch,
   patch,
   type ServiceMutant,
@@ -45,13 +45,13 @@ const BUSY = {
 } as const;
 
 const unseen: readonly ServiceMutant[] = [
-  ...bugsIn(RECEIVING, by([IN_ORDER, WAS_ASKED, ONE_ORDER]), {
+  ...bugsIn(RECEIVING, killedBy([IN_ORDER, WAS_ASKED, ONE_ORDER]), {
     'unseen: does again what comes again': [
       ['if (msg.seqno < next) return', 'if (msg.seqno < next - 1) return'],
       ['if (msg.seqno > next) h', 'if (msg.seqno > next + 1) h'],
     ],
   }),
-  ...bugsIn(MOVING, by(ONE_ORDER), {
+  ...bugsIn(MOVING, killedBy(ONE_ORDER), {
     'unseen: keeps answering for what it has handed over': [
       ['  h.delegationMap.assign(range, recipient);\n', ''],
       ['  h.table.clear(range.low, range.high);\n  h.counters', '  h.counters'],
@@ -81,7 +81,7 @@ const unseen: readonly ServiceMutant[] = [
       ),
     ],
   },
-  ...bugsIn(PROCESSING, by(ONE_ORDER), {
+  ...bugsIn(PROCESSING, killedBy(ONE_ORDER), {
     'unseen: deletes nothing': [
       'if (value === undefined) h.table.delete(key);\n  else h',
       'if (value !== undefined) h',
@@ -89,7 +89,7 @@ const unseen: readonly ServiceMutant[] = [
   }),
   ...bugsIn(
     TABLE,
-    { ...by([ONE_ORDER, SERVED]), refusedBy: undefined },
+    { ...killedBy([ONE_ORDER, SERVED]), refusedBy: undefined },
     {
       'unseen: clears one key too many': [
         '    this.#seek(high);\n    const [last, to] = [this.#at, this.#index];',
@@ -97,13 +97,13 @@ const unseen: readonly ServiceMutant[] = [
       ],
     },
   ),
-  ...bugsIn(PROCESSING, by([WAS_ASKED, ONE_ORDER]), {
+  ...bugsIn(PROCESSING, killedBy([WAS_ASKED, ONE_ORDER]), {
     'unseen: answers for the key next to the one that it was asked for': [
       'value: h.table.get(key) }',
       'value: h.table.get(key ^ 1n) }',
     ],
   }),
-  ...bugsIn(PEER, by(SAID_BEFORE), {
+  ...bugsIn(PEER, killedBy(SAID_BEFORE), {
     'unseen: sends its last answer to every client': [
       'io.send(dst, marshal(this.unacked[place] as SingleMessage));',
       `const { seqno } = this.unacked[place] as SingleMessage;

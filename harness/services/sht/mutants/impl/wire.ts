@@ -1,7 +1,16 @@
 /** # Mutants of what running hosts of the hash table read and write. */
 
-import { MEANS, READS, SENDS } from '../../../../testing/mutants/clauses.ts';
-import { bugsIn, by, type Edit, type ServiceMutant } from '../../../../testing/mutants/mutant.ts';
+import {
+  PARSES_CORRECTLY,
+  SENDS,
+  SENDS_VALID_MESSAGES,
+} from '../../../../testing/mutants/clauses.ts';
+import {
+  bugsIn,
+  type Edit,
+  killedBy,
+  type ServiceMutant,
+} from '../../../../testing/mutants/mutant.ts';
 import { ORIGINAL } from '../../mistakes/terms.ts';
 import { BYTE_STRINGS, MARSHAL, MESSAGES, PROCESSING } from './terms.ts';
 
@@ -35,7 +44,7 @@ const counts = (field: string, codec: string, count: string): Edit => [
 const RANGE = 'tuple({ low: BOUND, high: BOUND })';
 const SWAPPED = 'tuple({ high: BOUND, low: BOUND })';
 
-const MISREAD = by(READS, {}, 'messages alone');
+const MISREAD = killedBy(PARSES_CORRECTLY, {}, 'messages alone');
 
 /** B0: bytes mean something else to a host than they do. */
 export const reading: readonly ServiceMutant[] = [
@@ -104,24 +113,24 @@ export const reading: readonly ServiceMutant[] = [
 
 /** B0: what a host says means something else, or nothing. */
 export const writing: readonly ServiceMutant[] = [
-  ...bugsIn(MESSAGES, by(MEANS, { compatible: false }), {
+  ...bugsIn(MESSAGES, killedBy(SENDS_VALID_MESSAGES, { compatible: false }), {
     'promises one sample more than it tells of': counts(
       'samples',
       'array(u64Exact, MAX_SAMPLES)',
       'all.length + 1',
     ),
   }),
-  ...bugsIn(MESSAGES, by(MEANS), {
+  ...bugsIn(MESSAGES, killedBy(SENDS_VALID_MESSAGES), {
     'writes one entry too few of a delegation': [
       ['entries: ENTRIES }', 'entries: ENTRIES, }'],
       counts('entries', 'ENTRIES', 'Math.max(all.length - 1, 0)'),
     ],
   }),
-  ...bugsIn(MESSAGES, by([MEANS, READS], { compatible: false }), {
+  ...bugsIn(MESSAGES, killedBy([SENDS_VALID_MESSAGES, PARSES_CORRECTLY], { compatible: false }), {
     'swaps what was accepted and what was acknowledged in numbers, for itself and all others like it':
       ['numbers: { accepted: u64, acked: u64 },', 'numbers: { acked: u64, accepted: u64 },'],
   }),
-  ...bugsIn(PROCESSING, by(MEANS, ORIGINAL), {
+  ...bugsIn(PROCESSING, killedBy(SENDS_VALID_MESSAGES, ORIGINAL), {
     'says why not, though the original says nothing': [
       "if (h.constants.parameters.compatible || !h.mayTell(src)) return 'discard';\n  h.tell(io, src, { type: 'refusal'",
       "if (!h.mayTell(src)) return 'discard';\n  h.tell(io, src, { type: 'refusal'",
@@ -131,13 +140,13 @@ export const writing: readonly ServiceMutant[] = [
 
 /** B1: what a host says means something, though not what it should. */
 export const saying: readonly ServiceMutant[] = [
-  ...bugsIn(MESSAGES, by(SENDS), {
+  ...bugsIn(MESSAGES, killedBy(SENDS), {
     'writes what lies behind all keys as what lies before them': [
       'const INFINITE = 42;',
       'const INFINITE = 0;',
     ],
   }),
-  ...bugsIn(MESSAGES, by(SENDS, { settings: { durable: false } }), {
+  ...bugsIn(MESSAGES, killedBy(SENDS, { settings: { durable: false } }), {
     'writes the bounds of ranges the wrong way round': [
       RANGE,
       `{ ...${RANGE}, write: ${SWAPPED}.write }`,

@@ -1,6 +1,6 @@
 import { afterAll, expect, test } from 'vitest';
-// It is the compiled project that mutants are patched into.
-import { Judge } from '../../../dist/harness/testing/mutants/judge.js';
+// Mutants are patched into the compiled project, so import the runner from there.
+import { Judge } from '../../../dist/harness/testing/mutants/mutantRunner.js';
 import { allMutants } from './list.ts';
 import { patch } from './mutant.ts';
 
@@ -10,46 +10,46 @@ const TRIAL = { seed: 1, limit: 60, shrinking: 0 };
 
 const lockMutants = (await allMutants()).filter(({ service }) => service === 'lock');
 
-const judge = new Judge();
-afterAll(() => judge.end());
+const runner = new Judge();
+afterAll(() => runner.end());
 
-test('nothing of a mutant is left for those that come after it in the same thread', async () => {
+test('a patched mutant does not affect later mutants in the same thread', async () => {
   const mutant = lockMutants.find(({ patches, refusedBy }) => patches && refusedBy === 'B2');
   const [{ file, find }] = mutant.patches;
   const harmless = { ...mutant, patches: [patch(file, find, `${find} `)] };
 
-  const first = await judge.judge(mutant, TRIAL);
+  const first = await runner.judge(mutant, TRIAL);
   expect(first.complaint).toBeUndefined();
-  expect(await judge.judge(harmless, { ...TRIAL, limit: 0.5 })).toMatchObject({
+  expect(await runner.judge(harmless, { ...TRIAL, limit: 0.5 })).toMatchObject({
     refusal: undefined,
     complaint: 'survives',
   });
-  const again = await judge.judge(mutant, TRIAL);
-  expect(again).toEqual({ ...first, seconds: again.seconds });
+  const rerun = await runner.judge(mutant, TRIAL);
+  expect(rerun).toEqual({ ...first, seconds: rerun.seconds });
 });
 
-test('a mistake of a protocol is refused until its behaviour is cut down, and nothing is left of it', async () => {
+test('a protocol mutation stays active during shrinking, and does not affect later mutants', async () => {
   const name = 'asks again for promises, of the next ballot';
   const mutant = (await allMutants()).find((each) => each.name === name);
   const trial = { ...TRIAL, shrinking: 1, unpatched: new URL('list.js', DIST).href };
-  const { complaint, length, led } = await judge.judge(mutant, trial);
+  const { complaint, length, led } = await runner.judge(mutant, trial);
   expect(complaint).toBeUndefined();
   expect(length).toBeGreaterThan(0);
   expect(led?.holdsBug).toBe(true);
 
-  const { change: _, ...right } = mutant;
-  const unchanged = { ...right, patches: [], name: 'is as it should be' };
-  expect(await judge.judge(unchanged, { ...TRIAL, limit: 0.5 })).toMatchObject({
+  const { change: _, ...original } = mutant;
+  const unchanged = { ...original, patches: [], name: 'has no bug' };
+  expect(await runner.judge(unchanged, { ...TRIAL, limit: 0.5 })).toMatchObject({
     refusal: undefined,
     complaint: 'survives',
   });
 });
 
-test('a mutant that cannot run is said to be so, and the next one runs', async () => {
+test('reports a mutant that cannot run, and still runs the next one', async () => {
   const [mutant] = lockMutants;
   const [{ file, find }] = mutant.patches;
   const broken = { ...mutant, patches: [patch(file, find, `throw new Error('broken'); ${find}`)] };
-  const { complaint } = await judge.judge(broken, TRIAL);
+  const { complaint } = await runner.judge(broken, TRIAL);
   expect(complaint).toContain('cannot run');
-  expect((await judge.judge(mutant, TRIAL)).complaint).toBeUndefined();
+  expect((await runner.judge(mutant, TRIAL)).complaint).toBeUndefined();
 });

@@ -8,18 +8,18 @@ const run = (...args) =>
     (failed) => failed,
   );
 
-test('ordinary mistakes are refused, or are known to survive', async () => {
+test('generated mutants are killed or are known survivors', async () => {
   const { stdout, code } = await run('--ordinary', 'protocol/lock', '--every', '3', '--json');
   const results = JSON.parse(stdout);
-  const confirming = results.filter(({ within }) => within === 'confirm.guard');
-  const refusedBy = (piece) => confirming.find(({ was }) => was === piece).refusedBy;
-  expect(refusedBy('h.epoch + 1')).toMatch(/^B1, the action is enabled: /);
+  const guardMutants = results.filter(({ within }) => within === 'confirm.guard');
+  const killReason = (original) => guardMutants.find(({ was }) => was === original).refusedBy;
+  expect(killReason('h.epoch + 1')).toMatch(/^B1, the action is enabled: /);
   // No other message has the epoch that is offered.
-  expect(refusedBy("msg.type === 'locked'")).toBeUndefined();
+  expect(killReason("msg.type === 'locked'")).toBeUndefined();
   expect(code).toBe(results.some(({ complaint }) => complaint !== undefined) ? 1 : 0);
 });
 
-test('one that survives and is not known fails the command', async () => {
+test('a new survivor fails the command', async () => {
   const path = 'protocol/primaryBackup/host.ts';
   const options = ['--service', 'primary-backup', '--level', 'protocol', '--every', '16'];
   const { stdout, code } = await run('--ordinary', path, ...options);
@@ -32,9 +32,9 @@ test('one that survives and is not known fails the command', async () => {
 test.each([
   ['a folder that does not exist', 'protocol/nothing'],
   ['checkers', 'refinement/lock'],
-  ['what campaigns do not run', 'impl/server/main.ts'],
-])('ordinary mistakes are not made in %s', async (_, path) => {
+  ['code that campaigns do not run', 'impl/server/main.ts'],
+])('rejects a request to mutate %s', async (_, path) => {
   const { stderr, code } = await run('--ordinary', path);
-  expect(stderr).toBe(`ERROR - "${path}" is no part of impl/ or protocol/ that campaigns run\n`);
+  expect(stderr).toBe(`ERROR - "${path}" is not a part of impl/ or protocol/ that campaigns run\n`);
   expect(code).toBe(2);
 });

@@ -1,17 +1,20 @@
 import { readdirSync, readFileSync } from 'node:fs';
 import { parseAst } from 'vite';
 import { describe, expect, test } from 'vitest';
-import { fixedBy, isMade, reachedBy, withMistake } from './chosen.ts';
-import { withOrdinaryMistakes } from './ordinary.ts';
+import { forceCondition, isActive, mutantsReachedBy, withMutant } from './activeMutant.ts';
+import { instrument } from './generatedMutants.ts';
 import { isKnown, withSurvivors } from './survivors.ts';
 
-/** A function of a, b and c that returns this code, with all its mistakes. */
-function functionOf(code: string) {
-  const { source, mistakes } = withOrdinaryMistakes('a.ts', `const f = (a, b, c) => ${code};`, 7);
-  return { f: new Function('isMade', 'fixedBy', `${source} return f;`)(isMade, fixedBy), mistakes };
+/** Compiles `(a, b, c) => code` with all its mutants. */
+function instrumentedFunction(code: string) {
+  const { source, mutants } = instrument('a.ts', `const f = (a, b, c) => ${code};`, 7);
+  return {
+    f: new Function('isActive', 'forceCondition', `${source} return f;`)(isActive, forceCondition),
+    mistakes: mutants,
+  };
 }
 
-describe('ordinary mistakes', () => {
+describe('generated mutants', () => {
   test.each([
     ['a comparison', 'a < b', false, [['a < b', '(a) <= (b)', true]]],
     [
@@ -37,15 +40,11 @@ describe('ordinary mistakes', () => {
       ],
     ],
     ['a statement, by leaving it out', '(() => { a.x; })()', undefined, [['a.x;', '', undefined]]],
-  ])('change %s, and nothing else', (_, code, right, wrong) => {
-    const { f, mistakes } = functionOf(code);
-    const outcomes = mistakes.map(({ id, was, is }) => [
-      was,
-      is,
-      withMistake(id, () => f(2, 2, 0)),
-    ]);
-    expect(outcomes).toEqual(wrong);
-    expect(f(2, 2, 0)).toBe(right);
+  ])('change %s, and nothing else', (_, code, original, mutated) => {
+    const { f, mistakes: mutants } = instrumentedFunction(code);
+    const outcomes = mutants.map(({ id, was, is }) => [was, is, withMutant(id, () => f(2, 2, 0))]);
+    expect(outcomes).toEqual(mutated);
+    expect(f(2, 2, 0)).toBe(original);
   });
 
   test.each([
@@ -56,22 +55,22 @@ describe('ordinary mistakes', () => {
     ['c ? a : b', []],
     ['a ?? b', ['a']],
     ['a && { b }', ['{ b }']],
-    // A call may have an effect, so it is not made once more to find out.
+    // A call may have side effects, so it is not evaluated a second time to check.
     ['Math.abs(a) < c', ['Math.abs(a) < c']],
   ])('of %s are reached only where they make a difference', (code, expected) => {
-    const { f, mistakes } = functionOf(code);
-    const reached = reachedBy(() => f(2, 2, 0));
-    expect(mistakes.filter(({ id }) => reached.includes(id)).map(({ was }) => was)).toEqual(
+    const { f, mistakes: mutants } = instrumentedFunction(code);
+    const reached = mutantsReachedBy(() => f(2, 2, 0));
+    expect(mutants.filter(({ id }) => reached.includes(id)).map(({ was }) => was)).toEqual(
       expected,
     );
   });
 
-  test('are named by the function or method that has them', () => {
+  test('are named after the enclosing function or method', () => {
     const source = `class Log { #at = 0; add() { this.#at++; } }
       export const start = { guard: (n: number) => n > 2 };`;
-    const { mistakes } = withOrdinaryMistakes('a.ts', source, 0);
-    const places = mistakes.map(({ line, within, was }) => [line, within, was]);
-    expect(places).toEqual([
+    const { mutants } = instrument('a.ts', source, 0);
+    const locations = mutants.map(({ line, within, was }) => [line, within, was]);
+    expect(locations).toEqual([
       [1, 'Log.at', '0'],
       [1, 'Log.add', 'this.#at++;'],
       [2, 'start.guard', 'n > 2'],
@@ -79,42 +78,42 @@ describe('ordinary mistakes', () => {
     ]);
   });
 
-  test.each(['impl', 'protocol'])('leave every module of %s/ a program', (folder) => {
+  test.each(['impl', 'protocol'])('keep every module of %s/ syntactically valid', (folder) => {
     const files = readdirSync(folder, { recursive: true, encoding: 'utf8' });
     for (const file of files.filter((name) => /(?<!\.test)\.ts$/.test(name))) {
-      const { source } = withOrdinaryMistakes(file, readFileSync(`${folder}/${file}`, 'utf8'), 0);
+      const { source } = instrument(file, readFileSync(`${folder}/${file}`, 'utf8'), 0);
       expect(() => parseAst(source, { lang: 'ts' }), file).not.toThrow();
     }
   });
 
-  test('that never end are ended', () => {
+  test('are aborted if they loop for ever', () => {
     const endless = () => {
-      while (!isMade(2));
+      while (!isActive(2));
     };
-    expect(() => withMistake(1, endless)).toThrow('goes on for ever');
+    expect(() => withMutant(1, endless)).toThrow('does not terminate');
   });
 });
 
-describe('mistakes that survive', () => {
+describe('surviving mutants', () => {
   const source = 'export const isLate = (n: number) => n > 2;';
-  const { mistakes } = withOrdinaryMistakes('a.ts', source, 0);
-  const [comparison, number] = mistakes;
+  const { mutants } = instrument('a.ts', source, 0);
+  const [comparison, number] = mutants;
   const known = withSurvivors(['b.ts f: x'], ['a.ts'], [comparison]);
 
-  test('are known by their code, whatever their line', () => {
+  test('are identified by their code, not their line', () => {
     expect(known).toEqual(['a.ts isLate: n > 2 → (n) >= (2)', 'b.ts f: x']);
-    const moved = withOrdinaryMistakes('a.ts', `\n\n${source}`, 0).mistakes;
-    expect(moved.map((mistake) => isKnown(known, mistake))).toEqual([true, false]);
+    const moved = instrument('a.ts', `\n\n${source}`, 0).mutants;
+    expect(moved.map((mutant) => isKnown(known, mutant))).toEqual([true, false]);
     expect(isKnown(known, { ...comparison, file: 'b.ts' })).toBe(false);
   });
 
-  test('do not stand for others of their function that read the same', () => {
-    const twice = withOrdinaryMistakes('a.ts', 'const pair = () => [0, 0];', 0).mistakes;
+  test('are distinguished from identical mutations in the same function', () => {
+    const twice = instrument('a.ts', 'const pair = () => [0, 0];', 0).mutants;
     const second = withSurvivors([], ['a.ts'], twice.slice(1));
-    expect(twice.map((mistake) => isKnown(second, mistake))).toEqual([false, true]);
+    expect(twice.map((mutant) => isKnown(second, mutant))).toEqual([false, true]);
   });
 
-  test('take the place of those that were known of the same files', () => {
+  test('replace the known survivors of the same files', () => {
     expect(withSurvivors(known, ['a.ts'], [number])).toEqual([
       'a.ts isLate: 2 → 2 + 1',
       'b.ts f: x',

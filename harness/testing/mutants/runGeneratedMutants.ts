@@ -1,0 +1,173 @@
+/**
+ * # Running generated mutants
+ *
+ * One build contains all mutants of the selected modules. Each mutant runs in the behaviours that reach it, at every
+ * level that uses the module. A survivor marks code that campaigns do not check. `survivors.txt` lists the known
+ * survivors. They would dominate the running time, so they run only when that list is regenerated.
+ */
+import { readFileSync, writeFileSync } from 'node:fs';
+import { dirname, join, relative, resolve } from 'node:path';
+import { fileURLToPath } from 'node:url';
+import { SYSTEMS } from '../../system/registry.ts';
+import { type GeneratedMutant, instrument } from './generatedMutants.ts';
+import type { BehaviourSample, GeneratedMutantJob, MutantCoverage } from './generatedTrial.ts';
+import { systemNamed } from './list.ts';
+import { PatchedBuild } from './patchedBuild.ts';
+import { formatMutant, isKnown, withSurvivors } from './survivors.ts';
+import { MutantThread } from './thread.ts';
+import { tryAll } from './tryAll.ts';
+
+const ROOT = fileURLToPath(new URL('../../../../', import.meta.url));
+const SURVIVORS = join(ROOT, 'harness/testing/mutants/survivors.txt');
+
+/** Default campaigns cover little of a client library, so it is mutated only if named explicitly. */
+const CLIENT = /\/client(?:\/|$)/;
+
+const BEHAVIOURS_PER_LEVEL = 60;
+
+/** Far longer than these behaviours take, even on a busy machine. */
+const TIMEOUT_SECONDS = 300;
+
+export interface GeneratedMutantOptions {
+  /** A folder or a module of `impl/` or `protocol/`. */
+  readonly path: string;
+  /** The service whose behaviours to run. If empty, the service that owns `path`, or else all services. */
+  readonly service: string;
+  /** The level to run at. If empty, all levels. */
+  readonly level: string;
+  readonly seed: number;
+  /** Runs every nth mutant; 1 runs all. */
+  readonly every: number;
+  /** Also runs known survivors, and updates `survivors.txt`. */
+  readonly keep: boolean;
+  readonly json: boolean;
+}
+
+interface Result extends GeneratedMutant {
+  /** The boundary and clause that killed the mutant, or `undefined` if it survived. */
+  readonly refusedBy: string | undefined;
+  /** Whether it makes a difference in any behaviour. */
+  readonly isReached: boolean;
+  /** Set for a new survivor, which fails the command. */
+  readonly complaint: string | undefined;
+}
+
+/** Runs the generated mutants of the selected modules, and prints the survivors. */
+export async function runGeneratedMutants(request: GeneratedMutantOptions): Promise<void> {
+  const build = new PatchedBuild('harness/testing/mutants/generatedTrial.js');
+  const path = relative(ROOT, resolve(request.path));
+  const inPath = /^(impl|protocol)\b/.test(path) ? build.filesIn(path) : [];
+  const files = inPath.filter((file) => CLIENT.test(path) || !CLIENT.test(file));
+  if (files.length === 0) {
+    throw new RangeError(
+      `"${request.path}" is not a part of impl/ or protocol/ that campaigns run`,
+    );
+  }
+  const all: GeneratedMutant[] = [];
+  const sources = new Map<string, string>();
+  for (const file of files) {
+    const instrumented = instrument(file, readFileSync(join(ROOT, file), 'utf8'), all.length);
+    const switchModule = relative(dirname(file), 'harness/testing/mutants/activeMutant.ts');
+    sources.set(
+      file,
+      `import { forceCondition, isActive } from '${switchModule}'; ${instrumented.source}`,
+    );
+    all.push(...instrumented.mutants);
+  }
+  const known = readFileSync(SURVIVORS, 'utf8').split('\n').filter(Boolean);
+
+  const isSurvivor = (mutant: GeneratedMutant, result: Result | undefined): boolean =>
+    result === undefined ? isKnown(known, mutant) : result.refusedBy === undefined;
+  const print = (resultsByMutant: ReadonlyMap<GeneratedMutant, Result>): string => {
+    if (request.keep) {
+      const survivors = all.filter((mutant) => isSurvivor(mutant, resultsByMutant.get(mutant)));
+      writeFileSync(SURVIVORS, `${withSurvivors(known, files, survivors).join('\n')}\n`);
+    }
+    const results = all.flatMap((mutant) => resultsByMutant.get(mutant) ?? []);
+    return request.json ? JSON.stringify(results) : formatResults(results);
+  };
+
+  await build.withSources(sources, async (main) => {
+    const behaviours = await sampleBehaviours(main, path, request);
+    const mutants = all.filter((_, index) => index % request.every === 0);
+    const createRunner = () => {
+      const thread = new MutantThread();
+      const run = async (mutant: GeneratedMutant): Promise<Result> => {
+        const isReached = behaviours.some(([, { byMutant }]) => byMutant.has(mutant.id));
+        const isTried = request.keep || !isKnown(known, mutant);
+        const refusedBy = isTried ? await tryToKill(thread, main, mutant, behaviours) : undefined;
+        const isNew = refusedBy === undefined && !isKnown(known, mutant);
+        return { ...mutant, refusedBy, isReached, complaint: isNew ? 'survives' : undefined };
+      };
+      return { run, close: () => thread.terminate() };
+    };
+    await tryAll(mutants, createRunner, print);
+  });
+}
+
+/** For each selected service and level, a sample of behaviours and the mutants that they reach. */
+type SampledBehaviours = readonly (readonly [BehaviourSample, MutantCoverage])[];
+
+async function sampleBehaviours(
+  main: URL,
+  path: string,
+  { service, level, seed }: GeneratedMutantOptions,
+): Promise<SampledBehaviours> {
+  const all = Object.keys(SYSTEMS);
+  const services =
+    service === '' ? all.filter((name) => path.split('/').includes(name)) : [service];
+  const thread = new MutantThread();
+  const samples: [BehaviourSample, MutantCoverage][] = [];
+  for (const name of services.length > 0 ? services : all) {
+    const { system } = await systemNamed(name);
+    for (const campaign of system.campaigns) {
+      // Campaigns of complete programs load the unmutated build.
+      if (campaign.level === 'program') continue;
+      // Protocol-level campaigns run no code from `impl/`.
+      if (path.startsWith('impl') && campaign.level === 'protocol') continue;
+      if (level !== '' && campaign.level !== level) continue;
+      const sample = { service: name, level: campaign.level, seed, count: BEHAVIOURS_PER_LEVEL };
+      const job: GeneratedMutantJob = { sample };
+      samples.push([sample, await thread.run<MutantCoverage>(main, job, TIMEOUT_SECONDS)]);
+    }
+  }
+  await thread.terminate();
+  if (samples.length === 0) throw new RangeError(`nothing of ${path} runs at the level "${level}"`);
+  return samples;
+}
+
+async function tryToKill(
+  thread: MutantThread,
+  main: URL,
+  { id }: GeneratedMutant,
+  all: SampledBehaviours,
+): Promise<string | undefined> {
+  for (const [sample, { byMutant, shortest }] of all) {
+    const behaviours = byMutant.get(id);
+    if (behaviours === undefined) continue;
+    const job: GeneratedMutantJob = {
+      sample,
+      trial: { mutant: id, behaviours, control: shortest },
+    };
+    // A mutant that crashes the thread also counts as killed.
+    const violation = await thread
+      .run<string | undefined>(main, job, TIMEOUT_SECONDS)
+      .catch(String);
+    if (violation !== undefined) return violation;
+  }
+  return undefined;
+}
+
+function formatResults(results: readonly Result[]): string {
+  const newSurvivors = results.filter(({ complaint }) => complaint !== undefined);
+  const killed = results.filter(({ refusedBy }) => refusedBy !== undefined).length;
+  const known = results.length - killed - newSurvivors.length;
+  return [
+    ...newSurvivors.map((result) => {
+      const location = `${result.file}:${result.line}`;
+      const note = result.isReached ? '' : ' (no behaviour reaches it)';
+      return `✗ ${location} ${formatMutant(result)}${note}`;
+    }),
+    `${killed} of ${results.length} generated mutants are killed, ${known} are known to survive, ${newSurvivors.length} survive and are new`,
+  ].join('\n');
+}
