@@ -10,7 +10,7 @@ function instrumentedFunction(code: string) {
   const { source, mutants } = instrument('a.ts', `const f = (a, b, c) => ${code};`, 7);
   return {
     f: new Function('isActive', 'forceCondition', `${source} return f;`)(isActive, forceCondition),
-    mistakes: mutants,
+    mutants,
   };
 }
 
@@ -41,7 +41,7 @@ describe('generated mutants', () => {
     ],
     ['a statement, by leaving it out', '(() => { a.x; })()', undefined, [['a.x;', '', undefined]]],
   ])('change %s, and nothing else', (_, code, original, mutated) => {
-    const { f, mistakes: mutants } = instrumentedFunction(code);
+    const { f, mutants } = instrumentedFunction(code);
     const outcomes = mutants.map(({ id, was, is }) => [was, is, withMutant(id, () => f(2, 2, 0))]);
     expect(outcomes).toEqual(mutated);
     expect(f(2, 2, 0)).toBe(original);
@@ -58,7 +58,7 @@ describe('generated mutants', () => {
     // A call may have side effects, so it is not evaluated a second time to check.
     ['Math.abs(a) < c', ['Math.abs(a) < c']],
   ])('of %s are reached only where they make a difference', (code, expected) => {
-    const { f, mistakes: mutants } = instrumentedFunction(code);
+    const { f, mutants } = instrumentedFunction(code);
     const reached = mutantsReachedBy(() => f(2, 2, 0));
     expect(mutants.filter(({ id }) => reached.includes(id)).map(({ was }) => was)).toEqual(
       expected,

@@ -11,20 +11,20 @@ const TRIAL = { seed: 1, limit: 60, shrinking: 0 };
 const lockMutants = (await allMutants()).filter(({ service }) => service === 'lock');
 
 const runner = new Judge();
-afterAll(() => runner.end());
+afterAll(() => runner.close());
 
 test('a patched mutant does not affect later mutants in the same thread', async () => {
   const mutant = lockMutants.find(({ patches, refusedBy }) => patches && refusedBy === 'B2');
   const [{ file, find }] = mutant.patches;
   const harmless = { ...mutant, patches: [patch(file, find, `${find} `)] };
 
-  const first = await runner.judge(mutant, TRIAL);
+  const first = await runner.run(mutant, TRIAL);
   expect(first.complaint).toBeUndefined();
-  expect(await runner.judge(harmless, { ...TRIAL, limit: 0.5 })).toMatchObject({
+  expect(await runner.run(harmless, { ...TRIAL, limit: 0.5 })).toMatchObject({
     refusal: undefined,
     complaint: 'survives',
   });
-  const rerun = await runner.judge(mutant, TRIAL);
+  const rerun = await runner.run(mutant, TRIAL);
   expect(rerun).toEqual({ ...first, seconds: rerun.seconds });
 });
 
@@ -32,14 +32,14 @@ test('a protocol mutation stays active during shrinking, and does not affect lat
   const name = 'asks again for promises, of the next ballot';
   const mutant = (await allMutants()).find((each) => each.name === name);
   const trial = { ...TRIAL, shrinking: 1, unpatched: new URL('list.js', DIST).href };
-  const { complaint, length, led } = await runner.judge(mutant, trial);
+  const { complaint, length, led } = await runner.run(mutant, trial);
   expect(complaint).toBeUndefined();
   expect(length).toBeGreaterThan(0);
   expect(led?.holdsBug).toBe(true);
 
   const { change: _, ...original } = mutant;
   const unchanged = { ...original, patches: [], name: 'has no bug' };
-  expect(await runner.judge(unchanged, { ...TRIAL, limit: 0.5 })).toMatchObject({
+  expect(await runner.run(unchanged, { ...TRIAL, limit: 0.5 })).toMatchObject({
     refusal: undefined,
     complaint: 'survives',
   });
@@ -49,7 +49,7 @@ test('reports a mutant that cannot run, and still runs the next one', async () =
   const [mutant] = lockMutants;
   const [{ file, find }] = mutant.patches;
   const broken = { ...mutant, patches: [patch(file, find, `throw new Error('broken'); ${find}`)] };
-  const { complaint } = await runner.judge(broken, TRIAL);
+  const { complaint } = await runner.run(broken, TRIAL);
   expect(complaint).toContain('cannot run');
-  expect((await runner.judge(mutant, TRIAL)).complaint).toBeUndefined();
+  expect((await runner.run(mutant, TRIAL)).complaint).toBeUndefined();
 });

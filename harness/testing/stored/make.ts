@@ -142,9 +142,7 @@ const WORKLOADS: Readonly<Record<StoredServiceName, (serviceFile: string) => Pro
 };
 
 async function generateFixture(name: StoredServiceName, target: string): Promise<void> {
-  const { type, durableState: remembered } = STORED_SERVICES[
-    name
-  ] as (typeof STORED_SERVICES)['lock'];
+  const { type, durableState } = STORED_SERVICES[name] as (typeof STORED_SERVICES)['lock'];
   const workFolder = mkdtempSync(join(tmpdir(), 'stored-'));
   const addresses = SERVERS.flatMap((server) => [
     `addr${server}=127.0.0.1`,
@@ -181,7 +179,7 @@ async function generateFixture(name: StoredServiceName, target: string): Promise
     const host = runningHosts<LockHost>()[index] as LockHost;
     writeFileSync(
       targetFiles.expectedState,
-      `${JSON.stringify(toPlainJson(remembered(host)), null, 1)}\n`,
+      `${JSON.stringify(toPlainJson(durableState(host)), null, 1)}\n`,
     );
   }
   rmSync(workFolder, { recursive: true });
