@@ -30,10 +30,10 @@ const CONFIGURATION = tuple({
   file: byteArray(Number.POSITIVE_INFINITY),
 });
 
-export type Configuration = CodecValue<typeof CONFIGURATION>;
+export type MemberConfiguration = CodecValue<typeof CONFIGURATION>;
 
 /** Configurations in messages and on disk. */
-export const CONFIGURATIONS: Codec<readonly Configuration[]> = array(CONFIGURATION);
+export const CONFIGURATIONS: Codec<readonly MemberConfiguration[]> = array(CONFIGURATION);
 
 /** An administrator's command to change the members. */
 export interface MembershipCommand {

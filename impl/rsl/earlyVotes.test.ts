@@ -49,7 +49,7 @@ test('discards votes covered by a snapshot, and evicts the earliest when full', 
   expect(deliver(4, 9)).toBe('a4 a5 a6');
 });
 
-test('buffers nothing if the network cannot redeliver', () => {
+test('does not buffer votes if the network cannot redeliver', () => {
   const votes = new EarlyVotes({ hold() {}, release() {} }, 2);
   votes.add(1, { seqno: 1, proposer: 0 }, { src: 'a', bytes: Uint8Array.of(1) });
   expect(() => votes.deliver(1, 2)).not.toThrow();

@@ -43,12 +43,12 @@ export class Election {
   }
 
   /** Removes the pending requests that an executed batch settles. */
-  onExecuted({ requests }: Batch): void {
+  removeExecuted({ requests }: Batch): void {
     for (const { client, seqno } of requests) this.waiting.settle(client, seqno);
   }
 
   /** Removes the pending requests that an adopted reply cache settles. */
-  onStateAdopted(cache: ReplicaState['executor']['replyCache']): void {
+  removeSettled(cache: ReplicaState['executor']['replyCache']): void {
     this.waiting.forEachClient((client) => {
       const latest: CachedReply | undefined = cache.get(client);
       if (latest !== undefined) this.waiting.settle(client, latest.seqno);
@@ -103,7 +103,7 @@ export const epochDeadline = ({ election, acceptor, constants }: ElectionContext
 export function endEpoch(r: ElectionContext, io: Io, now: number): string {
   const { election } = r;
   const isHealthy = election.waiting.earlierCount === 0;
-  if (!r.constants.parameters.compatible) forwardPending(r, io);
+  if (!r.constants.parameters.compatible) forwardRequests(r, io);
   election.endEpoch(isHealthy, now);
   return isHealthy ? 'startEpoch' : 'suspect';
 }
@@ -113,7 +113,7 @@ export function endEpoch(r: ElectionContext, io: Io, now: number): string {
  * so that they suspect the leader too. With dynamic membership, the leader gets them even if none is overdue. Replicas
  * that are ahead are skipped, because they may have executed some already.
  */
-function forwardPending(r: ElectionContext, io: Io): void {
+function forwardRequests(r: ElectionContext, io: Io): void {
   const { constants, election, membership, acceptor, executor } = r;
   const { operationsComplete } = executor;
   const { earlier, earlierCount, new: latest } = election.waiting;
@@ -128,7 +128,7 @@ function forwardPending(r: ElectionContext, io: Io): void {
     return message;
   };
   for (const replica of membership.recipients) {
-    const checkpoint = acceptor.lastCheckpointed[membership.places.get(replica) ?? 0] ?? 0;
+    const checkpoint = acceptor.lastCheckpointed[membership.indices.get(replica) ?? 0] ?? 0;
     if (replica === constants.me || checkpoint > operationsComplete) continue;
     for (const request of replica === leader ? pending : oldest) {
       io.send(replica, messageOf(request));

@@ -40,7 +40,7 @@ function clusterWithLeader(parameters: Parameters) {
   const submit = (client: string, seqno: number, byte: number): void =>
     cluster.send(client, 'a0', { type: 'request', seqno, request: Uint8Array.of(byte) });
   const handled = () => cluster.hosts.map(({ executor }) => (executor.app as Echo).handled);
-  return { cluster, ask: submit, handled };
+  return { cluster, submit, handled };
 }
 
 const answers = (cluster: RunningReplicas): readonly string[] =>
@@ -53,7 +53,7 @@ const showReply = (reply: ReplyOrLength): string =>
   typeof reply === 'number' ? `${reply} bytes` : `${[...reply]}`;
 
 test('in compatible mode, all replicas reply', () => {
-  const { cluster, ask: submit } = clusterWithLeader(COMPATIBLE);
+  const { cluster, submit } = clusterWithLeader(COMPATIBLE);
   submit('01', 1, 7);
   cluster.advance(20);
   expect(new Set(answers(cluster))).toEqual(
@@ -63,7 +63,7 @@ test('in compatible mode, all replicas reply', () => {
 
 test('a settled request is not executed again', () => {
   const submitTwice = (parameters: Parameters) => {
-    const { cluster, ask: submit, handled } = clusterWithLeader(parameters);
+    const { cluster, submit, handled } = clusterWithLeader(parameters);
     // Two replicas receive the same request concurrently.
     for (const id of ['b0', 'a0']) {
       cluster.send('01', id, { type: 'request', seqno: 30, request: Uint8Array.of(1) });
@@ -81,8 +81,8 @@ test('a settled request is not executed again', () => {
   expect(submitTwice(COMPATIBLE)).toEqual({ handled: [1], answers: ['a0 to 01: #30 1'] });
 });
 
-test('all replicas evict the least recently served client first', () => {
-  const { cluster, ask: submit } = clusterWithLeader({ ...DEFAULT, maxCachedReplies: 3 });
+test('all replicas evict clients in the same LRU order', () => {
+  const { cluster, submit } = clusterWithLeader({ ...DEFAULT, maxCachedReplies: 3 });
   for (const [seqno, client] of ['01', '02', '03', '01', '04', '05'].entries()) {
     submit(client, seqno, 1);
     cluster.settle();
@@ -93,7 +93,7 @@ test('all replicas evict the least recently served client first', () => {
 });
 
 test('all replicas keep only the lengths of replies that exceed the cache budget', () => {
-  const { cluster, ask: submit, handled } = clusterWithLeader({ ...DEFAULT, maxCachedBytes: 2 });
+  const { cluster, submit, handled } = clusterWithLeader({ ...DEFAULT, maxCachedBytes: 2 });
   for (const client of ['01', '02', '03']) {
     submit(client, 1, 7);
     cluster.settle();
@@ -117,7 +117,7 @@ test.each([
   ['its length', DEFAULT, `${MAX_REPLY_BYTES + 1} bytes`],
   ['an empty reply in compatible mode', COMPATIBLE, ''],
 ])('an oversized reply is replaced by %s', (_, parameters, expected) => {
-  const { cluster, ask: submit } = clusterWithLeader(parameters);
+  const { cluster, submit } = clusterWithLeader(parameters);
   submit('01', 1, 98);
   cluster.advance(20);
   expect(answers(cluster)[0]).toBe(`a0 to 01: #1 ${expected}`);
@@ -128,7 +128,7 @@ test.each([
 });
 
 test('an exception in the service stops the server', () => {
-  const { cluster, ask: submit } = clusterWithLeader(DEFAULT);
+  const { cluster, submit } = clusterWithLeader(DEFAULT);
   submit('01', 1, 99);
   expect(() => cluster.settle()).toThrow(
     'the service Echo failed on a request of 1 bytes of client 01: no 99 here',
@@ -141,7 +141,7 @@ test.each([
   ['an array', [1, 2], 'returned an object of Array, but'],
   ['a promise', Promise.resolve(new Uint8Array(1)), 'returned a promise: it must not be async'],
 ])('%s is rejected as a reply', (_, result, message) => {
-  const { cluster, ask: submit } = clusterWithLeader(DEFAULT);
+  const { cluster, submit } = clusterWithLeader(DEFAULT);
   for (const { executor } of cluster.hosts) {
     executor.app.handleRequest = () => result as unknown as Uint8Array;
   }
@@ -152,7 +152,7 @@ test.each([
 });
 
 test('maxBallotReflected is the highest executed ballot, not the latest', () => {
-  const { cluster, ask: submit } = clusterWithLeader(DEFAULT);
+  const { cluster, submit } = clusterWithLeader(DEFAULT);
   const highest = { seqno: 7, proposer: 0 };
   for (const { executor } of cluster.hosts) executor.maxBallotReflected = highest;
   submit('01', 1, 7);

@@ -13,7 +13,7 @@ import type { FlowControl, Io } from '../framework/io.ts';
 import { marshal, u64 } from '../framework/marshal.ts';
 import { isBelow, isSame, NO_BALLOT } from './ballot.ts';
 import type { Batch } from './batch.ts';
-import type { Configuration } from './configuration.ts';
+import type { MemberConfiguration } from './configuration.ts';
 import type { Election } from './election.ts';
 import { updateFastestQuorum } from './fastestQuorum.ts';
 import { type LearnerContext, voteLookahead } from './learner.ts';
@@ -30,7 +30,7 @@ export class Executor {
   /** The operation of the latest checkpoint, if the replica is durable. */
   checkpoint: number | undefined;
   /** The latest configurations, including one that is not yet in effect. Absent if membership is fixed. */
-  configurations: readonly Configuration[] | undefined;
+  configurations: readonly MemberConfiguration[] | undefined;
 
   constructor(app: Service, isDurable = false) {
     this.app = app;
@@ -119,7 +119,7 @@ export function execute(r: ExecutorContext, io: Io): string {
   // Cancel any incoming snapshot: a replica that can execute was only slow, and does not need one.
   r.flow.losePieces?.();
   r.earlyVotes.deliver(e.operationsComplete, e.operationsComplete + voteLookahead(r));
-  r.election.onExecuted(batch);
+  r.election.removeExecuted(batch);
   r.proposer.onExecuted(operation, batch);
   return 'execute';
 }

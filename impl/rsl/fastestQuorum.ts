@@ -44,6 +44,6 @@ export function deferSendsToOthers({
 }: ProposerContext): void {
   if (flow.letWait === undefined || fastestQuorum.size === 0) return;
   for (const other of membership.others) {
-    if (!fastestQuorum.has(membership.places.get(other) ?? -1)) flow.letWait(other);
+    if (!fastestQuorum.has(membership.indices.get(other) ?? -1)) flow.letWait(other);
   }
 }

@@ -126,7 +126,7 @@ test('a joining replica neither broadcasts nor leads, and listens to earlier rep
   const { membership, executor, election } = cluster.hosts[3];
   expect([membership.hasJoined, executor.operationsComplete]).toEqual([false, 0]);
   expect(membership.recipients).toEqual([]);
-  expect([...membership.heard.keys()]).toEqual(cluster.ids.slice(0, 4));
+  expect([...membership.sources.keys()]).toEqual(cluster.ids.slice(0, 4));
   expect(election.view).toEqual({ seqno: 1, proposer: 0 });
   expect(cluster.count('startPhase1', 3) + cluster.count('askForState', 3)).toBe(0);
   cluster.submit('01', 1);
@@ -164,7 +164,7 @@ test('new replicas are discovered from the service file of their configuration',
   expect(membership.applyCommand(command)).toBe(COMMAND_RESULTS.accepted);
   membership.refresh();
   expect(membership.recipients).toEqual(['a0', 'c0', 'e0']);
-  expect(membership.heard.get('e0')).toBe(4);
+  expect(membership.sources.get('e0')).toBe(4);
   progress.operationsComplete = DEFAULT.maxLogLength;
   expect(membership.refresh()).toBe(true);
   const next = { after: 1, voters: [0], learners: [], file: Uint8Array.of(8) };

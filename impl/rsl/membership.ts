@@ -16,8 +16,8 @@ import type { Request } from './batch.ts';
 import {
   COMMAND_RESULTS,
   type CommandResult,
-  type Configuration,
   decodeCommand,
+  type MemberConfiguration,
   type MembershipCommand,
 } from './configuration.ts';
 import type { Constants } from './constants.ts';
@@ -34,7 +34,7 @@ export interface MembershipOptions {
 interface ExecutorProgress {
   readonly operationsComplete: number;
   /** The last two configurations, or the only one. Absent if membership is fixed. */
-  configurations?: readonly Configuration[] | undefined;
+  configurations?: readonly MemberConfiguration[] | undefined;
 }
 
 export function initialConfigurations({ index }: Constants, { founders }: MembershipOptions) {
@@ -47,11 +47,11 @@ export class Membership {
   /** Endpoints by replica index. An unknown replica is an empty string. */
   readonly replicas: EndPoint[];
   /** The index of each known replica. */
-  readonly places: Map<EndPoint, number>;
+  readonly indices: Map<EndPoint, number>;
   /** The recipients of a broadcast, including this replica, in index order. */
   recipients: readonly EndPoint[];
   /** The replicas whose messages are accepted, including this one, with their indices. */
-  heard: ReadonlyMap<EndPoint, number>;
+  sources: ReadonlyMap<EndPoint, number>;
   /** `sources` without this replica. Starts at the next index, so that replicas spread their requests. */
   others: readonly EndPoint[];
   readonly #constants: Constants;
@@ -60,7 +60,7 @@ export class Membership {
   readonly #flow: FlowControl;
   /** Indices of the members of the current and the next configuration. */
   #members: ReadonlySet<number> = new Set();
-  #inForce: Configuration | undefined;
+  #inForce: MemberConfiguration | undefined;
   /** The operation at which the next configuration takes effect. */
   #nextFrom = Number.POSITIVE_INFINITY;
 
@@ -75,10 +75,10 @@ export class Membership {
     this.#flow = flow;
     this.#administrators = new Set(members?.administrators);
     this.replicas = [...constants.replicas];
-    this.places = new Map(constants.places);
+    this.indices = new Map(constants.places);
     this.recipients = this.replicas;
-    this.heard = this.places;
-    this.others = this.#othersOf(this.places);
+    this.sources = this.indices;
+    this.others = this.#othersOf(this.indices);
     if (members === undefined) return;
     this.adopt(initialConfigurations(constants, members));
     this.refresh();
@@ -99,12 +99,12 @@ export class Membership {
   }
 
   /** The last configuration; it may not be in force yet. */
-  get last(): Configuration | undefined {
+  get last(): MemberConfiguration | undefined {
     return this.#progress.configurations?.at(-1);
   }
 
   /** Returns the configuration for an operation, or `undefined` if it is not known. */
-  configurationAt(operation: number): Configuration | undefined {
+  configurationAt(operation: number): MemberConfiguration | undefined {
     if (operation >= this.horizon) return undefined;
     const { configurations = [] } = this.#progress;
     // Search backwards: it is almost always the last one.
@@ -171,7 +171,7 @@ export class Membership {
     const result = last === undefined ? COMMAND_RESULTS.impossible : this.#validate(last, command);
     if (last === undefined || result !== COMMAND_RESULTS.accepted) return result;
     const { voters, learners, file } = command;
-    const changed: Configuration = {
+    const changed: MemberConfiguration = {
       number: last.number + 1,
       from: this.horizon,
       voters,
@@ -183,7 +183,10 @@ export class Membership {
     return result;
   }
 
-  #validate(last: Configuration, { after, voters, learners }: MembershipCommand): CommandResult {
+  #validate(
+    last: MemberConfiguration,
+    { after, voters, learners }: MembershipCommand,
+  ): CommandResult {
     const { operationsComplete } = this.#progress;
     if (after !== last.number) return COMMAND_RESULTS.outdated;
     if (operationsComplete < last.from) return COMMAND_RESULTS.tooSoon;
@@ -206,7 +209,7 @@ export class Membership {
    * Installs configurations from a command, a snapshot or recovery. `sources` and `recipients` change at the next
    * {@link refresh}.
    */
-  adopt(configurations: readonly Configuration[]): void {
+  adopt(configurations: readonly MemberConfiguration[]): void {
     const known = this.last?.number ?? -1;
     this.#progress.configurations = configurations;
     for (const { number, file } of configurations)
@@ -226,7 +229,7 @@ export class Membership {
     for (const [member, replica] of this.#flow.meet?.(file, isInForce) ?? []) {
       while (this.replicas.length <= member) this.replicas.push('');
       this.replicas[member] = replica;
-      this.places.set(replica, member);
+      this.indices.set(replica, member);
     }
   }
 
@@ -241,11 +244,13 @@ export class Membership {
       this.#loadServiceFile(inForce.file, true);
     this.#inForce = inForce;
     this.#members = new Set(current.flatMap(({ voters, learners }) => [...voters, ...learners]));
-    const known = [...this.places].sort(([, a], [, b]) => a - b);
+    const known = [...this.indices].sort(([, a], [, b]) => a - b);
     const members = known.filter(([, member]) => this.#members.has(member));
     this.recipients = members.map(([replica]) => replica);
-    this.heard = new Map(this.hasJoined ? members : known.filter(([, member]) => member <= index));
-    this.others = this.#othersOf(this.heard);
+    this.sources = new Map(
+      this.hasJoined ? members : known.filter(([, member]) => member <= index),
+    );
+    this.others = this.#othersOf(this.sources);
   }
 
   #othersOf(sources: ReadonlyMap<EndPoint, number>): readonly EndPoint[] {
@@ -257,4 +262,4 @@ export class Membership {
   }
 }
 
-const NO_VOTERS: Pick<Configuration, 'voters'> = { voters: [] };
+const NO_VOTERS: Pick<MemberConfiguration, 'voters'> = { voters: [] };

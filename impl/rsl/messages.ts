@@ -23,7 +23,7 @@ import {
   u64,
 } from '../framework/marshal.ts';
 import { BATCH, type Batch, CLIENT, REQUEST, REQUEST_BYTES, view, write } from './batch.ts';
-import { CONFIGURATIONS, type Configuration } from './configuration.ts';
+import { CONFIGURATIONS, type MemberConfiguration } from './configuration.ts';
 
 /** The original cannot parse a promise with more votes. */
 const MAX_COMPATIBLE_VOTES = 7;
@@ -128,10 +128,10 @@ export interface StateSupply {
   readonly ballot: Ballot;
   readonly operation: number;
   readonly app: Uint8Array;
-  /** Least recently served first. Absent in the original's messages. */
+  /** In LRU order, oldest first. Absent in the original's messages. */
   readonly replyCache?: readonly (readonly [EndPoint, CachedReply])[] | undefined;
   /** Absent if membership is fixed. */
-  readonly configurations?: readonly Configuration[] | undefined;
+  readonly configurations?: readonly MemberConfiguration[] | undefined;
 }
 
 /** A 2a. */

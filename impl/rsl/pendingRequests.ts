@@ -16,8 +16,8 @@ interface Entry {
   readonly request: Request;
   /** The epoch in which the request arrived. */
   readonly epoch: number;
-  before: Entry | undefined;
-  after: Entry | undefined;
+  previous: Entry | undefined;
+  next: Entry | undefined;
   /** Neighbours in the client's list, by sequence number. */
   lower: Entry | undefined;
   higher: Entry | undefined;
@@ -74,13 +74,13 @@ export class PendingRequests {
     const entry: Entry = {
       request,
       epoch: this.#epoch,
-      before: this.#last,
-      after: undefined,
+      previous: this.#last,
+      next: undefined,
       lower,
       higher: undefined,
     };
     if (this.#last === undefined) this.#first = entry;
-    else this.#last.after = entry;
+    else this.#last.next = entry;
     this.#last = entry;
     this.#firstNew ??= entry;
     this.#newCount++;
@@ -123,11 +123,11 @@ export class PendingRequests {
   }
 
   #remove(entry: Entry): void {
-    const { request, before: previous, after: next } = entry;
+    const { request, previous, next } = entry;
     if (previous === undefined) this.#first = next;
-    else previous.after = next;
+    else previous.next = next;
     if (next === undefined) this.#last = previous;
-    else next.before = previous;
+    else next.previous = previous;
     if (entry === this.#firstNew) this.#firstNew = next;
     if (entry.epoch === this.#epoch) this.#newCount--;
     else this.#earlierCount--;
@@ -180,7 +180,7 @@ class Range implements RequestList {
       next() {
         if (entry === undefined || entry === to) return { done: true, value: undefined };
         const { request } = entry;
-        entry = entry.after;
+        entry = entry.next;
         return { done: false, value: request };
       },
     };

@@ -41,7 +41,7 @@ export function receive(r: ReceiveContext, io: Io): string {
   const packet = io.receive();
   if (packet === undefined) return 'idle';
   const { src, bytes } = packet;
-  const { places: indices, heard: sources } = r.membership;
+  const { indices, sources } = r.membership;
   const allowedSenders = isForAcceptor(bytes) ? indices : sources;
   const from = r.unwritten.has(bytes) ? undefined : allowedSenders.get(src);
   if (from === undefined && !isRequest(bytes)) {

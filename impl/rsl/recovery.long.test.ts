@@ -38,7 +38,7 @@ function durableReplicas(options: ReplicaOptions = {}) {
   const restartAll = (): void => {
     for (const index of storages.keys()) cluster.restart(index);
   };
-  return { cluster, ask: submit, storage, restartAll };
+  return { cluster, submit, storage, restartAll };
 }
 
 /** The state that must survive a crash. */
@@ -74,7 +74,7 @@ test('a durable replica truncates its log rarely, unless requests are large', ()
 });
 
 test('a replica recovers its promise, votes, ballot and checkpoint', () => {
-  const { cluster, ask: submit } = durableReplicas();
+  const { cluster, submit } = durableReplicas();
   for (let round = 1; round <= 6; round++) {
     submit(7);
     for (const index of [0, 1, 2]) {
@@ -90,7 +90,7 @@ test('a replica recovers its promise, votes, ballot and checkpoint', () => {
 });
 
 test('acknowledged requests survive a crash of all replicas, and none is executed twice', () => {
-  const { cluster, ask: submit, restartAll } = durableReplicas();
+  const { cluster, submit, restartAll } = durableReplicas();
   for (let crash = 1; crash <= 5; crash++) {
     submit(11);
     expect(lastCount(cluster)).toBe(11 * crash);
@@ -105,7 +105,7 @@ test('acknowledged requests survive a crash of all replicas, and none is execute
 });
 
 test('a snapshot replaces the records before it', () => {
-  const { cluster, ask: submit, storage, restartAll } = durableReplicas();
+  const { cluster, submit, storage, restartAll } = durableReplicas();
   for (const index of [0, 1, 2]) storage(index).snapshotThreshold = 20;
   submit(50);
   expect(storage(1).snapshotCount).toBeGreaterThan(2);
@@ -131,7 +131,7 @@ test('a snapshot includes votes for large batches', () => {
 });
 
 test('a replica recovers a snapshot that it adopted', () => {
-  const { cluster, ask: submit } = durableReplicas();
+  const { cluster, submit } = durableReplicas();
   cluster.isLost = ({ src, dst }) => src === 'c0' || dst === 'c0';
   submit(40);
   cluster.isLost = () => false;
@@ -148,7 +148,7 @@ test.each([
   [1, 0],
   [0, 1],
 ])('a replica recovers after receiving two snapshots during one flush: %i, %i', (...order) => {
-  const { cluster, ask: submit, storage } = durableReplicas();
+  const { cluster, submit, storage } = durableReplicas();
   const supplies: Uint8Array[] = [];
   cluster.isLost = ({ dst, bytes }) => {
     if (isSupply(bytes)) supplies.push(bytes);
@@ -170,7 +170,7 @@ test.each([
 });
 
 test('a replica that has fallen behind keeps no more than a few windows of its votes', () => {
-  const { cluster, ask: submit } = durableReplicas();
+  const { cluster, submit } = durableReplicas();
   cluster.isLost = ({ dst, bytes }) => dst === 'c0' && bytes[7] !== 3;
   submit(100);
   const { journal, executor } = cluster.hosts[2];
@@ -185,7 +185,7 @@ test('a replica that has fallen behind keeps no more than a few windows of its v
 });
 
 test('a batch that the replica executed without voting for it is also on disk', () => {
-  const { cluster, ask: submit } = durableReplicas();
+  const { cluster, submit } = durableReplicas();
   submit(4);
   cluster.isLost = ({ dst, bytes }) => dst === 'c0' && bytes[7] === 3;
   submit(6);
@@ -200,7 +200,7 @@ test('a batch that the replica executed without voting for it is also on disk', 
 });
 
 test('a replica requests no other snapshot while one is being written to disk', () => {
-  const { cluster, ask: submit } = durableReplicas();
+  const { cluster, submit } = durableReplicas();
   cluster.isLost = ({ src, dst }) => src === 'c0' || dst === 'c0';
   submit(100);
   cluster.isLost = ({ dst, bytes }) => dst === 'c0' && bytes[7] === 11;
@@ -235,7 +235,7 @@ test.each([Infinity, 5])(
   'configurations survive a restart, with a snapshot after %s records',
   (maxRecords) => {
     const members = { founders: 2, administrators: ['99'] };
-    const { cluster, ask: submit, storage, restartAll } = durableReplicas({ members });
+    const { cluster, submit, storage, restartAll } = durableReplicas({ members });
     for (const index of [0, 1, 2]) storage(index).snapshotThreshold = maxRecords;
     const file = Uint8Array.of(1, 2, 3);
     const reconfigure = (seqno: number, voters: readonly number[], learners: readonly number[]) => {
@@ -259,7 +259,7 @@ test.each([Infinity, 5])(
 );
 
 test('recovery stops at a record that is truncated, too long or of an unknown kind', () => {
-  const { cluster, ask: submit, storage } = durableReplicas();
+  const { cluster, submit, storage } = durableReplicas();
   submit(10);
   const { records } = storage(0);
   const heartbeat = marshal({
@@ -280,7 +280,7 @@ test('recovery stops at a record that is truncated, too long or of an unknown ki
 });
 
 test('a malformed packet from a member is not logged', () => {
-  const { cluster, ask: submit } = durableReplicas();
+  const { cluster, submit } = durableReplicas();
   submit(3);
   for (const kind of [1, 3, 11, 19]) {
     const bytes = new Uint8Array(41).fill(200, 31, 33);

@@ -2,8 +2,8 @@
  * # The replica implementation
  *
  * Combines all roles of one replica, and schedules their actions. When woken by a packet, the replica handles it.
- * Otherwise it takes its most urgent enabled action. Guards use values that the roles maintain incrementally, so
- * nothing is searched, and only actions that need the clock read it.
+ * Otherwise it takes the enabled action with the highest priority. Guards use values that the roles maintain
+ * incrementally, so nothing is searched, and only actions that need the clock read it.
  *
  * Follows Impl/RSL/ReplicaModel.i.dfy of IronFleet; departs from it in that actions are not scheduled round-robin, and
  * in that it sleeps when idle.
@@ -22,7 +22,7 @@ import {
 } from '../framework/io.ts';
 import { Acceptor, truncate } from './acceptor.ts';
 import { isSame } from './ballot.ts';
-import type { Configuration } from './configuration.ts';
+import type { MemberConfiguration } from './configuration.ts';
 import { type Constants, constantsOf } from './constants.ts';
 import { EarlyVotes } from './earlyVotes.ts';
 import {
@@ -251,7 +251,7 @@ export class Replica implements DurableHost, ReplicaState {
 
   recordOf({ src, bytes }: ReceivedPacket): RecordParts | undefined {
     if (this.journal === undefined || !mustBeLogged(this, bytes)) return undefined;
-    if (!this.membership.places.has(src)) {
+    if (!this.membership.indices.has(src)) {
       if (this.membership.mayChange) this.unwritten.add(bytes);
       return undefined;
     }
@@ -290,7 +290,7 @@ export class Replica implements DurableHost, ReplicaState {
 
   /** Wraps `flow` to count paused clients, and never to pause another replica. */
   #clientFlowControl(flow: FlowControl): FlowControl {
-    const { places: indices } = this.membership;
+    const { indices } = this.membership;
     return {
       hold: (src) => {
         if (indices.has(src)) return;
@@ -379,5 +379,7 @@ export function statusOf(r: ProposerContext) {
 const isLeading = ({ proposer, election }: ProposerContext): boolean =>
   proposer.phase === 2 && isSame(election.view, proposer.maxBallotSent1a);
 
-const withoutFile = ({ file: _, ...members }: Configuration): Omit<Configuration, 'file'> =>
-  members;
+const withoutFile = ({
+  file: _,
+  ...members
+}: MemberConfiguration): Omit<MemberConfiguration, 'file'> => members;

@@ -6,7 +6,7 @@
 import type { EndPoint } from '../../spec/framework/environment.ts';
 import type { Service } from '../apps/service.ts';
 import type { Batch, Request } from './batch.ts';
-import type { Configuration } from './configuration.ts';
+import type { MemberConfiguration } from './configuration.ts';
 import type { Ballot, CachedReply, Promise1b, Vote } from './messages.ts';
 
 /** A read-only map keyed by operation number. `Map` implements it. */
@@ -39,6 +39,7 @@ export interface ReplicaState {
     readonly highestRequested: ReadonlyMap<EndPoint, number>;
     readonly batchDeadline: number | undefined;
     readonly proposed: OperationMap<Batch>;
+    /** The leader has announced that its proposals before this operation are chosen. */
     readonly toldChosen: number;
   };
   readonly election: {
@@ -65,13 +66,13 @@ export interface ReplicaState {
     readonly app: Service;
     readonly operationsComplete: number;
     readonly maxBallotReflected: Ballot;
-    /** Least recently served client first. */
+    /** In LRU order, oldest first. */
     readonly replyCache: ReadonlyMap<EndPoint, CachedReply>;
     readonly decided: { readonly batch: Batch; readonly ballot: Ballot } | undefined;
     /** The operation of the latest checkpoint, if the replica is durable. */
     readonly checkpoint?: number | undefined;
     /** Absent if membership is fixed. */
-    readonly configurations?: readonly Configuration[] | undefined;
+    readonly configurations?: readonly MemberConfiguration[] | undefined;
   };
   readonly reads: {
     readonly waiting: RequestList;

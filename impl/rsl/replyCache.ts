@@ -1,8 +1,8 @@
 /**
  * # The reply cache
  *
- * Holds each client's latest reply as an encoded message. The least recently served client is evicted first. When the
- * total size exceeds the budget, the oldest replies are reduced to their lengths.
+ * Holds each client's latest reply as an encoded message. Clients are evicted in LRU order. When the total size exceeds
+ * the budget, the oldest replies are reduced to their lengths.
  *
  * Follows the reply cache of Impl/RSL/ExecutorModel.i.dfy of IronFleet.
  */
@@ -35,7 +35,7 @@ export class EncodedReply implements CachedReply {
 }
 
 export class ReplyCache extends Map<EndPoint, EncodedReply> {
-  /** The clients whose replies still have a body, least recently served first. */
+  /** The clients whose replies still have a body, oldest first. */
   readonly #withBody = new Set<EndPoint>();
   /** Total size of those bodies. */
   #bytes = 0;
@@ -74,7 +74,7 @@ export class ReplyCache extends Map<EndPoint, EncodedReply> {
 }
 
 /**
- * Caches a client's latest reply. If there are too many clients, evicts the least recently served one; the original may
+ * Caches a client's latest reply. If there are too many clients, evicts the one served longest ago; the original may
  * evict any.
  */
 export function cacheReply(

@@ -63,7 +63,7 @@ export function resolveInitialService(
   const backup = Backup.open(restore);
   const { id, serviceType: from } = backup.header;
   if (storedId !== undefined && storedId !== id && storedId !== id + suffix) {
-    throw new UsageError(`${restore} is another backup than the one that this server began with`);
+    throw new UsageError(`${restore} is not the backup that this server was restored from`);
   }
   if (!isReadable(from, serviceType)) {
     throw new UsageError(`${restore} is of type ${from}, and this service of type ${serviceType}`);

@@ -109,21 +109,21 @@ function isolatedReplica() {
     }
     return times;
   };
-  return { cluster, hear: deliver, tries };
+  return { cluster, deliver, tries };
 }
 
 const gaps = (times: readonly number[]): number[] =>
   times.slice(1).map((time, index) => (time - (times[index] ?? 0)) / PERIOD);
 
 test('retries back off exponentially, up to a limit', () => {
-  const { hear: deliver, tries } = isolatedReplica();
+  const { deliver, tries } = isolatedReplica();
   deliver(heartbeat(9));
   // The minimum of 10 periods between snapshot requests has no effect: retries 2 and 4 are further apart.
   expect(gaps(tries(200 * PERIOD)).slice(0, 8)).toEqual([2, 4, 8, 16, 32, 32, 32, 32]);
 });
 
 test('a heartbeat from a replica that was silent triggers an immediate retry', () => {
-  const { cluster, hear: deliver, tries } = isolatedReplica();
+  const { cluster, deliver, tries } = isolatedReplica();
   const count = (): number =>
     cluster.steps.filter(({ action }) => RETRY_ACTIONS.includes(action)).length;
   deliver(heartbeat(9));
@@ -153,7 +153,7 @@ test('a leader resumes promptly when a quorum returns after a long outage', () =
 });
 
 test('progress resets the back-off', () => {
-  const { cluster, hear: deliver, tries } = isolatedReplica();
+  const { cluster, deliver, tries } = isolatedReplica();
   deliver(heartbeat(9));
   tries(20 * PERIOD);
   const { retry } = cluster.hosts[2];
@@ -168,7 +168,7 @@ test('progress resets the back-off', () => {
 });
 
 test('snapshot requests are spaced by the transfer time of the last snapshot', () => {
-  const { cluster, hear: deliver, tries } = isolatedReplica();
+  const { cluster, deliver, tries } = isolatedReplica();
   const bytes = 60_000_000; // 6 seconds.
   deliver(heartbeat(99));
   const stateRequests = ['askForState'];
@@ -185,7 +185,7 @@ test('snapshot requests are spaced by the transfer time of the last snapshot', (
 });
 
 test('setting the clock back does not block snapshot requests', () => {
-  const { cluster, hear: deliver, tries } = isolatedReplica();
+  const { cluster, deliver, tries } = isolatedReplica();
   deliver(heartbeat(9));
   cluster.now = 1_000_000;
   const [requestedAt = 0] = tries(1_001_000, ['askForState']);
@@ -201,7 +201,7 @@ test('setting the clock back does not block snapshot requests', () => {
 
 test('large batches are retried later than small ones', () => {
   const firstTry = (bytes: number): number => {
-    const { hear: deliver, tries } = isolatedReplica();
+    const { deliver, tries } = isolatedReplica();
     const requests = [{ client: '01', seqno: 1, request: new Uint8Array(bytes) }];
     const ballot = { seqno: 1, proposer: 0 };
     deliver({ type: '2b', ballot, operation: 0, batch: batchOf(requests) });

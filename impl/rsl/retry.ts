@@ -189,7 +189,7 @@ export function retry(r: RetryContext, io: Io, now: number): string {
     r.broadcast(io, marshal({ type: '1a', ballot: proposer.maxBallotSent1a }));
     return 'repeat1a';
   }
-  if (wantsState) return sendStateRequest(r, io, now);
+  if (wantsState) return requestSnapshot(r, io, now);
   if (proposer.proposed.size > 0) return repeat2a(r, io);
   r.broadcast(io, marshal({ type: 'voteRequest', operation }));
   return 'askForVotes';
@@ -203,13 +203,13 @@ function repeat2a(r: RetryContext, io: Io): string {
   return 'repeat2a';
 }
 
-function sendStateRequest(
+function requestSnapshot(
   { retry: state, election, executor, membership }: RetryContext,
   io: Io,
   now: number,
 ): string {
   const leader = membership.replicas[election.view.proposer];
-  const { others, places: indices } = membership;
+  const { others, indices } = membership;
   // Some of the peers that a joining replica knows may have been removed long ago.
   const alive = others.filter((other) => state.isAlive(indices.get(other) ?? -1, now));
   const candidates = membership.hasJoined || alive.length === 0 ? others : alive;

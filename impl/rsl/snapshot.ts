@@ -23,7 +23,7 @@ import {
 import { inGroups, lengthPrefixed } from '../framework/snapshotChunks.ts';
 import type { Acceptor } from './acceptor.ts';
 import { BATCH, EMPTY_BATCH } from './batch.ts';
-import { CONFIGURATIONS, type Configuration } from './configuration.ts';
+import { CONFIGURATIONS, type MemberConfiguration } from './configuration.ts';
 import type { Executor } from './executor.ts';
 import { BALLOT, type Ballot, parse as parseMessage } from './messages.ts';
 import { EncodedReply, ReplyCache } from './replyCache.ts';
@@ -37,7 +37,7 @@ const BYTES = byteArray(Number.POSITIVE_INFINITY);
 const CHUNK = taggedUnion({
   ballots: { started: BALLOT, promised: BALLOT, logTruncationPoint: u64 },
   vote: { operation: u64, ballot: BALLOT, batch: lengthPrefixed(BATCH) },
-  /** Encoded reply messages, least recently served client first. */
+  /** Encoded reply messages in LRU order, oldest first. */
   replies: { replies: array(tuple({ client: endPoint, message: BYTES })) },
   /** The last chunk before the service's own. */
   executed: { operationsComplete: u64, maxBallotReflected: BALLOT },
@@ -108,7 +108,7 @@ export function restoreSnapshot(r: RestoreContext, chunks: Iterable<Uint8Array>)
   const { acceptor, proposer, executor, journal } = r;
   const rest = chunks[Symbol.iterator]();
   const replyCache = new ReplyCache();
-  let configurations: readonly Configuration[] | undefined;
+  let configurations: readonly MemberConfiguration[] | undefined;
   for (;;) {
     const next = rest.next();
     const chunk = next.done ? undefined : parse(CHUNK, next.value);

@@ -11,7 +11,7 @@ import { deserializeInSteps, snapshotOf } from '../apps/snapshots.ts';
 import { sendChunked } from '../framework/chunkedTransfer.ts';
 import type { ChunkedMessage, Io } from '../framework/io.ts';
 import { isBelow } from './ballot.ts';
-import type { Configuration } from './configuration.ts';
+import type { MemberConfiguration } from './configuration.ts';
 import type { ExecutorContext } from './executor.ts';
 import { voteLookahead } from './learner.ts';
 import {
@@ -198,13 +198,13 @@ export function adoptState(
   r.learner.forgetBefore(msg.operation);
   r.earlyVotes.forgetBefore(msg.operation);
   r.earlyVotes.deliver(msg.operation, msg.operation + voteLookahead(r));
-  if (!compatible) r.election.onStateAdopted(executor.replyCache);
+  if (!compatible) r.election.removeSettled(executor.replyCache);
   proposer.onStateAdopted(msg.operation, executor.replyCache);
   return 'adoptState';
 }
 
 /** `file` is a view of the message. Copying it lets the message be freed. */
-const withCopiedFile = (configuration: Configuration): Configuration => ({
+const withCopiedFile = (configuration: MemberConfiguration): MemberConfiguration => ({
   ...configuration,
   file: configuration.file.slice(),
 });

@@ -16,7 +16,7 @@ import { proofSigner, verifyProof } from '../identity/proof.ts';
 import type { Gate } from '../network/gate.ts';
 import type { Hello } from '../network/hello.ts';
 import type { Transport } from '../network/transport.ts';
-import { HEADER } from '../rsl/client/messages.ts';
+import { HEADER_BYTES } from '../rsl/client/messages.ts';
 import { CASE_OFFSET, marshal, parse, READ_CASE } from '../rsl/messages.ts';
 import { readPoll } from './polls.ts';
 import type { Watchers } from './watchers.ts';
@@ -117,8 +117,11 @@ function admitted(message: Uint8Array, role: Role): Uint8Array {
   if (role === 'server') return message;
   if (typeof role === 'object')
     return withRequest(message, (request) => asUser(role.user, request));
-  const isSmall = message[HEADER] === 0 && message[HEADER + 1] === 0 && message[HEADER + 2] === 0;
-  const needed = isSmall ? RESERVED.get(message[HEADER + 3]) : undefined;
+  const isSmall =
+    message[HEADER_BYTES] === 0
+    && message[HEADER_BYTES + 1] === 0
+    && message[HEADER_BYTES + 2] === 0;
+  const needed = isSmall ? RESERVED.get(message[HEADER_BYTES + 3]) : undefined;
   return needed === undefined || needed === role ? message : withRequest(message, () => NOTHING);
 }
 

@@ -12,7 +12,7 @@ import {
 } from '../../spec/apps/storeMessages.ts';
 import type { InProcessClient } from '../network/inProcessClient.ts';
 import type { Transport } from '../network/transport.ts';
-import { readReply, requestMessage, setNumber } from '../rsl/client/messages.ts';
+import { readReply, requestMessage, setSeqno } from '../rsl/client/messages.ts';
 
 /** How long a reply is waited for, in milliseconds. Only a replica that leads sends one. */
 const REPLY_MS = 2_000;
@@ -49,7 +49,7 @@ export class OwnRequests {
   /** Sends a request, and waits for no reply. */
   send(request: ManagementRequest): void {
     const message = requestMessage(Buffer.from(encodeManagement(request), 'latin1'));
-    setNumber(message, ++this.#seqno);
+    setSeqno(message, ++this.#seqno);
     this.#client.send(message);
   }
 

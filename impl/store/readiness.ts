@@ -82,7 +82,7 @@ export class Readiness {
   #hasCaughtUp({ constants, membership, executor, acceptor, retry }: Replica): boolean {
     const [now, { operationsComplete }] = [monotonicClock(), executor];
     const alive = [...this.#network.reached]
-      .flatMap((server) => membership.places.get(server) ?? [])
+      .flatMap((server) => membership.indices.get(server) ?? [])
       .filter((index) => retry.isAlive(index, now));
     return (
       membership.isQuorum(operationsComplete, new Set([constants.index, ...alive]))

@@ -117,7 +117,7 @@ const compareCacheEntry: Comparison<
 > = ([client, actual], [expectedClient, expected]) =>
   same(client, expectedClient) ?? compareReply(actual, expected);
 
-const compareConfiguration = compareFields<running.Configuration, MemberConfiguration>({
+const compareConfiguration = compareFields<running.MemberConfiguration, MemberConfiguration>({
   number: same,
   from: same,
   voters: listComparison(same),

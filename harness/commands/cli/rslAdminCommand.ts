@@ -17,9 +17,13 @@ import {
   requireReplicated,
 } from '../../../impl/rsl/client/administrator.ts';
 import type { MemberChange } from '../../../impl/rsl/client/changeMembers.ts';
+import {
+  prepareJoiningServer,
+  requireMembers,
+  type ServerAddress,
+} from '../../../impl/rsl/client/joiningServer.ts';
+import type { MemberSurvey } from '../../../impl/rsl/client/memberStatus.ts';
 import { ImpossibleMembersError, nameOf } from '../../../impl/rsl/client/memberSteps.ts';
-import type { MemberSurvey } from '../../../impl/rsl/client/memberSurvey.ts';
-import { type Address, membersIn, newcomer } from '../../../impl/rsl/client/newcomer.ts';
 import { optionsFor } from '../../../impl/rsl/serverOptions.ts';
 import {
   type AdminCommandOptions,
@@ -85,7 +89,7 @@ function requireAddress({
 }: {
   readonly addr?: string;
   readonly port?: number;
-}): Address {
+}): ServerAddress {
   if (addr !== undefined && port !== undefined) return { host: addr, port };
   throw new UsageError('Specify where the new server will listen, with addr=HOST and port=N');
 }
@@ -94,7 +98,7 @@ interface ChangeRequest {
   /** The name or number of the server to remove. */
   readonly old?: string | undefined;
   /** The address of the server to add. */
-  readonly address?: Address;
+  readonly address?: ServerAddress;
 }
 
 function change(
@@ -111,7 +115,7 @@ function change(
     const leaving = request.old === undefined ? undefined : resolveMember(request.old, cluster);
     const joining =
       request.address
-      && (await newcomer(administrator, cluster, {
+      && (await prepareJoiningServer(administrator, cluster, {
         address: request.address,
         leaving,
         outputDir: dirname(path),
@@ -157,7 +161,7 @@ const administrate = (
 
 /** Returns the index of a current or former member, given its name or number. */
 function resolveMember(nameOrNumber: string, cluster: MemberSurvey): number {
-  const servers = Array.from({ length: membersIn(cluster).next }, (_, number) => ({
+  const servers = Array.from({ length: requireMembers(cluster).next }, (_, number) => ({
     number,
     friendlyName: nameOf(cluster, number),
   }));

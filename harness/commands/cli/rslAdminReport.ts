@@ -3,13 +3,13 @@ import { plural, showCount } from '../../../impl/commandLine/counts.ts';
 import { terminalLine } from '../../../impl/commandLine/terminalText.ts';
 import { hostAndPort } from '../../../impl/identity/hostAddress.ts';
 import { serversByIndex } from '../../../impl/identity/identity.ts';
-import { describeLag } from '../../../impl/rsl/client/memberSteps.ts';
 import {
   isUpToDate,
   type MemberSurvey,
   maySwitchOff,
   type ServerReport,
-} from '../../../impl/rsl/client/memberSurvey.ts';
+} from '../../../impl/rsl/client/memberStatus.ts';
+import { describeLag } from '../../../impl/rsl/client/memberSteps.ts';
 
 type Role = 'leads' | 'votes' | 'learns' | 'removed';
 

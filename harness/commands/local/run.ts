@@ -8,7 +8,7 @@
 import { join } from 'node:path';
 import { readCredentials, serversByIndex } from '../../../impl/identity/identity.ts';
 import { RslAdministrator } from '../../../impl/rsl/client/administrator.ts';
-import { newcomer } from '../../../impl/rsl/client/newcomer.ts';
+import { prepareJoiningServer } from '../../../impl/rsl/client/joiningServer.ts';
 import {
   canReplace,
   deleteDisk,
@@ -326,7 +326,7 @@ export async function replaceServer(
     // service files still reach it.
     const learner = serversByIndex(cluster.service).get(cluster.members?.learners[0] ?? -1);
     const [port = 0] = learner ? [learner.port] : await freePorts(old.port, 1);
-    const joining = await newcomer(administrator, cluster, {
+    const joining = await prepareJoiningServer(administrator, cluster, {
       address: { host: HOST, port },
       leaving,
       outputDir: folder.path,

@@ -2,7 +2,7 @@ import fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import { encodeFrame, FrameReader } from '../../../impl/network/frame.ts';
 import { setRequest } from '../../../impl/rsl/client/keyValueMessages.ts';
-import { requestMessage, setNumber } from '../../../impl/rsl/client/messages.ts';
+import { requestMessage, setSeqno } from '../../../impl/rsl/client/messages.ts';
 import { type Content, type Message, marshal, parse } from '../../../impl/sht/messages.ts';
 import { KvCodec, keyWithNumber, type LoadCodec, RedisCodec, ShtCodec } from './loadCodecs.ts';
 
@@ -107,7 +107,7 @@ describe('KvCodec', () => {
     reader.feed(encodeRequests(codec, [0, 0]));
     for (const seqno of [1, 2]) {
       const message = requestMessage(setRequest('aaa', 'AAA'));
-      setNumber(message, seqno);
+      setSeqno(message, seqno);
       expect(reader.next()).toEqual(Buffer.from(message));
     }
     expect(reader.next()).toBeUndefined();
@@ -116,7 +116,7 @@ describe('KvCodec', () => {
   test('counts each reply once, across any chunk boundaries', () => {
     const replies = [1, 1, 2, 3].map((seqno) => {
       const message = requestMessage(new Uint8Array(5));
-      setNumber(message, seqno);
+      setSeqno(message, seqno);
       return encodeFrame(message);
     });
     fc.assert(

@@ -12,7 +12,7 @@ import {
   getRequest as keyValueGet,
   setRequest as keyValueSet,
 } from '../../../impl/rsl/client/keyValueMessages.ts';
-import { readMessage, requestMessage } from '../../../impl/rsl/client/messages.ts';
+import { requestMessage, toReadMessage } from '../../../impl/rsl/client/messages.ts';
 import {
   type Content,
   type Message,
@@ -71,7 +71,7 @@ export class KvCodec extends LoadCodec {
     // The client library's workload checks that values of this key begin with AAAA.
     const message =
       operation === 'get'
-        ? readMessage(requestMessage(keyValueGet('aaa')))
+        ? toReadMessage(requestMessage(keyValueGet('aaa')))
         : requestMessage(keyValueSet('aaa', Buffer.alloc(valueBytes, 'A')));
     this.request = Buffer.from(encodeFrame(message));
   }

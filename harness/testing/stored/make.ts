@@ -17,8 +17,8 @@ import { readCredentials } from '../../../impl/identity/identity.ts';
 import type { LockHost } from '../../../impl/lock/host.ts';
 import { RslAdministrator } from '../../../impl/rsl/client/administrator.ts';
 import { CounterClient } from '../../../impl/rsl/client/counterClient.ts';
+import { prepareJoiningServer } from '../../../impl/rsl/client/joiningServer.ts';
 import { KvClient } from '../../../impl/rsl/client/keyValueClient.ts';
-import { newcomer } from '../../../impl/rsl/client/newcomer.ts';
 import { StoreClient } from '../../../impl/rsl/client/storeClient.ts';
 import type { Replica } from '../../../impl/rsl/replica.ts';
 import { ShtAdministrator } from '../../../impl/sht/client/administrator.ts';
@@ -104,7 +104,7 @@ const WORKLOADS: Readonly<Record<StoredServiceName, (serviceFile: string) => Pro
     const administrator = await RslAdministrator.connect(serviceFile, { key });
     const poll = await administrator.survey();
     // The new server is never started, so it remains a learner.
-    const joining = await newcomer(administrator, poll, {
+    const joining = await prepareJoiningServer(administrator, poll, {
       address: { host: '127.0.0.1', port: 4 },
       leaving: undefined,
       outputDir,

@@ -5,7 +5,7 @@ import { testFolder } from '../../../harness/testing/testFolder.ts';
 import { TestService } from '../../../harness/testing/testService.ts';
 import { readCredentials } from '../../identity/identity.ts';
 import { RslAdministrator } from './administrator.ts';
-import { newcomer } from './newcomer.ts';
+import { prepareJoiningServer } from './joiningServer.ts';
 
 const directory = testFolder();
 let service: TestService;
@@ -16,23 +16,27 @@ beforeAll(async () => {
   servers = await service.startAll();
 });
 
-test('who has no key of an administrator sees the members, and cannot change them', async () => {
+test('a client without an administrator key can list the members, but not change them', async () => {
   const reader = await RslAdministrator.connect(service.identity);
   expect([...(await reader.survey()).servers.keys()]).toEqual([0, 1, 2]);
   await expect(reader.change({ leaving: 0 })).rejects.toThrow('give a key');
   reader.close();
 });
 
-test('an administrator replaces a server, and another one goes on with the numbers of requests', async () => {
+test('an administrator replaces a server, and a later session with the same key continues its request numbers', async () => {
   const options = { key: readCredentials(service.administratorFile(1)), timeout: 60_000 };
   const administrator = await RslAdministrator.connect(service.identity, options);
-  const survey = await administrator.survey();
-  expect(survey.members?.voters).toEqual([0, 1, 2]);
+  const before = await administrator.survey();
+  expect(before.members?.voters).toEqual([0, 1, 2]);
   await servers[0]?.stop();
   const [port = 0] = await freePorts(1);
   const address = { host: '127.0.0.1', port };
   const files = { outputDir: directory, now: new Date(), keyBits: 2048 };
-  const joining = await newcomer(administrator, survey, { address, leaving: 0, ...files });
+  const joining = await prepareJoiningServer(administrator, before, {
+    address,
+    leaving: 0,
+    ...files,
+  });
   const serviceFile = join(directory, `${joining.friendlyName}.service.txt`);
   await service.start(4, [], { serviceFile }).waitForOutput('[[READY]]');
   const after = await administrator.change({ joining, leaving: 0 });

@@ -26,8 +26,8 @@ import { transientIdentity } from '../../identity/transientIdentity.ts';
 import { COMMAND_RESULTS, encodeCommand, type MembershipCommand } from '../configuration.ts';
 import { type ChangeOptions, changeMembers, type MemberChange } from './changeMembers.ts';
 import { MemberLinks } from './memberLinks.ts';
+import type { MemberSurvey } from './memberStatus.ts';
 import { ImpossibleMembersError } from './memberSteps.ts';
-import type { MemberSurvey } from './memberSurvey.ts';
 
 const TIMEOUT_MS = 10_000;
 

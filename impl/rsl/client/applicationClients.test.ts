@@ -26,20 +26,20 @@ function clientOf(application: Application) {
   const replicas = new FakeReplicas({ servers: 3, allReply: false, delay: 5, answer }, timers, 1);
   const client = RslClient.over(replicas.network, timers);
   replicas.connect(0);
-  /** What a call comes to once its request had time to be answered. */
-  const done = <T>(call: Promise<T>): Promise<T> => {
+  /** Advances time until the call can be answered, and returns its promise. */
+  const settle = <T>(call: Promise<T>): Promise<T> => {
     timers.pass(100);
     return call;
   };
-  return { client, replicas, timers, done };
+  return { client, replicas, timers, done: settle };
 }
 
 const bytes = (text: string): Uint8Array => Buffer.from(text, 'latin1');
-/** Not of half surrogate pairs. */
+/** Strings without lone surrogates. */
 const text = fc.string({ unit: 'grapheme' });
 
 describe('messages of the key-value store', () => {
-  test('are written as the specification writes them', () => {
+  test('requests are encoded as in the specification', () => {
     fc.assert(
       fc.property(text, text, (key, value) => {
         const utf8 = (each: string) => new TextEncoder().encode(each);
@@ -53,7 +53,7 @@ describe('messages of the key-value store', () => {
     );
   });
 
-  test('are read as the specification writes them, and nothing else is read', () => {
+  test('replies are decoded as in the specification, and malformed ones are rejected', () => {
     const types = [
       'getUnfound',
       'setSuccess',
@@ -67,10 +67,10 @@ describe('messages of the key-value store', () => {
       text.map((value) => ({ type: 'getFound' as const, value })),
     );
     fc.assert(
-      fc.property(reply, fc.uint8Array({ minLength: 1, maxLength: 9 }), (written, more) => {
-        const message = bytes(encodeReply(written));
-        expect(readKeyValueReply(message)).toEqual(written);
-        expect(readKeyValueReply(Buffer.concat([message, more]))).toBe(undefined);
+      fc.property(reply, fc.uint8Array({ minLength: 1, maxLength: 9 }), (expected, trailing) => {
+        const message = bytes(encodeReply(expected));
+        expect(readKeyValueReply(message)).toEqual(expected);
+        expect(readKeyValueReply(Buffer.concat([message, trailing]))).toBe(undefined);
         expect(readKeyValueReply(message.subarray(0, -1))).toBe(undefined);
       }),
     );
@@ -79,7 +79,7 @@ describe('messages of the key-value store', () => {
     expect(readKeyValueReply(Buffer.of(0xff, 0xff, 0xff, 0xff))).toBe(undefined);
   });
 
-  test('are only of texts', () => {
+  test('keys and values must be valid text', () => {
     expect(() => getRequest('\ud800')).toThrow(TypeError);
     expect(() => setRequest('k', Buffer.of(0xff))).toThrow(TypeError);
     expect(() => setRequest('\ufeffk', '\u{1f512}')).not.toThrow();
@@ -88,7 +88,7 @@ describe('messages of the key-value store', () => {
     }
   });
 
-  test('are bytes for any other service', async () => {
+  test('a raw request must be a Uint8Array', async () => {
     const { client, replicas } = clientOf(counter);
     for (const request of ['12345678', [0, 0], undefined]) {
       await expect(client.submit(request as never)).rejects.toThrow(/^A request must be bytes/);
@@ -99,31 +99,31 @@ describe('messages of the key-value store', () => {
 
 describe('a client of the key-value store', () => {
   test('sets, gets and deletes', async () => {
-    const { client, done } = clientOf(keyValue);
+    const { client, done: settle } = clientOf(keyValue);
     const store = new KvClient(client);
-    expect(await done(store.get('k'))).toBe(undefined);
-    expect(await done(store.set('k', '\ufeffvälue'))).toBe(undefined);
-    expect(await done(store.get(Buffer.from('k')))).toBe('\ufeffvälue');
-    expect(await done(store.delete('k'))).toBe(true);
-    expect(await done(store.delete('k'))).toBe(false);
+    expect(await settle(store.get('k'))).toBe(undefined);
+    expect(await settle(store.set('k', '\ufeffvälue'))).toBe(undefined);
+    expect(await settle(store.get(Buffer.from('k')))).toBe('\ufeffvälue');
+    expect(await settle(store.delete('k'))).toBe(true);
+    expect(await settle(store.delete('k'))).toBe(false);
   });
 
-  test('fails where the store refuses', async () => {
+  test('throws if the store rejects the request', async () => {
     const limits = { keys: 1, keyLength: 3, valueLength: 3, reply: 100 };
-    const { client, done } = clientOf(keyValueWithLimits(limits));
+    const { client, done: settle } = clientOf(keyValueWithLimits(limits));
     const store = new KvClient(client);
-    await done(store.set('a', '1'));
-    await expect(done(store.set('b', '1'))).rejects.toThrow('The store is full');
-    await expect(done(store.set('a', 'long'))).rejects.toThrow(RequestRefusedError);
-    await expect(done(store.get('long'))).rejects.toThrow('too long');
+    await settle(store.set('a', '1'));
+    await expect(settle(store.set('b', '1'))).rejects.toThrow('The store is full');
+    await expect(settle(store.set('a', 'long'))).rejects.toThrow(RequestRefusedError);
+    await expect(settle(store.get('long'))).rejects.toThrow('too long');
   });
 
-  test('fails where it is no key-value store that answers', async () => {
-    const { client, done } = clientOf(counter);
-    await expect(done(new KvClient(client).get('k'))).rejects.toThrow(UnexpectedReplyError);
+  test('throws if the service is not a key-value store', async () => {
+    const { client, done: settle } = clientOf(counter);
+    await expect(settle(new KvClient(client).get('k'))).rejects.toThrow(UnexpectedReplyError);
   });
 
-  test('asks again for a value whose reply is lost', async () => {
+  test('retries a get whose reply is lost', async () => {
     const { client, replicas, timers } = clientOf(keyValue);
     const store = new KvClient(client);
     const [value, later] = [store.get('k'), store.set('k', 'v')];
@@ -141,33 +141,33 @@ describe('a client of the key-value store', () => {
 });
 
 describe('a client of the store', () => {
-  const begin = (application = specifiedStore) => {
+  const setUp = (application = specifiedStore) => {
     const { client, ...others } = clientOf(application);
     return { store: new StoreClient(client), ...others };
   };
 
   test('sets, gets and deletes any bytes', async () => {
-    const { store, done } = begin();
+    const { store, done: settle } = setUp();
     const [key, value] = [Buffer.of(0xff, 0), Buffer.of(0x80)];
-    expect(await done(store.get(key))).toBe(undefined);
-    await done(store.set(key, value));
-    expect(await done(store.get(key))).toEqual(value);
-    expect(await done(store.delete(key))).toBe(true);
-    expect(await done(store.delete(key))).toBe(false);
+    expect(await settle(store.get(key))).toBe(undefined);
+    await settle(store.set(key, value));
+    expect(await settle(store.get(key))).toEqual(value);
+    expect(await settle(store.delete(key))).toBe(true);
+    expect(await settle(store.delete(key))).toBe(false);
   });
 
-  test('sets a value only if it is what was seen', async () => {
-    const { store, done } = begin();
-    expect(await done(store.compareAndSet('k', 'a', 'b'))).toBe(false);
-    expect(await done(store.compareAndSet('k', undefined, 'b'))).toBe(true);
-    expect(await done(store.compareAndSet('k', undefined, 'c'))).toBe(false);
-    expect(await done(store.compareAndSet('k', 'b', 'c'))).toBe(true);
-    expect(`${await done(store.get('k'))}`).toBe('c');
+  test('compareAndSet writes only if the current value matches', async () => {
+    const { store, done: settle } = setUp();
+    expect(await settle(store.compareAndSet('k', 'a', 'b'))).toBe(false);
+    expect(await settle(store.compareAndSet('k', undefined, 'b'))).toBe(true);
+    expect(await settle(store.compareAndSet('k', undefined, 'c'))).toBe(false);
+    expect(await settle(store.compareAndSet('k', 'b', 'c'))).toBe(true);
+    expect(`${await settle(store.get('k'))}`).toBe('c');
   });
 
   test('executes transactions', async () => {
-    const { store, done } = begin();
-    const outcome = await done(
+    const { store, done: settle } = setUp();
+    const outcome = await settle(
       store.transaction({
         conditions: [{ type: 'missing', key: 'n' }],
         operations: [
@@ -188,18 +188,18 @@ describe('a client of the store', () => {
         { type: 'add', key: 'm', amount: 1n },
       ],
     });
-    await expect(done(failed)).rejects.toMatchObject({ failure: 'notNumber', index: 1 });
-    expect(`${await done(store.get('n'))}`).toBe('50');
+    await expect(settle(failed)).rejects.toMatchObject({ failure: 'notNumber', index: 1 });
+    expect(`${await settle(store.get('n'))}`).toBe('50');
   });
 
-  test('lists all entries of a range, however many', async () => {
+  test('lists all entries of a range, across pages', async () => {
     const limits = { keys: 99, keyBytes: 9, valueBytes: 9, repliesBytes: 99, rangeEntries: 3 };
-    const { store, timers } = begin(storeWithLimits({ ...limits, rangeBytes: 99 }));
-    const ticking = setInterval(() => timers.pass(10));
-    const list = async (listed?: Parameters<StoreClient['list']>[0]) => {
-      const found: string[] = [];
-      for await (const [key] of store.list(listed)) found.push(`${key}`);
-      return found;
+    const { store, timers } = setUp(storeWithLimits({ ...limits, rangeBytes: 99 }));
+    const ticker = setInterval(() => timers.pass(10));
+    const list = async (options?: Parameters<StoreClient['list']>[0]) => {
+      const listedKeys: string[] = [];
+      for await (const [key] of store.list(options)) listedKeys.push(`${key}`);
+      return listedKeys;
     };
     const keys = ['a', 'ba', 'bb', 'bb\0', 'bc', 'b\u00ff', 'c'];
     for (const key of keys) await store.set(key, '1');
@@ -209,29 +209,31 @@ describe('a client of the store', () => {
     expect(await list({ prefix: 'b', from: 'a', to: 'bc' })).toEqual(keys.slice(1, 4));
     expect(await list({ prefix: 'b', from: 'bc', to: 'd' })).toEqual(keys.slice(4, 6));
     expect(await list({ prefix: Buffer.of(0xff) })).toEqual([]);
-    clearInterval(ticking);
+    clearInterval(ticker);
   });
 
-  test('fails where the store refuses, or where it is another service that answers', async () => {
-    const full = begin(specifiedStore.limitedTo?.(100));
+  test('throws if the store is full, or if the service is not a store', async () => {
+    const full = setUp(specifiedStore.limitedTo?.(100));
     const error = await full.done(full.store.set('k', 'v')).catch((reason) => reason);
     expect(error).toBeInstanceOf(OperationFailedError);
     expect(error.message).toContain('The store is full');
-    const other = begin(counter);
+    const other = setUp(counter);
     await expect(other.done(other.store.get('k'))).rejects.toThrow(UnexpectedReplyError);
   });
 });
 
 describe('a client of the counter', () => {
   test('counts', async () => {
-    const { client, done } = clientOf(counter);
-    const counting = new CounterClient(client);
-    const counts = [1, 2, 3].map(() => counting.increment());
-    expect(await done(Promise.all(counts))).toEqual([1n, 2n, 3n]);
+    const { client, done: settle } = clientOf(counter);
+    const counterClient = new CounterClient(client);
+    const counts = [1, 2, 3].map(() => counterClient.increment());
+    expect(await settle(Promise.all(counts))).toEqual([1n, 2n, 3n]);
   });
 
-  test('fails where it is no counter that answers', async () => {
-    const { client, done } = clientOf(keyValue);
-    await expect(done(new CounterClient(client).increment())).rejects.toThrow(UnexpectedReplyError);
+  test('throws if the service is not a counter', async () => {
+    const { client, done: settle } = clientOf(keyValue);
+    await expect(settle(new CounterClient(client).increment())).rejects.toThrow(
+      UnexpectedReplyError,
+    );
   });
 });

@@ -7,27 +7,27 @@ import { RslClient } from './client.ts';
 
 const DELAY = 10;
 
-function scene() {
+function setUp() {
   const timers = new VirtualTimers();
   const replicas = new FakeReplicas({ servers: 3, allReply: false, delay: DELAY }, timers, 7);
   const client = RslClient.over(replicas.network, timers, { inFlight: 20 });
   const stop = new AbortController();
   const listeners = (): number => getEventListeners(stop.signal, 'abort').length;
-  const ask = (count: number): Promise<string | RequestError>[] =>
+  const submit = (count: number): Promise<string | RequestError>[] =>
     Array.from({ length: count }, (_, index) =>
       client.submit(Buffer.from(`${index}`), { signal: stop.signal }).then(
         (reply) => Buffer.from(reply).toString(),
         (error: RequestError) => error,
       ),
     );
-  return { timers, replicas, client, stop, listeners, ask };
+  return { timers, replicas, client, stop, listeners, submit };
 }
 
-describe('a signal', () => {
+describe('an abort signal', () => {
   test('can be shared by many requests, some of them answered', async () => {
-    const { timers, replicas, client, stop, listeners, ask } = scene();
+    const { timers, replicas, client, stop, listeners, submit } = setUp();
     replicas.connect(0);
-    const answers = ask(30);
+    const answers = submit(30);
     expect(listeners()).toBe(1);
     timers.pass(2 * DELAY - 1);
     const { replies } = client.counters;
@@ -44,10 +44,10 @@ describe('a signal', () => {
     expect([client.inFlight, client.waiting, listeners()]).toEqual([0, 0, 0]);
   });
 
-  test('is not listened to any more once all its requests have an end', async () => {
-    const { timers, replicas, listeners, ask } = scene();
+  test('has no listener left once all its requests are settled', async () => {
+    const { timers, replicas, listeners, submit } = setUp();
     replicas.connect(0);
-    const answers = ask(3);
+    const answers = submit(3);
     timers.pass(1000);
     await Promise.all(answers);
     expect(listeners()).toBe(0);

@@ -1,8 +1,8 @@
 /**
  * # A call
  *
- * A request from its caller's side: a promise, which is settled once, whatever comes first of a
- * reply, a failure, the caller's signal and the end of the client.
+ * A request as its caller sees it: a promise that is settled once, by a reply, a failure, the abort signal or the
+ * closing of the client, whichever happens first.
  */
 import { MAX_REPLY_BYTES } from '../../../spec/apps/application.ts';
 import type { Abortable, AbortListeners } from '../../client/abortListeners.ts';
@@ -15,25 +15,25 @@ import {
   RequestTimeoutError,
 } from '../../client/errors.ts';
 import type { LinkedList, ListNode } from '../../client/linkedList.ts';
-import type { Failure, Request, Waiter } from './requests.ts';
+import type { ReplyHandler, RequestFailure, SessionRequest } from './requestWindow.ts';
 
 export type { Settlement };
 
-/** All calls of a client, and what they need of it. */
-export interface Calls {
-  /** Those that are not settled. */
-  readonly open: LinkedList<Call>;
+/** The client state that all its calls share. */
+export interface RslCallContext {
+  /** The calls that are not settled yet. */
+  readonly open: LinkedList<RslCall>;
   readonly aborts: AbortListeners;
-  /** The caller has given up this request. */
-  abandon(request: Request): void;
-  /** A server as people read it. */
+  /** Removes an aborted request from the session. */
+  abandon(request: SessionRequest): void;
+  /** Returns a server's display name. */
   nameOf(server: number): string;
-  /** The servers that are not connected, each with the reason. */
+  /** Lists the disconnected servers, each with the reason. */
   troubles(): readonly string[];
 }
 
-/** The caller's promise, and what the caller wants. */
-export interface Caller extends Settlement {
+/** The caller's callbacks and options. */
+export interface RslCallSpec extends Settlement {
   /** In milliseconds. */
   readonly timeout: number;
   readonly signal: AbortSignal | undefined;
@@ -41,25 +41,25 @@ export interface Caller extends Settlement {
   readonly requestsVersion: number;
 }
 
-export class Call implements Waiter, Abortable {
-  /** Nothing until it is made. */
-  request: Request | undefined;
-  /** Its place among those that are not settled. */
-  entry: ListNode<Call> | undefined;
-  readonly #calls: Calls;
-  readonly #caller: Caller;
+export class RslCall implements ReplyHandler, Abortable {
+  /** Set once the request has been submitted to the session. */
+  request: SessionRequest | undefined;
+  /** This call's node in the list of open calls. */
+  entry: ListNode<RslCall> | undefined;
+  readonly #context: RslCallContext;
+  readonly #spec: RslCallSpec;
 
-  constructor(calls: Calls, caller: Caller) {
-    this.#calls = calls;
-    this.#caller = caller;
+  constructor(context: RslCallContext, spec: RslCallSpec) {
+    this.#context = context;
+    this.#spec = spec;
   }
 
   get signal(): AbortSignal | undefined {
-    return this.#caller.signal;
+    return this.#spec.signal;
   }
 
   get requestsVersion(): number {
-    return this.#caller.requestsVersion;
+    return this.#spec.requestsVersion;
   }
 
   get wasSent(): boolean {
@@ -71,33 +71,33 @@ export class Call implements Waiter, Abortable {
       this.fail(new ReplyUnavailableError(reply, MAX_REPLY_BYTES));
       return;
     }
-    this.#end();
-    const { buffer, byteOffset, length } = Buffer.from(reply); // A short one costs less than with `new`.
-    this.#caller.resolve(new Uint8Array(buffer, byteOffset, length));
+    this.#unregister();
+    const { buffer, byteOffset, length } = Buffer.from(reply); // Copies short replies faster than `new`.
+    this.#spec.resolve(new Uint8Array(buffer, byteOffset, length));
   }
 
-  failed(why: Failure): void {
-    const { nameOf, troubles } = this.#calls;
-    const asked = this.request?.asked ?? [];
+  failed(reason: RequestFailure): void {
+    const { nameOf, troubles } = this.#context;
+    const sentTo = this.request?.asked ?? [];
     this.fail(
-      why === 'overtaken'
+      reason === 'overtaken'
         ? new FateUnknownError()
-        : new RequestTimeoutError(this.#caller.timeout, asked.map(nameOf), troubles()),
+        : new RequestTimeoutError(this.#spec.timeout, sentTo.map(nameOf), troubles()),
     );
   }
 
   fail(error: RequestError): void {
-    this.#end();
-    this.#caller.reject(error);
+    this.#unregister();
+    this.#spec.reject(error);
   }
 
   abort(): void {
-    if (this.request) this.#calls.abandon(this.request);
+    if (this.request) this.#context.abandon(this.request);
     this.fail(new RequestAbortedError(this.wasSent, this.signal?.reason));
   }
 
-  #end(): void {
-    this.#calls.open.delete(this.entry);
-    if (this.signal) this.#calls.aborts.remove(this.signal, this);
+  #unregister(): void {
+    this.#context.open.delete(this.entry);
+    if (this.signal) this.#context.aborts.remove(this.signal, this);
   }
 }

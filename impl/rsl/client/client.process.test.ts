@@ -41,7 +41,7 @@ describe.each([
     expect(client.leader).toBe(0);
   });
 
-  test('turns to another server at once when the leader is gone', async () => {
+  test('switches servers immediately when the leader stops', async () => {
     servers = await StubServers.start(identities, useSsl);
     const client = await connect({ retry: 30_000 });
     await client.submit(Buffer.from('first'));
@@ -56,7 +56,7 @@ describe.each([
   });
 });
 
-test('a service of which no server can be reached is said to be so, with reasons', async () => {
+test('connect fails with a reason for each server if none is reachable', async () => {
   servers = await StubServers.start(identities, false);
   for (const server of identities.keys()) await servers.stop(server);
   const failure = await connect({ connectTimeout: 200 }).catch((error: unknown) => error);
@@ -67,19 +67,19 @@ test('a service of which no server can be reached is said to be so, with reasons
     expect(reason).toMatch(/server\d .* @ 127\.0\.0\.1:\d+: .*ECONNREF/);
 });
 
-test('a service that is full says so at once, and takes whoever comes when there is room', async () => {
+test('a full service rejects a client immediately, and accepts one after another has left', async () => {
   servers = await StubServers.start(identities, true, { clients: 1 });
   const first = await connect();
-  const refused = await connect({ connectTimeout: 60_000 }).catch((error: unknown) => error);
-  expect(refused).toBeInstanceOf(ServiceUnreachableError);
-  expect(`${refused}`).toMatch(/No server of Test accepts this client: .*limit of 1 clients/);
+  const rejection = await connect({ connectTimeout: 60_000 }).catch((error: unknown) => error);
+  expect(rejection).toBeInstanceOf(ServiceUnreachableError);
+  expect(`${rejection}`).toMatch(/No server of Test accepts this client: .*limit of 1 clients/);
   const connections = servers.connections;
   first.close();
   await until(() => servers.connections === connections - 3);
   expect(text(await (await connect()).submit(Buffer.from('now')))).toBe('server 0 was asked now');
 });
 
-test('connecting can be given up', async () => {
+test('connect can be aborted', async () => {
   servers = await StubServers.start(identities, false);
   for (const server of identities.keys()) await servers.stop(server);
   const stop = new AbortController();
@@ -88,7 +88,7 @@ test('connecting can be given up', async () => {
   expect(await connecting).toEqual(new Error('enough'));
 });
 
-test('long requests and replies come whole, beside short ones', async () => {
+test('long requests and replies arrive intact, mixed with short ones', async () => {
   servers = await StubServers.start(identities, false);
   const client = await connect({ inFlightBytes: 1 });
   const long = 'x'.repeat(5_000_000);

@@ -19,9 +19,9 @@ const u64 = (value: number): Uint8Array => {
 };
 
 describe('a request', () => {
-  test('waits for its turn while as many as may be are in flight', async () => {
-    const { request: ask, client, sentNow, timers } = scene({ inFlight: 2 });
-    const answers = ask(5);
+  test('is queued while the in-flight limit is reached', async () => {
+    const { request: call, client, sentNow, timers } = scene({ inFlight: 2 });
+    const answers = call(5);
     expect(sentNow()).toEqual(['0: 0 1']);
     expect([client.inFlight, client.waiting]).toEqual([2, 3]);
     timers.pass(1000);
@@ -29,7 +29,7 @@ describe('a request', () => {
     expect([client.inFlight, client.waiting]).toEqual([0, 0]);
   });
 
-  test('waits while the connection has no room, and goes out in its order', () => {
+  test('is held while the connection is full, and then sent in order', () => {
     const { replicas, sentNow, submit } = scene();
     replicas.setFull(0, true);
     submit(4);
@@ -38,25 +38,25 @@ describe('a request', () => {
     expect(sentNow()).toEqual(['0: 1 2 3']);
   });
 
-  test('that is new is not sent while a server is connected that does not know it', async () => {
-    const { request: ask, replicas, sentNow, timers, warmUp } = scene();
+  test('of a new version is not sent while an outdated server is connected', async () => {
+    const { request: call, replicas, sentNow, timers, warmUp } = scene();
     const upgrade = (server: number) =>
       replicas.deliverHello(server, { parameters: { requestsversion: 2 } });
-    const isNew = { requestsVersion: 2 };
+    const version2 = { requestsVersion: 2 };
     await warmUp();
     for (const server of [0, 1]) upgrade(server);
-    const [early] = await Promise.all(ask(1, isNew));
+    const [early] = await Promise.all(call(1, version2));
     expect(early).toBeInstanceOf(ServersOutdatedError);
     expect(early).toMatchObject({ fate: 'never sent', servers: [replicas.names[2]] });
     expect(sentNow()).toEqual([]);
 
     upgrade(2);
-    const [answered] = ask(1, isNew);
+    const [answered] = call(1, version2);
     timers.pass(100);
     expect(typeof (await answered)).toBe('string');
 
     replicas.setLeader(undefined);
-    const [interrupted, old] = [...ask(1, isNew), ...ask(1)];
+    const [interrupted, old] = [...call(1, version2), ...call(1)];
     sentNow();
     replicas.disconnect(1);
     replicas.deliverHello(1, {});
@@ -69,11 +69,11 @@ describe('a request', () => {
     expect(replicas.log.map(({ request }) => request)).not.toContain('3');
   });
 
-  test('fails when a later one was answered, after a moment in which its reply may come', async () => {
-    const { request: ask, client, replicas, timers, warmUp } = scene();
+  test('fails after a grace period if a later one has been answered', async () => {
+    const { request: call, client, replicas, timers, warmUp } = scene();
     await warmUp();
     replicas.setLeader(undefined);
-    const [early, lost, late] = ask(3);
+    const [early, lost, late] = call(3);
     replicas.inject(0, replyMessage(3, 'third'));
     replicas.inject(1, replyMessage(1, 'first'));
     expect([await early, await late]).toEqual(['first', 'third']);
@@ -90,18 +90,18 @@ describe('a request', () => {
     [128 * 1024 * 1024 + 1, 'only 134217728 can be sent'],
     [5, 'servers no longer keep it'],
   ])(
-    'fails when only the length of its reply is told, %i, and the next one works',
-    async (length, why) => {
-      const { request: ask, client, replicas, warmUp } = scene();
+    'fails if the reply has only its length, %i, and the next request succeeds',
+    async (length, reason) => {
+      const { request: call, client, replicas, warmUp } = scene();
       await warmUp();
       replicas.setLeader(undefined);
-      const [lost, next] = ask(2);
+      const [lost, next] = call(2);
       replicas.inject(0, Buffer.concat([12, 1, length].map(u64)));
       replicas.inject(0, replyMessage(2, 'next'));
       const error = (await lost) as ReplyUnavailableError;
       expect(error).toBeInstanceOf(ReplyUnavailableError);
       expect(error.message).toBe(
-        `The request was executed, but its reply of ${length} bytes is lost: ${why}`,
+        `The request was executed, but its reply of ${length} bytes is lost: ${reason}`,
       );
       expect([error.fate, error.length]).toEqual(['unknown', length]);
       expect(await next).toBe('next');
@@ -109,11 +109,11 @@ describe('a request', () => {
     },
   );
 
-  test('fails when its time is up, and says whom it asked and who is away', async () => {
-    const { request: ask, replicas, timers } = scene({ timeout: 900, retry: 500, inFlight: 1 });
+  test('times out with an error that lists the contacted and the disconnected servers', async () => {
+    const { request: call, replicas, timers } = scene({ timeout: 900, retry: 500, inFlight: 1 });
     replicas.setLeader(undefined);
     replicas.disconnect(2);
-    const [sent, waiting] = ask(2);
+    const [sent, waiting] = call(2);
     timers.pass(900);
     const errors = (await Promise.all([sent, waiting])) as RequestTimeoutError[];
     for (const error of errors) expect(error).toBeInstanceOf(RequestTimeoutError);
@@ -126,11 +126,11 @@ describe('a request', () => {
     expect(errors.map(({ fate }) => fate)).toEqual(['unknown', 'never sent']);
   });
 
-  test('that is aborted is not sent any more, and its number is not used again', async () => {
-    const { request: ask, replicas, sentNow, submit, warmUp } = scene({ inFlight: 2 });
+  test('is not resent after an abort, and its number is not reused', async () => {
+    const { request: call, replicas, sentNow, submit, warmUp } = scene({ inFlight: 2 });
     await warmUp();
     const stop = new AbortController();
-    const [sent, , waiting] = ask(3, { signal: stop.signal });
+    const [sent, , waiting] = call(3, { signal: stop.signal });
     stop.abort('enough');
     const errors = (await Promise.all([sent, waiting])) as RequestAbortedError[];
     expect(errors.map(({ name, fate, cause }) => [name, fate, cause])).toEqual([
@@ -140,43 +140,43 @@ describe('a request', () => {
     submit(1);
     replicas.disconnect(0);
     expect(sentNow()).toEqual(['0: 1 2 3', '1: 3', '2: 3']);
-    const [refused] = ask(1, { signal: stop.signal });
-    expect(await refused).toBeInstanceOf(RequestAbortedError);
+    const [rejected] = call(1, { signal: stop.signal });
+    expect(await rejected).toBeInstanceOf(RequestAbortedError);
   });
 
   test('fails when the client is closed, and so does every later one', async () => {
-    const { request: ask, client, timers } = scene({ inFlight: 1 });
-    const answers = ask(2);
+    const { request: call, client, timers } = scene({ inFlight: 1 });
+    const answers = call(2);
     client.close();
     client.close();
-    const errors = (await Promise.all([...answers, ...ask(1)])) as ClientClosedError[];
+    const errors = (await Promise.all([...answers, ...call(1)])) as ClientClosedError[];
     for (const error of errors) expect(error).toBeInstanceOf(ClientClosedError);
     expect(errors.map(({ fate }) => fate)).toEqual(['unknown', 'never sent', 'never sent']);
     timers.pass(100_000);
     expect(client.inFlight).toBe(0);
   });
 
-  test('fails at once when no server accepts the client, unless it was sent', async () => {
-    const { request: ask, replicas } = scene({ inFlight: 1, timeout: 1000 });
-    const [sent, waiting] = ask(2);
+  test('fails immediately if all servers reject the client, unless it was already sent', async () => {
+    const { request: call, replicas } = scene({ inFlight: 1, timeout: 1000 });
+    const [sent, waiting] = call(2);
     replicas.rejectClient('it is full');
-    const refused = {
+    const rejected = {
       name: 'ClientRefusedError',
       fate: 'never sent',
       servers: ['server 0: it is full', 'server 1: it is full', 'server 2: it is full'],
     };
-    expect(await waiting).toMatchObject(refused);
-    expect(await ask(1)[0]).toMatchObject(refused);
+    expect(await waiting).toMatchObject(rejected);
+    expect(await call(1)[0]).toMatchObject(rejected);
     expect(await Promise.race([sent, 'still waiting'])).toBe('still waiting');
   });
 
-  test('longer than any server accepts is refused', async () => {
+  test('above the size limit is rejected', async () => {
     const { client } = scene();
-    const longest = 128 * 1024 * 1024;
-    await expect(client.submit(new Uint8Array(longest + 1))).rejects.toThrow(RequestTooLongError);
+    const maxBytes = 128 * 1024 * 1024;
+    await expect(client.submit(new Uint8Array(maxBytes + 1))).rejects.toThrow(RequestTooLongError);
   });
 
-  test('is not changed by what its caller does to the bytes', async () => {
+  test('is unaffected if the caller later modifies the bytes', async () => {
     const { client, timers } = scene();
     const bytes = Buffer.from('as it was');
     const answer = client.submit(bytes);
@@ -186,7 +186,7 @@ describe('a request', () => {
   });
 });
 
-test('a reply to what was not sent yet is none', () => {
+test('a reply to an unsent request counts as malformed', () => {
   const { client, replicas, submit } = scene();
   replicas.setFull(0, true);
   submit(2);
@@ -194,21 +194,21 @@ test('a reply to what was not sent yet is none', () => {
   expect(client.counters).toMatchObject({ malformedReplies: 1, replies: 0 });
 });
 
-test('what is no reply is counted, and nothing else comes of it', async () => {
-  const { request: ask, client, replicas, timers } = scene();
-  const [answer] = ask(1);
-  const proper = replyMessage(0, 'x');
-  const wrong = [
+test('malformed replies are counted and otherwise ignored', async () => {
+  const { request: call, client, replicas, timers } = scene();
+  const [answer] = call(1);
+  const valid = replyMessage(0, 'x');
+  const malformed = [
     new Uint8Array(0),
-    proper.subarray(0, 24),
-    proper.subarray(1),
-    Buffer.concat([proper, Buffer.of(0)]),
-    replyMessage(1, 'of a number that was not given yet'),
-    Buffer.concat([Buffer.alloc(8), proper.subarray(8)]),
+    valid.subarray(0, 24),
+    valid.subarray(1),
+    Buffer.concat([valid, Buffer.of(0)]),
+    replyMessage(1, 'for an unassigned number'),
+    Buffer.concat([Buffer.alloc(8), valid.subarray(8)]),
     Buffer.alloc(24, 0xff),
   ];
-  for (const message of wrong) replicas.inject(0, message);
-  expect(client.counters).toMatchObject({ malformedReplies: wrong.length, replies: 0 });
+  for (const message of malformed) replicas.inject(0, message);
+  expect(client.counters).toMatchObject({ malformedReplies: malformed.length, replies: 0 });
   timers.pass(100);
   expect(await answer).toBe(replyTo('0'));
 });

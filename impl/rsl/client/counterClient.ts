@@ -13,10 +13,10 @@ import { u64Exact } from '../../framework/marshal.ts';
 import type { ConnectOptions, SubmitOptions } from './client.ts';
 import { RslClient } from './client.ts';
 
-/** The one request of a counter: eight zero bytes. */
+/** The counter's only request: eight zero bytes. */
 export const INCREMENT = new Uint8Array(8);
 
-/** The count in a reply; nothing where that is none. */
+/** Decodes a reply. Returns `undefined` if it is malformed. */
 export const readCount = (reply: Uint8Array): bigint | undefined =>
   reply.length === 8 ? u64Exact.read({ bytes: reply, at: 0 }) : undefined;
 
@@ -35,13 +35,13 @@ export class CounterClient {
     return new CounterClient(await RslClient.connect(service, options));
   }
 
-  /** Counts one further, and gives the count after it, modulo 2⁶⁴. */
+  /** Increments the counter and returns the new value, modulo 2⁶⁴. */
   async increment(options?: SubmitOptions): Promise<bigint> {
     const reply = await this.client.submit(INCREMENT, options);
     const count = readCount(reply);
     if (count !== undefined) return count;
     throw new UnexpectedReplyError(
-      `The reply is no count: ${reply.length} bytes where eight are due; is it another service?`,
+      `The reply is not a count: ${reply.length} bytes instead of eight; is it another service?`,
     );
   }
 

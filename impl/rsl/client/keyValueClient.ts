@@ -6,8 +6,8 @@
  *     const colour = await store.get('colour');
  *     store.close();
  *
- * Keys and values are texts, given as strings or as their UTF-8. What else can go wrong is said in
- * `impl/client/errors.ts`.
+ * Keys and values are text, passed as strings or as UTF-8 bytes. See `impl/client/errors.ts` for the errors that any
+ * request may throw.
  */
 import type { Text } from '../../apps/messages.ts';
 import {
@@ -40,39 +40,39 @@ export class KvClient {
     return new KvClient(await RslClient.connect(service, options));
   }
 
-  /** The value of a key, if it has one. */
+  /** Returns the key's value, or `undefined` if the key does not exist. */
   async get(key: Text, options?: SubmitOptions): Promise<string | undefined> {
     const request = getRequest(key);
     for (;;) {
       try {
-        const reply = await this.#ask(request, { ...options, reads: true });
+        const reply = await this.#submit(request, { ...options, reads: true });
         if (reply.type === 'getFound') return reply.value;
         if (reply.type === 'getUnfound') return undefined;
         throw unexpected('get', reply);
       } catch (error) {
-        // It changes nothing, so it can be asked again.
+        // A read is safe to retry.
         if (!(error instanceof FateUnknownError)) throw error;
       }
     }
   }
 
   /**
-   * Gives a key a value. A store that is full refuses a value that does not fit, with a
-   * {@link RequestRefusedError}; it still takes values that are no longer than the ones before.
+   * Sets a key. Throws a {@link RequestRefusedError} if the store is full and the value does not fit. Replacing a value
+   * with one of at most the same length still succeeds.
    */
   async set(key: Text, value: Text, options?: SubmitOptions): Promise<void> {
-    const reply = await this.#ask(setRequest(key, value), options);
+    const reply = await this.#submit(setRequest(key, value), options);
     if (reply.type === 'setFailure') {
       throw new RequestRefusedError(
-        'The store is full: the value was not set; delete keys to make room',
+        'The store is full: the value was not set; delete keys to free space',
       );
     }
     if (reply.type !== 'setSuccess') throw unexpected('set', reply);
   }
 
-  /** Takes a key's value away; says whether it had one. */
+  /** Deletes a key. Returns true if it existed. */
   async delete(key: Text, options?: SubmitOptions): Promise<boolean> {
-    const reply = await this.#ask(deleteRequest(key), options);
+    const reply = await this.#submit(deleteRequest(key), options);
     if (reply.type === 'deleteFound') return true;
     if (reply.type === 'deleteUnfound') return false;
     throw unexpected('delete', reply);
@@ -82,16 +82,16 @@ export class KvClient {
     this.client.close();
   }
 
-  async #ask(request: Uint8Array, options: SubmitOptions | undefined): Promise<KeyValueReply> {
+  async #submit(request: Uint8Array, options: SubmitOptions | undefined): Promise<KeyValueReply> {
     const bytes = await this.client.submit(request, options);
     const reply = readKeyValueReply(bytes);
     if (reply === undefined) {
       throw new UnexpectedReplyError(
-        `The reply is none of a key-value store: ${bytes.length} bytes; is it another service?`,
+        `The reply is not from a key-value store: ${bytes.length} bytes; is it another service?`,
       );
     }
     if (reply.type === 'invalidRequest') {
-      throw new RequestRefusedError('The store refused the request: a key or a value is too long');
+      throw new RequestRefusedError('The store rejected the request: a key or a value is too long');
     }
     return reply;
   }

@@ -1,7 +1,8 @@
 /**
- * # What is said to a key-value store
+ * # Client codecs for the key-value store
  *
- * The messages that `spec/apps/keyValueMessages.ts` defines. Keys and values are texts, written as UTF-8.
+ * Encodes the requests and decodes the replies that `spec/apps/keyValueMessages.ts` defines. Keys and values are UTF-8
+ * text.
  *
  * Follows src/IronRSLKVServer/KVMessages.cs of IronFleet.
  */
@@ -22,12 +23,12 @@ const decoder = new TextDecoder('utf-8', { ignoreBOM: true });
 
 const { size, write, read } = text((input) => decoder.decode(input.field()));
 
-/** The store keeps texts. What is none, it would not give back as it was given, so that is refused here. */
+/** Rejects invalid UTF-8, because the store holds text and would not return such bytes unchanged. */
 const TEXT: FieldCodec<Text, string> = {
-  size(given) {
-    const length = size(given);
-    if (typeof given !== 'string' && !isUtf8(given)) {
-      throw new TypeError('the bytes are not UTF-8, and only texts can be keys and values');
+  size(value) {
+    const length = size(value);
+    if (typeof value !== 'string' && !isUtf8(value)) {
+      throw new TypeError('the bytes are not UTF-8, and keys and values must be text');
     }
     return length;
   },
@@ -63,6 +64,6 @@ export const setRequest = (key: Text, value: Text): Uint8Array =>
 
 export const deleteRequest = (key: Text): Uint8Array => encode(REQUEST, { type: 'delete', key });
 
-/** The reply in these bytes; nothing where they are none. */
+/** Returns `undefined` if the reply is malformed. */
 export const readKeyValueReply = (bytes: Uint8Array): KeyValueReply | undefined =>
   decode(REPLY, bytes);

@@ -2,197 +2,200 @@ import { describe, expect, test } from 'vitest';
 import { LeaderGuess } from './leaderGuess.ts';
 
 const RETRY = 1000;
-const everybody = [0, 1, 2];
+const ALL_SERVERS = [0, 1, 2];
 
-/** A guess among three servers, all connected unless `away`, and what happens to it. */
-function scene({ away = [] as readonly number[] } = {}) {
+/** A guess among three servers, which are connected unless listed in `away`. */
+function setUp({ away = [] as readonly number[] } = {}) {
   const guess = new LeaderGuess(3, RETRY);
-  const answered = (by: number, asked: readonly number[], { tookMs = 1, now = 0 } = {}): void => {
-    guess.heard(by);
-    guess.answered({ by, asked, tookMs }, now, (server) => !away.includes(server));
+  const answered = (by: number, sentTo: readonly number[], { tookMs = 1, now = 0 } = {}): void => {
+    guess.onReply(by);
+    guess.onFirstReply({ by, asked: sentTo, tookMs }, now, (server) => !away.includes(server));
   };
-  /** Server 0 is confirmed, and answers within a millisecond. */
-  const settled = (): void => {
+  /** Confirms server 0, with a latency of one millisecond. */
+  const warmUp = (): void => {
     for (let each = 0; each < 50; each++) answered(0, [0]);
   };
-  return { guess, answered, settled };
+  return { guess, answered, warmUp };
 }
 
-describe('who leads', () => {
-  test('is confirmed when who was asked alone is answered for, by whomever', () => {
-    const { guess, answered } = scene();
+describe('the guess', () => {
+  test('is confirmed by any reply to a request sent only to the target', () => {
+    const { guess, answered } = setUp();
     expect([guess.target, guess.confirmed]).toEqual([0, undefined]);
-    answered(0, everybody);
+    answered(0, ALL_SERVERS);
     expect(guess.confirmed).toBe(undefined);
     answered(2, [0]);
     expect(guess.confirmed).toBe(0);
   });
 
-  test('is not confirmed by an answer to somebody else alone', () => {
-    const { guess, answered } = scene();
+  test('is not confirmed by a request sent only to another server', () => {
+    const { guess, answered } = setUp();
     guess.forget();
-    answered(1, everybody);
+    answered(1, ALL_SERVERS);
     answered(0, [0]);
     expect([guess.target, guess.confirmed]).toEqual([1, undefined]);
   });
 
-  test('is whoever answers first when everybody is asked', () => {
-    const { guess, answered, settled } = scene();
-    settled();
-    guess.despair();
+  test('is the first server to reply to a broadcast', () => {
+    const { guess, answered, warmUp } = setUp();
+    warmUp();
+    guess.onTimeout();
     expect(guess.target).toBe(undefined);
-    answered(2, everybody);
-    answered(1, everybody);
+    answered(2, ALL_SERVERS);
+    answered(1, ALL_SERVERS);
     expect([guess.target, guess.confirmed]).toEqual([2, undefined]);
     answered(2, [2]);
     expect([guess.confirmed, guess.changes]).toEqual([2, 1]);
   });
 
-  test('is not who was tried in vain, until all have been or somebody is confirmed', () => {
-    const { guess, answered, settled } = scene();
-    settled();
-    guess.despair(); // Who was confirmed is not ruled out by that.
+  test('skips servers that failed their trial, until all have failed or one is confirmed', () => {
+    const { guess, answered, warmUp } = setUp();
+    warmUp();
+    guess.onTimeout(); // A timeout does not rule out a confirmed leader.
     const tried: (number | undefined)[] = [];
     for (let each = 0; each < 4; each++) {
-      answered(0, everybody);
+      answered(0, ALL_SERVERS);
       tried.push(guess.target);
-      guess.despair();
+      guess.onTimeout();
     }
     expect(tried).toEqual([0, 1, 2, 0]);
-    answered(1, everybody);
+    answered(1, ALL_SERVERS);
     answered(1, [1]);
-    guess.despair();
-    answered(0, everybody);
+    guess.onTimeout();
+    answered(0, ALL_SERVERS);
     expect(guess.target).toBe(0);
   });
 
-  test('is asked for now and then while answers are slow, which may have been passed on', () => {
-    const { guess, answered, settled } = scene();
-    settled();
-    const slow = (now: number, isLong = false): number | undefined => {
-      guess.answered({ by: 0, asked: [0], tookMs: 1500, isLong }, now, () => true);
+  test('is dropped periodically while replies are slow enough to have been forwarded', () => {
+    const { guess, answered, warmUp } = setUp();
+    warmUp();
+    const targetAfterSlowReply = (now: number, isLong = false): number | undefined => {
+      guess.onFirstReply({ by: 0, asked: [0], tookMs: 1500, isLong }, now, () => true);
       return guess.target;
     };
-    expect([slow(20_000, true), slow(20_000)]).toEqual([0, undefined]);
-    answered(0, everybody, { now: 20_001 });
-    expect([slow(29_999), slow(30_000)]).toEqual([0, undefined]);
+    expect([targetAfterSlowReply(20_000, true), targetAfterSlowReply(20_000)]).toEqual([
+      0,
+      undefined,
+    ]);
+    answered(0, ALL_SERVERS, { now: 20_001 });
+    expect([targetAfterSlowReply(29_999), targetAfterSlowReply(30_000)]).toEqual([0, undefined]);
   });
 
-  test('is nobody who is not connected, if others are', () => {
-    const { guess, answered } = scene({ away: [1] });
-    guess.despair();
+  test('skips disconnected servers', () => {
+    const { guess, answered } = setUp({ away: [1] });
+    guess.onTimeout();
     answered(0, [0, 2]);
     expect(guess.target).toBe(2);
   });
 
-  test('is nobody yet who answers a request that was sent to a server that is gone', () => {
-    const { guess, answered } = scene({ away: [0] });
+  test('ignores a reply whose request also went to a server that is now down', () => {
+    const { guess, answered } = setUp({ away: [0] });
     guess.forget();
-    answered(2, everybody);
+    answered(2, ALL_SERVERS);
     expect(guess.target).toBe(undefined);
     answered(1, [1, 2]);
     expect(guess.target).toBe(1);
   });
 });
 
-describe('patience', () => {
-  test('is short with who is on trial, and lasts until the next try with who is confirmed', () => {
-    const { guess, answered, settled } = scene();
-    expect(guess.patienceMs).toBe(500);
-    settled();
-    expect([guess.patienceMs, guess.trialMs]).toEqual([RETRY, 100]);
+describe('the timeout', () => {
+  test('is short during a trial, and the retry time once the leader is confirmed', () => {
+    const { guess, answered, warmUp } = setUp();
+    expect(guess.timeoutMs).toBe(500);
+    warmUp();
+    expect([guess.timeoutMs, guess.trialMs]).toEqual([RETRY, 100]);
     guess.forget();
-    answered(1, everybody);
-    expect(guess.patienceMs).toBe(100);
+    answered(1, ALL_SERVERS);
+    expect(guess.timeoutMs).toBe(100);
   });
 
-  test('grows with the time that answers take, within limits', () => {
-    const { guess, answered } = scene();
+  test('grows with the latency, within limits', () => {
+    const { guess, answered } = setUp();
     for (let each = 0; each < 100; each++) answered(0, [0], { tookMs: 60 });
     expect(guess.trialMs).toBeCloseTo(240, 0);
     for (let each = 0; each < 100; each++) answered(0, [0], { tookMs: 700 });
     expect(guess.trialMs).toBe(RETRY);
-    expect(guess.patienceMs).toBeCloseTo(2800, 0);
+    expect(guess.timeoutMs).toBeCloseTo(2800, 0);
     for (let each = 0; each < 100; each++) answered(0, [0], { tookMs: 60_000 });
-    expect(guess.patienceMs).toBe(8 * RETRY);
+    expect(guess.timeoutMs).toBe(8 * RETRY);
   });
 
-  test('takes little notice of how long a leader was gone', () => {
-    const { guess, answered, settled } = scene();
-    settled();
-    guess.despair();
-    answered(1, everybody, { tookMs: 30_000 });
+  test('is barely affected by a long leader outage', () => {
+    const { guess, answered, warmUp } = setUp();
+    warmUp();
+    guess.onTimeout();
+    answered(1, ALL_SERVERS, { tookMs: 30_000 });
     expect(guess.trialMs).toBeLessThan(RETRY);
   });
 
-  test('doubles twice when everybody is asked in vain, and is as before after an answer', () => {
-    const { guess, answered, settled } = scene();
-    settled();
+  test('doubles at most twice, and resets after a reply', () => {
+    const { guess, answered, warmUp } = setUp();
+    warmUp();
     const rounds = Array.from({ length: 4 }, () => {
-      guess.despair();
-      return guess.patienceMs;
+      guess.onTimeout();
+      return guess.timeoutMs;
     });
     expect(rounds).toEqual([RETRY, 2 * RETRY, 4 * RETRY, 4 * RETRY]);
-    answered(0, everybody);
+    answered(0, ALL_SERVERS);
     answered(0, [0]);
-    expect(guess.patienceMs).toBe(RETRY);
+    expect(guess.timeoutMs).toBe(RETRY);
   });
 });
 
-test('doubt begins when another answers, and ends when the target is heard', () => {
-  const { guess, answered, settled } = scene();
-  settled();
-  expect(guess.doubtDeadline).toBe(Number.POSITIVE_INFINITY);
+test('the target is suspected when another server replies, until it replies itself', () => {
+  const { guess, answered, warmUp } = setUp();
+  warmUp();
+  expect(guess.suspicionDeadline).toBe(Number.POSITIVE_INFINITY);
   answered(1, [0], { now: 50 });
   answered(2, [0], { now: 70 });
-  expect(guess.doubtDeadline).toBe(50 + guess.trialMs);
-  guess.heard(1);
-  expect(guess.doubtDeadline).toBe(50 + guess.trialMs);
-  guess.heard(0);
-  expect(guess.doubtDeadline).toBe(Number.POSITIVE_INFINITY);
+  expect(guess.suspicionDeadline).toBe(50 + guess.trialMs);
+  guess.onReply(1);
+  expect(guess.suspicionDeadline).toBe(50 + guess.trialMs);
+  guess.onReply(0);
+  expect(guess.suspicionDeadline).toBe(Number.POSITIVE_INFINITY);
 });
 
-test('what is in flight relies on the server that is asked, or on all if that one relays it', () => {
-  const { guess } = scene();
-  expect(everybody.map((server) => guess.reliesOn(server))).toEqual([true, false, false]);
+test('requests in flight rely on the target, or on all servers if it is a relay', () => {
+  const { guess } = setUp();
+  expect(ALL_SERVERS.map((server) => guess.reliesOn(server))).toEqual([true, false, false]);
   guess.prefer(1);
-  expect(everybody.map((server) => guess.reliesOn(server))).toEqual([true, true, true]);
+  expect(ALL_SERVERS.map((server) => guess.reliesOn(server))).toEqual([true, true, true]);
 });
 
 describe('a preferred server', () => {
-  const preferring = (away: readonly number[] = []) => {
-    const made = scene({ away });
-    made.guess.prefer(2);
-    return made;
+  const withPreferred = (away: readonly number[] = []) => {
+    const fixture = setUp({ away });
+    fixture.guess.prefer(2);
+    return fixture;
   };
 
-  test('is asked, whichever answers first when all are asked', () => {
-    const { guess, answered } = preferring();
+  test('becomes the target, whichever server replies first to a broadcast', () => {
+    const { guess, answered } = withPreferred();
     expect(guess.target).toBe(2);
     guess.forget();
-    answered(0, everybody);
+    answered(0, ALL_SERVERS);
     expect(guess.target).toBe(2);
     answered(2, [2]);
     expect(guess.confirmed).toBe(2);
   });
 
-  test('is not asked while it is away, or after it was tried in vain', () => {
+  test('is skipped while it is disconnected, or after a failed trial', () => {
     const away = [2];
-    const { guess, answered } = preferring(away);
+    const { guess, answered } = withPreferred(away);
     guess.forget();
     answered(0, [0, 1]);
     expect(guess.target).toBe(0);
     away.length = 0;
     guess.forget();
-    answered(0, everybody);
-    guess.despair();
-    answered(1, everybody);
+    answered(0, ALL_SERVERS);
+    guess.onTimeout();
+    answered(1, ALL_SERVERS);
     expect(guess.target).toBe(1);
   });
 
-  test('is tried again when it can be asked, but not all the time', () => {
+  test('is retried once it is available, at a limited rate', () => {
     const away = [2];
-    const { guess, answered } = preferring(away);
+    const { guess, answered } = withPreferred(away);
     guess.forget();
     answered(0, [0, 1]);
     answered(0, [0]);
@@ -200,10 +203,10 @@ describe('a preferred server', () => {
     away.length = 0;
     answered(0, [0]);
     expect(guess.target).toBe(undefined);
-    answered(0, everybody);
+    answered(0, ALL_SERVERS);
     expect(guess.target).toBe(2);
-    guess.despair();
-    answered(0, everybody);
+    guess.onTimeout();
+    answered(0, ALL_SERVERS);
     answered(0, [0], { now: 9_999 });
     expect(guess.confirmed).toBe(0);
     answered(0, [0], { now: 10_000 });

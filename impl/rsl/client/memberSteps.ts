@@ -1,62 +1,68 @@
 /**
- * # The way to other members
+ * # Planning a membership change
  *
- * A new server is first a *learner*, which takes over the state and follows, and then a *voter*. Each
- * of these is an order to the service. The next step depends only on the members of now and on those that
- * are wanted. So it does not matter which program gave the last order, nor whether it still runs.
+ * A new server first becomes a *learner*, which fetches a snapshot and follows the log, and then a *voter*. Each
+ * transition is one membership command. The next step depends only on the current and the desired members, so any
+ * process can resume a change that another one started.
  */
 import { plural } from '../../commandLine/counts.ts';
 import { serverName } from '../../identity/certSettings.ts';
-import { isMajority, isUpToDate, type MemberSurvey, maySwitchOff } from './memberSurvey.ts';
+import { isMajority, isUpToDate, type MemberSurvey, maySwitchOff } from './memberStatus.ts';
 
-/** The server that joins, and the one that leaves; by their places. */
-export interface Goal {
+/** The indices of the server to add and of the server to remove. */
+export interface MembershipGoal {
   readonly joining?: number | undefined;
   readonly leaving?: number | undefined;
 }
 
-/** What is waited for. */
-export type Waiting =
+export type WaitReason =
   /** The new server has to be started. */
   | 'start'
-  /** The new server takes over the state. */
+  /** The new server is catching up. */
   | 'state'
-  /** A majority of the next voters has to be reached and up to date. */
+  /** A majority of the next voters must be reachable and up to date. */
   | 'majority'
-  /** The last change has to count. */
+  /** The last change has not taken effect yet. */
   | 'force'
   /** The next voters may still need the server that was removed. */
   | 'hand-over';
 
-export type Step =
+export type MembershipStep =
   | {
       readonly type: 'order';
       readonly voters: readonly number[];
       readonly learners: readonly number[];
     }
-  | { readonly type: 'wait'; readonly what: Waiting; readonly voters: readonly number[] }
+  | { readonly type: 'wait'; readonly what: WaitReason; readonly voters: readonly number[] }
   | { readonly type: 'done' };
 
-/** Other members than the service can have. */
+/** The requested membership is invalid. */
 export class ImpossibleMembersError extends Error {
   override readonly name = 'ImpossibleMembersError';
 }
 
-/** What to do next. Throws an {@link ImpossibleMembersError} if the goal cannot be reached. */
-export function nextStep(survey: MemberSurvey, { joining, leaving }: Goal): Step {
-  const { members, operation, servers, service } = survey;
+/** Returns the next step. Throws an {@link ImpossibleMembersError} if the goal cannot be reached. */
+export function nextStep(
+  cluster: MemberSurvey,
+  { joining, leaving }: MembershipGoal,
+): MembershipStep {
+  const { members, operation, servers, service } = cluster;
   if (members === undefined) return { type: 'wait', what: 'majority', voters: [...servers.keys()] };
   const { voters, learners, from, next } = members;
-  const wait = (what: Waiting, whose = voters): Step => ({ type: 'wait', what, voters: whose });
-  // Another administrator has just changed the members, and their service file is yet to come.
+  const wait = (what: WaitReason, awaited = voters): MembershipStep => ({
+    type: 'wait',
+    what,
+    voters: awaited,
+  });
+  // Another administrator has just changed the members, and the new service file has not arrived yet.
   if ((service.change?.number ?? 0) < members.number) return wait('force');
-  const isLeaving = (place: number) => place === leaving;
-  let wanted = { voters, learners };
+  const isLeaving = (index: number) => index === leaving;
+  let target = { voters, learners };
   if (joining !== undefined && learners.includes(joining)) {
-    if (!isUpToDate(survey, joining)) return wait('state');
-    wanted = {
-      voters: [...voters.filter((place) => !isLeaving(place)), joining],
-      learners: learners.filter((place) => place !== joining && !isLeaving(place)),
+    if (!isUpToDate(cluster, joining)) return wait('state');
+    target = {
+      voters: [...voters.filter((index) => !isLeaving(index)), joining],
+      learners: learners.filter((index) => index !== joining && !isLeaving(index)),
     };
   } else if (joining !== undefined && !voters.includes(joining)) {
     if (joining !== next) {
@@ -65,66 +71,66 @@ export function nextStep(survey: MemberSurvey, { joining, leaving }: Goal): Step
       );
     }
     if (servers.get(joining)?.status === undefined) return wait('start');
-    wanted = { voters, learners: [...learners, joining] };
+    target = { voters, learners: [...learners, joining] };
   } else if ([...voters, ...learners].some(isLeaving)) {
-    wanted = {
-      voters: voters.filter((place) => !isLeaving(place)),
-      learners: learners.filter((place) => !isLeaving(place)),
+    target = {
+      voters: voters.filter((index) => !isLeaving(index)),
+      learners: learners.filter((index) => !isLeaving(index)),
     };
   } else {
     if (operation < from) return wait('force');
-    if (leaving === undefined || maySwitchOff(survey)) return { type: 'done' };
+    if (leaving === undefined || maySwitchOff(cluster)) return { type: 'done' };
     // If it is gone already there is nothing to wait for.
     const isGone = servers.get(leaving)?.trouble !== undefined;
     return isGone ? { type: 'done' } : wait('hand-over');
   }
-  if (wanted.voters.length === 0) {
+  if (target.voters.length === 0) {
     throw new ImpossibleMembersError(
       'it is the last member that votes, and a service needs one: add another server first',
     );
   }
   if (operation < from) return wait('force');
-  if (!isMajority(wanted.voters, (place) => isUpToDate(survey, place))) {
-    return wait('majority', wanted.voters);
+  if (!isMajority(target.voters, (index) => isUpToDate(cluster, index))) {
+    return wait('majority', target.voters);
   }
-  return { type: 'order', ...wanted };
+  return { type: 'order', ...target };
 }
 
-/** A server's name, as users know it. */
+/** Returns a server's display name. */
 export const nameOf = (
   { servers, service: { friendlyName: name, serviceType: type } }: MemberSurvey,
-  place: number,
-): string => servers.get(place)?.server.friendlyName ?? serverName({ name, type }, place + 1);
+  index: number,
+): string => servers.get(index)?.server.friendlyName ?? serverName({ name, type }, index + 1);
 
-/** What is the matter with a server that is not up to date, after its name. */
-export function describeLag({ servers, operation }: MemberSurvey, place: number): string {
-  const { status, trouble = 'is not known' } = servers.get(place) ?? {};
-  if (status === undefined) return trouble;
+/** Explains why a server is not up to date, as a phrase that follows its name. */
+export function describeLag({ servers, operation }: MemberSurvey, index: number): string {
+  const { status, trouble: problem = 'is not known' } = servers.get(index) ?? {};
+  if (status === undefined) return problem;
   if (status.members === undefined) return 'has no state yet';
   return `is ${plural(operation - status.operation, 'operation')} behind`;
 }
 
-/** In a sentence. `voters` are those that count next. */
+/** Describes a wait in one sentence. `voters` are those of the next configuration. */
 export function describeWaiting(
-  what: Waiting,
-  survey: MemberSurvey,
-  { joining = -1, leaving = -1 }: Goal,
+  reason: WaitReason,
+  cluster: MemberSurvey,
+  { joining = -1, leaving = -1 }: MembershipGoal,
   voters: readonly number[],
 ): string {
-  const name = (place: number): string => nameOf(survey, place);
-  switch (what) {
+  const name = (index: number): string => nameOf(cluster, index);
+  switch (reason) {
     case 'start':
-      return `${name(joining)} has to be started: it ${describeLag(survey, joining)}`;
+      return `${name(joining)} has to be started: it ${describeLag(cluster, joining)}`;
     case 'state':
-      return `${name(joining)} takes over the state: it ${describeLag(survey, joining)}`;
+      return `${name(joining)} is catching up: it ${describeLag(cluster, joining)}`;
     case 'majority': {
-      const late = voters.filter((place) => !isUpToDate(survey, place));
-      const whose = late.map((place) => `${name(place)} ${describeLag(survey, place)}`);
-      return `a majority of ${voters.map(name).join(', ')} must be up to date: ${whose.join('; ')}`;
+      const lagging = voters.filter((index) => !isUpToDate(cluster, index));
+      const details = lagging.map((index) => `${name(index)} ${describeLag(cluster, index)}`);
+      return `a majority of ${voters.map(name).join(', ')} must be up to date: ${details.join('; ')}`;
     }
     case 'force':
-      return 'the change does not count yet';
+      return 'the change has not taken effect yet';
     case 'hand-over':
-      return `${name(leaving)} must go on running until the others have saved all that it knows`;
+      return `${name(leaving)} must keep running until the others have saved all that it knows`;
   }
 }

@@ -4,7 +4,7 @@ import { makeIdentities } from '../../../harness/testing/transports.ts';
 import type { PrivateIdentity, ServiceIdentity } from '../../identity/identity.ts';
 import { RslClient } from './client.ts';
 
-/** Four servers, of which the service begins with the first two, and the administrator. */
+/** Four servers and an administrator. The first two servers are the initial members. */
 let identities: readonly PrivateIdentity[];
 let servers: StubServers;
 const clients: RslClient[] = [];
@@ -24,29 +24,29 @@ async function connect(service: ServiceIdentity): Promise<RslClient> {
   return client;
 }
 
-const ask = async (client: RslClient, what: string): Promise<string> =>
-  Buffer.from(await client.submit(Buffer.from(what))).toString();
+const submit = async (client: RslClient, text: string): Promise<string> =>
+  Buffer.from(await client.submit(Buffer.from(text))).toString();
 
-test('a client follows the members, and an old service file leads to them by any server in it', async () => {
+test('a client follows membership changes, and finds the members through any server in an old service file', async () => {
   servers = await StubServers.start(identities, true, {}, 2);
   const { service } = servers;
   const client = await connect(service);
-  expect(await ask(client, 'first')).toBe('server 0 was asked first');
+  expect(await submit(client, 'first')).toBe('server 0 was asked first');
   await servers.restart(2);
   await servers.restart(3);
   servers.reconfigure(1, [2, 3]);
   servers.leader = 3;
-  expect(await ask(client, 'second')).toBe('server 3 was asked second');
+  expect(await submit(client, 'second')).toBe('server 3 was asked second');
   for (const next of ['more', 'again']) {
-    expect(await ask(client, next)).toBe(`server 3 was asked ${next}`);
+    expect(await submit(client, next)).toBe(`server 3 was asked ${next}`);
   }
   expect([client.leader, client.counters.retries]).toEqual([3, 0]);
-  const asked = servers.requestsTo(0).length;
-  // The first server is no member any more, and alone of those in the first file.
+  const requestCount = servers.requestsTo(0).length;
+  // Of the servers in the original file, only the first still runs, and it is no longer a member.
   await servers.stop(1);
   const late = await connect(service);
-  expect(await ask(late, 'third')).toBe('server 3 was asked third');
-  expect(servers.requestsTo(0)).toHaveLength(asked);
+  expect(await submit(late, 'third')).toBe('server 3 was asked third');
+  expect(servers.requestsTo(0)).toHaveLength(requestCount);
 });
 
 test('a new server at the address of an old one leads a client to the members', async () => {
@@ -58,12 +58,12 @@ test('a new server at the address of an old one leads a client to the members', 
   await servers.restart(3);
   servers.reconfigure(5, [2, 3]);
   const [, old] = service.servers;
-  const at = servers.portOf(2);
+  const port = servers.portOf(2);
   const moved = {
     ...service,
-    servers: service.servers.map((one) => (one === old ? { ...one, port: at } : one)),
+    servers: service.servers.map((server) => (server === old ? { ...server, port } : server)),
   };
   const client = await connect(moved);
   servers.leader = 2;
-  expect(await ask(client, 'who')).toBe('server 2 was asked who');
+  expect(await submit(client, 'who')).toBe('server 2 was asked who');
 });

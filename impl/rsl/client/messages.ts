@@ -1,26 +1,26 @@
-/** # What a client and a replica say to each other */
+/** # The client's side of the request and reply messages */
 import { u64 } from '../../framework/marshal.ts';
 import { CASE_OFFSET, type CachedReply, marshal, parse, READ_CASE } from '../messages.ts';
 
-/** What a message has besides the request or the reply, in bytes. */
-export const HEADER = 24;
+/** The bytes that precede the payload of a request or a reply. */
+export const HEADER_BYTES = 24;
 
-/** A request as it is sent, but for its number, which {@link setNumber} gives it. */
+/** Encodes a request. {@link setSeqno} fills in its sequence number later. */
 export const requestMessage = (request: Uint8Array): Uint8Array =>
   marshal({ type: 'request', seqno: 0, request });
 
-export function setNumber(message: Uint8Array, number: number): void {
-  u64.write(number, message, 8);
+export function setSeqno(message: Uint8Array, seqno: number): void {
+  u64.write(seqno, message, 8);
 }
 
-/** The message of a request that needs no place in the log; the given one stays as it is. */
-export function readMessage(message: Uint8Array): Uint8Array {
+/** Returns a copy of a request message, marked as a read that can bypass the log. */
+export function toReadMessage(message: Uint8Array): Uint8Array {
   const read = message.slice();
   read[CASE_OFFSET] = READ_CASE;
   return read;
 }
 
-/** The reply in a message, which is a view of it; nothing if that is anything else. */
+/** Parses a reply without copying its bytes. Returns `undefined` for any other message. */
 export function readReply(message: Uint8Array): CachedReply | undefined {
   const msg = parse(message, false);
   return msg?.type === 'reply' ? msg : undefined;

@@ -7,15 +7,15 @@ import { endPointOf } from '../../identity/identity.ts';
 import { isHello } from '../../network/hello.ts';
 import { RslClient } from './client.ts';
 
-test('the rest of a message of the original comes without waiting for an acknowledgement', async () => {
-  const after: string[] = [];
+test('the client sends a hello after a partial reply, so that an original server need not wait for a TCP ACK', async () => {
+  const followUps: string[] = [];
   const server = createServer((socket) => {
     let rest: Buffer | undefined;
     onFrames(socket, (frames) => {
       for (const frame of frames) {
         const isRequest = frame.length === 32 && frame.readBigUInt64BE() === 0n;
         if (rest !== undefined) {
-          after.push(isHello(frame) ? 'a greeting' : 'something else');
+          followUps.push(isHello(frame) ? 'a hello' : 'something else');
           socket.write(rest);
           rest = undefined;
         } else if (isRequest) {
@@ -39,7 +39,7 @@ test('the rest of a message of the original comes without waiting for an acknowl
   try {
     const reply = await client.submit(Buffer.alloc(8));
     expect(Buffer.from(reply).toString()).toBe('answered');
-    expect(after).toEqual(['a greeting']);
+    expect(followUps).toEqual(['a hello']);
   } finally {
     client.close();
     server.close();

@@ -1,10 +1,10 @@
 /**
- * # The polls of a client
+ * # A client's long polls
  *
- * They are no part of its session: each goes to one server, once, and may stay there for a while.
+ * Polls bypass the session. Each is sent once, to one server, which may hold it for a while.
  *
- * Polls are sent by a timer. The answers that have arrived by then are delivered first, and the polls for one server share
- * a write.
+ * Polls are sent from a timer, so that replies that have already arrived are delivered first, and the polls for one
+ * server share a write.
  */
 import { type Abortable, AbortListeners } from '../../client/abortListeners.ts';
 import type { ServerConnections } from '../../client/network.ts';
@@ -12,7 +12,7 @@ import { Alarm } from '../../client/retry.ts';
 import type { Timers } from '../../framework/timers.ts';
 import { POLL_MS, pollFrame, readPoll } from '../../store/polls.ts';
 
-interface Pending extends Abortable {
+interface PendingPoll extends Abortable {
   readonly server: number;
   settle(reply?: Uint8Array): void;
 }
@@ -21,8 +21,8 @@ export class Polls {
   readonly #network: ServerConnections;
   readonly #timers: Timers;
   readonly #aborts = new AbortListeners();
-  readonly #pending = new Map<number, Pending>();
-  /** The requests that have yet to be sent, by the numbers of their polls. */
+  readonly #pending = new Map<number, PendingPoll>();
+  /** Requests that have yet to be sent, by poll id. */
   readonly #unsent = new Map<number, Uint8Array>();
   readonly #alarm: Alarm;
   #lastId = 0;
@@ -33,7 +33,7 @@ export class Polls {
     this.#alarm = new Alarm(timers, () => this.#flush());
   }
 
-  /** Gives the reply; nothing if none comes in time, or the signal is aborted. */
+  /** Returns the reply, or `undefined` on timeout or abort. */
   send(server: number, request: Uint8Array, signal?: AbortSignal): Promise<Uint8Array | undefined> {
     this.#lastId = (this.#lastId + 1) >>> 0;
     const id = this.#lastId;
@@ -61,17 +61,17 @@ export class Polls {
     this.#unsent.clear();
   }
 
-  /** Takes a frame if it answers a poll; says whether it does. */
-  take(frame: Uint8Array): boolean {
+  /** Consumes the frame and returns true if it is a reply to a poll. */
+  handleFrame(frame: Uint8Array): boolean {
     const poll = readPoll(frame);
-    // A copy, for the frame is a part of all that came with it.
+    // Copy, because the frame is a view of a larger receive buffer.
     if (poll !== undefined) this.#pending.get(poll.id)?.settle(Buffer.from(poll.message));
     return poll !== undefined;
   }
 
-  /** No answer will come from this server, or from any. */
-  giveUp(server?: number): void {
-    for (const each of this.#pending.values())
-      if (each.server === (server ?? each.server)) each.settle();
+  /** Resolves the polls for this server, or for all servers, with `undefined`. */
+  cancel(server?: number): void {
+    for (const poll of this.#pending.values())
+      if (poll.server === (server ?? poll.server)) poll.settle();
   }
 }

@@ -2,8 +2,8 @@ import { describe, expect, test } from 'vitest';
 import { DELAY, clientFixture as scene } from '../../../harness/testing/clientFixture.ts';
 import { replyMessage, replyTo } from '../../../harness/testing/fakeReplicas.ts';
 
-describe('whom a client asks', () => {
-  test('is at first the first server, and then whoever leads', async () => {
+describe('a session', () => {
+  test('starts with the first server, and then follows the leader', async () => {
     const { client, replicas, sentNow, submit, timers, warmUp } = scene();
     submit(1);
     expect(sentNow()).toEqual(['0: 0']);
@@ -19,7 +19,7 @@ describe('whom a client asks', () => {
     expect(sentNow()).toEqual(['2: 3']);
   });
 
-  test('is everybody, at once and in order, when the connection of the leader breaks', async () => {
+  test('resends to all servers immediately and in order when the leader disconnects', async () => {
     const { replicas, sentNow, submit, warmUp } = scene();
     await warmUp();
     submit(3);
@@ -32,7 +32,7 @@ describe('whom a client asks', () => {
     expect(sentNow()).toEqual(['0: 1 2 3 4']);
   });
 
-  test('is everybody when its connection broke while nothing was in flight', async () => {
+  test('sends to all servers if the leader disconnected while the session was idle', async () => {
     const { replicas, sentNow, submit, warmUp } = scene();
     await warmUp();
     replicas.disconnect(0);
@@ -41,7 +41,7 @@ describe('whom a client asks', () => {
     expect(sentNow()).toEqual(['0: 1', '1: 1', '2: 1']);
   });
 
-  test('is everybody when nobody has answered for as long as it takes to retry', async () => {
+  test('resends to all servers after the retry time', async () => {
     const { client, replicas, sentNow, submit, timers, warmUp } = scene({ retry: 700 });
     await warmUp();
     replicas.setLeader(undefined);
@@ -54,11 +54,11 @@ describe('whom a client asks', () => {
     expect(client.counters).toMatchObject({ retries: 1, resent: 6 });
   });
 
-  test('is everybody soon when another server answers and the leader is silent', async () => {
-    const { request: ask, client, replicas, timers, warmUp } = scene();
+  test('resends early if another server replies while the leader is silent', async () => {
+    const { request: call, client, replicas, timers, warmUp } = scene();
     await warmUp();
     replicas.pause(0, true);
-    const answers = ask(2);
+    const answers = call(2);
     replicas.inject(1, replyMessage(1, 'by another leader'));
     replicas.setLeader(1);
     expect(await answers[0]).toBe('by another leader');
@@ -67,7 +67,7 @@ describe('whom a client asks', () => {
     expect(client.counters.retries).toBe(0);
   });
 
-  test('does not change where all replicas answer, whoever is first', async () => {
+  test('keeps its leader if all replicas reply, whichever is first', async () => {
     const { client, replicas, warmUp } = scene({}, true);
     await warmUp(200);
     expect(client.counters).toMatchObject({ retries: 0, resent: 0, repeatedReplies: 400 });
@@ -75,33 +75,30 @@ describe('whom a client asks', () => {
     expect(client.leader).toBe(0);
   });
 
-  test.each([1, 2])(
-    'is the new leader %i alone, also where all replicas answer',
-    async (leader) => {
-      const { request: ask, client, replicas, sentNow, submit, timers, warmUp } = scene({}, true);
-      await warmUp(20);
-      replicas.disconnect(0);
-      replicas.setLeader(leader);
-      const answers = ask(1);
-      for (let each = 0; each < 20; each++) {
-        timers.pass(100);
-        answers.push(...ask(1));
-      }
-      timers.pass(1000);
-      expect((await Promise.all(answers)).every((answer) => typeof answer === 'string')).toBe(true);
-      expect(client.leader).toBe(leader);
-      expect(client.counters.retries).toBeLessThanOrEqual(2);
-      sentNow();
-      submit(1);
-      expect(sentNow()).toEqual([`${leader}: 41`]);
-    },
-  );
+  test.each([1, 2])('finds the new leader %i even if all replicas reply', async (leader) => {
+    const { request: call, client, replicas, sentNow, submit, timers, warmUp } = scene({}, true);
+    await warmUp(20);
+    replicas.disconnect(0);
+    replicas.setLeader(leader);
+    const answers = call(1);
+    for (let each = 0; each < 20; each++) {
+      timers.pass(100);
+      answers.push(...call(1));
+    }
+    timers.pass(1000);
+    expect((await Promise.all(answers)).every((answer) => typeof answer === 'string')).toBe(true);
+    expect(client.leader).toBe(leader);
+    expect(client.counters.retries).toBeLessThanOrEqual(2);
+    sentNow();
+    submit(1);
+    expect(sentNow()).toEqual([`${leader}: 41`]);
+  });
 
-  test('is a new member, and no longer one that was removed', async () => {
-    const { request: ask, client, replicas, sentNow, submit, timers, warmUp } = scene();
+  test('sends to a new member, and no longer to a removed one', async () => {
+    const { request: call, client, replicas, sentNow, submit, timers, warmUp } = scene();
     await warmUp();
     replicas.setLeader(undefined);
-    const [answer] = ask(1);
+    const [answer] = call(1);
     replicas.reconfigure([1, 2, 3]);
     expect(sentNow()).toEqual(['0: 1', '1: 1', '2: 1']);
     replicas.connect(3);
@@ -117,14 +114,14 @@ describe('whom a client asks', () => {
     expect([client.leader, client.counters.leaderChanges]).toEqual([3, 1]);
   });
 
-  test('is the next leader soon when the one before is replaced, however often', async () => {
-    const { request: ask, client, replicas, timers } = scene();
+  test('finds the next leader quickly through repeated membership changes', async () => {
+    const { request: call, client, replicas, timers } = scene();
     for (let first = 0; first < 20; first++) {
       replicas.reconfigure([first, first + 1, first + 2]);
       replicas.connect(first + 2);
       replicas.setLeader(first);
       for (let each = 0; each < 3; each++) {
-        const [answer] = ask(1);
+        const [answer] = call(1);
         timers.pass(200);
         expect(await answer).toBe(replyTo(`${3 * first + each}`));
       }
@@ -133,7 +130,7 @@ describe('whom a client asks', () => {
     expect(client.counters).toMatchObject({ timeouts: 0, leaderChanges: 19 });
   });
 
-  test('is not hurried when everybody is asked in vain again and again', () => {
+  test('backs off after repeated timeouts', () => {
     const { client, replicas, submit, timers } = scene({ retry: 1000 });
     replicas.setLeader(undefined);
     submit(1);
@@ -142,7 +139,7 @@ describe('whom a client asks', () => {
     expect(client.counters.retries).toBeLessThanOrEqual(12);
   });
 
-  test('is asked over new connections when nobody says a word for long, and ever less often', () => {
+  test('replaces its connections after a long silence, with back-off', () => {
     const { replicas, sentNow, submit, timers } = scene({ timeout: Number.POSITIVE_INFINITY });
     replicas.setLeader(undefined);
     submit(2);
@@ -156,20 +153,20 @@ describe('whom a client asks', () => {
     expect(replicas.renewals).toBeLessThanOrEqual(3 * 14);
   });
 
-  test('keeps its connection, however silent it is, while another answers', async () => {
-    const { request: ask, replicas, timers } = scene({ inFlight: 1 });
+  test('keeps a silent connection while another server replies', async () => {
+    const { request: call, replicas, timers } = scene({ inFlight: 1 });
     replicas.pause(0, true);
     replicas.pause(2, true);
     replicas.setLeader(1);
     for (let each = 0; each < 100; each++) {
-      const [answer] = ask(1);
+      const [answer] = call(1);
       timers.pass(each === 0 ? 2000 : 300);
       await answer;
     }
     expect(replicas.renewals).toBe(0);
   });
 
-  test('is not asked again while bytes of a long message move, and is when they stop', async () => {
+  test('does not resend while a long message is in transit, but does when it stalls', async () => {
     const { client, replicas, submit, timers, warmUp } = scene({
       retry: 1000,
       timeout: Number.POSITIVE_INFINITY,

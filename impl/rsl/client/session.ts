@@ -1,75 +1,76 @@
 /**
  * # A session
  *
- * One client's requests, from the first number to the last, and all that keeps them sound: they are
- * numbered upward, so many of them may be in flight at once, and each server is sent them in the
- * order of their numbers. Whenever the session turns to another server, or reconnects to one, or
- * asks again, it first sends there all that are unanswered, in order, before any newer one. So no
- * server ever learns of a request without having been told of all before it that still matter: for
- * a server that has executed one passes over lower numbers as settled.
+ * Numbers, sends and resends one client's requests. Many may be in flight, and each server receives them in
+ * sequence-number order. After a change of server, a reconnect or a timeout, the session first resends all unanswered
+ * requests, in order. So a server never sees a request before the earlier ones that are still open. This matters
+ * because a server that has executed a request skips lower numbers as settled.
  *
- * That is kept by construction. Every connection has one place in the order of numbers, up to which
- * all unanswered requests have been sent over it; from there it only goes on, or back to the oldest
- * unanswered one.
+ * The invariant holds by construction. Each connection has a cursor, below which all unanswered requests have been sent
+ * over it. The cursor only advances, or rewinds to the oldest unanswered request.
  *
- * A read goes to the leader alone, and only once. When it has to be sent again it is a request like others.
+ * A read is sent only to the leader, and only once. If it has to be resent, it becomes an ordinary request.
  *
- * Follows the client of IronFleet's replicated services, IronRSLClient/RSLClient.cs; departs from
- * it in that several requests may be in flight, that a broken connection is noticed at once, that
- * every request has a time limit, and that malformed replies are counted rather than fatal.
+ * Follows IronRSLClient/RSLClient.cs of IronFleet; departs from it in that several requests may be in flight, a broken
+ * connection is noticed immediately, every request has a timeout, and malformed replies are counted rather than fatal.
  */
 
 import type { NetworkListener, ServerConnections } from '../../client/network.ts';
 import { Alarm, inTransitUntil } from '../../client/retry.ts';
 import type { Timers } from '../../framework/timers.ts';
 import { LeaderGuess } from './leaderGuess.ts';
-import { readMessage, readReply } from './messages.ts';
-import { type Request, type RequestLimits, Requests, type Waiter } from './requests.ts';
+import { readReply, toReadMessage } from './messages.ts';
+import {
+  type ReplyHandler,
+  RequestWindow,
+  type SessionRequest,
+  type WindowLimits,
+} from './requestWindow.ts';
 
-export interface SessionLimits extends RequestLimits {
-  /** After how long without any answer all servers are asked again, in milliseconds. */
+export interface SessionLimits extends WindowLimits {
+  /** Time without a reply after which requests are resent to all servers. */
   readonly retryMs: number;
-  /** After how long without a message from any server connections are replaced, in milliseconds. */
+  /** Time without a message from any server after which connections are replaced. */
   readonly silenceMs: number;
 }
 
 interface Link {
   connected: boolean;
-  /** Whether the server is a member of the service: no other is sent requests. */
+  /** Only members of the service are sent requests. */
   member: boolean;
-  /** Whether new requests are sent to it. */
-  wanted: boolean;
-  /** All requests in flight with lower numbers have been sent over this connection. */
+  /** True if new requests are sent to this server. */
+  isTarget: boolean;
+  /** The cursor: all requests in flight with lower numbers have been sent over this connection. */
   next: number;
-  /** Whether the network has no room for more. */
+  /** True while the connection's send buffer is full. */
   full: boolean;
 }
 
-/** All numbers count from the start of the session. */
+/** Totals since the session started. */
 export interface SessionCounters {
   replies: number;
-  /** Replies to requests that had their reply already, or were abandoned. */
+  /** Replies to requests that were already answered or abandoned. */
   repeatedReplies: number;
   malformedReplies: number;
-  /** How often all servers were asked again because no answer had come for long. */
+  /** How often requests were resent to all servers because no reply had arrived. */
   retries: number;
-  /** How many times a request was sent that had been sent before. */
+  /** Transmissions of a request after its first. */
   resent: number;
   timeouts: number;
   overtaken: number;
-  /** Those that broke, and those that were replaced because all servers were silent. */
+  /** Connections that broke, or were replaced because all servers were silent. */
   connectionsLost: number;
 }
 
 /** A message of this many bytes takes a while to be sent over a slow connection. */
-const LONG_MESSAGE = 64 * 1024;
+const LONG_MESSAGE_BYTES = 64 * 1024;
 
 const NEVER = Number.POSITIVE_INFINITY;
 
-/** Connections that stay silent are replaced at least so often, in milliseconds. */
-const LONGEST_RENEWAL_MS = 60_000;
+/** Caps the back-off for replacing silent connections. */
+const MAX_RENEWAL_INTERVAL_MS = 60_000;
 
-export class Session implements NetworkListener {
+export class RslSession implements NetworkListener {
   readonly counters: SessionCounters = {
     replies: 0,
     repeatedReplies: 0,
@@ -81,27 +82,27 @@ export class Session implements NetworkListener {
     connectionsLost: 0,
   };
   readonly guess: LeaderGuess;
-  /** Whether all servers take reads, as far as they have told. */
+  /** True if all servers that have sent a hello support reads. */
   takesReads = false;
   readonly #network: ServerConnections;
-  readonly #requests: Requests;
+  readonly #requests: RequestWindow;
   readonly #silenceMs: number;
   readonly #timers: Timers;
   readonly #links: Link[] = [];
   /**
-   * When something was last answered, or something to be answered was first sent after that; or,
-   * where long messages are on their way, until when their silence means nothing.
+   * The start of the retry timeout: the last reply, or the first request after an idle period. It is moved forward
+   * while long messages are in transit.
    */
   #progressAt = 0;
-  /** When a server was last heard, or first asked after that. */
-  #heardAt = 0;
-  /** After how long of silence connections are replaced next, in milliseconds. */
+  /** The time of the last reply from any server, or of the first request after an idle period. */
+  #lastReceivedAt = 0;
+  /** The length of silence at which connections are next replaced. */
   #renewalMs: number;
   readonly #alarm: Alarm;
 
   constructor(network: ServerConnections, servers: number, limits: SessionLimits, timers: Timers) {
     this.#network = network;
-    this.#requests = new Requests(limits);
+    this.#requests = new RequestWindow(limits);
     this.#silenceMs = limits.silenceMs;
     this.#renewalMs = limits.silenceMs;
     this.#timers = timers;
@@ -110,40 +111,44 @@ export class Session implements NetworkListener {
     this.setMembers(servers, [...Array(servers).keys()]);
   }
 
-  /** From now on there are as many servers, of which these are members of the service. */
+  /** Updates the number of known servers, and which of them are members. */
   setMembers(servers: number, members: readonly number[]): void {
     while (this.#links.length < servers) {
-      this.#links.push({ connected: false, member: true, wanted: false, next: 0, full: false });
+      this.#links.push({ connected: false, member: true, isTarget: false, next: 0, full: false });
     }
     for (const [server, link] of this.#links.entries()) link.member = members.includes(server);
     this.guess.servers = servers;
-    this.#direct();
+    this.#route();
     this.#setAlarm();
   }
 
-  /** How many requests wait for their turn. */
+  /** The number of queued requests that are not yet in flight. */
   get waiting(): number {
     return this.#requests.waiting;
   }
 
-  /** How many requests are in flight. */
   get inFlight(): number {
     return this.#requests.inFlight;
   }
 
   /**
-   * Makes a request, whose bytes are copied. `deadline` is by the timers' clock, and `reads` says whether the
-   * request changes nothing.
+   * Submits a request. Its bytes are copied. `deadline` is a time on the timers' clock, and `reads` marks the request
+   * as read-only.
    */
-  submit(bytes: Uint8Array, deadline: number, waiter: Waiter, reads?: boolean): Request {
+  submit(
+    bytes: Uint8Array,
+    deadline: number,
+    waiter: ReplyHandler,
+    reads?: boolean,
+  ): SessionRequest {
     const request = this.#requests.add(bytes, deadline, waiter, reads);
     this.#admit();
     this.#setAlarm();
     return request;
   }
 
-  /** The caller has given up. If the request has been sent, its number is used up. */
-  abandon(request: Request): void {
+  /** Drops a request. If it has been sent, its number is not reused. */
+  abandon(request: SessionRequest): void {
     this.#requests.remove(request);
     this.#admit();
     this.#setAlarm();
@@ -158,20 +163,20 @@ export class Session implements NetworkListener {
 
   connected(server: number): void {
     const link = this.#links[server] as Link;
-    Object.assign(link, { connected: true, wanted: false, full: false });
-    this.#direct();
+    Object.assign(link, { connected: true, isTarget: false, full: false });
+    this.#route();
     this.#setAlarm();
   }
 
   disconnected(server: number): void {
     const link = this.#links[server] as Link;
     this.counters.connectionsLost++;
-    Object.assign(link, { connected: false, wanted: false });
+    Object.assign(link, { connected: false, isTarget: false });
     if (this.guess.reliesOn(server)) {
       this.guess.forget();
       this.#progressAt = this.#timers.now();
     }
-    this.#direct();
+    this.#route();
     this.#setAlarm();
   }
 
@@ -182,16 +187,16 @@ export class Session implements NetworkListener {
 
   received(server: number, message: Uint8Array): void {
     const requests = this.#requests;
-    const read = readReply(message);
-    const request = read && requests.get(read.seqno);
-    if (read === undefined || read.seqno >= requests.next || request?.asked.length === 0) {
+    const parsed = readReply(message);
+    const request = parsed && requests.get(parsed.seqno);
+    if (parsed === undefined || parsed.seqno >= requests.next || request?.asked.length === 0) {
       this.counters.malformedReplies++;
       return;
     }
     const now = this.#timers.now();
-    this.#noteHeard(now);
-    this.guess.heard(server);
-    if (requests.oldest < read.seqno) requests.overtake(read.seqno, now);
+    this.#resetSilenceTimer(now);
+    this.guess.onReply(server);
+    if (requests.oldest < parsed.seqno) requests.overtake(parsed.seqno, now);
     if (request === undefined) {
       this.counters.repeatedReplies++;
     } else {
@@ -202,45 +207,45 @@ export class Session implements NetworkListener {
         by: server,
         asked: request.asked,
         tookMs: now - request.sentAt,
-        isLong: request.message.length > LONG_MESSAGE,
+        isLong: request.message.length > LONG_MESSAGE_BYTES,
       };
-      this.guess.answered(answer, now, this.#canBeAsked);
-      this.#direct();
+      this.guess.onFirstReply(answer, now, this.#isAvailable);
+      this.#route();
       this.#admit();
     }
     this.#setAlarm();
-    request?.waiter.replied(read.reply);
+    request?.waiter.replied(parsed.reply);
   }
 
-  /** Sends those whose turn has come. */
+  /** Sends the queued requests that fit in the window. */
   #admit(): void {
     const idle = this.#requests.inFlight === 0;
     if (!this.#requests.admit(this.takesReads && this.guess.confirmed !== undefined)) return;
     if (idle) {
       this.#progressAt = this.#timers.now();
-      this.#noteHeard(this.#progressAt); // Silence before the first request means nothing.
+      this.#resetSilenceTimer(this.#progressAt); // Idle time does not count as silence.
     }
-    this.#direct();
+    this.#route();
   }
 
-  /** Sends requests where they should go: to the server that is guessed to lead, or to all. */
-  #direct(): void {
+  /** Sends requests to the guessed leader, or to all members if there is no guess. */
+  #route(): void {
     if (this.#requests.inFlight === 0) return;
     const { guess } = this;
-    if (guess.target !== undefined && !this.#canBeAsked(guess.target)) guess.forget();
+    if (guess.target !== undefined && !this.#isAvailable(guess.target)) guess.forget();
     for (let server = 0; server < this.#links.length; server++) {
       const link = this.#links[server] as Link;
-      const wanted = link.member && (guess.target === undefined || guess.target === server);
-      if (wanted && !link.wanted) link.next = this.#requests.oldest;
-      link.wanted = wanted;
-      if (wanted) this.#pump(server);
+      const isTarget = link.member && (guess.target === undefined || guess.target === server);
+      if (isTarget && !link.isTarget) link.next = this.#requests.oldest;
+      link.isTarget = isTarget;
+      if (isTarget) this.#pump(server);
     }
   }
 
-  /** Sends a server what it has not been sent, as far as there is room. */
+  /** Sends requests from the link's cursor on, until its buffer is full. */
   #pump(server: number): void {
     const link = this.#links[server] as Link;
-    if (!link.connected || !link.wanted) return;
+    if (!link.connected || !link.isTarget) return;
     for (; link.next < this.#requests.next && !link.full; link.next++) {
       const request = this.#requests.get(link.next);
       if (request === undefined) continue;
@@ -249,88 +254,88 @@ export class Session implements NetworkListener {
       else this.counters.resent++;
       if (!request.asked.includes(server)) request.asked.push(server);
       const isRead = request.isRead && isNew && server === this.guess.confirmed;
-      const message = isRead ? readMessage(request.message) : request.message;
+      const message = isRead ? toReadMessage(request.message) : request.message;
       link.full = !this.#network.send(server, message);
     }
   }
 
-  /** All servers are asked for everything that is unanswered. */
-  #askAgain(now: number): void {
+  /** Resends all unanswered requests to all servers. */
+  #resendAll(now: number): void {
     this.counters.retries++;
-    this.guess.despair();
+    this.guess.onTimeout();
     this.#progressAt = now;
     this.#renewIfSilent(now);
     for (const link of this.#links) {
-      // What is still to leave need not be sent again.
+      // A full link has not finished sending them yet.
       if (!link.full) link.next = this.#requests.oldest;
     }
-    this.#direct();
+    this.#route();
   }
 
-  #noteHeard(now: number): void {
-    this.#heardAt = now;
+  #resetSilenceTimer(now: number): void {
+    this.#lastReceivedAt = now;
     this.#renewalMs = this.#silenceMs;
   }
 
   /**
-   * Connections can be stuck for long after the network was. Only the leader answers, so it
-   * takes silence of all to suspect that; and more of it each time, for new connections cost much.
+   * A connection can stay stuck long after the network has recovered. Only the leader replies, so this is suspected
+   * only when all servers are silent. New connections are expensive, so the threshold backs off.
    */
   #renewIfSilent(now: number): void {
-    if (now - Math.max(this.#heardAt, this.#silentUntil) < this.#renewalMs) return;
-    this.#renewalMs += Math.min(this.#renewalMs, LONGEST_RENEWAL_MS);
+    if (now - Math.max(this.#lastReceivedAt, this.#inTransitUntil) < this.#renewalMs) return;
+    this.#renewalMs += Math.min(this.#renewalMs, MAX_RENEWAL_INTERVAL_MS);
     for (const [server, link] of this.#links.entries()) {
       if (link.connected) this.#network.renew(server);
     }
   }
 
-  /** Until when the silence of the servers that are asked means nothing. */
-  get #silentUntil(): number {
+  /** The time until which long messages in transit explain the silence of the target servers. */
+  get #inTransitUntil(): number {
     const bytes = this.#requests.bytesInFlight;
-    const times = this.#links.map(({ connected, wanted }, server) =>
-      connected && wanted ? inTransitUntil(this.#network.movement?.(server), bytes) : 0,
+    const times = this.#links.map(({ connected, isTarget }, server) =>
+      connected && isTarget ? inTransitUntil(this.#network.movement?.(server), bytes) : 0,
     );
     return Math.max(...times);
   }
 
-  readonly #canBeAsked = (server: number): boolean => {
+  readonly #isAvailable = (server: number): boolean => {
     const link = this.#links[server];
     return link?.connected === true && link.member;
   };
 
-  /** Does what is due. */
+  /** Handles expired timers. */
   #wake(): void {
     const now = this.#timers.now();
     const failed = this.#requests.expire(now, this.guess.trialMs);
-    if (now >= this.guess.doubtDeadline) {
-      this.guess.doubt();
-      this.#direct();
+    if (now >= this.guess.suspicionDeadline) {
+      this.guess.suspect();
+      this.#route();
     }
     if (this.#isOverdue(now)) {
-      this.#progressAt = Math.max(this.#progressAt, this.#silentUntil);
-      if (this.#isOverdue(now)) this.#askAgain(now);
+      this.#progressAt = Math.max(this.#progressAt, this.#inTransitUntil);
+      if (this.#isOverdue(now)) this.#resendAll(now);
     }
     this.#admit();
     this.#setAlarm();
-    for (const [request, why] of failed) {
-      if (why === 'timeout') this.counters.timeouts++;
+    for (const [request, reason] of failed) {
+      if (reason === 'timeout') this.counters.timeouts++;
       else this.counters.overtaken++;
-      request.waiter.failed(why);
+      request.waiter.failed(reason);
     }
   }
 
   #isOverdue(now: number): boolean {
-    return this.#requests.inFlight > 0 && now >= this.#progressAt + this.guess.patienceMs;
+    return this.#requests.inFlight > 0 && now >= this.#progressAt + this.guess.timeoutMs;
   }
 
-  /** Sees to it that {@link #wake} is called when something is due, or earlier. */
+  /** Schedules {@link #wake} no later than the next deadline. */
   #setAlarm(): void {
     const { firstDeadline, firstOvertaken, inFlight } = this.#requests;
     const due = Math.min(
       firstDeadline,
       firstOvertaken + this.guess.trialMs,
-      this.guess.doubtDeadline,
-      inFlight > 0 ? this.#progressAt + this.guess.patienceMs : NEVER,
+      this.guess.suspicionDeadline,
+      inFlight > 0 ? this.#progressAt + this.guess.timeoutMs : NEVER,
     );
     this.#alarm.set(due);
   }

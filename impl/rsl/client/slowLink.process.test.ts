@@ -28,7 +28,7 @@ async function connectSlowly(useSsl: boolean) {
 }
 
 test.each([true, false])(
-  'what takes long over a slow link goes over it once (TLS: %s)',
+  'a long request over a slow link is sent only once (TLS: %s)',
   async (useSsl) => {
     const { client, link } = await connectSlowly(useSsl);
     await client.submit(Buffer.from('short'));

@@ -21,7 +21,7 @@ import { bugsIn, killedBy, patch, type ServiceMutant } from '../../../../testing
 const CALL = 'impl/rsl/client/call.ts';
 const CLIENT = 'impl/rsl/client/client.ts';
 const ERRORS = 'impl/client/errors.ts';
-const REQUESTS = 'impl/rsl/client/requests.ts';
+const REQUESTS = 'impl/rsl/client/requestWindow.ts';
 const SESSION = 'impl/rsl/client/session.ts';
 
 /** The B7 clauses that a buggy client library violates. */

@@ -1,51 +1,50 @@
 /**
  * # The requests of a session
  *
- * They wait for their turn in the order in which they were made, get a number when it has come, and
- * are *in flight* from then on until they are answered, fail or are abandoned. No number is used
- * twice.
+ * Requests are queued in order of submission, and get a sequence number when the window admits them. They are then *in
+ * flight* until they are answered, fail or are abandoned. No number is reused.
  *
- * Reads need no place in the log, but only while nothing else is in flight; and what does need one waits
- * for them. So requests take effect in their order.
+ * A read bypasses the log only if no logged request is in flight, and logged requests wait for such reads. So requests
+ * take effect in order.
  */
 import { LinkedList, type ListNode } from '../../client/linkedList.ts';
 import { NumberedQueue } from '../../client/numberedQueue.ts';
-import { requestMessage, setNumber } from './messages.ts';
+import { requestMessage, setSeqno } from './messages.ts';
 
-export interface RequestLimits {
-  /** How many requests may be in flight at once; others wait for their turn. */
+export interface WindowLimits {
+  /** Maximum number of requests in flight. The rest are queued. */
   readonly inFlight: number;
-  /** How many bytes of them; one alone may be longer. */
+  /** Maximum total size of the requests in flight. A single request may exceed it. */
   readonly inFlightBytes: number;
 }
 
-export type Failure = 'timeout' | 'overtaken';
+export type RequestFailure = 'timeout' | 'overtaken';
 
-/** The maker of a request. One of the two is called, once, unless the request is abandoned. */
-export interface Waiter {
-  /** The bytes are a view of what the network gave. */
+/** Receives a request's outcome. Exactly one method is called, once, unless the request is abandoned. */
+export interface ReplyHandler {
+  /** `reply` is a view of the receive buffer. */
   replied(reply: Uint8Array | number): void;
-  /** No reply will come: it took too long, or a later request has been answered. */
-  failed(why: Failure): void;
-  /** Once this is aborted, the request is not begun any more; it will be abandoned. */
+  /** The request timed out, or a later request has been answered. */
+  failed(reason: RequestFailure): void;
+  /** Once this is aborted, the request is not admitted; its caller will abandon it. */
   readonly signal?: AbortSignal | undefined;
 }
 
-export interface Request {
-  /** As it is sent. */
+export interface SessionRequest {
+  /** The encoded message. */
   readonly message: Uint8Array;
-  readonly waiter: Waiter;
-  /** Whether it changes nothing, as its caller says. */
+  readonly waiter: ReplyHandler;
+  /** True if the caller declared the request read-only. */
   readonly reads: boolean;
-  /** Whether it needs no place in the log. */
+  /** True if it was admitted as a read that bypasses the log. */
   isRead: boolean;
-  /** When its caller gives up. */
+  /** When the request times out. */
   readonly deadline: number;
   /** The servers that it has been sent to. */
   readonly asked: number[];
-  /** Its place among those that wait for their turn. */
-  entry: ListNode<Request> | undefined;
-  /** Not yet any while it waits for its turn. */
+  /** The request's node in the queue. */
+  entry: ListNode<SessionRequest> | undefined;
+  /** The sequence number. `undefined` while the request is queued. */
   number: number | undefined;
   sentAt: number;
   /** When a later request was first seen to be answered. */
@@ -54,21 +53,21 @@ export interface Request {
 
 const NEVER = Number.POSITIVE_INFINITY;
 
-export class Requests {
-  readonly #limits: RequestLimits;
-  readonly #waiting = new LinkedList<Request>();
-  /** From the oldest on; nothing in place of those that are settled. */
-  readonly #numbered = new NumberedQueue<Request | undefined>(0);
+export class RequestWindow {
+  readonly #limits: WindowLimits;
+  readonly #waiting = new LinkedList<SessionRequest>();
+  /** Indexed by sequence number, from the oldest in flight. Settled requests leave `undefined`. */
+  readonly #numbered = new NumberedQueue<SessionRequest | undefined>(0);
   #inFlight = 0;
   #bytesInFlight = 0;
-  /** How many need no place in the log: none, or all. */
+  /** How many requests in flight bypass the log: either none or all. */
   #readsInFlight = 0;
   /** All lower numbers in flight have been marked as overtaken. */
   #overtakenBelow = 0;
   #firstOvertaken = NEVER;
   #firstDeadline = NEVER;
 
-  constructor(limits: RequestLimits) {
+  constructor(limits: WindowLimits) {
     this.#limits = limits;
   }
 
@@ -80,39 +79,38 @@ export class Requests {
     return this.#inFlight;
   }
 
-  /** How many bytes their messages have. */
   get bytesInFlight(): number {
     return this.#bytesInFlight;
   }
 
-  /** No lower number is in flight. */
+  /** The lowest sequence number that may be in flight. */
   get oldest(): number {
     return this.#numbered.first;
   }
 
-  /** The number that is given next. */
+  /** The next sequence number to assign. */
   get next(): number {
     return this.#numbered.next;
   }
 
-  /** No deadline is earlier. */
+  /** A lower bound of all deadlines. */
   get firstDeadline(): number {
     return this.#firstDeadline;
   }
 
-  /** No request was overtaken earlier. */
+  /** A lower bound of all `overtakenAt` times. */
   get firstOvertaken(): number {
     return this.#firstOvertaken;
   }
 
   /** The request in flight with this number. */
-  get(number: number): Request | undefined {
+  get(number: number): SessionRequest | undefined {
     return this.#numbered.at(number);
   }
 
-  /** Has a request wait for its turn. Its bytes are copied. */
-  add(request: Uint8Array, deadline: number, waiter: Waiter, reads = false): Request {
-    const added: Request = {
+  /** Queues a request. Its bytes are copied. */
+  add(request: Uint8Array, deadline: number, waiter: ReplyHandler, reads = false): SessionRequest {
+    const added: SessionRequest = {
       message: requestMessage(request),
       waiter,
       reads,
@@ -130,14 +128,14 @@ export class Requests {
   }
 
   /**
-   * Gives numbers to those whose turn has come; says whether there were any. `mayRead` says whether some
-   * may do without a place in the log.
+   * Assigns sequence numbers to the queued requests that fit in the window. Returns true if there were any. `mayRead`
+   * allows reads to bypass the log.
    */
   admit(mayRead: boolean): boolean {
     const before = this.next;
-    let after: ListNode<Request> | undefined;
-    for (let entry = this.#waiting.first; entry !== undefined; entry = after) {
-      after = entry.after;
+    let nextEntry: ListNode<SessionRequest> | undefined;
+    for (let entry = this.#waiting.first; entry !== undefined; entry = nextEntry) {
+      nextEntry = entry.after;
       const request = entry.item;
       if (request.waiter.signal?.aborted) continue;
       const bytes = this.#bytesInFlight + request.message.length;
@@ -150,7 +148,7 @@ export class Requests {
       request.isRead = isRead;
       if (isRead) this.#readsInFlight++;
       request.number = this.next;
-      setNumber(request.message, request.number);
+      setSeqno(request.message, request.number);
       this.#numbered.push(request);
       this.#inFlight++;
       this.#bytesInFlight = bytes;
@@ -158,8 +156,8 @@ export class Requests {
     return this.next > before;
   }
 
-  /** Takes a request out, wherever it is. */
-  remove(request: Request): void {
+  /** Removes a request, whether it is queued or in flight. */
+  remove(request: SessionRequest): void {
     this.#waiting.delete(request.entry);
     const { number } = request;
     if (number === undefined || this.get(number) !== request) return;
@@ -170,7 +168,6 @@ export class Requests {
     while (this.oldest < this.next && this.get(this.oldest) === undefined) this.#numbered.shift();
   }
 
-  /** Takes all out. */
   clear(): void {
     this.#waiting.clear();
     while (this.oldest < this.next) this.#numbered.shift();
@@ -179,10 +176,10 @@ export class Requests {
     this.#readsInFlight = 0;
   }
 
-  /** The request with this number is settled, so those with lower ones will not be answered. */
+  /** Marks all requests below `number` as overtaken: it is settled, so they will not be answered. */
   overtake(number: number, now: number): void {
-    for (let at = Math.max(this.oldest, this.#overtakenBelow); at < number; at++) {
-      const request = this.get(at);
+    for (let seqno = Math.max(this.oldest, this.#overtakenBelow); seqno < number; seqno++) {
+      const request = this.get(seqno);
       if (request === undefined) continue;
       request.overtakenAt = now;
       this.#firstOvertaken = Math.min(this.#firstOvertaken, now);
@@ -190,9 +187,9 @@ export class Requests {
     this.#overtakenBelow = Math.max(this.#overtakenBelow, number);
   }
 
-  /** Takes out those whose time is up, and those that were overtaken `graceMs` ago. */
-  expire(now: number, graceMs: number): readonly (readonly [Request, Failure])[] {
-    const failed: [Request, Failure][] = [];
+  /** Removes and returns the requests that timed out, or were overtaken at least `graceMs` ago. */
+  expire(now: number, graceMs: number): readonly (readonly [SessionRequest, RequestFailure])[] {
+    const failed: [SessionRequest, RequestFailure][] = [];
     if (now < this.#firstDeadline && now < this.#firstOvertaken + graceMs) return failed;
     this.#firstDeadline = NEVER;
     this.#firstOvertaken = NEVER;

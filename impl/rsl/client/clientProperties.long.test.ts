@@ -12,10 +12,10 @@ import { RslClient } from './client.ts';
 
 const SERVERS = 3;
 const server = fc.nat(SERVERS - 1);
-/** Of those that may ever be members, each has a chance. */
+/** Membership changes pick from this many servers. */
 const MAX_SERVERS = 5;
 
-/** What a test does to a client and its servers, one after another. */
+/** One random event applied to the client or its servers. */
 const event = fc.oneof(
   {
     weight: 6,
@@ -80,7 +80,7 @@ const event = fc.oneof(
 );
 type Event = typeof event extends fc.Arbitrary<infer T> ? T : never;
 
-const setting = fc.record({
+const scenario = fc.record({
   seed: fc.integer(),
   allReply: fc.boolean(),
   delay: fc.constantFrom(0, 40, 40),
@@ -89,10 +89,10 @@ const setting = fc.record({
   connected: fc.constantFrom([0, 1, 2], [0, 1, 2], [1], []),
   events: fc.array(event, { maxLength: 60, size: 'max' }),
 });
-type Setting = typeof setting extends fc.Arbitrary<infer T> ? T : never;
+type Scenario = typeof scenario extends fc.Arbitrary<infer T> ? T : never;
 
-/** A request of a test, and how it ended. */
-interface Asked {
+/** A submitted request and its outcome. */
+interface TrackedCall {
   readonly id: string;
   readonly deadline: number;
   number: number | undefined;
@@ -100,25 +100,25 @@ interface Asked {
   outcome: string | RequestError | undefined;
 }
 
-/** One client, its servers, and all that can be seen from outside. */
-class Scene {
+/** One client and its fake servers, with checks on their observable behaviour. */
+class Simulation {
   readonly timers = new VirtualTimers();
   readonly replicas: FakeReplicas;
   readonly client: RslClient;
-  readonly asked: Asked[] = [];
-  readonly byNumber: (Asked | undefined)[] = [];
+  readonly calls: TrackedCall[] = [];
+  readonly byNumber: (TrackedCall | undefined)[] = [];
   highestReply = -1;
   /** The last number on each connection. */
-  readonly #last = new Map<string, number>();
+  readonly #lastSent = new Map<string, number>();
 
-  constructor({ seed, allReply, delay, inFlight, inFlightBytes }: Setting) {
+  constructor({ seed, allReply, delay, inFlight, inFlightBytes }: Scenario) {
     this.replicas = new FakeReplicas({ servers: SERVERS, allReply, delay }, this.timers, seed);
     this.replicas.onReply = (number) => {
       this.highestReply = Math.max(this.highestReply, number);
     };
     this.replicas.onExecuted = (number, before) => {
       for (let between = before + 1; between < number; between++) {
-        expect(this.#isOpen(between), `${between} is passed over`).toBe(false);
+        expect(this.#isOpen(between), `${between} is skipped`).toBe(false);
       }
     };
     this.replicas.onSent = (sent) => this.#checkSent(sent);
@@ -131,33 +131,33 @@ class Scene {
 
   submit(timeout: number | undefined, abort: number | undefined): void {
     const deadline = this.timers.now() + (timeout ?? Number.POSITIVE_INFINITY);
-    const asked: Asked = {
-      // Of different lengths, so that a short one could pass a long one by.
-      id: `request ${this.asked.length}`.padEnd(this.asked.length % 3 === 0 ? 90 : 0),
+    const call: TrackedCall = {
+      // Lengths vary, so that a short request could overtake a long one.
+      id: `request ${this.calls.length}`.padEnd(this.calls.length % 3 === 0 ? 90 : 0),
       deadline,
       number: undefined,
       aborted: false,
       outcome: undefined,
     };
-    this.asked.push(asked);
+    this.calls.push(call);
     const stop = new AbortController();
     if (abort !== undefined) {
       this.timers.after(abort, () => {
-        asked.aborted = true;
+        call.aborted = true;
         stop.abort();
       });
     }
-    this.client.submit(Buffer.from(asked.id), { timeout, signal: stop.signal }).then(
+    this.client.submit(Buffer.from(call.id), { timeout, signal: stop.signal }).then(
       (reply) => {
-        asked.outcome = Buffer.from(reply).toString();
+        call.outcome = Buffer.from(reply).toString();
       },
       (error: RequestError) => {
-        asked.outcome = error;
+        call.outcome = error;
       },
     );
   }
 
-  do(event: Event): void {
+  apply(event: Event): void {
     switch (event.type) {
       case 'submit':
         for (let each = 0; each < event.count; each++) this.submit(event.timeout, event.abort);
@@ -190,7 +190,7 @@ class Scene {
     }
   }
 
-  /** Everything works again, and enough time passes. */
+  /** Repairs all faults, and lets enough time pass for all requests to finish. */
   heal(leader: number): void {
     this.replicas.reconfigure([0, 1, 2]);
     for (let each = 0; each < SERVERS; each++) {
@@ -202,15 +202,15 @@ class Scene {
     this.timers.pass(60_000);
   }
 
-  /** Whether somebody waits for this number, and it is not settled. */
+  /** True if the request with this number is unsettled and its caller is still waiting. */
   #isOpen(number: number): boolean {
-    const asked = this.byNumber[number];
-    if (asked === undefined || number <= this.highestReply) return false;
-    return !asked.aborted && asked.deadline > this.timers.now();
+    const call = this.byNumber[number];
+    if (call === undefined || number <= this.highestReply) return false;
+    return !call.aborted && call.deadline > this.timers.now();
   }
 
-  /** Whether somebody waits for a request that has not been sent. */
-  #waits({ number, aborted, deadline }: Asked): boolean {
+  /** True if the request is unsent and its caller is still waiting. */
+  #isQueued({ number, aborted, deadline }: TrackedCall): boolean {
     return number === undefined && !aborted && deadline > this.timers.now();
   }
 
@@ -218,53 +218,53 @@ class Scene {
     const known = this.byNumber[number];
     if (known === undefined) {
       expect(number, 'numbers rise').toBeGreaterThanOrEqual(this.byNumber.length);
-      const index = this.asked.findIndex(({ id }) => id === request);
-      const asked = this.asked[index] as Asked;
-      expect(asked.number, 'a request has one number').toBe(undefined);
-      const passedBy = this.asked.slice(0, index).filter((earlier) => this.#waits(earlier));
-      expect(passedBy, `${request} is sent before others`).toEqual([]);
-      asked.number = number;
-      this.byNumber[number] = asked;
+      const index = this.calls.findIndex(({ id }) => id === request);
+      const call = this.calls[index] as TrackedCall;
+      expect(call.number, 'a request has one number').toBe(undefined);
+      const skipped = this.calls.slice(0, index).filter((earlier) => this.#isQueued(earlier));
+      expect(skipped, `${request} is sent before others`).toEqual([]);
+      call.number = number;
+      this.byNumber[number] = call;
     } else {
       expect(known.id, 'a number has one request').toBe(request);
     }
     const key = `${server}:${connection}`;
-    const last = this.#last.get(key) ?? -1;
-    this.#last.set(key, number);
+    const last = this.#lastSent.get(key) ?? -1;
+    this.#lastSent.set(key, number);
     for (let between = number > last ? last + 1 : 0; between < number; between++) {
       expect(this.#isOpen(between), `${between} is left out before ${number}`).toBe(false);
     }
   }
 }
 
-async function play(setting: Setting): Promise<Scene> {
-  const scene = new Scene(setting);
-  for (const each of setting.connected) scene.replicas.connect(each);
-  for (const each of setting.events) scene.do(each);
-  scene.heal(setting.seed & 1);
+async function run(scenario: Scenario): Promise<Simulation> {
+  const simulation = new Simulation(scenario);
+  for (const each of scenario.connected) simulation.replicas.connect(each);
+  for (const each of scenario.events) simulation.apply(each);
+  simulation.heal(scenario.seed & 1);
   await new Promise((resolve) => setImmediate(resolve));
-  return scene;
+  return simulation;
 }
 
-/** That requests are sent in order, and that servers pass over none that is awaited, is checked as they are sent. */
-function expectSettled({ asked, client }: Scene): void {
-  for (const { id, outcome } of asked) expect(outcome, id).not.toBe(undefined);
+/** Send order, and that servers skip no open request, are already checked during the run. */
+function expectSettled({ calls, client }: Simulation): void {
+  for (const { id, outcome } of calls) expect(outcome, id).not.toBe(undefined);
   expect([client.waiting, client.inFlight]).toEqual([0, 0]);
 }
 
-function expectOwnRepliesOnce({ asked, replicas }: Scene): void {
+function expectOwnRepliesOnce({ calls, replicas }: Simulation): void {
   const executed = replicas.log.map(({ request }) => request);
   expect(new Set(executed).size).toBe(executed.length);
-  for (const { id, outcome } of asked) {
+  for (const { id, outcome } of calls) {
     if (typeof outcome !== 'string') continue;
     expect(outcome).toBe(replyTo(id));
     expect(executed).toContain(id);
   }
 }
 
-function expectTrueErrors({ asked, replicas, highestReply }: Scene): void {
+function expectAccurateErrors({ calls, replicas, highestReply }: Simulation): void {
   const executed = new Set(replicas.log.map(({ request }) => request));
-  for (const { id, outcome, number, aborted, deadline } of asked) {
+  for (const { id, outcome, number, aborted, deadline } of calls) {
     if (!(outcome instanceof RequestError)) continue;
     if (outcome.fate === 'never sent') expect(executed.has(id)).toBe(false);
     expect(outcome.fate === 'never sent').toBe(number === undefined);
@@ -274,13 +274,13 @@ function expectTrueErrors({ asked, replicas, highestReply }: Scene): void {
   }
 }
 
-test('whatever happens to its servers, a client settles each request with its own reply or a true error', () =>
+test('under any server faults, each request ends with its own reply or an accurate error', () =>
   fc.assert(
-    fc.asyncProperty(setting, async (drawn) => {
-      const scene = await play(drawn);
-      expectSettled(scene);
-      expectOwnRepliesOnce(scene);
-      expectTrueErrors(scene);
+    fc.asyncProperty(scenario, async (generated) => {
+      const simulation = await run(generated);
+      expectSettled(simulation);
+      expectOwnRepliesOnce(simulation);
+      expectAccurateErrors(simulation);
     }),
     { includeErrorInReport: true, numRuns: 300 },
   ));
