@@ -1,6 +1,6 @@
 import { afterAll, expect, test } from 'vitest';
 // Mutants are patched into the compiled project, so import the runner from there.
-import { Judge } from '../../../dist/harness/testing/mutants/mutantRunner.js';
+import { MutantRunner } from '../../../dist/harness/testing/mutants/mutantRunner.js';
 import { allMutants } from './list.ts';
 import { patch } from './mutant.ts';
 
@@ -10,7 +10,7 @@ const TRIAL = { seed: 1, limit: 60, shrinking: 0 };
 
 const lockMutants = (await allMutants()).filter(({ service }) => service === 'lock');
 
-const runner = new Judge();
+const runner = new MutantRunner();
 afterAll(() => runner.close());
 
 test('a patched mutant does not affect later mutants in the same thread', async () => {
