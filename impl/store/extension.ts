@@ -1,8 +1,8 @@
 /**
- * # What the server of a store does beside its replica
+ * # The store's server extension
  *
- * It keeps the time, agrees on the version with the other servers, serves watchers and admits users. The replica knows
- * nothing of this: what changes the state reaches it as an ordinary request.
+ * Runs beside the replica. It advances the store's time, negotiates the request version with the other servers, serves
+ * watchers and authenticates users. The replica is unaware of it: every state change arrives as an ordinary request.
  */
 import { randomBytes } from 'node:crypto';
 import type { ServiceClass } from '../apps/service.ts';
@@ -14,40 +14,44 @@ import type { Transport } from '../network/transport.ts';
 import type { Replica } from '../rsl/replica.ts';
 import type { ServerExtension } from '../server/serve.ts';
 import { StoreGate } from './gate.ts';
-import { OwnRequests } from './ownRequests.ts';
+import { LocalRequests } from './localRequests.ts';
 import { Readiness } from './readiness.ts';
-import { Setup } from './setup.ts';
+import { StoreSetup } from './setup.ts';
 import { Timekeeper } from './timekeeper.ts';
 import { Upgrade } from './upgrade.ts';
 import { Watchers } from './watchers.ts';
 
-const OPEN =
+const NO_USERS_NOTICE =
   'This service has no users: every client that reaches a server may read and change all keys';
 
-/** Nothing for other services. Throws a {@link UsageError} if the service has users, and cannot check them. */
+/**
+ * Returns the extension's factory, or `undefined` for other services. Throws a {@link UsageError} if the service has
+ * users but cannot authenticate them.
+ */
 export function storeExtension(
   { initialize }: ServiceClass,
   { clients, useSsl, friendlyName }: ServiceIdentity,
   { compatible }: { readonly compatible: boolean },
 ): ((transport: Transport, restored?: string) => ServerExtension) | undefined {
-  // Servers that do only what the original does tell each other nothing.
+  // Servers in compatible mode exchange no hellos.
   const isExtended = initialize === StoreService.initialize && !compatible;
-  if (clients === undefined || (isExtended && useSsl)) return isExtended ? extensionOf : undefined;
+  if (clients === undefined || (isExtended && useSsl))
+    return isExtended ? createExtension : undefined;
   throw new UsageError(
     `Service ${friendlyName} has Clients, which only a store over TLS can check, and not with compatible=true`,
   );
 }
 
 /** `restored` is the value of the option `restored=`. */
-function extensionOf(transport: Transport, restored?: string): ServerExtension {
+function createExtension(transport: Transport, restored?: string): ServerExtension {
   let replica: Replica | undefined;
   let starts: readonly string[] | undefined;
-  // A replica that takes over the state of another has a new store.
+  // Looked up each time, because adopting a snapshot replaces the store object.
   const store = () => replica?.executor.app as StoreStateMachine | undefined;
   const leads = (): boolean => replica?.leads === true;
   const isLeaderGone = (): boolean => transport.isGone(replica?.leader ?? '');
-  const requests = new OwnRequests(transport);
-  const setup = new Setup(transport.service, restored);
+  const requests = new LocalRequests(transport);
+  const setup = new StoreSetup(transport.service, restored);
   const upgrade = new Upgrade(transport, requests, { store, leads }, setup);
   const readiness = new Readiness(transport, requests, setup, () => replica);
   const servedStore = () => (readiness.isServing ? store() : undefined);
@@ -62,9 +66,9 @@ function extensionOf(transport: Transport, restored?: string): ServerExtension {
     },
     serves(host, print) {
       replica = host as Replica;
-      // They are on disk by now.
+      // The start ids are on disk by now.
       if (starts !== undefined) transport.starts = starts;
-      if (transport.service.clients === undefined) print(OPEN);
+      if (transport.service.clients === undefined) print(NO_USERS_NOTICE);
       setup.warn = print;
       upgrade.begin(print);
       readiness.check();

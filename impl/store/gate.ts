@@ -1,11 +1,11 @@
 /**
- * # The gate of a store
+ * # Access control for a store
  *
- * The store believes what its log says, so servers see to it that only they can say some things. A client's request for a
- * tick, an upgrade or the rights of a user is replaced by one that means nothing.
+ * The store trusts its log, so servers must keep clients from submitting privileged requests. If a client sends a tick,
+ * an upgrade or a request on behalf of a user, it is replaced by an invalid request.
  *
- * In a service with users, a client proves in its greeting whose key it has. Each request of a user goes into the log as
- * `as(key, request)`, and the store decides on the rights. So only a server that knows the current users refuses a key.
+ * In a service with users, a client proves possession of a key in its hello. Each request of a user is logged as
+ * `as(key, request)`, and the store checks the rights. So a server rejects a key only if it knows the current users.
  */
 import { MAX_REQUEST_BYTES } from '../../spec/apps/application.ts';
 import { MANAGEMENT, REQUESTS } from '../../spec/apps/storeMessages.ts';
@@ -24,13 +24,13 @@ import type { Watchers } from './watchers.ts';
 /** A user is known by its key. In a service without users, every other client is `anonymous`. */
 type Role = 'server' | 'administrator' | 'anonymous' | { readonly user: EndPoint };
 
-/** Which role a request needs, by its number. */
-const RESERVED = new Map<number | undefined, Role>([
+/** The role that each privileged request needs, by request tag. */
+const REQUIRED_ROLES = new Map<number | undefined, Role>([
   [REQUESTS.as.number, 'server'],
   ...Object.values(MANAGEMENT).map(({ number, by }) => [number, by] as const),
 ]);
 
-const NOTHING = new Uint8Array(0);
+const INVALID_REQUEST = new Uint8Array(0);
 
 const NO_KEY = 'this service has users; connect with the private key file of one';
 const UNKNOWN_KEY = 'its key is that of no user of this service; an administrator can add one';
@@ -61,7 +61,10 @@ export class StoreGate implements Gate {
     this.#hasUsers = clients !== undefined;
   }
 
-  /** A client without a proof may stay: the greeting tells it how the server is doing. */
+  /**
+   * Returns the reason to reject a client, if any. A client without a proof may stay connected, to read the server's
+   * health from its hello.
+   */
   objectionTo(client: EndPoint, { proof }: Hello): string | undefined {
     if (!this.#hasUsers || proof === undefined || this.#roles.has(client)) return undefined;
     const role = this.#roleOfKey(proofSigner(proof));
@@ -71,20 +74,24 @@ export class StoreGate implements Gate {
     return undefined;
   }
 
-  /** A server that does not know the users yet takes any key for that of one. */
+  /** A server whose user list may be stale treats any key as a user's. */
   #roleOfKey(key: EndPoint): Role | undefined {
     if (this.#administrators.has(key)) return 'administrator';
     if (this.#transport.service.servers.some(({ endPoint }) => endPoint === key)) return 'server';
     return this.#currentStore()?.users.byKey.has(key) === false ? undefined : { user: key };
   }
 
-  pass(client: EndPoint, messages: readonly Uint8Array[], isInner: boolean): readonly Uint8Array[] {
-    const role = isInner ? 'server' : this.#roleOf(client);
+  pass(
+    client: EndPoint,
+    messages: readonly Uint8Array[],
+    isInProcess: boolean,
+  ): readonly Uint8Array[] {
+    const role = isInProcess ? 'server' : this.#roleOf(client);
     if (role === undefined) {
       this.#transport.refuse(client, NO_KEY);
       return [];
     }
-    const passed: Uint8Array[] = [];
+    const accepted: Uint8Array[] = [];
     for (const message of messages) {
       const poll = readPoll(message);
       if (poll !== undefined) {
@@ -93,9 +100,9 @@ export class StoreGate implements Gate {
         continue;
       }
       this.noteRelayed(message);
-      passed.push(admitted(message, role));
+      accepted.push(authorise(message, role));
     }
-    return passed;
+    return accepted;
   }
 
   #roleOf(client: EndPoint): Role | undefined {
@@ -112,17 +119,19 @@ export class StoreGate implements Gate {
   }
 }
 
-/** The message that the replica gets for one of a client. Messages that are no requests, it ignores. */
-function admitted(message: Uint8Array, role: Role): Uint8Array {
+/** Rewrites a client's message according to its role. Non-requests pass unchanged; the replica ignores them. */
+function authorise(message: Uint8Array, role: Role): Uint8Array {
   if (role === 'server') return message;
   if (typeof role === 'object')
     return withRequest(message, (request) => asUser(role.user, request));
-  const isSmall =
+  const isOneByteTag =
     message[HEADER_BYTES] === 0
     && message[HEADER_BYTES + 1] === 0
     && message[HEADER_BYTES + 2] === 0;
-  const needed = isSmall ? RESERVED.get(message[HEADER_BYTES + 3]) : undefined;
-  return needed === undefined || needed === role ? message : withRequest(message, () => NOTHING);
+  const requiredRole = isOneByteTag ? REQUIRED_ROLES.get(message[HEADER_BYTES + 3]) : undefined;
+  return requiredRole === undefined || requiredRole === role
+    ? message
+    : withRequest(message, () => INVALID_REQUEST);
 }
 
 function withRequest(
@@ -133,10 +142,10 @@ function withRequest(
   return msg?.type === 'request' ? marshal({ ...msg, request: replace(msg.request) }) : message;
 }
 
-/** The request is the last field of `as`, so it need not be read. */
+/** The request is the last field of `as`, so it can be appended without being parsed. */
 function asUser(user: EndPoint, request: Uint8Array): Uint8Array {
   const head = encodeRequest({ type: 'as', user, request: { type: 'status' } }).subarray(0, -4);
   return head.length + request.length > MAX_REQUEST_BYTES
-    ? NOTHING
+    ? INVALID_REQUEST
     : Buffer.concat([head, request]);
 }

@@ -1,18 +1,18 @@
 /**
- * # When a server may serve clients, and when it may refuse them
+ * # When a server may serve clients, and when it may reject them
  *
- * Until its own store has executed the {@link Setup}, a server would serve the keys and revisions of a backup. So the
- * requests of clients wait in their inboxes until then. All that is received later is ordered after the setup.
+ * Until its own store has executed the {@link StoreSetup}, a server would serve the keys and revisions of a backup. So
+ * client requests wait in their inboxes until then. Everything received later is ordered after the setup.
  *
- * A server that lags may not know a user that was added lately. So it refuses an unknown key only while it is in contact
- * with a quorum and has caught up with it. Otherwise the store decides, when it executes the request.
+ * A lagging server may not know a recently added user. So it rejects an unknown key only while it is in contact with a
+ * quorum and has caught up with it. Otherwise the store decides when it executes the request.
  */
 import type { StoreStateMachine } from '../apps/store.ts';
 import { monotonicClock } from '../framework/hostRunner.ts';
 import type { Transport } from '../network/transport.ts';
 import type { Replica } from '../rsl/replica.ts';
-import { NO_OP, type OwnRequests } from './ownRequests.ts';
-import type { Setup } from './setup.ts';
+import { type LocalRequests, NO_OP } from './localRequests.ts';
+import type { StoreSetup } from './setup.ts';
 
 /** How long a follower that has caught up waits for the leader's setup, in milliseconds. */
 const SETUP_TIMEOUT_MS = 1_000;
@@ -22,19 +22,19 @@ type Network = Pick<Transport, 'deferNewClients' | 'admitClients' | 'reached'>;
 export class Readiness {
   #isServing: boolean;
   readonly #network: Network;
-  readonly #requests: OwnRequests;
-  readonly #setup: Setup;
+  readonly #requests: LocalRequests;
+  readonly #setup: StoreSetup;
   readonly #replica: () => Replica | undefined;
   /** How many operations the replica had executed when it started. */
   #recovered: number | undefined;
-  /** Since when it has waited for nothing but the setup. */
+  /** Since when the replica has been idle, waiting only for the setup. */
   #idleSince: number | undefined;
 
   /** `requests` has joined the transport already, so it does not wait with the clients. */
   constructor(
     network: Network,
-    requests: OwnRequests,
-    setup: Setup,
+    requests: LocalRequests,
+    setup: StoreSetup,
     replica: () => Replica | undefined,
   ) {
     this.#network = network;
@@ -49,7 +49,7 @@ export class Readiness {
     return this.#isServing;
   }
 
-  /** Whether the store has all that the service has executed, as far as this server knows. */
+  /** True if the local store is up to date, as far as this server knows. */
   get isCurrent(): boolean {
     const replica = this.#replica();
     if (replica === undefined || !this.#isServing || !this.#hasCaughtUp(replica)) return false;
@@ -58,7 +58,7 @@ export class Readiness {
     return next !== this.#recovered || !replica.acceptor.hasVotedFrom(next);
   }
 
-  /** The replica has started, or has taken steps. */
+  /** Call after the replica has started or taken steps. */
   check(): void {
     const replica = this.#replica();
     this.#recovered ??= replica?.executor.operationsComplete;
@@ -68,7 +68,10 @@ export class Readiness {
     else this.#watchLeader(replica);
   }
 
-  /** No request of a client reaches the replica, and without a request it would never replace a leader that is down. */
+  /**
+   * Sends a no-op if the setup is overdue. Client requests are deferred, and without a pending request the replica
+   * would never replace a dead leader.
+   */
   #watchLeader(replica: Replica): void {
     const now = monotonicClock();
     const isIdle = !replica.leads && replica.election.waiting.isEmpty && this.#hasCaughtUp(replica);

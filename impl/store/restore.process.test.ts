@@ -25,7 +25,7 @@ const withUsers = (name: string, count: number, users: string[]) =>
   create(name, { count, administrators: 1, users });
 
 const dataOf = (service, number = 1) => join(service.directory, `${number}.data`);
-/** The data folder, and the note beside the private key. */
+/** The data folder, and the marker file beside the private key. */
 const filesOf = (service, number = 1) => [
   dataOf(service, number),
   join(service.directory, `${number}.key.data`),
@@ -41,7 +41,7 @@ const clockAhead = (ms: number) => ({
   NODE_OPTIONS: `--import=data:text/javascript,((now)=>Date.now=()=>now()+${ms})(Date.now)`,
 });
 
-/** It does not wait until the service serves. */
+/** Connects without waiting for the service to be ready. */
 async function connect({ serviceFile }, key?) {
   const identity = await testCredentials();
   const client = await RslClient.connect(serviceFile, { key, identity, timeout: 60_000 });
@@ -77,7 +77,7 @@ describe('a backup with users', () => {
     killServers();
   });
 
-  test('serves new keys and no replaced one, to clients that came before a quorum without the first leader', async () => {
+  test('serves new keys and denies replaced ones, for clients that connect before a quorum forms without the first leader', async () => {
     const service = await withUsers('restored', 3, ['shop', 'added']);
     const [port] = await freePorts(1);
     const restore = `restore=${backup}`;
@@ -91,7 +91,7 @@ describe('a backup with users', () => {
     const redis = new Redis({ host: '127.0.0.1', port, username: 'shop', password: 'secret' });
     clients.push({ close: () => redis.disconnect() });
     const served = [...[shop, added, kept].map((each) => each.get('colour')), redis.get('colour')];
-    const refused = replaced.map((each) => failureOf(each.get('colour')));
+    const denied = replaced.map((each) => failureOf(each.get('colour')));
     const users = new StoreUsers(admin.client).list();
     const watched = failureOf(admin.watch({ since: 1 }).next());
     const poll = encodeRequest({ type: 'changes', prefix: '', since: 0 });
@@ -99,7 +99,7 @@ describe('a backup with users', () => {
 
     await start(service, 3, [restore]);
     expect((await Promise.all(served)).map(String)).toEqual(['blue', 'blue', 'blue', 'blue']);
-    expect(await Promise.all(refused)).toEqual(['denied', 'denied']);
+    expect(await Promise.all(denied)).toEqual(['denied', 'denied']);
     expect((await users).find(({ name }) => name === 'shop').key).toBe(
       readCredentials(service.userFile('shop')).endPoint,
     );
@@ -115,7 +115,7 @@ describe('a backup with users', () => {
   });
 });
 
-test('a server that has missed a new user lets it wait', async () => {
+test('a lagging server does not reject a newly added user', async () => {
   const service = await withUsers('lagging', 3, ['first']);
   const servers = await Promise.all([1, 2, 3].map((number) => start(service, number)));
   const users = new StoreUsers((await connect(service, service.administratorFile(1))).client);
@@ -145,7 +145,7 @@ describe('a backup without users', () => {
     killServers();
   });
 
-  test('continues higher at each restore, also with the same service file, and not at a restart', async () => {
+  test('gets a higher revision at each restore, even with the same service file, but not at a restart', async () => {
     const service = await create('again', { useSsl: false });
     let server = await start(service, 1, [`restore=${backup}`]);
     const store = await connect(service);
@@ -167,7 +167,7 @@ describe('a backup without users', () => {
     }
   });
 
-  test('has the same revisions at replicas that start later, with other clocks', async () => {
+  test('gets the same revisions on replicas that start later with different clocks', async () => {
     const service = await create('three', { count: 3, useSsl: false });
     const startAhead = (number) =>
       start(service, number, [`restore=${backup}`], clockAhead(number * 3_600_000));
@@ -186,7 +186,7 @@ describe('a backup without users', () => {
     for (const number of [1, 2, 3]) expect(manifestOf(number)).toContain('"requestsVersion":3');
   });
 
-  test('keeps its revisions where an earlier release has restored it, and refuses a server that would bump them', async () => {
+  test('keeps its revisions if an earlier release restored it, and rejects a server that would bump them', async () => {
     const service = await create('earlier', { count: 3, useSsl: false });
     const { id } = JSON.parse(readFileSync(backup, 'latin1').split('\n')[0]);
     const [first] = await Promise.all(
@@ -202,7 +202,7 @@ describe('a backup without users', () => {
   });
 });
 
-test('copies of data folders end watchers, also when the revision has been reached again; restarts do not', async () => {
+test('watches survive a restart, but fail after a rollback to copied data folders, even once their revision is reached again', async () => {
   const service = await create('copied', { useSsl: false });
   let server = await start(service);
   const store = await connect(service);

@@ -4,7 +4,7 @@ import { bumpedRevision } from './setup.ts';
 const NOW = Date.UTC(2030, 0);
 const DAY = 86_400_000;
 
-test('a later restore continues above an earlier one that made 999 changes a millisecond, whichever backup it has', () => {
+test('a later restore of any backup starts above an earlier one that made 999 changes per millisecond', () => {
   const first = bumpedRevision(5_000, NOW);
   for (const backup of [0, 5_000, first + 7])
     expect(bumpedRevision(backup, NOW + DAY)).toBeGreaterThan(first + 999 * DAY);
@@ -16,7 +16,7 @@ test.for([0, NOW - DAY])('a clock at %d, behind the backup, still leaves a wide 
   expect(bumpedRevision(0, now)).toBeGreaterThan(1e15);
 });
 
-test('a backup that is ahead of the clock continues higher at its second restore', () => {
+test('a backup that is ahead of the clock gets a higher revision at its second restore', () => {
   const backup = bumpedRevision(0, NOW + DAY);
   expect(bumpedRevision(backup, NOW + 1)).toBeGreaterThan(bumpedRevision(backup, NOW));
 });

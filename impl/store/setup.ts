@@ -1,20 +1,20 @@
 /**
  * # The setup of a store
  *
- * Two requests must be in the log before the first request of a client. `bumpRevision` takes a restored service past all
+ * Two requests must be in the log before the first client request. `bumpRevision` moves a restored service past all
  * revisions of the lost one. `enrol` adds the users of the service file, whose keys replace those in a backup.
  *
- * Nothing in a backup shows how far the lost service went on, or how often the backup has been restored before. Only a
- * clock does. So the new revision is the leader's wall clock in microseconds: a store makes fewer changes than a million a
- * second, so its revision stays behind that clock. These numbers are safe integers until the year 2255.
+ * A backup does not show how far the lost service advanced, or how often it has been restored before. So the new
+ * revision is the leader's wall clock in microseconds. A store makes fewer than a million changes per second, so its
+ * revision stays behind that clock. These numbers are safe integers until the year 2255.
  */
 import { MANAGEMENT, type ManagementRequest } from '../../spec/apps/storeMessages.ts';
 import type { StoreStateMachine } from '../apps/store.ts';
 import { fingerprint, type ServiceIdentity, userNameOf } from '../identity/identity.ts';
 
 /**
- * It ends the value of `restored=` in a service that bumps its revision. Servers compare that value and keep it with their
- * data, so all members agree on whether to bump, and none is of a release that cannot.
+ * The suffix of `restored=` in a service that bumps its revision. Servers compare that value and store it with their
+ * data, so all members agree on whether to bump, and none runs a release that cannot.
  */
 export const BUMP_SUFFIX = '.bump';
 
@@ -31,7 +31,7 @@ export function bumpedRevision(revision: number, now: number): number {
   return 1000 * time > revision ? 1000 * time : revision + time;
 }
 
-export class Setup {
+export class StoreSetup {
   /** The version that the setup needs. Servers of earlier releases are never members of such a service. */
   readonly version: number;
   warn = (_line: string): void => {};
@@ -60,7 +60,7 @@ export class Setup {
     return this.#pendingBackup(store) === undefined && this.#pendingUsers(store) === undefined;
   }
 
-  /** For the leader, while the setup is not done. */
+  /** Returns the request that the leader should send next. Call only while the setup is not done. */
   nextRequest(store: StoreStateMachine): ManagementRequest {
     const backup = this.#pendingBackup(store);
     if (backup !== undefined)

@@ -28,7 +28,7 @@ async function connect({ serviceFile }, key, Client = StoreClient) {
 const replyTo = async (client, bytes) =>
   decodeReply(await client.submit(Buffer.from(bytes, 'latin1'))).type;
 const TICK = encodeManagement({ type: 'tick', from: 0, to: 1e12, seen: 0 });
-const shown = ({ value: { type, key, value } }) => `${type} ${key} ${value}`;
+const formatChange = ({ value: { type, key, value } }) => `${type} ${key} ${value}`;
 
 describe('a store without users', () => {
   let service: TestService;
@@ -45,22 +45,22 @@ describe('a store without users', () => {
     await store.ready();
   });
 
-  test('notes in its data that earlier releases must not open it', () => {
+  test('records in its manifest that earlier releases must not open it', () => {
     const [manifest] = readFileSync(join(directory, 'data', 'manifest'), 'utf8').split('\n');
     expect(JSON.parse(manifest)).toMatchObject({ format: 4, requestsVersion: 2 });
   });
 
-  test('takes neither the time nor users from a client', async () => {
+  test('rejects ticks, impersonation and user management from a client', async () => {
     const asUser = encodeRequest({ type: 'as', user: 'u', request: { type: 'status' } });
     for (const request of [TICK, asUser, encodeManagement({ type: 'users', name: '' })])
       expect(await replyTo(store.client, request)).toBe('invalid');
   });
 
-  test('tells a watcher of changes after its call, until it is told to stop', async () => {
+  test('streams later changes to a watcher until it is aborted', async () => {
     const stop = new AbortController();
     const changes = store.watch({ prefix: 'a/', signal: stop.signal });
     await Promise.all([store.set('b', '0'), store.set('a/1', '1', { ttl: 1 })]);
-    expect([shown(await changes.next()), shown(await changes.next())]).toEqual([
+    expect([formatChange(await changes.next()), formatChange(await changes.next())]).toEqual([
       'set a/1 1',
       'expired a/1 undefined',
     ]);
@@ -69,15 +69,15 @@ describe('a store without users', () => {
     expect((await next).done).toBe(true);
   });
 
-  test('forgets changes that a watcher does not read, but not a watcher of other keys', async () => {
+  test('fails a watcher that falls behind, but not a watcher of other keys', async () => {
     const [slow, quiet] = [store.watch(), store.watch({ prefix: 'quiet' }).next()];
     for (let count = 0; count < 70; count++) await store.set('long', Buffer.alloc(250_000));
     await store.set('quiet', 'now');
     await expect(slow.next()).rejects.toThrow(ChangesForgottenError);
-    expect(shown(await quiet)).toBe('set quiet now');
+    expect(formatChange(await quiet)).toBe('set quiet now');
   });
 
-  test('does not end the watchers of other keys with one large transaction', async () => {
+  test('keeps watchers of other keys alive through one large transaction', async () => {
     const long = 'long prefix'.repeat(200);
     const waiting = ['config/', long].map((prefix) => store.watch({ prefix }).next());
     const [paused, affected] = [
@@ -95,7 +95,7 @@ describe('a store without users', () => {
     const value = Buffer.alloc(200_000);
     await store.transaction({ operations: keys.map((key) => ({ type: 'set', key, value })) });
     await Promise.all([store.set('config/mode', 'on'), store.set(long, 'on')]);
-    expect((await Promise.all([...waiting, paused.next()])).map(shown)).toEqual([
+    expect((await Promise.all([...waiting, paused.next()])).map(formatChange)).toEqual([
       'set config/mode on',
       `set ${long} on`,
       'set config/mode on',
@@ -109,7 +109,7 @@ describe('a store without users', () => {
     await truncated.end;
   });
 
-  test('gives a lock to one holder after the other, with rising tokens', async () => {
+  test('grants a lock to one holder at a time, with increasing tokens', async () => {
     const first = await store.lock('lock', { ttl: 60_000, value: 'first' });
     const waiting = store.lock('lock', { ttl: 60_000 });
     expect([await store.tryLock('lock'), `${await store.holder('lock')}`]).toEqual([
@@ -127,18 +127,18 @@ describe('a store without users', () => {
     expect(second.token).toBeGreaterThan(first.token);
   });
 
-  test('has a holder that was asleep know at once that its lock is lost', async () => {
+  test('reports a lost lock immediately after its holder was paused', async () => {
     const lock = await store.lock('brief', { ttl: 200 });
     Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, 200);
     expect(() => lock.signal.throwIfAborted()).toThrow('brief is not held any more');
   });
 
-  test.for([0, -1, Number.NaN, 1e14, '30'])('refuses the time to live %s', async (ttl) => {
+  test.for([0, -1, Number.NaN, 1e14, '30'])('rejects the time to live %s', async (ttl) => {
     await expect(store.set('k', 'v', { ttl })).rejects.toThrow(RangeError);
   });
 });
 
-test('new requests are refused until all servers have been seen', async () => {
+test('newer request types are rejected until all servers have been seen', async () => {
   const service = await TestService.create('IronRSLStore', join(directory, 'three'), {
     useSsl: false,
   });
@@ -156,8 +156,15 @@ test('new requests are refused until all servers have been seen', async () => {
 describe('a store with users', () => {
   let service: TestService;
   let users: StoreUsers;
-  const admin = (...[order, ...words]) =>
-    ironfleet('users', order, service.serviceFile, ...words, '--key', service.administratorFile(1));
+  const admin = (...[command, ...operands]) =>
+    ironfleet(
+      'users',
+      command,
+      service.serviceFile,
+      ...operands,
+      '--key',
+      service.administratorFile(1),
+    );
   beforeAll(async () => {
     const options = { count: 1, administrators: 1, users: ['ann', 'bob'] };
     service = await TestService.create('IronRSLStore', join(directory, 'closed'), options);
@@ -165,7 +172,7 @@ describe('a store with users', () => {
     users = new StoreUsers((await connect(service, service.administratorFile(1))).client);
   });
 
-  test('lets no other client in', async () => {
+  test('rejects clients that are not users', async () => {
     await expect(StoreClient.connect(service.serviceFile)).rejects.toThrow('has users');
     await expect(connect(service, await testCredentials())).rejects.toThrow('that of no user');
     const { publicKey } = readCredentials(service.userFile('ann'));
@@ -178,7 +185,7 @@ describe('a store with users', () => {
     expect(await (await connect(service, service.userFile('ann'))).get('stranger')).toBeUndefined();
   });
 
-  test('takes neither the time from an administrator, nor its requests from a user', async () => {
+  test('rejects ticks from an administrator, and user management from a user', async () => {
     const [administrator, ann] = await Promise.all(
       [service.administratorFile(1), service.userFile('ann')].map((key) => connect(service, key)),
     );
@@ -186,7 +193,7 @@ describe('a store with users', () => {
     await expect(new StoreUsers(ann.client).remove('bob')).rejects.toThrow('Only an administrator');
   });
 
-  test('changes rights, and removes a user, while that is connected and watches', async () => {
+  test('applies changed rights and removal to a user who is connected and watching', async () => {
     const bob = await connect(service, service.userFile('bob'));
     const watching = expect(bob.watch({ prefix: 'a' }).next()).rejects.toMatchObject({
       failure: 'denied',
@@ -210,7 +217,7 @@ describe('a store with users', () => {
     ]);
   });
 
-  test('lets a user wait for a lock whose name begins keys that it may not read', async () => {
+  test('lets a user wait for a lock whose name is a prefix of unreadable keys', async () => {
     const ann = await connect(service, service.userFile('ann'));
     await users.grant('ann', 'jobs-private/', 'none');
     const first = await ann.lock('jobs', { ttl: 60_000 });
@@ -222,7 +229,7 @@ describe('a store with users', () => {
     await expect(Promise.all([second, third])).rejects.toMatchObject({ failure: 'denied' });
   });
 
-  test('takes a star at the end of a right as `list` prints it, and names literal ones', async () => {
+  test('accepts a trailing star in a right, as `list` prints it, and warns about literal stars', async () => {
     const ann = await connect(service, service.userFile('ann'));
     await users.grant('ann', 'secret/*', 'none');
     expect((await admin('list')).stderr).toContain("'secret/*' is a prefix, not a pattern");
@@ -234,20 +241,21 @@ describe('a store with users', () => {
     for (const prefix of ['*/card', 'secret/*', 'secret/*'])
       expect((await admin('revoke', 'ann', prefix)).code).toBe(0);
     expect([(await admin('list')).stderr, await ann.get('secret/card')]).toEqual(['', undefined]);
-    for (const order of ['list', 'delete']) {
+    for (const command of ['list', 'delete']) {
       const args = [service.serviceFile, 'secret/*', '--key', service.userFile('ann')];
-      expect((await ironfleet('kv', order, ...args)).stderr).toMatch(/not a (?:pattern|wildcard)/);
+      expect((await ironfleet('kv', command, ...args)).stderr).toMatch(
+        /not a (?:pattern|wildcard)/,
+      );
     }
   });
 
-  test('knows a user by its password, once it has one', async () => {
+  test('authenticates a user by password, once one is set', async () => {
     expect(await users.login('ann', '')).toBeUndefined();
     await users.setPassword('ann', 'right');
     const { endPoint } = readCredentials(service.userFile('ann'));
     expect(await users.login('ann', '\ufeffright')).toBe(endPoint);
-    expect(await Promise.all(['right', 'wrong'].map((word) => users.login('ann', word)))).toEqual([
-      endPoint,
-      undefined,
-    ]);
+    expect(
+      await Promise.all(['right', 'wrong'].map((password) => users.login('ann', password))),
+    ).toEqual([endPoint, undefined]);
   });
 });

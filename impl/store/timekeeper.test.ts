@@ -8,28 +8,35 @@ afterEach(() => void vi.useRealTimers());
 
 /** A server whose ticks are executed after a millisecond. */
 function server(time = new StoreTime()) {
-  const state = { time, leads: true, isLeaderGone: false, ticks: 0, pokes: 0, goneAt: undefined };
+  const state = {
+    time,
+    leads: true,
+    isLeaderGone: false,
+    ticks: 0,
+    noOps: 0,
+    expiredAt: undefined,
+  };
   const requests = {
     isBusy: false,
-    send: () => state.pokes++,
-    ask(tick, done) {
+    send: () => state.noOps++,
+    submit(tick, done) {
       requests.isBusy = true;
       state.ticks++;
       setTimeout(() => {
-        const counts = time.tick(tick);
-        if (time.due !== undefined) state.goneAt = performance.now();
+        const isApplied = time.tick(tick);
+        if (time.due !== undefined) state.expiredAt = performance.now();
         if (time.due !== undefined) time.set(time.due, undefined);
         requests.isBusy = false;
-        done(counts);
+        done(isApplied);
       }, 1);
     },
   };
-  const kept = {
+  const context = {
     store: () => ({ time }),
     leads: () => state.leads,
     isLeaderGone: () => state.isLeaderGone,
   };
-  const keeper = new Timekeeper(requests, kept, systemTimers);
+  const keeper = new Timekeeper(requests, context, systemTimers);
   const expire = (key, ttl) => {
     time.set(key, time.next(ttl));
     keeper.check();
@@ -46,18 +53,18 @@ test('a store without timers gets no ticks', () => {
   expect(leader.ticks).toBe(0);
 });
 
-test('a key goes just after its time, with one tick a second, however long that time is', () => {
+test('a key expires just after its time to live, however long, with one tick per second', () => {
   const leader = server();
   leader.expire('other', 1e9);
   vi.advanceTimersByTime(700);
   const due = leader.expire('k', 600_000);
   vi.advanceTimersByTime(601_000);
-  expect(leader.goneAt - due).toBeGreaterThan(0);
-  expect(leader.goneAt - due).toBeLessThan(50);
+  expect(leader.expiredAt - due).toBeGreaterThan(0);
+  expect(leader.expiredAt - due).toBeLessThan(50);
   expect(leader.ticks).toBeLessThan(610);
 });
 
-test('a write has the time in front of it', () => {
+test('a write is preceded by a tick', () => {
   const leader = server();
   leader.expire('k', 5_000);
   vi.advanceTimersByTime(720);
@@ -74,10 +81,10 @@ test('time without a leader does not count', () => {
   leader.leads = true;
   leader.keeper.check();
   vi.advanceTimersByTime(2_000);
-  expect(leader.goneAt - due).toBeGreaterThan(3_000);
+  expect(leader.expiredAt - due).toBeGreaterThan(3_000);
 });
 
-test('a server whose tick was stale does not keep its clock', () => {
+test('a server resynchronises its clock after a stale tick', () => {
   const leader = server();
   leader.expire('other', 1e9);
   vi.advanceTimersByTime(1_020);
@@ -86,19 +93,19 @@ test('a server whose tick was stale does not keep its clock', () => {
   leader.time.tick({ from: 20, to: 21, seen: 2 });
   const due = performance.now() + 2_000;
   vi.advanceTimersByTime(3_000);
-  expect(leader.goneAt).toBeGreaterThan(due);
+  expect(leader.expiredAt).toBeGreaterThan(due);
 });
 
-test('another server makes a request when ticks stop, and at once when the leader is gone', () => {
+test('a follower sends a no-op when ticks stop, or immediately when the leader has exited', () => {
   const follower = server();
   follower.leads = false;
   follower.expire('k', 1_000);
   vi.advanceTimersByTime(1_900);
-  expect(follower.pokes).toBe(0);
+  expect(follower.noOps).toBe(0);
   follower.isLeaderGone = true;
   follower.keeper.check();
   follower.keeper.check();
-  expect(follower.pokes).toBe(1);
+  expect(follower.noOps).toBe(1);
   vi.advanceTimersByTime(2_000);
-  expect([follower.pokes, follower.ticks]).toEqual([2, 0]);
+  expect([follower.noOps, follower.ticks]).toEqual([2, 0]);
 });

@@ -1,109 +1,119 @@
 /**
  * # The timekeeper
  *
- * The leader's server makes the ticks of `spec/apps/storeTime.ts`: when a timer waits to start, when a key is due, in front
- * of writes, and once a second. The last is so that a new leader, a restart or a backup adds little to a time to live. A
- * store without timers gets no ticks.
+ * The leader's server submits the ticks of `spec/apps/storeTime.ts`: when a timer is waiting to start, when a key is
+ * due to expire, before writes, and once a second. The periodic tick limits how much a failover, a restart or a backup
+ * can extend a time to live. A store without timers gets no ticks.
  *
- * Replicas replace a leader only while a request waits. So the other servers make a request if ticks stop coming.
+ * Replicas replace a leader only while a request is pending. So a follower submits a no-op if ticks stop.
  */
 import type { StoreStateMachine } from '../apps/store.ts';
 import { Alarm } from '../client/retry.ts';
 import type { Timers } from '../framework/timers.ts';
-import { NO_OP, type OwnRequests } from './ownRequests.ts';
+import { type LocalRequests, NO_OP } from './localRequests.ts';
 
-/** The shortest and the longest time between two ticks, and after which other servers miss them; in milliseconds. */
-const GAP_MS = 20;
-const PERIOD_MS = 1_000;
-const MISSED_MS = 2_000;
+const MIN_TICK_INTERVAL_MS = 20;
+const MAX_TICK_INTERVAL_MS = 1_000;
+/** A follower submits a no-op after this long without a tick. */
+const TICK_TIMEOUT_MS = 2_000;
 
-export interface Kept {
+export interface TimekeeperContext {
   store(): Pick<StoreStateMachine, 'time'> | undefined;
   leads(): boolean;
-  /** Whether the leader's process is known to have ended. */
+  /** True if the leader's process is known to have exited. */
   isLeaderGone(): boolean;
 }
 
-/** The store's time as this server continues it. */
+/** Maps this server's clock to the store's time. */
 interface Clock {
-  /** What is added to this server's monotonic clock. */
+  /** The store's time minus this server's monotonic clock. */
   readonly offset: number;
-  /** The store's time as it was found, or as the latest tick of this clock has made it. */
+  /** The store's time at the last synchronisation, or after this clock's latest tick. */
   last: number;
 }
 
 export class Timekeeper {
-  readonly #requests: Pick<OwnRequests, 'isBusy' | 'ask' | 'send'>;
-  readonly #kept: Kept;
+  readonly #requests: Pick<LocalRequests, 'isBusy' | 'submit' | 'send'>;
+  readonly #context: TimekeeperContext;
   readonly #timers: Timers;
   readonly #alarm: Alarm;
   #clock: Clock | undefined;
-  /** While another server leads: the store's time, and when this server last saw it change or made a request. */
-  #followed:
+  /** On a follower: the store's time, and when this server last saw it change or sent a no-op. */
+  #observed:
     | { readonly time: number; readonly since: number; readonly hasAsked: boolean }
     | undefined;
 
-  constructor(requests: Pick<OwnRequests, 'isBusy' | 'ask' | 'send'>, kept: Kept, timers: Timers) {
+  constructor(
+    requests: Pick<LocalRequests, 'isBusy' | 'submit' | 'send'>,
+    context: TimekeeperContext,
+    timers: Timers,
+  ) {
     this.#requests = requests;
-    this.#kept = kept;
+    this.#context = context;
     this.#timers = timers;
     this.#alarm = new Alarm(timers, () => this.check());
   }
 
-  /** The state or the leader may have changed. */
+  /** Call whenever the state or the leader may have changed. */
   check(): void {
-    const time = this.#kept.store()?.time;
+    const time = this.#context.store()?.time;
     const isNeeded = time !== undefined && time.size > 0;
-    const leads = isNeeded && this.#kept.leads();
+    const leads = isNeeded && this.#context.leads();
     if (!leads) this.#clock = undefined;
-    if (leads || !isNeeded) this.#followed = undefined;
+    if (leads || !isNeeded) this.#observed = undefined;
     if (leads) this.#tickAt(time, nextTick(time));
-    else if (isNeeded) this.#follow(time.now);
+    else if (isNeeded) this.#watchTicks(time.now);
   }
 
-  /** A request is about to reach the replica, which may ask what is left of a time to live. */
+  /** Refreshes the store's time before a request, which may read a remaining time to live. */
   beforeWrite(): void {
-    const time = this.#clock && this.#kept.store()?.time;
-    if (time !== undefined) this.#tickAt(time, time.now + GAP_MS, false);
+    const time = this.#clock && this.#context.store()?.time;
+    if (time !== undefined) this.#tickAt(time, time.now + MIN_TICK_INTERVAL_MS, false);
   }
 
   close(): void {
     this.#alarm.cancel();
   }
 
-  /** Makes a tick if this server's clock has reached that time of the store. */
-  #tickAt(time: StoreStateMachine['time'], due: number, waits = true): void {
+  /** Submits a tick if this server's clock has reached the store time `due`. */
+  #tickAt(time: StoreStateMachine['time'], due: number, shouldSchedule = true): void {
     if (this.#requests.isBusy) return;
     const now = this.#timers.now();
-    // The time is found anew if another server has ticked, or it is not known which.
+    // Resynchronise unless the last tick is known to be this server's.
     if (this.#clock?.last !== time.now) this.#clock = { offset: time.now - now, last: time.now };
     const clock = this.#clock;
     const to = Math.floor(now + clock.offset);
     if (to < due) {
-      if (waits) this.#alarm.set(now + due - to);
+      if (shouldSchedule) this.#alarm.set(now + due - to);
       return;
     }
-    this.#requests.ask({ type: 'tick', from: time.now, to, seen: time.timersSet }, (isStored) => {
-      if (isStored) clock.last = to;
-      this.check();
-    });
+    this.#requests.submit(
+      { type: 'tick', from: time.now, to, seen: time.timersSet },
+      (isStored) => {
+        if (isStored) clock.last = to;
+        this.check();
+      },
+    );
   }
 
-  #follow(time: number): void {
+  #watchTicks(time: number): void {
     const now = this.#timers.now();
-    if (this.#followed?.time !== time) this.#followed = { time, since: now, hasAsked: false };
-    const { since, hasAsked } = this.#followed;
-    if (now >= since + MISSED_MS || (!hasAsked && this.#kept.isLeaderGone())) {
-      this.#followed = { time, since: now, hasAsked: true };
+    if (this.#observed?.time !== time) this.#observed = { time, since: now, hasAsked: false };
+    const { since, hasAsked: hasProbed } = this.#observed;
+    if (now >= since + TICK_TIMEOUT_MS || (!hasProbed && this.#context.isLeaderGone())) {
+      this.#observed = { time, since: now, hasAsked: true };
       if (!this.#requests.isBusy) this.#requests.send(NO_OP);
     }
-    this.#alarm.set(this.#followed.since + MISSED_MS);
+    this.#alarm.set(this.#observed.since + TICK_TIMEOUT_MS);
   }
 }
 
 /** The store's time at which the next tick is due. */
 function nextTick({ now, isStarting, firstDeadline }: StoreStateMachine['time']): number {
-  // More keys were due than one tick takes away.
+  // More keys have expired than one tick removes.
   if (firstDeadline < now) return now + 1;
-  return Math.max(now + GAP_MS, isStarting ? now : Math.min(now + PERIOD_MS, firstDeadline + 1));
+  return Math.max(
+    now + MIN_TICK_INTERVAL_MS,
+    isStarting ? now : Math.min(now + MAX_TICK_INTERVAL_MS, firstDeadline + 1),
+  );
 }

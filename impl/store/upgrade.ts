@@ -1,15 +1,15 @@
 /**
- * # New requests in a rolling upgrade
+ * # Enabling new request types in a rolling upgrade
  *
- * A replica of an earlier release refuses a request that a later one would execute. So a store executes new requests only
- * after `upgrade` in its log, and that gets there in two steps:
+ * A replica of an earlier release rejects a request that a later release would execute. So a store executes new request
+ * types only after an `upgrade` entry in its log. That takes two steps:
  *
- * 1. A server that sees that all members know a version *requires* it. It writes that into its data, which earlier
- *    releases then do not open, and tells it to other servers, so that those of earlier releases refuse it.
- * 2. The leader sends `upgrade` when all members require the version. None of them can go back any more.
+ * 1. When a server sees that all members support a version, it *requires* that version. It records this in its data, so
+ *    that earlier releases do not open it, and in its hello, so that servers of earlier releases reject it.
+ * 2. The leader sends `upgrade` when all members require the version. From then on, none can be downgraded.
  *
- * A store goes only as far as its clients and its {@link Setup} need, so that servers can go back where possible. The leader
- * then sends the requests of the setup.
+ * A store upgrades only as far as its clients and its {@link StoreSetup} need, to keep downgrades possible. The leader
+ * then sends the setup's requests.
  */
 import { CLIENT_VERSION, LATEST_VERSION } from '../../spec/apps/storeMessages.ts';
 import { REQUESTS_VERSION } from '../apps/service.ts';
@@ -18,34 +18,39 @@ import { UsageError } from '../commandLine/usageError.ts';
 import type { Hello } from '../network/hello.ts';
 import type { Transport } from '../network/transport.ts';
 import type { DurableStore as Data } from '../storage/durableStore.ts';
-import type { OwnRequests } from './ownRequests.ts';
-import type { Setup } from './setup.ts';
+import type { LocalRequests } from './localRequests.ts';
+import type { StoreSetup } from './setup.ts';
 
-/** How often a server looks at what the others have told, until the upgrade is done; in milliseconds. */
-const LOOK_MS = 50;
+/** How often a server checks the other servers' hellos, until the upgrade is done. */
+const POLL_INTERVAL_MS = 50;
 
-const requiredBy = (told: Hello | undefined): number =>
-  Number(told?.parameters?.[REQUESTS_VERSION] ?? 1);
+const requiredBy = (hello: Hello | undefined): number =>
+  Number(hello?.parameters?.[REQUESTS_VERSION] ?? 1);
 
-interface Upgraded {
+interface UpgradeContext {
   store(): StoreStateMachine | undefined;
   leads(): boolean;
 }
 
 export class Upgrade {
   readonly #transport: Transport;
-  readonly #requests: OwnRequests;
-  readonly #replica: Upgraded;
-  readonly #setup: Setup;
+  readonly #requests: LocalRequests;
+  readonly #replica: UpgradeContext;
+  readonly #setup: StoreSetup;
   /** The version that the store is to reach. */
   readonly #target: number;
   #data: Data | undefined;
   #required = 1;
   #print = (_: string): void => {};
-  /** Nothing once all is done. */
+  /** `undefined` once the upgrade and the setup are done. */
   #timer: NodeJS.Timeout | undefined;
 
-  constructor(transport: Transport, requests: OwnRequests, replica: Upgraded, setup: Setup) {
+  constructor(
+    transport: Transport,
+    requests: LocalRequests,
+    replica: UpgradeContext,
+    setup: StoreSetup,
+  ) {
     this.#transport = transport;
     this.#requests = requests;
     this.#replica = replica;
@@ -68,12 +73,12 @@ export class Upgrade {
 
   begin(print: (line: string) => void): void {
     this.#print = print;
-    this.#timer = setInterval(() => this.check(), LOOK_MS);
+    this.#timer = setInterval(() => this.check(), POLL_INTERVAL_MS);
     // Before the replica votes, so that no earlier release can open a log with requests of the setup.
     this.check();
   }
 
-  /** The state, the leader or what others have told may have changed. */
+  /** Call whenever the state, the leader or another server's hello may have changed. */
   check(): void {
     const store = this.#timer && this.#replica.store();
     if (store === undefined) return;
@@ -92,7 +97,7 @@ export class Upgrade {
         version > store.version
           ? ({ type: 'upgrade', version } as const)
           : this.#setup.nextRequest(store);
-      this.#requests.ask(request, () => this.check());
+      this.#requests.submit(request, () => this.check());
     }
   }
 
@@ -112,18 +117,14 @@ export class Upgrade {
   /** The latest version that all members know, or that one of them requires. */
   #commonVersion(): number {
     const { others } = this.#transport;
-    const known = others.map(
-      ({ hello: told, isReached }) => (isReached && told?.knowsRequests) || 1,
-    );
-    const required = others.map(({ hello: told }) => requiredBy(told));
+    const known = others.map(({ hello, isReached }) => (isReached && hello?.knowsRequests) || 1);
+    const required = others.map(({ hello }) => requiredBy(hello));
     return Math.max(this.#setup.version, Math.min(...known), ...required);
   }
 
   #requiredByAll(): number {
     const { others } = this.#transport;
-    const required = others.map(({ hello: told }) =>
-      Math.max(this.#setup.version, requiredBy(told)),
-    );
+    const required = others.map(({ hello }) => Math.max(this.#setup.version, requiredBy(hello)));
     return Math.min(this.#required, ...required);
   }
 }

@@ -4,7 +4,7 @@
  *     const store = await StoreClient.connect(service, { key: 'My.IronRSLStore.admin1.private.txt' });
  *     await new StoreUsers(store.client).grant('shop', 'orders/', 'write');
  *
- * What rights mean is said in `spec/apps/storeUsers.ts`.
+ * `spec/apps/storeUsers.ts` defines the meaning of rights.
  */
 import { randomBytes, scrypt, timingSafeEqual } from 'node:crypto';
 import {
@@ -32,7 +32,7 @@ export interface StoreUser {
   readonly rights: readonly { readonly prefix: Buffer; readonly access: Access }[];
 }
 
-const REFUSALS: Partial<Record<ManagementReply['type'], string>> = {
+const REJECTIONS: Partial<Record<ManagementReply['type'], string>> = {
   notFound: 'There is no such user',
   taken: 'A user has this name or this key already',
   full: `A store has at most ${USER_LIMITS.users} users, with ${USER_LIMITS.rights} rights each`,
@@ -41,7 +41,7 @@ const REFUSALS: Partial<Record<ManagementReply['type'], string>> = {
 
 const latin1 = (text: Text): string => Buffer.from(text).toString('latin1');
 
-/** Each method throws a {@link RequestRefusedError} that says why nothing was changed. */
+/** If the store rejects a request, the method throws a {@link RequestRefusedError} with the reason. */
 export class StoreUsers {
   readonly #client: RslClient;
   readonly #options: SubmitOptions | undefined;
@@ -66,44 +66,51 @@ export class StoreUsers {
   /** Adds a user without rights. `key` is the `endPoint` of its credentials. */
   async add(name: string, key: EndPoint): Promise<void> {
     const user = { type: 'user', name: latin1(name), key, password: '', rights: [] } as const;
-    await this.#ask({ type: 'addUser', user });
+    await this.#submit({ type: 'addUser', user });
   }
 
-  /** All later requests of the user are refused, also over connections that it has. */
+  /** Removes a user. All its later requests are rejected, even over existing connections. */
   async remove(name: string): Promise<void> {
-    await this.#ask({ type: 'removeUser', name: latin1(name) });
+    await this.#submit({ type: 'removeUser', name: latin1(name) });
   }
 
-  /** The right replaces one that the user has for the same prefix. A prefix is no pattern: a `*` in it is literal. */
+  /** Grants a right, replacing any that the user has for the same prefix. A `*` in the prefix is literal. */
   async grant(name: string, prefix: Text, access: Access): Promise<void> {
-    await this.#ask({
+    await this.#submit({
       type: 'grant',
       name: latin1(name),
       rights: [{ type: access, prefix: latin1(prefix) }],
     });
   }
 
-  /** Takes away the right for exactly this prefix; says whether there was one. */
+  /** Revokes the right for exactly this prefix. Returns true if there was one. */
   async revoke(name: string, prefix: Text): Promise<boolean> {
-    const reply = await this.#ask({ type: 'revoke', name: latin1(name), prefix: latin1(prefix) });
+    const reply = await this.#submit({
+      type: 'revoke',
+      name: latin1(name),
+      prefix: latin1(prefix),
+    });
     return reply.type === 'deleted';
   }
 
-  /** Sets the password for Redis clients, or takes it away. Only its hash is sent. */
+  /** Sets or removes the password for Redis clients. Only its hash is sent. */
   async setPassword(name: string, password: Text | undefined): Promise<void> {
     const hash =
       password === undefined ? '' : await hashOf(password, randomBytes(16).toString('hex'));
-    await this.#ask({ type: 'setPassword', name: latin1(name), password: hash });
+    await this.#submit({ type: 'setPassword', name: latin1(name), password: hash });
   }
 
-  /** The key of the user with this name and this password, if there is one. It takes as long if not. */
+  /** Returns the user's key if the name and password match. A failed login takes just as long. */
   async login(name: Text, password: Text): Promise<EndPoint | undefined> {
     const [user] = name.length > 0 ? await this.#find(name) : [];
     const expected = Buffer.from(user?.password ?? '');
     // A client may read the password with the byte-order mark of its file, which `users password` leaves out.
-    const given = latin1(password);
-    for (const each of new Set([given, given.replace(/^\xef\xbb\xbf/, '')])) {
-      const hash = await hashOf(Buffer.from(each, 'latin1'), user?.password.split(':')[1] ?? '');
+    const entered = latin1(password);
+    for (const candidate of new Set([entered, entered.replace(/^\xef\xbb\xbf/, '')])) {
+      const hash = await hashOf(
+        Buffer.from(candidate, 'latin1'),
+        user?.password.split(':')[1] ?? '',
+      );
       const actual = Buffer.from(hash);
       if (expected.length === actual.length && timingSafeEqual(expected, actual)) return user?.key;
     }
@@ -111,20 +118,20 @@ export class StoreUsers {
   }
 
   async #find(name: Text): Promise<readonly User[]> {
-    const reply = await this.#ask({ type: 'users', name: latin1(name) });
+    const reply = await this.#submit({ type: 'users', name: latin1(name) });
     return reply.type === 'users' ? reply.users : [];
   }
 
-  async #ask(request: ManagementRequest): Promise<ManagementReply> {
+  async #submit(request: ManagementRequest): Promise<ManagementReply> {
     const bytes = Buffer.from(encodeManagement(request), 'latin1');
     const reply = decodeManagementReply(latin1(await this.#client.submit(bytes, this.#options)));
-    const refusal = REFUSALS[reply?.type ?? 'invalid'];
-    if (reply !== undefined && refusal === undefined) return reply;
-    throw new RequestRefusedError(`${refusal}: nothing was changed`);
+    const rejection = REJECTIONS[reply?.type ?? 'invalid'];
+    if (reply !== undefined && rejection === undefined) return reply;
+    throw new RequestRefusedError(`${rejection}: nothing was changed`);
   }
 }
 
-/** With the costs that are Node's defaults. */
+/** Hashes a password with scrypt, using Node's default cost parameters. */
 const hashOf = (password: Text, salt: string): Promise<string> =>
   new Promise((resolve, reject) =>
     scrypt(password, salt, 32, { N: 16_384, r: 8, p: 1 }, (error, hash) =>

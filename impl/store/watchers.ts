@@ -1,10 +1,12 @@
 /**
  * # Watchers
  *
- * A server keeps a poll until its store has a change for it, or its time is over. The answer is the store's reply to that
- * read. A watcher polls again when its reader has taken the changes, so nothing piles up for one that does not read.
+ * A server holds a poll until its store has a matching change, or the poll times out. It then sends the store's reply
+ * to that read. A watcher polls again only after its reader has consumed the changes, so nothing accumulates for a slow
+ * reader.
  *
- * A poll skips forgotten changes of other keys, which an ordinary read cannot do: replicas would answer it differently.
+ * A poll can skip forgotten changes of other keys. An ordinary read cannot, because replicas would answer it
+ * differently.
  */
 import type { EndPoint } from '../../spec/framework/environment.ts';
 import type { ByteString } from '../apps/fields.ts';
@@ -15,36 +17,36 @@ import type { Transport } from '../network/transport.ts';
 import { keyPoll, POLL_MS, pollFrame } from './polls.ts';
 
 const LIMITS = {
-  /** How many polls are kept, of one client and of all. */
-  ofClient: 10_000,
-  ofAll: 100_000,
-  /** How long a poll may be, in bytes. */
+  /** Maximum number of held polls. */
+  perClient: 10_000,
+  total: 100_000,
+  /** Maximum size of a held poll. */
   bytes: 1_024,
-  /** The budget of the polls beyond these limits that are queued to skip forgotten changes, in bytes. */
+  /** Budget for polls over these limits, which are queued only to skip forgotten changes. */
   excessBytes: 16 * 1024 * 1024,
-  /** For how long polls are answered before the replica has its turn, in milliseconds. */
+  /** How long to answer polls before yielding to the replica. */
   turnMs: 2,
 };
 
-/** A client that gets it reads the changes by ordinary requests. */
-const NOT_KEPT = encodeReply({ type: 'full' });
-/** What a queued poll counts for besides its bytes. */
+/** Makes the client fall back to ordinary reads. */
+const POLL_REJECTED = encodeReply({ type: 'full' });
+/** Overhead charged per queued poll, in bytes. */
 const POLL_OVERHEAD = 200;
 const NO_CHANGES = encodeReply({ type: 'changed', revision: 0, changes: [] });
 
 interface Poll {
   readonly client: EndPoint;
   readonly id: number;
-  /** The key of the user whose rights count. */
+  /** The key of the user whose rights apply. */
   readonly user: ByteString | undefined;
   readonly prefix: ByteString;
   /** Whether it is a {@link keyPoll}; then `prefix` is the key. */
   readonly isForKey: boolean;
-  /** What it takes of `LIMITS.excessBytes`. Unless that is 0, the poll is answered without waiting. */
+  /** The poll's share of `LIMITS.excessBytes`. If non-zero, the poll is answered without waiting. */
   readonly excessBytes: number;
-  /** It moves on over revisions that have no change with the prefix. */
+  /** Advances past revisions that have no change with the prefix. */
   since: number;
-  readonly until: number;
+  readonly deadline: number;
 }
 
 type Network = Pick<Transport, 'send' | 'flush' | 'hasCapacityFor'>;
@@ -52,9 +54,9 @@ type Network = Pick<Transport, 'send' | 'flush' | 'hasCapacityFor'>;
 export class Watchers {
   readonly #network: Network;
   readonly #store: () => StoreStateMachine | undefined;
-  /** Polls for which there is no change up to revision `#seen`: by the length of their prefix, and by that. */
+  /** Polls with no change up to `#seenRevision`, indexed by prefix length and then by prefix. */
   #waiting = new Map<number, Map<ByteString, Poll[]>>();
-  #seen = 0;
+  #seenRevision = 0;
   /** Polls that may have an answer. */
   readonly #due = new Fifo<Poll>();
   readonly #counts = new Map<EndPoint, number>();
@@ -68,28 +70,28 @@ export class Watchers {
     this.#store = store;
   }
 
-  /** `user` is the key of the client's user. A client without one may name any. */
+  /** `user` is the key of the client's user. Without one, the poll may name any user. */
   add(client: EndPoint, id: number, message: Uint8Array, user: ByteString | undefined): void {
     const count = this.#counts.get(client) ?? 0;
     const mayWait =
-      message.length <= LIMITS.bytes && count < LIMITS.ofClient && this.#count < LIMITS.ofAll;
+      message.length <= LIMITS.bytes && count < LIMITS.perClient && this.#count < LIMITS.total;
     const excessBytes = mayWait ? 0 : message.length + POLL_OVERHEAD;
     const isWithinBudget = this.#excessBytes + excessBytes <= LIMITS.excessBytes;
-    const watched = isWithinBudget ? watchedIn(message, user) : undefined;
+    const watched = isWithinBudget ? parseWatch(message, user) : undefined;
     const forgotten = this.#store()?.changes.forgotten ?? 0;
     if (watched === undefined || (!mayWait && watched.since >= forgotten)) {
-      this.#network.send(client, pollFrame(id, NOT_KEPT));
+      this.#network.send(client, pollFrame(id, POLL_REJECTED));
     } else {
       this.#counts.set(client, count + 1);
       this.#count++;
       this.#excessBytes += excessBytes;
-      const until = mayWait ? performance.now() + POLL_MS : 0;
-      this.#due.push({ client, id, ...watched, excessBytes, until });
+      const deadline = mayWait ? performance.now() + POLL_MS : 0;
+      this.#due.push({ client, id, ...watched, excessBytes, deadline });
     }
     this.#answerSoon();
   }
 
-  /** The store may have changed. */
+  /** Call whenever the store may have changed. */
   check(): void {
     if (this.#count > 0 && this.#wake()) this.#answer();
   }
@@ -99,12 +101,12 @@ export class Watchers {
     clearTimeout(this.#sweep);
   }
 
-  /** Finds the polls for which there is a new change; says whether any are due. */
+  /** Marks the polls with a new change as due. Returns true if any are due. */
   #wake(): boolean {
     const changes = this.#store()?.changes;
-    if (changes === undefined || changes.revision === this.#seen) return false;
-    if (this.#seen < changes.forgotten) this.#wakeIf(() => true);
-    for (const key of this.#waiting.size > 0 ? changes.keysAfter(this.#seen) : []) {
+    if (changes === undefined || changes.revision === this.#seenRevision) return false;
+    if (this.#seenRevision < changes.forgotten) this.#wakeIf(() => true);
+    for (const key of this.#waiting.size > 0 ? changes.keysAfter(this.#seenRevision) : []) {
       for (const [length, byPrefix] of this.#waiting) {
         const prefix = key.slice(0, length);
         const polls = byPrefix.get(prefix);
@@ -114,7 +116,7 @@ export class Watchers {
         for (const poll of polls) this.#makeDue(poll);
       }
     }
-    this.#seen = changes.revision;
+    this.#seenRevision = changes.revision;
     return this.#due.length > 0;
   }
 
@@ -123,16 +125,16 @@ export class Watchers {
     this.#waiting = new Map();
     for (const poll of all) {
       if (isDue(poll)) this.#makeDue(poll);
-      else this.#keep(poll);
+      else this.#park(poll);
     }
   }
 
   #makeDue(poll: Poll): void {
-    poll.since = Math.max(poll.since, this.#seen);
+    poll.since = Math.max(poll.since, this.#seenRevision);
     this.#due.push(poll);
   }
 
-  #keep(poll: Poll): void {
+  #park(poll: Poll): void {
     const { prefix } = poll;
     const byPrefix = this.#waiting.get(prefix.length) ?? new Map<ByteString, Poll[]>();
     const polls = byPrefix.get(prefix) ?? [];
@@ -141,7 +143,7 @@ export class Watchers {
     this.#sweep ??= setTimeout(() => {
       this.#sweep = undefined;
       const now = performance.now();
-      this.#wakeIf(({ until }) => until <= now);
+      this.#wakeIf(({ deadline }) => deadline <= now);
       this.#answer();
     }, POLL_MS / 4);
   }
@@ -153,46 +155,46 @@ export class Watchers {
     });
   }
 
-  /** Answers polls that are due, and keeps those for which there is nothing yet. */
+  /** Answers the due polls, and parks those that have no change yet. */
   #answer(): void {
     this.#wake();
-    const began = performance.now();
+    const startedAt = performance.now();
     const replies = new Map<string, Uint8Array>();
     for (let poll = this.#due.shift(); poll !== undefined; poll = this.#due.shift()) {
-      const { client, id, until, prefix, since } = poll;
+      const { client, id, deadline, prefix, since } = poll;
       poll.since = this.#store()?.changes.skipForgotten(prefix, since) ?? since;
       // A client that does not read its answers gets no more.
       const reply = this.#network.hasCapacityFor(client) ? this.#replyTo(poll, replies) : undefined;
-      // A client is notified of a skip at once, because the next server that it polls may not know the forgotten keys.
-      const mayWait = began < until && poll.since === since;
-      if (mayWait && reply !== undefined && isUnchanged(poll, reply)) this.#keep(poll);
+      // Report a skip immediately, because the next server that the client polls may not know the forgotten keys.
+      const mayWait = startedAt < deadline && poll.since === since;
+      if (mayWait && reply !== undefined && isUnchanged(poll, reply)) this.#park(poll);
       else {
         if (reply !== undefined) this.#network.send(client, pollFrame(id, reply));
-        this.#forget(poll);
+        this.#release(poll);
       }
-      if (performance.now() - began >= LIMITS.turnMs) break;
+      if (performance.now() - startedAt >= LIMITS.turnMs) break;
     }
     this.#network.flush();
     if (this.#due.length > 0) this.#answerSoon();
   }
 
-  /** `replies` are those that the store has given in its present state. */
+  /** `replies` caches the store's replies for its current state. */
   #replyTo({ user, prefix, isForKey, since }: Poll, replies: Map<string, Uint8Array>): Uint8Array {
-    const name = `${isForKey} ${since} ${user?.length} ${user}${prefix}`;
-    let reply = replies.get(name);
+    const cacheKey = `${isForKey} ${since} ${user?.length} ${user}${prefix}`;
+    let reply = replies.get(cacheKey);
     if (reply === undefined) {
       const key = Buffer.from(prefix, 'latin1');
       const request = isForKey
         ? keyPoll(key, since)
         : ({ type: 'changes', prefix: key, since } as const);
       const bytes = encodeRequest(user === undefined ? request : { type: 'as', user, request });
-      reply = this.#store()?.handleRequest(bytes) ?? NOT_KEPT;
-      replies.set(name, reply);
+      reply = this.#store()?.handleRequest(bytes) ?? POLL_REJECTED;
+      replies.set(cacheKey, reply);
     }
     return reply;
   }
 
-  #forget({ client, excessBytes }: Poll): void {
+  #release({ client, excessBytes }: Poll): void {
     const count = (this.#counts.get(client) ?? 1) - 1;
     if (count > 0) this.#counts.set(client, count);
     else this.#counts.delete(client);
@@ -201,8 +203,8 @@ export class Watchers {
   }
 }
 
-/** What a poll waits for; undefined if the message is no poll. */
-function watchedIn(
+/** Returns the prefix or key that a poll watches, or `undefined` if the message is not a valid poll. */
+function parseWatch(
   message: Uint8Array,
   clientUser: ByteString | undefined,
 ): Pick<Poll, 'user' | 'prefix' | 'isForKey' | 'since'> | undefined {

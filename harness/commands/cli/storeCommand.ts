@@ -17,7 +17,7 @@ import { UsageError } from '../../../impl/commandLine/usageError.ts';
 import { readServiceIdentity } from '../../../impl/identity/identity.ts';
 import { MAX_PAYLOAD } from '../../../impl/network/frame.ts';
 import { CounterClient } from '../../../impl/rsl/client/counterClient.ts';
-import { type Listed, StoreClient } from '../../../impl/rsl/client/storeClient.ts';
+import { type ListOptions, StoreClient } from '../../../impl/rsl/client/storeClient.ts';
 import { ChangesForgottenError, type WatchOptions } from '../../../impl/rsl/client/storeWatch.ts';
 import { patternWarning } from './prefixes.ts';
 import { printReport } from './printReport.ts';
@@ -109,7 +109,11 @@ export const remove = (request: KeyRequest): Promise<ExitCode> =>
   });
 
 /** Prints entries, one a line: the key, a tab and the value, or JSON. */
-export function list(target: ServiceTarget, listOptions: Listed, json: boolean): Promise<ExitCode> {
+export function list(
+  target: ServiceTarget,
+  listOptions: ListOptions,
+  json: boolean,
+): Promise<ExitCode> {
   return useStore(target, undefined, async (store, options) => {
     let isEmpty = true;
     for await (const [key, value] of store.list(listOptions, options)) {
@@ -127,7 +131,7 @@ export function list(target: ServiceTarget, listOptions: Listed, json: boolean):
   });
 }
 
-function warnOfPattern({ prefix = '' }: Pick<Listed, 'prefix'>): void {
+function warnOfPattern({ prefix = '' }: Pick<ListOptions, 'prefix'>): void {
   const warning = patternWarning(`${prefix}`);
   if (warning !== undefined) printWarning(warning);
 }

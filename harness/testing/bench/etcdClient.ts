@@ -6,7 +6,7 @@
  */
 import { once } from 'node:events';
 import { type ClientHttp2Stream, connect, constants } from 'node:http2';
-import { after } from '../../../impl/rsl/client/storeClient.ts';
+import { prefixEnd } from '../../../impl/rsl/client/storeClient.ts';
 import type { BenchClient } from './storeClients.ts';
 
 /**
@@ -45,7 +45,7 @@ export async function connectToEtcd(url: string): Promise<BenchClient> {
     set: (key, value) => call('KV/Put', key, field(2, value)),
     watch(prefix, onChange, signal) {
       const stream = open('Watch/Watch');
-      const range = Buffer.concat([field(1, Buffer.from(prefix)), field(2, after(prefix))]);
+      const range = Buffer.concat([field(1, Buffer.from(prefix)), field(2, prefixEnd(prefix))]);
       stream.write(grpcMessage([field(1, range)]));
       signal.addEventListener('abort', () => stream.close(constants.NGHTTP2_CANCEL));
       let buffered: Buffer = Buffer.alloc(0);

@@ -1,8 +1,8 @@
 /**
  * # Requests to a store
  *
- * What all clients of a store do alike: they ask again what changes nothing, and wait a moment for servers that do not take
- * new requests yet.
+ * The request logic that all store clients share. It retries reads, and waits briefly for servers that do not accept
+ * newer request types yet.
  */
 import { CLIENT_VERSION } from '../../../spec/apps/storeMessages.ts';
 import type { Text } from '../../apps/messages.ts';
@@ -30,7 +30,7 @@ import type { RslClient, SubmitOptions } from './client.ts';
 /** An operation could not be executed, and nothing was changed. */
 export class OperationFailedError extends RequestRefusedError {
   readonly failure: StoreFailure;
-  /** The place of the operation in its transaction, from 0. */
+  /** The operation's index in its transaction. */
   readonly index: number;
 
   constructor(failure: StoreFailure, index = 0) {
@@ -40,7 +40,7 @@ export class OperationFailedError extends RequestRefusedError {
   }
 }
 
-/** The error for a reply that is not the one wanted. */
+/** Returns the error for a failed or unexpected reply. */
 export function errorOf({ type }: StoreRequest, reply: StoreReply): Error {
   const [{ type: failure }, index] =
     reply.type === 'aborted' ? [reply.reply, reply.index] : [reply, 0];
@@ -49,9 +49,9 @@ export function errorOf({ type }: StoreRequest, reply: StoreReply): Error {
     : new UnexpectedReplyError(`A ${type} was answered with ${failure}; is it another service?`);
 }
 
-/** How long new requests wait for servers that have just started, and how often they look; in milliseconds. */
-const UPGRADE_MS = 3_000;
-const LOOK_MS = 100;
+/** How long a request of a newer type waits for freshly started servers to enable it. */
+const UPGRADE_TIMEOUT_MS = 3_000;
+const POLL_INTERVAL_MS = 100;
 
 const STATUS = { type: 'status' } as const;
 
@@ -59,30 +59,31 @@ export class StoreRequests {
   readonly client: RslClient;
   readonly #user: Text | undefined;
   readonly #aborts = new AbortListeners();
-  /** Whether the store is known to take new requests. */
+  /** True once the store is known to accept the newer request types. */
   #isReady = false;
-  /** How many requests have been made that may change something. */
+  /** The number of write requests submitted so far. */
   #writes = 0;
 
-  /** With `user`, requests have the rights of the user with that key. Only servers may ask so. */
+  /** With `user`, requests have the rights of the user with that key. Only servers may do this. */
   constructor(client: RslClient, user?: Text) {
     this.client = client;
     this.#user = user;
   }
 
-  async ask(asked: UserRequest, options?: SubmitOptions): Promise<StoreReply> {
-    const request = this.#withUser(asked);
+  /** Submits a request and returns its reply. If the store has not enabled its type yet, waits and retries once. */
+  async ask(userRequest: UserRequest, options?: SubmitOptions): Promise<StoreReply> {
+    const request = this.#withUser(userRequest);
     const writes = isReadOnly(request) ? this.#writes : ++this.#writes;
     const wasReady = this.#isReady;
     const reply = await this.#submit(request, options);
     if (wasReady || reply.type !== 'invalid' || versionOf(request) === 1) return reply;
     await this.ready(options);
-    // It must not take effect after a request that was made later.
-    if (writes !== this.#writes && !isReadOnly(request)) throw this.#outdated();
+    // A retried write must not take effect after a later write.
+    if (writes !== this.#writes && !isReadOnly(request)) throw this.#outdatedError();
     return this.#submit(request, options);
   }
 
-  /** The reply, which must have this type. */
+  /** Submits a request, and throws unless the reply has this type. */
   async expect<Type extends StoreReply['type']>(
     type: Type,
     request: UserRequest,
@@ -93,18 +94,18 @@ export class StoreRequests {
     return reply as StoreReply & { readonly type: Type };
   }
 
-  /** Nothing if no answer comes. */
+  /** Sends a long poll. Returns `undefined` if there is no reply. */
   async poll(request: UserRequest, signal?: AbortSignal): Promise<StoreReply | undefined> {
     const reply = await this.client.poll(encodeRequest(this.#withUser(request)), signal);
     return reply && decodeReply(reply);
   }
 
   async ready(options?: SubmitOptions): Promise<void> {
-    for (let waited = 0; !this.#isReady; waited += LOOK_MS) {
-      if (waited > 0) await this.sleep(LOOK_MS, options?.signal);
+    for (let waited = 0; !this.#isReady; waited += POLL_INTERVAL_MS) {
+      if (waited > 0) await this.sleep(POLL_INTERVAL_MS, options?.signal);
       const reply = await this.#submit(STATUS, options);
-      if (this.#isReady || waited < UPGRADE_MS) continue;
-      throw reply.type === 'invalid' ? this.#outdated() : errorOf(STATUS, reply);
+      if (this.#isReady || waited < UPGRADE_TIMEOUT_MS) continue;
+      throw reply.type === 'invalid' ? this.#outdatedError() : errorOf(STATUS, reply);
     }
   }
 
@@ -112,14 +113,14 @@ export class StoreRequests {
   sleep(milliseconds: number, signal?: AbortSignal): Promise<void> {
     const signals = [this.client.closed, ...(signal ? [signal] : [])];
     if (signals.some(({ aborted }) => aborted)) return Promise.resolve();
-    return new Promise((done) => {
-      const end = (): void => {
+    return new Promise((resolve) => {
+      const wake = (): void => {
         cancel();
         for (const each of signals) this.#aborts.remove(each, sleeper);
-        done();
+        resolve();
       };
-      const sleeper = { abort: end };
-      const cancel = this.client.timers.after(milliseconds, end);
+      const sleeper = { abort: wake };
+      const cancel = this.client.timers.after(milliseconds, wake);
       for (const each of signals) this.#aborts.add(each, sleeper);
     });
   }
@@ -128,26 +129,27 @@ export class StoreRequests {
     return this.#user === undefined ? request : { type: 'as', user: this.#user, request };
   }
 
-  #outdated(): Error {
+  #outdatedError(): Error {
     return new ServersOutdatedError('refused', this.client.lacking(CLIENT_VERSION));
   }
 
   async #submit(request: StoreRequest, options: SubmitOptions | undefined): Promise<StoreReply> {
     const bytes = encodeRequest(request);
-    const changesNothing = isReadOnly(request);
-    const isNew = !this.#isReady && versionOf(request) > 1;
+    const isRead = isReadOnly(request);
+    const needsUpgrade = !this.#isReady && versionOf(request) > 1;
     // A replica of an earlier release does not know that a new request only reads.
-    const more = { ...options, reads: changesNothing && !isNew };
+    const submitOptions = { ...options, reads: isRead && !needsUpgrade };
     for (;;) {
       try {
-        const reply = decodeReply(await this.client.submit(bytes, more));
+        const reply = decodeReply(await this.client.submit(bytes, submitOptions));
         if (reply === undefined) {
-          throw new UnexpectedReplyError('The reply is none of a store; is it another service?');
+          throw new UnexpectedReplyError('The reply is not from a store; is it another service?');
         }
-        if (isNew && reply.type !== 'invalid' && reply.type !== 'denied') this.#isReady = true;
+        if (needsUpgrade && reply.type !== 'invalid' && reply.type !== 'denied')
+          this.#isReady = true;
         return reply;
       } catch (error) {
-        if (!(changesNothing && error instanceof FateUnknownError)) throw error;
+        if (!(isRead && error instanceof FateUnknownError)) throw error;
       }
     }
   }

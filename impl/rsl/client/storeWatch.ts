@@ -1,11 +1,11 @@
 /**
  * # Watching a store
  *
- * A watcher reads the changes after its revision, again and again; see `spec/apps/storeChanges.ts`. Mostly it polls one
- * server, which answers when there is a change. Whatever goes wrong with that, an ordinary read takes its place, and finds
- * the leader.
+ * A watcher repeatedly reads the changes after its revision; see `spec/apps/storeChanges.ts`. Normally it long-polls
+ * one server, which answers when there is a change. If a poll fails, the watcher falls back to an ordinary read, which
+ * also finds the leader.
  *
- * A revision means nothing once the service has been rolled back, so each is used with the number of rollbacks before it.
+ * A rollback invalidates revisions, so each revision is paired with the rollback count at which it was seen.
  */
 import type { Text } from '../../apps/messages.ts';
 import type { ChangeMessage, StoreReply, UserRequest } from '../../apps/storeMessages.ts';
@@ -15,11 +15,11 @@ import type { SubmitOptions } from './client.ts';
 import { errorOf, type StoreRequests } from './storeRequests.ts';
 
 export interface WatchOptions {
-  /** What the keys begin with. */
+  /** Watches only the keys with this prefix. */
   readonly prefix?: Text | undefined;
-  /** The changes after this revision are wanted: those after the call, unless it is given. */
+  /** Yields the changes after this revision. Default: the revision at the time of the call. */
   readonly since?: number | undefined;
-  /** Ends the changes, as closing the client does. */
+  /** Ends the watch, as closing the client does. */
   readonly signal?: AbortSignal | undefined;
 }
 
@@ -35,31 +35,31 @@ export interface StoreChange {
 export class ChangesForgottenError extends Error {
   override readonly name = 'ChangesForgottenError';
 
-  constructor(since: number, why: string) {
+  constructor(since: number, reason: string) {
     super(
-      `The store does not have the changes after revision ${since}: ${why}. Read the keys again, and watch from then on`,
+      `The store does not have the changes after revision ${since}: ${reason}. Read the keys again, and watch from then on`,
     );
   }
 }
 
-/** A watcher whose polls fail reads this often, in milliseconds. */
-const AGAIN_MS = 100;
+/** The interval between ordinary reads while polls fail. */
+const FALLBACK_INTERVAL_MS = 100;
 
 /** How often a watcher polls without an answer before it believes an ordinary read that returns `forgotten`. */
 const MAX_UNANSWERED_POLLS = 3;
 
-/** Of how many revisions that the program was given a client remembers the rollbacks. */
-const MAX_REMEMBERED = 1_000;
+/** For how many returned revisions the client remembers the rollback count. */
+const MAX_TRACKED_REVISIONS = 1_000;
 
 const ROLLED_BACK = 'its servers were put back to earlier data';
 
-const FOR_EVER = { timeout: Number.POSITIVE_INFINITY };
+const NO_TIMEOUT = { timeout: Number.POSITIVE_INFINITY };
 
 export class Watches {
   readonly #requests: StoreRequests;
   /** When a watcher last made sure that the server it polls is not cut off from the others. */
   #checkedAt = Number.NEGATIVE_INFINITY;
-  /** The number of rollbacks before each revision that the program was given lately, and may watch from. */
+  /** The rollback count for each revision recently returned to the caller, who may watch from it. */
   readonly #rollbacksBefore = new Map<number, number>();
 
   constructor(requests: StoreRequests) {
@@ -76,7 +76,7 @@ export class Watches {
     const { since, signal } = options;
     const rollbacks =
       since === undefined ? undefined : (this.#rollbacksBefore.get(since) ?? this.#rollbacks);
-    // The revision is asked for now, and not when the first change is.
+    // Fetch the revision now, not at the generator's first `next()`.
     const status = this.#status(signal).then(({ revision }) => ({
       revision,
       rollbacks: rollbacks ?? this.#rollbacks,
@@ -85,7 +85,7 @@ export class Watches {
     return this.#changes(options, status);
   }
 
-  /** Waits until a key, which had a value at a revision, may have changed. It needs no right but to read that key. */
+  /** Waits until a key that existed at `revision` may have changed. Needs only the right to read that key. */
   async untilChanged(key: Text, revision: number, signal: AbortSignal | undefined): Promise<void> {
     const [requests, read] = [this.#requests, { type: 'length', key } as const];
     for (let since = revision; ; ) {
@@ -94,7 +94,7 @@ export class Watches {
         const [status] = polled.replies;
         if (!polled.holds || status?.type !== 'status') return;
         since = Math.max(since, status.revision);
-      } else if (polled !== undefined) await requests.sleep(AGAIN_MS, signal);
+      } else if (polled !== undefined) await requests.sleep(FALLBACK_INTERVAL_MS, signal);
       // The server that was polled may be cut off from the others.
       const reply = await this.#read(read, signal);
       if (reply?.type === 'notFound') return;
@@ -113,7 +113,7 @@ export class Watches {
     remembered.delete(revision);
     remembered.set(revision, rollbacks);
     const [oldest = revision] = remembered.keys();
-    if (remembered.size > MAX_REMEMBERED) remembered.delete(oldest);
+    if (remembered.size > MAX_TRACKED_REVISIONS) remembered.delete(oldest);
   }
 
   async #status(signal: AbortSignal | undefined): Promise<{ readonly revision: number }> {
@@ -127,36 +127,37 @@ export class Watches {
 
   /** An ordinary request. Returns undefined if its reply is lost. */
   #read(request: UserRequest, signal: AbortSignal | undefined): Promise<StoreReply | undefined> {
-    return this.#requests.ask(request, { ...FOR_EVER, signal }).catch((error) => {
+    return this.#requests.ask(request, { ...NO_TIMEOUT, signal }).catch((error) => {
       if (error instanceof ReplyUnavailableError) return undefined;
       throw error;
     });
   }
 
   async *#changes(
-    { prefix = '', since: given, signal }: WatchOptions,
+    { prefix = '', since: requested, signal }: WatchOptions,
     status: Promise<{ readonly revision: number; readonly rollbacks: number }>,
   ): AsyncGenerator<StoreChange, void> {
-    const isOver = (): boolean => signal?.aborted === true || this.#requests.client.closed.aborted;
+    const isStopped = (): boolean =>
+      signal?.aborted === true || this.#requests.client.closed.aborted;
     let delivered: readonly [revision: number, rollbacks: number] | undefined;
     try {
       const { revision, rollbacks } = await status;
-      let since = given ?? revision;
+      let since = requested ?? revision;
       if (since > revision)
         throw new ChangesForgottenError(since, `its latest revision is ${revision}`);
-      while (!isOver()) {
+      while (!isStopped()) {
         const reply = await this.#next(prefix, since, signal);
         if (rollbacks !== this.#rollbacks) throw new ChangesForgottenError(since, ROLLED_BACK);
         if (reply.changes.length === 0) this.#checkLeader(since);
         for (const change of reply.changes) {
-          if (isOver()) return;
+          if (isStopped()) return;
           delivered = [change.revision, rollbacks];
-          yield told(change);
+          yield toStoreChange(change);
         }
         since = reply.revision;
       }
     } catch (error) {
-      if (!isOver()) throw error;
+      if (!isStopped()) throw error;
     } finally {
       if (delivered !== undefined) this.#remember(...delivered);
     }
@@ -175,9 +176,9 @@ export class Watches {
     if (reply.type === 'forgotten') {
       // Only a poll skips the forgotten changes of other keys. The read has found the leader for it.
       for (let count = 0; count < MAX_UNANSWERED_POLLS; count++) {
-        const again = await requests.poll(request, signal);
-        if (again?.type === 'changed') return again;
-        if (again !== undefined) break;
+        const retried = await requests.poll(request, signal);
+        if (retried?.type === 'changed') return retried;
+        if (retried !== undefined) break;
       }
       throw new ChangesForgottenError(
         since,
@@ -185,14 +186,15 @@ export class Watches {
       );
     }
     if (reply.type !== 'changed') throw errorOf(request, reply);
-    if (reply.changes.length === 0 && polled !== undefined) await requests.sleep(AGAIN_MS, signal);
+    if (reply.changes.length === 0 && polled !== undefined)
+      await requests.sleep(FALLBACK_INTERVAL_MS, signal);
     return reply;
   }
 
   /**
-   * A server that is cut off has no changes either. A request finds the one that leads, for the next polls. The leader is
-   * never behind a watcher, unless there was a rollback that no handshake shows: one to a snapshot of running servers, or with
-   * servers of an earlier release.
+   * An empty poll may mean that the server is partitioned, so an ordinary request finds the leader for the next polls.
+   * The leader is never behind a watcher, except after a rollback that no hello reveals: to a snapshot of running
+   * servers, or with servers of an earlier release.
    */
   #checkLeader(since: number): void {
     const now = this.#requests.client.timers.now();
@@ -209,5 +211,5 @@ export class Watches {
   }
 }
 
-const told = (change: ChangeMessage): StoreChange =>
+const toStoreChange = (change: ChangeMessage): StoreChange =>
   change.type === 'setLong' ? { ...change, type: 'set' } : change;

@@ -1,8 +1,8 @@
 /**
- * # Requests of a server to its own replica
+ * # A server's requests to its own replica
  *
- * They are those of a client in the server's process, one at a time. None is sent again: the caller looks at the state,
- * and makes the request that is needed then.
+ * An in-process client sends them, one at a time. They are never retried: the caller checks the state again, and sends
+ * whichever request is needed then.
  */
 import { randomBytes } from 'node:crypto';
 import {
@@ -14,13 +14,13 @@ import type { InProcessClient } from '../network/inProcessClient.ts';
 import type { Transport } from '../network/transport.ts';
 import { readReply, requestMessage, setSeqno } from '../rsl/client/messages.ts';
 
-/** How long a reply is waited for, in milliseconds. Only a replica that leads sends one. */
-const REPLY_MS = 2_000;
+/** Only a leader replies, so requests to a follower time out. */
+const REPLY_TIMEOUT_MS = 2_000;
 
-/** A tick that is stale at any time. Replicas replace a leader only while a request waits, and this one is enough. */
+/** A tick that is always stale. Replicas replace a leader only while a request is pending, and this one suffices. */
 export const NO_OP = { type: 'tick', from: 0, to: 0, seen: 0 } as const;
 
-export class OwnRequests {
+export class LocalRequests {
   readonly #client: InProcessClient;
   #seqno = -1;
   #pending:
@@ -41,21 +41,21 @@ export class OwnRequests {
     });
   }
 
-  /** Whether a reply is waited for. */
+  /** True while a reply is outstanding. */
   get isBusy(): boolean {
     return this.#pending !== undefined;
   }
 
-  /** Sends a request, and waits for no reply. */
+  /** Sends a request without waiting for a reply. */
   send(request: ManagementRequest): void {
     const message = requestMessage(Buffer.from(encodeManagement(request), 'latin1'));
     setSeqno(message, ++this.#seqno);
     this.#client.send(message);
   }
 
-  /** `done` is told whether the request is known to have taken effect. */
-  ask(request: ManagementRequest, done: (isStored: boolean) => void): void {
-    this.#pending = { done, timer: setTimeout(() => this.#settle(false), REPLY_MS) };
+  /** Sends a request. `done` receives true if it is known to have taken effect. */
+  submit(request: ManagementRequest, done: (isStored: boolean) => void): void {
+    this.#pending = { done, timer: setTimeout(() => this.#settle(false), REPLY_TIMEOUT_MS) };
     this.send(request);
   }
 
