@@ -29,7 +29,7 @@ const doneBy = (number: number): number => statSync(service.traceFile(number)).s
 
 test('servers of a described system are killed at any time, and go on where they were', async () => {
   const servers = new Map([1, 2, 3].map((number) => [number, start(number)]));
-  await Promise.all([...servers.values()].map((server) => server.waitForOutput('[[READY]]')));
+  await Promise.all([...servers.values()].map((server) => server.printed('[[READY]]')));
   const kills = [1, 2, 3, 1];
   for (const number of kills) {
     // Each writes with every vote, so it is killed in the middle of something.
@@ -38,7 +38,7 @@ test('servers of a described system are killed at any time, and go on where they
     expect((await servers.get(number)?.stop('SIGKILL'))?.code).toBe('SIGKILL');
     const again = start(number);
     servers.set(number, again);
-    await again.waitForOutput('Recovered the data');
+    await again.printed('Recovered the data');
   }
   const ended = await Promise.all([...servers.values()].map((server) => server.stop()));
   expect(ended.map(({ code, stderr }) => ({ code, stderr }))).toEqual(
@@ -58,7 +58,7 @@ test('servers of a described system are killed at any time, and go on where they
 
 test('a server without data says what it forgets', async () => {
   const server = service.start(1, []);
-  await server.waitForOutput('[[READY]]');
+  await server.printed('[[READY]]');
   expect((await server.stop()).stdout).toContain('Without data=DIR this server forgets');
 });
 

@@ -93,7 +93,7 @@ export class ServerProcess {
   }
 
   /** Waits until `text` appears on stdout. Throws if the server exits first. */
-  async waitForOutput(text: string | RegExp): Promise<void> {
+  async printed(text: string | RegExp): Promise<void> {
     const hasPrinted = () =>
       typeof text === 'string' ? this.stdout.includes(text) : text.test(this.stdout);
     await until(() => hasPrinted() || !running.has(this.#child));

@@ -154,7 +154,7 @@ export class TestService {
     const servers = this.#numbers.map((number) =>
       this.start(number, typeof options === 'function' ? options(number) : options),
     );
-    await Promise.all(servers.map((server) => server.waitForOutput('[[READY]]')));
+    await Promise.all(servers.map((server) => server.printed('[[READY]]')));
     return servers;
   }
 

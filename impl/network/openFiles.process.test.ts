@@ -20,7 +20,7 @@ afterEach(() => {
 test('a server warns when its open file limit is too low, and when it is reached', async () => {
   const limited = ['sh', '-c', 'ulimit -n 150; exec "$@"', 'sh'];
   const server = service.start(1, [], { prefix: limited });
-  await server.waitForOutput('[[READY]]');
+  await server.printed('[[READY]]');
   expect(server.stderr).toMatch(/^WARNING - This process may have 150 files open/);
   const port = service.identity.servers[0]?.port ?? 0;
   for (let count = 0; count < 150; count++) {

@@ -142,14 +142,14 @@ test('newer request types are rejected until all servers have been seen', async 
   const service = await TestService.create('IronRSLStore', join(directory, 'three'), {
     useSsl: false,
   });
-  await Promise.all([1, 2].map((number) => service.start(number).waitForOutput('[[READY]]')));
+  await Promise.all([1, 2].map((number) => service.start(number).printed('[[READY]]')));
   const store = await connect(service);
   await store.set('old', 'served');
   await expect(store.set('new', '', { ttl: 60_000 })).rejects.toMatchObject({
     fate: 'not executed',
     message: expect.stringMatching(/start, upgrade or replace Test.IronRSLStore.server3/),
   });
-  await service.start(3).waitForOutput('All servers know the requests of version 2');
+  await service.start(3).printed('All servers know the requests of version 2');
   await store.set('new', '', { ttl: 60_000 });
 });
 

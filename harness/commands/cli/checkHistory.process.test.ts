@@ -156,7 +156,7 @@ test('the combined histories of two client programs are linearizable', async () 
       new ServerProcess([CLI, 'rsl-kv-client', service.serviceFile, ...options, `history=${file}`]),
   );
   for (const client of running) {
-    for (const thread of [0, 1, 2]) await client.waitForOutput(`#req ${thread} 20 `);
+    for (const thread of [0, 1, 2]) await client.printed(`#req ${thread} 20 `);
   }
   const clients = await Promise.all(running.map((client) => client.stop('SIGINT')));
   // A client may read the other's value and count it as wrong. The history check accepts it.

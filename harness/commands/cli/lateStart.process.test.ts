@@ -28,7 +28,7 @@ test('a durable server waits for each of its ports, and opens the service port l
     await until(() => new RegExp(`ERROR - .*:${busyPort}: .*tries again\\n`).test(server.stderr));
     blocker.close();
   }
-  await server.waitForOutput('[[READY]]');
+  await server.printed('[[READY]]');
   const reportedPorts = [...server.stderr.matchAll(/:(\d+): .*tries again\n/g)].map(([, digits]) =>
     Number(digits),
   );
@@ -51,7 +51,7 @@ test.each(TYPES)('a server of %s waits for its files, and then for its data', as
   const service = await TestService.create(type, disk, { count: 1 });
   const command = service.commandLine(service.privateKeyFile(1), [`data=${join(disk, 'data')}`]);
   const first = new ServerProcess(command);
-  await first.waitForOutput('[[READY]]');
+  await first.printed('[[READY]]');
   expect((await first.stop()).code).toBe(0);
 
   renameSync(disk, `${disk}.late`);
@@ -59,7 +59,7 @@ test.each(TYPES)('a server of %s waits for its files, and then for its data', as
   await until(() => /service file .* no such file.*tries again\n/.test(server.stderr));
   expect(existsSync(disk)).toBe(false);
   renameSync(`${disk}.late`, disk);
-  await server.waitForOutput('[[READY]]');
+  await server.printed('[[READY]]');
   expect((await server.stop()).code).toBe(0);
 });
 
@@ -73,7 +73,7 @@ test.each(TYPES)(
     const start = (option: string) =>
       new ServerProcess(service.commandLine(service.privateKeyFile(1), [option]));
     const first = start(data);
-    await first.waitForOutput('[[READY]]');
+    await first.printed('[[READY]]');
     await first.stop();
 
     writeFileSync(config, `${data}\n`);
@@ -81,7 +81,7 @@ test.each(TYPES)(
     const server = start(`config=${config}`);
     await until(() => server.stderr.includes('tries again'));
     renameSync(`${disk}.late`, disk);
-    await server.waitForOutput(/Recovered the data in .*# the second disk/);
+    await server.printed(/Recovered the data in .*# the second disk/);
     expect((await server.stop()).stderr).toContain('is used because it exists');
     expect(existsSync(join(disk, 'volume'))).toBe(false);
   },

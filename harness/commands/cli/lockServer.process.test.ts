@@ -49,7 +49,7 @@ async function checkTrace(service: TestService, ...options: readonly string[]) {
 describe('three lock servers over TLS', () => {
   test('pass the lock and leave legal traces, which fail the check if a byte changes', async () => {
     const servers = await startTraced(tls);
-    const passed = servers.map((server) => server.waitForOutput(/I grant the lock \d{3}\n/));
+    const passed = servers.map((server) => server.printed(/I grant the lock \d{3}\n/));
     await Promise.all(passed);
     const results = await stopAll(servers);
     expect(results.map(({ code, stderr }) => ({ code, stderr }))).toEqual(
@@ -112,7 +112,7 @@ describe('lock servers', () => {
   test('leave traces that are legal when one of them is killed', async () => {
     const servers = await startTraced(plain, 'hold=1', 'overwrite=true');
     const [first, second, third] = servers as [ServerProcess, ServerProcess, ServerProcess];
-    await third.waitForOutput(/(I hold the lock!\n[\s\S]*){20}/);
+    await third.printed(/(I hold the lock!\n[\s\S]*){20}/);
     expect((await second.stop('SIGKILL')).code).toBe('SIGKILL');
     await stopAll([first, third]);
     const { code, report } = await checkTrace(plain, '--allow-torn');
@@ -126,7 +126,7 @@ describe('lock servers', () => {
 
   test('sleep while there is nothing to do', async () => {
     const server = plain.start(2, ['compatible=true']);
-    await server.waitForOutput('[[READY]]');
+    await server.printed('[[READY]]');
     const before = processorTicks(server.pid);
     await new Promise((resolve) => setTimeout(resolve, 500));
     // A spinning server would use fifty ticks. A sleeping one uses none, however busy the machine is.

@@ -284,7 +284,7 @@ describe('the packed package', () => {
       return new ServerProcess([join(projectDir, 'poll.js'), ...files, ...options], {});
     };
     const servers = [start(1), start(2, 'verbose=true'), start(3)];
-    await Promise.all(servers.map((each) => each.waitForOutput('[[READY]]')));
+    await Promise.all(servers.map((each) => each.printed('[[READY]]')));
     const voted = await node('vote.js');
     expect(voted).toEqual({ code: 0, stdout: 'tea: 1\ncoffee: 1\ntea: 2\n', stderr: '' });
     await servers[0]?.stop('SIGKILL');
@@ -367,7 +367,7 @@ describe('a user-defined system', () => {
       program,
     });
     const servers = await service.startAll((number) => [`trace=${service.traceFile(number)}`]);
-    await Promise.all(servers.map((each) => each.waitForOutput('Connected to 1 of 1')));
+    await Promise.all(servers.map((each) => each.printed('Connected to 1 of 1')));
     for (const { code, stdout } of await Promise.all(servers.map((each) => each.stop('SIGTERM')))) {
       expect(code).toBe(0);
       expect(stdout).toMatch(/Summary: steps \d+/);

@@ -35,7 +35,7 @@ describe('a client of a counter', () => {
     await counter.startAll();
     const options = ['nthreads=2', 'duration=0', 'print=true', 'sleep=0', 'seed=1'];
     const client = startClient('rsl-counter-client', counter.serviceFile, ...options);
-    for (const thread of [0, 1]) await client.waitForOutput(`#req ${thread} 11 `);
+    for (const thread of [0, 1]) await client.printed(`#req ${thread} 11 `);
     const { code, stdout, stderr } = await client.stop('SIGINT');
     expect({ code, stderr }).toEqual({ code: 0, stderr: '' });
     const lines = stdout.trimEnd().split('\n');
@@ -79,10 +79,10 @@ describe('a client of a key-value store over TLS', () => {
     const path = join(directory, 'kv.history');
     const options = ['duration=0', 'sleep=0', 'nthreads=10', 'setfraction=0.5', `history=${path}`];
     const client = startClient('rsl-kv-client', keyValue.serviceFile, ...options);
-    await client.waitForOutput(/^#req \d 50 /m);
+    await client.printed(/^#req \d 50 /m);
     await leader?.stop('SIGKILL');
     const before = Math.max(...requestNumbers(client.stdout));
-    await client.waitForOutput(new RegExp(`^#req \\d ${before + 50} `, 'm'));
+    await client.printed(new RegExp(`^#req \\d ${before + 50} `, 'm'));
     const { code, stdout, stderr } = await client.stop('SIGINT');
     expect({ code, stderr }).toEqual({ code: 0, stderr: '' });
     expect(stdout).toMatch(/^ +leaders +changed \d+ times?, as \d+ clients? saw$/m);

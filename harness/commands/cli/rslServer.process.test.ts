@@ -54,7 +54,7 @@ describe('three replicas of a key-value store over TLS', () => {
     const service = await TestService.create('IronRSLKV', join(directory, 'guarded'));
     const keyFiles = [1, 2, 3].map((number) => service.privateKeyFile(number));
     const servers = keyFiles.map((file) => new ServerProcess(service.commandLine(file)));
-    await Promise.all(servers.map((server) => server.waitForOutput('[[READY]]')));
+    await Promise.all(servers.map((server) => server.printed('[[READY]]')));
     const client = await connectOriginal(service);
     const exchanges = [
       ['00000001 00000003 616161', '00000002'], // get aaa: unfound
@@ -132,7 +132,7 @@ describe('replicas of a counter without TLS', () => {
     const server = new ServerProcess(
       counter.commandLine(counter.privateKeyFile(1), ['safeguard=false']),
     );
-    await server.waitForOutput('[[READY]]');
+    await server.printed('[[READY]]');
     const { code, stdout } = await server.stop('SIGINT');
     expect(code).toBe(0);
     expect(stdout.split('\n').slice(2, 6)).toEqual([
@@ -149,7 +149,7 @@ describe('a replica of a counter', () => {
   test('records a trace, and replaces an existing one only with overwrite=true', async () => {
     const trace = single.traceFile(1);
     const server = single.start(1, [`trace=${trace}`]);
-    await server.waitForOutput('[[READY]]');
+    await server.printed('[[READY]]');
     const client = await connect(single);
     expect(Buffer.from(await client.submit(INCREMENT)).readBigUInt64BE()).toBe(1n);
     await server.stop();
@@ -165,14 +165,14 @@ describe('a replica of a counter', () => {
     expect(second.stderr).toMatch(/exists already; give overwrite=true/);
     expect(readFileSync(trace, 'utf8')).toBe(recorded);
     const third = single.start(1, [`trace=${trace}`, 'overwrite=true']);
-    await third.waitForOutput('[[READY]]');
+    await third.printed('[[READY]]');
     await third.stop();
     expect(statSync(trace).size).toBeLessThan(recorded.length);
   });
 
   test('prints the timings of its actions with profile=true', async () => {
     const server = single.start(1, ['profile=true']);
-    await server.waitForOutput('[[READY]]');
+    await server.printed('[[READY]]');
     const client = await connect(single);
     await Promise.all(Array.from({ length: 20_000 }, () => client.submit(INCREMENT)));
     const { stdout } = await server.stop();

@@ -200,7 +200,7 @@ test.each([LOCK, RSL, SHT])(
     const coverage = join(directory, type);
     const env = { NODE_V8_COVERAGE: coverage };
     const server = (services.get(type) as TestService).start(1, [], { env });
-    await server.waitForOutput('[[READY]]');
+    await server.printed('[[READY]]');
     await server.stop();
     const modules = readdirSync(coverage).flatMap((file) => {
       const { result } = JSON.parse(readFileSync(join(coverage, file), 'utf8'));
@@ -218,7 +218,7 @@ test.each([LOCK, RSL, SHT])(
 
 test('a host of the hash table prints what the original prints, and keeps its key', async () => {
   const server = new ServerProcess([CLI, SHT.command, ...filesOf(SHT), 'profile=true']);
-  await server.waitForOutput('[[READY]]');
+  await server.printed('[[READY]]');
   const { code, stdout } = await server.stop();
   const lines = stdout.trimEnd().split('\n');
   expect(code).toBe(0);

@@ -25,7 +25,7 @@ async function startClient(
   options: readonly string[],
 ) {
   const client = new ServerProcess([CLI, command, serviceFile, 'rate=200', ...options]);
-  await client.waitForOutput(/^#req \d 20 /m);
+  await client.printed(/^#req \d 20 /m);
   return client;
 }
 
@@ -46,9 +46,7 @@ describe('three servers over TLS, and programs that use them', () => {
     const servers = SERVER_NUMBERS.map((number) =>
       service.start(number, ['hold=1', `trace=${trace(number)}`]),
     );
-    await Promise.all(
-      servers.map((server) => server.waitForOutput(/(I hold the lock!\n[\s\S]*){3}/)),
-    );
+    await Promise.all(servers.map((server) => server.printed(/(I hold the lock!\n[\s\S]*){3}/)));
     await expectLegal(servers);
   });
 
@@ -57,7 +55,7 @@ describe('three servers over TLS, and programs that use them', () => {
     const servers = SERVER_NUMBERS.map((number) =>
       service.start(number, [`trace=${trace(number)}`]),
     );
-    await Promise.all(servers.map((server) => server.waitForOutput('[[READY]]')));
+    await Promise.all(servers.map((server) => server.printed('[[READY]]')));
     const history = join(directory, 'clients.history');
     const options = ['sleep=0', 'duration=0', `history=${history}`];
     await stop(await startClient('rsl-kv-client', service, options));
@@ -70,7 +68,7 @@ describe('three servers over TLS, and programs that use them', () => {
     const servers = SERVER_NUMBERS.map((number) =>
       service.start(number, [`trace=${trace(number)}`]),
     );
-    await Promise.all(servers.map((server) => server.waitForOutput('[[READY]]')));
+    await Promise.all(servers.map((server) => server.printed('[[READY]]')));
     const history = join(directory, 'table.history');
     const options = ['workload=m', 'nthreads=2', 'duration=0', `history=${history}`];
     const client = await startClient('sht-client', service, [...options, 'numkeys=100']);

@@ -44,7 +44,7 @@ describe('a client of the hash table', () => {
       await single.startAll();
       const options = ['nthreads=2', 'duration=0', `workload=${name}`, 'numkeys=50', 'seed=1'];
       const client = new ServerProcess([CLI, 'sht-client', single.serviceFile, ...options]);
-      for (const thread of [0, 1]) await client.waitForOutput(`#req ${thread} 51 `);
+      for (const thread of [0, 1]) await client.printed(`#req ${thread} 51 `);
       const { code, stdout, stderr } = await client.stop('SIGINT');
       expect({ code, stderr }).toEqual({ code: 0, stderr: '' });
       const lines = stdout.trimEnd().split('\n');
@@ -109,7 +109,7 @@ describe('a client of the hash table', () => {
       ...[CLI, 'sht-client', tls.serviceFile, 'workload=m', 'duration=0', 'nthreads=4'],
       ...['inflight=4', 'numkeys=40', 'valuesize=30', 'setfraction=0.5', `history=${path}`],
     ]);
-    await client.waitForOutput(/^#req \d 50 /m);
+    await client.printed(/^#req \d 50 /m);
     const moves = [
       ['0', '30', '2'],
       ['10', '20', '3'],
@@ -119,7 +119,7 @@ describe('a client of the hash table', () => {
       const moved = await ironfleet('sht-admin', 'move', tls.serviceFile, ...move);
       expect(moved).toMatchObject({ code: 0, stderr: '' });
       const before = Math.max(...requestNumbers(client.stdout));
-      await client.waitForOutput(new RegExp(`^#req \\d ${before + 50} `, 'm'));
+      await client.printed(new RegExp(`^#req \\d ${before + 50} `, 'm'));
     }
     const { code, stdout, stderr } = await client.stop('SIGINT');
     expect({ code, stderr }).toEqual({ code: 0, stderr: '' });
@@ -135,7 +135,7 @@ describe('a client of the hash table', () => {
     const path = fileIn('wrong.history');
     const options = ['workload=m', 'duration=0', 'numkeys=5', 'valuesize=20', `history=${path}`];
     const client = new ServerProcess([CLI, 'sht-client', single.serviceFile, ...options]);
-    await client.waitForOutput('#req 0 100 ');
+    await client.printed('#req 0 100 ');
     expect((await client.stop('SIGINT')).code).toBe(0);
     const text = readFileSync(path, 'utf8');
     // The last digit of the reply to a get that found something.

@@ -77,7 +77,7 @@ describe.skipIf(!hasTerminals)('a server in a terminal', () => {
 test('a server without a terminal, as under nohup, keeps running after SIGHUP', async () => {
   const trace = join(directory, 'nohup.trace');
   const child = new ServerProcess(serverCommand(trace, 'hold=5'));
-  await child.waitForOutput('I hold the lock!');
+  await child.printed('I hold the lock!');
   process.kill(child.pid, 'SIGHUP');
   await waitForGrowth(trace, 10_000);
   expect((await child.stop()).code).toBe(0);

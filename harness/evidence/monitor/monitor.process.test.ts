@@ -27,11 +27,11 @@ test('servers that serve, are killed and start again are checked meanwhile', asy
   const monitor = ironfleet('monitor', '--json', ...service.traceFiles);
   const servers = [...(await service.startAll(options))];
   const clients = load(service);
-  await monitor.waitForOutput(/"steps":\d{3}/);
+  await monitor.printed(/"steps":\d{3}/);
   await servers[1]?.stop('SIGKILL');
   servers[1] = service.start(2, options(2));
-  await servers[1].waitForOutput('[[READY]]');
-  await monitor.waitForOutput('"server":"server2","event":"has started again"');
+  await servers[1].printed('[[READY]]');
+  await monitor.printed('"server":"server2","event":"has started again"');
   expect((await clients.stop('SIGINT')).code).toBe(0);
   expect(monitor.hasExited).toBe(false);
   await Promise.all(servers.map((server) => server.stop()));
@@ -75,7 +75,7 @@ test('it ends at Ctrl-C, and says what it has checked', async () => {
   const service = await TestService.create('IronLock', join(directory, 'lock'));
   await service.startAll((number) => ['hold=5', `trace=${service.traceFile(number)}`]);
   const monitor = ironfleet('monitor', service.directory);
-  await monitor.waitForOutput(/\d steps checked, all allowed/);
+  await monitor.printed(/\d steps checked, all allowed/);
   const { code, stdout } = await monitor.stop('SIGINT');
   expect([code, stdout]).toEqual([0, expect.stringMatching(/^LEGAL: what service Test/m)]);
   expect(stdout).not.toContain('killed');

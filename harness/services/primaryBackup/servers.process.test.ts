@@ -28,7 +28,7 @@ async function startServers(...options) {
     const trace = `trace=${pathOf(`${number}.trace`)}`;
     return new ServerProcess([CLI, 'serve', 'primary-backup', ...files, trace, ...options], {});
   });
-  await Promise.all(servers.map((each) => each.waitForOutput('Connected to 1 of 1')));
+  await Promise.all(servers.map((each) => each.printed('Connected to 1 of 1')));
   return servers;
 }
 

@@ -28,7 +28,7 @@ test('a server without a budget warns before its heap is full', async () => {
     program,
   });
   const server = service.start(1, ['compatible=true']);
-  await server.waitForOutput('[[READY]]');
+  await server.printed('[[READY]]');
   store = await KvClient.connect(service.serviceFile, { timeout: 90_000 });
   for (let count = 0; count < 240 && !server.stderr.includes('WARNING'); count++) {
     await store.set(`key ${count}`, VALUE);
@@ -43,7 +43,7 @@ test('a full store rejects writes, keeps serving, and is transferred to a late r
   const program = [SMALL_HEAP, CLI, 'rsl-kv-server'];
   const service = await TestService.create('IronRSLKV', directory, { useSsl: false, program });
   const first = [service.start(1), service.start(2)];
-  await Promise.all(first.map((replica) => replica.waitForOutput('[[READY]]')));
+  await Promise.all(first.map((replica) => replica.printed('[[READY]]')));
   store = await KvClient.connect(service.serviceFile, { timeout: 90_000 });
 
   let count = 0;
@@ -60,7 +60,7 @@ test('a full store rejects writes, keeps serving, and is transferred to a late r
   await expect(store.set('key 1', VALUE)).rejects.toThrow('The store is full');
 
   const late = service.start(3);
-  await late.waitForOutput('[[READY]]');
+  await late.printed('[[READY]]');
   await first[0]?.stop();
   expect(await store.get('another')).toBe(VALUE);
   // A client that reaches only the late replica is answered once the state transfer is done.

@@ -21,7 +21,7 @@ afterEach(() => {
 /** Starts both hosts, gives the first so many keys of 100 bytes, and connects. */
 async function filled(count: number, ...options: readonly string[][]): Promise<ShtClient> {
   const hosts = options.map((each, index) => service.start(index + 1, each));
-  await Promise.all(hosts.map((host) => host.waitForOutput('Connected to')));
+  await Promise.all(hosts.map((host) => host.printed('Connected to')));
   table = await ShtClient.connect(service.serviceFile);
   for (let key = 0; key < count; key++) await table.set(BigInt(key), new Uint8Array(100));
   return table;

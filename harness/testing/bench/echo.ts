@@ -26,7 +26,7 @@ export async function startEcho(
   prefix: readonly string[] = [],
 ): Promise<BenchTarget> {
   const server = new ServerProcess([PROGRAM, `${useTls}`], {}, prefix);
-  await server.waitForOutput('\n');
+  await server.printed('\n');
   return { type: 'echo', port: Number(server.stdout), useTls, frameBytes, pids: [server.pid] };
 }
 

@@ -39,7 +39,7 @@ async function setLong(isDurable: boolean): Promise<ReportRow> {
   const value = 'x'.repeat(MEBIBYTES * 2 ** 20);
   await client.set('long', 'short'); // Lets the client discover the leader.
   const load = clients(...SMALL_VALUE_LOAD, 'duration=0');
-  await load.waitForOutput('[[READY]]');
+  await load.printed('[[READY]]');
   const stopWatching = watchProcessors(target.pids);
   const { sets, link } = await alternate(
     {

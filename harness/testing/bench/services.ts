@@ -31,7 +31,7 @@ export async function startService(type: ServiceType, settings: ServiceSettings 
       prefix: isPinned ? pinPrefix(serverProcessor(number - 1)) : [],
       serviceFile: file,
     });
-    await server.waitForOutput('[[READY]]');
+    await server.printed('[[READY]]');
     return server;
   };
   const servers = await Promise.all(

@@ -45,7 +45,7 @@ export async function benchShtMove({ quick }: BenchOptions): Promise<readonly Re
   ];
   /** Measures one move, optionally under client load. */
   const move = async (label: string, arrange: () => Promise<unknown>, load?: ServerProcess) => {
-    await load?.waitForOutput('[[READY]]');
+    await load?.printed('[[READY]]');
     const stopWatching = watchProcessors(pids);
     await arrange();
     const { seconds, shares } = stopWatching();

@@ -38,7 +38,7 @@ test('an administrator replaces a server, and a later session with the same key 
     ...files,
   });
   const serviceFile = join(directory, `${joining.friendlyName}.service.txt`);
-  await service.start(4, [], { serviceFile }).waitForOutput('[[READY]]');
+  await service.start(4, [], { serviceFile }).printed('[[READY]]');
   const after = await administrator.change({ joining, leaving: 0 });
   expect(after.members).toMatchObject({ number: 2, voters: [1, 2, 3], learners: [], next: 4 });
   expect(administrator.service.servers.map(({ number }) => number)).toEqual([1, 2, 3]);

@@ -57,7 +57,7 @@ describe('a program that uses the table over TLS', () => {
   test('loses nothing while a host is paused, and names an unreachable host on timeout', async () => {
     const single = await TestService.create('IronSHT', join(directory, 'single'), { count: 1 });
     const host = single.start(1);
-    await host.waitForOutput('[[READY]]');
+    await host.printed('[[READY]]');
     const client = await ShtClient.connect(single.serviceFile, { retry: 200 });
     try {
       await client.set(1, Buffer.from('before'));
