@@ -40,7 +40,7 @@ export class Timekeeper {
   #clock: Clock | undefined;
   /** On a follower: the store's time, and when this server last saw it change or sent a no-op. */
   #observed:
-    | { readonly time: number; readonly since: number; readonly hasAsked: boolean }
+    | { readonly time: number; readonly since: number; readonly hasProbed: boolean }
     | undefined;
 
   constructor(
@@ -98,10 +98,10 @@ export class Timekeeper {
 
   #watchTicks(time: number): void {
     const now = this.#timers.now();
-    if (this.#observed?.time !== time) this.#observed = { time, since: now, hasAsked: false };
-    const { since, hasAsked: hasProbed } = this.#observed;
+    if (this.#observed?.time !== time) this.#observed = { time, since: now, hasProbed: false };
+    const { since, hasProbed } = this.#observed;
     if (now >= since + TICK_TIMEOUT_MS || (!hasProbed && this.#context.isLeaderGone())) {
-      this.#observed = { time, since: now, hasAsked: true };
+      this.#observed = { time, since: now, hasProbed: true };
       if (!this.#requests.isBusy) this.#requests.send(NO_OP);
     }
     this.#alarm.set(this.#observed.since + TICK_TIMEOUT_MS);

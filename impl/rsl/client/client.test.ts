@@ -20,8 +20,8 @@ const u64 = (value: number): Uint8Array => {
 
 describe('a request', () => {
   test('is queued while the in-flight limit is reached', async () => {
-    const { request: call, client, sentNow, timers } = scene({ inFlight: 2 });
-    const answers = call(5);
+    const { request, client, sentNow, timers } = scene({ inFlight: 2 });
+    const answers = request(5);
     expect(sentNow()).toEqual(['0: 0 1']);
     expect([client.inFlight, client.waiting]).toEqual([2, 3]);
     timers.pass(1000);
@@ -39,24 +39,24 @@ describe('a request', () => {
   });
 
   test('of a new version is not sent while an outdated server is connected', async () => {
-    const { request: call, replicas, sentNow, timers, warmUp } = scene();
+    const { request, replicas, sentNow, timers, warmUp } = scene();
     const upgrade = (server: number) =>
       replicas.deliverHello(server, { parameters: { requestsversion: 2 } });
     const version2 = { requestsVersion: 2 };
     await warmUp();
     for (const server of [0, 1]) upgrade(server);
-    const [early] = await Promise.all(call(1, version2));
+    const [early] = await Promise.all(request(1, version2));
     expect(early).toBeInstanceOf(ServersOutdatedError);
     expect(early).toMatchObject({ fate: 'never sent', servers: [replicas.names[2]] });
     expect(sentNow()).toEqual([]);
 
     upgrade(2);
-    const [answered] = call(1, version2);
+    const [answered] = request(1, version2);
     timers.pass(100);
     expect(typeof (await answered)).toBe('string');
 
     replicas.setLeader(undefined);
-    const [interrupted, old] = [...call(1, version2), ...call(1)];
+    const [interrupted, old] = [...request(1, version2), ...request(1)];
     sentNow();
     replicas.disconnect(1);
     replicas.deliverHello(1, {});
@@ -70,10 +70,10 @@ describe('a request', () => {
   });
 
   test('fails after a grace period if a later one has been answered', async () => {
-    const { request: call, client, replicas, timers, warmUp } = scene();
+    const { request, client, replicas, timers, warmUp } = scene();
     await warmUp();
     replicas.setLeader(undefined);
-    const [early, lost, late] = call(3);
+    const [early, lost, late] = request(3);
     replicas.inject(0, replyMessage(3, 'third'));
     replicas.inject(1, replyMessage(1, 'first'));
     expect([await early, await late]).toEqual(['first', 'third']);
@@ -92,10 +92,10 @@ describe('a request', () => {
   ])(
     'fails if the reply has only its length, %i, and the next request succeeds',
     async (length, reason) => {
-      const { request: call, client, replicas, warmUp } = scene();
+      const { request, client, replicas, warmUp } = scene();
       await warmUp();
       replicas.setLeader(undefined);
-      const [lost, next] = call(2);
+      const [lost, next] = request(2);
       replicas.inject(0, Buffer.concat([12, 1, length].map(u64)));
       replicas.inject(0, replyMessage(2, 'next'));
       const error = (await lost) as ReplyUnavailableError;
@@ -110,10 +110,10 @@ describe('a request', () => {
   );
 
   test('times out with an error that lists the contacted and the disconnected servers', async () => {
-    const { request: call, replicas, timers } = scene({ timeout: 900, retry: 500, inFlight: 1 });
+    const { request, replicas, timers } = scene({ timeout: 900, retry: 500, inFlight: 1 });
     replicas.setLeader(undefined);
     replicas.disconnect(2);
-    const [sent, waiting] = call(2);
+    const [sent, waiting] = request(2);
     timers.pass(900);
     const errors = (await Promise.all([sent, waiting])) as RequestTimeoutError[];
     for (const error of errors) expect(error).toBeInstanceOf(RequestTimeoutError);
@@ -127,10 +127,10 @@ describe('a request', () => {
   });
 
   test('is not resent after an abort, and its number is not reused', async () => {
-    const { request: call, replicas, sentNow, submit, warmUp } = scene({ inFlight: 2 });
+    const { request, replicas, sentNow, submit, warmUp } = scene({ inFlight: 2 });
     await warmUp();
     const stop = new AbortController();
-    const [sent, , waiting] = call(3, { signal: stop.signal });
+    const [sent, , waiting] = request(3, { signal: stop.signal });
     stop.abort('enough');
     const errors = (await Promise.all([sent, waiting])) as RequestAbortedError[];
     expect(errors.map(({ name, fate, cause }) => [name, fate, cause])).toEqual([
@@ -140,16 +140,16 @@ describe('a request', () => {
     submit(1);
     replicas.disconnect(0);
     expect(sentNow()).toEqual(['0: 1 2 3', '1: 3', '2: 3']);
-    const [rejected] = call(1, { signal: stop.signal });
+    const [rejected] = request(1, { signal: stop.signal });
     expect(await rejected).toBeInstanceOf(RequestAbortedError);
   });
 
   test('fails when the client is closed, and so does every later one', async () => {
-    const { request: call, client, timers } = scene({ inFlight: 1 });
-    const answers = call(2);
+    const { request, client, timers } = scene({ inFlight: 1 });
+    const answers = request(2);
     client.close();
     client.close();
-    const errors = (await Promise.all([...answers, ...call(1)])) as ClientClosedError[];
+    const errors = (await Promise.all([...answers, ...request(1)])) as ClientClosedError[];
     for (const error of errors) expect(error).toBeInstanceOf(ClientClosedError);
     expect(errors.map(({ fate }) => fate)).toEqual(['unknown', 'never sent', 'never sent']);
     timers.pass(100_000);
@@ -157,8 +157,8 @@ describe('a request', () => {
   });
 
   test('fails immediately if all servers reject the client, unless it was already sent', async () => {
-    const { request: call, replicas } = scene({ inFlight: 1, timeout: 1000 });
-    const [sent, waiting] = call(2);
+    const { request, replicas } = scene({ inFlight: 1, timeout: 1000 });
+    const [sent, waiting] = request(2);
     replicas.rejectClient('it is full');
     const rejected = {
       name: 'ClientRefusedError',
@@ -166,7 +166,7 @@ describe('a request', () => {
       servers: ['server 0: it is full', 'server 1: it is full', 'server 2: it is full'],
     };
     expect(await waiting).toMatchObject(rejected);
-    expect(await call(1)[0]).toMatchObject(rejected);
+    expect(await request(1)[0]).toMatchObject(rejected);
     expect(await Promise.race([sent, 'still waiting'])).toBe('still waiting');
   });
 
@@ -195,8 +195,8 @@ test('a reply to an unsent request counts as malformed', () => {
 });
 
 test('malformed replies are counted and otherwise ignored', async () => {
-  const { request: call, client, replicas, timers } = scene();
-  const [answer] = call(1);
+  const { request, client, replicas, timers } = scene();
+  const [answer] = request(1);
   const valid = replyMessage(0, 'x');
   const malformed = [
     new Uint8Array(0),

@@ -55,10 +55,10 @@ describe('a session', () => {
   });
 
   test('resends early if another server replies while the leader is silent', async () => {
-    const { request: call, client, replicas, timers, warmUp } = scene();
+    const { request, client, replicas, timers, warmUp } = scene();
     await warmUp();
     replicas.pause(0, true);
-    const answers = call(2);
+    const answers = request(2);
     replicas.inject(1, replyMessage(1, 'by another leader'));
     replicas.setLeader(1);
     expect(await answers[0]).toBe('by another leader');
@@ -76,14 +76,14 @@ describe('a session', () => {
   });
 
   test.each([1, 2])('finds the new leader %i even if all replicas reply', async (leader) => {
-    const { request: call, client, replicas, sentNow, submit, timers, warmUp } = scene({}, true);
+    const { request, client, replicas, sentNow, submit, timers, warmUp } = scene({}, true);
     await warmUp(20);
     replicas.disconnect(0);
     replicas.setLeader(leader);
-    const answers = call(1);
+    const answers = request(1);
     for (let each = 0; each < 20; each++) {
       timers.pass(100);
-      answers.push(...call(1));
+      answers.push(...request(1));
     }
     timers.pass(1000);
     expect((await Promise.all(answers)).every((answer) => typeof answer === 'string')).toBe(true);
@@ -95,10 +95,10 @@ describe('a session', () => {
   });
 
   test('sends to a new member, and no longer to a removed one', async () => {
-    const { request: call, client, replicas, sentNow, submit, timers, warmUp } = scene();
+    const { request, client, replicas, sentNow, submit, timers, warmUp } = scene();
     await warmUp();
     replicas.setLeader(undefined);
-    const [answer] = call(1);
+    const [answer] = request(1);
     replicas.reconfigure([1, 2, 3]);
     expect(sentNow()).toEqual(['0: 1', '1: 1', '2: 1']);
     replicas.connect(3);
@@ -115,13 +115,13 @@ describe('a session', () => {
   });
 
   test('finds the next leader quickly through repeated membership changes', async () => {
-    const { request: call, client, replicas, timers } = scene();
+    const { request, client, replicas, timers } = scene();
     for (let first = 0; first < 20; first++) {
       replicas.reconfigure([first, first + 1, first + 2]);
       replicas.connect(first + 2);
       replicas.setLeader(first);
       for (let each = 0; each < 3; each++) {
-        const [answer] = call(1);
+        const [answer] = request(1);
         timers.pass(200);
         expect(await answer).toBe(replyTo(`${3 * first + each}`));
       }
@@ -154,12 +154,12 @@ describe('a session', () => {
   });
 
   test('keeps a silent connection while another server replies', async () => {
-    const { request: call, replicas, timers } = scene({ inFlight: 1 });
+    const { request, replicas, timers } = scene({ inFlight: 1 });
     replicas.pause(0, true);
     replicas.pause(2, true);
     replicas.setLeader(1);
     for (let each = 0; each < 100; each++) {
-      const [answer] = call(1);
+      const [answer] = request(1);
       timers.pass(each === 0 ? 2000 : 300);
       await answer;
     }
