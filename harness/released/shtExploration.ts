@@ -5,7 +5,7 @@ import {
 } from '../search/explorer/exploreInstance.ts';
 import { summary as summaryOf, systemReportJson } from '../search/explorer/systemReport.ts';
 import { shtInstance } from '../services/sht/explorer/exploration.ts';
-import type { Instance } from '../services/sht/explorer/instance.ts';
+import type { ShtInstance } from '../services/sht/explorer/instance.ts';
 import {
   type ShtModelOptions,
   type ShtModel as ShtSystem,
@@ -19,7 +19,7 @@ export { refinementOf } from '../services/sht/explorer/model.ts';
 export type Explored = ReturnType<typeof exploreInstance>;
 
 export const exploreInstance = (
-  instance: Instance,
+  instance: ShtInstance,
   options: ExploreInstanceOptions & ShtModelOptions = {},
 ) => ({ ...exploreAny(shtInstance(instance, options), options), instance });
 
@@ -29,9 +29,9 @@ export const summary = (all: readonly ReturnType<typeof exploreAny>[], notBegun 
 export const shtReportJson = systemReportJson;
 
 /** What `new` gives is what the function returns. */
-export const ShtModel = function model(instance: Instance, options?: ShtModelOptions) {
+export const ShtModel = function model(instance: ShtInstance, options?: ShtModelOptions) {
   return shtModel(instance, options);
 } as unknown as new (
-  instance: Instance,
+  instance: ShtInstance,
   options?: ShtModelOptions,
 ) => ShtSystem;

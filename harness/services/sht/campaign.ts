@@ -71,7 +71,7 @@ const SHT_SETTINGS = {
 
 export type ShtSettings = SettingsOf<typeof SHT_SETTINGS>;
 
-const fixedIn = (options: CampaignOptions<ShtSettings>) =>
+const fixedByOptions = (options: CampaignOptions<ShtSettings>) =>
   fixedParameters<Parameters>(SHT_SETTINGS, options);
 
 /** Generates random values for the parameters that are not fixed. */
@@ -139,7 +139,7 @@ export const shtProtocolCampaign: CampaignService<ShtConfig, ShtSettings> = {
   runs: 8_000,
   settings: SHT_SETTINGS,
   objections: (options) => {
-    const fixed = fixedIn(options);
+    const fixed = fixedByOptions(options);
     const preset = fixed.compatible ? COMPATIBLE : DEFAULT;
     const { clients = 1, keys = 1 } = options.settings ?? {};
     const hosts = namesOf(options.hosts ?? 1);
@@ -155,7 +155,7 @@ export const shtProtocolCampaign: CampaignService<ShtConfig, ShtSettings> = {
   shapes: (options) => {
     const { hosts, steps = DEFAULT_STEPS, settings = {} } = options;
     const { clients, keys, administrators, durable } = settings;
-    const fixed = fixedIn(options);
+    const fixed = fixedByOptions(options);
     const generated = fc.record({
       hosts: hosts === undefined ? hostCounts : fc.constant(hosts),
       clients: clients === undefined ? fc.constantFrom(1, 2, 4, 6) : fc.constant(clients),

@@ -14,7 +14,7 @@ import { KEY_INF, KEY_ZERO, type Key, type KeyRange } from '../../../protocol/sh
 import { type Content, MAX_SAMPLES, type OwnedRange } from '../../../protocol/sht/messages.ts';
 import type { EndPoint } from '../../../spec/framework/environment.ts';
 import type { Random } from '../../simulation/random.ts';
-import { type ClientProfile, type PlannedRequest, SimulatedShtClient } from './client.ts';
+import { type ClientProfile, type NextShtRequest, SimulatedShtClient } from './client.ts';
 import type { ShtConfig, ShtNames } from './configuration.ts';
 import { keysOf, randomHugeValue, randomRange, randomValue } from './keys.ts';
 
@@ -51,7 +51,7 @@ export class ReadWriteProfile implements ClientProfile {
     this.mayForget = !parameters.compatible;
   }
 
-  wish(random: Random): PlannedRequest {
+  wish(random: Random): NextShtRequest {
     const isFilling = this.#count < this.#prefillCount;
     const key = isFilling ? (this.#keys[this.#count] as Key) : random.pick(this.#keys);
     if (random.happens(STATUS_RATE)) return { content: statusRequest(this.#keys, random) };
@@ -112,7 +112,7 @@ export class AdminProfile implements ClientProfile {
   #gatherTarget: EndPoint;
   #map: DelegationMap;
   /** A command to send immediately after the last one. */
-  #next: PlannedRequest | undefined;
+  #next: NextShtRequest | undefined;
   /** True if a command was rejected since the last status poll. */
   #wasRejected = false;
 
@@ -137,7 +137,7 @@ export class AdminProfile implements ClientProfile {
     }
   }
 
-  wish(random: Random): PlannedRequest {
+  wish(random: Random): NextShtRequest {
     const { hosts } = this.#names;
     if (
       this.mayForget
@@ -177,13 +177,13 @@ export class AdminProfile implements ClientProfile {
   }
 
   /** Builds a shard command, and updates the local map as if it had succeeded. */
-  #command(range: KeyRange, recipient: EndPoint, host: EndPoint): PlannedRequest {
+  #command(range: KeyRange, recipient: EndPoint, host: EndPoint): NextShtRequest {
     if (this.#names.hosts.includes(recipient)) this.#map = assign(this.#map, range, recipient);
     return { content: { type: 'shard', range, recipient }, host };
   }
 
   /** Moves a range that is elsewhere to the host where keys are gathered. */
-  #gather(random: Random): PlannedRequest {
+  #gather(random: Random): NextShtRequest {
     const indices = [...this.#map.keys()];
     let elsewhere = indices.filter((i) => this.#map[i]?.owner !== this.#gatherTarget);
     if (elsewhere.length === 0 || random.happens(CHANGE_TARGET_RATE)) {

@@ -40,9 +40,9 @@ class Session {
   /** The first sequence number that may still be answered. */
   next = 1;
   /** The first sequence number that was used for conflicting requests. */
-  unclearFrom = Number.POSITIVE_INFINITY;
+  ambiguousFrom = Number.POSITIVE_INFINITY;
   /** The host's replies by sequence number, and the number up to which they have no gaps. */
-  readonly said = new Map<number, Uint8Array>();
+  readonly replies = new Map<number, Uint8Array>();
   lastReply = 0;
 }
 
@@ -113,14 +113,14 @@ export class ShtHistoryRecorder extends HistoryRecorder {
       session.calls.set(seqno, call);
     } else if (call.request !== request && !call.conflicting.includes(request)) {
       call.conflicting.push(request);
-      session.unclearFrom = Math.min(session.unclearFrom, seqno);
+      session.ambiguousFrom = Math.min(session.ambiguousFrom, seqno);
     }
   }
 
   answered({ src, dst, msg: bytes }: Packet<Uint8Array>): void {
     if (this.reported.programs.has(dst)) return;
     const session = this.#sessionOf(dst, src);
-    const { said: replies } = session;
+    const { replies } = session;
     for (const [seqno, reply] of repliesIn(bytes)) {
       const first = replies.get(seqno);
       if (first === undefined) replies.set(seqno, reply);
@@ -187,7 +187,7 @@ export class ShtHistoryRecorder extends HistoryRecorder {
     reply: Uint8Array,
     { src, dst }: { readonly src: EndPoint; readonly dst: EndPoint },
   ): void {
-    const { calls, unclearFrom: ambiguousFrom } = session;
+    const { calls, ambiguousFrom } = session;
     for (let seqno = session.next; seqno < ambiguousFrom; seqno++) {
       const call = calls.get(seqno);
       if (call === undefined) {

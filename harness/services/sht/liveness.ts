@@ -214,7 +214,7 @@ class Newcomer implements SimulatedClient<Message> {
     if (content === undefined) return sends;
     const dst = this.#host;
     const session = this.#sessions.get(dst) as SimulatedSession;
-    sends.push({ src, dst, msg: (session.inFlight[0] ?? session.ask(content)).msg });
+    sends.push({ src, dst, msg: (session.inFlight[0] ?? session.enqueue(content)).msg });
     return sends;
   }
 

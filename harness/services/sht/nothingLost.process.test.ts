@@ -18,8 +18,8 @@ afterEach(() => {
   killServers();
 });
 
-/** Starts both hosts, gives the first so many keys of 100 bytes, and connects. */
-async function filled(count: number, ...options: readonly string[][]): Promise<ShtClient> {
+/** Starts both hosts, connects, and stores `count` values of 100 bytes on the first. */
+async function startAndFill(count: number, ...options: readonly string[][]): Promise<ShtClient> {
   const hosts = options.map((each, index) => service.start(index + 1, each));
   await Promise.all(hosts.map((host) => host.printed('Connected to')));
   table = await ShtClient.connect(service.serviceFile);
@@ -30,8 +30,8 @@ async function filled(count: number, ...options: readonly string[][]): Promise<S
 const move = () => ironfleet('sht-admin', 'move', service.serviceFile, '0', 'inf', '2');
 
 describe('no key is lost', () => {
-  test('where hosts were started with different options', async () => {
-    const client = await filled(150, [], ['delegationkeys=100']);
+  test('when hosts were started with different options', async () => {
+    const client = await startAndFill(150, [], ['delegationkeys=100']);
     const { code, stderr } = await move();
     expect([code, stderr]).toEqual([
       1,
@@ -40,10 +40,10 @@ describe('no key is lost', () => {
     for (const key of [0n, 149n]) expect(await client.get(key)).toHaveLength(100);
   });
 
-  test('where a host is full, which says so and serves on', async () => {
-    // Room for ten keys.
+  test('when a host is full: it rejects writes and keeps serving', async () => {
+    // Capacity for ten keys.
     const options = ['storebytes=1640', 'underway=1', 'delegationkeys=4'];
-    const client = await filled(10, options, options);
+    const client = await startAndFill(10, options, options);
     await expect(client.set(10n, new Uint8Array(100))).rejects.toThrow('the store is full');
     await client.set(9n, undefined);
     await client.set(10n, new Uint8Array(100));

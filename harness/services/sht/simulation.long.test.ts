@@ -11,12 +11,12 @@ import { shtProtocolCampaign } from './campaign.ts';
 import { hasUnboundedCounters, type ShtConfig } from './configuration.ts';
 import { MUTATIONS } from './mistakes.ts';
 
-const changed = (config: ShtConfig, change: ProtocolChange<Host, Message>) =>
+const mutated = (config: ShtConfig, change: ProtocolChange<Host, Message>) =>
   shtProtocolCampaign.behaviours(config).changed?.(change as never);
 
 const OPTIONS = { hosts: 2, compatible: false };
 
-describe('the protocol of the hash table, simulated', () => {
+describe('the simulated protocol of the hash table', () => {
   testSimulation(shtProtocolCampaign, {
     runs: 6,
     steps: 300,
@@ -25,31 +25,34 @@ describe('the protocol of the hash table, simulated', () => {
   });
 });
 
-describe('a wrong protocol of the hash table', () => {
-  test('that never sends anything again is not live', () => {
-    const mute: ProtocolChange<Host, Message> = (protocol) => ({
+describe('a mutated protocol of the hash table', () => {
+  test('that never resends violates liveness', () => {
+    const withoutResend: ProtocolChange<Host, Message> = (protocol) => ({
       ...protocol,
       actions: protocol.actions.filter(({ name }) => name !== 'resend'),
     });
-    const found = firstCounterexample(shtProtocolCampaign, OPTIONS, (config) =>
-      changed(config, mute),
+    const failure = firstCounterexample(shtProtocolCampaign, OPTIONS, (config) =>
+      mutated(config, withoutResend),
     );
-    expect(found.refusal.boundary).toBe('liveness');
-    expect(found.refusal.clause).toContain('all that hosts hand on lands in time');
-    const again = found.behaviours.replay(found.schedule).refusal;
-    expect(again?.message).toBe(found.refusal.message);
+    expect(failure.refusal.boundary).toBe('liveness');
+    expect(failure.refusal.clause).toContain('all that hosts hand on lands in time');
+    const replayed = failure.behaviours.replay(failure.schedule).refusal;
+    expect(replayed?.message).toBe(failure.refusal.message);
   });
 
   test.each([
     'takes an order though the recipient is this host itself',
     'adopts nothing',
     'adopts a key less',
-  ])('that %s is refused, and cut down to what breaks the same law', (what) => {
-    const { change } = MUTATIONS.find(({ name }) => name === what) ?? {};
-    if (change === undefined) throw new Error(`nothing ${what}`);
-    expectShrinks(
-      firstCounterexample(shtProtocolCampaign, OPTIONS, (config) => changed(config, change)),
-      40,
-    );
-  });
+  ])(
+    'that %s is killed, and the shrunk counterexample violates the same invariant',
+    (mutationName) => {
+      const { change } = MUTATIONS.find(({ name }) => name === mutationName) ?? {};
+      if (change === undefined) throw new Error(`no mutation is named ${mutationName}`);
+      expectShrinks(
+        firstCounterexample(shtProtocolCampaign, OPTIONS, (config) => mutated(config, change)),
+        40,
+      );
+    },
+  );
 });

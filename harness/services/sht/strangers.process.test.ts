@@ -23,20 +23,19 @@ import { TestService } from '../../testing/testService.ts';
 import { until } from '../../testing/transports.ts';
 
 const directory = perTestFolder();
-/** What is to be closed in the end. */
-let opened: { close(): unknown }[];
+let resources: { close(): unknown }[];
 
 beforeEach(() => {
-  opened = [];
+  resources = [];
 });
 
 afterEach(() => {
-  for (const each of opened) each.close();
+  for (const resource of resources) resource.close();
 });
 
-function opens<T extends { close(): unknown }>(each: T): T {
-  opened.push(each);
-  return each;
+function closeAfterTest<T extends { close(): unknown }>(resource: T): T {
+  resources.push(resource);
+  return resource;
 }
 
 const residentMiB = ({ pid }: ServerProcess): number => {
@@ -44,15 +43,15 @@ const residentMiB = ({ pid }: ServerProcess): number => {
   return Number(kilobytes) / 1024;
 };
 
-/** All keys, as hosts write the bounds of ranges. */
-const EVERYTHING = Buffer.concat([word(1), word(0), word(1), word(42)]);
+/** The range of all keys, in wire format. */
+const FULL_RANGE = Buffer.concat([word(1), word(0), word(1), word(42)]);
 const FORGED = Buffer.from('forged');
 const HOST = Buffer.alloc(32, 7);
 
-/** What only hosts say, what only administrators may, and what nobody may. */
+/** Messages that only hosts or administrators may send, and ones that no sender may. */
 const FORGERIES: readonly Buffer[] = [
-  Buffer.concat([word(5), EVERYTHING, word(1), word(3), framed(FORGED)]),
-  Buffer.concat([word(5), EVERYTHING, word(0)]),
+  Buffer.concat([word(5), FULL_RANGE, word(1), word(3), framed(FORGED)]),
+  Buffer.concat([word(5), FULL_RANGE, word(0)]),
   Buffer.concat([word(2), word(3), word(0), framed(FORGED)]),
   Buffer.concat([word(3), word(3), framed(HOST)]),
   shardBytes(0n, 100n, HOST),
@@ -60,14 +59,14 @@ const FORGERIES: readonly Buffer[] = [
   setBytes(3n, Buffer.alloc(1024 * 1024 + 1)),
 ];
 
-/** What means nothing, and what promises more than there is. */
+/** Meaningless messages, and lengths that exceed the data. */
 const MALFORMED: readonly Buffer[] = [
   Buffer.alloc(0),
   word(99),
   Buffer.concat([word(0), word(1), word(1n << 62n)]),
   singleBytes((1n << 64n) - 1n, getBytes(3n)),
   singleBytes(0, getBytes(3n)),
-  singleBytes(1, Buffer.concat([word(5), EVERYTHING, word(1n << 61n)])),
+  singleBytes(1, Buffer.concat([word(5), FULL_RANGE, word(1n << 61n)])),
   singleBytes(1, Buffer.concat([word(1), word(3), word(0), word(1n << 40n)])),
   singleBytes(1, Buffer.concat([getBytes(3n), word(0)])),
   ackBytes(1_000_000),
@@ -75,8 +74,8 @@ const MALFORMED: readonly Buffer[] = [
   Buffer.concat([word(3), word(5), word(5)]),
 ];
 
-/** Asks something without TLS under a name that nobody has had before, and is gone. */
-async function passBy(port: number): Promise<void> {
+/** Connects without TLS under a fresh name, sends a few gets, and disconnects. */
+async function sendAsNewClient(port: number): Promise<void> {
   const socket = dial({ host: '127.0.0.1', port });
   socket.on('error', () => {});
   socket.write(framed(randomBytes(64)));
@@ -91,7 +90,7 @@ describe.each([
   ['over TLS', true],
   ['without TLS', false],
 ])('hosts %s', (_, useSsl) => {
-  test('neither lose keys to strangers nor trust them, and serve on', async () => {
+  test('neither lose keys to strangers nor trust them, and keep serving', async () => {
     const service = await TestService.create('IronSHT', directory, {
       count: 2,
       administrators: 1,
@@ -102,65 +101,65 @@ describe.each([
       'peers=100',
     ]);
     const { identity } = service;
-    const honest = opens(await ShtClient.connect(identity));
+    const honest = closeAfterTest(await ShtClient.connect(identity));
     const key = readCredentials(service.administratorFile(1));
-    const administrator = opens(await ShtAdministrator.connect(identity, { key }));
+    const administrator = closeAfterTest(await ShtAdministrator.connect(identity, { key }));
     const KEYS = [0n, 3n, 150n, (1n << 64n) - 1n];
     const valueAt = (each: bigint): Uint8Array => new Uint8Array(Buffer.from(`value of ${each}`));
     await Promise.all(KEYS.map((each) => honest.set(each, valueAt(each))));
-    const expectAll = async (): Promise<void> => {
+    const expectValuesIntact = async (): Promise<void> => {
       const found = await Promise.all(KEYS.map((each) => honest.get(each)));
       expect(found).toEqual(KEYS.map(valueAt));
     };
     await administrator.arrange([{ range: { low: 100n, high: 200n }, recipient: 1 }]);
-    await expectAll();
+    await expectValuesIntact();
     const before = hosts.map(residentMiB);
 
-    const stranger = opens(await OriginalClient.connect(identity));
+    const stranger = closeAfterTest(await OriginalClient.connect(identity));
     for (const host of hosts.keys()) {
       for (const [index, content] of FORGERIES.entries()) {
         stranger.send(host, singleBytes(index + 1, content));
       }
-      // It has been listened to, and is answered.
+      // An answer shows that the host has read the stranger's messages.
       stranger.send(host, singleBytes(FORGERIES.length + 1, getBytes(7n)));
       await until(() =>
         stranger.received.some(({ from, bytes }) => from === host && bytes[7] === 0),
       );
     }
-    await expectAll();
+    await expectValuesIntact();
 
-    const malformed = opens(await OriginalClient.connect(identity));
+    const malformed = closeAfterTest(await OriginalClient.connect(identity));
     for (let round = 0; round < 50; round++) {
       for (const bytes of MALFORMED) for (const host of hosts.keys()) malformed.send(host, bytes);
-      if (round % 10 === 0) await expectAll();
+      if (round % 10 === 0) await expectValuesIntact();
     }
-    const greedy = opens(await OriginalClient.connect(identity));
+    const greedy = closeAfterTest(await OriginalClient.connect(identity));
     for (const [host, socket] of greedy.sockets.entries()) {
-      greedy.send(host, MALFORMED[0] ?? Buffer.alloc(0)); // What came before it counts.
+      greedy.send(host, MALFORMED[0] ?? Buffer.alloc(0)); // Messages before the oversized frame still count.
       socket.write(Buffer.concat([word(64 * 1024 * 1024), Buffer.alloc(8)]));
       await until(() => socket.closed);
     }
     if (!useSsl) {
       const { port = 0 } = identity.servers[0] ?? {};
       for (let round = 0; round < 20; round++) {
-        await Promise.all(Array.from({ length: 20 }, () => passBy(port)));
-        await expectAll();
+        await Promise.all(Array.from({ length: 20 }, () => sendAsNewClient(port)));
+        await expectValuesIntact();
       }
     }
     expect((await administrator.survey()).segments.map(({ owner }) => owner)).toEqual([0, 1, 0]);
     await administrator.arrange([{ range: { low: 0n, high: 1n << 64n }, recipient: 1 }]);
-    await expectAll();
+    await expectValuesIntact();
     for (const [index, host] of hosts.entries()) {
       expect(residentMiB(host) - (before[index] ?? 0)).toBeLessThan(250);
     }
 
-    const ended = await Promise.all(hosts.map((host) => host.stop()));
-    expect(ended.map(({ code, stderr }) => [code, stderr])).toEqual(hosts.map(() => [0, '']));
-    // An order, and a value that is too long; a delegation and answers.
-    expect(sumOfCounter(ended, 'refuse')).toBe(2 * hosts.length);
-    expect(sumOfCounter(ended, 'discard')).toBe(5 * hosts.length);
-    expect(sumOfCounter(ended, 'malformed')).toBeGreaterThan(500);
-    if (!useSsl) expect(sumOfCounter(ended, 'tellBeginning')).toBeGreaterThan(100);
+    const exits = await Promise.all(hosts.map((host) => host.stop()));
+    expect(exits.map(({ code, stderr }) => [code, stderr])).toEqual(hosts.map(() => [0, '']));
+    // Rejected: the shard command and the oversized value. Discarded: the delegations and answers.
+    expect(sumOfCounter(exits, 'refuse')).toBe(2 * hosts.length);
+    expect(sumOfCounter(exits, 'discard')).toBe(5 * hosts.length);
+    expect(sumOfCounter(exits, 'malformed')).toBeGreaterThan(500);
+    if (!useSsl) expect(sumOfCounter(exits, 'tellBeginning')).toBeGreaterThan(100);
     const { code, stdout } = await ironfleet('check-trace', '--json', ...service.traceFiles);
     expect([code, JSON.parse(stdout).verdict]).toEqual([0, 'legal']);
   });

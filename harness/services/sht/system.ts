@@ -1,4 +1,4 @@
-/** # The hash table, as the harness knows it. */
+/** # The hash table's campaigns, exploration and checkers, as a system of the harness */
 import { HashTableCalls } from '../../../refinement/sht/histories/hashTable.ts';
 import { anyService } from '../../search/campaign/services.ts';
 import type { System } from '../../system/system.ts';

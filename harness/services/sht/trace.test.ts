@@ -14,11 +14,11 @@ const CLIENT = endPoint('1');
 const ADMINISTRATOR = endPoint('d');
 const ALIAS = '99';
 
-/** Hosts leave time for clients between one piece of keys and the next. */
+/** Hosts pause between the chunks of a move, to serve clients. */
 const MOVING_MS = 100;
 
-/** Asks a host for one thing after the other. */
-function conversation(hosts: RecordedHosts, client: string, host: string) {
+/** Returns a function that sends a request to a host, and acknowledges the answer. */
+function session(hosts: RecordedHosts, client: string, host: string) {
   let seqno = 0;
   return (content: Content): void => {
     seqno++;
@@ -29,10 +29,10 @@ function conversation(hosts: RecordedHosts, client: string, host: string) {
   };
 }
 
-/** What comes of the traces of hosts whose keys are set, and then go from one to the next. */
-function checked(
+/** Records hosts whose keys are set and then moved from one to the next, and checks their traces. */
+function recordAndCheck(
   parameters: Parameters,
-  change: (paths: readonly string[]) => void = () => {},
+  tamper: (paths: readonly string[]) => void = () => {},
 ): TraceReport {
   return withDirectory((directory) => {
     const aliases = new Map([[ALIAS, B]]);
@@ -42,32 +42,32 @@ function checked(
       parameters: { ...parameters, administrators: [ADMINISTRATOR], aliases: [...aliases] },
       createHost: (me) => new ShtHost(me, configuration, parameters),
     });
-    const [ask, order] = [conversation(hosts, CLIENT, A), conversation(hosts, ADMINISTRATOR, A)];
-    for (let key = 0n; key < 20n; key++) ask({ type: 'set', key, value: `value ${key}` });
-    order({ type: 'shard', range: { low: 5n, high: KEY_INF }, recipient: ALIAS });
+    const [request, command] = [session(hosts, CLIENT, A), session(hosts, ADMINISTRATOR, A)];
+    for (let key = 0n; key < 20n; key++) request({ type: 'set', key, value: `value ${key}` });
+    command({ type: 'shard', range: { low: 5n, high: KEY_INF }, recipient: ALIAS });
     hosts.advance(MOVING_MS);
-    ask({ type: 'get', key: 7n });
-    ask({ type: 'get', key: 3n });
-    const onward = conversation(hosts, ADMINISTRATOR, B);
-    onward({ type: 'shard', range: { low: 8n, high: KEY_INF }, recipient: C });
-    order({ type: 'shard', range: { low: KEY_ZERO, high: KEY_INF }, recipient: B });
+    request({ type: 'get', key: 7n });
+    request({ type: 'get', key: 3n });
+    const commandToB = session(hosts, ADMINISTRATOR, B);
+    commandToB({ type: 'shard', range: { low: 8n, high: KEY_INF }, recipient: C });
+    command({ type: 'shard', range: { low: KEY_ZERO, high: KEY_INF }, recipient: B });
     hosts.advance(MOVING_MS);
     hosts.post(endPoint('e'), B, Uint8Array.of(0xff));
     hosts.advance(1);
     hosts.close();
-    change(hosts.paths);
+    tamper(hosts.paths);
     return checkTraces(hosts.paths);
   });
 }
 
-const why = ({ refusal }: TraceReport): string => {
+const verdictOf = ({ refusal }: TraceReport): string => {
   const cause = refusal?.cause;
   if (cause === undefined) return 'legal';
   if (!(cause instanceof BoundaryViolation)) return cause.message;
   return `${cause.boundary}: ${cause.clause} ${cause.difference?.path ?? ''}`;
 };
 
-/** A host that was killed when it had received these and recorded nothing of them, and what it recovers. */
+/** Checks the recovery of a host that was killed after it received `contents`, but before it traced them. */
 function killedAfter(contents: readonly Content[], isRefused: boolean): void {
   const links = { isRefused: () => isRefused, isConnected: () => false };
   const storage = { isQuiet: false, isLong: false, write() {}, save() {} };
@@ -90,27 +90,27 @@ function killedAfter(contents: readonly Content[], isRefused: boolean): void {
 
 test.each([
   ['declined', true],
-  ['taken', false],
-])('a server may be killed when it has %s orders and received more', (_, isRefused) => {
-  const order = (low: bigint): Content => ({
+  ['accepted', false],
+])('a server may be killed after it has %s shard commands and received more', (_, isRefused) => {
+  const command = (low: bigint): Content => ({
     type: 'shard',
     range: { low, high: low + 1n },
     recipient: B,
   });
-  const contents = [order(1n), { type: 'get', key: 3n }, order(2n), order(3n)] as const;
+  const contents = [command(1n), { type: 'get', key: 3n }, command(2n), command(3n)] as const;
   for (let count = 1; count <= contents.length; count++) {
     expect(() => killedAfter(contents.slice(0, count), isRefused)).not.toThrow();
   }
 });
 
-describe('what servers of the hash table record', () => {
+describe('a trace of hash table servers', () => {
   test.each<[string, Parameters]>([
     ['hosts', DEFAULT],
-    ['hosts that hand on two keys at a time', { ...DEFAULT, maxDelegationKeys: 2 }],
-    ['hosts like the original', COMPATIBLE],
+    ['hosts that delegate two keys at a time', { ...DEFAULT, maxDelegationKeys: 2 }],
+    ['hosts in compatible mode', COMPATIBLE],
   ])('is legal: %s', (_, parameters) => {
-    const report = checked(parameters);
-    expect(why(report)).toBe('legal');
+    const report = recordAndCheck(parameters);
+    expect(verdictOf(report)).toBe('legal');
     expect(report.traces.every(({ ended, steps }) => ended && steps > 1)).toBe(true);
     expect(report.specSteps).toBe(21);
     expect(report.actions).toMatchObject({ set: 20, get: 1, redirect: 1, shard: 2 });
@@ -118,8 +118,8 @@ describe('what servers of the hash table record', () => {
     expect(report.actions['ignore']).toBeGreaterThan(0);
   });
 
-  const changing = (change: (lines: EditableTraceLine[]) => void): string =>
-    why(checked(DEFAULT, ([path = '']) => forge(path, change)));
+  const verdictAfter = (tamper: (lines: EditableTraceLine[]) => void): string =>
+    verdictOf(recordAndCheck(DEFAULT, ([path = '']) => forge(path, tamper)));
 
   const last = (lines: readonly EditableTraceLine[], action: string): EditableTraceLine => {
     const line = lines.findLast((each) => each.action === action);
@@ -137,24 +137,24 @@ describe('what servers of the hash table record', () => {
     ['numDelegations', 8],
     ['resentAt', 77],
     ['noted', 2],
-  ])('is refused where a host is said to be in another state: %s', (field, value) => {
-    const reason = changing((lines) => {
+  ])('violates B1 if a state field is altered: %s', (field, value) => {
+    const reason = verdictAfter((lines) => {
       const line = last(lines, 'redirect');
       line.state = { ...(line.state as object), [field]: value };
     });
     expect(reason).toContain(`B1: the host reaches the state that the protocol reaches .${field}`);
   });
 
-  test('is refused where it is no state at all', () => {
-    const reason = changing((lines) => {
+  test('is rejected if a state is malformed', () => {
+    const reason = verdictAfter((lines) => {
       const line = last(lines, 'redirect');
       line.state = { ...(line.state as object), keys: 'many' };
     });
     expect(reason).toContain('state is not as this service records it');
   });
 
-  test('is refused where a step is said to be another', () => {
-    const reason = changing((lines) => {
+  test('violates B1 if an action name is altered', () => {
+    const reason = verdictAfter((lines) => {
       last(lines, 'redirect').action = 'get';
     });
     expect(reason).toContain('B1: the action is enabled: this host owns the key');

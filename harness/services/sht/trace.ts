@@ -1,6 +1,4 @@
-/**
- * # What servers of the hash table record
- */
+/** # The trace format of hash table servers */
 import { z } from 'zod';
 import type { HostSummary } from '../../../impl/sht/hostState.ts';
 import { summaryRefinement } from '../../../refinement/sht/summary.ts';
@@ -25,18 +23,21 @@ const state = z.strictObject({
 
 const endPoint = z.string();
 
-/** What hosts go by, and whatever else their service file says. */
+/** The hosts' parameters, and the rest of the configuration from their service file. */
 const parameters = shtParameters.extend({
   administrators: z.array(endPoint).readonly().optional(),
   aliases: z.array(z.tuple([endPoint, endPoint])).readonly(),
   durable: z.boolean().default(false),
 });
 
-/** Hosts tell clients of one another, so they are called as they call each other. */
+/** Hosts are identified by their real endpoints, because those appear in messages to clients. */
 export const shtTrace: TracedService = tracedService(
   { state, parameters },
-  (hosts, { administrators, aliases, durable, ...given }) =>
-    summaryRefinement({ hosts, administrators, aliases: new Map(aliases), durable }, given),
+  (hosts, { administrators, aliases, durable, ...hostParameters }) =>
+    summaryRefinement(
+      { hosts, administrators, aliases: new Map(aliases), durable },
+      hostParameters,
+    ),
   'endPoint',
   showTable,
 );

@@ -107,7 +107,7 @@ export async function recordCall(
     const result =
       (value === undefined && request.op !== 'get') || request.op === 'message'
         ? 'is done'
-        : `gives ${abbreviate(value)}`;
+        : `returns ${abbreviate(value)}`;
     shell.tell({ type: 'reply', call, value, text: `${text} ${result}` });
     return true;
   } catch (error) {

@@ -1,7 +1,7 @@
 /**
- * # The hash table, for the explorer
+ * # Model checking of the hash table
  *
- * Each instance is about one thing. In those that are about it, it is checked that keys arrive.
+ * Each instance covers one aspect. Those marked `live` also check that delegated keys arrive.
  */
 import { UsageError } from '../../../../impl/commandLine/usageError.ts';
 import { type Host, peerAt } from '../../../../protocol/sht/host.ts';
@@ -12,7 +12,7 @@ import type { LivenessProperty } from '../../../search/explorer/liveness.ts';
 import { variantOf } from '../../../search/explorer/variant.ts';
 import { withMutations } from '../../../search/explorer/withMutations.ts';
 import { MUTATIONS } from '../mistakes.ts';
-import type { Instance } from './instance.ts';
+import type { ShtInstance } from './instance.ts';
 import { INSTANCES } from './instances.ts';
 import {
   refinementOf,
@@ -23,10 +23,8 @@ import {
   shtModel,
 } from './model.ts';
 
-// In which instance of the hash table a mistake shows.
-
-/** Mistakes that do not show where one key is handed over, by the instances where they do. */
-const SHOWN_IN: Readonly<Record<string, readonly string[]>> = {
+/** For each instance, the mutations that it kills and the `hand-over` instance does not. */
+const KILLING_INSTANCES: Readonly<Record<string, readonly string[]>> = {
   lossy: [
     'acknowledges what it has not accepted',
     'sends again under a new number',
@@ -89,23 +87,22 @@ const SHOWN_IN: Readonly<Record<string, readonly string[]>> = {
   'three-hosts': ['redirects to a host that does not have the key'],
 };
 
-/** The name of an instance in which a mistake shows. */
-export const instanceFor = (mistake: string): string =>
-  Object.entries(SHOWN_IN).find(([, shown]) => shown.includes(mistake))?.[0]
-  ?? (mistake.startsWith('serve: ') ? 'asks' : 'hand-over');
+/** The name of an instance that kills the mutation. */
+export const instanceFor = (mutation: string): string =>
+  Object.entries(KILLING_INSTANCES).find(([, mutations]) => mutations.includes(mutation))?.[0]
+  ?? (mutation.startsWith('serve: ') ? 'asks' : 'hand-over');
 
-// Keys arrive in the end. What the hosts promise if they are treated fairly: every host that can take an action for
-// ever takes it, a packet that is sent again and again arrives again and again, though perhaps when there is no room
-// for it, and clients repeat what they ask. Then everything that was said is accepted and dealt with, every order is
-// carried out, and every delegation arrives and is acknowledged.
+// Liveness assumes fairness: a host eventually takes an action that stays enabled; a packet that is sent infinitely
+// often arrives infinitely often, though perhaps while the host is busy; and clients retry their requests. Then every
+// request is accepted and processed, every shard command is executed, and every delegation arrives and is acknowledged.
 
-/** The property of an instance; `model` is its model. */
+/** The liveness property of an instance. */
 export function keysArrive(
-  { said }: Instance,
+  { said: inputs }: ShtInstance,
   { fairness }: ShtModel,
 ): LivenessProperty<ShtState, ShtMove> {
   const isAccepted = (h: Host): boolean =>
-    said.every(
+    inputs.every(
       ({ src, dst, msg }) =>
         dst !== h.constants.me || msg.type !== 'single' || peerAt(h, src).accepted >= msg.seqno,
     );
@@ -117,7 +114,7 @@ export function keysArrive(
     weakFairness: (transition) => {
       const { packet } = transition.move;
       if (packet === undefined) return fairness.weakFairness?.(transition);
-      return said.includes(packet.value) ? `packet ${packet.id} arrives` : undefined;
+      return inputs.includes(packet.value) ? `packet ${packet.id} arrives` : undefined;
     },
   };
 }
@@ -128,7 +125,7 @@ const isDone = (h: Host): boolean =>
   && h.orders.length === 0
   && h.constants.hosts.every((id) => peerAt(h, id).unacked.length === 0);
 
-/** More states than this are too many to keep. */
+/** The liveness check keeps all states, so their number is limited. */
 const MAX_LIVENESS_STATES = 300_000;
 
 const SETTINGS = {
@@ -145,41 +142,47 @@ Examples:
   $ ironfleet explore sht --part pieces
   $ ironfleet explore sht --wrong still-has-what-it-hands-on --no-invariants`;
 
-const right: SystemExploration = {
+const unmutated: SystemExploration = {
   settings: SETTINGS,
   help: HELP,
   instances(settings) {
     const { part }: SettingsOf<typeof SETTINGS> = settings as never;
-    const found = INSTANCES.filter(({ name }) => part === undefined || name === part);
-    if (found.length > 0) return found.map((instance) => shtInstance(instance));
+    const selected = INSTANCES.filter(({ name }) => part === undefined || name === part);
+    if (selected.length > 0) return selected.map((instance) => shtInstance(instance));
     const names = INSTANCES.map(({ name }) => name).join(', ');
     throw new UsageError(`there is no part "${part}" of sht; the parts are: ${names}`);
   },
 };
 
-export const exploration = withMutations(right, MUTATIONS, (name) => [{ part: instanceFor(name) }]);
+export const exploration = withMutations(unmutated, MUTATIONS, (name) => [
+  { part: instanceFor(name) },
+]);
 
-/** By default, of the protocol as it is. */
+/** Prepares an instance for the explorer. The protocol is unmodified by default. */
 export function shtInstance(
-  instance: Instance,
-  changed: { readonly refinement?: ShtRefinement } = {},
+  instance: ShtInstance,
+  overrides: { readonly refinement?: ShtRefinement } = {},
 ): ExploredInstance<ShtState, ShtMove> {
   const { name, about, hosts, without, live = false } = instance;
-  const said = saidIn(instance);
-  const { refinement = refinementOf(instance) } = changed;
+  const inputs = describeInputs(instance);
+  const { refinement = refinementOf(instance) } = overrides;
   return {
     name: `${name}: ${about}`,
-    about: said,
+    about: inputs,
     without,
-    json: { name, about, hosts, said },
+    json: { name, about, hosts, said: inputs },
     model: (variant) =>
-      shtModel(instance, { ...changed, refinement: variantOf(refinement, variant) }),
+      shtModel(instance, { ...overrides, refinement: variantOf(refinement, variant) }),
     liveness: live
       ? {
           maxStates: MAX_LIVENESS_STATES,
           ask: (variant) => {
-            const wanted = variantOf(refinement, variant);
-            const model = shtModel(instance, { ...changed, refinement: wanted, separate: true });
+            const variantRefinement = variantOf(refinement, variant);
+            const model = shtModel(instance, {
+              ...overrides,
+              refinement: variantRefinement,
+              separate: true,
+            });
             return [model, keysArrive(instance, model)];
           },
         }
@@ -187,12 +190,12 @@ export function shtInstance(
   };
 }
 
-/** What clients say in an instance, such as `client1 to a: set(0,"x") get(0)`. */
-function saidIn({ said }: Instance): readonly string[] {
+/** Formats the clients' messages in an instance, such as `client1 to a: set(0,"x") get(0)`. */
+function describeInputs({ said: inputs }: ShtInstance): readonly string[] {
   const lines = new Map<string, string[]>();
-  for (const { src, dst, msg } of said) {
-    const who = `${src} to ${dst}`;
-    lines.set(who, [...(lines.get(who) ?? []), describe(msg)]);
+  for (const { src, dst, msg } of inputs) {
+    const route = `${src} to ${dst}`;
+    lines.set(route, [...(lines.get(route) ?? []), describe(msg)]);
   }
-  return [...lines].map(([who, what]) => `${who}: ${what.join(' ')}`);
+  return [...lines].map(([route, messages]) => `${route}: ${messages.join(' ')}`);
 }

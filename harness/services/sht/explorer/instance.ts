@@ -1,8 +1,8 @@
 /**
  * # Instances of the hash table
  *
- * What makes one small enough to know all of it: few hosts and keys, and few things that clients
- * and administrators ever say. Time stands still: a resend period has always passed.
+ * An instance is small enough to explore exhaustively: it has few hosts and keys, and a fixed set of messages from
+ * clients and administrators. Time is abstracted away: a resend period has always passed.
  */
 import {
   DEFAULT,
@@ -14,33 +14,33 @@ import type { EndPoint, Packet } from '../../../../spec/framework/environment.ts
 import type { ActionOmission } from '../../../search/explorer/exploration.ts';
 import { namesOf } from '../../../simulation/names.ts';
 
-export interface Instance {
+export interface ShtInstance {
   readonly name: string;
-  /** What happens in it, in a few words. */
+  /** A short description. */
   readonly about: string;
   readonly hosts: number;
   readonly configuration?: Partial<ShtConfiguration>;
   readonly parameters?: Partial<Parameters>;
-  /** All that clients, administrators and strangers say; it may arrive at any time. */
+  /** All packets from clients, administrators and strangers. Each may arrive at any time. */
   readonly said: readonly Packet<Message>[];
   readonly without: readonly ActionOmission[];
-  /** Whether it is checked that all that is ordered is done in the end. */
+  /** Whether to check liveness: every shard command is eventually executed. */
   readonly live?: boolean;
 }
 
 const RESEND_PERIOD = 1;
 
-/** Clocks go to and fro, so that a resend period has always passed since the last time. */
+/** Clocks alternate between two readings, so that a resend period has always passed. */
 export const CLOCK_READINGS = [0, RESEND_PERIOD];
 
-export const configurationOf = ({ hosts, configuration }: Instance): ShtConfiguration => ({
+export const configurationOf = ({ hosts, configuration }: ShtInstance): ShtConfiguration => ({
   hosts: namesOf(hosts),
   durable: true,
   ...configuration,
 });
 
-/** Small numbers; nothing that an instance may do is out of their bounds, unless it says so. */
-export const parametersOf = ({ parameters }: Instance): Parameters => ({
+/** Small limits, which an instance does not exceed unless it overrides them. */
+export const parametersOf = ({ parameters }: ShtInstance): Parameters => ({
   ...DEFAULT,
   maxValueBytes: 4,
   maxDelegationKeys: 1,
@@ -51,20 +51,20 @@ export const parametersOf = ({ parameters }: Instance): Parameters => ({
   ...parameters,
 });
 
-/** Messages of a client to a host, one after another, with numbers from one on. */
-export const conversation = (
+/** A client's messages to a host, with sequence numbers from 1. */
+export const session = (
   src: EndPoint,
   dst: EndPoint,
   ...contents: readonly Content[]
 ): readonly Packet<Message>[] =>
-  contents.map((content, place) => ({
+  contents.map((content, index) => ({
     src,
     dst,
-    msg: { type: 'single', seqno: place + 1, dst, content },
+    msg: { type: 'single', seqno: index + 1, dst, content },
   }));
 
-/** Requests of a client, all in one message, with numbers from `seqno` on. */
-export const together = (
+/** A client's requests in one batch, with sequence numbers from `seqno`. */
+export const batch = (
   src: EndPoint,
   dst: EndPoint,
   seqno: number,
@@ -76,7 +76,7 @@ export const get = (key: bigint): Request => ({ type: 'get', key });
 
 export const set = (key: bigint, value?: string): Request => ({ type: 'set', key, value });
 
-/** The order to hand the keys from `low` up to `high` to a recipient. */
+/** The command to move the keys in `[low, high)` to a recipient. */
 export const shard = (low: bigint, high: bigint, recipient: EndPoint): Content => ({
   type: 'shard',
   range: { low, high },

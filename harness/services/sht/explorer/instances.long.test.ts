@@ -8,19 +8,19 @@ import {
 } from '../../../search/explorer/systemReport.ts';
 import { allows, restarts } from '../../../simulation/protocolChanges.ts';
 import { shtInstance } from './exploration.ts';
-import { type Instance, parametersOf } from './instance.ts';
+import { parametersOf, type ShtInstance } from './instance.ts';
 import { INSTANCES } from './instances.ts';
 import { refinementOf } from './model.ts';
 
-const named = (name: string): Instance =>
-  INSTANCES.find((instance) => instance.name === name) as Instance;
+const instanceNamed = (name: string): ShtInstance =>
+  INSTANCES.find((instance) => instance.name === name) as ShtInstance;
 
-/** It is explored once for all tests. */
-const lossy = exploreInstance(shtInstance(named('lossy')));
+/** Explored once, for all tests. */
+const lossy = exploreInstance(shtInstance(instanceNamed('lossy')));
 
-// That they keep every invariant in every state is for `ironfleet explore sht` to show.
+// `ironfleet explore sht` checks the invariants in all states; these tests do not.
 describe('the instances of the hash table', () => {
-  test('take every action there is', () => {
+  test('cover every action', () => {
     const taken = INSTANCES.flatMap((instance) => {
       const bounds = { maxStates: 1_000, liveness: false, invariants: false };
       const { found } = exploreInstance(shtInstance(instance), bounds);
@@ -28,22 +28,22 @@ describe('the instances of the hash table', () => {
       expect(found.distinctStates).toBeGreaterThanOrEqual(1_000);
       return Object.keys(found.coverage).filter((action) => found.coverage[action] > 0);
     });
-    const { actions } = refinementOf(named('lossy')).protocol;
+    const { actions } = refinementOf(instanceNamed('lossy')).protocol;
     const all = [...actions.map(({ name }) => name), RESTART];
     expect([...new Set(taken)].toSorted()).toEqual(all.toSorted());
   });
 
-  test('check B3, B4 and every law that there is', () => {
-    const laws = refinementOf(named('lossy'));
-    const { hostInvariants, packetInvariants, stepInvariants } = laws;
-    const { systemInvariants, sampledInvariants } = laws;
-    const ofParts = { ...hostInvariants, ...packetInvariants, ...stepInvariants };
-    const numbers = Object.keys({ ...ofParts, ...systemInvariants, ...sampledInvariants });
+  test('check B3, B4 and every invariant', () => {
+    const refinement = refinementOf(instanceNamed('lossy'));
+    const { hostInvariants, packetInvariants, stepInvariants } = refinement;
+    const { systemInvariants, sampledInvariants } = refinement;
+    const localInvariants = { ...hostInvariants, ...packetInvariants, ...stepInvariants };
+    const numbers = Object.keys({ ...localInvariants, ...systemInvariants, ...sampledInvariants });
     const { checks } = lossy.model;
     expect([...checks].toSorted()).toEqual(['B3', 'B4', ...numbers].toSorted());
   });
 
-  test('have names of their own, and leave out only what there is', () => {
+  test('have unique names, and omit only actions that exist', () => {
     expect(new Set(INSTANCES.map(({ name }) => name)).size).toBe(INSTANCES.length);
     for (const instance of INSTANCES) {
       const names = refinementOf(instance).protocol.actions.map(({ name }) => name);
@@ -53,24 +53,24 @@ describe('the instances of the hash table', () => {
     }
   });
 
-  test('are small, but of the same kind as what is recommended', () => {
-    const { compatible, maxDelegationKeys } = parametersOf(named('pieces'));
+  test('are small, but use the default mode unless they test the original', () => {
+    const { compatible, maxDelegationKeys } = parametersOf(instanceNamed('pieces'));
     expect([compatible, maxDelegationKeys]).toEqual([false, 1]);
-    expect(parametersOf(named('original')).compatible).toBe(true);
+    expect(parametersOf(instanceNamed('original')).compatible).toBe(true);
   });
 });
 
-describe('keys arrive in the end', () => {
+describe('keys eventually arrive', () => {
   test('on a network that loses packets', () => {
     const { liveness, found } = lossy;
     expect(liveness?.holds).toBe(true);
     expect(liveness?.states).toBe(found.distinctStates);
   });
 
-  test('but not if nothing is sent again', () => {
-    const right = refinementOf(named('lossy'));
-    const changed = { ...right, protocol: allows('resend', () => false)(right.protocol) };
-    const explored = exploreInstance(shtInstance(named('lossy'), { refinement: changed }));
+  test('but not without resending', () => {
+    const correct = refinementOf(instanceNamed('lossy'));
+    const mutated = { ...correct, protocol: allows('resend', () => false)(correct.protocol) };
+    const explored = exploreInstance(shtInstance(instanceNamed('lossy'), { refinement: mutated }));
     expect(explored.found.counterexample).toBeUndefined();
     expect(explored.liveness?.holds).toBe(false);
     expect(hasCounterexample(explored)).toBe(true);
@@ -80,26 +80,30 @@ describe('keys arrive in the end', () => {
     expect(summary([explored])).toContain('REFUSED in lossy: ');
   });
 
-  test('but not if a host that starts again and again never sends anything again', () => {
-    const right = refinementOf(named('lossy'));
-    const forgetful = restarts(() => ({ noted: new Map() }))(right.protocol);
-    const changed = { ...right, protocol: forgetful };
-    const explored = exploreInstance(shtInstance(named('lossy'), { refinement: changed }));
+  test('but not if repeated restarts prevent resending', () => {
+    const correct = refinementOf(instanceNamed('lossy'));
+    const forgetful = restarts(() => ({ noted: new Map() }))(correct.protocol);
+    const mutated = { ...correct, protocol: forgetful };
+    const explored = exploreInstance(shtInstance(instanceNamed('lossy'), { refinement: mutated }));
     expect(explored.found.counterexample).toBeUndefined();
     expect(explored.liveness?.holds).toBe(false);
   });
 
-  test('is not asked where nobody asks, or not all is known', () => {
-    const quiet = exploreInstance(shtInstance(named('lossy')), { liveness: false });
-    expect(instanceReport(quiet)).toContain('Liveness: not checked because it was not requested.');
-    const cut = exploreInstance(shtInstance(named('lossy')), { maxStates: 100 });
-    expect(cut.whyNotLiveness).toBe('not all states are known');
-    expect(summary([cut])).toContain('this is not all of it: lossy: ');
+  test('is not checked if liveness is disabled or the exploration is incomplete', () => {
+    const safetyOnly = exploreInstance(shtInstance(instanceNamed('lossy')), { liveness: false });
+    expect(instanceReport(safetyOnly)).toContain(
+      'Liveness: not checked because it was not requested.',
+    );
+    const truncated = exploreInstance(shtInstance(instanceNamed('lossy')), { maxStates: 100 });
+    expect(truncated.whyNotLiveness).toBe('not all states are known');
+    expect(summary([truncated])).toContain('this is not all of it: lossy: ');
   });
 });
 
-test('a report says what was said, what was left out, and what was found', () => {
-  const report = instanceReport(exploreInstance(shtInstance(named('pieces')), { maxStates: 100 }));
+test('a report lists the inputs, the omitted actions and the results', () => {
+  const report = instanceReport(
+    exploreInstance(shtInstance(instanceNamed('pieces')), { maxStates: 100 }),
+  );
   expect(report).toContain('admin1 to a: 1:shard([−∞,∞),b)');
   expect(report).toContain('without resend: whatever was sent may arrive at any time');
   expect(instanceReport(lossy)).toContain('The search was exhaustive.');

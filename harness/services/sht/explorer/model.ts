@@ -1,10 +1,10 @@
 /**
- * # The hash table, as a model
+ * # The explorer's model of the hash table
  *
- * What clients say in an instance they may say at any time. The ghost is no part of a state: what it
- * knows is either told by the hosts and the packets (where each key is, what was said, and so what the
- * table has and what was replied), or it is the order in which requests of different clients, or to
- * different hosts, took effect, on which no law depends.
+ * The clients' messages in an instance may arrive at any time. Ghost state is not part of a model state. It follows
+ * from the hosts and packets (the location of each key, the messages sent, and hence the table and the replies), except
+ * for the order in which requests from different clients, or to different hosts, took effect. No invariant depends on
+ * that order.
  */
 import type { Host } from '../../../../protocol/sht/host.ts';
 import { type Message, showRange } from '../../../../protocol/sht/messages.ts';
@@ -18,7 +18,7 @@ import { withoutActions } from '../../../search/explorer/exploration.ts';
 import { SystemModel } from '../../../search/explorer/systemModel.ts';
 import type { SystemState } from '../../../search/explorer/systemState.ts';
 import type { Transition } from '../../../search/explorer/transition.ts';
-import { CLOCK_READINGS, configurationOf, type Instance, parametersOf } from './instance.ts';
+import { CLOCK_READINGS, configurationOf, parametersOf, type ShtInstance } from './instance.ts';
 
 export type ShtRefinement = SystemRefinement<Host, Message, Ghost, Service>;
 export type ShtModel = SystemModel<Host, Message, Ghost, Service>;
@@ -26,58 +26,56 @@ export type ShtState = SystemState<Host, Message, Ghost>;
 export type ShtMove = Transition<Host, Message, Ghost>;
 
 export interface ShtModelOptions {
-  /** By default, the protocol as it is. */
+  /** Defaults to the unmodified protocol. */
   readonly refinement?: ShtRefinement;
   readonly separate?: boolean;
 }
 
-export const refinementOf = (instance: Instance): ShtRefinement =>
+export const refinementOf = (instance: ShtInstance): ShtRefinement =>
   shtSystem(configurationOf(instance), parametersOf(instance));
 
 export function shtModel(
-  instance: Instance,
+  instance: ShtInstance,
   { refinement = refinementOf(instance), separate = false }: ShtModelOptions = {},
 ): ShtModel {
-  const { name, said, without } = instance;
+  const { name, said: inputs, without } = instance;
   const resends = !without.some(({ actions }) => actions.includes(resend.name));
   return new SystemModel(withoutActions(refinement, without), {
     name: `sht, ${name}`,
-    strangers: said,
+    strangers: inputs,
     clockReadings: CLOCK_READINGS,
-    ...(!resends && { normal: withoutNotes }),
+    ...(!resends && { normal: withoutResendState }),
     ghost: 'behaviour',
     separate,
-    showState: (s) => showPlaces(s.states()),
+    showState: (s) => showKeyLocations(s.states()),
   });
 }
 
-/** What only matters to a host that sends messages again. */
-const withoutNotes = (h: Host): Host =>
+/** Clears the state that matters only for resending. */
+const withoutResendState = (h: Host): Host =>
   h.noted.size === 0 ? h : { ...h, noted: new Map<string, number>() };
-
-// States and steps of a hash table, for a reader.
 
 const showTable = (table: Host['table']): string =>
   [...table].map(([key, value]) => `${key}: ${JSON.stringify(value)}`).join(', ');
 
-/** Such as `a [1,∞) {1: "x"} orders [1,2)→b; a→b [−∞,1) {0: "y"}; b`. */
-export function showPlaces(hosts: readonly Host[]): string {
-  const shown = hosts.map((h) => {
+/** Formats where the keys are, such as `a [1,∞) {1: "x"} orders [1,2)→b; a→b [−∞,1) {0: "y"}; b`. */
+export function showKeyLocations(hosts: readonly Host[]): string {
+  const hostSummaries = hosts.map((h) => {
     const { me } = h.constants;
-    const waiting = waitingAt(h);
+    const pending = waitingAt(h);
     const orders = h.orders.map(({ range, recipient }) => `${showRange(range)}→${recipient}`);
     return [
       me,
       ...rangesOf(h.delegationMap, me).map(showRange),
       ...(h.table.size > 0 ? [`{${showTable(h.table)}}`] : []),
-      ...(waiting ? [`adopts ${showRange(waiting.range)} {${showTable(waiting.table)}}`] : []),
-      ...(h.received && !waiting
+      ...(pending ? [`adopts ${showRange(pending.range)} {${showTable(pending.table)}}`] : []),
+      ...(h.received && !pending
         ? [`has ${h.received.msg.content.type} of ${h.received.src}`]
         : []),
       ...(orders.length > 0 ? [`orders ${orders.join(' ')}`] : []),
     ].join(' ');
   });
-  const onTheWay = hosts.flatMap((from) =>
+  const delegations = hosts.flatMap((from) =>
     hosts.flatMap((to) =>
       inFlight(from, to).map(
         ({ range, table }) =>
@@ -85,5 +83,5 @@ export function showPlaces(hosts: readonly Host[]): string {
       ),
     ),
   );
-  return [...shown, ...onTheWay].join('; ');
+  return [...hostSummaries, ...delegations].join('; ');
 }

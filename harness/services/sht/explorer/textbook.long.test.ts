@@ -9,22 +9,22 @@ import type { OrderedMap } from '../../../../spec/framework/orderedMap.ts';
 import type { ExecutedRequest } from '../../../../spec/sht/service.ts';
 import { type Exploration, explore } from '../../../search/explorer/breadthFirst.ts';
 import { textbookModel } from '../../../search/explorer/textbookModel.ts';
-import { conversation, get, type Instance, set, shard, together } from './instance.ts';
+import { batch, get, type ShtInstance, session, set, shard } from './instance.ts';
 import { INSTANCES } from './instances.ts';
 import { refinementOf, shtModel } from './model.ts';
 
-const [{ without }] = INSTANCES as [Instance];
+const [{ without }] = INSTANCES as [ShtInstance];
 
-const SMALL: readonly Instance[] = [
+const SMALL: readonly ShtInstance[] = [
   {
     name: 'one way',
     about: '',
     hosts: 2,
     said: [
-      ...conversation('client1', 'a', set(0n, 'x')),
-      ...conversation('client2', 'a', set(0n, 'y')),
-      ...conversation('client1', 'b', get(0n), get(0n)),
-      ...conversation('admin1', 'a', shard(0n, 1n, 'b')),
+      ...session('client1', 'a', set(0n, 'x')),
+      ...session('client2', 'a', set(0n, 'y')),
+      ...session('client1', 'b', get(0n), get(0n)),
+      ...session('admin1', 'a', shard(0n, 1n, 'b')),
     ],
     without,
   },
@@ -33,9 +33,9 @@ const SMALL: readonly Instance[] = [
     about: '',
     hosts: 2,
     said: [
-      ...conversation('client1', 'a', set(0n, 'x'), get(0n)),
-      ...conversation('admin1', 'a', shard(0n, 2n, 'b')),
-      ...conversation('admin1', 'b', shard(0n, 1n, 'a')),
+      ...session('client1', 'a', set(0n, 'x'), get(0n)),
+      ...session('admin1', 'a', shard(0n, 2n, 'b')),
+      ...session('admin1', 'b', shard(0n, 1n, 'a')),
     ],
     without,
   },
@@ -44,10 +44,10 @@ const SMALL: readonly Instance[] = [
     about: '',
     hosts: 2,
     said: [
-      together('client1', 'a', 1, 0, set(0n, 'x'), get(0n)),
-      together('client1', 'a', 2, 1, get(0n), set(0n)),
-      together('client1', 'b', 1, 0, get(0n)),
-      ...conversation('admin1', 'a', shard(0n, 1n, 'b')),
+      batch('client1', 'a', 1, 0, set(0n, 'x'), get(0n)),
+      batch('client1', 'a', 2, 1, get(0n), set(0n)),
+      batch('client1', 'b', 1, 0, get(0n)),
+      ...session('admin1', 'a', shard(0n, 1n, 'b')),
     ],
     without,
   },
@@ -57,61 +57,63 @@ const SMALL: readonly Instance[] = [
     hosts: 2,
     parameters: { compatible: true },
     said: [
-      ...conversation('client1', 'a', set(0n, 'x')),
-      ...conversation('client1', 'b', set(0n), get(0n)),
-      ...conversation('admin1', 'a', shard(0n, 1n, 'b'), shard(1n, 2n, 'b')),
+      ...session('client1', 'a', set(0n, 'x')),
+      ...session('client1', 'b', set(0n), get(0n)),
+      ...session('admin1', 'a', shard(0n, 1n, 'b'), shard(1n, 2n, 'b')),
     ],
     without,
   },
 ];
 
-/** Hosts, what the table has by them, and what took effect: for each client and server in order. */
-interface Past {
+/** The hosts, the table that they imply, and the executed requests, in order for each client and server. */
+interface ExplicitGhost {
   readonly hosts: readonly Host[];
   readonly table: readonly string[];
   readonly executed: readonly ExecutedRequest[];
 }
 
-/** What every place has that a key may be in. */
+/** The entries at every location of a key: hosts, pending delegations, and delegations in flight. */
 const tableOf = (hosts: readonly Host[]): readonly string[] => {
-  const shown = (where: string, table: OrderedMap<Value>): readonly string[] =>
+  const format = (where: string, table: OrderedMap<Value>): readonly string[] =>
     [...table].map(([key, value]: readonly [Key, Value]) => `${where} ${key} ${value}`);
   return hosts.flatMap((h) => [
     ...rangesOf(h.delegationMap, h.constants.me).flatMap(({ low, high }) =>
-      shown('', h.table.within(low, high)),
+      format('', h.table.within(low, high)),
     ),
-    ...shown('', waitingAt(h)?.table ?? h.table.within(0n, 0n)),
-    ...hosts.flatMap((to) => inFlight(h, to).flatMap(({ table }) => shown('', table))),
+    ...format('', waitingAt(h)?.table ?? h.table.within(0n, 0n)),
+    ...hosts.flatMap((to) => inFlight(h, to).flatMap(({ table }) => format('', table))),
   ]);
 };
 
-const inOrder = (executed: readonly ExecutedRequest[]): readonly ExecutedRequest[] => {
+const sortBySession = (executed: readonly ExecutedRequest[]): readonly ExecutedRequest[] => {
   const name = ({ client, server }: ExecutedRequest): string => `${client} ${server}`;
   return executed.toSorted((a, b) => name(a).localeCompare(name(b)));
 };
 
-/** The system as it is, with all that a ghost knows as a part of its state, and no laws. */
-function remembering(instance: Instance): SystemRefinement<Host, Message, Past, Past> {
+/** The same system without invariants, and with the ghost as part of its state. */
+function withExplicitGhost(
+  instance: ShtInstance,
+): SystemRefinement<Host, Message, ExplicitGhost, ExplicitGhost> {
   const { protocol } = refinementOf(instance);
-  const left = instance.without.flatMap(({ actions }) => actions);
+  const omitted = instance.without.flatMap(({ actions }) => actions);
   const hosts = protocol.hosts.map(protocol.init);
-  // In these instances no message is sent again, so what a restart notes for that means nothing.
+  // These instances never resend, so the resend state that a restart sets is irrelevant.
   const restart = (h: Host): Host => ({ ...(protocol.restart?.(h) ?? h), noted: new Map() });
   return {
     protocol: {
       ...protocol,
       ...(protocol.restart && { restart }),
-      actions: protocol.actions.filter(({ name }) => !left.includes(name)),
+      actions: protocol.actions.filter(({ name }) => !omitted.includes(name)),
     },
     begin: () => ({ hosts, table: tableOf(hosts), executed: [] }),
-    copy: (past) => past,
-    act: (past, act) => {
-      const now = past.hosts.with(act.host, act.step.state);
-      const executed = inOrder([...past.executed, ...rowsOf(act)]);
+    copy: (ghost) => ghost,
+    act: (ghost, event) => {
+      const now = ghost.hosts.with(event.host, event.step.state);
+      const executed = sortBySession([...ghost.executed, ...rowsOf(event)]);
       return { hosts: now, table: tableOf(now).toSorted(), executed };
     },
-    hear: (past) => past,
-    spec: (past) => past,
+    hear: (ghost) => ghost,
+    spec: (ghost) => ghost,
     init: () => undefined,
     next: () => undefined,
     correspondence: () => undefined,
@@ -123,21 +125,21 @@ function remembering(instance: Instance): SystemRefinement<Host, Message, Past, 
   };
 }
 
-const figures = (found: Exploration<never, never>) => {
-  const { distinctStates, transitions, depth, complete, coverage } = found;
+const statistics = (result: Exploration<never, never>) => {
+  const { distinctStates, transitions, depth, complete, coverage } = result;
   const taken = Object.entries(coverage).filter(([, times]) => times > 0);
   return { distinctStates, transitions, depth, complete, coverage: Object.fromEntries(taken) };
 };
 
 test.each(SMALL.map((instance) => [instance.name, instance] as const))(
-  'hosts and packets tell all that a ghost knows but the order of what is apart: %s',
+  'hosts and packets determine the ghost state, up to the order of independent requests: %s',
   (_, instance) => {
-    const found = explore(shtModel(instance));
-    const byTheBook = explore(textbookModel(remembering(instance), instance.said));
-    expect(figures(found as Exploration<never, never>)).toEqual(
-      figures(byTheBook as Exploration<never, never>),
+    const result = explore(shtModel(instance));
+    const reference = explore(textbookModel(withExplicitGhost(instance), instance.said));
+    expect(statistics(result as Exploration<never, never>)).toEqual(
+      statistics(reference as Exploration<never, never>),
     );
-    expect(found.complete).toBe(true);
-    expect(found.distinctStates).toBeGreaterThan(200);
+    expect(result.complete).toBe(true);
+    expect(result.distinctStates).toBeGreaterThan(200);
   },
 );

@@ -4,26 +4,30 @@ import { type Claim, fullClaim, Induction } from '../../../search/induction/indu
 import { search } from '../../../search/induction/search.ts';
 import { breaksInvariant } from '../../../testing/breaksInvariant.ts';
 import { MUTATIONS } from '../mistakes.ts';
-import { type ShtModel, SMALL_CONFIGS, shtModel } from './model.ts';
+import { type ShtInductionModel, SMALL_CONFIGS, shtModel } from './model.ts';
 
 const MODELS = SMALL_CONFIGS.map((config) => shtModel(config));
 
-const look = (models: readonly ShtModel[], claim: typeof fullClaim, states: number, seed = 1) =>
-  search(models, claim, { seed, states, enough: 1, strange: 2 });
+const searchStates = (
+  models: readonly ShtInductionModel[],
+  claim: typeof fullClaim,
+  states: number,
+  seed = 1,
+) => search(models, claim, { seed, states, enough: 1, strange: 2 });
 
 describe('the invariants of the hash table', () => {
-  test('are inductive, as far as is seen here', () => {
-    const found = look(MODELS, fullClaim, 200);
-    expect(found.counterexamples).toEqual([]);
-    expect(found.states).toBe(200);
-    expect(found.distinct).toBeGreaterThan(190);
-    const taken = Object.entries(found.actions).filter(([, { changing }]) => changing > 0);
+  test('are inductive on a sample of states', () => {
+    const result = searchStates(MODELS, fullClaim, 200);
+    expect(result.counterexamples).toEqual([]);
+    expect(result.states).toBe(200);
+    expect(result.distinct).toBeGreaterThan(190);
+    const taken = Object.entries(result.actions).filter(([, { changing }]) => changing > 0);
     expect(taken.length).toBeGreaterThan(12);
   });
 
-  test('are all that there are, but B4, of which scenes do not tell', () => {
-    const { invariantNames: numbers, invariants: laws } = new Induction(MODELS[0] as ShtModel);
-    expect(numbers).toEqual(laws.names.filter((number) => number !== 'B4'));
+  test('are all checked, except B4, which generated states do not determine', () => {
+    const { invariantNames: numbers, invariants } = new Induction(MODELS[0] as ShtInductionModel);
+    expect(numbers).toEqual(invariants.names.filter((number) => number !== 'B4'));
     expect(numbers.slice(0, 3)).toEqual(['S1', 'S2', 'S3']);
     expect(numbers.length).toBeGreaterThan(25);
   });
@@ -33,20 +37,23 @@ describe('the invariants of the hash table', () => {
     ['S7', 'S21', 'set', 7],
     ['S10', 'S11', 'acceptAgain'],
     ['S18', 'S4', 'delegate'],
-  ])('are not without %s: then %s is broken by %s', (missing, broken, action, seed = 1) => {
-    const others = (all: readonly string[]) => all.filter((other) => other !== missing);
-    const claim: Claim = (all) => ({ hypothesis: others(all), conclusion: others(all) });
-    const options = { seed, states: 150, enough: 1, strange: 0 };
-    const [found] = search(MODELS, claim, options).counterexamples;
-    expect([found?.counterexample.law, found?.counterexample.event.action]).toEqual([
-      broken,
-      action,
-    ]);
-  });
+  ])(
+    'are not inductive without %s: then %s is violated by %s',
+    (missing, broken, action, seed = 1) => {
+      const others = (all: readonly string[]) => all.filter((other) => other !== missing);
+      const claim: Claim = (all) => ({ hypothesis: others(all), conclusion: others(all) });
+      const options = { seed, states: 150, enough: 1, strange: 0 };
+      const [result] = search(MODELS, claim, options).counterexamples;
+      expect([result?.counterexample.law, result?.counterexample.event.action]).toEqual([
+        broken,
+        action,
+      ]);
+    },
+  );
 });
 
-/** One for most invariants, of those that few states show. */
-const SHOWN_SOON = [
+/** Mutations that few states suffice to kill; roughly one for each invariant. */
+const QUICKLY_KILLED = [
   'does not remember what it has accepted',
   'acknowledges what it has not accepted',
   'skips a number',
@@ -64,10 +71,10 @@ const SHOWN_SOON = [
   'restart: counts its delegations anew',
 ];
 
-describe('a protocol that is wrong is seen to be, within a step', () => {
+describe('a mutated protocol violates an invariant within one step', () => {
   const isBroken = breaksInvariant(MODELS, 300);
 
-  test.each(mutationsNamed(MUTATIONS, SHOWN_SOON))('if it $name', ({ change }) => {
+  test.each(mutationsNamed(MUTATIONS, QUICKLY_KILLED))('if it $name', ({ change }) => {
     expect(isBroken(change)).toBe(true);
   });
 });

@@ -1,10 +1,10 @@
 /**
- * # The hash table, to be searched for counterexamples to induction
+ * # The hash table's model for the search for counterexamples to induction
  *
- * A state says where every key is and so what the table has, but not what has taken effect before.
- * So each step begins with an empty log. Whether the request that takes effect in it may be answered
- * so is asked (B3), and whether what is said newly agrees (B4); but not whether the numbers of
- * requests and replies are higher than earlier ones.
+ * A state determines the location of every key, and hence the table, but not which requests were executed before. So
+ * each step starts with an empty log. The search checks that the request executed in the step is answered correctly
+ * (B3), and that newly sent messages agree with it (B4). It does not check that the sequence numbers of requests and
+ * replies exceed earlier ones.
  */
 
 import type { Protocol } from '../../../../protocol/framework/action.ts';
@@ -31,23 +31,22 @@ import {
 import type { Random } from '../../../simulation/random.ts';
 import { randomRange } from '../keys.ts';
 
-// Small instances of the hash table. Instances so small that chance brings their parts together: two or three hosts,
-// a few keys, bounds and values, two clients.
+// The instances are so small that randomly generated parts often fit together: two or three hosts, two clients, and a
+// few keys, bounds and values.
 
 export type ShtProtocol = Protocol<Host, Message>;
 
-export interface SmallConfig {
+export interface SmallShtConfig {
   readonly name: string;
   readonly configuration: ShtConfiguration;
   readonly parameters: Parameters;
 }
 
-/** Who asks, who orders, and who should do neither. */
 export const CLIENTS: readonly [EndPoint, EndPoint] = ['x', 'y'];
 export const ADMINISTRATOR: EndPoint = 'admin';
 export const STRANGER: EndPoint = 'mallory';
 
-const SMALL: Partial<Parameters> = {
+const SMALL_LIMITS: Partial<Parameters> = {
   maxValueBytes: 2,
   maxDelegationKeys: 2,
   maxUnacked: 2,
@@ -57,21 +56,21 @@ const SMALL: Partial<Parameters> = {
   maxResent: 1,
 };
 
-const OURS: Parameters = {
+const SMALL_DEFAULT: Parameters = {
   ...DEFAULT,
-  ...SMALL,
+  ...SMALL_LIMITS,
   maxDelegationBytes: 2,
   maxDelegationsUnderWay: 2,
   maxOrders: 2,
   maxRanges: 6,
 };
 
-/** Sizes in which numbers stay within their bounds, and sizes in which they meet them. */
-export const SMALL_CONFIGS: readonly SmallConfig[] = [
+/** Configurations in which counters stay below their limits, and one in which they reach them. */
+export const SMALL_CONFIGS: readonly SmallShtConfig[] = [
   {
     name: 'two hosts',
     configuration: { hosts: ['a', 'b'], administrators: [ADMINISTRATOR] },
-    parameters: OURS,
+    parameters: SMALL_DEFAULT,
   },
   {
     name: 'three hosts, the last with other limits',
@@ -80,32 +79,32 @@ export const SMALL_CONFIGS: readonly SmallConfig[] = [
       misconfigured: new Map([['c', { maxValueBytes: 1, maxDelegationKeys: 1 }]]),
       durable: true,
     },
-    // Room for one key.
-    parameters: { ...OURS, maxStoreBytes: 65 },
+    // Capacity for one key.
+    parameters: { ...SMALL_DEFAULT, maxStoreBytes: 65 },
   },
   {
     name: 'three hosts like the original',
     configuration: { hosts: ['a', 'b', 'c'], durable: true },
-    parameters: { ...COMPATIBLE, ...SMALL },
+    parameters: { ...COMPATIBLE, ...SMALL_LIMITS },
   },
   {
     name: 'two hosts that count to 3',
     configuration: { hosts: ['a', 'b'] },
-    parameters: { ...OURS, maxSeqno: 3, maxDelegations: 6 },
+    parameters: { ...SMALL_DEFAULT, maxSeqno: 3, maxDelegations: 6 },
   },
 ];
 
-/** What clocks may read: the beginning of time, and so late that everything is due. */
+/** Possible clock readings: zero, and a time at which every timer is due. */
 export const TIMES: readonly number[] = [0, 1_000];
 
-export type ShtModel = InductionModel<Host, Message, Ghost, State>;
+export type ShtInductionModel = InductionModel<Host, Message, Ghost, State>;
 export type ShtRefinement = SystemRefinement<Host, Message, Ghost, State>;
 
-/** How likely a request is before each step of a behaviour. */
-const ASKING = 0.3;
-/** How often a client asks for several things together, and how often for numbers. */
-const TOGETHER = 0.3;
-const NUMBERS = 0.05;
+/** The probability of a request before each step of a behaviour. */
+const REQUEST_RATE = 0.3;
+/** The probabilities that a client sends a batch, and that it requests the sequence numbers. */
+const BATCH_RATE = 0.3;
+const SEQNO_REQUEST_RATE = 0.05;
 
 const isRequest = (content: Content): content is Request =>
   content.type === 'get' || content.type === 'set';
@@ -114,11 +113,11 @@ const isRequest = (content: Content): content is Request =>
 const isRepeated = ({ dst, msg }: Packet<Message>, { last }: Ghost): boolean =>
   msg.type === 'single' && last !== undefined && msg.seqno <= lastSent(peerAt(last.before, dst));
 
-/** A small table with its invariants, or with other invariants and another protocol. */
+/** The model of a small configuration. `change` may replace its protocol or invariants. */
 export function shtModel(
-  config: SmallConfig,
+  config: SmallShtConfig,
   change: (refinement: ShtRefinement) => ShtRefinement = (same) => same,
-): ShtModel {
+): ShtInductionModel {
   const { name, configuration, parameters } = config;
   const changed = change(shtSystem(configuration, parameters));
   const refinement: ShtRefinement = {
@@ -138,15 +137,16 @@ export function shtModel(
     times: TIMES,
     others: [...CLIENTS, ADMINISTRATOR, STRANGER],
     request(hosts, random) {
-      if (!random.happens(ASKING)) return undefined;
+      if (!random.happens(REQUEST_RATE)) return undefined;
       const h = random.pick(hosts);
       const { me } = h.constants;
       const src = random.pick([...CLIENTS, ADMINISTRATOR]);
       const seqno = peerAt(h, src).accepted + 1;
       const packet = (msg: Message): Packet<Message> => ({ src, dst: me, msg });
-      const content = src === ADMINISTRATOR ? orderOf(hosts, random) : requestOf(random);
-      if (random.happens(NUMBERS)) return packet({ type: 'numbersRequest' });
-      if (isRequest(content) && random.happens(TOGETHER)) {
+      const content =
+        src === ADMINISTRATOR ? randomShardCommand(hosts, random) : randomRequest(random);
+      if (random.happens(SEQNO_REQUEST_RATE)) return packet({ type: 'numbersRequest' });
+      if (isRequest(content) && random.happens(BATCH_RATE)) {
         const requests = [content, content].slice(random.below(2));
         return packet({ type: 'ask', seqno, arrived: random.below(2), requests });
       }
@@ -157,13 +157,13 @@ export function shtModel(
 
 const KEYS: readonly Key[] = [0n, 1n, 2n, KEY_INF - 1n];
 
-const orderOf = (hosts: readonly Host[], random: Random): Content => ({
+const randomShardCommand = (hosts: readonly Host[], random: Random): Content => ({
   type: 'shard',
   range: randomRange(KEYS, random),
   recipient: random.pick(hosts).constants.me,
 });
 
-function requestOf(random: Random): Content {
+function randomRequest(random: Random): Content {
   const key = random.pick(KEYS);
   switch (random.below(8)) {
     case 0:

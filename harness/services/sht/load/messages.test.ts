@@ -22,8 +22,8 @@ const reply = fc
   .record({ key, value: value.map((v) => v && latin1(v)) })
   .map((each) => ({ type: 'reply' as const, ...each }));
 
-describe('a client, which keeps values as bytes, and a host mean the same by them', () => {
-  test('in what a client asks', () => {
+describe('the client codec, with values as bytes, and the host codec agree', () => {
+  test('on requests', () => {
     fc.assert(
       fc.property(key, value, fc.nat(2 ** 40), (k, v, seqno) => {
         const set = { type: 'set', key: k, value: v && latin1(v) };
@@ -35,36 +35,41 @@ describe('a client, which keeps values as bytes, and a host mean the same by the
     );
   });
 
-  test('in what a host replies, and in no part of it', () => {
+  test('on replies, and reject truncated or extended ones', () => {
     fc.assert(
-      fc.property(reply, fc.nat(2 ** 40), fc.nat(), (meant, seqno, cut) => {
-        const message = readMessage(marshal({ type: 'single', seqno, dst: 'ab', content: meant }));
-        if (message?.type !== 'answers') throw new Error('it has answers');
+      fc.property(reply, fc.nat(2 ** 40), fc.nat(), (expected, seqno, cut) => {
+        const message = readMessage(
+          marshal({ type: 'single', seqno, dst: 'ab', content: expected }),
+        );
+        if (message?.type !== 'answers') throw new Error('expected answers');
         expect(message.seqno).toBe(seqno);
         const [answer] = message.answers;
-        if (answer?.type !== 'reply') throw new Error('it is a reply');
-        const found = valueIn(answer.content);
-        expect([keyOf(answer.content), found && latin1(found)]).toEqual([meant.key, meant.value]);
-        const bytes = marshalContent(meant);
+        if (answer?.type !== 'reply') throw new Error('expected a reply');
+        const decodedValue = valueIn(answer.content);
+        expect([keyOf(answer.content), decodedValue && latin1(decodedValue)]).toEqual([
+          expected.key,
+          expected.value,
+        ]);
+        const bytes = marshalContent(expected);
         expect(readAnswer(bytes.subarray(0, cut % bytes.length))).toBeUndefined();
         expect(readAnswer(Buffer.concat([bytes, Buffer.of(0)]))).toBeUndefined();
       }),
     );
   });
 
-  test('in several requests at once', () => {
+  test('on batched requests', () => {
     fc.assert(
-      fc.property(fc.array(fc.tuple(key, value)), fc.nat(), fc.nat(), (asked, seqno, arrived) => {
-        const sets = asked.map(([k, v]) => setRequest(k, v));
+      fc.property(fc.array(fc.tuple(key, value)), fc.nat(), fc.nat(), (entries, seqno, arrived) => {
+        const sets = entries.map(([k, v]) => setRequest(k, v));
         const bytes = sets.reduce((sum, { length }) => sum + length, 0);
-        const requests = asked.map(([k, v]) => ({ type: 'set', key: k, value: v && latin1(v) }));
+        const requests = entries.map(([k, v]) => ({ type: 'set', key: k, value: v && latin1(v) }));
         const message = batchMessage(seqno, arrived, sets, bytes);
         expect(parse(message, false)).toEqual({ type: 'ask', seqno, arrived, requests });
       }),
     );
   });
 
-  test('in several answers at once, of which nothing is left when the message is gone', () => {
+  test('on batched answers, which do not alias the message buffer', () => {
     const long = fc.uint8Array({ minLength: 3_000, maxLength: 5_000 }).map(latin1);
     const answer = fc.oneof(
       reply,
@@ -82,26 +87,26 @@ describe('a client, which keeps values as bytes, and a host mean the same by the
         expect(readMessage(Buffer.concat([bytes, Buffer.of(0)]))).toBeUndefined();
         const message = readMessage(bytes);
         bytes.fill(0);
-        if (message?.type !== 'answers') throw new Error('it has answers');
+        if (message?.type !== 'answers') throw new Error('expected answers');
         expect(message.seqno).toBe(seqno);
-        const read = message.answers.map((each) =>
+        const decoded = message.answers.map((each) =>
           each?.type === 'reply' ? parseContent(each.content) : each,
         );
-        expect(read).toEqual(contents);
+        expect(decoded).toEqual(contents);
       }),
     );
     expect(readMessage(marshal({ type: 'answer', seqno: 1, contents: [] }))).toBeUndefined();
   });
 
-  test('in bytes that may be anything', () => {
+  test('on arbitrary bytes', () => {
     fc.assert(
       fc.property(fc.uint8Array({ maxLength: 120 }), fc.nat(9), (bytes, kind) => {
         if (bytes.length >= 8) bytes.set([0, 0, 0, 0, 0, 0, 0, kind]);
-        const read = parseContent(bytes);
+        const decoded = parseContent(bytes);
         const isAnswer = ['reply', 'redirect', 'status', 'refusal', 'done'].includes(
-          read?.type ?? '',
+          decoded?.type ?? '',
         );
-        expect(readAnswer(bytes)?.type).toBe(isAnswer ? read?.type : undefined);
+        expect(readAnswer(bytes)?.type).toBe(isAnswer ? decoded?.type : undefined);
         readMessage(bytes);
       }),
       { numRuns: 2000 },
@@ -109,7 +114,7 @@ describe('a client, which keeps values as bytes, and a host mean the same by the
   });
 });
 
-test('requests are the bytes of the original', () => {
+test('requests have the wire format of the original', () => {
   const hex = (bytes: Uint8Array): string => Buffer.from(bytes).toString('hex');
   const five = '0000000000000005';
   expect(hex(getRequest(5n))).toBe(`0000000000000000${five}`);

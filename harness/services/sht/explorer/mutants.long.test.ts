@@ -4,12 +4,12 @@ import { explore } from '../../../search/explorer/breadthFirst.ts';
 import { withoutInvariants } from '../../../search/explorer/variant.ts';
 import { MUTATIONS } from '../mistakes.ts';
 import { instanceFor } from './exploration.ts';
-import type { Instance } from './instance.ts';
+import type { ShtInstance } from './instance.ts';
 import { INSTANCES } from './instances.ts';
 import { refinementOf, type ShtRefinement, shtModel } from './model.ts';
 
-/** Those for which no instance has enough keys, bytes or orders. */
-const SHOWN_NOWHERE: readonly string[] = [
+/** Mutations for which no instance has enough keys, bytes or shard commands. */
+const NEED_LARGER_INSTANCE: readonly string[] = [
   'takes an order though the range is empty',
   'hands on too many bytes at once',
   'notes how far it is with an order at another',
@@ -18,16 +18,18 @@ const SHOWN_NOWHERE: readonly string[] = [
   'is never beyond its budget',
 ];
 
-type Change = (right: ShtRefinement) => ShtRefinement;
+type RefinementChange = (correct: ShtRefinement) => ShtRefinement;
 
-/** The shortest way to a refusal where a mistake shows, and what it says, if there is one. */
-const hunt = (what: string, change: Change) => huntIn(instanceFor(what), change);
+/** Finds the shortest counterexample, if any, in the instance that should kill the mutation. */
+const findViolation = (mutationName: string, change: RefinementChange) =>
+  findViolationIn(instanceFor(mutationName), change);
 
-const changeNamed = (what: string) =>
-  MUTATIONS.find(({ name }) => name === what)?.change as (typeof MUTATIONS)[number]['change'];
+const changeNamed = (mutationName: string) =>
+  MUTATIONS.find(({ name }) => name === mutationName)
+    ?.change as (typeof MUTATIONS)[number]['change'];
 
-function huntIn(name: string, change: Change) {
-  const instance = INSTANCES.find((each) => each.name === name) as Instance;
+function findViolationIn(name: string, change: RefinementChange) {
+  const instance = INSTANCES.find((each) => each.name === name) as ShtInstance;
   const model = shtModel(instance, { refinement: change(refinementOf(instance)) });
   const { counterexample, complete } = explore(model, { maxStates: 20_000 });
   if (counterexample === undefined) return { complete, path: undefined, story: [] };
@@ -44,22 +46,25 @@ const path = ({ failed, because = [] }: Violation): string[] => [
   ...(because[0] ? path(because[0]) : []),
 ];
 
-describe('a protocol with a mistake is refused', () => {
-  const shown = MUTATIONS.filter(
-    ({ name, refusedBy }) => refusedBy !== 'liveness' && !SHOWN_NOWHERE.includes(name),
+describe('a mutated protocol is killed', () => {
+  const killable = MUTATIONS.filter(
+    ({ name, refusedBy }) => refusedBy !== 'liveness' && !NEED_LARGER_INSTANCE.includes(name),
   );
 
-  test.each(shown)('if it $name', ({ name, change }) => {
-    const found = hunt(name, (right) => ({ ...right, protocol: change(right.protocol) }));
-    expect(found.path).toBeDefined();
-    expect(found.story.length).toBeLessThanOrEqual(12);
+  test.each(killable)('if it $name', ({ name, change }) => {
+    const result = findViolation(name, (correct) => ({
+      ...correct,
+      protocol: change(correct.protocol),
+    }));
+    expect(result.path).toBeDefined();
+    expect(result.story.length).toBeLessThanOrEqual(12);
   });
 });
 
-/** What a lost, stale or doubled key looks like, whoever caused it. */
+/** The violation for a lost, stale or duplicated key, whatever its cause. */
 const WRONG_TABLE = ['B3 (protocol system to specification)', 'the specification allows the step'];
 
-describe('a protocol with a mistake shows a wrong table, as the specification alone can tell', () => {
+describe('a mutated protocol violates the specification, even with invariants disabled', () => {
   test.each([
     'adopts keys from strangers',
     'still has what it hands on',
@@ -69,21 +74,21 @@ describe('a protocol with a mistake shows a wrong table, as the specification al
     'answers for keys of others',
     'accepts the last number again',
     'forgets a client that it has answered',
-  ])('if it %s', (what) => {
-    const change = changeNamed(what);
-    const found = hunt(what, (right) =>
-      withoutInvariants({ ...right, protocol: change(right.protocol) }),
+  ])('if it %s', (mutationName) => {
+    const change = changeNamed(mutationName);
+    const result = findViolation(mutationName, (correct) =>
+      withoutInvariants({ ...correct, protocol: change(correct.protocol) }),
     );
-    expect(found.path?.slice(0, 2)).toEqual(WRONG_TABLE);
+    expect(result.path?.slice(0, 2)).toEqual(WRONG_TABLE);
   });
 });
 
-test('the shortest way to two answers for one key is told step by step', () => {
+test('the shortest counterexample with two owners of a key is reported step by step', () => {
   const change = changeNamed('still has what it hands on');
-  const { story } = hunt('', (right) =>
-    withoutInvariants({ ...right, protocol: change(right.protocol) }),
+  const { story: steps } = findViolation('', (correct) =>
+    withoutInvariants({ ...correct, protocol: change(correct.protocol) }),
   );
-  expect(story).toEqual([
+  expect(steps).toEqual([
     'a accept ← admin1: 1:shard([0,1),b) → admin1: ack(1)',
     'a shard',
     'a delegate → b: 1:delegate([0,1),0 keys)',
