@@ -7,9 +7,9 @@ import type { Host } from '../../../protocol/sht/host.ts';
 import type { Message } from '../../../protocol/sht/messages.ts';
 import type { Mutation } from '../../search/campaign/mutation.ts';
 import { allows, type ProtocolChange } from '../../simulation/protocolChanges.ts';
-import { asking } from './mistakes/asking.ts';
+import { batchMutations } from './mistakes/batches.ts';
 import { delivery, liveness } from './mistakes/delivery.ts';
-import { moving } from './mistakes/moving.ts';
+import { moveMutations } from './mistakes/moving.ts';
 import { requests } from './mistakes/requests.ts';
 
 /** Variants of the protocol that preserve safety. */
@@ -24,8 +24,8 @@ export const SAFE_VARIANTS: readonly (readonly [
 
 export const MUTATIONS: readonly Mutation<Host, Message>[] = [
   ...delivery,
-  ...moving,
+  ...moveMutations,
   ...requests,
-  ...asking,
+  ...batchMutations,
   ...liveness,
 ];

@@ -1,4 +1,4 @@
-/** # Mistakes in single delivery: messages that come twice, or not at all, or under another number */
+/** # Mutations of single delivery: messages are duplicated, lost or misnumbered */
 import type { SingleMessage } from '../../../../protocol/sht/messages.ts';
 import { lastSent, type Peer } from '../../../../protocol/sht/singleDelivery.ts';
 import {
@@ -13,50 +13,50 @@ import {
   silent,
 } from '../../../simulation/protocolChanges.ts';
 import {
-  ANSWERING,
-  accepts,
-  believesIn,
-  isHost,
-  MOVING,
-  PROCESSING,
-  remembers,
-  resends,
-  tells,
-  withPeerAt,
-} from './shtChanges.ts';
-import {
-  by,
   DURABLE,
-  FORGETFUL,
-  RESTLESS,
+  FEW_PEERS,
+  FREQUENT_MOVES,
+  killedBy,
+  mutationGroup,
   type ShtChange,
-  type ShtMistake,
-  SPECIFIED,
+  type ShtMutation,
+  SPEC_STEP,
   STUCK,
   WRONG_REPLY,
-  wrong,
-} from './terms.ts';
+} from './builders.ts';
+import {
+  ANSWER_ACTIONS,
+  accepts,
+  altersMessage,
+  altersPeer,
+  isHost,
+  MOVE_ACTIONS,
+  PROCESSING_ACTIONS,
+  resends,
+  usesParameters,
+  withPeerAt,
+} from './shtChanges.ts';
 
-const accepting: readonly ShtMistake[] = [
-  ...wrong(by('S7'), {
-    'does not remember what it has accepted': remembers('accept', (_, { accepted }) => ({
+const acceptMutations: readonly ShtMutation[] = [
+  ...mutationGroup(killedBy('S7'), {
+    'does not remember what it has accepted': altersPeer('accept', (_, { accepted }) => ({
       accepted,
     })),
   }),
-  ...wrong(by(['S4', 'S17', 'S26', SPECIFIED]), {
+  ...mutationGroup(killedBy(['S4', 'S17', 'S26', SPEC_STEP]), {
     'accepts the last number again': accepts(
       (h, seqno, src) => seqno > 0 && seqno === h.peers.get(src)?.accepted,
     ),
   }),
-  ...wrong(by('S17', RESTLESS), {
+  ...mutationGroup(killedBy('S17', FREQUENT_MOVES), {
     'accepts numbers that are not next': accepts(
       (h, seqno, src) => seqno > (h.peers.get(src)?.accepted ?? 0) + 1,
     ),
   }),
-  ...wrong(by(['S4', 'S24', SPECIFIED], RESTLESS), {
+  ...mutationGroup(killedBy(['S4', 'S24', SPEC_STEP], FREQUENT_MOVES), {
     'accepts while another message is waiting': asIf('accept', () => ({ received: undefined })),
   }),
-  ...wrong(by('S19', RESTLESS), {
+  ...mutationGroup(killedBy('S19', FREQUENT_MOVES), {
     'acknowledges what it has not accepted': does('ignore', (step, h, packet) =>
       packet?.msg.type === 'single'
         ? {
@@ -75,77 +75,93 @@ const accepting: readonly ShtMistake[] = [
       msg.type === 'ack' ? { ...msg, seqno: msg.seqno + 1 } : msg,
     ),
   }),
-  ...wrong(by('S17'), {
-    'forgets what it has accepted when it answers': remembers(ANSWERING, () => ({ accepted: 0 })),
+  ...mutationGroup(killedBy('S17'), {
+    'forgets what it has accepted when it answers': altersPeer(ANSWER_ACTIONS, () => ({
+      accepted: 0,
+    })),
     'forgets all peers but the one that it hears': leaves('accept', ({ peers }, _, packet) => ({
       peers: new Map([...peers].filter(([id]) => id === packet?.src)),
     })),
   }),
-  ...wrong(by('S13'), {
-    'takes more to be accepted from a host than it has sent': remembers(
+  ...mutationGroup(killedBy('S13'), {
+    'takes more to be accepted from a host than it has sent': altersPeer(
       'hearAck',
       ({ accepted }) => ({ accepted: accepted + 1 }),
     ),
   }),
-  ...wrong(by(['S20', 'S23', 'S24', 'S27', SPECIFIED], { compatible: false, hosts: 2 }), {
-    'processes a message and leaves it waiting': keeps(PROCESSING, 'received'),
-  }),
-  ...wrong(by('S16', { hosts: 2, compatible: true, settings: { peers: 2, clients: 6 } }), {
-    'knows too many clients': believesIn('accept', () => ({ maxPeers: Number.POSITIVE_INFINITY })),
-  }),
-  ...wrong(by('S20 S27', { settings: { unacked: 1, clients: 6 } }), {
-    'accepts requests from a client that acknowledges nothing': believesIn('accept', () => ({
+  ...mutationGroup(
+    killedBy(['S20', 'S23', 'S24', 'S27', SPEC_STEP], { compatible: false, hosts: 2 }),
+    {
+      'processes a message and leaves it waiting': keeps(PROCESSING_ACTIONS, 'received'),
+    },
+  ),
+  ...mutationGroup(
+    killedBy('S16', { hosts: 2, compatible: true, settings: { peers: 2, clients: 6 } }),
+    {
+      'knows too many clients': usesParameters('accept', () => ({
+        maxPeers: Number.POSITIVE_INFINITY,
+      })),
+    },
+  ),
+  ...mutationGroup(killedBy('S20 S27', { settings: { unacked: 1, clients: 6 } }), {
+    'accepts requests from a client that acknowledges nothing': usesParameters('accept', () => ({
       maxUnacked: Number.POSITIVE_INFINITY,
       maxUnackedBytes: Number.POSITIVE_INFINITY,
     })),
   }),
 ];
 
-const sending: readonly ShtMistake[] = [
-  ...wrong(by('S9 S11'), {
-    'uses the last number once more': tells(ANSWERING, (msg) => ({ ...msg, seqno: msg.seqno - 1 })),
+const sendMutations: readonly ShtMutation[] = [
+  ...mutationGroup(killedBy('S9 S11'), {
+    'uses the last number once more': altersMessage(ANSWER_ACTIONS, (msg) => ({
+      ...msg,
+      seqno: msg.seqno - 1,
+    })),
   }),
-  ...wrong(by('S9'), {
-    'skips a number': tells(`${ANSWERING} ${MOVING}`, (msg) => ({ ...msg, seqno: msg.seqno + 1 })),
-    'does not count the bytes of what it sends': remembers('set', () => ({ unackedBytes: 0 })),
+  ...mutationGroup(killedBy('S9'), {
+    'skips a number': altersMessage(`${ANSWER_ACTIONS} ${MOVE_ACTIONS}`, (msg) => ({
+      ...msg,
+      seqno: msg.seqno + 1,
+    })),
+    'does not count the bytes of what it sends': altersPeer('set', () => ({ unackedBytes: 0 })),
   }),
-  ...wrong(by('S4 S12 S24'), {
-    'forgets what it has sent': remembers(ANSWERING, (_, { unacked, unackedBytes }) => ({
+  ...mutationGroup(killedBy('S4 S12 S24'), {
+    'forgets what it has sent': altersPeer(ANSWER_ACTIONS, (_, { unacked, unackedBytes }) => ({
       unacked,
       unackedBytes,
     })),
   }),
-  ...wrong(by('S9 S24'), {
-    'keeps only the last message that it has sent': remembers(ANSWERING, ({ unacked }) => ({
+  ...mutationGroup(killedBy('S9 S24'), {
+    'keeps only the last message that it has sent': altersPeer(ANSWER_ACTIONS, ({ unacked }) => ({
       unacked: unacked.slice(-1),
     })),
   }),
-  ...wrong(by('S17'), {
+  ...mutationGroup(killedBy('S17'), {
     'forgets a client that it has answered': leaves('get', ({ peers }, { received }) => ({
       peers: new Map([...peers].filter(([id]) => id !== received?.src)),
     })),
   }),
-  ...wrong(by('S10', RESTLESS), {
+  ...mutationGroup(killedBy('S10', FREQUENT_MOVES), {
     'keeps what it does not send': silent('get redirect delegate'),
   }),
-  ...wrong(by('S10'), {
-    'sends under another number than it keeps': sends(ANSWERING, (msg) => ({
+  ...mutationGroup(killedBy('S10'), {
+    'sends under another number than it keeps': sends(ANSWER_ACTIONS, (msg) => ({
       ...(msg as SingleMessage),
       seqno: 99,
     })),
   }),
-  ...wrong(by('S15', { settings: { maxSeqno: 3 } }), {
-    'gives numbers beyond the last': believesIn(ANSWERING, () => ({
+  ...mutationGroup(killedBy('S15', { settings: { maxSeqno: 3 } }), {
+    'gives numbers beyond the last': usesParameters(ANSWER_ACTIONS, () => ({
       maxSeqno: Number.POSITIVE_INFINITY,
     })),
   }),
-  ...wrong(by('S11 S12', RESTLESS), {
+  ...mutationGroup(killedBy('S11 S12', FREQUENT_MOVES), {
     'sends again under a new number': resends('resend', (msg, { unacked }) => ({
       ...msg,
       seqno: msg.seqno + unacked.length,
     })),
   }),
-  ...wrong(WRONG_REPLY, {
+  ...mutationGroup(WRONG_REPLY, {
     'answers a client that asks again under a new number': resends(
       'acceptAgain',
       (msg, { unacked }) => ({
@@ -154,16 +170,16 @@ const sending: readonly ShtMistake[] = [
       }),
     ),
   }),
-  ...wrong(by('S11', RESTLESS), {
+  ...mutationGroup(killedBy('S11', FREQUENT_MOVES), {
     'sends something else again': resends('resend', (msg) => ({
       ...msg,
       content: { type: 'get', key: 1n },
     })),
   }),
-  ...wrong(by('S8', RESTLESS), {
+  ...mutationGroup(killedBy('S8', FREQUENT_MOVES), {
     'says that messages are for others': resends('resend', (msg) => ({ ...msg, dst: 'mallory' })),
   }),
-  ...wrong(by('S22', RESTLESS), {
+  ...mutationGroup(killedBy('S22', FREQUENT_MOVES), {
     'notes what it has not sent': leaves('resend', (after) => ({
       noted: new Map(
         [...after.noted].map(([id]) => {
@@ -175,30 +191,30 @@ const sending: readonly ShtMistake[] = [
   }),
 ];
 
-/** After an acknowledgement the host keeps this many messages more than it should, or fewer. */
+/** After an acknowledgement the host keeps `count` messages too many; too few if it is negative. */
 const keepsMore = (count: number): ShtChange =>
-  remembers('hearAck', ({ unacked }, before) => ({
+  altersPeer('hearAck', ({ unacked }, before) => ({
     unacked: before.unacked.slice(Math.max(0, before.unacked.length - unacked.length - count)),
   }));
 
-const acknowledged: readonly ShtMistake[] = [
-  ...wrong(by('S9'), {
+const ackMutations: readonly ShtMutation[] = [
+  ...mutationGroup(killedBy('S9'), {
     'keeps one message that is acknowledged': keepsMore(1),
-    'takes an acknowledgement for that of one number': remembers(
+    'takes an acknowledgement for that of one number': altersPeer(
       'hearAck',
       ({ acked }, { unacked }) => ({
         unacked: unacked.filter(({ seqno }) => seqno !== acked),
       }),
     ),
-    'counts the bytes of what is acknowledged for ever': remembers(
+    'counts the bytes of what is acknowledged for ever': altersPeer(
       'hearAck',
       (_, { unackedBytes }) => ({ unackedBytes }),
     ),
   }),
-  ...wrong(by('S9 S17'), {
+  ...mutationGroup(killedBy('S9 S17'), {
     'forgets one message more than are acknowledged': keepsMore(-1),
   }),
-  ...wrong(by('S19', RESTLESS), {
+  ...mutationGroup(killedBy('S19', FREQUENT_MOVES), {
     'takes too much to be acknowledged': leaves('hearAck', (after, h, packet) => {
       const id = packet?.src ?? '';
       const peer = after.peers.get(id);
@@ -209,11 +225,11 @@ const acknowledged: readonly ShtMistake[] = [
   }),
 ];
 
-const forgetting: readonly ShtMistake[] = [
-  ...wrong(by('S17', FORGETFUL), {
+const evictionMutations: readonly ShtMutation[] = [
+  ...mutationGroup(killedBy('S17', FEW_PEERS), {
     'forgets clients and the numbers that they have used': keeps('accept', 'forgotten'),
   }),
-  ...wrong(by('S4 S17 S19', FORGETFUL), {
+  ...mutationGroup(killedBy('S4 S17 S19', FEW_PEERS), {
     'forgets other hosts as well as clients': leaves(
       'accept',
       ({ peers, forgotten }, before, packet) =>
@@ -222,63 +238,70 @@ const forgetting: readonly ShtMistake[] = [
           : { peers: new Map([...peers].filter(([id]) => id === packet?.src)) },
     ),
   }),
-  ...wrong(by('S12 S17 S19', FORGETFUL), {
+  ...mutationGroup(killedBy('S12 S17 S19', FEW_PEERS), {
     'begins with the first number for a client that may have been forgotten': accepts(
       (h, seqno, src) => h.forgotten > 0 && !h.peers.has(src) && seqno === 1,
     ),
   }),
 ];
 
-const forgetsOfPeers = (parts: Partial<Peer>): ShtChange =>
+const resetsPeers = (overrides: Partial<Peer>): ShtChange =>
   restarts(({ peers }) => ({
-    peers: new Map([...peers].map(([id, peer]) => [id, { ...peer, ...parts }])),
+    peers: new Map([...peers].map(([id, peer]) => [id, { ...peer, ...overrides }])),
   }));
 
-const restarting: readonly ShtMistake[] = [
-  ...wrong(by('S7 S17', DURABLE), {
+const restartMutations: readonly ShtMutation[] = [
+  ...mutationGroup(killedBy('S7 S17', DURABLE), {
     'restart: forgets every peer': restarts(() => ({ peers: new Map() })),
-    'restart: forgets what it has accepted': forgetsOfPeers({ accepted: 0 }),
-    'restart: forgets what is unacknowledged': forgetsOfPeers({ unacked: [], unackedBytes: 0 }),
+    'restart: forgets what it has accepted': resetsPeers({ accepted: 0 }),
+    'restart: forgets what is unacknowledged': resetsPeers({ unacked: [], unackedBytes: 0 }),
     'restart: counts its delegations anew': restarts(() => ({ numDelegations: 1 })),
   }),
-  ...wrong(by('S24 S29', DURABLE), {
+  ...mutationGroup(killedBy('S24 S29', DURABLE), {
     'restart: forgets the message that it has accepted': restarts(() => ({ received: undefined })),
   }),
-  ...wrong(by(['S1', 'S23', SPECIFIED], DURABLE), {
+  ...mutationGroup(killedBy(['S1', 'S23', SPEC_STEP], DURABLE), {
     'restart: forgets its orders': restarts(() => ({ orders: [] })),
     'restart: forgets that it has handed its keys on': restarts(() => ({ delegationMap: [] })),
     'restart: forgets its table': restarts(({ table }) => ({ table: table.within(1n, 0n) })),
   }),
-  ...wrong(by('S17', { ...FORGETFUL, settings: { ...FORGETFUL.settings, durable: true } }), {
-    'restart: forgets the numbers of forgotten clients': restarts(() => ({ forgotten: 0 })),
-  }),
+  ...mutationGroup(
+    killedBy('S17', { ...FEW_PEERS, settings: { ...FEW_PEERS.settings, durable: true } }),
+    {
+      'restart: forgets the numbers of forgotten clients': restarts(() => ({ forgotten: 0 })),
+    },
+  ),
 ];
 
 /** Safe protocols that make no progress. */
-export const liveness: readonly ShtMistake[] = [
-  ...wrong(STUCK, {
+export const liveness: readonly ShtMutation[] = [
+  ...mutationGroup(STUCK, {
     'sends nothing again': never('resend'),
     'notes nothing of what it should send again': leaves('resend', () => ({ noted: new Map() })),
-    'does not acknowledge again': does('acceptAgain', ({ state, sends: all }) => ({
+    'does not acknowledge again': does('acceptAgain', ({ state, sends: packets }) => ({
       state,
-      sends: all.filter(({ msg }) => msg.type !== 'ack'),
+      sends: packets.filter(({ msg }) => msg.type !== 'ack'),
     })),
     'hears no acknowledgement': never('hearAck'),
     'keeps for ever what it can do nothing with': never('discard'),
   }),
-  ...wrong(
-    { ...STUCK, options: RESTLESS },
+  ...mutationGroup(
+    { ...STUCK, options: FREQUENT_MOVES },
     {
       'never carries an order out': never('delegate'),
       'carries orders out only while nothing was sent to their recipients': allows(
         'delegate',
-        (h, _, rightly) =>
-          rightly && h.orders.every(({ recipient }) => (h.peers.get(recipient)?.acked ?? 0) === 0),
+        (h, _, isEnabled) =>
+          isEnabled
+          && h.orders.every(({ recipient }) => (h.peers.get(recipient)?.acked ?? 0) === 0),
       ),
     },
   ),
-  ...wrong(
-    { ...STUCK, options: { ...RESTLESS, settings: { ...RESTLESS.settings, resent: 1 } } },
+  ...mutationGroup(
+    {
+      ...STUCK,
+      options: { ...FREQUENT_MOVES, settings: { ...FREQUENT_MOVES.settings, resent: 1 } },
+    },
     {
       'sends again only what it has sent last': resends(
         'resend',
@@ -288,10 +311,10 @@ export const liveness: readonly ShtMistake[] = [
   ),
 ];
 
-export const delivery: readonly ShtMistake[] = [
-  ...accepting,
-  ...sending,
-  ...acknowledged,
-  ...forgetting,
-  ...restarting,
+export const delivery: readonly ShtMutation[] = [
+  ...acceptMutations,
+  ...sendMutations,
+  ...ackMutations,
+  ...evictionMutations,
+  ...restartMutations,
 ];

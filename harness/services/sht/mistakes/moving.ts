@@ -1,8 +1,7 @@
 /**
- * # Mistakes in moving keys
+ * # Mutations in moving keys
  *
- * Each leaves a key in two places, or in none, or without its value, or breaks what keeps hosts from
- * that.
+ * Each leaves a key with two owners, with none, or without its value, or violates an invariant that prevents this.
  */
 import { assign, singleOwnerMap } from '../../../../protocol/sht/delegationMap.ts';
 import { clearPending, ownsKey } from '../../../../protocol/sht/host.ts';
@@ -11,64 +10,64 @@ import type { RejectionReason, ShardCommand } from '../../../../protocol/sht/mes
 import type { CampaignOptions } from '../../../search/campaign/services.ts';
 import { allows, both, does, keeps, lacks, leaves } from '../../../simulation/protocolChanges.ts';
 import {
-  believes,
-  believesIn,
-  carriedOut,
-  ignores,
-  MOVING,
-  PROCESSING,
-  reassigns,
-  says,
-  waiting,
-} from './shtChanges.ts';
-import {
-  by,
-  CROWDED,
+  FREQUENT_MOVES,
+  killedBy,
+  mutationGroup,
   ORIGINAL,
-  RESTLESS,
+  QUEUED_COMMANDS,
   type ShtChange,
-  type ShtMistake,
-  SPECIFIED,
-  wrong,
-} from './terms.ts';
+  type ShtMutation,
+  SPEC_STEP,
+} from './builders.ts';
+import {
+  altersContent,
+  executedCommand,
+  ignores,
+  MOVE_ACTIONS,
+  PROCESSING_ACTIONS,
+  pendingContent,
+  reassigns,
+  usesConstants,
+  usesParameters,
+} from './shtChanges.ts';
 
-const OURS: CampaignOptions = { compatible: false };
+const DEFAULT_MODE: CampaignOptions = { compatible: false };
 
-const ignoring = (
-  objection: RejectionReason,
+const acceptsDespite = (
+  reason: RejectionReason,
   clauses: readonly string[],
   options?: CampaignOptions,
-): ShtMistake => ({
-  name: `takes an order though ${objection}${options?.compatible ? ', like the original' : ''}`,
+): ShtMutation => ({
+  name: `takes an order though ${reason}${options?.compatible ? ', like the original' : ''}`,
   clauses,
-  change: ignores(objection),
+  change: ignores(reason),
   ...(options && { options }),
 });
 
-const ordered: readonly ShtMistake[] = [
-  ignoring('only an administrator may move keys', ['S23', SPECIFIED], {
+const commandMutations: readonly ShtMutation[] = [
+  acceptsDespite('only an administrator may move keys', ['S23', SPEC_STEP], {
     settings: { administrators: true },
   }),
-  ignoring('the range is empty', ['S15', 'S18', 'S24', 'S28'], OURS),
-  ignoring('the recipient is no host', ['S3', 'S4', 'S18', 'S28', SPECIFIED]),
-  ignoring('the recipient is this host itself', ['S18'], OURS),
-  ignoring('the recipient is this host itself', ['S4', SPECIFIED], ORIGINAL),
-  ignoring('the keys are not all here', ['S18'], OURS),
-  ignoring('the keys are not all here', ['S4', 'S23', SPECIFIED], ORIGINAL),
-  ignoring('some of the keys are on the move already', ['S18'], RESTLESS),
-  ignoring('there are too many orders', ['S18'], {
-    ...RESTLESS,
-    settings: { ...RESTLESS.settings, orders: 1 },
+  acceptsDespite('the range is empty', ['S15', 'S18', 'S24', 'S28'], DEFAULT_MODE),
+  acceptsDespite('the recipient is no host', ['S3', 'S4', 'S18', 'S28', SPEC_STEP]),
+  acceptsDespite('the recipient is this host itself', ['S18'], DEFAULT_MODE),
+  acceptsDespite('the recipient is this host itself', ['S4', SPEC_STEP], ORIGINAL),
+  acceptsDespite('the keys are not all here', ['S18'], DEFAULT_MODE),
+  acceptsDespite('the keys are not all here', ['S4', 'S23', SPEC_STEP], ORIGINAL),
+  acceptsDespite('some of the keys are on the move already', ['S18'], FREQUENT_MOVES),
+  acceptsDespite('there are too many orders', ['S18'], {
+    ...FREQUENT_MOVES,
+    settings: { ...FREQUENT_MOVES.settings, orders: 1 },
   }),
-  ignoring('there are too many orders', ['S15'], {
+  acceptsDespite('there are too many orders', ['S15'], {
     compatible: true,
     settings: { delegationKeys: 2 },
   }),
-  ...wrong(by(['S4', 'S18', SPECIFIED]), {
-    'looks only at the first key of what it gives': allows('shard', (h, _, rightly) => {
-      const { range, recipient } = waiting(h, 'shard') ?? { range: { low: 0n, high: 0n } };
+  ...mutationGroup(killedBy(['S4', 'S18', SPEC_STEP]), {
+    'looks only at the first key of what it gives': allows('shard', (h, _, isEnabled) => {
+      const { range, recipient } = pendingContent(h, 'shard') ?? { range: { low: 0n, high: 0n } };
       return (
-        rightly
+        isEnabled
         || (range.low < range.high
           && ownsKey(h, range.low)
           && h.constants.hosts.includes(recipient ?? '')
@@ -76,181 +75,203 @@ const ordered: readonly ShtMistake[] = [
       );
     }),
   }),
-  ...wrong(by('S15', { ...RESTLESS, settings: { ...RESTLESS.settings, maxDelegations: 5 } }), {
-    'takes part in more delegations than it may': believesIn(
-      `${MOVING} adopt`,
-      ({ maxDelegations }) => ({
-        maxDelegations: maxDelegations + 4,
-      }),
-    ),
-  }),
-  ...wrong(by(['S3', 'S18', 'S21', 'S23', 'S24', 'S28', SPECIFIED]), {
-    'takes the name in an order for that of its recipient': believes(
-      `${PROCESSING} discard`,
+  ...mutationGroup(
+    killedBy('S15', {
+      ...FREQUENT_MOVES,
+      settings: { ...FREQUENT_MOVES.settings, maxDelegations: 5 },
+    }),
+    {
+      'takes part in more delegations than it may': usesParameters(
+        `${MOVE_ACTIONS} adopt`,
+        ({ maxDelegations }) => ({
+          maxDelegations: maxDelegations + 4,
+        }),
+      ),
+    },
+  ),
+  ...mutationGroup(killedBy(['S3', 'S18', 'S21', 'S23', 'S24', 'S28', SPEC_STEP]), {
+    'takes the name in an order for that of its recipient': usesConstants(
+      `${PROCESSING_ACTIONS} discard`,
       () => ({ aliases: undefined }),
     ),
   }),
-  ...wrong(by('S23 S25', { settings: { administrators: true } }), {
-    'takes every client for an administrator': believes(`${PROCESSING} discard`, () => ({
-      administrators: undefined,
-    })),
-  }),
-  ...wrong(by('S15 S18 S28'), {
-    'takes a range from a key to itself for one with keys': both(
-      ignores('the range is empty'),
-      leaves('delegate', (after, h) => {
-        const { place, order } = carriedOut(h, after) ?? {};
-        if (order === undefined || after.orders.length === h.orders.length) return {};
-        const { high } = order.range;
-        const rest = { ...order, range: { low: high, high } };
-        return { orders: after.orders.toSpliced(place ?? 0, 0, rest) };
+  ...mutationGroup(killedBy('S23 S25', { settings: { administrators: true } }), {
+    'takes every client for an administrator': usesConstants(
+      `${PROCESSING_ACTIONS} discard`,
+      () => ({
+        administrators: undefined,
       }),
     ),
   }),
-  ...wrong(by('S23'), {
+  ...mutationGroup(killedBy('S15 S18 S28'), {
+    'takes a range from a key to itself for one with keys': both(
+      ignores('the range is empty'),
+      leaves('delegate', (after, h) => {
+        const { place: index, order } = executedCommand(h, after) ?? {};
+        if (order === undefined || after.orders.length === h.orders.length) return {};
+        const { high } = order.range;
+        const rest = { ...order, range: { low: high, high } };
+        return { orders: after.orders.toSpliced(index ?? 0, 0, rest) };
+      }),
+    ),
+  }),
+  ...mutationGroup(killedBy('S23'), {
     'forgets orders': leaves('set', () => ({ orders: [] })),
   }),
 ];
 
-/** What is left of an order is something else, where a piece of its range was handed on. */
-const leavesRest = (
+/** Alters the remaining range of a shard command after one chunk has been delegated. */
+const altersRemainder = (
   change: (rest: ShardCommand, order: ShardCommand) => Partial<ShardCommand['range']>,
 ): ShtChange =>
   leaves('delegate', (after, h) => {
-    const { place, order } = carriedOut(h, after) ?? {};
-    const rest = after.orders[place ?? -1];
-    if (order === undefined || place === undefined || rest?.range.high !== order.range.high) {
+    const { place: index, order } = executedCommand(h, after) ?? {};
+    const rest = after.orders[index ?? -1];
+    if (order === undefined || index === undefined || rest?.range.high !== order.range.high) {
       return {};
     }
     const range = { ...rest.range, ...change(rest, order) };
-    return { orders: after.orders.with(place, { ...rest, range }) };
+    return { orders: after.orders.with(index, { ...rest, range }) };
   });
 
-const handingOn: readonly ShtMistake[] = [
-  ...wrong(by('S4'), {
-    'loses a piece on the way': does(MOVING, ({ state }, { peers }) => ({
+const delegationMutations: readonly ShtMutation[] = [
+  ...mutationGroup(killedBy('S4'), {
+    'loses a piece on the way': does(MOVE_ACTIONS, ({ state }, { peers }) => ({
       state: { ...state, peers },
       sends: [],
     })),
-    'hands on a key more than it had': says(MOVING, 'delegate', ({ range }) => ({
+    'hands on a key more than it had': altersContent(MOVE_ACTIONS, 'delegate', ({ range }) => ({
       range: { ...range, high: range.high + 1n },
     })),
   }),
-  ...wrong(by([SPECIFIED]), {
-    'hands on keys without their values': says(MOVING, 'delegate', ({ table }) => ({
+  ...mutationGroup(killedBy([SPEC_STEP]), {
+    'hands on keys without their values': altersContent(MOVE_ACTIONS, 'delegate', ({ table }) => ({
       table: table.within(1n, 0n),
     })),
   }),
-  ...wrong(by('S6', RESTLESS), {
-    'hands on values outside of the range': says(MOVING, 'delegate', (_, { table }) => ({ table })),
+  ...mutationGroup(killedBy('S6', FREQUENT_MOVES), {
+    'hands on values outside of the range': altersContent(
+      MOVE_ACTIONS,
+      'delegate',
+      (_, { table }) => ({ table }),
+    ),
   }),
-  ...wrong(by(['S4', 'S23', SPECIFIED]), {
-    'still has what it hands on': keeps(MOVING, 'delegationMap'),
+  ...mutationGroup(killedBy(['S4', 'S23', SPEC_STEP]), {
+    'still has what it hands on': keeps(MOVE_ACTIONS, 'delegationMap'),
   }),
-  ...wrong(by('S5'), {
-    'still stores what it hands on': keeps(MOVING, 'table'),
+  ...mutationGroup(killedBy('S5'), {
+    'still stores what it hands on': keeps(MOVE_ACTIONS, 'table'),
   }),
-  ...wrong(by(['S4', 'S23', SPECIFIED], RESTLESS), {
+  ...mutationGroup(killedBy(['S4', 'S23', SPEC_STEP], FREQUENT_MOVES), {
     'takes a piece for all of the range': leaves('delegate', (after, h) => {
-      const { range, recipient } = carriedOut(h, after)?.order ?? {};
+      const { range, recipient } = executedCommand(h, after)?.order ?? {};
       return range === undefined || recipient === undefined
         ? {}
         : { delegationMap: assign(h.delegationMap, range, recipient) };
     }),
   }),
-  ...wrong(by('S4 S15', RESTLESS), {
-    'hands on one key too many at once': believesIn('delegate', ({ maxDelegationKeys }) => ({
+  ...mutationGroup(killedBy('S4 S15', FREQUENT_MOVES), {
+    'hands on one key too many at once': usesParameters('delegate', ({ maxDelegationKeys }) => ({
       maxDelegationKeys: maxDelegationKeys + 1,
     })),
   }),
-  ...wrong(by('S15', { compatible: false, settings: { delegationBytes: 8, keys: 12 } }), {
-    'hands on too many bytes at once': believesIn('delegate', () => ({
-      maxDelegationBytes: Number.POSITIVE_INFINITY,
-    })),
-  }),
-  ...wrong(by('S23', RESTLESS), {
-    'begins the rest of an order one key late': leavesRest(({ range }) => ({
+  ...mutationGroup(
+    killedBy('S15', { compatible: false, settings: { delegationBytes: 8, keys: 12 } }),
+    {
+      'hands on too many bytes at once': usesParameters('delegate', () => ({
+        maxDelegationBytes: Number.POSITIVE_INFINITY,
+      })),
+    },
+  ),
+  ...mutationGroup(killedBy('S23', FREQUENT_MOVES), {
+    'begins the rest of an order one key late': altersRemainder(({ range }) => ({
       low: range.low + 1n,
     })),
   }),
-  ...wrong(by(['S18', 'S23', SPECIFIED], RESTLESS), {
-    'begins the rest of an order one key early': leavesRest(({ range }) => ({
+  ...mutationGroup(killedBy(['S18', 'S23', SPEC_STEP], FREQUENT_MOVES), {
+    'begins the rest of an order one key early': altersRemainder(({ range }) => ({
       low: range.low - 1n,
     })),
   }),
-  ...wrong(by('S18 S23', RESTLESS), {
-    'does not note how far it is with an order': leavesRest((_, { range }) => range),
+  ...mutationGroup(killedBy('S18 S23', FREQUENT_MOVES), {
+    'does not note how far it is with an order': altersRemainder((_, { range }) => range),
   }),
-  ...wrong(by('S18 S23', OURS), {
+  ...mutationGroup(killedBy('S18 S23', DEFAULT_MODE), {
     'carries an order out again': leaves('delegate', (after, { orders }) =>
       after.orders.length < orders.length ? { orders } : {},
     ),
   }),
-  ...wrong(by('S18 S23', CROWDED), {
+  ...mutationGroup(killedBy('S18 S23', QUEUED_COMMANDS), {
     'notes how far it is with an order at another': leaves('delegate', (after, { orders }) => {
-      const place = orders.findIndex((order, index) => after.orders[index] !== order);
-      const rest = after.orders[place];
-      return place > 0 && rest !== undefined && after.orders.length === orders.length
+      const changedIndex = orders.findIndex((order, index) => after.orders[index] !== order);
+      const rest = after.orders[changedIndex];
+      return changedIndex > 0 && rest !== undefined && after.orders.length === orders.length
         ? { orders: orders.with(0, rest) }
         : {};
     }),
   }),
-  ...wrong(by('S20', CROWDED), {
-    'hands keys on to a host that has no room': believesIn('delegate', () => ({
+  ...mutationGroup(killedBy('S20', QUEUED_COMMANDS), {
+    'hands keys on to a host that has no room': usesParameters('delegate', () => ({
       maxDelegationsUnderWay: Number.POSITIVE_INFINITY,
     })),
   }),
-  ...wrong(by('S15 S24'), {
-    'does not count what it hands on': keeps(MOVING, 'numDelegations'),
+  ...mutationGroup(killedBy('S15 S24'), {
+    'does not count what it hands on': keeps(MOVE_ACTIONS, 'numDelegations'),
   }),
 ];
 
-const adopting: readonly ShtMistake[] = [
-  ...wrong(by(['S4', 'S5', SPECIFIED]), {
+const adoptionMutations: readonly ShtMutation[] = [
+  ...mutationGroup(killedBy(['S4', 'S5', SPEC_STEP]), {
     'adopts keys from strangers': lacks('adopt', 'the sender is a host'),
   }),
-  ...wrong(
-    by(['S29', SPECIFIED], { hosts: 2, compatible: false, settings: { keys: 12, clients: 4 } }),
+  ...mutationGroup(
+    killedBy(['S29', SPEC_STEP], {
+      hosts: 2,
+      compatible: false,
+      settings: { keys: 12, clients: 4 },
+    }),
     {
       'discards a delegation with more keys than it would hand on itself': leaves(
         'adopt',
         (_, h) => {
-          const { table } = waiting(h, 'delegate') ?? {};
+          const { table } = pendingContent(h, 'delegate') ?? {};
           const isLarge = (table?.size ?? 0) > h.constants.parameters.maxDelegationKeys;
           return isLarge ? clearPending(h) : {};
         },
       ),
     },
   ),
-  ...wrong(by(['S29', SPECIFIED]), {
+  ...mutationGroup(killedBy(['S29', SPEC_STEP]), {
     'adopts nothing': leaves('adopt', (_, h) => clearPending(h)),
     'adopts keys and not their values': keeps('adopt', 'table'),
   }),
-  ...wrong(by('S29'), {
+  ...mutationGroup(killedBy('S29'), {
     'adopts values and not their keys': keeps('adopt', 'delegationMap'),
     'adopts a key less': reassigns('adopt', ({ high }) => ({ high: high - 1n })),
   }),
-  ...wrong(by('S15 S17'), {
+  ...mutationGroup(killedBy('S15 S17'), {
     'forgets how often it has moved keys when it adopts some': leaves('adopt', () => ({
       numDelegations: 1,
     })),
   }),
-  ...wrong(by('S17'), {
+  ...mutationGroup(killedBy('S17'), {
     'counts delegations backwards': leaves('set', () => ({ numDelegations: 1 })),
   }),
 ];
 
-const mapping: readonly ShtMistake[] = [
-  ...wrong(by(['S4', 'S5', 'S23', SPECIFIED]), {
+const mapMutations: readonly ShtMutation[] = [
+  ...mutationGroup(killedBy(['S4', 'S5', 'S23', SPEC_STEP]), {
     'a map gives an owner the key behind a range, too': reassigns(
-      `${MOVING} adopt`,
+      `${MOVE_ACTIONS} adopt`,
       ({ high }) => ({
         high: high < KEY_INF ? high + 1n : high,
       }),
     ),
-    'a map forgets where a range ends': reassigns(`${MOVING} adopt`, () => ({ high: KEY_INF })),
+    'a map forgets where a range ends': reassigns(`${MOVE_ACTIONS} adopt`, () => ({
+      high: KEY_INF,
+    })),
   }),
-  ...wrong(by('S1 S15'), {
+  ...mutationGroup(killedBy('S1 S15'), {
     'a map does not join ranges': leaves('adopt', ({ delegationMap }) => ({
       delegationMap: delegationMap.flatMap(({ low, owner }) => [
         { low, owner },
@@ -261,7 +282,7 @@ const mapping: readonly ShtMistake[] = [
       delegationMap: [{ low: -1n, owner: first?.owner ?? '' }, ...others],
     })),
   }),
-  ...wrong(by('S1'), {
+  ...mutationGroup(killedBy('S1'), {
     'a map has no owner for the first key': leaves('redirect', ({ delegationMap }) => ({
       delegationMap: delegationMap.map(({ low, owner }, index) => ({
         low: index === 0 ? 1n : low,
@@ -269,12 +290,12 @@ const mapping: readonly ShtMistake[] = [
       })),
     })),
   }),
-  ...wrong(by('S3'), {
+  ...mutationGroup(killedBy('S3'), {
     'a map names a stranger as owner': leaves('accept', () => ({
       delegationMap: singleOwnerMap('mallory'),
     })),
   }),
-  ...wrong(by('S4'), {
+  ...mutationGroup(killedBy('S4'), {
     'each host begins with all keys': (protocol) => ({
       ...protocol,
       init: (me) => ({ ...protocol.init(me), delegationMap: singleOwnerMap(me) }),
@@ -282,4 +303,9 @@ const mapping: readonly ShtMistake[] = [
   }),
 ];
 
-export const moving: readonly ShtMistake[] = [...ordered, ...handingOn, ...adopting, ...mapping];
+export const moveMutations: readonly ShtMutation[] = [
+  ...commandMutations,
+  ...delegationMutations,
+  ...adoptionMutations,
+  ...mapMutations,
+];

@@ -1,66 +1,70 @@
-/** # Mistakes in what clients of the hash table are answered, and when */
+/** # Mutations in executing and answering clients' requests */
 import { ownerOf } from '../../../../protocol/sht/delegationMap.ts';
 import { clearPending, ownsKey, sendTo } from '../../../../protocol/sht/host.ts';
 import { asIf, does, keeps, lacks, leaves } from '../../../simulation/protocolChanges.ts';
+import { killedBy, mutationGroup, type ShtMutation, SPEC_STEP, WRONG_REPLY } from './builders.ts';
 import {
-  ANSWERING,
-  believes,
-  believesIn,
+  ANSWER_ACTIONS,
+  altersContent,
+  altersPeer,
   discards,
-  PROCESSING,
-  remembers,
-  says,
-  waiting,
+  PROCESSING_ACTIONS,
+  pendingContent,
+  usesConstants,
+  usesParameters,
 } from './shtChanges.ts';
-import { by, type ShtMistake, SPECIFIED, WRONG_REPLY, wrong } from './terms.ts';
 
-const storing: readonly ShtMistake[] = [
-  ...wrong(by(['S5', SPECIFIED]), {
+const writeMutations: readonly ShtMutation[] = [
+  ...mutationGroup(killedBy(['S5', SPEC_STEP]), {
     'sets a key of others': lacks('set', 'this host owns the key'),
   }),
-  ...wrong(by('S15', { settings: { valueBytes: 1 } }), {
-    'stores values that are too long': believesIn('set', ({ maxValueBytes }) => ({
+  ...mutationGroup(killedBy('S15', { settings: { valueBytes: 1 } }), {
+    'stores values that are too long': usesParameters('set', ({ maxValueBytes }) => ({
       maxValueBytes: maxValueBytes + 1,
     })),
   }),
-  ...wrong(by('S30', { settings: { storeBytes: 80 } }), {
+  ...mutationGroup(killedBy('S30', { settings: { storeBytes: 80 } }), {
     'stores what does not fit': lacks('set', 'there is room for the value'),
   }),
-  ...wrong(by(['S14', SPECIFIED]), {
+  ...mutationGroup(killedBy(['S14', SPEC_STEP]), {
     'stores the empty value for nothing': leaves('set', ({ table }, h) => {
-      const { key = 0n, value } = waiting(h, 'set') ?? {};
+      const { key = 0n, value } = pendingContent(h, 'set') ?? {};
       return { table: table.with(key, value ?? '') };
     }),
   }),
-  ...wrong(by([SPECIFIED]), {
+  ...mutationGroup(killedBy([SPEC_STEP]), {
     'stores nothing for the empty value': leaves('set', ({ table }, h) => {
-      const { key = 0n, value } = waiting(h, 'set') ?? {};
+      const { key = 0n, value } = pendingContent(h, 'set') ?? {};
       return value === '' ? { table: table.without(key) } : {};
     }),
     'answers without setting': keeps('set', 'table'),
     'does not set what has a value': leaves('set', (_, h) => {
-      const { key = 0n } = waiting(h, 'set') ?? {};
+      const { key = 0n } = pendingContent(h, 'set') ?? {};
       return h.table.has(key) ? { table: h.table } : {};
     }),
     'forgets a key when it is asked for it': leaves('get', ({ table }, h) => ({
-      table: table.without(waiting(h, 'get')?.key ?? 0n),
+      table: table.without(pendingContent(h, 'get')?.key ?? 0n),
     })),
   }),
 ];
 
-const answering: readonly ShtMistake[] = [
-  ...wrong(by([SPECIFIED]), {
+const replyMutations: readonly ShtMutation[] = [
+  ...mutationGroup(killedBy([SPEC_STEP]), {
     'answers for keys of others': lacks('get', 'this host owns the key'),
-    'answers with nothing where a value is empty': says('get', 'reply', ({ value }) => ({
+    'answers with nothing where a value is empty': altersContent('get', 'reply', ({ value }) => ({
       value: value || undefined,
     })),
-    'answers a set with what was there before': says('set', 'reply', ({ key }, { table }) => ({
-      value: table.get(key),
-    })),
+    'answers a set with what was there before': altersContent(
+      'set',
+      'reply',
+      ({ key }, { table }) => ({
+        value: table.get(key),
+      }),
+    ),
   }),
-  ...wrong(by(['S4', 'S5', 'S23', 'S28', SPECIFIED]), {
+  ...mutationGroup(killedBy(['S4', 'S5', 'S23', 'S28', SPEC_STEP]), {
     'takes the first key of a range for the last of the one before': asIf(
-      `${ANSWERING} discard`,
+      `${ANSWER_ACTIONS} discard`,
       ({ delegationMap }) => ({
         delegationMap: delegationMap.map(({ low, owner }) => ({
           low: low > 0n ? low + 1n : low,
@@ -69,13 +73,13 @@ const answering: readonly ShtMistake[] = [
       }),
     ),
   }),
-  ...wrong(WRONG_REPLY, {
-    'answers for another key': says('get', 'reply', ({ key }) => ({ key: key ^ 1n })),
+  ...mutationGroup(WRONG_REPLY, {
+    'answers for another key': altersContent('get', 'reply', ({ key }) => ({ key: key ^ 1n })),
     'answers what was never asked': does('redirect', (_, h) =>
       sendTo(clearPending(h), h.received?.src ?? '', { type: 'reply', key: 0n, value: undefined }),
     ),
   }),
-  ...wrong(
+  ...mutationGroup(
     { ...WRONG_REPLY, options: { settings: { clients: 6, durable: false } } },
     {
       'answers another client, too': does('get', (step, { peers, received }) => {
@@ -89,11 +93,11 @@ const answering: readonly ShtMistake[] = [
       }),
     },
   ),
-  ...wrong(
+  ...mutationGroup(
     { refusedBy: 'B4', clauses: ['a host sends under its own name'] },
     {
       'answers under the name of the first host': does(
-        ANSWERING,
+        ANSWER_ACTIONS,
         ({ state, sends }, { constants: { hosts, me } }) => ({
           state,
           sends: sends.map((packet) => ({ ...packet, src: hosts[0] ?? me })),
@@ -101,26 +105,29 @@ const answering: readonly ShtMistake[] = [
       ),
     },
   ),
-  ...wrong(by('S24'), {
-    'has no number left for any answer': believesIn(`${PROCESSING} delegate discard`, () => ({
-      maxSeqno: 0,
-    })),
+  ...mutationGroup(killedBy('S24'), {
+    'has no number left for any answer': usesParameters(
+      `${PROCESSING_ACTIONS} delegate discard`,
+      () => ({
+        maxSeqno: 0,
+      }),
+    ),
   }),
-  ...wrong(by('S9'), {
-    'does not count the bytes of answers': remembers('get set', (_, { unackedBytes }) => ({
+  ...mutationGroup(killedBy('S9'), {
+    'does not count the bytes of answers': altersPeer('get set', (_, { unackedBytes }) => ({
       unackedBytes,
     })),
   }),
 ];
 
-const telling: readonly ShtMistake[] = [
-  ...wrong(by('S21 S28'), {
-    'redirects to itself': says('redirect', 'redirect', (_, { constants }) => ({
+const otherAnswerMutations: readonly ShtMutation[] = [
+  ...mutationGroup(killedBy('S21 S28'), {
+    'redirects to itself': altersContent('redirect', 'redirect', (_, { constants }) => ({
       owner: constants.me,
     })),
   }),
-  ...wrong(by('S28', { hosts: 3 }), {
-    'redirects to a host that does not have the key': says(
+  ...mutationGroup(killedBy('S28', { hosts: 3 }), {
+    'redirects to a host that does not have the key': altersContent(
       'redirect',
       'redirect',
       ({ key, owner }, { constants, delegationMap }) => ({
@@ -131,28 +138,36 @@ const telling: readonly ShtMistake[] = [
       }),
     ),
   }),
-  ...wrong(by('S25', { compatible: false, settings: { administrators: true } }), {
-    'tells every client which keys there are': believes('tellStatus', () => ({
+  ...mutationGroup(killedBy('S25', { compatible: false, settings: { administrators: true } }), {
+    'tells every client which keys there are': usesConstants('tellStatus', () => ({
       administrators: undefined,
     })),
   }),
-  ...wrong(by('S28', { compatible: false }), {
-    'counts its keys wrongly': says('tellStatus', 'status', ({ keys }) => ({ keys: keys + 1 })),
-    'refuses for another reason': says('refuse', 'refusal', () => ({
+  ...mutationGroup(killedBy('S28', { compatible: false }), {
+    'counts its keys wrongly': altersContent('tellStatus', 'status', ({ keys }) => ({
+      keys: keys + 1,
+    })),
+    'refuses for another reason': altersContent('refuse', 'refusal', () => ({
       reason: 'there are too many orders',
     })),
   }),
-  ...wrong(by('S24 S28', { compatible: false, settings: { storeBytes: 300 } }), {
-    'says that the store is full where it is not': believesIn('refuse', ({ maxStoreBytes }) => ({
-      maxStoreBytes: maxStoreBytes - 20,
-    })),
+  ...mutationGroup(killedBy('S24 S28', { compatible: false, settings: { storeBytes: 300 } }), {
+    'says that the store is full where it is not': usesParameters(
+      'refuse',
+      ({ maxStoreBytes }) => ({
+        maxStoreBytes: maxStoreBytes - 20,
+      }),
+    ),
   }),
-  ...wrong(by('S30', { hosts: 3, compatible: false, settings: { storeBytes: 130, clients: 4 } }), {
-    'is never beyond its budget': believesIn('accept acceptAgain', () => ({
-      maxStoreBytes: Number.POSITIVE_INFINITY,
-    })),
-  }),
-  ...wrong(by('S24'), {
+  ...mutationGroup(
+    killedBy('S30', { hosts: 3, compatible: false, settings: { storeBytes: 130, clients: 4 } }),
+    {
+      'is never beyond its budget': usesParameters('accept acceptAgain', () => ({
+        maxStoreBytes: Number.POSITIVE_INFINITY,
+      })),
+    },
+  ),
+  ...mutationGroup(killedBy('S24'), {
     'discards requests for keys that it has': discards(
       (content, h) => content.type === 'get' && ownsKey(h, content.key),
     ),
@@ -160,14 +175,18 @@ const telling: readonly ShtMistake[] = [
       (content, h) => content.type === 'get' && !ownsKey(h, content.key),
     ),
   }),
-  ...wrong(by('S24', { compatible: false }), {
+  ...mutationGroup(killedBy('S24', { compatible: false }), {
     'discards what it must refuse': discards(({ type }) => type === 'shard'),
   }),
-  ...wrong(by('S2'), {
+  ...mutationGroup(killedBy('S2'), {
     'changes its parameters': leaves('adopt set', ({ constants }) => ({
       constants: { ...constants, parameters: { ...constants.parameters, maxPeers: 9 } },
     })),
   }),
 ];
 
-export const requests: readonly ShtMistake[] = [...storing, ...answering, ...telling];
+export const requests: readonly ShtMutation[] = [
+  ...writeMutations,
+  ...replyMutations,
+  ...otherAnswerMutations,
+];

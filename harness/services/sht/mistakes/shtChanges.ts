@@ -1,4 +1,4 @@
-/** # Changes of the hash table's protocol, of which its mistakes are made */
+/** # Protocol changes from which the hash table's mutations are built */
 
 import type { Step } from '../../../../protocol/framework/action.ts';
 import type { Constants, Parameters } from '../../../../protocol/sht/configuration.ts';
@@ -18,17 +18,17 @@ import type { Peer } from '../../../../protocol/sht/singleDelivery.ts';
 import type { EndPoint } from '../../../../spec/framework/environment.ts';
 import { withEntry } from '../../../../spec/framework/insertionOrderMap.ts';
 import { allows, asIf, does, leaves } from '../../../simulation/protocolChanges.ts';
-import type { ShtChange } from './terms.ts';
+import type { ShtChange } from './builders.ts';
 
 type ContentOf<Type extends Content['type']> = Extract<Content, { readonly type: Type }>;
 
 /** The actions that answer a client, those that move keys away, and all that process a message. */
-export const ANSWERING = 'get set redirect tellStatus decline refuse';
-export const MOVING = 'shard delegate';
-export const PROCESSING = `${ANSWERING} shard adopt`;
+export const ANSWER_ACTIONS = 'get set redirect tellStatus decline refuse';
+export const MOVE_ACTIONS = 'shard delegate';
+export const PROCESSING_ACTIONS = `${ANSWER_ACTIONS} shard adopt`;
 
-/** The content of the waiting message, if it is of this type. */
-export function waiting<Type extends Content['type']>(
+/** The content of the pending message, if it is of this type. */
+export function pendingContent<Type extends Content['type']>(
   { received }: Host,
   type: Type,
 ): ContentOf<Type> | undefined {
@@ -38,13 +38,13 @@ export function waiting<Type extends Content['type']>(
 
 export const isHost = ({ constants }: Host, id = ''): boolean => constants.hosts.includes(id);
 
-export const withPeerAt = (h: Host, id: EndPoint, parts: Partial<Peer>): Host => ({
+export const withPeerAt = (h: Host, id: EndPoint, overrides: Partial<Peer>): Host => ({
   ...h,
-  peers: withEntry(h.peers, id, { ...peerAt(h, id), ...parts }),
+  peers: withEntry(h.peers, id, { ...peerAt(h, id), ...overrides }),
 });
 
-/** The actions remember the peer to which they answer, or whose packet they take, otherwise. */
-export const remembers = (
+/** Alters the state that the actions keep for the peer that they answer or receive from. */
+export const altersPeer = (
   names: string,
   change: (after: Peer, before: Peer, h: Host) => Partial<Peer>,
 ): ShtChange =>
@@ -53,8 +53,8 @@ export const remembers = (
     return withPeerAt(after, id, change(peerAt(after, id), peerAt(h, id), h));
   });
 
-/** The actions send another new message, and keep that one until it is acknowledged. */
-export const tells = (
+/** Alters the new message that the actions send, and its copy in the queue of unacknowledged messages. */
+export const altersMessage = (
   names: string,
   change: (msg: SingleMessage, before: Host) => SingleMessage,
 ): ShtChange =>
@@ -70,20 +70,20 @@ export const tells = (
     return { state: withPeerAt(step.state, dst, peer), sends: [{ ...packet, msg }] };
   });
 
-/** As {@link tells}, where the message has content of one type. */
-export const says = <Type extends Content['type']>(
+/** Like {@link altersMessage}, for content of one type. */
+export const altersContent = <Type extends Content['type']>(
   names: string,
   type: Type,
   change: (content: ContentOf<Type>, before: Host) => Partial<ContentOf<Type>>,
 ): ShtChange =>
-  tells(names, (msg, h) => {
+  altersMessage(names, (msg, h) => {
     const { content } = msg;
     if (content.type !== type) return msg;
-    const own = content as ContentOf<Type>;
-    return { ...msg, content: { ...own, ...change(own, h) } };
+    const typed = content as ContentOf<Type>;
+    return { ...msg, content: { ...typed, ...change(typed, h) } };
   });
 
-/** What is unacknowledged is sent again in another form. */
+/** Alters unacknowledged messages when they are resent. */
 export const resends = (
   names: string,
   change: (msg: SingleMessage, to: Peer) => SingleMessage,
@@ -97,53 +97,55 @@ export const resends = (
     ),
   }));
 
-/** The actions go by other constants than the host has. */
-export const believes = (
+/** The actions run with altered constants. */
+export const usesConstants = (
   names: string,
   change: (constants: Constants) => Partial<Constants>,
 ): ShtChange =>
   asIf(names, ({ constants }) => ({ constants: { ...constants, ...change(constants) } }));
 
-/** The actions go by other parameters. */
-export const believesIn = (
+/** The actions run with altered parameters. */
+export const usesParameters = (
   names: string,
   change: (parameters: Parameters) => Partial<Parameters>,
 ): ShtChange =>
-  believes(names, ({ parameters }) => ({ parameters: { ...parameters, ...change(parameters) } }));
+  usesConstants(names, ({ parameters }) => ({
+    parameters: { ...parameters, ...change(parameters) },
+  }));
 
-/** A host that has room accepts a message against the rules where this holds. */
-export const accepts = (holds: (h: Host, seqno: number, src: EndPoint) => boolean): ShtChange =>
-  allows('accept', (h, packet, rightly) => {
-    if (rightly || h.received !== undefined || packet?.msg.type !== 'single') return rightly;
-    return holds(h, packet.msg.seqno, packet.src);
+/** A host without a pending message also accepts messages that satisfy `predicate`. */
+export const accepts = (predicate: (h: Host, seqno: number, src: EndPoint) => boolean): ShtChange =>
+  allows('accept', (h, packet, isEnabled) => {
+    if (isEnabled || h.received !== undefined || packet?.msg.type !== 'single') return isEnabled;
+    return predicate(h, packet.msg.seqno, packet.src);
   });
 
-/** An order is taken although there is this objection to it. */
-export const ignores = (objection: RejectionReason): ShtChange =>
-  allows('shard', (h, _, rightly) => {
-    const order = waiting(h, 'shard');
-    if (rightly || order === undefined || !mayDelegate(h)) return rightly;
-    return rejectionReason(h, order, h.received?.src ?? '') === objection;
+/** Accepts shard commands that should be rejected for this reason. */
+export const ignores = (reason: RejectionReason): ShtChange =>
+  allows('shard', (h, _, isEnabled) => {
+    const order = pendingContent(h, 'shard');
+    if (isEnabled || order === undefined || !mayDelegate(h)) return isEnabled;
+    return rejectionReason(h, order, h.received?.src ?? '') === reason;
   });
 
-/** A message is discarded that must be processed. */
-export const discards = (holds: (content: Content, h: Host) => boolean): ShtChange =>
-  allows('discard', (h, _, rightly) => {
+/** Also discards messages that satisfy `predicate`, instead of processing them. */
+export const discards = (predicate: (content: Content, h: Host) => boolean): ShtChange =>
+  allows('discard', (h, _, isEnabled) => {
     const content = h.received?.msg.content;
-    return rightly || (content !== undefined && holds(content, h));
+    return isEnabled || (content !== undefined && predicate(content, h));
   });
 
-/** The order that a delegation carried out, at least in part, and its place. */
-export function carriedOut(
+/** The shard command that a delegation executed, at least in part, and its index in the queue. */
+export function executedCommand(
   before: Host,
   after: Host,
 ): { readonly place: number; readonly order: ShardCommand } | undefined {
-  const place = before.orders.findIndex((order, index) => after.orders[index] !== order);
-  const order = before.orders[place];
-  return order && { place, order };
+  const index = before.orders.findIndex((order, index) => after.orders[index] !== order);
+  const order = before.orders[index];
+  return order && { place: index, order };
 }
 
-/** Where a range gets a new owner, the map changes for another range. */
+/** When a range changes its owner, the delegation map is updated for an altered range. */
 export const reassigns = (
   names: string,
   change: (range: KeyRange) => Partial<KeyRange>,
@@ -151,7 +153,7 @@ export const reassigns = (
   does(names, ({ state, sends }, h) => {
     const [packet] = sends;
     const sent = packet?.msg.type === 'single' ? packet.msg.content : undefined;
-    const moved = sent?.type === 'delegate' ? sent : waiting(h, 'delegate');
+    const moved = sent?.type === 'delegate' ? sent : pendingContent(h, 'delegate');
     if (moved === undefined || state.delegationMap === h.delegationMap) return { state, sends };
     const range = { ...moved.range, ...change(moved.range) };
     const owner = packet?.dst ?? h.constants.me;

@@ -1,14 +1,14 @@
 /**
- * # Mistakes of the hash table's protocol that its running hosts follow
+ * # Mutants with the same bug in the protocol and the implementation
  *
- * What terms mean: to be an administrator, to own a range, to overlap. The protocol and the running
- * hosts decide by functions of their own, and so do the invariants: if they shared one, all would be
- * wrong alike.
+ * These change basic definitions: being an administrator, owning a range, overlapping. The protocol, the implementation
+ * and the invariants each have their own functions for them. If they shared one, all three would be wrong in the same
+ * way.
  */
 import { mutantsOfBothLevels } from '../../../testing/mutants/bothLevels.ts';
 import { patch } from '../../../testing/mutants/mutant.ts';
 import { MUTATIONS } from '../mistakes.ts';
-import { CONFIGURATION, HOST, MAP, MESSAGES, MOVING, PEER } from './impl/terms.ts';
+import { CONFIGURATION, HOST, MAP, MESSAGES, MOVING, PEER } from './impl/sourcePaths.ts';
 
 export const bothLevels = mutantsOfBothLevels(MUTATIONS, {
   'takes every client for an administrator': [

@@ -2,8 +2,8 @@
 import { COMPATIBLE, DEFAULT, type Parameters } from '../../../../protocol/sht/configuration.ts';
 import type { ShtConfig } from '../configuration.ts';
 
-/** Limits that are often met. */
-const SMALL: Partial<Parameters> = {
+/** Limits so low that behaviours often reach them. */
+const SMALL_LIMITS: Partial<Parameters> = {
   maxValueBytes: 5,
   maxDelegationKeys: 3,
   maxUnacked: 6,
@@ -13,9 +13,9 @@ const SMALL: Partial<Parameters> = {
   maxResent: 2,
 };
 
-const OURS: Parameters = {
+const SMALL_DEFAULT: Parameters = {
   ...DEFAULT,
-  ...SMALL,
+  ...SMALL_LIMITS,
   maxDelegationBytes: 8,
   maxDelegationsUnderWay: 2,
   maxOrders: 2,
@@ -31,11 +31,11 @@ const serviceOf = (hosts: number, parameters: Parameters, administrators = false
 });
 
 export const SERVICES: readonly ShtConfig[] = [
-  serviceOf(1, OURS),
-  serviceOf(2, { ...OURS, maxDelegationKeys: 1 }),
-  serviceOf(3, OURS, true),
-  serviceOf(3, { ...COMPATIBLE, ...SMALL }),
-  // Both run out of numbers.
-  serviceOf(3, { ...OURS, maxSeqno: 20, maxDelegations: 12 }),
-  serviceOf(2, { ...COMPATIBLE, ...SMALL, maxSeqno: 15, maxDelegations: 15 }),
+  serviceOf(1, SMALL_DEFAULT),
+  serviceOf(2, { ...SMALL_DEFAULT, maxDelegationKeys: 1 }),
+  serviceOf(3, SMALL_DEFAULT, true),
+  serviceOf(3, { ...COMPATIBLE, ...SMALL_LIMITS }),
+  // These two run out of sequence numbers.
+  serviceOf(3, { ...SMALL_DEFAULT, maxSeqno: 20, maxDelegations: 12 }),
+  serviceOf(2, { ...COMPATIBLE, ...SMALL_LIMITS, maxSeqno: 15, maxDelegations: 15 }),
 ];

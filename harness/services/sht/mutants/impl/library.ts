@@ -1,7 +1,7 @@
 /**
  * # Mutants of the client library of the hash table
  *
- * The service is right, and only those who use the library see what is wrong.
+ * The servers are correct, so only callers of the library can observe these bugs.
  */
 import type { CampaignOptions } from '../../../../search/campaign/services.ts';
 import { RESPECTS_HELLO, SENDS_PROMPTLY } from '../../../../simulation/connectionRules.ts';
@@ -12,28 +12,28 @@ import {
   REQUESTS_COMPLETE,
 } from '../../../../testing/mutants/clauses.ts';
 import { bugsIn, killedBy, patch, type ServiceMutant } from '../../../../testing/mutants/mutant.ts';
-import { RESTLESS } from '../../mistakes/terms.ts';
+import { FREQUENT_MOVES } from '../../mistakes/builders.ts';
 
 const CALL = 'impl/sht/client/call.ts';
 const CLIENT = 'impl/sht/client/client.ts';
-const CONVERSATION = 'impl/sht/client/hostSession.ts';
+const SESSION = 'impl/sht/client/hostSession.ts';
 const ERRORS = 'impl/client/errors.ts';
 const KINDS = 'impl/sht/client/hostKinds.ts';
-const QUESTIONS = 'impl/sht/client/requestQueue.ts';
+const REQUEST_QUEUE = 'impl/sht/client/requestQueue.ts';
 
-/** One key that everybody uses: then little escapes their notice. */
-const BUSY: CampaignOptions = { hosts: 1, settings: { keys: 1, clients: 6 } };
+/** All clients use one key, so that few anomalies go unobserved. */
+const CONTENDED: CampaignOptions = { hosts: 1, settings: { keys: 1, clients: 6 } };
 
-const ORIGINAL: CampaignOptions = { ...BUSY, compatible: true };
+const ORIGINAL: CampaignOptions = { ...CONTENDED, compatible: true };
 
-const ONE_ORDER = ['the history is linearizable', AT_MOST_ONCE, NO_EFFECT_IF_UNEXECUTED];
+const LINEARIZABLE = ['the history is linearizable', AT_MOST_ONCE, NO_EFFECT_IF_UNEXECUTED];
 
-/** For mutants that take an answer for that to another request. */
-const ITS_ANSWER = [...ONE_ORDER, 'a set is answered with the value set'];
+/** For mutants that match an answer to the wrong request. */
+const MATCHING_ANSWER = [...LINEARIZABLE, 'a set is answered with the value set'];
 
-const STALLS = { ...killedBy(REQUESTS_COMPLETE, BUSY), refusedBy: 'liveness' } as const;
+const STALLS = { ...killedBy(REQUESTS_COMPLETE, CONTENDED), refusedBy: 'liveness' } as const;
 
-const ANSWERS_AGAIN = {
+const HOSTS_RESEND = {
   class: 'out of scope',
   reason: 'unlike the original, simulated hosts send an answer again until it is acknowledged',
 } as const;
@@ -43,16 +43,16 @@ export const library: readonly ServiceMutant[] = [
     name: 'client library: sends a request again under a new number',
     // B7 or liveness.
     refusedBy: undefined,
-    clauses: [...ONE_ORDER, REQUESTS_COMPLETE],
-    options: BUSY,
+    clauses: [...LINEARIZABLE, REQUESTS_COMPLETE],
+    options: CONTENDED,
     patches: [
       patch(
-        CONVERSATION,
+        SESSION,
         '    this.#kind.onConnected?.();\n',
         '    this.#kind.onConnected?.();\n    this.#questions.addAgain();\n',
       ),
       patch(
-        QUESTIONS,
+        REQUEST_QUEUE,
         '  add(question: Question): void {\n',
         `  addAgain() {
     for (const question of this.#inFlight) this.add(question);
@@ -65,18 +65,18 @@ export const library: readonly ServiceMutant[] = [
   },
   {
     name: 'client library: matches an old reply to the newest request',
-    clauses: ITS_ANSWER,
-    options: BUSY,
+    clauses: MATCHING_ANSWER,
+    options: CONTENDED,
     patches: [
       patch(
-        CONVERSATION,
+        SESSION,
         '      this.counters.repeatedAnswers += answers.length;\n',
         `      this.counters.repeatedAnswers += answers.length;
       for (const each of answers) if (each) this.#questions.newestFor(each)?.ended(each);
 `,
       ),
       patch(
-        QUESTIONS,
+        REQUEST_QUEUE,
         '  add(question: Question): void {\n',
         `  newestFor(answer) {
     return [...this.#inFlight].findLast(({ content }) => fits(content, answer));
@@ -88,8 +88,8 @@ export const library: readonly ServiceMutant[] = [
     ],
   },
   ...bugsIn(
-    CONVERSATION,
-    killedBy(ONE_ORDER, {
+    SESSION,
+    killedBy(LINEARIZABLE, {
       hosts: 1,
       compatible: false,
       settings: { keys: 1, clients: 6, peers: 2 },
@@ -101,59 +101,59 @@ export const library: readonly ServiceMutant[] = [
       ],
     },
   ),
-  ...bugsIn(QUESTIONS, killedBy([NO_EFFECT_IF_UNEXECUTED, ONE_RESULT]), {
+  ...bugsIn(REQUEST_QUEUE, killedBy([NO_EFFECT_IF_UNEXECUTED, ONE_RESULT]), {
     'client library: sends a request later that was aborted before it was sent': [
       'this.#waiting.delete(question.entry);',
       '',
     ],
   }),
-  ...bugsIn(CONVERSATION, killedBy([SENDS_PROMPTLY, REQUESTS_COMPLETE], BUSY), {
+  ...bugsIn(SESSION, killedBy([SENDS_PROMPTLY, REQUESTS_COMPLETE], CONTENDED), {
     'client library: does not use a connection again that was full when it broke': [
       '    this.#isFull = false;\n    this.#backoff.heard();',
       '    this.#backoff.heard();',
     ],
   }),
-  ...bugsIn(CONVERSATION, killedBy(RESPECTS_HELLO), {
-    'client library: sends asks to a host that came back as an earlier release': [
+  ...bugsIn(SESSION, killedBy(RESPECTS_HELLO), {
+    'client library: sends batches to a host that restarted as an earlier release': [
       '    this.#chooseKind();\n    this.#kind.onConnected',
       '    if (!this.#isOwn) this.#chooseKind();\n    this.#kind.onConnected',
     ],
   }),
   ...bugsIn(KINDS, STALLS, {
-    'client library: acknowledges an answer that has not come with what it asks next': [
+    'client library: acknowledges an answer that has not arrived in its next batch': [
       'askMessage(from, acks.take(), ',
       'askMessage(from, acks.take() + 1, ',
     ],
   }),
-  ...bugsIn(CALL, killedBy(ONE_ORDER), {
+  ...bugsIn(CALL, killedBy(LINEARIZABLE), {
     'client library: reports never sent for a request that was sent and timed out': [
       'const asked = this.#isInFlight ?',
       'const asked = false ?',
     ],
   }),
-  ...bugsIn(ERRORS, killedBy(ONE_ORDER), {
+  ...bugsIn(ERRORS, killedBy(LINEARIZABLE), {
     'client library: reports not executed for an abandoned request': [
       "(sent ? 'unknown' : 'never sent')",
       "(sent ? 'not executed' : 'never sent')",
     ],
   }),
-  ...bugsIn(CONVERSATION, killedBy(ONE_ORDER, BUSY), {
-    'client library: believes that a server which refuses it never knew it': [
+  ...bugsIn(SESSION, killedBy(LINEARIZABLE, CONTENDED), {
+    'client library: assumes that a server which rejects it never knew it': [
       'reason !== undefined && this.#isTurnedAway',
       'reason',
     ],
   }),
-  ...bugsIn(KINDS, killedBy(ITS_ANSWER, ORIGINAL), {
-    'client library: takes the acknowledgement of an original host for all that it will say': [
+  ...bugsIn(KINDS, killedBy(MATCHING_ANSWER, ORIGINAL), {
+    'client library: expects no answer after the acknowledgement of an original host': [
       'const isDone = ',
       'const isDone = true || ',
     ],
   }),
   ...bugsIn(
     KINDS,
-    { ...killedBy([], ORIGINAL), survives: ANSWERS_AGAIN },
+    { ...killedBy([], ORIGINAL), survives: HOSTS_RESEND },
     {
-      'client library: says not executed where an original host has lost the answer': [
+      'client library: reports not executed when an original host has lost the answer': [
         "? 'lost' : 'unanswered'",
         "? 'unanswered' : 'unanswered'",
       ],
@@ -161,9 +161,9 @@ export const library: readonly ServiceMutant[] = [
   ),
 ];
 
-export const outdated: readonly ServiceMutant[] = [
-  ...bugsIn(CLIENT, killedBy(REQUESTS_COMPLETE, RESTLESS), {
-    'client library: always asks the owner that it knew first': [
+export const staleOwners: readonly ServiceMutant[] = [
+  ...bugsIn(CLIENT, killedBy(REQUESTS_COMPLETE, FREQUENT_MOVES), {
+    'client library: never updates the cached owner of a key': [
       ['    this.#owners.redirected(call.key, owner);\n', ''],
       ['    this.#learner.learn(from, call.key);\n', ''],
       ['this.#ask(call, owner);', 'this.#ask(call, this.#owners.ownerOf(call.key));'],

@@ -1,39 +1,47 @@
-/** # Mutants of the order in which running hosts of the hash table do things, and of when. */
+/** # Mutants of the hash table's implementation: I/O order, recovery, scheduling and pacing */
 
 import type { CampaignOptions } from '../../../../search/campaign/services.ts';
 import { RECOVERS } from '../../../../testing/mutants/clauses.ts';
 import { bugsIn, killedBy, type ServiceMutant } from '../../../../testing/mutants/mutant.ts';
-import { DURABLE, LANDS, RESTLESS } from '../../mistakes/terms.ts';
-import { HOST, MOVING, OURS, PACING, PROCESSING, RECEIVING, RESENDING } from './terms.ts';
+import { DURABLE, FREQUENT_MOVES, PROGRESS } from '../../mistakes/builders.ts';
+import {
+  DEFAULT_MODE,
+  HOST,
+  MOVING,
+  PACING,
+  PROCESSING,
+  RECEIVING,
+  RESENDING,
+} from './sourcePaths.ts';
 
-const ORDER = 'a step receives, then reads the clock at most once, then sends: R* (C|T)? S*';
+const IO_ORDER = 'a step receives, then reads the clock at most once, then sends: R* (C|T)? S*';
 
-/** B2. */
-export const order: readonly ServiceMutant[] = [
-  ...bugsIn(RECEIVING, killedBy(ORDER), {
+/** Killed at B2. */
+export const ioOrder: readonly ServiceMutant[] = [
+  ...bugsIn(RECEIVING, killedBy(IO_ORDER), {
     'acknowledges before it receives': [
       '  const packet = io.receive();\n',
       "  io.send(h.constants.me, marshal({ type: 'ack', seqno: 0 }));\n  const packet = io.receive();\n",
     ],
   }),
-  ...bugsIn(RESENDING, killedBy(ORDER, RESTLESS), {
+  ...bugsIn(RESENDING, killedBy(IO_ORDER, FREQUENT_MOVES), {
     'reads the clock after it has sent again': [
       '  h.resentAt = now;\n',
       '  h.resentAt = io.readClock();\n',
     ],
   }),
-  ...bugsIn(MOVING, killedBy(ORDER, RESTLESS), {
-    'hands keys over and then looks for packets': [
+  ...bugsIn(MOVING, killedBy(IO_ORDER, FREQUENT_MOVES), {
+    'receives after it has sent a delegation': [
       '  handOver(h, io, { low, high: next }, recipient, entries);\n',
       '  handOver(h, io, { low, high: next }, recipient, entries);\n  io.receive();\n',
     ],
   }),
 ];
 
-/** B1, for the order is legal. */
-export const clocks: readonly ServiceMutant[] = [
-  ...bugsIn(MOVING, killedBy('the action does not read the clock', RESTLESS), {
-    'reads the clock where it hands keys over': [
+/** Killed at B1: the order of I/O is legal, but the step does not match its action. */
+export const wrongIo: readonly ServiceMutant[] = [
+  ...bugsIn(MOVING, killedBy('the action does not read the clock', FREQUENT_MOVES), {
+    'reads the clock when it delegates': [
       '  h.numDelegations++;\n  // The',
       '  io.readClock();\n  h.numDelegations++;\n  // The',
     ],
@@ -58,17 +66,17 @@ export const clocks: readonly ServiceMutant[] = [
     PROCESSING,
     killedBy('the action is enabled: it is of a type that the action processes'),
     {
-      'calls a get a set': ["'redirect' : request.type;", "'redirect' : 'set';"],
+      'reports a get as a set': ["'redirect' : request.type;", "'redirect' : 'set';"],
     },
   ),
   ...bugsIn(RECEIVING, killedBy('a step ends without an exception'), {
-    'breaks down where a message means nothing': [
+    'throws on a malformed message': [
       "      h.counters.malformed++;\n      return 'ignore';",
       "      throw new RangeError('what is this?');",
     ],
   }),
-  ...bugsIn(HOST, killedBy('a host that is woken by a packet receives it', OURS), {
-    'receives packets only once nothing is to be handed on': [
+  ...bugsIn(HOST, killedBy('a host that is woken by a packet receives it', DEFAULT_MODE), {
+    'receives packets only when no shard command is queued': [
       "    if (wake === 'packet') return receive(this, io);\n    const place = this.#placeOfNext;\n",
       "    const place = this.orders.length > 0 ? (placeOfNext(this) ?? -1) : undefined;\n    if (place === -1) return resend(this, io);\n    if (place === undefined && wake === 'packet') return receive(this, io);\n",
     ],
@@ -77,9 +85,9 @@ export const clocks: readonly ServiceMutant[] = [
 
 const CAN_RECOVER = 'a host can recover from what its disk has kept';
 
-export const durable: readonly ServiceMutant[] = [
+export const recovery: readonly ServiceMutant[] = [
   ...bugsIn('impl/framework/snapshotChunks.ts', killedBy([RECOVERS, CAN_RECOVER], DURABLE), {
-    'recovery: saves no entries but those of the last piece': [
+    'recovery: saves only the entries of the last chunk': [
       'if (bytes < most) continue;\n    yield group;\n',
       'if (bytes < 99) continue;\n',
     ],
@@ -87,25 +95,25 @@ export const durable: readonly ServiceMutant[] = [
 ];
 
 /**
- * Each step of theirs is one of the protocol, for that leaves open when an action is taken. Only
- * who waits for something notices.
+ * Every step of these mutants is legal, because the protocol does not specify when an action is taken. Only the
+ * liveness check detects them.
  */
 export const liveness: readonly ServiceMutant[] = [
-  ...bugsIn(HOST, killedBy(LANDS, RESTLESS), {
-    'wakes to carry orders out and sends again instead': [
+  ...bugsIn(HOST, killedBy(PROGRESS, FREQUENT_MOVES), {
+    'resends instead of executing shard commands': [
       'const place = this.#placeOfNext;\n    if (place !== undefined) {',
       'const place = this.#placeOfNext;\n    if (place !== undefined) return resend(this, io);\n    if (place !== undefined) {',
     ],
   }),
-  ...bugsIn(HOST, killedBy(LANDS, { ...RESTLESS, steps: 100 }), {
-    'sleeps while the recipient of an order is not connected': [
+  ...bugsIn(HOST, killedBy(PROGRESS, { ...FREQUENT_MOVES, steps: 100 }), {
+    'sleeps while the recipient of a command is disconnected': [
       '    if (this.#isHoldingKeys) return this.#lookedAt + resendPeriod;\n',
       '',
     ],
   }),
 ];
 
-/** Values so long that whoever asks for them again is held. */
+/** Values so long that a client is throttled if it repeats a request for one. */
 const LONG_VALUES: CampaignOptions = {
   hosts: 2,
   compatible: false,
@@ -116,7 +124,7 @@ const LONG_VALUES: CampaignOptions = {
 const HELD = 'a host holds only clients that it hears or answers in the same step';
 const RELEASED = 'once the network delivers, a host releases the clients that it holds in time';
 
-/** B1. */
+/** Killed at B1. */
 export const pacing: readonly ServiceMutant[] = [
   ...bugsIn(PACING, killedBy(HELD, LONG_VALUES), {
     'pacing: holds the client that it has known longest': [
@@ -135,8 +143,8 @@ export const pacing: readonly ServiceMutant[] = [
   }),
 ];
 
-/** Liveness. */
-export const releasing: readonly ServiceMutant[] = [
+/** Killed by the liveness check. */
+export const pacingLiveness: readonly ServiceMutant[] = [
   ...bugsIn(PACING, killedBy(RELEASED, LONG_VALUES), {
     'pacing: sleeps while a client is to be released': [
       'return Math.min(this.#deadline, super.nextDeadline());',

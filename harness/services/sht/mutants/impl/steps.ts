@@ -1,8 +1,8 @@
 /**
- * # Wrong steps of running hosts of the hash table that are no ordinary mistakes
+ * # Hand-written mutants of the steps of hash table hosts
  *
- * They insert code, put other code in its place, or need blocks so small that few keys fill several. A program makes all
- * others: see `harness/testing/mutants/generatedMutants.ts`.
+ * These insert or replace code, or need blocks so small that a few keys fill several. All other mutants of steps are
+ * generated: see `harness/testing/mutants/generatedMutants.ts`.
  */
 import {
   PACKET_WRONGLY_IGNORED,
@@ -11,22 +11,31 @@ import {
   unless,
 } from '../../../../testing/mutants/clauses.ts';
 import { bugsIn, killedBy, patch, type ServiceMutant } from '../../../../testing/mutants/mutant.ts';
-import { BLOCKS, MESSAGES, MOVING, OURS, PEER, PROCESSING, RECEIVING, TABLE } from './terms.ts';
+import {
+  BLOCKS,
+  DEFAULT_MODE,
+  MESSAGES,
+  MOVING,
+  PEER,
+  PROCESSING,
+  RECEIVING,
+  TABLE,
+} from './sourcePaths.ts';
 
 const SMALL_BLOCKS = patch(TABLE, 'const BLOCK = 256;', 'const BLOCK = 4;');
 const MANY_KEYS = { settings: { keys: 40 } } as const;
 
-/** B1. */
+/** Killed at B1. */
 export const steps: readonly ServiceMutant[] = [
   ...bugsIn('impl/sht/batchedRequests.ts', killedBy(SENDS), {
-    'ask: repeats the first part of a long answer in the second': ['      contents = [];\n', ''],
-    'ask: numbers a part of a long answer after it has kept the next reply': [
+    'batch: repeats the first part of a long answer in the second': ['      contents = [];\n', ''],
+    'batch: numbers a part of a long answer after it has queued the next reply': [
       ['    peer.keep(dst, content);\n', ''],
       ['    if (bytes > MAX', '    peer.keep(dst, content);\n    if (bytes > MAX'],
     ],
   }),
-  ...bugsIn(PROCESSING, killedBy([STATE, SENDS], OURS), {
-    'ask: answers a set with its value': [
+  ...bugsIn(PROCESSING, killedBy([STATE, SENDS], DEFAULT_MODE), {
+    'batch: answers a set with its value': [
       '  return DONE;\n',
       "  return { type: 'reply', key, value };\n",
     ],
@@ -40,26 +49,26 @@ export const steps: readonly ServiceMutant[] = [
       SENDS,
     ]),
     {
-      'compares the name in an order, whomever it means': [
+      'does not resolve an alias in a shard command': [
         'const recipient = constants.hostNamed(order.recipient);',
         'const { recipient } = order;',
       ],
     },
   ),
-  ...bugsIn(PROCESSING, killedBy(STATE, OURS, 'arbitrary states'), {
-    'declines an order and keeps it': [
+  ...bugsIn(PROCESSING, killedBy(STATE, DEFAULT_MODE, 'arbitrary states'), {
+    'declines a shard command but queues it': [
       'return isDeclined(h, waiting, content) ?',
       'if (isDeclined(h, waiting, content)) takeOrder(h, io, content);\n      return isDeclined(h, waiting, content) ?',
     ],
   }),
   ...bugsIn(PROCESSING, killedBy(unless('no other action processes it'), { hosts: 2 }), {
-    'discards values that are longer than it takes from clients': [
+    'discards values that are longer than it accepts from clients': [
       'h.constants.hosts.has(src) ? adopt(h, content)',
       'h.constants.hosts.has(src) && [...content.entries].every(([, value]) => value.length <= h.constants.parameters.maxValueBytes) ? adopt(h, content)',
     ],
   }),
-  ...bugsIn(PROCESSING, killedBy(SENDS, { ...OURS, settings: { keys: 12 } }), {
-    'tells all of its keys however few were asked for': [
+  ...bugsIn(PROCESSING, killedBy(SENDS, { ...DEFAULT_MODE, settings: { keys: 12 } }), {
+    'ignores the requested number of sample keys': [
       'Math.min(wanted, MAX_SAMPLES, size)',
       'Math.min(MAX_SAMPLES, size)',
     ],
@@ -86,7 +95,7 @@ export const steps: readonly ServiceMutant[] = [
     patches: [SMALL_BLOCKS, patch(TABLE, '      own.values.push(valueAt(right, index));\n', ';\n')],
   },
   {
-    name: 'table: looks for entries that stay as they came one place too far',
+    name: 'table: indexes packed entries off by one',
     clauses: [STATE, SENDS],
     options: MANY_KEYS,
     patches: [
@@ -96,13 +105,13 @@ export const steps: readonly ServiceMutant[] = [
     ],
   },
   ...bugsIn(PEER, killedBy(SENDS, { settings: { resent: 1, clients: 4 } }), {
-    'sends everything again at once': [
+    'ignores the limit on resent messages': [
       'const count = Math.min(most, this.unacked.length);',
       'const count = this.unacked.length;',
     ],
   }),
-  ...bugsIn(RECEIVING, killedBy(STATE, OURS), {
-    'accepts a message that has not come when it tells its numbers': [
+  ...bugsIn(RECEIVING, killedBy(STATE, DEFAULT_MODE), {
+    'skips a message when it reports its sequence numbers': [
       '      const { accepted, acked } = h.peers.get(src) ?? h.stranger(src);\n',
       `      const { accepted, acked } = h.peers.get(src) ?? h.stranger(src);
       const peer = h.peers.get(src);

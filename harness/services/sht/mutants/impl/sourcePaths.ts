@@ -1,4 +1,4 @@
-/** # What mutants of the running hash table have in common. */
+/** # The source files that the hash table's mutants patch */
 import type { CampaignOptions } from '../../../../search/campaign/services.ts';
 
 export const BLOCKS = 'impl/sht/table.ts';
@@ -16,5 +16,5 @@ export const RECEIVING = 'impl/sht/receiving.ts';
 export const RESENDING = 'impl/sht/resending.ts';
 export const TABLE = 'impl/sht/table.ts';
 
-/** A service of hosts of this kind. */
-export const OURS: CampaignOptions = { compatible: false };
+/** Campaign options that exclude compatible mode. */
+export const DEFAULT_MODE: CampaignOptions = { compatible: false };

@@ -1,8 +1,7 @@
 /**
- * # Mutants of the hash table of which only the clients' view is asked
+ * # Mutants that the clients' history alone must kill
  *
- * Nobody looks inside of these: neither at steps nor at packets between hosts. What is left is what
- * clients saw (B7), and that alone must refuse them.
+ * The checks of steps and of packets between hosts are disabled, which leaves only B7.
  */
 import {
   bugsIn,
@@ -11,19 +10,19 @@ import {
   patch,
   type ServiceMutant,
 } from '../../../../testing/mutants/mutant.ts';
-import { MOVING, PEER, PROCESSING, RECEIVING, TABLE } from './terms.ts';
+import { MOVING, PEER, PROCESSING, RECEIVING, TABLE } from './sourcePaths.ts';
 
-/** The laws of B7. */
-const ONE_ORDER = 'the history is linearizable';
-/** Liveness: a client gets another value than it has set, and asks on. */
+/** The clauses of B7. */
+const LINEARIZABLE = 'the history is linearizable';
+/** Liveness: a client that is answered with another value than it set keeps retrying. */
 const SERVED =
   'once the network delivers, all that hosts hand on lands in time, and clients are served';
 const IN_ORDER = 'requests are answered in the order of their numbers';
-const SAID_BEFORE = 'a repeated reply is the same as the first';
-const WAS_ASKED = 'every reply answers a request';
+const SAME_REPLY = 'a repeated reply is the same as the first';
+const WAS_REQUESTED = 'every reply answers a request';
 
-/** No step is checked, and none from arbitrary states. */
-const UNSEEN: readonly Patch[] = [
+/** Disables the checks of all steps, including those from arbitrary states. */
+const DISABLE_STEP_CHECKS: readonly Patch[] = [
   patch(
     'harness/simulation/cluster.ts',
     '    this.#checkStep({ host, action, io: io.done, time: this.time }, impl, place);\n',
@@ -37,31 +36,31 @@ const UNSEEN: readonly Patch[] = [
   patch('harness/services/sht/hosts.ts', 'ANY_STATES_EVERY = 4', 'ANY_STATES_EVERY = Infinity'),
 ];
 
-/** Few keys that all clients use, and that come and go. No host starts again: that would be checked. */
-const BUSY = {
+/** All clients share a few keys, which move often. No host restarts, because its recovery would be checked. */
+const CONTENDED = {
   hosts: 3,
   compatible: false,
   settings: { clients: 6, keys: 3, delegationKeys: 2, durable: false },
 } as const;
 
-const unseen: readonly ServiceMutant[] = [
-  ...bugsIn(RECEIVING, killedBy([IN_ORDER, WAS_ASKED, ONE_ORDER]), {
-    'unseen: does again what comes again': [
+const mutants: readonly ServiceMutant[] = [
+  ...bugsIn(RECEIVING, killedBy([IN_ORDER, WAS_REQUESTED, LINEARIZABLE]), {
+    'unseen: executes a duplicate request again': [
       ['if (msg.seqno < next) return', 'if (msg.seqno < next - 1) return'],
       ['if (msg.seqno > next) h', 'if (msg.seqno > next + 1) h'],
     ],
   }),
-  ...bugsIn(MOVING, killedBy(ONE_ORDER), {
-    'unseen: keeps answering for what it has handed over': [
+  ...bugsIn(MOVING, killedBy(LINEARIZABLE), {
+    'unseen: keeps serving keys that it has delegated': [
       ['  h.delegationMap.assign(range, recipient);\n', ''],
       ['  h.table.clear(range.low, range.high);\n  h.counters', '  h.counters'],
     ],
-    'unseen: hands keys over without what they have': [
+    'unseen: delegates keys without their values': [
       "{ type: 'delegate', range, entries }",
       "{ type: 'delegate', range, entries: [] }",
     ],
-    'unseen: adopts keys without what they have': ['  h.table.add(entries);\n', ''],
-    'unseen: adopts keys and keeps what it had': [
+    'unseen: adopts keys without their values': ['  h.table.add(entries);\n', ''],
+    'unseen: adopts keys but keeps its stale values': [
       ['  h.table.clear(range.low, range.high);\n  h.counters', '  h.counters'],
       [
         '  h.table.clear(range.low, range.high);\n  h.table.add(entries);\n',
@@ -71,7 +70,7 @@ const unseen: readonly ServiceMutant[] = [
   }),
   {
     name: 'unseen: answers for all keys that it has ever had',
-    clauses: [ONE_ORDER],
+    clauses: [LINEARIZABLE],
     patches: [
       patch(MOVING, '  h.table.clear(range.low, range.high);\n  h.counters', '  h.counters'),
       patch(
@@ -81,7 +80,7 @@ const unseen: readonly ServiceMutant[] = [
       ),
     ],
   },
-  ...bugsIn(PROCESSING, killedBy(ONE_ORDER), {
+  ...bugsIn(PROCESSING, killedBy(LINEARIZABLE), {
     'unseen: deletes nothing': [
       'if (value === undefined) h.table.delete(key);\n  else h',
       'if (value !== undefined) h',
@@ -89,7 +88,7 @@ const unseen: readonly ServiceMutant[] = [
   }),
   ...bugsIn(
     TABLE,
-    { ...killedBy([ONE_ORDER, SERVED]), refusedBy: undefined },
+    { ...killedBy([LINEARIZABLE, SERVED]), refusedBy: undefined },
     {
       'unseen: clears one key too many': [
         '    this.#seek(high);\n    const [last, to] = [this.#at, this.#index];',
@@ -97,13 +96,13 @@ const unseen: readonly ServiceMutant[] = [
       ],
     },
   ),
-  ...bugsIn(PROCESSING, killedBy([WAS_ASKED, ONE_ORDER]), {
-    'unseen: answers for the key next to the one that it was asked for': [
+  ...bugsIn(PROCESSING, killedBy([WAS_REQUESTED, LINEARIZABLE]), {
+    'unseen: answers with the value of a neighbouring key': [
       'value: h.table.get(key) }',
       'value: h.table.get(key ^ 1n) }',
     ],
   }),
-  ...bugsIn(PEER, killedBy(SAID_BEFORE), {
+  ...bugsIn(PEER, killedBy(SAME_REPLY), {
     'unseen: sends its last answer to every client': [
       'io.send(dst, marshal(this.unacked[place] as SingleMessage));',
       `const { seqno } = this.unacked[place] as SingleMessage;
@@ -113,8 +112,8 @@ const unseen: readonly ServiceMutant[] = [
   }),
 ];
 
-export const view: readonly ServiceMutant[] = unseen.map((mutant) => ({
-  options: BUSY,
+export const blackBox: readonly ServiceMutant[] = mutants.map((mutant) => ({
+  options: CONTENDED,
   ...mutant,
-  patches: [...UNSEEN, ...mutant.patches],
+  patches: [...DISABLE_STEP_CHECKS, ...mutant.patches],
 }));

@@ -1,30 +1,32 @@
-/** # Mistakes in serving an `ask`: which of its requests are carried out, and what is answered */
+/** # Mutations in serving a batch: which requests are executed, and how they are answered */
 import { peerAt, sendTo } from '../../../../protocol/sht/host.ts';
 import { bytesOf, type Content, type Message } from '../../../../protocol/sht/messages.ts';
 import { lastSent, type Peer } from '../../../../protocol/sht/singleDelivery.ts';
 import { asIf, does, keeps, misreads, sends } from '../../../simulation/protocolChanges.ts';
-import { believesIn, remembers, resends, withPeerAt } from './shtChanges.ts';
 import {
-  by,
   EXECUTED,
-  FORGETFUL,
+  FEW_PEERS,
+  killedBy,
+  mutationGroup,
   type ShtChange,
-  type ShtMistake,
-  SPECIFIED,
-  wrong,
-} from './terms.ts';
+  type ShtMutation,
+  SPEC_STEP,
+} from './builders.ts';
+import { altersPeer, resends, usesParameters, withPeerAt } from './shtChanges.ts';
 
-type Ask = Extract<Message, { readonly type: 'ask' }>;
+type BatchMessage = Extract<Message, { readonly type: 'ask' }>;
 
-/** Serves another `ask` than the one that was sent. */
-const servesAsIf = (change: (ask: Ask, sender: Peer) => Partial<Ask>): ShtChange =>
+/** Serves an altered batch instead of the one that was sent. */
+const servesAsIf = (
+  change: (batch: BatchMessage, sender: Peer) => Partial<BatchMessage>,
+): ShtChange =>
   misreads('serve', ({ src, msg }, h) =>
     msg.type === 'ask' ? { msg: { ...msg, ...change(msg, peerAt(h, src)) } } : {},
   );
 
-/** Gives other answers, and keeps them until they are acknowledged. */
+/** Alters new answers, both in the packets sent and in the queue of unacknowledged messages. */
 const answersWith = (change: (answer: Content) => Content): ShtChange =>
-  does('serve', ({ state, sends: all }, h, packet) => {
+  does('serve', ({ state, sends: packets }, h, packet) => {
     const id = packet?.src ?? '';
     const last = lastSent(peerAt(h, id));
     const unacked = peerAt(state, id).unacked.map((msg) =>
@@ -33,15 +35,15 @@ const answersWith = (change: (answer: Content) => Content): ShtChange =>
     const unackedBytes = unacked.reduce((sum, { content }) => sum + bytesOf(content), 0);
     return {
       state: withPeerAt(state, id, { unacked, unackedBytes }),
-      sends: all.map(({ msg, ...packet }) => ({
+      sends: packets.map(({ msg, ...packet }) => ({
         ...packet,
         msg: msg.type === 'answer' ? { ...msg, contents: msg.contents.map(change) } : msg,
       })),
     };
   });
 
-const carryingOut: readonly ShtMistake[] = [
-  ...wrong(by(['S24', 'S28', SPECIFIED, EXECUTED]), {
+const execution: readonly ShtMutation[] = [
+  ...mutationGroup(killedBy(['S24', 'S28', SPEC_STEP, EXECUTED]), {
     'serve: carries out again what it has accepted': servesAsIf(({ seqno }, { accepted }) =>
       seqno <= accepted ? { seqno: accepted + 1 } : {},
     ),
@@ -52,24 +54,24 @@ const carryingOut: readonly ShtMistake[] = [
       requests: requests.toReversed(),
     })),
   }),
-  ...wrong(by('S17'), {
-    'serve: accepts one request more than it answers': remembers(
+  ...mutationGroup(killedBy('S17'), {
+    'serve: accepts one request more than it answers': altersPeer(
       'serve',
       ({ accepted }, before) => ({
         accepted: accepted === before.accepted ? accepted : accepted + 1,
       }),
     ),
   }),
-  ...wrong(by('S20', { compatible: false, settings: { unacked: 2, clients: 6 } }), {
-    'serve: answers a client that acknowledges nothing': believesIn('serve', () => ({
+  ...mutationGroup(killedBy('S20', { compatible: false, settings: { unacked: 2, clients: 6 } }), {
+    'serve: answers a client that acknowledges nothing': usesParameters('serve', () => ({
       maxUnacked: Number.POSITIVE_INFINITY,
       maxUnackedBytes: Number.POSITIVE_INFINITY,
     })),
   }),
-  ...wrong(by([SPECIFIED]), {
+  ...mutationGroup(killedBy([SPEC_STEP]), {
     'serve: says that a set is done, and does not set': keeps('serve', 'table'),
   }),
-  ...wrong(by('S17', FORGETFUL), {
+  ...mutationGroup(killedBy('S17', FEW_PEERS), {
     'serve: takes any number from a client that may have been forgotten': asIf(
       'serve',
       ({ forgotten, peers }, packet) =>
@@ -80,40 +82,40 @@ const carryingOut: readonly ShtMistake[] = [
   }),
 ];
 
-const answering: readonly ShtMistake[] = [
-  ...wrong(by('S24'), {
+const answers: readonly ShtMutation[] = [
+  ...mutationGroup(killedBy('S24'), {
     'serve: says that a get is done': answersWith((answer) =>
       answer.type === 'reply' ? { type: 'done' } : answer,
     ),
   }),
-  ...wrong(by('S10'), {
+  ...mutationGroup(killedBy('S10'), {
     'serve: sends only the last answer': sends('serve', (msg) =>
       msg.type === 'answer'
         ? { ...msg, seqno: msg.seqno + msg.contents.length - 1, contents: msg.contents.slice(-1) }
         : msg,
     ),
   }),
-  ...wrong(by('S19'), {
+  ...mutationGroup(killedBy('S19'), {
     'serve: keeps the answers that have arrived': servesAsIf(() => ({ arrived: 0 })),
     'serve: takes one answer more to have arrived': servesAsIf(({ arrived }) => ({
       arrived: arrived + 1,
     })),
   }),
-  ...wrong(by(['S11', 'S12', EXECUTED]), {
+  ...mutationGroup(killedBy(['S11', 'S12', EXECUTED]), {
     'serve: repeats answers under new numbers': resends('serve', (msg, { unacked }) => ({
       ...msg,
       seqno: msg.seqno + unacked.length,
     })),
   }),
-  ...wrong(by('S17'), {
+  ...mutationGroup(killedBy('S17'), {
     'serve: gives a new answer to what it has accepted': does('serve', (step, h, packet) => {
       const { accepted, unacked } = peerAt(h, packet?.src ?? '');
       const last = unacked.at(-1);
       if (packet?.msg.type !== 'ask' || packet.msg.seqno > accepted || !last) return step;
-      const { state, sends: again } = sendTo(step.state, packet.src, last.content);
-      return { state, sends: [...step.sends, ...again] };
+      const { state, sends: extra } = sendTo(step.state, packet.src, last.content);
+      return { state, sends: [...step.sends, ...extra] };
     }),
   }),
 ];
 
-export const asking: readonly ShtMistake[] = [...carryingOut, ...answering];
+export const batchMutations: readonly ShtMutation[] = [...execution, ...answers];
