@@ -32,12 +32,12 @@ function findViolationIn(name: string, change: RefinementChange) {
   const instance = INSTANCES.find((each) => each.name === name) as ShtInstance;
   const model = shtModel(instance, { refinement: change(refinementOf(instance)) });
   const { counterexample, complete } = explore(model, { maxStates: 20_000 });
-  if (counterexample === undefined) return { complete, path: undefined, story: [] };
+  if (counterexample === undefined) return { complete, path: undefined, steps: [] };
   const { refusal, behaviour } = counterexample;
   return {
     complete,
     path: path(refusal),
-    story: behaviour.steps.map(({ label }) => model.showLabel(label)),
+    steps: behaviour.steps.map(({ label }) => model.showLabel(label)),
   };
 }
 
@@ -57,7 +57,7 @@ describe('a mutated protocol is killed', () => {
       protocol: change(correct.protocol),
     }));
     expect(result.path).toBeDefined();
-    expect(result.story.length).toBeLessThanOrEqual(12);
+    expect(result.steps.length).toBeLessThanOrEqual(12);
   });
 });
 
@@ -85,7 +85,7 @@ describe('a mutated protocol violates the specification, even with invariants di
 
 test('the shortest counterexample with two owners of a key is reported step by step', () => {
   const change = changeNamed('still has what it hands on');
-  const { story: steps } = findViolation('', (correct) =>
+  const { steps } = findViolation('', (correct) =>
     withoutInvariants({ ...correct, protocol: change(correct.protocol) }),
   );
   expect(steps).toEqual([
