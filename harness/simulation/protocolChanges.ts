@@ -7,7 +7,7 @@
 import type { Action, PacketAction, Protocol, Step } from '../../protocol/framework/action.ts';
 import type { Packet } from '../../spec/framework/environment.ts';
 import { assuming, type Verdict } from '../../spec/framework/verdict.ts';
-import type { AnyProtocol } from '../evidence/record/takeAgain.ts';
+import type { AnyProtocol } from '../evidence/record/explainStep.ts';
 
 export type ProtocolChange<State, Message> = (
   protocol: Protocol<State, Message>,

@@ -2,8 +2,8 @@
 import { existsSync } from 'node:fs';
 import { dirname, relative, resolve } from 'node:path';
 import { UsageError } from '../../../impl/commandLine/usageError.ts';
-import { historyOf } from '../../evidence/record/historyRecord.ts';
-import { storyOf } from '../../evidence/record/story.ts';
+import { historyOf } from '../../evidence/record/recordHistory.ts';
+import { transcriptOf } from '../../evidence/record/transcript.ts';
 import { explainFailure } from '../../search/campaign/explainFailure.ts';
 import {
   type CampaignFailure,
@@ -163,7 +163,7 @@ export async function replayModel(
     compared,
     others: unmatched,
   } = followTrace(serviceAt(await loadSystem(system), level), path, content);
-  const steps = storyOf(record);
+  const steps = transcriptOf(record);
   const matchesTrace = refusal === undefined && divergence === undefined;
   if (json) {
     const verdict = matchesTrace ? 'allowed' : 'refused';

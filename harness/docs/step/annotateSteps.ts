@@ -1,13 +1,13 @@
 /** # Annotations for steps that ignore a message or break the protocol */
 import { RESTART } from '../../../refinement/framework/systemRefinement.ts';
 import { equal } from '../../../spec/framework/equal.ts';
-import type { BehaviourRecord } from '../../evidence/record/record.ts';
 import {
   type AnyProtocol,
-  explain,
+  explainStep,
   type TakenStep,
-  takenAt,
-} from '../../evidence/record/takeAgain.ts';
+  takenStepAt,
+} from '../../evidence/record/explainStep.ts';
+import type { BehaviourRecord } from '../../evidence/record/record.ts';
 import type { Source } from '../../search/campaign/sourceLocation.ts';
 import type { Note, Notes, PageBehaviour, PageStep } from '../../views/report/pageData.ts';
 import { noteAt } from '../../views/report/sourceNotes.ts';
@@ -40,7 +40,7 @@ export function annotateSteps(
     [RESTART]: sources.flatMap(restartNotes),
   };
   const steps = page.steps.map(({ note: _, ...step }, index): PageStep => {
-    const taken = takenAt(record, index);
+    const taken = takenStepAt(record, index);
     if (taken === undefined) return step;
     if (!allows(correctProtocol, taken)) return { ...step, note: 'against the rule' };
     if (!isIgnored(taken)) return step;
@@ -64,6 +64,6 @@ function restartNotes(source: Source): readonly Note[] {
 function allows(protocol: AnyProtocol, taken: TakenStep): boolean {
   const { action, before, after, sends } = taken;
   if (action === RESTART) return equal(protocol.restart?.(before), after);
-  const step = explain(protocol, taken)?.step;
+  const step = explainStep(protocol, taken)?.step;
   return step !== undefined && equal(step.sends, sends) && equal(step.state, after);
 }

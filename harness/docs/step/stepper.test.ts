@@ -24,10 +24,10 @@ describe.each([lock, paxos])('$name, stepped by hand', (system) => {
       const steps = stepper.example();
       expect([name, steps.length > 1]).toEqual([name, true]);
       for (const step of steps) {
-        expect([stepper.refusal, stepper.isDeadEnd]).toEqual([undefined, false]);
+        expect([stepper.violation, stepper.isDeadEnd]).toEqual([undefined, false]);
         step();
       }
-      expect([name, stepper.refusal !== undefined, stepper.isDeadEnd]).toEqual([
+      expect([name, stepper.violation !== undefined, stepper.isDeadEnd]).toEqual([
         ...[name, !breaksLiveness, breaksLiveness],
       ]);
       const { steps: shown, refusal, notes } = stepper.behaviour();
@@ -45,7 +45,7 @@ describe.each([lock, paxos])('$name, stepped by hand', (system) => {
     const stepper = newStepper(system);
     for (const step of stepper.example()) step();
     expect(system.goal(stepper.hosts.map(([, state]) => state))).toBe(true);
-    expect(stepper.refusal).toBeUndefined();
+    expect(stepper.violation).toBeUndefined();
     expect(stepper.behaviour().steps.flatMap(({ note }) => note ?? [])).toEqual([]);
   });
 });

@@ -16,7 +16,7 @@ import {
   type HistoryOutcome,
 } from '../../../refinement/framework/linearizability.ts';
 import type { HistoryRecord } from '../record/history.ts';
-import { recordHistory } from '../record/historyRecord.ts';
+import { recordHistory } from '../record/recordHistory.ts';
 import { isJepsenHistory } from './ednFile.ts';
 import { type JepsenOptions, JepsenReader } from './jepsen.ts';
 import { HistoryReader, type RecordedCall } from './reader.ts';

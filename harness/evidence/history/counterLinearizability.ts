@@ -56,26 +56,26 @@ export function findCounterViolation(
  */
 function findImpossibleRead(
   { events, ops }: Timeline,
-  { initial, meaningOf: decodeOp }: CounterModel,
+  { initial, meaningOf }: CounterModel,
   budget: WorkBudget,
 ): number | undefined {
   let completedSum = initial;
   const open = new Set<number>();
-  const reads = new Map<number, { readonly before: number; readonly meanwhile: number[] }>();
+  const reads = new Map<number, { readonly sumBefore: number; readonly concurrent: number[] }>();
   for (const event of events) {
     const call = event < 0 ? ~event : event;
-    const { reads: isRead, value } = decodeOp(ops[call] as number);
-    if (event >= 0 && isRead) reads.set(call, { before: completedSum, meanwhile: [...open] });
+    const { reads: isRead, value } = meaningOf(ops[call] as number);
+    if (event >= 0 && isRead) reads.set(call, { sumBefore: completedSum, concurrent: [...open] });
     else if (event >= 0) {
       open.add(call);
-      for (const { meanwhile: concurrent } of reads.values()) concurrent.push(call);
+      for (const { concurrent } of reads.values()) concurrent.push(call);
     } else if (isRead) {
-      const { before: sumBefore, meanwhile: concurrent } = reads.get(call) ?? {
-        before: completedSum,
-        meanwhile: [],
+      const { sumBefore, concurrent } = reads.get(call) ?? {
+        sumBefore: completedSum,
+        concurrent: [],
       };
       reads.delete(call);
-      const amountOf = (each: number): number => decodeOp(ops[each] as number).value;
+      const amountOf = (each: number): number => meaningOf(ops[each] as number).value;
       spend(budget, concurrent.length);
       if (!mayBeSubsetSum(value - sumBefore, groupByValue(concurrent, amountOf))) return call;
     } else {
@@ -135,7 +135,7 @@ interface Frame {
 
 class Search {
   readonly #timeline: Timeline;
-  readonly #decodeOp: CounterModel['meaningOf'];
+  readonly #meaningOf: CounterModel['meaningOf'];
   readonly #budget: WorkBudget;
   readonly #remaining: UnlinearizedCalls;
   readonly #seen = new Set<string>();
@@ -146,11 +146,11 @@ class Search {
 
   constructor(
     timeline: Timeline,
-    { machine, initial, meaningOf: decodeOp }: CounterModel,
+    { machine, initial, meaningOf }: CounterModel,
     budget: WorkBudget,
   ) {
     this.#timeline = timeline;
-    this.#decodeOp = decodeOp;
+    this.#meaningOf = meaningOf;
     this.#budget = budget;
     this.#remaining = new UnlinearizedCalls(timeline, new StateIndex(timeline, machine));
     this.#sum = initial;
@@ -267,7 +267,7 @@ class Search {
 
   #opOf(choice: number): CounterOp {
     const { ops, unanswered: unknown } = this.#timeline;
-    return this.#decodeOp((choice < 0 ? unknown[~choice]?.op : ops[choice]) as number);
+    return this.#meaningOf((choice < 0 ? unknown[~choice]?.op : ops[choice]) as number);
   }
 }
 

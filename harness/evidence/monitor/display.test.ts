@@ -29,11 +29,11 @@ function newDisplay(isTTY: boolean, json = false) {
     text = '';
     return output;
   };
-  return { display, said: takeOutput };
+  return { display, takeOutput };
 }
 
 test('a progress line shows the steps checked, the lag and any problems', () => {
-  const { display, said: takeOutput } = newDisplay(false);
+  const { display, takeOutput } = newDisplay(false);
   display.show(progress(server('a'), server('b')));
   expect(takeOutput()).toBe('now  4,500 steps checked, all allowed; 900 a second; up to date\n');
   display.show(
@@ -52,7 +52,7 @@ test('a progress line shows the steps checked, the lag and any problems', () => 
 });
 
 test('a terminal shows a table that is redrawn', () => {
-  const { display, said: takeOutput } = newDisplay(true);
+  const { display, takeOutput } = newDisplay(true);
   const current = progress(server('a'), server('b', { behindMs: 5_000, behindBytes: 10_240 }));
   display.show(current);
   const table = [
@@ -69,7 +69,7 @@ test('a terminal shows a table that is redrawn', () => {
 });
 
 test('JSON mode prints one object per line', () => {
-  const { display, said: takeOutput } = newDisplay(false, true);
+  const { display, takeOutput } = newDisplay(false, true);
   display.show(progress(server('a', { behindMs: 1_240 })));
   display.logEvent('a', 'has started again');
   const [first, second] = takeOutput()

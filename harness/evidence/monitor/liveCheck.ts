@@ -1,8 +1,8 @@
 /**
  * # Checking servers while they run
  *
- * Reads the traces of all servers of a service as they grow, and checks each step as soon as all steps that it
- * depends on are there. This is `check-trace` on files that have not ended.
+ * Reads the traces of all servers of a service as they grow, and checks each step as soon as the steps that it depends
+ * on have been read. This is `check-trace` for files that are still being written.
  */
 import { readdirSync, statSync } from 'node:fs';
 import { join } from 'node:path';
@@ -20,59 +20,62 @@ import type { RecordedStep, TraceReader } from '../trace/reader.ts';
 import { headerOfAll, tracesTogether } from '../trace/together.ts';
 import { FollowedTrace } from './followedTrace.ts';
 
-/** What is known of a server at some moment. */
+/** The current status of one server's trace. */
 export interface ServerProgress {
   readonly name: string;
-  /** Nothing before the server has recorded anything. */
+  /** `undefined` until the server has recorded something. */
   readonly path: string | undefined;
   readonly steps: number;
-  /** How much of its trace has not been read, if that is known. */
+  /** The number of unread bytes in its trace, if known. */
   readonly behindBytes: number | undefined;
-  /** How old the latest step that was read is at most. */
+  /** An upper bound on the age of the latest step read. */
   readonly behindMs: number;
-  /** The server whose trace has to come first, and does not. */
+  /** The server whose lagging trace blocks this one. */
   readonly waitsFor: string | undefined;
-  /** Why it is not followed, or no more. */
+  /** The reason why its trace is not being followed, if any. */
   readonly trouble: string | undefined;
   readonly ended: boolean;
 }
 
-/** Something that happened to a server or its trace, which is told by its path until the server is known. */
-export type Tell = (server: string, what: string) => void;
+/** Receives events about a server or its trace. `server` is the trace's path until the server's name is known. */
+export type ServerEventListener = (server: string, event: string) => void;
 
-/** How often new traces are looked for, in milliseconds. */
-const LOOK_EVERY_MS = 500;
+/** How often to scan for new traces. */
+const SCAN_INTERVAL_MS = 500;
 
 export class LiveCheck {
   readonly #services: TracedServices;
   /** Traces, and folders whose traces are followed. */
   readonly #paths: readonly string[];
   readonly #isRecorded: boolean;
-  readonly #tell: Tell;
+  readonly #onEvent: ServerEventListener;
   #traces: FollowedTrace[] = [];
-  #servers: readonly Server[] = [];
+  #servers: readonly MonitoredServer[] = [];
   #header: TraceHeader | undefined;
   #check: TraceCheck | undefined;
-  #lookedAt = Number.NEGATIVE_INFINITY;
-  /** Whether all traces were read to their ends, in search of what a server has received. */
+  #scannedAt = Number.NEGATIVE_INFINITY;
+  /** True once all traces have been read to the end in search of a missing send. */
   #hasEnded = false;
-  /** How many traces have begun. */
-  #begun = 0;
+  /** The number of traces whose header has been read. */
+  #openedCount = 0;
 
-  /** Throws a {@link UsageError} if a path is none of a trace. */
+  /** Throws a {@link UsageError} if `paths` is empty. */
   constructor(
     services: TracedServices,
     paths: readonly string[],
-    { isRecorded = false, tell = () => {} }: { isRecorded?: boolean; tell?: Tell } = {},
+    {
+      isRecorded = false,
+      tell: onEvent = () => {},
+    }: { isRecorded?: boolean; tell?: ServerEventListener } = {},
   ) {
     if (paths.length === 0) throw new UsageError('No trace is given; give one of each host');
     this.#services = services;
     this.#paths = paths;
     this.#isRecorded = isRecorded;
-    this.#tell = tell;
+    this.#onEvent = onEvent;
   }
 
-  /** How many steps were checked. */
+  /** The number of steps checked. */
   get steps(): number {
     return this.#check?.steps ?? 0;
   }
@@ -82,18 +85,18 @@ export class LiveCheck {
   }
 
   /**
-   * Checks steps for so long, in milliseconds; says whether there are more now. Throws a
-   * {@link UsageError} if the traces do not belong together.
+   * Checks steps for up to `budgetMs`. Returns true if more may be available. Throws a {@link UsageError} if the traces
+   * do not belong together.
    */
-  advance(time: number): boolean {
+  advance(budgetMs: number): boolean {
     const now = performance.now();
-    if (now - this.#lookedAt >= LOOK_EVERY_MS) {
-      this.#lookedAt = now;
-      this.#look();
+    if (now - this.#scannedAt >= SCAN_INTERVAL_MS) {
+      this.#scannedAt = now;
+      this.#scanForTraces();
     }
     const check = this.#check;
     if (check === undefined) return false;
-    while (check.step()) if (performance.now() - now >= time) return true;
+    while (check.step()) if (performance.now() - now >= budgetMs) return true;
     if (this.#servers.some((server, host) => this.#isStuck(server, host))) {
       check.end();
       this.#hasEnded = true;
@@ -101,29 +104,29 @@ export class LiveCheck {
     return false;
   }
 
-  /** Whether a server has received what no server sent, or waits for one that has. */
-  #isStuck(server: Server, host: number): boolean {
-    const last = this.#check?.waitsFor(host);
-    if (last === host) return false;
+  /** True if the server has received a packet that no server sent, or is blocked by a server that has. */
+  #isStuck(server: MonitoredServer, host: number): boolean {
+    const blocker = this.#check?.waitsFor(host);
+    if (blocker === host) return false;
     const now = performance.now();
     if (server.steps !== server.waiting?.steps)
       server.waiting = { steps: server.steps, since: now };
-    // Those that wait for each other will not get anything.
-    if (last === undefined) return true;
-    return this.#servers[last]?.trace?.isCompleteUpTo(server.waiting.since) ?? false;
+    // Traces that wait for each other in a cycle can never proceed.
+    if (blocker === undefined) return true;
+    return this.#servers[blocker]?.trace?.isCompleteUpTo(server.waiting.since) ?? false;
   }
 
-  /** Whether nothing more can be checked: a step is refused, or all servers have ended or cannot be followed. */
+  /** True after a violation, or when every server has stopped or can no longer be followed. */
   get isOver(): boolean {
     if (this.#check === undefined) return false;
     if (this.refusal !== undefined || this.#hasEnded) return true;
     return this.#servers.every((server, host) => {
-      const last = this.#check?.waitsFor(host) ?? host;
-      return (last === host ? server : this.#servers[last])?.isOver;
+      const blocker = this.#check?.waitsFor(host) ?? host;
+      return (blocker === host ? server : this.#servers[blocker])?.isOver;
     });
   }
 
-  /** What came of it. Nothing more is checked after that. */
+  /** Finishes the check and returns its report. */
   end(): TraceReport | undefined {
     const allEnded = this.#servers.every(({ ended }) => ended);
     for (const trace of allEnded ? this.#traces : []) trace.markFinal();
@@ -143,7 +146,7 @@ export class LiveCheck {
   progress(): readonly ServerProgress[] {
     const now = performance.now();
     return this.#servers.map(({ name, trace, steps, ended }, host) => {
-      const last = this.#servers[this.#check?.waitsFor(host) ?? host];
+      const blocker = this.#servers[this.#check?.waitsFor(host) ?? host];
       return {
         name,
         path: trace?.path,
@@ -151,25 +154,24 @@ export class LiveCheck {
         ended,
         behindBytes: trace?.lag.bytes,
         behindMs: trace?.lag.at(now) ?? 0,
-        waitsFor: last?.name !== name && last?.isBehind ? last.name : undefined,
+        waitsFor: blocker?.name !== name && blocker?.isBehind ? blocker.name : undefined,
         trouble: trace === undefined ? 'has recorded nothing yet' : (trace.early ?? trace.failure),
       };
     });
   }
 
-  /** Looks for traces that have begun. */
-  #look(): void {
-    for (const path of this.#files()) {
+  #scanForTraces(): void {
+    for (const path of this.#tracePaths()) {
       if (!this.#traces.some((trace) => trace.path === path)) this.#traces.push(this.#follow(path));
     }
     const readers = this.#traces.flatMap((trace) => trace.tryOpen() ?? []);
     for (const trace of this.#traces) trace.measure();
     const [first] = readers;
-    if (first !== undefined && readers.length > this.#begun) this.#join(first, readers);
-    this.#begun = readers.length;
+    if (first !== undefined && readers.length > this.#openedCount) this.#addTraces(first, readers);
+    this.#openedCount = readers.length;
   }
 
-  #files(): readonly string[] {
+  #tracePaths(): readonly string[] {
     return this.#paths.flatMap((path) =>
       isFolder(path)
         ? readdirSync(path)
@@ -180,63 +182,66 @@ export class LiveCheck {
   }
 
   #follow(path: string): FollowedTrace {
-    return new FollowedTrace(path, (what) => {
+    return new FollowedTrace(path, (event) => {
       const server = this.#servers.find(({ trace }) => trace?.path === path);
-      this.#tell(server?.name ?? path, what);
+      this.#onEvent(server?.name ?? path, event);
     });
   }
 
-  /** Traces have begun: checks them with the others. */
-  #join(first: TraceReader, readers: readonly TraceReader[]): void {
-    const isWhole = readers.length === this.#traces.length && !this.#paths.some(isFolder);
-    const { header } = isWhole
+  /** Adds newly opened traces to the check. */
+  #addTraces(first: TraceReader, readers: readonly TraceReader[]): void {
+    const hasAllTraces = readers.length === this.#traces.length && !this.#paths.some(isFolder);
+    const { header } = hasAllTraces
       ? tracesTogether(first, readers)
       : { header: headerOfAll(first, readers) };
     if (header.hosts.length !== this.#servers.length) {
       if (this.steps > 0) {
-        this.#beginAgain(header);
+        this.#restartCheck(header);
         return;
       }
-      this.#servers = header.hosts.map((_, place) => new Server(shortName(header, place)));
+      this.#servers = header.hosts.map((_, index) => new MonitoredServer(shortName(header, index)));
       const service = serviceOf(this.#services, first);
       this.#check = new TraceCheck(service, header, this.#servers, this.#isRecorded);
     }
     this.#header = header;
     for (const trace of this.#traces) {
-      const me = trace.recordedBy;
-      const place = header.hosts.findIndex(({ endPoint }) => endPoint === me?.endPoint);
-      const server = this.#servers[place];
+      const recordedBy = trace.recordedBy;
+      const index = header.hosts.findIndex(({ endPoint }) => endPoint === recordedBy?.endPoint);
+      const server = this.#servers[index];
       if (server !== undefined) server.trace = trace;
     }
   }
 
-  /** The checkers know all members from the beginning, so a server that joins is checked from there. */
-  #beginAgain(header: TraceHeader): void {
+  /** The checkers need all members up front, so the check starts over when a server joins. */
+  #restartCheck(header: TraceHeader): void {
     const name = shortName(header, header.hosts.length - 1);
     if (this.#traces.some(({ isPipe }) => isPipe)) {
       throw new UsageError(
         `${name} has joined the service; start the monitor again with its trace`,
       );
     }
-    this.#tell(name, 'has joined the service, so all steps are checked again from the first one');
+    this.#onEvent(
+      name,
+      'has joined the service, so all steps are checked again from the first one',
+    );
     this.close();
-    [this.#traces, this.#servers, this.#check, this.#begun] = [[], [], undefined, 0];
-    this.#look();
+    [this.#traces, this.#servers, this.#check, this.#openedCount] = [[], [], undefined, 0];
+    this.#scanForTraces();
   }
 }
 
-/** Without the name of the service. */
-const shortName = ({ service, serviceType, hosts }: TraceHeader, place: number): string =>
-  hosts[place]?.name.replace(`${service}.${serviceType}.`, '') ?? '';
+/** Returns a server's name without the service prefix. */
+const shortName = ({ service, serviceType, hosts }: TraceHeader, index: number): string =>
+  hosts[index]?.name.replace(`${service}.${serviceType}.`, '') ?? '';
 
 const isFolder = (path: string): boolean =>
   statSync(path, { throwIfNoEntry: false })?.isDirectory() ?? false;
 
-/** The steps of a server, which may not have recorded any yet. */
-class Server implements CheckedSource {
+/** The source of a server's steps. Its trace may not exist yet. */
+class MonitoredServer implements CheckedSource {
   readonly name: string;
   trace: FollowedTrace | undefined;
-  /** The latest step, by its number, and since when it waits for others. */
+  /** The number of its latest step, and the time since when that step has been blocked. */
   waiting: { readonly steps: number; readonly since: number } | undefined;
 
   constructor(name: string) {
@@ -267,7 +272,7 @@ class Server implements CheckedSource {
     return this.trace?.isBehind ?? true;
   }
 
-  /** Whether it has ended, or cannot be followed any more. */
+  /** True if it has stopped or can no longer be followed. */
   get isOver(): boolean {
     return this.ended || (this.early ?? this.trace?.failure) !== undefined;
   }

@@ -13,12 +13,12 @@ afterEach(killServers);
 const ironfleet = (...args: readonly string[]): ServerProcess => new ServerProcess([CLI, ...args]);
 
 /** Clients that use a key-value store until they are stopped. */
-const load = ({ serviceFile }: TestService): ServerProcess =>
+const startClients = ({ serviceFile }: TestService): ServerProcess =>
   ironfleet('rsl-kv-client', serviceFile, 'nthreads=4', 'sleep=0', 'rate=200', 'duration=0');
 
 const lines = (text: string): readonly string[] => text.split('\n').filter(Boolean);
 
-test('servers that serve, are killed and start again are checked meanwhile', async () => {
+test('checks servers under load, across a kill and a restart', async () => {
   const service = await TestService.create('IronRSLKV', join(directory, 'kv'));
   const options = (number: number) => [
     `data=${join(directory, `${number}.data`)}`,
@@ -26,7 +26,7 @@ test('servers that serve, are killed and start again are checked meanwhile', asy
   ];
   const monitor = ironfleet('monitor', '--json', ...service.traceFiles);
   const servers = [...(await service.startAll(options))];
-  const clients = load(service);
+  const clients = startClients(service);
   await monitor.printed(/"steps":\d{3}/);
   await servers[1]?.stop('SIGKILL');
   servers[1] = service.start(2, options(2));
@@ -43,25 +43,25 @@ test('servers that serve, are killed and start again are checked meanwhile', asy
   expect(report.steps).toBe(recorded.filter((line) => line.startsWith('{"action":')).length);
 });
 
-test('a wrong step is refused and shown, and the servers serve on', async () => {
+test('reports an illegal step while the servers keep running', async () => {
   const service = await TestService.create('IronRSLKV', join(directory, 'wrong'));
   const forged = join(directory, 'forged.trace');
   const folder = join(directory, 'report');
   const servers = await service.startAll((number) => [`trace=${service.traceFile(number)}`]);
-  const clients = load(service);
+  const clients = startClients(service);
   const [first = '', second = '', third = ''] = service.traceFiles;
   const monitor = ironfleet('monitor', '--report', folder, first, second, forged);
   const chain = new SealChain();
-  // It follows a copy, in which the 100th step says that many more operations are complete.
-  for (let passed = 0; !monitor.hasExited; await pause(50)) {
-    const whole = readFileSync(third, 'utf8').split('\n').slice(passed, -1);
-    const copied = whole.map((line, index) => {
+  // The monitor follows a copy whose 100th step claims far too many completed operations.
+  for (let linesCopied = 0; !monitor.hasExited; await pause(50)) {
+    const newLines = readFileSync(third, 'utf8').split('\n').slice(linesCopied, -1);
+    const copied = newLines.map((line, index) => {
       const { seal: _, ...content } = JSON.parse(line);
-      if (passed + index === 100) Object.assign(content.changes, { complete: 1_000_000 });
+      if (linesCopied + index === 100) Object.assign(content.changes, { complete: 1_000_000 });
       return `${chain.seal(JSON.stringify(content).slice(0, -1))}\n`;
     });
     appendFileSync(forged, copied.join(''));
-    passed += whole.length;
+    linesCopied += newLines.length;
   }
   const { code, stdout } = await monitor.ended;
   expect([code, stdout]).toEqual([1, expect.stringContaining(`REFUSED: ${forged}, line 101`)]);
@@ -71,7 +71,7 @@ test('a wrong step is refused and shown, and the servers serve on', async () => 
   expect((await clients.stop('SIGINT')).code).toBe(0);
 });
 
-test('it ends at Ctrl-C, and says what it has checked', async () => {
+test('exits on Ctrl-C and prints its verdict', async () => {
   const service = await TestService.create('IronLock', join(directory, 'lock'));
   await service.startAll((number) => ['hold=5', `trace=${service.traceFile(number)}`]);
   const monitor = ironfleet('monitor', service.directory);

@@ -1,9 +1,8 @@
 /**
  * # The cells of a state
  *
- * A cell is a part of a host's state that changes on its own: a field of the state or of a role in it,
- * and if that is a map or a set, each of its entries. States are compared by cells, and made from others
- * in which some cells have other values.
+ * A cell is a part of a host's state that changes independently: a field of the state or of one of its roles, or one
+ * entry if that field is a map or a set. This module diffs and patches states cell by cell.
  */
 
 import { equal } from '../../../spec/framework/equal.ts';
@@ -11,14 +10,14 @@ import { differingKeys, InsertionOrderMap } from '../../../spec/framework/insert
 import { kindOf } from '../../../spec/framework/kind.ts';
 import { OrderedMap } from '../../../spec/framework/orderedMap.ts';
 
-/** Fields of fields may be cells; what is deeper inside is not. */
-const DEPTH = 2;
+/** Fields of fields can be cells; deeper values are not split. */
+const MAX_DEPTH = 2;
 
-/** What is in the cell of an entry that is not there. */
+/** The value of a missing entry's cell. */
 export const ABSENT = Symbol('absent');
 
 export interface Cell {
-  /** The fields that lead there, and the key if it is an entry. */
+  /** The field names that lead to the cell, followed by the key if it is an entry. */
   readonly path: readonly unknown[];
   /** The field, such as `proposer.promises`. */
   readonly field: string;
@@ -28,50 +27,52 @@ export interface CellValue extends Pick<Cell, 'path'> {
   readonly value: unknown;
 }
 
-export interface Change extends Cell {
+export interface CellChange extends Cell {
   readonly before: unknown;
   readonly after: unknown;
 }
 
 /** The cells in which two states differ. */
-export const changesOf = (before: unknown, after: unknown): readonly Change[] =>
-  compare(before, after, { path: [], field: '' });
+export const changesOf = (before: unknown, after: unknown): readonly CellChange[] =>
+  diffCells(before, after, { path: [], field: '' });
 
-function compare(before: unknown, after: unknown, cell: Cell): readonly Change[] {
+function diffCells(before: unknown, after: unknown, cell: Cell): readonly CellChange[] {
   if (isSame(before, after)) return [];
   const { path, field } = cell;
-  const keys = kindOf(before) === kindOf(after) ? differing(before, after, path.length) : undefined;
+  const keys =
+    kindOf(before) === kindOf(after) ? candidateKeys(before, after, path.length) : undefined;
   if (keys === undefined) return [{ ...cell, before, after }];
   const isRecord = kindOf(before) === 'record';
   return [...keys].flatMap((key) => {
-    const [old, now] = [partOf(before, key), partOf(after, key)];
-    const inside = { path: [...path, key], field };
-    if (!isRecord) return isSame(old, now) ? [] : [{ ...inside, before: old, after: now }];
-    return compare(old, now, { ...inside, field: `${field}${field && '.'}${key}` });
+    const [oldPart, newPart] = [partOf(before, key), partOf(after, key)];
+    const child = { path: [...path, key], field };
+    if (!isRecord)
+      return isSame(oldPart, newPart) ? [] : [{ ...child, before: oldPart, after: newPart }];
+    return diffCells(oldPart, newPart, { ...child, field: `${field}${field && '.'}${key}` });
   });
 }
 
 export const isSame = (a: unknown, b: unknown): boolean =>
   Object.is(a, b) || (a !== ABSENT && b !== ABSENT && equal(a, b));
 
-/** The keys at which two values of a kind may differ; nothing if they have no cells inside. */
-function differing(a: unknown, b: unknown, depth: number): Iterable<unknown> | undefined {
+/** Returns the keys at which two values of the same kind may differ, or `undefined` if they contain no cells. */
+function candidateKeys(a: unknown, b: unknown, depth: number): Iterable<unknown> | undefined {
   if (a instanceof OrderedMap && b instanceof OrderedMap) return a.differences(b);
   if (isMap(a) && isMap(b)) return differingKeys(a, b);
   if (a instanceof Set && b instanceof Set) {
     return [...a, ...b].filter((member) => a.has(member) !== b.has(member));
   }
-  if (depth >= DEPTH || kindOf(a) !== 'record') return undefined;
+  if (depth >= MAX_DEPTH || kindOf(a) !== 'record') return undefined;
   return new Set([...Object.keys(Object(a)), ...Object.keys(Object(b))]);
 }
 
-/** Keys may be anything: they are only handed on. */
+/** Keys may have any type, because they are only passed through. */
 const isMap = (value: unknown): value is ReadonlyMap<string, unknown> =>
   value instanceof Map || value instanceof InsertionOrderMap;
 
 const isOrderedMap = (value: unknown): value is OrderedMap<unknown> => value instanceof OrderedMap;
 
-/** What is at a key of a record, a map or a set. */
+/** Returns the value at a key of a record, a map or a set. */
 function partOf(value: unknown, key: unknown): unknown {
   if (value instanceof Set) return value.has(key) ? key : ABSENT;
   if (isOrderedMap(value)) return value.has(key as bigint) ? value.get(key as bigint) : ABSENT;
@@ -79,23 +80,23 @@ function partOf(value: unknown, key: unknown): unknown {
   return (Object(value) as Readonly<Record<string, unknown>>)[key as string];
 }
 
-/** What is in a cell of a state. */
+/** Returns the value of a cell. */
 export const cellAt = (state: unknown, { path }: Pick<Cell, 'path'>): unknown =>
   path.reduce((value, key) => (value === ABSENT ? ABSENT : partOf(value, key)), state);
 
-/** The state in which some cells have other values. */
+/** Returns a copy of the state with these cells replaced. */
 export function withCells(state: unknown, cells: readonly CellValue[], depth = 0): unknown {
   if (cells.length === 0) return state;
-  const whole = cells.find(({ path }) => path.length === depth);
-  if (whole !== undefined) return whole.value;
-  const inside = new Map<unknown, CellValue[]>();
+  const replacement = cells.find(({ path }) => path.length === depth);
+  if (replacement !== undefined) return replacement.value;
+  const cellsByKey = new Map<unknown, CellValue[]>();
   for (const cell of cells) {
     const key = cell.path[depth];
-    const others = inside.get(key);
-    if (others === undefined) inside.set(key, [cell]);
-    else others.push(cell);
+    const group = cellsByKey.get(key);
+    if (group === undefined) cellsByKey.set(key, [cell]);
+    else group.push(cell);
   }
-  const parts = [...inside].map(
+  const parts = [...cellsByKey].map(
     ([key, values]) => [key, withCells(partOf(state, key), values, depth + 1)] as const,
   );
   return withParts(state, parts);

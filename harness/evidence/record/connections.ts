@@ -13,7 +13,7 @@ export function connectionName(
 export const formatWait = (holders: readonly string[]): string =>
   `waits for a lock${holders.length > 0 ? ` held by ${holders.join(' and ')}` : ''}`;
 
-/** What a step of a program did besides receiving and sending, with its wait for a lock. */
+/** Returns a program step's output, preceded by its lock wait, if any. */
 export function outputOf(
   record: BehaviourRecord,
   { output, waitsFor }: RecordedStep,
@@ -22,7 +22,7 @@ export function outputOf(
   return [formatWait(waitsFor.map((holder) => connectionName(record, holder))), ...(output ?? [])];
 }
 
-/** The same behaviour, in which each connection is a participant that takes its server's steps. */
+/** Makes each connection a participant, and moves the server's steps for that connection into its lane. */
 export function withConnectionLanes(record: BehaviourRecord): BehaviourRecord {
   const { connections, participants, steps, packets, faults } = record;
   if (connections === undefined) return record;
@@ -30,8 +30,10 @@ export function withConnectionLanes(record: BehaviourRecord): BehaviourRecord {
     const connection = steps[step ?? -1]?.connection;
     return connection === undefined ? undefined : participants.length + connection;
   };
-  const lanesOf = (who: number | undefined): readonly number[] =>
-    connections.flatMap(({ server }, index) => (server === who ? participants.length + index : []));
+  const lanesOf = (participant: number | undefined): readonly number[] =>
+    connections.flatMap(({ server }, index) =>
+      server === participant ? participants.length + index : [],
+    );
   return {
     ...record,
     participants: [
@@ -52,7 +54,7 @@ export function withConnectionLanes(record: BehaviourRecord): BehaviourRecord {
     })),
     faults: faults.flatMap((fault) => [
       fault,
-      // A server that is down or paused is so for all of its connections.
+      // A server's crash or pause applies to all of its connections.
       ...(fault.kind === 'host crashed' || fault.kind === 'host paused'
         ? lanesOf(fault.participants[0]).map((lane) => ({ ...fault, participants: [lane] }))
         : []),

@@ -8,17 +8,17 @@ import { behavioursOf } from '../../search/campaign/behaviour.ts';
 import type { Schedule } from '../../search/campaign/schedule.ts';
 import { lockHosts } from '../../services/lock/hosts.ts';
 import { everyHostTakes } from '../../simulation/liveness.ts';
+import { causalSlice, nearestSteps } from './causalSlice.ts';
 import { changesOf, withCells } from './cells.ts';
 import { withDependencies } from './dependencies.ts';
 import type { BehaviourRecord } from './record.ts';
-import { nearest, whatLedTo } from './whatLedTo.ts';
 
-interface Counted {
+interface TallyState {
   readonly votes: number;
   readonly isDecided?: boolean;
 }
 
-test('a state is made from another one by its cells', () => {
+test('applying the changed cells turns one state into the other, and back', () => {
   const before = {
     role: { ballot: { seqno: 1 }, votes: new Map([[1, 'x']]), voters: new Set([1, 2]) },
     table: OrderedMap.of([1n, 'a'], [2n, 'b']),
@@ -40,32 +40,32 @@ test('a state is made from another one by its cells', () => {
     ...['role.votes', 'role.votes', 'role.voters', 'role.voters'],
     ...['table', 'table', 'table', 'peers', 'log'],
   ]);
-  const all = changes.map(({ path, after: value }) => ({ path, value }));
-  expect(equal(withCells(before, all), after)).toBe(true);
-  const back = changes.map(({ path, before: value }) => ({ path, value }));
-  expect(equal(withCells(after, back), before)).toBe(true);
+  const forward = changes.map(({ path, after: value }) => ({ path, value }));
+  expect(equal(withCells(before, forward), after)).toBe(true);
+  const backward = changes.map(({ path, before: value }) => ({ path, value }));
+  expect(equal(withCells(after, backward), before)).toBe(true);
 });
 
-test('a step depends on the change that made it possible, and not on later ones', () => {
+test('a step depends on the write that enabled it, not on later ones', () => {
   const local = { takes: 'nothing', readsClock: false } as const;
   const vote: Action<unknown, unknown> = {
     ...local,
     name: 'vote',
     guard: () => undefined,
-    step: (count) => ({ state: { votes: (count as Counted).votes + 1 }, sends: [] }),
+    step: (count) => ({ state: { votes: (count as TallyState).votes + 1 }, sends: [] }),
   };
   const decide: Action<unknown, unknown> = {
     ...local,
     name: 'decide',
-    guard: (state) => clause('two have voted', (state as Counted).votes >= 2),
-    step: (state) => ({ state: { ...(state as Counted), isDecided: true }, sends: [] }),
+    guard: (state) => clause('two have voted', (state as TallyState).votes >= 2),
+    step: (state) => ({ state: { ...(state as TallyState), isDecided: true }, sends: [] }),
   };
   const states = [
-    ...[0, 1, 2, 3, 4].map((votes): Counted => ({ votes })),
+    ...[0, 1, 2, 3, 4].map((votes): TallyState => ({ votes })),
     { votes: 4, isDecided: true },
   ];
-  const steps = ['vote', 'vote', 'vote', 'vote', 'decide'].map((action, place) => {
-    const [before, after] = states.slice(place);
+  const steps = ['vote', 'vote', 'vote', 'vote', 'decide'].map((action, index) => {
+    const [before, after] = states.slice(index);
     return { participant: 0, action, before, after, sent: [], dependsOn: [] };
   });
   const record: BehaviourRecord = {
@@ -83,7 +83,7 @@ test('a step depends on the change that made it possible, and not on later ones'
   ]);
 });
 
-describe('what led to a refusal', () => {
+describe('dependency analysis', () => {
   const CONFIG = { hosts: 2, retryPeriod: 50, compatible: false, hold: 0, maxEpoch: 4 };
   const ROUND: Schedule = {
     events: [
@@ -105,7 +105,7 @@ describe('what led to a refusal', () => {
     return withDependencies(record as BehaviourRecord, service.refinement.protocol);
   };
 
-  test('follows packets to who sent them, and fields to who wrote them', () => {
+  test('traces packets to their sends, and fields to their writes', () => {
     const record = recordOf({}, ROUND);
     expect(record.steps.map(({ action }) => action)).toEqual([
       ...['grant', undefined, 'ignore', 'accept', 'grant', 'accept'],
@@ -118,11 +118,11 @@ describe('what led to a refusal', () => {
       { field: 'epoch', steps: [3] },
     ]);
     expect(last?.dependsOn).toContainEqual({ steps: [4] });
-    // What the stranger sent has changed nothing.
-    expect(nearest(whatLedTo(record))).toEqual([0, 3, 4, 5]);
+    // The stranger's packet had no effect.
+    expect(nearestSteps(causalSlice(record))).toEqual([0, 3, 4, 5]);
   });
 
-  test('begins with the latest changes where progress fails to come', () => {
+  test('starts from the latest changes for a liveness violation', () => {
     const { hosts } = lockHosts(CONFIG).refinement.protocol;
     const never = everyHostTakes('never', hosts, () => 500);
     const fair = { seed: 1, clocks: [0, 0], silent: [] };
@@ -130,13 +130,13 @@ describe('what led to a refusal', () => {
     const { refusal, steps, healed } = record;
     expect(refusal).toMatchObject({ boundary: 'liveness', step: undefined });
     expect(healed).toBe(ROUND.events.length);
-    const found = refusal?.dependsOn?.flatMap((each) => each.steps) ?? [];
-    expect(new Set(found.map((step) => steps[step]?.participant))).toEqual(new Set([0, 1]));
-    expect(nearest(whatLedTo(record))).toEqual(expect.arrayContaining(found));
+    const causes = refusal?.dependsOn?.flatMap((each) => each.steps) ?? [];
+    expect(new Set(causes.map((step) => steps[step]?.participant))).toEqual(new Set([0, 1]));
+    expect(nearestSteps(causalSlice(record))).toEqual(expect.arrayContaining(causes));
   });
 });
 
-test('a clause about all hosts depends on the steps of others that it cannot fail without', () => {
+test('a violated system invariant depends on the necessary steps of other hosts', () => {
   const hosts = lockHosts({ hosts: 3, retryPeriod: 50, compatible: false, hold: 0, maxEpoch: 9 });
   // Two hosts have granted the lock, and the clause is about both.
   const service = {

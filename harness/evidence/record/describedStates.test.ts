@@ -7,14 +7,14 @@ import { campaignAt, type System } from '../../system/system.ts';
 import { behaviourData } from '../../views/report/behaviourData.ts';
 import { page } from '../../views/report/page.ts';
 
-function refused(system: System, level: Level = 'protocol') {
+function findCounterexample(system: System, level: Level = 'protocol') {
   const campaign = campaignAt(system, level);
   const { failure } = runBatch(campaign, { options: { steps: 20 }, seed: 1, runs: 50 });
-  if (failure === undefined) throw new Error('nothing was refused');
+  if (failure === undefined) throw new Error('no violation was found');
   return explainFailure(campaign, failure);
 }
 
-/** A dial that goes too far only if it begins at 1. The running host turns it by `turn`. */
+/** A dial that overshoots only if it starts at 1. The implementation turns it by `turn`. */
 const dial = (turn: number) =>
   defineSystem({
     name: 'dial',
@@ -42,7 +42,7 @@ const dial = (turn: number) =>
   });
 
 test.each(['protocol', 'impl'] as const)('choices and changes are shown: %s', (level) => {
-  const { text, record } = refused(dial(4), level);
+  const { text, record } = findCounterexample(dial(4), level);
   const initialState = 'a begins with {at: 1}, by choosing 1';
   expect(text).toContain(`\n${initialState}\n`);
   expect(text).toMatch(/a turn +\d* *chooses 4, sets at = 5 +✗ refused/);
@@ -50,11 +50,11 @@ test.each(['protocol', 'impl'] as const)('choices and changes are shown: %s', (l
   expect(page({ behaviour: record })).toContain(initialState);
 });
 
-test('a running host that leaves its description is not shown with the description’s changes', () => {
-  expect(refused(dial(3), 'impl').text).not.toMatch(/sets at|chooses/);
+test('the description’s changes are not shown if the implementation deviates from it', () => {
+  expect(findCounterexample(dial(3), 'impl').text).not.toMatch(/sets at|chooses/);
 });
 
-test('of a long list the new items are shown', () => {
+test('only the new items of a long list are shown', () => {
   const log = defineSystem({
     name: 'log',
     hosts: 1,
@@ -63,10 +63,12 @@ test('of a long list the new items are shown', () => {
     actions: { append: ({ state, update }) => update({ log: [...state.log, 7] }) },
     invariants: { 'the log is short': ({ hosts: [{ state }] }) => state.log.length < 32 },
   });
-  expect(refused(log).text).toMatch(/sets log\[30\] = 7\n.*sets log\[31\] = 7 +✗ refused/);
+  expect(findCounterexample(log).text).toMatch(
+    /sets log\[30\] = 7\n.*sets log\[31\] = 7 +✗ refused/,
+  );
 });
 
-test('values that are no plain data do not hide the failure', () => {
+test('values that are not plain data do not hide the failure', () => {
   const system = defineSystem({
     name: 'patterns',
     hosts: 1,
@@ -75,5 +77,5 @@ test('values that are no plain data do not hide the failure', () => {
     actions: { add: ({ state, update }) => update({ all: [...state.all, 0].map(() => /a/) }) },
     invariants: { 'there are few': ({ hosts: [{ state }] }) => state.all.length < 12 },
   });
-  expect(refused(system).text).toContain('✗ refused');
+  expect(findCounterexample(system).text).toContain('✗ refused');
 });

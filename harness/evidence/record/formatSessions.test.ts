@@ -27,7 +27,7 @@ test('a lost update reads as in a textbook', () => {
       23 23 │                                   │ COMMIT
       23 23 │ ✗ violated: no money is lost
     The table has 8 of 8 statements.
-    The page of --report has the whole statements, and every step."
+    Use --report to see the full statements and every step."
   `);
 });
 
@@ -45,10 +45,10 @@ test('setup and polling are left out and counted, and so is old work', () => {
 
 test('sessions that do not fit side by side are labelled, and no line is too wide', () => {
   const sessions = new SqlSessions();
-  const all = [1, 2, 3, 4, 5];
-  for (const number of all)
+  const connections = [1, 2, 3, 4, 5];
+  for (const number of connections)
     sessions.run(number, `SELECT ${'f(x) + '.repeat(90)}${number} FOR UPDATE`, []);
-  for (const number of all) sessions.reply(number, 'x'.repeat(400));
+  for (const number of connections) sessions.reply(number, 'x'.repeat(400));
   for (const columns of [80, 120]) {
     const text = format(sessions, columns);
     expect(text).toMatch(/\[#5\] SELECT[^→]+5\s[│\s]*FOR\s[│\s]*UPDATE/);
@@ -72,7 +72,7 @@ test('a wide row keeps the columns that statements compare or set', () => {
   expect(format(sessions)).toContain('→ {id: 1, …, T_balance: 100, …}');
 });
 
-test("a client's statements share a column, and one that races with nobody needs none", () => {
+test('the statements of a client share a column, and a client without races spans all columns', () => {
   const sessions = new SqlSessions().run(1, 'CREATE TABLE t ()', 'CREATE TABLE');
   for (const [index, connection] of [1, 2, 2, 1, 1].entries())
     sessions.run(connection, `CALL f${index}()`, 'OK');
@@ -81,9 +81,9 @@ test("a client's statements share a column, and one that races with nobody needs
   const text = formatSessions({
     ...record,
     participants: [...record.participants, ...clients],
-    statements: record.statements?.map((each, at) => ({
+    statements: record.statements?.map((each, index) => ({
       ...each,
-      client: [2, 3, 2, 3, 4][at - 1],
+      client: [2, 3, 2, 3, 4][index - 1],
     })),
   });
   expect(text).not.toContain('CREATE');
@@ -101,12 +101,12 @@ test('a result that its program never received is marked', () => {
   expect(format(sessions).match(/→ .* \(not received\)/g)).toEqual(['→ COMMIT (not received)']);
 });
 
-test('control characters are shown by their codes', () => {
+test('control characters are escaped', () => {
   const text = format(new SqlSessions().run(1, 'SELECT \x1b[2J, $1', '\x07', ["'\u202e'"]));
   expect(text).toContain(String.raw`SELECT \u001b[2J, '\u202e'`);
   expect(text).toContain(String.raw`→ \u0007`);
 });
 
-test('there is no table if no statement matters', () => {
+test('there is no table if no statement is relevant', () => {
   expect(format(new SqlSessions().run(1, 'SELECT 1', '{n: 1}'))).toBe('');
 });

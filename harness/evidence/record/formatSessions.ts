@@ -6,18 +6,18 @@ import { type SessionRow, type SessionTable, sessionTableOf } from './sessionTab
 
 /** In characters. */
 const [MIN_WIDTH, DEFAULT_WIDTH, MAX_WIDTH] = [80, 100, 160];
-/** The width that is planned for a session, and what long source lines may squeeze it to. */
+/** The target width of a session's column, and its minimum when source locations are long. */
 const [MIN_COLUMN, MIN_SQUEEZED] = [24, 16];
-/** What the numbers and the source lines take, roughly. */
+/** The approximate width of the step numbers and source locations. */
 const MARGINS = 26;
-/** Longer source lines lose their folders. */
+/** Longer source locations are shown without their folders. */
 const MAX_SOURCE = 20;
-/** How many characters a statement may take, and anything else. */
+/** The maximum length of a statement, and of any other text. */
 const [MAX_STATEMENT, MAX_OTHER] = [170, 110];
 
-/** A result that is no longer keeps all of its fields. */
-const MAX_WHOLE_RESULT = 60;
-/** The part of a line that is filled before it may be broken. */
+/** A result up to this length keeps all of its fields. */
+const MAX_UNFILTERED_RESULT = 60;
+/** The fraction of a line that must be filled before it may be broken. */
 const MIN_FILL = 0.45;
 
 const BAR = ' │ ';
@@ -26,7 +26,7 @@ const lengthOf = (text: string): number => Array.from(text).length;
 const pad = (text: string, width: number): string =>
   text + ' '.repeat(Math.max(0, width - lengthOf(text)));
 
-/** Keeps both ends: that of a statement has its condition and its locking clause. */
+/** Keeps both ends, because a statement ends with its condition and its locking clause. */
 function elide(text: string, max: number): string {
   const characters = Array.from(text);
   if (characters.length <= max) return text;
@@ -42,7 +42,7 @@ function elide(text: string, max: number): string {
   return `${head} … ${tail}`;
 }
 
-/** The space before a clause of SQL. */
+/** The space before an SQL clause. */
 const CLAUSE =
   / (?=(?:from|where|set|values|and|or|order by|group by|on conflict|for|returning|limit|(?:left |inner )?join) )/gi;
 
@@ -64,7 +64,7 @@ function wrap(text: string, width: number): readonly string[] {
 }
 
 /** The columns that the statements compare or set, in lower case. */
-const comparedIn = (rows: readonly SessionRow[]): ReadonlySet<string> =>
+const comparedColumns = (rows: readonly SessionRow[]): ReadonlySet<string> =>
   new Set(
     rows.flatMap(({ kind, text }) =>
       kind === 'statement' ? (text.toLowerCase().match(/\w+(?= ?[<>!=]| is | in )/g) ?? []) : [],
@@ -73,31 +73,31 @@ const comparedIn = (rows: readonly SessionRow[]): ReadonlySet<string> =>
 
 const FIELD = /(?<=[{ ])(\w+): (?:'(?:[^']|'')*'|[^,}'])*/g;
 
-/** An ORM reads every column. Of a long result only those are kept that some statement compares or sets. */
-function withoutIdleFields(text: string, compared: ReadonlySet<string>): string {
-  // TypeORM puts the name of the entity before that of the column.
-  const matters = (name = ''): boolean =>
+/** ORMs select every column, so a long result is reduced to the columns that some statement compares or sets. */
+function withoutUnusedFields(text: string, compared: ReadonlySet<string>): string {
+  // TypeORM prefixes column names with the entity's name.
+  const isUsed = (name = ''): boolean =>
     [name, name.replace(/^[A-Z][^_]*_/, '')].some((each) => compared.has(each.toLowerCase()));
   const names = Array.from(text.matchAll(FIELD), ([, name]) => name);
-  if (text.length <= MAX_WHOLE_RESULT || !names.some(matters)) return text;
+  if (text.length <= MAX_UNFILTERED_RESULT || !names.some(isUsed)) return text;
   return text
-    .replace(FIELD, (field, name: string) => (matters(name) ? field : '…'))
+    .replace(FIELD, (field, name: string) => (isUsed(name) ? field : '…'))
     .replace(/…(?:, …)+/g, '…');
 }
 
 const UUID = /\b([\da-f]{4})[\da-f]{4}(?:-[\da-f]{4}){3}-[\da-f]{8}([\da-f]{4})\b/gi;
 
 function textOf({ kind, text, label }: SessionRow, compared: ReadonlySet<string>): string {
-  const kept = kind === 'result' ? withoutIdleFields(text, compared) : text;
+  const filtered = kind === 'result' ? withoutUnusedFields(text, compared) : text;
   const short = elide(
-    terminalLine(kept.replace(UUID, '$1…$2')),
+    terminalLine(filtered.replace(UUID, '$1…$2')),
     kind === 'statement' ? MAX_STATEMENT : MAX_OTHER,
   );
   const marked = kind === 'wait' ? `… ${short}` : short;
   return label === undefined ? marked : `[${terminalLine(label)}] ${marked}`;
 }
 
-/** The source line of each row. Folders are dropped if they take much space and tell no files apart. */
+/** Returns each row's source location. Folders are dropped from long paths unless they distinguish files. */
 function sourcesOf(rows: readonly SessionRow[]): readonly string[] {
   const sources = rows.map(({ source = '' }) => terminalLine(source));
   const files = new Set(sources.map((source) => source.replace(/:\d+$/, '')));
@@ -118,17 +118,17 @@ interface Row {
   readonly source: string;
 }
 
-function rowsOf(record: BehaviourRecord, { heads, rows }: SessionTable): readonly Row[] {
-  const [sources, compared] = [sourcesOf(rows), comparedIn(rows)];
+function rowsOf(record: BehaviourRecord, { headers, rows }: SessionTable): readonly Row[] {
+  const [sources, compared] = [sourcesOf(rows), comparedColumns(rows)];
   const source = sources.some((each) => each !== '') ? 'sent by' : '';
   return [
-    { step: 'step', time: 'ms', cells: heads.map(terminalLine), source },
+    { step: 'step', time: 'ms', cells: headers.map(terminalLine), source },
     ...rows.map((row, index) => {
       const { label = '', number = label, clock = '' } = record.steps[row.step ?? -1] ?? {};
       const cells =
         row.column === undefined
           ? [textOf(row, compared)]
-          : heads.map((_, column) => (column === row.column ? textOf(row, compared) : ''));
+          : headers.map((_, column) => (column === row.column ? textOf(row, compared) : ''));
       return { step: `${number}`, time: `${clock}`, cells, source: sources[index] ?? '' };
     }),
   ];
@@ -151,7 +151,7 @@ function widthsOf(rows: readonly Row[], sessions: number, available: number): re
   return needed.map((each) => Math.min(each, max));
 }
 
-/** The lines of a table whose first row has the heads. */
+/** Renders a table whose first row is the header. */
 function layOut(rows: readonly Row[], sessions: number, width: number): readonly string[] {
   const widthOf = (part: 'step' | 'time' | 'source'): number =>
     widest(rows.map((row) => row[part]));
@@ -160,7 +160,7 @@ function layOut(rows: readonly Row[], sessions: number, width: number): readonly
   const bars = BAR.length * (sessions + right.length);
   const widths = widthsOf(rows, sessions, width - left - sourceWidth - bars);
   const span = widths.reduce((sum, each) => sum + BAR.length + each);
-  const [heads = [], ...body] = rows.map(({ step, time, cells, source }) => {
+  const [headers = [], ...body] = rows.map(({ step, time, cells, source }) => {
     const sizes = cells.length === sessions ? widths : [span];
     const columns = [
       [`${step.padStart(stepWidth)} ${time.padStart(timeWidth)}`],
@@ -175,10 +175,10 @@ function layOut(rows: readonly Row[], sessions: number, width: number): readonly
     );
   });
   const rule = [left, ...widths, ...right].map((size) => '─'.repeat(size)).join('─┼─');
-  return [...heads, rule, ...body.flat()];
+  return [...headers, rule, ...body.flat()];
 }
 
-/** Undefined if no statement of the behaviour matters. `columns` is the width of the terminal, if there is one. */
+/** Returns `undefined` if no statement is relevant. `columns` is the terminal's width, if known. */
 export function formatSessions(
   record: BehaviourRecord,
   columns = DEFAULT_WIDTH,
@@ -187,8 +187,8 @@ export function formatSessions(
   const table = sessionTableOf(record, Math.floor((width - MARGINS) / MIN_COLUMN));
   if (table === undefined) return undefined;
   return [
-    ...layOut(rowsOf(record, table), table.heads.length, width),
+    ...layOut(rowsOf(record, table), table.headers.length, width),
     ...wrap(table.note, width),
-    'The page of --report has the whole statements, and every step.',
+    'Use --report to see the full statements and every step.',
   ].join('\n');
 }

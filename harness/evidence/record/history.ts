@@ -1,49 +1,43 @@
 /**
  * # The record of a history
  *
- * What clients saw, for views: their calls, and either an order of them that explains every reply or
- * the fewest calls that no order explains.
+ * The data from which views show a client history: the calls, and either a linearization or a minimal set of calls that
+ * has none.
  */
 
 export interface HistoryRecord {
   readonly service: string;
-  /** What times are counted in: simulated clients have no clock, and their events are counted. */
+  /** The unit of times. Simulated clients have no clock, so their events are counted instead. */
   readonly unit: 'nanoseconds' | 'events';
-  /** In the order in which they were made. */
+  /** In order of invocation. */
   readonly calls: readonly ShownCall[];
-  /** What is known of calls that have to do with each other, such as those to one key. */
+  /** The result for each group of related calls, such as the calls to one key. */
   readonly partitions: readonly ShownPartition[];
-  /**
-   * How many calls were left out: the history is too long to show, or they could change nothing and
-   * were not answered.
-   */
+  /** The number of calls left out, because the history is too long or because they were unanswered and read-only. */
   readonly omitted: number;
-  /** All that was found as text, as the command line prints it. */
+  /** The report as the command line prints it. */
   readonly message: string;
 }
 
 export interface ShownCall {
   readonly client: string;
   readonly partition: number;
-  /** Since the first call that is shown. */
+  /** Relative to the first call shown. */
   readonly invoked: number;
-  /** Absent where no answer came: it may have taken effect at any time since, or never. */
+  /** Absent if there was no reply. The call may then have taken effect at any later time, or never. */
   readonly completed?: number | undefined;
   readonly request: string;
   readonly reply?: string | undefined;
 }
 
 export interface ShownPartition {
-  /** What its calls have in common, such as the key; empty if all calls belong together. */
+  /** For example the key. Empty if the history is not partitioned. */
   readonly name: string;
   readonly verdict: 'linearizable' | 'refused' | 'undecided';
-  /**
-   * One order of its calls that explains all replies, with the state after each; where it was refused,
-   * as far as there is one.
-   */
+  /** A linearization, with the state after each call. After a violation, only the prefix that could be linearized. */
   readonly order: readonly { readonly call: number; readonly state: string }[];
-  /** The fewest calls that no order explains; empty unless refused. */
+  /** A minimal set of calls that cannot be linearized. Empty unless there is a violation. */
   readonly unexplained: readonly number[];
-  /** The calls that had written what those saw. */
+  /** The calls that wrote the values which the unexplained calls read. */
   readonly writers?: readonly number[];
 }

@@ -6,10 +6,10 @@
  */
 import { connectionName } from './connections.ts';
 import type { BehaviourRecord, RecordedStatement } from './record.ts';
-import { nameOf } from './story.ts';
+import { nameOf } from './transcript.ts';
 
-/** The head of the only column, if the sessions are too many for a column each. */
-const SHARED = 'statements';
+/** The header of the single column that is used when there are too many sessions. */
+const SHARED_HEADER = 'statements';
 
 const distinct = <Item>(items: readonly Item[]): readonly Item[] => [...new Set(items)];
 
@@ -29,7 +29,10 @@ function sequentialClients(
   return new Set(all.length - clients.length >= 2 ? clients : []);
 }
 
-/** The name of each connection's column. One that follows another of the same program and server takes over its column. */
+/**
+ * Returns each connection's column name. A connection reuses the column of a finished one with the same program and
+ * server.
+ */
 function namesOfConnections(
   record: BehaviourRecord,
   statements: readonly RecordedStatement[],
@@ -65,24 +68,24 @@ export class SessionColumns {
   readonly names: readonly string[];
   readonly #record: BehaviourRecord;
   readonly #statements: readonly RecordedStatement[];
-  /** Their rows span all columns, which leaves the width to the sessions that race. */
+  /** Clients whose rows span all columns, which leaves more width for the sessions that race. */
   readonly #spanning: ReadonlySet<number | undefined>;
   readonly #nameOf: (statement: RecordedStatement) => string;
 
-  /** If the sessions are more than `max`, those of one program share a column, or else all do. */
+  /** With more than `max` sessions, each program gets one column. If that is still too many, all share one. */
   constructor(record: BehaviourRecord, statements: readonly RecordedStatement[], max: number) {
-    const ofConnections = namesOfConnections(
+    const nameByConnection = namesOfConnections(
       record,
       statements.filter(({ client }) => client === undefined),
     );
     const bySession = ({ client, connection }: RecordedStatement): string =>
-      client === undefined ? (ofConnections.get(connection) ?? '') : nameOf(record, client);
+      client === undefined ? (nameByConnection.get(connection) ?? '') : nameOf(record, client);
     [this.#record, this.#statements] = [record, statements];
     this.#spanning = sequentialClients(statements);
     const racing = statements.filter(({ client }) => !this.#spanning.has(client));
     this.#nameOf =
       [bySession, this.#programOf].find((name) => distinct(racing.map(name)).length <= max)
-      ?? (() => SHARED);
+      ?? (() => SHARED_HEADER);
     this.names = distinct(racing.map(this.#nameOf)).toSorted((a, b) =>
       a.localeCompare(b, 'en', { numeric: true }),
     );
@@ -92,17 +95,17 @@ export class SessionColumns {
     nameOf(this.#record, client ?? this.#record.connections?.[connection]?.peer ?? '');
 
   /** Undefined if the statement spans all columns. */
-  of(statement: RecordedStatement): number | undefined {
+  columnOf(statement: RecordedStatement): number | undefined {
     if (this.#spanning.has(statement.client)) return undefined;
     return this.names.indexOf(this.#nameOf(statement));
   }
 
   #connectionsIn(column: number): readonly number[] {
-    const own = this.#statements.filter((statement) => this.of(statement) === column);
-    return distinct(own.map(({ connection }) => connection));
+    const inColumn = this.#statements.filter((statement) => this.columnOf(statement) === column);
+    return distinct(inColumn.map(({ connection }) => connection));
   }
 
-  get heads(): readonly string[] {
+  get headers(): readonly string[] {
     return this.names.map((name, column) => {
       const [only = -1, ...others] = this.#connectionsIn(column);
       const connection = connectionName(this.#record, only);
@@ -110,25 +113,25 @@ export class SessionColumns {
     });
   }
 
-  /** What tells a statement's session from the others in its column. */
+  /** Returns a label that distinguishes a statement's session from the others in its column. */
   labelOf(statement: RecordedStatement): string | undefined {
-    const column = this.of(statement);
+    const column = this.columnOf(statement);
     if (column === undefined) return this.#programOf(statement);
     const { connections = [] } = this.#record;
     const all = this.#connectionsIn(column).flatMap((each) => connections[each] ?? []);
-    const own = connections[statement.connection];
-    const isShared = this.names[column] === SHARED;
-    if (own === undefined || (all.length === 1 && !isShared)) return undefined;
+    const connection = connections[statement.connection];
+    const isShared = this.names[column] === SHARED_HEADER;
+    if (connection === undefined || (all.length === 1 && !isShared)) return undefined;
     return [
       ...(isShared ? [this.#programOf(statement)] : []),
-      ...(all.some(({ server }) => server !== own.server)
-        ? [nameOf(this.#record, own.server)]
+      ...(all.some(({ server }) => server !== connection.server)
+        ? [nameOf(this.#record, connection.server)]
         : []),
-      `#${own.number}`,
+      `#${connection.number}`,
     ].join(' ');
   }
 
-  /** The session that had this connection in this step. */
+  /** Names the session that was using this connection at this step. */
   holderOf(connection: number, step: number): string {
     const { peer = '', number } = this.#record.connections?.[connection] ?? {};
     const latest = this.#statements.findLast(

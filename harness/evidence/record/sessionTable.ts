@@ -1,38 +1,38 @@
 /**
  * # Statements side by side, as in a textbook on databases
  *
- * A column for each session, and time downwards. The terminal and the page both draw this table.
+ * Each session has a column, and time runs downwards. Both the terminal and the HTML page draw this table.
  */
 import { plural, showCount } from '../../../impl/commandLine/counts.ts';
 import type { Violation } from '../../../spec/framework/verdict.ts';
+import { dependencySlice } from './causalSlice.ts';
 import { formatWait } from './connections.ts';
 import type { BehaviourRecord, RecordedResult, RecordedStatement } from './record.ts';
-import { messagesOf, type Relevant, relevantStatements } from './relevantStatements.ts';
+import { messagesOf, relevantStatements, type StatementSelection } from './relevantStatements.ts';
 import { SessionColumns } from './sessionColumns.ts';
-import { nameOf } from './story.ts';
-import { byDependencies } from './whatLedTo.ts';
+import { nameOf } from './transcript.ts';
 
 export interface SessionRow {
-  /** An index of the record's steps. Absent if the row above has the same, and for a violation of liveness. */
+  /** An index into the record's steps. Absent if the row above has the same step, and for a liveness violation. */
   readonly step: number | undefined;
   /** Absent if the row spans all columns. */
   readonly column: number | undefined;
   readonly kind: 'statement' | 'wait' | 'result' | 'error' | 'event' | 'violation';
   readonly text: string;
-  /** The program or the connection, where the head of the column does not name it. */
+  /** The program or the connection, if the column header does not name it. */
   readonly label?: string | undefined;
   readonly statement?: RecordedStatement;
   readonly source?: string | undefined;
 }
 
 export interface SessionTable {
-  readonly heads: readonly string[];
+  readonly headers: readonly string[];
   readonly rows: readonly SessionRow[];
   /** A sentence that counts what is shown and what is left out. */
   readonly note: string;
 }
 
-/** A result that is older than this at the end, in milliseconds, is not merely in flight. */
+/** An unreceived result that is older than this at the end counts as lost rather than in flight. */
 const IN_FLIGHT_MS = 100;
 
 function formatResult(record: BehaviourRecord, result: RecordedResult, end: number): string {
@@ -45,12 +45,16 @@ function formatResult(record: BehaviourRecord, result: RecordedResult, end: numb
 
 function statementRows(
   record: BehaviourRecord,
-  { statements, end }: Relevant,
+  { statements, end }: StatementSelection,
   columns: SessionColumns,
 ): readonly SessionRow[] {
   return statements.flatMap((statement): readonly SessionRow[] => {
     const { step, summary: text, source, waits, result } = statement;
-    const common = { statement, column: columns.of(statement), label: columns.labelOf(statement) };
+    const common = {
+      statement,
+      column: columns.columnOf(statement),
+      label: columns.labelOf(statement),
+    };
     const rows: SessionRow[] = [{ ...common, kind: 'statement', step, text, source }];
     for (const wait of waits) {
       const holders = wait.holders.map((holder) => columns.holderOf(holder, wait.step));
@@ -79,7 +83,7 @@ function eventRow(
     ...(action === 'restart' ? ['starts again'] : []),
     ...output,
     ...messagesOf(record, index),
-    // A server's output has the change of the view already.
+    // A server's output already includes the change of the view.
     ...(isChanged && !isServer ? [`specification: ${spec.text}`] : []),
   ];
   if (parts.length === 0) return [];
@@ -91,11 +95,11 @@ function eventRow(
 const clauseOf = ({ failed, because: [inner] = [] }: Violation, isLiveness: boolean): string =>
   inner === undefined || isLiveness ? failed : clauseOf(inner, false);
 
-function violationRow({ refusal }: BehaviourRecord): readonly SessionRow[] {
-  if (refusal === undefined) return [];
-  const isLiveness = refusal.boundary === 'liveness';
-  const text = `✗ ${isLiveness ? 'still missing' : 'violated'}: ${clauseOf(refusal.refusal, isLiveness)}`;
-  return [{ step: refusal.step, column: undefined, kind: 'violation', text }];
+function violationRow({ refusal: violation }: BehaviourRecord): readonly SessionRow[] {
+  if (violation === undefined) return [];
+  const isLiveness = violation.boundary === 'liveness';
+  const text = `✗ ${isLiveness ? 'still missing' : 'violated'}: ${clauseOf(violation.refusal, isLiveness)}`;
+  return [{ step: violation.step, column: undefined, kind: 'violation', text }];
 }
 
 /** `→ BEGIN` right below `BEGIN` adds nothing. */
@@ -109,25 +113,27 @@ function isEcho({ kind, text, statement }: SessionRow, previous: SessionRow | un
   return text === '→ QUEUED' || (isControl && (echoes || text === '→ OK'));
 }
 
-function noteOf({ statements, leftOut: { setup, polling, other } }: Relevant): string {
+function noteOf({ statements, omitted: { setup, polling, other } }: StatementSelection): string {
   const parts = [
     [setup, 'of session setup'],
     [polling, 'that repeat, such as polls'],
     [other, 'earlier ones'],
   ] as const;
-  const reasons = parts.flatMap(([count, why]) => (count > 0 ? `${showCount(count)} ${why}` : []));
+  const reasons = parts.flatMap(([count, reason]) =>
+    count > 0 ? `${showCount(count)} ${reason}` : [],
+  );
   const all = plural(statements.length + setup + polling + other, 'statement');
   const rest = reasons.length > 0 ? ` Left out: ${reasons.join(', ')}.` : '';
   return `The table has ${statements.length} of ${all}.${rest}`;
 }
 
-/** Undefined if no statement of the behaviour matters. */
+/** Returns `undefined` if no statement is relevant. */
 export function sessionTableOf(
   record: BehaviourRecord,
   maxColumns: number,
 ): SessionTable | undefined {
   const relevant =
-    record.statements && relevantStatements(record, byDependencies(record).distances);
+    record.statements && relevantStatements(record, dependencySlice(record).distances);
   if (relevant === undefined) return undefined;
   const columns = new SessionColumns(record, relevant.statements, maxColumns);
   const rows = [
@@ -143,5 +149,5 @@ export function sessionTableOf(
       const label = row.statement && row.statement === above?.statement ? undefined : row.label;
       return { ...row, label, step: isSameStep ? undefined : row.step };
     });
-  return { heads: columns.heads, rows, note: noteOf(relevant) };
+  return { headers: columns.headers, rows, note: noteOf(relevant) };
 }

@@ -5,7 +5,7 @@
  * state between behaviours cannot be replayed. That violation takes precedence over any other.
  */
 import type { Plan } from '../../simulation/plan.ts';
-import type { Behaviours, StoryStep } from './behaviour.ts';
+import type { Behaviours, TranscriptStep } from './behaviour.ts';
 import type { CampaignFailure } from './failure.ts';
 
 /** A nondeterministic system may produce the same result a few times, so a behaviour is repeated often. */
@@ -67,7 +67,7 @@ const runAndFormat = (
   signal: Pick<AbortSignal, 'aborted'> | undefined,
 ): readonly string[] => behaviours.run(plan, { story: true, signal }).story.map(formatStep);
 
-const formatStep = ({ host, action, clock, received, sent, spec }: StoryStep): string =>
+const formatStep = ({ host, action, clock, received, sent, spec }: TranscriptStep): string =>
   [
     `${host} ${action}`.trimEnd(),
     ...(clock === undefined ? [] : [`at ${clock}`]),

@@ -1,12 +1,12 @@
 /** # Reruns a failure against the current code and explains it step by step */
 
 import { plural } from '../../../impl/commandLine/counts.ts';
+import { causalSlice, nearestSteps } from '../../evidence/record/causalSlice.ts';
 import { initialStates } from '../../evidence/record/describedStates.ts';
-import { foldStory, type ToldStep } from '../../evidence/record/foldStory.ts';
+import { foldTranscript, type TranscriptLine } from '../../evidence/record/foldTranscript.ts';
 import { formatSessions } from '../../evidence/record/formatSessions.ts';
 import type { BehaviourRecord } from '../../evidence/record/record.ts';
-import { type StoryStep, storyOf } from '../../evidence/record/story.ts';
-import { nearest, whatLedTo } from '../../evidence/record/whatLedTo.ts';
+import { type TranscriptStep, transcriptOf } from '../../evidence/record/transcript.ts';
 import { legend } from '../../simulation/names.ts';
 import type { CampaignFailure } from './failure.ts';
 import { formatStepTable, headline, nameOf } from './report.ts';
@@ -29,7 +29,7 @@ const CLAUSE_PREFIX = 'clause: ';
 interface FailureExplanation {
   readonly text: string;
   readonly refusal: CampaignFailure['refusal'] | undefined;
-  readonly story: readonly StoryStep[];
+  readonly story: readonly TranscriptStep[];
   readonly record: BehaviourRecord;
   /** The source location of the violated clause as `file:line`, if found. */
   readonly place: string | undefined;
@@ -64,7 +64,7 @@ export function explainFailure(
     const text = `${headline(failure, service.usual, service.programs)}\n\n${outcome}`;
     return { text, refusal: differs, story: [], record, place: undefined };
   }
-  const rows = storyOf(record);
+  const rows = transcriptOf(record);
   if (saved.repeats === false && refusal === undefined) {
     const { clause, message } = saved.refusal;
     const location = locateText(clause, saved.service);
@@ -100,11 +100,14 @@ export function explainFailure(
 }
 
 /** Keeps the last steps. For a liveness violation it also keeps the first, which explain the lack of progress. */
-function shorten(rows: readonly StoryStep[], record: BehaviourRecord): readonly ToldStep[] {
+function shorten(
+  rows: readonly TranscriptStep[],
+  record: BehaviourRecord,
+): readonly TranscriptLine[] {
   const { healed = 0, omitted, refusal } = record;
   const isLiveness = refusal?.boundary === 'liveness';
   const shown = isLiveness
-    ? foldStory(withLosses(rows, record), healed, LINES_PER_SECTION)
+    ? foldTranscript(withLosses(rows, record), healed, LINES_PER_SECTION)
     : rows.slice(-MAX_STEPS_SHOWN);
   const leftOut = omitted + (isLiveness ? 0 : rows.length - shown.length);
   return leftOut > 0 ? [{ leftOut }, ...shown] : shown;
@@ -114,7 +117,10 @@ function shorten(rows: readonly StoryStep[], record: BehaviourRecord): readonly 
  * Annotates each step before healing with the hosts that never received its packets, and the last row with the missing
  * progress.
  */
-function withLosses(rows: readonly StoryStep[], record: BehaviourRecord): readonly StoryStep[] {
+function withLosses(
+  rows: readonly TranscriptStep[],
+  record: BehaviourRecord,
+): readonly TranscriptStep[] {
   const { steps, packets, participants, healed = 0 } = record;
   return rows.map((step, index) => {
     if (index >= steps.length)
@@ -130,8 +136,8 @@ function withLosses(rows: readonly StoryStep[], record: BehaviourRecord): readon
 }
 
 /** Shows only the steps that led to the violation, because programs take many steps. */
-function formatCauses(rows: readonly StoryStep[], record: BehaviourRecord): string {
-  const steps = nearest(whatLedTo(record))
+function formatCauses(rows: readonly TranscriptStep[], record: BehaviourRecord): string {
+  const steps = nearestSteps(causalSlice(record))
     .flatMap((step) => rows[step] ?? [])
     // Show a packet's text only where it is sent.
     .map((step) => ({ ...step, received: step.received?.replace(/ bytes ".*"/, ' bytes') }))

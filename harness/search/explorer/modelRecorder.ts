@@ -8,9 +8,13 @@
 import { BOUNDARIES } from '../../../refinement/framework/violation.ts';
 import type { Packet } from '../../../spec/framework/environment.ts';
 import { explain, type Violation } from '../../../spec/framework/verdict.ts';
-import { type DraftPacket, type DraftStep, RecordBuilder } from '../../evidence/record/builder.ts';
 import { withDependencies } from '../../evidence/record/dependencies.ts';
 import type { BehaviourRecord, RecordedSpec } from '../../evidence/record/record.ts';
+import {
+  type DraftPacket,
+  type DraftStep,
+  RecordBuilder,
+} from '../../evidence/record/recordBuilder.ts';
 import type { InstanceResult } from './exploreInstance.ts';
 import type { HostsView, ViewedStep } from './hostsView.ts';
 import type { Behaviour, BehaviourStep, Model, ParticipantsView } from './model.ts';
@@ -90,7 +94,7 @@ class ModelRecorder<State, Label> {
       (name, hostIndex) => [name, states?.[hostIndex]] as const,
     );
     for (const [name, state] of hosts ?? Object.entries(this.#participants.statesOf(initial))) {
-      this.#builder.join({ name, kind: 'host', initial: state });
+      this.#builder.addParticipant({ name, kind: 'host', initial: state });
     }
   }
 
@@ -150,7 +154,7 @@ class ModelRecorder<State, Label> {
     { who, host, action, packet, now, chose = [], sends }: ViewedStep,
     spec: RecordedSpec,
   ): DraftStep {
-    this.#builder.join({ name: who, kind: 'client' });
+    this.#builder.addParticipant({ name: who, kind: 'client' });
     const step = this.#builder.add({
       participant: who,
       ...(host >= 0 && { action, number: this.#nextNumber }),
@@ -161,7 +165,7 @@ class ModelRecorder<State, Label> {
     });
     if (packet !== undefined) {
       // Some packets are already in the initial state.
-      this.#builder.join({ name: packet.src, kind: 'client' });
+      this.#builder.addParticipant({ name: packet.src, kind: 'client' });
       step.received = this.#packets.get(packet) ?? this.#draft(packet);
       step.received.receivedBy.push(step);
     }

@@ -5,7 +5,7 @@ import { counter, INCREMENT } from '../../../spec/apps/counter.ts';
 import { keyValue } from '../../../spec/apps/keyValue.ts';
 import { encodeReply, encodeRequest } from '../../../spec/apps/keyValueMessages.ts';
 import { type Bytes, u64 } from '../../../spec/framework/bytes.ts';
-import { historyOf } from '../../evidence/record/historyRecord.ts';
+import { historyOf } from '../../evidence/record/recordHistory.ts';
 import { catchViolation } from '../../testing/catchViolation.ts';
 import { RslHistoryRecorder } from './historyRecorder.ts';
 

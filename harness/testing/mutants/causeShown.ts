@@ -13,11 +13,11 @@ import { IDLE } from '../../../protocol/framework/action.ts';
 import { stepsOf } from '../../../protocol/framework/steps.ts';
 import { RESTART } from '../../../refinement/framework/systemRefinement.ts';
 import { equal } from '../../../spec/framework/equal.ts';
+import { causalSlice, nearestSteps } from '../../evidence/record/causalSlice.ts';
 import type { AnyRefinement } from '../../evidence/record/causes.ts';
 import { withDependencies } from '../../evidence/record/dependencies.ts';
+import { type AnyProtocol, explainStep, takenStepAt } from '../../evidence/record/explainStep.ts';
 import type { BehaviourRecord } from '../../evidence/record/record.ts';
-import { type AnyProtocol, explain, takenAt } from '../../evidence/record/takeAgain.ts';
-import { nearest, whatLedTo } from '../../evidence/record/whatLedTo.ts';
 
 export interface CauseShown {
   /** The number of steps that the report initially shows. */
@@ -33,7 +33,7 @@ export function causeShownIn(
   unpatched: AnyProtocol,
   refinement?: AnyRefinement,
 ): CauseShown {
-  const shown = nearest(whatLedTo(withDependencies(record, protocol, refinement)));
+  const shown = nearestSteps(causalSlice(withDependencies(record, protocol, refinement)));
   const isBug = (index: number): boolean => !conformsTo(record, index, unpatched);
   const buggySteps = record.steps.flatMap((_, index) => (isBug(index) ? index : []));
   if (buggySteps.length === 0) buggySteps.push(...(violatingOrStuckSteps(record, unpatched) ?? []));
@@ -41,12 +41,12 @@ export function causeShownIn(
 }
 
 function conformsTo(record: BehaviourRecord, index: number, protocol: AnyProtocol): boolean {
-  const recorded = takenAt(record, index);
+  const recorded = takenStepAt(record, index);
   // If the implementation caused the violation, the recorded state after the step is the protocol's.
   if (recorded === undefined || recorded.action === IDLE) return true;
   if (recorded.action === RESTART)
     return equal(protocol.restart?.(recorded.before), recorded.after);
-  const { step } = explain(protocol, recorded) ?? {};
+  const { step } = explainStep(protocol, recorded) ?? {};
   return (
     step !== undefined && equal(step.sends, recorded.sends) && equal(step.state, recorded.after)
   );

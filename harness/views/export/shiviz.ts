@@ -5,7 +5,7 @@
  * events by vector clocks, which are computed here from the packets.
  */
 import type { BehaviourRecord, RecordedStep } from '../../evidence/record/record.ts';
-import { nameOf } from '../../evidence/record/story.ts';
+import { nameOf } from '../../evidence/record/transcript.ts';
 import { tellStep } from './tellStep.ts';
 
 /** How ShiViz is to read the log: its own default, and the first line of the file. */

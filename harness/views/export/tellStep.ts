@@ -2,7 +2,7 @@
 import { terminalLine } from '../../../impl/commandLine/terminalText.ts';
 import type { Violation } from '../../../spec/framework/verdict.ts';
 import type { BehaviourRecord } from '../../evidence/record/record.ts';
-import { nameOf } from '../../evidence/record/story.ts';
+import { nameOf } from '../../evidence/record/transcript.ts';
 
 /** A step with its packets on one line. */
 export function tellStep(record: BehaviourRecord, place: number): string {

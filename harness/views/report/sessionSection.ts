@@ -22,7 +22,7 @@ function cellOf({ kind, text, label, statement }: SessionRow): Markup {
 export function sessionSection(record: BehaviourRecord): Markup | undefined {
   const table = sessionTableOf(record, MAX_COLUMNS);
   if (table === undefined) return undefined;
-  const { heads, note } = table;
+  const { headers: heads, note } = table;
   const rows = table.rows.map((row) => {
     const { step = -1, column, kind, source } = row;
     const { label, number = label, clock } = record.steps[step] ?? {};

@@ -15,9 +15,9 @@ import {
   REGISTER_WORKLOAD,
 } from '../../testing/toyStateMachines.ts';
 import type { HistoryRecord, ShownPartition } from './history.ts';
-import { recordHistory } from './historyRecord.ts';
+import { recordHistory } from './recordHistory.ts';
 
-const SUBJECTS: readonly (readonly [string, HistoryWorkload])[] = [
+const WORKLOADS: readonly (readonly [string, HistoryWorkload])[] = [
   ['a counter', COUNTER_WORKLOAD],
   ['a key-value store', keyValueWorkload('a', 'b')],
   ['a register with compare-and-set', REGISTER_WORKLOAD],
@@ -25,7 +25,7 @@ const SUBJECTS: readonly (readonly [string, HistoryWorkload])[] = [
   ['a queue', QUEUE_WORKLOAD],
 ];
 
-const ABOUT = { service: 'tested', unit: 'events', message: '' } as const;
+const METADATA = { service: 'tested', unit: 'events', message: '' } as const;
 
 function recordOf(
   { model }: Pick<HistoryWorkload, 'model'>,
@@ -33,23 +33,23 @@ function recordOf(
 ): HistoryRecord {
   const history = new CallHistory(model());
   for (const call of calls) history.add(call);
-  return recordHistory(history, history.check(), ABOUT);
+  return recordHistory(history, history.check(), METADATA);
 }
 
-describe.each(SUBJECTS)('the record of what clients of %s saw', (_, asked) => {
-  const { application } = asked;
-  /** The calls behind some that are shown; every drawn call has a client of its own. */
+describe.each(WORKLOADS)('the record of a history of %s', (_, workload) => {
+  const { application } = workload;
+  /** Maps shown calls back to the generated ones, each of which has a unique client. */
   const originals = (
     { calls: shown }: HistoryRecord,
     calls: readonly HistoryCall[],
-    places: readonly number[],
+    indices: readonly number[],
   ) =>
-    places.map(
-      (place) => calls.find(({ client }) => client === shown[place]?.client) as HistoryCall,
+    indices.map(
+      (position) => calls.find(({ client }) => client === shown[position]?.client) as HistoryCall,
     );
 
-  test('has an order that explains every reply, or calls that none explains', () => {
-    let refused = 0;
+  test('has a valid linearization, or a set of calls that has none', () => {
+    let violations = 0;
     const checkOrder = (
       calls: readonly HistoryCall[],
       { order }: ShownPartition,
@@ -61,54 +61,56 @@ describe.each(SUBJECTS)('the record of what clients of %s saw', (_, asked) => {
         calls,
         order.map(({ call }) => call),
       );
-      for (const [place, call] of ordered.entries()) {
+      for (const [position, call] of ordered.entries()) {
         const { state: after, reply } = application.handle(state, call.request);
         if (call.reply !== undefined) expect(reply).toBe(call.reply);
         state = after;
-        for (const later of ordered.slice(place)) {
+        for (const later of ordered.slice(position)) {
           expect(later.completed ?? Number.POSITIVE_INFINITY).toBeGreaterThanOrEqual(call.invoked);
         }
       }
     };
-    /** What is left if others may have been answered anything, and at any time unless they were over before. */
+    /** Erases the replies of all other calls, and their completion times unless they completed before `evidence`. */
     const withOnly = (
       calls: readonly HistoryCall[],
-      known: readonly HistoryCall[],
+      evidence: readonly HistoryCall[],
     ): readonly HistoryCall[] => {
-      const start = Math.min(...known.map(({ invoked }) => invoked));
+      const start = Math.min(...evidence.map(({ invoked }) => invoked));
       return calls.flatMap((call) => {
-        if (known.includes(call)) return [call];
-        const model = asked.model();
+        if (evidence.includes(call)) return [call];
+        const model = workload.model();
         const read = model.read(call.request, call.reply);
         if (read === undefined || model.observes(read.op)) return [];
-        const isOver = call.completed !== undefined && call.completed < start;
-        return [{ ...call, completed: isOver ? call.completed : undefined, reply: undefined }];
+        const completedEarlier = call.completed !== undefined && call.completed < start;
+        return [
+          { ...call, completed: completedEarlier ? call.completed : undefined, reply: undefined },
+        ];
       });
     };
     fc.assert(
-      fc.property(possiblyWrongHistory(asked), (calls) => {
-        const record = recordOf(asked, calls);
+      fc.property(possiblyWrongHistory(workload), (calls) => {
+        const record = recordOf(workload, calls);
         for (const [index, partition] of record.partitions.entries()) {
           const { verdict, unexplained, order } = partition;
           if (verdict === 'linearizable') {
             checkOrder(calls, partition, record);
-            const answered = record.calls.flatMap((call, place) =>
-              call.partition === index && call.reply !== undefined ? [place] : [],
+            const answered = record.calls.flatMap((call, position) =>
+              call.partition === index && call.reply !== undefined ? [position] : [],
             );
             expect(order.map(({ call }) => call)).toEqual(expect.arrayContaining(answered));
           } else if (verdict === 'refused' && partition.name !== '') {
-            refused++;
-            const known = originals(record, calls, unexplained);
-            expect(hasLinearization(application, withOnly(calls, known))).toBe(false);
+            violations++;
+            const evidence = originals(record, calls, unexplained);
+            expect(hasLinearization(application, withOnly(calls, evidence))).toBe(false);
           }
         }
       }),
     );
-    expect(refused).toBeGreaterThan(5);
+    expect(violations).toBeGreaterThan(5);
   });
 });
 
-test('of a long history the refused reply is shown, what contradicts it, and what was before', () => {
+test('a long history is cut to the violating reply, the conflicting call and the calls before', () => {
   const set = (value: number): HistoryCall => ({
     client: 'a',
     invoked: 2 * value,

@@ -7,8 +7,8 @@ import { withDependencies } from './dependencies.ts';
 
 const OPTIONS = { retryPeriod: 50, compatible: false, hold: 0, maxEpoch: 100 };
 
-/** A host with a bug in how it uses its disk grants the lock, and starts again. */
-function restarted(create: (ring: readonly string[], storage: Storage) => LockHost) {
+/** Lets a host, possibly with a storage bug, grant the lock and then restart. */
+function grantAndRestart(create: (ring: readonly string[], storage: Storage) => LockHost) {
   const service = lockHosts({ ...OPTIONS, hosts: 1, durable: true });
   const { protocol } = service.refinement;
   const behaviours = behavioursOf({
@@ -22,15 +22,15 @@ function restarted(create: (ring: readonly string[], storage: Storage) => LockHo
   return { message: refusal?.message, steps };
 }
 
-const host = (ring: readonly string[], storage: Storage): LockHost =>
+const newHost = (ring: readonly string[], storage: Storage): LockHost =>
   new LockHost('a', ring, OPTIONS, () => {}, storage);
 
-const changed = (storage: Storage, change: Partial<Storage>): Storage => ({
+const withOverrides = (storage: Storage, overrides: Partial<Storage>): Storage => ({
   write: (record) => storage.write(record),
-  save: (pieces, done) => storage.save(pieces, done),
+  save: (chunks, done) => storage.save(chunks, done),
   isQuiet: true,
   isLong: false,
-  ...change,
+  ...overrides,
 });
 
 class RedoesNothing extends LockHost {
@@ -41,12 +41,15 @@ class RestoresNothing extends LockHost {
   override restore(): void {}
 }
 
-test('a host that recovers all it should is not refused', () => {
-  expect(restarted(host).message).toBeUndefined();
+test('a host that recovers correctly causes no violation', () => {
+  expect(grantAndRestart(newHost).message).toBeUndefined();
 });
 
 test.each([
-  ['which wrote no record', (ring, storage) => host(ring, changed(storage, { write: () => {} }))],
+  [
+    'which wrote no record',
+    (ring, storage) => newHost(ring, withOverrides(storage, { write: () => {} })),
+  ],
   [
     'whose record was on disk, but not recovered',
     (ring, storage) => new RedoesNothing('a', ring, OPTIONS, () => {}, storage),
@@ -54,12 +57,12 @@ test.each([
   [
     'which the saved state lacks',
     (ring, storage) =>
-      new RestoresNothing('a', ring, OPTIONS, () => {}, changed(storage, { isLong: true })),
+      new RestoresNothing('a', ring, OPTIONS, () => {}, withOverrides(storage, { isLong: true })),
   ],
-] satisfies readonly [string, Parameters<typeof restarted>[0]][])(
-  'a refused restart names the forgotten step, %s',
+] satisfies readonly [string, Parameters<typeof grantAndRestart>[0]][])(
+  'a recovery violation names the lost step, %s',
   (fate, create) => {
-    const { message, steps } = restarted(create);
+    const { message, steps } = grantAndRestart(create);
     expect(message).toContain(`changed   by step 0, a grant, ${fate}`);
     expect(steps).toHaveLength(2);
     expect(steps[1]?.dependsOn).toContainEqual({ field: 'held', steps: [0] });

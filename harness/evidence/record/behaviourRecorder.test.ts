@@ -17,22 +17,22 @@ const SERVICES = [
   serviceNamed('rsl', 'protocol'),
 ];
 
-/** Each step begins where the host was, and receives a packet that was sent to it before. */
+/** Checks that each step starts in its host's previous state, and only receives a packet sent to it earlier. */
 function checkOrder({ participants, steps, packets }: BehaviourRecord): void {
   const states = participants.map(({ initial }) => initial);
-  for (const [place, { participant, before, after, received, spec }] of steps.entries()) {
+  for (const [index, { participant, before, after, received, spec }] of steps.entries()) {
     expect(spec).toBeDefined();
     expect(before === states[participant] || before === undefined).toBe(true);
     if (before !== undefined) states[participant] = after;
     if (received === undefined) continue;
     const packet = packets[received];
-    expect(packet).toMatchObject({ to: participant, receivedBy: expect.arrayContaining([place]) });
-    expect(packet?.sentBy).toBeLessThan(place);
+    expect(packet).toMatchObject({ to: participant, receivedBy: expect.arrayContaining([index]) });
+    expect(packet?.sentBy).toBeLessThan(index);
   }
 }
 
 describe('the record of a behaviour', () => {
-  test.each(SERVICES)('of $name at the level $level is in order', (service) => {
+  test.each(SERVICES)('of $name at level $level is causally ordered', (service) => {
     for (const { config, plan } of fc.sample(service.shapes({ steps: 100 }), 3)) {
       const record = recordOfPlan(service, config, plan);
       expect(record).toMatchObject({ system: service.name, level: service.level, config });
@@ -58,8 +58,8 @@ describe('the record of a behaviour', () => {
   });
 });
 
-test('the record of a failure ends with the refused step, and what the protocol allows there', () => {
-  const wrong = anyService<LockConfig>({
+test('the record of a failure ends with the violating step and the state that the protocol expects', () => {
+  const failingService = anyService<LockConfig>({
     ...lockHostCampaign,
     behaviours: (config) => {
       const service = lockHosts(config);
@@ -67,8 +67,8 @@ test('the record of a failure ends with the refused step, and what the protocol 
       return behavioursOf({ ...service, refinement: { ...service.refinement, next } });
     },
   });
-  const { failure } = runBatch(wrong, { options: { hosts: 3 }, seed: 5, runs: 50 });
-  const { record, refusal } = rerun(wrong, failure as CampaignFailure);
+  const { failure } = runBatch(failingService, { options: { hosts: 3 }, seed: 5, runs: 50 });
+  const { record, refusal } = rerun(failingService, failure as CampaignFailure);
   const last = record.steps.length - 1;
   expect(record.refusal).toMatchObject({
     step: last,
