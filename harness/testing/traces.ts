@@ -8,7 +8,7 @@ import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { SealChain } from '../../impl/trace/traceFormat.ts';
-import { Expansion } from '../evidence/trace/expansion.ts';
+import { DeltaDecoder } from '../evidence/trace/deltaDecoder.ts';
 import { endPoint, RECORDED_HOSTS, RecordedLock } from './recordedHosts.ts';
 
 /** Calls `use` with a temporary directory, and removes it afterwards. */
@@ -45,7 +45,7 @@ export function forge(path: string, change: (lines: EditableTraceLine[]) => void
 
 /** Reads the lines of a trace without their seals, expanding repeated payloads and state deltas. */
 export function linesOf(path: string): EditableTraceLine[] {
-  const expansion = new Expansion();
+  const expansion = new DeltaDecoder();
   return readFileSync(path, 'utf8')
     .trimEnd()
     .split('\n')

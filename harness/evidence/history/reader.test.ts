@@ -129,7 +129,7 @@ describe('rejects, with a line number, a file', () => {
     [
       'that is not a history',
       () => 'Dear diary,\n',
-      /is no history: its first line does not say so/,
+      /is no history: its first line is not a valid header/,
     ],
     [
       'of another format',

@@ -10,7 +10,7 @@ import { firstIssue } from '../../../impl/commandLine/firstIssue.ts';
 import { UsageError } from '../../../impl/commandLine/usageError.ts';
 import { MAX_LINE } from '../../../impl/trace/traceFormat.ts';
 import { FileReader, readerOf, requireFormat } from '../trace/fileReader.ts';
-import { LineReader } from '../trace/lines.ts';
+import { LineReader } from '../trace/lineReader.ts';
 import { HISTORY_FORMAT, HISTORY_VERSION } from './writer.ts';
 
 /** The first line. */

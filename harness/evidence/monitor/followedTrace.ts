@@ -14,8 +14,8 @@ import {
   type TraceHost,
 } from '../../../impl/trace/traceFormat.ts';
 import type { CheckedSource } from '../trace/checkTraces.ts';
-import { LineReader } from '../trace/lines.ts';
-import { type RecordedStep, TraceReader } from '../trace/reader.ts';
+import { LineReader } from '../trace/lineReader.ts';
+import { TraceReader, type TraceStep } from '../trace/reader.ts';
 
 /** How often to check that the file still exists. */
 const POLL_INTERVAL_MS = 1_000;
@@ -111,7 +111,7 @@ export class FollowedTrace implements CheckedSource {
     this.#isFinal = true;
   }
 
-  next(): RecordedStep | undefined {
+  next(): TraceStep | undefined {
     if (this.#failure !== undefined || this.#reader === undefined) return undefined;
     const { ended, early } = this.#reader;
     const step = this.#read(this.#reader);
@@ -122,7 +122,7 @@ export class FollowedTrace implements CheckedSource {
     return step;
   }
 
-  #read(reader: TraceReader): RecordedStep | undefined {
+  #read(reader: TraceReader): TraceStep | undefined {
     try {
       return reader.next();
     } catch (error) {

@@ -21,7 +21,7 @@ import { lockTrace } from '../../services/lock/trace.ts';
 import { RecordedLock } from '../../testing/recordedHosts.ts';
 import { linesOf, withDirectory } from '../../testing/traces.ts';
 import { checkTracesOf } from '../trace/checkTraces.ts';
-import type { TracedService } from '../trace/service.ts';
+import type { TracedService } from '../trace/tracedService.ts';
 import { LiveCheck } from './liveCheck.ts';
 
 /** The lock service with durable hosts. */

@@ -10,14 +10,14 @@ import { UsageError } from '../../../impl/commandLine/usageError.ts';
 import type { TraceHeader } from '../../../impl/trace/traceFormat.ts';
 import {
   type CheckedSource,
-  type FoundRefusal,
+  type LocatedViolation,
   serviceOf,
   TraceCheck,
   type TracedServices,
   type TraceReport,
 } from '../trace/checkTraces.ts';
-import type { RecordedStep, TraceReader } from '../trace/reader.ts';
-import { headerOfAll, tracesTogether } from '../trace/together.ts';
+import type { TraceReader, TraceStep } from '../trace/reader.ts';
+import { assembleTraceSet, mergeHeaders } from '../trace/traceSet.ts';
 import { FollowedTrace } from './followedTrace.ts';
 
 /** The current status of one server's trace. */
@@ -80,7 +80,7 @@ export class LiveCheck {
     return this.#check?.steps ?? 0;
   }
 
-  get refusal(): FoundRefusal | undefined {
+  get refusal(): LocatedViolation | undefined {
     return this.#check?.refusal;
   }
 
@@ -192,8 +192,8 @@ export class LiveCheck {
   #addTraces(first: TraceReader, readers: readonly TraceReader[]): void {
     const hasAllTraces = readers.length === this.#traces.length && !this.#paths.some(isFolder);
     const { header } = hasAllTraces
-      ? tracesTogether(first, readers)
-      : { header: headerOfAll(first, readers) };
+      ? assembleTraceSet(first, readers)
+      : { header: mergeHeaders(first, readers) };
     if (header.hosts.length !== this.#servers.length) {
       if (this.steps > 0) {
         this.#restartCheck(header);
@@ -277,7 +277,7 @@ class MonitoredServer implements CheckedSource {
     return this.ended || (this.early ?? this.trace?.failure) !== undefined;
   }
 
-  next(): RecordedStep | undefined {
+  next(): TraceStep | undefined {
     return this.trace?.next();
   }
 }

@@ -11,13 +11,13 @@ import {
   withDirectory,
   withTraces,
 } from '../../testing/traces.ts';
-import { TraceRefusal } from './reader.ts';
+import { TraceViolation } from './reader.ts';
 import { describeReport, reportJson, verdictOf } from './report.ts';
 
-/** The boundary and the clause of a refusal. */
-function refusalIn(report: TraceReport): readonly [boundary: string, clause: string] {
+/** Returns the boundary and the clause of the report's violation. */
+function violationIn(report: TraceReport): readonly [boundary: string, clause: string] {
   const cause = report.refusal?.cause;
-  if (cause === undefined) throw new Error('nothing was refused');
+  if (cause === undefined) throw new Error('no violation was found');
   return cause instanceof BoundaryViolation
     ? [cause.boundary, cause.clause]
     : ['trace', cause.message];
@@ -37,13 +37,13 @@ function ioOf(line: EditableTraceLine, op: string): Record<string, unknown> {
   return operation;
 }
 
-/** Ends a trace after so many steps, as a server does that can record no more. */
+/** Cuts a trace after `steps` steps, as a server does when it can no longer record. */
 function endEarly(lines: EditableTraceLine[], steps: number): void {
   lines.splice(steps + 1);
   lines.push({ end: true, steps, early: 'no space left' } as unknown as EditableTraceLine);
 }
 
-describe('what lock servers recorded', () => {
+describe('a recorded run of lock servers', () => {
   test('is legal', () => {
     withTraces((paths) => {
       const report = checkTraces(paths);
@@ -83,12 +83,12 @@ describe('what lock servers recorded', () => {
     });
   });
 
-  test('is listed only at boundaries where something was checked', () => {
+  test('is reported only with the boundaries at which something was checked', () => {
     withDirectory((directory) => {
       const lock = new RecordedLock(directory);
-      for (const [place, writer] of lock.writers.entries()) {
+      for (const [index, writer] of lock.writers.entries()) {
         writer.watch({ receive: () => undefined, readClock: () => 0, send: () => {} }).receive();
-        writer.endStep('idle', lock.hosts[place].snapshot());
+        writer.endStep('idle', lock.hosts[index].snapshot());
       }
       lock.close();
       expect(describeReport(checkTraces(lock.paths))).toMatch(
@@ -97,27 +97,27 @@ describe('what lock servers recorded', () => {
     });
   });
 
-  test('is read with word of how far the work is', () => {
+  test('is checked with progress reports', () => {
     withTraces((paths) => {
-      const told: (readonly [bytes: number, total: number, steps: number])[] = [];
-      const { steps } = checkTraces(paths, false, (...progress) => told.push(progress), 1);
+      const updates: (readonly [bytes: number, total: number, steps: number])[] = [];
+      const { steps } = checkTraces(paths, false, (...progress) => updates.push(progress), 1);
       const total = paths.reduce((sum, path) => sum + statSync(path).size, 0);
-      expect(told[0]?.[2]).toBe(0);
-      expect(told.at(-1)?.[2]).toBeLessThan(steps);
-      for (const [bytes, of] of told) {
+      expect(updates[0]?.[2]).toBe(0);
+      expect(updates.at(-1)?.[2]).toBeLessThan(steps);
+      for (const [bytes, reportedTotal] of updates) {
         expect(bytes).toBeLessThanOrEqual(total);
-        expect(of).toBe(total);
+        expect(reportedTotal).toBe(total);
       }
     });
   });
 
-  test('is the same in whatever order the traces are given', () => {
+  test('has the same report for any order of the trace files', () => {
     withTraces(([a, b, c]) => {
       expect(checkTraces([c, a, b])).toEqual(checkTraces([a, b, c]));
     });
   });
 
-  test('is legal up to any moment at which all servers were killed', () => {
+  test('is legal if all servers were killed midway', () => {
     withDirectory((directory) => {
       const lock = new RecordedLock(directory);
       lock.run(7);
@@ -139,14 +139,14 @@ describe('what lock servers recorded', () => {
     });
   });
 
-  test('is refused as soon as one byte of it changes', () => {
+  test('is reported as a violation if one byte changes', () => {
     withTraces((paths) => {
       const original = readFileSync(paths[1]);
       const changed = Buffer.from(original);
       changed[1000] = (changed[1000] ?? 0) ^ 1;
       writeFileSync(paths[1], changed);
       const { refusal } = checkTraces(paths);
-      expect(refusal?.cause).toBeInstanceOf(TraceRefusal);
+      expect(refusal?.cause).toBeInstanceOf(TraceViolation);
       expect(refusal?.path).toBe(paths[1]);
       expect(refusal?.line).toBe(original.subarray(0, 1000).toString().split('\n').length);
     });
@@ -156,7 +156,7 @@ describe('what lock servers recorded', () => {
 const ORDER = 'a step receives, then reads the clock at most once, then sends: R* (C|T)? S*';
 const SEVEN = '00000000000000000000000000000007';
 
-describe('a trace that was changed and sealed again', () => {
+describe('a trace that was modified and resealed', () => {
   test.each<[string, (lines: EditableTraceLine[]) => unknown, string, string]>([
     [
       'a recorded state has another epoch',
@@ -195,7 +195,7 @@ describe('a trace that was changed and sealed again', () => {
       'the host sends the packets that the protocol sends',
     ],
     [
-      'a host received what nobody sent',
+      'a host received a packet that was never sent',
       (lines) => Object.assign(ioOf(stepOf(lines, 'ignore'), 'R'), { src: 0 }),
       'B4',
       'a packet is received only after it was sent: server1>server2:invalid',
@@ -207,13 +207,13 @@ describe('a trace that was changed and sealed again', () => {
       'the action is enabled: the sender is a host',
     ],
     [
-      'a step is called by another name',
+      'a step names the wrong action',
       (lines) => Object.assign(stepOf(lines, 'accept'), { action: 'ignore' }),
       'B1',
       'the action is enabled: accept does not take the packet',
     ],
     [
-      'a step has a name that nobody knows',
+      'a step names an unknown action',
       (lines) => Object.assign(stepOf(lines, 'accept'), { action: 'steal' }),
       'B1',
       'the protocol has this action',
@@ -240,16 +240,16 @@ describe('a trace that was changed and sealed again', () => {
       'the action is enabled: the host holds the lock',
     ],
     [
-      'a recorded state has something that no lock host has',
+      'a recorded state has an unknown field',
       (lines) => Object.assign(stepOf(lines, 'accept').state, { keys: 3 }),
       'trace',
-      'state is not as this service records it: Unrecognized key: "keys"',
+      'state does not match the schema of this service: Unrecognized key: "keys"',
     ],
-  ])('is refused where %s', (_, change, boundary, clause) => {
+  ])('causes a violation if %s', (_, change, boundary, clause) => {
     withTraces((paths) => {
       forge(paths[1], change);
       const report = checkTraces(paths);
-      expect(refusalIn(report)).toEqual([boundary, clause]);
+      expect(violationIn(report)).toEqual([boundary, clause]);
       expect(report.refusal?.path).toBe(paths[1]);
       expect(describeReport(report)).toMatch(
         `REFUSED: ${paths[1]}, line ${report.refusal?.line}\n`,
@@ -261,11 +261,11 @@ describe('a trace that was changed and sealed again', () => {
     });
   });
 
-  test('is refused where others received what it no longer says was sent', () => {
+  test('causes a violation if it lacks the send of a packet that another host received', () => {
     withTraces((paths) => {
       forge(paths[1], (lines) => lines.splice(5));
       const report = checkTraces(paths);
-      const [boundary, clause] = refusalIn(report);
+      const [boundary, clause] = violationIn(report);
       expect([boundary, clause]).toEqual([
         'B4',
         expect.stringMatching(/^a packet is received only after it was sent: server2>/),
@@ -275,7 +275,7 @@ describe('a trace that was changed and sealed again', () => {
     });
   });
 
-  test('is legal as far as it goes where a server went on without recording', () => {
+  test('is legal up to the point where its server stopped recording', () => {
     withTraces((paths) => {
       const { steps } = checkTraces(paths);
       forge(paths[1], (lines) => endEarly(lines, 5));
@@ -290,7 +290,7 @@ describe('a trace that was changed and sealed again', () => {
     });
   });
 
-  test('is refused where one server recorded no send, though another ended early', () => {
+  test('causes a violation if a send is missing, even though another trace ended early', () => {
     withTraces((paths) => {
       forge(paths[1], (lines) => endEarly(lines, 20));
       forge(paths[2], (lines) => {
@@ -301,7 +301,7 @@ describe('a trace that was changed and sealed again', () => {
     });
   });
 
-  test('names the host by its friendly name, and the place where the states part', () => {
+  test('is reported with the friendly name of the host and the path at which the states differ', () => {
     withTraces((paths) => {
       forge(paths[1], (lines) => Object.assign(stepOf(lines, 'accept').state, { epoch: 7 }));
       expect(describeReport(checkTraces(paths))).toMatch(

@@ -1,9 +1,8 @@
 /**
- * # Checking what really happened
+ * # Checking the traces of real servers
  *
- * Puts the traces of all servers of a service together to one behaviour and checks that behaviour
- * at every boundary, as a campaign does with simulated ones. The states are those that the servers
- * recorded.
+ * Merges the traces of all servers of a service into one behaviour and checks it at every boundary, as a campaign does
+ * with simulated behaviours. The states are those that the servers recorded.
  */
 import { UsageError } from '../../../impl/commandLine/usageError.ts';
 import type {
@@ -17,13 +16,13 @@ import type { MonitorStats } from '../../../refinement/framework/monitor.ts';
 import { BoundaryViolation } from '../../../refinement/framework/violation.ts';
 import { isOfClass } from '../../simulation/isOfClass.ts';
 import type { BehaviourRecord, RecordedSpec } from '../record/record.ts';
-import { CausalOrder, NOT_REFUSED, PayloadBytes, type StepSource } from './merge.ts';
-import { type RecordedStep, TraceReader, TraceRefusal } from './reader.ts';
-import type { ReceivedBytes } from './restart.ts';
-import { ShapeError, type TraceChecker, type TracedService } from './service.ts';
-import { tracesTogether } from './together.ts';
+import { CausalOrder, ORPHAN_NOT_DETECTED, PayloadCache, type StepSource } from './causalOrder.ts';
+import type { ReceivedBytes } from './followRestart.ts';
+import { TraceReader, type TraceStep, TraceViolation } from './reader.ts';
+import { ShapeError, type TraceChecker, type TracedService } from './tracedService.ts';
+import { assembleTraceSet } from './traceSet.ts';
 
-/** What came of a check. */
+/** The result of checking traces. */
 export interface TraceReport {
   readonly service: string;
   readonly serviceType: string;
@@ -37,15 +36,15 @@ export interface TraceReport {
   readonly checked: CheckedBoundaries;
   /** How often each action was taken. */
   readonly actions: Readonly<Record<string, number>>;
-  /** How the members of the service may change, if they may. */
+  /** The membership configuration, if membership can change. */
   readonly members?: TracedMembers | undefined;
-  /** Why the behaviour is not legal, if it is not. */
-  readonly refusal: FoundRefusal | undefined;
-  /** What happened, if it was asked for. */
+  /** The violation, if any. */
+  readonly refusal: LocatedViolation | undefined;
+  /** The behaviour record, if requested. */
   readonly record?: BehaviourRecord | undefined;
 }
 
-/** What was compared at each boundary; traces have payloads, but not the frames around them. */
+/** The number of items checked at each boundary. Traces contain payloads, but not their frames. */
 export interface CheckedBoundaries {
   /** Byte strings that were read as messages. */
   readonly B0: number;
@@ -54,9 +53,9 @@ export interface CheckedBoundaries {
   readonly B2: number;
   /** Steps of the system. */
   readonly B3: number;
-  /** Different packets. */
+  /** Distinct packets. */
   readonly B4: number;
-  /** Starts of a server after its first. */
+  /** Server restarts. */
   readonly B5: number;
 }
 
@@ -64,26 +63,26 @@ export interface CheckedTrace {
   readonly path: string;
   readonly host: string;
   readonly steps: number;
-  /** Whether its server said that nothing follows; it does when it is stopped in good order. */
+  /** True if the trace has an end marker, which a server writes on a clean shutdown. */
   readonly ended: boolean;
-  /** Why its server went on without recording, if it did. */
+  /** The reason why the server stopped recording but kept running, if it did. */
   readonly early?: string | undefined;
 }
 
-/** A refusal and the line of a trace that gives rise to it. */
-export interface FoundRefusal {
+/** A violation and the trace line that caused it. */
+export interface LocatedViolation {
   readonly path: string;
   readonly line: number;
-  readonly cause: BoundaryViolation | TraceRefusal;
+  readonly cause: BoundaryViolation | TraceViolation;
 }
 
-/** Services whose traces can be checked, by the types that service files have. */
+/** The services whose traces can be checked, keyed by the type in their service files. */
 export type TracedServices = Readonly<Record<string, TracedService>>;
 
 /**
- * Checks traces of one of these services, one of each host. Throws a {@link UsageError} if they are not, or
- * cannot be read. `allowTorn` says that a torn last line may be left out; `progress` is told every
- * now and then, every `progressBytes`, how far the work is. If `isRecorded`, a record is made for views.
+ * Checks one trace per host of one of these services. Throws a {@link UsageError} if the traces are unreadable or do
+ * not belong together. `allowTorn` ignores a torn last line. `progress` is called every `progressBytes`. `isRecorded`
+ * also builds a record for the views.
  */
 export function checkTracesOf(
   services: TracedServices,
@@ -99,31 +98,31 @@ export function checkTracesOf(
     const [first] = readers;
     if (first === undefined) throw new UsageError('No trace is given; give one of each host');
     const service = serviceOf(services, first);
-    const { header, readers: traces } = tracesTogether(first, readers);
+    const { header, readers: traces } = assembleTraceSet(first, readers);
     const check = new TraceCheck(service, header, traces, isRecorded);
-    const tell = tellEvery(progressBytes, readers, progress);
-    do tell(check.steps);
+    const reportProgress = throttleProgress(progressBytes, readers, progress);
+    do reportProgress(check.steps);
     while (check.step());
     check.end();
     return check.report();
   } catch (error) {
-    if (!(error instanceof TraceRefusal)) throw error;
-    // Not even the first lines can be read.
+    if (!(error instanceof TraceViolation)) throw error;
+    // A header is invalid, so nothing was checked.
     const { path, line } = error;
-    return { ...NOTHING, refusal: { path, line, cause: error } };
+    return { ...EMPTY_REPORT, refusal: { path, line, cause: error } };
   } finally {
     for (const reader of readers) reader.close();
   }
 }
 
-/** Told how many bytes have been read of how many in all, and how many steps were checked. */
+/** Receives the bytes read, the total bytes, and the number of steps checked. */
 export type TraceProgress = (bytes: number, totalBytes: number, steps: number) => void;
 
-/** How many bytes are read from one report of progress to the next. */
+/** The number of bytes read between progress reports. */
 const PROGRESS_BYTES = 1024 * 1024;
 
-/** Asked at every step, tells of progress every so many bytes. */
-function tellEvery(
+/** Returns a function to call after every step. It calls `progress` once per `interval` bytes. */
+function throttleProgress(
   interval: number,
   readers: readonly TraceReader[],
   progress: TraceProgress,
@@ -141,11 +140,11 @@ function tellEvery(
 
 function boundariesIn(seen: MonitorStats | undefined, restarts = 0): CheckedBoundaries {
   const { messages = 0, steps = 0, packets = 0 } = seen ?? {};
-  const own = steps - restarts;
-  return { B0: messages, B1: own, B2: own, B3: steps, B4: packets, B5: restarts };
+  const hostSteps = steps - restarts;
+  return { B0: messages, B1: hostSteps, B2: hostSteps, B3: steps, B4: packets, B5: restarts };
 }
 
-const NOTHING: Omit<TraceReport, 'refusal'> = {
+const EMPTY_REPORT: Omit<TraceReport, 'refusal'> = {
   service: '',
   serviceType: '',
   traces: [],
@@ -160,7 +159,7 @@ const NOTHING: Omit<TraceReport, 'refusal'> = {
 /** A trace to be checked, as far as it has been read. */
 export interface CheckedSource extends StepSource {
   readonly path: string;
-  /** Nothing if its server has not started yet. */
+  /** `undefined` until its server has started. */
   readonly header: TraceHeader | undefined;
   readonly steps: number;
   readonly ended: boolean;
@@ -172,20 +171,20 @@ export class TraceCheck {
   readonly #header: TraceHeader;
   readonly #service: TracedService;
   readonly #isRecorded: boolean;
-  readonly #bytes = new PayloadBytes();
+  readonly #bytes = new PayloadCache();
   readonly #order: CausalOrder;
   #checker: TraceChecker | undefined;
-  /** Hosts whose first state has not been checked. */
+  /** Hosts whose initial state has not been checked. */
   readonly #notStarted: Set<number>;
   #steps = 0;
   #restarts = 0;
   #received = 0;
   #sent = 0;
-  #refusal: FoundRefusal | undefined;
+  #violation: LocatedViolation | undefined;
   /** The line that is being checked. */
-  #at: { readonly path: string; readonly line: number };
+  #location: { readonly path: string; readonly line: number };
 
-  /** There is a trace of each host in the header, in their order. */
+  /** `traces` has one entry per host, in the header's order. */
   constructor(
     service: TracedService,
     header: TraceHeader,
@@ -198,17 +197,17 @@ export class TraceCheck {
     this.#order = new CausalOrder(traces, this.#bytes);
     this.#notStarted = new Set(traces.keys());
     this.#isRecorded = isRecorded;
-    this.#at = { path: traces[0]?.path ?? '', line: 1 };
+    this.#location = { path: traces[0]?.path ?? '', line: 1 };
   }
 
-  /** How many steps were checked, restarts among them. */
+  /** The number of steps checked, including restarts. */
   get steps(): number {
     return this.#checker?.seen.steps ?? 0;
   }
 
-  /** Why the behaviour is not legal, if it is not. Then nothing more is checked. */
-  get refusal(): FoundRefusal | undefined {
-    return this.#refusal;
+  /** The violation, if any. Checking stops at the first. */
+  get refusal(): LocatedViolation | undefined {
+    return this.#violation;
   }
 
   /** See {@link CausalOrder.waitsFor}. */
@@ -216,28 +215,28 @@ export class TraceCheck {
     return this.#order.waitsFor(host);
   }
 
-  /** Checks the next step; says whether there was one, and it is allowed. */
+  /** Checks the next step. Returns true if there was one and it is legal. */
   step(): boolean {
     return this.#attempt((checker) => {
-      if (this.#notStarted.size > 0) this.#start(checker);
+      if (this.#notStarted.size > 0) this.#checkInitialStates(checker);
       const step = this.#order.next();
       if (step !== undefined) this.#checkStep(checker, step);
       return step !== undefined;
     });
   }
 
-  /** Refuses a step that received what nobody sent, if there is one now that nothing follows in any trace. */
+  /** Call when all traces are complete. Reports a violation if a step received a packet that was never sent. */
   end(): void {
     this.#attempt((checker) => {
       const orphan = this.#order.orphan();
       if (orphan === undefined) return true;
       this.#checkStep(checker, orphan);
-      throw new Error(NOT_REFUSED);
+      throw new Error(ORPHAN_NOT_DETECTED);
     });
     this.checkAll();
   }
 
-  /** Checks what is not checked at every step. */
+  /** Runs the checks that are skipped at ordinary steps. */
   checkAll(): void {
     this.#attempt((checker) => {
       checker.end();
@@ -246,7 +245,7 @@ export class TraceCheck {
   }
 
   report(): TraceReport {
-    const refusal = this.#refusal;
+    const violation = this.#violation;
     const { service, serviceType, hosts, members } = this.#header;
     const { specSteps = 0, actions = {} } = this.#checker?.seen ?? {};
     const [steps, restarts] = [this.#steps, this.#restarts];
@@ -259,43 +258,45 @@ export class TraceCheck {
     }));
     const [received, sent] = [this.#received, this.#sent];
     const checked = boundariesIn(this.#checker?.seen, restarts);
-    const figures = { steps, specSteps, received, sent, checked, actions };
-    const record = this.#record(refusal);
+    const counts = { steps, specSteps, received, sent, checked, actions };
+    const record = this.#record(violation);
     return {
       service,
       serviceType,
       ...(members && { members }),
       traces,
-      ...figures,
-      refusal,
+      ...counts,
+      refusal: violation,
       ...(record && { record }),
     };
   }
 
-  #record(refusal: FoundRefusal | undefined): BehaviourRecord | undefined {
-    const cause = refusal?.cause;
-    const found = isOfClass(cause, BoundaryViolation) ? cause : undefined;
-    const record = this.#checker?.record?.(found);
+  #record(violation: LocatedViolation | undefined): BehaviourRecord | undefined {
+    const cause = violation?.cause;
+    const boundaryViolation = isOfClass(cause, BoundaryViolation) ? cause : undefined;
+    const record = this.#checker?.record?.(boundaryViolation);
     if (record === undefined) return undefined;
     const { message = '' } = cause ?? {};
-    // Of a line that is none, no checker knows.
-    const unread = cause !== found && { refusal: { refusal: { failed: message }, message } };
-    return withNames({ ...record, ...unread }, this.#header);
+    // An invalid line never reaches the checker, so its violation is added here.
+    const unreadableLine = cause !== boundaryViolation && {
+      refusal: { refusal: { failed: message }, message },
+    };
+    return withShortNames({ ...record, ...unreadableLine }, this.#header);
   }
 
-  /** Does this unless something has been refused, and remembers what it refuses. */
+  /** Runs `action` unless there is a violation already, and stores any violation that it throws. */
   #attempt(action: (checker: TraceChecker) => boolean): boolean {
-    if (this.#refusal !== undefined) return false;
+    if (this.#violation !== undefined) return false;
     try {
       this.#checker ??= this.#newChecker();
       return action(this.#checker);
     } catch (error) {
-      const { path, line } = this.#at;
-      if (isOfClass(error, BoundaryViolation)) this.#refusal = { path, line, cause: error };
-      else if (error instanceof TraceRefusal)
-        this.#refusal = { path: error.path, line: error.line, cause: error };
+      const { path, line } = this.#location;
+      if (isOfClass(error, BoundaryViolation)) this.#violation = { path, line, cause: error };
+      else if (error instanceof TraceViolation)
+        this.#violation = { path: error.path, line: error.line, cause: error };
       else if (isOfClass(error, ShapeError)) {
-        this.#refusal = { path, line, cause: new TraceRefusal(path, line, error.message) };
+        this.#violation = { path, line, cause: new TraceViolation(path, line, error.message) };
       } else throw error;
       return false;
     }
@@ -307,29 +308,29 @@ export class TraceCheck {
     return this.#service.checker(names, parameters, this.#isRecorded, members);
   }
 
-  /** Checks the first states of hosts that have begun. */
-  #start(checker: TraceChecker): void {
+  /** Checks the initial state of each host whose header has become available. */
+  #checkInitialStates(checker: TraceChecker): void {
     for (const host of this.#notStarted) {
       const { path, header } = this.#traces[host] ?? {};
       if (path === undefined || header === undefined) continue;
       this.#notStarted.delete(host);
-      this.#at = { path, line: 1 };
+      this.#location = { path, line: 1 };
       checker.start(host, header.start);
     }
   }
 
-  #checkStep(checker: TraceChecker, recorded: RecordedStep): void {
+  #checkStep(checker: TraceChecker, recorded: TraceStep): void {
     const { host, action, io, state } = recorded;
-    this.#at = { path: this.#traces[host]?.path ?? '', line: recorded.line };
+    this.#location = { path: this.#traces[host]?.path ?? '', line: recorded.line };
     const received: ReceivedBytes[] = [];
     for (const operation of io) {
       if (operation.op === 'S') this.#sent++;
       if (operation.op !== 'R') continue;
       this.#received++;
-      // Strangers leave no traces: what they sent is known only from its arrival.
+      // Strangers have no traces, so their sends are inferred from the receives.
       const { src, bytes } = operation;
-      const packet = { src: this.#name(src), bytes: this.#bytes.of(bytes) };
-      if (typeof src === 'string') checker.stranger(src, this.#name(host), packet.bytes);
+      const packet = { src: this.#nameOf(src), bytes: this.#bytes.of(bytes) };
+      if (typeof src === 'string') checker.stranger(src, this.#nameOf(host), packet.bytes);
       received.push(packet);
     }
     if (recorded.isRestart) {
@@ -338,16 +339,16 @@ export class TraceCheck {
       return;
     }
     this.#steps++;
-    const observed = io.map((operation) => this.#observed(operation));
+    const observed = io.map((operation) => this.#toObservedIo(operation));
     checker.step({ host, action, io: observed }, state);
   }
 
-  #observed(operation: TracedIo): ObservedIo {
+  #toObservedIo(operation: TracedIo): ObservedIo {
     switch (operation.op) {
       case 'R':
         return {
           type: 'receive',
-          src: this.#name(operation.src),
+          src: this.#nameOf(operation.src),
           bytes: this.#bytes.of(operation.bytes),
         };
       case 'T':
@@ -357,27 +358,27 @@ export class TraceCheck {
       case 'S':
         return {
           type: 'send',
-          dst: this.#name(operation.dst),
+          dst: this.#nameOf(operation.dst),
           bytes: this.#bytes.of(operation.bytes),
         };
     }
   }
 
-  /** What refusals call somebody: a host as its service wants it, anybody else by end point. */
-  #name(party: TracedParty): string {
+  /** Returns the name used in violations: a host's is chosen by `calledBy`, and any other party's is its end point. */
+  #nameOf(party: TracedParty): string {
     if (typeof party === 'string') return party;
     return this.#header.hosts[party]?.[this.#service.calledBy] ?? `host ${party}`;
   }
 }
 
-/** Throws a {@link UsageError} if there is none that can check this trace. */
+/** Returns the service of a trace. Throws a {@link UsageError} if its type is unknown. */
 export function serviceOf(services: TracedServices, { path, header }: TraceReader): TracedService {
   const type = header.serviceType;
   const service = Object.hasOwn(services, type) ? services[type] : undefined;
   if (service !== undefined) return service;
-  const known = Object.keys(services).join(', ');
+  const supported = Object.keys(services).join(', ');
   throw new UsageError(
-    `${path} is of a service of type ${type}; this can check: ${known || 'nothing'}; `
+    `${path} is for a service of type ${type}; this can check: ${supported || 'nothing'}; `
       + 'for a system of your own, give its module before the traces',
   );
 }
@@ -385,11 +386,10 @@ export function serviceOf(services: TracedServices, { path, header }: TraceReade
 const END_POINT = /\b[0-9a-f]{64}\b/g;
 
 /**
- * Short names. Servers have names such as `My.IronLock.server1`, of which the beginning is that of their service. In
- * some services they go by their end points, and clients always do, which are 64 digits. For a reader servers have
- * their own part of the name, and clients are numbered.
+ * Shortens names for display. Server names such as `My.IronLock.server1` lose their service prefix. End points, the 64
+ * hex digits that identify clients and some services' servers, become the server's name or a client number.
  */
-export function withNames(
+export function withShortNames(
   record: BehaviourRecord,
   { hosts, service, serviceType }: TraceHeader,
 ): BehaviourRecord {
@@ -400,35 +400,37 @@ export function withNames(
     names.set(endPoint, name);
     return name;
   };
-  const named = (text: string): string =>
+  const shorten = (text: string): string =>
     text.replace(END_POINT, nameOf).replaceAll(`${service}.${serviceType}.`, '');
   const specs = new Map<RecordedSpec, RecordedSpec>();
   const specOf = (spec: RecordedSpec): RecordedSpec => {
-    const known = specs.get(spec) ?? { state: spec.state, text: named(spec.text) };
-    specs.set(spec, known);
-    return known;
+    const cached = specs.get(spec) ?? { state: spec.state, text: shorten(spec.text) };
+    specs.set(spec, cached);
+    return cached;
   };
-  const { participants, steps, packets, refusal, initial } = record;
+  const { participants, steps, packets, refusal: violation, initial } = record;
   return {
     ...record,
     initial: specOf(initial),
-    participants: participants.map((each) => ({ ...each, name: named(each.name) })),
+    participants: participants.map((each) => ({ ...each, name: shorten(each.name) })),
     steps: steps.map((step) => ({
       ...step,
-      ...(step.io && { io: step.io.map(named) }),
+      ...(step.io && { io: step.io.map(shorten) }),
       ...(step.spec && { spec: specOf(step.spec) }),
     })),
     packets: packets.map((packet) => ({
       ...packet,
-      text: named(packet.text),
-      to: typeof packet.to === 'string' ? named(packet.to) : packet.to,
+      text: shorten(packet.text),
+      to: typeof packet.to === 'string' ? shorten(packet.to) : packet.to,
     })),
-    ...(refusal && {
+    ...(violation && {
       refusal: {
-        ...refusal,
-        message: named(refusal.message),
-        ...(refusal.about !== undefined && { about: named(refusal.about) }),
-        ...(refusal.place && { place: { ...refusal.place, host: named(refusal.place.host) } }),
+        ...violation,
+        message: shorten(violation.message),
+        ...(violation.about !== undefined && { about: shorten(violation.about) }),
+        ...(violation.place && {
+          place: { ...violation.place, host: shorten(violation.place.host) },
+        }),
       },
     }),
   };

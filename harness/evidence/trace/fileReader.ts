@@ -1,4 +1,4 @@
-/** # Reading the steps or calls that a file has */
+/** # The base of the trace and history readers */
 
 import { UsageError } from '../../../impl/commandLine/usageError.ts';
 import { describeFileKind } from '../../../impl/commandLine/userFile.ts';
@@ -20,7 +20,7 @@ export abstract class FileReader<File extends FileWithLines> {
     return this.file.path;
   }
 
-  /** The size of the file in bytes, 0 if not known, and how many of them have been read. */
+  /** The size of the file in bytes, or 0 if unknown. */
   get size(): number {
     return this.file.size;
   }
@@ -38,43 +38,43 @@ export abstract class FileReader<File extends FileWithLines> {
   }
 }
 
-/** A reader of an open file. The file is closed if there is an error. */
+/** Creates a reader for an open file, and closes the file if that fails. */
 export function readerOf<File extends InputFile, Reader>(
   file: File,
-  begin: (file: File) => Reader,
+  create: (file: File) => Reader,
 ): Reader {
   try {
-    return begin(file);
+    return create(file);
   } catch (error) {
     file.close();
     throw error;
   }
 }
 
-// Recordings. Traces and histories are files of JSON lines, the first of which says what the file is. An error about
-// another kind of file names that kind.
+// Traces and histories are JSON Lines files whose first line names the format. If the user passes a different kind of
+// file, the error names that kind.
 
-/** What the first line of a recording must say, and what people call such a file. */
+/** The expected header of a recording. `called` is the name of this kind of file in messages. */
 export interface RecordingFormat {
   readonly called: string;
   readonly format: string;
   readonly versions: readonly number[];
 }
 
-/** Throws a {@link UsageError} if the first line of a file is not that of such a recording. */
-export function requireFormat(path: string, first: unknown, wanted: RecordingFormat): void {
-  const { called, format, versions } = wanted;
-  const given = typeof first === 'object' && first !== null ? first : {};
-  if (!('format' in given && given.format === format)) {
-    const kind = describeFileKind(first);
+/** Throws a {@link UsageError} unless the first line has the expected format and version. */
+export function requireFormat(path: string, firstLine: unknown, expected: RecordingFormat): void {
+  const { called, format, versions } = expected;
+  const header = typeof firstLine === 'object' && firstLine !== null ? firstLine : {};
+  if (!('format' in header && header.format === format)) {
+    const kind = describeFileKind(firstLine);
     throw new UsageError(
-      `${path} is no ${called}: ${kind ? `it is ${kind}` : 'its first line does not say so'}`,
+      `${path} is not a ${called}: ${kind ? `it is ${kind}` : 'its first line is not a valid header'}`,
     );
   }
-  if ('version' in given && versions.some((version) => version === given.version)) return;
-  const found = 'version' in given ? JSON.stringify(given.version) : 'none';
+  if ('version' in header && versions.some((version) => version === header.version)) return;
+  const actualVersion = 'version' in header ? JSON.stringify(header.version) : 'none';
   throw new UsageError(
-    `${path} is a ${called} of another version (${found}, not ${versions.join(' or ')}); check it with the `
+    `${path} is a ${called} of another version (${actualVersion}, not ${versions.join(' or ')}); check it with the `
       + 'version of ironfleet that recorded it',
   );
 }

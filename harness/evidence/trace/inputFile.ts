@@ -1,19 +1,19 @@
-/** # A file that is read chunk by chunk. Whatever goes wrong with it is an error for its user. */
+/** # A file that is read in chunks, with IO errors reported as usage errors */
 import { closeSync, constants, fstatSync, openSync, readSync } from 'node:fs';
 import { UsageError } from '../../../impl/commandLine/usageError.ts';
 import { stripBom } from '../../../impl/commandLine/userFile.ts';
 
-/** Of a pipe, takes what there is, and does not wait for more. */
+/** With `O_NONBLOCK`, reading a pipe returns the available data without waiting. */
 const { O_RDONLY, O_NONBLOCK = 0 } = constants;
 
 export class InputFile {
   readonly path: string;
-  /** Whether more may come after its end. */
+  /** True if data may still be appended. */
   readonly grows: boolean;
-  /** What people call such a file. */
+  /** The name of this kind of file in messages. */
   readonly #kind: string;
-  #file: number;
-  /** Whether what was read can be read again, as of a file that grows. */
+  #fd: number;
+  /** True for a growing regular file, whose bytes can be read again. */
   protected readonly canGoBack: boolean;
   #bytesRead = 0;
   #isClosed = false;
@@ -24,38 +24,37 @@ export class InputFile {
     this.#kind = kind;
     this.grows = grows;
     const flags = grows ? O_RDONLY | O_NONBLOCK : 'r';
-    this.#file = this.#attempt(() => openSync(path, flags));
-    this.canGoBack = grows && fstatSync(this.#file).isFile();
+    this.#fd = this.#withUsageErrors(() => openSync(path, flags));
+    this.canGoBack = grows && fstatSync(this.#fd).isFile();
   }
 
-  /** The length of the file in bytes, or 0 if that is not known, as of a pipe. */
+  /** The size in bytes, or 0 if unknown, as for a pipe. */
   get size(): number {
-    return this.#attempt(() => fstatSync(this.#file)).size;
+    return this.#withUsageErrors(() => fstatSync(this.#fd)).size;
   }
 
-  /** How many bytes of the file have been read. */
   get bytesRead(): number {
     return this.#bytesRead;
   }
 
   close(): void {
-    closeSync(this.#file);
+    closeSync(this.#fd);
   }
 
-  /** Goes on at the same place in the file that has this path now. */
+  /** Reopens the path, which may now be a different file, and keeps the read position. */
   protected reopen(): void {
-    const old = this.#file;
-    this.#file = this.#attempt(() => openSync(this.path, O_RDONLY | O_NONBLOCK));
-    closeSync(old);
+    const oldFd = this.#fd;
+    this.#fd = this.#withUsageErrors(() => openSync(this.path, O_RDONLY | O_NONBLOCK));
+    closeSync(oldFd);
   }
 
-  /** Reads the next bytes into a buffer, behind its first `start`; says how many, 0 at the end. */
+  /** Reads into `buffer` from offset `start`. Returns the number of bytes read, which is 0 at the end. */
   protected readInto(buffer: Buffer, start = 0): number {
-    const room = buffer.length - start;
-    const place = this.canGoBack ? this.#bytesRead : null;
-    const count = this.#attempt(() => {
+    const capacity = buffer.length - start;
+    const position = this.canGoBack ? this.#bytesRead : null;
+    const count = this.#withUsageErrors(() => {
       try {
-        return readSync(this.#file, buffer, start, room, place);
+        return readSync(this.#fd, buffer, start, capacity, position);
       } catch (error) {
         if ((error as NodeJS.ErrnoException).code === 'EAGAIN') return undefined;
         throw error;
@@ -66,22 +65,22 @@ export class InputFile {
     return count ?? 0;
   }
 
-  /** Whether no process writes to this pipe. */
+  /** True if the pipe has no writer. */
   get isClosed(): boolean {
     return this.#isClosed;
   }
 
-  /** The last bytes that were read will be read again, or others in their place. */
+  /** Moves the read position back by `count` bytes, which may have changed when they are read again. */
   protected goBack(count: number): void {
     this.#bytesRead -= count;
   }
 
-  /** The beginning of the file without its byte-order mark. */
+  /** Removes the byte-order mark from the file's first bytes. */
   protected withoutMark(bytes: Buffer): Buffer {
-    return this.#attempt(() => stripBom(bytes));
+    return this.#withUsageErrors(() => stripBom(bytes));
   }
 
-  #attempt<T>(action: () => T): T {
+  #withUsageErrors<T>(action: () => T): T {
     try {
       return action();
     } catch (error) {

@@ -5,12 +5,10 @@ import { describe, expect, test } from 'vitest';
 import { UsageError } from '../../../impl/commandLine/usageError.ts';
 import { RECORDED_HOSTS, RecordedLock } from '../../testing/recordedHosts.ts';
 import { type EditableTraceLine, forge, STRANGER, withDirectory } from '../../testing/traces.ts';
-import { LineReader } from './lines.ts';
-import { type RecordedStep, TraceReader, TraceRefusal } from './reader.ts';
+import { LineReader } from './lineReader.ts';
+import { TraceReader, type TraceStep, TraceViolation } from './reader.ts';
 
-/**
- * Calls `use` with the trace of a host that has accepted and granted, and heard from a stranger.
- */
+/** Calls `use` with the trace of a host that received a stranger's packet, accepted the lock and granted it. */
 const withTrace = <T>(use: (path: string) => T): T =>
   withDirectory((directory) => {
     const lock = new RecordedLock(directory);
@@ -23,7 +21,7 @@ const withTrace = <T>(use: (path: string) => T): T =>
 function readAll(path: string, allowTorn = false) {
   const reader = TraceReader.open(path, allowTorn);
   try {
-    const steps: RecordedStep[] = [];
+    const steps: TraceStep[] = [];
     for (let step = reader.next(); step; step = reader.next()) steps.push(step);
     return { steps, header: reader.header, ended: reader.ended };
   } finally {
@@ -31,18 +29,18 @@ function readAll(path: string, allowTorn = false) {
   }
 }
 
-function isTaken(path: string): boolean {
+function isAccepted(path: string): boolean {
   try {
     readAll(path);
     return true;
   } catch (error) {
-    if (error instanceof TraceRefusal || error instanceof UsageError) return false;
+    if (error instanceof TraceViolation || error instanceof UsageError) return false;
     throw error;
   }
 }
 
 describe('reading a trace', () => {
-  test('gives back what was recorded', () => {
+  test('returns the recorded header and steps', () => {
     withTrace((path) => {
       const { steps, header, ended } = readAll(path);
       expect(header).toMatchObject({
@@ -85,23 +83,23 @@ describe('reading a trace', () => {
     });
   });
 
-  test('notices any one byte that changes', () => {
+  test('detects a change to any single byte', () => {
     withTrace((path) => {
       const original = readFileSync(path);
       const unnoticed: number[] = [];
-      for (const [at, byte] of original.entries()) {
-        for (const other of [byte ^ (1 << (at % 8)), at % 3 === 0 ? 0x0a : 0xff]) {
+      for (const [offset, byte] of original.entries()) {
+        for (const other of [byte ^ (1 << (offset % 8)), offset % 3 === 0 ? 0x0a : 0xff]) {
           const changed = Buffer.from(original);
-          changed[at] = other;
+          changed[offset] = other;
           writeFileSync(path, changed);
-          if (other !== byte && isTaken(path)) unnoticed.push(at);
+          if (other !== byte && isAccepted(path)) unnoticed.push(offset);
         }
       }
       expect(unnoticed).toEqual([]);
     });
   });
 
-  test('notices lines that are left out, repeated or exchanged', () => {
+  test('detects dropped, repeated and swapped lines', () => {
     withTrace((path) => {
       const lines = readFileSync(path, 'utf8').trimEnd().split('\n');
       const [header = '', first = '', second = ''] = lines;
@@ -112,26 +110,29 @@ describe('reading a trace', () => {
         [...lines, first],
       ]) {
         writeFileSync(path, `${changed.join('\n')}\n`);
-        expect(() => readAll(path)).toThrow(TraceRefusal);
+        expect(() => readAll(path)).toThrow(TraceViolation);
       }
     });
   });
 
-  test.each([0.5, 0.7, 0.99])('reads a trace cut at %f of its length only if told to', (at) => {
-    withTrace((path) => {
-      const original = readFileSync(path);
-      const whole = readAll(path).steps;
-      const cut = original.subarray(0, Math.floor(original.length * at));
-      writeFileSync(path, cut);
-      expect(() => readAll(path)).toThrow('--allow-torn');
-      const { steps, ended } = readAll(path, true);
-      expect(steps).toEqual(whole.slice(0, steps.length));
-      expect(steps).toHaveLength(cut.toString().split('\n').length - 2);
-      expect(ended).toBe(false);
-    });
-  });
+  test.each([0.5, 0.7, 0.99])(
+    'reads a trace cut at %f of its length only with allowTorn',
+    (fraction) => {
+      withTrace((path) => {
+        const original = readFileSync(path);
+        const complete = readAll(path).steps;
+        const cut = original.subarray(0, Math.floor(original.length * fraction));
+        writeFileSync(path, cut);
+        expect(() => readAll(path)).toThrow('--allow-torn');
+        const { steps, ended } = readAll(path, true);
+        expect(steps).toEqual(complete.slice(0, steps.length));
+        expect(steps).toHaveLength(cut.toString().split('\n').length - 2);
+        expect(ended).toBe(false);
+      });
+    },
+  );
 
-  test('a trace that ends between two lines has no last line', () => {
+  test('accepts a trace cut between two lines, but does not mark it as ended', () => {
     withTrace((path) => {
       const lines = readFileSync(path, 'utf8').trimEnd().split('\n');
       writeFileSync(path, `${lines.slice(0, 3).join('\n')}\n`);
@@ -140,16 +141,20 @@ describe('reading a trace', () => {
   });
 
   test.each<[string, (lines: EditableTraceLine[]) => void, RegExp]>([
-    ['no host', ([header]) => Object.assign(header ?? {}, { host: 3 }), /no host 3/],
     [
-      'one name twice',
-      ([header]) => Object.assign(header?.hosts[0] ?? {}, { name: 'server2' }),
-      /one name/,
+      'a host index out of range',
+      ([header]) => Object.assign(header ?? {}, { host: 3 }),
+      /no host 3/,
     ],
     [
-      'one end point twice',
+      'a duplicate name',
+      ([header]) => Object.assign(header?.hosts[0] ?? {}, { name: 'server2' }),
+      /the same name/,
+    ],
+    [
+      'a duplicate end point',
       ([header]) => Object.assign(header?.hosts[0] ?? {}, { endPoint: RECORDED_HOSTS[1] }),
-      /one end point/,
+      /the same end point/,
     ],
     ['a step without an action', ([, step]) => Object.assign(step ?? {}, { action: 7 }), /action/],
     [
@@ -158,35 +163,35 @@ describe('reading a trace', () => {
       /io\[0\]\.bytes/,
     ],
     [
-      'bytes that are none',
+      'invalid hexadecimal',
       ([, step]) => Object.assign(step?.io[0] ?? {}, { bytes: 'xx' }),
       /bytes/,
     ],
-    ['a party that is none', ([, step]) => Object.assign(step?.io[0] ?? {}, { src: -1 }), /src/],
+    ['an invalid sender', ([, step]) => Object.assign(step?.io[0] ?? {}, { src: -1 }), /src/],
     [
       'an unknown operation',
       ([, step]) => Object.assign(step?.io[0] ?? {}, { op: 'X' }),
       /io\[0\]/,
     ],
     [
-      'another count at the end',
+      'a wrong step count in the end marker',
       (lines) => Object.assign(lines.at(-1) ?? {}, { steps: 1 }),
       /not 1/,
     ],
     [
-      'more after the end',
+      'data after the end marker',
       (lines) => lines.push(lines[1] as EditableTraceLine),
-      /something follows/,
+      /unexpected data/,
     ],
-  ])('refuses %s, however well sealed', (_, change, problem) => {
+  ])('reports %s as a violation, despite a valid seal', (_, change, problem) => {
     withTrace((path) => {
       forge(path, change);
-      expect(() => readAll(path)).toThrow(TraceRefusal);
+      expect(() => readAll(path)).toThrow(TraceViolation);
       expect(() => readAll(path)).toThrow(problem);
     });
   });
 
-  test('says which file cannot be read, and why', () => {
+  test('reports which file cannot be read, and why', () => {
     withDirectory((directory) => {
       const path = join(directory, 'x.trace');
       expect(() => TraceReader.open(path)).toThrow(UsageError);
@@ -199,21 +204,21 @@ describe('reading a trace', () => {
     });
   });
 
-  test('takes one that was saved again for what it is', () => {
+  test('accepts a trace re-saved by a text editor', () => {
     withTrace((path) => {
       const original = readFileSync(path, 'utf8');
-      const whole = readAll(path);
-      for (const same of [
+      const complete = readAll(path);
+      for (const variant of [
         `\uFEFF${original}`,
         original.replaceAll('\n', '\r\n'),
         original.trimEnd(),
         `${original}\n\r\n\n`,
         original.replaceAll('\n', ' \t\n\n'),
       ]) {
-        writeFileSync(path, same);
+        writeFileSync(path, variant);
         const { steps, ended } = readAll(path);
         expect(steps.map(({ line: _, ...step }) => step)).toEqual(
-          whole.steps.map(({ line: _, ...step }) => step),
+          complete.steps.map(({ line: _, ...step }) => step),
         );
         expect(ended).toBe(true);
       }
@@ -222,20 +227,24 @@ describe('reading a trace', () => {
 
   test.each<[string, (original: string) => string | Uint8Array, RegExp]>([
     ['in UTF-16', (text) => Buffer.from(`\uFEFF${text}`, 'utf16le'), /UTF-16; save it as UTF-8/],
-    ['in UTF-16 without a mark', (text) => Buffer.from(text, 'utf16le'), /UTF-16/],
+    ['in UTF-16 without a byte-order mark', (text) => Buffer.from(text, 'utf16le'), /UTF-16/],
     ['that is compressed', (text) => gzipSync(text), /compressed; unpack it with gunzip/],
     [
       'of a later version',
       (text) => text.replace('"version":4', '"version":6'),
       /is a trace of another version \(6, not 1 or 2 or 3 or 4 or 5\); check it with the version/,
     ],
-    ['without its beginning', (text) => text.slice(text.indexOf('\n') + 1), /has no beginning/],
-    ['of something else', () => '{"format":"ironfleet-history"}', /no trace: it is a history, for/],
+    ['without its header', (text) => text.slice(text.indexOf('\n') + 1), /lacks its first part/],
+    [
+      'that is a history',
+      () => '{"format":"ironfleet-history"}',
+      /not a trace: it is a history, for/,
+    ],
     ['that holds a key', () => '{"Pkcs12":""}', /is no trace: it is a private key file/],
     [
       'with broken lines',
       (text) => text.replace('"action"', '\n"action"'),
-      /line 2: this is no line/,
+      /line 2: this is not a trace record/,
     ],
     [
       'in another encoding',
@@ -274,7 +283,7 @@ describe('the lines of a file', () => {
     },
   );
 
-  test('are bounded', () => {
+  test('are limited in length', () => {
     expect(() => linesOf('x'.repeat(1_000_000), 500_000)).toThrow(/longer than 500000 bytes/);
   });
 });

@@ -13,7 +13,7 @@ beforeAll(async () => {
 });
 afterEach(killServers);
 
-test('a server whose trace file can take no more serves on, and the trace says so', async () => {
+test('a server keeps running when its trace file is full, and the trace records why it ends', async () => {
   // The shell's limit on the size of files, in units of 512 or 1024 bytes.
   const limited = ['sh', '-c', 'ulimit -f 50; exec "$@"', 'sh'];
   const servers = [1, 2, 3].map((number) => {
@@ -22,12 +22,12 @@ test('a server whose trace file can take no more serves on, and the trace says s
   });
   const [, second] = servers;
   await until(() => second?.stderr.includes('WARNING') === true);
-  const holds = (): number => second?.stdout.split('I hold the lock!').length ?? 0;
-  const before = holds();
-  await until(() => holds() > before + 50);
-  const ended = await Promise.all(servers.map((server) => server.stop()));
-  expect(ended.map(({ code }) => code)).toEqual([0, 0, 0]);
-  expect(ended[1]?.stderr).toMatch(
+  const holdCount = (): number => second?.stdout.split('I hold the lock!').length ?? 0;
+  const before = holdCount();
+  await until(() => holdCount() > before + 50);
+  const exits = await Promise.all(servers.map((server) => server.stop()));
+  expect(exits.map(({ code }) => code)).toEqual([0, 0, 0]);
+  expect(exits[1]?.stderr).toMatch(
     /^WARNING - Trace file \S+ ends after \d+ steps, and the server goes on without recording: EFBIG.*\n$/,
   );
   const { code, stdout } = await ironfleet('check-trace', ...service.traceFiles);

@@ -6,13 +6,13 @@ import { type EditableTraceLine, forge, STRANGER, withDirectory } from '../../te
 import type { BehaviourRecord } from '../record/record.ts';
 import { checkTracesOf, type TraceReport } from './checkTraces.ts';
 
-const recorded = (
-  act: (lock: RecordedLock) => void,
+const runAndRecord = (
+  scenario: (lock: RecordedLock) => void,
   change?: (lines: EditableTraceLine[]) => void,
 ): TraceReport & { readonly record: BehaviourRecord } =>
   withDirectory((directory) => {
     const lock = new RecordedLock(directory);
-    act(lock);
+    scenario(lock);
     lock.close();
     if (change !== undefined) forge(lock.paths[1] ?? '', change);
     const report = checkTracesOf(
@@ -27,11 +27,11 @@ const recorded = (
     return { ...report, record: report.record };
   });
 
-const nameOf = ({ participants }: BehaviourRecord, place = -1) => participants[place]?.name;
+const nameOf = ({ participants }: BehaviourRecord, index = -1) => participants[index]?.name;
 
 describe('the record of a trace', () => {
-  test('has all steps, with each packet from who sent it to who received it', () => {
-    const { record, steps, received } = recorded((lock) => {
+  test('has all steps, and links each packet to its sender and receiver', () => {
+    const { record, steps, received } = runAndRecord((lock) => {
       lock.post(STRANGER, RECORDED_HOSTS[1] ?? '', marshal({ type: 'transfer', epoch: 2 }));
       lock.run(30);
     });
@@ -44,24 +44,24 @@ describe('the record of a trace', () => {
     expect(record.steps).toHaveLength(steps + 1);
     expect([record.omitted, record.refusal]).toEqual([0, undefined]);
     expect(record.packets.filter(({ receivedBy }) => receivedBy.length > 0)).toHaveLength(received);
-    for (const [place, { received: packet, participant, spec, io }] of record.steps.entries()) {
+    for (const [index, { received: packet, participant, spec, io }] of record.steps.entries()) {
       expect(spec?.text).toMatch(/^history ⟨/);
       if (packet === undefined) continue;
       const {
         from,
         to,
-        sentBy = place,
+        sentBy = index,
         text,
       } = record.packets[packet] ?? { from: -1, to: -1, text: '' };
       expect(to).toBe(participant);
-      expect(sentBy).toBeLessThan(place);
+      expect(sentBy).toBeLessThan(index);
       expect(record.steps[sentBy]?.participant).toBe(from);
       expect(io).toContain(`receives ${text} from ${nameOf(record, from)}`);
     }
   });
 
-  test('ends with the refused step, and what the protocol allows instead', () => {
-    const { record, refusal } = recorded(
+  test('ends with the violating step and the state that the protocol expects', () => {
+    const { record, refusal } = runAndRecord(
       (lock) => lock.run(30),
       (lines) => {
         const line = lines.find(({ action }) => action === 'accept');
@@ -72,14 +72,17 @@ describe('the record of a trace', () => {
     expect([step, boundary]).toEqual([record.steps.length - 1, 'B1']);
     expect(refusal?.cause.message).toContain('99');
     expect(message).toContain('99');
-    const refused = record.steps[step];
-    expect([refused?.action, nameOf(record, refused?.participant)]).toEqual(['accept', 'server2']);
-    expect(refused?.spec).toBeUndefined();
-    expect(refused?.after).toMatchObject({ held: true, epoch: 2 });
+    const violatingStep = record.steps[step];
+    expect([violatingStep?.action, nameOf(record, violatingStep?.participant)]).toEqual([
+      'accept',
+      'server2',
+    ]);
+    expect(violatingStep?.spec).toBeUndefined();
+    expect(violatingStep?.after).toMatchObject({ held: true, epoch: 2 });
   });
 
-  test('has the last steps of a long one', () => {
-    const { record, steps } = recorded((lock) => lock.run(4_500));
+  test('keeps only the last steps of a long trace', () => {
+    const { record, steps } = runAndRecord((lock) => lock.run(4_500));
     expect(steps).toBeGreaterThan(10_000);
     expect(record.steps).toHaveLength(10_000);
     expect(record.omitted).toBe(steps - 10_000);

@@ -1,7 +1,7 @@
 /** # The trace format of a lock server */
 import { z } from 'zod';
 import { lockRefinement } from '../../../refinement/lock/service.ts';
-import { type TracedService, tracedService } from '../../evidence/trace/service.ts';
+import { type TracedService, tracedService } from '../../evidence/trace/tracedService.ts';
 import { showHistory } from './hosts.ts';
 
 const milliseconds = z.number().min(0);

@@ -167,6 +167,6 @@ describe('the trace check of RSL servers', () => {
       verdictAfterEdit((lines) => {
         delete lastStep(lines, 'execute').state['queue'];
       }),
-    ).toContain('state is not as this service records it');
+    ).toContain('state does not match the schema of this service');
   });
 });

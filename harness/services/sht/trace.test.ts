@@ -150,7 +150,7 @@ describe('a trace of hash table servers', () => {
       const line = last(lines, 'redirect');
       line.state = { ...(line.state as object), keys: 'many' };
     });
-    expect(reason).toContain('state is not as this service records it');
+    expect(reason).toContain('state does not match the schema of this service');
   });
 
   test('violates B1 if an action name is altered', () => {

@@ -1,15 +1,15 @@
 import fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
-import { inCausalOrder } from './merge.ts';
-import type { RecordedStep } from './reader.ts';
+import { inCausalOrder } from './causalOrder.ts';
+import type { TraceStep } from './reader.ts';
 
-/** A step of `host` that receives from and sends to others; a packet is known by its bytes. */
+/** Builds a step of `host`. Packets are identified by their bytes. */
 const step = (
   host: number,
   line: number,
   received: readonly (readonly [src: number | string, bytes: string])[],
   sent: readonly (readonly [dst: number, bytes: string])[],
-): RecordedStep => ({
+): TraceStep => ({
   host,
   line,
   action: 'act',
@@ -21,18 +21,18 @@ const step = (
 });
 
 /** The steps of each host, as sources. */
-const sourcesOf = (steps: readonly RecordedStep[], hosts: number) =>
+const sourcesOf = (steps: readonly TraceStep[], hosts: number) =>
   Array.from({ length: hosts }, (_, host) => {
-    const own = steps.filter((candidate) => candidate.host === host);
-    return { next: () => own.shift() };
+    const hostSteps = steps.filter((candidate) => candidate.host === host);
+    return { next: () => hostSteps.shift() };
   });
 
-const merge = (steps: readonly RecordedStep[], hosts: number) => [
+const merge = (steps: readonly TraceStep[], hosts: number) => [
   ...inCausalOrder(sourcesOf(steps, hosts)),
 ];
 
 /** Whether every packet is received after it was sent. */
-function isCausal(steps: readonly RecordedStep[]): boolean {
+function isCausal(steps: readonly TraceStep[]): boolean {
   const sent = new Set<string>();
   for (const { host, io } of steps) {
     for (const operation of io) {
@@ -46,8 +46,8 @@ function isCausal(steps: readonly RecordedStep[]): boolean {
 }
 
 /**
- * What really happened, in its order: hosts send packets, some of them alike, and receive some that
- * are on their way, in any order, perhaps twice.
+ * Generates a real execution order: hosts send packets, some of them equal, and receive packets in flight in any order,
+ * possibly twice.
  */
 const behaviour = fc
   .array(
@@ -70,22 +70,23 @@ const behaviour = fc
     });
   });
 
-describe('one behaviour out of many traces', () => {
-  test('has every step, each host in its order, every receive after its send', () => {
+describe('merging traces', () => {
+  test('keeps every step, the order within each host, and every receive after its send', () => {
     fc.assert(
       fc.property(behaviour, (steps) => {
         const merged = merge(steps, 4);
         expect(isCausal(merged)).toBe(true);
         expect([...merged].sort((a, b) => a.line - b.line)).toEqual(steps);
         for (const host of [0, 1, 2, 3]) {
-          const own = (all: readonly RecordedStep[]) => all.filter((each) => each.host === host);
-          expect(own(merged)).toEqual(own(steps));
+          const stepsOfHost = (all: readonly TraceStep[]) =>
+            all.filter((each) => each.host === host);
+          expect(stepsOfHost(merged)).toEqual(stepsOfHost(steps));
         }
       }),
     );
   });
 
-  test('is the same for the same traces', () => {
+  test('is deterministic', () => {
     fc.assert(
       fc.property(behaviour, (steps) => {
         expect(merge(steps, 4)).toEqual(merge(steps, 4));
@@ -98,32 +99,33 @@ describe('one behaviour out of many traces', () => {
       step(0, 2 * line, [], [[1, `0${line % 10}`]]),
       step(1, 2 * line + 1, [], []),
     ]).flat();
-    let taken = 0;
+    let readCount = 0;
     const sources = sourcesOf(steps, 2).map((source) => ({
       next: () => {
-        taken++;
+        readCount++;
         return source.next();
       },
     }));
-    let given = 0;
-    for (const _ of inCausalOrder(sources)) expect(taken).toBeLessThanOrEqual(++given + 2);
-    expect(given).toBe(200);
+    let yieldedCount = 0;
+    for (const _ of inCausalOrder(sources))
+      expect(readCount).toBeLessThanOrEqual(++yieldedCount + 2);
+    expect(yieldedCount).toBe(200);
   });
 
-  test('lets strangers send whenever they like', () => {
-    const alone = [step(0, 0, [['stranger', 'ff']], [])];
-    expect(merge(alone, 1)).toEqual(alone);
+  test('needs no send for a packet from a stranger', () => {
+    const steps = [step(0, 0, [['stranger', 'ff']], [])];
+    expect(merge(steps, 1)).toEqual(steps);
   });
 
-  test('ends with the receive that has no send, when nothing else can go on', () => {
-    const free = step(1, 1, [], [[0, '06']]);
+  test('ends with the receive that has no send, once all hosts are blocked', () => {
+    const unblocked = step(1, 1, [], [[0, '06']]);
     const orphan = step(1, 2, [[2, '07']], [[0, '08']]);
-    const waits = step(0, 3, [[1, '08']], []);
-    const merged = inCausalOrder(sourcesOf([waits, free, orphan, step(2, 4, [], [])], 3));
+    const blocked = step(0, 3, [[1, '08']], []);
+    const merged = inCausalOrder(sourcesOf([blocked, unblocked, orphan, step(2, 4, [], [])], 3));
     expect([merged.next(), merged.next(), merged.next()].map(({ value }) => value?.line)).toEqual([
       1, 4, 2,
     ]);
-    expect(() => merged.next()).toThrow('was not refused');
+    expect(() => merged.next()).toThrow('was not reported');
   });
 
   test('leaves out what depends on steps that were not recorded, and nothing else', () => {
@@ -141,14 +143,14 @@ describe('one behaviour out of many traces', () => {
     };
     expect(merged([0, 2])).toEqual([0]);
     // Host 2 recorded all that it did, and sent no such packet.
-    expect(() => merged([0])).toThrow('was not refused');
-    expect(() => merged([2])).toThrow('was not refused');
+    expect(() => merged([0])).toThrow('was not reported');
+    expect(() => merged([2])).toThrow('was not reported');
   });
 
   test('ends when hosts wait for each other', () => {
     const steps = [step(0, 0, [[1, '01']], [[1, '02']]), step(1, 1, [[0, '02']], [[0, '01']])];
     const merged = inCausalOrder(sourcesOf(steps, 2));
     expect(merged.next().value).toBe(steps[0]);
-    expect(() => merged.next()).toThrow('was not refused');
+    expect(() => merged.next()).toThrow('was not reported');
   });
 });

@@ -1,53 +1,52 @@
 /**
- * # The lines of a file
+ * # A streaming line reader
  *
- * One after the other, however large the file is. Of the file, no more is in memory than a buffer
- * of a chunk or twice its longest line. A byte-order mark, blank lines and white space at the end of
- * a line mean nothing: editors add them when they save a file.
+ * Handles files of any size: the buffer holds one chunk, or twice the longest line. A byte-order mark, blank lines and
+ * trailing whitespace are ignored, because editors add them.
  */
 
 import { UsageError } from '../../../impl/commandLine/usageError.ts';
 import { MAX_LINE } from '../../../impl/trace/traceFormat.ts';
 import { InputFile } from './inputFile.ts';
 
-const CHUNK = 64 * 1024;
+const CHUNK_BYTES = 64 * 1024;
 const NEWLINE = 0x0a;
 /** Space, tab and carriage return. */
 const WHITE_SPACE: readonly (number | undefined)[] = [0x20, 0x09, 0x0d];
 
 export class LineReader extends InputFile {
   readonly #maxLine: number;
-  readonly #what: string;
-  #buffer = Buffer.allocUnsafe(CHUNK);
-  /** What has been read and not been given yet. */
+  readonly #kind: string;
+  #buffer = Buffer.allocUnsafe(CHUNK_BYTES);
+  /** The range of the buffer that has been read but not yet returned. */
   #start = 0;
   #end = 0;
   #line = 0;
   #isTorn = false;
 
   /**
-   * `what` is what people call such a file. If it `grows`, lines are given as soon as they are whole.
-   * Throws a {@link UsageError} if it cannot be opened.
+   * `kind` names this kind of file in messages. If the file `grows`, a line is returned only once it is complete.
+   * Throws a {@link UsageError} if the file cannot be opened.
    */
-  constructor(path: string, maxLine = MAX_LINE, what = 'trace', grows = false) {
-    super(path, what, grows);
+  constructor(path: string, maxLine = MAX_LINE, kind = 'trace', grows = false) {
+    super(path, kind, grows);
     this.#maxLine = maxLine;
-    this.#what = what;
+    this.#kind = kind;
   }
 
-  /** The number of the line that was given last, counted from 1. */
+  /** The number of the line returned last, counted from 1. */
   get line(): number {
     return this.#line;
   }
 
-  /** Whether that line ends without a newline, as the last one does if it is still being written. */
+  /** True if that line has no final newline, as when it is still being written. */
   get isTorn(): boolean {
     return this.#isTorn;
   }
 
   /**
-   * The next line that is not blank, without its end, in memory that the next call uses again;
-   * nothing at the end of the file, which may have grown when this is called again.
+   * Returns the next non-blank line without its line ending, in a buffer that the next call reuses. Returns `undefined`
+   * at the end of the file; a later call may find more if the file grows.
    */
   next(): Buffer | undefined {
     for (let line = this.#nextLine(); line !== undefined; line = this.#nextLine()) {
@@ -61,10 +60,10 @@ export class LineReader extends InputFile {
   }
 
   #nextLine(): Buffer | undefined {
-    if (this.#isTorn) return undefined; // It was the last one, even if more has been written since.
-    let searched = this.#start;
+    if (this.#isTorn) return undefined; // A torn line is final, even if the file has grown since.
+    let searchFrom = this.#start;
     for (;;) {
-      const newline = this.#buffer.indexOf(NEWLINE, searched);
+      const newline = this.#buffer.indexOf(NEWLINE, searchFrom);
       if (newline >= 0 && newline < this.#end) {
         const line = this.#buffer.subarray(this.#start, newline);
         this.#start = newline + 1;
@@ -73,23 +72,23 @@ export class LineReader extends InputFile {
       const length = this.#end - this.#start;
       if (length > this.#maxLine) {
         throw new UsageError(
-          `${this.path} has a line longer than ${this.#maxLine} bytes; it is no ${this.#what}`,
+          `${this.path} has a line longer than ${this.#maxLine} bytes; it is not a ${this.#kind}`,
         );
       }
-      if (!this.#readOn()) return this.#rest();
-      searched = this.#start + length;
+      if (!this.#readChunk()) return this.#tornLine();
+      searchFrom = this.#start + length;
     }
   }
 
-  /** The bytes of all lines that were given. */
+  /** The byte offset after the last line returned. */
   get position(): number {
     return this.bytesRead - (this.#end - this.#start);
   }
 
-  /** What follows the last newline, if anything does and no more will. */
-  #rest(): Buffer | undefined {
+  /** Returns the data after the last newline, unless the file may still grow. */
+  #tornLine(): Buffer | undefined {
     if (this.grows) {
-      // A server that starts again replaces a line that it had not written to its end.
+      // Read the partial line again later, because a restarted server overwrites it.
       if (this.canGoBack) this.goBack(this.#end - this.#start);
       if (this.canGoBack) this.#end = this.#start;
       return undefined;
@@ -100,20 +99,20 @@ export class LineReader extends InputFile {
     return this.#isTorn ? rest : undefined;
   }
 
-  /** Reads another chunk behind what there is; says whether anything came. */
-  #readOn(): boolean {
-    this.#makeRoom();
+  /** Appends the next chunk to the buffer. Returns false if no data was available. */
+  #readChunk(): boolean {
+    this.#compactOrGrow();
     const count = this.readInto(this.#buffer, this.#end);
     this.#end += count;
     return count > 0;
   }
 
-  #makeRoom(): void {
+  #compactOrGrow(): void {
     const length = this.#end - this.#start;
     const size = length > this.#buffer.length / 2 ? 2 * this.#buffer.length : this.#buffer.length;
-    const roomier = size > this.#buffer.length ? Buffer.allocUnsafe(size) : this.#buffer;
-    this.#buffer.copy(roomier, 0, this.#start, this.#end);
-    this.#buffer = roomier;
+    const target = size > this.#buffer.length ? Buffer.allocUnsafe(size) : this.#buffer;
+    this.#buffer.copy(target, 0, this.#start, this.#end);
+    this.#buffer = target;
     this.#start = 0;
     this.#end = length;
   }

@@ -1,9 +1,8 @@
 /**
  * # The traces of one service
  *
- * Puts traces in the order of their hosts, or says why they are not those of all hosts of one service. Where
- * members may change, each trace lists the hosts that its server knew of when it began. Their places tell how
- * these lists fit together.
+ * Sorts traces by host, and verifies that they cover all hosts of one service. If membership can change, each trace
+ * lists only the hosts that its server knew at startup. These lists are merged by the hosts' indices.
  */
 
 import { UsageError } from '../../../impl/commandLine/usageError.ts';
@@ -11,19 +10,16 @@ import type { TraceHeader, TraceHost } from '../../../impl/trace/traceFormat.ts'
 import { equal } from '../../../spec/framework/equal.ts';
 import type { TraceReader } from './reader.ts';
 
-export interface TracesTogether {
-  /** What the traces agree on, with all hosts that there ever were. */
+export interface TraceSet {
+  /** The common header, with all current and past hosts. */
   readonly header: TraceHeader;
-  /** One of each host, in their order. */
+  /** One per host, in the header's order. */
   readonly readers: readonly TraceReader[];
 }
 
-/** Throws a {@link UsageError} if they do not belong together; `first` is one of them. */
-export function tracesTogether(
-  first: TraceReader,
-  readers: readonly TraceReader[],
-): TracesTogether {
-  const header = headerOfAll(first, readers);
+/** Throws a {@link UsageError} if the traces do not belong together. `first` must be one of `readers`. */
+export function assembleTraceSet(first: TraceReader, readers: readonly TraceReader[]): TraceSet {
+  const header = mergeHeaders(first, readers);
   const traceOf = new Map(readers.map((reader) => [reader.recordedBy.endPoint, reader]));
   const inOrder = header.hosts.map(({ name, endPoint }) => {
     const reader = traceOf.get(endPoint);
@@ -34,10 +30,10 @@ export function tracesTogether(
 }
 
 /**
- * What these traces agree on, with all hosts that they know of. From now on they name hosts by their places
- * there. Throws a {@link UsageError} if they do not belong together; `first` is one of them.
+ * Returns the common header with all hosts that the traces list, and makes the readers use its host indices. Throws a
+ * {@link UsageError} if the traces do not belong together. The first argument must be one of `readers`.
  */
-export function headerOfAll(
+export function mergeHeaders(
   { path, header }: TraceReader,
   readers: readonly TraceReader[],
 ): TraceHeader {
@@ -53,7 +49,7 @@ export function headerOfAll(
       );
     }
     traceOf.set(endPoint, reader);
-    if (hosts !== header.hosts) reader.nameBy(hosts);
+    if (hosts !== header.hosts) reader.reindexHosts(hosts);
   }
   return { ...header, hosts };
 }
@@ -65,30 +61,30 @@ function requireAgreement(
   const shared = ['service', 'serviceType', 'members', 'parameters'] as const;
   const fields = one.header.members === undefined ? ([...shared, 'hosts'] as const) : shared;
   const field = fields.find((key) => !equal(one.header[key], other.header[key]));
-  if (field !== undefined) throw notTogether(one.path, other.path, field);
+  if (field !== undefined) throw mismatchError(one.path, other.path, field);
 }
 
-const notTogether = (one: string, other: string, about: string): UsageError =>
-  new UsageError(`${one} and ${other} were not recorded together: they do not agree on ${about}`);
+const mismatchError = (one: string, other: string, subject: string): UsageError =>
+  new UsageError(`${one} and ${other} were not recorded together: they do not agree on ${subject}`);
 
-/** The hosts of all headers, by their places. */
+/** Merges the hosts of all headers by index. */
 function allHosts(readers: readonly TraceReader[]): readonly TraceHost[] {
-  const found = new Map<number, TraceHost & { readonly path: string }>();
+  const hostsByIndex = new Map<number, TraceHost & { readonly path: string }>();
   for (const { path, header } of readers) {
-    for (const [index, { name, endPoint, number: place = index }] of header.hosts.entries()) {
-      for (const [at, other] of found) {
+    for (const [index, { name, endPoint, number: hostIndex = index }] of header.hosts.entries()) {
+      for (const [otherIndex, other] of hostsByIndex) {
         const isSame = other.endPoint === endPoint;
-        if (isSame === (at === place) && (isSame || other.name !== name)) continue;
-        throw notTogether(other.path, path, `who ${name} is`);
+        if (isSame === (otherIndex === hostIndex) && (isSame || other.name !== name)) continue;
+        throw mismatchError(other.path, path, `who ${name} is`);
       }
-      if (!found.has(place)) found.set(place, { name, endPoint, path });
+      if (!hostsByIndex.has(hostIndex)) hostsByIndex.set(hostIndex, { name, endPoint, path });
     }
   }
-  return Array.from({ length: Math.max(...found.keys()) + 1 }, (_, place) => {
-    const host = found.get(place);
+  return Array.from({ length: Math.max(...hostsByIndex.keys()) + 1 }, (_, hostIndex) => {
+    const host = hostsByIndex.get(hostIndex);
     if (host !== undefined) return { name: host.name, endPoint: host.endPoint };
     throw new UsageError(
-      `No trace of server ${place + 1} is given; give one of each that was ever a member`,
+      `No trace of server ${hostIndex + 1} is given; give one of each that was ever a member`,
     );
   });
 }

@@ -6,7 +6,7 @@ import { PREFIX_BYTES } from '../../../impl/trace/payloads.ts';
 import { TraceWriter } from '../../../impl/trace/traceWriter.ts';
 import { endPoint, RecordedLock } from '../../testing/recordedHosts.ts';
 import { forge, linesOf, withDirectory } from '../../testing/traces.ts';
-import { type RecordedStep, TraceReader } from './reader.ts';
+import { TraceReader, type TraceStep } from './reader.ts';
 
 const HEADER = {
   service: 'Test',
@@ -17,19 +17,19 @@ const HEADER = {
   start: {},
 };
 
-function stepsIn(path: string): readonly RecordedStep[] {
+function stepsIn(path: string): readonly TraceStep[] {
   const reader = TraceReader.open(path);
-  const steps: RecordedStep[] = [];
+  const steps: TraceStep[] = [];
   for (let step = reader.next(); step; step = reader.next()) steps.push(step);
   reader.close();
   return steps;
 }
 
-/** A payload that differs from others of its length in one place, or not at all. */
+/** Generates payloads that are all zero except for at most one byte. */
 const payload = fc
   .record({ length: fc.constantFrom(3, 255, 256, 257, 5_000), at: fc.nat(5_000), value: fc.nat(2) })
-  .map(({ length, at, value }) =>
-    new Uint8Array(length).fill(value, at % length, (at % length) + 1),
+  .map(({ length, at: offset, value }) =>
+    new Uint8Array(length).fill(value, offset % length, (offset % length) + 1),
   );
 
 const value = fc.oneof(
@@ -43,8 +43,8 @@ const state = fc.oneof(
   fc.constantFrom<unknown>(7, [], null),
 );
 
-describe('a trace that does not repeat itself', () => {
-  test('gives back all payloads and states, also of a server that starts again', () => {
+describe('a compact trace', () => {
+  test('round-trips all payloads and states, including across a restart', () => {
     const steps = fc.array(fc.record({ payloads: fc.array(payload, { maxLength: 4 }), state }));
     fc.assert(
       fc.property(steps, steps, (first, second) =>
@@ -52,7 +52,7 @@ describe('a trace that does not repeat itself', () => {
           const path = join(directory, 'x.trace');
           const run = (writer: TraceWriter, taken: typeof first, write: number): void => {
             writer.begin(HEADER, write);
-            const memory = new Uint8Array(5_000);
+            const buffer = new Uint8Array(5_000);
             const io = writer.watch({
               receive: () => undefined,
               readClock: () => 0,
@@ -60,9 +60,9 @@ describe('a trace that does not repeat itself', () => {
             });
             for (const { payloads, state } of taken) {
               for (const bytes of payloads) {
-                // Hosts use their memory again.
-                memory.set(bytes);
-                io.send(endPoint('b'), memory.subarray(0, bytes.length));
+                // Hosts reuse their buffers.
+                buffer.set(bytes);
+                io.send(endPoint('b'), buffer.subarray(0, bytes.length));
               }
               writer.endStep('act', state);
             }
@@ -71,9 +71,9 @@ describe('a trace that does not repeat itself', () => {
           run(TraceWriter.create(path, false), first, 0);
           run(TraceWriter.resume(path), second, 0);
           const read = stepsIn(path).filter(({ isRestart }) => !isRestart);
-          const plain = (text: unknown): unknown => JSON.parse(JSON.stringify(text));
+          const viaJson = (text: unknown): unknown => JSON.parse(JSON.stringify(text));
           expect(read.map((step) => step.state)).toEqual(
-            [...first, ...second].map((step) => plain(step.state)),
+            [...first, ...second].map((step) => viaJson(step.state)),
           );
           expect(read.flatMap(({ io }) => io.map((each) => 'bytes' in each && each.bytes))).toEqual(
             [...first, ...second].flatMap(({ payloads }) =>
@@ -86,7 +86,7 @@ describe('a trace that does not repeat itself', () => {
     );
   });
 
-  test('has a payload once that goes to many, and a vote after what it votes for', () => {
+  test('stores the body of a broadcast proposal and its votes only once', () => {
     withDirectory((directory) => {
       const path = join(directory, 'x.trace');
       const writer = TraceWriter.create(path, false);
@@ -101,7 +101,7 @@ describe('a trace that does not repeat itself', () => {
     });
   });
 
-  test('of an earlier release is gone on with as that release would', () => {
+  test('is not used when resuming the trace of an earlier release', () => {
     withDirectory((directory) => {
       const lock = new RecordedLock(directory, 0);
       lock.run(5);

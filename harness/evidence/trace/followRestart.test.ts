@@ -17,9 +17,9 @@ import { lockRefinement } from '../../../refinement/lock/service.ts';
 import { RECORDED_HOSTS, RecordedLock } from '../../testing/recordedHosts.ts';
 import { type EditableTraceLine, forge, withDirectory } from '../../testing/traces.ts';
 import { checkTracesOf, type TraceReport } from './checkTraces.ts';
-import { type TracedService, tracedService } from './service.ts';
+import { type TracedService, tracedService } from './tracedService.ts';
 
-const SHAPES = {
+const SCHEMAS = {
   state: z
     .strictObject({ held: z.boolean(), epoch: z.int(), offeredAt: z.int().optional() })
     .transform(({ held, epoch, offeredAt }) => ({ held, epoch, offeredAt })),
@@ -30,8 +30,8 @@ const SHAPES = {
   }),
 };
 
-/** Locks whose hosts keep what they held. */
-const DURABLE = tracedService(SHAPES, (hosts, parameters) => {
+/** The lock service with durable hosts. */
+const DURABLE = tracedService(SCHEMAS, (hosts, parameters) => {
   const refinement = lockRefinement(hosts, parameters);
   const restart = ({ constants, held, epoch }: Host): Host => ({
     constants,
@@ -42,14 +42,14 @@ const DURABLE = tracedService(SHAPES, (hosts, parameters) => {
   return { ...refinement, protocol: { ...refinement.protocol, restart } };
 });
 
-const MEMORY_ONLY = tracedService(SHAPES, lockRefinement);
+const MEMORY_ONLY = tracedService(SCHEMAS, lockRefinement);
 
 const [A = ''] = RECORDED_HOSTS;
 const TRANSFER = { src: A, bytes: marshal({ type: 'transfer', epoch: 2 }) };
 
-/** What comes of the traces of hosts that have done this. */
-const checked = (
-  act: (lock: RecordedLock) => void,
+/** Runs a scenario and checks its traces. */
+const runAndCheck = (
+  scenario: (lock: RecordedLock) => void,
   {
     service = DURABLE,
     change,
@@ -57,7 +57,7 @@ const checked = (
 ): TraceReport =>
   withDirectory((directory) => {
     const lock = new RecordedLock(directory, 0);
-    act(lock);
+    scenario(lock);
     lock.close();
     if (change !== undefined) forge(lock.paths[1] ?? '', change);
     return checkTracesOf({ IronLock: service }, lock.paths, false, undefined, undefined, true);
@@ -66,10 +66,10 @@ const checked = (
 const hostOf = ({ hosts }: RecordedLock, index: number): LockHost => hosts[index] as LockHost;
 
 /**
- * The second host is killed when it has written that it accepts the lock, before it records that.
- * It recovers this, up to this write.
+ * Kills the second host after it has written its acceptance of the lock to disk, but before it records the step. It
+ * restarts in the state `recovered`, with all writes up to `write`.
  */
-const killedInBetween =
+const killBeforeRecording =
   (write: number, recovered: { readonly held: boolean; readonly epoch: number }) =>
   (lock: RecordedLock): void => {
     lock.post(A, RECORDED_HOSTS[1] ?? '', TRANSFER.bytes);
@@ -79,9 +79,9 @@ const killedInBetween =
     lock.run(30);
   };
 
-describe('a server that starts again', () => {
-  test('goes on in its trace, also after a torn line and after an end in good order', () => {
-    const report = checked((lock) => {
+describe('a restarted server', () => {
+  test('resumes its trace, both after a torn line and after a clean shutdown', () => {
+    const report = runAndCheck((lock) => {
       lock.run(40);
       lock.restartWith(0, 0, hostOf(lock, 0), true);
       lock.run(40);
@@ -97,7 +97,7 @@ describe('a server that starts again', () => {
     expect(report.steps).toBeGreaterThan(100);
   });
 
-  test('goes on in other files if its trace is rotated; together they are its trace', () => {
+  test('continues in a new file after rotation, and the concatenated files form its trace', () => {
     withDirectory((directory) => {
       const lock = new RecordedLock(directory, 0);
       const [a = '', b = '', c = ''] = lock.paths;
@@ -117,36 +117,36 @@ describe('a server that starts again', () => {
       restart();
       lock.close();
       for (const part of [b, `${b}.2`])
-        expect(() => check(part)).toThrow(/has no beginning.* cat /);
-      const whole = join(directory, 'whole');
-      writeFileSync(whole, '');
-      for (const part of [`${b}.1`, `${b}.2`, b]) appendFileSync(whole, readFileSync(part));
-      const { refusal, checked, traces } = check(whole);
+        expect(() => check(part)).toThrow(/lacks its first part.* cat /);
+      const combined = join(directory, 'whole');
+      writeFileSync(combined, '');
+      for (const part of [`${b}.1`, `${b}.2`, b]) appendFileSync(combined, readFileSync(part));
+      const { refusal, checked, traces } = check(combined);
       expect([refusal, checked.B5, traces[1]?.ended]).toEqual([undefined, 2, true]);
-      appendFileSync(whole, readFileSync(a));
-      expect(() => check(whole)).toThrow(/another trace begins here/);
+      appendFileSync(combined, readFileSync(a));
+      expect(() => check(combined)).toThrow(/another trace begins here/);
     });
   });
 
   test.each([
-    ['has not written', 0, { held: false, epoch: 0 }],
-    ['has written and not recorded', 1, { held: true, epoch: 2 }],
-  ])('recovers what it %s', (_, write, recovered) => {
-    const { refusal, actions, record } = checked(killedInBetween(write, recovered));
+    ['without a step that did not reach the disk', 0, { held: false, epoch: 0 }],
+    ['with a step that reached the disk but not the trace', 1, { held: true, epoch: 2 }],
+  ])('may recover %s', (_, write, recovered) => {
+    const { refusal, actions, record } = runAndCheck(killBeforeRecording(write, recovered));
     expect(refusal).toBeUndefined();
     expect(actions['restart']).toBe(1);
     const { steps = [], faults = [] } = record ?? {};
     const [{ before = 0, participants } = {}] = faults;
     expect(participants).toEqual([1]);
     expect(steps[before]).toMatchObject({ action: 'restart', after: recovered });
-    // What it wrote and did not record is there, too.
+    // The record includes the step that only reached the disk.
     const { action, note } = steps[before - 1] ?? {};
     expect([action, note === undefined]).toEqual(write === 1 ? ['accept', false] : ['grant', true]);
   });
 
-  test('may have taken a step of its own accord that it did not record', () => {
+  test('may have taken a spontaneous step that it did not record', () => {
     const granted = { held: false, epoch: 1 };
-    const report = checked((lock) => {
+    const report = runAndCheck((lock) => {
       lock.writers[0]?.noteWrite(1);
       lock.restartWith(0, 1, granted);
     });
@@ -154,7 +154,7 @@ describe('a server that starts again', () => {
   });
 
   test('is not checked if it ran without recording in between', () => {
-    const gap = (): unknown => checked((lock) => lock.restartWith(0, 1, hostOf(lock, 0)));
+    const gap = (): unknown => runAndCheck((lock) => lock.restartWith(0, 1, hostOf(lock, 0)));
     expect(gap).toThrow(UsageError);
     expect(gap).toThrow(/1\.trace, line \d+: the server has run without trace=/);
   });
@@ -162,33 +162,33 @@ describe('a server that starts again', () => {
   test.each([
     ['forgets what it has written', 1, { held: false, epoch: 0 }, '.held'],
     ['remembers what it has not written', 0, { held: true, epoch: 2 }, '.held'],
-    ['remembers what never was', 1, { held: true, epoch: 3 }, '.epoch'],
-  ])('is refused if it %s', (_, write, recovered, path) => {
-    const { refusal } = checked(killedInBetween(write, recovered));
+    ['recovers a state that never existed', 1, { held: true, epoch: 3 }, '.epoch'],
+  ])('causes a violation if it %s', (_, write, recovered, path) => {
+    const { refusal } = runAndCheck(killBeforeRecording(write, recovered));
     expect(refusal).toMatchObject({
       path: expect.stringContaining('2.trace'),
       cause: { boundary: 'B5', place: { action: 'restart' }, difference: { path } },
     });
   });
 
-  test('is refused if it has written a packet that was never sent', () => {
+  test('causes a violation if it has written a packet that was never sent', () => {
     const change = (lines: EditableTraceLine[]): void => {
       const written = lines.find((line) => 'write' in line) as EditableTraceLine & {
         packets: EditableTraceLine[];
       };
       for (const packet of written.packets) packet['bytes'] = '00000000000000000000000000000009';
     };
-    const { refusal } = checked(killedInBetween(1, { held: true, epoch: 2 }), { change });
+    const { refusal } = runAndCheck(killBeforeRecording(1, { held: true, epoch: 2 }), { change });
     expect(refusal?.cause).toMatchObject({
       boundary: 'B4',
       clause: expect.stringContaining('a packet is received only after it was sent'),
     });
   });
 
-  test('is refused if its protocol has no restart', () => {
-    const { refusal } = checked((lock) => lock.restartWith(1, 0, hostOf(lock, 1)), {
+  test('causes a violation if its protocol has no restart', () => {
+    const { refusal } = runAndCheck((lock) => lock.restartWith(1, 0, hostOf(lock, 1)), {
       service: MEMORY_ONLY,
     });
-    expect(refusal?.cause.message).toBe('servers with these parameters do not start again');
+    expect(refusal?.cause.message).toBe('servers with these parameters cannot restart');
   });
 });

@@ -17,13 +17,13 @@ describe('traces that do not belong together', () => {
     throw new Error('no usage error');
   };
 
-  test('are pointed out: a host without a trace', () => {
+  test('are rejected: a host without a trace', () => {
     withTraces(([a, b]) => {
       expect(usageError([a, b])).toBe('No trace of server3 is given; give one of each host');
     });
   });
 
-  test('are pointed out: a host with two traces', () => {
+  test('are rejected: a host with two traces', () => {
     withTraces(([a, b, c]) => {
       expect(usageError([a, b, c, b])).toMatch(/are both traces of server2/);
     });
@@ -41,14 +41,14 @@ describe('traces that do not belong together', () => {
       /agree on parameters$/,
     ],
     ['another ring', (header) => header.hosts.reverse(), /agree on hosts$/],
-  ])('are pointed out: one of %s', (_, change, message) => {
+  ])('are rejected: a trace with %s', (_, change, message) => {
     withTraces((paths) => {
       forge(paths[2], ([header]) => change(header as EditableTraceLine));
       expect(usageError(paths)).toMatch(message);
     });
   });
 
-  test('are pointed out: a service that is not known', () => {
+  test('are rejected: an unknown service type', () => {
     withTraces((paths) => {
       for (const path of paths) {
         forge(path, ([header]) => Object.assign(header ?? {}, { serviceType: 'toString' }));
@@ -61,17 +61,20 @@ describe('traces that do not belong together', () => {
 describe('traces of a service whose members change', () => {
   const members = { founders: 2, administrators: [] };
 
-  /** Each server lists the hosts that it knows, in this order; the others it names by their end points. */
-  const knowing = (paths: readonly string[], known: readonly (readonly number[])[]): void => {
-    for (const [place, order] of known.entries()) {
-      forge(paths[place] ?? '', ([header, ...lines]) => {
+  /** Rewrites each trace to list only the given hosts, in that order, and to refer to the others by end point. */
+  const setKnownHosts = (
+    paths: readonly string[],
+    knownHosts: readonly (readonly number[])[],
+  ): void => {
+    for (const [hostIndex, order] of knownHosts.entries()) {
+      forge(paths[hostIndex] ?? '', ([header, ...lines]) => {
         const { hosts = [] } = header ?? {};
         const listed = order.map((number) => ({ ...hosts[number], number }));
         Object.assign(header ?? {}, {
           version: 3,
           members,
           hosts: listed,
-          host: order.indexOf(place),
+          host: order.indexOf(hostIndex),
         });
         for (const operation of lines.flatMap(({ io = [] }) => io)) {
           for (const party of ['src', 'dst']) {
@@ -85,10 +88,10 @@ describe('traces of a service whose members change', () => {
     }
   };
 
-  test('are checked as one behaviour, whomever each server knew', () => {
+  test('are checked as one behaviour, whichever hosts each server knew', () => {
     withTraces((paths) => {
       const before = checkTraces(paths);
-      knowing(paths, [
+      setKnownHosts(paths, [
         [0, 1],
         [1, 0],
         [2, 0, 1],
@@ -98,12 +101,12 @@ describe('traces of a service whose members change', () => {
     });
   });
 
-  test('are refused in the same place', () => {
+  test('report a violation at the same location', () => {
     withTraces((paths) => {
       forge(paths[1], (lines) => lines.splice(20, 1));
       const before = checkTraces(paths);
       expect(before.refusal).toBeDefined();
-      knowing(paths, [[0], [1], [2]]);
+      setKnownHosts(paths, [[0], [1], [2]]);
       const report = checkTraces(paths);
       expect(report).toEqual({ ...before, members });
       expect(describeReport(report)).toContain('If other servers have joined');
@@ -113,27 +116,29 @@ describe('traces of a service whose members change', () => {
   test.each<[string, readonly (readonly number[])[], RegExp]>([
     ['a host that another one lists', [[0], [1, 2, 0]], /^No trace of server3 is given/],
     ['a host that none lists', [[0], [2]], /^No trace of server 2 is given/],
-  ])('must be there of all hosts: %s', (_, known, message) => {
+  ])('must cover all hosts: %s', (_, knownHosts, message) => {
     withTraces((paths) => {
-      const given = known.map(([place = 0]) => paths[place] ?? '');
-      knowing(
+      const selectedPaths = knownHosts.map(([hostIndex = 0]) => paths[hostIndex] ?? '');
+      setKnownHosts(
         paths,
-        [0, 1, 2].map((place) => known.find(([own]) => own === place) ?? [place]),
+        [0, 1, 2].map(
+          (hostIndex) => knownHosts.find(([first]) => first === hostIndex) ?? [hostIndex],
+        ),
       );
-      expect(() => checkTraces(given)).toThrow(message);
+      expect(() => checkTraces(selectedPaths)).toThrow(message);
     });
   });
 
-  test('must agree on who has a place', () => {
+  test('must agree on the index of each host', () => {
     withTraces((paths) => {
-      knowing(paths, [[0, 1], [1], [2]]);
+      setKnownHosts(paths, [[0, 1], [1], [2]]);
       forge(paths[1], ([header]) => Object.assign(header?.hosts[0] ?? {}, { number: 0 }));
       expect(() => checkTraces(paths)).toThrow(/do not agree on who server2 is$/);
     });
   });
 });
 
-test('traces are legal where a server of release 0.1.0 took greetings for messages', () => {
+test('traces are legal if a server of release 0.1.0 recorded hellos as messages', () => {
   withDirectory((directory) => {
     const lock = new RecordedLock(directory);
     for (const frame of encodeHello({}, 16)) lock.post(endPoint('a'), endPoint('b'), frame);
