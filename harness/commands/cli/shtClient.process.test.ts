@@ -146,7 +146,7 @@ describe('a client of the hash table', () => {
     expect(changed).not.toBe(text);
     writeFileSync(path, changed);
     const checked = await ironfleet('check-history', path);
-    expect(checked.stdout).toMatch(/^REFUSED: what clients of sht saw no single machine can/);
+    expect(checked.stdout).toMatch(/^REFUSED: what clients of sht saw is not linearizable/);
     expect(checked.code).toBe(1);
   });
 });

@@ -129,7 +129,7 @@ describe('rejects, with a line number, a file', () => {
     [
       'that is not a history',
       () => 'Dear diary,\n',
-      /is no history: its first line is not a valid header/,
+      /is not a history: its first line is not a valid header/,
     ],
     [
       'of another format',
@@ -218,7 +218,7 @@ describe('rejects, with a line number, a file', () => {
       expect(() => readAll(path)).toThrow(/Could not read history .*no such file/);
       expect(() => readAll(directory)).toThrow(UsageError);
       writeFileSync(path, withEditedCall('""', `"${'00'.repeat(1_000_000)}"`));
-      expect(() => readAll(path, 100_000)).toThrow(/longer than 100000 bytes; it is no history/);
+      expect(() => readAll(path, 100_000)).toThrow(/longer than 100000 bytes; it is not a history/);
     });
   });
 });

@@ -71,7 +71,7 @@ export class RecordBuilder {
     return this.#omitted + this.steps.length;
   }
 
-  /** Does nothing if a participant with this name exists. */
+  /** Ignores a participant whose name is already known. */
   addParticipant(participant: Participant): void {
     const { name } = participant;
     if (!this.#participants.has(name)) this.#participants.set(name, { ...participant });

@@ -72,7 +72,7 @@ describe('a recorded run of lock servers', () => {
     });
   });
 
-  test('proves nothing if no host took a step', () => {
+  test('is vacuous if no host took a step', () => {
     withDirectory((directory) => {
       const lock = new RecordedLock(directory);
       lock.close();

@@ -130,8 +130,8 @@ class StepEnumerator<State, Message> {
   }
 
   #findStateChange(before: State, packet: Packet<Message>): SystemStep<State, Message> | undefined {
-    for (const step of this.#enabledSteps(before, packet))
-      if (step.step.state !== before) return step;
+    for (const candidate of this.#enabledSteps(before, packet))
+      if (candidate.step.state !== before) return candidate;
     return undefined;
   }
 

@@ -200,7 +200,7 @@ describe('reading a trace', () => {
       writeFileSync(path, '');
       expect(() => TraceReader.open(path)).toThrow(/no first line/);
       writeFileSync(path, 'Dear diary,\n');
-      expect(() => TraceReader.open(path)).toThrow(/x\.trace is no trace: its first line/);
+      expect(() => TraceReader.open(path)).toThrow(/x\.trace is not a trace: its first line/);
     });
   });
 
@@ -240,7 +240,7 @@ describe('reading a trace', () => {
       () => '{"format":"ironfleet-history"}',
       /not a trace: it is a history, for/,
     ],
-    ['that holds a key', () => '{"Pkcs12":""}', /is no trace: it is a private key file/],
+    ['that holds a key', () => '{"Pkcs12":""}', /is not a trace: it is a private key file/],
     [
       'with broken lines',
       (text) => text.replace('"action"', '\n"action"'),
