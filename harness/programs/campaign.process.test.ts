@@ -16,10 +16,10 @@ const ironfleet = (cwd: string, ...args: string[]) =>
     ),
   );
 
-const described = (parts: string) =>
+const systemSource = (parts: string) =>
   `import { definePrograms } from 'ironfleet/harness';\nexport default definePrograms({ name: 'mine', ${parts} });`;
 
-test('the job queue charges a card twice, and its page shows the description', async () => {
+test('the job queue example charges a card twice, and the README shows its description', async () => {
   const jobs = join(ROOT, 'harness/examples/jobs');
   const files = Object.fromEntries(
     readdirSync(jobs).map((name) => [name, readFileSync(join(jobs, name), 'utf8')]),
@@ -34,8 +34,8 @@ test('the job queue charges a card twice, and its page shows the description', a
     '--report',
     '.',
   );
-  const story = stdout.match(/^ {2}\d+ +(?:db|pay|worker\d) .*/gm);
-  expect([code, story.length <= 15]).toEqual([1, true]);
+  const stepLines = stdout.match(/^ {2}\d+ +(?:db|pay|worker\d) .*/gm);
+  expect([code, stepLines.length <= 15]).toEqual([1, true]);
   expect(stdout).toMatch(
     /with 1 fault:[\s\S]*observes charged \{job: (\d)\}[\s\S]*observes charged \{job: \1\}.*✗ refused[\s\S]*clause: jobs.ts:\d+/,
   );
@@ -45,7 +45,7 @@ test('the job queue charges a card twice, and its page shows the description', a
   );
 });
 
-/** A register whose writes reach a copy in the background. */
+/** A register whose writes are replicated asynchronously. */
 const REGISTER = {
   'server.js': `import http from 'node:http';
     let value = '0';
@@ -54,7 +54,7 @@ const REGISTER = {
       if (method === 'PUT' && process.env.COPY) fetch('http://copy' + url, { method }).catch(() => {});
       response.end(value);
     }).listen(80);`,
-  'system.ts': described(`
+  'system.ts': systemSource(`
     programs: { main: { run: 'server.js', env: { COPY: 'yes' } }, copy: 'server.js', idle: 'server.js' },
     duration: 500, within: 500,
     clients: {
@@ -70,9 +70,9 @@ const REGISTER = {
 const register = (reads: string) =>
   projectWith({ ...REGISTER, 'system.ts': REGISTER['system.ts'].replace('READS', reads) });
 
-test('a stale read is refused, shrunk and replayed; the repaired system allows it', async () => {
+test('a stale read is found, shrunk and replayed; the replay passes on the fixed system', async () => {
   const [folder, repaired] = [register('copy'), register('main')];
-  const found = await ironfleet(
+  const campaign = await ironfleet(
     folder,
     'campaign',
     'system.ts',
@@ -82,28 +82,28 @@ test('a stale read is refused, shrunk and replayed; the repaired system allows i
     '1',
     '--ci',
   );
-  expect(found.stdout).toMatch(
+  expect(campaign.stdout).toMatch(
     /REFUSED at B7[\s\S]*without idle\) with [01] faults? and [23] requests[\s\S]*as if client\d's {write: \d+} \(step \d+\) had been lost/,
   );
   const replay = (...args: string[]) => ironfleet(folder, 'replay', 'system.failure.json', ...args);
-  const [again, after] = await Promise.all([
+  const [replayed, afterFix] = await Promise.all([
     replay(),
     replay('--system', join(repaired, 'system.ts')),
   ]);
-  expect([found.code, again.code, after.code]).toEqual([1, 1, 0]);
-  expect(found.stdout).toContain(again.stdout);
+  expect([campaign.code, replayed.code, afterFix.code]).toEqual([1, 1, 0]);
+  expect(campaign.stdout).toContain(replayed.stdout);
 });
 
-test('check and the arbitrary run programs in a test', async () => {
-  const [wrong, right] = await Promise.all(
+test('check() and behaviours() run programs from a test', async () => {
+  const [buggy, correct] = await Promise.all(
     ['copy', 'main'].map((reads) => import(join(register(reads), 'system.ts'))),
   );
-  expect(() => wrong.default.check({ seed: 1, runs: 30 })).toThrow(
+  expect(() => buggy.default.check({ seed: 1, runs: 30 })).toThrow(
     /the history is linearizable[\s\S]*Repeat it with/,
   );
-  right.default.check({ seed: 1, runs: 5 });
+  correct.default.check({ seed: 1, runs: 5 });
   fc.assert(
-    fc.property(right.default.behaviours(), (behaviour) => behaviour.check()),
+    fc.property(correct.default.behaviours(), (behaviour) => behaviour.check()),
     { numRuns: 2 },
   );
 });
@@ -115,10 +115,10 @@ test.for([
     'a difference between two runs',
     `import http from 'node:http'; console.log(http.METHODS.push('MINE') % 10); ${IDLE}`,
     '',
-    [1, /two runs diverge at step 0:\n +at 0.0 ms a start, prints "\d"\n.*\n +Usual causes/],
+    [1, /two runs diverge at step 0:\n +at 0.0 ms a start, prints "\d"\n.*\n +Common causes/],
   ],
   [
-    'progress that never comes',
+    'a liveness violation',
     IDLE,
     "spec: { initial: 0, next: { done: () => 1 } }, eventually: { 'it is done': (now) => now === 1 }",
     [1, /REFUSED at liveness.*it is done[\s\S]*with 0 faults/],
@@ -129,20 +129,23 @@ test.for([
     'spec: { initial: 0, next: { done: () => 1 } }',
     [2, /a observes "dome", which `spec.next` does not have; did you mean done\?/],
   ],
-  ['a part that no description has', IDLE, 'fault: []', [2, /definePrograms: .*fault/]],
-])('a campaign tells %s', async ([, source, parts, [code, message]]) => {
+  ['an unknown key in the description', IDLE, 'fault: []', [2, /definePrograms: .*fault/]],
+])('a campaign reports %s', async ([, source, parts, [code, message]]) => {
   const folder = projectWith({
     'a.js': source,
-    'system.js': described(`programs: { a: 'a.js' }, ${parts}`),
+    'system.js': systemSource(`programs: { a: 'a.js' }, ${parts}`),
   });
-  const ended = await ironfleet(folder, 'campaign', 'system.js', '--seed', '1', '--jobs', '1');
-  expect([ended.code, ended.stdout + ended.stderr]).toEqual([code, expect.stringMatching(message)]);
+  const result = await ironfleet(folder, 'campaign', 'system.js', '--seed', '1', '--jobs', '1');
+  expect([result.code, result.stdout + result.stderr]).toEqual([
+    code,
+    expect.stringMatching(message),
+  ]);
 });
 
-test('--time ends a program that hangs', async () => {
+test('--time stops a program that hangs', async () => {
   const folder = projectWith({
     'a.js': 'for (;;);',
-    'system.js': described("programs: { a: 'a.js' }"),
+    'system.js': systemSource("programs: { a: 'a.js' }"),
   });
   const { stdout } = await ironfleet(folder, 'campaign', 'system.js', '--time', '1', '--jobs', '1');
   expect(stdout).toContain('Checked 0 steps of 0 behaviours');

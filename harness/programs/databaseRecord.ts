@@ -1,4 +1,4 @@
-/** # What a record has of database servers: connections, statements, and labels for their packets */
+/** # Adds database traffic to a record: connections, statements and packet labels */
 import { terminalLine } from '../../impl/commandLine/terminalText.ts';
 import type {
   BehaviourRecord,
@@ -7,19 +7,20 @@ import type {
 } from '../evidence/record/record.ts';
 import type { WireEvent } from './databases/wire/wire.ts';
 import { isSetup, summarize } from './statementSummary.ts';
-import { groupBy, packetsReadBy, type Statement, trafficOf } from './statements.ts';
+import { groupBy, packetsReadBy, type TrafficStatement, trafficOf } from './statements.ts';
 import type { MachineOrder, Step } from './world/messages.ts';
 
-/** How many characters the label of a packet has. */
-const MAX_LABEL = 160;
+const MAX_LABEL_LENGTH = 160;
 
-/** Unlike `FIN` or `RST`, it says nothing. */
+/** True if the packet's text is only a byte count, unlike `FIN` or `RST`. */
 const isUnlabelled = (packet: RecordedPacket | undefined): boolean =>
   /^\d+ byte/.test(packet?.text ?? '');
 
 function labelOf(texts: readonly string[]): string {
   const text = texts.join('; ');
-  return terminalLine(text.length > MAX_LABEL ? `${text.slice(0, MAX_LABEL)}…` : text);
+  return terminalLine(
+    text.length > MAX_LABEL_LENGTH ? `${text.slice(0, MAX_LABEL_LENGTH)}…` : text,
+  );
 }
 
 /** The labels of the packets on connections to databases, by packet. */
@@ -36,42 +37,52 @@ function labelsOf(
         each.type === 'wire' && types.includes(each.event.type) ? each.event.text : [],
       );
     const [replies, protocol] = [textsOf('result', 'push'), textsOf('protocol')];
-    // An event of the protocol does not say who sent it, but a request comes before its reply.
+    // A protocol event has no direction, but a request always precedes its reply.
     const hasRequest = isUnlabelled(record.packets[received]);
     const request =
       byStep.get(index)?.map(({ summary }) => summary) ?? protocol.slice(0, Number(hasRequest));
     const others = byStep.has(index) ? protocol : protocol.slice(request.length);
     const reply = replies.length > 0 ? replies : others.slice(-1);
     const last = sent.findLast((packet) => isUnlabelled(record.packets[packet]));
-    const read =
+    const requestPackets =
       hasRequest && request.length > 0 ? [received, ...(steps[index]?.joined ?? [])] : [];
-    for (const [at, packet] of read.entries())
+    for (const [position, packet] of requestPackets.entries())
       labels.set(
         packet,
-        labelOf(read.length === request.length ? request.slice(at, at + 1) : request),
+        labelOf(
+          requestPackets.length === request.length
+            ? request.slice(position, position + 1)
+            : request,
+        ),
       );
     if (last !== undefined && reply.length > 0) labels.set(last, labelOf(reply));
   }
   return labels;
 }
 
-/** The step that sent each statement. It is not known if a server has read several packets with more statements. */
+/**
+ * Maps each statement to the step that sent it. Unknown if the server read packets of several steps that do not match
+ * the statements one to one.
+ */
 function sendersOf(
   packets: readonly RecordedPacket[],
   steps: readonly Step[],
-  statements: readonly Statement[],
-): ReadonlyMap<Statement, number | undefined> {
-  const senders = new Map<Statement, number | undefined>();
+  statements: readonly TrafficStatement[],
+): ReadonlyMap<TrafficStatement, number | undefined> {
+  const senders = new Map<TrafficStatement, number | undefined>();
   for (const [step, group] of groupBy(statements, (each) => steps[each.step])) {
-    const read = (step ? packetsReadBy(step) : []).map((packet) => packets[packet]?.sentBy);
-    const only = new Set(read).size === 1 ? read[0] : undefined;
-    for (const [at, statement] of group.entries())
-      senders.set(statement, read.length === group.length ? read[at] : only);
+    const sendingSteps = (step ? packetsReadBy(step) : []).map((packet) => packets[packet]?.sentBy);
+    const soleSender = new Set(sendingSteps).size === 1 ? sendingSteps[0] : undefined;
+    for (const [position, statement] of group.entries())
+      senders.set(
+        statement,
+        sendingSteps.length === group.length ? sendingSteps[position] : soleSender,
+      );
   }
   return senders;
 }
 
-/** The same record, with what the servers among `machines` have reported in `steps`. */
+/** Returns the record with the traffic that the database servers among `machines` reported in `steps`. */
 export function withStatements(
   record: BehaviourRecord,
   machines: readonly MachineOrder[],

@@ -1,7 +1,7 @@
 /**
- * # Programs as they are
+ * # Testing unmodified programs
  *
- * Makes a system of ordinary Node programs, which campaigns run in a simulated world.
+ * Defines a system of ordinary Node programs, which campaigns run in a simulated world.
  */
 import { fileURLToPath } from 'node:url';
 import type { PortableArbitrary } from '../search/campaign/arbitrary.ts';
@@ -9,16 +9,20 @@ import { behaviours, type CheckOptions, check, type DrawnBehaviour } from '../sy
 import type { System } from '../system/system.ts';
 import type { View } from './databases/queries.ts';
 import { Deployment } from './deployment.ts';
-import type { AnyPrograms, ProgramDescription, ProgramsDescription } from './description.ts';
+import type {
+  AnyProgramsDescription,
+  ProgramDescription,
+  ProgramsDescription,
+} from './description.ts';
 import { campaignOf } from './programs.ts';
 import { REDIS_STAND_IN } from './standIns.ts';
 
 export interface DescribedPrograms<Description> extends System {
-  /** Of which another system can be made that differs a little. */
+  /** The description as it was passed in, for deriving variants of the system. */
   readonly description: Description;
-  /** Runs random behaviours, for a test suite. Throws an Error that tells the first one that is refused. */
+  /** Runs random behaviours from a test suite. Throws an Error that describes the first violation. */
   check(options?: Pick<CheckOptions, 'seed' | 'runs' | 'settings'>): void;
-  /** Random behaviours for a property of fast-check. */
+  /** Returns a fast-check arbitrary of random behaviours. */
   behaviours(options?: Pick<CheckOptions, 'settings'>): PortableArbitrary<DrawnBehaviour>;
 }
 
@@ -31,18 +35,18 @@ export function definePrograms<
 >(
   description: ProgramsDescription<State, Request, Register, Viewed>,
 ): DescribedPrograms<typeof description> {
-  const deployment = new Deployment(description as AnyPrograms, callingModule());
+  const deployment = new Deployment(description as AnyProgramsDescription, callingModule());
   const { name, about = name } = description;
-  const made: DescribedPrograms<typeof description> = {
+  const system: DescribedPrograms<typeof description> = {
     ...{ name, about, description },
     campaigns: [campaignOf(deployment)],
-    check: (options) => check(made, undefined, options),
-    behaviours: (options) => behaviours(made, options),
+    check: (options) => check(system, undefined, options),
+    behaviours: (options) => behaviours(system, options),
   };
-  return made;
+  return system;
 }
 
-/** This project's store with its port for Redis clients, 6379, as a program: `programs: { redis: redisStandIn }`. */
+/** This project's store as a program that serves Redis clients on port 6379: `programs: { redis: redisStandIn }`. */
 export const redisStandIn: ProgramDescription = { run: REDIS_STAND_IN, prepare: REDIS_STAND_IN };
 
 /** The file of the module that has called `definePrograms`. */

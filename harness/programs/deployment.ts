@@ -1,4 +1,4 @@
-/** # Programs that a user has described */
+/** # The `ProgramSystem` for a user's description */
 import { realpathSync, statSync } from 'node:fs';
 import { dirname, resolve } from 'node:path';
 import type { z } from 'zod';
@@ -8,31 +8,31 @@ import type { BoundaryViolation } from '../../refinement/framework/violation.ts'
 import type { CampaignOptions } from '../search/campaign/services.ts';
 import { Random } from '../simulation/random.ts';
 import { telling } from '../system/checkedFunctions.ts';
-import type { Run } from './behaviour.ts';
+import type { ProgramsRun } from './behaviour.ts';
 import { DATABASES } from './databases/definitions.ts';
-import { preparedDatabase, settingsOf } from './databases/prepare.ts';
+import { prepareDatabase, settingsOf } from './databases/prepare.ts';
 import { Queries } from './databases/queries.ts';
 import {
-  type AnyProgram,
-  type AnyPrograms,
+  type AnyProgramsDescription,
   ARGS,
-  type Copy,
   ENV,
+  type NormalizedProgram,
+  type ProgramCopy,
   type ProgramDescription,
   programsOf,
 } from './description.ts';
 import { exercisedBy } from './exercised.ts';
-import { isFolder, type Project, prepared, projectOf } from './files.ts';
+import { isFolder, type ProjectFolders, prepareFiles, projectOf } from './files.ts';
 import { startupOf } from './nodeOptions.ts';
-import { kindsIn, type Programs, type Smaller } from './programs.ts';
+import { faultKindsIn, type ProgramSystem, type ScenarioShrinker } from './programs.ts';
 import {
-  type Call,
-  type Choices,
-  drawCounts,
-  drawScenario,
+  type DeploymentScenario,
   FAULT_KINDS,
   type FaultKind,
-  type Scenario,
+  randomCounts,
+  randomScenario,
+  type ScenarioCall,
+  type ScenarioOptions,
   START_MS,
   scenario as schema,
 } from './scenario.ts';
@@ -48,27 +48,27 @@ import {
 } from './serial/requestPlan.ts';
 import type { Requests } from './serial/requests.ts';
 import { SerialCheck } from './serial/serialCheck.ts';
-import { SpecJudge } from './specJudge.ts';
+import { SpecChecker } from './specChecker.ts';
 import type { Command, MachineOrder, SavedFiles, WorldOrder } from './world/messages.ts';
-import type { Stop, Waiting } from './worldThread.ts';
+import type { CancelSignal, Coroutine } from './worldThread.ts';
 
-export class Deployment implements Programs<Scenario> {
+export class Deployment implements ProgramSystem<DeploymentScenario> {
   readonly schema = schema;
-  readonly runs = { usual: 200, batch: 4 };
-  readonly shrinking = { runs: 300, events: Number.POSITIVE_INFINITY };
+  readonly runs = { perCampaign: 200, perBatch: 4 };
+  readonly shrinkBudget = { runs: 300, events: Number.POSITIVE_INFINITY };
   readonly settings = {};
-  readonly description: AnyPrograms;
-  readonly programs: Readonly<Record<string, AnyProgram>>;
+  readonly description: AnyProgramsDescription;
+  readonly programs: Readonly<Record<string, NormalizedProgram>>;
   readonly queries: Queries;
   readonly clients: readonly string[];
   readonly within: number;
-  /** The module of the description. */
+  /** Path of the module that contains the description. */
   readonly #module: string;
-  readonly #project: Project;
+  readonly #project: ProjectFolders;
   #serialCheck: SerialCheck | undefined;
 
-  /** Throws a UsageError that says what is wrong with the description. */
-  constructor(description: AnyPrograms, module: string) {
+  /** Throws a UsageError if the description is invalid. */
+  constructor(description: AnyProgramsDescription, module: string) {
     const { clients, requests, reads = [], within = 10_000 } = description;
     [this.description, this.programs, this.within, this.#module] = [
       description,
@@ -79,7 +79,7 @@ export class Deployment implements Programs<Scenario> {
     const length = clients ? (clients.count ?? 2) : 0;
     this.clients = requests
       ? REQUEST_CLIENTS
-      : Array.from({ length }, (_, at) => `client${at + 1}`);
+      : Array.from({ length }, (_, index) => `client${index + 1}`);
     if (this.clients.length > 0 && /\.(?:test|spec)\.\w+$/.test(module)) {
       throw new UsageError(
         'definePrograms: clients load the module of their description, so move it out of the test',
@@ -98,13 +98,13 @@ export class Deployment implements Programs<Scenario> {
         ...programs.flatMap(({ cwd }) => (cwd === undefined ? [] : [this.#folderOf(cwd)])),
       ],
     );
-    const most = Object.fromEntries(
+    const maxCounts = Object.fromEntries(
       Object.entries(this.#choices([]).counts).map(([name, all]) => [name, Math.max(...all)]),
     );
-    const names = [...this.copies(most).map(({ name }) => name), ...this.clients];
-    const twice = names.find((name, at) => names.indexOf(name) < at);
-    if (twice !== undefined)
-      throw new UsageError(`definePrograms: two programs would have the name ${twice}`);
+    const names = [...this.copies(maxCounts).map(({ name }) => name), ...this.clients];
+    const duplicate = names.find((name, index) => names.indexOf(name) < index);
+    if (duplicate !== undefined)
+      throw new UsageError(`definePrograms: two programs would have the name ${duplicate}`);
   }
 
   get name(): string {
@@ -115,92 +115,94 @@ export class Deployment implements Programs<Scenario> {
     return this.description.requests ? 2 : 1;
   }
 
-  objections = ({ hosts, steps, ...options }: CampaignOptions): readonly string[] => [
-    ...(hosts === undefined ? [] : ['--hosts is not for programs; give them a `count`']),
-    ...(steps === undefined ? [] : ['--steps is not for programs; give them a `duration`']),
-    ...(this.description.requests && kindsIn(options)?.length ? [NO_FAULTS_WITH_REQUESTS] : []),
+  validateOptions = ({ hosts, steps, ...options }: CampaignOptions): readonly string[] => [
+    ...(hosts === undefined ? [] : ['--hosts does not apply to programs; give them a `count`']),
+    ...(steps === undefined ? [] : ['--steps does not apply to programs; give them a `duration`']),
+    ...(this.description.requests && faultKindsIn(options)?.length
+      ? [NO_FAULTS_WITH_REQUESTS]
+      : []),
   ];
 
-  draw(random: Random, kinds: readonly FaultKind[] | undefined): Scenario {
+  generateScenario(random: Random, kinds: readonly FaultKind[] | undefined): DeploymentScenario {
     const { requests, faults = FAULT_KINDS } = this.description;
     const choices = this.#choices(kinds ?? faults);
-    if (requests === undefined) return drawScenario(random, choices);
-    const counts = drawCounts(random, choices.counts);
+    if (requests === undefined) return randomScenario(random, choices);
+    const counts = randomCounts(random, choices.counts);
     return drawRequests(random, requests, counts, this.#hostsOf(requests, counts).length);
   }
 
-  judge(scenario: Scenario): SpecJudge {
+  createChecker(scenario: DeploymentScenario): SpecChecker {
     const plan = this.#planOf(scenario);
-    return plan ? new RequestJudge(this, scenario, plan) : new SpecJudge(this, scenario);
+    return plan ? new RequestJudge(this, scenario, plan) : new SpecChecker(this, scenario);
   }
 
   *review(
-    { judge }: Run,
-    scenario: Scenario,
+    { judge: checker }: ProgramsRun,
+    scenario: DeploymentScenario,
     seed: number,
-    signal: Stop,
-  ): Waiting<BoundaryViolation | undefined> {
+    signal: CancelSignal,
+  ): Coroutine<BoundaryViolation | undefined> {
     const { name, programs, requests, reads = [], replace = {} } = this.description;
-    if (requests === undefined || !(judge instanceof RequestJudge)) return undefined;
-    // A serial run only shows responses: a specification must not end it, nor make it longer.
-    const plain = { name, programs, requests, reads, replace, within: this.within };
-    this.#serialCheck ??= new SerialCheck(requests, new Deployment(plain, this.#module));
-    return yield* this.#serialCheck.check(judge, scenario, seed, signal);
+    if (requests === undefined || !(checker instanceof RequestJudge)) return undefined;
+    // A serial run is needed only for its responses, so a specification must neither abort nor prolong it.
+    const withoutSpec = { name, programs, requests, reads, replace, within: this.within };
+    this.#serialCheck ??= new SerialCheck(requests, new Deployment(withoutSpec, this.#module));
+    return yield* this.#serialCheck.check(checker, scenario, seed, signal);
   }
 
-  exercised = (run: Run, options: CampaignOptions) =>
-    exercisedBy(this, run, this.description.requests ? [] : kindsIn(options));
+  exercised = (run: ProgramsRun, options: CampaignOptions) =>
+    exercisedBy(this, run, this.description.requests ? [] : faultKindsIn(options));
 
-  #hostsOf(requests: Requests, counts: Scenario['counts']): readonly string[] {
+  #hostsOf(requests: Requests, counts: DeploymentScenario['counts']): readonly string[] {
     const server = serverOf(requests);
     return this.copies(counts).flatMap(({ name, group }) => (group === server ? name : []));
   }
 
-  #planOf(scenario: Scenario): readonly PlannedRequest[] | undefined {
+  #planOf(scenario: DeploymentScenario): readonly PlannedRequest[] | undefined {
     const { requests } = this.description;
     return (
       requests && planOf(requests, scenario, this.#hostsOf(requests, scenario.counts), this.within)
     );
   }
 
-  tell({ counts, leftOut }: Scenario): string {
+  describe({ counts, leftOut }: DeploymentScenario): string {
     const names = this.copies(counts).flatMap(({ name }) => (leftOut.includes(name) ? [] : [name]));
     return names.join(', ') + (leftOut.length > 0 ? `, without ${leftOut.join(', ')}` : '');
   }
 
-  guess(smaller: Smaller<Scenario>): void {
+  tryShortcuts(shrinker: ScenarioShrinker<DeploymentScenario>): void {
     const { requests } = this.description;
     const hasDatabase = Object.values(this.programs).some(({ database }) => database);
-    if (smaller.refusal.boundary === 'liveness' || !(requests || hasDatabase)) return;
-    tryPairs(smaller, requests ? settleOf(requests) : START_MS);
+    if (shrinker.refusal.boundary === 'liveness' || !(requests || hasDatabase)) return;
+    tryPairs(shrinker, requests ? settleOf(requests) : START_MS);
   }
 
-  simplify(smaller: Smaller<Scenario>): void {
+  simplify(shrinker: ScenarioShrinker<DeploymentScenario>): void {
     for (const [group, counts] of Object.entries(this.#choices([]).counts)) {
-      const fewer = counts
-        .filter((count) => count < (smaller.scenario.counts[group] ?? 0))
+      const lowerCounts = counts
+        .filter((count) => count < (shrinker.scenario.counts[group] ?? 0))
         .sort((a, b) => a - b);
-      fewer.some((count) =>
-        smaller.try({ counts: { ...smaller.scenario.counts, [group]: count } }),
+      lowerCounts.some((count) =>
+        shrinker.try({ counts: { ...shrinker.scenario.counts, [group]: count } }),
       );
     }
-    // Without a program that is needed, others fail or make no progress, and that would explain nothing.
-    if (!['B3', 'B7'].includes(smaller.refusal.boundary)) return;
-    const copies = this.copies(smaller.scenario.counts);
+    // Removing a required program makes others crash or stall, so only B3 and B7 violations are shrunk this way.
+    if (!['B3', 'B7'].includes(shrinker.refusal.boundary)) return;
+    const copies = this.copies(shrinker.scenario.counts);
     for (const { name, group } of copies.toReversed()) {
-      const { faults, leftOut } = smaller.scenario;
+      const { faults, leftOut } = shrinker.scenario;
       const others = copies.filter((each) => each.name !== name && !leftOut.includes(each.name));
       // Without it the others would get errors, which may violate the same clause for another reason.
-      const isAwaited =
+      const isDependency =
         (group === this.#serverOfClients() || others.some(({ program }) => program.after === group))
         && others.every((each) => each.group !== group);
       const isInvolved =
         faults.some(({ program }) => program === name)
-        || smaller.refusal.place.host === name
-        || smaller.run.judge.steps.some(
+        || shrinker.refusal.place.host === name
+        || shrinker.run.judge.steps.some(
           ({ program, connection }) => program === name && connection,
         );
-      if (!isInvolved && !isAwaited) smaller.try({ leftOut: [...leftOut, name] });
+      if (!isInvolved && !isDependency) shrinker.try({ leftOut: [...leftOut, name] });
     }
   }
 
@@ -208,7 +210,7 @@ export class Deployment implements Programs<Scenario> {
     const file = resolve(dirname(this.#module), path);
     if (statSync(file, { throwIfNoEntry: false })?.isFile()) return realpathSync(file);
     throw new UsageError(
-      `definePrograms: there is no file ${file}; paths begin at the folder of the description`,
+      `definePrograms: there is no file ${file}; paths are relative to the description's folder`,
     );
   }
 
@@ -216,36 +218,39 @@ export class Deployment implements Programs<Scenario> {
     const folder = resolve(dirname(this.#module), path);
     if (isFolder(folder)) return realpathSync(folder);
     throw new UsageError(
-      `definePrograms: there is no folder ${folder}; \`cwd\` begins at the folder of the description`,
+      `definePrograms: there is no folder ${folder}; \`cwd\` is relative to the description's folder`,
     );
   }
 
-  #replacements(own: ProgramDescription['replace'] = {}): Pick<Command, 'replace'> {
-    const all = [...Object.entries(this.description.replace ?? {}), ...Object.entries(own)].map(
-      ([name, path]) => [name.replace(/^node:/, ''), this.#fileOf(path)],
-    );
+  #replacements(overrides: ProgramDescription['replace'] = {}): Pick<Command, 'replace'> {
+    const all = [
+      ...Object.entries(this.description.replace ?? {}),
+      ...Object.entries(overrides),
+    ].map(([name, path]) => [name.replace(/^node:/, ''), this.#fileOf(path)]);
     return all.length === 0 ? {} : { replace: Object.fromEntries(all) };
   }
 
   copies(
-    counts: Scenario['counts'],
-  ): readonly (Copy & { readonly group: string; readonly program: AnyProgram })[] {
+    counts: DeploymentScenario['counts'],
+  ): readonly (ProgramCopy & { readonly group: string; readonly program: NormalizedProgram })[] {
     return Object.entries(this.programs).flatMap(([group, program]) => {
       const names =
         program.count === undefined
           ? [group]
-          : Array.from({ length: counts[group] ?? 1 }, (_, at) => `${group}${at + 1}`);
+          : Array.from({ length: counts[group] ?? 1 }, (_, index) => `${group}${index + 1}`);
       return names.map((name, index) => ({ name, index, names, group, program }));
     });
   }
 
-  #choices(kinds: readonly FaultKind[]): Choices {
+  #choices(kinds: readonly FaultKind[]): ScenarioOptions {
     const counts = Object.entries(this.programs).flatMap(([name, { count }]) =>
       count ? [[name, [count].flat()]] : [],
     );
-    const namesOf: Choices['namesOf'] = (drawn) => ({
-      all: this.copies(drawn).map(({ name }) => name),
-      mortal: this.copies(drawn).flatMap(({ name, program }) => (program.crashes ? [name] : [])),
+    const namesOf: ScenarioOptions['namesOf'] = (chosenCounts) => ({
+      all: this.copies(chosenCounts).map(({ name }) => name),
+      mortal: this.copies(chosenCounts).flatMap(({ name, program }) =>
+        program.crashes ? [name] : [],
+      ),
       databases: Object.keys(this.programs).filter((name) => this.programs[name]?.database),
       replicas: Object.entries(this.programs).flatMap(([name, { database }]) =>
         database?.replicaOf === undefined ? [] : [{ name, primary: database.replicaOf }],
@@ -266,12 +271,12 @@ export class Deployment implements Programs<Scenario> {
     { group, program, ...copy }: ReturnType<Deployment['copies']>[number],
     run = program.run ?? '',
   ): MachineOrder {
-    const given = <Value>(
+    const resolveOption = <Value>(
       part: 'args' | 'execArgv' | 'env',
       schema: z.ZodType<Value>,
-      usual: Value,
+      fallback: Value,
     ): Value => {
-      const value: unknown = program[part] ?? usual;
+      const value: unknown = program[part] ?? fallback;
       const parsed = schema.safeParse(
         telling(`\`${part}\` of ${group}`, () =>
           typeof value === 'function' ? value(copy) : value,
@@ -281,7 +286,7 @@ export class Deployment implements Programs<Scenario> {
       throw new UsageError(`\`${part}\` of ${group}: ${firstIssue(parsed.error)}`);
     };
     const { after, cwd, exit, onRequest, replace } = program;
-    const [args, env] = [given('args', ARGS, []), given('env', ENV, {})];
+    const [args, env] = [resolveOption('args', ARGS, []), resolveOption('env', ENV, {})];
     return {
       name: copy.name,
       group,
@@ -289,7 +294,7 @@ export class Deployment implements Programs<Scenario> {
         file: this.#fileOf(run),
         args,
         env,
-        startup: startupOf(group, given('execArgv', ARGS, []), env['NODE_OPTIONS']),
+        startup: startupOf(group, resolveOption('execArgv', ARGS, []), env['NODE_OPTIONS']),
         ...(cwd !== undefined && { folder: this.#folderOf(cwd) }),
         ...this.#replacements(replace),
       },
@@ -299,13 +304,17 @@ export class Deployment implements Programs<Scenario> {
     };
   }
 
-  *order(scenario: Scenario, seed: number, signal: Stop): Waiting<WorldOrder> {
+  *worldConfig(
+    scenario: DeploymentScenario,
+    seed: number,
+    signal: CancelSignal,
+  ): Coroutine<WorldOrder> {
     const { counts, leftOut, latency, stragglers, healsAt, faults } = scenario;
     const machines: MachineOrder[] = [];
     for (const copy of this.copies(counts)) {
-      const machine = (yield* this.#serverOf(copy.group, signal)) ?? {
+      const machine = (yield* this.#databaseMachineOf(copy.group, signal)) ?? {
         ...this.#machineOf(copy),
-        saved: yield* this.#prepared(copy.group, signal),
+        saved: yield* this.#preparedFiles(copy.group, signal),
       };
       machines.push({ ...machine, ...(leftOut.includes(copy.name) && { command: undefined }) });
     }
@@ -319,10 +328,10 @@ export class Deployment implements Programs<Scenario> {
     return requests ? serverOf(requests) : clients?.after;
   }
 
-  #clientsOf(scenario: Scenario): readonly MachineOrder[] {
+  #clientsOf(scenario: DeploymentScenario): readonly MachineOrder[] {
     const { name: system, clients } = this.description;
     const requests = JSON.stringify(this.description.requests);
-    const requestOf = ({ id, seed }: Call): unknown => {
+    const requestOf = ({ id, seed }: ScenarioCall): unknown => {
       const random = new Random(seed);
       return telling('`clients.request`', () =>
         structuredClone(clients?.request({ id, choose: (options) => random.pick(options) })),
@@ -351,20 +360,21 @@ export class Deployment implements Programs<Scenario> {
     });
   }
 
-  /** Runs every `prepare`. Threads that start afterwards share what it wrote. */
-  *prepare(signal: Stop): Waiting<void> {
+  /** Runs every `prepare`. Threads that start afterwards share the resulting files. */
+  *prepare(signal: CancelSignal): Coroutine<void> {
     for (const group of Object.keys(this.programs))
-      (yield* this.#serverOf(group, signal)) ?? (yield* this.#prepared(group, signal));
+      (yield* this.#databaseMachineOf(group, signal))
+        ?? (yield* this.#preparedFiles(group, signal));
   }
 
   /** The machine of a database server. A replica has the binaries, data and settings of its primary. */
-  *#serverOf(name: string, signal: Stop): Waiting<MachineOrder | undefined> {
+  *#databaseMachineOf(name: string, signal: CancelSignal): Coroutine<MachineOrder | undefined> {
     const { database, after } = this.programs[name] ?? {};
     if (database === undefined) return undefined;
     const { kind, replicaOf } = database;
     const primary = this.programs[replicaOf ?? name]?.database ?? database;
     const [folder, project] = [dirname(this.#module), this.#project.folder];
-    const ready = yield* preparedDatabase(replicaOf ?? name, primary, { folder, project }, signal);
+    const ready = yield* prepareDatabase(replicaOf ?? name, primary, { folder, project }, signal);
     return {
       ...{ name, group: name, after: after ?? replicaOf, exit: 'restart' },
       command: { file: ready.file, args: [], env: {} },
@@ -376,10 +386,10 @@ export class Deployment implements Programs<Scenario> {
     };
   }
 
-  *#prepared(group: string, signal: Stop): Waiting<SavedFiles | undefined> {
+  *#preparedFiles(group: string, signal: CancelSignal): Coroutine<SavedFiles | undefined> {
     const copy = this.copies({}).find((each) => each.group === group);
     const { prepare } = copy?.program ?? {};
     if (copy === undefined || prepare === undefined) return undefined;
-    return yield* prepared(this.#project, this.#machineOf(copy, prepare), prepare, signal);
+    return yield* prepareFiles(this.#project, this.#machineOf(copy, prepare), prepare, signal);
   }
 }

@@ -1,4 +1,4 @@
-/** # How to describe programs, and what must hold of them */
+/** # The description of programs and their properties: types and validation */
 import { z } from 'zod';
 import { firstIssue } from '../../impl/commandLine/firstIssue.ts';
 import { closest } from '../../impl/commandLine/spelling.ts';
@@ -23,129 +23,153 @@ import type { Requests } from './serial/requests.ts';
 import type { HttpRequest } from './world/messages.ts';
 
 /** One of the copies of a program. Its name is its host name, too. */
-export interface Copy {
+export interface ProgramCopy {
   readonly name: string;
-  /** Its place among `names`, which are those of all copies. */
+  /** Index of this copy in `names`, which lists all copies. */
   readonly index: number;
   readonly names: readonly string[];
 }
 
 export interface ProgramDescription {
-  /** The main module, from the folder of the description: TypeScript, an ES module or CommonJS. */
+  /** The main module, relative to the description's folder: TypeScript, an ES module or CommonJS. */
   readonly run: string;
-  /** How many copies, named `worker1`, `worker2` and so on. Campaigns try each number. */
+  /** Number of copies, named `worker1`, `worker2` and so on. Given a list, campaigns try each number. */
   readonly count?: number | readonly [number, ...number[]];
-  readonly args?: readonly string[] | ((copy: Copy) => readonly string[]);
-  /** Its whole environment; nothing is inherited. */
+  readonly args?: readonly string[] | ((copy: ProgramCopy) => readonly string[]);
+  /** The complete environment; nothing is inherited. */
   readonly env?:
     | Readonly<Record<string, string>>
-    | ((copy: Copy) => Readonly<Record<string, string>>);
-  /** Options of Node, such as `['--import', './tracing.ts']`. As in `NODE_OPTIONS`, paths begin at its working folder. */
-  readonly execArgv?: readonly string[] | ((copy: Copy) => readonly string[]);
-  /** Its working folder, from the folder of the description. By default that of the description's package.json. */
+    | ((copy: ProgramCopy) => Readonly<Record<string, string>>);
+  /**
+   * Node options, such as `['--import', './tracing.ts']`. As in `NODE_OPTIONS`, paths are relative to the working
+   * folder.
+   */
+  readonly execArgv?: readonly string[] | ((copy: ProgramCopy) => readonly string[]);
+  /**
+   * The working folder, relative to the description's folder. Defaults to the folder of the description's package.json.
+   */
   readonly cwd?: string;
   /** Replacements for this program only. They take priority over those of the description. */
   readonly replace?: Readonly<Record<string, string>>;
-  /** It starts when that program listens. */
+  /** Delays the start until the named program listens. */
   readonly after?: string;
-  /** A module that runs once, alone and to its end. In every behaviour the program begins with the files that it wrote. */
+  /**
+   * A setup module that runs once, alone and to completion. In every behaviour the program starts with the files that
+   * it wrote.
+   */
   readonly prepare?: string;
-  /** Whether it may be killed. It is started again with its files. */
+  /** Whether faults may kill the program. It is then restarted, and keeps its files. */
   readonly crashes?: boolean;
-  /** `done`: it may exit with code 0. `restart`: it may end in any way, and is started again. Otherwise its end is refused. */
+  /**
+   * `done`: the program may exit with code 0. `restart`: it may exit in any way, and is restarted. By default any exit
+   * is a violation.
+   */
   readonly exit?: 'done' | 'restart';
-  /** Called with each line that it prints, and each HTTP request that it gets. They may call `observe`. */
-  onLine?(line: string, copy: Copy): void;
-  onRequest?(request: HttpRequest, copy: Copy): void;
+  /**
+   * Callbacks for each line that the program prints and each HTTP request that it receives. They may call `observe`.
+   */
+  onLine?(line: string, copy: ProgramCopy): void;
+  onRequest?(request: HttpRequest, copy: ProgramCopy): void;
 }
 
-/** Either kind of program as a deployment reads it. */
-export interface AnyProgram extends Partial<ProgramDescription> {
+/** A Node program or a database server, in the form that `Deployment` uses. */
+export interface NormalizedProgram extends Partial<ProgramDescription> {
   readonly database?: Database;
 }
 
-/** Where and when something was observed, in milliseconds of the world's time. */
-export interface Moment {
+/** Where and when an observation was made. `time` is in virtual milliseconds. */
+export interface ObservationContext {
   readonly program: string;
   readonly time: number;
 }
 
-// biome-ignore lint/suspicious/noExplicitAny: programs observe any value, and a parameter's type may say which
-type Next<State> = (state: State, value: any, at: Moment) => State | false;
+// biome-ignore lint/suspicious/noExplicitAny: programs observe any value, and a parameter's type may narrow it
+type Next<State> = (state: State, value: any, context: ObservationContext) => State | false;
 
-type Sentences<Args extends readonly unknown[]> = Readonly<
+type NamedPredicates<Args extends readonly unknown[]> = Readonly<
   Record<string, (...args: Args) => boolean>
 >;
 
 export interface ProgramsDescription<
   State,
   Request,
-  Register,
+  MachineState,
   Viewed extends View | undefined = undefined,
 > {
   readonly name: string;
   readonly about?: string;
   readonly programs: Readonly<Record<string, string | ProgramDescription | DatabaseProgram>>;
-  /** A state machine over what is observed, or over a view of the databases. */
+  /** A state machine over the observations, or over a view of the databases. */
   readonly spec?: {
     readonly initial?: State;
     /** A query, or several by name. Its result on the committed data is the state. */
     readonly view?: Viewed;
     /**
-     * For each name that is observed: the next state, or `false` if that must not happen now. With a view: sentences
-     * about `(before, after)` that are true of every change.
+     * For each observation name: returns the next state, or `false` if the observation is not allowed in this state.
+     * With a view: named predicates on `(before, after)` that must hold for every change.
      */
     readonly next?: Readonly<Record<string, NoInfer<NextOf<Viewed, Next<State>>>>>;
     show?(state: NoInfer<StateOf<Viewed, State>>): string;
   };
-  /** What is true of every state of the specification, and what should be true in some behaviours. */
+  /** Predicates that must hold in every state of the specification. */
   readonly invariants?: Readonly<
     Record<string, ((state: NoInfer<StateOf<Viewed, State>>) => boolean) | DescribedQuery>
   >;
-  readonly sometimes?: Sentences<[state: NoInfer<StateOf<Viewed, State>>]>;
-  /** What must come about after the last fault; `then` is the state at that time. */
-  readonly eventually?: Sentences<
+  /** Coverage goals: predicates that some behaviour should satisfy. */
+  readonly sometimes?: NamedPredicates<[state: NoInfer<StateOf<Viewed, State>>]>;
+  /** Conditions that must become true after the last fault; `then` is the state at that time. */
+  readonly eventually?: NamedPredicates<
     [now: NoInfer<StateOf<Viewed, State>>, then: NoInfer<StateOf<Viewed, State>>]
   >;
-  /** In how many milliseconds; 10,000 by default. */
+  /** Deadline for `eventually`, in milliseconds after the last fault; 10,000 by default. */
   readonly within?: number;
-  /** For how long faults happen at most, in milliseconds; 5,000 by default. */
+  /** Maximum length of the period with faults, in milliseconds; 5,000 by default. */
   readonly duration?: number;
-  /** The kinds of faults that happen; all by default. */
+  /** The kinds of faults to inject; all by default. */
   readonly faults?: readonly FaultKind[];
   /** Files and folders outside of the project that programs may read. */
   readonly reads?: readonly string[];
-  /** Modules that programs load in place of packages or of Node's modules, such as `{ sharp: './fake.ts' }`. */
+  /** Modules that programs load instead of packages or built-in modules, such as `{ sharp: './fake.ts' }`. */
   readonly replace?: Readonly<Record<string, string>>;
-  /** HTTP requests that need no specification: when they overlap, clients must see what they see in some serial order. */
+  /**
+   * HTTP requests that need no specification: when they overlap, their responses must match those of some serial order.
+   */
   readonly requests?: Requests;
   readonly clients?: {
-    /** They start when that program listens. */
+    /** Clients start when the named program listens. */
     readonly after?: string;
-    /** How many; 2 by default. */
+    /** Number of clients; 2 by default. */
     readonly count?: number;
-    /** What a client asks next. `id` is a new number for each request. */
+    /** Generates a client's next request. `id` is unique to the request. */
     request(client: {
       readonly id: number;
       choose<const Option>(options: readonly Option[]): Option;
     }): Request;
-    /** Runs in the simulated world, and gives the reply. If it throws, the request may have taken effect or not. */
+    /**
+     * Sends the request in the simulated world, and returns the reply. If it throws, the request may or may not have
+     * taken effect.
+     */
     call(request: NoInfer<Request>, client: { readonly name: string }): Promise<unknown>;
-    /** One machine that does one thing after another. What clients see must be what it could have answered. */
+    /** The sequential model. The clients' history must be linearizable with respect to it. */
     readonly machine: {
-      readonly initial: Register;
+      readonly initial: MachineState;
       handle(
-        state: NoInfer<Register>,
+        state: NoInfer<MachineState>,
         request: NoInfer<Request>,
-      ): { readonly state: NoInfer<Register>; readonly reply: unknown };
+      ): { readonly state: NoInfer<MachineState>; readonly reply: unknown };
     };
   };
 }
 
-export type AnyPrograms = ProgramsDescription<unknown, unknown, unknown, View | undefined>;
+export type AnyProgramsDescription = ProgramsDescription<
+  unknown,
+  unknown,
+  unknown,
+  View | undefined
+>;
 
 const fn = z.custom((value) => typeof value === 'function', 'expected a function');
-const sentences = z.record(z.string(), fn).optional();
+const namedFunctions = z.record(z.string(), fn).optional();
 const count = z.int().min(1).max(50);
 const time = z.int().min(1).max(86_400_000).optional();
 export const ARGS = z.array(z.string());
@@ -198,7 +222,7 @@ const program = z.strictObject({
   onRequest: fn.optional(),
 });
 
-const whole = z.strictObject({
+const descriptionSchema = z.strictObject({
   name: z.string().min(1),
   about: z.string().optional(),
   programs: z.record(
@@ -209,14 +233,14 @@ const whole = z.strictObject({
     .strictObject({
       initial: z.unknown().optional(),
       view: VIEW.optional(),
-      next: sentences,
+      next: namedFunctions,
       show: fn.optional(),
     })
     .optional(),
   ...{
     invariants: INVARIANTS.optional(),
-    sometimes: sentences,
-    eventually: sentences,
+    sometimes: namedFunctions,
+    eventually: namedFunctions,
     within: time,
     duration: time,
   },
@@ -235,78 +259,85 @@ const whole = z.strictObject({
     .optional(),
 });
 
-/** Such as `; did you mean db?`, or else the names that there are. */
-export function otherThan(wrong: string, names: readonly string[]): string {
-  const meant = closest(wrong, names);
-  return meant === undefined ? `; there are: ${names.join(', ')}` : `; did you mean ${meant}?`;
+/** Returns the end of an error message: `; did you mean db?`, or a list of the valid names. */
+export function suggestName(unknownName: string, names: readonly string[]): string {
+  const suggestion = closest(unknownName, names);
+  return suggestion === undefined
+    ? `; expected one of: ${names.join(', ')}`
+    : `; did you mean ${suggestion}?`;
 }
 
 function checkDatabase(
   name: string,
-  programs: Readonly<Record<string, AnyProgram>>,
-  refuse: (what: string) => never,
+  programs: Readonly<Record<string, NormalizedProgram>>,
+  reject: (message: string) => never,
 ): void {
   const { database, crashes, onLine, after, ...others } = programs[name] ?? {};
   const [other] = Object.keys(others);
-  if (other !== undefined) refuse(`${name} is a database server, which has no \`${other}\``);
+  if (other !== undefined) reject(`${name} is a database server, which has no \`${other}\``);
   if (database?.replicaOf === undefined) return;
   const { kind, replicaOf, prepare } = database;
   const primary = programs[replicaOf]?.database;
-  if (kind === 'mariadb') refuse(`${name} cannot be a replica: only PostgreSQL and Redis have any`);
+  if (kind === 'mariadb')
+    reject(`${name} cannot be a replica: replicas are supported only for PostgreSQL and Redis`);
   if (primary?.kind !== kind || primary.replicaOf !== undefined)
-    refuse(`${name} is a replica of "${replicaOf}", which must be a ${kind}() that is no replica`);
+    reject(
+      `${name} is a replica of "${replicaOf}", which must be a ${kind}() that is not itself a replica`,
+    );
   if (prepare !== undefined)
-    refuse(`${name} begins with the data of ${replicaOf}, so only that has a \`prepare\``);
+    reject(`${name} starts with the data of ${replicaOf}, so it cannot have its own \`prepare\``);
 }
 
 function checkClients(
-  { clients, requests, faults = [] }: AnyPrograms,
-  programs: Readonly<Record<string, AnyProgram>>,
-  refuse: (what: string) => never,
+  { clients, requests, faults = [] }: AnyProgramsDescription,
+  programs: Readonly<Record<string, NormalizedProgram>>,
+  reject: (message: string) => never,
 ): void {
   const names = Object.keys(programs);
   const after = clients?.after;
   if (after !== undefined && !names.includes(after))
-    refuse(`clients start after "${after}", which is no program${otherThan(after, names)}`);
+    reject(`clients start after "${after}", which is not a program${suggestName(after, names)}`);
   if (requests === undefined) return;
-  if (clients) refuse('`requests` has its own clients; move `clients` to another description');
-  if (faults.length > 0) refuse(NO_FAULTS_WITH_REQUESTS);
+  if (clients) reject('`requests` has its own clients; move `clients` to another description');
+  if (faults.length > 0) reject(NO_FAULTS_WITH_REQUESTS);
   const servers = names.filter((name) => programs[name]?.database === undefined);
   const server =
     serverOf(requests)
-    ?? refuse(`\`requests.to\` must be such as 'http://${servers[0] ?? 'api'}:3000'`);
+    ?? reject(`\`requests.to\` must be a URL such as 'http://${servers[0] ?? 'api'}:3000'`);
   if (!servers.includes(server))
-    refuse(
-      `\`requests.to\` has the host "${server}", which is no program with \`run\`${otherThan(server, servers)}`,
+    reject(
+      `\`requests.to\` has the host "${server}", which is not a program with \`run\`${suggestName(server, servers)}`,
     );
-  checkRequests(requests, refuse);
+  checkRequests(requests, reject);
 }
 
-/** The programs of a description, each as an object. Throws a UsageError that says what is wrong with it. */
-export function programsOf(description: AnyPrograms): Readonly<Record<string, AnyProgram>> {
-  const refuse = (what: string): never => {
-    throw new UsageError(`definePrograms: ${what}`);
+/** Validates a description, and returns its programs in object form. Throws a UsageError if it is invalid. */
+export function programsOf(
+  description: AnyProgramsDescription,
+): Readonly<Record<string, NormalizedProgram>> {
+  const reject = (message: string): never => {
+    throw new UsageError(`definePrograms: ${message}`);
   };
-  const parsed = whole.safeParse(description);
-  if (!parsed.success) return refuse(firstIssue(parsed.error));
-  const programs = parsed.data.programs as Readonly<Record<string, AnyProgram>>;
+  const parsed = descriptionSchema.safeParse(description);
+  if (!parsed.success) return reject(firstIssue(parsed.error));
+  const programs = parsed.data.programs as Readonly<Record<string, NormalizedProgram>>;
   const names = Object.keys(programs);
-  if (names.length === 0) refuse('`programs` is empty');
+  if (names.length === 0) reject('`programs` is empty');
   for (const [name, { after, run, database }] of Object.entries(programs)) {
     if (run === undefined && database === undefined)
-      refuse(`${name} needs \`run\`, its main module`);
-    if (database !== undefined) checkDatabase(name, programs, refuse);
+      reject(`${name} needs \`run\`, its main module`);
+    if (database !== undefined) checkDatabase(name, programs, reject);
     if (!/^[a-z][\w.-]*$/i.test(name))
-      refuse(`"${name}" is no host name; use letters, digits, dots and hyphens`);
+      reject(`"${name}" is not a valid host name; use letters, digits, dots and hyphens`);
     if (after !== undefined && !names.includes(after))
-      refuse(`${name} starts after "${after}", which is no program${otherThan(after, names)}`);
-    const first = names.reduce<string | undefined>((each) => each && programs[each]?.after, name);
-    if (first !== undefined) refuse(`${name} would never start: \`after\` leads in a circle`);
+      reject(`${name} starts after "${after}", which is not a program${suggestName(after, names)}`);
+    const inCycle = names.reduce<string | undefined>((each) => each && programs[each]?.after, name);
+    if (inCycle !== undefined) reject(`${name} would never start: \`after\` forms a cycle`);
   }
-  checkClients(description, programs, refuse);
+  checkClients(description, programs, reject);
   const { spec, invariants = {}, sometimes, eventually } = description;
   const readsState = Object.values(invariants).some((each) => typeof each === 'function');
   if (!spec && (readsState || sometimes || eventually))
-    refuse('`invariants`, `sometimes` and `eventually` need a `spec`');
+    reject('`invariants`, `sometimes` and `eventually` need a `spec`');
   return programs;
 }

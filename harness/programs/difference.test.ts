@@ -7,7 +7,7 @@ const step = (time: number, text?: string) => ({
   ...(text === undefined ? { output: [], isSilent: true } : { output: [{ type: 'line', text }] }),
 });
 
-test('silent steps alone are no difference', () => {
+test('runs that differ only in silent steps count as equal', () => {
   expect(differenceOf([step(1), step(5, 'x')], [step(5, 'x')])).toBeUndefined();
 });
 

@@ -7,27 +7,27 @@ import { formatOutput } from './record.ts';
 import type { Output, Step } from './world/messages.ts';
 
 export const CAUSES = [
-  '  Usual causes: a native module with its own clock, files or random numbers; Temporal.Now, which',
-  '  reads the real clock; WeakRef, FinalizationRegistry or figures of memory, which depend on the garbage collector; state',
+  '  Common causes: a native module with its own clock, files or random numbers; Temporal.Now, which',
+  '  reads the real clock; WeakRef, FinalizationRegistry or memory statistics, which depend on the garbage collector; state',
   '  that outlives a behaviour; a file of the project that is being changed; `args`, `env` or `clients.request` that vary.',
 ];
 
 /** How many characters of a line or a value are compared. */
-const COMPARED = 10_000;
+const MAX_COMPARED_LENGTH = 10_000;
 
-/** `isVolatile` if the step's reply has figures that no seed decides, such as those of memory. */
+/** `isVolatile` means that the reply contains values that the seed does not determine, such as memory statistics. */
 function formatEffect(output: Output, isVolatile: boolean): readonly string[] {
   switch (output.type) {
     case 'observed':
-      return [`observes ${output.name} ${show(output.value, COMPARED)}`];
+      return [`observes ${output.name} ${show(output.value, MAX_COMPARED_LENGTH)}`];
     case 'wire':
-      return [formatEvent(output.event, isVolatile).slice(0, COMPARED)];
+      return [formatEvent(output.event, isVolatile).slice(0, MAX_COMPARED_LENGTH)];
     case 'lockWait':
       return [`waits for a lock of ${output.holders.map((number) => `#${number}`).join(' ')}`];
     case 'committed':
-      return [`${output.of} has committed ${show(output.results, COMPARED)}`];
+      return [`${output.of} has committed ${show(output.results, MAX_COMPARED_LENGTH)}`];
     default:
-      return formatOutput(output, COMPARED);
+      return formatOutput(output, MAX_COMPARED_LENGTH);
   }
 }
 
@@ -36,7 +36,7 @@ function formatEvent(event: WireEvent, isVolatile: boolean): string {
   return isVolatile ? event.type : `${event.type} ${event.text}`;
 }
 
-/** All of a step that the seed decides. */
+/** Formats all parts of a step that the seed determines. */
 export function formatStep(step: Step): string {
   const { time, program, action, connection, sent, output, isVolatile = false } = step;
   return [
@@ -56,7 +56,7 @@ function firstDifference<Item>(a: ArrayLike<Item>, b: ArrayLike<Item>): number |
   return undefined;
 }
 
-/** Both lines, cut so that the first character in which they differ is visible. */
+/** Truncates both lines so that their first differing character is visible. */
 function excerpts(a = 'nothing', b = 'nothing'): readonly string[] {
   const index = firstDifference(a, b) ?? 0;
   return [a, b].map((line) =>
@@ -87,9 +87,9 @@ export function differenceOf(
     return determinismViolationWith(CAUSES, `two runs diverge at step ${index}:`, ...visible);
   return determinismViolationWith(
     CAUSES,
-    `two runs part before step ${before}, in a step that may print and send nothing:`,
+    `two runs diverge before step ${before}, in a step that may print and send nothing:`,
     ...excerpts(formatExactly(a), formatExactly(b)),
-    `The last step that is the same: ${formatExactly(first[start - 1])?.slice(0, 200) ?? 'none'}`,
+    `The last identical step: ${formatExactly(first[start - 1])?.slice(0, 200) ?? 'none'}`,
     `The difference first shows at step ${index}:`,
     ...visible,
   );

@@ -1,16 +1,16 @@
 import { expect, test } from 'vitest';
 import { projectWith, simulate } from '../testing/programs.ts';
 
-const HEAD = `import crypto from 'node:crypto'; import fs from 'node:fs'; import net from 'node:net'; import zlib from 'node:zlib';
+const PRELUDE = `import crypto from 'node:crypto'; import fs from 'node:fs'; import net from 'node:net'; import zlib from 'node:zlib';
   import { setTimeout as sleep } from 'node:timers/promises'; import { promisify } from 'node:util';\n`;
 
 /** The different outputs of a program under many seeds. */
 function outputsOf(source, { env = {}, seeds = 40 } = {}) {
-  const folder = projectWith({ 'a.js': HEAD + source, 'empty.js': '' });
+  const folder = projectWith({ 'a.js': PRELUDE + source, 'empty.js': '' });
   const outputs = Array.from({ length: seeds }, (_, seed) => {
     const programs = { a: { run: 'a.js', env, exit: 'done' } };
-    const { lines, refusal } = simulate(folder, { programs }, [], seed);
-    expect(refusal?.message).toBeUndefined();
+    const { lines, refusal: violation } = simulate(folder, { programs }, [], seed);
+    expect(violation?.message).toBeUndefined();
     return lines.map((line) => line.slice('a: '.length)).join();
   });
   return [...new Set(outputs)].sort();
@@ -30,7 +30,7 @@ test.for([
   expect(outputsOf(source)).toEqual(['job,timer', 'timer,job']);
 });
 
-test('another callback can run between that of a hash and its immediate', () => {
+test('another callback can run between a hash callback and its immediate', () => {
   const source = `for (const _ of [1, 2])
     crypto.pbkdf2('a', 'b', 1, 8, 'sha1', () => { console.log('hash'); setImmediate(console.log, 'immediate'); });`;
   expect(outputsOf(source)).toContain('hash,hash,immediate,immediate');
@@ -42,7 +42,7 @@ const TWO_WRITES = `
   await Promise.all(['a', 'b'].map((text) => promisify(fs.write)(fd, text).then(() => done.push(text))));
   console.log(fs.readFileSync('file', 'utf8'), done.join(''));`;
 
-test('effects and callbacks of two jobs come in any order, unless the pool has one thread', () => {
+test('effects and callbacks of two jobs occur in any order, unless the pool has one thread', () => {
   expect(outputsOf(TWO_WRITES)).toEqual(['ab ab', 'ab ba', 'ba ab', 'ba ba']);
   expect(outputsOf(TWO_WRITES, { env: { UV_THREADPOOL_SIZE: '1' } })).toEqual(['ab ab']);
 });
@@ -69,7 +69,7 @@ test('time passes for a program that polls with immediates', () => {
   expect(outputsOf(source, { seeds: 2 })).toEqual(['over']);
 });
 
-test('a loop that waits for the clock makes timers overdue', () => {
+test('busy-waiting on the clock makes timers overdue', () => {
   const source = `await sleep(10);
     const start = Date.now();
     setTimeout(() => console.log(Date.now() - start), 20);
@@ -77,10 +77,10 @@ test('a loop that waits for the clock makes timers overdue', () => {
   expect(outputsOf(source, { seeds: 1 })).toEqual(['50']);
 });
 
-test('after a pause timers run before reads, and those of one duration together', () => {
+test('after a pause, timers run before reads, grouped by duration', () => {
   const folder = projectWith({
-    'server.js': `${HEAD} net.createServer((socket) => setTimeout(() => socket.write('!'), 150)).listen(80);`,
-    'a.js': `${HEAD} net.connect(80, 'server').on('data', () => console.log('read'));
+    'server.js': `${PRELUDE} net.createServer((socket) => setTimeout(() => socket.write('!'), 150)).listen(80);`,
+    'a.js': `${PRELUDE} net.connect(80, 'server').on('data', () => console.log('read'));
       setTimeout(() => console.log('300 ms'), 300);
       setTimeout(() => console.log('320 ms'), 320);
       await sleep(50);
@@ -95,8 +95,8 @@ test('after a pause timers run before reads, and those of one duration together'
 
 test('the timers of a slow program do not starve its reads', () => {
   const folder = projectWith({
-    'server.js': `${HEAD} net.createServer((socket) => setTimeout(() => socket.write('!'), 150)).listen(80);`,
-    'a.js': `${HEAD} net.connect(80, 'server').on('data', () => console.log('read', performance.now() < 600));
+    'server.js': `${PRELUDE} net.createServer((socket) => setTimeout(() => socket.write('!'), 150)).listen(80);`,
+    'a.js': `${PRELUDE} net.connect(80, 'server').on('data', () => console.log('read', performance.now() < 600));
       setInterval(() => console.log('tick'), 10);`,
   });
   const programs = { server: 'server.js', a: { run: 'a.js', after: 'server' } };

@@ -45,7 +45,7 @@ const COUNTER = `programs: { api: 'api.js' }, faults: [], clients: {
 test.for([
   ['nothing', `programs: { a: 'ticker.js' }, faults: [], ${SPEC}`, []],
   [
-    'an option of Node that is ignored',
+    'an ignored Node option',
     `programs: { a: { run: 'ticker.js', env: { NODE_OPTIONS: '--conditions=x' } } }, faults: [], ${SPEC}`,
     [[/^--conditions=x in NODE_OPTIONS of a was ignored/, false]],
   ],
@@ -70,12 +70,12 @@ test.for([
     [[/^the request {add: #} got no reply .*no reply came in time/, false]],
   ],
   [
-    'faults of which none can happen',
+    'faults that are all impossible',
     `programs: { a: 'ticker.js' }, faults: ['crash', 'powerCut'], ${SPEC}`,
     [[/^crash, powerCut cannot happen/, true]],
   ],
   [
-    'faults that cannot happen or meet nothing',
+    'faults that are impossible or have no effect',
     `programs: { a: 'ticker.js' }, faults: ['stop', 'dns', 'reset'], ${SPEC}`,
     [
       [/^the faults dns, reset never took effect/, false],
@@ -91,7 +91,7 @@ test.for([
     ],
   ],
   [
-    'what PGlite hides',
+    'races that PGlite hides',
     `programs: { a: 'ticker.js', db: 'pglite.js' }, faults: [], ${SPEC}`,
     [[/^PGlite ran transactions one after the other.*postgres\(\)/, false]],
   ],
@@ -112,7 +112,7 @@ test.for([
   ]);
 });
 
-test('check throws for a fatal gap, and warns of another', async () => {
+test('check() throws for a fatal gap, and warns of other gaps', async () => {
   const warn = vi.spyOn(process, 'emitWarning').mockReturnValue();
   onTestFinished(() => warn.mockRestore());
   const check = async (parts: string) => (await load(projectOf(parts))).check({ seed: 1, runs: 2 });
@@ -123,7 +123,7 @@ test('check throws for a fatal gap, and warns of another', async () => {
   expect(warn.mock.calls).toEqual([[expect.stringContaining('no `spec`'), 'IronfleetWarning']]);
 });
 
-test('functions that never ran are named with their line in the source', async () => {
+test('functions that never ran are listed with their source line', async () => {
   const files = {
     'a.ts': `import { used } from './lib.ts';
       import './old.cjs';
@@ -161,7 +161,7 @@ test('the last line of a campaign has the gaps of all threads', async () => {
   );
 });
 
-test('a failure of another world is looked for with other seeds, and never called repaired', async () => {
+test('a failure from another world version is retried with other seeds, and never reported as fixed', async () => {
   const parts = "programs: { a: 'a.js' }, spec: { initial: 0, next: { tick: () => false } }";
   const rare = TICKER.replace(
     "observe('tick')",

@@ -9,7 +9,10 @@ import { exercisedBy } from './exercised.ts';
 const FILE = fileURLToPath(import.meta.url);
 const STATEMENT = { type: 'wire', event: { type: 'statement' } };
 
-/** The gaps of behaviours of one program, `db`. Each is given by its steps after the start. */
+/**
+ * Returns the coverage gaps for behaviours of one program, `db`. Each behaviour is the list of its steps after the
+ * start.
+ */
 function gapsOf(program, covered, ...behaviours): readonly string[] {
   const spec = { initial: 0, next: {} };
   const deployment = new Deployment({ name: 'a', programs: { db: program }, spec }, FILE);
@@ -17,12 +20,12 @@ function gapsOf(program, covered, ...behaviours): readonly string[] {
   const coverage = { faults: [], machines: [{ hasListened: true, embedded: [], ...covered }] };
   const sum = {};
   for (const steps of behaviours) {
-    const judge = deployment.judge({ counts: {} } as never);
+    const checker = deployment.createChecker({ counts: {} } as never);
     for (const step of [{ action: 'start' }, ...steps])
-      judge.take({ program: 'db', time: 0, action: 'timer', sent: [], output: [], ...step });
+      checker.checkStep({ program: 'db', time: 0, action: 'timer', sent: [], output: [], ...step });
     addExercised(
       sum,
-      exercisedBy(deployment, { order: { machines }, judge, coverage } as never, []),
+      exercisedBy(deployment, { worldConfig: { machines }, checker, coverage } as never, []),
     );
   }
   return gapsIn(sum).map(({ text, isFatal }) => `${isFatal ? 'fatal: ' : ''}${text}`);
@@ -47,7 +50,7 @@ test('a server that never listens is not green, and its last line is shown', () 
   ]);
 });
 
-test('SQLite is named only together with a fault of its disk', () => {
+test('SQLite is reported as a gap only after a disk fault', () => {
   const gaps = (kind: string) => gapsOf({ run: FILE }, { embedded: ['SQLite'] }, [fault(kind)]);
   expect([gaps('crash'), gaps('powerCut')]).toEqual([
     [],
@@ -55,7 +58,7 @@ test('SQLite is named only together with a fault of its disk', () => {
   ]);
 });
 
-test('the stand-in for Redis is named', () => {
+test('the Redis stand-in is reported as a gap', () => {
   expect(gapsOf(redisStandIn, {}, [])).toEqual([
     expect.stringMatching(/^the stand-in .*redis\(\)/),
   ]);

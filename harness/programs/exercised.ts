@@ -1,32 +1,32 @@
-/** # What one behaviour of described programs has exercised, for the gaps of its campaign */
+/** # Counts what one behaviour exercised, so that its campaign can report coverage gaps */
 import { type AddCount, type ExerciseCounts, errorKey } from '../search/campaign/gaps.ts';
-import type { Run } from './behaviour.ts';
+import type { ProgramsRun } from './behaviour.ts';
 import type { Deployment } from './deployment.ts';
-import type { AnyProgram } from './description.ts';
+import type { NormalizedProgram } from './description.ts';
 import { FAULTS, type FaultKind } from './scenario.ts';
 import { hiddenByStandIns } from './standIns.ts';
 import { formatUnknownHost, type MachineOrder, type Step } from './world/messages.ts';
 
-/** A process that lives this long has done work, in milliseconds. */
+/** A process that lives this long is assumed to have done useful work. */
 const WORKING_MS = 1_000;
 /** How many characters of an error or a kind of request are kept. */
-const MAX_TEXT = 200;
-/** An error that no fault has caused explains more, and counts this many times. */
-const WITHOUT_FAULT = 100;
+const MAX_TEXT_LENGTH = 200;
+/** Weight of an error that occurs before any fault, since such an error is more informative. */
+const FAULTLESS_WEIGHT = 100;
 
-/** These faults change nothing unless a packet, a lookup, a write or a session meets them. */
-const PASSIVE: readonly FaultKind[] = [
+/** These faults have no effect unless they hit a packet, a lookup, a write or a session. */
+const PASSIVE_FAULTS: readonly FaultKind[] = [
   ...(['cut', 'partition', 'delay', 'split', 'refuse', 'dns'] as const),
   ...(['slowDisk', 'fullDisk', 'disconnect', 'lag'] as const),
 ];
 
-/** The parts of a description that say what must hold, besides invariants that are queries. */
-const CHECKS = ['spec', 'clients', 'requests'];
+/** The keys of a description that define properties to check, apart from query invariants. */
+const PROPERTY_KEYS = ['spec', 'clients', 'requests'];
 
-/** `chosen` are the faults of the command line, if it names any. */
+/** `chosen` lists the faults selected on the command line, if any. */
 export function exercisedBy(
   deployment: Deployment,
-  run: Run,
+  run: ProgramsRun,
   chosen: readonly FaultKind[] | undefined,
 ): ExerciseCounts {
   const exercised: ExerciseCounts = { functions: run.coverage?.functions ?? {} };
@@ -36,11 +36,11 @@ export function exercisedBy(
     exercised[table] = counts;
   };
   const { faults } = deployment.description;
-  const firstFault = run.judge.steps.find(({ fault }) => fault)?.time ?? Number.POSITIVE_INFINITY;
-  countPrograms(run, firstFault, count);
+  const firstFaultAt = run.judge.steps.find(({ fault }) => fault)?.time ?? Number.POSITIVE_INFINITY;
+  countPrograms(run, firstFaultAt, count);
   countServers(run, count);
   countStatements(deployment, run, count);
-  countCalls(run.judge.steps, firstFault, count);
+  countCalls(run.judge.steps, firstFaultAt, count);
   run.judge.countExercised(count);
   countFaults(deployment, run, chosen ?? faults, count);
   for (const { group, command } of run.order.machines)
@@ -59,70 +59,81 @@ export function exercisedBy(
 
 const hasChecks = ({ description, queries }: Deployment): boolean =>
   queries.invariants.length > 0
-  || Object.entries(description).some(([part, value]) => CHECKS.includes(part) && value);
+  || Object.entries(description).some(([part, value]) => PROPERTY_KEYS.includes(part) && value);
 
-/** What the processes of one machine did. */
-interface Lives {
+/** Summary of the successive processes on one machine. */
+interface ProcessHistory {
   /** When the current process started. */
-  since?: number | undefined;
+  startedAt?: number | undefined;
   hasDied: boolean;
   hasWorked: boolean;
 }
 
-function countPrograms({ order, judge }: Run, firstFault: number, count: AddCount): void {
+function countPrograms(
+  { order, judge: checker }: ProgramsRun,
+  firstFaultAt: number,
+  count: AddCount,
+): void {
   const machines = order.machines.filter(({ client, command }) => command && !client);
-  const lives = new Map<string, Lives>();
-  for (const { program, time, action, output } of judge.steps) {
-    if (action === 'start') lives.set(program, { hasDied: false, hasWorked: false });
-    const life = lives.get(program);
-    if (life === undefined) continue;
-    if (action.endsWith('start')) life.since = time;
+  const histories = new Map<string, ProcessHistory>();
+  for (const { program, time, action, output } of checker.steps) {
+    if (action === 'start') histories.set(program, { hasDied: false, hasWorked: false });
+    const history = histories.get(program);
+    if (history === undefined) continue;
+    if (action.endsWith('start')) history.startedAt = time;
     for (const each of output) {
       if (each.type !== 'exit' || each.isAsked) continue;
-      life.hasWorked ||= each.code === 0 || time - (life.since ?? time) >= WORKING_MS;
-      life.since = undefined;
+      history.hasWorked ||= each.code === 0 || time - (history.startedAt ?? time) >= WORKING_MS;
+      history.startedAt = undefined;
       if (each.code === 0) continue;
-      life.hasDied = true;
-      const weight = time < firstFault ? WITHOUT_FAULT : 1;
-      count('errors', errorKey(program, each.text.slice(0, MAX_TEXT)), weight);
+      history.hasDied = true;
+      const weight = time < firstFaultAt ? FAULTLESS_WEIGHT : 1;
+      count('errors', errorKey(program, each.text.slice(0, MAX_TEXT_LENGTH)), weight);
     }
   }
-  const observers = new Set(judge.observations.map(({ program }) => program));
-  const end = judge.steps.at(-1)?.time ?? 0;
+  const observers = new Set(checker.observations.map(({ program }) => program));
+  const end = checker.steps.at(-1)?.time ?? 0;
   for (const machine of machines) {
     const { name } = machine;
-    const life = lives.get(name);
-    count('required', neverStarted(machine), life !== undefined);
-    if (life === undefined) continue;
-    // Each copy is judged alone: one that always dies must not hide behind the others.
-    const hasWorked = life.hasWorked || end - (life.since ?? end) >= WORKING_MS;
+    const history = histories.get(name);
+    count('required', neverStarted(machine), history !== undefined);
+    if (history === undefined) continue;
+    // Copies are counted separately, so that healthy ones do not mask one that always dies.
+    const hasWorked = history.hasWorked || end - (history.startedAt ?? end) >= WORKING_MS;
     count('ran', name, 1);
-    count('died', name, life.hasDied);
+    count('died', name, history.hasDied);
     count('worked', name, hasWorked || observers.has(name));
-    if (Number.isFinite(firstFault)) continue;
+    if (Number.isFinite(firstFaultAt)) continue;
     count('ranWithoutFaults', name, 1);
-    count('diedWithoutFaults', name, life.hasDied);
+    count('diedWithoutFaults', name, history.hasDied);
   }
 }
 
 const neverStarted = ({ group, after }: MachineOrder): string =>
   `${group} never started${after === undefined ? '' : ` (\`after\` makes it wait until ${after} listens on a port)`}`;
 
-function countServers({ order, judge, coverage }: Run, count: AddCount): void {
+function countServers({ order, judge: checker, coverage }: ProgramsRun, count: AddCount): void {
   for (const [index, { name, database }] of order.machines.entries()) {
-    if (database === undefined || !judge.steps.some(({ program }) => program === name)) continue;
+    if (database === undefined || !checker.steps.some(({ program }) => program === name)) continue;
     const [text, hasListened] = [`${name} never listened`, coverage?.machines[index]?.hasListened];
     count('servers', name, 1);
     count('required', text, hasListened === true);
-    for (const line of hasListened ? [] : judge.lastLines(name, 1))
-      count('errors', errorKey(text, `it printed last: ${line.slice(0, MAX_TEXT)}`), 1);
+    for (const line of hasListened ? [] : checker.lastLines(name, 1))
+      count('errors', errorKey(text, `it printed last: ${line.slice(0, MAX_TEXT_LENGTH)}`), 1);
   }
 }
 
-/** Queries on data that no program has touched hold for no reason. A replica may be there only to take over. */
-function countStatements({ programs, queries }: Deployment, { judge }: Run, count: AddCount): void {
+/**
+ * Queries hold vacuously on data that no program has touched. A replica may be only a standby, so it needs no
+ * statements.
+ */
+function countStatements(
+  { programs, queries }: Deployment,
+  { judge: checker }: ProgramsRun,
+  count: AddCount,
+): void {
   const used = new Set<string>();
-  for (const { program, output } of judge.steps) {
+  for (const { program, output } of checker.steps) {
     if (output.some((each) => each.type === 'wire' && each.event.type === 'statement'))
       used.add(programs[program]?.database?.replicaOf ?? program);
   }
@@ -133,34 +144,36 @@ function countStatements({ programs, queries }: Deployment, { judge }: Run, coun
   }
 }
 
-function countCalls(steps: readonly Step[], firstFault: number, count: AddCount): void {
+function countCalls(steps: readonly Step[], firstFaultAt: number, count: AddCount): void {
   const kinds = new Map<string, string>();
   for (const { program, time, output } of steps) {
     for (const each of output) {
       if (!('call' in each)) continue;
       const id = `${program} ${each.call}`;
-      if (each.type === 'call') kinds.set(id, kindOf(each.value).slice(0, MAX_TEXT));
+      if (each.type === 'call') kinds.set(id, kindOf(each.value).slice(0, MAX_TEXT_LENGTH));
       const kind = kinds.get(id) ?? '';
       count('calls', kind, each.type === 'call');
       count('replies', kind, each.type === 'reply');
       if (each.type !== 'failure') continue;
-      const isFaultless = time < firstFault;
+      const isFaultless = time < firstFaultAt;
       count('threwWithoutFaults', kind, isFaultless);
-      const key = errorKey(kind, each.text.slice(0, MAX_TEXT));
-      count('errors', key, isFaultless ? WITHOUT_FAULT : 1);
+      const key = errorKey(kind, each.text.slice(0, MAX_TEXT_LENGTH));
+      count('errors', key, isFaultless ? FAULTLESS_WEIGHT : 1);
     }
   }
 }
 
-/** Parts of a request that lie deeper, and longer strings, are taken for data. */
-const [MAX_DEPTH, MAX_WORD] = [2, 32];
+/** Deeper parts of a request, and the rest of longer strings, count as payload and are left out of its kind. */
+const [MAX_DEPTH, MAX_STRING_LENGTH] = [2, 32];
 
 /** A request without its numbers, such as `{op: "put", key: "k#", value: #}`. */
 function kindOf(value: unknown, depth = 0): string {
   if (typeof value === 'number' || typeof value === 'bigint') return '#';
   if (typeof value === 'string') {
     const text = value.replace(/\d+/g, '#');
-    return JSON.stringify(text.length > MAX_WORD ? `${text.slice(0, MAX_WORD)}…` : text);
+    return JSON.stringify(
+      text.length > MAX_STRING_LENGTH ? `${text.slice(0, MAX_STRING_LENGTH)}…` : text,
+    );
   }
   if (typeof value !== 'object' || value === null) return String(value);
   if (depth >= MAX_DEPTH || ArrayBuffer.isView(value)) return '…';
@@ -172,10 +185,13 @@ function kindOf(value: unknown, depth = 0): string {
   return `{${fields.join(', ')}}`;
 }
 
-/** Why a kind of fault cannot happen to these programs. */
-function obstacleTo(kind: FaultKind, programs: readonly AnyProgram[]): string | undefined {
-  const { ends, needs } = FAULTS[kind];
-  if (ends && !programs.some(({ crashes }) => crashes)) return 'no program has `crashes: true`';
+/** Returns why this kind of fault cannot happen to these programs, or `undefined` if it can. */
+function whyImpossible(
+  kind: FaultKind,
+  programs: readonly NormalizedProgram[],
+): string | undefined {
+  const { ends: mayKill, needs } = FAULTS[kind];
+  if (mayKill && !programs.some(({ crashes }) => crashes)) return 'no program has `crashes: true`';
   if (needs === 'databases' && !programs.some(({ database }) => database))
     return 'no program is a postgres(), redis() or mariadb()';
   if (needs === 'replicas' && !programs.some(({ database }) => database?.replicaOf))
@@ -185,7 +201,7 @@ function obstacleTo(kind: FaultKind, programs: readonly AnyProgram[]): string | 
 
 function countFaults(
   { programs }: Deployment,
-  { judge: { steps }, coverage }: Run,
+  { judge: { steps }, coverage }: ProgramsRun,
   chosen: readonly FaultKind[] | undefined,
   count: AddCount,
 ): void {
@@ -193,7 +209,7 @@ function countFaults(
   const effective = steps
     .flatMap(({ fault }) => fault?.kind ?? [])
     .filter((kind) =>
-      PASSIVE.includes(kind)
+      PASSIVE_FAULTS.includes(kind)
         ? coverage?.faults.includes(kind)
         : hasPackets || !FAULTS[kind].hasPeer,
     );
@@ -201,11 +217,11 @@ function countFaults(
     count('expected', 'no fault took effect', effective.length);
     return;
   }
-  const obstacles = chosen.map((kind) => obstacleTo(kind, Object.values(programs)));
-  const impossible = chosen.filter((_, index) => obstacles[index] !== undefined);
-  for (const obstacle of new Set(obstacles.flatMap((each) => each ?? []))) {
-    const kinds = chosen.filter((_, index) => obstacles[index] === obstacle);
-    const text = `${kinds.join(', ')} cannot happen (${obstacle})`;
+  const reasons = chosen.map((kind) => whyImpossible(kind, Object.values(programs)));
+  const impossible = chosen.filter((_, index) => reasons[index] !== undefined);
+  for (const reason of new Set(reasons.flatMap((each) => each ?? []))) {
+    const kinds = chosen.filter((_, index) => reasons[index] === reason);
+    const text = `${kinds.join(', ')} cannot happen (${reason})`;
     count(impossible.length === chosen.length ? 'required' : 'expected', text, 0);
   }
   for (const kind of chosen.filter((each) => !impossible.includes(each)))

@@ -1,4 +1,4 @@
-/** Files as programs see them: compared with Linux, and after a power cut with a model of what `fsync` promises. */
+/** Compares the simulated file system with Linux and, after a power cut, with a model of the guarantees of `fsync`. */
 import { execFileSync } from 'node:child_process';
 import { truncateSync } from 'node:fs';
 import { join } from 'node:path';
@@ -6,14 +6,14 @@ import { expect, test } from 'vitest';
 import { projectWith, simulate } from '../testing/programs.ts';
 
 const ONCE = { programs: { a: { run: 'a.js', exit: 'done' } } };
-const HEAD = `import fs from 'node:fs';
+const PRELUDE = `import fs from 'node:fs';
   const attempt = (call) => { try { return call(); } catch (error) { return error.code; } };`;
 
 /**
  * Makes random changes, and keeps a model where no fault reaches it. The model has the values that each name has had
  * since its folder was flushed, the contents of flushed files, and the inodes that had a flushed path and were not deleted.
  */
-const RANDOM_CHANGES = `${HEAD}
+const RANDOM_CHANGES = `${PRELUDE}
   process.chdir('/tmp');
   const pick = (list) => list[crypto.getRandomValues(new Uint32Array(1))[0] % list.length];
   const ino = (path) => fs.statSync(path, { throwIfNoEntry: false })?.ino ?? 0;
@@ -75,8 +75,8 @@ test('a power cut after random changes undoes nothing that was flushed', () => {
   const folder = projectWith({ 'a.js': RANDOM_CHANGES });
   const cut = [{ kind: 'powerCut', program: 'a', at: 100, for: 100 }];
   const outcomes = Array.from({ length: 150 }, (_, seed) => {
-    const { lines, refusal } = simulate(folder, { programs: { a: 'a.js' } }, cut, seed);
-    return refusal?.story.join() ?? lines.join();
+    const { lines, refusal: violation } = simulate(folder, { programs: { a: 'a.js' } }, cut, seed);
+    return violation?.story.join() ?? lines.join();
   });
   expect(new Set(outcomes)).toEqual(new Set(['a: all kept', 'a: some undone']));
 });
@@ -106,26 +106,29 @@ const CALLS = `import fs from 'node:fs';
     }
   }`;
 
-test.runIf(process.platform === 'linux')('calls have the results and errors of Linux', () => {
-  const folder = projectWith({ 'a.js': CALLS });
-  const { lines, refusal } = simulate(folder, ONCE);
-  const real = execFileSync(process.execPath, ['--no-warnings', 'a.js'], { cwd: folder });
-  expect(refusal?.story).toBeUndefined();
-  expect(lines.map((line) => line.slice('a: '.length))).toEqual(`${real}`.trimEnd().split('\n'));
-});
+test.runIf(process.platform === 'linux')(
+  'file system calls have the same results and errors as on Linux',
+  () => {
+    const folder = projectWith({ 'a.js': CALLS });
+    const { lines, refusal: violation } = simulate(folder, ONCE);
+    const real = execFileSync(process.execPath, ['--no-warnings', 'a.js'], { cwd: folder });
+    expect(violation?.story).toBeUndefined();
+    expect(lines.map((line) => line.slice('a: '.length))).toEqual(`${real}`.trimEnd().split('\n'));
+  },
+);
 
-test('modes forbid what they forbid their owner', () => {
+test('the owner permission bits are enforced', () => {
   const folder = projectWith({
-    'a.js': `${HEAD} fs.mkdirSync('d', 0o500); fs.mkdirSync('e', 0o200); fs.writeFileSync('f', 'a', { mode: 0o400 });
+    'a.js': `${PRELUDE} fs.mkdirSync('d', 0o500); fs.mkdirSync('e', 0o200); fs.writeFileSync('f', 'a', { mode: 0o400 });
       const calls = [['writeFile', 'f', 'b'], ['readFile', 'f'], ['mkdir', 'd/d'], ['readdir', 'e'], ['stat', 'e/f']];
       console.log(calls.map(([name, ...args]) => attempt(() => fs[name + 'Sync'](...args))).join());`,
   });
   expect(simulate(folder, ONCE).lines).toEqual(['a: EACCES,a,EACCES,EACCES,EACCES']);
 });
 
-test('the files of the system are those of a plain Linux, and its random bytes follow the seed', () => {
+test('system files look like a plain Linux, and /dev/urandom is seeded', () => {
   const folder = projectWith({
-    'a.js': `${HEAD}
+    'a.js': `${PRELUDE}
       const read = (path) => attempt(() => fs.readFileSync(path, 'utf8').trim());
       console.log(read('/etc/hostname'), read('/etc/debian_version'), read('/usr/bin/env'), /C Library|musl/.test(read('/usr/bin/ldd')));
       const bytes = Buffer.alloc(8);
@@ -143,16 +146,16 @@ test.for([
   '{ fs.writeFileSync("new", ""); fs.truncateSync("new", 2 ** 31); fs.appendFileSync("new", "a"); }',
   'fs.copyFileSync("big", "new")',
   'fs.appendFileSync("big", "a")',
-])('a file of 2 GB in the project is read in parts, and %s is refused', (call) => {
+])('a 2 GB project file can be read in parts, and %s is a violation', (call) => {
   const folder = projectWith({
     big: 'start',
-    'a.js': `${HEAD} const bytes = Buffer.alloc(5), fd = fs.openSync('big');
+    'a.js': `${PRELUDE} const bytes = Buffer.alloc(5), fd = fs.openSync('big');
       console.log(fs.readSync(fd, bytes), String(bytes), fs.readSync(fd, bytes, 0, 5, 2 ** 31 - 2));
       attempt(() => ${call});`,
   });
   truncateSync(join(folder, 'big'), 2 ** 31);
-  const { lines, refusal } = simulate(folder, ONCE);
+  const { lines, refusal: violation } = simulate(folder, ONCE);
   expect(lines).toEqual(['a: 5 start 2']);
-  expect(refusal?.clause).toBe('a writes no more than a simulated disk holds');
-  expect(refusal?.story.join()).toMatch(/1 GiB.*project\/(?:new|big).*smaller data.*a\.js:4/);
+  expect(violation?.clause).toBe('a writes no more than a simulated disk holds');
+  expect(violation?.story.join()).toMatch(/1 GiB.*project\/(?:new|big).*smaller data.*a\.js:4/);
 });

@@ -1,23 +1,23 @@
-/** # The files that programs begin with: those of their project, and what was prepared for them */
+/** # The initial files of programs: their project, and the output of `prepare` */
 import { existsSync, readdirSync, realpathSync, statSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { getEnvironmentData, setEnvironmentData } from 'node:worker_threads';
 import { UsageError } from '../../impl/commandLine/usageError.ts';
 import { pnpFolders } from './hosting/pnpApi.ts';
 import type { MachineOrder, SavedFiles, WorldOrder } from './world/messages.ts';
-import { ask, begin, type Stop, type Waiting } from './worldThread.ts';
+import { beginBehaviour, type CancelSignal, type Coroutine, callWorld } from './worldThread.ts';
 
-export type Project = Pick<WorldOrder, 'folder' | 'readable'>;
+export type ProjectFolders = Pick<WorldOrder, 'folder' | 'readable'>;
 
-const foldersFrom = (folder: string): readonly string[] =>
-  folder === dirname(folder) ? [folder] : [folder, ...foldersFrom(dirname(folder))];
+const ancestorsOf = (folder: string): readonly string[] =>
+  folder === dirname(folder) ? [folder] : [folder, ...ancestorsOf(dirname(folder))];
 
 /** The nearest folder with a package.json. */
 const packageOf = (file: string): string =>
-  foldersFrom(dirname(file)).find((folder) => existsSync(join(folder, 'package.json')))
+  ancestorsOf(dirname(file)).find((folder) => existsSync(join(folder, 'package.json')))
   ?? dirname(file);
 
-/** Returns the folders that the symbolic links in a node_modules lead to, as workspaces and `npm link` make them. */
+/** Returns the targets of the symbolic links in a node_modules folder, which workspaces and `npm link` create. */
 function linksIn(folder: string): readonly string[] {
   return readdirSync(folder, { withFileTypes: true }).flatMap((entry) => {
     const path = join(folder, entry.name);
@@ -28,60 +28,69 @@ function linksIn(folder: string): readonly string[] {
 
 export const isFolder = (path: string): boolean => existsSync(path) && statSync(path).isDirectory();
 
-/** That of the first module. The packages of all these modules can be read, with their dependencies, also linked ones. */
-export function projectOf(modules: readonly string[], reads: readonly string[] = []): Project {
+/**
+ * Returns the first module's project. The packages of all `modules` are readable, as are their installed and linked
+ * dependencies.
+ */
+export function projectOf(
+  modules: readonly string[],
+  reads: readonly string[] = [],
+): ProjectFolders {
   const projects = new Set(modules.map(packageOf));
   const installed = new Set<string>();
   // The loop also visits the projects that it adds.
   for (const project of projects) {
-    const folders = foldersFrom(project)
+    const folders = ancestorsOf(project)
       .map((folder) => join(folder, 'node_modules'))
       .filter((folder) => !installed.has(folder) && isFolder(folder));
     for (const folder of folders) installed.add(folder).add(realpathSync(folder));
     for (const linked of folders.flatMap(linksIn)) {
-      if (!foldersFrom(linked).some((folder) => installed.has(folder))) projects.add(linked);
+      if (!ancestorsOf(linked).some((folder) => installed.has(folder))) projects.add(linked);
     }
   }
   const [folder = ''] = projects;
   return { folder, readable: [...new Set([...projects, ...installed, ...pnpFolders(), ...reads])] };
 }
 
-/** For how long a program may prepare files, in milliseconds of virtual time. */
-const PREPARE_MS = 600_000;
+/** In virtual time. */
+const PREPARE_TIMEOUT_MS = 600_000;
 
-/** Runs a program once, alone and to its end, and gives what it wrote. Threads that start afterwards share that. */
-export function* prepared(
-  project: Project,
+/**
+ * Runs a program once, alone and to completion, and returns the files that it wrote. Threads that start afterwards
+ * share the result.
+ */
+export function* prepareFiles(
+  project: ProjectFolders,
   machine: MachineOrder,
-  shownAs: string,
-  signal: Stop,
-): Waiting<SavedFiles> {
-  const order: WorldOrder = {
+  displayName: string,
+  signal: CancelSignal,
+): Coroutine<SavedFiles> {
+  const worldConfig: WorldOrder = {
     ...{ ...project, seed: 0, latency: 1, healsAt: 0, faults: [], prepares: machine.group },
     machines: [{ ...machine, after: undefined, exit: 'done' }],
   };
-  const key = `ironfleet has prepared ${JSON.stringify(order)}`;
-  const known = getEnvironmentData(key);
-  if (known !== undefined) return known as SavedFiles;
+  const key = `ironfleet has prepared ${JSON.stringify(worldConfig)}`;
+  const cached = getEnvironmentData(key);
+  if (cached !== undefined) return cached as SavedFiles;
   const failure = (lines: readonly string[]): UsageError =>
     new UsageError(
-      [`${shownAs} could not prepare ${machine.group}:`, ...lines]
+      [`${displayName} could not prepare ${machine.group}:`, ...lines]
         .join('\n')
         .replaceAll('\n', '\n  '),
     );
-  yield* begin(order, signal);
-  const said: string[] = [];
-  for (let time = 0; time < PREPARE_MS; ) {
-    const answer = yield* ask({ until: PREPARE_MS }, order, signal);
-    for (const output of answer.steps.flatMap((step) => step.output)) {
-      if (output.type === 'line') said.push(output.text);
-      if (output.type === 'refused') throw failure([...said.slice(-10), ...output.detail]);
+  yield* beginBehaviour(worldConfig, signal);
+  const printed: string[] = [];
+  for (let time = 0; time < PREPARE_TIMEOUT_MS; ) {
+    const response = yield* callWorld({ until: PREPARE_TIMEOUT_MS }, worldConfig, signal);
+    for (const output of response.steps.flatMap((step) => step.output)) {
+      if (output.type === 'line') printed.push(output.text);
+      if (output.type === 'refused') throw failure([...printed.slice(-10), ...output.detail]);
       if (output.type !== 'exit') continue;
-      const saved = (yield* ask({ save: 0 }, order, signal)).saved as SavedFiles;
+      const saved = (yield* callWorld({ save: 0 }, worldConfig, signal)).saved as SavedFiles;
       setEnvironmentData(key, saved);
       return saved;
     }
-    time = answer.time;
+    time = response.time;
   }
-  throw failure(['It does not end. Let it close what it has opened, or call process.exit.']);
+  throw failure(['It does not exit. Close its open handles, or call process.exit.']);
 }

@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
 import { StoreCalls } from '../../refinement/rsl/histories/store.ts';
 import { encodeReply, encodeRequest } from '../../spec/apps/storeMessages.ts';
-import { explanations } from './history.ts';
+import { findExplanations } from './history.ts';
 
 const set = (value) => [{ type: 'set', key: 'k', value }, { type: 'stored' }];
 const get = (value) => [
@@ -23,15 +23,15 @@ test.for([
   ['a count that is too low', [add(1n), add(1n)], ['0 had been lost']],
   ['a value that was never written', [set('a'), get('b')], []],
 ])('explains %s', ([, messages, expected]) => {
-  const calls = messages.map(([request, reply], at) => ({
-    made: { client: 'c', request: at, began: 2 * at, ended: 2 * at + 1 },
+  const calls = messages.map(([request, reply], index) => ({
+    made: { client: 'c', request: index, began: 2 * index, ended: 2 * index + 1 },
     request: encodeRequest(request),
     reply: encodeReply(reply),
   }));
-  const found = explanations(
+  const found = findExplanations(
     { newModel: () => new StoreCalls(), calls },
     2 * calls.length - 1,
     Number,
   );
-  expect(found.map(({ made, mistake }) => `${made.request} ${mistake}`)).toEqual(expected);
+  expect(found.map(({ original, anomaly }) => `${original.request} ${anomaly}`)).toEqual(expected);
 });

@@ -1,77 +1,88 @@
-/** # The history of the calls of programs, and the mistakes that would explain one that is refused */
+/** # The history of client calls, and the anomalies that would explain why it is not linearizable */
 import { CallHistory, type CallModel } from '../../refinement/framework/linearizability.ts';
 import type { Bytes } from '../../spec/framework/bytes.ts';
 
-/** A call of a client, by the steps in which it began and ended. */
-export interface Made<Request = unknown> {
+/** A client's call, with the steps of its invocation and its response. */
+export interface ClientCall<Request = unknown> {
   readonly client: string;
   readonly request: Request;
-  /** What a story calls it, if not by its request. */
+  /** The call's label in a counterexample. Defaults to the request. */
   readonly text?: string | undefined;
   readonly began: number;
   ended?: number;
   reply?: unknown;
 }
 
-/** A call as the model of a history reads it. Without a reply it may have taken effect. */
-export interface Encoded {
-  readonly made: Made;
+/** A call encoded for the `CallModel`. A call without a reply may still have taken effect. */
+export interface EncodedCall {
+  readonly original: ClientCall;
   readonly request: Bytes;
   readonly reply: Bytes | undefined;
 }
 
 export interface Calls {
-  /** A model remembers what it has read, so each history has its own. */
+  /** Models are stateful, so each history needs a new one. */
   readonly newModel: () => CallModel;
-  readonly calls: readonly Encoded[];
+  readonly calls: readonly EncodedCall[];
 }
 
 type TimeOf = (step: number) => number;
 
 export function historyOf({ newModel, calls }: Calls, timeOf: TimeOf): CallHistory {
   const history = new CallHistory(newModel());
-  for (const { made, request, reply } of calls) {
-    const completed = reply === undefined ? undefined : timeOf(made.ended ?? 0);
-    history.add({ client: made.client, invoked: timeOf(made.began), completed, request, reply });
+  for (const { original, request, reply } of calls) {
+    const completed = reply === undefined ? undefined : timeOf(original.ended ?? 0);
+    history.add({
+      client: original.client,
+      invoked: timeOf(original.began),
+      completed,
+      request,
+      reply,
+    });
   }
   return history;
 }
 
 export interface Explanation {
-  readonly made: Made;
-  readonly mistake: keyof typeof MISTAKES;
+  readonly original: ClientCall;
+  readonly anomaly: keyof typeof ANOMALIES;
 }
 
-/** What a history has in the place of a call, if a service has made this mistake with it. */
-const MISTAKES = {
-  'had been lost': (): Encoded[] => [],
-  'had been executed twice': (call: Encoded): Encoded[] => [call, { ...call, reply: undefined }],
+/** For each anomaly, the calls that replace the affected call in the history. */
+const ANOMALIES = {
+  'had been lost': (): EncodedCall[] => [],
+  'had been executed twice': (call: EncodedCall): EncodedCall[] => [
+    call,
+    { ...call, reply: undefined },
+  ],
 };
 
-/** How many of the latest writes are tried, and how many explanations are given. */
-const [TRIED, GIVEN] = [30, 2];
+const [MAX_WRITES_TRIED, MAX_EXPLANATIONS] = [30, 2];
 
-/** The single mistakes with which the calls that began up to a step would be linearizable, the latest first. */
-export function explanations(
+/** Finds single anomalies that would make the calls invoked up to `step` linearizable, latest write first. */
+export function findExplanations(
   { newModel, calls: all }: Calls,
   step: number,
   timeOf: TimeOf,
 ): readonly Explanation[] {
-  const calls = all.filter(({ made }) => made.began <= step);
-  const isLinearizable = (changed: readonly Encoded[]): boolean =>
+  const calls = all.filter(({ original }) => original.began <= step);
+  const isLinearizable = (changed: readonly EncodedCall[]): boolean =>
     historyOf({ newModel, calls: changed }, timeOf).check({ isOver: () => true }).verdict
     === 'linearizable';
-  // What a later call has shown, no earlier one explains.
+  // If the violation depends on a later call, these calls cannot explain it.
   if (isLinearizable(calls)) return [];
   const model = newModel();
   const writes = calls.filter(({ request }) => model.read(request, undefined) !== undefined);
   const found: Explanation[] = [];
-  for (const write of writes.slice(-TRIED).reverse()) {
-    for (const mistake of Object.keys(MISTAKES) as Explanation['mistake'][]) {
-      // Leaving out the refused call would only hide its reply.
-      if (mistake === 'had been lost' && write.made.ended === step) continue;
-      const changed = calls.flatMap((call) => (call === write ? MISTAKES[mistake](call) : call));
-      if (isLinearizable(changed) && found.push({ made: write.made, mistake }) === GIVEN)
+  for (const write of writes.slice(-MAX_WRITES_TRIED).reverse()) {
+    for (const anomaly of Object.keys(ANOMALIES) as Explanation['anomaly'][]) {
+      // Removing the violating call would only hide its reply.
+      if (anomaly === 'had been lost' && write.original.ended === step) continue;
+      const changed = calls.flatMap((call) => (call === write ? ANOMALIES[anomaly](call) : call));
+      if (
+        isLinearizable(changed)
+        && found.push({ original: write.original, anomaly }) === MAX_EXPLANATIONS
+      )
         return found;
     }
   }

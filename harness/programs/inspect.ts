@@ -1,33 +1,42 @@
-/** # A behaviour of programs in the user's debugger */
+/** # Replays a behaviour of programs in the user's debugger */
 import { UsageError } from '../../impl/commandLine/usageError.ts';
 import type { Inspection } from '../search/campaign/services.ts';
-import type { Run } from './behaviour.ts';
-import { retrace, stepLimitOf, type TracedStep, tracing } from './trace.ts';
+import type { ProgramsRun } from './behaviour.ts';
+import { retrace, type StepWithSource, stepLimitOf, traceRun } from './trace.ts';
 import type { Step } from './world/messages.ts';
-import { ask, blocking, endWorld } from './worldThread.ts';
+import { callWorld, runBlocking, stopWorld } from './worldThread.ts';
 
-/** Without a label: the violating step or, for liveness, the first of the steps after a fault that explain it. */
-function defaultIndex({ refusal, judge }: Run, traced: readonly TracedStep[]): number {
-  if (refusal === undefined)
-    throw new UsageError('every step is allowed now; name the step to stop at: --inspect=12');
-  if (refusal.boundary !== 'liveness') {
-    const { step } = refusal.place;
+/**
+ * The default step to stop at: the violating step or, for liveness, the first step after a fault that helps to explain
+ * the violation.
+ */
+function defaultIndex(
+  { refusal: violation, judge: checker }: ProgramsRun,
+  traced: readonly StepWithSource[],
+): number {
+  if (violation === undefined)
+    throw new UsageError(
+      'the behaviour no longer has a violation; name the step to stop at: --inspect=12',
+    );
+  if (violation.boundary !== 'liveness') {
+    const { step } = violation.place;
     return traced.findLastIndex(
       ({ number, isSilent, source }) => source && number <= step - Number(isSilent),
     );
   }
-  const fault = judge.steps.findIndex((step) => step.fault);
+  const fault = checker.steps.findIndex((step) => step.fault);
   const isFault = (index: number): boolean =>
-    traced[index]?.isSilent === false && judge.steps[traced[index].number]?.fault !== undefined;
+    traced[index]?.isSilent === false && checker.steps[traced[index].number]?.fault !== undefined;
   const index = traced.findIndex(
     ({ number, isSilent, source, causes }) =>
-      source && (isSilent ? causes.some(isFault) : number > fault && judge.causes.includes(number)),
+      source
+      && (isSilent ? causes.some(isFault) : number > fault && checker.causes.includes(number)),
   );
   return index >= 0 ? index : traced.findLastIndex(({ source }) => source);
 }
 
-function targetOf(run: Run, label: string | undefined) {
-  const traced = blocking(tracing(run, undefined));
+function targetOf(run: ProgramsRun, label: string | undefined) {
+  const traced = runBlocking(traceRun(run, undefined));
   if (!traced.some(({ source }) => source))
     throw new UsageError('no step of this behaviour resumes code outside of node_modules');
   const index =
@@ -47,8 +56,8 @@ function targetOf(run: Run, label: string | undefined) {
   );
 }
 
-/** Runs the behaviour again, and returns at its end. Waits for a debugger without a timeout. */
-export function inspect(run: Run, { step: wanted, port, log }: Inspection): void {
+/** Reruns the behaviour to its end. Waits for a debugger without a timeout. */
+export function inspect(run: ProgramsRun, { step: wanted, port, log }: Inspection): void {
   const { label, program, action, source } = targetOf(run, wanted);
   const announce = (step: Step): boolean => {
     if (step.action !== 'inspect') return true;
@@ -71,14 +80,14 @@ export function inspect(run: Run, { step: wanted, port, log }: Inspection): void
     return true;
   };
   // The thread's modules were compiled without source maps for a debugger.
-  endWorld();
+  stopWorld();
   try {
     // A step that hangs is run too, so that the user can pause in it.
     const steps = Math.max(stepLimitOf(run), run.judge.steps.length);
-    blocking(retrace(run, { steps, inspect: { port, stop: source.stop } }, undefined, announce));
-    // The next behaviour ends this one, which closes the inspector.
-    blocking(ask({ begin: run.order }, run.order, undefined));
+    runBlocking(retrace(run, { steps, inspect: { port, stop: source.stop } }, undefined, announce));
+    // Starting another behaviour terminates this one, which closes the inspector.
+    runBlocking(callWorld({ begin: run.order }, run.order, undefined));
   } finally {
-    endWorld();
+    stopWorld();
   }
 }

@@ -10,7 +10,7 @@ const IMPORTS = `
   const calls = (work) => { globalThis.calls = 0; work(); return globalThis.calls > 0; };
   const count = () => void globalThis.calls++;`;
 
-const assigned = (name: string): [string, string] => [
+const patchByAssignment = (name: string): [string, string] => [
   `${name} = mark(${name})`,
   `${name}.isMarked`,
 ];
@@ -22,7 +22,7 @@ const PATCHES: readonly (readonly [string, string])[] = [
     ...['Promise.prototype.then', 'Array.prototype.push', 'JSON.parse', 'URL.prototype.toJSON'],
     ...['globalThis.fetch', 'globalThis.setImmediate', 'globalThis.Blob', 'process.nextTick'],
     'TextEncoder.prototype.encode',
-  ].map(assigned),
+  ].map(patchByAssignment),
   ['globalThis.Promise = class extends Promise { static own = true; }', 'Promise.own'],
   ['Object.defineProperty(fs, Symbol.for("queue"), { value: true })', 'fs[Symbol.for("queue")]'],
   ['String.prototype[Symbol()] = 1', 'Object.getOwnPropertySymbols(String.prototype).length > 1'],
@@ -43,27 +43,30 @@ const PATCHES: readonly (readonly [string, string])[] = [
 test.for([
   ['later, in a timer', 'setTimeout(patch, 100)'],
   ['at its start', 'patch()'],
-])('what a program patches %s stays in it, and ends with it', ([, when]) => {
-  const folder = projectWith({
-    'a.js': `${IMPORTS}
+])(
+  'patches that a program makes %s do not leak to other programs or survive a restart',
+  ([, when]) => {
+    const folder = projectWith({
+      'a.js': `${IMPORTS}
       const patch = () => { ${PATCHES.map(([patch]) => patch).join(';\n')} };
       const [isPatched, seen] = [process.argv[2] === 'patch' && !fs.existsSync('ran'), () => [${PATCHES.map(([, seen]) => seen)}]];
       fs.writeFileSync('ran', '');
       if (isPatched) ${when};
       setTimeout(() => console.log(seen().map((each) => +Boolean(each)).join('')), 200);
       setInterval(() => {}, 70);`,
-  });
-  const programs = { a: { run: 'a.js', args: ['patch'] }, b: 'a.js' };
-  const [all, none] = ['1', '0'].map((digit) => digit.repeat(PATCHES.length));
-  for (const _ of [1, 2]) {
-    const crash = { kind: 'crash', program: 'a', at: 500, for: 100 } as const;
-    const { lines, refusal } = simulate(folder, { programs }, [crash]);
-    expect([lines.toSorted(), refusal]).toEqual([
-      [`a: ${none}`, `a: ${all}`, `b: ${none}`],
-      undefined,
-    ]);
-  }
-});
+    });
+    const programs = { a: { run: 'a.js', args: ['patch'] }, b: 'a.js' };
+    const [all, none] = ['1', '0'].map((digit) => digit.repeat(PATCHES.length));
+    for (const _ of [1, 2]) {
+      const crash = { kind: 'crash', program: 'a', at: 500, for: 100 } as const;
+      const { lines, refusal: violation } = simulate(folder, { programs }, [crash]);
+      expect([lines.toSorted(), violation]).toEqual([
+        [`a: ${none}`, `a: ${all}`, `b: ${none}`],
+        undefined,
+      ]);
+    }
+  },
+);
 
 test.for([
   ['Object.freeze(Object.prototype)', /freeze on Object\.prototype.*hardening.*a\.js:\d/s],
@@ -73,9 +76,9 @@ test.for([
   ['process.report.writeReport()', /uses process\.report\.writeReport/],
   ['process.binding("spawn_sync")', /uses process\.binding\('spawn_sync'\)/],
   ['new (await import("node:inspector")).Session().connect()', /uses inspector\.Session\.connect/],
-] as const)('refused by name: %s', ([source, sentence]) => {
+] as const)('the violation names the unsupported operation: %s', ([source, message]) => {
   const folder = projectWith({ 'a.js': `${IMPORTS}\n${source}` });
-  expect(simulate(folder, { programs: { a: 'a.js' } }).refusal?.message).toMatch(sentence);
+  expect(simulate(folder, { programs: { a: 'a.js' } }).refusal?.message).toMatch(message);
 });
 
 test.for([
@@ -109,7 +112,7 @@ test('every program sees the same Linux', () => {
   ]);
 });
 
-test('the simulator does not use what a program has put in place of `fs` or `Promise`', () => {
+test('the simulator is not affected when a program patches `fs` or `Promise`', () => {
   const folder = projectWith({
     'a.cjs': `
       const fs = require('node:fs');

@@ -1,12 +1,12 @@
 /**
  * # The steps in which work was lost
  *
- * When progress never comes, the last steps are heartbeats, and explain nothing. Work is lost near a fault, or in a
- * step of a kind that is rare in the behaviour.
+ * In a liveness violation the last steps are heartbeats, which explain nothing. Work is typically lost near a fault, or
+ * in a kind of step that is rare in the behaviour.
  */
 import type { Output, Step } from './world/messages.ts';
 
-/** How many steps are chosen besides the faults, and how many of them for being rare. */
+/** Limits on the steps shown besides faults: in total, and chosen for being rare. */
 const [MAX_STEPS, MAX_RARE] = [11, 5];
 
 function textOf(output: Output): string {
@@ -28,7 +28,7 @@ function kindsOf(steps: readonly Step[]): readonly string[] {
   );
 }
 
-/** The first steps of each kind, the rarest first. Among equals, those that print or note something come first. */
+/** Returns the first step of each kind, rarest kind first. Steps with output are preferred. */
 function rarest(
   steps: readonly Step[],
   kinds: readonly string[],
@@ -42,13 +42,13 @@ function rarest(
   return [...firsts.values()].sort((a, b) => rank(a) - rank(b) || a - b);
 }
 
-/** What a fault interrupted, and the first that followed from it. The most telling come first. */
+/** Returns the step that a fault interrupted and the first steps that it caused, in order of relevance. */
 function aroundFault(
   steps: readonly Step[],
   index: number,
   isWork: (index: number) => boolean,
 ): readonly number[] {
-  const { program = '', peer, at = 0, for: lasts = 0 } = steps[index]?.fault ?? {};
+  const { program = '', peer, at = 0, for: duration = 0 } = steps[index]?.fault ?? {};
   const descendants = new Set([index]);
   for (const [later, { cause = -1 }] of steps.entries())
     if (descendants.has(cause)) descendants.add(later);
@@ -56,8 +56,8 @@ function aroundFault(
   const interrupted = steps.findLastIndex(
     (step, earlier) => earlier < index && step.program === program && isWork(earlier),
   );
-  // A pause or a cut causes no step, and shows in what the programs do during it and after it.
-  const from = (time: number): number =>
+  // A pause or a link cut causes no step of its own, so use the programs' steps during and after it.
+  const firstWorkFrom = (time: number): number =>
     steps.findIndex(
       (step, later) =>
         later > index
@@ -65,10 +65,13 @@ function aroundFault(
         && [program, peer].includes(step.program)
         && isWork(later),
     );
-  return [first ?? from(at), interrupted, second ?? from(at + lasts)];
+  return [first ?? firstWorkFrom(at), interrupted, second ?? firstWorkFrom(at + duration)];
 }
 
-/** The indexes of the steps to show for a failure of liveness. Kinds that still repeat after `quietAt` are periodic. */
+/**
+ * Returns the indexes of the steps to show for a liveness violation. Kinds that still occur after `quietAt` count as
+ * periodic.
+ */
 export function lostWork(
   steps: readonly Step[],
   quietAt: number,

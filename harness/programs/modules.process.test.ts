@@ -3,20 +3,23 @@ import { dirname, join } from 'node:path';
 import { expect, test } from 'vitest';
 import { usageErrorText } from '../../impl/server/errorLines.ts';
 import { projectWith, simulate } from '../testing/programs.ts';
-import type { AnyPrograms, ProgramDescription } from './description.ts';
+import type { AnyProgramsDescription, ProgramDescription } from './description.ts';
 
-/** Runs programs that end by themselves. Returns what they printed, and then the refusal if there is one. */
+/** Runs programs to completion. Returns their output lines, followed by the violation's message, if any. */
 function output(
   folder: string,
   programs: Readonly<Record<string, ProgramDescription>>,
-  more: Partial<AnyPrograms> = {},
+  overrides: Partial<AnyProgramsDescription> = {},
 ): readonly string[] {
-  const ending = Object.entries(programs).map(([name, each]) => [name, { exit: 'done', ...each }]);
-  const { lines, refusal } = simulate(folder, { programs: Object.fromEntries(ending), ...more });
-  return refusal ? [...lines, refusal.message] : lines;
+  const entries = Object.entries(programs).map(([name, each]) => [name, { exit: 'done', ...each }]);
+  const { lines, refusal: violation } = simulate(folder, {
+    programs: Object.fromEntries(entries),
+    ...overrides,
+  });
+  return violation ? [...lines, violation.message] : lines;
 }
 
-test('each program has its working folder, also while it is prepared', () => {
+test('each program has its own working folder, also during `prepare`', () => {
   const folder = projectWith({
     name: 'root',
     'api/name': 'api',
@@ -32,7 +35,7 @@ test('each program has its working folder, also while it is prepared', () => {
   expect(() => output(folder, { a: { run, cwd: 'name' } })).toThrow(/there is no folder .*name;/);
 });
 
-test('options of Node run in its order: files of variables, --require, --import', () => {
+test('options apply in the same order as in Node: --env-file, --require, --import', () => {
   const folder = projectWith({
     'one.env': 'A=1\nB=1\nC=1',
     'two.env': 'B=2',
@@ -57,12 +60,12 @@ test.for([
   [{ execArgv: ['--import'] }, /--import needs a value/],
   [{ replace: { './a.js': 'a.js' } }, /names of packages/],
   [{ replace: { sharp: 'b.js' } }, /there is no file .*b.js/],
-] as const)('is bad usage: %j', ([parts, message]) => {
+] as const)('rejects invalid options: %j', ([parts, message]) => {
   const folder = projectWith({ 'a.js': '' });
   expect(() => output(folder, { a: { run: 'a.js', ...parts } })).toThrow(message);
 });
 
-test('hooks of require see one program only, and the imports of TypeScript for CommonJS', () => {
+test('require hooks affect one program only, and see TypeScript imports compiled to CommonJS', () => {
   const folder = projectWith({
     'package.json': '{}',
     'node_modules/db/index.js': "exports.query = () => 'rows';",
@@ -124,7 +127,7 @@ test('a supervisor does not restart a program whose --import fails', () => {
   expect(output(folder, { a })[0]).toMatch(/uncaught Error\n +Error: no key/);
 });
 
-test('an ES module sees nothing of CommonJS', () => {
+test('an ES module has no CommonJS variables', () => {
   const folder = projectWith({
     'a.js': 'export const a = 1; console.log(typeof module, typeof exports, typeof require);',
   });
@@ -166,7 +169,7 @@ test('linked packages of a workspace are resolved and readable, and so are their
   );
 });
 
-test('a refusal names the package, and a replacement takes its place', () => {
+test('a violation names the unsupported package, and `replace` substitutes it', () => {
   const folder = projectWith({
     'node_modules/images/index.js': "module.exports = () => require('@c/magick')();",
     'node_modules/@c/magick/index.js':
@@ -192,7 +195,7 @@ test('a refusal names the package, and a replacement takes its place', () => {
   ]);
 });
 
-test('the failure of prepare is printed in lines', () => {
+test('the error of a failed `prepare` keeps its line breaks', () => {
   const folder = projectWith({
     'a.js': "console.log('first'); throw new Error('second', { cause: 'third\\nfourth' });",
   });

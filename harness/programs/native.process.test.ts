@@ -6,7 +6,7 @@ import { expect, test } from 'vitest';
 import { projectWith, simulate } from '../testing/programs.ts';
 import { redirectFiles } from './world/sqliteSql.ts';
 
-/** It declares what it needs of Node-API by calling it, so that no headers have to be installed. */
+/** A native addon in C. It declares the Node-API functions itself, so that no headers have to be installed. */
 const ADDON = `
 typedef void *P;
 int napi_create_string_utf8(), napi_create_async_work(), napi_queue_async_work(), napi_get_cb_info(), napi_create_reference(),
@@ -58,18 +58,18 @@ function projectWithAddon(files: Readonly<Record<string, string>>): string {
 
 const once = (run: string) => ({ programs: { app: { run, exit: 'done' as const } } });
 
-test('a program that ends its thread is refused, and the next behaviour runs', () => {
+test('a program that kills its thread causes a violation, and the next behaviour still runs', () => {
   const folder = projectWith({
     'a.cjs': `console.log('before'); setTimeout(() => process.reallyExit(7), 10);`,
     'b.cjs': `console.log('after');`,
   });
-  const { refusal, lines } = simulate(folder, once('a.cjs'));
+  const { refusal: violation, lines } = simulate(folder, once('a.cjs'));
   expect(lines).toEqual(['app: before']);
-  expect(refusal?.clause).toMatch(/^app /);
+  expect(violation?.clause).toMatch(/^app /);
   expect(simulate(folder, once('b.cjs')).lines).toEqual(['app: after']);
 });
 
-test('native jobs complete in an order that the seed decides, also when the module is loaded late', () => {
+test('the seed determines the order of native jobs, even if the addon is loaded late', () => {
   const folder = projectWithAddon({
     'a.cjs': `console.log('start');
       setTimeout(() => {
@@ -93,15 +93,17 @@ test('native jobs complete in an order that the seed decides, also when the modu
 test.each([
   ['crash', 'app does not crash its process', /SIGSEGV.*crash of addon\.node.*a\.cjs:2/s],
   ['withNeither', 'app uses only what can be simulated', /a thread of a native.*a\.cjs:2/s],
-])('a native call of %s is refused with its program and line', (name, clause, detail) => {
+])('the native call %s is a violation that names the program and line', (name, clause, detail) => {
   const folder = projectWithAddon({
     'a.cjs': `console.log('before');\nsetTimeout(() => require('./addon.node').${name}(), 10);`,
     'idle.cjs': 'setInterval(() => {}, 3);',
   });
-  const { refusal, lines } = simulate(folder, { programs: { idle: 'idle.cjs', app: 'a.cjs' } });
+  const { refusal: violation, lines } = simulate(folder, {
+    programs: { idle: 'idle.cjs', app: 'a.cjs' },
+  });
   expect(lines).toEqual(['app: before']);
-  expect(refusal?.clause).toBe(clause);
-  expect(refusal?.message).toMatch(detail);
+  expect(violation?.clause).toBe(clause);
+  expect(violation?.message).toMatch(detail);
 });
 
 test.each([

@@ -4,7 +4,7 @@ import { run } from './behaviour.ts';
 import { Deployment } from './deployment.ts';
 import type { Fault } from './scenario.ts';
 
-const HEAD = `
+const PRELUDE = `
   import dns from 'node:dns'; import fs from 'node:fs'; import http from 'node:http'; import http2 from 'node:http2';
   import net from 'node:net'; import { once } from 'node:events'; import { setTimeout as sleep } from 'node:timers/promises';
   const log = (...values) => console.log(values.join(' '));
@@ -13,9 +13,9 @@ const HEAD = `
 
 /** Runs a server and a client for 1,000 s, and returns what they print. */
 function linesOf(server: string, client: string, ...faults: Partial<Fault>[]): readonly string[] {
-  const folder = projectWith({ 'server.js': HEAD + server, 'client.js': HEAD + client });
+  const folder = projectWith({ 'server.js': PRELUDE + server, 'client.js': PRELUDE + client });
   const programs = { server: 'server.js', client: { run: 'client.js', after: 'server' } };
-  const { judge, refusal } = run(
+  const { judge: checker, refusal: violation } = run(
     new Deployment({ name: 'test', programs }, `${folder}/system.ts`),
     {
       ...{ counts: {}, leftOut: [], latency: 1, healsAt: 1e6, endsAt: 1e6, calls: [] },
@@ -27,8 +27,8 @@ function linesOf(server: string, client: string, ...faults: Partial<Fault>[]): r
     1,
     undefined,
   );
-  expect(refusal?.message).toBeUndefined();
-  return judge.steps.flatMap(({ output }) =>
+  expect(violation?.message).toBeUndefined();
+  return checker.steps.flatMap(({ output }) =>
     output.flatMap((each) => (each.type === 'line' ? [each.text] : [])),
   );
 }
@@ -37,7 +37,7 @@ const serve = (handler: string, options = '{}'): string =>
   `net.createServer(${options}, (socket) => { socket.on('error', () => {}); ${handler} }).listen(80);`;
 const CONNECT = `const socket = net.connect(80, 'server').on('error', ({ code }) => log(code, seconds()));`;
 
-test('packets that wait are joined into one read', () => {
+test('queued packets are coalesced into one read', () => {
   const server = serve(`socket.on('data', (data) => log(data))`);
   const client = `${CONNECT} for (const n of '1234') { await sleep(100); socket.write(n); }`;
   expect(linesOf(server, client, { kind: 'pause', at: 150, for: 200 })).toEqual(['1', '23', '4']);
@@ -48,14 +48,17 @@ test.for([
   ['destroy', 'socket.write(large); socket.destroy()', [], false],
   ['a crash', 'socket.end(large)', [{ kind: 'crash', at: 5, for: 10 }], false],
   ['a power cut', 'socket.end(large)', [{ kind: 'powerCut', at: 5, for: 10 }], false],
-] as const)('a large write is read in parts of 64 KiB, until %s', ([, write, faults, isWhole]) => {
-  const client = `let [total, max] = [0, 0];
+] as const)(
+  'a large write is read in parts of 64 KiB, until %s',
+  ([, write, faults, isComplete]) => {
+    const client = `let [total, max] = [0, 0];
     const socket = net.connect(80, 'server').on('error', () => {}).on('close', () => log(total === 4e6, max));
     socket.on('data', ({ length }) => { total += length; max = Math.max(max, length); });
     setTimeout(() => socket.destroyed || socket.write('there?'), 1000);`;
-  const server = serve(`const large = Buffer.alloc(4e6); ${write}`);
-  expect(linesOf(server, client, ...faults)).toEqual([`${isWhole} 65536`]);
-});
+    const server = serve(`const large = Buffer.alloc(4e6); ${write}`);
+    expect(linesOf(server, client, ...faults)).toEqual([`${isComplete} 65536`]);
+  },
+);
 
 test('a read is no larger than the buffer of `onread`, and none follows a pause', () => {
   const client = `net.connect({ host: 'server', port: 80, onread: { buffer: Buffer.alloc(2), callback: (n) => !!log(n) } });`;
@@ -75,7 +78,7 @@ test.for([
   ['the peer is killed', '', '', [{ kind: 'crash', at: 100 }]],
   ['the peer loses power', '', '', [{ kind: 'powerCut', at: 100, for: 100 }]],
   ['the peer forgets it', '', '', [{ kind: 'halfOpen', at: 100 }]],
-] as const)('a blocked write ends when %s', ([, handler, more, faults]) => {
+] as const)('a blocked write calls back when %s', ([, handler, more, faults]) => {
   const client = `${CONNECT} socket.write(Buffer.alloc(1e6), () => log('ended')); ${more}`;
   const server = serve(handler, '{ pauseOnConnect: true }');
   expect(linesOf(server, client, ...faults)).toContain('ended');
@@ -87,11 +90,11 @@ test.for([
   ['an idle connection, never', CONNECT, 990_000, []],
   ['data', `${CONNECT} await sleep(1000); socket.write('a');`, 990_000, ['ETIMEDOUT 925']],
   ['connect', `await sleep(1000); ${CONNECT}`, 200_000, ['ETIMEDOUT 128']],
-] as const)('a partition ends in a timeout: %s', ([, client, lasts, expected]) => {
-  expect(linesOf(serve(''), client, { at: 500, for: lasts })).toEqual(expected);
+] as const)('a partition ends in a timeout: %s', ([, client, duration, expected]) => {
+  expect(linesOf(serve(''), client, { at: 500, for: duration })).toEqual(expected);
 });
 
-test('data arrives within two seconds after a long cut, but not at its end', () => {
+test('after a long partition, data arrives within two seconds but not immediately', () => {
   const server = serve(`socket.on('data', () => log(seconds()))`);
   const client = `${CONNECT} await sleep(1000); socket.write('a');`;
   expect(linesOf(server, client, { at: 500, for: 59_500 })).toEqual(['61']);
@@ -156,8 +159,10 @@ test.for([
   ['net.createServer().listen({ fd: 3 })', /uncaught EINVAL/],
   ["new (await import('node:tty')).WriteStream(1)", /It uses a stream of node:tty/],
 ] as const)('no real descriptor is used by %s', ([source, message]) => {
-  const { refusal } = simulate(projectWith({ 'a.js': HEAD + source }), { programs: { a: 'a.js' } });
-  expect(refusal?.message).toMatch(message);
+  const { refusal: violation } = simulate(projectWith({ 'a.js': PRELUDE + source }), {
+    programs: { a: 'a.js' },
+  });
+  expect(violation?.message).toMatch(message);
 });
 
 test('10,000 sockets', () => {

@@ -1,4 +1,4 @@
-/** # The options of Node that a program is started with, from `NODE_OPTIONS` and `execArgv` */
+/** # Parses a program's Node options from `NODE_OPTIONS` and `execArgv` */
 import { UsageError } from '../../impl/commandLine/usageError.ts';
 import type { Startup } from './world/messages.ts';
 
@@ -40,13 +40,13 @@ function parse(
   const options: Option[] = [];
   const rest = [...words];
   for (let word = rest.shift(); word !== undefined; word = rest.shift()) {
-    const [spelled = '', ...parts] = word.split('=');
-    const name = SYNONYMS[spelled] ?? spelled.replaceAll('_', '-');
+    const [flag = '', ...parts] = word.split('=');
+    const name = SYNONYMS[flag] ?? flag.replaceAll('_', '-');
     const takesValue =
       SIMULATED.test(name) || /^--(?:disable-warning|unhandled-rejections)$/.test(name);
     const value = parts.length === 0 && takesValue ? (rest.shift() ?? '') : parts.join('=');
     if (takesValue && (value === '' || value.startsWith('-')))
-      throw new UsageError(`${source}: ${spelled} needs a value`);
+      throw new UsageError(`${source}: ${flag} needs a value`);
     if (NO_EFFECT.test(value === '' ? name : `${name}=${value}`)) continue;
     if (!SIMULATED.test(name)) onUnknown(word);
     else if (!TYPESCRIPT_LOADER.test(value)) options.push([name, value]);
@@ -54,7 +54,10 @@ function parse(
   return options;
 }
 
-/** Throws a UsageError for an option of `execArgv` that cannot be simulated. The environment is often that of production, so it may have some. */
+/**
+ * Throws a UsageError if `execArgv` has an option that cannot be simulated. Such options in `NODE_OPTIONS` are only
+ * ignored, because the environment is often copied from production.
+ */
 export function startupOf(group: string, execArgv: readonly string[], nodeOptions = ''): Startup {
   const ignored: string[] = [];
   const source = `\`execArgv\` of ${group}`;

@@ -1,8 +1,8 @@
 /**
  * # A stand-in for Redis
  *
- * One server of this project's store, without a disk, that takes commands of Redis at port 6379. Its first run makes
- * the keys of the service and ends; that is the stand-in's `prepare`.
+ * A single in-memory server of this project's store that accepts Redis commands on port 6379. The first run only
+ * generates the service's keys and exits; that run is the stand-in's `prepare`.
  */
 import { existsSync } from 'node:fs';
 import { homedir } from 'node:os';

@@ -13,11 +13,11 @@ const TLS = JSON.stringify({
   cert: new X509Certificate(selfSign('localhost', keys, new Date(0), new Date(2049, 0))).toString(),
 });
 
-const HEAD = `
+const PRELUDE = `
   import { once } from 'node:events';
   import { setTimeout as sleep } from 'node:timers/promises';
   const listening = async (server) => (await once(server.listen(0, '127.0.0.1'), 'listening'), server.address().port);
-  const tried = async (work) => { try { console.log(await work()); } catch (error) { console.log('throws', error.code); } };
+  const logResult = async (work) => { try { console.log(await work()); } catch (error) { console.log('throws', error.code); } };
 `;
 
 const PROGRAMS = {
@@ -26,19 +26,19 @@ const PROGRAMS = {
     import net from 'node:net';
     const connect = () => new Promise((done, fail) => net.connect('socket').on('error', fail).on('data', (data) => done(String(data))));
     const serve = async () => { const server = net.createServer((each) => each.end('hello')); await once(server.listen('socket'), 'listening'); return server; };
-    await tried(connect);
+    await logResult(connect);
     const server = await serve();
     console.log(server.address(), fs.statSync('socket').isSocket(), await connect());
-    await tried(serve);
+    await logResult(serve);
     await new Promise((done) => server.close(done));
     console.log(fs.existsSync('socket'));
     fs.writeFileSync('socket', '', { flush: true });
-    await tried(connect);
-    await tried(() => once(net.connect('socket/below'), 'connect'));
+    await logResult(connect);
+    await logResult(() => once(net.connect('socket/below'), 'connect'));
     const file = await fs.promises.open('socket', 'r+');
     await file.datasync().then(() => file.close());
-    await tried(() => fs.fsyncSync(999));
-    await tried(() => fs.fsyncSync(fs.openSync('.')));
+    await logResult(() => fs.fsyncSync(999));
+    await logResult(() => fs.fsyncSync(fs.openSync('.')));
     const { bsize, blocks, bavail } = fs.statfsSync('.');
     console.log(bsize > 0, bavail > 0, bavail <= blocks);
     const signalled = once(process, 'SIGTERM');
@@ -61,7 +61,7 @@ const PROGRAMS = {
       const timer = setInterval(() => { console.log(store.getStore()); if (++count === 3) done(clearInterval(timer)); }, 5);
     }));
     await new Promise((done) => { const timer = setTimeout(() => (++count < 6 ? timer.refresh() : done()), 2); });
-    await tried(() => sleep(3000, 0, { signal: AbortSignal.timeout(10) }));
+    await logResult(() => sleep(3000, 0, { signal: AbortSignal.timeout(10) }));
     const began = Date.now();
     while (Date.now() < began + 3);
     console.log(count, new Date() instanceof Date, new (class extends Date {})(5).getTime(), typeof Date());
@@ -85,7 +85,7 @@ const PROGRAMS = {
         ['readFile', at], ['copyFile', 'package.json', at + '/p'], ['link', at + '/a', at + '/l'], ['rename', at + '/a', at + '/b'],
         ['truncate', at + '/b', 7], ['readFile', at + '/l'], ['access', at + '/a'], ['access', at + '/b/c'], ['rmdir', at], ['unlink', at + '/l'],
         ['chmod', at + '/b', 0o600], ['utimes', at + '/b', 5, 7], ['readlink', at + '/b'], ['readFile', at + '/p', 'utf8'], ['readdir', at],
-      ]) await tried(() => call(name, ...args));
+      ]) await logResult(() => call(name, ...args));
       await call('mkdir', at + '/x/y', { recursive: true });
       const { size, mode, mtimeMs } = await call('stat', at + '/b');
       console.log(size, mode, mtimeMs, (await call('lstat', at, { bigint: true })).isDirectory());
@@ -116,14 +116,14 @@ const PROGRAMS = {
     for (const [to, from] of [['gzip', 'gunzip'], ['brotliCompress', 'brotliDecompress']]) {
       console.log(String(await promisify(zlib[from])(await promisify(zlib[to])(text))) === text);
     }
-    await tried(() => promisify(zlib.gunzip)('no gzip'));
+    await logResult(() => promisify(zlib.gunzip)('no gzip'));
     console.log(await promisify(crypto.scrypt)('a', 'b', 8), await promisify(crypto.pbkdf2)('a', 'b', 9, 8, 'sha256'));
     console.log(Buffer.from(await crypto.subtle.digest('SHA-256', Buffer.from('a'))));
     const pair = await crypto.subtle.generateKey({ name: 'ECDSA', namedCurve: 'P-256' }, true, ['sign', 'verify']);
     const how = { name: 'ECDSA', hash: 'SHA-256' };
     console.log(await crypto.subtle.verify(how, pair.publicKey, await crypto.subtle.sign(how, pair.privateKey, Buffer.from('a')), Buffer.from('a')));
     console.log((await promisify(crypto.randomBytes)(5)).length, crypto.randomUUID().length, crypto.randomInt(7, 8));
-    await tried(() => crypto.randomInt(3, 3));`,
+    await logResult(() => crypto.randomInt(3, 3));`,
 
   sockets: `
     import net from 'node:net';
@@ -132,24 +132,24 @@ const PROGRAMS = {
     const server = net.createServer({ allowHalfOpen: true }, (socket) => serve(socket.on('error', () => {})));
     const port = await listening(server);
     serve = (socket) => socket.on('data', () => {}).on('end', () => socket.end('after your end'));
-    await tried(() => all(net.connect(port).end('a')));
+    await logResult(() => all(net.connect(port).end('a')));
     serve = (socket) => { socket.write('a'); socket.write('b'); socket.destroy(); };
-    await tried(() => all(net.connect(port, 'localhost')));
+    await logResult(() => all(net.connect(port, 'localhost')));
     serve = (socket) => socket.on('data', () => socket.resetAndDestroy());
-    await tried(() => { const socket = net.connect(port); socket.write('a'); return all(socket); });
+    await logResult(() => { const socket = net.connect(port); socket.write('a'); return all(socket); });
     serve = async (socket) => {
       let count = 0;
       for (; socket.write(Buffer.alloc(65536)); count++);
       await once(socket, 'drain');
       socket.end(() => console.log('the writer waited', count < 1000));
     };
-    await tried(async () => { const socket = net.connect(port); await sleep(50); const length = await all(socket); await sleep(20); return length % 65536; });
+    await logResult(async () => { const socket = net.connect(port); await sleep(50); const length = await all(socket); await sleep(20); return length % 65536; });
     serve = (socket) => socket.setTimeout(20, () => socket.end('idle for too long'));
     const onread = { buffer: Buffer.alloc(10), callback: (length, bytes) => console.log(bytes.toString('utf8', 0, length)) };
     await once(net.connect({ port, onread }), 'close');
-    await tried(() => once(net.createServer().listen(port, '127.0.0.1'), 'listening'));
+    await logResult(() => once(net.createServer().listen(port, '127.0.0.1'), 'listening'));
     await once(server.close(), 'close');
-    await tried(() => all(net.connect(port, '127.0.0.1')));`,
+    await logResult(() => all(net.connect(port, '127.0.0.1')));`,
 
   'HTTP, TLS, HTTP/2 and WebSockets': `
     import http from 'node:http';
@@ -169,7 +169,7 @@ const PROGRAMS = {
     socket.send(big);
     console.log((await once(socket, 'message'))[0].length);
     const secure = await listening(http2.createSecureServer({ ...${TLS}, allowHTTP1: true }, (q, r) => q.pipe(r)));
-    await tried(() => fetch('https://localhost:' + secure).catch(({ cause }) => cause.code));
+    await logResult(() => fetch('https://localhost:' + secure).catch(({ cause }) => cause.code));
     const [response] = await once(https.request({ port: secure, method: 'PUT', rejectUnauthorized: false }).end(big), 'response');
     console.log((await text(response)).length);
     for (const url of ['https://localhost:' + secure, 'http://localhost:' + (await listening(http2.createServer((q, r) => q.pipe(r))))]) {
@@ -180,17 +180,17 @@ const PROGRAMS = {
 
   modules: `
     import './first.js';
-    import whole, { named } from './common.cjs';
+    import defaultExport, { named } from './common.cjs';
     import { count, raise } from './counter.js';
     import late, * as all from './late.js';
     import { ping } from './ping.js';
     import { createRequire } from 'node:module';
     const require = createRequire(import.meta.url);
     raise();
-    console.log(whole, named, count, late, Object.keys(all).sort(), ping(3), require('./data.json'), require('./counter.js').count);
+    console.log(defaultExport, named, count, late, Object.keys(all).sort(), ping(3), require('./data.json'), require('./counter.js').count);
     console.log((await import('./later.js')).value, import.meta.url.endsWith('/main.js'), typeof __dirname, process.argv.length);
-    await tried(() => import('no-such-package'));
-    await tried(() => require('./none'));`,
+    await logResult(() => import('no-such-package'));
+    await logResult(() => require('./none'));`,
 };
 
 const MODULES = {
@@ -209,9 +209,9 @@ const MODULES = {
 };
 
 test.for(Object.entries(PROGRAMS))('as in a real process: %s', async ([, source]) => {
-  const folder = projectWith({ ...MODULES, 'main.js': HEAD + source });
+  const folder = projectWith({ ...MODULES, 'main.js': PRELUDE + source });
   const before = readdirSync(folder);
-  const { lines, refusal } = simulate(folder, {
+  const { lines, refusal: violation } = simulate(folder, {
     programs: { a: { run: 'main.js', exit: 'done' } },
   });
   expect(readdirSync(folder)).toEqual(before);
@@ -219,6 +219,6 @@ test.for(Object.entries(PROGRAMS))('as in a real process: %s', async ([, source]
     cwd: folder,
     env: {},
   });
-  expect(refusal?.message).toBeUndefined();
+  expect(violation?.message).toBeUndefined();
   expect(lines.map((line) => line.slice('a: '.length))).toEqual(stdout.trimEnd().split('\n'));
 });

@@ -1,8 +1,9 @@
 /**
  * # Shrinking a scenario
  *
- * Leaves out faults, requests and programs while the same refusal remains. A run of programs takes a thousand times as
- * long as one of described hosts, so few are tried, and each ends soon after the time of the refusal.
+ * Removes faults, requests and programs as long as the same violation occurs. A run of programs takes a thousand times
+ * as long as a run of described hosts, so few candidates are tried, and each run stops soon after the time of the
+ * violation.
  */
 import type { BoundaryViolation } from '../../refinement/framework/violation.ts';
 import { determinismViolationWith } from '../search/campaign/determinism.ts';
@@ -10,28 +11,28 @@ import { type CampaignFailure, serialiseViolation } from '../search/campaign/fai
 import { unlessStopped } from '../search/campaign/search.ts';
 import type { ShrinkOptions } from '../search/campaign/services.ts';
 import type { Plan } from '../simulation/plan.ts';
-import { behavioursOf, hangs, type Run, run, runOnce } from './behaviour.ts';
+import { behavioursOf, hangs, type ProgramsRun, run, runCached } from './behaviour.ts';
 import { CAUSES } from './difference.ts';
-import type { Programs, Smaller } from './programs.ts';
+import type { ProgramSystem, ScenarioShrinker } from './programs.ts';
 import type { AnyScenario } from './scenario.ts';
 
-/** How much later a refusal may come in a smaller scenario, in milliseconds. */
-const LATER_MS = 1_000;
+/** How much later the violation may occur in a smaller scenario. */
+const SLACK_MS = 1_000;
 
-type Found = Omit<CampaignFailure, 'version' | 'service' | 'level' | 'plan'>;
+type ShrunkFailure = Omit<CampaignFailure, 'version' | 'service' | 'level' | 'plan'>;
 
 export function shrink<Scenario extends AnyScenario>(
-  programs: Programs<Scenario>,
+  programs: ProgramSystem<Scenario>,
   scenario: Scenario,
   plan: Plan,
-  shrinking: ShrinkOptions,
-): Found {
-  const first = runOnce(programs, scenario, plan.seed, shrinking.lasting);
+  options: ShrinkOptions,
+): ShrunkFailure {
+  const first = runCached(programs, scenario, plan.seed, options.lasting);
   const length = first.judge.steps.length;
   const difference = unlessStopped(() =>
     behavioursOf(programs, scenario).difference?.(
       plan,
-      first.refusal ? shrinking.signal : shrinking.lasting,
+      first.refusal ? options.signal : options.lasting,
     ),
   );
   if (difference !== undefined || first.refusal === undefined) {
@@ -43,43 +44,43 @@ export function shrink<Scenario extends AnyScenario>(
       length,
     };
   }
-  const cutter = new Cutter(programs, scenario, plan.seed, first, shrinking);
-  if (!hangs(first)) cutter.cut();
+  const shrinker = new GreedyShrinker(programs, scenario, plan.seed, first, options);
+  if (!hangs(first)) shrinker.shrink();
   return {
-    ...{ config: cutter.scenario, foundIn: scenario, length: cutter.run.judge.steps.length },
-    refusal: serialiseViolation(cutter.refusal),
-    ...(cutter.isOver && { endedEarly: true }),
+    ...{ config: shrinker.scenario, foundIn: scenario, length: shrinker.run.judge.steps.length },
+    refusal: serialiseViolation(shrinker.refusal),
+    ...(shrinker.isExhausted && { endedEarly: true }),
   };
 }
 
-class Cutter<Scenario extends AnyScenario> implements Smaller<Scenario> {
+class GreedyShrinker<Scenario extends AnyScenario> implements ScenarioShrinker<Scenario> {
   scenario: Scenario;
-  run: Run;
-  readonly #programs: Programs<Scenario>;
+  run: ProgramsRun;
+  readonly #programs: ProgramSystem<Scenario>;
   readonly #seed: number;
-  readonly #shrinking: ShrinkOptions;
+  readonly #options: ShrinkOptions;
   readonly #tried = new Set<string>();
   #events = 0;
 
   constructor(
-    programs: Programs<Scenario>,
+    programs: ProgramSystem<Scenario>,
     scenario: Scenario,
     seed: number,
-    first: Run,
-    shrinking: ShrinkOptions,
+    first: ProgramsRun,
+    options: ShrinkOptions,
   ) {
-    [this.#programs, this.scenario, this.#seed, this.run, this.#shrinking] = [
+    [this.#programs, this.scenario, this.#seed, this.run, this.#options] = [
       programs,
       scenario,
       seed,
       first,
-      shrinking,
+      options,
     ];
   }
 
-  get isOver(): boolean {
-    const { runs, events } = this.#programs.shrinking;
-    return this.#tried.size >= runs || this.#events >= events || this.#shrinking.signal.aborted;
+  get isExhausted(): boolean {
+    const { runs, events } = this.#programs.shrinkBudget;
+    return this.#tried.size >= runs || this.#events >= events || this.#options.signal.aborted;
   }
 
   get refusal(): BoundaryViolation {
@@ -91,7 +92,7 @@ class Cutter<Scenario extends AnyScenario> implements Smaller<Scenario> {
     return this.run.judge.steps[step ?? -1]?.time ?? Number.POSITIVE_INFINITY;
   }
 
-  cut(): void {
+  shrink(): void {
     if (this.refusal.boundary !== 'B7')
       this.scenario = {
         ...this.scenario,
@@ -99,37 +100,37 @@ class Cutter<Scenario extends AnyScenario> implements Smaller<Scenario> {
           (fault) => fault.at <= this.time || fault.afterObservations,
         ),
       };
-    this.#programs.guess?.(this);
-    this.#cutFaults();
+    this.#programs.tryShortcuts?.(this);
+    this.#shrinkFaults();
     const before = this.scenario;
     const { calls } = before;
     const clients = [...new Set(calls.map(({ client }) => client))];
-    const only = (kept: typeof calls) => ({ calls: kept }) as Partial<Scenario>;
-    const left = this.#cutList(clients, (kept) =>
-      only(calls.filter(({ client }) => kept.includes(client))),
+    const withCalls = (subset: typeof calls) => ({ calls: subset }) as Partial<Scenario>;
+    const remainingClients = this.#shrinkList(clients, (subset) =>
+      withCalls(calls.filter(({ client }) => subset.includes(client))),
     );
     this.#programs.simplify?.(this);
-    this.#cutList(
-      calls.filter(({ client }) => left.includes(client)),
-      only,
+    this.#shrinkList(
+      calls.filter(({ client }) => remainingClients.includes(client)),
+      withCalls,
     );
-    if (this.scenario !== before) this.#cutFaults();
+    if (this.scenario !== before) this.#shrinkFaults();
   }
 
-  #cutFaults(): void {
-    this.#cutList(this.scenario.faults, (faults) => ({ faults }) as Partial<Scenario>);
+  #shrinkFaults(): void {
+    this.#shrinkList(this.scenario.faults, (faults) => ({ faults }) as Partial<Scenario>);
   }
 
-  /** Leaves out all, then halves, quarters and so on, from the end. Gives what is left. */
-  #cutList<Item>(
+  /** Tries to remove all items, then halves, quarters and so on, starting from the end. Returns the remaining items. */
+  #shrinkList<Item>(
     all: readonly Item[],
-    changesFor: (kept: Item[]) => Partial<Scenario>,
+    changesFor: (subset: Item[]) => Partial<Scenario>,
   ): readonly Item[] {
     let items = all;
     for (let size = items.length; size >= 1; size = size > 1 ? Math.ceil(size / 2) : 0) {
-      for (let end = items.length; end > 0 && !this.isOver; end -= size) {
-        const kept = items.filter((_, at) => at < end - size || at >= end);
-        if (this.try(changesFor(kept))) items = kept;
+      for (let end = items.length; end > 0 && !this.isExhausted; end -= size) {
+        const subset = items.filter((_, index) => index < end - size || index >= end);
+        if (this.try(changesFor(subset))) items = subset;
       }
     }
     return items;
@@ -138,19 +139,21 @@ class Cutter<Scenario extends AnyScenario> implements Smaller<Scenario> {
   try(changes: Partial<Scenario>): boolean {
     const scenario = { ...this.scenario, ...changes };
     const key = JSON.stringify(scenario);
-    if (this.isOver || this.#tried.has(key) || key === JSON.stringify(this.scenario)) return false;
+    if (this.isExhausted || this.#tried.has(key) || key === JSON.stringify(this.scenario))
+      return false;
     const isHistory = this.refusal.boundary === 'B7';
     if (isHistory && scenario.calls.length < (this.#programs.minCalls ?? 0)) return false;
     this.#tried.add(key);
-    this.#shrinking.onShrink?.(this.run.judge.steps.length);
-    // A history that is cut short may be refused, and the whole one not.
-    const until = isHistory ? undefined : this.time + LATER_MS;
-    const tried = unlessStopped(() =>
-      run(this.#programs, scenario, this.#seed, this.#shrinking.signal, until),
+    this.#options.onShrink?.(this.run.judge.steps.length);
+    // A truncated history may fail the check even though the complete one passes.
+    const until = isHistory ? undefined : this.time + SLACK_MS;
+    const result = unlessStopped(() =>
+      run(this.#programs, scenario, this.#seed, this.#options.signal, until),
     );
-    this.#events += tried?.events ?? 0;
-    if (tried?.refusal === undefined || tried.refusal.clause !== this.refusal.clause) return false;
-    [this.scenario, this.run] = [scenario, tried];
+    this.#events += result?.events ?? 0;
+    if (result?.refusal === undefined || result.refusal.clause !== this.refusal.clause)
+      return false;
+    [this.scenario, this.run] = [scenario, result];
     return true;
   }
 }

@@ -1,6 +1,6 @@
-/** # What stand-ins for database servers hide, so that a green verdict can name it */
+/** # Limitations of database stand-ins, which a green verdict reports */
 import { fileURLToPath } from 'node:url';
-import type { Run } from './behaviour.ts';
+import type { ProgramsRun } from './behaviour.ts';
 import type { FaultKind } from './scenario.ts';
 
 /** The main module of `redisStandIn`. */
@@ -8,30 +8,34 @@ export const REDIS_STAND_IN = fileURLToPath(
   new URL(import.meta.url.endsWith('.ts') ? 'redis.ts' : 'redis.js', import.meta.url),
 );
 
-const HIDDEN = {
+const LIMITATIONS = {
   PGlite:
-    'PGlite ran transactions one after the other, so no race between them was tried (postgres() runs the real server)',
+    'PGlite ran transactions one after the other, so no race between them was tested (postgres() runs the real server)',
   redis:
-    'the stand-in for Redis has no disk, replica or eviction, so what those lose was not tried (redis() runs the real server)',
+    'the stand-in for Redis has no disk, replica or eviction, so data loss from these was not tested (redis() runs the real server)',
   SQLite:
-    'faults of the disk did not reach SQLite, so none of its commits was lost, slow or refused (they do reach postgres())',
+    'faults of the disk did not reach SQLite, so none of its commits was lost, slow or rejected (they do reach postgres())',
 };
 
-const OF_DISK: readonly FaultKind[] = ['powerCut', 'slowDisk', 'fullDisk'];
+const DISK_FAULTS: readonly FaultKind[] = ['powerCut', 'slowDisk', 'fullDisk'];
 
-/** A sentence for each stand-in that a behaviour has used. */
-export function hiddenByStandIns({ order, judge, coverage }: Run): readonly string[] {
+/** Returns the limitation of each stand-in that the behaviour used. */
+export function hiddenByStandIns({
+  order: worldConfig,
+  judge: checker,
+  coverage,
+}: ProgramsRun): readonly string[] {
   const withDiskFaults = new Set(
-    judge.steps.flatMap(({ fault }) =>
-      fault && OF_DISK.includes(fault.kind) ? fault.program : [],
+    checker.steps.flatMap(({ fault }) =>
+      fault && DISK_FAULTS.includes(fault.kind) ? fault.program : [],
     ),
   );
-  return order.machines.flatMap(({ name, command }, index) => {
+  return worldConfig.machines.flatMap(({ name, command }, index) => {
     const embedded = coverage?.machines[index]?.embedded ?? [];
     return [
-      ...(embedded.includes('PGlite') ? [HIDDEN.PGlite] : []),
-      ...(embedded.includes('SQLite') && withDiskFaults.has(name) ? [HIDDEN.SQLite] : []),
-      ...(command?.file === REDIS_STAND_IN ? [HIDDEN.redis] : []),
+      ...(embedded.includes('PGlite') ? [LIMITATIONS.PGlite] : []),
+      ...(embedded.includes('SQLite') && withDiskFaults.has(name) ? [LIMITATIONS.SQLite] : []),
+      ...(command?.file === REDIS_STAND_IN ? [LIMITATIONS.redis] : []),
     ];
   });
 }

@@ -8,11 +8,11 @@ import { observationClause } from '../search/campaign/sourceLocation.ts';
 import { telling } from '../system/checkedFunctions.ts';
 import { checkedTable } from '../system/pureFunctions.ts';
 import type { PurityCheck } from '../system/purityCheck.ts';
-import type { AnyPrograms } from './description.ts';
-import type { Judge, Observation } from './judge.ts';
+import type { AnyProgramsDescription } from './description.ts';
+import type { Observation, ProgramChecker } from './programChecker.ts';
 
-/** Of this many observations before a refused one it is found out whether they matter. */
-const LOOKED_BACK = 200;
+/** Number of observations before a violation that are tested as possible causes. */
+const MAX_LOOKBACK = 200;
 
 /** The functions of the description get frozen arguments, and are checked to be pure. */
 export class StateChecks {
@@ -21,7 +21,7 @@ export class StateChecks {
   readonly #next;
   readonly #invariants;
 
-  constructor({ spec, invariants = {} }: AnyPrograms, purity: PurityCheck) {
+  constructor({ spec, invariants = {} }: AnyProgramsDescription, purity: PurityCheck) {
     const functions = Object.entries(invariants).flatMap(([sentence, each]) =>
       typeof each === 'function' ? [[sentence, each] as const] : [],
     );
@@ -30,34 +30,37 @@ export class StateChecks {
     this.names = Object.keys(this.#next);
   }
 
-  #brokenInvariant(state: unknown): Violation | undefined {
+  #violatedInvariant(state: unknown): Violation | undefined {
     return Object.entries(this.#invariants)
       .map(([sentence, holds]) => checkOne(sentence, holds, state))
       .find(Boolean);
   }
 
-  /** Every sentence must hold of a change. Without a state `before`, only the invariants are checked. */
+  /**
+   * Checks a change of the view against every predicate of `spec.next` and the invariants. Without `before`, checks
+   * only the invariants.
+   */
   checkChange(
     before: unknown,
     { value: after, program, time }: Observation,
   ): Violation | undefined {
-    const broken = Object.entries(before === undefined ? {} : this.#next)
-      // With a view these return booleans, and `checkOne` refuses anything else.
+    const violation = Object.entries(before === undefined ? {} : this.#next)
+      // With a view these return booleans, and `checkOne` rejects anything else.
       .map(([sentence, holds]) =>
         checkOne(sentence, () => holds(before, after, { program, time }) as boolean),
       )
       .find(Boolean);
-    return broken ?? this.#brokenInvariant(after);
+    return violation ?? this.#violatedInvariant(after);
   }
 
-  /** The state after an observation, and what is wrong with that. */
-  after(before: unknown, { name, value, program, time }: Observation) {
+  /** Applies an observation. Returns the next state and the violation, if any. */
+  apply(before: unknown, { name, value, program, time }: Observation) {
     const state = telling(`\`spec.next.${name}\``, () =>
       this.#next[name]?.(before, value, { program, time }),
     );
     if (state === false)
       return {
-        wrong: { failed: observationClause(name) },
+        violation: { failed: observationClause(name) },
       };
     if (
       state === undefined
@@ -65,31 +68,33 @@ export class StateChecks {
       || (state === true && typeof before !== 'boolean')
     ) {
       throw new UsageError(
-        `\`spec.next.${name}\` gives ${show(state)}, and must give the next state or false`,
+        `\`spec.next.${name}\` returned ${show(state)}, but must return the next state or false`,
       );
     }
-    const wrong = this.#brokenInvariant(state);
-    return { state: deepFreeze(state), wrong };
+    const violation = this.#violatedInvariant(state);
+    return { state: deepFreeze(state), violation };
   }
 
-  /** The steps with observations without which this one would be allowed; if there is none, the latest. */
-  neededFor(last: Observation, { observations, states }: Judge): readonly number[] {
-    const isNeeded = (left: number): boolean => {
+  /**
+   * Returns the steps of the observations without which `last` would be allowed. Falls back to the latest observation.
+   */
+  causesOf(last: Observation, { observations, states }: ProgramChecker): readonly number[] {
+    const isNeeded = (omitted: number): boolean => {
       const rest = observations
-        .slice(left + 1)
-        .reduce((state, each) => this.after(state, each).state ?? state, states[left]);
-      return this.after(rest, last).wrong === undefined;
+        .slice(omitted + 1)
+        .reduce((state, each) => this.apply(state, each).state ?? state, states[omitted]);
+      return this.apply(rest, last).violation === undefined;
     };
-    const needed = [...observations.keys()].slice(-LOOKED_BACK).filter((left) => {
+    const needed = [...observations.keys()].slice(-MAX_LOOKBACK).filter((omitted) => {
       try {
-        return isNeeded(left);
+        return isNeeded(omitted);
       } catch {
-        // A specification need not be ready for observations that no behaviour has.
+        // A specification may throw on a sequence of observations that no behaviour produces.
         return false;
       }
     });
     return (needed.length > 0 ? needed.slice(-2) : [observations.length - 1]).flatMap(
-      (at) => observations[at]?.step ?? [],
+      (index) => observations[index]?.step ?? [],
     );
   }
 }

@@ -5,10 +5,10 @@ import { ROOT } from '../testing/pages.ts';
 import { projectWith, simulate } from '../testing/programs.ts';
 import { postgres } from './databases/definitions.ts';
 import { recordOf } from './record.ts';
-import { tracing, withTrace } from './trace.ts';
-import { blocking } from './worldThread.ts';
+import { traceRun, withTrace } from './trace.ts';
+import { runBlocking } from './worldThread.ts';
 
-/** As the query builders of ORMs: it sends nothing until it is awaited, and then only after awaits of its own. */
+/** Mimics an ORM's query builder: it sends nothing until it is awaited, and then only after awaits of its own. */
 const ORM = `const { AsyncResource } = require('node:async_hooks');
 exports.lazy = (pool, text) => ({
   then: (...reactions) => new AsyncResource('query').runInAsyncScope(async () => {
@@ -39,7 +39,7 @@ await new Promise((done) => {
 });
 await pool.query('select 19 as "without a result", pg_sleep(100)');`;
 
-test('a statement has the line that sent it, through pools, queues, wrappers and thenables', () => {
+test('a statement is traced to its source line through pools, queues, wrappers and thenables', () => {
   const folder = projectWith({
     'node_modules/orm/index.js': ORM,
     'node_modules/orm/package.json': '{}',
@@ -47,7 +47,7 @@ test('a statement has the line that sent it, through pools, queues, wrappers and
   });
   const run = simulate(folder, { programs: { db: postgres(), api: './api.js' } });
   const record = recordOf('test', run.order, run.judge, run.refusal);
-  const traced = blocking(tracing(run, undefined));
+  const traced = runBlocking(traceRun(run, undefined));
   expect(traced.filter(({ isSilent }) => !isSilent)).toHaveLength(run.judge.steps.length);
   const { statements = [] } = withTrace(record, traced);
   expect(statements.map(({ text, source }) => `${source} ${text.split(' ')[1]}`)).toEqual(
@@ -76,8 +76,8 @@ test('requests that share one connection have a column each in the terminal', ()
   expect(stdout).toMatch(/│ client\d \(db ← api #1\) +│ client\d \(db ← api #1\) +│ sent by/);
   const rows = stdout.split('\n').map((line) => line.split('│').map((cell) => cell.trim()));
   for (const column of [1, 2]) {
-    const own = rows.filter((row) => /^[GS]ET /.test(row[column] ?? ''));
-    expect(own.map((row) => `${row[column]} ${row[3]}`)).toEqual([
+    const statements = rows.filter((row) => /^[GS]ET /.test(row[column] ?? ''));
+    expect(statements.map((row) => `${row[column]} ${row[3]}`)).toEqual([
       'GET stock api.js:5',
       'SET stock 0 api.js:6',
     ]);

@@ -1,11 +1,11 @@
 /**
- * # The user's line that sent each statement
+ * # Finds the source line that sent each statement
  *
  * There are two clues: the call site of the write, and that of the promise which the driver settled with the
  * result. The second is right also when a pool or a queue has sent the statement later, so it is preferred. Where the
  * evidence is ambiguous a statement has no line.
  */
-import { groupBy, packetsReadBy, type Statement, trafficOf } from './statements.ts';
+import { groupBy, packetsReadBy, type TrafficStatement, trafficOf } from './statements.ts';
 import type { CallSite, MaybeSite, Step } from './world/messages.ts';
 
 export interface StatementSource {
@@ -21,7 +21,7 @@ const isSame = (a: MaybeSite, b: MaybeSite): boolean =>
 const areAllSame = (sites: readonly MaybeSite[]): boolean =>
   sites.every((site) => isSame(site, sites[0]));
 
-/** For each packet: its sender, the writes that it has bytes of, and the step that read it. */
+/** Returns, for each packet, the step that sent it, the call sites of the writes in it, and the step that read it. */
 function packetsIn(steps: readonly Step[]) {
   const packets: { sender: Step; sites: readonly MaybeSite[] | undefined; reader?: Step }[] = [];
   for (const step of steps) {
@@ -38,15 +38,20 @@ function packetsIn(steps: readonly Step[]) {
 type Packets = ReturnType<typeof packetsIn>;
 
 /** One write with several statements may be a batch from several callers. */
-function sitesOfWrites(steps: readonly Step[], packets: Packets, statements: readonly Statement[]) {
-  const found = new Map<Statement, MaybeSite>();
+function sitesOfWrites(
+  steps: readonly Step[],
+  packets: Packets,
+  statements: readonly TrafficStatement[],
+) {
+  const siteByStatement = new Map<TrafficStatement, MaybeSite>();
   for (const [reader, group] of groupBy(statements, ({ step }) => steps[step])) {
     const read = reader ? packetsReadBy(reader) : [];
     const sites = [...new Set(read.map((packet) => packets[packet]?.sites ?? []))].flat();
     if (sites.length === group.length || (group.length === 1 && areAllSame(sites)))
-      for (const [at, statement] of group.entries()) found.set(statement, sites[at]);
+      for (const [index, statement] of group.entries())
+        siteByStatement.set(statement, sites[index]);
   }
-  return found;
+  return siteByStatement;
 }
 
 /** `steps` are the numbered steps of a traced run. Returns, by step, an item for each statement that it received. */
@@ -56,7 +61,7 @@ export function sourcesOf(steps: readonly Step[]): ReadonlyMap<number, readonly 
   const sites = sitesOfWrites(steps, packets, statements);
   // The last packet of a step completes its results.
   const readers = new Map(packets.map(({ sender, reader }) => [sender, reader]));
-  const readerOf = ({ result }: Statement): Step | undefined => {
+  const readerOf = ({ result }: TrafficStatement): Step | undefined => {
     const sender = steps[result?.step ?? -1];
     return sender && readers.get(sender);
   };
@@ -71,7 +76,7 @@ export function sourcesOf(steps: readonly Step[]): ReadonlyMap<number, readonly 
   }
   const calls = [...sites].flatMap(([{ text }, site]) => (site ? { ...site, text } : []));
   const wrappers = wrappersIn(calls);
-  const sourceOf = (statement: Statement): StatementSource => {
+  const sourceOf = (statement: TrafficStatement): StatementSource => {
     const { lines = [], trigger = -1 } = sites.get(statement) ?? {};
     return {
       line: lines.find((line) => !wrappers.has(line)) ?? lines.at(-1),
@@ -82,7 +87,7 @@ export function sourcesOf(steps: readonly Step[]): ReadonlyMap<number, readonly 
   return new Map(Array.from(byStep, ([step, group]) => [step, group.map(sourceOf)]));
 }
 
-/** The lines, such as `const sql = (text) => db.query(text)`, at which the caller decides what is sent. */
+/** Finds wrapper lines such as `const sql = (text) => db.query(text)`, where the caller determines the statement. */
 function wrappersIn(calls: readonly (CallSite & { readonly text: string })[]): ReadonlySet<string> {
   const edges = calls.flatMap(({ lines, text }) =>
     lines.slice(1).map((caller, depth) => ({ line: lines[depth] ?? '', caller, text })),

@@ -28,7 +28,7 @@ test('a long INSERT keeps its values', () => {
   );
 });
 
-test('a join keeps its qualifiers, and a list with a call all of its items', () => {
+test('a join keeps its qualifiers, and a list with a function call keeps all its items', () => {
   const text =
     'select a.x, a.y, a.z, pg_try_advisory_lock(a.id) from accounts a join owners on owner = a.owner_id';
   expect(summarize('postgres', text, [])).toBe(text);
@@ -43,7 +43,7 @@ test('a script is named by its comment, and its keys by their prefix', () => {
     );
 });
 
-test('what changes the behaviour of transactions is no setup', () => {
+test('statements that affect transactions do not count as setup', () => {
   const setup = ['SET NAMES utf8', 'SELECT version()', 'select 1', 'select oid from pg_type'];
   const work = ['SET TRANSACTION ISOLATION LEVEL SERIALIZABLE', 'select 1 from users', 'BEGIN'];
   expect([...setup, ...work].filter((text) => isSetup('postgres', text))).toEqual(setup);

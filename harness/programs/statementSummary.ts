@@ -1,18 +1,18 @@
 /**
  * # A statement in one short line
  *
- * An ORM writes 600 characters for what a person writes in 60. A summary has the parameters filled in, and loses first
- * what carries no meaning here: comments, quotes, qualifiers, aliases, and the ends of long lists.
+ * An ORM writes 600 characters where a person writes 60. A summary fills in the parameters and drops the noise first:
+ * comments, quotes, qualifiers, aliases, and the ends of long lists.
  */
 import type { DatabaseKind } from './databases/definitions.ts';
 
-/** SQL up to the first length keeps all its lists, and up to the second the columns of an INSERT. */
+/** SQL up to `SHORT` characters keeps all its lists; up to `LONG` it keeps the columns of an INSERT. */
 const [SHORT, LONG] = [60, 140];
 /** How many characters of a literal are kept, and how many items of a list. */
 const [MAX_LITERAL, MAX_ITEMS] = [32, 3];
-/** How many characters stand for a script of Lua. */
+/** Maximum length of the title that replaces a Lua script. */
 const MAX_TITLE = 44;
-/** The rest of a longer statement is not looked at. */
+/** Characters beyond this length are ignored. */
 const MAX_INPUT = 20_000;
 
 const COMMON_TOKENS = String.raw`\s+|--.*\n|/\*[^]*?(?:\*/|$)|"(?:[^"]|"")*"?|[\p{L}\p{N}_]+`;
@@ -29,13 +29,13 @@ const TOKENS = {
 
 const isName = (token = ''): boolean => /^[\p{L}_][\p{L}\p{N}_]*$/u.test(token);
 
-function cutLiteral(literal: string): string {
+function truncateLiteral(literal: string): string {
   const characters = Array.from(literal);
   if (characters.length <= MAX_LITERAL + 8) return literal;
   return `${characters.slice(0, MAX_LITERAL).join('')}…${/['"]$/.exec(literal)?.[0] ?? ''}`;
 }
 
-/** Each run of white space and comments is one space. */
+/** Splits SQL into tokens and fills in the parameters. Each run of white space and comments becomes one space. */
 function tokensOf(text: string, parameters: readonly string[], kind: 'postgres' | 'mariadb') {
   const tokens: string[] = [];
   let unnumbered = 0;
@@ -48,7 +48,7 @@ function tokensOf(text: string, parameters: readonly string[], kind: 'postgres' 
     } else {
       const index = kind === 'mariadb' && token === '?' ? unnumbered++ : parameterIndex(token);
       const value = parameters[index] ?? token;
-      tokens.push(isName(value) ? value : cutLiteral(value));
+      tokens.push(isName(value) ? value : truncateLiteral(value));
     }
   }
   while ([' ', ';'].includes(tokens.at(-1) ?? '')) tokens.pop();
@@ -61,15 +61,19 @@ const parameterIndex = (token: string): number =>
 /** Drops the schema `public`, and the table before each column if there is only one table. */
 function withoutQualifiers(all: readonly string[]): readonly string[] {
   const without = (tokens: readonly string[], name: string | undefined): readonly string[] =>
-    tokens.filter((token, at) =>
-      token === '.' ? tokens[at - 1] !== name : token !== name || tokens[at + 1] !== '.',
+    tokens.filter((token, position) =>
+      token === '.'
+        ? tokens[position - 1] !== name
+        : token !== name || tokens[position + 1] !== '.',
     );
   const tokens = without(all, 'public');
-  const qualifiers = new Set(tokens.filter((token, at) => isName(token) && tokens[at + 1] === '.'));
+  const qualifiers = new Set(
+    tokens.filter((token, position) => isName(token) && tokens[position + 1] === '.'),
+  );
   const [only] = qualifiers;
   const tables = tokens.filter((token) => /^(?:from|join|update|into|using)$/i.test(token));
   const isLocking = tokens.some(
-    (token, at) => /^for$/i.test(token) && /^update$/i.test(tokens[at + 2] ?? ''),
+    (token, position) => /^for$/i.test(token) && /^update$/i.test(tokens[position + 2] ?? ''),
   );
   return qualifiers.size === 1 && tables.length - Number(isLocking) === 1
     ? without(tokens, only)
@@ -92,32 +96,36 @@ function listAt(tokens: readonly string[], start: number) {
 /** Shortens the columns after SELECT and RETURNING. The result shows them anyway. */
 function withShortLists(all: readonly string[]): readonly string[] {
   const tokens = [...all];
-  for (let at = 0; at < tokens.length; at++) {
-    if (!/^(?:select|returning)$/i.test(tokens[at] ?? '')) continue;
-    const { commas, end } = listAt(tokens, at + 1);
-    const items = [at, ...commas].map((before, index) =>
+  for (let position = 0; position < tokens.length; position++) {
+    if (!/^(?:select|returning)$/i.test(tokens[position] ?? '')) continue;
+    const { commas, end } = listAt(tokens, position + 1);
+    const items = [position, ...commas].map((before, index) =>
       tokens.slice(before + 1, commas[index] ?? end),
     );
-    // A call may do something, such as take a lock.
+    // A function call may have side effects, such as taking a lock.
     if (items.some((item) => item.includes('('))) continue;
-    const kept = items
+    const shown = items
       .slice(0, items.length > MAX_ITEMS ? MAX_ITEMS - 1 : MAX_ITEMS)
       .map((item) => item.join('').replace(/ as [\p{L}\p{N}_]+ ?$/iu, ''));
-    tokens.splice(at + 1, end - at - 1, `${kept.join()}${kept.length < items.length ? ', …' : ''}`);
+    tokens.splice(
+      position + 1,
+      end - position - 1,
+      `${shown.join()}${shown.length < items.length ? ', …' : ''}`,
+    );
   }
   return tokens;
 }
 
 function summarizeSql(...args: Parameters<typeof tokensOf>): string {
   const tokens = withoutQualifiers(tokensOf(...args));
-  const whole = tokens.join('');
-  if (whole.length <= SHORT) return whole;
+  const full = tokens.join('');
+  if (full.length <= SHORT) return full;
   // Prisma adds these to every query.
   const short = withShortLists(tokens)
     .join('')
     .replace(/ AND 1=1(?=\))| OFFSET '?0'?$/g, '');
   if (short.length <= LONG) return short;
-  // The values of an INSERT say more than the names of its columns.
+  // The values of an INSERT are more informative than its column names.
   return short.replace(/^(insert into \S+?) ?\([^()]*\)(?= ?values)/i, '$1 (…)');
 }
 
@@ -128,7 +136,7 @@ function titleOf(script: string): string {
   return `"${title.length > MAX_TITLE ? `${title.slice(0, MAX_TITLE).replace(/ \S{0,12}$/, '')}…` : title}"`;
 }
 
-/** Many keys with a common prefix, such as those of a queue, as one pattern. */
+/** Folds many keys with a common prefix, such as a queue's, into one pattern. */
 function foldKeys(keys: readonly string[]): readonly string[] {
   if (keys.length < MAX_ITEMS) return keys;
   const named = keys.filter((key) => key !== '""');
@@ -139,11 +147,11 @@ function foldKeys(keys: readonly string[]): readonly string[] {
   return prefix === undefined ? [...keys.slice(0, MAX_ITEMS - 1), '…'] : [`${prefix}*`];
 }
 
-/** `EVALSHA` of a known script reads as `EVAL`, since a client uses both for the same call. */
+/** `EVALSHA` of a known script is shown as `EVAL`, since a client uses both for the same call. */
 function summarizeCommand(text: string): string {
   const words = text.slice(0, MAX_INPUT).match(/"(?:[^"\\]|\\.)*"?|\S+/g) ?? [];
   const [name = '', script = '', count, ...rest] = words;
-  if (!/^EVAL(?:SHA)?(?:_RO)?$/.test(name)) return words.map(cutLiteral).join(' ');
+  if (!/^EVAL(?:SHA)?(?:_RO)?$/.test(name)) return words.map(truncateLiteral).join(' ');
   const head = script.startsWith('"')
     ? [name.replace('SHA', ''), titleOf(script)]
     : [name, `${script.slice(0, 8)}…`];
@@ -153,7 +161,7 @@ function summarizeCommand(text: string): string {
     .filter((word) => !/^(?:0x|""$)/.test(word) && `${word}*` !== keys[0])
     .slice(0, MAX_ITEMS + 1);
   const more = legible.length < args.length ? ['…'] : [];
-  return [...head, ...[...keys, ...legible].map(cutLiteral), ...more].join(' ');
+  return [...head, ...[...keys, ...legible].map(truncateLiteral), ...more].join(' ');
 }
 
 export const summarize = (
@@ -167,6 +175,6 @@ const SQL_SETUP =
 const REDIS_SETUP =
   /^(?:auth|client|command|config|hello|info|ping|quit|readonly|script|select)\b/i;
 
-/** Whether a statement, by its summary, only sets a session up, tests it, or reads the catalogue. */
+/** True if the summarised statement only configures a session, tests the connection, or reads the catalogue. */
 export const isSetup = (kind: DatabaseKind, summary: string): boolean =>
   (kind === 'redis' ? REDIS_SETUP : SQL_SETUP).test(summary);

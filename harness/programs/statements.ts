@@ -1,15 +1,15 @@
-/** # The statements in the steps of database servers, each with its lock waits and its result */
+/** # Extracts statements, with their lock waits and results, from the steps of database servers */
 import type { RecordedResult } from '../evidence/record/record.ts';
 import type { Output, Step } from './world/messages.ts';
 
-export interface Connection {
+export interface TrafficConnection {
   readonly server: string;
   readonly peer: string;
   readonly number: number;
 }
 
-/** Steps and connections are indexes. */
-export interface Statement {
+/** Steps and connections are referred to by index. */
+export interface TrafficStatement {
   readonly connection: number;
   readonly text: string;
   readonly parameters: readonly string[];
@@ -18,9 +18,9 @@ export interface Statement {
   result?: RecordedResult;
 }
 
-export interface Traffic {
-  readonly connections: readonly Connection[];
-  readonly statements: readonly Statement[];
+export interface DatabaseTraffic {
+  readonly connections: readonly TrafficConnection[];
+  readonly statements: readonly TrafficStatement[];
   /** The index of the connection that each step concerns. */
   readonly connectionAt: readonly (number | undefined)[];
 }
@@ -44,8 +44,8 @@ export function groupBy<Item, Key>(
   return groups;
 }
 
-export function trafficOf(steps: readonly Step[]): Traffic {
-  const connections: Connection[] = [];
+export function trafficOf(steps: readonly Step[]): DatabaseTraffic {
+  const connections: TrafficConnection[] = [];
   const indexes = new Map<string, number>();
   const connectionAt = steps.map(({ program: server, connection }) => {
     if (connection === undefined) return undefined;
@@ -53,9 +53,9 @@ export function trafficOf(steps: readonly Step[]): Traffic {
     if (!indexes.has(key)) indexes.set(key, connections.push({ server, ...connection }) - 1);
     return indexes.get(key);
   });
-  const statements: Statement[] = [];
-  const unanswered = connections.map((): Statement[] => []);
-  const take = (output: Output, step: number, connection: number): void => {
+  const statements: TrafficStatement[] = [];
+  const unanswered = connections.map((): TrafficStatement[] => []);
+  const addOutput = (output: Output, step: number, connection: number): void => {
     const pending = unanswered[connection] ?? [];
     if (output.type === 'lockWait') {
       const server = connections[connection]?.server;
@@ -75,7 +75,7 @@ export function trafficOf(steps: readonly Step[]): Traffic {
   };
   for (const [step, connection] of connectionAt.entries()) {
     if (connection === undefined) continue;
-    for (const output of steps[step]?.output ?? []) take(output, step, connection);
+    for (const output of steps[step]?.output ?? []) addOutput(output, step, connection);
   }
   return { connections, statements, connectionAt };
 }

@@ -8,8 +8,8 @@ import { expect, onTestFinished, test } from 'vitest';
 import { WebSocket } from 'ws';
 import { ROOT } from '../testing/pages.ts';
 import { projectWith, simulate } from '../testing/programs.ts';
-import { tracing } from './trace.ts';
-import { blocking } from './worldThread.ts';
+import { traceRun } from './trace.ts';
+import { runBlocking } from './worldThread.ts';
 
 function ironfleet(cwd: string, ...args: string[]) {
   const child = spawn(process.execPath, [join(ROOT, 'dist/harness/cli.js'), ...args], { cwd });
@@ -19,8 +19,8 @@ function ironfleet(cwd: string, ...args: string[]) {
     for (const stream of [child.stdout, child.stderr])
       stream.on('data', (data) => {
         text += data;
-        const found = /Waiting for a debugger at (\S+)\n/.exec(text);
-        if (found) resolve(found[1]);
+        const match = /Waiting for a debugger at (\S+)\n/.exec(text);
+        if (match) resolve(match[1]);
       });
   });
   return { child, url, ended: once(child, 'close').then(([code]) => ({ code, text })) };
@@ -29,10 +29,10 @@ function ironfleet(cwd: string, ...args: string[]) {
 const campaign = (folder: string) =>
   ironfleet(folder, 'campaign', 'system.js', '--seed', '1', '--jobs', '1').ended;
 
-const described = (parts: string) =>
+const systemSource = (parts: string) =>
   `import { definePrograms } from 'ironfleet/harness';\nexport default definePrograms({ name: 'mine', ${parts} });`;
 
-test('steps name the await or the callback in the source, and not in packages', () => {
+test('steps point to the await or callback in user code, not in packages', () => {
   const built = transformSync(
     'type T = 1;\n\n\nexport const later = () =>\n  setTimeout(() => {}, 40);',
     {
@@ -56,7 +56,7 @@ test('steps name the await or the callback in the source, and not in packages', 
       console.log('done');`,
   });
   const run = simulate(folder, { programs: { a: { run: 'a.ts', exit: 'done' } } });
-  const traced = blocking(tracing(run, undefined)).slice(1);
+  const traced = runBlocking(traceRun(run, undefined)).slice(1);
   expect(traced.map(({ label, source }) => `${label} ${source?.text}`)).toEqual([
     '0.1 a.ts:5',
     '0.2 src/built.ts:5',
@@ -65,7 +65,7 @@ test('steps name the await or the callback in the source, and not in packages', 
   ]);
 });
 
-test('a failure of liveness shows the handler that dropped the work, and no heartbeats', async () => {
+test('a liveness violation shows the handler that dropped the work, and no heartbeats', async () => {
   const folder = projectWith({
     'server.js': `import { createServer } from 'node:net';
       createServer((s) => s.on('error', () => {}).on('data', (d) => setTimeout(() => s.write(d), 40))).listen(80);`,
@@ -79,7 +79,7 @@ test('a failure of liveness shows the handler that dropped the work, and no hear
       for (let job = 0; job < 20; job++) if (await request('a long job')) observe('done');
       setInterval(() => request('heartbeat'), 500);`,
     'system.js':
-      described(`programs: { server: 'server.js', client: { run: 'client.js', after: 'server' } },
+      systemSource(`programs: { server: 'server.js', client: { run: 'client.js', after: 'server' } },
       spec: { initial: 0, next: { done: (n) => n + 1 } }, eventually: { 'all are done': (n) => n === 20 }, faults: ['reset']`),
   });
   const { text } = await campaign(folder);
@@ -97,7 +97,7 @@ const RACE = {
       observe('given', ticket);
     }
     writeFile('last', '0').then(() => [handle(), handle()]);`,
-  'system.js': described(`programs: { server: { run: 'server.ts', exit: 'done' } }, faults: [],
+  'system.js': systemSource(`programs: { server: { run: 'server.ts', exit: 'done' } }, faults: [],
     spec: { initial: [], next: { given: (all, n) => !all.includes(n) && [...all, n] } }`),
 };
 
@@ -145,10 +145,10 @@ test('a race shows both handlers line by line, and replay stops in the debugger'
   });
   expect((await inspected.ended).code).toBe(1);
 
-  const taken = createServer().listen(0, '127.0.0.1');
-  onTestFinished(() => void taken.close());
-  await once(taken, 'listening');
-  const port = String((taken.address() as AddressInfo).port);
+  const blocker = createServer().listen(0, '127.0.0.1');
+  onTestFinished(() => void blocker.close());
+  await once(blocker, 'listening');
+  const port = String((blocker.address() as AddressInfo).port);
   const waiting = replay('--inspect=0.1', '--inspect-port', '0');
   const [busy, missing] = await Promise.all([
     replay('--inspect', '--inspect-port', port).ended,

@@ -1,8 +1,8 @@
 /**
  * # Source lines for the steps of a behaviour
  *
- * They come from one more run, in a world that records stacks. The verdict and the numbers of steps are always those
- * of the first run.
+ * The lines are collected in a second run, in a world that records stack traces. The verdict and the step numbers
+ * always come from the first run.
  */
 import type {
   BehaviourRecord,
@@ -11,22 +11,22 @@ import type {
   RecordedStep,
 } from '../evidence/record/record.ts';
 import { transactionsOf } from '../evidence/record/relevantStatements.ts';
-import type { Run } from './behaviour.ts';
+import type { ProgramsRun } from './behaviour.ts';
 import { type StatementSource, sourcesOf } from './statementSources.ts';
 import type { Step, StepTrace, TraceOrder } from './world/messages.ts';
-import { ask, type Stop, type Waiting } from './worldThread.ts';
+import { type CancelSignal, type Coroutine, callWorld } from './worldThread.ts';
 
-export interface TracedStep extends Pick<Step, 'program' | 'time' | 'action'>, StepTrace {
-  /** Its number in the first run. A silent step has that of the step before it. */
+export interface StepWithSource extends Pick<Step, 'program' | 'time' | 'action'>, StepTrace {
+  /** The step's number in the first run. A silent step has the number of the preceding step. */
   readonly number: number;
   /** Such as `12`, and `12.1` for the first silent step after that. */
   readonly label: string;
-  /** For each statement that it receives, if it is a step of a database server. */
+  /** For a step of a database server: the source of each statement received. */
   readonly statements?: readonly StatementSource[] | undefined;
 }
 
-/** How many silent steps that follow directly from a fault are shown with a failure of liveness. */
-const AFTER_FAULTS = 2;
+/** Number of silent steps directly caused by a fault that a liveness violation shows. */
+const MAX_STEPS_AFTER_FAULTS = 2;
 
 /** Silent steps may follow the last step, and the time of a step that hangs is known only roughly. */
 const AFTER_LAST_MS = 250;
@@ -34,39 +34,45 @@ const AFTER_LAST_MS = 250;
 /** The line of a statement may be known only when its result arrives, which can be this many steps after the last. */
 const STEPS_FOR_RESULTS = 40;
 
-/** Runs a behaviour again, and passes each step on until `take` returns false. */
+/** Reruns a behaviour, and calls `onStep` for each step until it returns false. */
 export function* retrace(
-  { order: plain, judge: { steps } }: Run,
+  { order: untraced, judge: { steps } }: ProgramsRun,
   trace: TraceOrder,
-  signal: Stop,
-  take: (step: Step) => boolean,
-): Waiting<void> {
-  const order = { ...plain, trace };
+  signal: CancelSignal,
+  onStep: (step: Step) => boolean,
+): Coroutine<void> {
+  const worldConfig = { ...untraced, trace };
   const until = (steps.at(-1)?.time ?? 0) + AFTER_LAST_MS;
-  if (!(yield* ask({ begin: order }, order, signal)).steps.every(take)) return;
+  if (!(yield* callWorld({ begin: worldConfig }, worldConfig, signal)).steps.every(onStep)) return;
   for (let events = -1; ; ) {
-    const answer = yield* ask({ until }, order, signal);
-    if (!answer.steps.every(take) || answer.events <= events) return;
-    ({ events } = answer);
+    const response = yield* callWorld({ until }, worldConfig, signal);
+    if (!response.steps.every(onStep) || response.events <= events) return;
+    ({ events } = response);
   }
 }
 
-/** A step that hangs or aborts would do so again. Where progress fails to come, silent steps after the last step matter too. */
-export function stepLimitOf({ judge: { steps }, refusal }: Run): number {
-  if (refusal?.boundary === 'liveness') return Number.POSITIVE_INFINITY;
+/**
+ * Number of steps to rerun. Excludes a last step that would hang or abort again. Unlimited for a liveness violation,
+ * where trailing silent steps matter too.
+ */
+export function stepLimitOf({ judge: { steps }, refusal: violation }: ProgramsRun): number {
+  if (violation?.boundary === 'liveness') return Number.POSITIVE_INFINITY;
   return steps.length - Number(['hang', 'abort'].includes(steps.at(-1)?.action ?? ''));
 }
 
-const traces = new WeakMap<Run, readonly TracedStep[]>();
+const traces = new WeakMap<ProgramsRun, readonly StepWithSource[]>();
 
 /** The trace ends early if the second run differs from the first. */
-export function* tracing(run: Run, signal: Stop): Waiting<readonly TracedStep[]> {
-  const known = traces.get(run);
-  if (known !== undefined) return known;
+export function* traceRun(
+  run: ProgramsRun,
+  signal: CancelSignal,
+): Coroutine<readonly StepWithSource[]> {
+  const cached = traces.get(run);
+  if (cached !== undefined) return cached;
   const [{ steps }, limit] = [run.judge, stepLimitOf(run)];
-  const [traced, numbered]: [TracedStep[], Step[]] = [[], []];
+  const [traced, numbered]: [StepWithSource[], Step[]] = [[], []];
   let silent = 0;
-  const take = (step: Step): boolean => {
+  const onStep = (step: Step): boolean => {
     const { program, time, action, trace } = step;
     if (trace === undefined) return false;
     if (trace.isSilent) silent++;
@@ -84,8 +90,8 @@ export function* tracing(run: Run, signal: Stop): Waiting<readonly TracedStep[]>
     return true;
   };
   const hasDatabase = run.order.machines.some(({ database }) => database !== undefined);
-  const more = hasDatabase && limit === steps.length ? STEPS_FOR_RESULTS : 0;
-  yield* retrace(run, { steps: limit + more }, signal, take);
+  const extraSteps = hasDatabase && limit === steps.length ? STEPS_FOR_RESULTS : 0;
+  yield* retrace(run, { steps: limit + extraSteps }, signal, onStep);
   const sources = sourcesOf(numbered);
   const result = traced.map((step) =>
     sources.has(step.number) && !step.isSilent
@@ -96,10 +102,10 @@ export function* tracing(run: Run, signal: Stop): Waiting<readonly TracedStep[]>
   return result;
 }
 
-/** The statements with their source lines and clients, and with the indexes that their steps have in the trace. */
+/** Adds source lines and clients to the statements, and converts their step numbers to trace indexes. */
 function tracedStatements(
   { statements = [], participants }: BehaviourRecord,
-  traced: readonly TracedStep[],
+  traced: readonly StepWithSource[],
   indexOf: (number: number) => number,
 ): readonly RecordedStatement[] {
   let position = 0;
@@ -122,7 +128,9 @@ function tracedStatements(
   });
 }
 
-/** A transaction serves one request, also where a package has lost track of the caller. */
+/**
+ * A transaction serves one request, so its statements share a client even if a package has lost track of the caller.
+ */
 function withClientsOfTransactions(
   all: readonly RecordedStatement[],
 ): readonly RecordedStatement[] {
@@ -138,67 +146,80 @@ function withClientsOfTransactions(
   }));
 }
 
-/** The same record with source lines, and with the silent steps between the others. */
-export function withTrace(record: BehaviourRecord, traced: readonly TracedStep[]): BehaviourRecord {
+/** Returns the record with source lines added and silent steps inserted. */
+export function withTrace(
+  record: BehaviourRecord,
+  traced: readonly StepWithSource[],
+): BehaviourRecord {
   const indexes = traced.flatMap(({ isSilent }, index) => (isSilent ? [] : index));
   const indexOf = (number: number): number =>
     indexes[number] ?? number + traced.length - indexes.length;
-  const optional = (number: number | undefined) =>
+  const optionalIndexOf = (number: number | undefined) =>
     number === undefined ? number : indexOf(number);
-  const moved = (all: readonly Dependency[] = []): readonly Dependency[] =>
+  const reindex = (all: readonly Dependency[] = []): readonly Dependency[] =>
     all.map((each) => ({ ...each, steps: each.steps.map(indexOf) }));
   const names = record.participants.map(({ name }) => name);
   const steps = traced.map((step): RecordedStep => {
     const { program, time, action, number, label, isSilent, causes, source } = step;
     const recorded = record.steps[number];
     const earlier = traced[causes[0] ?? -1];
-    // Without this, a reader could not tell concurrent handlers apart.
+    // Lets the reader distinguish concurrent handlers.
     const continues =
       earlier?.program === program && earlier.source && (isSilent || earlier.isSilent);
-    const own = {
+    const traceFields = {
       ...(continues && { note: `continues step ${earlier.label}` }),
       source: source?.text,
       dependsOn: causes.length > 0 ? [{ steps: causes }] : [],
     };
-    if (recorded !== undefined && !isSilent) return { ...recorded, ...own };
+    if (recorded !== undefined && !isSilent) return { ...recorded, ...traceFields };
     const spec = recorded?.spec ?? record.steps[number - 1]?.spec ?? record.initial;
     const [participant, clock] = [names.indexOf(program), Math.floor(time)];
-    return { participant, label, action, clock, sent: [], output: [], io: [], spec, ...own };
+    return {
+      participant,
+      label,
+      action,
+      clock,
+      sent: [],
+      output: [],
+      io: [],
+      spec,
+      ...traceFields,
+    };
   });
   const rest = record.steps.slice(indexes.length);
-  const { refusal } = record;
+  const { refusal: violation } = record;
   return {
     ...record,
-    steps: [...steps, ...rest.map((step) => ({ ...step, dependsOn: moved(step.dependsOn) }))],
+    steps: [...steps, ...rest.map((step) => ({ ...step, dependsOn: reindex(step.dependsOn) }))],
     packets: record.packets.map((packet) => ({
       ...packet,
-      sentBy: optional(packet.sentBy),
+      sentBy: optionalIndexOf(packet.sentBy),
       receivedBy: packet.receivedBy.map(indexOf),
     })),
     faults: record.faults.map((fault) => ({
       ...fault,
       before: indexOf(fault.before),
-      until: optional(fault.until),
+      until: optionalIndexOf(fault.until),
     })),
     ...(record.statements && {
       statements: withClientsOfTransactions(tracedStatements(record, traced, indexOf)),
     }),
-    healed: optional(record.healed),
-    refusal: refusal && {
-      ...refusal,
-      step: optional(refusal.step),
-      dependsOn: [...moved(refusal.dependsOn), ...silentCauses(record, traced)],
+    healed: optionalIndexOf(record.healed),
+    refusal: violation && {
+      ...violation,
+      step: optionalIndexOf(violation.step),
+      dependsOn: [...reindex(violation.dependsOn), ...silentCauses(record, traced)],
     },
   };
 }
 
 /** Work is often dropped by a handler that prints and sends nothing, right after one of the steps that are shown. */
 function silentCauses(
-  { refusal }: BehaviourRecord,
-  traced: readonly TracedStep[],
+  { refusal: violation }: BehaviourRecord,
+  traced: readonly StepWithSource[],
 ): readonly Dependency[] {
-  if (refusal?.boundary !== 'liveness') return [];
-  const shown = new Set(refusal.dependsOn?.flatMap(({ steps }) => steps));
+  if (violation?.boundary !== 'liveness') return [];
+  const shown = new Set(violation.dependsOn?.flatMap(({ steps }) => steps));
   const isFault = (index: number): boolean => {
     const { isSilent, number = -1, source, causes } = traced[index] ?? {};
     return !isSilent && shown.has(number) && source === undefined && causes?.length === 0;
@@ -206,5 +227,5 @@ function silentCauses(
   const steps = traced.flatMap(({ isSilent, causes }, index) =>
     isSilent && causes.some(isFault) ? index : [],
   );
-  return [{ steps: steps.slice(0, AFTER_FAULTS) }];
+  return [{ steps: steps.slice(0, MAX_STEPS_AFTER_FAULTS) }];
 }

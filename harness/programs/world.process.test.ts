@@ -7,12 +7,12 @@ const ECHO = `
   import net from 'node:net';
   net.createServer((socket) => socket.on('error', ({ code }) => console.log(code)).pipe(socket)).listen(7);`;
 
-/** Prints when something comes back, in whole tenths of a second. */
+/** Prints each socket event with its time, rounded down to 100 ms. */
 const CALLER = `
   import net from 'node:net';
-  const say = (what) => console.log(what, 'at', Math.floor(performance.now() / 100) * 100);
+  const log = (what) => console.log(what, 'at', Math.floor(performance.now() / 100) * 100);
   setTimeout(() => {
-    const socket = net.connect(7, 'echo').on('data', (data) => say(String(data))).on('error', ({ code }) => say(code)).on('end', () => say('end'));
+    const socket = net.connect(7, 'echo').on('data', (data) => log(String(data))).on('error', ({ code }) => log(code)).on('end', () => log('end'));
     setTimeout(() => socket.write('ping'), 1000);
   }, 100);
   setInterval(() => {}, 1000);`;
@@ -44,17 +44,17 @@ test.for([
   ],
   [{ kind: 'slow', program: 'caller', at: 1_050, for: 100, by: 500 }, ['caller: ping at 1600']],
   [{ kind: 'crash', program: 'echo', at: 500, for: 100 }, ['caller: end at 500']],
-])('a fault, as programs see it: %j', ([fault, seen]) => {
+])('a fault, as programs see it: %j', ([fault, expected]) => {
   const folder = projectWith({ 'echo.js': ECHO, 'caller.js': CALLER });
-  const { lines, refusal } = simulate(
+  const { lines, refusal: violation } = simulate(
     folder,
     { programs: { echo: 'echo.js', caller: 'caller.js' } },
     [fault],
   );
-  expect([lines, refusal]).toEqual([seen, undefined]);
+  expect([lines, violation]).toEqual([expected, undefined]);
 });
 
-test('a clock that drifts changes timers, and one that is set does not', () => {
+test('clock drift affects timers, and a clock jump does not', () => {
   const folder = projectWith({
     'a.js': 'setTimeout(() => console.log(new Date().toISOString(), performance.now()), 1200)',
   });
@@ -62,12 +62,15 @@ test('a clock that drifts changes timers, and one that is set does not', () => {
     { kind: 'drift', program: 'a', by: 20 },
     { kind: 'jump', program: 'a', at: 10, by: -5_000 },
   ];
-  const { judge, lines } = simulate(
+  const { judge: checker, lines } = simulate(
     folder,
     { programs: { a: { run: 'a.js', exit: 'done' } } },
     faults,
   );
-  expect([judge.steps.at(-1)?.time, lines]).toEqual([1_000, ['a: 2029-12-31T23:59:56.200Z 1200']]);
+  expect([checker.steps.at(-1)?.time, lines]).toEqual([
+    1_000,
+    ['a: 2029-12-31T23:59:56.200Z 1200'],
+  ]);
 });
 
 test('Intl formats the virtual time', () => {
@@ -122,7 +125,7 @@ test('each program has its own connections for fetch, in every behaviour', () =>
     expect(simulate(folder, { programs }).lines).toEqual(['a: 10.0.0.2', 'b: 10.0.0.3']);
 });
 
-test('chance follows from the seed', () => {
+test('the seed determines all random values', () => {
   const folder = projectWith({
     'a.js': `import crypto from 'node:crypto';
       for (const each of [Math.random(), crypto.randomUUID(), globalThis.crypto.randomUUID(), crypto.randomInt(1e9),
@@ -135,7 +138,7 @@ test('chance follows from the seed', () => {
   expect(new Set([...first, ...other]).size).toBe(12);
 });
 
-test('TypeScript in both kinds of packages, with its lines in a stack', () => {
+test('TypeScript runs in ESM and CommonJS packages, with source lines in stack traces', () => {
   const main = `#!/usr/bin/env node
     import { Colour } from './colour.js';
     import { twice } from './twice';
@@ -152,15 +155,15 @@ test('TypeScript in both kinds of packages, with its lines in a stack', () => {
     ['commonjs', 'string'],
   ]) {
     const folder = projectWith({ ...files, 'package.json': JSON.stringify({ type }) });
-    const { lines, refusal } = simulate(folder, { programs: { a: 'main.ts' } });
+    const { lines, refusal: violation } = simulate(folder, { programs: { a: 'main.ts' } });
     expect(lines).toEqual([`a: 7 4 ${dirname}`]);
-    expect(refusal?.message).toMatch(
+    expect(violation?.message).toMatch(
       /✗ a does not end with an uncaught RangeError\n +RangeError: here\n +at main.ts:6:11/,
     );
   }
 });
 
-test('lines and requests are observed without a change of the program', () => {
+test('lines and requests are observed without changing the program', () => {
   const folder = projectWith({
     'server.js':
       "import http from 'node:http'; http.createServer((_, r) => r.end(console.log('served'))).listen(80);",
@@ -172,12 +175,12 @@ test('lines and requests are observed without a change of the program', () => {
     onRequest: ({ method, path, body }) => observe('seen', `${method} ${path} ${body}`),
   };
   const spec = { initial: [], next: { seen: (all, what) => [...all, what] } };
-  const { judge } = simulate(folder, {
+  const { judge: checker } = simulate(folder, {
     programs: { 'shop.example': server, user: { run: 'user.js', exit: 'done' } },
     spec,
   });
-  expect(judge.states.at(-1)).toEqual(['shop.example served', 'POST /pay?x two']);
-  expect(judge.steps.flatMap(({ sent }) => sent.map(({ text }) => text)).slice(0, 2)).toEqual([
+  expect(checker.states.at(-1)).toEqual(['shop.example served', 'POST /pay?x two']);
+  expect(checker.steps.flatMap(({ sent }) => sent.map(({ text }) => text)).slice(0, 2)).toEqual([
     'POST /pay?x',
     '200 OK',
   ]);
@@ -190,10 +193,10 @@ test('the stand-in for Redis serves ioredis', () => {
       await Promise.all(Array.from({ length: 20 }, () => redis.incr('a')));
       console.log(await redis.get('a'));`,
   });
-  const { lines, refusal } = simulate(folder, {
+  const { lines, refusal: violation } = simulate(folder, {
     programs: { redis: redisStandIn, user: { run: 'user.js', after: 'redis' } },
   });
-  expect([lines.at(-1), refusal?.message]).toEqual(['user: 20', undefined]);
+  expect([lines.at(-1), violation?.message]).toEqual(['user: 20', undefined]);
 });
 
 test.for([
@@ -228,12 +231,14 @@ test.for([
   ["import fs from 'node:fs';\nfs.watch('.');", /It uses fs.watch/],
   ['const a = 1;\nconst = 2;', /SyntaxError: .*a.js:2/],
   ["import 'no-such-package';", /Cannot find package 'no-such-package'/],
-])('is refused, with program and place: %s', ([source, message]) => {
-  const { refusal } = simulate(projectWith({ 'a.js': source }), { programs: { a: 'a.js' } });
-  expect(refusal?.message).toMatch(message);
+])('the violation names the program and source line: %s', ([source, message]) => {
+  const { refusal: violation } = simulate(projectWith({ 'a.js': source }), {
+    programs: { a: 'a.js' },
+  });
+  expect(violation?.message).toMatch(message);
 });
 
-test('a supervisor starts a program again, but not one that fails at once', () => {
+test('a supervisor restarts a program, unless it fails immediately', () => {
   const folder = projectWith({
     'a.js': "console.log('up'); setTimeout(() => process.exit(1), 2000);",
     'b.js': 'process.exit(1);',

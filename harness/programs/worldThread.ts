@@ -1,10 +1,10 @@
 /**
- * # The way to the world's thread
+ * # Client of the world's thread
  *
- * Campaigns are synchronous and programs are not. So programs run in a thread of their own, for which the campaign's
- * thread waits. That thread keeps its compiled modules from one behaviour to the next, and is ended if a program hangs.
- * Native code can crash or block a whole process, so a world moves to a child process when a program first needs some.
- * The same happens when its heap grows large.
+ * Campaigns are synchronous and programs are not, so programs run in a separate thread while the campaign's thread
+ * waits. The world's thread keeps its compiled modules between behaviours, and is terminated if a program hangs. Native
+ * code can crash or block the entire process, so the world moves to a child process when a program first loads native
+ * code. It also moves when its heap grows large.
  */
 import { setImmediate as nextTurn } from 'node:timers/promises';
 import { MessageChannel, receiveMessageOnPort, Worker } from 'node:worker_threads';
@@ -22,16 +22,18 @@ import {
   type WorldOrder,
 } from './world/messages.ts';
 
-export type Stop = Pick<AbortSignal, 'aborted'> | undefined;
+export type CancelSignal = Pick<AbortSignal, 'aborted'> | undefined;
 
-/** Work that yields whenever it has to wait for the thread. */
-export type Waiting<Result> = Generator<(ms: number) => void, Result>;
+/**
+ * A computation that yields a blocking wait function whenever it has to wait. Run it with `runBlocking` or `runAsync`.
+ */
+export type Coroutine<Result> = Generator<(ms: number) => void, Result>;
 
-export interface Answered extends Answer {
+export interface ResponseWithSteps extends Answer {
   readonly steps: readonly Step[];
 }
 
-const LOOK_MS = 50;
+const POLL_MS = 50;
 
 export const HANGS = 'returns to its event loop';
 
@@ -41,19 +43,19 @@ const CLAUSES: Readonly<Record<Failure['kind'], string>> = {
   unsupported: 'uses only what can be simulated',
 };
 
-/** Whether a refusal is for a step that hung or crashed. Such a behaviour is too slow to be run many times. */
+/** True if the clause reports a hang or a crash. Such a behaviour is too slow to run many times. */
 export const isFatal = (clause: string): boolean =>
   [CLAUSES.hang, CLAUSES.crash, ENDS_STATEMENTS].some((each) => clause.endsWith(each));
 
-/** The relay reports its own errors, also those while it is loaded: the campaign's thread receives no events. */
+/** The relay posts its own errors, including load errors, because the blocked campaign thread receives no events. */
 const RELAY = `
   const { workerData: { failures, entry } } = require('node:worker_threads');
   const report = (error) => failures.postMessage({ kind: 'crash', detail: [String(error?.stack ?? error)] });
   process.on('uncaughtException', report);
   import(entry).catch(report);`;
 
-/** A world that can be waited for. It does not keep the process alive. */
-class Connection {
+/** A connection to a world that can be polled synchronously. It does not keep the process alive. */
+class WorldConnection {
   readonly shared = sharedMemory();
   /** Whether the world has ever answered. */
   isLoaded = false;
@@ -75,10 +77,10 @@ class Connection {
     this.#relay.on('error', () => {}).unref();
   }
 
-  send(order: Order): void {
-    if ('begin' in order) this.#notify({ folder: order.begin.folder });
+  send(command: Order): void {
+    if ('begin' in command) this.#notify({ folder: command.begin.folder });
     Atomics.add(this.shared, ORDERS, 1);
-    this.#messages.port1.postMessage(order);
+    this.#messages.port1.postMessage(command);
   }
 
   receive(): Step | Answer | undefined {
@@ -89,7 +91,7 @@ class Connection {
     return receiveMessageOnPort(this.#failures.port1)?.message;
   }
 
-  end(): void {
+  close(): void {
     this.#notify('end');
   }
 
@@ -98,52 +100,62 @@ class Connection {
   }
 }
 
-let connection: Connection | undefined;
+let connection: WorldConnection | undefined;
 let inProcess = false;
-/** The orders of the current behaviour, with which a new world catches up. */
+/** The commands of the current behaviour, which are replayed if the world moves to a child process. */
 let history: Order[] = [];
 
-export function endWorld(): void {
-  connection?.end();
+export function stopWorld(): void {
+  connection?.close();
   connection = undefined;
 }
 
-/** Begins a behaviour. */
-export function* begin(order: WorldOrder, signal: Stop): Waiting<void> {
-  if (!(yield* ask({ begin: order }, order, signal)).isWorn) return;
-  endWorld();
-  yield* ask({ begin: order }, order, signal);
+export function* beginBehaviour(worldConfig: WorldOrder, signal: CancelSignal): Coroutine<void> {
+  if (!(yield* callWorld({ begin: worldConfig }, worldConfig, signal)).isWorn) return;
+  stopWorld();
+  yield* callWorld({ begin: worldConfig }, worldConfig, signal);
 }
 
-/** Throws `Stopped` at the signal. A step that hangs or crashes is the last one, and is refused. */
-export function* ask(order: Order, world: WorldOrder, signal: Stop): Waiting<Answered> {
-  if ('begin' in order) history = [];
-  history.push(order);
-  let answer = yield* request(order, world, signal);
-  if (!answer.needsProcess) return answer;
-  endWorld();
+/**
+ * Sends a command to the world and returns its response. Throws `Stopped` if the signal aborts. A step that hangs or
+ * crashes becomes the last step, and carries a violation.
+ */
+export function* callWorld(
+  command: Order,
+  world: WorldOrder,
+  signal: CancelSignal,
+): Coroutine<ResponseWithSteps> {
+  if ('begin' in command) history = [];
+  history.push(command);
+  let response = yield* request(command, world, signal);
+  if (!response.needsProcess) return response;
+  stopWorld();
   inProcess = true;
   for (const earlier of history) {
-    answer = yield* request(earlier, world, signal);
+    response = yield* request(earlier, world, signal);
     if (connection === undefined) break;
   }
-  return answer;
+  return response;
 }
 
 function giveUp(cause: string): never {
-  endWorld();
+  stopWorld();
   throw new Error(`programs cannot be simulated on Node ${process.versions.node}: ${cause}`);
 }
 
-function* request(order: Order, world: WorldOrder, signal: Stop): Waiting<Answered> {
-  connection ??= new Connection(inProcess);
+function* request(
+  command: Order,
+  world: WorldOrder,
+  signal: CancelSignal,
+): Coroutine<ResponseWithSteps> {
+  connection ??= new WorldConnection(inProcess);
   const current = connection;
   const { shared } = current;
   const steps: Step[] = [];
-  current.send(order);
+  current.send(command);
   for (;;) {
-    // In this order, so that no message before a failure is missed, and no wake-up.
-    const answers = Atomics.load(shared, ANSWERS);
+    // This order of reads misses neither a wake-up nor a message sent before a failure.
+    const responseCount = Atomics.load(shared, ANSWERS);
     const failure = current.failure();
     for (let message = current.receive(); message !== undefined; message = current.receive()) {
       if ('program' in message) steps.push(message);
@@ -155,16 +167,16 @@ function* request(order: Order, world: WorldOrder, signal: Stop): Waiting<Answer
     }
     if (failure?.kind === 'largeHeap') return { time: 0, events: 0, steps: [], needsProcess: true };
     if (failure !== undefined) {
-      if (!current.isLoaded || !('until' in order)) giveUp(failure.detail.join('\n'));
-      endWorld();
+      if (!current.isLoaded || !('until' in command)) giveUp(failure.detail.join('\n'));
+      stopWorld();
       const step = lastStep(failure, world, shared[MACHINE] ?? 0, steps.at(-1)?.time ?? 0);
       return { time: step.time, events: 0, steps: [...steps, step] };
     }
     if (signal?.aborted) {
-      endWorld();
+      stopWorld();
       throw new Stopped();
     }
-    yield (ms) => void Atomics.wait(shared, ANSWERS, answers, ms);
+    yield (ms) => void Atomics.wait(shared, ANSWERS, responseCount, ms);
   }
 }
 
@@ -175,23 +187,23 @@ function lastStep(
   time: number,
 ): Step {
   const { name = '', group = '' } = machines[machine] ?? {};
-  const refused = { type: 'refused', clause: `${group} ${CLAUSES[kind]}`, detail } as const;
+  const violation = { type: 'refused', clause: `${group} ${CLAUSES[kind]}`, detail } as const;
   const action = kind === 'hang' ? 'hang' : 'abort';
-  return { program: name, time, action, cause: undefined, sent: [], output: [refused] };
+  return { program: name, time, action, cause: undefined, sent: [], output: [violation] };
 }
 
-export function blocking<Result>(work: Waiting<Result>): Result {
+export function runBlocking<Result>(work: Coroutine<Result>): Result {
   for (let next = work.next(); ; next = work.next()) {
     if (next.done) return next.value;
-    next.value(LOOK_MS);
+    next.value(POLL_MS);
   }
 }
 
-/** The same while the event loop goes on, so that signals are heard. */
-export async function awaiting<Result>(work: Waiting<Result>): Promise<Result> {
+/** Like `runBlocking`, but lets the event loop run between waits, so that signals are handled. */
+export async function runAsync<Result>(work: Coroutine<Result>): Promise<Result> {
   for (let next = work.next(); ; next = work.next()) {
     if (next.done) return next.value;
-    next.value(LOOK_MS);
+    next.value(POLL_MS);
     await nextTurn();
   }
 }

@@ -4,10 +4,10 @@ import { once } from 'node:events';
 import { join } from 'node:path';
 import { argumentsOf } from '../programs/databases/commandLine.ts';
 import type { Database, DatabaseKind } from '../programs/databases/definitions.ts';
-import { preparedDatabase, settingsOf } from '../programs/databases/prepare.ts';
+import { prepareDatabase, settingsOf } from '../programs/databases/prepare.ts';
 import { temporaryFolder } from '../programs/databases/temporaryFolder.ts';
 import type { Login } from '../programs/databases/wire/wire.ts';
-import { awaiting } from '../programs/worldThread.ts';
+import { runAsync } from '../programs/worldThread.ts';
 
 export interface PlainServer {
   /** The path of its Unix socket. For `pg`, `host` is the folder of that path. */
@@ -32,8 +32,8 @@ export async function plainServer(
   folder = process.cwd(),
 ): Promise<PlainServer> {
   const { kind } = database;
-  const { file, env, snapshot, owner, login } = await awaiting(
-    preparedDatabase('db', database, { folder, project: folder }, undefined),
+  const { file, env, snapshot, owner, login } = await runAsync(
+    prepareDatabase('db', database, { folder, project: folder }, undefined),
   );
   const data = join(temporaryFolder(), 'data');
   spawnSync('cp', ['-a', snapshot, data]);

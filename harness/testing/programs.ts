@@ -3,10 +3,10 @@ import { mkdirSync, mkdtempSync, realpathSync, rmSync, symlinkSync, writeFileSyn
 import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { onTestFinished } from 'vitest';
-import { type Run, run } from '../programs/behaviour.ts';
+import { type ProgramsRun, run } from '../programs/behaviour.ts';
 import { Deployment } from '../programs/deployment.ts';
-import type { AnyPrograms } from '../programs/description.ts';
-import type { Fault, Scenario } from '../programs/scenario.ts';
+import type { AnyProgramsDescription } from '../programs/description.ts';
+import type { DeploymentScenario, Fault } from '../programs/scenario.ts';
 import { ROOT } from './pages.ts';
 
 /**
@@ -27,7 +27,7 @@ export function projectWith(files: Readonly<Record<string, string>>): string {
   return folder;
 }
 
-export interface RunWithOutput extends Run {
+export interface RunWithOutput extends ProgramsRun {
   /** The programs' output, each line prefixed with the program's name. */
   readonly lines: readonly string[];
 }
@@ -35,12 +35,12 @@ export interface RunWithOutput extends Run {
 /** Simulates one five-second behaviour with only the given faults. */
 export function simulate(
   folder: string,
-  description: Omit<AnyPrograms, 'name'>,
+  description: Omit<AnyProgramsDescription, 'name'>,
   faults: readonly Partial<Fault>[] = [],
   seed = 1,
 ): RunWithOutput {
   const deployment = new Deployment({ name: 'test', ...description }, join(folder, 'system.ts'));
-  const scenario: Scenario = {
+  const scenario: DeploymentScenario = {
     ...{ counts: {}, leftOut: [], latency: 1, healsAt: 5_000, endsAt: 5_000, calls: [] },
     faults: faults.map((fault) => ({ kind: 'pause', program: '', at: 0, for: 0, by: 0, ...fault })),
   };

@@ -1,7 +1,7 @@
 /** # Hand-built behaviours with SQL statements, for testing the views that display them */
 import { SystemViolation } from '../../refinement/framework/violation.ts';
 import type { BehaviourRecord, RecordedResult } from '../evidence/record/record.ts';
-import type { Judge } from '../programs/judge.ts';
+import type { ProgramChecker } from '../programs/programChecker.ts';
 import { recordOf } from '../programs/record.ts';
 import type { Output, Step, WorldOrder } from '../programs/world/messages.ts';
 
@@ -51,7 +51,10 @@ export class SqlSessions {
     const steps = this.steps.slice(0, step + 1);
     const judge = { steps, observations: [], states: [], causes: [], tellState: () => '' };
     // The casts are safe because building a record reads no other fields.
-    const [setup, checker] = [{ machines } as unknown as WorldOrder, judge as unknown as Judge];
+    const [setup, checker] = [
+      { machines } as unknown as WorldOrder,
+      judge as unknown as ProgramChecker,
+    ];
     return recordOf('bank', setup, checker, violation);
   }
 }

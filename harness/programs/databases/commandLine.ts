@@ -3,12 +3,12 @@ import type { DatabaseKind } from './definitions.ts';
 
 type Settings = Readonly<Record<string, string>>;
 
-/** Small and quick to start. The user's settings take priority. */
+/** Defaults for a small server that starts quickly. The user's settings take priority. */
 const DEFAULTS: Readonly<Record<DatabaseKind, Settings>> = {
   postgres: {
     ...{ shared_buffers: '8MB', jit: 'off', timezone: 'UTC', log_checkpoints: 'off' },
     ...{ bgwriter_delay: '10s', max_files_per_process: '100' },
-    // A replica catches up after an outage, and soon.
+    // Lets a replica catch up quickly after an outage.
     ...{ wal_keep_size: '256MB', wal_retrieve_retry_interval: '200ms' },
   },
   redis: { save: '', maxclients: '1000', 'repl-diskless-sync-delay': '0' },
@@ -38,9 +38,13 @@ const FIXED: Readonly<Record<DatabaseKind, Settings>> = {
   },
 };
 
-/** The server's working folder is its data folder. `own` are the caller's settings, such as where it listens. */
-export function argumentsOf(kind: DatabaseKind, users: Settings, own: Settings): string[] {
-  const all = Object.entries({ ...DEFAULTS[kind], ...users, ...FIXED[kind], ...own });
+/** The server must be started in its data folder. `overrides` are the caller's settings, such as the listen address. */
+export function argumentsOf(
+  kind: DatabaseKind,
+  userSettings: Settings,
+  overrides: Settings,
+): string[] {
+  const all = Object.entries({ ...DEFAULTS[kind], ...userSettings, ...FIXED[kind], ...overrides });
   if (kind === 'postgres')
     return ['-D', '.', ...all.flatMap(([name, value]) => ['-c', `${name}=${value}`])];
   if (kind === 'redis') return all.flatMap(([name, value]) => [`--${name}`, ...value.split(' ')]);

@@ -3,7 +3,7 @@
  *
  *     programs: { db: postgres({ prepare: './schema.sql' }), cache: redis(), api: './api.ts' }
  *
- * These functions only describe. A campaign looks for the binaries when it begins.
+ * These functions only build descriptions. A campaign locates the binaries when it starts.
  */
 import type { ProgramDescription } from '../description.ts';
 
@@ -17,22 +17,22 @@ export const DATABASES: Readonly<Record<DatabaseKind, { title: string; port: num
   mariadb: { title: 'MariaDB', port: 3306 },
 };
 
-/** A file of SQL or of Redis commands, a folder of such files, a module, or a command of the shell. */
+/** A file of SQL or Redis commands, a folder of such files, a module, or a shell command. */
 export type PrepareStep =
   | string
   | {
       readonly command: string;
       readonly env?: Readonly<Record<string, string>>;
-      /** Its working folder, from the folder of the description. */
+      /** The working folder, relative to the description's folder. */
       readonly cwd?: string;
     };
 
 interface ServerOptions {
-  /** Runs once, outside of the simulation. Every behaviour begins with the data that it leaves. */
+  /** Runs once, outside the simulation. Every behaviour starts with the resulting data. */
   readonly prepare?: PrepareStep | readonly PrepareStep[];
   /** As in the server's configuration file. */
   readonly settings?: Readonly<Record<string, string | number | boolean>>;
-  /** The folder of the server's binaries, if they are not to be looked for. */
+  /** The folder of the server's binaries. By default it is detected. */
   readonly bin?: string;
   readonly port?: number;
 }
@@ -44,7 +44,7 @@ interface SqlOptions {
 }
 
 interface ReplicaOptions {
-  /** It begins with the data of that program, follows it, and takes its place at a `failover`. */
+  /** Name of the primary. The replica starts with its data, follows it, and takes over at a `failover`. */
   readonly replicaOf?: string;
 }
 

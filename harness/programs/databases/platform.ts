@@ -26,7 +26,7 @@ function unsupported({ platform, arch, hasGlibc }: Platform): string | undefined
   return hasGlibc() ? undefined : 'Linux without glibc';
 }
 
-/** `subject` begins the sentence of the refusal. */
+/** Throws a UsageError on an unsupported platform. The message starts with `subject`. */
 export function checkPlatform(subject: string, platform = CURRENT): void {
   const system = unsupported(platform);
   if (system === undefined) return;

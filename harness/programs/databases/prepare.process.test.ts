@@ -12,17 +12,17 @@ import { plainServer } from '../../testing/databases.ts';
 import { ROOT } from '../../testing/pages.ts';
 import { projectWith } from '../../testing/programs.ts';
 import { testFolder } from '../../testing/testFolder.ts';
-import { awaiting, type Stop } from '../worldThread.ts';
+import { type CancelSignal, runAsync } from '../worldThread.ts';
 import type { Database } from './definitions.ts';
-import { preparedDatabase } from './prepare.ts';
+import { prepareDatabase } from './prepare.ts';
 
 afterEach(() => void vi.unstubAllEnvs());
 
-const preparing = (database: Database, folder: string, signal?: Stop) =>
-  preparedDatabase('db', database, { folder, project: folder }, signal);
+const preparing = (database: Database, folder: string, signal?: CancelSignal) =>
+  prepareDatabase('db', database, { folder, project: folder }, signal);
 
 const prepare = (database: Database, folder = projectWith({})) =>
-  awaiting(preparing(database, folder));
+  runAsync(preparing(database, folder));
 
 async function start(database: Database, folder: string) {
   const server = await plainServer(database, folder);
@@ -264,7 +264,7 @@ describe('nothing is left', () => {
     };
     const command = 'echo $$ > next; mv next pid; exec sleep 600';
     await expect(
-      awaiting(preparing({ kind: 'redis', prepare: { command } }, folder, signal)),
+      runAsync(preparing({ kind: 'redis', prepare: { command } }, folder, signal)),
     ).rejects.toThrow(Stopped);
     await vi.waitFor(() => expect(isAlive(readFileSync(pid, 'utf8').trim())).toBe(false), WAIT);
   });

@@ -1,5 +1,5 @@
 /**
- * # The data that a database server begins with
+ * # Prepares the initial data of a database server
  *
  * A child process finds the server, compiles the libraries and runs `prepare`: see `preparation/main.ts`. The caller
  * may be synchronous, so it receives no events from that process, and polls for its files.
@@ -13,7 +13,7 @@ import { UsageError } from '../../../impl/commandLine/usageError.ts';
 import { Stopped } from '../../simulation/stepTimeout.ts';
 import { entryOf } from '../hosting/entry.ts';
 import type { PreparedDatabase } from '../world/messages.ts';
-import type { Stop, Waiting } from '../worldThread.ts';
+import type { CancelSignal, Coroutine } from '../worldThread.ts';
 import { DATABASES, type Database } from './definitions.ts';
 import { checkPlatform } from './platform.ts';
 import { FILES, type Job, type Outcome } from './preparation/job.ts';
@@ -26,14 +26,14 @@ const PROGRESS_AFTER_MS = 3_000;
 /** The shell outlives the child, and kills whatever it has left in their process group. */
 const WRAPPER = `"$@" 2>${FILES.errors}; kill -9 0`;
 
-/** The user's settings as the server reads them. Throws for one that cannot be simulated. */
+/** Converts the user's settings to the server's syntax. Throws if a setting cannot be simulated. */
 export function settingsOf({ kind, settings = {} }: Database): Record<string, string> {
   const [yes, no] = kind === 'redis' ? ['yes', 'no'] : ['on', 'off'];
   return Object.fromEntries(
-    Object.entries(settings).map(([given, value]) => {
-      // One spelling, so that a setting replaces the default of the same name.
+    Object.entries(settings).map(([rawName, value]) => {
+      // Normalise the name, so that the setting overrides the default of the same name.
       const name =
-        kind === 'redis' ? given.toLowerCase() : given.toLowerCase().replaceAll('-', '_');
+        kind === 'redis' ? rawName.toLowerCase() : rawName.toLowerCase().replaceAll('-', '_');
       const text = typeof value === 'boolean' ? (value ? yes : no) : String(value);
       checkSetting(kind, name, text);
       return [name, text];
@@ -42,15 +42,15 @@ export function settingsOf({ kind, settings = {} }: Database): Record<string, st
 }
 
 /**
- * Prepares once; threads that start afterwards share the result. `folder` is that of the description, and `project`
- * that of its package.json.
+ * Prepares the database once; threads that start afterwards share the result. `folder` contains the description, and
+ * `project` its package.json.
  */
-export function* preparedDatabase(
+export function* prepareDatabase(
   name: string,
   database: Database,
   folders: { readonly folder: string; readonly project: string },
-  signal: Stop,
-): Waiting<PreparedDatabase> {
+  signal: CancelSignal,
+): Coroutine<PreparedDatabase> {
   const { kind, user, bin, port = DATABASES[kind].port } = database;
   const steps = [database.prepare ?? []].flat();
   const server = {
@@ -60,20 +60,20 @@ export function* preparedDatabase(
   const context = { name, port, steps, ...folders };
   const key = `ironfleet has prepared ${JSON.stringify([server, steps.length > 0 && context])}`;
   // Only this function writes the key.
-  const known = getEnvironmentData(key) as PreparedDatabase | undefined;
-  if (known !== undefined) return known;
+  const cached = getEnvironmentData(key) as PreparedDatabase | undefined;
+  if (cached !== undefined) return cached;
   checkPlatform(`${name} is a real ${DATABASES[kind].title} server`);
   const prepared = yield* runJob({ ...server, ...context, work: temporaryFolder() }, signal);
   setEnvironmentData(key, prepared);
   return prepared;
 }
 
-function* runJob(job: Job, signal: Stop): Waiting<PreparedDatabase> {
+function* runJob(job: Job, signal: CancelSignal): Coroutine<PreparedDatabase> {
   const { work } = job;
   writeFileSync(join(work, FILES.job), JSON.stringify({ job, env: process.env }), { mode: 0o600 });
   const entry = entryOf('../databases/preparation/main.js').href;
   const node = [process.execPath, '--eval', 'import(process.argv[1])', entry];
-  // In its own process group. It ends when its standard input closes, so also when this process is killed.
+  // The child has its own process group. It exits when its standard input closes, so also when this process is killed.
   const child = spawn('/bin/sh', ['-c', WRAPPER, 'ironfleet-prepare', ...node], {
     ...{ cwd: work, env: {}, detached: true },
     stdio: ['pipe', 'ignore', 'ignore'],
@@ -82,7 +82,7 @@ function* runJob(job: Job, signal: Stop): Waiting<PreparedDatabase> {
   if (child.pid === undefined)
     throw new UsageError(`cannot start a process to prepare ${job.name}`);
   try {
-    yield* untilEnded(job, child.pid, signal);
+    yield* waitForExit(job, child.pid, signal);
   } finally {
     child.stdin.destroy();
   }
@@ -94,9 +94,11 @@ function* runJob(job: Job, signal: Stop): Waiting<PreparedDatabase> {
   throw new Error(`the process that prepares ${job.name} ended unexpectedly\n${errors}`.trim());
 }
 
-function* untilEnded(job: Job, pid: number, signal: Stop): Waiting<void> {
+function* waitForExit(job: Job, pid: number, signal: CancelSignal): Coroutine<void> {
   const sleeper = new Int32Array(new SharedArrayBuffer(4));
-  const showsAt = isatty(2) ? performance.now() + PROGRESS_AFTER_MS : Number.POSITIVE_INFINITY;
+  const showProgressAt = isatty(2)
+    ? performance.now() + PROGRESS_AFTER_MS
+    : Number.POSITIVE_INFINITY;
   let shown = '';
   const show = (line: string): void => {
     // Line wrapping is off meanwhile, so that a long line can be erased.
@@ -106,7 +108,8 @@ function* untilEnded(job: Job, pid: number, signal: Stop): Waiting<void> {
   try {
     while (isRunning(pid)) {
       if (signal?.aborted) throw new Stopped();
-      if (performance.now() > showsAt) show(`Preparing ${job.name}: ${read(job, FILES.progress)}`);
+      if (performance.now() > showProgressAt)
+        show(`Preparing ${job.name}: ${read(job, FILES.progress)}`);
       yield (ms) => void Atomics.wait(sleeper, 0, 0, Math.min(ms, POLL_MS));
     }
   } finally {
@@ -114,7 +117,7 @@ function* untilEnded(job: Job, pid: number, signal: Stop): Waiting<void> {
   }
 }
 
-/** A child that has ended is a zombie until the event loop runs. */
+/** Reads /proc, because a child that has exited stays a zombie until the event loop runs. */
 function isRunning(pid: number): boolean {
   try {
     return !/\) Z /.test(readFileSync(`/proc/${pid}/stat`, 'utf8'));

@@ -6,7 +6,7 @@
  */
 import { z } from 'zod';
 import { UsageError } from '../../../impl/commandLine/usageError.ts';
-import type { AnyProgram, AnyPrograms } from '../description.ts';
+import type { AnyProgramsDescription, NormalizedProgram } from '../description.ts';
 import { DATABASES, type DatabaseKind } from './definitions.ts';
 import type { Query } from './wire/wire.ts';
 
@@ -72,7 +72,7 @@ export interface ServerQuery {
 export const formatQuery = (each: Query): string =>
   typeof each === 'string' ? each.trim().replace(/\s*\n\s*/g, ' ') : each.join(' ');
 
-type Programs = Readonly<Record<string, AnyProgram>>;
+type Programs = Readonly<Record<string, NormalizedProgram>>;
 
 function refuse(what: string): never {
   throw new UsageError(`definePrograms: ${what}`);
@@ -115,7 +115,7 @@ function locate(
   );
 }
 
-function viewOf({ spec }: AnyPrograms, programs: Programs): readonly ServerQuery[] {
+function viewOf({ spec }: AnyProgramsDescription, programs: Programs): readonly ServerQuery[] {
   if (spec === undefined) return [];
   const { view, initial, next } = spec;
   if (view === undefined)
@@ -134,7 +134,7 @@ export class Queries {
   readonly invariants: readonly ServerQuery[];
 
   /** Throws a UsageError unless each query has exactly one server. */
-  constructor(description: AnyPrograms, programs: Programs) {
+  constructor(description: AnyProgramsDescription, programs: Programs) {
     this.view = viewOf(description, programs);
     this.invariants = Object.entries(description.invariants ?? {}).flatMap(([sentence, each]) =>
       typeof each === 'function'

@@ -5,14 +5,14 @@
  * pairs of calls that overlapped are tried alone and started together, which is when most races happen.
  */
 import { show } from '../../../spec/framework/difference.ts';
-import type { Smaller } from '../programs.ts';
-import type { Call, Scenario } from '../scenario.ts';
+import type { ScenarioShrinker } from '../programs.ts';
+import type { DeploymentScenario, ScenarioCall } from '../scenario.ts';
 import type { Step } from '../world/messages.ts';
 import { type Interval, overlap } from './orders.ts';
 
 /** Its interval is in steps. */
 interface MadeCall extends Interval {
-  readonly call: Call;
+  readonly call: ScenarioCall;
   readonly text: string;
 }
 
@@ -20,8 +20,8 @@ const MAX_PAIRS = 6;
 /** A pair is tried at this many times, each with other latencies. */
 const ATTEMPTS = 2;
 
-function madeCalls(calls: readonly Call[], steps: readonly Step[]): readonly MadeCall[] {
-  const made = new Map<Call, MadeCall>();
+function madeCalls(calls: readonly ScenarioCall[], steps: readonly Step[]): readonly MadeCall[] {
+  const made = new Map<ScenarioCall, MadeCall>();
   for (const [step, { program, output }] of steps.entries()) {
     for (const each of output) {
       const call = 'call' in each && calls.filter(({ client }) => client === program)[each.call];
@@ -53,7 +53,7 @@ function suspectsIn(made: readonly MadeCall[], causes: readonly number[]): reado
 }
 
 /** `wait` is long enough for the programs to start, in milliseconds. */
-export function tryPairs(smaller: Smaller<Scenario>, wait: number): void {
+export function tryPairs(smaller: ScenarioShrinker<DeploymentScenario>, wait: number): void {
   const { scenario, refusal, run } = smaller;
   const { step } = refusal.place;
   const made = madeCalls(scenario.calls, run.judge.steps).filter(({ began }) => began <= step);

@@ -1,7 +1,7 @@
 /** # What a behaviour of `requests` has exercised. Requests that all fail in the same way have a serial order, too. */
 import { type AddCount, type ExerciseCounts, errorKey } from '../../search/campaign/gaps.ts';
 
-import type { AnyPrograms } from '../description.ts';
+import type { AnyProgramsDescription } from '../description.ts';
 import { overlap } from './orders.ts';
 import type { Exchange, RequestJudge } from './requestJudge.ts';
 import { formatIndex, formatRequest, parseRequest } from './requests.ts';
@@ -32,7 +32,7 @@ function problemOf({ reply, failure }: Exchange): string | undefined {
 }
 
 export function countRequests(
-  { requests, spec, invariants }: AnyPrograms,
+  { requests, spec, invariants }: AnyProgramsDescription,
   judge: RequestJudge,
   count: AddCount,
 ): void {

@@ -2,10 +2,10 @@
 import { UsageError } from '../../../impl/commandLine/usageError.ts';
 import type { AddCount } from '../../search/campaign/gaps.ts';
 import type { Deployment } from '../deployment.ts';
-import type { AnyPrograms } from '../description.ts';
-import type { Summary } from '../judge.ts';
-import type { Scenario } from '../scenario.ts';
-import { SpecJudge } from '../specJudge.ts';
+import type { AnyProgramsDescription } from '../description.ts';
+import type { CheckSummary } from '../programChecker.ts';
+import type { DeploymentScenario } from '../scenario.ts';
+import { SpecChecker } from '../specChecker.ts';
 import type { Output, Step } from '../world/messages.ts';
 import type { Interval } from './orders.ts';
 import { countRequests } from './requestGaps.ts';
@@ -29,15 +29,19 @@ const START_MS = 60_000;
 /** A behaviour goes on for at most this long after its last response, in milliseconds. */
 const SLICE_MS = 250;
 
-export class RequestJudge extends SpecJudge {
+export class RequestJudge extends SpecChecker {
   /** Whether the only serial order that explains the responses has no pauses between its requests. */
   dependsOnPauses = false;
-  readonly #description: AnyPrograms;
+  readonly #description: AnyProgramsDescription;
   readonly #plan: readonly PlannedRequest[];
   readonly #exchanges = new Map<PlannedRequest, Exchange>();
   readonly #deadline: number;
 
-  constructor(deployment: Deployment, scenario: Scenario, plan: readonly PlannedRequest[]) {
+  constructor(
+    deployment: Deployment,
+    scenario: DeploymentScenario,
+    plan: readonly PlannedRequest[],
+  ) {
     super(deployment, scenario);
     this.#description = deployment.description;
     this.#plan = plan;
@@ -55,13 +59,13 @@ export class RequestJudge extends SpecJudge {
       .flatMap((planned) => this.#exchanges.get(planned) ?? []);
   }
 
-  override reach(time: number): number | undefined {
-    const next = super.reach(time);
+  override advanceTo(time: number): number | undefined {
+    const next = super.advanceTo(time);
     const isWaiting = !this.isComplete && time < this.#deadline;
     return next ?? (isWaiting ? time + SLICE_MS : undefined);
   }
 
-  override summary(): Summary {
+  override summary(): CheckSummary {
     const calls = this.exchanges('concurrent', 'after').length;
     return { ...super.summary(), testimony: { calls, undecided: 0 } };
   }
@@ -71,8 +75,8 @@ export class RequestJudge extends SpecJudge {
     countRequests(this.#description, this, count);
   }
 
-  protected override hear(step: Step, output: Output): void {
-    super.hear(step, output);
+  protected override onOutput(step: Step, output: Output): void {
+    super.onOutput(step, output);
     if (output.type !== 'reply' && output.type !== 'failure') return;
     const planned = this.#plan.filter(({ client }) => client === step.program)[output.call];
     if (planned === undefined) return;

@@ -1,7 +1,12 @@
 /** # Which of the `requests` a behaviour sends, from which client, and when */
 import { UsageError } from '../../../impl/commandLine/usageError.ts';
 import type { Random } from '../../simulation/random.ts';
-import { type Call, drawOffsets, drawStragglers, type Scenario } from '../scenario.ts';
+import {
+  type DeploymentScenario,
+  randomOffsets,
+  randomStragglerRate,
+  type ScenarioCall,
+} from '../scenario.ts';
 import { formatIndex, type Part, type Requests } from './requests.ts';
 import type { Sending } from './send.ts';
 
@@ -16,7 +21,7 @@ export interface PlannedRequest {
   readonly wait: number;
   readonly request: Sending;
   /** Only for one of `concurrent`. */
-  readonly call?: Call;
+  readonly call?: ScenarioCall;
 }
 
 /** Most races need two requests, and four have 24 serial orders. */
@@ -26,11 +31,11 @@ const SIZES = [2, 2, 2, 2, 2, 2, 3, 3, 3, 4];
 export function drawRequests(
   random: Random,
   requests: Requests,
-  counts: Scenario['counts'],
+  counts: DeploymentScenario['counts'],
   copies: number,
-): Scenario {
+): DeploymentScenario {
   const latency = random.pick([1, 5, 5]);
-  const offsets = drawOffsets(random, random.pick(SIZES), latency);
+  const offsets = randomOffsets(random, random.pick(SIZES), latency);
   const { concurrent, setup = [] } = requests;
   // A request races with itself more often than with any other.
   const repeated = random.happens(0.25) ? random.below(concurrent.length) : undefined;
@@ -41,14 +46,14 @@ export function drawRequests(
   }));
   // `eventually` counts from about the time of the concurrent requests.
   const healsAt = (setup.length + 1) * settleOf(requests);
-  const stragglers = drawStragglers(random);
+  const stragglers = randomStragglerRate(random);
   return { counts, leftOut: [], latency, stragglers, healsAt, endsAt: 0, faults: [], calls };
 }
 
 /** All requests of a behaviour, by round. `hosts` are the copies of the server. */
 export function planOf(
   requests: Requests,
-  { calls, faults }: Scenario,
+  { calls, faults }: DeploymentScenario,
   hosts: readonly string[],
   timeoutMs: number,
 ): readonly PlannedRequest[] {

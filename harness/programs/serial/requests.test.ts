@@ -46,7 +46,7 @@ test.for([
 const clients = { request() {}, call() {}, machine: { initial: 0, handle() {} } };
 
 test.for([
-  [{ to: 'api:3000' }, {}, "must be such as 'http://api:3000'"],
+  [{ to: 'api:3000' }, {}, "must be a URL such as 'http://api:3000'"],
   [{ to: 'http://apy' }, {}, 'did you mean api?'],
   [{ concurrent: [] }, {}, '`requests.concurrent` is empty'],
   [{ after: ['/a'] }, {}, "`requests.after[0]`: a request is 'GET /path'"],
@@ -57,7 +57,11 @@ test.for([
   [{ setup: [{ path: '/a', compare: 'all' }] }, {}, 'its `compare` must be'],
   [{}, { faults: ['crash'] }, 'are checked without faults'],
   [{}, { clients }, 'has its own clients'],
-  [{}, { clients: { ...clients, after: 'db' } }, 'clients start after "db", which is no program'],
+  [
+    {},
+    { clients: { ...clients, after: 'db' } },
+    'clients start after "db", which is not a program',
+  ],
 ])('the requests %j with %j are refused', ([changes, others, message]) => {
   const requests = { to: 'http://api', concurrent: ['GET /'], ...changes };
   expect(() => programsOf({ name: 'a', programs: { api: 'a.js' }, requests, ...others })).toThrow(

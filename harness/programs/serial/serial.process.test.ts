@@ -49,7 +49,7 @@ async function deploymentOf(server: string, parts: string): Promise<() => Deploy
 }
 
 const runSeed = (deployment: Deployment, seed: number) =>
-  run(deployment, deployment.draw(new Random(seed), undefined), seed, undefined);
+  run(deployment, deployment.generateScenario(new Random(seed), undefined), seed, undefined);
 
 /** The first refusal or error of a few behaviours, or else their gaps. */
 async function verdictOf(requests: string): Promise<string> {

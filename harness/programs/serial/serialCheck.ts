@@ -12,10 +12,10 @@
 import { isDeepStrictEqual } from 'node:util';
 import { UsageError } from '../../../impl/commandLine/usageError.ts';
 import { HistoryViolation } from '../../../refinement/framework/violation.ts';
-import { isolated } from '../behaviour.ts';
-import type { Programs } from '../programs.ts';
-import type { Scenario } from '../scenario.ts';
-import type { Stop, Waiting } from '../worldThread.ts';
+import { runIsolated } from '../behaviour.ts';
+import type { ProgramSystem } from '../programs.ts';
+import type { DeploymentScenario } from '../scenario.ts';
+import type { CancelSignal, Coroutine } from '../worldThread.ts';
 import { type Comparison, formatInstability, formatRace, type SerialRun } from './explanation.ts';
 import { serialOrders } from './orders.ts';
 import { type Exchange, RequestJudge } from './requestJudge.ts';
@@ -41,10 +41,10 @@ const mismatches = (a: SerialRun['replies'], b: SerialRun['replies']): readonly 
 
 export class SerialCheck {
   readonly #requests: Requests;
-  readonly #programs: Programs<Scenario>;
+  readonly #programs: ProgramSystem<DeploymentScenario>;
   readonly #cache = new Map<string, SerialRun>();
 
-  constructor(requests: Requests, programs: Programs<Scenario>) {
+  constructor(requests: Requests, programs: ProgramSystem<DeploymentScenario>) {
     this.#requests = requests;
     this.#programs = programs;
   }
@@ -52,10 +52,10 @@ export class SerialCheck {
   /** Returns the refusal, if no serial order explains what the judge has recorded. */
   *check(
     judge: RequestJudge,
-    scenario: Scenario,
+    scenario: DeploymentScenario,
     seed: number,
-    signal: Stop,
-  ): Waiting<HistoryViolation | undefined> {
+    signal: CancelSignal,
+  ): Coroutine<HistoryViolation | undefined> {
     if (!judge.isComplete) return undefined;
     const { retryable = [] } = this.#requests;
     const concurrent = judge
@@ -65,7 +65,7 @@ export class SerialCheck {
     const run = (order: readonly Exchange[], timing: Timing) =>
       this.#cached(this.#scenarioOf(scenario, order, timing), timing.seed, signal);
     /** Returns nothing at the first order that matches. */
-    function* compareAll(timing: Timing): Waiting<Comparison[] | undefined> {
+    function* compareAll(timing: Timing): Coroutine<Comparison[] | undefined> {
       const all: Comparison[] = [];
       for (const order of serialOrders(concurrent)) {
         const [seen, serial] = [[...order, ...after], yield* run(order, timing)];
@@ -100,7 +100,11 @@ export class SerialCheck {
     return refusalOf(judge, closest);
   }
 
-  #scenarioOf(scenario: Scenario, order: readonly Exchange[], timing: Timing): Scenario {
+  #scenarioOf(
+    scenario: DeploymentScenario,
+    order: readonly Exchange[],
+    timing: Timing,
+  ): DeploymentScenario {
     const { latency, pauseMs, keepsClients } = timing;
     const calls = order.map(({ planned: { client, call } }, round) => ({
       ...{ id: round + 1, seed: 0, round, request: call?.request },
@@ -111,7 +115,7 @@ export class SerialCheck {
     return { counts, leftOut, latency, healsAt: 0, endsAt: 0, faults: [], calls };
   }
 
-  *#cached(scenario: Scenario, seed: number, signal: Stop): Waiting<SerialRun> {
+  *#cached(scenario: DeploymentScenario, seed: number, signal: CancelSignal): Coroutine<SerialRun> {
     const key = JSON.stringify([seed, scenario]);
     const run = this.#cache.get(key) ?? (yield* this.#run(scenario, seed, signal));
     // A Map keeps the order of insertion, so its first key is the least recently used.
@@ -122,8 +126,8 @@ export class SerialCheck {
     return run;
   }
 
-  *#run(scenario: Scenario, seed: number, signal: Stop): Waiting<SerialRun> {
-    const { judge, refusal } = yield* isolated(this.#programs, scenario, seed, signal);
+  *#run(scenario: DeploymentScenario, seed: number, signal: CancelSignal): Coroutine<SerialRun> {
+    const { judge, refusal } = yield* runIsolated(this.#programs, scenario, seed, signal);
     const ended = judge instanceof RequestJudge ? judge.exchanges('concurrent', 'after') : [];
     const length = scenario.calls.length + (this.#requests.after?.length ?? 0);
     const replies = Array.from({ length }, (_, index) => ended[index]?.reply);

@@ -1,5 +1,5 @@
 /** # A client: a program that loads the description, and makes one call after another */
-import type { AnyPrograms } from '../description.ts';
+import type { AnyProgramsDescription } from '../description.ts';
 import { type Sending, send } from '../serial/send.ts';
 import type { MachineOrder } from './messages.ts';
 import type { Program } from './program.ts';
@@ -65,7 +65,7 @@ export async function runClient(program: Program, order: ClientOrder): Promise<v
 
 async function makeCall(
   program: Program,
-  clients: NonNullable<AnyPrograms['clients']>,
+  clients: NonNullable<AnyProgramsDescription['clients']>,
   call: number,
   request: unknown,
 ): Promise<void> {

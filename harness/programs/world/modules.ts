@@ -5,7 +5,7 @@ import { dirname, join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import vm from 'node:vm';
 import { mariadb, postgres, redis } from '../databases/definitions.ts';
-import type { AnyPrograms } from '../description.ts';
+import type { AnyProgramsDescription } from '../description.ts';
 import { observe } from '../observe.ts';
 import { createModuleClass, type Exports, type Module, type ModuleClass } from './commonJs.ts';
 import { type Compiled, compile, javaScriptOf, resolveModule } from './compile.ts';
@@ -93,7 +93,7 @@ function waits(file: string): boolean {
 }
 
 export class Modules {
-  readonly descriptions = new Map<string, AnyPrograms>();
+  readonly descriptions = new Map<string, AnyProgramsDescription>();
   /** Whether the main module has not come to its end. */
   isLoading = false;
   /** Only after a call of `module.register`. */
@@ -216,7 +216,7 @@ export class Modules {
     if (file === 'node:console') return console as unknown as Exports;
     if (file.startsWith('node:')) return once(file, () => loadShared<Exports>(file));
     if (file === HARNESS) {
-      const definePrograms = (description: AnyPrograms) => {
+      const definePrograms = (description: AnyProgramsDescription) => {
         this.descriptions.set(description.name, description);
         return { description };
       };

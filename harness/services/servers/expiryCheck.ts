@@ -4,7 +4,7 @@
  * Prompt expiry is guaranteed only while a leader is serving. So it is checked only in quiet periods: no recent fault,
  * and no recent output from a server, such as a startup message or a change of leader.
  */
-import type { Made } from '../../programs/history.ts';
+import type { ClientCall } from '../../programs/history.ts';
 import type { Step } from '../../programs/world/messages.ts';
 import { SETTLING_MS } from './deployments.ts';
 import type { ScriptRequest } from './scripts/script.ts';
@@ -26,9 +26,9 @@ export class ExpiryCheck {
    * guarantee does not apply.
    */
   isInTime(
-    read: Made<ScriptRequest>,
-    callsByName: ReadonlyMap<string, Made<ScriptRequest>>,
-    timeOf: (call: Made) => number,
+    read: ClientCall<ScriptRequest>,
+    callsByName: ReadonlyMap<string, ClientCall<ScriptRequest>>,
+    timeOf: (call: ClientCall) => number,
   ): boolean | undefined {
     const { key, value, op } = read.request;
     if (op !== 'get' || value === '') return undefined;

@@ -14,7 +14,7 @@ import {
   type StoreReply,
   type StoreRequest,
 } from '../../../spec/apps/storeMessages.ts';
-import type { Calls, Encoded, Made } from '../../programs/history.ts';
+import type { Calls, ClientCall, EncodedCall } from '../../programs/history.ts';
 import { KEYS, type ServiceDeployment } from './deployments.ts';
 import type { ScriptReply, ScriptRequest } from './scripts/script.ts';
 
@@ -27,13 +27,13 @@ const STATUS = encodeRequest({ type: 'status' });
  */
 export function histories(
   { type, operations }: ServiceDeployment,
-  allCalls: readonly Made[],
+  allCalls: readonly ClientCall[],
   fastest: number,
 ): readonly Calls[] {
   if (operations.length === 0) return [];
   const isSht = type === 'IronSHT';
-  const callsTo = (service: string): readonly Made<ScriptRequest>[] =>
-    (allCalls as readonly Made<ScriptRequest>[]).filter(
+  const callsTo = (service: string): readonly ClientCall<ScriptRequest>[] =>
+    (allCalls as readonly ClientCall<ScriptRequest>[]).filter(
       ({ request }) => request.service === service,
     );
   const [main, restored] = [callsTo('Main'), callsTo('Restored')];
@@ -56,7 +56,7 @@ export function histories(
   );
 }
 
-function encodeShtCall(call: Made<ScriptRequest>): Encoded {
+function encodeShtCall(call: ClientCall<ScriptRequest>): EncodedCall {
   const { op, key, value } = call.request;
   const text = (bytes: Uint8Array): string => Buffer.from(bytes).toString('latin1');
   const setTo = (found: unknown) =>
@@ -65,23 +65,23 @@ function encodeShtCall(call: Made<ScriptRequest>): Encoded {
   // A reply carries the key's current value.
   const reply = replyTo(op === 'get' ? setTo(call.reply) : request, { type: 'done' });
   return {
-    made: call,
+    original: call,
     request: text(request),
     reply: call.ended === undefined ? undefined : text(reply),
   };
 }
 
-const encodeStoreCall = (call: Made<ScriptRequest>): readonly Encoded[] =>
+const encodeStoreCall = (call: ClientCall<ScriptRequest>): readonly EncodedCall[] =>
   call.request.op === 'message'
     ? [
         {
-          made: call,
+          original: call,
           request: call.request.value,
           reply: call.ended === undefined ? undefined : `${call.reply}`,
         },
       ]
     : messagesOf(call.request, call.reply as ScriptReply).map(([request, reply]) => ({
-        made: call,
+        original: call,
         request: encodeRequest(request),
         reply: call.ended === undefined ? undefined : encodeReply(reply),
       }));

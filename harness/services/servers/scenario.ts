@@ -7,11 +7,11 @@
 import { z } from 'zod';
 import {
   ANY_SCENARIO,
-  drawFaults,
-  drawLatency,
   FAULTS,
   type Fault,
   type FaultKind,
+  randomFaults,
+  randomLatency,
   whileStarting,
 } from '../../programs/scenario.ts';
 import type { Random } from '../../simulation/random.ts';
@@ -123,7 +123,7 @@ export function randomScenario(
     return randomTimedCalls(random, { servers: names, kinds, start, length }, faults);
   });
   const healsAt = Math.max(duration, ...faults.map((each) => each.at + each.for));
-  const latency = drawLatency(random);
+  const latency = randomLatency(random);
   const generator = new CallGenerator(random, served);
   for (const [client, clientKind] of clients) {
     const gap = (at: number): number => {
@@ -171,7 +171,7 @@ function randomEpisodes(
     const choices = { clients, duration: Math.min(EPISODE_MS, duration - start) };
     const span = Math.ceil(choices.duration * random.pick([0.3, 1, 1]));
     const generate = (kinds: readonly FaultKind[]): Fault[] =>
-      drawFaults(random, { all: servers, mortal: servers }, { ...choices, kinds }, span);
+      randomFaults(random, { all: servers, mortal: servers }, { ...choices, kinds }, span);
     // Much of the code around the hosts handles startup and shutdown, so each episode terminates some servers.
     const terminations = generate(allKinds.filter((kind) => FAULTS[kind].ends)).slice(0, 3);
     for (const fault of [...generate(allKinds), ...terminations].sort((a, b) => a.at - b.at)) {

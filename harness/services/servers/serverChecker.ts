@@ -10,8 +10,8 @@ import { existsSync, realpathSync } from 'node:fs';
 import { join } from 'node:path';
 import { showCount } from '../../../impl/commandLine/counts.ts';
 import { LivenessViolation } from '../../../refinement/framework/violation.ts';
-import type { Made } from '../../programs/history.ts';
-import { Judge, type Summary } from '../../programs/judge.ts';
+import type { ClientCall } from '../../programs/history.ts';
+import { type CheckSummary, ProgramChecker } from '../../programs/programChecker.ts';
 import type { Fault, FaultKind } from '../../programs/scenario.ts';
 import {
   type Exit,
@@ -47,11 +47,11 @@ const RECOVERY_MS = 30_000;
 /** Earlier releases exit with this line if their own name does not resolve at startup. This release waits. */
 const NO_SUCH_HOST = /^ERROR - Cannot listen on server\d+: no such host/;
 
-export class ServerChecker extends Judge {
+export class ServerChecker extends ProgramChecker {
   readonly #served: ServiceDeployment;
   readonly #scenario: ServerScenario;
   readonly #checkers: FileCheckers;
-  readonly #pending = new Map<string, Made>();
+  readonly #pending = new Map<string, ClientCall>();
   readonly #faults: Fault[] = [];
   readonly #expiry = new ExpiryCheck();
   /** The end of the latest fault, or the latest start or exit of a server. */
@@ -77,24 +77,24 @@ export class ServerChecker extends Judge {
     this.#goals = new GoalTracker(goalsOf(served, scenario.setup));
   }
 
-  override take(step: Step): void {
+  override checkStep(step: Step): void {
     const { fault, time, action, program } = step;
     if (fault) this.#faults.push(fault);
     if (action === 'start' && program in CLIENTS) this.#clients.add(program);
     if (fault || (action.endsWith('start') && program.startsWith('server')))
       this.#disruptedUntil = Math.max(this.#disruptedUntil, time + (fault?.for ?? 0));
     this.#expiry.onStep(step);
-    super.take(step);
+    super.checkStep(step);
   }
 
-  protected hear(step: Step, output: Output): void {
+  protected onOutput(step: Step, output: Output): void {
     const { program, time } = step;
     const text = 'text' in output ? `${program} ${output.text}` : '';
     this.#goals.evaluate(text);
     if (output.type === 'exit') this.#checkExit(step, output);
     if (output.type === 'line' && text.includes('goes on without recording')) {
       if (this.#isTraced && !text.includes('is of an earlier release'))
-        throw this.refuseProgram('a server records every step', []);
+        throw this.runtimeViolation('a server records every step', []);
       this.#isTraced = false;
     }
     if (text.endsWith(LAST_UPGRADE)) this.#hasOldMember = false;
@@ -110,7 +110,7 @@ export class ServerChecker extends Judge {
     const isNew = ttl !== undefined || op === 'persist' || op === 'ttl';
     if (this.#hasOldMember && isNew && output.type === 'reply')
       throw this.#prematureRequestViolation();
-    if (output.type === 'reply' && call) this.#checkExpiry(call as Made<ScriptRequest>);
+    if (output.type === 'reply' && call) this.#checkExpiry(call as ClientCall<ScriptRequest>);
     if (output.type !== 'failure') return;
     if (output.hadNoEffect) this.calls.delete(name);
     // These may fail without a fault: a lock aborts its own requests, and its client times out waiting.
@@ -122,11 +122,11 @@ export class ServerChecker extends Judge {
   }
 
   #prematureRequestViolation(): Error {
-    return this.refuseProgram('no new request is executed before all servers are upgraded', []);
+    return this.runtimeViolation('no new request is executed before all servers are upgraded', []);
   }
 
-  #checkExpiry(read: Made<ScriptRequest>): void {
-    const calls = this.calls as ReadonlyMap<string, Made<ScriptRequest>>;
+  #checkExpiry(read: ClientCall<ScriptRequest>): void {
+    const calls = this.calls as ReadonlyMap<string, ClientCall<ScriptRequest>>;
     const isInTime = this.#expiry.isInTime(read, calls, (call) => this.#timeOf(call));
     if (isInTime) this.#goals.evaluate('judge sees that a key is gone in time');
     if (isInTime !== false) return;
@@ -148,7 +148,7 @@ export class ServerChecker extends Judge {
           && time <= fault.at + fault.for + GRACE_MS,
       );
     if (code === undefined && signal === undefined)
-      throw this.refuseProgram('a server has no uncaught error', detail);
+      throw this.runtimeViolation('a server has no uncaught error', detail);
     const isGraceful = isAsked && (code === 0 || signal === 'SIGTERM');
     const isCausedByFault = signal
       ? hadFault('pause', 'slow', 'slowDisk')
@@ -170,10 +170,10 @@ export class ServerChecker extends Judge {
     this.causes = [
       this.steps.findLastIndex((each) => each.program === program && each.action === 'signal'),
     ];
-    throw this.refuseProgram(clause, detail.slice(0, 1));
+    throw this.runtimeViolation(clause, detail.slice(0, 1));
   }
 
-  reach(time: number): number | undefined {
+  advanceTo(time: number): number | undefined {
     if (this.#isOver) return undefined;
     const isOverdue = (since: number): boolean =>
       time > Math.max(since, this.#disruptedUntil) + RECOVERY_MS;
@@ -187,11 +187,11 @@ export class ServerChecker extends Judge {
     throw new LivenessViolation({ host, step: this.steps.length, action: 'wait' }, { failed });
   }
 
-  #timeOf({ began }: Made): number {
+  #timeOf({ began }: ClientCall): number {
     return this.steps[began]?.time ?? 0;
   }
 
-  #livenessViolation(clause: string, call: Made, failure?: string): LivenessViolation {
+  #livenessViolation(clause: string, call: ClientCall, failure?: string): LivenessViolation {
     const now = this.steps.at(-1)?.time ?? 0;
     const violation = new LivenessViolation(
       { host: call.client, step: this.steps.length, action: call.text ?? '' },
@@ -246,7 +246,7 @@ export class ServerChecker extends Judge {
     );
   }
 
-  summary(): Summary {
+  summary(): CheckSummary {
     const testimony = this.#historyStats;
     return { checked: this.#checked, sometimes: this.#goals.met, promise: 'kept', testimony };
   }

@@ -3,7 +3,7 @@ import { extname } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { run } from '../../programs/behaviour.ts';
 import { Deployment } from '../../programs/deployment.ts';
-import type { AnyPrograms } from '../../programs/description.ts';
+import type { AnyProgramsDescription } from '../../programs/description.ts';
 import { runBatch } from '../../search/campaign/batch.ts';
 import type { CampaignFailure } from '../../search/campaign/failure.ts';
 import { formatGaps, gapsIn } from '../../search/campaign/gaps.ts';
@@ -45,7 +45,7 @@ export function countStatements(
   { config, plan }: CampaignFailure,
 ): number {
   // The types of a description matter only to its own functions.
-  const deployment = new Deployment(description as AnyPrograms, MODULE);
+  const deployment = new Deployment(description as AnyProgramsDescription, MODULE);
   const { judge: checker } = run(deployment, deployment.schema.parse(config), plan.seed, undefined);
   return checker.steps
     .flatMap(({ output }) => output)

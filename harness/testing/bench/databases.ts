@@ -12,7 +12,7 @@ import { showCount } from '../../../impl/commandLine/counts.ts';
 import { run } from '../../programs/behaviour.ts';
 import { DATABASE_KINDS, DATABASES, postgres } from '../../programs/databases/definitions.ts';
 import { Deployment } from '../../programs/deployment.ts';
-import type { AnyPrograms } from '../../programs/description.ts';
+import type { AnyProgramsDescription } from '../../programs/description.ts';
 import { Random } from '../../simulation/random.ts';
 import { FOLDER } from '../durability/systems.ts';
 import { ROOT } from '../pages.ts';
@@ -32,7 +32,7 @@ const [SEEDS, BEHAVIOURS] = [100, 10_000];
 const [RUNS, STARTS] = [5, 10];
 
 /** Returns a function that measures the CPU milliseconds of a behaviour in which the server only starts and listens. */
-function startupBenchmark(db: AnyPrograms['programs'][string]): () => number {
+function startupBenchmark(db: AnyProgramsDescription['programs'][string]): () => number {
   const description = { name: 'start', programs: { db } };
   const deployment = new Deployment(description, `${ROOT}/harness/examples/jobs/jobs.ts`);
   const scenario = {
@@ -103,7 +103,7 @@ export async function benchDatabaseGrowth({
   const deployment = new Deployment(description, `${FOLDER}/systems.ts`);
   const lines: string[][] = [];
   for (let seed = 1; seed <= count; seed++) {
-    const scenario = deployment.draw(new Random(seed), undefined);
+    const scenario = deployment.generateScenario(new Random(seed), undefined);
     const { order: setup, refusal: violation } = run(deployment, scenario, seed, undefined);
     if (violation) throw violation;
     await nextTurn();

@@ -118,7 +118,7 @@ export async function benchServerPrograms(): Promise<readonly ReportRow[]> {
     const startedAt = process.cpuUsage();
     const { judge: checker, refusal: violation } = run(
       programs,
-      programs.draw(new Random(++seed), undefined, options),
+      programs.generateScenario(new Random(++seed), undefined, options),
       seed,
       undefined,
     );

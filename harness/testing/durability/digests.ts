@@ -10,7 +10,7 @@ import { deploymentOf } from './systems.ts';
 export function digestsOf(kind: DatabaseKind, seeds: readonly number[]): readonly string[] {
   const deployment = deploymentOf(kind);
   return seeds.map((seed) => {
-    const scenario = deployment.draw(new Random(seed), undefined);
+    const scenario = deployment.generateScenario(new Random(seed), undefined);
     const { judge: checker, refusal: violation } = run(deployment, scenario, seed, undefined);
     if (violation) throw violation;
     return createHash('sha256').update(checker.steps.map(formatStep).join('\n')).digest('hex');

@@ -1,7 +1,7 @@
 /** # Programs that notice when a database server loses a write that it has acknowledged */
 import type { Database, DatabaseKind } from '../../programs/databases/definitions.ts';
 import { Deployment } from '../../programs/deployment.ts';
-import type { AnyPrograms, ProgramsDescription } from '../../programs/description.ts';
+import type { AnyProgramsDescription, ProgramsDescription } from '../../programs/description.ts';
 import { ROOT } from '../pages.ts';
 
 type Settings = NonNullable<Database['settings']>;
@@ -71,4 +71,4 @@ export function descriptionOf(
 
 // As in `definePrograms`: a deployment passes states only to the functions that made them.
 export const deploymentOf = (kind: DatabaseKind, options?: DurabilityOptions): Deployment =>
-  new Deployment(descriptionOf(kind, options) as AnyPrograms, `${FOLDER}/systems.ts`);
+  new Deployment(descriptionOf(kind, options) as AnyProgramsDescription, `${FOLDER}/systems.ts`);

@@ -4,7 +4,7 @@ import {
   deploymentOf,
   RELAXED,
 } from '../../../testing/durability/systems.ts';
-import { type Run, run } from '../../behaviour.ts';
+import { type ProgramsRun, run } from '../../behaviour.ts';
 import { DATABASE_KINDS, type DatabaseKind } from '../../databases/definitions.ts';
 import { formatStep } from '../../difference.ts';
 import type { Fault } from '../../scenario.ts';
@@ -17,7 +17,7 @@ function simulate(
   faults: Partial<Fault>[],
   options?: DurabilityOptions,
   seed = 1,
-): Run {
+): ProgramsRun {
   const scenario = {
     ...{ counts: { writer: 2 }, leftOut: [], latency: 5, healsAt: HEALS_AT, endsAt: 0, calls: [] },
     faults: faults.map(
@@ -27,8 +27,8 @@ function simulate(
   return run(deploymentOf(kind, options), scenario, seed, undefined);
 }
 
-const stepsOf = ({ judge }: Run): string[] => judge.steps.map(formatStep);
-const textOf = (done: Run): string => stepsOf(done).join('\n');
+const stepsOf = ({ judge }: ProgramsRun): string[] => judge.steps.map(formatStep);
+const textOf = (done: ProgramsRun): string => stepsOf(done).join('\n');
 
 describe.each(DATABASE_KINDS)('%s', (kind) => {
   test('keeps every commit through a crash, a stop and power cuts, and the seed repeats it all', () => {
@@ -68,7 +68,7 @@ describe.each(DATABASE_KINDS)('%s', (kind) => {
     expect(observed.refusal).toBeUndefined();
     expect(textOf(observed)).toContain('db has committed');
     // MariaDB seeds RAND() and its handshake from the number of statements so far, the simulator's among them.
-    const traffic = ({ judge }: Run): string[] =>
+    const traffic = ({ judge }: ProgramsRun): string[] =>
       judge.steps
         .filter(({ sent, received }) => sent.length > 0 || received !== undefined)
         .map((step) =>

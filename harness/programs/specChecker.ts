@@ -1,4 +1,4 @@
-/** # What is checked of described programs */
+/** # Checks programs against the properties in their description */
 import { isDeepStrictEqual } from 'node:util';
 import { UsageError } from '../../impl/commandLine/usageError.ts';
 import {
@@ -19,44 +19,44 @@ import { telling } from '../system/checkedFunctions.ts';
 import { machineCalls } from '../system/machineCalls.ts';
 import { checkedTable } from '../system/pureFunctions.ts';
 import { PurityCheck } from '../system/purityCheck.ts';
-import { Committed } from './databases/committed.ts';
+import { CommittedState } from './databases/committedState.ts';
 import type { Deployment } from './deployment.ts';
-import { otherThan } from './description.ts';
-import { Judge, type Observation, type Summary } from './judge.ts';
+import { suggestName } from './description.ts';
 import { lostWork } from './lostWork.ts';
 import { OBSERVER } from './observe.ts';
-import type { Scenario } from './scenario.ts';
+import { type CheckSummary, type Observation, ProgramChecker } from './programChecker.ts';
+import type { DeploymentScenario } from './scenario.ts';
 import { StateChecks } from './stateChecks.ts';
 import type { Output, Step } from './world/messages.ts';
 
-/** The name under which a new result of the view is an observation. */
+/** The observation name used for new results of the view. */
 const VIEW = 'the view';
 
-export class SpecJudge extends Judge {
+export class SpecChecker extends ProgramChecker {
   readonly #sometimes: GoalTracker<[unknown]>;
-  /** What is awaited, from the end of the faults on. */
-  #awaited: GoalTracker<[unknown, unknown]> | undefined;
+  /** The `eventually` conditions. Set when the last fault ends. */
+  #livenessGoals: GoalTracker<[unknown, unknown]> | undefined;
   readonly #deployment: Deployment;
-  readonly #scenario: Scenario;
+  readonly #scenario: DeploymentScenario;
   readonly #copies: ReturnType<Deployment['copies']>;
   readonly #purity: PurityCheck;
   readonly #checks: StateChecks;
   readonly #eventually;
-  readonly #committed: Committed;
+  readonly #committed: CommittedState;
   /** The steps in which servers reported results. */
   readonly #commits: number[] = [];
   /** How many changes of the view were checked. */
   #changes = 0;
   #isUndecided = false;
-  #then: unknown;
-  #testimony: HistoryCheckStats | undefined;
+  #stateAtHealing: unknown;
+  #historyStats: HistoryCheckStats | undefined;
 
-  constructor(deployment: Deployment, scenario: Scenario) {
+  constructor(deployment: Deployment, scenario: DeploymentScenario) {
     super();
     const { name, spec, sometimes = {}, eventually = {} } = deployment.description;
     const purity = new PurityCheck(name, 'campaign');
     this.#purity = purity;
-    this.#committed = new Committed(deployment.queries);
+    this.#committed = new CommittedState(deployment.queries);
     this.#checks = new StateChecks(deployment.description, purity);
     this.#eventually = checkedTable(purity, 'eventually', eventually);
     [this.#deployment, this.#scenario] = [deployment, scenario];
@@ -71,27 +71,27 @@ export class SpecJudge extends Judge {
   }
 
   /** Whether the state is a view that cannot be evaluated now. */
-  get #isUnknown(): boolean {
+  get #isViewUnknown(): boolean {
     return this.#hasView && this.#committed.view === undefined;
   }
 
-  reach(time: number): number | undefined {
+  advanceTo(time: number): number | undefined {
     const { healsAt, endsAt } = this.#scenario;
     const deadline = healsAt + this.#deployment.within;
     if (time < healsAt) return healsAt;
-    this.#awaited ??= this.#heal();
-    if (this.#awaited.unmet.length === 0) return time < endsAt ? endsAt : undefined;
+    this.#livenessGoals ??= this.#startLivenessCheck();
+    if (this.#livenessGoals.unmet.length === 0) return time < endsAt ? endsAt : undefined;
     if (time < deadline) return deadline;
-    // What is awaited may have come about in a state that was skipped.
-    this.#isUndecided = this.#isUnknown && this.observations.length > 0;
+    // The condition may have held in a state that was skipped.
+    this.#isUndecided = this.#isViewUnknown && this.observations.length > 0;
     if (this.#isUndecided) return undefined;
-    throw this.#overdue();
+    throw this.#livenessViolation();
   }
 
-  summary(): Summary {
+  summary(): CheckSummary {
     const { spec, eventually } = this.#deployment.description;
     const hasQueries = this.#deployment.queries.invariants.length > 0;
-    const [{ observations }, testimony] = [this, this.#testimony];
+    const [{ observations }, historyStats] = [this, this.#historyStats];
     const observed = (this.#hasView ? [] : this.#checks.names).map((name) => [
       `${name} is observed`,
       observations.some((each) => each.name === name),
@@ -100,7 +100,7 @@ export class SpecJudge extends Judge {
       checked: spec ? { B3: observations.length } : hasQueries ? { B3: this.#commits.length } : {},
       sometimes: { ...Object.fromEntries(observed), ...this.#sometimes.met },
       promise: eventually && (this.#isUndecided ? 'undecided' : 'kept'),
-      testimony,
+      testimony: historyStats,
     };
   }
 
@@ -117,56 +117,62 @@ export class SpecJudge extends Judge {
     else count('expected', 'the view never changed', this.observations.length - 1);
   }
 
-  protected hear({ program: name, time }: Step, output: Output): void {
+  protected onOutput({ program: name, time }: Step, output: Output): void {
     const step = this.steps.length - 1;
     const copy = this.#copies.find((each) => each.name === name);
     const observe = (observed: string, value: unknown): void =>
       this.#observe({ step, program: name, time, name: observed, value: deepFreeze(value) });
     if (output.type === 'observed') observe(output.name, output.value);
-    if (output.type === 'committed') this.#commit(output, { step, program: name, time });
+    if (output.type === 'committed') this.#onCommit(output, { step, program: name, time });
     if (copy && output.type === 'line')
-      listen(`\`onLine\` of ${copy.group}`, observe, () =>
+      collectObservations(`\`onLine\` of ${copy.group}`, observe, () =>
         copy.program.onLine?.(output.text, copy),
       );
     if (copy && output.type === 'request')
-      listen(`\`onRequest\` of ${copy.group}`, observe, () =>
+      collectObservations(`\`onRequest\` of ${copy.group}`, observe, () =>
         copy.program.onRequest?.(output.request, copy),
       );
   }
 
-  #commit(
+  #onCommit(
     { of, results }: Extract<Output, { type: 'committed' }>,
-    at: Omit<Observation, 'name' | 'value'>,
+    context: Omit<Observation, 'name' | 'value'>,
   ): void {
     const [committed, before] = [this.#committed, this.#committed.view];
-    committed.take(of, results);
+    committed.update(of, results);
     const violation = committed.violationOn(of);
     if (violation !== undefined) {
       this.causes = this.#commits.slice(-1);
-      throw this.#refusal({ failed: violation.sentence }, violation.lines);
+      throw this.#violation({ failed: violation.clause }, violation.lines);
     }
-    this.#commits.push(at.step);
+    this.#commits.push(context.step);
     const { view } = committed;
     if (view === undefined) return;
-    if (isDeepStrictEqual(view, this.states.at(-1))) this.#look(view);
-    else this.#changeView(before, { ...at, name: VIEW, value: view, previous: this.states.at(-1) });
+    if (isDeepStrictEqual(view, this.states.at(-1))) this.#evaluateGoals(view);
+    else
+      this.#changeView(before, {
+        ...context,
+        name: VIEW,
+        value: view,
+        previous: this.states.at(-1),
+      });
   }
 
   /** `before` is undefined for the first state, and after states that were skipped. */
   #changeView(before: unknown, observation: Observation): void {
     const { value: after, previous } = observation;
-    const wrong = this.#checks.checkChange(before, observation);
-    if (wrong === undefined) {
+    const violation = this.#checks.checkChange(before, observation);
+    if (violation === undefined) {
       this.#changes += Number(before !== undefined);
       this.#accept(observation, after);
       return;
     }
-    this.refused = observation;
+    this.violatingObservation = observation;
     this.causes = this.observations.slice(-1).map(({ step }) => step);
-    throw this.#refusal(
-      wrong,
+    throw this.#violation(
+      violation,
       previous === undefined
-        ? [`    state     ${this.tellState(after)}`]
+        ? [`    state     ${this.formatState(after)}`]
         : this.#committed.formatChange(previous, after),
     );
   }
@@ -182,16 +188,19 @@ export class SpecJudge extends Judge {
     }
     if (!names.includes(name)) {
       throw new UsageError(
-        `${program} observes "${name}", which \`spec.next\` does not have${otherThan(String(name), names)}`,
+        `${program} observes "${name}", which \`spec.next\` does not have${suggestName(String(name), names)}`,
       );
     }
     const before = this.states.at(-1);
-    const { state, wrong } = this.#checks.after(before, observation);
-    if (wrong !== undefined) {
-      [this.refused, this.causes] = [observation, this.#checks.neededFor(observation, this)];
-      throw this.#refusal(wrong, [
+    const { state, violation } = this.#checks.apply(before, observation);
+    if (violation !== undefined) {
+      [this.violatingObservation, this.causes] = [
+        observation,
+        this.#checks.causesOf(observation, this),
+      ];
+      throw this.#violation(violation, [
         `    observed  ${name} ${show(value, 300)}`,
-        `    state     ${this.tellState(before)}`,
+        `    state     ${this.formatState(before)}`,
       ]);
     }
     this.#accept(observation, state);
@@ -200,24 +209,24 @@ export class SpecJudge extends Judge {
   #accept(observation: Observation, state: unknown): void {
     this.observations.push(observation);
     this.states.push(state);
-    this.#look(state);
+    this.#evaluateGoals(state);
   }
 
-  #look(state: unknown): void {
+  #evaluateGoals(state: unknown): void {
     this.#sometimes.evaluate(state);
-    if (this.#awaited === undefined) return;
-    // A view that was not known when the last fault ended begins here.
-    if (this.#hasView && this.#then === undefined) this.#then = state;
-    this.#awaited.evaluate(state, this.#then);
+    if (this.#livenessGoals === undefined) return;
+    // If the view was unknown when the last fault ended, use its first known value.
+    if (this.#hasView && this.#stateAtHealing === undefined) this.#stateAtHealing = state;
+    this.#livenessGoals.evaluate(state, this.#stateAtHealing);
   }
 
-  /** The refusal of the latest step. */
-  #refusal(wrong: Violation, story: readonly string[]): SystemViolation {
-    const refusal = new SystemViolation(this.placeOf(this.steps.length - 1), wrong);
-    return Object.assign(refusal, { between: describeBoundary('B3', 'program'), story });
+  /** Creates a violation at the latest step. */
+  #violation(violation: Violation, details: readonly string[]): SystemViolation {
+    const refusal = new SystemViolation(this.locationOf(this.steps.length - 1), violation);
+    return Object.assign(refusal, { between: describeBoundary('B3', 'program'), story: details });
   }
 
-  override tellState(state: unknown): string {
+  override formatState(state: unknown): string {
     const { spec } = this.#deployment.description;
     if (this.#hasView && state === undefined) return 'not known yet';
     return spec === undefined
@@ -232,61 +241,62 @@ export class SpecJudge extends Judge {
     return `changes the view: ${this.#committed.summarize(previous, value)}`;
   }
 
-  /** The last fault is over. */
-  #heal(): GoalTracker<[unknown, unknown]> {
-    const awaited = new GoalTracker<[unknown, unknown]>(this.#eventually);
-    if (this.#isUnknown) return awaited;
-    this.#then = this.states.at(-1);
-    awaited.evaluate(this.#then, this.#then);
-    return awaited;
+  /** Called when the last fault ends. */
+  #startLivenessCheck(): GoalTracker<[unknown, unknown]> {
+    const goals = new GoalTracker<[unknown, unknown]>(this.#eventually);
+    if (this.#isViewUnknown) return goals;
+    this.#stateAtHealing = this.states.at(-1);
+    goals.evaluate(this.#stateAtHealing, this.#stateAtHealing);
+    return goals;
   }
 
-  /** The refusal of what is still awaited. */
-  #overdue(): BoundaryViolation {
-    const [sentence = ''] = this.#awaited?.unmet ?? [];
+  /** Creates the violation for the first `eventually` condition that is still unmet. */
+  #livenessViolation(): BoundaryViolation {
+    const [sentence = ''] = this.#livenessGoals?.unmet ?? [];
     const because = [{ failed: `not within ${this.#deployment.within} ms after the last fault` }];
-    const refusal = new LivenessViolation(
+    const violation = new LivenessViolation(
       { host: sentence, step: this.steps.length, action: 'wait' },
       { failed: sentence, because },
     );
-    const why = this.#isUnknown ? ` (${this.#committed.reason})` : '';
-    refusal.story = [`    state     ${this.tellState(this.states.at(-1))}${why}`];
+    const why = this.#isViewUnknown ? ` (${this.#committed.reason})` : '';
+    violation.story = [`    state     ${this.formatState(this.states.at(-1))}${why}`];
     const quietAt = this.#scenario.healsAt + this.#deployment.within / 2;
     this.causes = lostWork(this.steps, quietAt, this.observations.at(-1)?.step ?? -1);
-    return refusal;
+    return violation;
   }
 
   finish(): void {
     this.#purity.finish();
     const { clients, name } = this.#deployment.description;
     if (clients === undefined) return;
-    // The checker takes bytes, and messages that are never undefined. Here bytes are places in a list of values.
+    // The linearizability checker needs bytes, and messages that are never undefined. Here the bytes are an index into
+    // `values`.
     const values: unknown[] = [];
     const bytesOf = (value: unknown): Bytes => String(values.push(value ?? null) - 1);
     const handle = (state: unknown, request: unknown) => {
       const next = clients.machine.handle(state, request);
       if (!('state' in Object(next)))
-        throw new Error('`clients.machine.handle` must give { state, reply }');
+        throw new Error('`clients.machine.handle` must return { state, reply }');
       return { state: next.state, reply: (next.reply ?? null) as AnyMessage };
     };
-    const conversation = {
+    const clientSpec = {
       machine: { initial: clients.machine.initial, handle },
       answers: () => true,
     };
     const newModel = () =>
-      machineCalls(name, conversation, (bytes) => values[Number(bytes)] as AnyMessage);
-    const calls = [...this.calls.values()].map((made) => ({
-      made,
-      request: bytesOf(made.request),
-      reply: made.ended === undefined ? undefined : bytesOf(made.reply),
+      machineCalls(name, clientSpec, (bytes) => values[Number(bytes)] as AnyMessage);
+    const calls = [...this.calls.values()].map((original) => ({
+      original,
+      request: bytesOf(original.request),
+      reply: original.ended === undefined ? undefined : bytesOf(original.reply),
     }));
-    this.#testimony = this.checkHistory({ newModel, calls });
+    this.#historyStats = this.checkHistory({ newModel, calls });
   }
 }
 
 /** Calls a function of the description that may call `observe`. */
-function listen(
-  what: string,
+function collectObservations(
+  label: string,
   observe: (name: string, value: unknown) => void,
   call: () => void,
 ): void {
@@ -295,7 +305,7 @@ function listen(
     observed.push([name, structuredClone(value)]),
   );
   try {
-    telling(what, call);
+    telling(label, call);
   } finally {
     Reflect.deleteProperty(globalThis, OBSERVER);
   }

@@ -1,8 +1,8 @@
 /**
  * # The committed state, as queries show it
  *
- * Takes the results that servers report in one behaviour. It checks the invariants that are queries, assembles the
- * view, and counts what could not be evaluated.
+ * Collects the query results that servers report in one behaviour. Checks the query invariants, assembles the view, and
+ * counts the queries that could not be evaluated.
  */
 import { isDeepStrictEqual } from 'node:util';
 import { UsageError } from '../../../impl/commandLine/usageError.ts';
@@ -20,22 +20,24 @@ import {
 } from './rows.ts';
 import type { QueryResult } from './wire/wire.ts';
 
-type Failure = Extract<QueryResult, { failure: string }>;
+type QueryFailure = Extract<QueryResult, { failure: string }>;
 
-/** What a migration that has not run yet would create, as PostgreSQL and MariaDB report it. */
+/** Matches the PostgreSQL and MariaDB errors for objects that a pending migration would create. */
 const NOT_MIGRATED =
   /\b(?:relation|column|schema|type|function) .* does not exist|Table .* doesn't exist|Unknown column/;
 
-const WAYS_OUT = {
+const ADVICE = {
   writes: 'It runs after each commit and must change nothing: only read, and take no lock.',
-  timeout: 'It runs after each commit and must return at once: do not sleep or wait in it.',
+  timeout: 'It runs after each commit and must return immediately: do not sleep or wait in it.',
   error: 'Correct the query. It must work on every committed state, also on empty tables.',
 } as const;
 
 const CAUSES = { writes: 'writes', timeout: 'does not return', error: 'fails' } as const;
 
-const usageError = ({ subject, query, server }: ServerQuery, what: string, ...lines: string[]) =>
-  new UsageError([`${subject} ${what} on ${server}:`, formatQuery(query), ...lines].join('\n  '));
+const usageError = ({ subject, query, server }: ServerQuery, problem: string, ...lines: string[]) =>
+  new UsageError(
+    [`${subject} ${problem} on ${server}:`, formatQuery(query), ...lines].join('\n  '),
+  );
 
 /** How a condition is written for each kind of server. */
 const CONDITIONS = {
@@ -59,13 +61,13 @@ function holds(invariant: ServerQuery, row: unknown): boolean {
 const NULL_HINT =
   'NULL is not true. An aggregate of no rows is NULL: if that may happen, write coalesce(…, true).';
 
-export interface Violation {
-  readonly sentence: string;
+export interface QueryInvariantViolation {
+  readonly clause: string;
   readonly lines: readonly string[];
 }
 
-/** What one query has returned in a behaviour. */
-interface History {
+/** The results of one query in a behaviour. */
+interface QueryHistory {
   /** Absent while it cannot be evaluated. */
   latest?: { readonly value: unknown } | undefined;
   /** Why it could not be evaluated the last time. */
@@ -75,11 +77,11 @@ interface History {
   skipped: number;
 }
 
-const MAX_REASON = 200;
+const MAX_REASON_LENGTH = 200;
 
-export class Committed {
+export class CommittedState {
   readonly #queries: Queries;
-  readonly #histories: ReadonlyMap<ServerQuery, History>;
+  readonly #histories: ReadonlyMap<ServerQuery, QueryHistory>;
 
   constructor(queries: Queries) {
     this.#queries = queries;
@@ -92,33 +94,34 @@ export class Committed {
   }
 
   /** Throws a UsageError for a query that cannot work. */
-  take(server: string, results: readonly QueryResult[]): void {
-    for (const [index, each] of this.#queries.on(server).entries()) {
-      const [history, result] = [this.#histories.get(each), results[index]];
+  update(server: string, results: readonly QueryResult[]): void {
+    for (const [index, serverQuery] of this.#queries.on(server).entries()) {
+      const [history, result] = [this.#histories.get(serverQuery), results[index]];
       if (history === undefined || result === undefined) continue;
       if ('failure' in result) {
-        skip(each, history, result);
+        skip(serverQuery, history, result);
         continue;
       }
-      history.latest = { value: deepFreeze(normalized(each.query, result.value)) };
+      history.latest = { value: deepFreeze(normalized(serverQuery.query, result.value)) };
       history.results++;
       history.hadRow ||= rowsOf(result.value).length > 0;
     }
   }
 
   /** The first invariant on this server that its latest results violate. */
-  violationOn(server: string): Violation | undefined {
-    for (const each of this.#queries.invariants) {
-      const latest = each.server === server && this.#histories.get(each)?.latest;
-      const failing = latest ? rowsOf(latest.value).filter((row) => !holds(each, row)) : [];
+  violationOn(server: string): QueryInvariantViolation | undefined {
+    for (const invariant of this.#queries.invariants) {
+      const latest = invariant.server === server && this.#histories.get(invariant)?.latest;
+      const failing = latest ? rowsOf(latest.value).filter((row) => !holds(invariant, row)) : [];
       if (failing.length === 0) continue;
-      const isNull = each.kind !== 'redis' && failing.some((row) => columnsOf(row)[0] === null);
+      const isNull =
+        invariant.kind !== 'redis' && failing.some((row) => columnsOf(row)[0] === null);
       const lines = [
-        ...labelled('query', [formatQuery(each.query)]),
+        ...labelled('query', [formatQuery(invariant.query)]),
         ...labelled('returns', formatRows(failing)),
         ...labelled('', isNull ? [NULL_HINT] : []),
       ];
-      return { sentence: each.name ?? '', lines };
+      return { clause: invariant.name ?? '', lines };
     }
     return undefined;
   }
@@ -159,7 +162,7 @@ export class Committed {
     ]);
   }
 
-  /** The same in one line. */
+  /** Like `formatChange`, but in one line. */
   summarize(before: unknown, after: unknown): string {
     return this.#changes(before, after)
       .map(({ names, was, is }) => [...names, summarizeChange(was, is)].join(' '))
@@ -167,26 +170,36 @@ export class Committed {
   }
 
   countExercised(count: AddCount): void {
-    for (const [each, { results, hadRow, skipped, reason }] of this.#histories) {
-      const { subject } = each;
+    for (const [serverQuery, { results, hadRow, skipped, reason }] of this.#histories) {
+      const { subject } = serverQuery;
       count('results', subject, results);
       count('skipped', subject, skipped);
       if (reason !== undefined) count('errors', errorKey(subject, reason), 1 + skipped);
-      if (results > 0 && this.#queries.invariants.includes(each))
+      if (results > 0 && this.#queries.invariants.includes(serverQuery))
         count('expected', `${subject} never returned a row, so it checked nothing`, hadRow);
     }
   }
 }
 
-/** A lock passes, and so does a missing table if programs run their own migrations. */
-function skip(each: ServerQuery, history: History, { failure, message }: Failure): void {
-  const isMissing = failure === 'error' && each.kind !== 'redis' && NOT_MIGRATED.test(message);
+/**
+ * Records a transient failure: a lock, or a missing table, since programs may run their own migrations. Throws a
+ * UsageError for any other.
+ */
+function skip(
+  serverQuery: ServerQuery,
+  history: QueryHistory,
+  { failure, message }: QueryFailure,
+): void {
+  const isMissing =
+    failure === 'error' && serverQuery.kind !== 'redis' && NOT_MIGRATED.test(message);
   if (failure !== 'locked' && !isMissing)
-    throw usageError(each, CAUSES[failure], message, WAYS_OUT[failure]);
+    throw usageError(serverQuery, CAUSES[failure], message, ADVICE[failure]);
   // Before the first migration there is no state that could have been checked.
   const isSkipped = failure === 'locked' || history.results > 0;
   const isLocked = !isMissing && /\block/i.test(message);
-  const reason = isLocked ? 'a program held a lock that it needs' : message.slice(0, MAX_REASON);
+  const reason = isLocked
+    ? 'a program held a lock that it needs'
+    : message.slice(0, MAX_REASON_LENGTH);
   Object.assign(history, {
     latest: undefined,
     reason,

@@ -28,21 +28,21 @@ const commit = (results, of = 'db') =>
     results: results.map((value) => (value?.failure ? value : { value })),
   });
 
-/** Judges a behaviour in which the only query has these results, one in each step from 1 on. */
-function judged(description, ...results) {
+/** Checks a behaviour in which the only query returns these results, one per step from step 1. */
+function checkResults(description, ...results) {
   const deployment = deploymentOf(description);
-  const judge = deployment.judge(SCENARIO as never);
-  judge.take(step('db', 'start'));
-  let refusal: BoundaryViolation | undefined;
+  const checker = deployment.createChecker(SCENARIO as never);
+  checker.checkStep(step('db', 'start'));
+  let violation: BoundaryViolation | undefined;
   try {
-    for (const result of results) judge.take(commit([result]));
-    for (let time: number | undefined = 0; time !== undefined; ) time = judge.reach(time);
+    for (const result of results) checker.checkStep(commit([result]));
+    for (let time: number | undefined = 0; time !== undefined; ) time = checker.advanceTo(time);
   } catch (error) {
     if (!(error instanceof BoundaryViolation)) throw error;
-    refusal = error;
+    violation = error;
   }
-  const run = { judge, order: { machines: [] } } as never;
-  return { judge, refusal, exercised: exercisedBy(deployment, run, []) };
+  const run = { checker, worldConfig: { machines: [] } } as never;
+  return { checker, violation, exercised: exercisedBy(deployment, run, []) };
 }
 
 const gapsOf = (...runs) =>
@@ -53,7 +53,7 @@ const gapsOf = (...runs) =>
 describe('the server of a query', () => {
   const programs = { db: postgres(), copy: postgres({ replicaOf: 'db' }), cache: redis() };
 
-  test('follows from its form, and replicas do not count', () => {
+  test('is inferred from its form, ignoring replicas', () => {
     const view = {
       orders: 'select 1',
       stock: ['GET', 'a'],
@@ -79,7 +79,7 @@ describe('the server of a query', () => {
     [{ invariants: { x: ' ' } }, /invariants.x.*expected a function, SQL/],
     [{ spec: { view: 's', initial: 0 } }, /has no `initial`/],
     [{ spec: { initial: 0 } }, /needs `next`.*or a `view`/],
-  ])('a mistake is explained: %j', ([description, message]) => {
+  ])('an invalid description is rejected: %j', ([description, message]) => {
     expect(() => deploymentOf(description)).toThrow(message);
   });
 });
@@ -89,11 +89,15 @@ describe('an invariant that is a query', () => {
   const row = (ok, id = 1) => ({ ok, id });
 
   test('needs no spec, and its violation shows the failing rows', () => {
-    const good = judged({ invariants }, [row(true)]);
-    expect([good.refusal, gapsOf(good)]).toEqual([undefined, []]);
-    const { refusal } = judged({ invariants }, [row(true)], [row(true), row(false, 2)]);
-    expect([refusal.boundary, refusal.clause, refusal.place.step]).toEqual(['B3', 'no debts', 2]);
-    expect(refusal.story).toEqual([
+    const good = checkResults({ invariants }, [row(true)]);
+    expect([good.violation, gapsOf(good)]).toEqual([undefined, []]);
+    const { violation } = checkResults({ invariants }, [row(true)], [row(true), row(false, 2)]);
+    expect([violation.boundary, violation.clause, violation.place.step]).toEqual([
+      'B3',
+      'no debts',
+      2,
+    ]);
+    expect(violation.story).toEqual([
       '    query     select balance >= 0 as ok, id from accounts',
       '    returns   {ok: false, id: 2}',
     ]);
@@ -112,9 +116,9 @@ describe('an invariant that is a query', () => {
     [redis(), ['X'], '1', /must be the integer 1 or 0/],
     [redis(), ['X'], [[1, 0]], /must be the integer 1 or 0/],
   ])('only a truth value counts: %j %j %j', ([db, query, result, expected]) => {
-    const judge = () => judged({ programs: { db }, invariants: { a: query } }, result);
-    if (expected instanceof RegExp) expect(judge).toThrow(expected);
-    else expect(judge().refusal ? 'violated' : 'holds').toBe(expected);
+    const check = () => checkResults({ programs: { db }, invariants: { a: query } }, result);
+    if (expected instanceof RegExp) expect(check).toThrow(expected);
+    else expect(check().violation ? 'violated' : 'holds').toBe(expected);
   });
 
   test.for([
@@ -122,20 +126,23 @@ describe('an invariant that is a query', () => {
     ['timeout', /does not return .*do not sleep/s],
     ['error', /fails .*Correct the query/s],
   ])('the failure %s is a usage error', ([failure, message]) => {
-    expect(() => judged({ invariants }, { failure, message: 'why' })).toThrow(message);
+    expect(() => checkResults({ invariants }, { failure, message: 'why' })).toThrow(message);
   });
 
-  test('is named if no behaviour gave it a row, or a result', () => {
-    const [empty, missing] = [judged({ invariants }, []), judged({ invariants }, MISSING)];
+  test('is reported as a gap if it never returned a row, or was never evaluated', () => {
+    const [empty, missing] = [
+      checkResults({ invariants }, []),
+      checkResults({ invariants }, MISSING),
+    ];
     expect(gapsOf(empty, missing)).toEqual([expect.stringMatching(/^the .* never returned a row/)]);
-    expect(gapsOf(empty, missing, judged({ invariants }, MISSING, [row(true)]))).toEqual([]);
+    expect(gapsOf(empty, missing, checkResults({ invariants }, MISSING, [row(true)]))).toEqual([]);
     expect(gapsOf(missing)).toEqual([
       'fatal: the invariant "no debts" was never evaluated (relation "orders" does not exist)',
     ]);
   });
 
   test('checks nothing if no program uses its server', () => {
-    expect(gapsOf(judged({ invariants }))).toContainEqual(
+    expect(gapsOf(checkResults({ invariants }))).toContainEqual(
       expect.stringMatching(/^fatal: no program sent a statement to db/),
     );
   });
@@ -143,7 +150,8 @@ describe('an invariant that is a query', () => {
 
 describe('a view', () => {
   const STAGES = ['new', 'paid', 'shipped'];
-  const orders = (...stages: number[]) => stages.map((at, id) => ({ id, status: STAGES[at] }));
+  const orders = (...stages: number[]) =>
+    stages.map((stage, id) => ({ id, status: STAGES[stage] }));
   const stageOf = (row) => STAGES.indexOf(row?.status);
   const next = {
     'no order is lost': (before, after) => after.length >= before.length,
@@ -152,20 +160,32 @@ describe('a view', () => {
   };
   const spec = { view: 'select id, status from orders', next };
 
-  test('a change must satisfy every sentence, and its cause is the change before', () => {
-    const { refusal, judge } = judged({ spec }, orders(0), orders(1), orders(2), orders(1));
-    expect([refusal.clause, judge.causes]).toEqual(['an order takes one step forward', [3]]);
-    expect(refusal.story).toEqual([
+  test('a change must satisfy every predicate, and the previous change is shown as the cause', () => {
+    const { violation, checker } = checkResults(
+      { spec },
+      orders(0),
+      orders(1),
+      orders(2),
+      orders(1),
+    );
+    expect([violation.clause, checker.causes]).toEqual(['an order takes one step forward', [3]]);
+    expect(violation.story).toEqual([
       '    before    [{id: 0, status: "shipped"}]',
       '    after     [{id: 0, status: "paid"}]',
     ]);
   });
 
-  test('of many rows, those that differ are shown', () => {
+  test('a large result shows only the rows that differ', () => {
     const many = Array(20).fill(1);
-    const { refusal, judge } = judged({ spec }, orders(...many), orders(...many.with(12, 0)));
-    expect(judge.formatView(judge.refused)).toBe('changes the view: now {id: 12, status: "new"}');
-    expect(refusal.story).toEqual([
+    const { violation, checker } = checkResults(
+      { spec },
+      orders(...many),
+      orders(...many.with(12, 0)),
+    );
+    expect(checker.formatView(checker.violatingObservation)).toBe(
+      'changes the view: now {id: 12, status: "new"}',
+    );
+    expect(violation.story).toEqual([
       '    before    {id: 12, status: "paid"}',
       '    after     {id: 12, status: "new"}',
       '    unchanged 19 rows',
@@ -178,65 +198,71 @@ describe('a view', () => {
     ['select * from (select 1) t ORDER\nBY a', true],
     [['smembers', 'a'], false],
     [['LRANGE', 'a', '0', '-1'], true],
-  ])('another order of the rows of %j is a change: %s', ([view, isChange]) => {
+  ])('reordering the rows of %j is a change: %s', ([view, isChange]) => {
     const programs = { db: Array.isArray(view) ? redis() : postgres() };
     const rows = Array.isArray(view) ? ['a', 'b'] : orders(0, 1);
     const frozen = { view, next: { 'nothing changes': () => false } };
-    const { refusal } = judged({ programs, spec: frozen }, rows, rows.toReversed());
-    expect(refusal !== undefined).toBe(isChange);
+    const { violation } = checkResults({ programs, spec: frozen }, rows, rows.toReversed());
+    expect(violation !== undefined).toBe(isChange);
   });
 
-  test('a change across skipped states is not judged, and the verdict counts them', () => {
-    const run = judged({ spec }, MISSING, orders(0), LOCKED, orders(2), orders(2, 0));
-    expect([run.refusal, gapsOf(run, run)]).toEqual([
+  test('a change across skipped states is not checked, and the verdict counts them', () => {
+    const run = checkResults({ spec }, MISSING, orders(0), LOCKED, orders(2), orders(2, 0));
+    expect([run.violation, gapsOf(run, run)]).toEqual([
       undefined,
       [expect.stringMatching(/^the view was skipped 2 times \(a program held a lock/)],
     ]);
-    expect(judged({ spec }, orders(2), LOCKED, orders(2), orders(1)).refusal).toBeDefined();
+    expect(checkResults({ spec }, orders(2), LOCKED, orders(2), orders(1)).violation).toBeDefined();
   });
 
-  test('that never changes is named', () => {
-    expect(gapsOf(judged({ spec }, orders(0)))).toEqual([
+  test('that never changes is reported as a gap', () => {
+    expect(gapsOf(checkResults({ spec }, orders(0)))).toEqual([
       expect.stringMatching(/^fatal: no change of the view/),
     ]);
-    expect(gapsOf(judged({ spec: { view: 's' } }, orders(0)))).toEqual(['the view never changed']);
+    expect(gapsOf(checkResults({ spec: { view: 's' } }, orders(0)))).toEqual([
+      'the view never changed',
+    ]);
   });
 
-  test('functions get its result, and none is called before there is one', () => {
+  test('is passed to the functions of the description only once it has a result', () => {
     const description = {
       spec: { view: 's', show: (rows) => `${rows.length} orders` },
       invariants: { few: (rows) => rows.length < 3 },
       sometimes: { two: (rows) => rows.length === 2 },
       eventually: { shipped: (rows, then) => then.length > 0 && stageOf(rows[0]) === 2 },
     };
-    const { judge, refusal } = judged(description, MISSING, orders(0), orders(2, 0));
-    expect([refusal, judge.summary().sometimes]).toEqual([undefined, { two: true }]);
-    expect(judged(description, orders(0, 0, 0)).refusal.message).toMatch(/few\n.*3 orders/);
-    expect(judged(description, orders(1)).refusal.boundary).toBe('liveness');
-    expect(judged(description, MISSING).refusal.message).toMatch(/not known yet \(relation/);
-    expect(judged(description, orders(1), LOCKED).judge.summary().promise).toBe('undecided');
+    const { checker, violation } = checkResults(description, MISSING, orders(0), orders(2, 0));
+    expect([violation, checker.summary().sometimes]).toEqual([undefined, { two: true }]);
+    expect(checkResults(description, orders(0, 0, 0)).violation.message).toMatch(/few\n.*3 orders/);
+    expect(checkResults(description, orders(1)).violation.boundary).toBe('liveness');
+    expect(checkResults(description, MISSING).violation.message).toMatch(
+      /not known yet \(relation/,
+    );
+    expect(checkResults(description, orders(1), LOCKED).checker.summary().promise).toBe(
+      'undecided',
+    );
   });
 
   test('of several servers is known once each has reported', () => {
-    const judge = deploymentOf({
+    const checker = deploymentOf({
       programs: { db: postgres(), cache: redis() },
       spec: {
         view: { orders: 's', stock: ['HGETALL', 'stock'] },
         next: { 'stock only falls': (before, after) => after.stock.tea <= before.stock.tea },
       },
-    }).judge(SCENARIO as never);
-    judge.take(commit([[]]));
-    judge.take(commit([['tea', '2']], 'cache'));
-    expect(judge.states).toEqual([undefined, { orders: [], stock: { tea: '2' } }]);
-    expect(() => judge.take(commit([['tea', '3']], 'cache'))).toThrow(
+    }).createChecker(SCENARIO as never);
+    checker.checkStep(commit([[]]));
+    checker.checkStep(commit([['tea', '2']], 'cache'));
+    expect(checker.states).toEqual([undefined, { orders: [], stock: { tea: '2' } }]);
+    expect(() => checker.checkStep(commit([['tea', '3']], 'cache'))).toThrow(
       /stock only falls\n {4}in {8}stock\n {4}before {4}{tea: "2"}\n {4}after {5}{tea: "3"}$/,
     );
   });
 
-  test('has no use for `observe`', () => {
-    const judge = deploymentOf({ spec }).judge(SCENARIO as never);
-    expect(() => judge.take(step('api', 'timer', { type: 'observed', name: 'paid' }))).toThrow(
-      'api observes "paid", but the state of this `spec` is its `view`',
-    );
+  test('cannot be combined with `observe`', () => {
+    const checker = deploymentOf({ spec }).createChecker(SCENARIO as never);
+    expect(() =>
+      checker.checkStep(step('api', 'timer', { type: 'observed', name: 'paid' })),
+    ).toThrow('api observes "paid", but the state of this `spec` is its `view`');
   });
 });

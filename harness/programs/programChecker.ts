@@ -1,0 +1,170 @@
+/** # Base class of the checkers for the steps of programs */
+import { RuntimeViolation, type StepLocation } from '../../refinement/framework/violation.ts';
+import { show } from '../../spec/framework/difference.ts';
+import type { BehaviourOutcome } from '../search/campaign/behaviour.ts';
+import type { AddCount } from '../search/campaign/gaps.ts';
+import type { HistoryCheckStats } from '../simulation/historyRecorder.ts';
+import type { ObservationContext } from './description.ts';
+import {
+  type Calls,
+  type ClientCall,
+  type EncodedCall,
+  findExplanations,
+  historyOf,
+} from './history.ts';
+import type { Output, SavedFiles, Step } from './world/messages.ts';
+
+export interface Observation extends ObservationContext {
+  readonly step: number;
+  readonly name: string;
+  readonly value: unknown;
+  /** For a new result of the view: the previous result. */
+  readonly previous?: unknown;
+}
+
+/** The checks that were made on a behaviour. */
+export type CheckSummary = Pick<
+  BehaviourOutcome,
+  'checked' | 'sometimes' | 'promise' | 'testimony'
+>;
+
+/** Number of a terminated program's last output lines that a violation shows. */
+const LAST_LINES = 5;
+
+/** A non-linearizable history with at most this many calls is shown in full. */
+const FEW_CALLS = 5;
+
+/** Checks one behaviour. Methods throw a BoundaryViolation when a check fails. */
+export abstract class ProgramChecker {
+  readonly steps: Step[] = [];
+  /** The accepted observations. `states` has the specification's initial state, and its state after each of them. */
+  readonly observations: Observation[] = [];
+  readonly states: unknown[] = [];
+  violatingObservation: Observation | undefined;
+  /** The earlier steps that led to the violation. */
+  causes: readonly number[] = [];
+  /** Keyed by client name and call number. */
+  protected readonly calls = new Map<string, ClientCall>();
+
+  /**
+   * Called when the world reaches `time`. Returns the latest time for the next call, or `undefined` to end the
+   * behaviour.
+   */
+  abstract advanceTo(time: number): number | undefined;
+
+  /** Runs the checks that need the complete behaviour. */
+  abstract finish(filesOf: (machine: string) => SavedFiles): void;
+
+  abstract summary(): CheckSummary;
+
+  protected abstract onOutput(step: Step, output: Output): void;
+
+  formatState(_state: unknown): string {
+    return '';
+  }
+
+  /** Formats a new result of the view for its step's row in a counterexample. */
+  formatView({ value }: Observation): string {
+    return `has the view ${this.formatState(value)}`;
+  }
+
+  /** Adds the subclass's own counts for the campaign's coverage gaps. */
+  countExercised(_count: AddCount): void {}
+
+  checkStep(step: Step): void {
+    const number = this.steps.push(step) - 1;
+    const { program: client } = step;
+    for (const output of step.output) {
+      if (output.type === 'refused') throw this.runtimeViolation(output.clause, output.detail);
+      if (output.type === 'call')
+        this.calls.set(`${client} ${output.call}`, {
+          client,
+          request: output.value,
+          text: output.text,
+          began: number,
+        });
+      if (output.type === 'reply') {
+        const end = { endStep: number, reply: output.value };
+        Object.assign(this.calls.get(`${client} ${output.call}`) ?? {}, end);
+      }
+      this.onOutput(step, output);
+    }
+  }
+
+  protected locationOf(step: number): StepLocation {
+    const { program: host = '', action = '' } = this.steps[step] ?? {};
+    return { host, step, action };
+  }
+
+  /** The last lines that the programs of a machine have printed. */
+  lastLines(name: string, count: number): readonly string[] {
+    return this.steps
+      .flatMap(({ program, output }) => (program === name ? output : []))
+      .flatMap((each) => (each.type === 'line' ? [each.text] : []))
+      .slice(-count);
+  }
+
+  /** Creates a violation at the latest step, with the program's last output. */
+  protected runtimeViolation(clause: string, detail: readonly string[]): RuntimeViolation {
+    const violation = new RuntimeViolation(this.locationOf(this.steps.length - 1), {
+      failed: clause,
+    });
+    const lines = this.lastLines(violation.place.host, LAST_LINES).map((line) => `  ${line}`);
+    violation.story = [...detail, ...(lines.length > 0 ? ['It printed last:'] : []), ...lines].map(
+      (line) => `    ${line}`,
+    );
+    return violation;
+  }
+
+  /** Checks that the clients' history is linearizable. */
+  protected checkHistory(callHistory: Calls): HistoryCheckStats {
+    const timeOf = (step = 0): number => this.steps[step]?.time ?? 0;
+    const history = historyOf(callHistory, timeOf);
+    const outcome = history.check({ showTime: (time) => `${time.toFixed(1)} ms` });
+    if (outcome.verdict !== 'refused') {
+      const undecided = +(outcome.verdict === 'undecided');
+      return { calls: history.calls - history.unanswered, undecided };
+    }
+    const { refusal: violation } = outcome;
+    const { clients, partitions, impossible } = history.content;
+    const callInvokedAt = (
+      client: string | undefined,
+      time: number | undefined,
+    ): ClientCall | undefined =>
+      callHistory.calls.find(
+        ({ original }) => original.client === client && timeOf(original.began) === time,
+      )?.original;
+    const table = partitions.get(violation.place.about ?? '');
+    const callInRow = (row: number): ClientCall | undefined => {
+      const client = clients[table?.client[row] ?? -1];
+      // A model may add a synthetic call for an effect that a real call revealed. Both complete at the same time.
+      const endsWithRow = ({ original }: EncodedCall): boolean =>
+        original.client === client && timeOf(original.ended) === table?.completed[row];
+      return (
+        callInvokedAt(client, table?.invoked[row])
+        ?? callHistory.calls.findLast(endsWithRow)?.original
+      );
+    };
+    const { refused: violatingRow = -1, unexplained = [], writers = [] } = violation.calls ?? {};
+    const last =
+      callInRow(violatingRow) ?? callInvokedAt(impossible?.call.client, impossible?.call.invoked);
+    const { length = 0 } = table?.op ?? {};
+    const rows =
+      length <= FEW_CALLS ? Array.from({ length }, (_, row) => row) : [...unexplained, ...writers];
+    const step = last?.ended ?? this.steps.length - 1;
+    const explained = findExplanations(callHistory, step, timeOf);
+    const shown = [last, ...rows.map(callInRow), ...explained.map(({ original }) => original)];
+    this.causes = shown.flatMap((original) => [original?.began ?? -1, original?.ended ?? -1]);
+    violation.place = { ...violation.place, step };
+    violation.story = [
+      ...violation.story,
+      ...explained.map(
+        ({ original: { client, text, request, began: startStep }, anomaly }, index) => {
+          const call = `${client}'s ${text ?? show(request, 60)} (step ${startStep})`;
+          return `    ${index === 0 ? 'The replies are as if' : 'or as if'} ${call} ${anomaly}`;
+        },
+      ),
+    ];
+    throw violation;
+  }
+}
