@@ -8,7 +8,7 @@ import type {
 import type { WireEvent } from './databases/wire/wire.ts';
 import { isSetup, summarize } from './statementSummary.ts';
 import { groupBy, packetsReadBy, type TrafficStatement, trafficOf } from './statements.ts';
-import type { MachineOrder, Step } from './world/messages.ts';
+import type { MachineConfig, ProgramStep } from './world/messages.ts';
 
 const MAX_LABEL_LENGTH = 160;
 
@@ -26,7 +26,7 @@ function labelOf(texts: readonly string[]): string {
 /** The labels of the packets on connections to databases, by packet. */
 function labelsOf(
   record: BehaviourRecord,
-  steps: readonly Step[],
+  steps: readonly ProgramStep[],
   statements: readonly RecordedStatement[],
 ): ReadonlyMap<number, string> {
   const byStep = groupBy(statements, ({ step }) => step);
@@ -66,7 +66,7 @@ function labelsOf(
  */
 function sendersOf(
   packets: readonly RecordedPacket[],
-  steps: readonly Step[],
+  steps: readonly ProgramStep[],
   statements: readonly TrafficStatement[],
 ): ReadonlyMap<TrafficStatement, number | undefined> {
   const senders = new Map<TrafficStatement, number | undefined>();
@@ -85,8 +85,8 @@ function sendersOf(
 /** Returns the record with the traffic that the database servers among `machines` reported in `steps`. */
 export function withStatements(
   record: BehaviourRecord,
-  machines: readonly MachineOrder[],
-  steps: readonly Step[],
+  machines: readonly MachineConfig[],
+  steps: readonly ProgramStep[],
 ): BehaviourRecord {
   const kinds = new Map(
     machines.flatMap(({ name, database }) => (database ? [[name, database.kind]] : [])),

@@ -49,7 +49,7 @@ import {
 import type { Requests } from './serial/requests.ts';
 import { SerialCheck } from './serial/serialCheck.ts';
 import { SpecChecker } from './specChecker.ts';
-import type { Command, MachineOrder, SavedFiles, WorldOrder } from './world/messages.ts';
+import type { MachineConfig, ProgramCommand, SavedFiles, WorldConfig } from './world/messages.ts';
 import type { CancelSignal, Coroutine } from './worldThread.ts';
 
 export class Deployment implements ProgramSystem<DeploymentScenario> {
@@ -222,7 +222,7 @@ export class Deployment implements ProgramSystem<DeploymentScenario> {
     );
   }
 
-  #replacements(overrides: ProgramDescription['replace'] = {}): Pick<Command, 'replace'> {
+  #replacements(overrides: ProgramDescription['replace'] = {}): Pick<ProgramCommand, 'replace'> {
     const all = [
       ...Object.entries(this.description.replace ?? {}),
       ...Object.entries(overrides),
@@ -270,7 +270,7 @@ export class Deployment implements ProgramSystem<DeploymentScenario> {
   #machineOf(
     { group, program, ...copy }: ReturnType<Deployment['copies']>[number],
     run = program.run ?? '',
-  ): MachineOrder {
+  ): MachineConfig {
     const resolveOption = <Value>(
       part: 'args' | 'execArgv' | 'env',
       schema: z.ZodType<Value>,
@@ -300,7 +300,7 @@ export class Deployment implements ProgramSystem<DeploymentScenario> {
       },
       after,
       exit,
-      tellsRequests: onRequest !== undefined,
+      reportsRequests: onRequest !== undefined,
     };
   }
 
@@ -308,9 +308,9 @@ export class Deployment implements ProgramSystem<DeploymentScenario> {
     scenario: DeploymentScenario,
     seed: number,
     signal: CancelSignal,
-  ): Coroutine<WorldOrder> {
+  ): Coroutine<WorldConfig> {
     const { counts, leftOut, latency, stragglers, healsAt, faults } = scenario;
-    const machines: MachineOrder[] = [];
+    const machines: MachineConfig[] = [];
     for (const copy of this.copies(counts)) {
       const machine = (yield* this.#databaseMachineOf(copy.group, signal)) ?? {
         ...this.#machineOf(copy),
@@ -328,7 +328,7 @@ export class Deployment implements ProgramSystem<DeploymentScenario> {
     return requests ? serverOf(requests) : clients?.after;
   }
 
-  #clientsOf(scenario: DeploymentScenario): readonly MachineOrder[] {
+  #clientsOf(scenario: DeploymentScenario): readonly MachineConfig[] {
     const { name: system, clients } = this.description;
     const requests = JSON.stringify(this.description.requests);
     const requestOf = ({ id, seed }: ScenarioCall): unknown => {
@@ -368,7 +368,7 @@ export class Deployment implements ProgramSystem<DeploymentScenario> {
   }
 
   /** The machine of a database server. A replica has the binaries, data and settings of its primary. */
-  *#databaseMachineOf(name: string, signal: CancelSignal): Coroutine<MachineOrder | undefined> {
+  *#databaseMachineOf(name: string, signal: CancelSignal): Coroutine<MachineConfig | undefined> {
     const { database, after } = this.programs[name] ?? {};
     if (database === undefined) return undefined;
     const { kind, replicaOf } = database;

@@ -4,7 +4,7 @@ import { determinismViolationWith } from '../search/campaign/determinism.ts';
 import type { CampaignFailure } from '../search/campaign/failure.ts';
 import type { WireEvent } from './databases/wire/wire.ts';
 import { formatOutput } from './record.ts';
-import type { Output, Step } from './world/messages.ts';
+import type { ProgramStep, StepOutput } from './world/messages.ts';
 
 export const CAUSES = [
   '  Common causes: a native module with its own clock, files or random numbers; Temporal.Now, which',
@@ -16,7 +16,7 @@ export const CAUSES = [
 const MAX_COMPARED_LENGTH = 10_000;
 
 /** `isVolatile` means that the reply contains values that the seed does not determine, such as memory statistics. */
-function formatEffect(output: Output, isVolatile: boolean): readonly string[] {
+function formatEffect(output: StepOutput, isVolatile: boolean): readonly string[] {
   switch (output.type) {
     case 'observed':
       return [`observes ${output.name} ${show(output.value, MAX_COMPARED_LENGTH)}`];
@@ -37,7 +37,7 @@ function formatEvent(event: WireEvent, isVolatile: boolean): string {
 }
 
 /** Formats all parts of a step that the seed determines. */
-export function formatStep(step: Step): string {
+export function formatStep(step: ProgramStep): string {
   const { time, program, action, connection, sent, output, isVolatile = false } = step;
   return [
     `at ${time.toFixed(1)} ms ${program} ${action}`,
@@ -64,7 +64,7 @@ function excerpts(a = 'nothing', b = 'nothing'): readonly string[] {
   );
 }
 
-const formatExactly = (step: Step | undefined): string | undefined =>
+const formatExactly = (step: ProgramStep | undefined): string | undefined =>
   step && formatStep(step).replace(/^at \S+/, `at ${step.time}`);
 
 /**
@@ -72,7 +72,7 @@ const formatExactly = (step: Step | undefined): string | undefined =>
  * earlier difference among those is reported first.
  */
 export function differenceOf(
-  ...runs: readonly [readonly Step[], readonly Step[]]
+  ...runs: readonly [readonly ProgramStep[], readonly ProgramStep[]]
 ): CampaignFailure['refusal'] | undefined {
   const [one = [], other = []] = runs.map((steps) => steps.filter(({ isSilent }) => !isSilent));
   const [linesOfOne, linesOfOther] = [one.map(formatStep), other.map(formatStep)];

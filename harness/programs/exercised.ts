@@ -5,7 +5,7 @@ import type { Deployment } from './deployment.ts';
 import type { NormalizedProgram } from './description.ts';
 import { FAULTS, type FaultKind } from './scenario.ts';
 import { hiddenByStandIns } from './standIns.ts';
-import { formatUnknownHost, type MachineOrder, type Step } from './world/messages.ts';
+import { formatUnknownHost, type MachineConfig, type ProgramStep } from './world/messages.ts';
 
 /** A process that lives this long is assumed to have done useful work. */
 const WORKING_MS = 1_000;
@@ -82,7 +82,7 @@ function countPrograms(
     if (history === undefined) continue;
     if (action.endsWith('start')) history.startedAt = time;
     for (const each of output) {
-      if (each.type !== 'exit' || each.isAsked) continue;
+      if (each.type !== 'exit' || each.wasStopRequested) continue;
       history.hasWorked ||= each.code === 0 || time - (history.startedAt ?? time) >= WORKING_MS;
       history.startedAt = undefined;
       if (each.code === 0) continue;
@@ -109,7 +109,7 @@ function countPrograms(
   }
 }
 
-const neverStarted = ({ group, after }: MachineOrder): string =>
+const neverStarted = ({ group, after }: MachineConfig): string =>
   `${group} never started${after === undefined ? '' : ` (\`after\` makes it wait until ${after} listens on a port)`}`;
 
 function countServers({ order, judge: checker, coverage }: ProgramsRun, count: AddCount): void {
@@ -144,7 +144,7 @@ function countStatements(
   }
 }
 
-function countCalls(steps: readonly Step[], firstFaultAt: number, count: AddCount): void {
+function countCalls(steps: readonly ProgramStep[], firstFaultAt: number, count: AddCount): void {
   const kinds = new Map<string, string>();
   for (const { program, time, output } of steps) {
     for (const each of output) {

@@ -4,10 +4,10 @@ import { dirname, join } from 'node:path';
 import { getEnvironmentData, setEnvironmentData } from 'node:worker_threads';
 import { UsageError } from '../../impl/commandLine/usageError.ts';
 import { pnpFolders } from './hosting/pnpApi.ts';
-import type { MachineOrder, SavedFiles, WorldOrder } from './world/messages.ts';
+import type { MachineConfig, SavedFiles, WorldConfig } from './world/messages.ts';
 import { beginBehaviour, type CancelSignal, type Coroutine, callWorld } from './worldThread.ts';
 
-export type ProjectFolders = Pick<WorldOrder, 'folder' | 'readable'>;
+export type ProjectFolders = Pick<WorldConfig, 'folder' | 'readable'>;
 
 const ancestorsOf = (folder: string): readonly string[] =>
   folder === dirname(folder) ? [folder] : [folder, ...ancestorsOf(dirname(folder))];
@@ -61,11 +61,11 @@ const PREPARE_TIMEOUT_MS = 600_000;
  */
 export function* prepareFiles(
   project: ProjectFolders,
-  machine: MachineOrder,
+  machine: MachineConfig,
   displayName: string,
   signal: CancelSignal,
 ): Coroutine<SavedFiles> {
-  const worldConfig: WorldOrder = {
+  const worldConfig: WorldConfig = {
     ...{ ...project, seed: 0, latency: 1, healsAt: 0, faults: [], prepares: machine.group },
     machines: [{ ...machine, after: undefined, exit: 'done' }],
   };

@@ -3,7 +3,7 @@ import { UsageError } from '../../impl/commandLine/usageError.ts';
 import type { Inspection } from '../search/campaign/services.ts';
 import type { ProgramsRun } from './behaviour.ts';
 import { retrace, type StepWithSource, stepLimitOf, traceRun } from './trace.ts';
-import type { Step } from './world/messages.ts';
+import type { ProgramStep } from './world/messages.ts';
 import { callWorld, runBlocking, stopWorld } from './worldThread.ts';
 
 /**
@@ -59,7 +59,7 @@ function targetOf(run: ProgramsRun, label: string | undefined) {
 /** Reruns the behaviour to its end. Waits for a debugger without a timeout. */
 export function inspect(run: ProgramsRun, { step: wanted, port, log }: Inspection): void {
   const { label, program, action, source } = targetOf(run, wanted);
-  const announce = (step: Step): boolean => {
+  const announce = (step: ProgramStep): boolean => {
     if (step.action !== 'inspect') return true;
     const [url] = step.output.flatMap((each) => (each.type === 'line' ? each.text : []));
     if (url === undefined) {

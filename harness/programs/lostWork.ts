@@ -4,18 +4,18 @@
  * In a liveness violation the last steps are heartbeats, which explain nothing. Work is typically lost near a fault, or
  * in a kind of step that is rare in the behaviour.
  */
-import type { Output, Step } from './world/messages.ts';
+import type { ProgramStep, StepOutput } from './world/messages.ts';
 
 /** Limits on the steps shown besides faults: in total, and chosen for being rare. */
 const [MAX_STEPS, MAX_RARE] = [11, 5];
 
-function textOf(output: Output): string {
+function textOf(output: StepOutput): string {
   if (output.type === 'wire') return output.event.text;
   return 'name' in output ? output.name : 'text' in output ? output.text : '';
 }
 
 /** Steps are of one kind if they differ only in numbers and identifiers. */
-function kindsOf(steps: readonly Step[]): readonly string[] {
+function kindsOf(steps: readonly ProgramStep[]): readonly string[] {
   const packets = steps.flatMap(({ sent }) => sent);
   return steps.map(({ program, action, received = -1, sent, output }) =>
     [
@@ -30,7 +30,7 @@ function kindsOf(steps: readonly Step[]): readonly string[] {
 
 /** Returns the first step of each kind, rarest kind first. Steps with output are preferred. */
 function rarest(
-  steps: readonly Step[],
+  steps: readonly ProgramStep[],
   kinds: readonly string[],
   candidates: readonly number[],
 ): readonly number[] {
@@ -44,7 +44,7 @@ function rarest(
 
 /** Returns the step that a fault interrupted and the first steps that it caused, in order of relevance. */
 function aroundFault(
-  steps: readonly Step[],
+  steps: readonly ProgramStep[],
   index: number,
   isWork: (index: number) => boolean,
 ): readonly number[] {
@@ -73,7 +73,7 @@ function aroundFault(
  * periodic.
  */
 export function lostWork(
-  steps: readonly Step[],
+  steps: readonly ProgramStep[],
   quietAt: number,
   lastObserved: number,
 ): readonly number[] {

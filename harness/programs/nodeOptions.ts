@@ -1,6 +1,6 @@
 /** # Parses a program's Node options from `NODE_OPTIONS` and `execArgv` */
 import { UsageError } from '../../impl/commandLine/usageError.ts';
-import type { Startup } from './world/messages.ts';
+import type { StartupOptions } from './world/messages.ts';
 
 /** Options that only concern memory, warnings, stacks or features that the world always has. */
 const NO_EFFECT = new RegExp(
@@ -58,7 +58,11 @@ function parse(
  * Throws a UsageError if `execArgv` has an option that cannot be simulated. Such options in `NODE_OPTIONS` are only
  * ignored, because the environment is often copied from production.
  */
-export function startupOf(group: string, execArgv: readonly string[], nodeOptions = ''): Startup {
+export function startupOf(
+  group: string,
+  execArgv: readonly string[],
+  nodeOptions = '',
+): StartupOptions {
   const ignored: string[] = [];
   const source = `\`execArgv\` of ${group}`;
   const options = [

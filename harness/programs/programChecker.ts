@@ -12,7 +12,7 @@ import {
   findExplanations,
   historyOf,
 } from './history.ts';
-import type { Output, SavedFiles, Step } from './world/messages.ts';
+import type { ProgramStep, SavedFiles, StepOutput } from './world/messages.ts';
 
 export interface Observation extends ObservationContext {
   readonly step: number;
@@ -36,7 +36,7 @@ const FEW_CALLS = 5;
 
 /** Checks one behaviour. Methods throw a BoundaryViolation when a check fails. */
 export abstract class ProgramChecker {
-  readonly steps: Step[] = [];
+  readonly steps: ProgramStep[] = [];
   /** The accepted observations. `states` has the specification's initial state, and its state after each of them. */
   readonly observations: Observation[] = [];
   readonly states: unknown[] = [];
@@ -57,7 +57,7 @@ export abstract class ProgramChecker {
 
   abstract summary(): CheckSummary;
 
-  protected abstract onOutput(step: Step, output: Output): void;
+  protected abstract onOutput(step: ProgramStep, output: StepOutput): void;
 
   formatState(_state: unknown): string {
     return '';
@@ -71,7 +71,7 @@ export abstract class ProgramChecker {
   /** Adds the subclass's own counts for the campaign's coverage gaps. */
   countExercised(_count: AddCount): void {}
 
-  checkStep(step: Step): void {
+  checkStep(step: ProgramStep): void {
     const number = this.steps.push(step) - 1;
     const { program: client } = step;
     for (const output of step.output) {

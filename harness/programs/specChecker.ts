@@ -27,7 +27,7 @@ import { OBSERVER } from './observe.ts';
 import { type CheckSummary, type Observation, ProgramChecker } from './programChecker.ts';
 import type { DeploymentScenario } from './scenario.ts';
 import { StateChecks } from './stateChecks.ts';
-import type { Output, Step } from './world/messages.ts';
+import type { ProgramStep, StepOutput } from './world/messages.ts';
 
 /** The observation name used for new results of the view. */
 const VIEW = 'the view';
@@ -117,7 +117,7 @@ export class SpecChecker extends ProgramChecker {
     else count('expected', 'the view never changed', this.observations.length - 1);
   }
 
-  protected onOutput({ program: name, time }: Step, output: Output): void {
+  protected onOutput({ program: name, time }: ProgramStep, output: StepOutput): void {
     const step = this.steps.length - 1;
     const copy = this.#copies.find((each) => each.name === name);
     const observe = (observed: string, value: unknown): void =>
@@ -135,7 +135,7 @@ export class SpecChecker extends ProgramChecker {
   }
 
   #onCommit(
-    { of, results }: Extract<Output, { type: 'committed' }>,
+    { of, results }: Extract<StepOutput, { type: 'committed' }>,
     context: Omit<Observation, 'name' | 'value'>,
   ): void {
     const [committed, before] = [this.#committed, this.#committed.view];

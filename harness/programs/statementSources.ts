@@ -6,7 +6,7 @@
  * evidence is ambiguous a statement has no line.
  */
 import { groupBy, packetsReadBy, type TrafficStatement, trafficOf } from './statements.ts';
-import type { CallSite, MaybeSite, Step } from './world/messages.ts';
+import type { CallSite, MaybeSite, ProgramStep } from './world/messages.ts';
 
 export interface StatementSource {
   /** As `file:line`. */
@@ -22,8 +22,12 @@ const areAllSame = (sites: readonly MaybeSite[]): boolean =>
   sites.every((site) => isSame(site, sites[0]));
 
 /** Returns, for each packet, the step that sent it, the call sites of the writes in it, and the step that read it. */
-function packetsIn(steps: readonly Step[]) {
-  const packets: { sender: Step; sites: readonly MaybeSite[] | undefined; reader?: Step }[] = [];
+function packetsIn(steps: readonly ProgramStep[]) {
+  const packets: {
+    sender: ProgramStep;
+    sites: readonly MaybeSite[] | undefined;
+    reader?: ProgramStep;
+  }[] = [];
   for (const step of steps) {
     for (const number of packetsReadBy(step))
       Object.assign(packets[number] ?? {}, { reader: step });
@@ -39,7 +43,7 @@ type Packets = ReturnType<typeof packetsIn>;
 
 /** One write with several statements may be a batch from several callers. */
 function sitesOfWrites(
-  steps: readonly Step[],
+  steps: readonly ProgramStep[],
   packets: Packets,
   statements: readonly TrafficStatement[],
 ) {
@@ -55,13 +59,15 @@ function sitesOfWrites(
 }
 
 /** `steps` are the numbered steps of a traced run. Returns, by step, an item for each statement that it received. */
-export function sourcesOf(steps: readonly Step[]): ReadonlyMap<number, readonly StatementSource[]> {
+export function sourcesOf(
+  steps: readonly ProgramStep[],
+): ReadonlyMap<number, readonly StatementSource[]> {
   const { statements } = trafficOf(steps);
   const packets = packetsIn(steps);
   const sites = sitesOfWrites(steps, packets, statements);
   // The last packet of a step completes its results.
   const readers = new Map(packets.map(({ sender, reader }) => [sender, reader]));
-  const readerOf = ({ result }: TrafficStatement): Step | undefined => {
+  const readerOf = ({ result }: TrafficStatement): ProgramStep | undefined => {
     const sender = steps[result?.step ?? -1];
     return sender && readers.get(sender);
   };

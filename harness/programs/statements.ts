@@ -1,6 +1,6 @@
 /** # Extracts statements, with their lock waits and results, from the steps of database servers */
 import type { RecordedResult } from '../evidence/record/record.ts';
-import type { Output, Step } from './world/messages.ts';
+import type { ProgramStep, StepOutput } from './world/messages.ts';
 
 export interface TrafficConnection {
   readonly server: string;
@@ -26,7 +26,7 @@ export interface DatabaseTraffic {
 }
 
 /** The numbers of the packets that a step has read. */
-export const packetsReadBy = ({ received, joined = [] }: Step): readonly number[] =>
+export const packetsReadBy = ({ received, joined = [] }: ProgramStep): readonly number[] =>
   received === undefined ? [] : [received, ...joined];
 
 /** `Map.groupBy`, which Node 20 lacks. */
@@ -44,7 +44,7 @@ export function groupBy<Item, Key>(
   return groups;
 }
 
-export function trafficOf(steps: readonly Step[]): DatabaseTraffic {
+export function trafficOf(steps: readonly ProgramStep[]): DatabaseTraffic {
   const connections: TrafficConnection[] = [];
   const indexes = new Map<string, number>();
   const connectionAt = steps.map(({ program: server, connection }) => {
@@ -55,7 +55,7 @@ export function trafficOf(steps: readonly Step[]): DatabaseTraffic {
   });
   const statements: TrafficStatement[] = [];
   const unanswered = connections.map((): TrafficStatement[] => []);
-  const addOutput = (output: Output, step: number, connection: number): void => {
+  const addOutput = (output: StepOutput, step: number, connection: number): void => {
     const pending = unanswered[connection] ?? [];
     if (output.type === 'lockWait') {
       const server = connections[connection]?.server;

@@ -13,10 +13,12 @@ import type {
 import { transactionsOf } from '../evidence/record/relevantStatements.ts';
 import type { ProgramsRun } from './behaviour.ts';
 import { type StatementSource, sourcesOf } from './statementSources.ts';
-import type { Step, StepTrace, TraceOrder } from './world/messages.ts';
+import type { ProgramStep, StepTrace, TraceConfig } from './world/messages.ts';
 import { type CancelSignal, type Coroutine, callWorld } from './worldThread.ts';
 
-export interface StepWithSource extends Pick<Step, 'program' | 'time' | 'action'>, StepTrace {
+export interface StepWithSource
+  extends Pick<ProgramStep, 'program' | 'time' | 'action'>,
+    StepTrace {
   /** The step's number in the first run. A silent step has the number of the preceding step. */
   readonly number: number;
   /** Such as `12`, and `12.1` for the first silent step after that. */
@@ -37,9 +39,9 @@ const STEPS_FOR_RESULTS = 40;
 /** Reruns a behaviour, and calls `onStep` for each step until it returns false. */
 export function* retrace(
   { order: untraced, judge: { steps } }: ProgramsRun,
-  trace: TraceOrder,
+  trace: TraceConfig,
   signal: CancelSignal,
-  onStep: (step: Step) => boolean,
+  onStep: (step: ProgramStep) => boolean,
 ): Coroutine<void> {
   const worldConfig = { ...untraced, trace };
   const until = (steps.at(-1)?.time ?? 0) + AFTER_LAST_MS;
@@ -70,9 +72,9 @@ export function* traceRun(
   const cached = traces.get(run);
   if (cached !== undefined) return cached;
   const [{ steps }, limit] = [run.judge, stepLimitOf(run)];
-  const [traced, numbered]: [StepWithSource[], Step[]] = [[], []];
+  const [traced, numbered]: [StepWithSource[], ProgramStep[]] = [[], []];
   let silent = 0;
-  const onStep = (step: Step): boolean => {
+  const onStep = (step: ProgramStep): boolean => {
     const { program, time, action, trace } = step;
     if (trace === undefined) return false;
     if (trace.isSilent) silent++;

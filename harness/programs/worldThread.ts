@@ -9,17 +9,22 @@
 import { setImmediate as nextTurn } from 'node:timers/promises';
 import { MessageChannel, receiveMessageOnPort, Worker } from 'node:worker_threads';
 import { Stopped } from '../simulation/stepTimeout.ts';
-import { entryOf, THREAD_OPTIONS } from './hosting/entry.ts';
-import { type Failure, ORDERS, type Report, sharedMemory } from './hosting/protocol.ts';
+import { entryUrlOf, THREAD_OPTIONS } from './hosting/entry.ts';
+import {
+  createSharedMemory,
+  REQUEST_COUNT,
+  type SupervisorReport,
+  type WorldFailure,
+} from './hosting/protocol.ts';
 import type { RelayData, RelayMessage } from './hosting/relay.ts';
 import {
-  ANSWERS,
-  type Answer,
-  ENDS_STATEMENTS,
   MACHINE,
-  type Order,
-  type Step,
-  type WorldOrder,
+  type ProgramStep,
+  REPLY_COUNT,
+  STATEMENTS_FINISH_CLAUSE,
+  type WorldConfig,
+  type WorldReply,
+  type WorldRequest,
 } from './world/messages.ts';
 
 export type CancelSignal = Pick<AbortSignal, 'aborted'> | undefined;
@@ -29,15 +34,15 @@ export type CancelSignal = Pick<AbortSignal, 'aborted'> | undefined;
  */
 export type Coroutine<Result> = Generator<(ms: number) => void, Result>;
 
-export interface ResponseWithSteps extends Answer {
-  readonly steps: readonly Step[];
+export interface ResponseWithSteps extends WorldReply {
+  readonly steps: readonly ProgramStep[];
 }
 
 const POLL_MS = 50;
 
 export const HANGS = 'returns to its event loop';
 
-const CLAUSES: Readonly<Record<Failure['kind'], string>> = {
+const CLAUSES: Readonly<Record<WorldFailure['kind'], string>> = {
   hang: HANGS,
   crash: 'does not crash its process',
   unsupported: 'uses only what can be simulated',
@@ -45,7 +50,7 @@ const CLAUSES: Readonly<Record<Failure['kind'], string>> = {
 
 /** True if the clause reports a hang or a crash. Such a behaviour is too slow to run many times. */
 export const isFatal = (clause: string): boolean =>
-  [CLAUSES.hang, CLAUSES.crash, ENDS_STATEMENTS].some((each) => clause.endsWith(each));
+  [CLAUSES.hang, CLAUSES.crash, STATEMENTS_FINISH_CLAUSE].some((each) => clause.endsWith(each));
 
 /** The relay posts its own errors, including load errors, because the blocked campaign thread receives no events. */
 const RELAY = `
@@ -56,7 +61,7 @@ const RELAY = `
 
 /** A connection to a world that can be polled synchronously. It does not keep the process alive. */
 class WorldConnection {
-  readonly shared = sharedMemory();
+  readonly shared = createSharedMemory();
   /** Whether the world has ever answered. */
   isLoaded = false;
   readonly #messages = new MessageChannel();
@@ -71,23 +76,23 @@ class WorldConnection {
       // The child process needs the environment to start, but its world does not get it.
       env: { ...process.env, NODE_OPTIONS: '' },
       eval: true,
-      workerData: { ...data, entry: entryOf('./relay.js').href },
+      workerData: { ...data, entry: entryUrlOf('./relay.js').href },
       transferList: [port, failures],
     });
     this.#relay.on('error', () => {}).unref();
   }
 
-  send(command: Order): void {
+  send(command: WorldRequest): void {
     if ('begin' in command) this.#notify({ folder: command.begin.folder });
-    Atomics.add(this.shared, ORDERS, 1);
+    Atomics.add(this.shared, REQUEST_COUNT, 1);
     this.#messages.port1.postMessage(command);
   }
 
-  receive(): Step | Answer | undefined {
+  receive(): ProgramStep | WorldReply | undefined {
     return receiveMessageOnPort(this.#messages.port1)?.message;
   }
 
-  failure(): Report | undefined {
+  failure(): SupervisorReport | undefined {
     return receiveMessageOnPort(this.#failures.port1)?.message;
   }
 
@@ -103,15 +108,15 @@ class WorldConnection {
 let connection: WorldConnection | undefined;
 let inProcess = false;
 /** The commands of the current behaviour, which are replayed if the world moves to a child process. */
-let history: Order[] = [];
+let history: WorldRequest[] = [];
 
 export function stopWorld(): void {
   connection?.close();
   connection = undefined;
 }
 
-export function* beginBehaviour(worldConfig: WorldOrder, signal: CancelSignal): Coroutine<void> {
-  if (!(yield* callWorld({ begin: worldConfig }, worldConfig, signal)).isWorn) return;
+export function* beginBehaviour(worldConfig: WorldConfig, signal: CancelSignal): Coroutine<void> {
+  if (!(yield* callWorld({ begin: worldConfig }, worldConfig, signal)).needsRecycling) return;
   stopWorld();
   yield* callWorld({ begin: worldConfig }, worldConfig, signal);
 }
@@ -121,8 +126,8 @@ export function* beginBehaviour(worldConfig: WorldOrder, signal: CancelSignal): 
  * crashes becomes the last step, and carries a violation.
  */
 export function* callWorld(
-  command: Order,
-  world: WorldOrder,
+  command: WorldRequest,
+  world: WorldConfig,
   signal: CancelSignal,
 ): Coroutine<ResponseWithSteps> {
   if ('begin' in command) history = [];
@@ -144,18 +149,18 @@ function giveUp(cause: string): never {
 }
 
 function* request(
-  command: Order,
-  world: WorldOrder,
+  command: WorldRequest,
+  world: WorldConfig,
   signal: CancelSignal,
 ): Coroutine<ResponseWithSteps> {
   connection ??= new WorldConnection(inProcess);
   const current = connection;
   const { shared } = current;
-  const steps: Step[] = [];
+  const steps: ProgramStep[] = [];
   current.send(command);
   for (;;) {
     // This order of reads misses neither a wake-up nor a message sent before a failure.
-    const responseCount = Atomics.load(shared, ANSWERS);
+    const responseCount = Atomics.load(shared, REPLY_COUNT);
     const failure = current.failure();
     for (let message = current.receive(); message !== undefined; message = current.receive()) {
       if ('program' in message) steps.push(message);
@@ -176,16 +181,16 @@ function* request(
       stopWorld();
       throw new Stopped();
     }
-    yield (ms) => void Atomics.wait(shared, ANSWERS, responseCount, ms);
+    yield (ms) => void Atomics.wait(shared, REPLY_COUNT, responseCount, ms);
   }
 }
 
 function lastStep(
-  { kind, detail }: Failure,
-  { machines }: WorldOrder,
+  { kind, detail }: WorldFailure,
+  { machines }: WorldConfig,
   machine: number,
   time: number,
-): Step {
+): ProgramStep {
   const { name = '', group = '' } = machines[machine] ?? {};
   const violation = { type: 'refused', clause: `${group} ${CLAUSES[kind]}`, detail } as const;
   const action = kind === 'hang' ? 'hang' : 'abort';

@@ -3,14 +3,14 @@ import { SystemViolation } from '../../refinement/framework/violation.ts';
 import type { BehaviourRecord, RecordedResult } from '../evidence/record/record.ts';
 import type { ProgramChecker } from '../programs/programChecker.ts';
 import { recordOf } from '../programs/record.ts';
-import type { Output, Step, WorldOrder } from '../programs/world/messages.ts';
+import type { ProgramStep, StepOutput, WorldConfig } from '../programs/world/messages.ts';
 
 /** The program `api` sends statements to the server `db`, on numbered connections. */
 export class SqlSessions {
-  readonly steps: Step[] = [];
+  readonly steps: ProgramStep[] = [];
   #packets = 0;
 
-  #add(program: string, step: Partial<Step>): this {
+  #add(program: string, step: Partial<ProgramStep>): this {
     const defaults = { action: 'receive', cause: undefined, sent: [], output: [] };
     this.steps.push({ program, time: this.steps.length, ...defaults, ...step });
     this.#packets += step.sent?.length ?? 0;
@@ -20,14 +20,14 @@ export class SqlSessions {
   /** Adds a statement on connection `number`. `result` is its result, or the connections whose locks it waits for. */
   run(number: number, text: string, result: string | number[], parameters: string[] = []): this {
     this.#add('api', { action: 'timer', sent: [{ to: 'db', text: '50 bytes', hash: 1 }] });
-    const output: Output[] = [{ type: 'wire', event: { type: 'statement', text, parameters } }];
+    const output: StepOutput[] = [{ type: 'wire', event: { type: 'statement', text, parameters } }];
     const step = { received: this.#packets - 1, cause: this.steps.length - 1, output };
     if (typeof result === 'string') return this.reply(number, result, step);
     output.push({ type: 'lockWait', holders: result });
     return this.#add('db', { ...step, connection: { number, peer: 'api' } });
   }
 
-  reply(number: number, text: string, step: Partial<Step> = { action: 'reply' }): this {
+  reply(number: number, text: string, step: Partial<ProgramStep> = { action: 'reply' }): this {
     const outcome: RecordedResult['outcome'] = text.startsWith('ERROR') ? 'error' : 'ok';
     this.#add('db', {
       ...{ ...step, connection: { number, peer: 'api' } },
@@ -52,7 +52,7 @@ export class SqlSessions {
     const judge = { steps, observations: [], states: [], causes: [], tellState: () => '' };
     // The casts are safe because building a record reads no other fields.
     const [setup, checker] = [
-      { machines } as unknown as WorldOrder,
+      { machines } as unknown as WorldConfig,
       judge as unknown as ProgramChecker,
     ];
     return recordOf('bank', setup, checker, violation);

@@ -11,7 +11,7 @@ import { isatty } from 'node:tty';
 import { getEnvironmentData, setEnvironmentData } from 'node:worker_threads';
 import { UsageError } from '../../../impl/commandLine/usageError.ts';
 import { Stopped } from '../../simulation/stepTimeout.ts';
-import { entryOf } from '../hosting/entry.ts';
+import { entryUrlOf } from '../hosting/entry.ts';
 import type { PreparedDatabase } from '../world/messages.ts';
 import type { CancelSignal, Coroutine } from '../worldThread.ts';
 import { DATABASES, type Database } from './definitions.ts';
@@ -71,7 +71,7 @@ export function* prepareDatabase(
 function* runJob(job: Job, signal: CancelSignal): Coroutine<PreparedDatabase> {
   const { work } = job;
   writeFileSync(join(work, FILES.job), JSON.stringify({ job, env: process.env }), { mode: 0o600 });
-  const entry = entryOf('../databases/preparation/main.js').href;
+  const entry = entryUrlOf('../databases/preparation/main.js').href;
   const node = [process.execPath, '--eval', 'import(process.argv[1])', entry];
   // The child has its own process group. It exits when its standard input closes, so also when this process is killed.
   const child = spawn('/bin/sh', ['-c', WRAPPER, 'ironfleet-prepare', ...node], {

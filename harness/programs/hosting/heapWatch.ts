@@ -1,9 +1,9 @@
 /**
- * # Notices a heap that grows large
+ * # Detects a large heap in the world's thread
  *
- * A thread that runs out of memory often aborts its whole process. So such a world must leave the command's process in
- * time, also in the middle of a step. The size of a busy thread's heap is known only to the debugger, which is asked when
- * the process has grown.
+ * A thread that runs out of memory often aborts the entire process. So a world with a large heap must move out of the
+ * CLI's process in time, even in the middle of a step. Only the debugger can read the heap size of a busy thread; it is
+ * queried whenever the process has grown.
  */
 import { HEAP_BYTES } from './protocol.ts';
 

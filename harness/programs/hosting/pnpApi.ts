@@ -1,4 +1,4 @@
-/** # What Yarn's Plug'n'Play knows of a project */
+/** # Access to Yarn's Plug'n'Play API */
 import { createRequire } from 'node:module';
 
 interface PnpApi {
@@ -8,7 +8,7 @@ interface PnpApi {
 
 const require = createRequire(import.meta.url);
 
-/** Under this symbol `process` has the path of .pnp.cjs, in a thread that has not loaded it. */
+/** Key of the symbol under which `process` stores the path of .pnp.cjs, in a thread that has not loaded that file. */
 export const PNP_FILE = 'ironfleet.pnpFile';
 
 /** The path of .pnp.cjs, if this thread runs under Plug'n'Play. */
@@ -17,7 +17,7 @@ export const pnpFile = (): string | undefined =>
     ? Reflect.get(process, Symbol.for(PNP_FILE))
     : require.resolve('pnpapi');
 
-/** The folders in which packages are installed. For a zip file it is the cache that has it. */
+/** Returns the folders in which packages are installed. For a zipped package, this is the cache folder. */
 export function pnpFolders(): readonly string[] {
   const file = pnpFile();
   if (file === undefined) return [];

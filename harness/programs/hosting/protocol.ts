@@ -1,29 +1,32 @@
-/** # What the threads and the process around a world exchange, beside orders and answers */
+/** # Control messages and shared memory of the threads and the child process that host a world */
 
-/** Indexes in the shared memory, after those of `../world/messages.ts`: how many orders were sent, and 1 while a native job runs. */
-export const [ORDERS, AWAITS_JOB] = [6, 7];
+/**
+ * Shared-memory indexes that follow those of `../world/messages.ts`: the number of requests sent, and a flag that is 1
+ * while a native job runs.
+ */
+export const [REQUEST_COUNT, AWAITS_JOB] = [6, 7];
 
-/** 1 while a debugger may hold the world, so that no step counts as hanging. */
+/** Index of a flag that is 1 while a debugger may pause the world. It turns hang detection off. */
 export const INSPECTED = 8;
 
-export const sharedMemory = (): Int32Array => new Int32Array(new SharedArrayBuffer(36));
+export const createSharedMemory = (): Int32Array => new Int32Array(new SharedArrayBuffer(36));
 
 /** A world in a child process writes its messages to this descriptor synchronously, so a crash loses none. */
 export const MESSAGES_FD = 3;
 
-/** Each of these messages begins with its length, in this many bytes. */
+/** Size of the length prefix of each message on `MESSAGES_FD`. */
 export const HEADER_BYTES = 4;
 
-/** Where a world in a child process is, for the report of a crash. */
-export interface Position {
-  /** The index of the machine whose step it is. */
+/** The current activity of a world in a child process, for crash reports. */
+export interface CrashContext {
+  /** The index of the machine that is taking a step. */
   readonly machine: number;
   /** The latest call of native code in that step, with its stack. */
   readonly call: readonly string[];
 }
 
-/** Why a world cannot go on. */
-export interface Failure {
+/** The reason why a world cannot continue. */
+export interface WorldFailure {
   readonly kind: 'hang' | 'crash' | 'unsupported';
   readonly detail: readonly string[];
 }
@@ -34,7 +37,7 @@ export interface LargeHeap {
   readonly detail: readonly string[];
 }
 
-export type Report = Failure | LargeHeap;
+export type SupervisorReport = WorldFailure | LargeHeap;
 
-/** Under this symbol `process` has a function that returns the used size of the heap, for the debugger. */
+/** Key of the symbol under which `process` stores a function that returns the used heap size. The debugger calls it. */
 export const HEAP_BYTES = 'ironfleet.heapBytes';

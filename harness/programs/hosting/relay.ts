@@ -1,8 +1,9 @@
 /**
  * # The thread that owns a world
  *
- * The campaign's thread is blocked while it waits, so it receives no events. This thread receives them in its place. It
- * runs the world in a thread, which answers the campaign directly, or in a child process, whose messages it forwards.
+ * The campaign's thread blocks while it waits, so it cannot receive events. This thread receives them on its behalf. It
+ * runs the world either in a thread, which replies to the campaign directly, or in a child process, whose messages it
+ * forwards.
  */
 import { spawn } from 'node:child_process';
 import { mkdtempSync, rmSync } from 'node:fs';
@@ -11,9 +12,15 @@ import { join } from 'node:path';
 import type { Readable } from 'node:stream';
 import { deserialize } from 'node:v8';
 import { type MessagePort, parentPort, workerData } from 'node:worker_threads';
-import { ANSWERS, type Answer, MACHINE, type Step } from '../world/messages.ts';
-import { entryOf } from './entry.ts';
-import { type Failure, HEADER_BYTES, MESSAGES_FD, type Position, type Report } from './protocol.ts';
+import { MACHINE, type ProgramStep, REPLY_COUNT, type WorldReply } from '../world/messages.ts';
+import { entryUrlOf } from './entry.ts';
+import {
+  type CrashContext,
+  HEADER_BYTES,
+  MESSAGES_FD,
+  type SupervisorReport,
+  type WorldFailure,
+} from './protocol.ts';
 import { OUT_OF_MEMORY, supervise, type WorldData } from './supervisor.ts';
 
 export interface RelayData extends WorldData {
@@ -21,29 +28,29 @@ export interface RelayData extends WorldData {
   readonly inProcess: boolean;
 }
 
-/** The project's folder, or the request to end the world. */
+/** The project's folder, or a request to terminate the world. */
 export type RelayMessage = { readonly folder: string } | 'end';
 
-type Message = Step | Answer | Position | Failure;
+type Message = ProgramStep | WorldReply | CrashContext | WorldFailure;
 
 /** How much of the child's standard error is kept, in characters, and how many of its lines are shown. */
 const [MAX_STDERR, MAX_LINES] = [10_000, 5];
 
 const { port, shared, failures, inProcess } = workerData as RelayData;
 let folder = '';
-let end: () => void = () => process.exit();
+let terminate: () => void = () => process.exit();
 
 parentPort?.on('message', (message: RelayMessage) => {
-  if (message === 'end') end();
+  if (message === 'end') terminate();
   else ({ folder } = message);
 });
 
 function wakeCampaign(): void {
-  Atomics.add(shared, ANSWERS, 1);
-  Atomics.notify(shared, ANSWERS);
+  Atomics.add(shared, REPLY_COUNT, 1);
+  Atomics.notify(shared, REPLY_COUNT);
 }
 
-function report(message: Report): void {
+function report(message: SupervisorReport): void {
   failures.postMessage(message);
   wakeCampaign();
 }
@@ -60,14 +67,14 @@ function readMessages(stream: Readable, receive: (message: Message) => void): vo
   });
 }
 
-function crashOf(how: string, stderr: string): Failure {
+function diagnoseCrash(exitStatus: string, stderr: string): WorldFailure {
   if (/JavaScript heap out of memory|Fatal JavaScript (?:invalid size|out of memory)/.test(stderr))
     return { kind: 'crash', detail: [OUT_OF_MEMORY] };
   const lines = stderr
     .split('\n')
     .filter((line) => /\w/.test(line) && !/^\s*\d+: |^-+ /.test(line));
   const detail = [
-    `Native code ends the process ${how}. Correct the call, or replace the package in the test.`,
+    `Native code terminated the process ${exitStatus}. Correct the call, or replace the package in the test.`,
     ...lines.slice(0, MAX_LINES).map((line) => `  ${line.trim().slice(0, 200)}`),
   ];
   return { kind: 'crash', detail };
@@ -77,47 +84,47 @@ function removeFolder(folder: string): void {
   try {
     rmSync(folder, { recursive: true, force: true });
   } catch {
-    // The child still writes to it. It is removed again when the child has ended.
+    // The child is still writing to it. Removal is retried after the child exits.
   }
 }
 
-function runInProcess(): void {
+function runInChildProcess(): void {
   const scratch = mkdtempSync(join(tmpdir(), 'ironfleet-world-'));
-  const source = `import(${JSON.stringify(entryOf('./worldProcess.js'))})`;
+  const source = `import(${JSON.stringify(entryUrlOf('./worldProcess.js'))})`;
   const child = spawn(process.execPath, ['--no-warnings', '-e', source], {
     cwd: scratch,
     env: { ...process.env, TMPDIR: scratch },
-    // It holds the command's standard error open, so a reader of that waits until it has cleaned up.
+    // The child holds the CLI's standard error open, so a reader of that stream waits until the child has cleaned up.
     stdio: ['ignore', 'ignore', 'pipe', 'pipe', 'ipc', 2],
     serialization: 'advanced',
   });
   let stderr = '';
-  let failure: Failure | undefined;
-  let call: Position['call'] = [];
-  let growth: readonly string[] = [];
-  end = () => {
-    // In this order: the command may exit at any moment, and only a child that lives can clean up after it.
+  let failure: WorldFailure | undefined;
+  let lastNativeCall: CrashContext['call'] = [];
+  let largeHeapStack: readonly string[] = [];
+  terminate = () => {
+    // Remove first: the CLI may exit at any time, and then only a live child can clean up.
     removeFolder(scratch);
     child.kill('SIGKILL');
   };
-  const fail = (cause: Failure): void => {
+  const fail = (cause: WorldFailure): void => {
     failure ??= cause;
-    end();
+    terminate();
   };
-  port.on('message', (order) => child.send(order, () => {}));
+  port.on('message', (request) => child.send(request, () => {}));
   child.stderr?.on('data', (chunk) => {
     stderr = `${stderr}${chunk}`.slice(-MAX_STDERR);
   });
   readMessages(child.stdio[MESSAGES_FD] as Readable, (message) => {
-    if ('call' in message) [shared[MACHINE], call] = [message.machine, message.call];
+    if ('call' in message) [shared[MACHINE], lastNativeCall] = [message.machine, message.call];
     else if ('kind' in message) fail(message);
     else {
       port.postMessage(message);
       if (!('program' in message)) wakeCampaign();
     }
   });
-  child.on('message', (message: Report) => {
-    if (message.kind === 'largeHeap') growth = message.detail;
+  child.on('message', (message: SupervisorReport) => {
+    if (message.kind === 'largeHeap') largeHeapStack = message.detail;
     else fail(message);
   });
   child.on('error', (error) => {
@@ -126,11 +133,14 @@ function runInProcess(): void {
   child.on('close', (code, signal) => {
     removeFolder(scratch);
     const { kind, detail } =
-      failure ?? crashOf(signal ? `with ${signal}` : `with code ${code}`, stderr);
-    report({ kind, detail: [...detail, ...(detail[0] === OUT_OF_MEMORY ? growth : call)] });
+      failure ?? diagnoseCrash(signal ? `with ${signal}` : `with code ${code}`, stderr);
+    report({
+      kind,
+      detail: [...detail, ...(detail[0] === OUT_OF_MEMORY ? largeHeapStack : lastNativeCall)],
+    });
     process.exit();
   });
 }
 
-if (inProcess) runInProcess();
+if (inProcess) runInChildProcess();
 else supervise({ port, shared }, () => folder, report);

@@ -1,21 +1,21 @@
 /**
  * # The child process of a world that uses native code
  *
- * Its main thread stays free, so it notices the end of the command whatever the programs do. Its working directory is
- * the world's scratch folder.
+ * The main thread stays idle, so it notices when the CLI exits, whatever the programs are doing. The working directory
+ * is the world's scratch folder.
  */
 import { rmSync } from 'node:fs';
 import { MessageChannel } from 'node:worker_threads';
-import type { Order } from '../world/messages.ts';
-import { ORDERS, sharedMemory } from './protocol.ts';
+import type { WorldRequest } from '../world/messages.ts';
+import { createSharedMemory, REQUEST_COUNT } from './protocol.ts';
 import { supervise } from './supervisor.ts';
 
 const scratch = process.cwd();
-const shared = sharedMemory();
+const shared = createSharedMemory();
 const { port1, port2 } = new MessageChannel();
 let folder = '';
 
-function end(): void {
+function cleanUpAndExit(): void {
   try {
     rmSync(scratch, { recursive: true, force: true, maxRetries: 3 });
   } finally {
@@ -24,15 +24,15 @@ function end(): void {
   }
 }
 
-process.on('disconnect', end);
-if (!process.connected) end();
-// A terminal sends these to the command too, which decides what happens.
+process.on('disconnect', cleanUpAndExit);
+if (!process.connected) cleanUpAndExit();
+// A terminal also sends these signals to the CLI, which handles them.
 for (const signal of ['SIGINT', 'SIGTERM', 'SIGHUP']) process.on(signal, () => {});
 
-process.on('message', (order: Order) => {
-  if ('begin' in order) ({ folder } = order.begin);
-  Atomics.add(shared, ORDERS, 1);
-  port1.postMessage(order);
+process.on('message', (request: WorldRequest) => {
+  if ('begin' in request) ({ folder } = request.begin);
+  Atomics.add(shared, REQUEST_COUNT, 1);
+  port1.postMessage(request);
 });
 
 supervise(

@@ -7,7 +7,7 @@
 import { show } from '../../../spec/framework/difference.ts';
 import type { ScenarioShrinker } from '../programs.ts';
 import type { DeploymentScenario, ScenarioCall } from '../scenario.ts';
-import type { Step } from '../world/messages.ts';
+import type { ProgramStep } from '../world/messages.ts';
 import { type Interval, overlap } from './orders.ts';
 
 /** Its interval is in steps. */
@@ -20,7 +20,10 @@ const MAX_PAIRS = 6;
 /** A pair is tried at this many times, each with other latencies. */
 const ATTEMPTS = 2;
 
-function madeCalls(calls: readonly ScenarioCall[], steps: readonly Step[]): readonly MadeCall[] {
+function madeCalls(
+  calls: readonly ScenarioCall[],
+  steps: readonly ProgramStep[],
+): readonly MadeCall[] {
   const made = new Map<ScenarioCall, MadeCall>();
   for (const [step, { program, output }] of steps.entries()) {
     for (const each of output) {

@@ -6,7 +6,7 @@ import type { AnyProgramsDescription } from '../description.ts';
 import type { CheckSummary } from '../programChecker.ts';
 import type { DeploymentScenario } from '../scenario.ts';
 import { SpecChecker } from '../specChecker.ts';
-import type { Output, Step } from '../world/messages.ts';
+import type { ProgramStep, StepOutput } from '../world/messages.ts';
 import type { Interval } from './orders.ts';
 import { countRequests } from './requestGaps.ts';
 import type { PlannedRequest } from './requestPlan.ts';
@@ -75,7 +75,7 @@ export class RequestJudge extends SpecChecker {
     countRequests(this.#description, this, count);
   }
 
-  protected override onOutput(step: Step, output: Output): void {
+  protected override onOutput(step: ProgramStep, output: StepOutput): void {
     super.onOutput(step, output);
     if (output.type !== 'reply' && output.type !== 'failure') return;
     const planned = this.#plan.filter(({ client }) => client === step.program)[output.call];

@@ -1,9 +1,9 @@
 /** # A client sends one of the `requests`. This runs in the world's thread, as code of the client's program. */
 import type { IncomingMessage } from 'node:http';
 import { show } from '../../../spec/framework/difference.ts';
-import type { Program } from '../world/program.ts';
+import type { SimProgram } from '../world/program.ts';
 import { builtIn } from '../world/seams.ts';
-import type { World } from '../world/world.ts';
+import type { ProgramWorld } from '../world/world.ts';
 import {
   type Compare,
   excerpt,
@@ -36,11 +36,11 @@ export interface Reply {
 const MAX_BODY_BYTES = 16_000_000;
 
 /** The responses to `setup`, which all clients of a world share. */
-const setups = new WeakMap<World, ReceivedResponse[]>();
+const setups = new WeakMap<ProgramWorld, ReceivedResponse[]>();
 
 /** Reports the call and its end. A request that cannot be made is a failure without a call. */
 export async function send(
-  program: Program,
+  program: SimProgram,
   requests: Requests,
   call: number,
   sending: Sending,
@@ -55,15 +55,15 @@ export async function send(
     );
     const pending = exchange(requests.to, sending, request, cookiesIn(setup));
     const name = formatRequest(request);
-    program.tell({ type: 'call', call, value: name, text: name });
+    program.addOutput({ type: 'call', call, value: name, text: name });
     const { response, text } = await pending;
     if (part === 'setup') setup[index] = response;
     const compare = request.compare ?? requests.compare ?? (part === 'after' ? 'body' : 'status');
     const value = replyOf(response, text, part === 'setup' ? 'status' : compare);
     const shown = `gets ${response.status} ${excerpt(text)}`.trim();
-    program.tell({ type: 'reply', call, value, text: shown });
+    program.addOutput({ type: 'reply', call, value, text: shown });
   } catch (error) {
-    program.tell({ type: 'failure', call, text: firstLineOf(error) });
+    program.addOutput({ type: 'failure', call, text: firstLineOf(error) });
   }
 }
 

@@ -1,27 +1,27 @@
 /**
  * # Timers and clocks
  *
- * Every timer of Node is appended to a list, also those inside it, such as the timeouts of sockets. Here it becomes an
- * event of the world instead. When it is due, Node's own code runs it.
+ * Node appends every timer to a list, including internal ones such as socket timeouts. This module schedules an event
+ * of the world instead. When the timer is due, Node's own code runs it.
  */
 import { setTimeout } from 'node:timers';
-import type { Handle, Program } from './program.ts';
-import { builtIn, internalBinding, outside, perProgram, replace, running } from './seams.ts';
-import type { Event } from './world.ts';
+import type { Handle, SimProgram } from './program.ts';
+import { asSimulator, builtIn, internalBinding, perProgram, replace, running } from './seams.ts';
+import type { WorldEvent } from './world.ts';
 
-interface Linked {
-  _idleNext?: Linked;
-  _idlePrev?: Linked;
+interface ListNode {
+  _idleNext?: ListNode;
+  _idlePrev?: ListNode;
 }
 
-interface Timer extends Linked, Handle {
+interface Timer extends ListNode, Handle {
   readonly _idleTimeout: number;
 }
 
 interface Timers {
   readonly Timeout: { readonly prototype: Handle };
-  readonly timerListMap: Record<number, Linked | undefined>;
-  readonly timerListQueue: { insert(list: Linked): void };
+  readonly timerListMap: Record<number, ListNode | undefined>;
+  readonly timerListQueue: { insert(list: ListNode): void };
   getTimerCallbacks(runTicks: () => void): { processTimers(now: number): void };
 }
 
@@ -41,15 +41,15 @@ export function simulateClocks(): void {
   replace(performance, 'now', ({ program }) => program.uptime());
   perProgram(performance, 'timeOrigin', (program) => program.now() - Math.floor(program.uptime()));
   replace(process, 'uptime', ({ program }) => program.uptime() / 1_000);
-  const nanoseconds = (program: Program): number => Math.round(program.uptime() * 1e6) + 1e9;
+  const nanoseconds = (program: SimProgram): number => Math.round(program.uptime() * 1e6) + 1e9;
   replace(process.hrtime, 'bigint', ({ program }) => BigInt(nanoseconds(program)));
   replace(process, 'hrtime', ({ program }, [seconds, rest]: readonly [number, number] = [0, 0]) => {
-    const passed = nanoseconds(program) - seconds * 1e9 - rest;
-    return [Math.floor(passed / 1e9), passed % 1e9];
+    const elapsed = nanoseconds(program) - seconds * 1e9 - rest;
+    return [Math.floor(elapsed / 1e9), elapsed % 1e9];
   });
-  // The garbage collector may cancel the timer of Node's own.
+  // In Node's implementation, the garbage collector may cancel the timer.
   replace(AbortSignal, 'timeout', ({ real }, delay: number) => {
-    outside(() => real(delay));
+    asSimulator(() => real(delay));
     const controller = new AbortController();
     const reason = new DOMException('The operation was aborted due to timeout', 'TimeoutError');
     setTimeout(() => controller.abort(reason), delay).unref();
@@ -60,7 +60,7 @@ export function simulateClocks(): void {
   replace(http, 'utcDateHeader', () => `Date: ${new Date().toUTCString()}\r\n`);
 }
 
-/** Without a date, these format the time of the real clock. */
+/** When called without a date, `format` and `formatToParts` would read the real clock. */
 function simulateFormats(now: () => number): void {
   const { prototype } = Intl.DateTimeFormat;
   const get = Object.getOwnPropertyDescriptor(prototype, 'format')?.get;
@@ -73,22 +73,22 @@ function simulateFormats(now: () => number): void {
   replace(prototype, 'formatToParts', ({ real }, date: unknown = now()) => real(date));
 }
 
-/** Node keeps its lists by their duration, and no timer has this one. */
-const DUE = -1;
+/** Node keys its timer lists by duration, and no real timer has this one. */
+const DUE_LIST_KEY = -1;
 
 function simulateTimers(): void {
   const lists =
-    builtIn<Record<'append' | 'remove', (...items: Linked[]) => void>>('internal/linkedlist');
+    builtIn<Record<'append' | 'remove', (...items: ListNode[]) => void>>('internal/linkedlist');
   const { timerListMap, timerListQueue, getTimerCallbacks, Timeout } =
     builtIn<Timers>('internal/timers');
   const { processTimers } = getTimerCallbacks(() => {});
   const { append, remove } = lists;
-  const events = new WeakMap<Linked, Event>();
-  /** The one list that ever has a timer: the one that is due. */
-  const due = { expiry: -1, id: 0, msecs: DUE } as Linked;
-  due._idleNext = due._idlePrev = due;
+  const events = new WeakMap<ListNode, WorldEvent>();
+  /** The only list that is ever non-empty. It holds the timer that is due. */
+  const dueList = { expiry: -1, id: 0, msecs: DUE_LIST_KEY } as ListNode;
+  dueList._idleNext = dueList._idlePrev = dueList;
 
-  const cancel = (timer: Linked): void => {
+  const cancel = (timer: ListNode): void => {
     const event = events.get(timer);
     if (event === undefined) return;
     event.run = undefined;
@@ -104,14 +104,14 @@ function simulateTimers(): void {
     cancel(timer);
     if (program === undefined) return;
     timer._idleNext = timer._idlePrev = timer;
-    // The deprecated `timers.active` of Node 20 and 22 makes a timer of any object.
+    // The deprecated `timers.active` of Node 20 and 22 accepts any object as a timer.
     if (!('hasRef' in item))
       Object.defineProperty(item, 'hasRef', { value: Timeout.prototype.hasRef });
     program.handles.add(timer);
     const run = (): void => {
-      if (timerListMap[DUE] === undefined) timerListQueue.insert(due);
-      timerListMap[DUE] = due;
-      append(due, timer);
+      if (timerListMap[DUE_LIST_KEY] === undefined) timerListQueue.insert(dueList);
+      timerListMap[DUE_LIST_KEY] = dueList;
+      append(dueList, timer);
       processTimers(Number.MAX_SAFE_INTEGER);
     };
     events.set(timer, program.loop.setTimer(Math.trunc(timer._idleTimeout), run));

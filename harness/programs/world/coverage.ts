@@ -1,8 +1,8 @@
 /**
- * # Which functions of the user's own files have run
+ * # Function coverage of the user's files
  *
- * V8's precise coverage, binary and by function: it adds no instruction to the code, and leaves the optimizer on. V8
- * reports a function once, when it has first run, together with the functions directly in it that have not.
+ * Uses V8's precise coverage in binary, per-function mode, which adds no instrumentation and leaves the optimiser on.
+ * V8 reports a function once, after its first run, together with its directly nested functions that have not run.
  */
 import type { Profiler, Session } from 'node:inspector';
 import { SourceMap } from 'node:module';
@@ -10,41 +10,41 @@ import { relative } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { builtIn } from './seams.ts';
 
-/** The code of this package, of which the stand-in for Redis is a part. */
-const PACKAGE = fileURLToPath(new URL('../../..', import.meta.url));
+/** The root of this package, which includes the Redis stand-in. */
+const PACKAGE_ROOT = fileURLToPath(new URL('../../..', import.meta.url));
 const INSTALLED = /[\\/](?:node_modules|\.yarn)[\\/]/;
 
 interface Script {
   readonly code: string;
   /** In base64. */
   readonly map: string | undefined;
-  /** What only clients load belongs to the description, most of which runs in another thread. */
-  isOfProgram: boolean;
+  /** A file that only clients load belongs to the description, which runs mainly in another thread. */
+  isLoadedByProgram: boolean;
 }
 
 const scripts = new Map<string, Script>();
 /** Files that are compiled and have not run. A report now would lose their functions. */
 const unloaded = new Set<string>();
 let session: Session | undefined;
-/** What V8 has reported since the last `takeCoverage`. */
-const reported: Profiler.ScriptCoverage[] = [];
-let slices = 0;
+/** V8's reports since the last `takeCoverage`. */
+const pendingReports: Profiler.ScriptCoverage[] = [];
+let sliceCount = 0;
 
-/** Keeps the code that V8 has compiled for a file, if that is one of the user's own. */
+/** Records the compiled code of a file, if it is one of the user's files. */
 export function registerScript(file: string, code: string, map: string | undefined): void {
-  if (INSTALLED.test(file) || file.startsWith(PACKAGE)) return;
-  scripts.set(file, { code, map, isOfProgram: false });
+  if (INSTALLED.test(file) || file.startsWith(PACKAGE_ROOT)) return;
+  scripts.set(file, { code, map, isLoadedByProgram: false });
   unloaded.add(file);
 }
 
 export function markLoaded(file: string, isByClient: boolean): void {
   const script = scripts.get(file);
   if (script === undefined) return;
-  script.isOfProgram ||= !isByClient;
+  script.isLoadedByProgram ||= !isByClient;
   unloaded.delete(file);
 }
 
-/** A session with its own thread responds at once. */
+/** An inspector session connected to its own thread responds synchronously. */
 function post(method: string, parameters: object = {}): object | undefined {
   let response: object | undefined;
   session?.post(method, parameters, (_error, result) => {
@@ -53,7 +53,7 @@ function post(method: string, parameters: object = {}): object | undefined {
   return response;
 }
 
-/** Does nothing the second time, and in a Node that was built without the inspector. */
+/** Does nothing if coverage has already started, or if Node was built without the inspector. */
 export function startCoverage(): void {
   if (session !== undefined || !process.features.inspector) return;
   session = new (builtIn<typeof import('node:inspector')>('node:inspector').Session)();
@@ -65,31 +65,33 @@ export function startCoverage(): void {
 function collect(): void {
   const { result = [] }: Partial<Profiler.TakePreciseCoverageReturnType> =
     post('Profiler.takePreciseCoverage') ?? {};
-  for (const script of result) reported.push(script);
+  for (const script of result) pendingReports.push(script);
 }
 
 /**
- * Called between the slices of a behaviour. V8 inlines no function that it has not reported, so it reports after 1, 2,
- * 4, … slices of the thread: before hot code is optimized.
+ * Called between the slices of a behaviour. V8 does not inline a function until it has reported it, so coverage is
+ * collected after 1, 2, 4, … slices of the thread, before hot code is optimised.
  */
 export function collectEarly(): void {
   if (session === undefined || unloaded.size > 0) return;
-  slices++;
-  if ((slices & (slices - 1)) === 0) collect();
+  sliceCount++;
+  if ((sliceCount & (sliceCount - 1)) === 0) collect();
 }
 
-/** The name that esbuild gives it. */
+/** esbuild's name for a default export. */
 const DEFAULT_EXPORT = /^stdin_default$/;
 
-/** What is new since the last call, by `file:line:column name`: 1 for a function that has run, and otherwise 0. */
+/**
+ * Returns the changes since the last call, keyed by `file:line:column name`: 1 if the function has run, otherwise 0.
+ */
 export function takeCoverage(folder: string): Record<string, number> {
   collect();
   const counts: Record<string, number> = {};
-  for (const { url, functions } of reported.splice(0)) {
+  for (const { url, functions } of pendingReports.splice(0)) {
     const file = url.startsWith('file:') ? fileURLToPath(url) : url;
     const script = scripts.get(file);
-    if (!script?.isOfProgram) continue;
-    const positionOf = positionsIn(script);
+    if (!script?.isLoadedByProgram) continue;
+    const positionOf = createPositionMapper(script);
     for (const { functionName: name, ranges } of functions) {
       const position = ranges[0] && !name.startsWith('<') && positionOf(ranges[0]);
       if (!position) continue;
@@ -108,18 +110,24 @@ const OPENING_PARENTHESIS = /(?:[^\w$)\]\s.]|\breturn)\s*\(\s*$/;
 /** Everything before this is generated. */
 const END_OF_EXPORTS = /^module\.exports = __toCommonJS\d*\(/m;
 
-/** Returns a function that maps a range of the code to `line:column` of the source; to nothing for generated code. */
-function positionsIn({ code, map }: Script): (range: Profiler.CoverageRange) => string | undefined {
+/**
+ * Returns a function that maps a range of the code to `line:column` in the source, or to `undefined` for generated
+ * code.
+ */
+function createPositionMapper({
+  code,
+  map,
+}: Script): (range: Profiler.CoverageRange) => string | undefined {
   const sourceMap = map && new SourceMap(JSON.parse(Buffer.from(map, 'base64').toString()));
   const lineStarts = [0, ...Array.from(code.matchAll(/\n/g), ({ index }) => index + 1)];
-  const first = code.search(END_OF_EXPORTS);
+  const userCodeStart = code.search(END_OF_EXPORTS);
   let line = 0;
   return ({ startOffset: start, endOffset: end }) => {
     // V8 sorts functions by their start.
     while ((lineStarts[line + 1] ?? Number.POSITIVE_INFINITY) <= start) line++;
     const column = start - (lineStarts[line] ?? 0);
     const isGenerated =
-      start < first
+      start < userCodeStart
       || GENERATED_LINE.test(code.slice(start - column, start))
       || GENERATED_GETTER.test(code.slice(start, end));
     if (isGenerated || end - start >= code.length) return undefined;

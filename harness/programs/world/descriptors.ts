@@ -4,7 +4,7 @@
  * A program's descriptors exist only in the simulation. Native code would use, and close, the real descriptor of the
  * same number, which belongs to the simulator.
  */
-import { builtIn, internalBinding, refuseCalls, replace } from './seams.ts';
+import { builtIn, forbidCalls, internalBinding, replace } from './seams.ts';
 
 /** The part of a file that an HTTP/2 stream responds with. A negative number stands for the default. */
 interface FileRange {
@@ -33,7 +33,7 @@ export function simulateDescriptors(): void {
   });
   const tty = internalBinding<object>('tty_wrap');
   replace(tty, 'isTTY', () => false);
-  refuseCalls(tty, 'a stream of node:tty: ', ['TTY']);
+  forbidCalls(tty, 'a stream of node:tty: ', ['TTY']);
   // Only `respondWithFile` and `respondWithFD` of HTTP/2 construct these two.
   replace(internalBinding('fs'), 'FileHandle', (_, fd: number, offset: number, length: number) => ({
     ...{ fd, offset, length, releaseFD: () => fd },
@@ -51,7 +51,7 @@ export function simulateDescriptors(): void {
 function sendFile(file: FileRange, sink: Sink, done: () => void): void {
   const { read } = builtIn<typeof import('node:fs')>('node:fs');
   const stream = file.stream as Http2Stream;
-  const end = (error: unknown): void => {
+  const finish = (error: unknown): void => {
     const { ShutdownWrap } = internalBinding<{ ShutdownWrap: new () => object }>('stream_wrap');
     if (error) stream.close(NGHTTP2_INTERNAL_ERROR);
     if (!stream.destroyed) sink.shutdown(Object.assign(new ShutdownWrap(), { oncomplete() {} }));
@@ -61,7 +61,7 @@ function sendFile(file: FileRange, sink: Sink, done: () => void): void {
     const size = file.length < 0 ? CHUNK_BYTES : Math.min(CHUNK_BYTES, file.length - sent);
     const position = file.offset < 0 ? null : file.offset + sent;
     read(file.fd, Buffer.alloc(size), 0, size, position, (error, count, buffer) => {
-      if (error || count === 0 || stream.destroyed) end(error);
+      if (error || count === 0 || stream.destroyed) finish(error);
       else
         write(stream, buffer.subarray(0, count), (failure) =>
           failure || stream.destroyed ? done() : sendFrom(sent + count),
@@ -71,7 +71,7 @@ function sendFile(file: FileRange, sink: Sink, done: () => void): void {
   sendFrom(0);
 }
 
-/** Writes below the JavaScript stream, which Node has ended already. */
+/** Bypasses the JavaScript stream, which Node has already ended. */
 function write(stream: Http2Stream, bytes: Buffer, callback: (error?: unknown) => void): void {
   const { writeGeneric, kAfterAsyncWrite } = builtIn<{
     writeGeneric(stream: object, bytes: Buffer, encoding: string, callback: unknown): void;

@@ -1,19 +1,22 @@
-/** # The databases that programs run in their own process. The verdict names what these hide. */
-import type { Embedded } from './messages.ts';
-import type { Program } from './program.ts';
+/** # Tracks databases embedded in a program's process, so that the verdict can mention what they hide */
+import type { EmbeddedDatabase } from './messages.ts';
+import type { SimProgram } from './program.ts';
 
 const PGLITE = /[\\/]@electric-sql[\\/]pglite[\\/]/;
 
-const used = new WeakMap<Program['machine'], Set<Embedded>>();
+const databasesByMachine = new WeakMap<SimProgram['machine'], Set<EmbeddedDatabase>>();
 
-export function markEmbedded({ machine }: Program, database: Embedded): void {
-  used.set(machine, (used.get(machine) ?? new Set<Embedded>()).add(database));
+export function markEmbedded({ machine }: SimProgram, database: EmbeddedDatabase): void {
+  databasesByMachine.set(
+    machine,
+    (databasesByMachine.get(machine) ?? new Set<EmbeddedDatabase>()).add(database),
+  );
 }
 
-export function markIfEmbedded(program: Program, module: string): void {
+export function markIfEmbedded(program: SimProgram, module: string): void {
   if (PGLITE.test(module)) markEmbedded(program, 'PGlite');
 }
 
-export const embeddedIn = (machine: Program['machine']): readonly Embedded[] => [
-  ...(used.get(machine) ?? []),
+export const embeddedIn = (machine: SimProgram['machine']): readonly EmbeddedDatabase[] => [
+  ...(databasesByMachine.get(machine) ?? []),
 ];

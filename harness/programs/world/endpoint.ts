@@ -1,19 +1,27 @@
 /**
- * # One end of a connection, as the kernel keeps it
+ * # The kernel's state for one end of a connection
  *
- * Buffers, flow control, retransmission and keep-alive, with the defaults of Linux. All of it goes on while the program
- * is paused. What a program writes in one step is one packet, unless it is large. Times are in milliseconds.
+ * Buffers, flow control, retransmission and keep-alive, with Linux's defaults. All of these keep working while the
+ * program is paused. The data that a program writes in one step is sent as one packet, unless it is large. Times are in
+ * milliseconds.
  */
-import { DATA_RETRY, describe, isTls, latencyOf, outageOf, whenLinked } from './network.ts';
-import type { Program } from './program.ts';
-import type { Machine, World } from './world.ts';
+import {
+  DATA_RETRY,
+  describePacket,
+  isTls,
+  latencyOf,
+  outageOf,
+  whenReachable,
+} from './network.ts';
+import type { SimProgram } from './program.ts';
+import type { ProgramWorld, WorldMachine } from './world.ts';
 
 /** A probe has no data. Its only effect is the reset from a peer that has lost the connection. */
 type Payload = Buffer | 'end' | 'reset' | 'probe';
 
 interface Packet {
   payload: Payload;
-  /** Absent if the kernel sent it between steps, and once a part of it was read. */
+  /** Undefined if the kernel sent the packet between steps, or if it has been partly read. */
   number: number | undefined;
   readonly leavesAt: number;
   readonly arrivesAt: number;
@@ -32,11 +40,11 @@ const [INITIAL_WINDOW, LOOPBACK_WINDOW, MAX_WINDOW] = [256 * 1024, 2_560 * 1024,
 /** The time between the packets of one write: about a gigabit per second between machines. */
 const [PACKET_GAP_MS, LOOPBACK_GAP_MS] = [0.5, 1 / 64];
 
-const NAMES = { end: 'FIN', reset: 'RST', probe: 'probe' };
+const CONTROL_PACKET_NAMES = { end: 'FIN', reset: 'RST', probe: 'probe' };
 
 export class Endpoint {
-  readonly #world: World;
-  readonly #machine: Machine;
+  readonly #world: ProgramWorld;
+  readonly #machine: WorldMachine;
   /** Called when there may be something new to read, space to write, or an error. */
   readonly #onReady: () => void;
   #peer: Endpoint | undefined;
@@ -44,7 +52,7 @@ export class Endpoint {
   error: 'ECONNRESET' | 'EPIPE' | 'ETIMEDOUT' | undefined;
   #resetNumber: number | undefined;
   #isClosed = false;
-  /** Whether this end is gone without a packet that says so. */
+  /** True if this end dropped the connection without notifying the peer. */
   #isLost = false;
   #hasPower = true;
   #hasSentEnd = false;
@@ -53,7 +61,7 @@ export class Endpoint {
   #unsent: Buffer[] = [];
   #inFlight: Packet[] = [];
   readonly #unread: Packet[] = [];
-  /** The times of the latest packet that was sent. */
+  /** The departure and arrival times of the last packet sent. */
   #leavesAt = 0;
   #arrivesAt = 0;
   #isRetransmitting = false;
@@ -64,22 +72,22 @@ export class Endpoint {
   #keepAlive: KeepAlive | undefined;
   #lastReceivedAt = 0;
 
-  constructor({ world, machine }: Program, onReady: () => void) {
+  constructor({ world, machine }: SimProgram, onReady: () => void) {
     this.#world = world;
     this.#machine = machine;
     this.#onReady = onReady;
   }
 
-  get peerMachine(): Machine | undefined {
+  get peerMachine(): WorldMachine | undefined {
     return this.#peer === undefined ? undefined : this.#peer.#machine;
   }
 
   pairWith(peer: Endpoint, isTcp: boolean): void {
     [this.#peer, peer.#peer] = [peer, this];
-    for (const each of [this, peer]) {
-      if (isTcp && peer.#machine === this.#machine) each.#window = LOOPBACK_WINDOW;
-      each.#lastReceivedAt = this.#world.time;
-      each.setKeepAlive(each.#keepAlive);
+    for (const endpoint of [this, peer]) {
+      if (isTcp && peer.#machine === this.#machine) endpoint.#window = LOOPBACK_WINDOW;
+      endpoint.#lastReceivedAt = this.#world.time;
+      endpoint.setKeepAlive(endpoint.#keepAlive);
     }
   }
 
@@ -103,15 +111,17 @@ export class Endpoint {
   flush(): void {
     const [unsent, to] = [this.#unsent, this.peerMachine];
     if (unsent.length === 0 || to === undefined) return;
-    const bytes = join(unsent);
+    const bytes = concat(unsent);
     this.#unsent = [];
     this.#world.unsent.delete(this);
     this.#isTls ??= isTls(bytes);
-    const split = !this.#isTls && this.#world.faults.of(['split'], this.#machine, to);
-    const first = split ? Math.max(1, Math.ceil((bytes.length * split.by) / 100)) : bytes.length;
+    const split = !this.#isTls && this.#world.faults.findActive(['split'], this.#machine, to);
+    const splitOffset = split
+      ? Math.max(1, Math.ceil((bytes.length * split.by) / 100))
+      : bytes.length;
     const gap = to === this.#machine ? LOOPBACK_GAP_MS : PACKET_GAP_MS;
     for (let start = 0; start < bytes.length; ) {
-      const end = Math.min(start + MAX_READ, start < first ? first : bytes.length);
+      const end = Math.min(start + MAX_READ, start < splitOffset ? splitOffset : bytes.length);
       this.#send(bytes.subarray(start, end), start === 0 ? 0 : gap);
       start = end;
     }
@@ -125,7 +135,9 @@ export class Endpoint {
     if (number !== undefined) {
       const isSecret = this.#isTls || world.hasSecrets || step?.isVolatile === true;
       const label =
-        typeof payload === 'string' ? { text: NAMES[payload] } : describe(payload, isSecret);
+        typeof payload === 'string'
+          ? { text: CONTROL_PACKET_NAMES[payload] }
+          : describePacket(payload, isSecret);
       step?.sent.push({ to: to.order.name, ...label });
     }
     this.#leavesAt = Math.max(this.#leavesAt, time) + gap;
@@ -136,7 +148,7 @@ export class Endpoint {
 
   /** A packet that meets an outage holds up all later ones until its retransmission. */
   readonly #onArrival = (): void => {
-    const [world, from, to] = [this.#world, this.#machine, this.peerMachine as Machine];
+    const [world, from, to] = [this.#world, this.#machine, this.peerMachine as WorldMachine];
     const isDue = (this.#inFlight[0]?.arrivesAt ?? Number.POSITIVE_INFINITY) <= world.time;
     if (this.#isRetransmitting || !isDue) return;
     if (outageOf(world, from, to) === undefined) {
@@ -145,7 +157,7 @@ export class Endpoint {
     }
     if (!this.#hasPower) this.#dropInFlight(({ payload }) => payload !== 'reset');
     this.#isRetransmitting = true;
-    whenLinked(world, from, to, DATA_RETRY, (hasTimedOut) => {
+    whenReachable(world, from, to, DATA_RETRY, (hasTimedOut) => {
       this.#isRetransmitting = false;
       if (hasTimedOut) this.abort('ETIMEDOUT');
       else this.#deliver();
@@ -179,16 +191,19 @@ export class Endpoint {
     this.#onReady();
   }
 
-  /** The name of the step that would read now, if there is anything to read. */
+  /** The action name for a step that reads now, or `undefined` if there is nothing to read. */
   get readAction(): string | undefined {
     if (this.#unread.length > 0 || this.#resetNumber !== undefined) return 'receive';
     return this.error && (this.error === 'ETIMEDOUT' ? 'connection timeout' : 'connection reset');
   }
 
-  /** Returns all data that has arrived, up to `maxBytes`; after the data the peer's end, or else the error. */
+  /**
+   * Returns the received data, up to `maxBytes`. Once that is drained, returns `'end'` for the peer's FIN, or else the
+   * error code.
+   */
   read(maxBytes: number): Buffer | string | undefined {
     const chunks: Buffer[] = [];
-    let [length, finished] = [0, 0];
+    let [length, consumedPackets] = [0, 0];
     for (const packet of this.#unread) {
       const { payload } = packet;
       if (typeof payload === 'string' || length === maxBytes) break;
@@ -198,18 +213,19 @@ export class Endpoint {
       chunks.push(count < payload.length ? payload.subarray(0, count) : payload);
       length += count;
       if (count < payload.length) packet.payload = payload.subarray(count);
-      else finished++;
+      else consumedPackets++;
     }
     if (length === 0) {
       const end = this.#unread.shift();
       this.#recordReceipt(end ? end.number : this.#resetNumber);
       return end ? 'end' : this.error;
     }
-    this.#unread.splice(0, finished);
+    this.#unread.splice(0, consumedPackets);
     const joined = this.#world.step?.joined?.length;
-    if (joined) this.#world.tell({ type: 'note', text: `reads ${joined + 1} packets at once` });
+    if (joined)
+      this.#world.addOutput({ type: 'note', text: `reads ${joined + 1} packets at once` });
     (this.#peer as Endpoint).#acknowledge(length);
-    return join(chunks);
+    return concat(chunks);
   }
 
   #recordReceipt(number: number | undefined): void {
@@ -226,9 +242,9 @@ export class Endpoint {
     this.#outstanding -= length;
     if (!this.#isWindowFull) return;
     this.#isWindowFull = false;
-    const [world, from, to] = [this.#world, this.peerMachine as Machine, this.#machine];
-    world.at(latencyOf(world, from, to), () =>
-      whenLinked(world, from, to, DATA_RETRY, (hasTimedOut) => {
+    const [world, from, to] = [this.#world, this.peerMachine as WorldMachine, this.#machine];
+    world.runAfter(latencyOf(world, from, to), () =>
+      whenReachable(world, from, to, DATA_RETRY, (hasTimedOut) => {
         this.#window = Math.min(this.#window + MAX_READ, MAX_WINDOW);
         if (hasTimedOut) this.abort('ETIMEDOUT');
         else this.#onReady();
@@ -245,7 +261,7 @@ export class Endpoint {
 
   #probeAfter(delay: number, options: KeepAlive, unanswered: number): void {
     const [world, machine, peer] = [this.#world, this.#machine, this.#peer as Endpoint];
-    world.at(delay, () => {
+    world.runAfter(delay, () => {
       if (options !== this.#keepAlive || this.#isClosed || this.error !== undefined) return;
       const remaining = this.#lastReceivedAt + options.idleMs - world.time;
       const isDown =
@@ -264,7 +280,7 @@ export class Endpoint {
   abort(error: 'ECONNRESET' | 'ETIMEDOUT'): void {
     this.#inFlight = [];
     this.error ??= error;
-    this.#lose();
+    this.#markLost();
     this.#onReady();
   }
 
@@ -273,15 +289,15 @@ export class Endpoint {
     if (!this.#isClosed && this.error === undefined) this.flush();
     this.#dropInFlight(({ leavesAt }) => this.#isRetransmitting || leavesAt > this.#world.time);
     [this.#hasPower, this.#isClosed] = [false, true];
-    this.#lose();
+    this.#markLost();
   }
 
   /** A peer whose window is full sends nothing but probes. */
-  #lose(): void {
+  #markLost(): void {
     const peer = this.#peer;
     this.#isLost = true;
     if (peer === undefined || peer.#outstanding < peer.#window) return;
-    this.#world.at(DATA_RETRY.firstMs, () => peer.#isLost || peer.#send('probe'));
+    this.#world.runAfter(DATA_RETRY.firstMs, () => peer.#isLost || peer.#send('probe'));
   }
 
   sendReset(): void {
@@ -295,7 +311,7 @@ export class Endpoint {
     this.#hasSentEnd = true;
   }
 
-  /** Data that the kernel has accepted is still sent. Unread data turns the end into a reset. */
+  /** Data that the kernel has accepted is still sent. With unread data, it sends RST instead of FIN. */
   close(isReset: boolean): void {
     if (this.#isClosed) return;
     if (!isReset && !this.#unread.some(({ payload }) => payload !== 'end')) this.shutdown();
@@ -308,5 +324,5 @@ export class Endpoint {
   }
 }
 
-const join = (chunks: readonly Buffer[]): Buffer =>
+const concat = (chunks: readonly Buffer[]): Buffer =>
   chunks.length === 1 ? (chunks[0] as Buffer) : Buffer.concat(chunks);

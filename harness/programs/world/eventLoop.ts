@@ -1,15 +1,15 @@
 /**
  * # The event loop of one process
  *
- * Node's loop runs the timers that are due, then the callbacks of I/O, then the immediates. A real process also loses
- * a little time here and there, and that decides what falls into which iteration. This class draws those delays, and
- * keeps the order of the phases.
+ * Node's loop runs due timers, then I/O callbacks, then immediates. A real process also suffers small delays, which
+ * decide which callbacks fall into which iteration. This class samples those delays and preserves the order of the
+ * phases.
  */
 import timers from 'node:timers';
 import { Random } from '../../simulation/random.ts';
-import type { Program } from './program.ts';
+import type { SimProgram } from './program.ts';
 import { builtIn, internalBinding } from './seams.ts';
-import type { Event } from './world.ts';
+import type { WorldEvent } from './world.ts';
 
 /** `thread` is work in the thread pool, which runs no JavaScript. */
 export type Phase = 'timers' | 'poll' | 'check' | 'thread';
@@ -25,11 +25,11 @@ export const { immediateQueue } = builtIn<{
 }>('internal/timers');
 
 const { immediateInfo } = internalBinding<{ immediateInfo: Uint32Array }>('timers');
-/** The index of the number of immediates that have a reference. */
-const REFERENCED = 1;
+/** The index in `immediateInfo` of the count of referenced immediates. */
+const REF_COUNT_INDEX = 1;
 const { clearImmediate } = timers;
 
-/** The longest that a process stalls without a fault, and the longest timer after which it does, in milliseconds. */
+/** The longest stall without a fault, and the longest timer that can trigger a stall. */
 export const [MAX_STALL_MS, SHORT_TIMER_MS] = [4, 5];
 
 /**
@@ -41,81 +41,84 @@ const [MAX_BUDGET_MS, BUDGET_RATE] = [250, 0.25];
 /** Time passes for a program that keeps its loop busy with this many immediates in a row. */
 const ITERATIONS_PER_MS = 100;
 
-/** A program that waits for the clock in a loop sees a millisecond pass after this many readings in one step. */
-const READINGS_PER_MS = 10_000;
+/** A program that busy-waits on the clock sees a millisecond pass after this many reads in one step. */
+const CLOCK_READS_PER_MS = 10_000;
 
 export class EventLoop {
-  /** Apart from the program's own random numbers, which then do not depend on its timing. */
+  /** Separate from the program's generator, so that the program's random numbers do not depend on its timing. */
   readonly random: Random;
   /** How many iterations in a row had immediates. */
   iterations = 0;
-  readonly #program: Program;
+  readonly #program: SimProgram;
   /** The probability of a delay. Some processes run on a busy machine, and some on an idle one. */
   readonly #load: number;
   #budget = MAX_BUDGET_MS;
-  #budgetAt = 0;
+  #budgetUpdatedAt = 0;
   #phase: Phase = 'check';
-  /** The time that the current step has lost. */
+  /** The total stall time of the current step. */
   #lagMs = 0;
-  #readings = 0;
-  /** Immediates that wait for a later step, each with whether it has a reference, and the event that runs them. */
-  readonly #held = new Map<Immediate, boolean>();
-  #check: Event | undefined;
+  #clockReads = 0;
+  /** Immediates deferred to a later step, each mapped to its `hasRef`. `#checkEvent` runs them. */
+  readonly #heldImmediates = new Map<Immediate, boolean>();
+  #checkEvent: WorldEvent | undefined;
   readonly #handle = {
-    hasRef: () => [...this.#held].some(([each, hasRef]) => hasRef && !each._destroyed),
-    release: () => this.#held.forEach((_, each) => void clearImmediate(each)),
+    hasRef: () => [...this.#heldImmediates].some(([each, hasRef]) => hasRef && !each._destroyed),
+    release: () => this.#heldImmediates.forEach((_, each) => void clearImmediate(each)),
   };
   /** For the stall that ends at `#stalledUntil`: when the first timer of each duration was due. */
   readonly #firstDue = new Map<number, number>();
   #stalledUntil = 0;
 
-  constructor(program: Program, seed: number) {
+  constructor(program: SimProgram, seed: number) {
     this.#program = program;
     this.random = new Random(seed);
     this.#load = this.random.pick([0.1, 0.4, 0.7]);
   }
 
   /** Often 0. Otherwise each order of magnitude from 0.1 ms up to the maximum is equally likely. */
-  drawDelay(maxMs: number): number {
+  sampleDelay(maxMs: number): number {
     if (!this.random.happens(this.#load)) return 0;
     const { time } = this.#program.world;
-    const budget = Math.min(MAX_BUDGET_MS, this.#budget + (time - this.#budgetAt) * BUDGET_RATE);
-    // Only products, since the last bits of `**` differ between versions of V8.
+    const budget = Math.min(
+      MAX_BUDGET_MS,
+      this.#budget + (time - this.#budgetUpdatedAt) * BUDGET_RATE,
+    );
+    // Uses only multiplication and division, since the last bits of `**` differ between versions of V8.
     let ms = maxMs * (0.5 + 0.5 * this.random.fraction());
     for (let halvings = this.random.below(32 - Math.clz32(10 * maxMs)); halvings > 0; halvings--)
       ms /= 2;
     if (ms > budget) return 0;
-    [this.#budget, this.#budgetAt] = [budget - ms, time];
+    [this.#budget, this.#budgetUpdatedAt] = [budget - ms, time];
     return ms;
   }
 
-  /** Schedules a timer. The process may stall after it has set a short one, which then runs before what else is due. */
-  setTimer(duration: number, run: () => void): Event {
+  /** Schedules a timer. The process may stall after setting a short timer, which then runs before other due events. */
+  setTimer(duration: number, run: () => void): WorldEvent {
     const { world, machine } = this.#program;
     const delay = this.#lagMs + duration / machine.rate;
     const event = world.schedule(this.#program, delay, 'timer', run);
     [event.phase, event.duration] = ['timers', duration];
     if (duration <= SHORT_TIMER_MS && this.random.happens(0.5))
-      this.#stall(this.drawDelay(MAX_STALL_MS));
+      this.#stall(this.sampleDelay(MAX_STALL_MS));
     return event;
   }
 
-  /** Returns the world's time as the program sees it. Waiting for the clock in a loop blocks the process. */
+  /** Returns the world's time as the program sees it. Busy-waiting on the clock stalls the process. */
   readClock(): number {
-    if (++this.#readings % READINGS_PER_MS === 0) this.#stall(1);
-    return this.#program.world.time + Math.floor(this.#readings / READINGS_PER_MS);
+    if (++this.#clockReads % CLOCK_READS_PER_MS === 0) this.#stall(1);
+    return this.#program.world.time + Math.floor(this.#clockReads / CLOCK_READS_PER_MS);
   }
 
   #stall(ms: number): void {
     const { world, machine } = this.#program;
     this.#lagMs += ms;
-    machine.busyUntil = Math.max(machine.busyUntil, world.after(this.#lagMs));
+    machine.busyUntil = Math.max(machine.busyUntil, world.timeAfter(this.#lagMs));
   }
 
   /** Moves an event to the end of a stall. Timers come first then, and Node runs those of one duration together. */
-  postpone(event: Event, until: number): void {
+  postpone(event: WorldEvent, until: number): void {
     event.time = until;
-    // What has waited through an earlier stall keeps its turn, so that timers cannot starve reads.
+    // An event that has waited through an earlier stall keeps its position, so that timers cannot starve reads.
     if (event.ready > event.due) return;
     event.ready = until;
     if (event.duration === undefined) return;
@@ -127,11 +130,11 @@ export class EventLoop {
   }
 
   /** Returns the event to run now: this one, or the immediates that must come before it. */
-  enter(event: Event): Event {
+  enter(event: WorldEvent): WorldEvent {
     const isAfterPoll = event.phase === 'timers' && this.#phase === 'poll';
-    const next = isAfterPoll ? (this.#check ?? event) : event;
+    const next = isAfterPoll ? (this.#checkEvent ?? event) : event;
     if (next.phase !== 'thread') this.#phase = next.phase;
-    this.#lagMs = this.#readings = 0;
+    this.#lagMs = this.#clockReads = 0;
     return next;
   }
 
@@ -140,26 +143,26 @@ export class EventLoop {
    * callbacks may come first.
    */
   holdImmediates(): boolean {
-    const { world, handles, isOver } = this.#program;
-    if (isOver) return false;
-    if (this.#check === undefined) {
+    const { world, handles, isOver: isTerminated } = this.#program;
+    if (isTerminated) return false;
+    if (this.#checkEvent === undefined) {
       const isSpinning = ++this.iterations % ITERATIONS_PER_MS === 0;
       const mayWait = this.#lagMs > 0 || (world.isDueIn(MAX_STALL_MS) && this.random.happens(0.6));
       // Immediates without a reference do not keep the loop alive for another iteration.
-      const mayEnd = this.#phase === 'check' && immediateInfo[REFERENCED] === 0;
+      const mayEnd = this.#phase === 'check' && immediateInfo[REF_COUNT_INDEX] === 0;
       if (!isSpinning && !mayWait && !mayEnd) {
         this.#phase = 'check';
         return false;
       }
-      const delay = isSpinning ? 1 : this.#lagMs + this.drawDelay(MAX_STALL_MS);
-      this.#check = world.schedule(this.#program, delay, 'immediate', () => this.#release());
-      this.#check.phase = 'check';
+      const delay = isSpinning ? 1 : this.#lagMs + this.sampleDelay(MAX_STALL_MS);
+      this.#checkEvent = world.schedule(this.#program, delay, 'immediate', () => this.#release());
+      this.#checkEvent.phase = 'check';
       handles.add(this.#handle);
     }
-    for (let each = immediateQueue.head; each !== null; each = immediateQueue.head) {
-      immediateQueue.head = each._idleNext;
-      each._idleNext = each._idlePrev = null;
-      this.#hold(each);
+    for (let immediate = immediateQueue.head; immediate !== null; immediate = immediateQueue.head) {
+      immediateQueue.head = immediate._idleNext;
+      immediate._idleNext = immediate._idlePrev = null;
+      this.#hold(immediate);
     }
     immediateQueue.tail = null;
     return true;
@@ -167,30 +170,31 @@ export class EventLoop {
 
   /** True if no immediate is left for a later step. */
   get isIdle(): boolean {
-    return this.#check === undefined;
+    return this.#checkEvent === undefined;
   }
 
-  /** With a reference, Node's real loop would spin until the immediate has run. */
+  /** Unrefs the immediate, since Node's real loop would otherwise spin until it has run. */
   #hold(immediate: Immediate): void {
     const setRef = (hasRef: boolean) => (): Immediate => {
-      this.#held.set(immediate, hasRef);
+      this.#heldImmediates.set(immediate, hasRef);
       return immediate;
     };
     setRef(immediate.hasRef())().unref();
-    const hasRef = (): boolean => !immediate._destroyed && this.#held.get(immediate) === true;
+    const hasRef = (): boolean =>
+      !immediate._destroyed && this.#heldImmediates.get(immediate) === true;
     Object.assign(immediate, { ref: setRef(true), unref: setRef(false), hasRef });
   }
 
   #release(): void {
-    if (this.#check) this.#check.run = undefined;
-    this.#check = undefined;
-    for (const [immediate, hasRef] of this.#held) {
+    if (this.#checkEvent) this.#checkEvent.run = undefined;
+    this.#checkEvent = undefined;
+    for (const [immediate, hasRef] of this.#heldImmediates) {
       for (const name of ['ref', 'unref', 'hasRef']) Reflect.deleteProperty(immediate, name);
       if (immediate._destroyed) continue;
       if (hasRef) immediate.ref();
       immediateQueue.append(immediate);
     }
-    this.#held.clear();
+    this.#heldImmediates.clear();
     this.#program.handles.delete(this.#handle);
   }
 }

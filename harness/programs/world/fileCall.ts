@@ -1,13 +1,13 @@
-/** # One call of Node's binding for files. With a callback or a promise, it is a job of the thread pool. */
+/** # Dispatches a call of Node's `fs` binding. Calls with a callback or a promise run in the simulated thread pool. */
 import { Errno } from './disk.ts';
-import { errorOf, validateArguments } from './fileErrors.ts';
-import type { Program } from './program.ts';
+import { toNodeError, validateArguments } from './fileErrors.ts';
+import type { SimProgram } from './program.ts';
 import { internalBinding, NativePromise, running } from './seams.ts';
 
 type Operation = (...args: never[]) => unknown;
 type Callback = (error: unknown, result?: unknown) => void;
 
-/** An asynchronous flush covers what was written before it began, and has its effect at its end. */
+/** An asynchronous flush covers the writes made before it started, and takes effect when it completes. */
 export interface Flush {
   begin(fd: number): () => void;
   duration(): number;
@@ -24,11 +24,11 @@ const actionOf = (name: string): string =>
 
 function call(name: string, operation: Operation, args: readonly unknown[]): unknown {
   try {
-    // What a program does after its end has no effect.
+    // Calls made after the program has terminated have no effect.
     if (running.program?.isOver) throw new Errno('EIO');
     return operation(...(args as never[]));
   } catch (thrown) {
-    throw errorOf(thrown, name, args);
+    throw toNodeError(thrown, name, args);
   }
 }
 
@@ -39,7 +39,7 @@ function submit(
   flush: Flush | undefined,
   done: Callback,
 ): void {
-  const program = running.program as Program;
+  const program = running.program as SimProgram;
   let [error, result]: unknown[] = [null, undefined];
   const work = (): void => {
     try {
@@ -56,21 +56,21 @@ function submit(
   program.pool.submit(actionOf(name), work, complete, { minMs: flush?.duration() ?? 0 });
 }
 
-/** Runs an operation synchronously, with a callback or with a promise, as its arguments say. */
-export function perform(
+/** Runs an operation synchronously, with a callback or with a promise, depending on its arguments. */
+export function performFileCall(
   name: string,
   operation: Operation,
   args: readonly unknown[],
   flush?: Flush,
 ): unknown {
   validateArguments(name, args);
-  const form = args.find(
+  const request = args.find(
     (arg) => arg === binding.kUsePromises || arg instanceof binding.FSReqCallback,
   );
-  if (form === undefined) return call(name, operation, args);
-  const rest = args.map((arg) => (arg === form ? undefined : arg));
-  if (form instanceof binding.FSReqCallback)
-    return submit(name, operation, rest, flush, (...results) => form.oncomplete(...results));
+  if (request === undefined) return call(name, operation, args);
+  const rest = args.map((arg) => (arg === request ? undefined : arg));
+  if (request instanceof binding.FSReqCallback)
+    return submit(name, operation, rest, flush, (...results) => request.oncomplete(...results));
   return new NativePromise((fulfil, reject) =>
     submit(name, operation, rest, flush, (error, result) =>
       error === null ? fulfil(result) : reject(error),

@@ -1,4 +1,4 @@
-/** # The errors that Node's binding for files throws */
+/** # The errors thrown by Node's `fs` binding */
 import { getSystemErrorMap, types } from 'node:util';
 import { Errno } from './disk.ts';
 import { builtIn, errno } from './seams.ts';
@@ -7,7 +7,7 @@ const { validateInt32 } = builtIn<{
   validateInt32(value: unknown, name: string, min: number, max?: number): void;
 }>('internal/validators');
 
-/** The name of the system call in an error, where it is not that of the operation. */
+/** The system call named in an error, where it differs from the operation's name. */
 const SYSCALLS: Readonly<Record<string, string>> = {
   ...{ openFileHandle: 'open', readFileUtf8: 'open', writeFileUtf8: 'open', copyFile: 'copyfile' },
   ...{ readBuffers: 'read', writeBuffer: 'write', writeBuffers: 'write', writeString: 'write' },
@@ -19,27 +19,27 @@ const TAKES_DESCRIPTOR = /^(?:f|close$|read$|readBuffers$|write(?!File))/;
 /** The index of the argument that is a mode from 0 to 7. */
 const MODE_INDEX: Readonly<Record<string, number>> = { access: 1, copyFile: 2 };
 
-export const textOf = (path: string | Uint8Array): string =>
+export const pathToString = (path: string | Uint8Array): string =>
   typeof path === 'string' ? path : Buffer.from(path).toString();
 
 const pathIn = (arg: unknown): string | undefined =>
-  typeof arg === 'string' || types.isUint8Array(arg) ? textOf(arg) : undefined;
+  typeof arg === 'string' || types.isUint8Array(arg) ? pathToString(arg) : undefined;
 
-/** Node leaves these checks to its binding, which throws at once, also in an asynchronous call. */
+/** Node leaves these checks to its binding, which throws synchronously even in an asynchronous call. */
 export function validateArguments(name: string, args: readonly unknown[]): void {
   if (TAKES_DESCRIPTOR.test(name)) validateInt32(args[0], 'fd', 0);
   const index = MODE_INDEX[name];
   if (index !== undefined) validateInt32(args[index] ?? 0, 'mode', 0, 7);
 }
 
-/** Converts an `Errno` to Node's error, and throws anything else again. */
-export function errorOf(thrown: unknown, name: string, args: readonly unknown[]): unknown {
+/** Converts an `Errno` to Node's error. Rethrows anything else. */
+export function toNodeError(thrown: unknown, name: string, args: readonly unknown[]): unknown {
   if (!(thrown instanceof Errno)) throw thrown;
   const { code, transfer } = thrown;
   const isTransfer = transfer !== undefined && name.endsWith('FileUtf8');
   const syscall = isTransfer ? transfer : (SYSCALLS[name] ?? name);
-  const given = isTransfer ? undefined : pathIn(args[0]);
-  const path = name === 'mkdtemp' ? `${given}XXXXXX` : given;
+  const pathArgument = isTransfer ? undefined : pathIn(args[0]);
+  const path = name === 'mkdtemp' ? `${pathArgument}XXXXXX` : pathArgument;
   const dest = HAS_DESTINATION.test(name) ? pathIn(args[1]) : undefined;
   const paths = [path, dest].flatMap((each) => (each === undefined ? [] : [` '${each}'`]));
   return Object.assign(

@@ -1,5 +1,5 @@
-/** # What `FileHandle` of `node:fs/promises` expects of its native part */
-import { perform } from './fileCall.ts';
+/** # Simulates the native handle behind `FileHandle` of `node:fs/promises` */
+import { performFileCall } from './fileCall.ts';
 import { errno, internalBinding } from './seams.ts';
 
 const CHUNK_BYTES = 65_536;
@@ -34,7 +34,7 @@ export class FileHandle {
 
   close(): unknown {
     this.readStop();
-    return perform('close', this.#operations.close, [this.fd, kUsePromises]);
+    return performFileCall('close', this.#operations.close, [this.fd, kUsePromises]);
   }
 
   readStart(): number {
@@ -48,20 +48,20 @@ export class FileHandle {
     return 0;
   }
 
-  /** The result 1 means that it has completed. */
+  /** Returns 1, which means that the shutdown has already completed. */
   shutdown = (): number => this.readStop() + 1;
 
   async #readChunks(): Promise<void> {
     this.#isReading = true;
     while (this.#isFlowing && this.onread) {
       const chunk = new Uint8Array(CHUNK_BYTES);
-      const reading = perform('read', this.#operations.read, [
+      const pendingRead = performFileCall('read', this.#operations.read, [
         this.fd,
         [chunk],
         null,
         kUsePromises,
       ]);
-      const count = await (reading as Promise<number>).catch((error) => error.errno as number);
+      const count = await (pendingRead as Promise<number>).catch((error) => error.errno as number);
       if (!this.#isFlowing) break;
       if (count <= 0) this.readStop();
       streamBaseState[kReadBytesOrError] = count || errno('EOF');

@@ -1,28 +1,29 @@
 /**
  * # Operations on files
  *
- * The three forms of `node:fs` call the same binding, so each operation is written once. None reaches the real disk.
+ * The synchronous, callback and promise APIs of `node:fs` share one binding, so each operation is implemented once.
+ * None reaches the real disk.
  */
 import { constants } from 'node:buffer';
 import fs from 'node:fs';
 import { isAbsolute, join, resolve } from 'node:path';
 import {
-  type Disk,
   Errno,
   FILE,
   FOLDER,
   type Inode,
   LINK,
   MAX_BYTES,
+  type MemoryDisk,
   type OpenFile,
   realStat,
   SOCKET,
 } from './disk.ts';
-import { type Flush, perform } from './fileCall.ts';
-import { textOf } from './fileErrors.ts';
+import { type Flush, performFileCall } from './fileCall.ts';
+import { pathToString } from './fileErrors.ts';
 import { FileHandle } from './fileHandle.ts';
 import { print } from './globals.ts';
-import type { Program } from './program.ts';
+import type { SimProgram } from './program.ts';
 import { errno, internalBinding, running } from './seams.ts';
 import { isSystemPath, STANDARD_STREAMS } from './systemFiles.ts';
 
@@ -37,22 +38,22 @@ const { MAX_STRING_LENGTH } = constants;
 /** How long a flush takes, in milliseconds. */
 const FLUSH_MS = 1;
 /** On a full disk a file still grows to the end of its last block. */
-const BLOCK = 4_096;
+const BLOCK_BYTES = 4_096;
 
 const binding = internalBinding<{ statFsValues: Float64Array }>('fs');
 
-const current = (): Program => running.program as Program;
-const disk = (): Disk => current().machine.disk;
+const currentProgram = (): SimProgram => running.program as SimProgram;
+const disk = (): MemoryDisk => currentProgram().machine.disk;
 const inodeAt = (path: Path): Inode => disk().get(absolute(path));
 /** A symbolic link at the end of the path is not followed. */
 const entryAt = (path: Path): Inode => disk().get(absolute(path), false);
 const bytesOf = (view: ArrayBufferView): Uint8Array =>
   new Uint8Array(view.buffer, view.byteOffset, view.byteLength);
-const encoded = (text: string, encoding: unknown) =>
+const encode = (text: string, encoding: unknown) =>
   encoding === 'buffer'
     ? Buffer.from(text)
     : Buffer.from(text).toString((encoding ?? undefined) as BufferEncoding | undefined);
-/** The numbers of libuv for the type of a folder's entry. Any other entry is a character device. */
+/** libuv's codes for the types of directory entries. Any other entry is a character device. */
 const ENTRY_TYPES = { [FILE]: 1, [FOLDER]: 2, [LINK]: 3, [SOCKET]: 5 };
 const typeOf = ({ type }: Inode): number => ENTRY_TYPES[type] ?? 6;
 
@@ -60,33 +61,33 @@ function fail(...args: ConstructorParameters<typeof Errno>): never {
   throw new Errno(...args);
 }
 
-/** It is not normalized, because `..` after a symbolic link and a final slash have a meaning. */
+/** The result is not normalised, because `..` after a symbolic link and a trailing slash are significant. */
 function absolute(path: Path): string {
-  const text = textOf(path) || fail('ENOENT');
-  return isAbsolute(text) ? text : `${current().folder}/${text}`;
+  const text = pathToString(path) || fail('ENOENT');
+  return isAbsolute(text) ? text : `${currentProgram().folder}/${text}`;
 }
 
 /** To be called before each change of the disk: a fault may kill the program here. */
-function beforeChange(inode?: Inode): Disk {
-  const { world, machine } = current();
-  if (!inode?.isRecord) world.faults.beforeWrite(current());
-  return current().isOver ? fail('EIO') : machine.disk;
+function beforeChange(inode?: Inode): MemoryDisk {
+  const { world, machine } = currentProgram();
+  if (!inode?.isRecord) world.faults.beforeWrite(currentProgram());
+  return currentProgram().isOver ? fail('EIO') : machine.disk;
 }
 
 const faultOf = (kind: 'slowDisk' | 'fullDisk') =>
-  current().world.faults.of([kind], current().machine);
+  currentProgram().world.faults.findActive([kind], currentProgram().machine);
 
 const flushMs = (): number => faultOf('slowDisk')?.by ?? FLUSH_MS;
 
-/** Returns the function that completes it. */
+/** Returns the function that completes the flush. */
 function beginFlush(fd: number): () => void {
   const { inode } = fileOf(fd);
   return inode.device ? () => {} : beforeChange(inode).beginFlush(inode);
 }
 
-/** A step takes no time, so a slow disk holds the program up after it. */
+/** A step takes no simulated time, so a slow disk stalls the program after the step. */
 function flushNow(fd: number): void {
-  const [{ world, machine }, ms] = [current(), flushMs()];
+  const [{ world, machine }, ms] = [currentProgram(), flushMs()];
   beginFlush(fd)();
   if (ms > FLUSH_MS) machine.busyUntil = Math.max(machine.busyUntil, world.time + ms);
 }
@@ -96,54 +97,55 @@ export const FLUSH: Flush = { begin: beginFlush, duration: flushMs };
 export function fileOf(fd: number): OpenFile {
   const path = STANDARD_STREAMS[fd];
   if (path !== undefined) return { inode: inodeAt(path), path, flags: O_RDWR, position: 0 };
-  return current().files.get(fd) ?? fail('EBADF');
+  return currentProgram().files.get(fd) ?? fail('EBADF');
 }
 
-/** A missing file that the real machine has was probably forgotten in the description. */
-function refuseIfOutside(path: string): void {
+/** A file that is missing here but exists on the real machine was probably left out of the description by mistake. */
+function rejectIfOutsideProject(path: string): void {
   if (disk().isVisible(path) || isSystemPath(path) || !realStat(path)) return;
-  const way = 'Move the file there, or name its folder under `reads`.';
-  current().refuseCall(
+  const advice = 'Move the file there, or name its folder under `reads`.';
+  currentProgram().rejectCall(
     'reads only files of its project',
-    `It reads ${path}, outside of ${current().world.order.folder}. ${way}`,
+    `It reads ${path}, outside of ${currentProgram().world.order.folder}. ${advice}`,
   );
 }
 
-/** To be called before a file is changed and then has this size. */
-function refuseIfTooLarge({ inode, path }: OpenFile, size: number): void {
+/** Call before modifying a file. `size` is its size after the change. */
+function rejectIfTooLarge({ inode, path }: OpenFile, size: number): void {
   if (disk().canHold(inode, size)) return;
-  current().refuseCall(
+  currentProgram().rejectCall(
     'writes no more than a simulated disk holds',
     `It would keep more than ${MAX_BYTES / 2 ** 30} GiB in files that it has written, the latest being ${path}.`,
     'A simulated disk is in memory. Give the program smaller data or smaller limits in the test, by `args` or `env`.',
   );
 }
 
-/** A file of the project is copied first, since a power cut may bring its bytes back. */
+/** A project file is copied first, since a power cut may restore its contents. */
 function resize(file: OpenFile, size: number): void {
   const { inode } = file;
-  if (!disk().keepsHole(inode, size))
-    refuseIfTooLarge(file, inode.real === undefined ? size : Math.max(size, inode.size));
+  if (!disk().staysSparse(inode, size))
+    rejectIfTooLarge(file, inode.real === undefined ? size : Math.max(size, inode.size));
   beforeChange(inode).resize(inode, size);
 }
 
-function open(given: Path, flags: number, mode = 0o666): number {
-  const [program, wanted] = [current(), absolute(given)];
+function open(pathArgument: Path, flags: number, mode = 0o666): number {
+  const [program, absolutePath] = [currentProgram(), absolute(pathArgument)];
   const isExclusive = flags & O_CREAT && flags & O_EXCL;
   const followsLink = !(isExclusive || flags & O_NOFOLLOW);
-  const [, , found, path = resolve(wanted)] = disk().resolve(wanted, followsLink) ?? [];
-  if (!found && !(flags & O_CREAT)) refuseIfOutside(path);
-  if (found && isExclusive) fail('EEXIST');
-  if (flags & O_CREAT && wanted.endsWith('/')) fail('EISDIR');
+  const [, , existing, path = resolve(absolutePath)] =
+    disk().resolve(absolutePath, followsLink) ?? [];
+  if (!existing && !(flags & O_CREAT)) rejectIfOutsideProject(path);
+  if (existing && isExclusive) fail('EEXIST');
+  if (flags & O_CREAT && absolutePath.endsWith('/')) fail('EISDIR');
   const inode =
-    found
+    existing
     ?? (flags & O_CREAT ? beforeChange().create(path, FILE | (mode & 0o7777)) : fail('ENOENT'));
   if (inode.type === LINK) fail('ELOOP');
   if (inode.type === SOCKET) fail('ENXIO');
   if (inode.entries && flags & (O_WRONLY | O_RDWR | O_CREAT)) fail('EISDIR');
   if (!inode.entries && flags & O_DIRECTORY) fail('ENOTDIR');
   const isWriting = flags & (O_WRONLY | O_RDWR | O_TRUNC);
-  found?.permit((flags & O_WRONLY ? 0 : R_OK) | (isWriting ? W_OK : 0));
+  existing?.checkAccess((flags & O_WRONLY ? 0 : R_OK) | (isWriting ? W_OK : 0));
   const file = { inode, path, flags, position: 0 };
   if (flags & O_TRUNC && !inode.device) resize(file, 0);
   let fd = 3;
@@ -152,13 +154,14 @@ function open(given: Path, flags: number, mode = 0o666): number {
   return fd;
 }
 
-const close = (fd: number): void => void (fd < 3 || current().files.delete(fd) || fail('EBADF'));
+const close = (fd: number): void =>
+  void (fd < 3 || currentProgram().files.delete(fd) || fail('EBADF'));
 
-/** Reads or writes at a position, or else at the file's own, which moves. */
-function transfer(file: OpenFile, position: Position, move: (at: number) => number): number {
-  const isGiven = position !== null && position !== undefined && position >= 0;
-  const count = move(isGiven ? Number(position) : file.position);
-  if (!isGiven) file.position += count;
+/** Reads or writes at `position`. Without one, uses and advances the file's current position. */
+function transfer(file: OpenFile, position: Position, move: (offset: number) => number): number {
+  const hasPosition = position !== null && position !== undefined && position >= 0;
+  const count = move(hasPosition ? Number(position) : file.position);
+  if (!hasPosition) file.position += count;
   return count;
 }
 
@@ -170,14 +173,15 @@ function read(fd: number, buffers: readonly ArrayBufferView[], position: Positio
     buffers
       .map(bytesOf)
       .reduce(
-        (count, into) =>
-          count + (inode.device?.read(into, current()) ?? inode.read(into, start + count)),
+        (count, buffer) =>
+          count
+          + (inode.device?.read(buffer, currentProgram()) ?? inode.read(buffer, start + count)),
         0,
       ),
   );
 }
 
-/** Reads from the file's own position to its end. */
+/** Reads from the current position to the end of the file. */
 function readText(fd: number): string {
   const { inode, position } = fileOf(fd);
   const size = Math.max(0, inode.size - position);
@@ -185,13 +189,13 @@ function readText(fd: number): string {
     const message = `Cannot create a string longer than 0x${MAX_STRING_LENGTH.toString(16)} characters`;
     throw Object.assign(new Error(message), { code: 'ERR_STRING_TOO_LONG' });
   }
-  const into = Buffer.alloc(size);
-  return into.toString('utf8', 0, read(fd, [into], null));
+  const buffer = Buffer.alloc(size);
+  return buffer.toString('utf8', 0, read(fd, [buffer], null));
 }
 
 function write(fd: number, bytes: Uint8Array, position?: Position): number {
   if (fd === 1 || fd === 2) {
-    print(current(), fd, Buffer.from(bytes).toString());
+    print(currentProgram(), fd, Buffer.from(bytes).toString());
     return bytes.length;
   }
   const file = fileOf(fd);
@@ -200,13 +204,15 @@ function write(fd: number, bytes: Uint8Array, position?: Position): number {
   if (inode.device) return inode.device.fd ? write(inode.device.fd, bytes) : bytes.length;
   if (bytes.length === 0) return 0;
   if (file.flags & O_APPEND) file.position = inode.size;
-  return transfer(file, file.flags & O_APPEND ? null : position, (at) => {
+  return transfer(file, file.flags & O_APPEND ? null : position, (offset) => {
     const isFull = faultOf('fullDisk') && !inode.isRecord;
-    const capacity = isFull ? Math.ceil(inode.size / BLOCK) * BLOCK - at : bytes.length;
+    const capacity = isFull
+      ? Math.ceil(inode.size / BLOCK_BYTES) * BLOCK_BYTES - offset
+      : bytes.length;
     if (capacity <= 0) fail('ENOSPC', 'write');
     const part = bytes.subarray(0, capacity);
-    refuseIfTooLarge(file, Math.max(inode.size, at + part.length));
-    beforeChange(inode).write(inode, part, at);
+    rejectIfTooLarge(file, Math.max(inode.size, offset + part.length));
+    beforeChange(inode).write(inode, part, offset);
     if (file.flags & (O_SYNC | O_DSYNC)) flushNow(fd);
     return part.length;
   });
@@ -219,7 +225,7 @@ function truncate(fd: number, size: number): void {
 }
 
 function writeAll(fd: number, bytes: Uint8Array): void {
-  for (let done = 0; done < bytes.length; ) done += write(fd, bytes.subarray(done));
+  for (let written = 0; written < bytes.length; ) written += write(fd, bytes.subarray(written));
 }
 
 function withFile<Result>(
@@ -246,7 +252,7 @@ function copyFile(from: Path, to: Path, mode?: number | null): void {
   withFile(to, flags, inode.mode, (fd) => {
     const copy = fileOf(fd);
     if (isSame || copy.inode.device) return;
-    if (inode.size > MAX_BYTES) refuseIfTooLarge(copy, inode.size);
+    if (inode.size > MAX_BYTES) rejectIfTooLarge(copy, inode.size);
     chmod(copy.inode, inode.mode);
     writeAll(fd, inode.bytes);
   });
@@ -259,13 +265,24 @@ const timespec = (ms: number): number[] => {
 };
 
 /** The fields of `fs.Stats`, in the order of the binding. */
-function stats(inode: Inode, isBig: boolean) {
+function stats(inode: Inode, useBigInt: boolean) {
   const { uid = process.getuid?.() ?? 0, gid = process.getgid?.() ?? 0, size } = inode;
   const fields = [
-    ...[1, inode.mode, inode.links, uid, gid, 0, BLOCK, inode.number, size, Math.ceil(size / 512)],
+    ...[
+      1,
+      inode.mode,
+      inode.links,
+      uid,
+      gid,
+      0,
+      BLOCK_BYTES,
+      inode.number,
+      size,
+      Math.ceil(size / 512),
+    ],
     ...[inode.accessed, inode.modified, inode.changed, inode.created].flatMap(timespec),
   ];
-  return isBig ? BigInt64Array.from(fields, BigInt) : Float64Array.from(fields);
+  return useBigInt ? BigInt64Array.from(fields, BigInt) : Float64Array.from(fields);
 }
 
 /** The errors that `throwIfNoEntry: false` suppresses. */
@@ -273,9 +290,9 @@ const NO_ENTRY = process.versions.node.startsWith('20.') ? ['ENOENT'] : ['ENOENT
 
 const statWith =
   (lookUp: typeof inodeAt) =>
-  (path: Path, isBig: boolean, _: unknown, mustExist = true) => {
+  (path: Path, useBigInt: boolean, _: unknown, mustExist = true) => {
     try {
-      return stats(lookUp(path), isBig);
+      return stats(lookUp(path), useBigInt);
     } catch (error) {
       if (!mustExist && error instanceof Errno && NO_ENTRY.includes(error.code)) return;
       throw error;
@@ -288,14 +305,15 @@ function remove(path: Path, errorCode: (inode: Inode) => string | false): void {
   beforeChange().set(absolute(path), undefined);
 }
 
-const hasEntries = (folder: Inode): string | false => disk().list(folder).length > 0 && 'ENOTEMPTY';
-const isFolder = ({ entries }: Inode): string | false => entries !== undefined && 'EISDIR';
+const errorIfNotEmpty = (folder: Inode): string | false =>
+  disk().list(folder).length > 0 && 'ENOTEMPTY';
+const errorIfFolder = ({ entries }: Inode): string | false => entries !== undefined && 'EISDIR';
 const realPath = (path: Path): string =>
   disk().resolve(absolute(path), false)?.[3] ?? fail('ENOENT');
 
-function listFolder(path: Path): ReturnType<Disk['list']> {
+function listFolder(path: Path): ReturnType<MemoryDisk['list']> {
   const folder = inodeAt(path);
-  if (folder.entries) folder.permit(R_OK);
+  if (folder.entries) folder.checkAccess(R_OK);
   return disk().list(folder);
 }
 
@@ -303,7 +321,7 @@ function rename(from: Path, to: Path): void {
   const [inode, old] = [entryAt(from), disk().find(absolute(to), false)];
   if (old === inode) return;
   if (realPath(to).startsWith(`${realPath(from)}/`)) fail('EINVAL');
-  const errorCode = old && (inode.entries ? hasEntries : isFolder)(old);
+  const errorCode = old && (inode.entries ? errorIfNotEmpty : errorIfFolder)(old);
   if (errorCode) fail(errorCode);
   beforeChange().set(absolute(to), inode, absolute(from));
 }
@@ -316,12 +334,12 @@ function link(from: Path, to: Path): void {
 }
 
 const update = (inode: Inode, fields: Partial<Inode>): void =>
-  void Object.assign(inode, fields, { changed: current().now() });
+  void Object.assign(inode, fields, { changed: currentProgram().now() });
 const chmod = (inode: Inode, mode: number): void =>
   update(inode, { mode: inode.type | (mode & 0o7777) });
 const touch = (inode: Inode, accessed: number, modified: number): void =>
   update(inode, { accessed: accessed * 1_000, modified: modified * 1_000 });
-/** The id -1, also as an unsigned number, changes nothing. */
+/** An id of -1, signed or unsigned, leaves the field unchanged. */
 const chown = (inode: Inode, uid: number, gid: number): void =>
   update(inode, { ...(~uid !== 0 && { uid }), ...(~gid !== 0 && { gid }) });
 
@@ -341,11 +359,11 @@ export const OPERATIONS = {
   ...{ open, close, copyFile, rename, link, stat: statWith(inodeAt), lstat: statWith(entryAt) },
   ...{ fsync: flushNow, fdatasync: flushNow, ftruncate: truncate },
   ...{ ...variants('chmod', chmod), ...variants('chown', chown), ...variants('utimes', touch) },
-  access: (path: Path, rights?: number | null) => inodeAt(path).permit(rights ?? 0),
+  access: (path: Path, permissions?: number | null) => inodeAt(path).checkAccess(permissions ?? 0),
   openFileHandle: (path: Path, flags: number, mode: number) =>
     new FileHandle(open(path, flags, mode), { close, read }),
-  read: (fd: number, into: ArrayBufferView, offset: number, length: number, at: Position) =>
-    read(fd, [bytesOf(into).subarray(offset, offset + length)], at),
+  read: (fd: number, buffer: ArrayBufferView, offset: number, length: number, position: Position) =>
+    read(fd, [bytesOf(buffer).subarray(offset, offset + length)], position),
   readBuffers: read,
   readFileUtf8: (file: Path | number, flags: number) => withFile(file, flags, 0o666, readText),
   writeBuffer: (
@@ -353,37 +371,37 @@ export const OPERATIONS = {
     from: ArrayBufferView,
     offset: number | null,
     length: number | null,
-    at: Position,
+    position: Position,
   ) =>
     write(
       fd,
       bytesOf(from)
         .subarray(offset ?? 0)
         .subarray(0, length ?? undefined),
-      at,
+      position,
     ),
-  writeBuffers: (fd: number, from: readonly ArrayBufferView[], at: Position) =>
-    write(fd, Buffer.concat(from.map(bytesOf)), at),
-  writeString: (fd: number, text: string, at: Position, encoding?: BufferEncoding) =>
-    write(fd, Buffer.from(text, encoding), at),
+  writeBuffers: (fd: number, from: readonly ArrayBufferView[], position: Position) =>
+    write(fd, Buffer.concat(from.map(bytesOf)), position),
+  writeString: (fd: number, text: string, position: Position, encoding?: BufferEncoding) =>
+    write(fd, Buffer.from(text, encoding), position),
   writeFileUtf8: (file: Path | number, text: string, flags: number, mode: number) =>
     void withFile(file, flags, mode, (fd) => writeAll(fd, Buffer.from(text))),
-  fstat: (fd: number, isBig: boolean) => stats(fileOf(fd).inode, isBig),
-  statfs(path: Path, isBig: boolean) {
+  fstat: (fd: number, useBigInt: boolean) => stats(fileOf(fd).inode, useBigInt),
+  statfs(path: Path, useBigInt: boolean) {
     inodeAt(path);
-    const [all, free] = [2 ** 24, faultOf('fullDisk') ? 0 : 2 ** 24];
-    // Newer versions of Node have the size of a fragment after that of a block.
+    const [total, free] = [2 ** 24, faultOf('fullDisk') ? 0 : 2 ** 24];
+    // Newer versions of Node have the fragment size after the block size.
     const fields = [
       0,
-      BLOCK,
-      ...(binding.statFsValues.length > 7 ? [BLOCK] : []),
-      all,
+      BLOCK_BYTES,
+      ...(binding.statFsValues.length > 7 ? [BLOCK_BYTES] : []),
+      total,
       free,
       free,
-      all,
-      all,
+      total,
+      total,
     ];
-    return isBig ? BigInt64Array.from(fields, BigInt) : Float64Array.from(fields);
+    return useBigInt ? BigInt64Array.from(fields, BigInt) : Float64Array.from(fields);
   },
   existsSync: (path: Path) => OPERATIONS.internalModuleStat(path) >= 0,
   internalModuleStat(...args: unknown[]): number {
@@ -394,57 +412,57 @@ export const OPERATIONS = {
     }
   },
   realpath: (path: Path, encoding: unknown) =>
-    inodeAt(path) && encoded(disk().resolve(absolute(path))?.[3] ?? '', encoding),
+    inodeAt(path) && encode(disk().resolve(absolute(path))?.[3] ?? '', encoding),
   readlink(path: Path, encoding: unknown) {
     const inode = entryAt(path);
-    return inode.type === LINK ? encoded(textOf(inode.bytes), encoding) : fail('EINVAL');
+    return inode.type === LINK ? encode(pathToString(inode.bytes), encoding) : fail('EINVAL');
   },
   symlink: (target: Path, path: Path) =>
     void beforeChange().create(
       absolute(path),
       LINK | 0o777,
-      Buffer.from(textOf(target) || fail('ENOENT')),
+      Buffer.from(pathToString(target) || fail('ENOENT')),
     ),
   mkdir(path: Path, mode: number, isRecursive: boolean) {
     if (!isRecursive) return void beforeChange().create(absolute(path), FOLDER | (mode & 0o7777));
-    // A working folder that was deleted is not made again.
-    if (!isAbsolute(textOf(path))) inodeAt('.');
+    // A deleted working directory is not recreated.
+    if (!isAbsolute(pathToString(path))) inodeAt('.');
     return beforeChange().makeFolders(absolute(path), mode & 0o7777);
   },
   mkdtemp(prefix: Path, encoding: unknown) {
-    const path = `${textOf(prefix)}${current()
+    const path = `${pathToString(prefix)}${currentProgram()
       .random.below(36 ** 6)
       .toString(36)
       .padStart(6, '0')}`;
     disk().create(absolute(path), FOLDER | 0o700);
-    return encoded(path, encoding);
+    return encode(path, encoding);
   },
   readdir(path: Path, encoding: unknown, withTypes: boolean) {
     const entries = listFolder(path);
-    const names = entries.map(([name]) => encoded(name, encoding));
+    const names = entries.map(([name]) => encode(name, encoding));
     return withTypes ? [names, entries.map(([, inode]) => typeOf(inode))] : names;
   },
   readdirRecursive(path: Path, _: unknown, withTypes: boolean) {
     const folders = [''];
-    const lists: ReturnType<Disk['list']>[] = [];
+    const lists: ReturnType<MemoryDisk['list']>[] = [];
     for (const folder of folders) {
-      lists.push(listFolder(join(textOf(path), folder)));
+      lists.push(listFolder(join(pathToString(path), folder)));
       for (const [name, { entries }] of lists.at(-1) ?? [])
         if (entries) folders.push(join(folder, name));
     }
     if (!withTypes)
-      return lists.flatMap((list, at) => list.map(([name]) => join(folders[at] ?? '', name)));
-    const all = lists.flat();
+      return lists.flatMap((list, index) => list.map(([name]) => join(folders[index] ?? '', name)));
+    const allEntries = lists.flat();
     return [
-      all.map(([name]) => name),
-      all.map(([, inode]) => typeOf(inode)),
+      allEntries.map(([name]) => name),
+      allEntries.map(([, inode]) => typeOf(inode)),
       lists.map(({ length }) => length),
       folders,
     ];
   },
   opendir(path: Path, encoding?: unknown) {
     let rest: unknown[] = listFolder(path).flatMap(([name, inode]) => [
-      encoded(name, encoding),
+      encode(name, encoding),
       typeOf(inode),
     ]);
     const next = (): unknown[] | null => {
@@ -453,12 +471,12 @@ export const OPERATIONS = {
       return entries.length > 0 ? entries : null;
     };
     return {
-      read: (...args: unknown[]) => perform('readdir', next, args),
-      close: (...args: unknown[]) => perform('closedir', () => {}, args),
+      read: (...args: unknown[]) => performFileCall('readdir', next, args),
+      close: (...args: unknown[]) => performFileCall('closedir', () => {}, args),
     };
   },
   opendirSync: (path: Path): object => OPERATIONS.opendir(path),
-  unlink: (path: Path) => remove(path, isFolder),
-  rmdir: (path: Path) => remove(path, hasEntries),
+  unlink: (path: Path) => remove(path, errorIfFolder),
+  rmdir: (path: Path) => remove(path, errorIfNotEmpty),
   rmSync: (path: Path) => void (disk().find(absolute(path), false) && remove(path, () => false)),
 };

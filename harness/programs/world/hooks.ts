@@ -1,12 +1,12 @@
-/** # Subscribers, hooks and defaults that Node keeps for the whole thread, and each program has for itself */
+/** # Isolates, per program, the subscribers, hooks and defaults that Node keeps per thread */
 import asyncHooks, { AsyncLocalStorage, type HookCallbacks } from 'node:async_hooks';
 import diagnostics from 'node:diagnostics_channel';
 import type { PerformanceEntry } from 'node:perf_hooks';
 import { isDeepStrictEqual } from 'node:util';
 import { makeHot } from './patches.ts';
-import type { Program } from './program.ts';
-import { builtIn, outside, perProgram, replace, running } from './seams.ts';
-import { type Slot, Snapshot, valueSlot } from './slots.ts';
+import type { SimProgram } from './program.ts';
+import { asSimulator, builtIn, perProgram, replace, running } from './seams.ts';
+import { ObjectSnapshot, type Slot, valueSlot } from './slots.ts';
 
 type Functions = Record<string, (...args: unknown[]) => unknown>;
 
@@ -33,12 +33,16 @@ export function isolateHooks(): void {
   isolateChannels();
   isolateDefaults();
   isolateTimeline();
-  // It would copy a program's patches into the simulator's imports. Those of programs are always up to date.
+  // The real function would copy a program's patches into the simulator's imports. Programs' imports are always up to
+  // date.
   replace(builtIn('node:module'), 'syncBuiltinESMExports', () => {});
 }
 
-/** A hook that throws would end the whole thread. */
-function onlyIn(program: Program, hook: unknown): unknown {
+/**
+ * Wraps a hook so that it runs only for `program`. An error crashes the program; uncaught, it would terminate the
+ * thread.
+ */
+function scopeHook(program: SimProgram, hook: unknown): unknown {
   if (typeof hook !== 'function') return hook;
   return function (this: unknown, ...args: unknown[]): void {
     if (running.program !== program || program.isOver) return;
@@ -50,16 +54,16 @@ function onlyIn(program: Program, hook: unknown): unknown {
   };
 }
 
-function hooksOf(program: Program, callbacks: HookCallbacks): object {
+function scopeHooks(program: SimProgram, callbacks: HookCallbacks): object {
   const names = ['init', 'before', 'after', 'destroy', 'promiseResolve', 'settled'];
   return Object.fromEntries(
-    names.map((name) => [name, onlyIn(program, Reflect.get(callbacks, name))]),
+    names.map((name) => [name, scopeHook(program, Reflect.get(callbacks, name))]),
   );
 }
 
 function isolateAsyncHooks(): void {
   replace(asyncHooks, 'createHook', ({ program, real }, callbacks: HookCallbacks) => {
-    const hook = real({ ...callbacks, ...hooksOf(program, callbacks) }) as asyncHooks.AsyncHook;
+    const hook = real({ ...callbacks, ...scopeHooks(program, callbacks) }) as asyncHooks.AsyncHook;
     program.onEnd.push(() => hook.disable());
     return hook;
   });
@@ -70,8 +74,8 @@ function isolateAsyncHooks(): void {
     const entries = Object.entries(promiseHooks).map(([name, add]) => [
       name,
       (hook: HookCallbacks) => {
-        const own = name === 'createHook' ? hooksOf(program, hook) : onlyIn(program, hook);
-        const stop = add(own) as () => void;
+        const scoped = name === 'createHook' ? scopeHooks(program, hook) : scopeHook(program, hook);
+        const stop = add(scoped) as () => void;
         program.onEnd.push(stop);
         return stop;
       },
@@ -80,28 +84,29 @@ function isolateAsyncHooks(): void {
   });
 }
 
-/** A channel gets another prototype and a new list with its first subscriber. Both are patches like any other. */
+/** A channel's first subscriber changes its prototype and adds a list. Both changes are treated as patches. */
 function isolateChannels(): void {
-  const known = new WeakSet<object>();
+  const trackedChannels = new WeakSet<object>();
   for (const name of ['subscribe', 'bindStore']) {
     replace<unknown[], diagnostics.Channel>(
       diagnostics.Channel.prototype,
       name,
       ({ self, real }, ...args) => {
-        if (!known.has(self)) new Snapshot(self, String(self.name), false).slots.forEach(makeHot);
-        known.add(self);
+        if (!trackedChannels.has(self))
+          new ObjectSnapshot(self, String(self.name), false).slots.forEach(makeHot);
+        trackedChannels.add(self);
         return real(...args);
       },
     );
   }
 }
 
-/** The first call of a setter makes its default a hot slot. */
-function onFirstCall(owner: object, setter: string, slotsOf: () => readonly Slot[]): void {
-  let isKnown = false;
+/** On the first call of the setter, marks the slots that it changes as hot: see `patches.ts`. */
+function makeHotOnFirstCall(owner: object, setter: string, slotsOf: () => readonly Slot[]): void {
+  let isTracked = false;
   replace(owner, setter, ({ real }, ...args: unknown[]) => {
-    if (!isKnown) outside(slotsOf).forEach(makeHot);
-    isKnown = true;
+    if (!isTracked) asSimulator(slotsOf).forEach(makeHot);
+    isTracked = true;
     return real(...args);
   });
 }
@@ -116,7 +121,7 @@ function isolateDefault(owner: Functions, name: string, variants: readonly unkno
       (value) => set(...args, value),
       isDeepStrictEqual,
     );
-  onFirstCall(owner, `set${name}`, () => variants.map(slotOf));
+  makeHotOnFirstCall(owner, `set${name}`, () => variants.map(slotOf));
 }
 
 function isolateDefaults(): void {
@@ -131,7 +136,7 @@ function isolateDefaults(): void {
     return real(...args);
   });
   const { parsers } = builtIn<{ parsers: { max: number } }>('_http_common');
-  onFirstCall(builtIn('node:http'), 'setMaxIdleHTTPParsers', () => [
+  makeHotOnFirstCall(builtIn('node:http'), 'setMaxIdleHTTPParsers', () => [
     valueSlot(
       'the number of idle parsers',
       () => parsers.max,
@@ -139,7 +144,7 @@ function isolateDefaults(): void {
     ),
   ]);
   const threads = builtIn<object>('node:worker_threads');
-  const data = new WeakMap<Program, Map<unknown, unknown>>();
+  const data = new WeakMap<SimProgram, Map<unknown, unknown>>();
   replace(threads, 'getEnvironmentData', ({ program }, key: unknown) =>
     data.get(program)?.get(key),
   );
@@ -150,14 +155,14 @@ function isolateDefaults(): void {
 
 type Timeline = Record<'mark' | 'measure', Map<string, PerformanceEntry[]>>;
 
-/** Node has one timeline of marks and measures. Each program gets its own, and Node only makes the entries. */
+/** Node has one timeline of marks and measures. Here each program has its own, and Node only creates the entries. */
 function isolateTimeline(): void {
-  const timelines = new WeakMap<Program, Timeline>();
-  const timelineOf = (program: Program): Timeline => {
+  const timelines = new WeakMap<SimProgram, Timeline>();
+  const timelineOf = (program: SimProgram): Timeline => {
     if (!timelines.has(program)) timelines.set(program, { mark: new Map(), measure: new Map() });
     return timelines.get(program) as Timeline;
   };
-  const add = (program: Program, entry: PerformanceEntry): PerformanceEntry => {
+  const add = (program: SimProgram, entry: PerformanceEntry): PerformanceEntry => {
     const byName = timelineOf(program)[entry.entryType as keyof Timeline];
     if (!byName.get(entry.name)?.push(entry)) byName.set(entry.name, [entry]);
     return entry;
@@ -194,7 +199,7 @@ function isolateTimeline(): void {
       else timelineOf(program)[type].delete(name);
     });
   }
-  const find = (program: Program, name?: string, type?: string): PerformanceEntry[] =>
+  const find = (program: SimProgram, name?: string, type?: string): PerformanceEntry[] =>
     Object.values(timelineOf(program))
       .flatMap((byName) =>
         name === undefined ? [...byName.values()].flat() : (byName.get(name) ?? []),

@@ -7,12 +7,12 @@
 import { fileURLToPath, pathToFileURL } from 'node:url';
 import type { Exports } from './commonJs.ts';
 
-interface Resolved {
+interface ResolveResult {
   readonly url: string;
   readonly format?: string | null | undefined;
 }
 
-interface Loaded {
+interface LoadResult {
   readonly format: string;
   readonly source?: string | ArrayBuffer | Uint8Array | null | undefined;
 }
@@ -21,9 +21,11 @@ type Context = Readonly<Record<string, unknown>>;
 type Next<Result> = (subject: string, context?: Context) => Promise<Result>;
 type Hook<Result> = (subject: string, context: Context, next: Next<Result>) => Promise<Result>;
 
-/** What the hooks need of the world's loader. A module's id is its file, or the name of a module of Node. */
+/**
+ * The operations of the world's loader that the hooks use. A module's id is its file, or the name of a built-in module.
+ */
 export interface ImportLoader {
-  /** The parent of what has no file of its own. */
+  /** The parent path used when the importer is not a file. */
   readonly root: string;
   resolve(specifier: string, parent: string): string;
   /** The JavaScript of an ES module; undefined for any other module. */
@@ -31,12 +33,12 @@ export interface ImportLoader {
   importsOf(id: string): readonly string[];
   hasRun(id: string): boolean;
   import(id: string): Promise<Exports>;
-  cannot(what: string): never;
+  rejectUnsupported(feature: string): never;
 }
 
 const CONDITIONS = ['node', 'import'];
 
-/** The id of a module whose source comes from a hook. The ending makes it an ES module. */
+/** The id of a module whose source comes from a hook. The extension marks it as an ES module. */
 const GENERATED = /^generated:(.*)\.mjs$/s;
 
 export const urlOf = (id: string): string =>
@@ -54,66 +56,67 @@ export class ImportHooks {
   /** The sources that hooks have returned, by id. */
   readonly sources = new Map<string, string>();
   /** Whether a module or one of its imports has a top-level `await`, by id. */
-  readonly waits = new Map<string, boolean>();
+  readonly isAsyncById = new Map<string, boolean>();
   readonly #loader: ImportLoader;
   readonly #imports = new Map<string, string>();
   readonly #ids = new Map<string, Promise<string>>();
-  #registered = Promise.resolve();
+  #registration = Promise.resolve();
   readonly #hookModules = new Set<string>();
-  #resolve: Next<Resolved> = async (specifier, { parentURL } = {}) => {
+  #resolve: Next<ResolveResult> = async (specifier, { parentURL } = {}) => {
     const parent = /^file:/.test(`${parentURL}`) ? idOf(`${parentURL}`) : this.#loader.root;
     const [, path = specifier, query = ''] = /^((?:\.|\/|file:)[^?]*)(\?.*)$/.exec(specifier) ?? [];
     const id = this.#loader.resolve(path, parent);
-    return { url: urlOf(id) + query, format: this.#default(id).format };
+    return { url: urlOf(id) + query, format: this.#defaultLoad(id).format };
   };
-  #load: Next<Loaded> = async (url) => this.#default(idOf(url));
+  #load: Next<LoadResult> = async (url) => this.#defaultLoad(idOf(url));
 
   constructor(loader: ImportLoader) {
     this.#loader = loader;
   }
 
-  #default(id: string): Loaded {
+  #defaultLoad(id: string): LoadResult {
     const source = this.#loader.sourceOf(id);
     if (source !== undefined) return { format: 'module', source };
     const format = id.endsWith('.json') ? 'json' : 'commonjs';
     return { format: id.startsWith('/') ? format : 'builtin', source: null };
   }
 
-  /** `fail` gets the error if the hooks cannot be loaded. */
-  register(id: string, data: unknown, fail: (error: unknown) => void): void {
+  /** Calls `onError` if the hooks cannot be loaded. */
+  register(id: string, data: unknown, onError: (error: unknown) => void): void {
     const add = async (): Promise<void> => {
       this.#hookModules.add(id);
       const { initialize, resolve, load } = await this.#loader.import(id);
       if (typeof initialize === 'function') await initialize(data);
-      if (resolve) this.#resolve = chain(resolve as Hook<Resolved>, this.#resolve);
-      if (load) this.#load = chain(load as Hook<Loaded>, this.#load);
+      if (resolve) this.#resolve = chain(resolve as Hook<ResolveResult>, this.#resolve);
+      if (load) this.#load = chain(load as Hook<LoadResult>, this.#load);
     };
-    this.#registered = this.#registered.then(add).catch(fail);
+    this.#registration = this.#registration.then(add).catch(onError);
   }
 
-  /** Returns the id that the hooks have found for an import. */
-  resolved(specifier: string, parent: string): string | undefined {
+  /** Returns the id to which the hooks resolved an import. */
+  resolvedId(specifier: string, parent: string): string | undefined {
     return this.#imports.get(`${parent} ${specifier}`);
   }
 
-  /** Passes a module and all that it imports through the hooks. Returns its id. */
+  /** Passes a module and its transitive imports through the hooks. Returns its id. */
   async link(specifier: string, parent: string | undefined): Promise<string> {
-    // An `import()` of the hooks themselves must not wait for them.
+    // An `import()` inside a hook module must not wait for the hooks to be registered.
     if (parent && this.#hookModules.has(parent)) return this.#loader.resolve(specifier, parent);
-    await this.#registered;
-    const first = await this.#find(specifier, parent);
-    const graph = new Set([first]);
+    await this.#registration;
+    const rootId = await this.#resolveAndLoad(specifier, parent);
+    const graph = new Set([rootId]);
     for (const id of graph) {
-      for (const each of this.#loader.hasRun(id) ? [] : this.#loader.importsOf(id)) {
-        const imported = this.resolved(each, id) ?? (await this.#find(each, id));
-        this.#imports.set(`${id} ${each}`, imported);
+      for (const dependency of this.#loader.hasRun(id) ? [] : this.#loader.importsOf(id)) {
+        const imported =
+          this.resolvedId(dependency, id) ?? (await this.#resolveAndLoad(dependency, id));
+        this.#imports.set(`${id} ${dependency}`, imported);
         graph.add(imported);
       }
     }
-    return first;
+    return rootId;
   }
 
-  async #find(specifier: string, parent: string | undefined): Promise<string> {
+  async #resolveAndLoad(specifier: string, parent: string | undefined): Promise<string> {
     if (specifier === HARNESS) return HARNESS;
     const context = { conditions: CONDITIONS, importAttributes: {} };
     const parentURL = parent && urlOf(parent);
@@ -131,7 +134,9 @@ export class ImportHooks {
     if (source === null || source === undefined) return id;
     const text = typeof source === 'string' ? source : new TextDecoder().decode(source);
     if (format !== 'module' && format !== 'json')
-      this.#loader.cannot(`a hook of module.register that returns ${format} source for ${url}`);
+      this.#loader.rejectUnsupported(
+        `a hook of module.register that returns ${format} source for ${url}`,
+      );
     if (isPlain && text === this.#loader.sourceOf(id)) return id;
     const generated = `generated:${url}.mjs`;
     const json = (): string => `export default JSON.parse(${JSON.stringify(text)});`;
@@ -140,5 +145,5 @@ export class ImportHooks {
   }
 }
 
-/** Programs get only `observe` of it, and clients their description. */
+/** In the world this module is a stub: programs use only `observe`, and clients use it to load their description. */
 export const HARNESS = 'ironfleet/harness';

@@ -1,16 +1,16 @@
-/** # Stops in the user's debugger, at the first line of the user's code that an event runs */
+/** # Pauses in the user's debugger, at the first line of user code that an event runs */
 import inspector, { type Debugger } from 'node:inspector';
 import { pathToFileURL } from 'node:url';
 import { INSPECTED } from '../hosting/protocol.ts';
-import { shared } from './answer.ts';
-import type { InspectOrder, Step } from './messages.ts';
-import { outside } from './seams.ts';
+import type { InspectConfig, ProgramStep } from './messages.ts';
+import { shared } from './reply.ts';
+import { asSimulator } from './seams.ts';
 import { debugging } from './sourceMaps.ts';
 
-/** Taken before a program can replace them. */
+/** Captured before a program can replace them. */
 const { open, close, url, waitForDebugger, Session } = inspector;
 
-/** A session within the thread gets its replies at once. Returns undefined for an error. */
+/** A session within the same thread replies synchronously. Returns `undefined` on error. */
 function call<Reply>(
   session: inspector.Session,
   method: string,
@@ -24,11 +24,13 @@ function call<Reply>(
 }
 
 export class Breakpoint {
-  readonly #stop: InspectOrder['stop'];
+  readonly #stop: InspectConfig['stop'];
   #hasWaited = false;
 
-  /** Opens the inspector, and reports its URL as the line of a step. The step has none if the port cannot be used. */
-  constructor({ port, stop }: InspectOrder, report: (step: Step) => void) {
+  /**
+   * Opens the inspector, and reports a step whose output is its URL. The output is empty if the port cannot be used.
+   */
+  constructor({ port, stop }: InspectConfig, report: (step: ProgramStep) => void) {
     this.#stop = stop;
     debugging.isOn = true;
     Atomics.store(shared, INSPECTED, 1);
@@ -38,7 +40,7 @@ export class Breakpoint {
     report({ program: '', time: 0, action: 'inspect', cause: undefined, sent: [], output });
   }
 
-  /** Disconnects the debugger, for which the thread would otherwise wait at its end. */
+  /** Disconnects the debugger. Otherwise the thread would wait for it on exit. */
   close(): void {
     close();
   }
@@ -46,42 +48,46 @@ export class Breakpoint {
   beforeEvent(event: number): void {
     if (!this.#hasWaited) waitForDebugger();
     this.#hasWaited = true;
-    if (event === this.#stop.event) this.#set();
+    if (event === this.#stop.event) this.#setBreakpoints();
   }
 
   /**
    * Sets a breakpoint on each statement from the resumed function on, and removes all at the first pause. A `debugger`
    * statement here would stop in the simulator.
    */
-  #set(): void {
+  #setBreakpoints(): void {
     const { file, line } = this.#stop;
     const session = new Session();
     const scripts: string[] = [];
     const breakpoints: string[] = [];
-    // Programs are refused this call.
-    outside(() => session.connect());
+    // This call is rejected when a program makes it.
+    asSimulator(() => session.connect());
     session.on('Debugger.scriptParsed', ({ params }) => {
       if ([file, pathToFileURL(file).href].includes(params.url)) scripts.push(params.scriptId);
     });
     session.post('Debugger.enable');
-    const setIn = (scriptId: string): void => {
+    const setInScript = (scriptId: string): void => {
       const start = { scriptId, lineNumber: line };
-      const found = call<Debugger.GetPossibleBreakpointsReturnType>(
+      const candidates = call<Debugger.GetPossibleBreakpointsReturnType>(
         session,
         'Debugger.getPossibleBreakpoints',
         { start },
       );
-      for (const location of found?.locations ?? []) {
-        const set = call<Debugger.SetBreakpointReturnType>(session, 'Debugger.setBreakpoint', {
-          location,
-        });
-        if (set) breakpoints.push(set.breakpointId);
+      for (const location of candidates?.locations ?? []) {
+        const breakpoint = call<Debugger.SetBreakpointReturnType>(
+          session,
+          'Debugger.setBreakpoint',
+          {
+            location,
+          },
+        );
+        if (breakpoint) breakpoints.push(breakpoint.breakpointId);
       }
     };
-    for (const scriptId of scripts) setIn(scriptId);
+    for (const scriptId of scripts) setInScript(scriptId);
     // The first step of a program has yet to compile the file.
     session.on('Debugger.scriptParsed', ({ params }) => {
-      if (scripts.includes(params.scriptId)) setIn(params.scriptId);
+      if (scripts.includes(params.scriptId)) setInScript(params.scriptId);
     });
     session.once('Debugger.paused', () => {
       session.removeAllListeners();

@@ -1,13 +1,14 @@
-/** # The machine as a program sees it: always the same Linux, and no way to the real one */
+/** # The machine as a program sees it: a fixed Linux system, with no access to the real one */
 import { readFileSync } from 'node:fs';
 import os from 'node:os';
 import { HOME } from './messages.ts';
-import type { Program } from './program.ts';
-import { builtIn, errno, once, perProgram, refuseCalls, replace, running } from './seams.ts';
+import type { SimProgram } from './program.ts';
+import { builtIn, computeOnce, errno, forbidCalls, perProgram, replace, running } from './seams.ts';
 
 const GB = 2 ** 30;
 
-function same(owner: object, values: Readonly<Record<string, unknown>>): void {
+/** Replaces each named function of `owner` with one that returns a copy of the given value. */
+function stubResults(owner: object, values: Readonly<Record<string, unknown>>): void {
   for (const [name, value] of Object.entries(values))
     replace(owner, name, () => structuredClone(value));
 }
@@ -17,7 +18,7 @@ export function simulateMachine(): void {
   simulateLinux();
   simulateUser();
   simulateReport();
-  refuseRealMachine();
+  blockRealMachine();
 }
 
 function simulateResources(): void {
@@ -29,12 +30,16 @@ function simulateResources(): void {
     arrayBuffers: 0,
   };
   const times = { user: 0, nice: 0, sys: 0, idle: 0, irq: 0 };
-  same(process.memoryUsage, { rss: memory.rss });
-  same(process, { memoryUsage: memory, cpuUsage: { user: 0, system: 0 } });
-  same(process, { constrainedMemory: 0, availableMemory: 2 * GB, getActiveResourcesInfo: [] });
-  same(process, { _getActiveHandles: [], _getActiveRequests: [] });
+  stubResults(process.memoryUsage, { rss: memory.rss });
+  stubResults(process, { memoryUsage: memory, cpuUsage: { user: 0, system: 0 } });
+  stubResults(process, {
+    constrainedMemory: 0,
+    availableMemory: 2 * GB,
+    getActiveResourcesInfo: [],
+  });
+  stubResults(process, { _getActiveHandles: [], _getActiveRequests: [] });
   const usage = Object.keys(process.resourceUsage()).map((name) => [name, 0]);
-  same(process, {
+  stubResults(process, {
     resourceUsage: Object.fromEntries(usage),
     threadCpuUsage: { user: 0, system: 0 },
   });
@@ -43,20 +48,20 @@ function simulateResources(): void {
     total_heap_size: memory.heapTotal,
     used_heap_size: memory.heapUsed,
   };
-  same(builtIn('node:v8'), { getHeapStatistics: heap, getHeapSpaceStatistics: [] });
+  stubResults(builtIn('node:v8'), { getHeapStatistics: heap, getHeapSpaceStatistics: [] });
   const hooks = builtIn<typeof import('node:perf_hooks')>('node:perf_hooks');
   replace(hooks, 'monitorEventLoopDelay', () =>
     Object.assign(hooks.createHistogram(), { enable: () => true, disable: () => true }),
   );
-  same(os, { totalmem: 4 * GB, freemem: 2 * GB, loadavg: [0, 0, 0], uptime: 1_000 });
-  same(os, { availableParallelism: 1, cpus: [{ model: 'simulated', speed: 1_000, times }] });
-  same(performance, {
+  stubResults(os, { totalmem: 4 * GB, freemem: 2 * GB, loadavg: [0, 0, 0], uptime: 1_000 });
+  stubResults(os, { availableParallelism: 1, cpus: [{ model: 'simulated', speed: 1_000, times }] });
+  stubResults(performance, {
     markResourceTiming: undefined,
     eventLoopUtilization: { idle: 0, active: 0, utilization: 0 },
   });
-  same(PerformanceObserver.prototype, { observe: undefined });
-  // The garbage collector runs when it likes.
-  same(FinalizationRegistry.prototype, { register: undefined });
+  stubResults(PerformanceObserver.prototype, { observe: undefined });
+  // Garbage collection is nondeterministic.
+  stubResults(FinalizationRegistry.prototype, { register: undefined });
   replace(os, 'hostname', ({ program }) => program.machine.order.name);
   replace(os, 'networkInterfaces', ({ program: { machine } }) => ({
     lo: [
@@ -69,7 +74,7 @@ function simulateResources(): void {
 
 const KERNEL = { type: 'Linux', release: '6.1.0', version: '#1 SMP' };
 
-/** What a loader of native modules has in its source. */
+/** Matches the source of a package that loads native modules. */
 const NATIVE_LOADER = /\.node['"`]|prebuilds/;
 
 /** A package that chooses a prebuilt binary needs the one for the real machine. */
@@ -86,38 +91,40 @@ function isCalledByNativeLoader(): boolean {
   // The simulator's own files have URLs.
   const file = files.find((each) => each && !/^(?:node|file):/.test(each));
   if (!file?.includes('node_modules')) return false;
-  return once(`loads native modules ${file}`, () => NATIVE_LOADER.test(readFileSync(file, 'utf8')));
+  return computeOnce(`loads native modules ${file}`, () =>
+    NATIVE_LOADER.test(readFileSync(file, 'utf8')),
+  );
 }
 
 function simulateLinux(): void {
   const { platform } = process;
   perProgram(process, 'platform', () => 'linux');
   if (platform !== 'linux') {
-    const own = Object.getOwnPropertyDescriptor(process, 'platform');
+    const descriptor = Object.getOwnPropertyDescriptor(process, 'platform');
     Object.defineProperty(process, 'platform', {
-      get: () => (running.program && !isCalledByNativeLoader() ? own?.get?.() : platform),
+      get: () => (running.program && !isCalledByNativeLoader() ? descriptor?.get?.() : platform),
     });
   }
-  same(os, KERNEL);
+  stubResults(os, KERNEL);
   replace(os, 'tmpdir', () => {
     const { TMPDIR, TMP, TEMP } = { ...process.env };
     return (TMPDIR || TMP || TEMP || '/tmp').replace(/(?<=.)\/$/, '');
   });
   replace(os, 'homedir', () => process.env['HOME'] ?? HOME);
-  const priorities = new WeakMap<Program, number>();
+  const priorities = new WeakMap<SimProgram, number>();
   replace(os, 'getPriority', ({ program }) => priorities.get(program) ?? 0);
   replace(os, 'setPriority', ({ program }, ...args: number[]) => {
     priorities.set(program, args.at(-1) ?? 0);
   });
 }
 
-/** The user `node` of Node's container images. Like any user but root, it cannot become another one. */
+/** The user `node` of Node's container images. It is not root, so it cannot switch users. */
 const USER = { uid: 1_000, gid: 1_000, username: 'node', homedir: HOME, shell: '/bin/sh' };
 
 function simulateUser(): void {
   const { uid, gid, username } = USER;
-  same(os, { userInfo: USER });
-  same(process, { getuid: uid, geteuid: uid, getgid: gid, getegid: gid, getgroups: [gid] });
+  stubResults(os, { userInfo: USER });
+  stubResults(process, { getuid: uid, geteuid: uid, getgid: gid, getegid: gid, getgroups: [gid] });
   for (const syscall of ['setuid', 'seteuid', 'setgid', 'setegid', 'setgroups', 'initgroups']) {
     replace(process, syscall, (_, id: unknown) => {
       if (syscall.endsWith('id') && (id === uid || id === username)) return;
@@ -139,7 +146,7 @@ function simulateUser(): void {
 function simulateReport(): void {
   const { report } = process;
   replace(report, 'getReport', ({ program, real }) => {
-    const isMusl = once('C library', () => {
+    const isMusl = computeOnce('C library', () => {
       Object.assign(report, { excludeNetwork: true });
       return (real() as { sharedObjects: string[] }).sharedObjects.some((file) =>
         /musl/.test(file),
@@ -168,11 +175,11 @@ function simulateReport(): void {
   perProgram(report, 'signal', () => 'SIGUSR2');
   for (const name of ['compact', 'excludeNetwork', 'excludeEnv'])
     if (name in report) perProgram(report, name, () => false);
-  refuseCalls(report, 'process.report.', ['writeReport']);
+  forbidCalls(report, 'process.report.', ['writeReport']);
 }
 
-/** By module: what acts on the real process, or reads or writes real files. */
-const REFUSED: Readonly<Record<string, readonly string[]>> = {
+/** The functions, by module, that act on the real process or access real files. */
+const FORBIDDEN_CALLS: Readonly<Record<string, readonly string[]>> = {
   process: ['execve', '_debugProcess', '_debugEnd', '_linkedBinding'],
   v8: [
     ...['writeHeapSnapshot', 'getHeapSnapshot', 'setHeapSnapshotNearHeapLimit'],
@@ -187,29 +194,31 @@ const REFUSED: Readonly<Record<string, readonly string[]>> = {
   cluster: ['fork'],
 };
 
-/** Of these, `process.binding` returns only constants and pure functions, or what the simulator has replaced. */
+/** Bindings that expose only constants, pure functions, or functions that the simulator has replaced. */
 const HARMLESS_BINDINGS =
   /^(?:constants|natives|config|uv|util|buffer|http_parser|fs|tcp_wrap|pipe_wrap|stream_wrap|tty_wrap)$/;
 
-/** When a module of Node is first loaded: some of them are slow to load. */
-export function refuseCallsOf(name: string, exports: object): void {
-  const short = name.replace('node:', '');
-  if (refused.has(short)) return;
-  refused.add(short);
-  refuseCalls(exports, `${short}.`, REFUSED[short] ?? []);
-  if (short.startsWith('inspector')) {
+/** Called on the first load of a built-in module, and not up front, because some are slow to load. */
+export function forbidCallsOf(name: string, exports: object): void {
+  const moduleName = name.replace('node:', '');
+  if (guardedModules.has(moduleName)) return;
+  guardedModules.add(moduleName);
+  forbidCalls(exports, `${moduleName}.`, FORBIDDEN_CALLS[moduleName] ?? []);
+  if (moduleName.startsWith('inspector')) {
     const { Session } = builtIn<typeof import('node:inspector')>('node:inspector');
-    refuseCalls(Session.prototype, 'inspector.Session.', ['connect', 'connectToMainThread']);
+    forbidCalls(Session.prototype, 'inspector.Session.', ['connect', 'connectToMainThread']);
   }
 }
 
-const refused = new Set<string>();
+const guardedModules = new Set<string>();
 
-function refuseRealMachine(): void {
-  refuseCallsOf('process', process);
+function blockRealMachine(): void {
+  forbidCallsOf('process', process);
   replace(process, 'binding', ({ program, real }, name: string) =>
-    HARMLESS_BINDINGS.test(name) ? real(name) : program.cannot(`process.binding('${name}')`),
+    HARMLESS_BINDINGS.test(name)
+      ? real(name)
+      : program.rejectUnsupported(`process.binding('${name}')`),
   );
   replace(process, '_rawDebug', (_, ...args: unknown[]) => console.error(...args));
-  same(process, { setSourceMapsEnabled: undefined });
+  stubResults(process, { setSourceMapsEnabled: undefined });
 }

@@ -7,21 +7,34 @@ import vm from 'node:vm';
 import { mariadb, postgres, redis } from '../databases/definitions.ts';
 import type { AnyProgramsDescription } from '../description.ts';
 import { observe } from '../observe.ts';
-import { createModuleClass, type Exports, type Module, type ModuleClass } from './commonJs.ts';
-import { type Compiled, compile, javaScriptOf, resolveModule } from './compile.ts';
+import {
+  type CommonJsModule,
+  createModuleClass,
+  type Exports,
+  type ModuleClass,
+} from './commonJs.ts';
+import { type CompiledModule, compile, javaScriptOf, resolveModule } from './compile.ts';
 import { markLoaded } from './coverage.ts';
 import { markIfEmbedded } from './embedded.ts';
 import { HARNESS, ImportHooks, urlOf } from './importHooks.ts';
-import type { Startup } from './messages.ts';
+import type { StartupOptions } from './messages.ts';
 import { loadNative } from './native.ts';
-import type { Program } from './program.ts';
-import { builtIn, NativePromise, once, outside, perProgram, replace, running } from './seams.ts';
+import type { SimProgram } from './program.ts';
+import {
+  asSimulator,
+  builtIn,
+  computeOnce,
+  NativePromise,
+  perProgram,
+  replace,
+  running,
+} from './seams.ts';
 import { loadShared } from './sharedObjects.ts';
 
 /** Marks the file of a package that programs share. */
-const SHARED = 'shared:';
+const SHARED_PREFIX = 'shared:';
 
-function fileOf(specifier: string, parent: string, how: 'import' | 'require'): string {
+function resolveSpecifier(specifier: string, parent: string, mode: 'import' | 'require'): string {
   if (specifier === HARNESS) return HARNESS;
   const replacements = running.program?.command.replace;
   const name = replacements && specifier.replace(/^node:/, '');
@@ -29,33 +42,35 @@ function fileOf(specifier: string, parent: string, how: 'import' | 'require'): s
   // A replacement may wrap the package that it replaces.
   if (replacement && replacement !== parent) return replacement;
   const isShared = running.program?.world.order.shared?.includes(specifier);
-  const file = once(`${how} ${parent} ${specifier}`, () => resolveModule(specifier, parent, how));
-  return isShared ? SHARED + file : file;
+  const file = computeOnce(`${mode} ${parent} ${specifier}`, () =>
+    resolveModule(specifier, parent, mode),
+  );
+  return isShared ? SHARED_PREFIX + file : file;
 }
 
 const isCode = (file: string): boolean =>
   file !== HARNESS && !/^(?:node|shared):|\.(?:json|node)$/.test(file);
 
-/** Returns the module that an `import` statement means. */
+/** Resolves the specifier of an `import` statement. */
 const importedFile = (specifier: string, parent: string): string =>
-  running.program?.modules.hooks?.resolved(specifier, parent)
-  ?? fileOf(specifier, parent, 'import');
+  running.program?.modules.hooks?.resolvedId(specifier, parent)
+  ?? resolveSpecifier(specifier, parent, 'import');
 
-const compiled = (
+const compileCached = (
   file: string,
   source = running.program?.modules.hooks?.sources.get(file),
-): Compiled =>
-  once(source === undefined ? file : `${file} ${source}`, () =>
+): CompiledModule =>
+  computeOnce(source === undefined ? file : `${file} ${source}`, () =>
     compile(
       file,
-      (specifier) => (running.program as Program).modules.importLater(specifier, file),
+      (specifier) => (running.program as SimProgram).modules.dynamicImport(specifier, file),
       source,
     ),
   );
 
 function importsOf(file: string): readonly string[] {
   if (!isCode(file)) return [];
-  const { imports, format } = compiled(file);
+  const { imports, format } = compileCached(file);
   return imports.flatMap((specifier) => {
     try {
       return [importedFile(specifier, file)];
@@ -67,7 +82,7 @@ function importsOf(file: string): readonly string[] {
   });
 }
 
-/** What `import` sees of CommonJS. */
+/** Builds the namespace object that `import` returns for a CommonJS module. */
 function namespaceOf(exports: Exports): Exports {
   const namespace = Object.defineProperty({ default: exports }, '__esModule', { value: true });
   for (const name of Object.keys(Object(exports))) {
@@ -77,56 +92,57 @@ function namespaceOf(exports: Exports): Exports {
   return namespace;
 }
 
-/** Whether it has a top-level `await`, or imports a module that does. */
-function waits(file: string): boolean {
+/** True if the module has a top-level `await`, or imports a module that does. */
+function isAsyncModule(file: string): boolean {
   const { program } = running;
-  const find = (): boolean => {
-    const all = new Set([file]);
+  const compute = (): boolean => {
+    const graph = new Set([file]);
     running.program = program;
-    for (const each of all) for (const imported of importsOf(each)) all.add(imported);
-    return [...all].some((each) => isCode(each) && compiled(each).awaits);
+    for (const each of graph) for (const imported of importsOf(each)) graph.add(imported);
+    return [...graph].some((each) => isCode(each) && compileCached(each).hasTopLevelAwait);
   };
-  const known = program?.modules.hooks?.waits;
-  if (!known) return once(`waits ${file} ${JSON.stringify(program?.command.replace)}`, find);
-  if (!known.has(file)) known.set(file, find());
-  return known.get(file) === true;
+  const cache = program?.modules.hooks?.isAsyncById;
+  if (!cache)
+    return computeOnce(`waits ${file} ${JSON.stringify(program?.command.replace)}`, compute);
+  if (!cache.has(file)) cache.set(file, compute());
+  return cache.get(file) === true;
 }
 
 export class Modules {
   readonly descriptions = new Map<string, AnyProgramsDescription>();
-  /** Whether the main module has not come to its end. */
+  /** True until the main module has finished evaluating. */
   isLoading = false;
-  /** Only after a call of `module.register`. */
+  /** Set by the first call of `module.register`. */
   hooks: ImportHooks | undefined;
-  readonly #program: Program;
+  readonly #program: SimProgram;
   readonly #Module: ModuleClass;
-  /** The functions that hooks of `require` replace, as they were at first. */
+  /** The originals of the functions that `require` hooks replace. */
   readonly #unhooked: readonly unknown[];
   readonly #namespaces = new Map<unknown, Exports>();
   readonly #loading = new Map<string, Promise<void>>();
 
-  constructor(program: Program) {
+  constructor(program: SimProgram) {
     this.#program = program;
     this.#Module = createModuleClass(program, {
-      resolve: (specifier, parent) => fileOf(specifier, parent, 'require'),
+      resolve: (specifier, parent) => resolveSpecifier(specifier, parent, 'require'),
       register: (specifier, parent, data) => this.#register(specifier, parent, data),
       require: (file, parent) => this.#require(file, parent),
-      run: (module, file, source) => this.#call(compiled(file, source), module, file),
+      run: (module, file, source) => this.#call(compileCached(file, source), module, file),
     });
     const { prototype, _load, _resolveFilename } = this.#Module;
     this.#unhooked = [prototype.require, _load, _resolveFilename];
   }
 
-  /** Gives what it exports. */
-  async main(file: string): Promise<Exports> {
+  /** Runs the main module and returns its exports. */
+  async runMain(file: string): Promise<Exports> {
     this.isLoading = true;
     const { startup } = this.#program.command;
     const parent = join(this.#program.folder, '[options of Node]');
     if (startup) this.#preload(startup, parent);
-    // Unlike `import()` this takes no time, so that an error in it is still a failure at the start.
+    // Unlike `import()`, this takes no simulated time, so an error here still counts as a startup failure.
     for (const specifier of startup?.imports ?? []) {
       const linked = await this.hooks?.link(specifier, parent);
-      await this.#evaluate(linked ?? fileOf(specifier, parent, 'import'), []);
+      await this.#evaluate(linked ?? resolveSpecifier(specifier, parent, 'import'), []);
     }
     const id = this.hooks ? await this.hooks.link(urlOf(file), undefined) : file;
     await this.#evaluate(id, []);
@@ -135,23 +151,23 @@ export class Modules {
   }
 
   #register(specifier: string, parent: string, data?: unknown): void {
-    const isModule = (id: string): boolean => isCode(id) && compiled(id).format !== 'commonjs';
+    const isModule = (id: string): boolean => isCode(id) && compileCached(id).format !== 'commonjs';
     this.hooks ??= new ImportHooks({
       root: join(this.#program.folder, 'index.js'),
-      resolve: (each, from) => fileOf(each, from, 'import'),
+      resolve: (each, from) => resolveSpecifier(each, from, 'import'),
       sourceOf: (id) =>
-        isModule(id) ? once(`JavaScript ${id}`, () => javaScriptOf(id)) : undefined,
-      importsOf: (id) => (isCode(id) ? compiled(id).imports : []),
+        isModule(id) ? computeOnce(`JavaScript ${id}`, () => javaScriptOf(id)) : undefined,
+      importsOf: (id) => (isCode(id) ? compileCached(id).imports : []),
       hasRun: (id) => id in this.#Module._cache,
       import: (id) => this.#evaluate(id, []).then(() => this.#import(id, false)),
-      cannot: (what) => this.#program.cannot(what),
+      rejectUnsupported: (feature) => this.#program.rejectUnsupported(feature),
     });
-    const id = fileOf(specifier, parent, 'import');
+    const id = resolveSpecifier(specifier, parent, 'import');
     this.hooks.register(id, data, (error) => this.#program.crash(error));
   }
 
-  #preload({ envFiles, requires, loaders }: Startup, parent: string): void {
-    // A variable that is set stays, and in Node the last file wins.
+  #preload({ envFiles, requires, loaders }: StartupOptions, parent: string): void {
+    // In reverse, because loading never overwrites a variable, and in Node the last file wins.
     for (const { path, isOptional } of envFiles.toReversed())
       if (!isOptional || existsSync(path)) process.loadEnvFile(path);
     if (
@@ -159,31 +175,32 @@ export class Modules {
       && 'NODE_OPTIONS' in process.env
       && !('NODE_OPTIONS' in this.#program.command.env)
     )
-      this.#program.cannot('NODE_OPTIONS from a file of --env-file, and not from `env`');
+      this.#program.rejectUnsupported('NODE_OPTIONS from a file of --env-file, and not from `env`');
     for (const specifier of requires) this.requireFor(parent)(specifier);
     for (const specifier of loaders) this.#register(specifier, parent);
   }
 
   async #evaluate(file: string, importers: readonly string[]): Promise<void> {
-    const inTurn = async (): Promise<void> => {
-      for (const each of importsOf(file)) {
-        if (!waits(each)) this.#load(each);
-        else if (!importers.includes(each)) await this.#evaluate(each, [...importers, file]);
+    const evaluateInOrder = async (): Promise<void> => {
+      for (const dependency of importsOf(file)) {
+        if (!isAsyncModule(dependency)) this.#load(dependency);
+        else if (!importers.includes(dependency))
+          await this.#evaluate(dependency, [...importers, file]);
       }
       this.#load(file);
       await this.#Module._cache[file]?.done;
     };
-    if (!waits(file)) return void this.#load(file);
-    if (!this.#loading.has(file)) this.#loading.set(file, inTurn());
+    if (!isAsyncModule(file)) return void this.#load(file);
+    if (!this.#loading.has(file)) this.#loading.set(file, evaluateInOrder());
     return this.#loading.get(file);
   }
 
-  /** `import()` has to give a module of V8. */
-  async importLater(specifier: string, parent: string): Promise<unknown> {
+  /** Implements `import()`, which must resolve to a V8 module object. */
+  async dynamicImport(specifier: string, parent: string): Promise<unknown> {
     await undefined;
     const file = this.hooks
       ? await this.hooks.link(specifier, parent)
-      : fileOf(specifier, parent, 'import');
+      : resolveSpecifier(specifier, parent, 'import');
     // Node reads a new module in its thread pool, so other callbacks run meanwhile.
     if (isCode(file) && !(file in this.#Module._cache))
       await new NativePromise<void>((done) => this.#program.pool.submit('import', () => {}, done));
@@ -198,23 +215,26 @@ export class Modules {
     return module;
   }
 
-  /** What `import` sees. The default export of CommonJS is all of it, unless TypeScript would say otherwise. */
+  /**
+   * Returns the namespace for `import`. A CommonJS module's default export is `module.exports`, unless TypeScript's
+   * `__esModule` interop applies.
+   */
   #import(file: string, isLoose: boolean): Exports {
     const exports = this.#load(file);
     if (
       isCode(file)
-      && (compiled(file).format !== 'commonjs' || (isLoose && exports?.['__esModule']))
+      && (compileCached(file).format !== 'commonjs' || (isLoose && exports?.['__esModule']))
     )
       return exports;
     if (!this.#namespaces.has(file)) this.#namespaces.set(file, namespaceOf(exports));
     return this.#namespaces.get(file) as Exports;
   }
 
-  #load(file: string, parent?: Module | null): Exports {
+  #load(file: string, parent?: CommonJsModule | null): Exports {
     if (file === 'node:module') return this.#Module as unknown as Exports;
     // The type of `console` has no index signature.
     if (file === 'node:console') return console as unknown as Exports;
-    if (file.startsWith('node:')) return once(file, () => loadShared<Exports>(file));
+    if (file.startsWith('node:')) return computeOnce(file, () => loadShared<Exports>(file));
     if (file === HARNESS) {
       const definePrograms = (description: AnyProgramsDescription) => {
         this.descriptions.set(description.name, description);
@@ -222,19 +242,19 @@ export class Modules {
       };
       return { observe, definePrograms, redisStandIn: {}, postgres, redis, mariadb };
     }
-    if (file.startsWith(SHARED))
-      return once(file, () => loadShared<Exports>(file.slice(SHARED.length)));
+    if (file.startsWith(SHARED_PREFIX))
+      return computeOnce(file, () => loadShared<Exports>(file.slice(SHARED_PREFIX.length)));
     if (file.endsWith('.node')) return loadNative(this.#program, file);
     return (this.#Module._cache[file] ?? this.#run(file, parent)).exports;
   }
 
-  #run(file: string, parent: Module | null | undefined): Module {
+  #run(file: string, parent: CommonJsModule | null | undefined): CommonJsModule {
     const { _cache: cache } = this.#Module;
     const main = this.#program.command.file;
     const module = new this.#Module(file, file === main ? null : (parent ?? cache[main]));
     cache[file] = module;
     try {
-      if (this.hooks?.sources.has(file)) this.#call(compiled(file), module, file);
+      if (this.hooks?.sources.has(file)) this.#call(compileCached(file), module, file);
       else module.load(file);
     } catch (error) {
       delete cache[file];
@@ -243,7 +263,11 @@ export class Modules {
     return module;
   }
 
-  #call({ run, format, awaits }: Compiled, module: Module, filename: string): void {
+  #call(
+    { run, format, hasTopLevelAwait }: CompiledModule,
+    module: CommonJsModule,
+    filename: string,
+  ): void {
     module.filename ??= filename;
     markLoaded(filename, this.#program.machine.order.client !== undefined);
     markIfEmbedded(this.#program, filename);
@@ -260,26 +284,26 @@ export class Modules {
         dirname: dirname(filename),
         main: filename === main,
       },
-      resolve: (specifier: string) => outside(() => import.meta.resolve(specifier, meta.url)),
+      resolve: (specifier: string) => asSimulator(() => import.meta.resolve(specifier, meta.url)),
     };
     const topLevel = (body: () => Promise<Exports>): void => {
       module.done = body().then(
-        (own) =>
-          void Object.defineProperties(module.exports, Object.getOwnPropertyDescriptors(own)),
+        (bindings) =>
+          void Object.defineProperties(module.exports, Object.getOwnPropertyDescriptors(bindings)),
       );
     };
-    if (awaits) Object.defineProperty(module.exports, '__esModule', { value: true });
+    if (hasTopLevelAwait) Object.defineProperty(module.exports, '__esModule', { value: true });
     const isLoose = format === 'loose';
     const load = (specifier: string) =>
       isLoose
         ? this.#importLoosely(specifier, module)
         : this.#import(importedFile(specifier, filename), false);
-    const [own, name, folder] = isLoose ? [require, filename, meta.dirname] : [];
-    run(undefined, own, module, name, folder, load, meta, topLevel);
+    const [localRequire, name, folder] = isLoose ? [require, filename, meta.dirname] : [];
+    run(undefined, localRequire, module, name, folder, load, meta, topLevel);
   }
 
-  /** `import` in a package of CommonJS is compiled to `require` in production, so hooks of `require` see it. */
-  #importLoosely(specifier: string, module: Module): Exports {
+  /** In a CommonJS package, `import` is compiled to `require` in production, so `require` hooks must see it. */
+  #importLoosely(specifier: string, module: CommonJsModule): Exports {
     const { prototype, _load, _resolveFilename } = this.#Module;
     const isHooked = [prototype.require, _load, _resolveFilename].some(
       (each, index) => each !== this.#unhooked[index],
@@ -295,7 +319,7 @@ export class Modules {
     return exports?.['__esModule'] ? exports : namespaceOf(exports);
   }
 
-  #require(file: string, parent: Module | null | undefined): unknown {
+  #require(file: string, parent: CommonJsModule | null | undefined): unknown {
     const exports = this.#load(file, parent);
     if (!exports?.['__esModule']) return exports;
     if ('module.exports' in exports) return exports['module.exports'];
@@ -311,7 +335,7 @@ export class Modules {
     return this.#requireOf(Object.assign(new this.#Module(file), { filename: file }));
   }
 
-  #requireOf(module: Module): (specifier: string) => unknown {
+  #requireOf(module: CommonJsModule): (specifier: string) => unknown {
     const { _cache: cache, _extensions: extensions } = this.#Module;
     const resolve = (specifier: string, options?: object): string =>
       this.#Module._resolveFilename(specifier, module, false, options);
@@ -325,7 +349,9 @@ export class Modules {
   }
 
   builtIn(name: string): unknown {
-    return isBuiltin(name) ? this.#require(fileOf(name, '/', 'require'), undefined) : undefined;
+    return isBuiltin(name)
+      ? this.#require(resolveSpecifier(name, '/', 'require'), undefined)
+      : undefined;
   }
 }
 

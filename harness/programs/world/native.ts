@@ -1,96 +1,111 @@
 /**
  * # Native modules
  *
- * A native module is loaded once, and its state is shared by all programs. Its functions are wrapped. One that starts
- * asynchronous work must report the result by a promise or by its last argument, once. The world holds that result back.
+ * A native module is loaded once, and all programs share its state. Its functions are wrapped. A function that starts
+ * asynchronous work must report the result once, through a promise or a callback in its last argument. The world
+ * delivers that result in a later step.
  */
 import { createHook } from 'node:async_hooks';
 import { basename, dirname, resolve } from 'node:path';
 import { isPromise } from 'node:util/types';
-import { abandonWorld, requireProcess, sendPosition } from './answer.ts';
 import { framesOf } from './compile.ts';
 import { beginJob, deliverLater } from './nativeJob.ts';
-import type { Program } from './program.ts';
-import { builtIn, internalBinding, once, outside, replace, running } from './seams.ts';
+import type { SimProgram } from './program.ts';
+import { abortWorld, requireChildProcess, sendCrashContext } from './reply.ts';
+import { asSimulator, builtIn, computeOnce, internalBinding, replace, running } from './seams.ts';
 import { isBetterSqlite, simulateBetterSqlite, simulateNodeSqlite } from './sqlite.ts';
 
 type Exports = Record<string, unknown>;
 type Callable = (...args: unknown[]) => unknown;
 
 /** Databases that would open real files. */
-const STORAGE = /[\\/](?:sqlite3|@?libsql|@?duckdb|leveldown|classic-level|rocksdb|@?lmdb)[\\/]/;
+const STORAGE_PACKAGES =
+  /[\\/](?:sqlite3|@?libsql|@?duckdb|leveldown|classic-level|rocksdb|@?lmdb)[\\/]/;
 
-/** These draw salts and keys from the operating system. */
-const UNSEEDED = /[\\/]@node-rs[\\/]/;
+/** These packages get random salts and keys from the operating system. */
+const UNSEEDED_PACKAGES = /[\\/]@node-rs[\\/]/;
 
 /** A stack is slow to capture, so later calls in the same step are recorded without one. */
 const MAX_STACKS = 20;
 
-/** What Node itself calls asynchronous work has these names. Any other is that of a native module's thread. */
+/** The types of Node's own asynchronous resources. Any other type belongs to a native module's thread. */
 const { Providers } = internalBinding<{ Providers: object }>('async_wrap');
-const OF_NODE = /^(?:Timeout|Immediate|TickObject|Microtask)$/;
+const NODE_RESOURCE_TYPES = /^(?:Timeout|Immediate|TickObject|Microtask)$/;
 
 /** The call of a wrapped function that is running, and the name of the asynchronous work that it has started. */
-let current: { work?: string } | undefined;
+let currentCall: { work?: string } | undefined;
 
-const refuse = (what: string): never =>
-  abandonWorld([`It uses ${what}. Turn that off in the test, or replace the package.`]);
+const abortUnsupported = (feature: string): never =>
+  abortWorld([`It uses ${feature}. Turn that off in the test, or replace the package.`]);
 
-const asyncWork = createHook({
+const asyncWorkHook = createHook({
   init(_id, type, _trigger, resource) {
     const { program } = running;
-    if (!program || type in Providers || OF_NODE.test(type) || 'runInAsyncScope' in resource)
+    if (
+      !program
+      || type in Providers
+      || NODE_RESOURCE_TYPES.test(type)
+      || 'runInAsyncScope' in resource
+    )
       return;
-    if (current !== undefined) current.work = type;
+    if (currentCall !== undefined) currentCall.work = type;
     else {
       recordCall(program, 'a method');
-      refuse(`a thread of a native module, for ${type}`);
+      abortUnsupported(`a thread of a native module, for ${type}`);
     }
   },
 });
 
-const latest: { step?: unknown; calls: number; name?: string } = { calls: 0 };
+const lastCall: { step?: unknown; calls: number; name?: string } = { calls: 0 };
 
-/** For the report of a crash. */
-function recordCall({ world, machine }: Program, name: string): void {
-  if (latest.step !== world.step) Object.assign(latest, { step: world.step, calls: 0 });
-  if (latest.calls++ > MAX_STACKS && latest.name === name) return;
-  latest.name = name;
+/** Records a native call, for crash reports. */
+function recordCall({ world, machine }: SimProgram, name: string): void {
+  if (lastCall.step !== world.step) Object.assign(lastCall, { step: world.step, calls: 0 });
+  if (lastCall.calls++ > MAX_STACKS && lastCall.name === name) return;
+  lastCall.name = name;
   const { folder } = world.order;
-  const stack = latest.calls > MAX_STACKS ? '' : new Error().stack;
-  const frames = once(`frames ${folder} ${stack}`, () => framesOf({ stack }, folder));
-  sendPosition(machine.index, [`Its latest call of native code was ${name}.`, ...frames]);
+  const stack = lastCall.calls > MAX_STACKS ? '' : new Error().stack;
+  const frames = computeOnce(`frames ${folder} ${stack}`, () => framesOf({ stack }, folder));
+  sendCrashContext(machine.index, [`Its latest call of native code was ${name}.`, ...frames]);
 }
 
-function call(program: Program, name: string, real: Callable, args: readonly unknown[]): unknown {
-  const [outer, own]: [typeof current, NonNullable<typeof current>] = [current, {}];
+function callNative(
+  program: SimProgram,
+  name: string,
+  real: Callable,
+  args: readonly unknown[],
+): unknown {
+  const [outerCall, thisCall]: [typeof currentCall, NonNullable<typeof currentCall>] = [
+    currentCall,
+    {},
+  ];
   let intercept: ((deliver: () => void) => void) | undefined;
   const last = args.at(-1);
   const apply = (callback: Callable, self: unknown, results: unknown[]): unknown =>
     intercept ? intercept(() => callback.apply(self, results)) : callback.apply(self, results);
   const hasCallback = typeof last === 'function';
-  const unexpected = (): never =>
-    refuse(`${name}, which calls back from a thread, for ${own.work}`);
+  const onUnexpectedCallback = (): never =>
+    abortUnsupported(`${name}, which calls back from a thread, for ${thisCall.work}`);
   recordCall(program, name);
-  current = own;
+  currentCall = thisCall;
   try {
     const result = real(...(hasCallback ? args.with(-1, new Proxy(last, { apply })) : args));
-    if (own.work === undefined) return result;
-    intercept = unexpected;
+    if (thisCall.work === undefined) return result;
+    intercept = onUnexpectedCallback;
     if (isPromise(result)) return deliverLater(program, result);
-    if (!hasCallback) refuse(`a thread of a native module, for ${own.work}`);
+    if (!hasCallback) abortUnsupported(`a thread of a native module, for ${thisCall.work}`);
     const complete = beginJob(program);
     intercept = (deliver) => {
-      intercept = unexpected;
+      intercept = onUnexpectedCallback;
       complete(deliver);
     };
     return result;
   } finally {
-    current = outer;
+    currentCall = outerCall;
   }
 }
 
-/** Wraps a function, or the functions of a namespace or a class as far as they can be changed. */
+/** Wraps a function, or those functions of a namespace or a class that can be redefined. */
 function wrap(value: unknown, name: string, file: string, seen = new Set<unknown>()): unknown {
   const isNamespace = Object(value) === value && Object.getPrototypeOf(value) === Object.prototype;
   if (typeof value !== 'function' && !isNamespace) return value;
@@ -109,23 +124,23 @@ function wrap(value: unknown, name: string, file: string, seen = new Set<unknown
   return new Proxy(value as Callable, {
     apply(original, self, args) {
       const real: Callable = (...all) => Reflect.apply(original, self, all);
-      return running.program ? call(running.program, label, real, args) : real(...args);
+      return running.program ? callNative(running.program, label, real, args) : real(...args);
     },
   });
 }
 
-export function loadNative(program: Program, file: string): Exports {
-  if (STORAGE.test(dirname(file).replace(/.*node_modules/, '')))
-    program.cannot(`${basename(file)}, a native database that would change real files`);
-  requireProcess();
-  if (UNSEEDED.test(file)) program.world.hasSecrets = true;
+export function loadNative(program: SimProgram, file: string): Exports {
+  if (STORAGE_PACKAGES.test(dirname(file).replace(/.*node_modules/, '')))
+    program.rejectUnsupported(`${basename(file)}, a native database that would change real files`);
+  requireChildProcess();
+  if (UNSEEDED_PACKAGES.test(file)) program.world.hasSecrets = true;
   recordCall(program, `the loading of ${basename(file)}`);
-  const exports = once(`native ${file}`, () => {
-    const own = builtIn<Exports>(file);
-    return isBetterSqlite(own) ? own : (wrap(own, 'the export', file) as Exports);
+  const exports = computeOnce(`native ${file}`, () => {
+    const addon = builtIn<Exports>(file);
+    return isBetterSqlite(addon) ? addon : (wrap(addon, 'the export', file) as Exports);
   });
   if (isBetterSqlite(exports)) return simulateBetterSqlite(program, exports);
-  outside(() => asyncWork.enable());
+  asSimulator(() => asyncWorkHook.enable());
   return exports;
 }
 

@@ -1,16 +1,16 @@
-/** # Real work of native code, delivered in virtual time */
+/** # Delivers the results of real native work in virtual time */
 
 import { AWAITS_JOB } from '../hosting/protocol.ts';
-import { shared } from './answer.ts';
 import { EXPENSIVE } from './pool.ts';
-import type { Program } from './program.ts';
+import type { SimProgram } from './program.ts';
+import { shared } from './reply.ts';
 import { NativePromise } from './seams.ts';
 
 /**
- * The current step lasts until the job has really completed. Returns the function to call then, with what delivers the
- * result. The program gets it in a later step, at a drawn time.
+ * Keeps the current step open until the real job has completed. Returns a function to call on completion, with a
+ * callback that delivers the result. That callback runs in a later step, after a random delay.
  */
-export function beginJob(program: Program): (deliver: () => void) => void {
+export function beginJob(program: SimProgram): (deliver: () => void) => void {
   let result: (() => void) | undefined;
   let resume: (() => void) | undefined;
   program.jobs.push((done) => {
@@ -32,8 +32,8 @@ export function beginJob(program: Program): (deliver: () => void) => void {
   };
 }
 
-/** The same for a job whose result is a promise. */
-export function deliverLater(program: Program, real: Promise<unknown>): Promise<unknown> {
+/** Like `beginJob`, for a job whose result is a promise. */
+export function deliverLater(program: SimProgram, real: Promise<unknown>): Promise<unknown> {
   const complete = beginJob(program);
   return new NativePromise((resolve, reject) => {
     real.then(

@@ -1,16 +1,18 @@
 /**
- * # A patch applies only while its program runs
+ * # Isolates monkey patches: each applies only while its program runs
  *
- * Programs share Node's modules and JavaScript's own objects. A scan of all their slots takes about a millisecond, so a
- * switch between programs checks only the hot ones: those that a program of this thread has patched before. Scans find
- * new ones, around the first step of a program and at the end of a behaviour. If another program may have seen a patch
- * before a scan found it, the behaviour has a leak and is run again, now with that slot hot. So the result does not
- * depend on what the thread has learned.
+ * Programs share Node's modules and JavaScript's built-in objects. Scanning all their slots (see `slots.ts`) takes
+ * about a millisecond, so a switch between programs checks only the hot slots: those that a program in this thread has
+ * patched before. Full scans find new ones, around a program's first step and at the end of a behaviour. If another
+ * program may have seen a patch before a scan found it, the patch has leaked, and the behaviour is rerun with that slot
+ * hot. So the result does not depend on which slots were already hot.
  */
-import type { Program } from './program.ts';
+import type { SimProgram } from './program.ts';
 import type { Slot } from './slots.ts';
 
-/** A leak can keep a behaviour from ending, as when a collector of traces is traced itself. */
+/**
+ * Scans are also periodic, because a leak can keep a behaviour from ending, as when a trace collector is itself traced.
+ */
 const STEPS_BETWEEN_SCANS = 10_000;
 
 interface Patch {
@@ -19,32 +21,32 @@ interface Patch {
 }
 
 /** The slots that a scan checks, in groups. */
-const groups: (readonly Slot[])[] = [];
-const hot: Slot[] = [];
+const slotGroups: (readonly Slot[])[] = [];
+const hotSlots: Slot[] = [];
 let hasHotIntrinsics = false;
 
-const patchesOf = new WeakMap<Program, readonly Patch[]>();
-/** The program that runs, and whether its patches are in place. */
-let current: Program | undefined;
+const patchesByProgram = new WeakMap<SimProgram, readonly Patch[]>();
+/** The running program, and whether its patches are applied. */
+let current: SimProgram | undefined;
 let isApplied = false;
 /** The programs that have run since the last scan. */
-const candidates = new Set<Program>();
+const candidates = new Set<SimProgram>();
 /** The main modules whose first step has been scanned. */
-const scanned = new Set<string>();
+const scannedFiles = new Set<string>();
 let isFirstStep = false;
 let stepsUntilScan = STEPS_BETWEEN_SCANS;
 let leak: string | undefined;
 
-export const addToScans = (slots: readonly Slot[]): void => void groups.push(slots);
+export const addToScans = (slots: readonly Slot[]): void => void slotGroups.push(slots);
 
 export function makeHot(slot: Slot): void {
   if (slot.isHot) return;
   slot.isHot = true;
-  hot[hot.length] = slot;
+  hotSlots[hotSlots.length] = slot;
 }
 
-/** Like slots, it must work whatever a program has patched. */
-function remove(slots: readonly Slot[], patches: Patch[] = []): Patch[] {
+/** Avoids iterators and array methods, which a program may have patched. */
+function removePatches(slots: readonly Slot[], patches: Patch[] = []): Patch[] {
   for (let index = 0; index < slots.length; index++) {
     const slot = slots[index] as Slot;
     const apply = slot.remove();
@@ -53,82 +55,89 @@ function remove(slots: readonly Slot[], patches: Patch[] = []): Patch[] {
   return patches;
 }
 
-function keep(program: Program, patches: readonly Patch[]): void {
-  if (patches.length === 0) patchesOf.delete(program);
-  else patchesOf.set(program, patches);
+function savePatches(program: SimProgram, patches: readonly Patch[]): void {
+  if (patches.length === 0) patchesByProgram.delete(program);
+  else patchesByProgram.set(program, patches);
   hasHotIntrinsics ||= patches.some(({ slot }) => slot.isIntrinsic);
 }
 
-/** Takes the patches of the running program out. */
+/** Removes the running program's patches. */
 function suspend(): void {
   if (current === undefined) return;
-  const patches = remove(hot);
-  if (isApplied) keep(current, patches);
+  const patches = removePatches(hotSlots);
+  if (isApplied) savePatches(current, patches);
   isApplied = false;
 }
 
 function resume(): void {
   if (current === undefined || isApplied) return;
   isApplied = true;
-  const patches = patchesOf.get(current) ?? [];
+  const patches = patchesByProgram.get(current) ?? [];
   for (let index = 0; index < patches.length; index++) patches[index]?.apply();
 }
 
-/** Takes all patches out, also unknown ones. */
+/** Removes all patches, including those in slots that are not yet hot. */
 function scan(): void {
-  const known = remove(hot);
-  const found: Patch[] = [];
-  for (let index = 0; index < groups.length; index++) remove(groups[index] ?? [], found);
-  if (current !== undefined && isApplied) keep(current, known);
+  const knownPatches = removePatches(hotSlots);
+  const newPatches: Patch[] = [];
+  for (let index = 0; index < slotGroups.length; index++)
+    removePatches(slotGroups[index] ?? [], newPatches);
+  if (current !== undefined && isApplied) savePatches(current, knownPatches);
   isApplied = false;
-  for (const { slot } of found) makeHot(slot);
-  const [only] = candidates;
-  if (candidates.size > 1) leak ??= found[0]?.slot.name;
-  else if (only !== undefined) keep(only, [...(patchesOf.get(only) ?? []), ...found]);
+  for (const { slot } of newPatches) makeHot(slot);
+  const [soleCandidate] = candidates;
+  if (candidates.size > 1) leak ??= newPatches[0]?.slot.name;
+  else if (soleCandidate !== undefined)
+    savePatches(soleCandidate, [...(patchesByProgram.get(soleCandidate) ?? []), ...newPatches]);
   candidates.clear();
   if (current !== undefined) candidates.add(current);
   stepsUntilScan = STEPS_BETWEEN_SCANS;
 }
 
-/** Before each step, and with `undefined` when the simulator takes over. */
-export function switchPatches(next: Program | undefined): void {
+/** Called before each step, and with `undefined` when the simulator takes over. */
+export function switchPatches(next: SimProgram | undefined): void {
   if (next !== current) {
     suspend();
     current = undefined;
     if (next !== undefined && !candidates.has(next)) {
-      // Otherwise the scan after its first step could not tell whose patches it finds.
-      if (!scanned.has(next.command.file) && candidates.size > 0) scan();
+      // Scan now, so that the scan after its first step finds only this program's patches.
+      if (!scannedFiles.has(next.command.file) && candidates.size > 0) scan();
       candidates.add(next);
-      isFirstStep = !scanned.has(next.command.file);
-      scanned.add(next.command.file);
+      isFirstStep = !scannedFiles.has(next.command.file);
+      scannedFiles.add(next.command.file);
     }
     current = next;
   }
   resume();
 }
 
-/** The simulator's work between steps does not run on patched functions of JavaScript. */
+/** Ensures that the simulator does not call patched JavaScript built-ins between steps. */
 export function afterStep(): void {
   if (isFirstStep || --stepsUntilScan === 0) scan();
   else if (hasHotIntrinsics) suspend();
   isFirstStep = false;
 }
 
-/** Removes the patches of a program that is about to end. Returns which of JavaScript's functions it had replaced. */
-export function dropPatches(program: Program): readonly string[] {
+/**
+ * Removes the patches of a program that is about to exit. Returns the names of the JavaScript built-ins that it had
+ * replaced.
+ */
+export function dropPatches(program: SimProgram): readonly string[] {
   if (program !== current) return [];
   scan();
-  return (patchesOf.get(program) ?? []).flatMap(({ slot }) => (slot.isIntrinsic ? slot.name : []));
+  return (patchesByProgram.get(program) ?? []).flatMap(({ slot }) =>
+    slot.isIntrinsic ? slot.name : [],
+  );
 }
 
-/** Runs work whose changes belong to no program, such as the loading of a module of Node. */
+/** Runs work whose changes belong to no program, such as loading a built-in module. */
 export function withoutPatches<Result>(work: () => Result): Result {
   const wasApplied = isApplied;
   scan();
   try {
     return work();
   } finally {
-    for (const slots of groups) for (const slot of slots) slot.rebase();
+    for (const slots of slotGroups) for (const slot of slots) slot.rebase();
     if (wasApplied) resume();
   }
 }
@@ -138,10 +147,13 @@ const loaderSlots: (readonly Slot[])[] = [];
 
 export const hideFromLoader = (slots: readonly Slot[]): void => void loaderSlots.push(slots);
 
-/** For work that is done once a thread: a program's wrapper of `fs` would see it only in the first behaviour. */
+/**
+ * Runs once-per-thread work with `fs` unpatched. A program's wrapper of `fs` would otherwise see it in the first
+ * behaviour only.
+ */
 export function withOriginalFs<Result>(work: () => Result): Result {
   const patches: Patch[] = [];
-  for (const slots of loaderSlots) remove(slots, patches);
+  for (const slots of loaderSlots) removePatches(slots, patches);
   for (const { slot } of patches) {
     if (!slot.isHot && candidates.size > 1) leak ??= slot.name;
     makeHot(slot);
@@ -153,10 +165,10 @@ export function withOriginalFs<Result>(work: () => Result): Result {
   }
 }
 
-/** At the end of a behaviour. Returns the name of a patch that may have reached another program. */
+/** Called at the end of a behaviour. Returns the name of a patch that may have leaked to another program. */
 export function findLeak(): string | undefined {
   if (candidates.size > 0) scan();
-  const found = leak;
+  const name = leak;
   leak = undefined;
-  return found;
+  return name;
 }

@@ -1,18 +1,18 @@
-/** # `paths` and `baseUrl` of the tsconfig.json that is nearest to a module */
+/** # Resolves import aliases from `paths` and `baseUrl` in the nearest tsconfig.json */
 import { dirname, isAbsolute, sep } from 'node:path';
-import { builtIn, once } from './seams.ts';
+import { builtIn, computeOnce } from './seams.ts';
 
-/** Returns the paths that a specifier may mean, in the order in which to try them. */
+/** Returns the candidate paths for a specifier, in order of priority. */
 export function aliasesOf(specifier: string, parent: string): readonly string[] {
   const isInPackage = parent.includes(`${sep}node_modules${sep}`);
   if (isInPackage || specifier.startsWith('.') || isAbsolute(specifier)) return [];
-  const { match, allowJs } = once(`tsconfig ${dirname(parent)}`, () => {
+  const { match, allowJs } = computeOnce(`tsconfig ${dirname(parent)}`, () => {
     const { getTsconfig, createPathsMatcher } =
       builtIn<typeof import('get-tsconfig')>('get-tsconfig');
-    const found = getTsconfig(dirname(parent));
+    const tsconfig = getTsconfig(dirname(parent));
     return {
-      match: found && createPathsMatcher(found),
-      allowJs: found?.config.compilerOptions?.allowJs,
+      match: tsconfig && createPathsMatcher(tsconfig),
+      allowJs: tsconfig?.config.compilerOptions?.allowJs,
     };
   });
   return allowJs || isTypeScript(parent) ? (match?.(specifier) ?? []) : [];

@@ -12,7 +12,7 @@ import { builtIn, running } from './seams.ts';
 /** The name of a package in Yarn's cache. */
 const ARCHIVE = /-[\da-f]{10}(?:-\w+)?\.zip$/;
 
-/** Call it after the bindings are replaced: Yarn loads `crypto` and `zlib`, which keep what they find there. */
+/** Call after the bindings are replaced: Yarn loads `crypto` and `zlib`, which capture their bindings on load. */
 export function setUpPlugAndPlay(): void {
   const file = pnpFile();
   if (file === undefined) return;

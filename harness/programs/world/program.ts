@@ -1,75 +1,74 @@
-/** # One run of a program, from its start to its end */
+/** # One run of a program, from start to exit */
 import { Random } from '../../simulation/random.ts';
 import { framesOf } from './compile.ts';
 import type { OpenFile } from './disk.ts';
 import { EventLoop } from './eventLoop.ts';
 import { hashOf } from './hash.ts';
-import { type Command, type Exit, formatUnknownHost, type Output } from './messages.ts';
+import { type Exit, formatUnknownHost, type ProgramCommand, type StepOutput } from './messages.ts';
 import { Modules } from './modules.ts';
 import { unsupportedMessage } from './packageFrames.ts';
 import { dropPatches } from './patches.ts';
-import { Pool } from './pool.ts';
-import type { Machine, World } from './world.ts';
+import { SimThreadPool } from './pool.ts';
+import type { ProgramWorld, WorldMachine } from './world.ts';
 
-/** A timer, a socket or a request. The program ends when none of them has a reference. */
+/** A timer, a socket or a request. The program exits when no handle is referenced. */
 export interface Handle {
   hasRef(): boolean;
-  /** What the operating system does with it when the program ends. */
+  /** The operating system's cleanup when the program terminates. */
   release?(hasPower: boolean): void;
 }
 
-/** Starts work on a real thread, and calls back at its end, with a function that delivers the result. */
+/** Starts work on a real thread. On completion, calls `done` with a function that delivers the result. */
 export type RealJob = (done: (deliver?: () => void) => void) => void;
 
-/** What a command has printed, and how it has ended. */
-export interface Ended {
+/** The exit code and output of a command. */
+export interface ProcessResult {
   code: number | undefined;
   readonly stdout: string[];
   readonly stderr: string[];
 }
 
-/** Thrown to leave the code of a program that has ended. */
-const ENDED = new Error('the program has ended');
+/** Thrown to unwind the stack of a program that has terminated. */
+const PROGRAM_ENDED = new Error('the program has ended');
 
 /** Time zero of every behaviour. */
 const EPOCH = Date.UTC(2030, 0, 1);
 
-/** A supervisor starts a program again after a time that doubles, until the program has run steadily. */
-const [RESTART_MS, LONGEST_RESTART_MS, STEADY_MS] = [100, 3_200, 3_000];
+/** A supervisor restarts a program with exponential back-off, which resets after `STABLE_UPTIME_MS`. */
+const [RESTART_MS, MAX_RESTART_MS, STABLE_UPTIME_MS] = [100, 3_200, 3_000];
 
-/** How many missing variables, or patches, are named. */
-const NAMED = 5;
+/** The maximum number of missing variables, or of patches, listed in a message. */
+const MAX_LISTED = 5;
 
-export class Program {
-  readonly world: World;
-  readonly machine: Machine;
-  readonly command: Command;
+export class SimProgram {
+  readonly world: ProgramWorld;
+  readonly machine: WorldMachine;
+  readonly command: ProgramCommand;
   readonly pid: number;
   readonly random: Random;
   readonly loop: EventLoop;
-  readonly pool: Pool = new Pool(this);
+  readonly pool: SimThreadPool = new SimThreadPool(this);
   readonly modules: Modules = new Modules(this);
   readonly handles = new Set<Handle>();
   readonly files = new Map<number, OpenFile>();
   /** Work for real threads. The current step waits for it, one job at a time. */
   readonly jobs: RealJob[] = [];
-  /** Variables of the environment that its own code has looked for in it, with the place. */
-  readonly missing = new Map<string, string | undefined>();
+  /** Unset environment variables that the program has read, each with the location if user code read it. */
+  readonly missingVariables = new Map<string, string | undefined>();
   readonly startedAt: number;
-  /** Only for a command that runs beside the machine's program. */
-  result: Ended | undefined;
+  /** Set only for a command that runs alongside the machine's program. */
+  result: ProcessResult | undefined;
   readonly onEnd: (() => void)[] = [];
-  /** Whether it was told to stop. */
+  /** True once a stop has been requested. */
   isStopping = false;
   folder: string;
-  /** The permission bits that its new files do not get. */
   umask = 0o022;
   exitCode: number | string | undefined;
   isOver = false;
   /** Whether `exit` has been emitted. */
   #isExiting = false;
 
-  constructor(world: World, machine: Machine, command: Command) {
+  constructor(world: ProgramWorld, machine: WorldMachine, command: ProgramCommand) {
     this.world = world;
     this.machine = machine;
     this.command = command;
@@ -96,35 +95,35 @@ export class Program {
     return EPOCH + offset + this.startedAt * rate;
   }
 
-  tell(output: Output): void {
-    if (!this.isOver) this.world.tell(output);
+  addOutput(output: StepOutput): void {
+    if (!this.isOver) this.world.addOutput(output);
   }
 
   print(descriptor: number, line: string): void {
     if (this.isOver) return;
-    this.tell({ type: 'line', text: line });
+    this.addOutput({ type: 'line', text: line });
     this.result?.[descriptor === 1 ? 'stdout' : 'stderr'].push(line);
     for (const read of this.machine.readers) read(line);
   }
 
-  /** It arrives in a step of its own, and ends a program that does not handle it. */
+  /** Delivers a signal in a separate step. An unhandled signal terminates the program. */
   signal(signal: NodeJS.Signals): void {
     const pending = { hasRef: () => true };
     this.handles.add(pending);
     this.world.schedule(this, 0, 'signal', () => {
       this.handles.delete(pending);
-      this.tell({ type: 'note', text: `gets ${signal}` });
-      if (!process.emit(signal, signal)) this.endBy(signal);
+      this.addOutput({ type: 'note', text: `gets ${signal}` });
+      if (!process.emit(signal, signal)) this.terminateBySignal(signal);
     });
   }
 
-  endBy(signal: NodeJS.Signals): void {
+  terminateBySignal(signal: NodeJS.Signals): void {
     const text = `is ended by ${signal}`;
-    this.#end({ text, signal, detail: [`It ${text}.`] }, 'does not exit');
+    this.#handleExit({ text, signal, detail: [`It ${text}.`] }, 'does not exit');
   }
 
-  /** Calls a function in a later step, in the present asynchronous context. */
-  later(delay: number, action: string, run: () => void): void {
+  /** Calls `run` in a later step, in the current asynchronous context. */
+  runLater(delay: number, action: string, run: () => void): void {
     const request = { hasRef: () => true };
     const complete = this.world.bind(run);
     this.handles.add(request);
@@ -134,36 +133,39 @@ export class Program {
     });
   }
 
-  /** Ends it as Node does if there is nothing left to wait for. Gives whether the program has more to do first. */
-  endIfIdle(isAgain: boolean): boolean {
+  /**
+   * Exits, as Node does, if there is nothing left to wait for. Returns true if `beforeExit` listeners ran instead, and
+   * may have added work.
+   */
+  exitIfIdle(skipBeforeExit: boolean): boolean {
     if (this.isOver) return false;
     for (const handle of this.handles) if (handle.hasRef()) return false;
-    if (!isAgain && process.emit('beforeExit', 0)) return true;
-    const why = this.modules.isLoading
+    if (!skipBeforeExit && process.emit('beforeExit', 0)) return true;
+    const reason = this.modules.isLoading
       ? 'its top-level await never ends'
       : 'it has nothing to wait for';
-    this.#exit(this.modules.isLoading ? 13 : undefined, [`It ends because ${why}.`]);
+    this.#exit(this.modules.isLoading ? 13 : undefined, [`It ends because ${reason}.`]);
     return false;
   }
 
   exit(code?: number | string): never {
     this.#exit(code, framesOf(new Error(), this.world.order.folder));
-    throw ENDED;
+    throw PROGRAM_ENDED;
   }
 
-  /** Without the listeners of `exit`. */
-  exitAtOnce(code?: number): never {
+  /** Exits without emitting `exit`. */
+  exitImmediately(code?: number): never {
     this.#isExiting = true;
     return this.exit(code);
   }
 
-  #exit(wanted: number | string | undefined, detail: readonly string[]): void {
+  #exit(requestedCode: number | string | undefined, detail: readonly string[]): void {
     if (this.isOver) return;
-    if (wanted !== undefined) process.exitCode = wanted;
+    if (requestedCode !== undefined) process.exitCode = requestedCode;
     this.#emitExit();
     const code = Number(process.exitCode ?? 0) & 255;
     const text = `exits with code ${code}`;
-    this.#end({ text, code, detail: [`It ${text}.`, ...detail] }, 'does not exit');
+    this.#handleExit({ text, code, detail: [`It ${text}.`, ...detail] }, 'does not exit');
   }
 
   #emitExit(): void {
@@ -172,7 +174,7 @@ export class Program {
     process.emit('exit', Number(process.exitCode ?? 0));
   }
 
-  /** An error of its main module is an uncaught one like any other. */
+  /** Rethrows an error from the main module as an ordinary uncaught exception. */
   failToLoad(error: unknown): void {
     this.modules.isLoading = false;
     process.nextTick(() => {
@@ -180,7 +182,9 @@ export class Program {
     });
   }
 
-  /** An error that the program has not caught. Node emits no `exit` if the error comes from a handler of such errors. */
+  /**
+   * Terminates the program after an uncaught error. Node emits no `exit` if an uncaught-exception handler itself threw.
+   */
   crash(error: unknown, emitsExit = true): void {
     if (this.isOver) return;
     try {
@@ -189,10 +193,10 @@ export class Program {
     } catch {
       // Node ignores these, too.
     }
-    const replaced = dropPatches(this).slice(0, NAMED).join(', ');
+    const replaced = dropPatches(this).slice(0, MAX_LISTED).join(', ');
     const { name = 'value', code = name } = Object(error) as { name?: string; code?: unknown };
     const { cause } = Object(error) as { cause?: unknown };
-    const [first = ''] = String(error).split('\n');
+    const [firstLine = ''] = String(error).split('\n');
     const detail = [
       ...String(error).split('\n').slice(0, 10),
       ...framesOf(error, this.world.order.folder),
@@ -203,89 +207,95 @@ export class Program {
           ]
         : []),
     ];
-    this.#end(
-      { text: `ends with ${first}`, detail },
+    this.#handleExit(
+      { text: `ends with ${firstLine}`, detail },
       `does not end with an uncaught ${String(code)}`,
     );
   }
 
   /**
-   * A supervisor starts it again, if it has one; that would not help a program that fails at its first start. An end that
-   * is not expected is refused with this clause.
+   * Restarts a supervised program, unless it failed at its first start, where a restart would not help. An unexpected
+   * exit is reported as a violation of `clause`.
    */
-  #end(end: Omit<Exit, 'type' | 'isAsked' | 'file'>, clause: string): void {
+  #handleExit(status: Omit<Exit, 'type' | 'wasStopRequested' | 'file'>, clause: string): void {
     if (this.isOver) return;
-    const { machine, world, result, isStopping: isAsked } = this;
+    const { machine, world, result, isStopping: wasStopRequested } = this;
     const { exit } = machine.order;
-    const isAtOnce =
+    const isStartupFailure =
       machine.starts === 1
       && world.time === this.startedAt
-      && !world.faults.of(['fullDisk'], machine);
-    const isRestarted = exit === 'restart' && !isAtOnce && !isAsked;
-    const hasThrown = end.code === undefined && end.signal === undefined;
-    // All JavaScript of a database server is the simulator's, so a restart would hide a bug of ours.
-    if (hasThrown && machine.database) this.refuse('can be simulated', end.detail);
+      && !world.faults.findActive(['fullDisk'], machine);
+    const isRestarted = exit === 'restart' && !isStartupFailure && !wasStopRequested;
+    const hasThrown = status.code === undefined && status.signal === undefined;
+    // A database server runs only the simulator's JavaScript, so a restart would hide a simulator bug.
+    if (hasThrown && machine.database) this.reportViolation('can be simulated', status.detail);
     else if (result !== undefined && !hasThrown) {
-      result.code = end.code;
-      this.#finish({ type: 'note', text: `its command ${end.text}` });
+      result.code = status.code;
+      this.#finish({ type: 'note', text: `its command ${status.text}` });
     } else if (
       result === undefined
       && (isRestarted
-        || (exit === 'done' && end.code === 0)
-        || (isAsked && (!hasThrown || exit === 'restart')))
+        || (exit === 'done' && status.code === 0)
+        || (wasStopRequested && (!hasThrown || exit === 'restart')))
     ) {
-      this.#finish({ type: 'exit', ...end, isAsked, file: this.command.file });
+      this.#finish({ type: 'exit', ...status, wasStopRequested, file: this.command.file });
       if (isRestarted) world.restart(machine, this.#restartDelay());
-    } else this.#refuseEnd(clause, end.detail, isAtOnce || result !== undefined);
+    } else
+      this.#reportUnexpectedExit(clause, status.detail, isStartupFailure || result !== undefined);
   }
 
   #restartDelay(): number {
     const { machine } = this;
-    const isSteady = this.world.time - this.startedAt >= STEADY_MS;
-    machine.failures = isSteady ? 1 : machine.failures + 1;
-    return Math.min(RESTART_MS * 2 ** (machine.failures - 1), LONGEST_RESTART_MS);
+    const wasStable = this.world.time - this.startedAt >= STABLE_UPTIME_MS;
+    machine.failures = wasStable ? 1 : machine.failures + 1;
+    return Math.min(RESTART_MS * 2 ** (machine.failures - 1), MAX_RESTART_MS);
   }
 
-  #refuseEnd(clause: string, detail: readonly string[], isNeverAllowed: boolean): void {
-    const missing = [...this.missing].filter(([, place]) => place !== undefined).slice(-NAMED);
-    this.refuse(clause, [
+  #reportUnexpectedExit(clause: string, detail: readonly string[], isNeverAllowed: boolean): void {
+    const missing = [...this.missingVariables]
+      .filter(([, location]) => location !== undefined)
+      .slice(-MAX_LISTED);
+    this.reportViolation(clause, [
       ...detail,
       ...[...this.machine.unknownHosts].map((host) => `It ${formatUnknownHost(host)}.`),
       ...missing.map(
-        ([name, place]) => `It read the variable ${name} at ${place}, and \`env\` has none.`,
+        ([name, location]) =>
+          `It read the variable ${name} at ${location}, and \`env\` does not set it.`,
       ),
-      ...(isNeverAllowed ? [] : ["If it may end, say so: `exit: 'done'` or `exit: 'restart'`."]),
+      ...(isNeverAllowed
+        ? []
+        : ["If it is allowed to exit, set `exit: 'done'` or `exit: 'restart'`."]),
     ]);
   }
 
-  /** Ends the behaviour. */
-  refuse(clause: string, detail: readonly string[]): void {
+  /** Reports a violation of `clause`, which ends the behaviour. */
+  reportViolation(clause: string, detail: readonly string[]): void {
     this.#finish({ type: 'refused', clause: `${this.machine.order.group} ${clause}`, detail });
   }
 
-  /** Refuses the call that is being made. */
-  refuseCall(clause: string, ...detail: readonly string[]): never {
+  /** Reports the current call as a violation, with its stack, and throws to unwind the program. */
+  rejectCall(clause: string, ...detail: readonly string[]): never {
     dropPatches(this);
-    this.refuse(clause, [...detail, ...framesOf(new Error(), this.world.order.folder)]);
-    throw ENDED;
+    this.reportViolation(clause, [...detail, ...framesOf(new Error(), this.world.order.folder)]);
+    throw PROGRAM_ENDED;
   }
 
-  cannot(what: string): never {
-    return this.refuseCall('uses only what can be simulated', unsupportedMessage(what));
+  rejectUnsupported(feature: string): never {
+    return this.rejectCall('uses only what can be simulated', unsupportedMessage(feature));
   }
 
-  #finish(last: Output): void {
-    this.tell(last);
+  #finish(lastOutput: StepOutput): void {
+    this.addOutput(lastOutput);
     this.kill();
   }
 
-  /** Without power, peers are not told that its connections end. */
+  /** If `hasPower` is false, peers are not notified that the connections have closed. */
   kill(hasPower = true): void {
     if (this.isOver) return;
     for (const handle of [...this.handles]) handle.release?.(hasPower);
     this.isOver = true;
     this.jobs.length = 0;
     this.machine.running.delete(this);
-    for (const tell of this.onEnd) tell();
+    for (const callback of this.onEnd) callback();
   }
 }

@@ -1,15 +1,15 @@
 /**
- * # Where Node is replaced
+ * # Helpers that intercept Node's internals
  *
- * All programs share one thread and Node's own modules. Only one program runs at a time, so a variable says whose
- * call it is. What is replaced lies below those modules, mostly in their bindings: sockets, HTTP, TLS, streams and
- * timers are Node's own code.
+ * All programs share one thread and Node's built-in modules. Only one program runs at a time, so `running.program`
+ * identifies the caller. Interception happens below those modules, mainly in their bindings: sockets, HTTP, TLS,
+ * streams and timers still run Node's own code.
  */
 import { createRequire } from 'node:module';
 import { withOriginalFs } from './patches.ts';
-import type { Program } from './program.ts';
+import type { SimProgram } from './program.ts';
 
-/** Loads a module of Node, also an internal one. Many of them must not be loaded before their bindings are replaced. */
+/** Loads a built-in module, which may be internal. Many must not be loaded before their bindings are replaced. */
 export const builtIn = <Exports>(name: string): Exports => load(name) as Exports;
 const load = createRequire(import.meta.url);
 
@@ -17,13 +17,13 @@ export const { internalBinding } = builtIn<{
   internalBinding: <Binding>(name: string) => Binding;
 }>('internal/test/binding');
 
-/** A program may replace the global, and Node's own code accepts only these. */
+/** A program may replace the global `Promise`, but Node's own code accepts only native promises. */
 export const NativePromise = Promise;
 
-export const running: { program: Program | undefined } = { program: undefined };
+export const running: { program: SimProgram | undefined } = { program: undefined };
 
-/** For the work of the simulator, which uses the real disk. */
-export function outside<Result>(work: () => Result): Result {
+/** Runs `work` outside any program, so that its calls are not intercepted and reach the real disk. */
+export function asSimulator<Result>(work: () => Result): Result {
   const { program } = running;
   running.program = undefined;
   try {
@@ -33,20 +33,20 @@ export function outside<Result>(work: () => Result): Result {
   }
 }
 
-/** What the thread has found out for all behaviours, by the question. */
-const known = new Map<string, unknown>();
+/** The results of `computeOnce` by key, shared by all behaviours in this thread. */
+const cache = new Map<string, unknown>();
 
-export function once<Result>(key: string, find: () => Result): Result {
-  if (!known.has(key))
-    known.set(
+export function computeOnce<Result>(key: string, compute: () => Result): Result {
+  if (!cache.has(key))
+    cache.set(
       key,
-      outside(() => withOriginalFs(find)),
+      asSimulator(() => withOriginalFs(compute)),
     );
-  return known.get(key) as Result;
+  return cache.get(key) as Result;
 }
 
-export interface Call<Self = unknown> {
-  readonly program: Program;
+export interface InterceptedCall<Self = unknown> {
+  readonly program: SimProgram;
   readonly self: Self;
   /** Calls the function that was replaced. */
   real(...args: readonly unknown[]): unknown;
@@ -56,13 +56,15 @@ export interface Call<Self = unknown> {
 export function replace<Args extends readonly unknown[], Self = unknown>(
   owner: object,
   name: string,
-  instead: (call: Call<Self>, ...args: Args) => unknown,
+  replacement: (call: InterceptedCall<Self>, ...args: Args) => unknown,
 ): void {
   const original: unknown = Reflect.get(owner, name);
   if (typeof original !== 'function') return;
-  const call = (self: Self, args: unknown[], real: Call['real']): unknown => {
+  const call = (self: Self, args: unknown[], real: InterceptedCall['real']): unknown => {
     const { program } = running;
-    return program ? instead({ program, self, real }, ...(args as unknown as Args)) : real(...args);
+    return program
+      ? replacement({ program, self, real }, ...(args as unknown as Args))
+      : real(...args);
   };
   const value = new Proxy(original, {
     apply: (_, self, args) => call(self, args, (...all) => Reflect.apply(original, self, all)),
@@ -70,7 +72,7 @@ export function replace<Args extends readonly unknown[], Self = unknown>(
       call(undefined as Self, args, (...all) => Reflect.construct(original, all, type)) as object,
   });
   const enumerable = Object.getOwnPropertyDescriptor(owner, name)?.enumerable ?? true;
-  outside(() =>
+  asSimulator(() =>
     Object.defineProperty(owner, name, { value, enumerable, writable: true, configurable: true }),
   );
 }
@@ -79,15 +81,19 @@ const perProgramGetters = new WeakSet<object>();
 
 export const isPerProgram = (getter: object): boolean => perProgramGetters.has(getter);
 
-/** Gives each program its own value of a property, which is made when it is first read. */
-export function perProgram(owner: object, name: string, make: (program: Program) => unknown): void {
+/** Makes a property per-program. Each program's value is created on first read. */
+export function perProgram(
+  owner: object,
+  name: string,
+  create: (program: SimProgram) => unknown,
+): void {
   const original = Object.getOwnPropertyDescriptor(owner, name);
-  const values = new WeakMap<Program, unknown>();
+  const values = new WeakMap<SimProgram, unknown>();
   let shared: unknown = original?.value;
   const get = (): unknown => {
     const { program } = running;
     if (program === undefined) return original?.get?.call(owner) ?? shared;
-    if (!values.has(program)) values.set(program, make(program));
+    if (!values.has(program)) values.set(program, create(program));
     return values.get(program);
   };
   perProgramGetters.add(get);
@@ -102,11 +108,12 @@ export function perProgram(owner: object, name: string, make: (program: Program)
   });
 }
 
-/** The first call of one of these functions is refused, by its name. */
-export function refuseCalls(owner: object, prefix: string, names: readonly string[]): void {
-  for (const name of names) replace(owner, name, ({ program }) => program.cannot(prefix + name));
+/** Makes a program's call of any of these functions a violation, which names the function as unsupported. */
+export function forbidCalls(owner: object, prefix: string, names: readonly string[]): void {
+  for (const name of names)
+    replace(owner, name, ({ program }) => program.rejectUnsupported(prefix + name));
 }
 
-/** The number that libuv has for an error such as `ECONNRESET`. */
+/** Returns libuv's number for an error code such as `ECONNRESET`. */
 export const errno = (code: string): number => uv[`UV_${code}`] as number;
 const uv = internalBinding<Record<string, number>>('uv');

@@ -1,19 +1,19 @@
-/** # Which objects programs share, and the patches of them that are seen without a scan */
-import { refuseCallsOf } from './machine.ts';
+/** # Watches the objects that programs share, and detects some patches of them without a scan */
+import { forbidCallsOf } from './machine.ts';
 import { addToScans, hideFromLoader, makeHot, withoutPatches } from './patches.ts';
-import { builtIn, isPerProgram, outside, running } from './seams.ts';
-import { Snapshot, valueSlot } from './slots.ts';
+import { asSimulator, builtIn, isPerProgram, running } from './seams.ts';
+import { ObjectSnapshot, valueSlot } from './slots.ts';
 
 const { apply, defineProperty, getOwnPropertyDescriptor, getPrototypeOf, ownKeys } = Reflect;
 
-const snapshots = new Map<unknown, Snapshot>();
+const snapshots = new Map<unknown, ObjectSnapshot>();
 /** Bound, because a program may patch `Map.prototype`. */
 const snapshotOf = snapshots.get.bind(snapshots);
 
-/** Tables and caches: Node changes some of them itself, and the others are long. */
-const SKIPPED = /^(?:_cache|_pathCache|_events|constants|config|codes|parsers)$/;
+/** Tables and caches. Node itself modifies some of them, and the others are large. */
+const SKIPPED_KEYS = /^(?:_cache|_pathCache|_events|constants|config|codes|parsers)$/;
 
-/** What tracing agents, fake timers and polyfills assign, and may restore before a scan. */
+/** Properties that tracing agents, fake timers and polyfills assign, and may restore before a scan. */
 const oftenPatched = (): readonly (readonly [object, ...string[]])[] => [
   [globalThis, 'Date', 'Promise', 'setTimeout', 'setInterval'],
   [Error, 'prepareStackTrace', 'stackTraceLimit'],
@@ -23,7 +23,10 @@ const oftenPatched = (): readonly (readonly [object, ...string[]])[] => [
 
 const isObject = (value: unknown): value is object => Object(value) === value;
 
-/** Most functions are only called. Classes, and functions with properties, are patched. */
+/**
+ * True if the value has members that could be patched. Classes and functions with properties do; plain functions do
+ * not.
+ */
 function hasMembers(value: object): boolean {
   if (typeof value !== 'function') return !Array.isArray(value) && !ArrayBuffer.isView(value);
   const prototype: unknown = getOwnPropertyDescriptor(value, 'prototype')?.value;
@@ -34,20 +37,20 @@ function hasMembers(value: object): boolean {
   );
 }
 
-/** Takes snapshots of an object and of what is reached from it. */
+/** Takes snapshots of an object and of the objects reachable from it. */
 function watch(value: unknown, name: string, isIntrinsic = false, isPrototype = false): void {
   if (!isObject(value) || snapshots.has(value) || Object.isFrozen(value)) return;
-  // `switchTo` keeps the exit code.
+  // `switchTo` saves and restores the exit code.
   for (const key of isIntrinsic || isPrototype ? [] : ownKeys(value))
     if (key !== 'exitCode') wrapAccessor(value, key, `${name}.${String(key)}`);
-  const snapshot = new Snapshot(value, name, isIntrinsic);
+  const snapshot = new ObjectSnapshot(value, name, isIntrinsic);
   snapshots.set(value, snapshot);
   addToScans(snapshot.slots);
   const parent = getPrototypeOf(value);
   watch(parent, `the prototype of ${name}`, isIntrinsic, typeof parent !== 'function');
   for (const key of ownKeys(value)) {
     const member: unknown = getOwnPropertyDescriptor(value, key)?.value;
-    if (typeof key !== 'string' || SKIPPED.test(key) || !isObject(member)) continue;
+    if (typeof key !== 'string' || SKIPPED_KEYS.test(key) || !isObject(member)) continue;
     if (key === 'prototype' || hasMembers(member))
       watch(member, `${name}.${key}`, isIntrinsic, key === 'prototype');
   }
@@ -85,7 +88,7 @@ function wrapAccessor(owner: object, key: PropertyKey, name: string): void {
       const value: unknown = apply(get, this, []);
       if (getOwnPropertyDescriptor(owner, key)?.get !== wrapped.get && before?.get === wrapped.get)
         snapshotOf(owner)?.rebase(key);
-      if (isObject(value) && hasMembers(value)) outside(() => watch(value, name));
+      if (isObject(value) && hasMembers(value)) asSimulator(() => watch(value, name));
       return value;
     },
     set(value: unknown): void {
@@ -108,7 +111,7 @@ export const loadShared = <Exports>(name: string): Exports =>
     const exports = builtIn<Exports>(name);
     // A shared package changes its own caches.
     if (!name.startsWith('node:')) return exports;
-    refuseCallsOf(name, exports as object);
+    forbidCallsOf(name, exports as object);
     watch(exports, name);
     return exports;
   });
@@ -136,27 +139,32 @@ function watchIntrinsics(): void {
 }
 
 /** Returns the descriptor to define instead: a patch must stay removable. */
-function beforeDefine(snapshot: Snapshot, owner: object, key: PropertyKey, property: unknown) {
+function beforeDefine(
+  snapshot: ObjectSnapshot,
+  owner: object,
+  key: PropertyKey,
+  property: unknown,
+) {
   makeHot(snapshot.slotOf(key));
   if (!isObject(property)) return property;
-  const present = getOwnPropertyDescriptor(owner, key);
-  if (present?.configurable !== false) return { __proto__: property, configurable: true };
-  return present.writable ? { __proto__: property, writable: true } : property;
+  const existing = getOwnPropertyDescriptor(owner, key);
+  if (existing?.configurable !== false) return { __proto__: property, configurable: true };
+  return existing.writable ? { __proto__: property, writable: true } : property;
 }
 
-/** Node's own code keeps the original functions, so these see only programs and the simulator. */
+/** Node's own code holds the original functions, so only calls by programs and the simulator are intercepted. */
 function interceptDefinitions(): void {
-  const intercept = (owner: object, name: string, make: (real: Define) => Define): void => {
+  const intercept = (owner: object, name: string, wrap: (real: Define) => Define): void => {
     const real = Reflect.get(owner, name) as Define;
     const value = new Proxy(real, {
       apply: (_, self, args) => apply(snapshotOf(args[0]) ? wrapped : real, self, args),
     });
-    const wrapped = make(real);
+    const wrapped = wrap(real);
     defineProperty(owner, name, { value });
   };
   for (const owner of [Object, Reflect]) {
     intercept(owner, 'defineProperty', (real) => (target, key, property) => {
-      const snapshot = snapshotOf(target) as Snapshot;
+      const snapshot = snapshotOf(target) as ObjectSnapshot;
       if (running.program) return real(target, key, beforeDefine(snapshot, target, key, property));
       const result = real(target, key, property);
       snapshot.rebase(key);
@@ -164,9 +172,9 @@ function interceptDefinitions(): void {
     });
   }
   intercept(Object, 'defineProperties', () => (target, properties: unknown) => {
-    const all: Record<PropertyKey, PropertyDescriptor> = { ...(properties as object) };
-    for (const key of ownKeys(all))
-      Object.defineProperty(target, key, all[key] as PropertyDescriptor);
+    const descriptors: Record<PropertyKey, PropertyDescriptor> = { ...(properties as object) };
+    for (const key of ownKeys(descriptors))
+      Object.defineProperty(target, key, descriptors[key] as PropertyDescriptor);
     return target;
   });
   for (const [owner, name] of [
@@ -176,7 +184,7 @@ function interceptDefinitions(): void {
     [Reflect, 'preventExtensions'],
   ] as const) {
     intercept(owner, name, (real) => (target, ...rest) => {
-      running.program?.refuseCall(
+      running.program?.rejectCall(
         'freezes no object that programs share',
         `It calls ${name} on ${snapshotOf(target)?.name}, which could not be undone for other programs.`,
         'Turn that hardening off in the test, for example with a variable in `env`.',
@@ -188,7 +196,7 @@ function interceptDefinitions(): void {
 
 type Define = (target: object, key: PropertyKey, property: unknown) => unknown;
 
-/** Once, when the simulator has replaced all that it replaces. */
+/** Call once, after the simulator has installed all its replacements. */
 export function watchSharedObjects(): void {
   interceptDefinitions();
   watchIntrinsics();
@@ -201,11 +209,15 @@ export function watchSharedObjects(): void {
   watch(builtIn<{ FileHandle: object }>('internal/fs/promises').FileHandle, 'FileHandle');
   for (const name of ['node:fs', 'node:path']) {
     watch(builtIn(name), name);
-    hideFromLoader((snapshotOf(builtIn(name)) as Snapshot).slots);
+    hideFromLoader((snapshotOf(builtIn(name)) as ObjectSnapshot).slots);
   }
   for (const [owner, ...keys] of oftenPatched())
-    for (const key of keys) makeHot((snapshotOf(owner) as Snapshot).slotOf(key));
+    for (const key of keys) makeHot((snapshotOf(owner) as ObjectSnapshot).slotOf(key));
 }
 
-/** Programs use `globalThis` for their own variables. Listing its keys is slow, so the project's servers do without. */
-export const watchNewGlobals = (): void => makeHot((snapshotOf(globalThis) as Snapshot).added);
+/**
+ * Isolates the variables that programs add to `globalThis`. Listing its keys is slow, so IronFleet's own servers skip
+ * this.
+ */
+export const watchNewGlobals = (): void =>
+  makeHot((snapshotOf(globalThis) as ObjectSnapshot).addedKeys);

@@ -1,15 +1,15 @@
-/** # What a script may do on the machines, as an operator does with ssh and scp */
-import type { Command, Output } from './messages.ts';
-import type { Ended, Program } from './program.ts';
-import type { Machine } from './world.ts';
+/** # A script's access to the machines, like an operator's ssh and scp */
+import type { ProgramCommand, StepOutput } from './messages.ts';
+import type { ProcessResult, SimProgram } from './program.ts';
+import type { WorldMachine } from './world.ts';
 
-/** How long news of another machine takes, in milliseconds. */
-const NEWS_MS = 1;
+/** The latency of an operation on another machine. */
+const LATENCY_MS = 1;
 
 export class Shell {
-  readonly #program: Program;
+  readonly #program: SimProgram;
 
-  constructor(program: Program) {
+  constructor(program: SimProgram) {
     this.#program = program;
   }
 
@@ -18,20 +18,20 @@ export class Shell {
     return this.#program.machine.order.name;
   }
 
-  tell(output: Output): void {
-    this.#program.tell(output);
+  addOutput(output: StepOutput): void {
+    this.#program.addOutput(output);
   }
 
-  /** Runs a command beside the machine's program. It has no exit code if the machine loses its power. */
-  run(name: string, command: Command): Promise<Ended> {
-    return this.#when((done) => this.#program.world.run(this.#machine(name), command, done));
+  /** Runs a command alongside the machine's program. The result has no exit code if the machine loses power. */
+  run(name: string, command: ProgramCommand): Promise<ProcessResult> {
+    return this.#waitFor((done) => this.#program.world.run(this.#machine(name), command, done));
   }
 
-  /** From now on this is the machine's program. The one before must have been stopped. */
-  start(name: string, command: Command): void {
+  /** Starts `command` as the machine's program. The previous program must have been stopped. */
+  start(name: string, command: ProgramCommand): void {
     const machine = this.#machine(name);
     machine.command = command;
-    this.#program.world.restart(machine, NEWS_MS);
+    this.#program.world.restart(machine, LATENCY_MS);
   }
 
   /** Stops the machine's program with SIGTERM. It is not started again. */
@@ -39,13 +39,13 @@ export class Shell {
     const machine = this.#machine(name);
     machine.command = undefined;
     this.#program.world.stop(machine);
-    return this.ended(name);
+    return this.waitForExit(name);
   }
 
-  /** Waits until the machine's program does not run. */
-  ended(name: string): Promise<void> {
+  /** Resolves when the machine's program is no longer running. */
+  waitForExit(name: string): Promise<void> {
     const { program } = this.#machine(name);
-    return this.#when((done) =>
+    return this.#waitFor((done) =>
       program?.isOver === false ? program.onEnd.push(() => done()) : done(),
     );
   }
@@ -54,10 +54,10 @@ export class Shell {
     this.#machine(name).program?.signal(signal);
   }
 
-  /** The next such line that a process on the machine prints. */
-  line(name: string, pattern: RegExp): Promise<string> {
+  /** Resolves with the next matching line that a process on the machine prints. */
+  waitForLine(name: string, pattern: RegExp): Promise<string> {
     const { readers } = this.#machine(name);
-    return this.#when((done) => {
+    return this.#waitFor((done) => {
       const read = (line: string): void => {
         if (pattern.test(line) && readers.delete(read)) done(line);
       };
@@ -70,26 +70,26 @@ export class Shell {
     return file && Buffer.from(file.bytes);
   }
 
-  /** No fault keeps the file from the disk. */
+  /** Writes a file durably, regardless of faults. */
   write(name: string, path: string, bytes: Uint8Array): void {
     this.#machine(name).disk.put(path, Uint8Array.from(bytes));
   }
 
-  #machine(name: string): Machine {
-    const found = this.#program.world.machines.find(({ order }) => order.name === name);
-    if (found === undefined) throw new Error(`there is no machine ${name}`);
-    return found;
+  #machine(name: string): WorldMachine {
+    const machine = this.#program.world.machines.find(({ order: config }) => config.name === name);
+    if (machine === undefined) throw new Error(`there is no machine ${name}`);
+    return machine;
   }
 
-  /** The result comes in a step of the script, which does not end while it waits. */
-  #when<Result = void>(begin: (done: (result: Result) => void) => void): Promise<Result> {
+  /** Delivers the result in a step of the script, and keeps the script alive until then. */
+  #waitFor<Result = void>(start: (done: (result: Result) => void) => void): Promise<Result> {
     const { handles, world } = this.#program;
-    const waiting = { hasRef: () => true };
-    handles.add(waiting);
+    const handle = { hasRef: () => true };
+    handles.add(handle);
     return new Promise((resolve) =>
-      begin((result) =>
-        world.schedule(this.#program, NEWS_MS, 'shell', () => {
-          handles.delete(waiting);
+      start((result) =>
+        world.schedule(this.#program, LATENCY_MS, 'shell', () => {
+          handles.delete(handle);
           resolve(result);
         }),
       ),

@@ -1,9 +1,9 @@
 /**
  * # The state that programs share, as slots
  *
- * A slot is one thing that a program can patch: a property, the keys that are added to an object, a prototype, or a
- * default that Node keeps in a variable. Slots are read and written while a program's patches are in place, so that
- * code uses no iterators and no methods of JavaScript's own objects.
+ * A slot is one thing that a program can patch: a property, the keys added to an object, a prototype, or a default that
+ * Node keeps in a variable. Slots are read and written while a program's patches are applied, so that code avoids
+ * iterators and the methods of built-in objects.
  */
 const { defineProperty, deleteProperty, getOwnPropertyDescriptor, getPrototypeOf } = Reflect;
 const { ownKeys, set, setPrototypeOf } = Reflect;
@@ -11,17 +11,17 @@ const { is } = Object;
 
 export interface Slot {
   readonly name: string;
-  /** Whether the simulator's own code may call it: a function of JavaScript itself. */
+  /** True for a JavaScript built-in function, which the simulator's own code may call. */
   readonly isIntrinsic?: boolean;
   /** Whether it is checked at every switch between programs. */
   isHot?: boolean;
   /** If it is patched: restores the original, and returns a function that applies the patch again. */
   remove(): (() => void) | undefined;
-  /** Makes its present value the original. */
+  /** Adopts the current value as the original. */
   rebase(): void;
 }
 
-/** A value behind two functions. */
+/** Creates a slot from a getter and a setter. */
 export function valueSlot<Value>(
   name: string,
   read: () => Value,
@@ -66,18 +66,18 @@ function write(owner: object, key: PropertyKey, property: Property): void {
 }
 
 /** The slots of one object. */
-export class Snapshot {
+export class ObjectSnapshot {
   readonly name: string;
   readonly slots: Slot[];
   readonly #owner: object;
   readonly #isIntrinsic: boolean;
   readonly #properties = new Map<PropertyKey, Slot>();
   readonly #keys: Record<PropertyKey, true> = Object.create(null);
-  readonly added: Slot;
+  readonly addedKeys: Slot;
 
   constructor(owner: object, name: string, isIntrinsic: boolean) {
     [this.#owner, this.name, this.#isIntrinsic] = [owner, name, isIntrinsic];
-    this.added = {
+    this.addedKeys = {
       name: `the keys of ${name}`,
       remove: () => this.#removeAdded(),
       rebase: () => {
@@ -89,19 +89,19 @@ export class Snapshot {
       () => getPrototypeOf(owner),
       (value) => setPrototypeOf(owner, value),
     );
-    this.slots = [this.added, prototype];
-    this.added.rebase();
+    this.slots = [this.addedKeys, prototype];
+    this.addedKeys.rebase();
   }
 
   slotOf(key: PropertyKey): Slot {
-    return this.#properties.get(key) ?? this.added;
+    return this.#properties.get(key) ?? this.addedKeys;
   }
 
-  /** Makes the present value of a property the original. */
+  /** Adopts the current value of a property as the original. */
   rebase(key: PropertyKey): void {
-    const known = this.#properties.get(key);
-    if (known !== undefined) {
-      known.rebase();
+    const existing = this.#properties.get(key);
+    if (existing !== undefined) {
+      existing.rebase();
       return;
     }
     const owner = this.#owner;
@@ -117,9 +117,10 @@ export class Snapshot {
     this.#keys[key] = true;
     this.#properties.set(key, slot);
     const { configurable, writable } = read() ?? {};
-    const isOfFunction = typeof owner === 'function' && (key === 'name' || key === 'length');
-    // Those two are read-only, so only `defineProperty` changes them, which is seen without a scan.
-    if ((configurable || writable) && !isOfFunction) this.slots.push(slot);
+    const isFunctionMetadata = typeof owner === 'function' && (key === 'name' || key === 'length');
+    // A function's `name` and `length` are read-only, so only `defineProperty` changes them, which is detected without
+    // a scan.
+    if ((configurable || writable) && !isFunctionMetadata) this.slots.push(slot);
   }
 
   #removeAdded(): (() => void) | undefined {

@@ -1,12 +1,12 @@
-/** # From a position in compiled code to the user's source */
+/** # Maps positions in compiled code to the user's source */
 import { readFileSync } from 'node:fs';
 import { SourceMap, type SourceMapPayload, type SourceMapping } from 'node:module';
 import { dirname, resolve } from 'node:path';
 import { fileURLToPath, pathToFileURL } from 'node:url';
-import { once } from './seams.ts';
+import { computeOnce } from './seams.ts';
 
 /** Lines and columns count from 0. */
-export interface Position {
+export interface SourcePosition {
   readonly file: string;
   readonly line: number;
   readonly column: number;
@@ -15,16 +15,16 @@ export interface Position {
 const COMMENT = /\/\/# sourceMappingURL=(\S+)\s*$/;
 const INLINE = /^data:[^,]*;base64,/;
 
-/** The last comment of each compiled file, which has its source map or names it. */
+/** The `sourceMappingURL` of each compiled file: an inline map, or the path of one. */
 const comments = new Map<string, string>();
 
 const commentOf = (code: string): string | undefined =>
   COMMENT.exec(code.slice(code.lastIndexOf('//# ')))?.[1];
 
-/** While a debugger is attached, code gets source maps with which it finds the sources. */
+/** While a debugger is attached, compiled code gets inline source maps so that the debugger can find the sources. */
 export const debugging = { isOn: false };
 
-/** Keeps the source map of a file's code, and returns the code to compile. */
+/** Records the source map of a file's code, and returns the code to compile. */
 export function withSourceMap(code: string, file: string): string {
   const comment = commentOf(code);
   if (comment === undefined) return code;
@@ -45,14 +45,14 @@ function contentOf(file: string): string | undefined {
   }
 }
 
-/** The map that a comment has or names, with absolute paths. Undefined if it is missing or malformed. */
+/** Loads the map at a `sourceMappingURL`, with absolute paths. Returns `undefined` if it is missing or malformed. */
 function payloadOf(comment: string, file: string): SourceMapPayload | undefined {
   try {
     const isInline = INLINE.test(comment);
     const path = isInline ? file : fileURLToPath(new URL(comment, pathToFileURL(file)));
     const json = isInline ? Buffer.from(comment.replace(INLINE, ''), 'base64') : readFileSync(path);
     const map: SourceMapPayload = JSON.parse(json.toString());
-    // esbuild names the file that it translates by the working directory, or not at all.
+    // esbuild names its input relative to the working directory, or not at all.
     const isItself = (source: string): boolean =>
       decodeURIComponent(source) === '<stdin>'
       || (/\.[cm]?tsx?$/.test(file) && map.sources.length === 1);
@@ -67,8 +67,12 @@ function payloadOf(comment: string, file: string): SourceMapPayload | undefined 
   }
 }
 
-function through(comment: string | undefined, key: string, position: Position): Position {
-  const map = once(`${key} ${position.file}`, () => {
+function applySourceMap(
+  comment: string | undefined,
+  key: string,
+  position: SourcePosition,
+): SourcePosition {
+  const map = computeOnce(`${key} ${position.file}`, () => {
     const payload = comment === undefined ? undefined : payloadOf(comment, position.file);
     return payload && new SourceMap(payload);
   });
@@ -78,11 +82,15 @@ function through(comment: string | undefined, key: string, position: Position): 
   return { file: originalSource, line: originalLine, column: originalColumn };
 }
 
-/** Follows the map of the simulator's translation, and then the one that the user's own build has left beside the file. */
-export function originalOf(position: Position): Position {
+/** Applies the source map of the simulator's translation, then the one from the user's own build. */
+export function originalPositionOf(position: SourcePosition): SourcePosition {
   const { file } = position;
-  const compiled = comments.get(file);
-  const inFile = through(compiled, 'source map', position);
-  const own = once(`source map comment ${file}`, () => commentOf(contentOf(file) ?? ''));
-  return inFile.file === file && own !== compiled ? through(own, 'own source map', inFile) : inFile;
+  const compiledComment = comments.get(file);
+  const inFile = applySourceMap(compiledComment, 'source map', position);
+  const buildComment = computeOnce(`source map comment ${file}`, () =>
+    commentOf(contentOf(file) ?? ''),
+  );
+  return inFile.file === file && buildComment !== compiledComment
+    ? applySourceMap(buildComment, 'own source map', inFile)
+    : inFile;
 }

@@ -1,9 +1,16 @@
-/** # `node:sqlite` and better-sqlite3, on copies of their files and with the program's clock */
+/** # Runs `node:sqlite` and better-sqlite3 on copies of their files, with the program's clock */
 import { fileURLToPath } from 'node:url';
 import { markEmbedded } from './embedded.ts';
 import { deliverLater } from './nativeJob.ts';
-import type { Program } from './program.ts';
-import { type Call, internalBinding, once, outside, replace, running } from './seams.ts';
+import type { SimProgram } from './program.ts';
+import {
+  asSimulator,
+  computeOnce,
+  type InterceptedCall,
+  internalBinding,
+  replace,
+  running,
+} from './seams.ts';
 import { SqliteFiles } from './sqliteFiles.ts';
 import {
   type Evaluate,
@@ -13,7 +20,7 @@ import {
   seededFunctions,
 } from './sqliteSql.ts';
 
-/** What both libraries have. The arguments differ. */
+/** The methods common to both libraries. Their arguments differ. */
 interface Connection {
   close(): void;
   function(...args: unknown[]): void;
@@ -28,49 +35,49 @@ interface Statement {
 
 type Database = new (...args: unknown[]) => Connection;
 
-const files = new WeakMap<Program, SqliteFiles>();
+const filesByProgram = new WeakMap<SimProgram, SqliteFiles>();
 
-function filesOf(program: Program): SqliteFiles {
-  const own = files.get(program) ?? new SqliteFiles(program);
-  files.set(program, own);
-  return own;
+function filesOf(program: SimProgram): SqliteFiles {
+  const programFiles = filesByProgram.get(program) ?? new SqliteFiles(program);
+  filesByProgram.set(program, programFiles);
+  return programFiles;
 }
 
-/** A program may end inside of a call of SQLite, so its connections are closed when the next one is opened. */
-const connections = new Map<Connection, Program>();
+/** A program may terminate inside a SQLite call, so its connections are closed only when the next one is opened. */
+const connections = new Map<Connection, SimProgram>();
 
 function closeAbandoned(): void {
   for (const [connection, program] of connections) {
     if (!program.isOver) continue;
     connections.delete(connection);
     try {
-      outside(() => connection.close());
+      asSimulator(() => connection.close());
     } catch {
-      // The program has closed it.
+      // The program has already closed it.
     }
   }
 }
 
-/** Other values than names are left for the library to reject. */
-function realNameOf(program: Program, given: unknown): unknown {
-  const own = filesOf(program);
-  const isUrl = Object(given).protocol === 'file:';
-  const name = given instanceof Uint8Array ? Buffer.from(given).toString() : given;
-  if (isUrl) return realNameOf(program, fileURLToPath(String(Object(given).href)));
+/** Maps a database name to that of its real copy. Invalid values are passed through for the library to reject. */
+function realNameOf(program: SimProgram, location: unknown): unknown {
+  const programFiles = filesOf(program);
+  const isUrl = Object(location).protocol === 'file:';
+  const name = location instanceof Uint8Array ? Buffer.from(location).toString() : location;
+  if (isUrl) return realNameOf(program, fileURLToPath(String(Object(location).href)));
   if (typeof name !== 'string' || name === '' || name === ':memory:') return name;
   const uri = /^file:(?:\/\/[^/]*)?([^?#]*)(.*)$/s.exec(name);
-  if (!uri) return own.realPathOf(name);
+  if (!uri) return programFiles.realPathOf(name);
   const [, path = '', query = ''] = uri;
   if (path === '' || path === ':memory:') return name;
-  return `file:${encodeURI(own.realPathOf(decodeURIComponent(path)))}${query}`;
+  return `file:${encodeURI(programFiles.realPathOf(decodeURIComponent(path)))}${query}`;
 }
 
 /** `open` returns a connection to a database in memory. */
 function evaluatorOf(library: string, open: () => Connection): Evaluate {
   return (name, args) => {
     const sql = `select ${name}(${args.map(() => '?')}) as value`;
-    const statement = once(`${library} ${sql}`, () => {
-      const prepared = once(`${library} connection`, open).prepare(sql, {}, false, false);
+    const statement = computeOnce(`${library} ${sql}`, () => {
+      const prepared = computeOnce(`${library} connection`, open).prepare(sql, {}, false, false);
       prepared.setReadBigInts?.(true);
       prepared.safeIntegers?.(true);
       return prepared;
@@ -80,8 +87,8 @@ function evaluatorOf(library: string, open: () => Connection): Evaluate {
 }
 
 /** Registers a connection that was opened, and returns the functions to define on it. */
-function opened(
-  program: Program,
+function registerConnection(
+  program: SimProgram,
   connection: Connection,
   evaluate: Evaluate,
 ): readonly SqlFunction[] {
@@ -96,8 +103,11 @@ function opened(
   ];
 }
 
-const withFilesRedirected = ({ real }: Pick<Call, 'real'>, sql: unknown, ...args: unknown[]) =>
-  real(redirectFiles(sql), ...args);
+const withFilesRedirected = (
+  { real }: Pick<InterceptedCall, 'real'>,
+  sql: unknown,
+  ...args: unknown[]
+) => real(redirectFiles(sql), ...args);
 
 function nodeBinding(): Record<string, Database> | undefined {
   try {
@@ -116,8 +126,12 @@ export function simulateNodeSqlite(): void {
   const { prototype } = DatabaseSync;
   const evaluate = evaluatorOf('node:sqlite', () => new DatabaseSync(':memory:'));
   const define: Connection['function'] = prototype.function;
-  const setUp = (program: Program, connection: Connection): Connection => {
-    for (const { name, isDeterministic, run } of opened(program, connection, evaluate)) {
+  const setUp = (program: SimProgram, connection: Connection): Connection => {
+    for (const { name, isDeterministic, run } of registerConnection(
+      program,
+      connection,
+      evaluate,
+    )) {
       const options = { deterministic: isDeterministic, varargs: true, useBigIntArguments: true };
       define.call(connection, name, options, run);
     }
@@ -146,13 +160,13 @@ export function simulateNodeSqlite(): void {
 
 /** A tag store joins the parts of a template with `?` itself. */
 function redirectTags(store: object): object {
-  // A numbered parameter that no statement has, to split at again.
-  const HOLE = '?0';
+  // A numbered parameter that no statement uses, so the SQL can be split on it afterwards.
+  const SEPARATOR = '?0';
   for (const name of ['run', 'get', 'all', 'iterate']) {
     replace(store, name, ({ real }, parts: unknown, ...values: unknown[]) => {
       if (!Array.isArray(parts)) return real(parts, ...values);
-      const sql = String(redirectFiles(parts.join(HOLE)));
-      return real(sql === parts.join(HOLE) ? parts : sql.split(HOLE), ...values);
+      const sql = String(redirectFiles(parts.join(SEPARATOR)));
+      return real(sql === parts.join(SEPARATOR) ? parts : sql.split(SEPARATOR), ...values);
     });
   }
   return store;
@@ -166,34 +180,35 @@ export const isBetterSqlite = (exports: Record<string, unknown>): exports is Bet
   ['Database', 'StatementIterator', 'Backup'].every((name) => name in Object(exports));
 
 type ErrorClass = new (...args: unknown[]) => Error;
-const errorClasses = new WeakMap<Program, ErrorClass>();
+const errorClasses = new WeakMap<SimProgram, ErrorClass>();
 
-/** The addon keeps one class of errors, and each program has its own. */
+/** The addon stores a single error class, but each program has its own. This dispatches to the running program's. */
 function SqliteError(...args: unknown[]): Error {
   return new ((running.program && errorClasses.get(running.program)) ?? Error)(...(args as []));
 }
 
 /** Returns the addon's exports for one program. */
-export function simulateBetterSqlite(program: Program, addon: BetterSqlite): BetterSqlite {
-  const inMemory = () =>
+export function simulateBetterSqlite(program: SimProgram, addon: BetterSqlite): BetterSqlite {
+  const openInMemory = () =>
     new addon.Database(':memory:', '', true, false, false, 0, null, null, null, null);
-  const evaluate = evaluatorOf('better-sqlite3', inMemory);
+  const evaluate = evaluatorOf('better-sqlite3', openInMemory);
   const exports = { ...addon };
   // The name depends on the version.
   for (const name of ['setErrorConstructor', 'initialize']) {
-    replace(exports, name, ({ real }, own: ErrorClass, ...args: unknown[]) => {
-      errorClasses.set(program, own);
+    replace(exports, name, ({ real }, errorClass: ErrorClass, ...args: unknown[]) => {
+      errorClasses.set(program, errorClass);
       real(SqliteError, ...args);
     });
   }
   replace(exports, 'Database', ({ real }, path: unknown, ...args: unknown[]) => {
-    if (typeof args[7] === 'number') program.cannot('better-sqlite3 with a file descriptor');
+    if (typeof args[7] === 'number')
+      program.rejectUnsupported('better-sqlite3 with a file descriptor');
     const connection = real(realNameOf(program, path), ...args) as Connection;
-    for (const { name, isDeterministic, run } of opened(program, connection, evaluate))
+    for (const { name, isDeterministic, run } of registerConnection(program, connection, evaluate))
       connection.function(run, name, -1, 1, isDeterministic, false);
     for (const name of ['exec', 'prepare']) replace(connection, name, withFilesRedirected);
-    replace(connection, 'backup', (call, ...all: unknown[]) =>
-      call.real(...all.with(2, realNameOf(program, all[2]))),
+    replace(connection, 'backup', (call, ...backupArgs: unknown[]) =>
+      call.real(...backupArgs.with(2, realNameOf(program, backupArgs[2]))),
     );
     return connection;
   });

@@ -1,18 +1,18 @@
 /**
- * # The files of SQLite
+ * # Real copies of SQLite's database files
  *
- * SQLite does its own system calls, so it gets a copy of each database in the world's scratch folder. The copy is written
- * back to the simulated disk when the program looks at the file, and when the program ends. It is not closed first: the
- * next start recovers from the journal, as after a real crash.
+ * SQLite makes its own system calls, so it works on a copy of each database in the world's scratch folder. The copy is
+ * written back to the simulated disk when the program accesses the file, and when the program terminates. The database
+ * is not closed first: the next start recovers from the journal, as after a real crash.
  */
 import { existsSync, mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { basename, dirname, join, resolve } from 'node:path';
-import { requireProcess } from './answer.ts';
 import { FILE, type Inode } from './disk.ts';
-import type { Program } from './program.ts';
-import { outside } from './seams.ts';
+import type { SimProgram } from './program.ts';
+import { requireChildProcess } from './reply.ts';
+import { asSimulator } from './seams.ts';
 
-const JOURNALS = ['-wal', '-journal'];
+const JOURNAL_SUFFIXES = ['-wal', '-journal'];
 
 interface Copy {
   readonly real: string;
@@ -21,44 +21,44 @@ interface Copy {
   bytes: Uint8Array;
 }
 
-let folders = 0;
+let folderCount = 0;
 
 export class SqliteFiles {
-  readonly #program: Program;
-  readonly #folder = join(requireProcess(), `${++folders}`);
+  readonly #program: SimProgram;
+  readonly #folder = join(requireChildProcess(), `${++folderCount}`);
   /** By simulated path. */
   readonly #copies = new Map<string, Copy>();
-  #made = 0;
+  #copyCount = 0;
   #isBusy = false;
 
-  constructor(program: Program) {
+  constructor(program: SimProgram) {
     this.#program = program;
-    outside(() => mkdirSync(this.#folder));
+    asSimulator(() => mkdirSync(this.#folder));
     program.onEnd.push(() => {
       this.writeBack();
       program.machine.disk.beforeLookup.clear();
-      outside(() => rmSync(this.#folder, { recursive: true, force: true }));
+      asSimulator(() => rmSync(this.#folder, { recursive: true, force: true }));
     });
   }
 
-  /** The real path that SQLite opens for a path of the program. */
-  realPathOf(given: string): string {
-    const { machine, folder, isOver } = this.#program;
-    const path = resolve(folder, given);
+  /** Returns the real path that SQLite should open for a simulated path. */
+  realPathOf(programPath: string): string {
+    const { machine, folder, isOver: isTerminated } = this.#program;
+    const path = resolve(folder, programPath);
     // SQLite reports its own error for a folder that does not exist.
-    if (isOver || !this.#find(dirname(path))?.entries || this.#find(path)?.entries)
+    if (isTerminated || !this.#find(dirname(path))?.entries || this.#find(path)?.entries)
       return join(this.#folder, 'missing', 'database');
-    const known = this.#copies.get(path);
-    if (known !== undefined && this.#isCurrent(path, known)) return known.real;
-    const real = join(this.#folder, `${++this.#made}.db`);
-    for (const suffix of ['', ...JOURNALS]) {
+    const existing = this.#copies.get(path);
+    if (existing !== undefined && this.#isCurrent(path, existing)) return existing.real;
+    const real = join(this.#folder, `${++this.#copyCount}.db`);
+    for (const suffix of ['', ...JOURNAL_SUFFIXES]) {
       const inode = this.#find(path + suffix);
       const bytes = Uint8Array.from(inode?.bytes ?? []);
-      if (inode !== undefined) outside(() => writeFileSync(real + suffix, bytes));
+      if (inode !== undefined) asSimulator(() => writeFileSync(real + suffix, bytes));
       if (suffix === '') this.#copies.set(path, { real, inode, bytes });
       machine.disk.beforeLookup.set(basename(path) + suffix, () => this.writeBack());
     }
-    // A new file has no name yet that a listing of its folder would look up.
+    // A new file has no directory entry yet, so a listing would miss it. Write it back when its folder is looked up.
     const { beforeLookup } = machine.disk;
     if (!beforeLookup.has(basename(dirname(path))))
       beforeLookup.set(basename(dirname(path)), () => this.writeBack('new'));
@@ -100,15 +100,15 @@ export class SqliteFiles {
 
   #writeBackFile(path: string, copy: Copy): void {
     if (!this.#isCurrent(path, copy) || !this.#find(dirname(path))?.entries) return;
-    for (const suffix of JOURNALS) this.#store(path + suffix, copy.real + suffix);
+    for (const suffix of JOURNAL_SUFFIXES) this.#store(path + suffix, copy.real + suffix);
     copy.inode = this.#store(path, copy.real);
     copy.bytes = Uint8Array.from(copy.inode?.bytes ?? []);
   }
 
-  /** What SQLite has written is durable, with the folders that lead to it. */
+  /** Copies a real file to the simulated disk, and makes it and its parent folders durable. */
   #store(path: string, real: string): Inode | undefined {
     const { disk } = this.#program.machine;
-    const bytes = outside(() => (existsSync(real) ? readFileSync(real) : undefined));
+    const bytes = asSimulator(() => (existsSync(real) ? readFileSync(real) : undefined));
     const old = this.#find(path);
     if (bytes && old ? Buffer.compare(bytes, old.bytes) === 0 : !bytes && !old) return old;
     if (bytes === undefined) disk.set(path, undefined);
@@ -119,10 +119,10 @@ export class SqliteFiles {
       inode.write(bytes, 0);
       inode.modified = this.#program.now();
     }
-    for (let each = path; ; each = dirname(each)) {
-      const flushed = this.#find(each);
+    for (let ancestor = path; ; ancestor = dirname(ancestor)) {
+      const flushed = this.#find(ancestor);
       if (flushed) disk.beginFlush(flushed)();
-      if (each === dirname(each)) return inode;
+      if (ancestor === dirname(ancestor)) return inode;
     }
   }
 }

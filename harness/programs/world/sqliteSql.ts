@@ -1,5 +1,5 @@
-/** # What SQL itself can reach of the real machine: files, the clock and random numbers */
-import type { Program } from './program.ts';
+/** # Intercepts SQL's access to the real machine: files, the clock and random numbers */
+import type { SimProgram } from './program.ts';
 
 /** The SQL function that maps the name of a database to its copy. */
 export const PATH_FUNCTION = 'ironfleet_path';
@@ -13,11 +13,11 @@ function fileExpression(words: readonly string[]): readonly [number, number] | u
     return [words.indexOf('INTO') + 1, words.length - 1];
   if (words[0] !== 'ATTACH') return undefined;
   let depth = 0;
-  const as = words.findIndex((word) => {
+  const asIndex = words.findIndex((word) => {
     depth += Number(word === '(') - Number(word === ')');
     return word === 'AS' && depth === 0;
   });
-  return [words[1] === 'DATABASE' ? 2 : 1, as - 1];
+  return [words[1] === 'DATABASE' ? 2 : 1, asIndex - 1];
 }
 
 /** Passes the file names in `ATTACH` and `VACUUM INTO` through `PATH_FUNCTION`. */
@@ -35,10 +35,10 @@ export function redirectFiles(sql: unknown): unknown {
     const [first, last] = [tokens[from + skipped], tokens[to + skipped]];
     if (first === undefined || last === undefined || to < from) return text;
     const end = last.index + last[0].length;
-    const given = text.slice(first.index, end);
-    // Here, and not as the argument of a function, SQLite takes an identifier for a string.
-    const name = first === last && /^(?:["`[](.*).|([a-z_]\w*))$/is.exec(given);
-    const argument = name ? `'${(name[1] ?? name[2] ?? '').replaceAll("'", "''")}'` : given;
+    const expression = text.slice(first.index, end);
+    // SQLite treats an identifier as a string in this position, but not as a function argument, so it is quoted.
+    const name = first === last && /^(?:["`[](.*).|([a-z_]\w*))$/is.exec(expression);
+    const argument = name ? `'${(name[1] ?? name[2] ?? '').replaceAll("'", "''")}'` : expression;
     return `${text.slice(0, first.index)} ${PATH_FUNCTION}(${argument}) ${text.slice(end)}`;
   }, sql);
 }
@@ -50,32 +50,42 @@ export interface SqlFunction {
   run(...args: unknown[]): unknown;
 }
 
-/** Evaluates a function of SQLite on a connection on which it is not replaced. Integers are bigints. */
+/** Evaluates SQLite's original function, on a connection without the replacements. Integers are bigints. */
 export type Evaluate = (name: string, args: readonly unknown[]) => unknown;
 
 /** The index of the argument that is a time. */
 const TIME_ARGUMENT = { date: 0, time: 0, datetime: 0, julianday: 0, unixepoch: 0, strftime: 1 };
 const CURRENT = { current_date: 'date', current_time: 'time', current_timestamp: 'datetime' };
 
-/** Replacements of the functions that read the clock or draw random numbers. */
-export function seededFunctions(program: Program, evaluate: Evaluate): readonly SqlFunction[] {
+/** Returns replacements for the SQL functions that read the clock or generate random numbers. */
+export function seededFunctions(program: SimProgram, evaluate: Evaluate): readonly SqlFunction[] {
   const now = (): string => new Date(program.now()).toISOString();
   const withNow = (args: readonly unknown[]): unknown[] =>
     args.map((arg) => (typeof arg === 'string' && /^now$/i.test(arg) ? now() : arg));
-  const ofTime = (name: string, index: number, args: readonly unknown[]): unknown => {
+  const evaluateTimeFunction = (name: string, index: number, args: readonly unknown[]): unknown => {
     const isImplied = args.length === index || /^subsec(?:ond)?$/i.test(String(args[index]));
     return evaluate(name, withNow(isImplied ? args.toSpliced(index, 0, 'now') : args));
   };
-  const bytes = (count: number): Buffer =>
+  const randomBytes = (count: number): Buffer =>
     Buffer.alloc(count).map(() => program.random.below(256)) as Buffer;
-  const timed = (name: string, run: SqlFunction['run']) => ({ name, isDeterministic: true, run });
+  const timeFunction = (name: string, run: SqlFunction['run']) => ({
+    name,
+    isDeterministic: true,
+    run,
+  });
   return [
     ...Object.entries(TIME_ARGUMENT).map(([name, index]) =>
-      timed(name, (...args) => ofTime(name, index, args)),
+      timeFunction(name, (...args) => evaluateTimeFunction(name, index, args)),
     ),
-    ...Object.entries(CURRENT).map(([name, base]) => timed(name, () => ofTime(base, 0, []))),
-    timed('timediff', (...args) => evaluate('timediff', withNow(args))),
-    { name: 'random', isDeterministic: false, run: () => bytes(8).readBigInt64LE() },
-    { name: 'randomblob', isDeterministic: false, run: (n) => bytes(Math.max(1, Number(n) || 1)) },
+    ...Object.entries(CURRENT).map(([name, base]) =>
+      timeFunction(name, () => evaluateTimeFunction(base, 0, [])),
+    ),
+    timeFunction('timediff', (...args) => evaluate('timediff', withNow(args))),
+    { name: 'random', isDeterministic: false, run: () => randomBytes(8).readBigInt64LE() },
+    {
+      name: 'randomblob',
+      isDeterministic: false,
+      run: (n) => randomBytes(Math.max(1, Number(n) || 1)),
+    },
   ];
 }

@@ -1,4 +1,4 @@
-/** # The frames of the current stack, taken without the program noticing */
+/** # Captures the current stack without the program noticing */
 import { isAbsolute, sep } from 'node:path';
 import { builtIn } from './seams.ts';
 
@@ -8,13 +8,13 @@ const { overrideStackTrace } = builtIn<{
 }>('internal/errors');
 const [RealError, { captureStackTrace }] = [Error, Error];
 
-/** The innermost first. The async functions that await the outermost one follow it. */
-export function stack(limit: number): readonly NodeJS.CallSite[] {
+/** Returns the frames, innermost first, followed by the async functions that await the outermost one. */
+export function captureFrames(limit: number): readonly NodeJS.CallSite[] {
   const holder: { stack?: unknown } = {};
   const { stackTraceLimit } = RealError;
   overrideStackTrace.set(holder, (_, frames) => frames);
   Reflect.set(RealError, 'stackTraceLimit', limit);
-  captureStackTrace(holder, stack);
+  captureStackTrace(holder, captureFrames);
   Reflect.set(RealError, 'stackTraceLimit', stackTraceLimit);
   const frames = holder.stack;
   return Array.isArray(frames) ? frames : [];
@@ -22,7 +22,7 @@ export function stack(limit: number): readonly NodeJS.CallSite[] {
 
 export const fileOf = (frame: NodeJS.CallSite): string => frame.getFileName() ?? '';
 
-export function isInUsersFile(frame: NodeJS.CallSite): boolean {
+export function isInUserFile(frame: NodeJS.CallSite): boolean {
   const file = fileOf(frame);
   return isAbsolute(file) && !file.includes(`${sep}node_modules${sep}`);
 }

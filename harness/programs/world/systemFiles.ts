@@ -1,21 +1,21 @@
-/** # The files of a plain Linux, which packages read to learn where they run */
+/** # The Linux system files that packages read to detect their environment */
 import { readFileSync } from 'node:fs';
 import { dirname } from 'node:path';
-import type { Program } from './program.ts';
-import { once } from './seams.ts';
+import type { SimProgram } from './program.ts';
+import { computeOnce } from './seams.ts';
 
 /** A character device. */
 export interface Device {
-  /** The standard stream that gets what is written. Without one, writes are discarded. */
+  /** The standard stream that receives writes. Without one, writes are discarded. */
   readonly fd?: number;
   /** Returns the number of bytes that were read. */
-  read(into: Uint8Array, program: Program): number;
+  read(buffer: Uint8Array, program: SimProgram): number;
 }
 
 const random: Device = {
-  read(into, program) {
-    for (let index = 0; index < into.length; index++) into[index] = program.random.below(256);
-    return into.length;
+  read(buffer, program) {
+    for (let index = 0; index < buffer.length; index++) buffer[index] = program.random.below(256);
+    return buffer.length;
   },
 };
 
@@ -26,7 +26,7 @@ export const STANDARD_STREAMS = ['/dev/stdin', '/dev/stdout', '/dev/stderr'];
 
 /** Packages choose a native module by this file, and that module must suit the real C library. */
 const ldd = (): string =>
-  once('the C library', () => {
+  computeOnce('the C library', () => {
     try {
       if (readFileSync('/usr/bin/ldd').includes('musl')) return '#!/bin/sh\n# musl\n';
     } catch {
@@ -35,15 +35,15 @@ const ldd = (): string =>
     return '#!/bin/sh\n# This file is part of the GNU C Library.\n# GLIBC 2.36\n';
   });
 
-const hostname = ({ machine }: Program): string => `${machine.order.name}\n`;
+const hostname = ({ machine }: SimProgram): string => `${machine.order.name}\n`;
 const release = (): string => 'NAME="Linux"\nPRETTY_NAME="Linux"\nID=linux\n';
 
-export const SYSTEM_FILES = new Map<string, Device | ((program: Program) => string)>([
+export const SYSTEM_FILES = new Map<string, Device | ((program: SimProgram) => string)>([
   ...STANDARD_STREAMS.flatMap((name, fd) =>
     [name, `/dev/fd/${fd}`, `/proc/self/fd/${fd}`].map((path) => [path, { ...EMPTY, fd }] as const),
   ),
   ['/dev/null', EMPTY],
-  ['/dev/zero', { read: (into) => into.fill(0).length }],
+  ['/dev/zero', { read: (buffer) => buffer.fill(0).length }],
   ['/dev/random', random],
   ['/dev/urandom', random],
   ['/etc/hostname', hostname],

@@ -1,8 +1,8 @@
 /**
  * # TCP, and Unix domain sockets
  *
- * Takes the place of Node's native handle of a socket. It is a native stream all the same, so TLS and the parsers of
- * HTTP and HTTP/2 work on it as they do on a real one. This is libuv's part; the kernel's is `Endpoint`.
+ * Replaces Node's native socket handle. It is still a native stream, so TLS and the HTTP and HTTP/2 parsers work on it
+ * as on a real socket. This file simulates libuv's part; `Endpoint` simulates the kernel's.
  */
 
 import { AsyncResource } from 'node:async_hooks';
@@ -19,12 +19,12 @@ import {
   isWildcard,
   latencyOf,
   machineAt,
-  simulateNames,
-  whenLinked,
+  simulateDns,
+  whenReachable,
 } from './network.ts';
-import type { Handle, Program } from './program.ts';
-import { builtIn, errno, internalBinding, refuseCalls, running } from './seams.ts';
-import type { Machine } from './world.ts';
+import type { Handle, SimProgram } from './program.ts';
+import { builtIn, errno, forbidCalls, internalBinding, running } from './seams.ts';
+import type { WorldMachine } from './world.ts';
 
 declare class NativeStream {
   readBuffer(bytes: Buffer): void;
@@ -35,7 +35,7 @@ declare class NativeStream {
 
 const { JSStream } = internalBinding<{ JSStream: typeof NativeStream }>('js_stream');
 const { owner_symbol: OWNER } = internalBinding<{ owner_symbol: symbol }>('symbols');
-const { streamBaseState: state, ...places } = internalBinding<
+const { streamBaseState: state, ...stateIndexes } = internalBinding<
   { streamBaseState: Int32Array } & Record<
     'kBytesWritten' | 'kLastWriteWasAsync' | 'kLastWriteErr',
     number
@@ -59,9 +59,9 @@ interface PendingWrite {
   readonly callback: (status: number) => void;
 }
 
-/** An address without a machine is given up after this time, in milliseconds. */
+/** Connecting to an address that no machine has fails after this time. */
 const UNREACHABLE_MS = 3_000;
-/** The range of ports that Linux chooses from. */
+/** Linux's range of ephemeral ports. */
 const [MIN_PORT, MAX_PORT] = [32_768, 60_999];
 /** A flag of `bind6`. */
 const IPV6_ONLY = 1;
@@ -70,12 +70,12 @@ const [UV_READABLE, UV_WRITABLE] = [1, 2];
 
 const { kBuffer: USER_BUFFER } = builtIn<{ kBuffer: symbol }>('internal/stream_base_commons');
 
-/** Set while data of a socket is passed to native code, which in a real process has no JavaScript below it. */
+/** Set while socket data is passed to native code. In a real process no JavaScript would be on the stack then. */
 export const polling = { isEmittingData: false };
 
 export class Tcp extends JSStream {
   onconnection?: (status: number, accepted: Tcp) => void;
-  readonly #program = running.program as Program;
+  readonly #program = running.program as SimProgram;
   readonly #handle: Handle & Pick<Tcp, 'breakOff'>;
   readonly #endpoint = new Endpoint(this.#program, () => this.#poll());
   #local: Address = { address: '0.0.0.0', port: 0, family: 'IPv4' };
@@ -86,11 +86,11 @@ export class Tcp extends JSStream {
   #state: 'new' | 'listening' | 'connecting' | 'open' | 'broken' | 'closed' = 'new';
   #isReferenced = true;
   #isReading = false;
-  /** Whether the peer's end, or an error, was read. */
+  /** True once EOF or an error has been read. */
   #hasEnded = false;
   #isReadScheduled = false;
   #isDrainScheduled = false;
-  readonly #pending: PendingWrite[] = [];
+  readonly #pendingWrites: PendingWrite[] = [];
 
   constructor() {
     super();
@@ -107,17 +107,20 @@ export class Tcp extends JSStream {
 
   /** Node does not time out a socket while this number shrinks. */
   get writeQueueSize(): number {
-    return this.#pending.reduce((sum, { rest }) => sum + (rest === 'end' ? 0 : rest.length), 0);
+    return this.#pendingWrites.reduce(
+      (sum, { rest }) => sum + (rest === 'end' ? 0 : rest.length),
+      0,
+    );
   }
 
   /** As in libuv, a pending request counts even after `unref`. */
   get #keepsProgramAlive(): boolean {
-    if (this.#state === 'connecting' || this.#pending.length > 0) return true;
+    if (this.#state === 'connecting' || this.#pendingWrites.length > 0) return true;
     const isActive = this.#state === 'listening' || (this.#isReading && !this.#hasEnded);
     return isActive && this.#isReferenced;
   }
 
-  get #machine(): Machine {
+  get #machine(): WorldMachine {
     return this.#program.machine;
   }
 
@@ -125,12 +128,12 @@ export class Tcp extends JSStream {
     return Reflect.get(this as object, OWNER);
   }
 
-  get peerMachine(): Machine | undefined {
+  get peerMachine(): WorldMachine | undefined {
     return this.#endpoint.peerMachine;
   }
 
   open(fd: number): never {
-    return this.#program.cannot(`a socket on the file descriptor ${fd}`);
+    return this.#program.rejectUnsupported(`a socket on the file descriptor ${fd}`);
   }
 
   ref(): void {
@@ -156,13 +159,13 @@ export class Tcp extends JSStream {
     return 0;
   }
 
-  getsockname(into: object): number {
-    Object.assign(into, this.#local);
+  getsockname(result: object): number {
+    Object.assign(result, this.#local);
     return 0;
   }
 
-  getpeername(into: object): number {
-    Object.assign(into, this.#remote);
+  getpeername(result: object): number {
+    Object.assign(result, this.#remote);
     return this.#remote ? 0 : errno('ENOTCONN');
   }
 
@@ -224,9 +227,9 @@ export class Tcp extends JSStream {
   }
 
   #listensOn(address: string): boolean {
-    const own = this.#local.address;
-    if (own === '::') return !this.#isIpv6Only || address.includes(':');
-    return own === address || (own === '0.0.0.0' && !address.includes(':'));
+    const localAddress = this.#local.address;
+    if (localAddress === '::') return !this.#isIpv6Only || address.includes(':');
+    return localAddress === address || (localAddress === '0.0.0.0' && !address.includes(':'));
   }
 
   /** A Unix domain socket has a path, and no port. */
@@ -248,7 +251,8 @@ export class Tcp extends JSStream {
     const complete = AsyncResource.bind((code?: string, reason = '') => {
       if (this.#state !== 'connecting') return;
       this.#state = code ? 'broken' : 'open';
-      if (code) this.#program.tell({ type: 'note', text: `cannot connect to ${name}${reason}` });
+      if (code)
+        this.#program.addOutput({ type: 'note', text: `cannot connect to ${name}${reason}` });
       request.oncomplete?.(code ? errno(code) : 0, this, request, true, true);
       this.#poll();
     });
@@ -266,43 +270,50 @@ export class Tcp extends JSStream {
   }
 
   /** The server accepts only when the link works in both directions. */
-  #handshake(to: Machine, key: number | Inode, finish: (code?: string, reason?: string) => void) {
+  #handshake(
+    to: WorldMachine,
+    key: number | Inode,
+    finish: (code?: string, reason?: string) => void,
+  ) {
     const { world, machine } = this.#program;
     const { address } = this.#remote as Address;
     const startedAt = world.time;
-    const cross = (from: Machine, next: Machine, arrive: () => void): void => {
+    const transmit = (from: WorldMachine, next: WorldMachine, onArrival: () => void): void => {
       const done = (hasTimedOut: boolean): void => {
         if (hasTimedOut) {
           this.#endpoint.abort('ETIMEDOUT');
           finish('ETIMEDOUT');
-        } else arrive();
+        } else onArrival();
       };
-      whenLinked(world, from, next, CONNECT_RETRY, done, startedAt);
+      whenReachable(world, from, next, CONNECT_RETRY, done, startedAt);
     };
     const respond = (): void => {
-      const all = to.listeners.get(key) ?? [];
+      const candidates = to.listeners.get(key) ?? [];
       // `localhost` stands for any address of the other program that has this port.
       const isAny = typeof key !== 'number' || (to !== machine && isLoopback(address));
-      const listener = all.find((each) => isAny || each.#listensOn(address));
+      const listener = candidates.find((each) => isAny || each.#listensOn(address));
       const isAccepted =
-        listener && this.#state === 'connecting' && !world.faults.of(['refuse'], to, machine);
+        listener
+        && this.#state === 'connecting'
+        && !world.faults.findActive(['refuse'], to, machine);
       if (isAccepted) listener.#accept(this);
-      const reason = !listener && all[0] ? `, which listens only on ${all[0].#local.address}` : '';
-      world.at(latencyOf(world, to, machine), () =>
-        cross(to, machine, () => finish(isAccepted ? undefined : 'ECONNREFUSED', reason)),
+      const reason =
+        !listener && candidates[0] ? `, which listens only on ${candidates[0].#local.address}` : '';
+      world.runAfter(latencyOf(world, to, machine), () =>
+        transmit(to, machine, () => finish(isAccepted ? undefined : 'ECONNREFUSED', reason)),
       );
     };
-    world.at(latencyOf(world, machine, to), () =>
-      cross(machine, to, () => cross(to, machine, respond)),
+    world.runAfter(latencyOf(world, machine, to), () =>
+      transmit(machine, to, () => transmit(to, machine, respond)),
     );
   }
 
-  /** The operating system accepts a connection, also for a program that is paused. */
+  /** The operating system accepts a connection even if the program is paused. */
   #accept(client: Tcp): void {
-    const before = running.program;
+    const previousProgram = running.program;
     running.program = this.#program;
     const socket = this.#file ? new Pipe() : new Tcp();
-    running.program = before;
+    running.program = previousProgram;
     socket.#endpoint.pairWith(client.#endpoint, this.#file === undefined);
     socket.#state = 'open';
     [socket.#local, socket.#remote] = [client.#remote as Address, client.#local];
@@ -312,7 +323,7 @@ export class Tcp extends JSStream {
     });
   }
 
-  // Sockets write with these. A write is done at once unless the peer is far behind.
+  // The write methods that `net.Socket` calls. A write completes synchronously unless the peer's window is full.
 
   writeBuffer(request: Request | null, bytes: Uint8Array) {
     return this.#write(request, Buffer.from(bytes));
@@ -336,41 +347,44 @@ export class Tcp extends JSStream {
 
   /** Unless all are buffers, each chunk is followed by its encoding. */
   writev(request: Request | null, chunks: readonly (Buffer | string)[], areBuffers: boolean) {
-    const buffers = chunks.flatMap((chunk, at) => {
-      if (!areBuffers && at % 2 === 1) return [];
+    const buffers = chunks.flatMap((chunk, index) => {
+      if (!areBuffers && index % 2 === 1) return [];
       return [
-        typeof chunk === 'string' ? Buffer.from(chunk, chunks[at + 1] as BufferEncoding) : chunk,
+        typeof chunk === 'string' ? Buffer.from(chunk, chunks[index + 1] as BufferEncoding) : chunk,
       ];
     });
     return this.#write(request, Buffer.concat(buffers));
   }
 
-  /** Newer versions of Node give no request, and get one if the write has to wait. */
-  #write(given: Request | null, bytes: Buffer): number | Request {
-    const request: Request = given ?? { writeStatus: null };
-    const status = this.#queue(bytes, (result) => request.oncomplete?.(result));
-    state[places.kBytesWritten] = bytes.length;
-    state[places.kLastWriteWasAsync] = status === 'waits' ? 1 : 0;
-    state[places.kLastWriteErr] = 0;
+  /** Newer versions of Node pass no request, and expect one to be returned if the write is asynchronous. */
+  #write(nodeRequest: Request | null, bytes: Buffer): number | Request {
+    const request: Request = nodeRequest ?? { writeStatus: null };
+    const status = this.#writeOrQueue(bytes, (result) => request.oncomplete?.(result));
+    state[stateIndexes.kBytesWritten] = bytes.length;
+    state[stateIndexes.kLastWriteWasAsync] = status === 'waits' ? 1 : 0;
+    state[stateIndexes.kLastWriteErr] = 0;
     if (status !== 'waits') return status;
-    return given ? 0 : request;
+    return nodeRequest ? 0 : request;
   }
 
-  /** Native code writes with this. */
+  /** The write method that native code calls. */
   onwrite(request: object, buffers: readonly Buffer[]): number {
     const done = (result: number): void => this.finishWrite(request, result);
-    const status = this.#queue(Buffer.concat(buffers), done);
+    const status = this.#writeOrQueue(Buffer.concat(buffers), done);
     if (status === 0) process.nextTick(done, 0);
     return status === 'waits' ? 0 : status;
   }
 
-  #queue(bytes: Buffer, callback: (status: number) => void): number | 'waits' {
+  #writeOrQueue(bytes: Buffer, callback: (status: number) => void): number | 'waits' {
     if (this.#state !== 'open') return errno(this.#state === 'closed' ? 'EBADF' : 'EPIPE');
-    const count = this.#pending.length > 0 ? 0 : this.#endpoint.write(bytes);
+    const count = this.#pendingWrites.length > 0 ? 0 : this.#endpoint.write(bytes);
     if (typeof count === 'string') return errno(count);
     this.bytesWritten += bytes.length;
     if (count === bytes.length) return 0;
-    this.#pending.push({ rest: bytes.subarray(count), callback: AsyncResource.bind(callback) });
+    this.#pendingWrites.push({
+      rest: bytes.subarray(count),
+      callback: AsyncResource.bind(callback),
+    });
     return 'waits';
   }
 
@@ -383,7 +397,7 @@ export class Tcp extends JSStream {
       this.#isReadScheduled = true;
       world.schedule(this.#program, 0, action, () => this.#read());
     }
-    if (this.#pending.length > 0 && this.#endpoint.isWritable && !this.#isDrainScheduled) {
+    if (this.#pendingWrites.length > 0 && this.#endpoint.isWritable && !this.#isDrainScheduled) {
       this.#isDrainScheduled = true;
       world.schedule(this.#program, 0, 'drain', () => this.#drain());
     }
@@ -416,7 +430,7 @@ export class Tcp extends JSStream {
 
   #drain(): void {
     this.#isDrainScheduled = false;
-    const [write] = this.#pending;
+    const [write] = this.#pendingWrites;
     if (write === undefined) return;
     let status = 0;
     if (write.rest === 'end') this.#endpoint.shutdown();
@@ -428,14 +442,14 @@ export class Tcp extends JSStream {
         return;
       }
     }
-    this.#pending.shift();
-    if (this.#pending.length > 0) this.#program.later(0, 'drain', () => this.#drain());
+    this.#pendingWrites.shift();
+    if (this.#pendingWrites.length > 0) this.#program.runLater(0, 'drain', () => this.#drain());
     write.callback(status);
   }
 
   /**
-   * A fault ends the connection here, and what is on its way to the peer is lost. The peer gets a reset at once, or
-   * else when it sends data or a probe.
+   * Aborts this end of the connection for a fault. Packets in flight to the peer are lost. The peer is sent a reset
+   * immediately for `reset`, and otherwise when it sends data or a probe.
    */
   breakOff(name: string | undefined, kind: FaultKind): void {
     const peer = this.#endpoint.peerMachine;
@@ -445,11 +459,11 @@ export class Tcp extends JSStream {
     if (kind === 'reset') this.#endpoint.sendReset();
   }
 
-  /** The program has ended. The file of a socket stays. */
+  /** Called when the program terminates. The file of a Unix domain socket is not deleted. */
   #release(hasPower: boolean): void {
     if (!hasPower) this.#endpoint.losePower();
     this.#file &&= { ...this.#file, path: undefined };
-    this.#pending.length = 0;
+    this.#pendingWrites.length = 0;
     this.close();
   }
 
@@ -475,7 +489,7 @@ export class Tcp extends JSStream {
 
   onshutdown(request: object): number {
     const callback = (status: number): void => this.finishShutdown(request, status);
-    if (this.#pending.length > 0) this.#pending.push({ rest: 'end', callback });
+    if (this.#pendingWrites.length > 0) this.#pendingWrites.push({ rest: 'end', callback });
     else {
       this.#endpoint.shutdown();
       process.nextTick(callback, 0);
@@ -501,7 +515,8 @@ export class Tcp extends JSStream {
     this.#endpoint.close(isReset);
     this.#state = 'closed';
     this.#program.handles.delete(this.#handle);
-    for (const { callback } of this.#pending.splice(0)) setImmediate(callback, errno('ECANCELED'));
+    for (const { callback } of this.#pendingWrites.splice(0))
+      setImmediate(callback, errno('ECANCELED'));
     if (typeof done === 'function') setImmediate(done);
   }
 
@@ -517,8 +532,8 @@ const addressOf = (address: string, port: number): Address => ({
   family: address.includes(':') ? 'IPv6' : 'IPv4',
 });
 
-/** Returns the file, or the error. */
-function socketFileAt({ disk }: Machine, path: string): Inode | string {
+/** Returns the socket's inode, or an error code. */
+function socketFileAt({ disk }: WorldMachine, path: string): Inode | string {
   try {
     return disk.get(resolve(path));
   } catch (error) {
@@ -533,7 +548,7 @@ function destinationOf(address: string): string {
   return address.replace(/^::ffff:(?=\d+\.)/i, '');
 }
 
-/** Node takes the path for the address of a socket that cannot tell one. */
+/** A Unix domain socket. It has no `getsockname`, so Node uses the path as its address. */
 class Pipe extends Tcp {
   override bind(path: string): number {
     return this.bindPath(resolve(path));
@@ -545,6 +560,6 @@ export function simulateNetwork(): void {
   simulateDescriptors();
   Object.assign(internalBinding<object>('tcp_wrap'), { TCP: Tcp });
   Object.assign(internalBinding<object>('pipe_wrap'), { Pipe });
-  simulateNames();
-  refuseCalls(builtIn('node:dgram'), 'dgram.', ['createSocket', 'Socket']);
+  simulateDns();
+  forbidCalls(builtIn('node:dgram'), 'dgram.', ['createSocket', 'Socket']);
 }

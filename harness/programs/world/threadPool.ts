@@ -1,12 +1,12 @@
 /**
- * # Chance, and work that Node gives to other threads
+ * # Randomness, and work that Node offloads to other threads
  *
- * Random bytes come from the seed. A job of `crypto` or `zlib` ends when the simulated pool says so. One of `crypto`
- * runs on a real thread then, while the world waits. WebAssembly is compiled at once.
+ * Random bytes are derived from the seed. The simulated pool decides when a `crypto` or `zlib` job completes. A
+ * `crypto` job then runs on a real thread while the world waits. WebAssembly is compiled synchronously.
  */
-import { type Duration, EXPENSIVE } from './pool.ts';
-import type { Program, RealJob } from './program.ts';
-import { builtIn, internalBinding, NativePromise, outside, replace, running } from './seams.ts';
+import { EXPENSIVE, type JobDuration } from './pool.ts';
+import type { RealJob, SimProgram } from './program.ts';
+import { asSimulator, builtIn, internalBinding, NativePromise, replace, running } from './seams.ts';
 
 interface Job {
   ondone?(...results: unknown[]): void;
@@ -15,10 +15,10 @@ interface Job {
 
 type Jobs = Record<string, new (...args: unknown[]) => Job>;
 
-/** What draws on the generator of OpenSSL, which has no seed. */
-const SECRET_JOBS = /Gen|Sign|RandomPrime|RSACipher|KEMEncapsulate/;
+/** Jobs that use OpenSSL's random generator, which cannot be seeded. */
+const UNSEEDED_JOBS = /Gen|Sign|RandomPrime|RSACipher|KEMEncapsulate/;
 
-const durationOf = (name: string): Duration =>
+const durationOf = (name: string): JobDuration =>
   /PBKDF2|Scrypt|Argon2|KeyPairGen|Prime/.test(name) ? EXPENSIVE : {};
 
 /** For a job whose only effect is its result. */
@@ -27,7 +27,7 @@ const noWork = (): void => {};
 export function simulateThreadPool(): void {
   const binding = internalBinding<Jobs>('crypto');
   for (const name of Object.keys(binding)) if (name.endsWith('Job')) simulateJob(binding, name);
-  simulateChance(binding);
+  simulateRandomness(binding);
   simulateZlib();
   simulateWebAssembly();
 }
@@ -36,7 +36,7 @@ function simulateJob(binding: Jobs, name: string): void {
   replace(binding, name, ({ program, real }, mode: unknown, ...args: unknown[]) => {
     const job = real(mode, ...args) as Job;
     const run = job.run.bind(job);
-    if (SECRET_JOBS.test(name)) program.world.hasSecrets = true;
+    if (UNSEEDED_JOBS.test(name)) program.world.hasSecrets = true;
     if (mode === binding['kCryptoJobSync']) return job;
     const action = `crypto.${name.replace(/Job$/, '').toLowerCase()}`;
     const submit = (start: RealJob): void =>
@@ -63,20 +63,20 @@ function simulateJob(binding: Jobs, name: string): void {
   });
 }
 
-type Filled = [into: ArrayBufferView | ArrayBuffer, offset: number, size: number];
+type FillArgs = [buffer: ArrayBufferView | ArrayBuffer, offset: number, size: number];
 
-function fill({ random }: Program, ...[into, offset, size]: Filled): void {
-  const bytes = ArrayBuffer.isView(into)
-    ? new Uint8Array(into.buffer, into.byteOffset + offset, size)
-    : new Uint8Array(into, offset, size);
-  for (let at = 0; at < size; at++) bytes[at] = random.below(256);
+function fill({ random }: SimProgram, ...[buffer, offset, size]: FillArgs): void {
+  const bytes = ArrayBuffer.isView(buffer)
+    ? new Uint8Array(buffer.buffer, buffer.byteOffset + offset, size)
+    : new Uint8Array(buffer, offset, size);
+  for (let index = 0; index < size; index++) bytes[index] = random.below(256);
 }
 
-function simulateChance(binding: Jobs): void {
+function simulateRandomness(binding: Jobs): void {
   const { random } = Math;
   Math.random = () => running.program?.random.fraction() ?? random();
-  replace(binding, 'randomFillSync', ({ program }, ...args: Filled) => fill(program, ...args));
-  replace(binding, 'RandomBytesJob', ({ program }, _: unknown, ...args: Filled): Job => {
+  replace(binding, 'randomFillSync', ({ program }, ...args: FillArgs) => fill(program, ...args));
+  replace(binding, 'RandomBytesJob', ({ program }, _: unknown, ...args: FillArgs): Job => {
     fill(program, ...args);
     return {
       run() {
@@ -86,19 +86,19 @@ function simulateChance(binding: Jobs): void {
       },
     };
   });
-  // These keep random bytes for later calls, which may be those of another program.
-  const cached = builtIn<object>('internal/crypto/random');
+  // These functions cache random bytes for later calls, which may come from another program.
+  const randomModule = builtIn<object>('internal/crypto/random');
   for (const name of ['randomUUID', 'randomUUIDv7']) {
-    replace(cached, name, ({ real }) => real({ disableEntropyCache: true }));
+    replace(randomModule, name, ({ real }) => real({ disableEntropyCache: true }));
   }
-  replace(cached, 'randomInt', ({ program, real }, ...args: unknown[]) => {
+  replace(randomModule, 'randomInt', ({ program, real }, ...args: unknown[]) => {
     const done = args.find((arg) => typeof arg === 'function');
     const limits = args.filter((arg) => arg !== done && arg !== undefined) as number[];
-    // For its check of the arguments.
-    outside(() => real(...limits));
+    // Called only to validate the arguments.
+    asSimulator(() => real(...limits));
     const [min = 0, max = 0] = limits.length > 1 ? limits : [0, ...limits];
-    const drawn = min + program.random.below(max - min);
-    return done === undefined ? drawn : process.nextTick(done, undefined, drawn);
+    const value = min + program.random.below(max - min);
+    return done === undefined ? value : process.nextTick(done, undefined, value);
   });
   const crypto = builtIn<typeof import('node:crypto')>('node:crypto');
   for (const [owner, name] of [
@@ -116,7 +116,7 @@ function simulateChance(binding: Jobs): void {
 
 interface Compressor {
   writeSync(...args: unknown[]): void;
-  /** What Node calls when a write is done. */
+  /** Node's callback for a completed write. */
   written?: () => void;
   onerror(...args: unknown[]): void;
 }
@@ -134,7 +134,7 @@ function simulateZlib(): void {
       self.onerror = (...error) => {
         done = () => onerror.apply(self, error);
       };
-      // At once, since native code aborts if the stream was closed meanwhile.
+      // Write synchronously: native code would abort if the stream were closed before a deferred write.
       self.writeSync(...args);
       self.onerror = onerror;
       program.pool.submit('zlib', noWork, done);
@@ -144,18 +144,18 @@ function simulateZlib(): void {
 
 declare const WebAssembly: Record<'Module' | 'Instance', new (...args: unknown[]) => object>;
 
-/** Modules are kept, so that a program which starts again finds its code compiled. */
+/** Compiled modules are cached, so that a restarted program does not compile them again. */
 function simulateWebAssembly(): void {
-  const known: { readonly bytes: Buffer; readonly module: object }[] = [];
+  const cache: { readonly bytes: Buffer; readonly module: object }[] = [];
   const { Module, Instance } = WebAssembly;
   const compile = (source: ArrayBufferView | ArrayBuffer): object => {
     const bytes = ArrayBuffer.isView(source)
       ? Buffer.from(source.buffer, source.byteOffset, source.byteLength)
       : Buffer.from(source);
-    const found = known.find((each) => each.bytes.equals(bytes));
-    if (found !== undefined) return found.module;
+    const entry = cache.find((each) => each.bytes.equals(bytes));
+    if (entry !== undefined) return entry.module;
     const module = new Module(bytes);
-    known.push({ bytes: Buffer.from(bytes), module });
+    cache.push({ bytes: Buffer.from(bytes), module });
     return module;
   };
   const instantiate = async (source: ArrayBuffer, imports: unknown): Promise<object> => {
@@ -163,12 +163,13 @@ function simulateWebAssembly(): void {
     const module = compile(source);
     return { module, instance: new Instance(module, imports) };
   };
-  type Download = Promise<{ arrayBuffer(): Promise<ArrayBuffer> }>;
+  type PendingResponse = Promise<{ arrayBuffer(): Promise<ArrayBuffer> }>;
   Object.assign(WebAssembly, {
     compile: async (source: ArrayBuffer) => compile(source),
-    compileStreaming: async (from: Download) => compile(await (await from).arrayBuffer()),
+    compileStreaming: async (response: PendingResponse) =>
+      compile(await (await response).arrayBuffer()),
     instantiate,
-    instantiateStreaming: async (from: Download, imports: unknown) =>
-      instantiate(await (await from).arrayBuffer(), imports),
+    instantiateStreaming: async (response: PendingResponse, imports: unknown) =>
+      instantiate(await (await response).arrayBuffer(), imports),
   });
 }

@@ -1,36 +1,36 @@
 /**
- * # The world that finds out which line each step resumes
+ * # A world that records which source line each step resumes
  *
- * It takes the same steps as a plain world, and is used only for the record of a behaviour. It also reports the silent
- * steps: those that resume the user's code and show nothing else.
+ * It takes the same steps as an untraced world, and is used only to record a behaviour. It also reports silent steps,
+ * which resume user code but have no visible effect.
  */
 import { relative } from 'node:path';
 import { CallSites } from './callSites.ts';
 import { Breakpoint } from './inspector.ts';
-import type { Step, TraceOrder, WorldOrder } from './messages.ts';
-import { type Resumption, Resumptions, type StepRef } from './resumption.ts';
-import { outside } from './seams.ts';
-import { originalOf } from './sourceMaps.ts';
-import { World } from './world.ts';
+import type { ProgramStep, TraceConfig, WorldConfig } from './messages.ts';
+import { type Resumption, ResumptionTracker, type StepRef } from './resumption.ts';
+import { asSimulator } from './seams.ts';
+import { originalPositionOf } from './sourceMaps.ts';
+import { ProgramWorld } from './world.ts';
 
-/** Later silent steps are left out. */
-const MAX_SILENT = 50_000;
+/** Silent steps beyond this limit are omitted. */
+const MAX_SILENT_STEPS = 50_000;
 
 /** Not a field, since the constructor of a world already schedules events. */
-let resumptions: Resumptions | undefined;
+let resumptions: ResumptionTracker | undefined;
 
-export class TracedWorld extends World {
-  readonly #trace: TraceOrder;
-  readonly #report: (step: Step) => void;
+export class TracedWorld extends ProgramWorld {
+  readonly #trace: TraceConfig;
+  readonly #report: (step: ProgramStep) => void;
   readonly #breakpoint: Breakpoint | undefined;
   readonly #callSites: CallSites | undefined;
-  readonly #faults = new Set<number | undefined>();
-  #reported = 0;
+  readonly #faultSteps = new Set<number | undefined>();
+  #reportedCount = 0;
 
-  constructor(order: WorldOrder, trace: TraceOrder, report: (step: Step) => void) {
-    resumptions = trace.inspect ? undefined : new Resumptions();
-    super(order, () => {});
-    const hasDatabase = order.machines.some(({ database }) => database !== undefined);
+  constructor(config: WorldConfig, trace: TraceConfig, report: (step: ProgramStep) => void) {
+    resumptions = trace.inspect ? undefined : new ResumptionTracker();
+    super(config, () => {});
+    const hasDatabase = config.machines.some(({ database }) => database !== undefined);
     this.#callSites = hasDatabase && !trace.inspect ? new CallSites(this) : undefined;
     const { unsent } = this;
     const [add, remove] = [unsent.add.bind(unsent), unsent.delete.bind(unsent)];
@@ -49,7 +49,7 @@ export class TracedWorld extends World {
     this.#breakpoint = trace.inspect && new Breakpoint(trace.inspect, report);
   }
 
-  override schedule(...[program, delay, action, run]: Parameters<World['schedule']>) {
+  override schedule(...[program, delay, action, run]: Parameters<ProgramWorld['schedule']>) {
     const current = resumptions;
     if (current === undefined) return super.schedule(program, delay, action, run);
     current.sample();
@@ -60,45 +60,53 @@ export class TracedWorld extends World {
     });
   }
 
-  override next(until: number): ReturnType<World['next']> {
+  override next(until: number): ReturnType<ProgramWorld['next']> {
     const next = this.steps < this.#trace.steps ? super.next(until) : undefined;
     resumptions?.take();
-    if (next !== undefined) outside(() => this.#breakpoint?.beforeEvent(this.events));
+    if (next !== undefined) asSimulator(() => this.#breakpoint?.beforeEvent(this.events));
     return next;
   }
 
-  override tell(...args: Parameters<World['tell']>): void {
+  override addOutput(...args: Parameters<ProgramWorld['addOutput']>): void {
     resumptions?.sample();
-    super.tell(...args);
+    super.addOutput(...args);
   }
 
-  override stepOn(...[machine, action, happen, fault]: Parameters<World['stepOn']>): void {
+  override runExternalStep(
+    ...[machine, action, effect, fault]: Parameters<ProgramWorld['runExternalStep']>
+  ): void {
     if (resumptions) resumptions.step = { index: fault ? undefined : resumptions.step.index };
-    super.stepOn(machine, action, happen, fault);
+    super.runExternalStep(machine, action, effect, fault);
   }
 
-  override endStep(...args: Parameters<World['endStep']>): Step | undefined {
+  override endStep(...args: Parameters<ProgramWorld['endStep']>): ProgramStep | undefined {
     const { step } = this;
-    const shown = super.endStep(...args);
-    const resumed = resumptions?.take();
+    const visibleStep = super.endStep(...args);
+    const resumption = resumptions?.take();
     const sites = this.#callSites?.take();
-    const isKept = shown !== undefined || (resumed && this.#reported < this.steps + MAX_SILENT);
-    if (step === undefined || !isKept) return shown;
+    const shouldReport =
+      visibleStep !== undefined
+      || (resumption && this.#reportedCount < this.steps + MAX_SILENT_STEPS);
+    if (step === undefined || !shouldReport) return visibleStep;
     const ref: StepRef = resumptions?.step ?? { index: undefined };
-    // The sender of a packet explains more than the step that began to wait for it.
-    const since = step.received === undefined ? resumed?.since?.index : undefined;
-    // The event of a job may have been scheduled by an unrelated job that made room in the thread pool.
-    const scheduler = since === undefined || this.#faults.has(ref.index) ? ref.index : undefined;
+    // For a received packet, the sender is a more useful cause than the step that started waiting.
+    const since = step.received === undefined ? resumption?.since?.index : undefined;
+    // A job's event may have been scheduled by an unrelated job that freed a thread in the pool.
+    const scheduler =
+      since === undefined || this.#faultSteps.has(ref.index) ? ref.index : undefined;
     const causes = [since, scheduler].filter((index) => index !== undefined);
-    const source = resumed && outside(() => this.#sourceOf(resumed));
-    ref.index = this.#reported++;
-    if (step.fault) this.#faults.add(ref.index);
-    this.#report({ ...step, trace: { isSilent: shown === undefined, causes, source, ...sites } });
-    return shown;
+    const source = resumption && asSimulator(() => this.#sourceOf(resumption));
+    ref.index = this.#reportedCount++;
+    if (step.fault) this.#faultSteps.add(ref.index);
+    this.#report({
+      ...step,
+      trace: { isSilent: visibleStep === undefined, causes, source, ...sites },
+    });
+    return visibleStep;
   }
 
   #sourceOf({ position, functionLine }: Resumption) {
-    const { file, line } = originalOf(position);
+    const { file, line } = originalPositionOf(position);
     return {
       text: `${relative(this.order.folder, file)}:${line + 1}`,
       stop: { event: this.events, file: position.file, line: functionLine },

@@ -5,7 +5,7 @@
  * and no recent output from a server, such as a startup message or a change of leader.
  */
 import type { ClientCall } from '../../programs/history.ts';
-import type { Step } from '../../programs/world/messages.ts';
+import type { ProgramStep } from '../../programs/world/messages.ts';
 import { SETTLING_MS } from './deployments.ts';
 import type { ScriptRequest } from './scripts/script.ts';
 
@@ -13,7 +13,7 @@ export class ExpiryCheck {
   /** The start of the current quiet period. */
   #quietFrom = SETTLING_MS;
 
-  onStep({ program, time, fault, output }: Step): void {
+  onStep({ program, time, fault, output }: ProgramStep): void {
     // Wall clocks must not matter, and drift is allowed for.
     const isFault = fault !== undefined && fault.kind !== 'jump' && fault.kind !== 'drift';
     const hasOutput = output.some(({ type }) => type === 'line' || type === 'exit');

@@ -16,9 +16,9 @@ import type { Fault, FaultKind } from '../../programs/scenario.ts';
 import {
   type Exit,
   GRACE_MS,
-  type Output,
+  type ProgramStep,
   type SavedFiles,
-  type Step,
+  type StepOutput,
 } from '../../programs/world/messages.ts';
 import { GoalTracker } from '../../simulation/goalTracker.ts';
 import type { HistoryCheckStats } from '../../simulation/historyRecorder.ts';
@@ -77,7 +77,7 @@ export class ServerChecker extends ProgramChecker {
     this.#goals = new GoalTracker(goalsOf(served, scenario.setup));
   }
 
-  override checkStep(step: Step): void {
+  override checkStep(step: ProgramStep): void {
     const { fault, time, action, program } = step;
     if (fault) this.#faults.push(fault);
     if (action === 'start' && program in CLIENTS) this.#clients.add(program);
@@ -87,7 +87,7 @@ export class ServerChecker extends ProgramChecker {
     super.checkStep(step);
   }
 
-  protected onOutput(step: Step, output: Output): void {
+  protected onOutput(step: ProgramStep, output: StepOutput): void {
     const { program, time } = step;
     const text = 'text' in output ? `${program} ${output.text}` : '';
     this.#goals.evaluate(text);
@@ -136,7 +136,10 @@ export class ServerChecker extends ProgramChecker {
     );
   }
 
-  #checkExit({ program, time }: Step, { code, signal, isAsked, file, detail }: Exit): void {
+  #checkExit(
+    { program, time }: ProgramStep,
+    { code, signal, wasStopRequested: isAsked, file, detail }: Exit,
+  ): void {
     this.#clients.delete(program);
     this.#isOver ||= program === OPERATOR;
     if (!program.startsWith('server')) return;

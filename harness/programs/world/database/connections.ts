@@ -1,31 +1,31 @@
 /**
- * # The connections of a database server in the world
+ * # The connections of a database server
  *
- * Each has a simulated socket outside and a real link inside, and a decoder that reports what passes. A step concerns
- * only one connection, so that a counterexample can have a lane for each.
+ * Each pairs a simulated socket to the peer with a real link to the server, and has a decoder that reports the traffic.
+ * A step involves only one connection, so that a counterexample can show a lane for each.
  */
 import type { Socket } from 'node:net';
 import type { Decoder, Session, WireEvent } from '../../databases/wire/wire.ts';
 import { WIRES } from '../../databases/wire/wires.ts';
-import type { Output, Step } from '../messages.ts';
-import { noteUnknownHost } from '../network.ts';
-import type { Program } from '../program.ts';
-import { builtIn, outside } from '../seams.ts';
+import type { ProgramStep, StepOutput } from '../messages.ts';
+import { recordUnknownHost } from '../network.ts';
+import type { SimProgram } from '../program.ts';
+import { asSimulator, builtIn } from '../seams.ts';
 import type { Tcp } from '../tcp.ts';
 import type { DatabaseMachine } from './databaseMachine.ts';
-import type { Link, Links } from './links.ts';
+import type { DatabaseLink, DatabaseLinks } from './links.ts';
 
-export interface Connection {
-  readonly id: NonNullable<Step['connection']>;
+export interface DatabaseConnection {
+  readonly id: NonNullable<ProgramStep['connection']>;
   readonly address: string;
-  /** Absent between two servers. */
+  /** Undefined for a connection between two database servers. */
   readonly decoder: Decoder | undefined;
   /** The texts of the statements that have no result yet. */
   readonly pending: string[];
 }
 
 interface Callbacks {
-  /** Lets the server run. */
+  /** Runs the server until it is idle. */
   settle(): void;
   mayHaveCommitted(): void;
 }
@@ -36,19 +36,24 @@ const ipNumber = (ip: string): number =>
   ip.split('.').reduce((sum, part) => 256 * sum + Number(part), 0);
 const ipText = (ip: number): string => [24, 16, 8, 0].map((bits) => (ip >>> bits) & 255).join('.');
 
-export class Connections {
-  readonly all = new Set<Connection>();
+export class DatabaseConnections {
+  readonly all = new Set<DatabaseConnection>();
   isListening = false;
   /** Whether a statement has begun or ended since this was last set to false. */
   hasChanged = false;
-  readonly #program: Program;
+  readonly #program: SimProgram;
   readonly #machine: DatabaseMachine;
-  readonly #links: Links;
+  readonly #links: DatabaseLinks;
   readonly #callbacks: Callbacks;
-  /** The server has begun these connections in its turn. Sockets of the world are made after it. */
+  /** Connections that the server initiated during its turn. Their simulated sockets are opened after the turn. */
   readonly #outgoing: (() => void)[] = [];
 
-  constructor(program: Program, machine: DatabaseMachine, links: Links, callbacks: Callbacks) {
+  constructor(
+    program: SimProgram,
+    machine: DatabaseMachine,
+    links: DatabaseLinks,
+    callbacks: Callbacks,
+  ) {
     [this.#program, this.#machine, this.#links] = [program, machine, links];
     this.#callbacks = callbacks;
   }
@@ -60,18 +65,18 @@ export class Connections {
       const { peerMachine }: Tcp = Reflect.get(socket, '_handle');
       const from = { ip: peerMachine?.address ?? '', port: socket.remotePort ?? 0 };
       const connection = this.#add(from.ip, from.port);
-      const receive = (bytes?: Buffer): void => this.#fromServer(connection, socket, bytes);
+      const receive = (bytes?: Buffer): void => this.#onServerData(connection, socket, bytes);
       this.#forward(
         connection,
         socket,
-        outside(() => this.#links.connect(from, receive)),
+        asSimulator(() => this.#links.connect(from, receive)),
       );
       this.#callbacks.settle();
     });
     server.listen(this.#machine.order.port, '0.0.0.0');
   }
 
-  /** The replies to the server's `accept`, `connect` and `getaddrinfo`. */
+  /** This method and the next two reply to the server's `accept`, `connect` and `getaddrinfo`. */
   accept(): readonly number[] {
     const accepted = this.#links.accept();
     return accepted ? [accepted.link.channel, ipNumber(accepted.from.ip), accepted.from.port] : [0];
@@ -82,7 +87,7 @@ export class Connections {
     let socket: Socket | undefined;
     const link = this.#links.addOutgoing((bytes) => {
       this.openOutgoing();
-      if (socket) this.#fromServer(connection, socket, bytes);
+      if (socket) this.#onServerData(connection, socket, bytes);
     });
     this.#outgoing.push(() => {
       socket = net().connect(port, ipText(ip));
@@ -94,16 +99,16 @@ export class Connections {
   resolve(name: string): number {
     const { world, machine } = this.#program;
     if (name === 'localhost') return ipNumber('127.0.0.1');
-    const found = world.machines.find(({ order }) => order.name === name);
-    if (found === undefined) noteUnknownHost(machine, name);
-    return found ? ipNumber(found.address) : 0;
+    const target = world.machines.find(({ order: config }) => config.name === name);
+    if (target === undefined) recordUnknownHost(machine, name);
+    return target ? ipNumber(target.address) : 0;
   }
 
   openOutgoing(): void {
     for (const open of this.#outgoing.splice(0)) if (!this.#program.isOver) open();
   }
 
-  /** Those of this program, or of all. */
+  /** Returns the sessions of the program `peer`, or all sessions if it is undefined. */
   sessionsOf(peer: string | undefined): readonly Session[] {
     return [...this.all].flatMap(({ id, decoder, address }) =>
       decoder && (peer ?? id.peer) === id.peer ? { id: decoder.session, address } : [],
@@ -115,20 +120,20 @@ export class Connections {
   }
 
   /** Adds the output to a step of this connection. */
-  report({ id }: Connection, output?: Output): Step | undefined {
+  report({ id }: DatabaseConnection, output?: StepOutput): ProgramStep | undefined {
     const program = this.#program;
     const { world } = program;
     if (!program.isOver && (world.step?.connection ?? id) !== id) world.splitStep(program, 'reply');
     const step = program.isOver ? undefined : world.step;
     if (step) step.connection = id;
-    if (output) program.tell(output);
+    if (output) program.addOutput(output);
     return step;
   }
 
-  #add(ip: string, port: number): Connection {
+  #add(ip: string, port: number): DatabaseConnection {
     const peer = this.#program.world.machines.find(({ address }) => address === ip);
     const connection = {
-      id: { number: ++this.#machine.connections, peer: peer?.order.name ?? ip },
+      id: { number: ++this.#machine.connectionCount, peer: peer?.order.name ?? ip },
       address: `${ip}:${port}`,
       decoder: peer?.database ? undefined : WIRES[this.#machine.order.kind].newDecoder(),
       pending: [],
@@ -137,7 +142,7 @@ export class Connections {
     return connection;
   }
 
-  #forward(connection: Connection, socket: Socket, link: Link): void {
+  #forward(connection: DatabaseConnection, socket: Socket, link: DatabaseLink): void {
     socket.on('data', (bytes: Buffer) => {
       const { decoder } = connection;
       this.#reportEvents(connection, decoder?.fromClient(bytes) ?? []);
@@ -157,12 +162,12 @@ export class Connections {
     });
   }
 
-  #fromServer(connection: Connection, socket: Socket, bytes: Buffer | undefined): void {
+  #onServerData(connection: DatabaseConnection, socket: Socket, bytes: Buffer | undefined): void {
     const { decoder } = connection;
     const events = (bytes && decoder?.fromServer(bytes)) ?? [];
     const step = this.#reportEvents(connection, events);
     if (step === undefined) return;
-    // A replication stream has times and sizes of memory.
+    // A replication stream contains timestamps and memory sizes.
     if (decoder === undefined || decoder.isVolatile) step.isVolatile = true;
     if (bytes === undefined) this.all.delete(connection);
     if (bytes === undefined) socket.end();
@@ -171,7 +176,10 @@ export class Connections {
       this.#callbacks.mayHaveCommitted();
   }
 
-  #reportEvents(connection: Connection, events: readonly WireEvent[]): Step | undefined {
+  #reportEvents(
+    connection: DatabaseConnection,
+    events: readonly WireEvent[],
+  ): ProgramStep | undefined {
     for (const event of events) {
       if (event.type === 'statement') connection.pending.push(event.text);
       if (event.type === 'result') connection.pending.shift();

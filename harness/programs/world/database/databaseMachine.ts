@@ -1,50 +1,53 @@
-/** # The machine of a real database server: what outlives the server's restarts within a behaviour */
-import type { DatabaseOrder } from '../messages.ts';
-import type { Program } from '../program.ts';
-import { outside } from '../seams.ts';
-import type { Machine, World } from '../world.ts';
-import { KINDS, serverArguments } from './kinds.ts';
-import { Server } from './server.ts';
+/** # The state of a real database server that survives its restarts within a behaviour */
+import type { DatabaseConfig } from '../messages.ts';
+import type { SimProgram } from '../program.ts';
+import { asSimulator } from '../seams.ts';
+import type { ProgramWorld, WorldMachine } from '../world.ts';
+import { SERVER_PROFILES, serverArguments } from './kinds.ts';
+import { DatabaseServer } from './server.ts';
 import { ServerDisk } from './serverDisk.ts';
 import { closeHostsExcept, hostOf, type ServerHost } from './serverHost.ts';
 
 export class DatabaseMachine {
-  readonly order: DatabaseOrder;
+  readonly order: DatabaseConfig;
   readonly disk: ServerDisk;
-  /** How many connections it has had. */
-  connections = 0;
-  /** The results of the queries that were reported last, as text. */
-  reported: string | undefined;
-  /** The failed primary whose place it is to take, or has taken. */
-  replaces: Machine | undefined;
-  readonly #world: World;
-  readonly #machine: Machine;
-  #server: Server | undefined;
+  /** The total number of connections so far. */
+  connectionCount = 0;
+  /** The last reported query results, as JSON. */
+  lastReportedResults: string | undefined;
+  /** The primary that this replica is taking over from, or has taken over from. */
+  replaces: WorldMachine | undefined;
+  readonly #world: ProgramWorld;
+  readonly #machine: WorldMachine;
+  #server: DatabaseServer | undefined;
 
-  constructor(world: World, machine: Machine, order: DatabaseOrder) {
-    [this.#world, this.#machine, this.order] = [world, machine, order];
+  constructor(world: ProgramWorld, machine: WorldMachine, config: DatabaseConfig) {
+    [this.#world, this.#machine, this.order] = [world, machine, config];
     this.disk = new ServerDisk(world, machine);
   }
 
-  start(program: Program): void {
+  start(program: SimProgram): void {
     try {
-      this.#server = outside(() => new Server(program, this, this.#preparedHost()));
+      this.#server = asSimulator(() => new DatabaseServer(program, this, this.#prepareHost()));
     } catch (error) {
-      const [first, ...log] = String(Object(error).message).trimEnd().split('\n');
-      program.refuse('starts', [`${this.order.version} cannot be started: ${first}`, ...log]);
+      const [firstLine, ...log] = String(Object(error).message).trimEnd().split('\n');
+      program.reportViolation('starts', [
+        `${this.order.version} cannot be started: ${firstLine}`,
+        ...log,
+      ]);
       return;
     }
     this.#server.begin();
   }
 
-  #preparedHost(): ServerHost {
-    const { order } = this;
+  #prepareHost(): ServerHost {
+    const { order: config } = this;
     const { machines } = this.#world.order;
-    const { replicaFile, lockFile } = KINDS[order.kind];
-    const primary = machines.find(({ name }) => name === order.replicaOf);
+    const { replicaFile, lockFile } = SERVER_PROFILES[config.kind];
+    const primary = machines.find(({ name }) => name === config.replicaOf);
     const address = primary?.database && { host: primary.name, port: primary.database.port };
     closeHostsExcept(machines.map(({ name }) => name));
-    const host = hostOf(this.#machine.order.name, order, serverArguments(order, address));
+    const host = hostOf(this.#machine.order.name, config, serverArguments(config, address));
     if (this.#machine.starts === 1) {
       host.data.restore();
       if (primary && replicaFile) host.data.create(replicaFile);
@@ -52,19 +55,19 @@ export class DatabaseMachine {
     return host;
   }
 
-  /** Ends the sessions of this program, or of all. */
+  /** Terminates the sessions of the program `peer`, or all sessions if it is undefined. */
   disconnect(peer: string | undefined): void {
     this.#server?.disconnect(peer);
   }
 
   /** A replica that is down is promoted when it is up again. */
-  promote(primary: Machine): void {
+  promote(primary: WorldMachine): void {
     this.replaces = primary;
     this.#server?.promote();
   }
 
-  /** The behaviour is over. */
+  /** Called at the end of the behaviour. */
   end(): void {
-    outside(() => this.disk.close());
+    asSimulator(() => this.disk.close());
   }
 }

@@ -9,7 +9,7 @@ import { DATABASE_KINDS, type DatabaseKind } from '../../databases/definitions.t
 import { formatStep } from '../../difference.ts';
 import type { Fault } from '../../scenario.ts';
 
-const LOST = 'the specification allows `read`';
+const LOST_WRITE_CLAUSE = 'the specification allows `read`';
 const HEALS_AT = 1_800;
 
 function simulate(
@@ -28,10 +28,10 @@ function simulate(
 }
 
 const stepsOf = ({ judge }: ProgramsRun): string[] => judge.steps.map(formatStep);
-const textOf = (done: ProgramsRun): string => stepsOf(done).join('\n');
+const textOf = (result: ProgramsRun): string => stepsOf(result).join('\n');
 
 describe.each(DATABASE_KINDS)('%s', (kind) => {
-  test('keeps every commit through a crash, a stop and power cuts, and the seed repeats it all', () => {
+  test('keeps every commit through a crash, a stop and power cuts, and replays from the seed', () => {
     const faults: Partial<Fault>[] = [
       { kind: 'crash', at: 400 },
       { kind: 'powerCut', at: 700, atWrite: 2 },
@@ -47,19 +47,21 @@ describe.each(DATABASE_KINDS)('%s', (kind) => {
     expect(stepsOf(simulate(kind, faults))).toEqual(stepsOf(first));
   });
 
-  test('with relaxed settings loses commits at a power cut', () => {
-    const cut = (seed: number) =>
+  test('loses commits in a power cut with relaxed durability settings', () => {
+    const clauseAfterPowerCut = (seed: number) =>
       simulate(kind, [{ kind: 'powerCut' }], { settings: RELAXED[kind] }, seed).refusal?.clause;
-    expect([1, 2, 3, 4, 5, 6].some((seed) => cut(seed) === LOST)).toBe(true);
+    expect([1, 2, 3, 4, 5, 6].some((seed) => clauseAfterPowerCut(seed) === LOST_WRITE_CLAUSE)).toBe(
+      true,
+    );
   });
 
-  test('ends the sessions of one program, and queries do not change the behaviour', () => {
+  test('disconnects only the chosen program, and invariant queries do not change the behaviour', () => {
     const faults: Partial<Fault>[] = [{ kind: 'disconnect', peer: 'writer2', for: 0 }];
-    const plain = simulate(kind, faults);
-    const complaining = plain.judge.steps.filter(
+    const baseline = simulate(kind, faults);
+    const errorSteps = baseline.judge.steps.filter(
       ({ program, output }) => program !== 'db' && output.some(({ type }) => type === 'line'),
     );
-    expect(complaining.map(({ program }) => program)).toEqual(['writer2']);
+    expect(errorSteps.map(({ program }) => program)).toEqual(['writer2']);
     const query =
       kind === 'redis'
         ? ['EVAL_RO', "return redis.call('hlen', 'writer1') < 1000", '0']
@@ -78,7 +80,7 @@ describe.each(DATABASE_KINDS)('%s', (kind) => {
             sent: kind === 'mariadb' ? step.sent.map(({ to }) => ({ to, text: '' })) : step.sent,
           }),
         );
-    expect(traffic(observed)).toEqual(traffic(plain));
+    expect(traffic(observed)).toEqual(traffic(baseline));
   });
 });
 
@@ -100,16 +102,20 @@ describe.each(['postgres', 'redis'] as const)('a replica of %s', (kind) => {
   const lag: Partial<Fault> = { kind: 'lag', program: 'replica', at: 500, for: 1_000, by: 1_500 };
   const failover: Partial<Fault> = { kind: 'failover', peer: 'replica', at: 1_200 };
 
-  test('takes over with all commits, also after its own crash, unless it lags', () => {
+  test('takes over with all commits, even if it crashes later, unless it lags', () => {
     const crash: Partial<Fault> = { program: 'replica', at: 1_600 };
-    const done = simulate(kind, [failover, crash], { replica: 'standby' });
-    expect(done.refusal).toBeUndefined();
-    expect(textOf(done)).toContain('takes the place of db');
-    expect(simulate(kind, [lag, failover], { replica: 'standby' }).refusal?.clause).toBe(LOST);
+    const result = simulate(kind, [failover, crash], { replica: 'standby' });
+    expect(result.refusal).toBeUndefined();
+    expect(textOf(result)).toContain('takes over from db');
+    expect(simulate(kind, [lag, failover], { replica: 'standby' }).refusal?.clause).toBe(
+      LOST_WRITE_CLAUSE,
+    );
   });
 
   test('returns stale reads while it lags', () => {
-    expect(simulate(kind, [lag], { replica: 'reads' }).refusal).toMatchObject({ clause: LOST });
+    expect(simulate(kind, [lag], { replica: 'reads' }).refusal).toMatchObject({
+      clause: LOST_WRITE_CLAUSE,
+    });
   });
 });
 
@@ -119,7 +125,7 @@ test('synchronous replication loses nothing at a failover to a replica that lags
     { kind: 'failover', peer: 'replica', at: 1_200 },
   ];
   const settings = { synchronous_standby_names: '*' };
-  const done = simulate('postgres', faults, { replica: 'standby', settings });
-  expect(done.refusal).toBeUndefined();
-  expect(textOf(done)).toContain('takes the place of db');
+  const result = simulate('postgres', faults, { replica: 'standby', settings });
+  expect(result.refusal).toBeUndefined();
+  expect(textOf(result)).toContain('takes over from db');
 });

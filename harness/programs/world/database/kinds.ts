@@ -2,7 +2,7 @@
 import { constants } from 'node:os';
 import { argumentsOf } from '../../databases/commandLine.ts';
 import type { DatabaseKind } from '../../databases/definitions.ts';
-import type { DatabaseOrder } from '../messages.ts';
+import type { DatabaseConfig } from '../messages.ts';
 
 type Settings = Readonly<Record<string, string>>;
 
@@ -12,21 +12,22 @@ interface Primary {
   readonly port: number;
 }
 
-interface Kind {
-  settings(order: DatabaseOrder, primary: Primary | undefined): Settings;
-  /** What it logs when it accepts connections, and when a replica has become a primary. */
+interface ServerProfile {
+  settings(config: DatabaseConfig, primary: Primary | undefined): Settings;
+  /** Log lines which show that the server accepts connections, and that a replica has been promoted. */
   readonly ready: RegExp;
   readonly promoted?: RegExp;
-  /** Figures in its log that depend on the timing of `prepare`. */
+  /** Matches numbers in the log that depend on the timing of `prepare`. */
   readonly volatileLog?: RegExp;
   /** The signal for a shutdown that does not wait for clients. */
   readonly stopSignal: number;
-  /** The file that makes it a replica, and one that a killed server leaves in the way of the next. */
+  /** The file whose presence makes the server a replica. */
   readonly replicaFile?: string;
+  /** The file that a killed server leaves behind, and that would block the next start. */
   readonly lockFile?: string;
   /** Whether each connection has a process or thread of its own. */
   readonly hasOwnTasks: boolean;
-  /** Whether its data change as time passes. */
+  /** True if data can expire as time passes. */
   readonly expires?: true;
 }
 
@@ -35,7 +36,7 @@ const NO_ADDRESS = '192.0.2.1';
 
 const { SIGINT, SIGTERM } = constants.signals;
 
-export const KINDS: Readonly<Record<DatabaseKind, Kind>> = {
+export const SERVER_PROFILES: Readonly<Record<DatabaseKind, ServerProfile>> = {
   postgres: {
     settings: ({ port, version }, primary) => ({
       ...{ listen_addresses: NO_ADDRESS, port: `${port}`, unix_socket_directories: '' },
@@ -76,5 +77,5 @@ export const KINDS: Readonly<Record<DatabaseKind, Kind>> = {
   },
 };
 
-export const serverArguments = (order: DatabaseOrder, primary: Primary | undefined): string[] =>
-  argumentsOf(order.kind, order.settings, KINDS[order.kind].settings(order, primary));
+export const serverArguments = (config: DatabaseConfig, primary: Primary | undefined): string[] =>
+  argumentsOf(config.kind, config.settings, SERVER_PROFILES[config.kind].settings(config, primary));

@@ -1,18 +1,18 @@
 /**
  * # The simulator's own connection to a database server
  *
- * It is open in every behaviour, so that pids and ids are the same with and without queries. Its exchanges take no time
- * of the world: the task that serves it has its own clock, which is set forward when the task waits for a timeout.
+ * It is open in every behaviour, so that pids and ids are the same with and without queries. Its exchanges take no
+ * simulated time: the task that serves it has a private clock, which is advanced when the task waits for a timeout.
  */
 import type { Exchange, Login, Monitor } from '../../databases/wire/wire.ts';
-import type { Link, Links } from './links.ts';
-import type { Scheduler, Task } from './scheduler.ts';
+import type { DatabaseLink, DatabaseLinks } from './links.ts';
+import type { Scheduler, ServerTask } from './scheduler.ts';
 
-/** Called with nothing if the connection is lost or the server refuses. */
+/** Called with `undefined` if the connection is lost or the server rejects the request. */
 export type Callback<Result> = (outcome: { readonly result: Result } | undefined) => void;
 
 interface Job {
-  /** Passes on what the server has sent, and returns the bytes to send, or nothing at the end. */
+  /** Consumes bytes from the server. Returns the bytes to send, or `undefined` when the exchange is complete. */
   resume(bytes: Buffer): Buffer | undefined;
   fail(): void;
 }
@@ -24,71 +24,76 @@ export interface SessionOptions {
   readonly hasOwnTask: boolean;
 }
 
-/** How often the clock is set forward in one exchange. */
+/** The limit on how often the clock is advanced in one exchange. */
 const MAX_TIMEOUTS = 100;
-/** MariaDB shows fresh lock waits only 0.1 s after the last look, by the monotonic clock. In microseconds. */
-const BETWEEN_EXCHANGES = 101_000;
-const FROM = { ip: '127.0.0.1', port: 1 };
-const NOTHING = Buffer.alloc(0);
+/** MariaDB refreshes its lock waits only 0.1 s after they were last read, by the monotonic clock. */
+const EXCHANGE_GAP_MICROS = 101_000;
+const CLIENT_ADDRESS = { ip: '127.0.0.1', port: 1 };
+const NO_BYTES = Buffer.alloc(0);
 
 export class MonitorSession {
   /** The latest error of the server. */
   error: string | undefined;
-  readonly #links: Links;
+  readonly #links: DatabaseLinks;
   readonly #scheduler: Scheduler;
   readonly #options: SessionOptions;
-  #open: { readonly link: Link; readonly monitor: Monitor; isLoggedIn: boolean } | undefined;
-  #task: Task | undefined;
+  #connection:
+    | { readonly link: DatabaseLink; readonly monitor: Monitor; isLoggedIn: boolean }
+    | undefined;
+  #task: ServerTask | undefined;
   #jobs: Job[] = [];
-  #hasBegun = false;
+  #isJobRunning = false;
   #timeouts = 0;
 
-  constructor(links: Links, scheduler: Scheduler, options: SessionOptions) {
+  constructor(links: DatabaseLinks, scheduler: Scheduler, options: SessionOptions) {
     [this.#links, this.#scheduler, this.#options] = [links, scheduler, options];
   }
 
-  /** Connects, unless it is connected. */
+  /** Connects, unless already connected. */
   open(callback: Callback<void> = () => {}): Monitor {
-    if (this.#open !== undefined) return this.#open.monitor;
-    const link: Link = this.#links.connect(FROM, (bytes) => {
-      if (this.#open?.link !== link) return;
+    if (this.#connection !== undefined) return this.#connection.monitor;
+    const link: DatabaseLink = this.#links.connect(CLIENT_ADDRESS, (bytes) => {
+      if (this.#connection?.link !== link) return;
       if (bytes === undefined) this.#close();
-      else if (this.#hasBegun) this.#resume(bytes);
+      else if (this.#isJobRunning) this.#resume(bytes);
     });
-    const open = { link, monitor: this.#options.newMonitor(), isLoggedIn: false };
-    this.#open = open;
-    this.#enqueue(open.monitor.open(this.#options.login), (outcome) => {
-      open.isLoggedIn = outcome !== undefined;
+    const connection = { link, monitor: this.#options.newMonitor(), isLoggedIn: false };
+    this.#connection = connection;
+    this.#enqueue(connection.monitor.open(this.#options.login), (outcome) => {
+      connection.isLoggedIn = outcome !== undefined;
       callback(outcome);
     });
-    return open.monitor;
+    return connection.monitor;
   }
 
-  run<Result>(begin: (monitor: Monitor) => Exchange<Result>, callback?: Callback<Result>): void {
-    this.#enqueue(begin(this.open()), callback ?? (() => {}));
+  run<Result>(
+    createExchange: (monitor: Monitor) => Exchange<Result>,
+    callback?: Callback<Result>,
+  ): void {
+    this.#enqueue(createExchange(this.open()), callback ?? (() => {}));
   }
 
-  /** Called between turns. Returns whether it has made its task ready. */
+  /** Called between turns. Returns true if the session made progress. */
   advance(): boolean {
-    if (this.#open === undefined) return false;
-    const { link, isLoggedIn } = this.#open;
+    if (this.#connection === undefined) return false;
+    const { link, isLoggedIn } = this.#connection;
     if (isLoggedIn && this.#options.hasOwnTask)
       this.#task ??= this.#scheduler.watcherOf(link.channel);
     const task = this.#task;
-    if (!this.#hasBegun && this.#jobs.length > 0) {
+    if (!this.#isJobRunning && this.#jobs.length > 0) {
       if (isLoggedIn && this.#scheduler.watcherOf(link.channel) === undefined) return false;
       const { wall, uptime } = this.#scheduler.clock;
-      if (task) task.clock = { wall, uptime: (task.clock?.uptime ?? uptime) + BETWEEN_EXCHANGES };
-      [this.#hasBegun, this.#timeouts] = [true, 0];
-      this.#resume(NOTHING);
+      if (task) task.clock = { wall, uptime: (task.clock?.uptime ?? uptime) + EXCHANGE_GAP_MICROS };
+      [this.#isJobRunning, this.#timeouts] = [true, 0];
+      this.#resume(NO_BYTES);
       return true;
     }
-    if (!this.#hasBegun) return false;
+    if (!this.#isJobRunning) return false;
     return this.#links.feed(link) || (task !== undefined && this.#skipToTimeout(task));
   }
 
-  /** A task that waits for a lock inside of the server goes on when its holder does. */
-  #skipToTimeout(task: Task): boolean {
+  /** Advances the task's clock to its timeout. A task blocked on an internal lock instead waits for the holder. */
+  #skipToTimeout(task: ServerTask): boolean {
     const { clock, until, isReady, reason } = task;
     if (!clock || isReady || reason === 'lock' || !Number.isFinite(until)) return false;
     if (++this.#timeouts > MAX_TIMEOUTS) return false;
@@ -103,7 +108,7 @@ export class MonitorSession {
         const next = exchange.next(bytes);
         if (!next.done) return next.value;
         this.#jobs.shift();
-        this.#hasBegun = false;
+        this.#isJobRunning = false;
         callback({ result: next.value });
         return undefined;
       },
@@ -115,7 +120,7 @@ export class MonitorSession {
     const [job] = this.#jobs;
     try {
       const reply = job?.resume(bytes);
-      if (reply?.length && this.#open) this.#links.send(this.#open.link, reply);
+      if (reply?.length && this.#connection) this.#links.send(this.#connection.link, reply);
     } catch (error) {
       // An error of a callback is not the server's.
       if (this.#jobs[0] !== job) throw error;
@@ -126,8 +131,13 @@ export class MonitorSession {
 
   #close(): void {
     const jobs = this.#jobs;
-    if (this.#open) this.#links.send(this.#open.link, 'end');
-    [this.#open, this.#task, this.#jobs, this.#hasBegun] = [undefined, undefined, [], false];
+    if (this.#connection) this.#links.send(this.#connection.link, 'end');
+    [this.#connection, this.#task, this.#jobs, this.#isJobRunning] = [
+      undefined,
+      undefined,
+      [],
+      false,
+    ];
     for (const job of jobs) job.fail();
   }
 }

@@ -1,65 +1,65 @@
-/** # What the simulator asks a database server: the description's queries after each commit, and who waits for locks */
+/** # Observes a database server: runs the description's queries after each commit, and polls for lock waits */
 import type { QueryResult } from '../../databases/wire/wire.ts';
-import type { Program } from '../program.ts';
-import { outside } from '../seams.ts';
-import type { Connection, Connections } from './connections.ts';
+import type { SimProgram } from '../program.ts';
+import { asSimulator } from '../seams.ts';
+import type { DatabaseConnection, DatabaseConnections } from './connections.ts';
 import type { DatabaseMachine } from './databaseMachine.ts';
-import { KINDS } from './kinds.ts';
+import { SERVER_PROFILES } from './kinds.ts';
 import type { MonitorSession } from './monitorSession.ts';
 
 const SKIPPED: QueryResult = { failure: 'locked', message: 'the server did not respond' };
 
-export class Observer {
-  readonly #program: Program;
+export class DatabaseObserver {
+  readonly #program: SimProgram;
   readonly #machine: DatabaseMachine;
   readonly #session: MonitorSession;
-  readonly #connections: Connections;
-  #hasBegun = false;
+  readonly #connections: DatabaseConnections;
+  #isStarted = false;
   #isDue = false;
   #isEvaluating = false;
-  /** Whether a commit may have come while the evaluation waited. */
-  #hasMissed = false;
-  /** The wait that was last reported of each connection. */
-  #waits = new Map<Connection, string>();
+  /** True if a commit may have happened while an evaluation was pending. */
+  #mayHaveMissedCommit = false;
+  /** The last lock wait reported for each connection. */
+  #reportedWaits = new Map<DatabaseConnection, string>();
 
   constructor(
-    program: Program,
+    program: SimProgram,
     machine: DatabaseMachine,
     session: MonitorSession,
-    connections: Connections,
+    connections: DatabaseConnections,
   ) {
     [this.#program, this.#machine, this.#session] = [program, machine, session];
     this.#connections = connections;
   }
 
   begin(): void {
-    this.#hasBegun = true;
-    this.evaluateQueries();
+    this.#isStarted = true;
+    this.requestEvaluation();
   }
 
-  /** Asks for an evaluation after the current turn. A replica has the queries only once it has taken over. */
-  evaluateQueries(): void {
-    const { order, replaces } = this.#machine;
-    const isPrimary = order.replicaOf === undefined || replaces?.successor !== undefined;
-    this.#isDue ||= this.#hasBegun && isPrimary && order.queries.length > 0;
+  /** Schedules the queries for after the current turn. A replica runs them only once it has taken over. */
+  requestEvaluation(): void {
+    const { order: config, replaces: failedPrimary } = this.#machine;
+    const isPrimary = config.replicaOf === undefined || failedPrimary?.successor !== undefined;
+    this.#isDue ||= this.#isStarted && isPrimary && config.queries.length > 0;
   }
 
   betweenTurns(): void {
     if (!this.#isDue || this.#program.isStopping) return;
     if (this.#isEvaluating) {
       // Redis executes the queries before any further command.
-      this.#hasMissed = KINDS[this.#machine.order.kind].hasOwnTasks;
+      this.#mayHaveMissedCommit = SERVER_PROFILES[this.#machine.order.kind].hasOwnTasks;
       return;
     }
     const { queries } = this.#machine.order;
-    [this.#isDue, this.#isEvaluating, this.#hasMissed] = [false, true, false];
+    [this.#isDue, this.#isEvaluating, this.#mayHaveMissedCommit] = [false, true, false];
     this.#session.run(
       (monitor) => monitor.evaluate(queries),
       (outcome) => {
         this.#isEvaluating = false;
         if (outcome !== undefined) this.#reportResults(outcome.result);
         else this.#isDue = false;
-        if (outcome === undefined || this.#hasMissed)
+        if (outcome === undefined || this.#mayHaveMissedCommit)
           this.#reportResults(queries.map(() => SKIPPED));
       },
     );
@@ -68,22 +68,27 @@ export class Observer {
   #reportResults(results: readonly QueryResult[]): void {
     const machine = this.#machine;
     const text = JSON.stringify(results);
-    if (text === machine.reported || this.#program.isOver) return;
-    machine.reported = text;
+    if (text === machine.lastReportedResults || this.#program.isOver) return;
+    machine.lastReportedResults = text;
     const of = machine.order.replicaOf ?? this.#program.machine.order.name;
-    this.#program.tell({ type: 'committed', of, results });
+    this.#program.addOutput({ type: 'committed', of, results });
   }
 
-  /** Looks for lock waits if more statements are unfinished than wait for the disk. Returns whether it does. */
-  atRest(flushes: number): boolean {
+  /**
+   * Called when the server is idle. Queries lock waits if there are more unfinished statements than pending flushes.
+   * Returns true if it did.
+   */
+  checkLockWaits(flushes: number): boolean {
     const connections = this.#connections;
-    if (!connections.hasChanged || !KINDS[this.#machine.order.kind].hasOwnTasks) return false;
+    if (!connections.hasChanged || !SERVER_PROFILES[this.#machine.order.kind].hasOwnTasks)
+      return false;
     connections.hasChanged = false;
     const busy = [...connections.all].filter(({ pending }) => pending.length > 0);
-    for (const each of this.#waits.keys()) if (!busy.includes(each)) this.#waits.delete(each);
+    for (const each of this.#reportedWaits.keys())
+      if (!busy.includes(each)) this.#reportedWaits.delete(each);
     if (busy.length <= flushes || connections.all.size < 2 || this.#program.isStopping)
       return false;
-    outside(() =>
+    asSimulator(() =>
       this.#session.run(
         (monitor) => monitor.lockWaits(),
         (outcome) => this.#reportWaits(outcome?.result ?? []),
@@ -93,14 +98,14 @@ export class Observer {
   }
 
   #reportWaits(waits: readonly (readonly [number, number])[]): void {
-    const all = [...this.#connections.all];
-    for (const waiter of all.filter(({ pending }) => pending.length > 0)) {
-      const isHolder = ({ decoder }: Connection): boolean =>
+    const connections = [...this.#connections.all];
+    for (const waiter of connections.filter(({ pending }) => pending.length > 0)) {
+      const isHolder = ({ decoder }: DatabaseConnection): boolean =>
         waits.some(([from, to]) => from === waiter.decoder?.session && to === decoder?.session);
-      const holders = all.filter(isHolder).map(({ id }) => id.number);
+      const holders = connections.filter(isHolder).map(({ id }) => id.number);
       const text = `${waiter.pending[0]} ${holders}`;
-      if (holders.length === 0 || this.#waits.get(waiter) === text) continue;
-      this.#waits.set(waiter, text);
+      if (holders.length === 0 || this.#reportedWaits.get(waiter) === text) continue;
+      this.#reportedWaits.set(waiter, text);
       this.#connections.report(waiter, { type: 'lockWait', holders });
     }
   }

@@ -1,4 +1,4 @@
-/** # What the scheduler and the preloaded library exchange: see `databases/lockstep/lockstep.h` */
+/** # The messages between the scheduler and the preloaded library: see `databases/lockstep/lockstep.h` */
 import { closeSync, constants, openSync, readSync, writeSync } from 'node:fs';
 
 /** In the order of `enum record`. */
@@ -27,7 +27,7 @@ export interface Clock {
   readonly uptime: number;
 }
 
-export interface Turn {
+export interface TaskTurn {
   readonly clock: Clock;
   readonly signals?: number;
   readonly ended?: number;
@@ -37,8 +37,8 @@ export interface Turn {
 
 const RECORD_BYTES = 32;
 /** As large as a FIFO, so that a read never ends within a record. */
-const received = new Float64Array(65_536 / Float64Array.BYTES_PER_ELEMENT);
-const turn = new Float64Array(8);
+const receiveBuffer = new Float64Array(65_536 / Float64Array.BYTES_PER_ELEMENT);
+const turnBuffer = new Float64Array(8);
 
 /** Opens a FIFO for reading only, without waiting for a writer. */
 export function openReader(path: string): number {
@@ -50,7 +50,7 @@ export function openReader(path: string): number {
   }
 }
 
-/** The two FIFOs of a task. Both calls block. */
+/** The two FIFOs of a task. `send` and `receive` block. */
 export class Fifos {
   readonly #turns: number;
   readonly #records: number;
@@ -60,19 +60,19 @@ export class Fifos {
     this.#records = openReader(`${folder}/records.${task}`);
   }
 
-  send({ clock, signals = 0, ended = 0, reportsWrites, results }: Turn): void {
-    turn.set([clock.wall, clock.uptime, signals, ended, Number(reportsWrites), ...results]);
-    writeSync(this.#turns, turn);
+  send({ clock, signals = 0, ended = 0, reportsWrites, results }: TaskTurn): void {
+    turnBuffer.set([clock.wall, clock.uptime, signals, ended, Number(reportsWrites), ...results]);
+    writeSync(this.#turns, turnBuffer);
   }
 
   /** Returns no records if the task's process has ended. */
   receive(): readonly TaskRecord[] {
-    const length = readSync(this.#records, received);
+    const length = readSync(this.#records, receiveBuffer);
     const records: TaskRecord[] = [];
     for (let start = 0; start < length; start += RECORD_BYTES) {
       const index = start / Float64Array.BYTES_PER_ELEMENT;
-      const [kind = -1, a = 0, b = 0, textBytes = 0] = received.subarray(index, index + 4);
-      const text = textBytes && Buffer.from(received.buffer, start + RECORD_BYTES, textBytes);
+      const [kind = -1, a = 0, b = 0, textBytes = 0] = receiveBuffer.subarray(index, index + 4);
+      const text = textBytes && Buffer.from(receiveBuffer.buffer, start + RECORD_BYTES, textBytes);
       records.push({ kind: KINDS[kind], a, b, text: text ? text.toString() : '' });
       start += Math.ceil(textBytes / RECORD_BYTES) * RECORD_BYTES;
     }

@@ -1,36 +1,39 @@
 /**
- * # The tasks of a database server, one turn at a time
+ * # Runs the tasks of a database server, one turn at a time
  *
- * A task is a process or a thread. It is ready when its time has come, a signal was sent to it, or a channel that it
- * watches has changed. The world stands still during a turn.
+ * A task is a process or a thread. It is ready when its timer is due, a signal was sent to it, or a channel that it
+ * watches has changed. Simulated time does not advance during a turn.
  */
 import { constants } from 'node:os';
-import { shared } from '../answer.ts';
 import { hashOf } from '../hash.ts';
-import { EVENTS } from '../messages.ts';
+import { EVENT_COUNT } from '../messages.ts';
+import { shared } from '../reply.ts';
 import { type Clock, Fifos, REASONS, SIGNALS, type TaskRecord } from './records.ts';
 
-export interface Task {
+export interface ServerTask {
   readonly id: number;
   readonly pid: number;
   readonly parentPid: number | undefined;
   readonly fifos: Fifos;
   isReady: boolean;
   signals: number;
-  /** What it waits for. */
+  /** The task's current wait: its deadline, its reason, and the channels that it watches. */
   until: number;
   reason: (typeof REASONS)[number];
   channels: number[];
-  /** Only for a task that is outside of the world's time. It has priority, and its timers never fire by themselves. */
+  /**
+   * A private clock, for a task that runs outside simulated time. Such a task has priority, and its timers never fire
+   * by themselves.
+   */
   clock?: Clock;
 }
 
-/** The part of the kernel that is not scheduling. */
+/** The kernel's services other than scheduling. */
 export interface Kernel {
   readonly reportsWrites: boolean;
   /** Handles a record, and returns the reply if it is a request. It may close the scheduler. */
-  handle(record: TaskRecord, task: Task): readonly number[] | undefined;
-  /** A process has ended, and its sockets are closed. */
+  handle(record: TaskRecord, task: ServerTask): readonly number[] | undefined;
+  /** Called after a process has exited and its sockets are closed. */
   afterExit(): void;
 }
 
@@ -40,7 +43,7 @@ export class Scheduler {
   readonly #firstPid: number;
   readonly #seed: number;
   readonly #kernel: Kernel;
-  readonly #tasks = new Map<number, Task>();
+  readonly #tasks = new Map<number, ServerTask>();
   #lastId = 0;
 
   constructor(folder: string, firstPid: number, seed: number, kernel: Kernel) {
@@ -48,8 +51,8 @@ export class Scheduler {
     this.#add(0, firstPid, undefined);
   }
 
-  /** Whether the server's first process has ended. */
-  get isOver(): boolean {
+  /** True if the server's first process has exited. */
+  get hasExited(): boolean {
     return !this.#tasks.has(0);
   }
 
@@ -64,11 +67,11 @@ export class Scheduler {
     return [...this.#tasks.values()].filter(({ reason }) => reason === 'flush').length;
   }
 
-  has(task: Task): boolean {
+  has(task: ServerTask): boolean {
     return this.#tasks.has(task.id);
   }
 
-  watcherOf(channel: number): Task | undefined {
+  watcherOf(channel: number): ServerTask | undefined {
     for (const task of this.#tasks.values()) if (task.channels.includes(channel)) return task;
     return undefined;
   }
@@ -96,7 +99,8 @@ export class Scheduler {
       (task) => task.isReady || (!task.clock && task.until <= uptime),
     );
     if (ready.length === 0) return false;
-    const rankOf = ({ id, clock }: Task) => (clock ? -1 : hashOf(`${id} ${uptime}`, this.#seed));
+    const rankOf = ({ id, clock }: ServerTask) =>
+      clock ? -1 : hashOf(`${id} ${uptime}`, this.#seed);
     this.#run(ready.reduce((a, b) => (rankOf(b) < rankOf(a) ? b : a)));
     return true;
   }
@@ -112,21 +116,21 @@ export class Scheduler {
     });
   }
 
-  #remove(task: Task): void {
+  #remove(task: ServerTask): void {
     if (this.#tasks.delete(task.id)) task.fifos.close();
   }
 
-  #threadsOf(pid: number | undefined): readonly Task[] {
+  #threadsOf(pid: number | undefined): readonly ServerTask[] {
     return [...this.#tasks.values()].filter((task) => task.pid === pid);
   }
 
-  #signalTask(task: Task | undefined, signal: number): void {
+  #signalTask(task: ServerTask | undefined, signal: number): void {
     if (task === undefined) return;
     task.signals = (task.signals | (1 << signal)) >>> 0;
     task.isReady = true;
   }
 
-  #run(task: Task, ended = 0): void {
+  #run(task: ServerTask, ended = 0): void {
     const { signals, clock = this.clock, fifos } = task;
     const { reportsWrites } = this.#kernel;
     Object.assign(task, { isReady: false, signals: 0, channels: [] });
@@ -142,17 +146,17 @@ export class Scheduler {
     this.#afterExit(task);
   }
 
-  /** The parent runs at once, and waits until the kernel has finished with its child. */
-  #afterExit({ pid, parentPid }: Task): void {
+  /** The parent runs immediately, and waits until the real kernel has finished with its child. */
+  #afterExit({ pid, parentPid }: ServerTask): void {
     for (const thread of this.#threadsOf(pid)) this.#remove(thread);
     const [parent] = this.#threadsOf(parentPid);
     if (parent === undefined) return;
     this.#signalTask(parent, constants.signals.SIGCHLD);
     this.#run(parent, pid);
-    if (!this.isOver) this.#kernel.afterExit();
+    if (!this.hasExited) this.#kernel.afterExit();
   }
 
-  #handle(record: TaskRecord, task: Task): readonly number[] | undefined {
+  #handle(record: TaskRecord, task: ServerTask): readonly number[] | undefined {
     const { kind, a, b } = record;
     if (kind === 'watch') task.channels.push(a);
     else if (kind === 'wait') [task.until, task.reason] = [a, REASONS[b] ?? 'event'];
@@ -165,14 +169,17 @@ export class Scheduler {
     else if (kind === 'spawned') this.#add(a, this.#firstPid + a, task.pid);
     else if (kind === 'threadEnd') this.#remove(task);
     else if (kind === 'exists') return [this.#threadsOf(a).length];
-    // The server's supervisor ends a turn that takes too long, so the world's watchdog need not.
-    else if (kind === 'heartbeat') Atomics.add(shared, EVENTS, 1);
+    // The server's supervisor aborts a turn that takes too long, so the world's watchdog need not.
+    else if (kind === 'heartbeat') Atomics.add(shared, EVENT_COUNT, 1);
     else return this.#kernel.handle(record, task);
     return undefined;
   }
 
-  /** No server has a pipe between siblings, and each new child of PostgreSQL closes one that all of them watch. */
-  #wakePipe(channel: number, { pid, parentPid }: Task): void {
+  /**
+   * Does not wake siblings: no server uses a pipe between them, and each new PostgreSQL child closes one that they all
+   * watch.
+   */
+  #wakePipe(channel: number, { pid, parentPid }: ServerTask): void {
     for (const task of this.#tasks.values()) {
       const isRelated = task.pid === pid || task.pid === parentPid || task.parentPid === pid;
       task.isReady ||= isRelated && task.channels.includes(channel);

@@ -15,7 +15,10 @@ import { DATABASE_KINDS, type DatabaseKind, postgres } from '../../databases/def
 
 const WAIT = { timeout: 120_000, interval: 50 };
 
-/** Its arguments are the kind, the driver's options, and statements that begin with the number of a session. */
+/**
+ * A client program. Its arguments are the database kind, the driver's options, and statements prefixed with a session
+ * number.
+ */
 const CLIENT = `
   const [kind, options, ...statements] = process.argv.slice(2);
   const connect = {
@@ -45,11 +48,11 @@ function execute(kind: DatabaseKind, statements: readonly string[], host = 'db')
   const { lines, refusal } = simulate(projectWith({ 'client.js': CLIENT }), {
     programs: { db: { database: { kind } }, a: { run: 'client.js', args, exit: 'done' } },
   });
-  const own = lines.filter((line) => line.startsWith('a: '));
-  return { results: own.map((line) => JSON.parse(line.slice(3))), refusal };
+  const clientLines = lines.filter((line) => line.startsWith('a: '));
+  return { results: clientLines.map((line) => JSON.parse(line.slice(3))), refusal };
 }
 
-/** Three sessions, in which a statement that would wait for a lock fails. */
+/** Generates statements for three sessions, configured to fail instead of waiting for a lock. */
 function randomStatements(kind: DatabaseKind, random: Random): readonly string[] {
   const n = () => 1 + random.below(3);
   const levels = ['read committed', 'repeatable read', 'serializable'];
@@ -70,29 +73,32 @@ function randomStatements(kind: DatabaseKind, random: Random): readonly string[]
     '0 create table t (id int primary key, n bigint)',
     ...[0, 1, 2].map((session) => `${session} set ${timeout}`),
   ];
-  const drawn = Array.from(
+  const statements = Array.from(
     { length: 80 },
     () => `${random.below(3)} ${random.pick(kind === 'redis' ? commands() : sql())}`,
   );
-  return [...(kind === 'redis' ? [] : setup), ...drawn];
+  return [...(kind === 'redis' ? [] : setup), ...statements];
 }
 
-test.for(DATABASE_KINDS)('%s responds to random sessions as it does outside', async (kind) => {
-  const statements = randomStatements(kind, new Random(1));
-  const { socket, stop } = await plainServer({ kind });
-  onTestFinished(stop);
-  const options = { postgres: { host: dirname(socket) }, mariadb: { socketPath: socket } }[kind];
-  const { stdout } = await promisify(execFile)(
-    process.execPath,
-    ['client.js', kind, JSON.stringify(options ?? { path: socket }), ...statements],
-    { cwd: projectWith({ 'client.js': CLIENT }) },
-  );
-  const real = stdout.trim().split('\n');
-  expect(real).toHaveLength(statements.length);
-  expect(execute(kind, statements).results).toEqual(real.map((line) => JSON.parse(line)));
-});
+test.for(DATABASE_KINDS)(
+  '%s returns the same results for random sessions as an unsimulated server',
+  async (kind) => {
+    const statements = randomStatements(kind, new Random(1));
+    const { socket, stop } = await plainServer({ kind });
+    onTestFinished(stop);
+    const options = { postgres: { host: dirname(socket) }, mariadb: { socketPath: socket } }[kind];
+    const { stdout } = await promisify(execFile)(
+      process.execPath,
+      ['client.js', kind, JSON.stringify(options ?? { path: socket }), ...statements],
+      { cwd: projectWith({ 'client.js': CLIENT }) },
+    );
+    const real = stdout.trim().split('\n');
+    expect(real).toHaveLength(statements.length);
+    expect(execute(kind, statements).results).toEqual(real.map((line) => JSON.parse(line)));
+  },
+);
 
-test('PostgreSQL has the time of the world, timeouts, parallel workers, and large results', () => {
+test('PostgreSQL uses simulated time, and supports timeouts, parallel workers and large results', () => {
   const { results } = execute('postgres', [
     "0 select pg_sleep(2), extract(epoch from clock_timestamp() - '2030-01-01')::int as seconds",
     '0 set statement_timeout = 300; select pg_sleep(60)',
@@ -108,7 +114,7 @@ test('PostgreSQL has the time of the world, timeouts, parallel workers, and larg
   expect(results[4]).toEqual([{ one: 1 }]);
 });
 
-test('Redis expires keys by the time of the world, and saves in a child process', () => {
+test('Redis expires keys in simulated time, and saves in a child process', () => {
   const { results } = execute('redis', [
     ...['0 set k v px 1000', '0 bgsave', '0 blpop nothing 0.5', '0 get k'],
     ...['0 blpop nothing 0.6', '0 get k', '0 lastsave', '0 info persistence'],
@@ -117,7 +123,7 @@ test('Redis expires keys by the time of the world, and saves in a child process'
   expect(results[7]).toContain('rdb_changes_since_last_save:0');
 });
 
-test('a server runs no other program, and reaches no host outside of the world', () => {
+test('a server cannot run other programs or reach hosts outside the simulation', () => {
   const { results } = execute('postgres', [
     "0 copy (select 1) to program 'true'",
     '0 create extension dblink',
@@ -127,66 +133,69 @@ test('a server runs no other program, and reaches no host outside of the world',
   expect(results[2]).toMatch(/could not establish connection/);
 });
 
-test('a server knows which program has connected to `localhost`', () => {
+test('a server sees the machine address of a program that connects to `localhost`', () => {
   const { results } = execute('postgres', ['0 select host(inet_client_addr())'], 'localhost');
   expect(results).toEqual([[{ host: '10.0.0.2' }]]);
 });
 
-test('a program that connects to a host outside of the world is told what to do', () => {
+test('the violation names a host outside the simulation that a program tried to reach', () => {
   expect(execute('postgres', ['0 select 1'], 'db.example.invalid').refusal?.message).toContain(
     'It tried to reach db.example.invalid, which is not in the simulation',
   );
 });
 
-const ENDLESS = 'do $$ begin loop end loop; end $$';
+const INFINITE_LOOP = 'do $$ begin loop end loop; end $$';
 
-test('a statement that computes for ever is refused, and the next behaviour runs', () => {
-  const { refusal } = execute('postgres', [`0 ${ENDLESS}`]);
+test('a statement that never finishes is a violation, and the next behaviour still runs', () => {
+  const { refusal } = execute('postgres', [`0 ${INFINITE_LOOP}`]);
   expect(refusal?.clause).toBe('db finishes what it executes');
-  expect(refusal?.message).toContain(`It was executing: ${ENDLESS}`);
+  expect(refusal?.message).toContain(`It was executing: ${INFINITE_LOOP}`);
   expect(execute('postgres', ['0 select 1 as one']).results).toEqual([[{ one: 1 }]]);
 });
 
-test.for(['SIGINT', 'SIGKILL'] as const)('%s during a statement leaves nothing', async (signal) => {
-  const TMPDIR = mkdtempSync(join(tmpdir(), 'ironfleet-test-'));
-  chmodSync(TMPDIR, 0o755);
-  onTestFinished(() => rmSync(TMPDIR, { recursive: true }));
-  const args = [
-    'postgres',
-    '{"host":"db"}',
-    `0 copy (select) to '${TMPDIR}/begun/now'; ${ENDLESS}`,
-  ];
-  execFileSync('mkdir', ['-m', '777', join(TMPDIR, 'begun')]);
-  const programs = { db: postgres(), a: { run: 'client.js', args } };
-  const folder = projectWith({
-    'client.js': CLIENT,
-    'system.js': `import { definePrograms } from 'ironfleet/harness';
+test.for(['SIGINT', 'SIGKILL'] as const)(
+  '%s during a statement leaves no processes or files behind',
+  async (signal) => {
+    const TMPDIR = mkdtempSync(join(tmpdir(), 'ironfleet-test-'));
+    chmodSync(TMPDIR, 0o755);
+    onTestFinished(() => rmSync(TMPDIR, { recursive: true }));
+    const args = [
+      'postgres',
+      '{"host":"db"}',
+      `0 copy (select) to '${TMPDIR}/begun/now'; ${INFINITE_LOOP}`,
+    ];
+    execFileSync('mkdir', ['-m', '777', join(TMPDIR, 'begun')]);
+    const programs = { db: postgres(), a: { run: 'client.js', args } };
+    const folder = projectWith({
+      'client.js': CLIENT,
+      'system.js': `import { definePrograms } from 'ironfleet/harness';
       export default definePrograms(${JSON.stringify({ name: 'endless', programs, faults: [] })});`,
-  });
-  const command = spawn(process.execPath, [CLI, 'campaign', './system.js', '--jobs', '1'], {
-    ...{ cwd: folder, env: { ...process.env, TMPDIR }, stdio: 'ignore' },
-  });
-  onTestFinished(() => void command.kill('SIGKILL'));
-  const processes = (): string[] =>
-    readdirSync('/proc').filter((pid) => {
-      try {
-        return readlinkSync(`/proc/${pid}/cwd`).startsWith(TMPDIR);
-      } catch {
-        return false;
-      }
     });
-  await vi.waitFor(() => expect(readdirSync(join(TMPDIR, 'begun'))).toEqual(['now']), WAIT);
-  expect(processes().length).toBeGreaterThan(5);
-  command.kill(signal);
-  await once(command, 'exit');
-  const left = () => [
-    ...processes(),
-    ...readdirSync(TMPDIR).filter((name) => name.startsWith('iron')),
-  ];
-  await vi.waitFor(() => expect(left()).toEqual([]), WAIT);
-});
+    const command = spawn(process.execPath, [CLI, 'campaign', './system.js', '--jobs', '1'], {
+      ...{ cwd: folder, env: { ...process.env, TMPDIR }, stdio: 'ignore' },
+    });
+    onTestFinished(() => void command.kill('SIGKILL'));
+    const processes = (): string[] =>
+      readdirSync('/proc').filter((pid) => {
+        try {
+          return readlinkSync(`/proc/${pid}/cwd`).startsWith(TMPDIR);
+        } catch {
+          return false;
+        }
+      });
+    await vi.waitFor(() => expect(readdirSync(join(TMPDIR, 'begun'))).toEqual(['now']), WAIT);
+    expect(processes().length).toBeGreaterThan(5);
+    command.kill(signal);
+    await once(command, 'exit');
+    const leftovers = () => [
+      ...processes(),
+      ...readdirSync(TMPDIR).filter((name) => name.startsWith('iron')),
+    ];
+    await vi.waitFor(() => expect(leftovers()).toEqual([]), WAIT);
+  },
+);
 
-/** Executes its arguments as a container does whose seccomp profile refuses `personality`. */
+/** A wrapper that executes its arguments as in a container whose seccomp profile denies `personality`. */
 const KEEP_RANDOMISATION = `
   #include <linux/filter.h>
   #include <linux/seccomp.h>
@@ -205,14 +214,14 @@ const KEEP_RANDOMISATION = `
       || execv(argv[1], argv + 1);
   }`;
 
-test('another process has the same behaviours, also where addresses stay random', async () => {
+test('behaviours are identical in another process, even with address randomisation on', async () => {
   const folder = projectWith({
     'wrapper.c': KEEP_RANDOMISATION,
     'main.js': `import { digestsOf } from '${ROOT}/dist/harness/testing/durability/digests.js';
       console.log(${JSON.stringify(DATABASE_KINDS)}.flatMap((kind) => digestsOf(kind, [1])).join());`,
   });
   execFileSync('cc', ['wrapper.c', '-o', 'wrapper'], { cwd: folder });
-  const other = promisify(execFile)('./wrapper', [process.execPath, 'main.js'], { cwd: folder });
-  const own = DATABASE_KINDS.flatMap((kind) => digestsOf(kind, [1]));
-  expect((await other).stdout.trim()).toBe(own.join());
+  const child = promisify(execFile)('./wrapper', [process.execPath, 'main.js'], { cwd: folder });
+  const localDigests = DATABASE_KINDS.flatMap((kind) => digestsOf(kind, [1]));
+  expect((await child).stdout.trim()).toBe(localDigests.join());
 });

@@ -6,79 +6,79 @@
 import { DATABASES } from '../../databases/definitions.ts';
 import { WIRES } from '../../databases/wire/wires.ts';
 import { print } from '../globals.ts';
-import { ENDS_STATEMENTS } from '../messages.ts';
-import type { Program } from '../program.ts';
-import { outside } from '../seams.ts';
-import { Connections } from './connections.ts';
+import { STATEMENTS_FINISH_CLAUSE } from '../messages.ts';
+import type { SimProgram } from '../program.ts';
+import { asSimulator } from '../seams.ts';
+import { DatabaseConnections } from './connections.ts';
 import type { DatabaseMachine } from './databaseMachine.ts';
-import { KINDS } from './kinds.ts';
-import { Links } from './links.ts';
+import { SERVER_PROFILES } from './kinds.ts';
+import { DatabaseLinks } from './links.ts';
 import { MonitorSession } from './monitorSession.ts';
-import { Observer } from './observer.ts';
+import { DatabaseObserver } from './observer.ts';
 import type { TaskRecord } from './records.ts';
-import { type Kernel, Scheduler, type Task } from './scheduler.ts';
-import type { Ending, ServerHost } from './serverHost.ts';
+import { type Kernel, Scheduler, type ServerTask } from './scheduler.ts';
+import type { ServerExitStatus, ServerHost } from './serverHost.ts';
 
 /** Simulated pids are above all real ones. */
 const FIRST_PID = 5_000_000;
-/** A server that takes more turns at one instant never comes to rest. */
+/** A server that takes more turns than this at one instant is considered livelocked. */
 const MAX_TURNS = 200_000;
 /** How many lines of its log are shown if it does not start. */
-const MAX_LINES = 10;
+const MAX_LOG_LINES = 10;
 
-const STUCK: Readonly<Record<NonNullable<Ending['cause']> | 'spins', string>> = {
+const HANG_MESSAGES: Readonly<Record<NonNullable<ServerExitStatus['cause']> | 'spins', string>> = {
   computes:
     'It has computed for 10 seconds without a pause. Computing takes no simulated time, so no timeout ends it: look for a query or script that never ends, or use less data.',
   blocks:
     'It waits for something outside of the simulation. Look for an extension or a setting that uses the real system, and leave it out in the test.',
   spins:
-    'Its processes wake each other without end, and no time passes. Look for a query that never ends.',
+    'Its processes wake each other endlessly, and no time passes. Look for a query that never ends.',
 };
 
-export class Server implements Kernel {
-  readonly #program: Program;
+export class DatabaseServer implements Kernel {
+  readonly #program: SimProgram;
   readonly #machine: DatabaseMachine;
   readonly #host: ServerHost;
   readonly #scheduler: Scheduler;
-  readonly #links: Links;
+  readonly #links: DatabaseLinks;
   readonly #session: MonitorSession;
-  readonly #connections: Connections;
-  readonly #observer: Observer;
-  /** What completes the flush of each task. */
-  readonly #flushes = new Map<Task, () => void>();
-  /** Its log until it is ready, which is shown only if it never is. */
+  readonly #connections: DatabaseConnections;
+  readonly #observer: DatabaseObserver;
+  /** The callback that completes each task's pending flush. */
+  readonly #flushes = new Map<ServerTask, () => void>();
+  /** The log until the server is ready. Shown only if startup fails. */
   #startLog: string | undefined = '';
-  #ending: Ending | undefined;
+  #exitStatus: ServerExitStatus | undefined;
 
-  constructor(program: Program, machine: DatabaseMachine, host: ServerHost) {
+  constructor(program: SimProgram, machine: DatabaseMachine, host: ServerHost) {
     const { kind, login } = machine.order;
     const pid = FIRST_PID + 10_000 * program.random.below(100);
     [this.#program, this.#machine, this.#host] = [program, machine, host];
     host.start(pid);
     this.#scheduler = new Scheduler(host.folder, pid, program.random.below(2 ** 31), this);
-    this.#links = new Links(host, this.#scheduler);
+    this.#links = new DatabaseLinks(host, this.#scheduler);
     this.#session = new MonitorSession(this.#links, this.#scheduler, {
-      ...{ login, hasOwnTask: KINDS[kind].hasOwnTasks },
+      ...{ login, hasOwnTask: SERVER_PROFILES[kind].hasOwnTasks },
       newMonitor: () => WIRES[kind].newMonitor(),
     });
-    this.#connections = new Connections(program, machine, this.#links, {
+    this.#connections = new DatabaseConnections(program, machine, this.#links, {
       settle: () => this.#settle(),
-      mayHaveCommitted: () => this.#observer.evaluateQueries(),
+      mayHaveCommitted: () => this.#observer.requestEvaluation(),
     });
-    this.#observer = new Observer(program, machine, this.#session, this.#connections);
+    this.#observer = new DatabaseObserver(program, machine, this.#session, this.#connections);
     program.handles.add({ hasRef: () => true, release: () => void this.#stop() });
   }
 
   begin(): void {
     process.on('SIGTERM', () => {
-      this.#scheduler.signal(KINDS[this.#machine.order.kind].stopSignal);
+      this.#scheduler.signal(SERVER_PROFILES[this.#machine.order.kind].stopSignal);
       this.#settle();
     });
     this.#settle();
   }
 
   disconnect(peer: string | undefined): void {
-    this.#whenListening(() => {
+    this.#runIfListening(() => {
       for (const session of this.#connections.sessionsOf(peer)) {
         this.#program.world.faults.encountered.add('disconnect');
         this.#session.run((monitor) => monitor.terminate(session));
@@ -87,13 +87,13 @@ export class Server implements Kernel {
   }
 
   promote(): void {
-    this.#whenListening(() => this.#session.run((monitor) => monitor.promote()));
+    this.#runIfListening(() => this.#session.run((monitor) => monitor.promote()));
   }
 
-  #whenListening(act: () => void): void {
+  #runIfListening(action: () => void): void {
     this.#program.world.schedule(this.#program, 0, 'administer', () => {
       if (!this.#connections.isListening) return;
-      outside(act);
+      asSimulator(action);
       this.#settle();
     });
   }
@@ -102,7 +102,7 @@ export class Server implements Kernel {
     return this.#machine.disk.reportsWrites;
   }
 
-  handle({ kind, a, b, text }: TaskRecord, task: Task): readonly number[] | undefined {
+  handle({ kind, a, b, text }: TaskRecord, task: ServerTask): readonly number[] | undefined {
     const [program, { disk }] = [this.#program, this.#machine];
     if (kind === 'accept') return this.#connections.accept();
     if (kind === 'connect') return [this.#connections.connect(a, b)];
@@ -116,19 +116,19 @@ export class Server implements Kernel {
       if (task.clock) return [0];
       const { ms, complete } = disk.beginFlush(program, a ? 'disk' : { path: text });
       this.#flushes.set(task, complete);
-      // MariaDB shows a commit and releases its locks before the flush, and PostgreSQL after it.
-      this.#observer.evaluateQueries();
+      // MariaDB makes a commit visible and releases its locks before the flush; PostgreSQL does so after it.
+      this.#observer.requestEvaluation();
       return [Math.ceil(ms * 1_000)];
     }
     if (kind === 'output' || kind === 'close')
-      this.#links.noteChange(a, kind === 'close' ? kind : b);
+      this.#links.recordChange(a, kind === 'close' ? kind : b);
     if (kind === 'flushed') this.#flushes.get(task)?.();
-    if (kind === 'flushed' && this.#flushes.delete(task)) this.#observer.evaluateQueries();
+    if (kind === 'flushed' && this.#flushes.delete(task)) this.#observer.requestEvaluation();
     return undefined;
   }
 
   afterExit(): void {
-    this.#links.noteExit();
+    this.#links.recordExit();
   }
 
   #settle(): void {
@@ -137,16 +137,17 @@ export class Server implements Kernel {
     this.#setClock();
     let turns = 0;
     do {
-      while (outside(() => this.#takeTurn()) && !program.isOver) {
-        for (const [link, bytes] of outside(() => this.#links.takeOutput())) link.receive(bytes);
+      while (asSimulator(() => this.#takeTurn()) && !program.isOver) {
+        for (const [link, bytes] of asSimulator(() => this.#links.takeOutput()))
+          link.receive(bytes);
         this.#connections.openOutgoing();
-        if (this.#scheduler.isOver) this.#end();
-        if (++turns > MAX_TURNS) this.#refuse(STUCK.spins);
+        if (this.#scheduler.hasExited) this.#handleExit();
+        if (++turns > MAX_TURNS) this.#reportHang(HANG_MESSAGES.spins);
         if (program.isOver) return;
       }
     } while (
       !program.isOver
-      && (this.#readLog() || this.#observer.atRest(this.#scheduler.flushes))
+      && (this.#readLog() || this.#observer.checkLockWaits(this.#scheduler.flushes))
     );
     if (!program.isOver) this.#setAlarm();
   }
@@ -161,52 +162,56 @@ export class Server implements Kernel {
     const { world, machine, startedAt } = this.#program;
     const microseconds = (ms: number): number => Math.round(ms * 1_000);
     const uptime = microseconds((world.time - startedAt) * machine.rate);
-    const hasPassed = uptime > this.#scheduler.clock.uptime;
-    if (hasPassed && KINDS[this.#machine.order.kind].expires) this.#observer.evaluateQueries();
+    const hasTimePassed = uptime > this.#scheduler.clock.uptime;
+    if (hasTimePassed && SERVER_PROFILES[this.#machine.order.kind].expires)
+      this.#observer.requestEvaluation();
     this.#scheduler.clock = { wall: microseconds(this.#program.wallAtStart()) + uptime, uptime };
   }
 
   #setAlarm(): void {
     const [program, { until, clock }] = [this.#program, this.#scheduler];
     const { world, machine } = program;
-    const time = world.after((until - clock.uptime) / 1_000 / machine.rate);
+    const time = world.timeAfter((until - clock.uptime) / 1_000 / machine.rate);
     world.alarms.set(program, { time, run: () => this.#settle() });
   }
 
   #takeLog(): string {
-    const { volatileLog } = KINDS[this.#machine.order.kind];
-    const log = outside(() => this.#host.takeLog());
+    const { volatileLog } = SERVER_PROFILES[this.#machine.order.kind];
+    const log = asSimulator(() => this.#host.takeLog());
     return volatileLog ? log.replace(volatileLog, '…') : log;
   }
 
-  /** Returns whether the log has led to more work. */
+  /** Processes new log output. Returns true if that created more work. */
   #readLog(): boolean {
-    const { ready, promoted } = KINDS[this.#machine.order.kind];
+    const { ready, promoted } = SERVER_PROFILES[this.#machine.order.kind];
     const log = this.#takeLog();
     if (log === '') return false;
     if (this.#startLog === undefined) print(this.#program, 2, log);
     else this.#startLog += log;
     const isReady = this.#startLog !== undefined && ready.test(log);
     if (isReady) this.#listen();
-    const { replaces } = this.#machine;
+    const { replaces: failedPrimary } = this.#machine;
     const isPromoted =
-      replaces !== undefined && !replaces.successor && promoted?.test(log) === true;
+      failedPrimary !== undefined && !failedPrimary.successor && promoted?.test(log) === true;
     if (isPromoted) {
-      replaces.successor = this.#program.machine;
-      this.#program.tell({ type: 'note', text: `takes the place of ${replaces.order.name}` });
-      this.#observer.evaluateQueries();
+      failedPrimary.successor = this.#program.machine;
+      this.#program.addOutput({
+        type: 'note',
+        text: `takes over from ${failedPrimary.order.name}`,
+      });
+      this.#observer.requestEvaluation();
     }
     return isReady || isPromoted;
   }
 
-  /** Programs can connect once the monitor has. */
+  /** Connects the monitor, then starts accepting connections from programs. */
   #listen(): void {
     this.#startLog = undefined;
-    outside(() =>
+    asSimulator(() =>
       this.#session.open((outcome) => {
         if (outcome === undefined && this.#program.machine.starts === 1 && !this.#hasFaults) {
-          const why = this.#session.error ?? 'the connection was closed';
-          this.#program.refuse('starts', [`The simulator cannot log in: ${why}`]);
+          const reason = this.#session.error ?? 'the connection was closed';
+          this.#program.reportViolation('starts', [`The simulator cannot log in: ${reason}`]);
           return;
         }
         this.#connections.listen();
@@ -221,36 +226,39 @@ export class Server implements Kernel {
     return world.order.faults.some(({ program }) => program === machine.order.name);
   }
 
-  #stop(): Ending {
+  #stop(): ServerExitStatus {
     this.#program.world.alarms.delete(this.#program);
-    this.#ending ??= outside(() => {
-      const ending = this.#host.stop();
+    this.#exitStatus ??= asSimulator(() => {
+      const status = this.#host.stop();
       this.#scheduler.close();
       this.#links.close();
-      return ending;
+      return status;
     });
-    return this.#ending;
+    return this.#exitStatus;
   }
 
-  #refuse(why: string): void {
+  #reportHang(reason: string): void {
     const running = this.#connections.statements.map((text) => `It was executing: ${text}`);
-    // The name keeps the step from being run again for its source line.
+    // This action name prevents the step from being rerun to find its source line.
     Object.assign(this.#program.world.step ?? {}, { action: 'hang' });
-    this.#program.refuse(ENDS_STATEMENTS, [why, ...running]);
+    this.#program.reportViolation(STATEMENTS_FINISH_CLAUSE, [reason, ...running]);
   }
 
-  /** The server has ended by itself, or its supervisor has killed it. */
-  #end(): void {
+  /** Called when the server has exited by itself, or its supervisor has killed it. */
+  #handleExit(): void {
     const { code, cause } = this.#stop();
     const log = (this.#startLog ?? '') + this.#takeLog();
-    const lines = log.trimEnd().split('\n').slice(-MAX_LINES);
+    const lines = log.trimEnd().split('\n').slice(-MAX_LOG_LINES);
     const { title } = DATABASES[this.#machine.order.kind];
-    if (cause !== undefined) this.#refuse(STUCK[cause]);
+    if (cause !== undefined) this.#reportHang(HANG_MESSAGES[cause]);
     else if (this.#startLog !== undefined && !this.#hasFaults)
-      this.#program.refuse('starts', [`${title} exits with code ${code}. Its log ends:`, ...lines]);
+      this.#program.reportViolation('starts', [
+        `${title} exits with code ${code}. Its log ends:`,
+        ...lines,
+      ]);
     else {
       if (log !== '') print(this.#program, 2, `${lines.join('\n')}\n`);
-      this.#program.exitAtOnce(code);
+      this.#program.exitImmediately(code);
     }
   }
 }

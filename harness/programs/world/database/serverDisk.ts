@@ -1,22 +1,22 @@
 /**
- * # The faults of a database server's disk
+ * # Disk faults for a database server
  *
- * Its files are real. The library reports each write before it happens, so a power cut can undo what was not flushed,
- * as on the simulated disk. Changes of names are durable at once.
+ * The server's files are real. The preloaded library reports each write before it happens, so a power cut can undo
+ * unflushed writes, as on the simulated disk. Changes to folder entries are durable immediately.
  */
 import fs from 'node:fs';
 import { basename } from 'node:path';
 import type { Random } from '../../../simulation/random.ts';
 import type { FaultKind } from '../../scenario.ts';
-import type { Program } from '../program.ts';
-import { outside } from '../seams.ts';
-import { type LoggedFile, Unflushed } from '../unflushed.ts';
-import type { Machine, World } from '../world.ts';
+import type { SimProgram } from '../program.ts';
+import { asSimulator } from '../seams.ts';
+import { type LoggedFile, UndoLog } from '../undoLog.ts';
+import type { ProgramWorld, WorldMachine } from '../world.ts';
 
-/** It stays open, so it follows a rename, and its inode is not used again. */
+/** Keeps the file open, so that it follows renames and its inode is not reused. */
 class RealFile implements LoggedFile {
   readonly entries = undefined;
-  /** Redis does not start with a hole in its log, which would say nothing about its clients. */
+  /** Redis does not start with a hole in its log, and that failure would reveal nothing about its clients. */
   readonly appendsInOrder = true;
   readonly name: string;
   readonly #fd: number;
@@ -35,33 +35,36 @@ class RealFile implements LoggedFile {
     return bytes.subarray(0, this.read(bytes, 0));
   }
 
-  read = (into: Uint8Array, position: number) =>
-    fs.readSync(this.#fd, into, 0, into.length, position);
+  read = (buffer: Uint8Array, position: number) =>
+    fs.readSync(this.#fd, buffer, 0, buffer.length, position);
   resize = (size: number) => fs.ftruncateSync(this.#fd, size);
   write = (bytes: Uint8Array, position: number) =>
     void fs.writeSync(this.#fd, bytes, 0, bytes.length, position);
   close = () => fs.closeSync(this.#fd);
 }
 
-/** A flush takes this long, and now and then up to the maximum longer, in milliseconds. */
+/** The base duration of a flush, and the maximum of its occasional extra delay. */
 const [FLUSH_MS, MAX_EXTRA_MS] = [1, 20];
-/** How many of the files that a power cut has changed are named. */
-const MAX_NAMED = 4;
+/** The maximum number of files listed in the report of a power cut. */
+const MAX_LISTED_FILES = 4;
 /** PostgreSQL's shared memory, which is on the disk only in the simulation. */
 const SHARED_MEMORY = '/pg_dynshmem/';
 
 export class ServerDisk {
   readonly reportsWrites: boolean;
-  readonly #unflushed: Unflushed<RealFile> | undefined;
+  readonly #undoLog: UndoLog<RealFile> | undefined;
   /** By inode. */
   readonly #files = new Map<number, RealFile>();
 
-  constructor(world: World, { order }: Machine) {
-    const faults = world.order.faults.filter(({ program }) => program === order.name);
-    const has = (wanted: FaultKind): boolean => faults.some(({ kind }) => kind === wanted);
-    this.#unflushed = has('powerCut') ? new Unflushed(() => world.time) : undefined;
+  constructor(world: ProgramWorld, { order: config }: WorldMachine) {
+    const faults = world.order.faults.filter(({ program }) => program === config.name);
+    const hasFault = (faultKind: FaultKind): boolean =>
+      faults.some(({ kind }) => kind === faultKind);
+    this.#undoLog = hasFault('powerCut') ? new UndoLog(() => world.time) : undefined;
     this.reportsWrites =
-      has('powerCut') || has('fullDisk') || faults.some(({ atWrite }) => atWrite !== undefined);
+      hasFault('powerCut')
+      || hasFault('fullDisk')
+      || faults.some(({ atWrite }) => atWrite !== undefined);
   }
 
   #fileAt(path: string): RealFile {
@@ -71,48 +74,52 @@ export class ServerDisk {
     return file;
   }
 
-  /** Returns whether the disk has space for it. A fault may kill the server here. */
-  beforeWrite(program: Program, path: string, start: number, end: number): boolean {
+  /** Returns true if the disk has space for the write. A fault may kill the server here. */
+  beforeWrite(program: SimProgram, path: string, start: number, end: number): boolean {
     const { world, machine } = program;
     if (path.includes(SHARED_MEMORY)) return true;
     world.faults.beforeWrite(program);
     if (program.isOver) return false;
-    if (end > fs.statSync(path).size && world.faults.of(['fullDisk'], machine)) return false;
-    this.#unflushed?.write(this.#fileAt(path), start, end);
+    if (end > fs.statSync(path).size && world.faults.findActive(['fullDisk'], machine))
+      return false;
+    this.#undoLog?.recordWrite(this.#fileAt(path), start, end);
     return true;
   }
 
   beforeTruncate(path: string, size: number): void {
-    if (this.#unflushed === undefined || path.includes(SHARED_MEMORY)) return;
+    if (this.#undoLog === undefined || path.includes(SHARED_MEMORY)) return;
     const file = this.#fileAt(path);
-    this.#unflushed.write(file, size, Math.max(size, file.size), size < file.size);
+    this.#undoLog.recordWrite(file, size, Math.max(size, file.size), size < file.size);
   }
 
-  /** Of the file at this path, if it has one, or of the whole disk. `complete` is to be called after `ms`. */
-  beginFlush(program: Program, target: { readonly path: string } | 'disk') {
+  /** Starts a flush of one file (none if the path is empty) or of the entire disk. Call `complete` after `ms`. */
+  beginFlush(program: SimProgram, target: { readonly path: string } | 'disk') {
     const { world, machine, loop } = program;
     world.faults.beforeWrite(program);
-    const hasFile = target !== 'disk' && target.path !== '' && this.#unflushed !== undefined;
+    const hasFile = target !== 'disk' && target.path !== '' && this.#undoLog !== undefined;
     const files =
       target === 'disk' ? [...this.#files.values()] : hasFile ? [this.#fileAt(target.path)] : [];
-    const flushes = files.map((file) => this.#unflushed?.beginFlush(file));
+    const flushes = files.map((file) => this.#undoLog?.beginFlush(file));
     return {
-      ms: world.faults.of(['slowDisk'], machine)?.by ?? FLUSH_MS + loop.drawDelay(MAX_EXTRA_MS),
+      ms:
+        world.faults.findActive(['slowDisk'], machine)?.by
+        ?? FLUSH_MS + loop.sampleDelay(MAX_EXTRA_MS),
       complete(): void {
         for (const complete of flushes) complete?.();
       },
     };
   }
 
-  /** Returns notes on what was lost. */
+  /** Simulates a power cut. Returns a description of what was lost. */
   cutPower(random: Random): readonly string[] {
-    const names = outside(() => this.#unflushed?.cutPower(random).files ?? []).map(
+    const names = asSimulator(() => this.#undoLog?.cutPower(random).files ?? []).map(
       ({ name }) => name,
     );
-    const more = names.length > MAX_NAMED ? ` and ${names.length - MAX_NAMED} more files` : '';
+    const more =
+      names.length > MAX_LISTED_FILES ? ` and ${names.length - MAX_LISTED_FILES} more files` : '';
     return names.length === 0
       ? []
-      : [`loses unflushed writes to ${names.slice(0, MAX_NAMED).join(', ')}${more}`];
+      : [`loses unflushed writes to ${names.slice(0, MAX_LISTED_FILES).join(', ')}${more}`];
   }
 
   close(): void {

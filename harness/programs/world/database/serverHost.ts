@@ -6,9 +6,9 @@
  */
 import fs from 'node:fs';
 import { join } from 'node:path';
-import type { DatabaseOrder } from '../messages.ts';
+import type { DatabaseConfig } from '../messages.ts';
 import { builtIn, internalBinding } from '../seams.ts';
-import { DataFolder } from './dataFolder.ts';
+import { DatabaseFolder } from './databaseFolder.ts';
 import { openReader } from './records.ts';
 
 export interface RealSocket {
@@ -16,7 +16,9 @@ export interface RealSocket {
   close(): void;
 }
 
-/** Node's own, taken before it is replaced. It connects at once, and its descriptor does not block. */
+/**
+ * Node's real `Pipe`, captured before it is replaced. It connects synchronously, and its descriptor is non-blocking.
+ */
 const { Pipe, PipeConnectWrap } = internalBinding<{
   Pipe: new (type: 0) => RealSocket & { connect(request: object, path: string): number };
   PipeConnectWrap: new () => object;
@@ -25,83 +27,83 @@ const { Pipe, PipeConnectWrap } = internalBinding<{
 /** In the order of `enum cause`. */
 const CAUSES = [undefined, 'computes', 'blocks'] as const;
 
-export interface Ending {
+export interface ServerExitStatus {
   /** As in a shell: 128 and more for a signal. */
   readonly code: number;
   /** Why the supervisor has killed the server, if it has. */
   readonly cause: (typeof CAUSES)[number];
 }
 
-/** More of what a server logs in one step is dropped. */
-const logged = Buffer.alloc(65_536);
+/** Log output beyond this size in one step is dropped. */
+const logBuffer = Buffer.alloc(65_536);
 
 export class ServerHost {
   readonly folder: string;
-  readonly data: DataFolder;
+  readonly data: DatabaseFolder;
   readonly #fds: Readonly<Record<'folder' | 'log' | 'commands' | 'replies', number>>;
 
-  constructor(order: DatabaseOrder, args: readonly string[]) {
-    // Not imported: it would load `node:net` before the bindings of that are replaced.
+  constructor(config: DatabaseConfig, args: readonly string[]) {
+    // A static import would load `node:net` before its bindings are replaced.
     const { execFileSync, spawn } =
       builtIn<typeof import('node:child_process')>('node:child_process');
-    const { file, library, owner, snapshot, temporary } = order;
+    const { file, library, owner, snapshot, temporary } = config;
     const folder = fs.realpathSync(fs.mkdtempSync(join(temporary, 'ironfleet-server-')));
     const [commands, replies] = [join(folder, 'commands'), join(folder, 'replies')];
     if (owner) fs.chownSync(folder, owner.uid, owner.gid);
     this.folder = folder;
-    this.data = new DataFolder(join(folder, 'data'), snapshot, owner);
-    execFileSync('mkfifo', ['-m', '600', commands, replies], { env: order.env, stdio: 'pipe' });
+    this.data = new DatabaseFolder(join(folder, 'data'), snapshot, owner);
+    execFileSync('mkfifo', ['-m', '600', commands, replies], { env: config.env, stdio: 'pipe' });
     this.#fds = {
       folder: fs.openSync(folder, 'r'),
       log: fs.openSync(join(folder, 'log'), 'a+'),
       commands: fs.openSync(commands, 'r+'),
       replies: openReader(replies),
     };
-    const ends = [fs.openSync(commands, 'r'), fs.openSync(replies, 'w')];
+    const childFds = [fs.openSync(commands, 'r'), fs.openSync(replies, 'w')];
     const account = `${owner?.uid ?? -1} ${owner?.gid ?? -1}`;
     spawn(file, args, {
       cwd: this.data.path,
       env: {
         LC_ALL: 'C',
         TZ: 'UTC',
-        ...order.env,
+        ...config.env,
         LD_PRELOAD: library,
         IRONFLEET_ACCOUNT: account,
       },
-      stdio: ['ignore', this.#fds.log, this.#fds.log, ...ends],
+      stdio: ['ignore', this.#fds.log, this.#fds.log, ...childFds],
       detached: true,
     })
       .on('error', () => {})
       .unref();
-    for (const fd of ends) fs.closeSync(fd);
-    this.#reply();
+    for (const fd of childFds) fs.closeSync(fd);
+    this.#readReply();
   }
 
-  #reply(): readonly number[] {
+  #readReply(): readonly number[] {
     const values = new Int32Array(2);
     if (fs.readSync(this.#fds.replies, values) > 0) return [...values];
-    throw new Error(`its supervisor has ended, or cannot be loaded into it\n${this.takeLog()}`);
+    throw new Error(`its supervisor has exited, or cannot be loaded into it\n${this.takeLog()}`);
   }
 
-  #command(pid: number): readonly number[] {
+  #sendCommand(pid: number): readonly number[] {
     fs.writeSync(this.#fds.commands, Int32Array.of(pid));
-    return this.#reply();
+    return this.#readReply();
   }
 
-  /** The server then waits for its first turn. */
+  /** Starts the server, which then waits for its first turn. */
   start(pid: number): void {
     fs.ftruncateSync(this.#fds.log);
-    const [error] = this.#command(pid);
+    const [error] = this.#sendCommand(pid);
     if (error) throw new Error(`no process can be started (errno ${error})`);
   }
 
   /** Returns when all of the server's processes are gone. */
-  stop(): Ending {
-    const [status = 0, cause = 0] = this.#command(0);
+  stop(): ServerExitStatus {
+    const [status = 0, cause = 0] = this.#sendCommand(0);
     return { code: status & 127 ? 128 + (status & 127) : status >> 8, cause: CAUSES[cause] };
   }
 
-  /** The folder's own path may be too long for an address. */
+  /** Connects through /proc, because the folder's path may be too long for a socket address. */
   connect(name: 'listener' | 'outgoing'): RealSocket {
     const socket = new Pipe(0);
     const request = Object.assign(new PipeConnectWrap(), { oncomplete() {} });
@@ -111,10 +113,10 @@ export class ServerHost {
 
   /** Returns what the server has logged since the last call. */
   takeLog(): string {
-    const length = fs.readSync(this.#fds.log, logged, 0, logged.length, 0);
+    const length = fs.readSync(this.#fds.log, logBuffer, 0, logBuffer.length, 0);
     if (length === 0) return '';
     fs.ftruncateSync(this.#fds.log);
-    return logged.toString('utf8', 0, length).replaceAll(this.folder, '');
+    return logBuffer.toString('utf8', 0, length).replaceAll(this.folder, '');
   }
 
   close(): void {
@@ -122,16 +124,16 @@ export class ServerHost {
   }
 }
 
-/** By machine. A test suite may have many descriptions, so those of earlier ones are closed. */
+/** By machine name. A test suite may run many descriptions, so the hosts of earlier ones are closed. */
 const hosts = new Map<string, { readonly key: string; readonly host: ServerHost }>();
 
-export function hostOf(name: string, order: DatabaseOrder, args: readonly string[]): ServerHost {
-  const key = JSON.stringify([order.file, order.snapshot, args]);
-  const known = hosts.get(name);
-  if (known?.key === key) return known.host;
-  known?.host.close();
+export function hostOf(name: string, config: DatabaseConfig, args: readonly string[]): ServerHost {
+  const key = JSON.stringify([config.file, config.snapshot, args]);
+  const cached = hosts.get(name);
+  if (cached?.key === key) return cached.host;
+  cached?.host.close();
   hosts.delete(name);
-  const host = new ServerHost(order, args);
+  const host = new ServerHost(config, args);
   hosts.set(name, { key, host });
   return host;
 }

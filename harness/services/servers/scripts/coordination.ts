@@ -67,7 +67,7 @@ export class Coordination {
       } catch (error) {
         if (!(closed.aborted || error instanceof ServersOutdatedError)) {
           const [clause, detail] = ['a watch goes on until its client is closed', [`${error}`]];
-          this.#shell.tell({ type: 'refused', clause, detail });
+          this.#shell.addOutput({ type: 'refused', clause, detail });
         }
         this.#log(`cannot watch: ${Object(error).message}`);
       }
@@ -95,6 +95,6 @@ export class Coordination {
   }
 
   #log(text: string): void {
-    this.#shell.tell({ type: 'note', text });
+    this.#shell.addOutput({ type: 'note', text });
   }
 }

@@ -2,8 +2,8 @@
 import { randomInt } from 'node:crypto';
 import { get } from 'node:http';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { type Command, HOME } from '../../../programs/world/messages.ts';
-import type { Ended } from '../../../programs/world/program.ts';
+import { HOME, type ProgramCommand } from '../../../programs/world/messages.ts';
+import type { ProcessResult } from '../../../programs/world/program.ts';
 import type { Shell } from '../../../programs/world/shell.ts';
 import type { ClientOperation, DeployedServiceName, ServiceDeployment } from '../deployments.ts';
 import type { ScheduledCall, ServerSetup } from '../scenario.ts';
@@ -50,13 +50,16 @@ export const randomBelow = (count: number): number => randomInt(Math.max(1, coun
 export const pick = <Item>(items: readonly Item[]): Item | undefined =>
   items[randomBelow(items.length)];
 
-export const commandOf = (file: string, args: readonly string[]): Command => ({
+export const commandOf = (file: string, args: readonly string[]): ProgramCommand => ({
   ...{ file, args },
   ...{ env: {}, folder: HOME },
 });
 
 /** Throws unless the command exited with 0 or one of the `expected` codes. */
-export function checkExitCode({ code, stderr }: Ended, ...expected: readonly number[]): void {
+export function checkExitCode(
+  { code, stderr }: ProcessResult,
+  ...expected: readonly number[]
+): void {
   if (code === 0 || expected.includes(code ?? -1)) return;
   const Failure = code === 1 || code === undefined ? Error : UnexpectedError;
   throw new Failure(`exit code ${code}: ${stderr.join(' ')}`);
@@ -101,26 +104,31 @@ export async function recordCall(
   execute: () => Promise<unknown>,
 ): Promise<boolean> {
   const [call, text] = [++callCount, words.filter(Boolean).map(abbreviate).join(' ')];
-  shell.tell({ type: 'call', call, value: request, text });
+  shell.addOutput({ type: 'call', call, value: request, text });
   try {
     const value = await execute();
     const result =
       (value === undefined && request.op !== 'get') || request.op === 'message'
         ? 'is done'
         : `returns ${abbreviate(value)}`;
-    shell.tell({ type: 'reply', call, value, text: `${text} ${result}` });
+    shell.addOutput({ type: 'reply', call, value, text: `${text} ${result}` });
     return true;
   } catch (error) {
     if (isBug(error)) {
       const detail = [`${text}: ${error}`];
-      shell.tell({
+      shell.addOutput({
         type: 'refused',
         clause: 'a command or a library fails only as its manual says',
         detail,
       });
     }
     const hadNoEffect = error instanceof NotExecutedError || /^n/.test(Object(error).fate ?? '');
-    shell.tell({ type: 'failure', call, text: `${text}: ${Object(error).message}`, hadNoEffect });
+    shell.addOutput({
+      type: 'failure',
+      call,
+      text: `${text}: ${Object(error).message}`,
+      hadNoEffect,
+    });
     return false;
   }
 }

@@ -1,30 +1,32 @@
-/** # How the world's thread answers the campaign, also if it fails while it is loaded */
+/** # Sends messages from the world's thread to the campaign, including errors thrown while the thread loads */
 import { writeSync } from 'node:fs';
 import { getHeapStatistics, serialize } from 'node:v8';
 import { workerData } from 'node:worker_threads';
 import { currentThread } from '../../simulation/processorTime.ts';
 import {
-  type Failure,
+  type CrashContext,
   HEADER_BYTES,
   HEAP_BYTES,
   MESSAGES_FD,
-  type Position,
+  type WorldFailure,
 } from '../hosting/protocol.ts';
 import type { WorldData } from '../hosting/supervisor.ts';
-import { ANSWERS, type Answer, type Step, THREAD } from './messages.ts';
-import { outside } from './seams.ts';
+import { type ProgramStep, REPLY_COUNT, THREAD, type WorldReply } from './messages.ts';
+import { asSimulator } from './seams.ts';
 
 export const { port, shared, scratch } = workerData as WorldData;
 
 const { wait } = Atomics;
 
 Atomics.store(shared, THREAD, currentThread());
-Reflect.set(process, Symbol.for(HEAP_BYTES), () => outside(getHeapStatistics).used_heap_size);
+Reflect.set(process, Symbol.for(HEAP_BYTES), () => asSimulator(getHeapStatistics).used_heap_size);
 
-export function send(message: Partial<Answer> | Step | Position | Failure): void {
+export function send(
+  message: Partial<WorldReply> | ProgramStep | CrashContext | WorldFailure,
+): void {
   if (scratch === undefined) port.postMessage(message);
   else {
-    outside(() => {
+    asSimulator(() => {
       const body = serialize(message);
       const bytes = Buffer.concat([Buffer.alloc(HEADER_BYTES), body]);
       bytes.writeUInt32LE(body.length);
@@ -33,14 +35,14 @@ export function send(message: Partial<Answer> | Step | Position | Failure): void
   }
 }
 
-export function answer(message: Partial<Answer>): void {
+export function sendReply(message: Partial<WorldReply>): void {
   send(message);
-  Atomics.add(shared, ANSWERS, 1);
-  Atomics.notify(shared, ANSWERS);
+  Atomics.add(shared, REPLY_COUNT, 1);
+  Atomics.notify(shared, REPLY_COUNT);
 }
 
-/** A crash takes the shared memory with it, so a world in a child process sends where it is. */
-export function sendPosition(machine: number, call: Position['call'] = []): void {
+/** Shared memory is lost in a crash, so a world in a child process reports its current activity in advance. */
+export function sendCrashContext(machine: number, call: CrashContext['call'] = []): void {
   if (scratch !== undefined) send({ machine, call });
 }
 
@@ -48,14 +50,14 @@ export function sendPosition(machine: number, call: Position['call'] = []): void
  * Returns the scratch folder of a world in a child process. A world in a thread stops here, and the campaign repeats the
  * behaviour in a child process.
  */
-export function requireProcess(): string {
+export function requireChildProcess(): string {
   if (scratch !== undefined) return scratch;
-  answer({ needsProcess: true });
+  sendReply({ needsProcess: true });
   return blockForever();
 }
 
-/** Ends a world in a child process at once, so that no callback of native code reaches a program. */
-export function abandonWorld(detail: readonly string[]): never {
+/** Aborts a world in a child process immediately, so that no native callback reaches a program. */
+export function abortWorld(detail: readonly string[]): never {
   send({ kind: 'unsupported', detail });
   return blockForever();
 }
@@ -64,4 +66,4 @@ function blockForever(): never {
   for (;;) wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0);
 }
 
-process.on('uncaughtException', (error) => answer({ error: error.stack ?? String(error) }));
+process.on('uncaughtException', (error) => sendReply({ error: error.stack ?? String(error) }));
