@@ -71,7 +71,7 @@ export class CallSites {
 
   get #isInProgram(): boolean {
     const { program } = running;
-    return program !== undefined && program.machine.order.database === undefined;
+    return program !== undefined && program.machine.config.database === undefined;
   }
 
   #captureStack(): readonly NodeJS.CallSite[] | undefined {
@@ -121,7 +121,7 @@ export class CallSites {
   }
 
   onWrite(socket: Endpoint): void {
-    if (!this.#isInProgram || socket.peerMachine?.order.database === undefined) return;
+    if (!this.#isInProgram || socket.peerMachine?.config.database === undefined) return;
     const sites = this.#unflushed.get(socket) ?? [];
     sites.push(this.#currentSite());
     this.#unflushed.set(socket, sites);
@@ -150,7 +150,7 @@ export class CallSites {
         .map(originalPositionOf)
         // A bundle also contains the code of packages.
         .filter(({ file }) => !file.includes('/node_modules/'))
-        .map(({ file, line }) => `${relative(this.#world.order.folder, file)}:${line + 1}`),
+        .map(({ file, line }) => `${relative(this.#world.config.folder, file)}:${line + 1}`),
       trigger: site.trigger,
     };
 

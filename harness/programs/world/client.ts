@@ -16,7 +16,7 @@ class RoundBarrier {
   readonly #pendingRounds: number[];
   readonly #waiters = new Map<() => void, number>();
 
-  constructor({ order: config }: ProgramWorld) {
+  constructor({ config }: ProgramWorld) {
     const calls = config.machines.flatMap(({ client }) => client?.calls ?? []);
     this.#pendingRounds = calls.flatMap(({ round }) => round ?? []).sort((a, b) => a - b);
   }
@@ -75,7 +75,7 @@ async function makeCall(
   program.addOutput({ type: 'call', call, value: request });
   try {
     const reply = await clients.call(structuredClone(request), {
-      name: program.machine.order.name,
+      name: program.machine.config.name,
     });
     program.addOutput({ type: 'reply', call, value: structuredClone(reply) });
   } catch (error) {

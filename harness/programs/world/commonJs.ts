@@ -1,8 +1,9 @@
 /**
  * # A separate `node:module` for each run of a program
  *
- * Tracing agents, alias packages and transpilers patch `CommonJsModule.prototype.require`, `_load`, `_resolveFilename`,
- * `_extensions` and `_compile`. So `require` passes through all of these, in the order in which Node calls them.
+ * Tracing agents, alias packages and transpilers patch the module class: `prototype.require`, `_load`,
+ * `_resolveFilename`, `_extensions` and `_compile`. So `require` passes through all of these, in the order in which
+ * Node calls them.
  */
 import { readFileSync } from 'node:fs';
 import { basename, dirname, isAbsolute, join, resolve } from 'node:path';
@@ -125,8 +126,8 @@ function createResolver(program: SimProgram, loader: Loader): ModuleClass['_reso
 }
 
 export function createModuleClass(program: SimProgram, loader: Loader): ModuleClass {
-  // Not a `class`: packages inherit from it in the old way, and copy its enumerable methods.
-  // TypeScript gives a plain function no construct signature.
+  // Not a `class`: packages inherit from it in pre-ES6 style, and copy its enumerable methods. The cast is needed
+  // because a plain function has no construct signature in TypeScript.
   const Module = function Module(this: CommonJsModule, id = '', parent?: Parent) {
     const fields = { id, path: dirname(id), exports: {}, filename: null, loaded: false, parent };
     Object.assign(this, fields, { children: [], paths: [] });

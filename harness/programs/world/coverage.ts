@@ -53,7 +53,7 @@ function post(method: string, parameters: object = {}): object | undefined {
   return response;
 }
 
-/** Does nothing if coverage has already started, or if Node was built without the inspector. */
+/** A no-op if coverage has already started, or if Node was built without the inspector. */
 export function startCoverage(): void {
   if (session !== undefined || !process.features.inspector) return;
   session = new (builtIn<typeof import('node:inspector')>('node:inspector').Session)();

@@ -131,14 +131,14 @@ export class Endpoint {
     const [world, machine, to] = [this.#world, this.#machine, this.peerMachine];
     if (to === undefined) return;
     const { step, time } = world;
-    const number = step?.program === machine.order.name ? world.packets++ : undefined;
+    const number = step?.program === machine.config.name ? world.packets++ : undefined;
     if (number !== undefined) {
       const isSecret = this.#isTls || world.hasSecrets || step?.isVolatile === true;
       const label =
         typeof payload === 'string'
           ? { text: CONTROL_PACKET_NAMES[payload] }
           : describePacket(payload, isSecret);
-      step?.sent.push({ to: to.order.name, ...label });
+      step?.sent.push({ to: to.config.name, ...label });
     }
     this.#leavesAt = Math.max(this.#leavesAt, time) + gap;
     const delay = Math.max(this.#arrivesAt - time, latencyOf(world, machine, to)) + gap;
@@ -255,7 +255,7 @@ export class Endpoint {
   setKeepAlive(options: KeepAlive | undefined): void {
     // A new object, so that the timer of the previous setting stops.
     this.#keepAlive = options && { ...options };
-    const canFail = this.#world.order.faults.length > 0 && this.peerMachine !== this.#machine;
+    const canFail = this.#world.config.faults.length > 0 && this.peerMachine !== this.#machine;
     if (this.#keepAlive && this.#peer && canFail) this.#probeAfter(0, this.#keepAlive, 0);
   }
 
@@ -272,7 +272,7 @@ export class Endpoint {
       else if (unanswered >= options.probes) this.abort('ETIMEDOUT');
       else if (isDown) this.#probeAfter(options.intervalMs, options, unanswered + 1);
       else if (peer.#isLost) this.#send('probe');
-      else if (world.time <= world.order.healsAt) this.#probeAfter(options.idleMs, options, 0);
+      else if (world.time <= world.config.healsAt) this.#probeAfter(options.idleMs, options, 0);
     });
   }
 

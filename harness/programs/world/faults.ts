@@ -10,7 +10,7 @@ import type { SimProgram } from './program.ts';
 import type { Tcp } from './tcp.ts';
 import type { ProgramWorld, WorldMachine } from './world.ts';
 
-export class FaultInjector {
+export class ScenarioFaults {
   /** The kinds of fault that `findActive` has returned. */
   readonly encountered = new Set<FaultKind>();
   readonly #world: ProgramWorld;
@@ -23,7 +23,7 @@ export class FaultInjector {
 
   constructor(world: ProgramWorld) {
     this.#world = world;
-    for (const fault of world.order.faults) {
+    for (const fault of world.config.faults) {
       const hasTrigger = fault.afterSending || fault.atWrite !== undefined;
       const writes = fault.fromStart ? Number.NEGATIVE_INFINITY : 0;
       world.runAfter(fault.at, () => {
@@ -44,14 +44,14 @@ export class FaultInjector {
       (fault) =>
         this.#world.time < fault.at + fault.for
         && kinds.includes(fault.kind)
-        && fault.program === machine.order.name
-        && (fault.peer === undefined || fault.peer === peer?.order.name),
+        && fault.program === machine.config.name
+        && (fault.peer === undefined || fault.peer === peer?.config.name),
     );
     if (active !== undefined) this.encountered.add(active.kind);
     return active;
   }
 
-  #armedOn({ order: config }: WorldMachine): readonly (readonly [Fault, number])[] {
+  #armedOn({ config }: WorldMachine): readonly (readonly [Fault, number])[] {
     return [...this.#armed].filter(([{ program }]) => program === config.name);
   }
 
@@ -60,7 +60,7 @@ export class FaultInjector {
   }
 
   afterObserving(): void {
-    const [{ order: config, time }, count] = [this.#world, ++this.#observations];
+    const [{ config, time }, count] = [this.#world, ++this.#observations];
     for (const fault of config.faults)
       if (fault.afterObservations === count && time < fault.at) this.#inject(fault);
   }
@@ -76,7 +76,7 @@ export class FaultInjector {
     for (const [fault, writes] of result ? [] : this.#armedOn(machine)) {
       if (fault.atWrite === undefined) continue;
       this.#armed.set(fault, writes + 1);
-      if (writes + 1 < fault.atWrite || world.time > world.order.healsAt) continue;
+      if (writes + 1 < fault.atWrite || world.time > world.config.healsAt) continue;
       this.#armed.delete(fault);
       world.endStep(machine);
       this.#inject(fault);
@@ -86,12 +86,12 @@ export class FaultInjector {
 
   #inject(planned: Fault): void {
     const world = this.#world;
-    const { time, order: config, machines } = world;
+    const { time, config, machines } = world;
     const fault = { ...planned, at: time, for: Math.min(planned.for, config.healsAt - time) };
-    const machine = machines.find((each) => each.order.name === fault.program);
+    const machine = machines.find((each) => each.config.name === fault.program);
     const needsProgram = fault.kind === 'crash' || fault.kind === 'stop';
     if (machine === undefined || fault.for < 0) return;
-    if (needsProgram && machine.program?.isOver !== false) return;
+    if (needsProgram && machine.program?.isTerminated !== false) return;
     if (fault.kind === 'failover' && !this.#replicaFor(fault, machine)) return;
     this.#injected = [...this.#injected.filter((each) => time < each.at + each.for), fault];
     world.runExternalStep(machine, fault.kind, () => this.#apply(fault, machine), fault);
@@ -100,9 +100,7 @@ export class FaultInjector {
   /** Returns the replica that can take over. The primary must have started and not have failed yet. */
   #replicaFor({ peer }: Fault, primary: WorldMachine): WorldMachine | undefined {
     if (primary.command === undefined || primary.ports.size === 0) return undefined;
-    return this.#world.machines.find(
-      ({ order: config, ports }) => config.name === peer && ports.size > 0,
-    );
+    return this.#world.machines.find(({ config, ports }) => config.name === peer && ports.size > 0);
   }
 
   #failOver(fault: Fault, primary: WorldMachine): void {
@@ -114,7 +112,7 @@ export class FaultInjector {
 
   #apply(fault: Fault, machine: WorldMachine): void {
     const { kind, peer, by, at, for: duration } = fault;
-    const [world, { program, running, disk, order: config }] = [this.#world, machine];
+    const [world, { program, running, disk, config }] = [this.#world, machine];
     if (kind === 'pause') machine.busyUntil = Math.max(machine.busyUntil, at + duration);
     if (kind === 'disconnect') machine.database?.disconnect(peer);
     if (kind === 'failover') this.#failOver(fault, machine);
@@ -126,12 +124,12 @@ export class FaultInjector {
     }
     if (kind !== 'crash' && kind !== 'stop' && kind !== 'powerCut') return;
     machine.downUntil = Math.max(machine.downUntil, at + duration);
-    if (program?.isOver === false) program.onEnd.push(() => world.restart(machine, 0));
+    if (program?.isTerminated === false) program.onEnd.push(() => world.restart(machine, 0));
     if (kind === 'crash') program?.kill();
     if (kind === 'stop') world.stop(machine);
     if (kind !== 'powerCut') return;
     for (const each of running) each.kill(false);
-    const random = new Random(hashOf(`${config.name} ${at}`, world.order.seed));
+    const random = new Random(hashOf(`${config.name} ${at}`, world.config.seed));
     for (const text of (machine.database?.disk ?? disk).cutPower(random))
       world.addOutput({ type: 'note', text });
     world.boot(machine);

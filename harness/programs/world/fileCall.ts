@@ -25,7 +25,7 @@ const actionOf = (name: string): string =>
 function call(name: string, operation: Operation, args: readonly unknown[]): unknown {
   try {
     // Calls made after the program has terminated have no effect.
-    if (running.program?.isOver) throw new Errno('EIO');
+    if (running.program?.isTerminated) throw new Errno('EIO');
     return operation(...(args as never[]));
   } catch (thrown) {
     throw toNodeError(thrown, name, args);

@@ -71,7 +71,7 @@ function absolute(path: Path): string {
 function beforeChange(inode?: Inode): MemoryDisk {
   const { world, machine } = currentProgram();
   if (!inode?.isRecord) world.faults.beforeWrite(currentProgram());
-  return currentProgram().isOver ? fail('EIO') : machine.disk;
+  return currentProgram().isTerminated ? fail('EIO') : machine.disk;
 }
 
 const faultOf = (kind: 'slowDisk' | 'fullDisk') =>
@@ -106,7 +106,7 @@ function rejectIfOutsideProject(path: string): void {
   const advice = 'Move the file there, or name its folder under `reads`.';
   currentProgram().rejectCall(
     'reads only files of its project',
-    `It reads ${path}, outside of ${currentProgram().world.order.folder}. ${advice}`,
+    `It reads ${path}, outside of ${currentProgram().world.config.folder}. ${advice}`,
   );
 }
 

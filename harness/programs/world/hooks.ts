@@ -45,7 +45,7 @@ export function isolateHooks(): void {
 function scopeHook(program: SimProgram, hook: unknown): unknown {
   if (typeof hook !== 'function') return hook;
   return function (this: unknown, ...args: unknown[]): void {
-    if (running.program !== program || program.isOver) return;
+    if (running.program !== program || program.isTerminated) return;
     try {
       Reflect.apply(hook, this, args);
     } catch (error) {

@@ -42,7 +42,7 @@ function nextPair({ world }: SimProgram, type: unknown, options: Partial<Options
   if (type !== 'rsa' || !isStandardSize || (publicExponent ?? 65_537) !== 65_537) return undefined;
   const index = world.keys.get(bits) ?? 0;
   world.keys.set(bits, index + 1);
-  const key = keyAt(world.order.prepares ?? '', bits, index);
+  const key = keyAt(world.config.prepares ?? '', bits, index);
   const encode = (
     keyObject: KeyObject,
     format: Options['publicKeyEncoding'] | object | undefined,

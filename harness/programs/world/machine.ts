@@ -62,7 +62,7 @@ function simulateResources(): void {
   stubResults(PerformanceObserver.prototype, { observe: undefined });
   // Garbage collection is nondeterministic.
   stubResults(FinalizationRegistry.prototype, { register: undefined });
-  replace(os, 'hostname', ({ program }) => program.machine.order.name);
+  replace(os, 'hostname', ({ program }) => program.machine.config.name);
   replace(os, 'networkInterfaces', ({ program: { machine } }) => ({
     lo: [
       { address: '127.0.0.1', netmask: '255.0.0.0', family: 'IPv4', internal: true },

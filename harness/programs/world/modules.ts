@@ -41,7 +41,7 @@ function resolveSpecifier(specifier: string, parent: string, mode: 'import' | 'r
   const replacement = name && Object.hasOwn(replacements, name) && replacements[name];
   // A replacement may wrap the package that it replaces.
   if (replacement && replacement !== parent) return replacement;
-  const isShared = running.program?.world.order.shared?.includes(specifier);
+  const isShared = running.program?.world.config.shared?.includes(specifier);
   const file = computeOnce(`${mode} ${parent} ${specifier}`, () =>
     resolveModule(specifier, parent, mode),
   );
@@ -269,7 +269,7 @@ export class Modules {
     filename: string,
   ): void {
     module.filename ??= filename;
-    markLoaded(filename, this.#program.machine.order.client !== undefined);
+    markLoaded(filename, this.#program.machine.config.client !== undefined);
     markIfEmbedded(this.#program, filename);
     const require = this.#requireOf(module);
     const main = this.#program.command.file;

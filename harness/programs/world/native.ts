@@ -63,7 +63,7 @@ function recordCall({ world, machine }: SimProgram, name: string): void {
   if (lastCall.step !== world.step) Object.assign(lastCall, { step: world.step, calls: 0 });
   if (lastCall.calls++ > MAX_STACKS && lastCall.name === name) return;
   lastCall.name = name;
-  const { folder } = world.order;
+  const { folder } = world.config;
   const stack = lastCall.calls > MAX_STACKS ? '' : new Error().stack;
   const frames = computeOnce(`frames ${folder} ${stack}`, () => framesOf({ stack }, folder));
   sendCrashContext(machine.index, [`Its latest call of native code was ${name}.`, ...frames]);

@@ -48,9 +48,9 @@ const STRAGGLER_FACTOR = 16;
  */
 export function latencyOf(world: ProgramWorld, from: WorldMachine, to: WorldMachine): number {
   if (from === to) return 0.1 + (from.program?.loop.sampleDelay(MAX_STALL_MS) ?? 0);
-  const { seed, latency, stragglers = 0 } = world.order;
+  const { seed, latency, stragglers = 0 } = world.config;
   const sample = (salt: string): number =>
-    hashOf(`${salt}${from.order.name} ${to.order.name} ${world.time}`, seed) / 2 ** 32;
+    hashOf(`${salt}${from.config.name} ${to.config.name} ${world.time}`, seed) / 2 ** 32;
   const factor = stragglers > 0 && sample('late ') < stragglers ? STRAGGLER_FACTOR : 1;
   const fault =
     world.faults.findActive(['delay'], from, to) ?? world.faults.findActive(['lag'], to, from);
@@ -103,7 +103,7 @@ export function whenReachable(
   const endsAt = outage.at + outage.for;
   let backOff = retry.firstMs;
   while (sentAt + backOff <= endsAt) backOff = 2 * backOff + retry.firstMs;
-  const jitter = hashOf(`${from.order.name} ${sentAt}`, world.order.seed) / 2 ** 32;
+  const jitter = hashOf(`${from.config.name} ${sentAt}`, world.config.seed) / 2 ** 32;
   const retryAt = Math.min(sentAt + backOff, endsAt + (MAX_RETRY_LAG_MS * (1 + jitter)) / 2);
   const timeoutAt = Math.max(sentAt + retry.timeoutMs, world.time);
   if (timeoutAt <= endsAt) world.runAfter(timeoutAt - world.time, () => callback(true));
@@ -149,7 +149,7 @@ function resolve(program: SimProgram, name: string): readonly string[] | string 
   const { world, machine, random } = program;
   const hostname = name.toLowerCase().replace(/\.$/, '');
   if (hostname === 'localhost') return ['127.0.0.1'];
-  const matches = world.machines.filter(({ order: config }) =>
+  const matches = world.machines.filter(({ config }) =>
     [config.name, config.group].some((each) => each.toLowerCase() === hostname),
   );
   const first = matches.length > 1 ? random.below(matches.length) : 0;
@@ -166,7 +166,7 @@ function reverse({ world, machine }: SimProgram, address: string): readonly stri
   if (address === '127.0.0.1' || address === '::1') return ['localhost'];
   const target = world.machines.find((each) => each.address === address.replace(/^::ffff:/i, ''));
   if (target === undefined) return 'EAI_NONAME';
-  return world.faults.findActive(['dns'], machine, target) ? 'EAI_AGAIN' : [target.order.name];
+  return world.faults.findActive(['dns'], machine, target) ? 'EAI_AGAIN' : [target.config.name];
 }
 
 /** How long a name server takes to respond, in milliseconds. */

@@ -62,7 +62,7 @@ export class SimThreadPool {
       if (effectTime === 'end') work();
       this.#running--;
       this.#startNext();
-      if (!program.isOver) done();
+      if (!program.isTerminated) done();
     });
   }
 

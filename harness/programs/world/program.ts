@@ -22,7 +22,7 @@ export interface Handle {
 export type RealJob = (done: (deliver?: () => void) => void) => void;
 
 /** The exit code and output of a command. */
-export interface ProcessResult {
+export interface ProgramResult {
   code: number | undefined;
   readonly stdout: string[];
   readonly stderr: string[];
@@ -57,14 +57,14 @@ export class SimProgram {
   readonly missingVariables = new Map<string, string | undefined>();
   readonly startedAt: number;
   /** Set only for a command that runs alongside the machine's program. */
-  result: ProcessResult | undefined;
+  result: ProgramResult | undefined;
   readonly onEnd: (() => void)[] = [];
   /** True once a stop has been requested. */
   isStopping = false;
   folder: string;
   umask = 0o022;
   exitCode: number | string | undefined;
-  isOver = false;
+  isTerminated = false;
   /** Whether `exit` has been emitted. */
   #isExiting = false;
 
@@ -72,10 +72,13 @@ export class SimProgram {
     this.world = world;
     this.machine = machine;
     this.command = command;
-    this.random = new Random(hashOf(machine.order.name, world.order.seed + machine.processes));
+    this.random = new Random(hashOf(machine.config.name, world.config.seed + machine.processes));
     this.pid = 100 + ++machine.processes;
-    this.loop = new EventLoop(this, hashOf(`${machine.order.name} ${this.pid}`, world.order.seed));
-    this.folder = command.folder ?? world.order.folder;
+    this.loop = new EventLoop(
+      this,
+      hashOf(`${machine.config.name} ${this.pid}`, world.config.seed),
+    );
+    this.folder = command.folder ?? world.config.folder;
     this.startedAt = world.time;
   }
 
@@ -96,11 +99,11 @@ export class SimProgram {
   }
 
   addOutput(output: StepOutput): void {
-    if (!this.isOver) this.world.addOutput(output);
+    if (!this.isTerminated) this.world.addOutput(output);
   }
 
   print(descriptor: number, line: string): void {
-    if (this.isOver) return;
+    if (this.isTerminated) return;
     this.addOutput({ type: 'line', text: line });
     this.result?.[descriptor === 1 ? 'stdout' : 'stderr'].push(line);
     for (const read of this.machine.readers) read(line);
@@ -138,7 +141,7 @@ export class SimProgram {
    * may have added work.
    */
   exitIfIdle(skipBeforeExit: boolean): boolean {
-    if (this.isOver) return false;
+    if (this.isTerminated) return false;
     for (const handle of this.handles) if (handle.hasRef()) return false;
     if (!skipBeforeExit && process.emit('beforeExit', 0)) return true;
     const reason = this.modules.isLoading
@@ -149,7 +152,7 @@ export class SimProgram {
   }
 
   exit(code?: number | string): never {
-    this.#exit(code, framesOf(new Error(), this.world.order.folder));
+    this.#exit(code, framesOf(new Error(), this.world.config.folder));
     throw PROGRAM_ENDED;
   }
 
@@ -160,7 +163,7 @@ export class SimProgram {
   }
 
   #exit(requestedCode: number | string | undefined, detail: readonly string[]): void {
-    if (this.isOver) return;
+    if (this.isTerminated) return;
     if (requestedCode !== undefined) process.exitCode = requestedCode;
     this.#emitExit();
     const code = Number(process.exitCode ?? 0) & 255;
@@ -186,7 +189,7 @@ export class SimProgram {
    * Terminates the program after an uncaught error. Node emits no `exit` if an uncaught-exception handler itself threw.
    */
   crash(error: unknown, emitsExit = true): void {
-    if (this.isOver) return;
+    if (this.isTerminated) return;
     try {
       process.exitCode = 1;
       if (emitsExit) this.#emitExit();
@@ -199,7 +202,7 @@ export class SimProgram {
     const [firstLine = ''] = String(error).split('\n');
     const detail = [
       ...String(error).split('\n').slice(0, 10),
-      ...framesOf(error, this.world.order.folder),
+      ...framesOf(error, this.world.config.folder),
       ...(cause === undefined ? [] : [`caused by ${String(cause)}`]),
       ...(replaced
         ? [
@@ -218,9 +221,9 @@ export class SimProgram {
    * exit is reported as a violation of `clause`.
    */
   #handleExit(status: Omit<Exit, 'type' | 'wasStopRequested' | 'file'>, clause: string): void {
-    if (this.isOver) return;
+    if (this.isTerminated) return;
     const { machine, world, result, isStopping: wasStopRequested } = this;
-    const { exit } = machine.order;
+    const { exit } = machine.config;
     const isStartupFailure =
       machine.starts === 1
       && world.time === this.startedAt
@@ -270,13 +273,13 @@ export class SimProgram {
 
   /** Reports a violation of `clause`, which ends the behaviour. */
   reportViolation(clause: string, detail: readonly string[]): void {
-    this.#finish({ type: 'refused', clause: `${this.machine.order.group} ${clause}`, detail });
+    this.#finish({ type: 'refused', clause: `${this.machine.config.group} ${clause}`, detail });
   }
 
   /** Reports the current call as a violation, with its stack, and throws to unwind the program. */
   rejectCall(clause: string, ...detail: readonly string[]): never {
     dropPatches(this);
-    this.reportViolation(clause, [...detail, ...framesOf(new Error(), this.world.order.folder)]);
+    this.reportViolation(clause, [...detail, ...framesOf(new Error(), this.world.config.folder)]);
     throw PROGRAM_ENDED;
   }
 
@@ -291,9 +294,9 @@ export class SimProgram {
 
   /** If `hasPower` is false, peers are not notified that the connections have closed. */
   kill(hasPower = true): void {
-    if (this.isOver) return;
+    if (this.isTerminated) return;
     for (const handle of [...this.handles]) handle.release?.(hasPower);
-    this.isOver = true;
+    this.isTerminated = true;
     this.jobs.length = 0;
     this.machine.running.delete(this);
     for (const callback of this.onEnd) callback();

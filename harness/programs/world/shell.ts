@@ -1,6 +1,6 @@
 /** # A script's access to the machines, like an operator's ssh and scp */
 import type { ProgramCommand, StepOutput } from './messages.ts';
-import type { ProcessResult, SimProgram } from './program.ts';
+import type { ProgramResult, SimProgram } from './program.ts';
 import type { WorldMachine } from './world.ts';
 
 /** The latency of an operation on another machine. */
@@ -15,7 +15,7 @@ export class Shell {
 
   /** The name of the script's own machine. */
   get name(): string {
-    return this.#program.machine.order.name;
+    return this.#program.machine.config.name;
   }
 
   addOutput(output: StepOutput): void {
@@ -23,7 +23,7 @@ export class Shell {
   }
 
   /** Runs a command alongside the machine's program. The result has no exit code if the machine loses power. */
-  run(name: string, command: ProgramCommand): Promise<ProcessResult> {
+  run(name: string, command: ProgramCommand): Promise<ProgramResult> {
     return this.#waitFor((done) => this.#program.world.run(this.#machine(name), command, done));
   }
 
@@ -46,7 +46,7 @@ export class Shell {
   waitForExit(name: string): Promise<void> {
     const { program } = this.#machine(name);
     return this.#waitFor((done) =>
-      program?.isOver === false ? program.onEnd.push(() => done()) : done(),
+      program?.isTerminated === false ? program.onEnd.push(() => done()) : done(),
     );
   }
 
@@ -76,7 +76,7 @@ export class Shell {
   }
 
   #machine(name: string): WorldMachine {
-    const machine = this.#program.world.machines.find(({ order: config }) => config.name === name);
+    const machine = this.#program.world.machines.find(({ config }) => config.name === name);
     if (machine === undefined) throw new Error(`there is no machine ${name}`);
     return machine;
   }

@@ -48,7 +48,7 @@ const connections = new Map<Connection, SimProgram>();
 
 function closeAbandoned(): void {
   for (const [connection, program] of connections) {
-    if (!program.isOver) continue;
+    if (!program.isTerminated) continue;
     connections.delete(connection);
     try {
       asSimulator(() => connection.close());

@@ -43,7 +43,7 @@ export class SqliteFiles {
 
   /** Returns the real path that SQLite should open for a simulated path. */
   realPathOf(programPath: string): string {
-    const { machine, folder, isOver: isTerminated } = this.#program;
+    const { machine, folder, isTerminated } = this.#program;
     const path = resolve(folder, programPath);
     // SQLite reports its own error for a folder that does not exist.
     if (isTerminated || !this.#find(dirname(path))?.entries || this.#find(path)?.entries)

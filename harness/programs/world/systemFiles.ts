@@ -35,7 +35,7 @@ const ldd = (): string =>
     return '#!/bin/sh\n# This file is part of the GNU C Library.\n# GLIBC 2.36\n';
   });
 
-const hostname = ({ machine }: SimProgram): string => `${machine.order.name}\n`;
+const hostname = ({ machine }: SimProgram): string => `${machine.config.name}\n`;
 const release = (): string => 'NAME="Linux"\nPRETTY_NAME="Linux"\nID=linux\n';
 
 export const SYSTEM_FILES = new Map<string, Device | ((program: SimProgram) => string)>([

@@ -191,7 +191,7 @@ export class Tcp extends JSStream {
 
   protected bindPath(path: string): number {
     try {
-      if (this.#program.isOver) throw new Errno('EIO');
+      if (this.#program.isTerminated) throw new Errno('EIO');
       this.#file = { path, inode: this.#machine.disk.create(path, SOCKET | 0o777) };
       return 0;
     } catch (error) {
@@ -212,7 +212,7 @@ export class Tcp extends JSStream {
     if (this.#state === 'listening') return 0;
     if (this.#isAddressTaken) return errno('EADDRINUSE');
     this.#state = 'listening';
-    if (this.#program.isOver) return 0;
+    if (this.#program.isTerminated) return 0;
     listeners.set(key, [...(listeners.get(key) ?? []), this]);
     ports.add(this.#local.port);
     this.#program.world.startReady();
@@ -247,7 +247,7 @@ export class Tcp extends JSStream {
       const loopback = address === '::1' ? address : '127.0.0.1';
       this.bind(isLoopback(address) ? loopback : machine.address, this.#local.port);
     }
-    const name = port === undefined ? address : `${to?.order.name ?? address}:${port}`;
+    const name = port === undefined ? address : `${to?.config.name ?? address}:${port}`;
     const complete = AsyncResource.bind((code?: string, reason = '') => {
       if (this.#state !== 'connecting') return;
       this.#state = code ? 'broken' : 'open';
@@ -261,7 +261,7 @@ export class Tcp extends JSStream {
     if (typeof key === 'string') finish(key);
     else if (typeof key === 'object' && !(key.mode & constants.S_IWUSR)) finish('EACCES');
     else if (to === undefined) finish('EHOSTUNREACH', '', UNREACHABLE_MS);
-    else if (!this.#program.isOver) this.#handshake(to, key, finish);
+    else if (!this.#program.isTerminated) this.#handshake(to, key, finish);
     return 0;
   }
 
@@ -454,7 +454,7 @@ export class Tcp extends JSStream {
   breakOff(name: string | undefined, kind: FaultKind): void {
     const peer = this.#endpoint.peerMachine;
     if (peer === undefined || this.#state !== 'open' || peer === this.#machine) return;
-    if ((name !== undefined && name !== peer.order.name) || this.#endpoint.error) return;
+    if ((name !== undefined && name !== peer.config.name) || this.#endpoint.error) return;
     this.#endpoint.abort('ECONNRESET');
     if (kind === 'reset') this.#endpoint.sendReset();
   }

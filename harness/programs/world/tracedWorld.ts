@@ -108,7 +108,7 @@ export class TracedWorld extends ProgramWorld {
   #sourceOf({ position, functionLine }: Resumption) {
     const { file, line } = originalPositionOf(position);
     return {
-      text: `${relative(this.order.folder, file)}:${line + 1}`,
+      text: `${relative(this.config.folder, file)}:${line + 1}`,
       stop: { event: this.events, file: position.file, line: functionLine },
     };
   }

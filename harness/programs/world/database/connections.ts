@@ -73,7 +73,7 @@ export class DatabaseConnections {
       );
       this.#callbacks.settle();
     });
-    server.listen(this.#machine.order.port, '0.0.0.0');
+    server.listen(this.#machine.config.port, '0.0.0.0');
   }
 
   /** This method and the next two reply to the server's `accept`, `connect` and `getaddrinfo`. */
@@ -99,13 +99,13 @@ export class DatabaseConnections {
   resolve(name: string): number {
     const { world, machine } = this.#program;
     if (name === 'localhost') return ipNumber('127.0.0.1');
-    const target = world.machines.find(({ order: config }) => config.name === name);
+    const target = world.machines.find(({ config }) => config.name === name);
     if (target === undefined) recordUnknownHost(machine, name);
     return target ? ipNumber(target.address) : 0;
   }
 
   openOutgoing(): void {
-    for (const open of this.#outgoing.splice(0)) if (!this.#program.isOver) open();
+    for (const open of this.#outgoing.splice(0)) if (!this.#program.isTerminated) open();
   }
 
   /** Returns the sessions of the program `peer`, or all sessions if it is undefined. */
@@ -123,8 +123,9 @@ export class DatabaseConnections {
   report({ id }: DatabaseConnection, output?: StepOutput): ProgramStep | undefined {
     const program = this.#program;
     const { world } = program;
-    if (!program.isOver && (world.step?.connection ?? id) !== id) world.splitStep(program, 'reply');
-    const step = program.isOver ? undefined : world.step;
+    if (!program.isTerminated && (world.step?.connection ?? id) !== id)
+      world.splitStep(program, 'reply');
+    const step = program.isTerminated ? undefined : world.step;
     if (step) step.connection = id;
     if (output) program.addOutput(output);
     return step;
@@ -133,9 +134,9 @@ export class DatabaseConnections {
   #add(ip: string, port: number): DatabaseConnection {
     const peer = this.#program.world.machines.find(({ address }) => address === ip);
     const connection = {
-      id: { number: ++this.#machine.connectionCount, peer: peer?.order.name ?? ip },
+      id: { number: ++this.#machine.connectionCount, peer: peer?.config.name ?? ip },
       address: `${ip}:${port}`,
-      decoder: peer?.database ? undefined : WIRES[this.#machine.order.kind].newDecoder(),
+      decoder: peer?.database ? undefined : WIRES[this.#machine.config.kind].newDecoder(),
       pending: [],
     };
     this.all.add(connection);

@@ -9,20 +9,20 @@ import { ServerDisk } from './serverDisk.ts';
 import { closeHostsExcept, hostOf, type ServerHost } from './serverHost.ts';
 
 export class DatabaseMachine {
-  readonly order: DatabaseConfig;
+  readonly config: DatabaseConfig;
   readonly disk: ServerDisk;
   /** The total number of connections so far. */
   connectionCount = 0;
   /** The last reported query results, as JSON. */
   lastReportedResults: string | undefined;
   /** The primary that this replica is taking over from, or has taken over from. */
-  replaces: WorldMachine | undefined;
+  failedPrimary: WorldMachine | undefined;
   readonly #world: ProgramWorld;
   readonly #machine: WorldMachine;
   #server: DatabaseServer | undefined;
 
   constructor(world: ProgramWorld, machine: WorldMachine, config: DatabaseConfig) {
-    [this.#world, this.#machine, this.order] = [world, machine, config];
+    [this.#world, this.#machine, this.config] = [world, machine, config];
     this.disk = new ServerDisk(world, machine);
   }
 
@@ -32,7 +32,7 @@ export class DatabaseMachine {
     } catch (error) {
       const [firstLine, ...log] = String(Object(error).message).trimEnd().split('\n');
       program.reportViolation('starts', [
-        `${this.order.version} cannot be started: ${firstLine}`,
+        `${this.config.version} cannot be started: ${firstLine}`,
         ...log,
       ]);
       return;
@@ -41,13 +41,13 @@ export class DatabaseMachine {
   }
 
   #prepareHost(): ServerHost {
-    const { order: config } = this;
-    const { machines } = this.#world.order;
+    const { config } = this;
+    const { machines } = this.#world.config;
     const { replicaFile, lockFile } = SERVER_PROFILES[config.kind];
     const primary = machines.find(({ name }) => name === config.replicaOf);
     const address = primary?.database && { host: primary.name, port: primary.database.port };
     closeHostsExcept(machines.map(({ name }) => name));
-    const host = hostOf(this.#machine.order.name, config, serverArguments(config, address));
+    const host = hostOf(this.#machine.config.name, config, serverArguments(config, address));
     if (this.#machine.starts === 1) {
       host.data.restore();
       if (primary && replicaFile) host.data.create(replicaFile);
@@ -62,7 +62,7 @@ export class DatabaseMachine {
 
   /** A replica that is down is promoted when it is up again. */
   promote(primary: WorldMachine): void {
-    this.replaces = primary;
+    this.failedPrimary = primary;
     this.#server?.promote();
   }
 

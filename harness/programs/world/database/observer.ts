@@ -39,7 +39,7 @@ export class DatabaseObserver {
 
   /** Schedules the queries for after the current turn. A replica runs them only once it has taken over. */
   requestEvaluation(): void {
-    const { order: config, replaces: failedPrimary } = this.#machine;
+    const { config, failedPrimary } = this.#machine;
     const isPrimary = config.replicaOf === undefined || failedPrimary?.successor !== undefined;
     this.#isDue ||= this.#isStarted && isPrimary && config.queries.length > 0;
   }
@@ -48,10 +48,10 @@ export class DatabaseObserver {
     if (!this.#isDue || this.#program.isStopping) return;
     if (this.#isEvaluating) {
       // Redis executes the queries before any further command.
-      this.#mayHaveMissedCommit = SERVER_PROFILES[this.#machine.order.kind].hasOwnTasks;
+      this.#mayHaveMissedCommit = SERVER_PROFILES[this.#machine.config.kind].hasOwnTasks;
       return;
     }
-    const { queries } = this.#machine.order;
+    const { queries } = this.#machine.config;
     [this.#isDue, this.#isEvaluating, this.#mayHaveMissedCommit] = [false, true, false];
     this.#session.run(
       (monitor) => monitor.evaluate(queries),
@@ -68,9 +68,9 @@ export class DatabaseObserver {
   #reportResults(results: readonly QueryResult[]): void {
     const machine = this.#machine;
     const text = JSON.stringify(results);
-    if (text === machine.lastReportedResults || this.#program.isOver) return;
+    if (text === machine.lastReportedResults || this.#program.isTerminated) return;
     machine.lastReportedResults = text;
-    const of = machine.order.replicaOf ?? this.#program.machine.order.name;
+    const of = machine.config.replicaOf ?? this.#program.machine.config.name;
     this.#program.addOutput({ type: 'committed', of, results });
   }
 
@@ -80,7 +80,7 @@ export class DatabaseObserver {
    */
   checkLockWaits(flushes: number): boolean {
     const connections = this.#connections;
-    if (!connections.hasChanged || !SERVER_PROFILES[this.#machine.order.kind].hasOwnTasks)
+    if (!connections.hasChanged || !SERVER_PROFILES[this.#machine.config.kind].hasOwnTasks)
       return false;
     connections.hasChanged = false;
     const busy = [...connections.all].filter(({ pending }) => pending.length > 0);

@@ -51,7 +51,7 @@ export class DatabaseServer implements Kernel {
   #exitStatus: ServerExitStatus | undefined;
 
   constructor(program: SimProgram, machine: DatabaseMachine, host: ServerHost) {
-    const { kind, login } = machine.order;
+    const { kind, login } = machine.config;
     const pid = FIRST_PID + 10_000 * program.random.below(100);
     [this.#program, this.#machine, this.#host] = [program, machine, host];
     host.start(pid);
@@ -71,7 +71,7 @@ export class DatabaseServer implements Kernel {
 
   begin(): void {
     process.on('SIGTERM', () => {
-      this.#scheduler.signal(SERVER_PROFILES[this.#machine.order.kind].stopSignal);
+      this.#scheduler.signal(SERVER_PROFILES[this.#machine.config.kind].stopSignal);
       this.#settle();
     });
     this.#settle();
@@ -133,23 +133,23 @@ export class DatabaseServer implements Kernel {
 
   #settle(): void {
     const program = this.#program;
-    if (program.isOver) return;
+    if (program.isTerminated) return;
     this.#setClock();
     let turns = 0;
     do {
-      while (asSimulator(() => this.#takeTurn()) && !program.isOver) {
+      while (asSimulator(() => this.#takeTurn()) && !program.isTerminated) {
         for (const [link, bytes] of asSimulator(() => this.#links.takeOutput()))
           link.receive(bytes);
         this.#connections.openOutgoing();
         if (this.#scheduler.hasExited) this.#handleExit();
         if (++turns > MAX_TURNS) this.#reportHang(HANG_MESSAGES.spins);
-        if (program.isOver) return;
+        if (program.isTerminated) return;
       }
     } while (
-      !program.isOver
+      !program.isTerminated
       && (this.#readLog() || this.#observer.checkLockWaits(this.#scheduler.flushes))
     );
-    if (!program.isOver) this.#setAlarm();
+    if (!program.isTerminated) this.#setAlarm();
   }
 
   /** The monitor comes first, so that it sees the state after each turn. New input comes last. */
@@ -163,7 +163,7 @@ export class DatabaseServer implements Kernel {
     const microseconds = (ms: number): number => Math.round(ms * 1_000);
     const uptime = microseconds((world.time - startedAt) * machine.rate);
     const hasTimePassed = uptime > this.#scheduler.clock.uptime;
-    if (hasTimePassed && SERVER_PROFILES[this.#machine.order.kind].expires)
+    if (hasTimePassed && SERVER_PROFILES[this.#machine.config.kind].expires)
       this.#observer.requestEvaluation();
     this.#scheduler.clock = { wall: microseconds(this.#program.wallAtStart()) + uptime, uptime };
   }
@@ -176,28 +176,28 @@ export class DatabaseServer implements Kernel {
   }
 
   #takeLog(): string {
-    const { volatileLog } = SERVER_PROFILES[this.#machine.order.kind];
+    const { volatileLog } = SERVER_PROFILES[this.#machine.config.kind];
     const log = asSimulator(() => this.#host.takeLog());
     return volatileLog ? log.replace(volatileLog, '…') : log;
   }
 
   /** Processes new log output. Returns true if that created more work. */
   #readLog(): boolean {
-    const { ready, promoted } = SERVER_PROFILES[this.#machine.order.kind];
+    const { ready, promoted } = SERVER_PROFILES[this.#machine.config.kind];
     const log = this.#takeLog();
     if (log === '') return false;
     if (this.#startLog === undefined) print(this.#program, 2, log);
     else this.#startLog += log;
     const isReady = this.#startLog !== undefined && ready.test(log);
     if (isReady) this.#listen();
-    const { replaces: failedPrimary } = this.#machine;
+    const { failedPrimary } = this.#machine;
     const isPromoted =
       failedPrimary !== undefined && !failedPrimary.successor && promoted?.test(log) === true;
     if (isPromoted) {
       failedPrimary.successor = this.#program.machine;
       this.#program.addOutput({
         type: 'note',
-        text: `takes over from ${failedPrimary.order.name}`,
+        text: `takes over from ${failedPrimary.config.name}`,
       });
       this.#observer.requestEvaluation();
     }
@@ -216,14 +216,14 @@ export class DatabaseServer implements Kernel {
         }
         this.#connections.listen();
         this.#observer.begin();
-        if (this.#machine.replaces) this.promote();
+        if (this.#machine.failedPrimary) this.promote();
       }),
     );
   }
 
   get #hasFaults(): boolean {
     const { world, machine } = this.#program;
-    return world.order.faults.some(({ program }) => program === machine.order.name);
+    return world.config.faults.some(({ program }) => program === machine.config.name);
   }
 
   #stop(): ServerExitStatus {
@@ -249,7 +249,7 @@ export class DatabaseServer implements Kernel {
     const { code, cause } = this.#stop();
     const log = (this.#startLog ?? '') + this.#takeLog();
     const lines = log.trimEnd().split('\n').slice(-MAX_LOG_LINES);
-    const { title } = DATABASES[this.#machine.order.kind];
+    const { title } = DATABASES[this.#machine.config.kind];
     if (cause !== undefined) this.#reportHang(HANG_MESSAGES[cause]);
     else if (this.#startLog !== undefined && !this.#hasFaults)
       this.#program.reportViolation('starts', [

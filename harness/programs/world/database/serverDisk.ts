@@ -56,8 +56,8 @@ export class ServerDisk {
   /** By inode. */
   readonly #files = new Map<number, RealFile>();
 
-  constructor(world: ProgramWorld, { order: config }: WorldMachine) {
-    const faults = world.order.faults.filter(({ program }) => program === config.name);
+  constructor(world: ProgramWorld, { config }: WorldMachine) {
+    const faults = world.config.faults.filter(({ program }) => program === config.name);
     const hasFault = (faultKind: FaultKind): boolean =>
       faults.some(({ kind }) => kind === faultKind);
     this.#undoLog = hasFault('powerCut') ? new UndoLog(() => world.time) : undefined;
@@ -79,7 +79,7 @@ export class ServerDisk {
     const { world, machine } = program;
     if (path.includes(SHARED_MEMORY)) return true;
     world.faults.beforeWrite(program);
-    if (program.isOver) return false;
+    if (program.isTerminated) return false;
     if (end > fs.statSync(path).size && world.faults.findActive(['fullDisk'], machine))
       return false;
     this.#undoLog?.recordWrite(this.#fileAt(path), start, end);

@@ -3,7 +3,7 @@ import { randomInt } from 'node:crypto';
 import { get } from 'node:http';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { HOME, type ProgramCommand } from '../../../programs/world/messages.ts';
-import type { ProcessResult } from '../../../programs/world/program.ts';
+import type { ProgramResult } from '../../../programs/world/program.ts';
 import type { Shell } from '../../../programs/world/shell.ts';
 import type { ClientOperation, DeployedServiceName, ServiceDeployment } from '../deployments.ts';
 import type { ScheduledCall, ServerSetup } from '../scenario.ts';
@@ -57,7 +57,7 @@ export const commandOf = (file: string, args: readonly string[]): ProgramCommand
 
 /** Throws unless the command exited with 0 or one of the `expected` codes. */
 export function checkExitCode(
-  { code, stderr }: ProcessResult,
+  { code, stderr }: ProgramResult,
   ...expected: readonly number[]
 ): void {
   if (code === 0 || expected.includes(code ?? -1)) return;
