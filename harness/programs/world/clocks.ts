@@ -7,7 +7,7 @@
 import { setTimeout } from 'node:timers';
 import type { Handle, SimProgram } from './program.ts';
 import { asSimulator, builtIn, internalBinding, perProgram, replace, running } from './seams.ts';
-import type { QueuedEvent } from './world.ts';
+import type { ProgramEvent } from './world.ts';
 
 interface ListNode {
   _idleNext?: ListNode;
@@ -83,7 +83,7 @@ function simulateTimers(): void {
     builtIn<Timers>('internal/timers');
   const { processTimers } = getTimerCallbacks(() => {});
   const { append, remove } = lists;
-  const events = new WeakMap<ListNode, QueuedEvent>();
+  const events = new WeakMap<ListNode, ProgramEvent>();
   /** The only list that is ever non-empty. It holds the timer that is due. */
   const dueList = { expiry: -1, id: 0, msecs: DUE_LIST_KEY } as ListNode;
   dueList._idleNext = dueList._idlePrev = dueList;

@@ -9,7 +9,7 @@ import timers from 'node:timers';
 import { Random } from '../../simulation/random.ts';
 import type { SimProgram } from './program.ts';
 import { builtIn, internalBinding } from './seams.ts';
-import type { QueuedEvent } from './world.ts';
+import type { ProgramEvent } from './world.ts';
 
 /** `thread` is work in the thread pool, which runs no JavaScript. */
 export type Phase = 'timers' | 'poll' | 'check' | 'thread';
@@ -60,7 +60,7 @@ export class EventLoop {
   #clockReads = 0;
   /** Immediates deferred to a later step, each mapped to its `hasRef`. `#checkEvent` runs them. */
   readonly #heldImmediates = new Map<Immediate, boolean>();
-  #checkEvent: QueuedEvent | undefined;
+  #checkEvent: ProgramEvent | undefined;
   readonly #handle = {
     hasRef: () => [...this.#heldImmediates].some(([each, hasRef]) => hasRef && !each._destroyed),
     release: () => this.#heldImmediates.forEach((_, each) => void clearImmediate(each)),
@@ -93,7 +93,7 @@ export class EventLoop {
   }
 
   /** Schedules a timer. The process may stall after setting a short timer, which then runs before other due events. */
-  setTimer(duration: number, run: () => void): QueuedEvent {
+  setTimer(duration: number, run: () => void): ProgramEvent {
     const { world, machine } = this.#program;
     const delay = this.#lagMs + duration / machine.rate;
     const event = world.schedule(this.#program, delay, 'timer', run);
@@ -116,7 +116,7 @@ export class EventLoop {
   }
 
   /** Moves an event to the end of a stall. Timers come first then, and Node runs those of one duration together. */
-  postpone(event: QueuedEvent, until: number): void {
+  postpone(event: ProgramEvent, until: number): void {
     event.time = until;
     // An event that has waited through an earlier stall keeps its position, so that timers cannot starve reads.
     if (event.ready > event.due) return;
@@ -130,7 +130,7 @@ export class EventLoop {
   }
 
   /** Returns the event to run now: this one, or the immediates that must come before it. */
-  enter(event: QueuedEvent): QueuedEvent {
+  enter(event: ProgramEvent): ProgramEvent {
     const isAfterPoll = event.phase === 'timers' && this.#phase === 'poll';
     const next = isAfterPoll ? (this.#checkEvent ?? event) : event;
     if (next.phase !== 'thread') this.#phase = next.phase;
