@@ -26,7 +26,7 @@ const EXCEPTIONS = [
   'search/explorer/instanceThread.ts',
   'system/module.ts',
   'system/registry.ts',
-  // They take one name that belongs further down.
+  // Each imports one name that belongs in a lower layer.
   'simulation/protocolChanges.ts',
   'simulation/stepTimeout.ts',
   'simulation/actionScheduler.ts',
@@ -35,7 +35,7 @@ const EXCEPTIONS = [
 
 const ROOT = new URL('..', import.meta.url).pathname;
 
-/** Every import below a folder, as a pair of paths. Tests, their helpers and mutants are left out. */
+/** Returns the imports under a folder as [importer, imported] pairs. Skips tests, test helpers and mutants. */
 const importsIn = (folder: string) =>
   readdirSync(ROOT + folder, { recursive: true, encoding: 'utf8' })
     .map((name) => `${folder}/${name}`)

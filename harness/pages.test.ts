@@ -1,6 +1,6 @@
 /**
- * The pages of the documentation, and the comments that become pages: links, names of files, lists of
- * modules, npm scripts. For commands see `harness/commands/cli/documentedCommands.process.test.ts`.
+ * Checks the links, file names, module lists and npm scripts in the documentation, including the comments that become
+ * pages. Commands are checked in `harness/commands/cli/documentedCommands.process.test.ts`.
  */
 import { existsSync, readdirSync, readFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
@@ -12,7 +12,7 @@ const read = (path: string): string => readFileSync(join(ROOT, path), 'utf8');
 
 const withoutCode = (text: string): string => text.replace(/^```[\s\S]*?^```/gm, '');
 
-/** The name by which GitHub and npm link to a heading. */
+/** Returns the anchor that GitHub and npm generate for a heading. */
 const anchor = (heading: string): string =>
   heading
     .toLowerCase()
@@ -24,7 +24,7 @@ const anchors = (page: string): readonly string[] =>
     anchor(text),
   );
 
-test('each link leads to a file, and to a heading in it', () => {
+test('every link points to an existing file and heading', () => {
   const links = [...PAGES].flatMap(([page, text]) =>
     [...withoutCode(text).matchAll(/\]\((?!https?:)([^)#]*)(?:#([^)]+))?\)/g)].map(
       ([, target = '', heading]) => ({
@@ -48,7 +48,10 @@ const modulesIn = (folder: string): readonly string[] =>
     .filter((name) => /^(?!.*node_modules).*(?<!\.test)\.ts$/.test(name))
     .map((name) => join(folder, name));
 
-/** The files that a page or the comments of a module name; `./` begins the name of a reader's own. */
+/**
+ * Returns the files mentioned in a page or in a module's comments. Paths that start with `./` are the reader's files
+ * and are skipped.
+ */
 function filesNamedIn(path: string, text: string): readonly string[] {
   const isPage = path.endsWith('.md');
   const prose = isPage
@@ -59,17 +62,19 @@ function filesNamedIn(path: string, text: string): readonly string[] {
     .filter((name) => !isPage || name.includes('/'));
 }
 
-/** Files are named from the root, or from the folder of the page or module. */
-const missingIn = ([path, text]: readonly [path: string, text: string]): readonly string[] =>
+/** A path may be relative to the root, or to the folder of the page or module. */
+const missingFilesIn = ([path, text]: readonly [path: string, text: string]): readonly string[] =>
   filesNamedIn(path, text)
-    .filter((name) => ![ROOT, join(ROOT, dirname(path))].some((at) => existsSync(join(at, name))))
+    .filter(
+      (name) => ![ROOT, join(ROOT, dirname(path))].some((base) => existsSync(join(base, name))),
+    )
     .map((name) => `${path}: ${name}`);
 
 test('each file that a page or a comment names exists', () => {
   const modules = ['spec', 'protocol', 'refinement', 'impl', 'harness'].flatMap(modulesIn);
-  const all = [...PAGES, ...modules.map((path) => [path, read(path)] as const)];
-  expect(all.flatMap((each) => filesNamedIn(...each)).length).toBeGreaterThan(100);
-  expect(all.flatMap(missingIn)).toEqual([]);
+  const sources = [...PAGES, ...modules.map((path) => [path, read(path)] as const)];
+  expect(sources.flatMap((each) => filesNamedIn(...each)).length).toBeGreaterThan(100);
+  expect(sources.flatMap(missingFilesIn)).toEqual([]);
 });
 
 test.each([
@@ -77,7 +82,7 @@ test.each([
   ['protocol/rsl/acceptor.ts', '  // As in spec/rsl/service.ts.', 'spec/rsl/service.ts'],
   ['spec/README.md', 'See `lock/server.ts`, or [it](lock/service.ts).', 'lock/server.ts'],
 ])('in %s, "%s" names a file that does not exist', (path, text, name) => {
-  expect(missingIn([path, text])).toEqual([`${path}: ${name}`]);
+  expect(missingFilesIn([path, text])).toEqual([`${path}: ${name}`]);
 });
 
 test.each([
@@ -90,28 +95,28 @@ test.each([
   expect([...modulesListedIn(list, read(list))].sort()).toEqual([...others].sort());
 });
 
-/** Such as R2, R5, R6 and R7 for `(R2, R5 to R7)`. */
-const numbersIn = (list: string): readonly string[] =>
+/** Expands `(R2, R5 to R7)` to R2, R5, R6 and R7. */
+const expandNumbers = (list: string): readonly string[] =>
   [...list.matchAll(/([RS])(\d+)(?: to [RS](\d+))?/g)].flatMap(([, letter, first, last = first]) =>
     Array.from(
       { length: 1 + Number(last) - Number(first) },
-      (_, at) => `${letter}${Number(first) + at}`,
+      (_, offset) => `${letter}${Number(first) + offset}`,
     ),
   );
 
 test.each(['refinement/rsl/invariants.ts', 'refinement/sht/invariants.ts'])(
-  '%s says which invariants are in which module',
+  '%s lists the invariants of each module',
   (list) => {
     const lines = [...read(list).matchAll(/`(invariants\/\w+\.ts)`: .*\(([RS]\d.*)\)$/gm)];
     expect(lines.length).toBeGreaterThan(5);
     for (const [, module = '', numbers = ''] of lines) {
-      const stated = read(join(dirname(list), module)).matchAll(/^ {2}([RS]\d+):/gm);
-      expect(numbersIn(numbers)).toEqual([...stated].map(([, number]) => number));
+      const declared = read(join(dirname(list), module)).matchAll(/^ {2}([RS]\d+):/gm);
+      expect(expandNumbers(numbers)).toEqual([...declared].map(([, number]) => number));
     }
   },
 );
 
-test('each npm script exists', () => {
+test('every documented npm script exists', () => {
   const { scripts } = JSON.parse(read('package.json'));
   const named = [...PAGES.values()].flatMap((text) =>
     [...text.matchAll(/npm run ([\w:]+)/g)].map(([, name = '']) => name),
@@ -120,7 +125,7 @@ test('each npm script exists', () => {
   expect(named.filter((name) => !(name in scripts))).toEqual([]);
 });
 
-test('each package that the project needs has a row with its reason', () => {
+test('every dependency is justified in the documentation', () => {
   const { dependencies, peerDependencies, devDependencies } = JSON.parse(read('package.json'));
   const page = read('harness/DEPENDENCIES.md');
   const [table = ''] = page.split('\n## ');

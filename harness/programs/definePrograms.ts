@@ -5,7 +5,12 @@
  */
 import { fileURLToPath } from 'node:url';
 import type { PortableArbitrary } from '../search/campaign/arbitrary.ts';
-import { behaviours, type CheckOptions, check, type DrawnBehaviour } from '../system/checking.ts';
+import {
+  behaviours,
+  check,
+  type GeneratedBehaviour,
+  type SystemCheckOptions,
+} from '../system/checking.ts';
 import type { System } from '../system/system.ts';
 import type { View } from './databases/queries.ts';
 import { Deployment } from './deployment.ts';
@@ -21,9 +26,9 @@ export interface DescribedPrograms<Description> extends System {
   /** The description as it was passed in, for deriving variants of the system. */
   readonly description: Description;
   /** Runs random behaviours from a test suite. Throws an Error that describes the first violation. */
-  check(options?: Pick<CheckOptions, 'seed' | 'runs' | 'settings'>): void;
+  check(options?: Pick<SystemCheckOptions, 'seed' | 'runs' | 'settings'>): void;
   /** Returns a fast-check arbitrary of random behaviours. */
-  behaviours(options?: Pick<CheckOptions, 'settings'>): PortableArbitrary<DrawnBehaviour>;
+  behaviours(options?: Pick<SystemCheckOptions, 'settings'>): PortableArbitrary<GeneratedBehaviour>;
 }
 
 /** Describes ordinary Node programs and what must hold of them, so that campaigns can check them. */

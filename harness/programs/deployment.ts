@@ -7,7 +7,7 @@ import { UsageError } from '../../impl/commandLine/usageError.ts';
 import type { BoundaryViolation } from '../../refinement/framework/violation.ts';
 import type { CampaignOptions } from '../search/campaign/services.ts';
 import { Random } from '../simulation/random.ts';
-import { telling } from '../system/checkedFunctions.ts';
+import { callUserFunction } from '../system/checkedFunctions.ts';
 import type { ProgramsRun } from './behaviour.ts';
 import { DATABASES } from './databases/definitions.ts';
 import { prepareDatabase, settingsOf } from './databases/prepare.ts';
@@ -278,7 +278,7 @@ export class Deployment implements ProgramSystem<DeploymentScenario> {
     ): Value => {
       const value: unknown = program[part] ?? fallback;
       const parsed = schema.safeParse(
-        telling(`\`${part}\` of ${group}`, () =>
+        callUserFunction(`\`${part}\` of ${group}`, () =>
           typeof value === 'function' ? value(copy) : value,
         ),
       );
@@ -333,7 +333,7 @@ export class Deployment implements ProgramSystem<DeploymentScenario> {
     const requests = JSON.stringify(this.description.requests);
     const requestOf = ({ id, seed }: ScenarioCall): unknown => {
       const random = new Random(seed);
-      return telling('`clients.request`', () =>
+      return callUserFunction('`clients.request`', () =>
         structuredClone(clients?.request({ id, choose: (options) => random.pick(options) })),
       );
     };

@@ -15,7 +15,7 @@ import type { Violation } from '../../spec/framework/verdict.ts';
 import type { AddCount } from '../search/campaign/gaps.ts';
 import { GoalTracker } from '../simulation/goalTracker.ts';
 import type { HistoryCheckStats } from '../simulation/historyRecorder.ts';
-import { telling } from '../system/checkedFunctions.ts';
+import { callUserFunction } from '../system/checkedFunctions.ts';
 import { machineCalls } from '../system/machineCalls.ts';
 import { checkedTable } from '../system/pureFunctions.ts';
 import { PurityCheck } from '../system/purityCheck.ts';
@@ -231,7 +231,7 @@ export class SpecChecker extends ProgramChecker {
     if (this.#hasView && state === undefined) return 'not known yet';
     return spec === undefined
       ? ''
-      : telling('`spec.show`', () => String(spec.show?.(state) ?? show(state)));
+      : callUserFunction('`spec.show`', () => String(spec.show?.(state) ?? show(state)));
   }
 
   override formatView(observation: Observation): string {
@@ -305,7 +305,7 @@ function collectObservations(
     observed.push([name, structuredClone(value)]),
   );
   try {
-    telling(label, call);
+    callUserFunction(label, call);
   } finally {
     Reflect.deleteProperty(globalThis, OBSERVER);
   }

@@ -5,7 +5,7 @@ import { show } from '../../spec/framework/difference.ts';
 import { deepFreeze } from '../../spec/framework/support/deepFreeze.ts';
 import type { Violation } from '../../spec/framework/verdict.ts';
 import { observationClause } from '../search/campaign/sourceLocation.ts';
-import { telling } from '../system/checkedFunctions.ts';
+import { callUserFunction } from '../system/checkedFunctions.ts';
 import { checkedTable } from '../system/pureFunctions.ts';
 import type { PurityCheck } from '../system/purityCheck.ts';
 import type { AnyProgramsDescription } from './description.ts';
@@ -55,7 +55,7 @@ export class StateChecks {
 
   /** Applies an observation. Returns the next state and the violation, if any. */
   apply(before: unknown, { name, value, program, time }: Observation) {
-    const state = telling(`\`spec.next.${name}\``, () =>
+    const state = callUserFunction(`\`spec.next.${name}\``, () =>
       this.#next[name]?.(before, value, { program, time }),
     );
     if (state === false)

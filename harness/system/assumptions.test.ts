@@ -10,27 +10,27 @@ import { exploreInstance, hasCounterexample } from '../search/explorer/exploreIn
 import { firstStates } from '../search/explorer/firstStates.ts';
 import { defineSystem } from './defineSystem.ts';
 import { DescribedProtocol } from './describedProtocol.ts';
-import { requireWhole } from './slips.ts';
 import { campaignAt } from './system.ts';
+import { validateDescription } from './validateDescription.ts';
 
-const explored = async (system, settings = {}, options = {}) =>
+const exploreSystem = async (system, settings = {}, options = {}) =>
   exploreInstance((await system.exploration()).instances(settings)[0], options);
 
-/** The shrunk failure of random behaviours alone, without the states that a campaign explores first. */
+/** Runs only random behaviours, without a campaign's initial exploration. Returns the shrunk failure, if any. */
 const failureOf = (system, options = {}, runs = 60) =>
   runBatch(campaignAt(system, 'protocol'), { options: { steps: 100, ...options }, seed: 1, runs })
     .failure;
 
-/** Whether the explorer refuses a system, and whether random behaviours do. */
+/** Returns whether the explorer finds a violation, and whether random behaviours do. */
 const verdicts = async (system) => [
-  hasCounterexample(await explored(system)),
+  hasCounterexample(await exploreSystem(system)),
   failureOf(system) !== undefined,
 ];
 
-const BOTH = ['reliable', 'in order'];
+const RELIABLE_IN_ORDER = ['reliable', 'in order'];
 
-/** A sender sends 1, 2 and 3, and a receiver that may crash writes down what arrives. */
-const three = (network, more, receive = () => false) =>
+/** A sender sends 1, 2 and 3. A receiver, which may crash, records the numbers that arrive. */
+const threeMessages = (network, overrides, shouldDefer = () => false) =>
   defineSystem({
     name: 'three',
     hosts: { sender: 1, receiver: 1 },
@@ -54,62 +54,67 @@ const three = (network, more, receive = () => false) =>
           number(delivery) {
             const { state, message, update, defer } = delivery;
             if (state.got.length < 4) update({ got: state.got + message.n });
-            if (receive(delivery)) defer();
+            if (shouldDefer(delivery)) defer();
           },
         },
       }),
     }),
-    invariants: { 'it is so': () => true },
-    ...more,
+    invariants: { 'the property holds': () => true },
+    ...overrides,
   });
-const got = (holds) => ({ 'it is so': ({ roles }) => holds(roles.receiver[0].state.got) });
+const checkReceived = (holds) => ({
+  'the property holds': ({ roles }) => holds(roles.receiver[0].state.got),
+});
 
 describe('networks', () => {
-  const PROMISES = {
-    once: { invariants: got((text) => new Set(text).size === text.length) },
-    ordered: { invariants: got((text) => [...text].sort().join('') === text) },
-    complete: { eventually: got((text) => new Set(text).size === 3) },
+  const GUARANTEES = {
+    once: { invariants: checkReceived((text) => new Set(text).size === text.length) },
+    ordered: { invariants: checkReceived((text) => [...text].sort().join('') === text) },
+    complete: { eventually: checkReceived((text) => new Set(text).size === 3) },
   };
   test.each([
     ['lossy', []],
     ['reliable', ['once', 'complete']],
     ['in order', ['once', 'ordered']],
-    [BOTH, ['once', 'ordered', 'complete']],
-  ])('%s promises %s, and no more', async (network, kept) => {
-    for (const [name, promise] of Object.entries(PROMISES)) {
-      const isBroken = !kept.includes(name);
-      expect(await verdicts(three(network, promise)), name).toEqual([isBroken, isBroken]);
+    [RELIABLE_IN_ORDER, ['once', 'ordered', 'complete']],
+  ])('%s guarantees exactly %s', async (network, guaranteed) => {
+    for (const [name, property] of Object.entries(GUARANTEES)) {
+      const isBroken = !guaranteed.includes(name);
+      expect(await verdicts(threeMessages(network, property)), name).toEqual([isBroken, isBroken]);
     }
   });
 
-  test('a deferred message stays, and holds back those behind it if order is kept', async () => {
+  test('a deferred message stays queued, and blocks later ones on an ordered network', async () => {
     const backwards = ({ state, message }) => message.n !== 3 - state.got.length;
-    const promise = { eventually: got((text) => text === '321') };
-    expect(await verdicts(three('reliable', promise, backwards))).toEqual([false, false]);
-    expect(await verdicts(three(BOTH, promise, backwards))).toEqual([true, true]);
+    const property = { eventually: checkReceived((text) => text === '321') };
+    expect(await verdicts(threeMessages('reliable', property, backwards))).toEqual([false, false]);
+    expect(await verdicts(threeMessages(RELIABLE_IN_ORDER, property, backwards))).toEqual([
+      true,
+      true,
+    ]);
   });
 
-  test('a shrunk behaviour keeps the network and its promise', () => {
-    const system = three(({ settings }) => (settings.safe ? BOTH : 'lossy'), {
+  test('shrinking preserves the network guarantees', () => {
+    const system = threeMessages(({ settings }) => (settings.safe ? RELIABLE_IN_ORDER : 'lossy'), {
       settings: { safe: [false, true] },
-      invariants: got((text) => !text.includes('3')),
+      invariants: checkReceived((text) => !text.includes('3')),
     });
     const { config, schedule } = failureOf(system, { settings: { safe: true } });
     expect(config.settings).toEqual({ safe: true });
     expect(schedule.events.filter((event) => event.receives)).toHaveLength(3);
   });
 
-  test('the explorer checks invariants of packets for as long as they may arrive', async () => {
+  test('the explorer checks packet invariants while a packet can still arrive', async () => {
     const packetInvariants = {
       'it is the latest': ({ msg }, { roles }) => msg.n === roles.sender[0].state.sent,
     };
-    const { found } = await explored(three('lossy', { packetInvariants }));
+    const { found } = await exploreSystem(threeMessages('lossy', { packetInvariants }));
     expect(found.counterexample.behaviour.steps).toHaveLength(2);
   });
 });
 
 describe('initial states', () => {
-  const coins = (more) =>
+  const coins = (overrides) =>
     defineSystem({
       name: 'coins',
       hosts: 3,
@@ -117,26 +122,32 @@ describe('initial states', () => {
       initial: ({ choose }) => ({ side: choose(['heads', 'tails']) }),
       durable: [],
       spec: { view: ({ hosts }) => hosts.map(({ state }) => state.side[0]).join(''), next: {} },
-      ...more,
+      ...overrides,
     });
   const tails = ({ hosts }) => hosts.filter(({ state }) => state.side === 'tails').length;
 
-  test('all are explored, and a restart chooses the same', async () => {
-    expect((await explored(coins())).found).toMatchObject({ distinctStates: 8, complete: true });
+  test('all are explored, and a restarted host makes the same choices', async () => {
+    expect((await exploreSystem(coins())).found).toMatchObject({
+      distinctStates: 8,
+      complete: true,
+    });
     expect(failureOf(coins())).toBeUndefined();
   });
 
-  test('`initially` leaves some out', async () => {
+  test('`initially` filters them', async () => {
     const system = coins({
       initially: (now) => tails(now) === 1,
       invariants: { one: (now) => tails(now) === 1 },
     });
-    expect((await explored(system)).found).toMatchObject({ distinctStates: 3, complete: true });
+    expect((await exploreSystem(system)).found).toMatchObject({
+      distinctStates: 3,
+      complete: true,
+    });
     expect(failureOf(system)).toBeUndefined();
-    await expect(explored(coins({ initially: () => false }))).rejects.toThrow('cannot begin');
+    await expect(exploreSystem(coins({ initially: () => false }))).rejects.toThrow('cannot begin');
   });
 
-  test('a failure says how hosts began', async () => {
+  test('a failure records the initial choices of the hosts', async () => {
     const system = coins({ invariants: { 'not all tails': (now) => tails(now) < 3 } });
     const initial = { a: ['tails'], b: ['tails'], c: ['tails'] };
     expect(failureOf(system).config.initial).toEqual(initial);
@@ -147,7 +158,7 @@ describe('initial states', () => {
 
 describe('the wall clock', () => {
   /** Two readings, of which the first survives a crash. */
-  const reading = (clock, wall, holds) =>
+  const clockReader = (clock, wall, holds) =>
     defineSystem({
       name: 'reading',
       hosts: 1,
@@ -164,28 +175,28 @@ describe('the wall clock', () => {
           turn.update({ before: turn.state.latest, latest: turn[clock] });
         },
       },
-      invariants: { 'it is so': ({ hosts: [{ state }], time }) => holds(state, time) },
+      invariants: { 'the property holds': ({ hosts: [{ state }], time }) => holds(state, time) },
       exploreWhile: ({ time }) => time <= 400,
     });
-  const grows = ({ before, latest }) => latest >= before;
+  const isMonotonic = ({ before, latest }) => latest >= before;
 
-  test('goes on after a restart, unlike `now`', async () => {
-    expect(await verdicts(reading('wallClock', 0, grows))).toEqual([false, false]);
-    expect(await verdicts(reading('now', 0, grows))).toEqual([true, true]);
+  test('continues after a restart, unlike `now`', async () => {
+    expect(await verdicts(clockReader('wallClock', 0, isMonotonic))).toEqual([false, false]);
+    expect(await verdicts(clockReader('now', 0, isMonotonic))).toEqual([true, true]);
   });
 
-  test('is off by as much as it may be, and no more', async () => {
+  test('has an error that reaches its bound but never exceeds it', async () => {
     const isWithin =
-      (most) =>
+      (maxError) =>
       ({ latest }, time) =>
-        latest <= time + most;
-    expect(await verdicts(reading('wallClock', 80, grows))).toEqual([true, true]);
-    expect(await verdicts(reading('wallClock', 80, isWithin(80)))).toEqual([false, false]);
-    expect(await verdicts(reading('wallClock', 80, isWithin(79)))).toEqual([true, true]);
+        latest <= time + maxError;
+    expect(await verdicts(clockReader('wallClock', 80, isMonotonic))).toEqual([true, true]);
+    expect(await verdicts(clockReader('wallClock', 80, isWithin(80)))).toEqual([false, false]);
+    expect(await verdicts(clockReader('wallClock', 80, isWithin(79)))).toEqual([true, true]);
   });
 
-  test('needs its bound', () => {
-    expect(() => reading('wallClock', undefined, grows).check()).toThrow(
+  test('cannot be read without an error bound', () => {
+    expect(() => clockReader('wallClock', undefined, isMonotonic).check()).toThrow(
       'add `clocks: { wall: 50 }`',
     );
   });
@@ -193,7 +204,7 @@ describe('the wall clock', () => {
 
 describe('roles', () => {
   test('name their hosts, and only those with `durable` crash', () => {
-    const { hosts, protocol } = campaignAt(three('lossy'), 'protocol').behaviours({
+    const { hosts, protocol } = campaignAt(threeMessages('lossy'), 'protocol').behaviours({
       hosts: 3,
       settings: {},
     });
@@ -205,23 +216,23 @@ describe('roles', () => {
     [{ hosts: 2 }, 'how many hosts each role has, such as { sender: 1, receiver: 1 }'],
     [{ hosts: { sender: 1, reciever: 1 } }, 'did you mean `receiver`?'],
     [{ hosts: { sender: [1, 2], receiver: [1, 2] } }, 'only one role'],
-    [{ durable: ['got'] }, '`durable` belongs into each of `roles`'],
+    [{ durable: ['got'] }, '`durable` must be defined in each of `roles`'],
     [{ roles: undefined }, '`roles` is missing'],
-    [{ network: 'ordered' }, "`network` is 'lossy', 'reliable'"],
+    [{ network: 'ordered' }, "`network` must be 'lossy', 'reliable'"],
     [
       { network: 'reliable', implementation: { create() {}, state() {} } },
       'lose messages when they crash',
     ],
-  ])('a slip is told: %j', (changes, message) => {
-    expect(() => three('lossy', changes)).toThrow(message);
+  ])('an invalid description is rejected: %j', (overrides, message) => {
+    expect(() => threeMessages('lossy', overrides)).toThrow(message);
   });
 });
 
 describe('quorums', () => {
-  const ONE = { hosts: 5 };
+  const FIVE_HOSTS = { hosts: 5 };
 
-  test('what the explorer finds with them happens in a campaign, too', async () => {
-    const options = { ...ONE, settings: { wrong: 'always-abort' } };
+  test('a counterexample from the explorer can be reproduced in a campaign', async () => {
+    const options = { ...FIVE_HOSTS, settings: { wrong: 'always-abort' } };
     const { failure } = firstStates(
       await paxosCommit.exploration(),
       campaignAt(paxosCommit),
@@ -230,11 +241,11 @@ describe('quorums', () => {
     expect(failure.refusal.clause).toContain('has committed or aborted stays so');
   });
 
-  test('the same states are found if the explorer forgets again and again', () => {
+  test('the explorer finds the same states when its cache is cleared repeatedly', () => {
     const names = ['manager1', 'acceptor1', 'acceptor2', 'acceptor3', 'leader'];
-    const description = requireWhole(paxosCommit.description);
+    const description = validateDescription(paxosCommit.description);
     const count = (maxRemembered) => {
-      const small = new DescribedProtocol(description, names, { wrong: 'none' }).small();
+      const small = new DescribedProtocol(description, names, { wrong: 'none' }).smallSystem();
       return explore(new DescribedModel(small.refinement, { ...small, maxRemembered }))
         .distinctStates;
     };
@@ -247,13 +258,13 @@ describe.each([
   ['crdt', crdt, {}, ['no-tombstones', 'first-wins', 'send-once']],
   ['mutex', mutex, { hosts: 2 }, ['any-order', 'no-acks', 'no-tie-break']],
   ['paxos commit', paxosCommit, { hosts: 5 }, ['always-abort', 'late-vote']],
-])('the example %s', (_, system, size, mistakes) => {
-  test('is right', async () => {
-    expect(hasCounterexample(await explored(system, size, { liveness: false }))).toBe(false);
+])('the example %s', (_, system, size, mutants) => {
+  test('has no violation', async () => {
+    expect(hasCounterexample(await exploreSystem(system, size, { liveness: false }))).toBe(false);
     expect(failureOf(system, {}, 20)).toBeUndefined();
   });
 
-  test.each(mistakes)('is refused with %s', async (wrong) => {
-    expect(hasCounterexample(await explored(system, { ...size, wrong }))).toBe(true);
+  test.each(mutants)('has a violation with the mutant %s', async (wrong) => {
+    expect(hasCounterexample(await exploreSystem(system, { ...size, wrong }))).toBe(true);
   });
 });

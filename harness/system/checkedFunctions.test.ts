@@ -1,8 +1,8 @@
 import { describe, expect, test } from 'vitest';
 import { defineSystem } from './defineSystem.ts';
 
-/** Hosts that answer clients; `changes` make it another system. */
-const answering = ({ clients = {}, ...changes } = {}) =>
+/** A system whose hosts reply to every request. */
+const echoSystem = ({ clients = {}, ...overrides } = {}) =>
   defineSystem({
     name: 'answering',
     hosts: 2,
@@ -17,74 +17,80 @@ const answering = ({ clients = {}, ...changes } = {}) =>
     clients: {
       sends: ['get'],
       request: ({ id }) => ({ type: 'get', id }),
-      answers: ({ id }, asked) => id === asked.id,
+      answers: ({ id }, request) => id === request.id,
       machine: { initial: 0, handle: (state, { id }) => ({ state, reply: { type: 'got', id } }) },
       ...clients,
     },
-    ...changes,
+    ...overrides,
   });
 
-const said = (changes) => {
+const errorOf = (overrides) => {
   try {
-    answering(changes).check({ runs: 3, seed: 1 });
+    echoSystem(overrides).check({ runs: 3, seed: 1 });
   } catch (error) {
     return String(error);
   }
   return '';
 };
 
-test('functions that do their work are left alone', () => {
-  expect(said({})).toBe('');
+test('valid functions pass', () => {
+  expect(errorOf({})).toBe('');
 });
 
-describe('what clients ask is no message:', () => {
+describe('an invalid result of `clients.request` is reported:', () => {
   test.each([
     ['it throws', () => null.x, /it throws TypeError: .*, at .*checkedFunctions.test.ts:\d+/],
-    ['`async`', async () => null.x, 'it returns a promise, and must do all its work at once'],
-    ['nothing', () => {}, 'it gives nothing, which has no `type`'],
-    ['no such type', () => ({ type: 'gte' }), 'it gives `gte`, and `messages` has only get, got'],
-    ['a field is missing', () => ({ type: 'get' }), 'it gives `get` without `id`'],
-    ['hosts say it', () => ({ type: 'got', id: 1 }), '`got`, and `clients.sends` has only get'],
-  ])('%s', (_, request, words) => {
-    const told = said({ clients: { request } });
-    expect(told).toContain('UsageError: answering: `clients.request`: it ');
-    expect(told).toMatch(words);
+    ['`async`', async () => null.x, 'it returns a promise, but must be synchronous'],
+    ['nothing', () => {}, 'it returns nothing, which has no `type`'],
+    ['no such type', () => ({ type: 'gte' }), 'it returns `gte`, and `messages` has only get, got'],
+    ['a field is missing', () => ({ type: 'get' }), 'it returns `get` without `id`'],
+    [
+      'a type that only hosts send',
+      () => ({ type: 'got', id: 1 }),
+      '`got`, and `clients.sends` has only get',
+    ],
+  ])('%s', (_, request, expected) => {
+    const error = errorOf({ clients: { request } });
+    expect(error).toContain('UsageError: answering: `clients.request`: it ');
+    expect(error).toMatch(expected);
   });
 });
 
-test('what the machine answers is looked at', () => {
-  const told = (handle) => said({ clients: { machine: { initial: 0, handle } } });
-  expect(told(async () => {})).toContain('`clients.machine.handle`: it returns a promise');
-  expect(told(() => 0)).toContain('it gives 0, and must give { state, reply }');
-  expect(() => answering({ clients: { machine: { initial: 0 } } })).toThrow(
+test('the result of `clients.machine.handle` is validated', () => {
+  const errorWith = (handle) => errorOf({ clients: { machine: { initial: 0, handle } } });
+  expect(errorWith(async () => {})).toContain('`clients.machine.handle`: it returns a promise');
+  expect(errorWith(() => 0)).toContain('it returns 0, but must return { state, reply }');
+  expect(() => echoSystem({ clients: { machine: { initial: 0 } } })).toThrow(
     '`clients.machine` lacks `handle`',
   );
 });
 
-test('`answers` is also asked about late answers', () => {
-  const answers = ({ id }, asked) => {
-    if (id !== asked.id) throw new RangeError('late');
+test('`answers` is also called for late replies', () => {
+  const answers = ({ id }, request) => {
+    if (id !== request.id) throw new RangeError('late');
     return true;
   };
-  expect(said({ clients: { answers } })).toContain('it throws RangeError: late');
+  expect(errorOf({ clients: { answers } })).toContain('it throws RangeError: late');
 });
 
 test.each([
-  ['no text', () => {}, 'gives nothing, and must give a text'],
+  ['no text', () => {}, 'returns nothing, but must return a string'],
   ['a promise', async () => 'one', 'returns a promise'],
   ['an error', () => null.x, 'it throws TypeError'],
-])('a refusal is told where `spec.show` gives %s', (_, show, words) => {
+])('a violation is still reported if `spec.show` produces %s', (_, show, expected) => {
   const spec = {
     view: ({ hosts }) => hosts[0].state.count,
     next: { 'it stays below two': (_, after) => after < 2 },
     show,
   };
-  const told = said({ spec });
-  expect(told).toContain('✗ it stays below two');
-  expect(told).toContain(words);
+  const error = errorOf({ spec });
+  expect(error).toContain('✗ it stays below two');
+  expect(error).toContain(expected);
 });
 
-test('a view is no promise', () => {
+test('`spec.view` must be synchronous', () => {
   const spec = { view: async () => 0, next: {} };
-  expect(said({ spec })).toContain('it returns a promise, and must return the view synchronously');
+  expect(errorOf({ spec })).toContain(
+    'it returns a promise, and must return the view synchronously',
+  );
 });

@@ -2,7 +2,7 @@ import fc from 'fast-check';
 import { afterEach, beforeEach, expect, test } from 'vitest';
 import { defineSystem } from './defineSystem.ts';
 
-/** A host counts, and half of all behaviours are long enough to come to the limit. */
+/** One host counts up. Half of all behaviours are long enough to reach the limit. */
 const counting = (limit: number) =>
   defineSystem({
     name: 'counting',
@@ -12,11 +12,11 @@ const counting = (limit: number) =>
     actions: { count: ({ state, update }) => update({ count: state.count + 1 }) },
     invariants: { 'the count is small': ({ hosts: [host] }) => (host?.state.count ?? 0) < limit },
     sometimes: { 'the count is 12': ({ hosts: [host] }) => host?.state.count === 12 },
-    // The explorer finds nothing, so that chance has to.
+    // Stops the explorer early, so that only random behaviours find the violation.
     exploreWhile: ({ hosts: [host] }) => (host?.state.count ?? 0) < 2,
   });
 
-const saidBy = (check: () => void): string => {
+const errorOf = (check: () => void): string => {
   try {
     check();
   } catch (error) {
@@ -25,37 +25,39 @@ const saidBy = (check: () => void): string => {
   return '';
 };
 
-// Elsewhere tests have one seed for all.
-const usual = fc.readConfigureGlobal();
+// The rest of the suite uses one global seed.
+const savedConfig = fc.readConfigureGlobal();
 beforeEach(() => fc.configureGlobal({}));
-afterEach(() => fc.configureGlobal(usual));
+afterEach(() => fc.configureGlobal(savedConfig));
 
-test('each check tries other behaviours, and says how to see the refused one again', () => {
+test('each check uses new seeds, and reports how to reproduce a violation', () => {
   // One behaviour in five has 14 steps.
   const check = (options: object) => () => counting(14).check({ steps: 14, ...options });
-  const said = saidBy(check({ runs: 200 }));
+  const message = errorOf(check({ runs: 200 }));
   const [, seed, runs] =
-    /Repeat it with check\(\{seed: (\d+), runs: (\d+), steps: 14\}\)\.$/.exec(said) ?? [];
-  const again = { seed: Number(seed), runs: Number(runs) };
-  expect(saidBy(check(again))).toBe(said);
-  expect(saidBy(check({ ...again, runs: again.runs - 1 }))).not.toContain('refused');
-  expect(saidBy(check({ runs: 200 }))).not.toBe(said);
+    /Repeat it with check\(\{seed: (\d+), runs: (\d+), steps: 14\}\)\.$/.exec(message) ?? [];
+  const repeatOptions = { seed: Number(seed), runs: Number(runs) };
+  expect(errorOf(check(repeatOptions))).toBe(message);
+  expect(errorOf(check({ ...repeatOptions, runs: repeatOptions.runs - 1 }))).not.toContain(
+    'refused',
+  );
+  expect(errorOf(check({ runs: 200 }))).not.toBe(message);
 });
 
-test('a seed for all property tests is that of checks, too', () => {
+test('checks use the global seed of fast-check', () => {
   fc.configureGlobal({ seed: 7 });
-  const said = saidBy(() => counting(9).check());
-  expect(said).toContain('{seed: 7, ');
-  expect(saidBy(() => counting(9).check())).toBe(said);
+  const message = errorOf(() => counting(9).check());
+  expect(message).toContain('{seed: 7, ');
+  expect(errorOf(() => counting(9).check())).toBe(message);
 });
 
-test('a coverage goal that is rare does not fail now and then', () => {
+test('a rare coverage goal does not make a check flaky', () => {
   const system = counting(Number.POSITIVE_INFINITY);
-  // Behaviours have 10 to 12 steps, so those of many seeds miss it.
+  // Behaviours have 10 to 12 steps, so many seeds miss the goal.
   const misses = (seed: number): boolean =>
-    saidBy(() => system.check({ steps: 12, runs: 2, seed })) !== '';
+    errorOf(() => system.check({ steps: 12, runs: 2, seed })) !== '';
   expect([1, 2, 3].map(misses)).toEqual([false, true, true]);
-  for (let turn = 0; turn < 8; turn++) {
+  for (let attempt = 0; attempt < 8; attempt++) {
     expect(() => system.check({ steps: 12, runs: 2 })).not.toThrow();
   }
 });

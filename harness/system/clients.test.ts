@@ -4,8 +4,8 @@ import { exploreDescription } from '../testing/exploreDescription.ts';
 import { defineSystem } from './defineSystem.ts';
 import { campaignAt } from './system.ts';
 
-/** A counter that executes each request once. `again` is its reply to a duplicate. */
-const counter = (again, clients = {}) => ({
+/** A counter that executes each request once. `duplicateReply` is its reply to a duplicate. */
+const counter = (duplicateReply, clients = {}) => ({
   name: 'counter',
   hosts: 1,
   messages: { add: { id: 'number' }, ok: { id: 'number', n: 'number' } },
@@ -13,7 +13,7 @@ const counter = (again, clients = {}) => ({
   on: {
     add({ state, message: { id }, from, send, update }) {
       const last = state.last.get(from) ?? { id: 0 };
-      if (id === last.id) send(from, { type: 'ok', id, n: again(last, state) });
+      if (id === last.id) send(from, { type: 'ok', id, n: duplicateReply(last, state) });
       if (id <= last.id) return;
       update({ n: state.n + 1, last: new Map(state.last).set(from, { id, n: state.n + 1 }) });
       send(from, { type: 'ok', id, n: state.n + 1 });
@@ -39,8 +39,8 @@ test('the reply to a duplicate of a write must be the first reply', async () => 
   );
 });
 
-test('a campaign counts the histories that were too many to decide', () => {
-  const unclearWith = (entryOf) => {
+test('a campaign counts the histories that have too many possible orders to decide', () => {
+  const countUndecided = (entryOf) => {
     const handle = (log, { id, v }) => ({ state: [...log, entryOf(v)], reply: { type: 'ok', id } });
     const system = defineSystem({
       name: 'log',
@@ -59,6 +59,6 @@ test('a campaign counts the histories that were too many to decide', () => {
       .unclear;
   };
   // The order of different entries is never read, so every order stays possible.
-  expect(unclearWith((v) => v)).toBeGreaterThan(0);
-  expect(unclearWith(() => 0)).toBe(0);
+  expect(countUndecided((v) => v)).toBeGreaterThan(0);
+  expect(countUndecided(() => 0)).toBe(0);
 });

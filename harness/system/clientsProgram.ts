@@ -1,7 +1,7 @@
 /**
- * # The clients of a user's own system, for real
+ * # Real clients of a user-defined system
  *
- * Runs them against its servers for a while, and records what they see.
+ * Runs clients against the system's servers for some time, and records their history.
  */
 
 import { setTimeout as pause } from 'node:timers/promises';
@@ -28,7 +28,7 @@ import { transientIdentity } from '../../impl/identity/transientIdentity.ts';
 import type { Surroundings } from '../../impl/server/serve.ts';
 import { HistoryWriter } from '../evidence/history/writer.ts';
 import { Random } from '../simulation/random.ts';
-import type { AskingClient, ServedClients } from './serving.ts';
+import type { ClientWorkload, RequestClient } from './serving.ts';
 
 const OPTIONS = {
   clients: wholeNumber(1, 1_000),
@@ -40,12 +40,12 @@ const OPTIONS = {
 };
 
 /**
- * Runs until its time is up or it is told to stop; gives the exit code: 1 if nothing was answered.
- * Throws a {@link UsageError} if the arguments or the files will not do, or no server is reached.
+ * Runs until the duration has passed or the signal aborts. Returns the exit code: 1 if no request was answered. Throws
+ * a {@link UsageError} if the arguments or files are invalid, or no server is reachable.
  */
 export async function runClients(
   serviceType: string,
-  asking: ServedClients,
+  workload: ClientWorkload,
   args: readonly string[],
   { stdout, signal }: Surroundings,
 ): Promise<0 | 1> {
@@ -54,36 +54,43 @@ export async function runClients(
     ['service file'],
     Object.keys(OPTIONS),
   );
-  const given = parseKeyValues(options, OPTIONS);
-  const { clients = asking.count, duration = 10, rate, seed = 1 } = given;
-  const { history, overwrite = false } = given;
+  const parsed = parseKeyValues(options, OPTIONS);
+  const { clients = workload.count, duration = 10, rate, seed = 1 } = parsed;
+  const { history, overwrite = false } = parsed;
   const service = readServiceIdentity(serviceFile);
   requireServiceType(service, serviceType);
   const writer =
     history === undefined ? undefined : HistoryWriter.create(history, serviceType, overwrite);
-  const everyMs = rate === undefined ? 0 : (1_000 * clients) / rate;
-  const connected: AskingClient[] = [];
+  const intervalMs = rate === undefined ? 0 : (1_000 * clients) / rate;
+  const connected: RequestClient[] = [];
   let answered = 0;
-  const run = async (client: AskingClient, number: number, end: AbortSignal): Promise<void> => {
+  const run = async (
+    client: RequestClient,
+    number: number,
+    stopSignal: AbortSignal,
+  ): Promise<void> => {
     const random = new Random(seed + number);
     const submit = (request: Uint8Array): Promise<Uint8Array> => client.ask(request);
-    for (let id = 1; !end.aborted; id++) {
-      const request = asking.request(id, random);
-      const next = performance.now() + everyMs;
+    for (let id = 1; !stopSignal.aborted; id++) {
+      const request = workload.request(id, random);
+      const nextAt = performance.now() + intervalMs;
       await (writer?.record(`${number}`, request, submit) ?? submit(request));
       answered++;
-      if (next > performance.now()) await pause(next - performance.now());
+      if (nextAt > performance.now()) await pause(nextAt - performance.now());
     }
   };
   try {
     while (connected.length < clients && !signal.aborted) {
-      connected.push(await asking.connect(service));
+      connected.push(await workload.connect(service));
     }
     const limits = duration === 0 ? [] : [abortAfter(duration * 1_000)];
-    const end = AbortSignal.any([signal, ...limits]);
-    const ended = new Promise((resolve) => end.addEventListener('abort', resolve));
-    // A request without an answer at the end is given up: it may have taken effect.
-    await Promise.race([ended, Promise.all(connected.map((each, at) => run(each, at + 1, end)))]);
+    const stopSignal = AbortSignal.any([signal, ...limits]);
+    const stopped = new Promise((resolve) => stopSignal.addEventListener('abort', resolve));
+    // Requests that are still pending at the end are abandoned. They may have taken effect.
+    await Promise.race([
+      stopped,
+      Promise.all(connected.map((each, index) => run(each, index + 1, stopSignal))),
+    ]);
   } finally {
     writer?.finish();
     for (const client of connected) client.close();
@@ -92,55 +99,60 @@ export async function runClients(
   return answered > 0 ? 0 : 1;
 }
 
-/** How long to try to reach the first server, and to wait for an answer, in milliseconds. */
-const CONNECT_MS = 10_000;
+/** Timeouts for the first connection, and for a reply before the next server is tried. */
+const CONNECT_TIMEOUT_MS = 10_000;
 const RETRY_MS = 200;
 
-interface Pending {
+interface PendingRequest {
   readonly request: Uint8Array;
   readonly resolve: (reply: Uint8Array) => void;
 }
 
 /**
- * A client of servers that asks one at a time, one server after another, until it is answered. For
- * systems whose hosts answer in any way that `answers` recognises; RSL and SHT have clients of their own.
+ * Sends one request at a time, and retries the servers in turn until one replies. Works for any system whose replies a
+ * predicate can recognise. RSL and SHT have dedicated clients.
  */
-export class ServerClient implements AskingClient {
+export class ServerClient implements RequestClient {
   readonly #network: ClientNetwork;
-  readonly #answers: (reply: Uint8Array, request: Uint8Array) => boolean;
-  #pending: Pending | undefined;
-  /** The server that answered last, or is asked next. */
+  readonly #isReplyTo: (reply: Uint8Array, request: Uint8Array) => boolean;
+  #pending: PendingRequest | undefined;
+  /** The index of the server that replied last, or that is being tried. */
   #server = 0;
   #cancelRetry = (): void => {};
 
   private constructor(
-    network: (received: (server: number, reply: Uint8Array) => void) => ClientNetwork,
-    answers: (reply: Uint8Array, request: Uint8Array) => boolean,
+    createNetwork: (received: (server: number, reply: Uint8Array) => void) => ClientNetwork,
+    isReplyTo: (reply: Uint8Array, request: Uint8Array) => boolean,
   ) {
-    this.#answers = answers;
-    this.#network = network((server, reply) => this.#receive(server, reply));
+    this.#isReplyTo = isReplyTo;
+    this.#network = createNetwork((server, reply) => this.#receive(server, reply));
   }
 
-  /** Connects with the servers. Throws a {@link UsageError} if none can be reached. */
+  /** Connects to the servers. Throws a {@link UsageError} if none is reachable. */
   static async connect(
     service: ServiceIdentity,
-    answers: (reply: Uint8Array, request: Uint8Array) => boolean,
+    isReplyTo: (reply: Uint8Array, request: Uint8Array) => boolean,
   ): Promise<ServerClient> {
     const me = await transientIdentity(service);
-    const first = new FirstConnections(systemTimers);
-    const note = (): void => first.notifyChange();
+    const firstConnections = new FirstConnections(systemTimers);
+    const onChange = (): void => firstConnections.notifyChange();
     const client = new ServerClient((received) => {
       const listener = {
-        connected: note,
-        disconnected: note,
+        connected: onChange,
+        disconnected: onChange,
         drained() {},
-        refused: note,
+        refused: onChange,
         received,
       };
       return new ServerLinks(service, me, systemTimers, listener);
-    }, answers);
+    }, isReplyTo);
     try {
-      await first.wait(service.friendlyName, client.#network, CONNECT_MS, undefined);
+      await firstConnections.wait(
+        service.friendlyName,
+        client.#network,
+        CONNECT_TIMEOUT_MS,
+        undefined,
+      );
     } catch (error) {
       client.close();
       throw new UsageError((error as Error).message);
@@ -148,7 +160,7 @@ export class ServerClient implements AskingClient {
     return client;
   }
 
-  /** Gives the answer, however long it takes. */
+  /** Sends a request and resolves to its reply. Never times out. */
   ask(request: Uint8Array): Promise<Uint8Array> {
     return new Promise((resolve) => {
       this.#pending = { request, resolve };
@@ -172,7 +184,7 @@ export class ServerClient implements AskingClient {
 
   #receive(server: number, reply: Uint8Array): void {
     const pending = this.#pending;
-    if (pending === undefined || !this.#answers(reply, pending.request)) return;
+    if (pending === undefined || !this.#isReplyTo(reply, pending.request)) return;
     this.#cancelRetry();
     this.#pending = undefined;
     this.#server = server;

@@ -5,8 +5,8 @@ import { vacuityOf } from '../search/campaign/coverage.ts';
 import { exploreInstance } from '../search/explorer/exploreInstance.ts';
 import { defineSystem } from './defineSystem.ts';
 
-/** Two hosts that count together; `changes` makes it another system. */
-const counting = (changes = {}) => ({
+/** Two hosts that count to nine together. */
+const counting = (overrides = {}) => ({
   name: 'counting',
   hosts: 2,
   messages: { count: { n: 'number' } },
@@ -30,18 +30,18 @@ const counting = (changes = {}) => ({
   sometimes: {
     'all have counted to nine': ({ hosts }) => hosts.every(({ state }) => state.n === 9),
   },
-  ...changes,
+  ...overrides,
 });
 
 const run = (description, runs = 30) => {
   const [campaign] = defineSystem(description).campaigns;
   return runBatch(campaign, { options: {}, seed: 1, runs });
 };
-const refusalOf = (changes) => run(counting(changes)).failure?.refusal.message;
-/** An action in place of the one that counts. */
-const acting = (countOn) => refusalOf({ actions: { countOn } });
+const violationOf = (overrides) => run(counting(overrides)).failure?.refusal.message;
+/** Replaces the counting action, and returns the message of the resulting violation. */
+const violationWithAction = (countOn) => violationOf({ actions: { countOn } });
 
-test('a right system passes, and what should happen sometimes is counted', () => {
+test('a correct system passes, and its coverage goals are counted', () => {
   const { tally, failure } = run(counting());
   expect(failure).toBeUndefined();
   expect(tally.behaviours).toBe(30);
@@ -50,20 +50,20 @@ test('a right system passes, and what should happen sometimes is counted', () =>
   expect(tally.actions.count).toBeGreaterThan(0);
 });
 
-describe('what a description says must be true is checked:', () => {
+describe('every kind of property is checked:', () => {
   test.each([
     [
-      'how the view changes',
+      'transitions of the view',
       { spec: { ...counting().spec, next: { 'it is even': (_, n) => n % 2 === 0 } } },
       'it is even',
     ],
     [
-      'how the view begins',
+      'the initial view',
       { spec: { ...counting().spec, initial: { 'it is one': (n) => n === 1 } } },
       'it is one',
     ],
     [
-      'what packets say',
+      'packets',
       { spec: { ...counting().spec, packets: { 'none is five': ({ msg }) => msg.n !== 5 } } },
       'none is five',
     ],
@@ -74,24 +74,24 @@ describe('what a description says must be true is checked:', () => {
     ],
     [
       'progress',
-      { eventually: { 'ten comes': ({ hosts }) => hosts[0].state.n === 10 } },
-      'ten comes',
+      { eventually: { 'ten is reached': ({ hosts }) => hosts[0].state.n === 10 } },
+      'ten is reached',
     ],
-  ])('%s', (_, changes, sentence) => {
-    expect(refusalOf(changes)).toContain(sentence);
+  ])('%s', (_, overrides, sentence) => {
+    expect(violationOf(overrides)).toContain(sentence);
   });
 });
 
-describe('only true and false are answers:', () => {
+describe('a predicate that does not return a boolean is reported:', () => {
   const view = ({ hosts }) => hosts[0].state.n;
   test.each([
     ['`async`', async () => true],
     ['a list', () => []],
     ['a number', () => 1],
     ['nothing', () => {}],
-  ])('%s', (_, answer) => {
-    const here = { here: answer };
-    for (const changes of [
+  ])('%s', (_, predicate) => {
+    const here = { here: predicate };
+    for (const overrides of [
       { invariants: here },
       { packetInvariants: here },
       { sometimes: here },
@@ -100,24 +100,24 @@ describe('only true and false are answers:', () => {
       { spec: { view, next: {}, initial: here } },
       { spec: { view, next: {}, packets: here } },
     ]) {
-      expect(refusalOf(changes)).toMatch(/here.*it gives .*, and must return true or false/s);
+      expect(violationOf(overrides)).toMatch(/here.*it gives .*, and must return true or false/s);
     }
   });
 
   test('also in the explorer', async () => {
-    const explored = async (changes) => {
-      const [instance] = (await defineSystem(counting(changes)).exploration()).instances({});
+    const exploreWith = async (overrides) => {
+      const [instance] = (await defineSystem(counting(overrides)).exploration()).instances({});
       return exploreInstance(instance, { maxStates: 1_000 });
     };
     const list = () => [];
-    await expect(explored({ exploreWhile: list })).rejects.toThrow(
+    await expect(exploreWith({ exploreWhile: list })).rejects.toThrow(
       'counting cannot be explored: `exploreWhile`: it gives [], and must return true or false',
     );
-    await expect(explored({ sometimes: { here: list } })).rejects.toThrow('here: it gives []');
+    await expect(exploreWith({ sometimes: { here: list } })).rejects.toThrow('here: it returns []');
   });
 });
 
-describe('a mistake in a handler is told in its own words:', () => {
+describe('a bug in a handler is reported with a specific message:', () => {
   test.each([
     [
       'it throws',
@@ -127,17 +127,17 @@ describe('a mistake in a handler is told in its own words:', () => {
       /it throws RangeError: too high, at .*defineSystem.test.ts:\d+/,
     ],
     [
-      'a field that is none',
+      'an unknown field',
       ({ update }) => update({ m: 1 }),
-      /it updates `m`, which `initial` does not give/,
+      /it updates `m`, which `initial` does not define/,
     ],
     [
-      'a host that is none',
+      'an unknown host',
       ({ send }) => send('zoe', { type: 'count', n: 1 }),
       /it sends `count` to zoe, and there is no such host: a, b/,
     ],
     [
-      'a state changed in place',
+      'a mutated state',
       ({ state }) => {
         state.seen.add(1);
       },
@@ -156,17 +156,17 @@ describe('a mistake in a handler is told in its own words:', () => {
       },
       /it chooses from no options/,
     ],
-  ])('%s', (_, action, words) => {
-    expect(acting(action)).toMatch(words);
+  ])('%s', (_, action, expected) => {
+    expect(violationWithAction(action)).toMatch(expected);
   });
 
   test('a view that throws', () => {
     const spec = { ...counting().spec, view: () => null.x };
-    expect(refusalOf({ spec })).toContain('it throws TypeError');
+    expect(violationOf({ spec })).toContain('it throws TypeError');
   });
 });
 
-test('every option is tried where something is left open', () => {
+test('every option of `choose` is tried', () => {
   const actions = {
     draw({ state, choose, update }) {
       if (state.n === 0) update({ n: choose([1, 2, 3]) + choose([0, 5]) });
@@ -179,26 +179,26 @@ test('every option is tried where something is left open', () => {
   expect(run(counting({ actions, spec })).failure?.refusal.message).toContain('it is not eight');
 });
 
-test('of very many combinations of choices, a campaign draws one', async () => {
+test('a campaign samples the choices if there are too many combinations', async () => {
   const bytes = Array.from({ length: 256 }, (_, value) => value);
-  const drawn = new Set();
+  const seenIds = new Set();
   const actions = {
     draw({ state, choose, update }) {
       if (state.n !== 0) return;
       const id = (choose(bytes) * 256 + choose(bytes)) * 256 + choose(bytes);
-      // Not all choices do something.
+      // Some choices have no effect.
       if (id % 2 === 1) update({ n: id });
     },
   };
   const view = ({ hosts }) => hosts.map(({ state }) => state.n);
   const next = {
     'identifiers are odd': (_, ids) =>
-      ids.every((id) => id === 0 || (drawn.add(id) && id % 2 === 1)),
+      ids.every((id) => id === 0 || (seenIds.add(id) && id % 2 === 1)),
   };
   expect(run(counting({ actions, spec: { view, next }, sometimes: {} })).failure).toBeUndefined();
-  expect(drawn.size).toBeGreaterThan(10);
+  expect(seenIds.size).toBeGreaterThan(10);
   const [instance] = (await defineSystem(counting({ actions })).exploration()).instances({});
-  expect(() => exploreInstance(instance, {})).toThrow('16,777,216 combinations open at once');
+  expect(() => exploreInstance(instance, {})).toThrow('16,777,216 combinations of choices');
 });
 
 test('a system may have one host that sends nothing', () => {
@@ -215,15 +215,15 @@ test('a system may have many hosts', () => {
   expect(tally.actions.count).toBeGreaterThan(0);
 });
 
-test('what `initial` throws is refused', () => {
-  expect(refusalOf({ initial: () => null.x })).toContain('`initial`: it throws TypeError');
+test('an exception in `initial` is a violation', () => {
+  expect(violationOf({ initial: () => null.x })).toContain('`initial`: it throws TypeError');
 });
 
 test('a host that crashes keeps its durable fields only', () => {
   const spec = { ...counting().spec, next: {} };
   expect(run(counting({ spec, durable: ['n'] })).tally.actions.restart).toBeGreaterThan(0);
   const invariants = {
-    'nobody forgets': ({ hosts }) => hosts.every(({ state }) => state.n >= state.seen.size),
+    'no host forgets': ({ hosts }) => hosts.every(({ state }) => state.n >= state.seen.size),
   };
   expect(run(counting({ spec, invariants, durable: ['n'] })).failure).toBeUndefined();
   expect(run(counting({ spec, invariants, durable: ['seen'] })).failure).toBeDefined();
@@ -232,20 +232,20 @@ test('a host that crashes keeps its durable fields only', () => {
 describe('in a test suite', () => {
   const wrong = { invariants: { 'all are low': ({ hosts }) => hosts[0].state.n < 4 } };
 
-  test('a check tells the shrunk behaviour', () => {
+  test('check() reports the shrunk counterexample', () => {
     defineSystem(counting()).check({ runs: 20 });
-    const said = /counting's protocol in 4 events.*a countOn.*all are low/s;
-    expect(() => defineSystem(counting(wrong)).check()).toThrow(said);
+    const expected = /counting's protocol in 4 events.*a countOn.*all are low/s;
+    expect(() => defineSystem(counting(wrong)).check()).toThrow(expected);
   });
 
-  test('a check tells what never happened', () => {
+  test('check() reports missed coverage goals', () => {
     const sometimes = { 'all count to ten': ({ hosts }) => hosts[0].state.n === 10 };
     expect(() => defineSystem(counting({ sometimes })).check({ runs: 5 })).toThrow(
       /never happened:\n {2}all count to ten/,
     );
   });
 
-  test('fast-check draws behaviours', () => {
+  test('fast-check can generate behaviours', () => {
     const property = (system) =>
       fc.property(system.behaviours({ hosts: 2 }), (each) => each.check());
     fc.assert(property(defineSystem(counting())), { numRuns: 20 });

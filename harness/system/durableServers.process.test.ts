@@ -19,30 +19,30 @@ beforeAll(async () => {
 
 afterEach(killServers);
 
-const dataOf = (number: number): string => join(directory, `${number}.data`);
+const dataDirectory = (number: number): string => join(directory, `${number}.data`);
 
 const start = (number: number): ServerProcess =>
-  service.start(number, [`trace=${service.traceFile(number)}`, `data=${dataOf(number)}`]);
+  service.start(number, [`trace=${service.traceFile(number)}`, `data=${dataDirectory(number)}`]);
 
-/** How much a server has done, as far as its trace says. */
-const doneBy = (number: number): number => statSync(service.traceFile(number)).size;
+/** A measure of a server's progress. */
+const traceSize = (number: number): number => statSync(service.traceFile(number)).size;
 
-test('servers of a described system are killed at any time, and go on where they were', async () => {
+test('servers of a described system recover after being killed at arbitrary times', async () => {
   const servers = new Map([1, 2, 3].map((number) => [number, start(number)]));
   await Promise.all([...servers.values()].map((server) => server.printed('[[READY]]')));
   const kills = [1, 2, 3, 1];
   for (const number of kills) {
-    // Each writes with every vote, so it is killed in the middle of something.
-    const before = doneBy(number);
-    await until(() => doneBy(number) > before + 10_000);
+    // A server writes to disk with every vote, so it is killed while busy.
+    const before = traceSize(number);
+    await until(() => traceSize(number) > before + 10_000);
     expect((await servers.get(number)?.stop('SIGKILL'))?.code).toBe('SIGKILL');
-    const again = start(number);
-    servers.set(number, again);
-    await again.printed('Recovered the data');
+    const restarted = start(number);
+    servers.set(number, restarted);
+    await restarted.printed('Recovered the data');
   }
-  const ended = await Promise.all([...servers.values()].map((server) => server.stop()));
-  expect(ended.map(({ code, stderr }) => ({ code, stderr }))).toEqual(
-    ended.map(() => ({ code: 0, stderr: '' })),
+  const exits = await Promise.all([...servers.values()].map((server) => server.stop()));
+  expect(exits.map(({ code, stderr }) => ({ code, stderr }))).toEqual(
+    exits.map(() => ({ code: 0, stderr: '' })),
   );
   const checked = await ironfleet('check-trace', '--json', SYSTEM, ...service.traceFiles);
   expect(checked.stderr).toBe('');
@@ -50,19 +50,19 @@ test('servers of a described system are killed at any time, and go on where they
     verdict: 'legal',
     checked: { B5: kills.length },
   });
-  const verified = await ironfleet('data', 'verify', SYSTEM, ...[1, 2, 3].map(dataOf));
+  const verified = await ironfleet('data', 'verify', SYSTEM, ...[1, 2, 3].map(dataDirectory));
   expect(verified.stdout).toMatch(/^SOUND: .* and the stores are a state that the specification/);
-  const some = await ironfleet('data', 'verify', SYSTEM, dataOf(1), dataOf(2));
-  expect(some.stdout).toContain('The stores were not compared');
+  const partial = await ironfleet('data', 'verify', SYSTEM, dataDirectory(1), dataDirectory(2));
+  expect(partial.stdout).toContain('The stores were not compared');
 });
 
-test('a server without data says what it forgets', async () => {
+test('a server without a data directory warns that it loses its state', async () => {
   const server = service.start(1, []);
   await server.printed('[[READY]]');
   expect((await server.stop()).stdout).toContain('Without data=DIR this server forgets');
 });
 
-test('a server whose host never returns says where it is, and ends', async () => {
+test('a server whose host hangs prints the location and exits', async () => {
   const watch = pathToFileURL(join(dirname(CLI), 'system/endlessWatch.js'));
   const program = join(directory, 'loop.mjs');
   writeFileSync(

@@ -1,12 +1,12 @@
 import { expect, test } from 'vitest';
 import { exploreDescription } from '../testing/exploreDescription.ts';
 
-const door = (more = {}) => ({
+const door = (overrides = {}) => ({
   messages: { open: {} },
   initial: () => ({ isOpen: false }),
   on: { open: ({ update }) => update({ isOpen: true }) },
   invariants: { 'the door stays shut': ({ hosts }) => hosts.every(({ state }) => !state.isOpen) },
-  ...more,
+  ...overrides,
 });
 
 const clients = {
@@ -16,7 +16,7 @@ const clients = {
   machine: { initial: 0, handle: (state, reply) => ({ state, reply }) },
 };
 
-test('all is known of a description whose parts the explorer understands', async () => {
+test('the search is exhaustive if the explorer understands every part of the description', async () => {
   const { verdict, notChecked } = await exploreDescription(door({ strangers: false }));
   expect([verdict, notChecked]).toEqual([
     'Nothing was refused, and nothing was cut: all of it is known.',
@@ -41,26 +41,26 @@ test.each([
     '`spec.temporal`, which the explorer does not know',
   ],
   [{ actions: { go: { after: 1, do() {}, priority: 1 } } }, '`actions.go.priority`'],
-])('the verdict names %j', async (more, gap) => {
-  const { verdict, report } = await exploreDescription(door(more));
+])('the verdict reports the gap caused by %j', async (overrides, gap) => {
+  const { verdict, report } = await exploreDescription(door(overrides));
   expect(verdict).toContain('but this is not all of it');
   expect(verdict).toContain(gap);
-  expect(report).not.toContain('This is all of it');
+  expect(report).not.toContain('The search was exhaustive');
 });
 
-test('and that time hides deadlocks', async () => {
+test('the verdict reports that clocks hide deadlocks', async () => {
   const { verdict } = await exploreDescription(door({ clocks: {} }), { refuseDeadlocks: true });
   expect(verdict).toContain('deadlocks, because with `clocks`');
 });
 
-test('and that a handler compares objects of its state by identity', async () => {
+test('the verdict reports a handler that compares objects by identity', async () => {
   const pick = ({ state, update }) => update({ isOpen: !state.jobs.includes(state.current) });
   const initial = (_, job = { id: 1 }) => ({ isOpen: false, jobs: [job], current: job });
   const { verdict } = await exploreDescription(door({ initial, actions: { pick } }));
   expect(verdict).toContain('the identity of objects, which the handler `pick` compares');
 });
 
-test('and that invariants were turned off', async () => {
+test('the verdict reports that invariants were turned off', async () => {
   expect((await exploreDescription(door(), { invariants: false })).verdict).toContain(
     '--no-invariants',
   );

@@ -1,27 +1,27 @@
 /**
  * # The parts of a description that the explorer understands
  *
- * The verdict follows from this table. A part that is not in it is named as not checked, and the compiler demands a
- * row for each part that is added to the language.
+ * The explorer's verdict is derived from this table. A part without a row is reported as not checked, and the compiler
+ * requires a row for each part that is added to the description language.
  */
 import { showCount } from '../../impl/commandLine/counts.ts';
 import { type ClockBounds, clockBounds } from '../../protocol/framework/described/handlers.ts';
 import type { AnyDescription } from './description.ts';
 import { type AnyConfiguration, sizesOf } from './roles.ts';
 
-/** What the explorer does not check of a part that is present, each as a noun phrase. */
-type Gaps = (system: AnyDescription, configuration: AnyConfiguration) => readonly string[];
+/** Returns the aspects of a part that the explorer does not check, each as a noun phrase. */
+type FindGaps = (system: AnyDescription, configuration: AnyConfiguration) => readonly string[];
 
-const NONE: Gaps = () => [];
+const NO_GAPS: FindGaps = () => [];
 
-/** The gaps of the keys of an object; an unknown key is one. */
+/** Collects the gaps of all keys of an object. A key that is not in the table is itself a gap. */
 const gapsOfKeys = (
-  table: Readonly<Record<string, Gaps>>,
+  table: Readonly<Record<string, FindGaps>>,
   prefix: string,
-  given: object | undefined,
-  ...args: Parameters<Gaps>
+  part: object | undefined,
+  ...args: Parameters<FindGaps>
 ): readonly string[] =>
-  Object.entries(given ?? {}).flatMap(([key, value]) => {
+  Object.entries(part ?? {}).flatMap(([key, value]) => {
     if (value === undefined) return [];
     const gaps = Object.hasOwn(table, key) ? table[key] : undefined;
     return gaps?.(...args) ?? [`\`${prefix}${key}\`, which the explorer does not know`];
@@ -29,35 +29,35 @@ const gapsOfKeys = (
 
 type KeysOf<Part extends keyof AnyDescription> = keyof NonNullable<AnyDescription[Part]>;
 
-const SPEC: Record<KeysOf<'spec'>, Gaps> = {
-  view: NONE,
-  initial: NONE,
-  next: NONE,
-  packets: NONE,
-  show: NONE,
+const SPEC: Record<KeysOf<'spec'>, FindGaps> = {
+  view: NO_GAPS,
+  initial: NO_GAPS,
+  next: NO_GAPS,
+  packets: NO_GAPS,
+  show: NO_GAPS,
 };
 
-const CLIENTS: Record<KeysOf<'clients'>, Gaps> = {
-  count: NONE,
-  sends: NONE,
+const CLIENTS: Record<KeysOf<'clients'>, FindGaps> = {
+  count: NO_GAPS,
+  sends: NO_GAPS,
   request: () => ['more than one request of each of the `clients`'],
   answers: ({ eventually }) => (eventually ? ['that `clients` get answers'] : []),
   machine: (system, configuration) =>
     gapsOfKeys(MACHINE, 'clients.machine.', system.clients?.machine, system, configuration),
 };
 
-const MACHINE: Record<keyof NonNullable<AnyDescription['clients']>['machine'], Gaps> = {
-  initial: NONE,
-  handle: NONE,
+const MACHINE: Record<keyof NonNullable<AnyDescription['clients']>['machine'], FindGaps> = {
+  initial: NO_GAPS,
+  handle: NO_GAPS,
 };
 
-/** Their gaps depend on their defaults, too, so {@link gapsOfTime} names them. */
-const CLOCKS: Record<keyof ClockBounds, Gaps> = {
-  drift: NONE,
-  skew: NONE,
-  jump: NONE,
-  wall: NONE,
-  tick: NONE,
+/** These gaps also depend on default values, so {@link gapsOfTime} reports them. */
+const CLOCKS: Record<keyof ClockBounds, FindGaps> = {
+  drift: NO_GAPS,
+  skew: NO_GAPS,
+  jump: NO_GAPS,
+  wall: NO_GAPS,
+  tick: NO_GAPS,
 };
 
 const gapsOfTime = ({ drift, skew, jump, wall }: ClockBounds): readonly string[] => [
@@ -68,29 +68,29 @@ const gapsOfTime = ({ drift, skew, jump, wall }: ClockBounds): readonly string[]
   ...(wall ? ['readings between the limits of `clocks.wall`'] : []),
 ];
 
-const DELAYED_ACTION: Record<'after' | 'do', Gaps> = { after: NONE, do: NONE };
+const DELAYED_ACTION: Record<'after' | 'do', FindGaps> = { after: NO_GAPS, do: NO_GAPS };
 
-const PARTS: Record<keyof AnyDescription, Gaps> = {
-  name: NONE,
-  about: NONE,
+const PARTS: Record<keyof AnyDescription, FindGaps> = {
+  name: NO_GAPS,
+  about: NO_GAPS,
   hosts(system, { hosts }) {
     const others = sizesOf(system).filter((size) => size !== hosts.length);
     return others.length > 0 ? [`systems of ${others.join(' or ')} hosts (--hosts)`] : [];
   },
-  counts: NONE,
+  counts: NO_GAPS,
   // The report names the combinations of settings that were not explored.
-  settings: NONE,
-  onlyIfAsked: NONE,
-  messages: NONE,
-  network: NONE,
+  settings: NO_GAPS,
+  onlyIfAsked: NO_GAPS,
+  messages: NO_GAPS,
+  network: NO_GAPS,
   clocks(system, configuration) {
     const bounds = clockBounds(system, configuration) ?? {};
     return [...gapsOfTime(bounds), ...gapsOfKeys(CLOCKS, 'clocks.', bounds, system, configuration)];
   },
-  roles: NONE,
-  initial: NONE,
-  initially: NONE,
-  durable: NONE,
+  roles: NO_GAPS,
+  initial: NO_GAPS,
+  initially: NO_GAPS,
+  durable: NO_GAPS,
   actions: (system, configuration) =>
     [system, ...Object.values(system.roles ?? {})].flatMap(({ actions = {} }) =>
       Object.entries(actions).flatMap(([name, action]) =>
@@ -99,25 +99,25 @@ const PARTS: Record<keyof AnyDescription, Gaps> = {
           : [],
       ),
     ),
-  timers: NONE,
-  on: NONE,
-  collects: NONE,
+  timers: NO_GAPS,
+  on: NO_GAPS,
+  collects: NO_GAPS,
   spec: (system, configuration) => gapsOfKeys(SPEC, 'spec.', system.spec, system, configuration),
-  invariants: NONE,
-  packetInvariants: NONE,
-  impossible: NONE,
-  sometimes: NONE,
+  invariants: NO_GAPS,
+  packetInvariants: NO_GAPS,
+  impossible: NO_GAPS,
+  sometimes: NO_GAPS,
   // The report names the instances where liveness was not decided.
-  eventually: NONE,
+  eventually: NO_GAPS,
   within: ({ within = 0 }) => [`the deadline of ${showCount(within)} ms (\`within\`)`],
-  exploreWhile: NONE,
+  exploreWhile: NO_GAPS,
   clients: (system, configuration) =>
     gapsOfKeys(CLIENTS, 'clients.', system.clients, system, configuration),
   strangers: ({ strangers }) => (strangers ? ['messages that `strangers` forge'] : []),
   implementation: () => ['the `implementation`'],
 };
 
-/** What the description has, and the explorer does not check. */
+/** Lists everything in the description that the explorer does not check. */
 export const notExploredIn = (
   system: AnyDescription,
   configuration: AnyConfiguration,

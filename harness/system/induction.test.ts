@@ -5,7 +5,7 @@ import { fullClaim } from '../search/induction/induction.ts';
 import { search } from '../search/induction/search.ts';
 import { defineSystem } from './defineSystem.ts';
 
-async function look({ induction }) {
+async function checkInduction({ induction }) {
   return (await induction()).use((models) =>
     search(models, fullClaim, { seed: 1, states: 1_000, enough: 1, strange: 3 }),
   );
@@ -14,33 +14,35 @@ async function look({ induction }) {
 const { description } = inductive;
 
 test('the invariants of the repaired ring are inductive', async () => {
-  const { counterexamples, actions, distinct } = await look(inductive);
+  const { counterexamples, actions, distinct } = await checkInduction(inductive);
   expect(counterexamples).toEqual([]);
   expect(distinct).toBeGreaterThan(100);
   for (const name of ['pass', 'token', 'thanks']) expect(actions[name].changing).toBeGreaterThan(0);
 });
 
-const without = (all, name) =>
-  Object.fromEntries(Object.entries(all).filter(([each]) => each !== name));
+const without = (table, name) =>
+  Object.fromEntries(Object.entries(table).filter(([each]) => each !== name));
 test.each([
   ...Object.keys(description.invariants).map((name) => ['invariants', name]),
   ...Object.keys(description.packetInvariants).map((name) => ['packetInvariants', name]),
-])('of the %s, "%s" is needed', async (part, name) => {
+])('in %s, "%s" is needed', async (part, name) => {
   const weaker = defineSystem({ ...description, [part]: without(description[part], name) });
-  expect((await look(weaker)).counterexamples).toHaveLength(1);
+  expect((await checkInduction(weaker)).counterexamples).toHaveLength(1);
 });
 
 test('the bug of the ring is a counterexample', async () => {
-  const { counterexamples } = await look(defineSystem({ ...description, on: ring.description.on }));
+  const { counterexamples } = await checkInduction(
+    defineSystem({ ...description, on: ring.description.on }),
+  );
   expect(counterexamples).toHaveLength(1);
 });
 
 test('a handler that reads the clock of the process is a counterexample', async () => {
   const on = { ...description.on, thanks: () => void Date.now() };
-  const { counterexamples } = await look(defineSystem({ ...description, on }));
+  const { counterexamples } = await checkInduction(defineSystem({ ...description, on }));
   expect(JSON.stringify(counterexamples)).toContain('it must not call `Date.now`');
 });
 
-test('a system that says nothing of packets has no induction', () => {
+test('a system without packet invariants has no induction check', () => {
   expect(ring.induction).toBeUndefined();
 });

@@ -1,9 +1,8 @@
 /**
  * # Loading a system
  *
- * By its name, if it is built in, or by the path of a module that exports one by default. A user's
- * module may fail in any way, or never end. So it is first loaded in a thread of its own, for a
- * limited time; threads that this one starts then know that it can be.
+ * Loads a built-in system by name, or a module's default export by path. A user's module may fail in any way, or hang.
+ * It is therefore first loaded in a separate thread, with a timeout. Threads that are started later skip this trial.
  */
 import { existsSync } from 'node:fs';
 import { resolve } from 'node:path';
@@ -16,21 +15,21 @@ import { builtInSystems, isModule, isProgram, NAMED_SYSTEMS } from './registry.t
 import type { System } from './system.ts';
 
 /**
- * How much processor time a module may take to load, in milliseconds; it takes one or two seconds, which
- * may last for long on a busy machine.
+ * The processor time that loading may use. It normally needs one or two seconds, which can take much longer in real
+ * time on a busy machine.
  */
-const COMPUTES_MS = 10_000;
-/** For how long it may wait without computing, in milliseconds, before and after it is loaded. */
-const WAITS_MS = 20_000;
-const END_MS = 5_000;
-/** Who takes less processor time than this meanwhile only waits, whatever its timers do. */
-const SOME_MS = 500;
+const MAX_PROCESSOR_MS = 10_000;
+/** How long the thread may be idle: while the module loads, and afterwards. */
+const MAX_IDLE_MS = 20_000;
+const EXIT_TIMEOUT_MS = 5_000;
+/** A module that uses less processor time than this counts as idle, even if its timers fire. */
+const ACTIVITY_THRESHOLD_MS = 500;
 
-const LOOK_MS = 250;
+const POLL_MS = 250;
 
 /**
- * The systems to which recorded files belong: that of the module before them, if there is
- * one, or all that are built in.
+ * Splits arguments into systems and recorded files. If the first argument is a module, the files belong to its system;
+ * otherwise to the built-in systems.
  */
 export async function systemsOf(
   args: readonly string[],
@@ -41,11 +40,11 @@ export async function systemsOf(
     : { systems: await builtInSystems(), files: args };
 }
 
-/** Throws a {@link UsageError} that says what is wrong with what was given. */
+/** Throws a {@link UsageError} if the name is unknown or the module cannot be loaded. */
 export async function loadSystem(nameOrPath: string): Promise<System> {
   const builtIn = Object.hasOwn(NAMED_SYSTEMS, nameOrPath) ? NAMED_SYSTEMS[nameOrPath] : undefined;
   if (builtIn !== undefined) return (await builtIn.load()).system;
-  if (!isModule(nameOrPath)) throw unknownName(nameOrPath);
+  if (!isModule(nameOrPath)) throw unknownNameError(nameOrPath);
   const key = `ironfleet can load ${resolve(nameOrPath)}`;
   if (getEnvironmentData(key) === undefined) {
     await loadInThread(nameOrPath);
@@ -55,11 +54,11 @@ export async function loadSystem(nameOrPath: string): Promise<System> {
   return importSystem(nameOrPath);
 }
 
-/** What the explorer is given of a system. Throws a {@link UsageError} if that is nothing. */
+/** Loads a system for the explorer. Throws a {@link UsageError} if it cannot be explored. */
 export async function loadExploration(nameOrPath: string): Promise<LoadedExploration> {
   const { name, exploration } = await loadSystem(nameOrPath);
   if (exploration !== undefined) return { name, exploration: await exploration() };
-  throw new UsageError(`${name} does not say what the explorer should explore of it`);
+  throw new UsageError(`${name} has no model for the explorer`);
 }
 
 interface LoadedExploration {
@@ -67,50 +66,54 @@ interface LoadedExploration {
   readonly exploration: SystemExploration;
 }
 
-function unknownName(name: string): UsageError {
+function unknownNameError(name: string): UsageError {
   const known = Object.keys(NAMED_SYSTEMS);
-  const file = ['ts', 'js', 'mts', 'mjs'].map((end) => `./${name}.${end}`).find(existsSync);
-  const meant = file ?? closest(name, known);
-  const question = meant === undefined ? '' : `; did you mean ${meant}?`;
+  const file = ['ts', 'js', 'mts', 'mjs']
+    .map((extension) => `./${name}.${extension}`)
+    .find(existsSync);
+  const suggestion = file ?? closest(name, known);
+  const hint = suggestion === undefined ? '' : `; did you mean ${suggestion}?`;
   return new UsageError(
-    `There is no system "${name}"${question || '.'} Give one of ${known.join(', ')}, or a module `
+    `There is no system "${name}"${hint || '.'} Give one of ${known.join(', ')}, or a module `
       + 'that exports a system, such as ./ring.ts',
   );
 }
 
-/** Throws what `importSystem` throws in the thread, or if that does not come to its end. */
+/** Runs `importSystem` in a worker. Throws a UsageError if it fails or times out. */
 async function loadInThread(path: string): Promise<void> {
   const thread = new Worker(new URL('./trial.js', import.meta.url), {
     workerData: path,
-    // What it prints will be printed when it is loaded in earnest.
+    // Discards the output, which the real load prints again.
     stdout: true,
     stderr: true,
   });
-  const problem = await new Promise<string | undefined>((end) => {
+  const problem = await new Promise<string | undefined>((settle) => {
     let start = processMs();
-    let [active, idleMs] = [start, 0];
-    let isFound = false;
+    let [lastActiveMs, idleMs] = [start, 0];
+    let hasResult = false;
     let outcome: string | undefined =
-      `${path} ended before it was loaded, by process.exit or an await that never ends; ${EXPECTED}`;
+      `${path} ended before it was loaded, by process.exit or an await that never ends; ${MODULE_RULE}`;
     const timer = setInterval(() => {
-      const used = processMs();
+      const usedMs = processMs();
       // Intervals are counted, not measured: the process may have been stopped, or have waited for a processor.
-      if (used - active > SOME_MS) [active, idleMs] = [used, 0];
-      else if (!isAnotherThreadRunnable()) idleMs += LOOK_MS;
-      const isLong = used - start > COMPUTES_MS;
-      if (!isLong && idleMs < (isFound ? END_MS : WAITS_MS)) return;
+      if (usedMs - lastActiveMs > ACTIVITY_THRESHOLD_MS) [lastActiveMs, idleMs] = [usedMs, 0];
+      else if (!isAnotherThreadRunnable()) idleMs += POLL_MS;
+      const isOverBudget = usedMs - start > MAX_PROCESSOR_MS;
+      if (!isOverBudget && idleMs < (hasResult ? EXIT_TIMEOUT_MS : MAX_IDLE_MS)) return;
       clearInterval(timer);
-      if (isFound) {
-        end(outcome ?? `${path} keeps something running, such as a timer or a server; ${EXPECTED}`);
+      if (hasResult) {
+        settle(
+          outcome ?? `${path} keeps something running, such as a timer or a server; ${MODULE_RULE}`,
+        );
       } else {
-        const what = isLong
-          ? `was not loaded within ${COMPUTES_MS / 1_000} seconds of processor time`
-          : 'is not loaded, because it waits for something that does not come';
-        end(`${path} ${what}; ${EXPECTED}`);
+        const reason = isOverBudget
+          ? `was not loaded within ${MAX_PROCESSOR_MS / 1_000} seconds of processor time`
+          : 'did not finish loading, because it waits for something that never happens';
+        settle(`${path} ${reason}; ${MODULE_RULE}`);
       }
-    }, LOOK_MS);
-    thread.on('message', (found: string | undefined) => {
-      [outcome, isFound] = [found, true];
+    }, POLL_MS);
+    thread.on('message', (result: string | undefined) => {
+      [outcome, hasResult] = [result, true];
       [start, idleMs] = [processMs(), 0];
     });
     thread.on('error', ({ message }) => {
@@ -118,11 +121,11 @@ async function loadInThread(path: string): Promise<void> {
     });
     thread.on('exit', () => {
       clearInterval(timer);
-      end(outcome);
+      settle(outcome);
     });
   });
   await thread.terminate();
   if (problem !== undefined) throw new UsageError(problem);
 }
 
-const EXPECTED = 'it must export a system and do nothing else';
+const MODULE_RULE = 'it must export a system and do nothing else';

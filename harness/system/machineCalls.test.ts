@@ -29,17 +29,17 @@ function verdictOf(...calls) {
   return history.check().verdict;
 }
 
-test('histories are held against the machine of a description', () => {
-  const write = ['a', 0, 10, { type: 'ask', write: 5 }, 5];
-  const read = (invoked, completed, value) => ['b', invoked, completed, { type: 'ask' }, value];
+test('histories are checked against the machine of a description', () => {
+  const write = ['a', 0, 10, { type: 'request', write: 5 }, 5];
+  const read = (invoked, completed, value) => ['b', invoked, completed, { type: 'request' }, value];
   expect(verdictOf(write, read(2, 3, 0), read(4, 5, 5))).toBe('linearizable');
   expect(verdictOf(write, read(2, 3, 5), read(4, 5, 0))).toBe('refused');
   expect(verdictOf(write, read(11, 12, 0))).toBe('refused');
-  const lost = ['a', 0, undefined, { type: 'ask', write: 5 }, undefined];
+  const lost = ['a', 0, undefined, { type: 'request', write: 5 }, undefined];
   expect(verdictOf(lost, read(11, 12, 0), read(13, 14, 5))).toBe('linearizable');
 });
 
-test('the search for a short explanation ends where forgotten calls are alike but for their numbers', () => {
+test('shrinking terminates when calls without replies differ only in their ids', () => {
   const machine = {
     initial: 0,
     handle: (count, { id }) => ({ state: count + 1, reply: { id, count } }),
@@ -47,7 +47,7 @@ test('the search for a short explanation ends where forgotten calls are alike bu
   const history = new CallHistory(
     machineCalls('counter', { machine, answers: () => true }, JSON.parse),
   );
-  // The last reply goes back. Without the other replies, any 17 of 60 calls lead there.
+  // The last reply is stale. Without the other replies, any 17 of the 60 calls would explain it.
   for (let id = 0; id <= 60; id++) {
     const reply = JSON.stringify({ id, count: id < 60 ? id : 17 });
     const times = { invoked: 2 * id, completed: 2 * id + 1 };
@@ -56,9 +56,9 @@ test('the search for a short explanation ends where forgotten calls are alike bu
   expect(history.check()).toMatchObject({ verdict: 'refused', refusal: { place: { step: 60 } } });
 });
 
-test('what answers nothing is refused at once', () => {
+test('a reply that does not answer its request is a violation', () => {
   const history = new CallHistory(register);
-  history.add({ client: 'a', invoked: 0, completed: 1, request: '{"type":"ask"}', reply: 'x' });
+  history.add({ client: 'a', invoked: 0, completed: 1, request: '{"type":"request"}', reply: 'x' });
   expect(history.check().verdict).toBe('refused');
 });
 
@@ -69,14 +69,14 @@ test.each([
     'it throws TypeError',
   ],
   ['`async` answers', { answers: async () => true }, '`clients.answers`: it returns a promise'],
-])('%s is told its author', (_, wrong, words) => {
-  const right = { machine: { initial: 0, handle: (state) => ({ state, reply: {} }) } };
-  const conversation = { ...right, answers: () => true, ...wrong };
-  const history = new CallHistory(machineCalls('wrong', conversation, JSON.parse));
+])('%s is reported as a usage error', (_, overrides, expected) => {
+  const valid = { machine: { initial: 0, handle: (state) => ({ state, reply: {} }) } };
+  const clients = { ...valid, answers: () => true, ...overrides };
+  const history = new CallHistory(machineCalls('wrong', clients, JSON.parse));
   const check = () => {
     history.add({ client: 'a', invoked: 0, completed: 1, request: '{}', reply: '{}' });
     history.check();
   };
-  expect(check).toThrow(words);
+  expect(check).toThrow(expected);
   expect(check).toThrow(UsageError);
 });

@@ -3,11 +3,11 @@ import { decode, defineMessages, defineSystem, encode } from '../index.ts';
 import { runBatch } from '../search/campaign/batch.ts';
 
 /**
- * Clients set and read one value, and the first host tells the others of each change. Messages have fields
- * of all kinds. Where a field has no value, the description says `undefined`, and the hosts that run leave it out.
+ * Clients write and read one value, and the first host sends each change to the others. The messages have fields of all
+ * kinds. For an absent value, the description uses `undefined` and the implementation omits the field.
  */
 const messages = defineMessages({
-  ask: { id: 'number', value: { optional: 'string' } },
+  request: { id: 'number', value: { optional: 'string' } },
   answer: { id: 'number', value: { optional: 'string' } },
   copy: {
     changes: { list: { client: 'string', value: { optional: 'string' } }, max: 3 },
@@ -18,13 +18,13 @@ const messages = defineMessages({
 });
 const KEY = Uint8Array.of(1, 2);
 
-class Running {
+class RegisterHost {
   value;
   changes = [];
   latest = new Map();
 
-  constructor(place) {
-    this.place = place;
+  constructor(context) {
+    this.context = context;
   }
 
   receive(from, bytes, world) {
@@ -34,19 +34,19 @@ class Running {
       this.latest = message.latest;
       return;
     }
-    const { hosts, others, me } = this.place;
-    if (message.type !== 'ask' || me !== hosts[0]) return;
+    const { hosts, others, me } = this.context;
+    if (message.type !== 'request' || me !== hosts[0]) return;
     const { id, value } = message;
-    const known = this.latest.get(from);
-    if (known?.id > id) return;
-    if (known?.id !== id) {
+    const previous = this.latest.get(from);
+    if (previous?.id > id) return;
+    if (previous?.id !== id) {
       if (value !== undefined) this.value = value;
-      const { value: now } = this;
-      const given = now === undefined ? {} : { value: now };
-      this.changes = [...this.changes, { client: from, ...given }].slice(-3);
-      // In another order than that of the description.
+      const { value: current } = this;
+      const valueField = current === undefined ? {} : { value: current };
+      this.changes = [...this.changes, { client: from, ...valueField }].slice(-3);
+      // Deliberately ordered differently from the description.
       this.latest = new Map([
-        [from, { id, ...given }],
+        [from, { id, ...valueField }],
         ...[...this.latest].filter(([client]) => client !== from),
       ]);
       const served = new Set([...this.latest.keys()].reverse());
@@ -67,33 +67,49 @@ class Running {
   }
 }
 
-/** A record without the keys that have no value. */
-const present = (record) =>
+const withoutUndefined = (record) =>
   Object.fromEntries(Object.entries(record).filter(([, value]) => value !== undefined));
 
-const register = (changes = {}) =>
+const register = (overrides = {}) =>
   defineSystem({
     name: 'register with copies',
     hosts: 2,
     messages,
     initial: () => ({ value: undefined, changes: [], latest: new Map() }),
     on: {
-      ask({ state, message: { id, value = state.value }, from, me, hosts, others, send, update }) {
+      request({
+        state,
+        message: { id, value = state.value },
+        from,
+        me,
+        hosts,
+        others,
+        send,
+        update,
+      }) {
         if (me !== hosts[0]) return;
-        const known = state.latest.get(from);
-        if (known?.id > id) return;
-        if (known?.id === id) {
-          send(from, { type: 'answer', ...known });
+        const previous = state.latest.get(from);
+        if (previous?.id > id) return;
+        if (previous?.id === id) {
+          send(from, { type: 'answer', ...previous });
           return;
         }
-        const changes = [...state.changes, { client: from, value }].slice(-3);
+        const overrides = [...state.changes, { client: from, value }].slice(-3);
         const latest = new Map([...state.latest, [from, { id, value }]]);
-        send(others, { type: 'copy', changes, served: new Set(latest.keys()), latest, key: KEY });
+        send(others, {
+          type: 'copy',
+          changes: overrides,
+          served: new Set(latest.keys()),
+          latest,
+          key: KEY,
+        });
         send(from, { type: 'answer', id, value });
         update({
           value,
-          changes: changes.map(present),
-          latest: new Map([...latest].map(([client, answer]) => [client, present(answer)])),
+          changes: overrides.map(withoutUndefined),
+          latest: new Map(
+            [...latest].map(([client, answer]) => [client, withoutUndefined(answer)]),
+          ),
         });
       },
       copy({ message: { changes, latest }, update }) {
@@ -101,8 +117,8 @@ const register = (changes = {}) =>
       },
     },
     clients: {
-      sends: ['ask'],
-      request: ({ id, choose }) => ({ type: 'ask', id, value: choose([undefined, 'x', 'y']) }),
+      sends: ['request'],
+      request: ({ id, choose }) => ({ type: 'request', id, value: choose([undefined, 'x', 'y']) }),
       answers: (message, request) => message.type === 'answer' && message.id === request.id,
       machine: {
         initial: undefined,
@@ -113,14 +129,14 @@ const register = (changes = {}) =>
       },
     },
     implementation: {
-      create: (place) => new Running(place),
+      create: (context) => new RegisterHost(context),
       decode(bytes) {
         const message = decode(messages, bytes);
-        return message?.type === 'ask' ? { value: undefined, ...message } : message;
+        return message?.type === 'request' ? { value: undefined, ...message } : message;
       },
       state: ({ value, changes, latest }) => ({ value, changes, latest }),
     },
-    ...changes,
+    ...overrides,
   });
 
 test('messages with fields of all kinds are the same at each boundary', () => {
@@ -132,8 +148,12 @@ test('messages with fields of all kinds are the same at each boundary', () => {
 });
 
 test('strangers forge messages with fields of all kinds', () => {
-  const [running] = register({ strangers: true, clients: undefined, invariants: {} }).campaigns;
-  const { tally, failure } = runBatch(running, { options: {}, seed: 1, runs: 8 });
+  const [implCampaign] = register({
+    strangers: true,
+    clients: undefined,
+    invariants: {},
+  }).campaigns;
+  const { tally, failure } = runBatch(implCampaign, { options: {}, seed: 1, runs: 8 });
   expect(failure).toBeUndefined();
   expect(tally.actions.copy).toBeGreaterThan(10);
 });

@@ -1,9 +1,9 @@
 /**
  * # A user's module that exports a system
  *
- * TypeScript is loaded as it is, by tsx: it knows more of TypeScript than those versions of Node that read some of it, and
- * is the same for all. The package that the module imports may be another copy than this one, so a system is known by
- * its shape.
+ * TypeScript is loaded directly with tsx, which supports more syntax than Node's built-in loader and behaves the same
+ * on all Node versions. The module may import a different copy of this package, so systems are recognised by duck
+ * typing.
  */
 import { spawnSync } from 'node:child_process';
 import { statSync } from 'node:fs';
@@ -14,39 +14,39 @@ import type { ServiceClass } from '../../impl/apps/service.ts';
 import { UsageError } from '../../impl/commandLine/usageError.ts';
 import { COLLECTOR } from '../../impl/rsl/defineServer.ts';
 import type { Application } from '../../spec/apps/application.ts';
-import type { AskedByClients, System } from './system.ts';
+import type { RequestGenerator, System } from './system.ts';
 
 /** A module with a system, or one that calls `defineServer`. */
-interface Exported {
+interface ModuleExports {
   readonly default?: unknown;
-  /** What the class given to `defineServer` is meant to be, see checkService. */
+  /** The specification of the class passed to `defineServer`; see checkService. */
   readonly application?: Application;
-  /** What clients of this class ask. */
-  readonly request?: AskedByClients;
+  /** Generates client requests for that class. */
+  readonly request?: RequestGenerator;
 }
 
-/** What modules gave to `defineServer` when they were loaded, which a thread does once. */
+/** The class that each module passed to `defineServer`. Cached, because a thread evaluates a module only once. */
 const services = new Map<string, ServiceClass>();
 
 const TYPESCRIPT = /\.m?ts$/;
 
-/** Throws a {@link UsageError} that says why there is no system. */
+/** Throws a {@link UsageError} if the module fails to load or exports no system. */
 export async function importSystem(path: string): Promise<System> {
   requireFile(path);
   const file = resolve(path);
-  if (TYPESCRIPT.test(file)) await readTypeScript();
-  let exported: Exported;
+  if (TYPESCRIPT.test(file)) await enableTypeScript();
+  let exported: ModuleExports;
   Reflect.set(globalThis, COLLECTOR, (service: ServiceClass) => services.set(file, service));
   try {
     exported = await import(pathToFileURL(file).href);
   } catch (error) {
-    throw new UsageError(problemWith(path, error));
+    throw new UsageError(formatLoadError(path, error));
   } finally {
     Reflect.deleteProperty(globalThis, COLLECTOR);
   }
-  // What was compiled to CommonJS has its default export inside of Node's.
-  const found = [exported.default, Object(exported.default).default].find(isSystem);
-  if (found !== undefined) return found;
+  // A module compiled to CommonJS has its default export nested inside Node's.
+  const system = [exported.default, Object(exported.default).default].find(isSystem);
+  if (system !== undefined) return system;
   const service = services.get(file);
   if (service !== undefined) {
     const { userService: ownService } = await import('../services/rsl/userService.ts');
@@ -59,11 +59,11 @@ export async function importSystem(path: string): Promise<System> {
 }
 
 function requireFile(path: string): void {
-  const found = statSync(path, { throwIfNoEntry: false });
-  if (found === undefined) {
+  const stats = statSync(path, { throwIfNoEntry: false });
+  if (stats === undefined) {
     throw new UsageError(`There is no file ${path}; give a module that exports a system`);
   }
-  if (found.isDirectory()) {
+  if (stats.isDirectory()) {
     throw new UsageError(`${path} is a folder; give the module in it that exports a system`);
   }
 }
@@ -85,53 +85,54 @@ function describe(value: unknown): string {
   return names.length === 0 ? 'an empty object' : `an object with ${names.join(', ')}`;
 }
 
-/** What cannot be compiled is told with its line, and so is what throws. */
-function problemWith(path: string, error: unknown): string {
+/** Formats a syntax error or an exception, with its line number if known. */
+function formatLoadError(path: string, error: unknown): string {
   const { name, message, stack = '' } = error instanceof Error ? error : new Error(String(error));
   const isSyntax = name === 'SyntaxError' || name === 'TransformError';
-  const at =
-    lineIn(path, `${message}\n${stack}`) ?? (isSyntax ? lineIn(path, checked(path)) : undefined);
+  const line =
+    lineIn(path, `${message}\n${stack}`)
+    ?? (isSyntax ? lineIn(path, syntaxErrorsOf(path)) : undefined);
   // The compiler's own message comes after a line that only counts errors.
-  const what = /ERROR: (.*)/.exec(message)?.[1] ?? message.split('\n')[0];
-  const place = at === undefined ? path : `${path}, line ${at},`;
+  const detail = /ERROR: (.*)/.exec(message)?.[1] ?? message.split('\n')[0];
+  const location = line === undefined ? path : `${path}, line ${line},`;
   return isSyntax
-    ? `${place} does not compile: ${what}`
-    : `${place} failed while it was loaded: ${what}`;
+    ? `${location} does not compile: ${detail}`
+    : `${location} failed while it was loaded: ${detail}`;
 }
 
-/** The first line of the file that a text speaks of. */
+/** Returns the first line number of the file that `text` mentions. */
 const lineIn = (path: string, text: string): string | undefined =>
   new RegExp(`${basename(path).replace(/\W/g, '\\$&')}:(\\d+)`).exec(text)?.[1];
 
-/** What Node says of a program's syntax. */
-const checked = (path: string): string =>
+/** Returns the output of `node --check`. */
+const syntaxErrorsOf = (path: string): string =>
   spawnSync(process.execPath, ['--check', path], { encoding: 'utf8', timeout: 5_000 }).stderr;
 
 type Resolve = (specifier: string, context: unknown) => { readonly url: string };
 
-/** What newer versions of Node have in place of `register`. */
-interface NewerNode {
+/** The replacement for `register` in newer versions of Node. */
+interface SyncHooksApi {
   registerHooks?(hooks: {
     resolve(specifier: string, context: unknown, next: Resolve): ReturnType<Resolve>;
   }): void;
 }
 
-let isReady = false;
+let isLoaderRegistered = false;
 
-/** TypeScript outside of packages is made of ES modules, whatever their package.json says. */
-export async function readTypeScript(): Promise<void> {
-  if (isReady) return;
-  isReady = true;
-  // Node loads modules more slowly once hooks are registered, so what every system imports is loaded first.
+/** Registers the TypeScript loader. Files outside node_modules load as ES modules, regardless of their package.json. */
+export async function enableTypeScript(): Promise<void> {
+  if (isLoaderRegistered) return;
+  isLoaderRegistered = true;
+  // Hooks slow down module loading, so the package that every system imports is loaded first.
   await import('../index.ts');
   const { register } = await import('tsx/esm/api');
   register();
-  const { registerHooks } = nodeModule as unknown as NewerNode;
+  const { registerHooks } = nodeModule as unknown as SyncHooksApi;
   if (registerHooks !== undefined) {
     registerHooks({
       resolve(specifier, context, next) {
-        const found = next(specifier, context);
-        return IS_OURS.test(found.url) ? { ...found, format: 'module' } : found;
+        const resolved = next(specifier, context);
+        return USER_TYPESCRIPT.test(resolved.url) ? { ...resolved, format: 'module' } : resolved;
       },
     });
     return;
@@ -139,10 +140,10 @@ export async function readTypeScript(): Promise<void> {
   nodeModule.register(`data:text/javascript,${encodeURIComponent(ASYNC_HOOK)}`);
 }
 
-const IS_OURS = /^file:(?!.*\/node_modules\/).*\.ts$/;
+const USER_TYPESCRIPT = /^file:(?!.*\/node_modules\/).*\.ts$/;
 
-/** The same for versions of Node that run hooks in a thread of their own. */
+/** The resolve hook for older versions of Node, which run hooks in a separate thread. */
 const ASYNC_HOOK = `export async function resolve(specifier, context, next) {
   const found = await next(specifier, context);
-  return ${IS_OURS}.test(found.url) ? { ...found, format: 'module' } : found;
+  return ${USER_TYPESCRIPT}.test(found.url) ? { ...found, format: 'module' } : found;
 }`;

@@ -6,7 +6,7 @@ import { exploreInstance } from '../search/explorer/exploreInstance.ts';
 import { defineSystem } from './defineSystem.ts';
 import { withoutOutsideCalls } from './outsideCalls.ts';
 
-const acting = (act, changes = {}) =>
+const systemWithAction = (act, overrides = {}) =>
   defineSystem({
     name: 'acting',
     hosts: 2,
@@ -20,7 +20,7 @@ const acting = (act, changes = {}) =>
       },
     },
     invariants: { 'there are hosts': ({ hosts }) => hosts.length > 0 },
-    ...changes,
+    ...overrides,
   });
 
 test.each([
@@ -28,40 +28,42 @@ test.each([
   ['setInterval', () => void setInterval(() => {}), 'set a timer with `set`'],
   ['setImmediate', () => void setImmediate(() => {}), 'set a timer with `set`'],
   ['setTimeout', () => void pause(1), 'set a timer with `set`'],
-  ['queueMicrotask', () => queueMicrotask(() => {}), 'do all at once'],
-  ['process.nextTick', () => process.nextTick(() => {}), 'do all at once'],
+  ['queueMicrotask', () => queueMicrotask(() => {}), 'do the work synchronously'],
+  ['process.nextTick', () => process.nextTick(() => {}), 'do the work synchronously'],
   ['Date.now', () => void Date.now(), 'read `now`'],
   ['new Date', () => void new Date(), 'read `now`'],
   ['performance.now', () => void performance.now(), 'read `now`'],
   ['process.hrtime.bigint', () => void process.hrtime.bigint(), 'read `now`'],
-  ['Math.random', () => void Math.random(), 'leave it open with `choose`'],
-  ['crypto.randomUUID', () => void crypto.randomUUID(), 'leave it open with `choose`'],
-  ['crypto.randomInt', () => void randomInt(9), 'leave it open with `choose`'],
+  ['Math.random', () => void Math.random(), 'use `choose` instead'],
+  ['crypto.randomUUID', () => void crypto.randomUUID(), 'use `choose` instead'],
+  ['crypto.randomInt', () => void randomInt(9), 'use `choose` instead'],
   ['fetch', () => void fetch('http://127.0.0.1'), '`send` a message'],
-])('a handler that calls %s is told what to do instead', (name, call, instead) => {
-  const caught = () => {
+])('a handler that calls %s fails with a hint', (name, call, hint) => {
+  const callAndCatch = () => {
     try {
       call();
     } catch {}
   };
-  for (const act of [call, caught]) {
+  for (const act of [call, callAndCatch]) {
     const { actions } = withoutOutsideCalls({ initial: () => ({}), actions: { act } });
-    expect(() => actions.act({})).toThrow(`it must not call \`${name}\`: ${instead}`);
+    expect(() => actions.act({})).toThrow(`it must not call \`${name}\`: ${hint}`);
   }
 });
 
-test('a handler makes no promises, and what becomes of them makes no difference', async () => {
+test('a handler must not create promises, and their rejections are ignored', async () => {
   const later = async ({ send, next }) => {
     await undefined;
     send(next, { type: 'hello' });
   };
-  expect(() => acting((turn) => void later(turn)).check({ runs: 1 })).toThrow('makes a promise');
-  // A rejection that nobody handles would fail this test.
+  expect(() => systemWithAction((turn) => void later(turn)).check({ runs: 1 })).toThrow(
+    'makes a promise',
+  );
+  // An unhandled rejection would fail this test.
   await pause(1);
 });
 
-test('it is told in short campaigns and by the explorer', async () => {
-  const system = acting(() => void Date.now());
+test('campaigns and the explorer both report a forbidden call', async () => {
+  const system = systemWithAction(() => void Date.now());
   const { failure } = runBatch(system.campaigns[0], { options: {}, seed: 1, runs: 1 });
   expect(failure?.refusal.message).toContain('`Date.now`');
   const [instance] = (await system.exploration()).instances({});
@@ -69,35 +71,37 @@ test('it is told in short campaigns and by the explorer', async () => {
   expect(JSON.stringify(counterexample?.refusal)).toContain('`Date.now`');
 });
 
-test('everybody else can call these functions, and has them back afterwards', async () => {
-  const known = { setTimeout, setImmediate, queueMicrotask, fetch, Date, randomInt };
+test('other code can call these functions, and they are restored afterwards', async () => {
+  const originals = { setTimeout, setImmediate, queueMicrotask, fetch, Date, randomInt };
   const [{ random }, { now }] = [Math, Date];
   const invariants = {
-    'invariants are asked between handlers': () => new Date() > 0 && Math.random() < 1,
+    'invariants are evaluated between handlers': () => new Date() > 0 && Math.random() < 1,
   };
-  const right = acting(() => console.assert(new Date(5) instanceof Date), { invariants });
-  right.check({ runs: 1 });
-  const isBack = () => {
-    expect({ setTimeout, setImmediate, queueMicrotask, fetch, Date, randomInt }).toEqual(known);
+  const system = systemWithAction(() => console.assert(new Date(5) instanceof Date), {
+    invariants,
+  });
+  system.check({ runs: 1 });
+  const expectRestored = () => {
+    expect({ setTimeout, setImmediate, queueMicrotask, fetch, Date, randomInt }).toEqual(originals);
     expect([Math.random, Date.now]).toEqual([random, now]);
     expect(Object.hasOwn(performance, 'now')).toBe(false);
   };
-  isBack();
-  runBatch(right.campaigns[0], { options: {}, seed: 1, runs: 1 });
+  expectRestored();
+  runBatch(system.campaigns[0], { options: {}, seed: 1, runs: 1 });
   await undefined;
-  isBack();
+  expectRestored();
 });
 
-test('timers of a test stay faked', () => {
+test('fake timers are preserved', () => {
   vi.useFakeTimers({ now: 7 });
   try {
-    acting(() => {}).check({ runs: 1 });
+    systemWithAction(() => {}).check({ runs: 1 });
     expect(Date.now()).toBe(7);
-    expect(() => acting(() => void Date.now()).check({ runs: 1 })).toThrow('`Date.now`');
-    const rings = vi.fn();
-    setTimeout(rings, 1_000);
+    expect(() => systemWithAction(() => void Date.now()).check({ runs: 1 })).toThrow('`Date.now`');
+    const callback = vi.fn();
+    setTimeout(callback, 1_000);
     vi.advanceTimersByTime(1_000);
-    expect(rings).toHaveBeenCalledOnce();
+    expect(callback).toHaveBeenCalledOnce();
   } finally {
     vi.useRealTimers();
   }

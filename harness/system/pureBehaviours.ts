@@ -1,25 +1,25 @@
-/** # Behaviours in which a function that is not pure is refused, as a violation of determinism */
+/** # Behaviours that report an impure function as a violation of determinism */
 import { SystemViolation } from '../../refinement/framework/violation.ts';
 import type { Behaviours } from '../search/campaign/behaviour.ts';
 import { determinismViolationWith, findNondeterminism } from '../search/campaign/determinism.ts';
 import type { PurityCheck } from './purityCheck.ts';
 
-export function refusingImpurity(behaviours: Behaviours, purity: PurityCheck): Behaviours {
+export function withPurityCheck(behaviours: Behaviours, purity: PurityCheck): Behaviours {
   const run: Behaviours['run'] = (plan, keep) => {
     purity.start();
     const outcome = behaviours.run(plan, keep);
     const failed = outcome.refusal === undefined ? purity.recheck() : undefined;
     if (failed === undefined) return outcome;
-    const at = { host: 'the system', step: outcome.seen.steps, action: 'is checked' };
-    return { ...outcome, refusal: new SystemViolation(at, { failed }) };
+    const location = { host: 'the system', step: outcome.seen.steps, action: 'is checked' };
+    return { ...outcome, refusal: new SystemViolation(location, { failed }) };
   };
   return {
     ...behaviours,
     run,
     difference(plan, signal) {
-      const found = findNondeterminism({ ...behaviours, run }, plan, signal);
+      const mismatch = findNondeterminism({ ...behaviours, run }, plan, signal);
       return purity.violation === undefined
-        ? found
+        ? mismatch
         : determinismViolationWith([], purity.violation);
     },
   };

@@ -20,57 +20,62 @@ import type { PurityCheck } from './purityCheck.ts';
 /** Makes an argument safe to pass: freezes it, or returns a copy. */
 type Protect = (argument: never) => unknown;
 
-const frozen: Protect = deepFreeze;
+const freeze: Protect = deepFreeze;
 
-const snapshot: Protect = (original: AnySnapshot) =>
+const copySnapshot: Protect = (original: AnySnapshot) =>
   snapshotOf(
     original as never,
     original.hosts.map(({ name, state }) => ({ name, state })),
     original.time,
   );
 
-const packet = ({ src, dst, msg }: Packet<unknown>) => ({ src, dst, msg: deepFreeze(msg) });
+const copyPacket = ({ src, dst, msg }: Packet<unknown>) => ({ src, dst, msg: deepFreeze(msg) });
 
 /** The explorer has frozen the packets themselves. */
-const packets: Protect = (list: readonly Packet<unknown>[]) => list.slice();
+const copyPackets: Protect = (list: readonly Packet<unknown>[]) => list.slice();
 
 /** Without `purity`, arguments are protected and no call is repeated. */
 export function withPureFunctions(system: AnyDescription, purity?: PurityCheck): AnyDescription {
   const { spec, clients } = system;
-  const one = <Part>(name: string, part: Part, ...protect: readonly Protect[]): Part =>
+  const wrap = <Part>(name: string, part: Part, ...protect: readonly Protect[]): Part =>
     checkedFunction(purity, `\`${name}\``, part, protect);
-  /** A table of functions, or a single function. */
-  const each = <Part>(name: string, part: Part, ...protect: readonly Protect[]): Part =>
+  /** Wraps a table of functions, or a single function. */
+  const wrapAll = <Part>(name: string, part: Part, ...protect: readonly Protect[]): Part =>
     typeof part === 'object' && part !== null
       ? checkedTable(purity, name, part, protect)
-      : one(name, part, ...protect);
+      : wrap(name, part, ...protect);
   const parts = {
-    clocks: one('clocks', system.clocks),
-    network: one('network', system.network),
-    durable: one('durable', system.durable),
-    impossible: one('impossible', system.impossible),
+    clocks: wrap('clocks', system.clocks),
+    network: wrap('network', system.network),
+    durable: wrap('durable', system.durable),
+    impossible: wrap('impossible', system.impossible),
     initial: checkedChooser(purity, '`initial`', system.initial),
-    initially: one('initially', system.initially, snapshot),
-    invariants: each('invariants', system.invariants, snapshot),
-    packetInvariants: each('packetInvariants', system.packetInvariants, packet, snapshot),
-    sometimes: each('sometimes', system.sometimes, snapshot),
-    eventually: each('eventually', system.eventually, snapshot, snapshot),
-    exploreWhile: one('exploreWhile', system.exploreWhile, snapshot, packets),
+    initially: wrap('initially', system.initially, copySnapshot),
+    invariants: wrapAll('invariants', system.invariants, copySnapshot),
+    packetInvariants: wrapAll(
+      'packetInvariants',
+      system.packetInvariants,
+      copyPacket,
+      copySnapshot,
+    ),
+    sometimes: wrapAll('sometimes', system.sometimes, copySnapshot),
+    eventually: wrapAll('eventually', system.eventually, copySnapshot, copySnapshot),
+    exploreWhile: wrap('exploreWhile', system.exploreWhile, copySnapshot, copyPackets),
     spec: spec && {
       ...spec,
-      view: one('spec.view', spec.view, snapshot),
-      initial: each('spec.initial', spec.initial),
-      next: each('spec.next', spec.next),
-      packets: each('spec.packets', spec.packets, packet),
-      show: one('spec.show', spec.show),
+      view: wrap('spec.view', spec.view, copySnapshot),
+      initial: wrapAll('spec.initial', spec.initial),
+      next: wrapAll('spec.next', spec.next),
+      packets: wrapAll('spec.packets', spec.packets, copyPacket),
+      show: wrap('spec.show', spec.show),
     },
     clients: clients && {
       ...clients,
       request: checkedChooser(purity, '`clients.request`', clients.request),
-      answers: one('clients.answers', clients.answers),
+      answers: wrap('clients.answers', clients.answers),
       machine: {
         ...clients.machine,
-        handle: one('clients.machine.handle', clients.machine.handle),
+        handle: wrap('clients.machine.handle', clients.machine.handle),
       },
     },
   };
@@ -91,31 +96,37 @@ export function checkedTable<Table extends object>(
   return Object.fromEntries(entries);
 }
 
-/** Returns a part that is no function as it is. No function of a description has more than three parameters. */
+/** Returns non-functions unchanged. No function of a description has more than three parameters. */
 function checkedFunction<Part>(
   purity: PurityCheck | undefined,
   name: string,
   original: Part,
-  [first = frozen, second = frozen, third = frozen]: readonly Protect[],
+  [first = freeze, second = freeze, third = freeze]: readonly Protect[],
 ): Part {
   if (typeof original !== 'function') return original;
   const call = (a: never, b: never, c: never): unknown => original(first(a), second(b), third(c));
   const sample = purity?.samplerOf(name);
   const checked = (a: never, b: never, c: never): unknown => {
     const result = call(a, b, c);
-    const number = sample?.();
-    if (number) {
+    const callNumber = sample?.();
+    if (callNumber) {
       const input = [a, b, c].filter((argument) => argument !== undefined);
       const repeatUnshared = () => call(deepCopy(a), deepCopy(b), deepCopy(c));
-      purity?.check(number, { name, input, result, repeat: () => call(a, b, c), repeatUnshared });
+      purity?.check(callNumber, {
+        name,
+        input,
+        result,
+        repeat: () => call(a, b, c),
+        repeatUnshared,
+      });
     }
     return result;
   };
-  // The number of parameters shows whether `view` has a memory, and whether `exploreWhile` reads packets.
+  // The arity shows whether `view` uses the previous view, and whether `exploreWhile` reads packets.
   return Object.defineProperty(checked, 'length', { value: original.length }) as Part;
 }
 
-/** A function that may call `choose`. A repeated call gets the same options, and sets no timer. */
+/** Wraps a function that may call `choose`. A repeated call makes the same choices, and sets no timers. */
 function checkedChooser<Argument extends Chooser, Result>(
   purity: PurityCheck | undefined,
   name: string,
@@ -124,8 +135,8 @@ function checkedChooser<Argument extends Chooser, Result>(
   if (purity === undefined) return original;
   const sample = purity.samplerOf(name);
   return (argument) => {
-    const number = sample();
-    if (number === 0) return original(argument);
+    const callNumber = sample();
+    if (callNumber === 0) return original(argument);
     const indices: number[] = [];
     const record: Chooser['choose'] = (options) => {
       const option = argument.choose(options);
@@ -134,24 +145,24 @@ function checkedChooser<Argument extends Chooser, Result>(
     };
     const result = original(Object.freeze({ ...argument, choose: record }));
     const repeat = (): Result => {
-      const left = [...indices];
-      const choose: Chooser['choose'] = (options) => options[left.shift() ?? 0] as never;
+      const remaining = [...indices];
+      const choose: Chooser['choose'] = (options) => options[remaining.shift() ?? 0] as never;
       const timers = 'set' in argument && { set() {}, cancel() {} };
       return original(Object.freeze({ ...argument, ...timers, choose }));
     };
     const data = Object.entries(argument).filter(([, value]) => typeof value !== 'function');
-    purity.check(number, { name, input: Object.fromEntries(data), result, repeat });
+    purity.check(callNumber, { name, input: Object.fromEntries(data), result, repeat });
     return result;
   };
 }
 
-/** Passes the runs of handlers to the check. */
+/** Returns a hook that submits handler calls to the purity check. */
 export const checkHandlers =
   (purity: PurityCheck): NonNullable<HandlerOptions['onRun']> =>
   ({ action, host: { me, state }, packet }, outcome, rerun) => {
-    const number = purity.samplerOf(action)();
-    if (number === 0 || outcome.error !== undefined) return;
-    purity.check(number, {
+    const callNumber = purity.samplerOf(action)();
+    if (callNumber === 0 || outcome.error !== undefined) return;
+    purity.check(callNumber, {
       name: `the handler \`${action}\``,
       input: packet ? { me, state, from: packet.src, message: packet.msg } : { me, state },
       result: effectOf(outcome),

@@ -5,7 +5,7 @@ import { defineSystem } from './defineSystem.ts';
 import { campaignAt } from './system.ts';
 
 /** Each host counts to 2, and notifies the next. */
-const counting = (more = {}) => ({
+const counting = (overrides = {}) => ({
   name: 'counting',
   hosts: 2,
   messages: { count: { last: { n: 'number' } } },
@@ -21,51 +21,51 @@ const counting = (more = {}) => ({
   },
   on: { count() {} },
   invariants: { 'no host counts to 3': ({ hosts }) => hosts.every(({ state }) => state.n < 3) },
-  ...more,
+  ...overrides,
 });
 
-const clients = (more) => ({
+const clients = (overrides) => ({
   clients: {
     request: () => ({ type: 'count', last: { n: 0 } }),
     answers: () => true,
     machine: { initial: { n: 0 }, handle: (state, reply) => ({ state, reply }) },
-    ...more,
+    ...overrides,
   },
   on: { count: ({ from, message, send }) => void (from.length > 1 && send(from, message)) },
 });
 
-/** The text of what the explorer refuses or throws. */
-const byExplorer = (description) =>
+/** Returns the explorer's report, or its error. */
+const explorerOutput = (description) =>
   exploreDescription(description).then(({ report }) => report, String);
 
-/** The same of random behaviours alone. */
-function byCampaign(description): string {
+/** Runs only random behaviours. Returns the first violation, the error, or 'green'. */
+function campaignOutput(description): string {
   try {
     const campaign = campaignAt(defineSystem(description));
-    const shapes = fc.sample(campaign.shapes({ steps: 60 }), { seed: 1, numRuns: 10 });
-    const outcomes = shapes.map(({ config, plan }) => campaign.behaviours(config).run(plan));
+    const testCases = fc.sample(campaign.shapes({ steps: 60 }), { seed: 1, numRuns: 10 });
+    const outcomes = testCases.map(({ config, plan }) => campaign.behaviours(config).run(plan));
     return outcomes.find(({ refusal }) => refusal)?.refusal.message ?? 'green';
   } catch (error) {
     return String(error);
   }
 }
 
-test('the system of these tests is right', async () => {
+test('the base system has no violation', async () => {
   for (const description of [counting(), counting(clients({}))]) {
-    expect(await byExplorer(description)).not.toMatch(/REFUSED|Error/);
+    expect(await explorerOutput(description)).not.toMatch(/REFUSED|Error/);
   }
-  expect(byCampaign(counting())).toBe('green');
+  expect(campaignOutput(counting())).toBe('green');
 });
 
 describe('arguments cannot be changed', () => {
-  const changes = (change) => (argument, other) => {
-    change(argument, other);
+  const mutatingCheck = (mutate) => (argument, other) => {
+    mutate(argument, other);
     return true;
   };
-  const action = (change) => ({ actions: { go: (turn) => void change(turn) } });
-  const invariant = (change) => ({ invariants: { any: changes(change) } });
-  const spec = (more) => ({
-    spec: { view: ({ hosts }) => [hosts[0].state.n], next: { any: () => true }, ...more },
+  const action = (mutate) => ({ actions: { go: (turn) => void mutate(turn) } });
+  const invariant = (mutate) => ({ invariants: { any: mutatingCheck(mutate) } });
+  const spec = (overrides) => ({
+    spec: { view: ({ hosts }) => [hosts[0].state.n], next: { any: () => true }, ...overrides },
   });
   test.each(
     Object.entries({
@@ -78,9 +78,9 @@ describe('arguments cannot be changed', () => {
       'the earlier view': spec({
         view: (_, before = []) => before.concat(before.push(1)).slice(0, 1),
       }),
-      'the view, by `next`': spec({ next: { any: changes((_, after) => after.pop()) } }),
+      'the view, by `next`': spec({ next: { any: mutatingCheck((_, after) => after.pop()) } }),
       'a packet': {
-        packetInvariants: { any: changes((packet) => packet.msg.last.n++) },
+        packetInvariants: { any: mutatingCheck((packet) => packet.msg.last.n++) },
       },
       'the state of the machine': clients({
         machine: {
@@ -93,9 +93,9 @@ describe('arguments cannot be changed', () => {
         on: { count: ({ message }) => void message.last.n++ },
       },
     }),
-  )('%s', async (_, more) => {
-    expect(await byExplorer(counting(more))).toContain('cannot change their arguments');
-    expect(byCampaign(counting(more))).toContain('cannot change their arguments');
+  )('%s', async (_, overrides) => {
+    expect(await explorerOutput(counting(overrides))).toContain('cannot change their arguments');
+    expect(campaignOutput(counting(overrides))).toContain('cannot change their arguments');
   });
 
   test.each(
@@ -105,17 +105,17 @@ describe('arguments cannot be changed', () => {
       'overwrites a host': ({ hosts }) => Object.assign(hosts[1], hosts[0]),
       'replaces the hosts': (now) => Object.assign(now, { hosts: [now.hosts[0], now.hosts[0]] }),
     }),
-  )('a check that %s has changed only its own copy', async (_, change) => {
+  )('a check that %s has changed only its own copy', async (_, mutate) => {
     const description = counting({
-      spec: { view: changes(change), next: {} },
-      sometimes: { any: changes(change) },
+      spec: { view: mutatingCheck(mutate), next: {} },
+      sometimes: { any: mutatingCheck(mutate) },
       invariants: {
-        first: changes(change),
+        first: mutatingCheck(mutate),
         'b is not ahead': ({ hosts: [a, b = a] }) => b.state.n <= a.state.n,
       },
     });
-    expect(await byExplorer(description)).toContain('✗ b is not ahead');
-    expect(byCampaign(description)).toContain('✗ b is not ahead');
+    expect(await explorerOutput(description)).toContain('✗ b is not ahead');
+    expect(campaignOutput(description)).toContain('✗ b is not ahead');
   });
 
   test('bytes, which cannot be frozen', async () => {
@@ -124,9 +124,9 @@ describe('arguments cannot be changed', () => {
       actions: { ...counting().actions, write: ({ state }) => void state.bytes.fill(state.n) },
     });
     for (const each of [description, writesLater]) {
-      expect(await byExplorer(each)).toContain('was mutated');
+      expect(await explorerOutput(each)).toContain('was mutated');
     }
-    expect(byCampaign(writesLater)).toContain('was mutated');
+    expect(campaignOutput(writesLater)).toContain('was mutated');
   });
 });
 
@@ -142,7 +142,7 @@ describe('state outside of the hosts is reported', () => {
       'a handler that remembers': (seen = new Set()) => ({
         on: { count: once(seen) },
       }),
-      'the same, of a single host': (seen = new Set()) => ({
+      'a handler that remembers, with a single host': (seen = new Set()) => ({
         hosts: 1,
         on: { count: once(seen) },
       }),
@@ -168,10 +168,10 @@ describe('state outside of the hosts is reported', () => {
         initial: () => ({ n: 0, id: ids.n++ }),
       }),
     }),
-  )('%s', async (_, more) => {
-    expect(await byExplorer(counting(more()))).toContain('has a different result');
-    expect(byCampaign(counting(more()))).toMatch(/has a different result|✗ rises/);
-    expect(() => defineSystem(counting(more())).check({ seed: 1, runs: 1 })).toThrow(
+  )('%s', async (_, overrides) => {
+    expect(await explorerOutput(counting(overrides()))).toContain('has a different result');
+    expect(campaignOutput(counting(overrides()))).toMatch(/has a different result|✗ rises/);
+    expect(() => defineSystem(counting(overrides())).check({ seed: 1, runs: 1 })).toThrow(
       'has a different result',
     );
   });
@@ -180,10 +180,12 @@ describe('state outside of the hosts is reported', () => {
     const count = ({ state, message: { last }, update }) => {
       if (!state.log.includes(last) && state.log.length < 2) update({ log: [...state.log, last] });
     };
-    expect(await byExplorer(counting({ on: { count } }))).toContain('compares objects by identity');
+    expect(await explorerOutput(counting({ on: { count } }))).toContain(
+      'compares objects by identity',
+    );
   });
 
-  test('but not a variable that changes between two checks', () => {
+  test('a variable that changes between two checks is allowed', () => {
     let limit = 3;
     const system = defineSystem(
       counting({ invariants: { low: ({ hosts }) => hosts[0].state.n < limit } }),

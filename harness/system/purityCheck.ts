@@ -1,10 +1,10 @@
 /**
  * # The check that the functions of a description are pure
  *
- * The checkers see the states of hosts and nothing else. State that a function keeps in its module is in no state, and
- * no restart clears it, so a verdict on such a description means nothing. Calls are therefore repeated:
+ * The checkers see only the states of hosts. A module-level variable is invisible to them and survives restarts, so a
+ * verdict on a description that uses one is meaningless. Calls are therefore repeated:
  *
- * - at once, which finds a function that changes what it reads;
+ * - immediately, which finds a function that changes what it reads;
  * - for a sample, at the end of the search, which finds a function that reads what another one changes, and a write
  *   into an argument that cannot be frozen, such as a byte array.
  *
@@ -30,65 +30,69 @@ export interface FunctionCall {
 }
 
 /**
- * Of each function, the first `repeated` calls are repeated at once and the first `kept` also at the end. Whenever the
- * number of calls doubles, `keptPerDoubling` more are kept. Only the explorer takes equal states for one, so only it
- * looks for functions that compare the objects in them.
+ * The first `repeated` calls of each function are repeated immediately, and the first `kept` again at the end. Whenever
+ * the number of calls doubles, `keptPerDoubling` more are kept. Only the explorer merges equal states, so only it
+ * checks for functions that compare objects by identity.
  */
 const EFFORT = {
   explorer: { repeated: 20_000, kept: 256, keptPerDoubling: 16, checksIdentity: true },
   campaign: { repeated: 256, kept: 32, keptPerDoubling: 4, checksIdentity: false },
 };
 
-/** Of the later calls, one in this many is repeated at once. */
-const INTERVAL = 32;
+/** After the first `repeated` calls, one call in this many is repeated. */
+const SAMPLE_INTERVAL = 32;
 
-const HIDDEN_STATE =
+const HIDDEN_STATE_ADVICE =
   'A function of a description must depend on its arguments alone, not on variables of its module, real time or '
-  + 'random numbers. Keep what a host remembers in its state, and use `choose` for what is left open.';
-const IDENTITY =
+  + 'random numbers. Keep what a host remembers in its state, and use `choose` for nondeterminism.';
+const IDENTITY_ADVICE =
   'It compares objects by identity, as `===`, `includes` and a Set of records do, and a real network delivers a new '
   + 'object each time. Compare fields, or use a number or a string as the key.';
-const MUTATION =
+const MUTATION_ADVICE =
   'The functions of a description must not change their arguments, nor the byte arrays in them. Change a copy.';
 
 export class PurityCheck {
   /** The first violation, as a message for the author. */
   violation: string | undefined;
-  /** What the explorer cannot check of functions that are pure, each as a noun phrase. */
+  /** Aspects of pure functions that the explorer cannot check, each as a noun phrase. */
   readonly gaps = new Set<string>();
   readonly #system: string;
   readonly #effort: (typeof EFFORT)['explorer'];
   readonly #samplers = new Map<string, () => number>();
-  #kept: { readonly call: FunctionCall; readonly hash: string }[] = [];
+  #savedCalls: { readonly call: FunctionCall; readonly hash: string }[] = [];
 
   constructor(system: string, checker: keyof typeof EFFORT) {
     this.#system = system;
     this.#effort = EFFORT[checker];
   }
 
-  /** Returns a function that counts a call. It returns the call's number if {@link check} wants it, and otherwise 0. */
+  /**
+   * Returns a call counter, which returns the call's number if it should be passed to {@link check}, and otherwise 0.
+   */
   samplerOf(name: string): () => number {
     let sampler = this.#samplers.get(name);
     if (sampler === undefined) {
       let calls = 0;
-      sampler = () => (++calls <= this.#effort.repeated || calls % INTERVAL === 0 ? calls : 0);
+      sampler = () =>
+        ++calls <= this.#effort.repeated || calls % SAMPLE_INTERVAL === 0 ? calls : 0;
       this.#samplers.set(name, sampler);
     }
     return sampler;
   }
 
-  check(number: number, call: FunctionCall): void {
+  check(callNumber: number, call: FunctionCall): void {
     if (this.violation !== undefined) return;
     const { kept, keptPerDoubling } = this.#effort;
-    const isKept =
-      number <= kept || number % (2 ** (31 - Math.clz32(number)) / keptPerDoubling) === 0;
-    if (isKept) this.#kept.push({ call, hash: hashOfCall(call) });
-    this.#compare(call, call.repeat, 'when it is called again', HIDDEN_STATE);
+    const isSaved =
+      callNumber <= kept
+      || callNumber % (2 ** (31 - Math.clz32(callNumber)) / keptPerDoubling) === 0;
+    if (isSaved) this.#savedCalls.push({ call, hash: hashOfCall(call) });
+    this.#compare(call, call.repeat, 'when it is called again', HIDDEN_STATE_ADVICE);
   }
 
   /** Starts a search. Between two searches, a test may change variables that the description reads. */
   start(): void {
-    this.#kept = [];
+    this.#savedCalls = [];
   }
 
   /** Ends a search. Throws a UsageError if a function was found not to be pure. */
@@ -97,22 +101,23 @@ export class PurityCheck {
     if (violation !== undefined) throw new UsageError(violation);
   }
 
-  /** Repeats the calls that were kept. Returns the violation, if there is one by now. */
+  /** Repeats the saved calls. Returns the first violation found so far. */
   recheck(): string | undefined {
-    const { call: changed } = this.#kept.find(({ call, hash }) => hashOfCall(call) !== hash) ?? {};
+    const { call: changed } =
+      this.#savedCalls.find(({ call, hash }) => hashOfCall(call) !== hash) ?? {};
     if (changed !== undefined) {
-      this.violation ??= `${this.#system}: a value that ${changed.name} was given or has returned was mutated. ${MUTATION}`;
+      this.violation ??= `${this.#system}: a value that ${changed.name} was given or has returned was mutated. ${MUTATION_ADVICE}`;
     }
-    for (const { call } of this.#kept) {
-      this.#compare(call, call.repeat, 'when it is called again later', HIDDEN_STATE);
+    for (const { call } of this.#savedCalls) {
+      this.#compare(call, call.repeat, 'when it is called again later', HIDDEN_STATE_ADVICE);
       const unshared = this.#effort.checksIdentity && call.repeatUnshared;
       if (unshared && differ(call.result, resultOf(unshared))) {
         this.gaps.add(`the identity of objects, which ${call.name} compares`);
       }
       if (call.repeatWithCopy === undefined) continue;
-      this.#compare(call, call.repeatWithCopy, 'for an equal copy of the message', IDENTITY);
+      this.#compare(call, call.repeatWithCopy, 'for an equal copy of the message', IDENTITY_ADVICE);
     }
-    this.#kept = [];
+    this.#savedCalls = [];
     return this.violation;
   }
 
@@ -125,11 +130,11 @@ export class PurityCheck {
     const part = path === '' ? 'it' : path.replace(/^\./, '');
     this.violation =
       `${this.#system}: ${call.name} has a different result ${when}: ${part} is first ${before}, then ${after}. `
-      + `It was given ${show(call.input, MAX_SHOWN)}. ${advice}`;
+      + `It was given ${show(call.input, MAX_INPUT_LENGTH)}. ${advice}`;
   }
 }
 
-const MAX_SHOWN = 300;
+const MAX_INPUT_LENGTH = 300;
 
 function resultOf(repeat: () => unknown): unknown {
   try {

@@ -1,16 +1,16 @@
 /**
  * # The built-in systems
  *
- * A line each. A system is loaded only when it is used.
+ * Each system is loaded on first use.
  */
 import type { System } from './system.ts';
 
-interface Entry {
+interface RegistryEntry {
   readonly about: string;
   load(): Promise<{ readonly system: System }>;
 }
 
-export const SYSTEMS: Readonly<Record<string, Entry>> = {
+export const SYSTEMS: Readonly<Record<string, RegistryEntry>> = {
   lock: { about: 'hosts pass a lock around', load: () => import('../services/lock/system.ts') },
   rsl: {
     about: 'replicas run one application, with Multi-Paxos',
@@ -26,24 +26,24 @@ export const SYSTEMS: Readonly<Record<string, Entry>> = {
   },
 };
 
-const store = (name: 'kv' | 'store', about: string): Entry => ({
+const storeEntry = (name: 'kv' | 'store', about: string): RegistryEntry => ({
   about,
   load: async () => ({ system: (await import('../services/servers/stores.ts')).storeSystem(name) }),
 });
 
-/** With the stores of `rsl`, which campaigns run as whole programs, and nothing else does. */
-export const NAMED_SYSTEMS: Readonly<Record<string, Entry>> = {
+/** Adds the stores built on `rsl`. Only campaigns run these, as complete programs. */
+export const NAMED_SYSTEMS: Readonly<Record<string, RegistryEntry>> = {
   ...SYSTEMS,
-  kv: store('kv', 'the servers of rsl with the original store'),
-  store: store('store', 'the servers of rsl with the ordered store'),
+  kv: storeEntry('kv', 'the servers of rsl with the original store'),
+  store: storeEntry('store', 'the servers of rsl with the ordered store'),
 };
 
-/** Loads all that have hosts of their own. */
+/** Loads all systems in {@link SYSTEMS}. */
 export const builtInSystems = (): Promise<readonly System[]> =>
   Promise.all(Object.values(SYSTEMS).map(async ({ load }) => (await load()).system));
 
-/** Whether a file is a program, and not something that was recorded. */
+/** True if the path names a source file rather than a recording. */
 export const isProgram = (path: string): boolean => /\.[cm]?[jt]s$/.test(path);
 
-/** Whether a user means a module by this, and not a built-in system. */
+/** True if an argument is a module path rather than the name of a built-in system. */
 export const isModule = (name: string): boolean => /[\\/]/.test(name) || isProgram(name);

@@ -2,7 +2,7 @@ import { expect, test } from 'vitest';
 import { runBatch } from '../search/campaign/batch.ts';
 import { defineSystem } from './defineSystem.ts';
 
-/** One host that counts to two, and starts again there if it is told to forget. */
+/** One host that counts to four. With `disk: 'lost'`, a restart resets the count. */
 const counter = defineSystem({
   name: 'counter',
   hosts: 1,
@@ -21,15 +21,15 @@ const counter = defineSystem({
   },
 });
 
-const refusalWith = (settings) =>
+const violationWith = (settings) =>
   runBatch(counter.campaigns[0], { options: { settings }, seed: 1, runs: 30 }).failure?.refusal;
 
-test('what a host keeps can depend on settings', () => {
-  expect(refusalWith({ disk: 'whole' })).toBeUndefined();
-  expect(refusalWith({ disk: 'lost' })?.message).toContain('it grows');
+test('the durable fields can depend on settings', () => {
+  expect(violationWith({ disk: 'whole' })).toBeUndefined();
+  expect(violationWith({ disk: 'lost' })?.message).toContain('it grows');
 });
 
-test('settings whose values are explained are offered with the explanation', async () => {
+test('the help for a setting includes the explanations of its values', async () => {
   const { settings } = await counter.exploration();
   expect(settings).toEqual({
     disk: { takes: 'name', about: 'one of\n  whole  all is kept\n  lost   a restart begins at 0' },

@@ -3,7 +3,7 @@ import { Session } from 'node:inspector';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { isMainThread } from 'node:worker_threads';
 
-const CLOSE_MS = 1_000;
+const CLOSE_TIMEOUT_MS = 1_000;
 
 interface Reply {
   readonly result?: { readonly value?: unknown };
@@ -22,7 +22,7 @@ export class ThreadDebugger {
     else session.connectToMainThread();
     this.#sessionId = new Promise((resolve) => {
       session.on('NodeWorker.attachedToWorker', ({ params: { sessionId, workerInfo } }) => {
-        // Its `workerId` is another number.
+        // Matches the title, because `workerId` is not the thread id.
         if (workerInfo.title.startsWith(`[worker ${threadId}]`)) resolve(sessionId);
       });
     });
@@ -34,7 +34,7 @@ export class ThreadDebugger {
     session.post('NodeWorker.enable', { waitForDebuggerOnStart: false });
   }
 
-  /** Never resolves if the thread is in a call of the operating system, or after `close`. */
+  /** Sends an inspector command. Never resolves if the thread is blocked in a system call, or after `close`. */
   async send(method: string, params = {}): Promise<Reply | undefined> {
     if (this.#isClosed) return new Promise(() => {});
     const sessionId = await this.#sessionId;
@@ -49,12 +49,12 @@ export class ThreadDebugger {
     return String((await this.send('Runtime.evaluate', { expression }))?.result?.value);
   }
 
-  /** A thread that is paused continues. */
+  /** Disconnects, and resumes the thread if it is paused. */
   async close(): Promise<void> {
-    // Without this it would stay paused, and could not even be ended.
+    // Otherwise the thread would stay paused, and could not even be terminated.
     const disabled = this.send('Debugger.disable');
     this.#isClosed = true;
-    await Promise.race([disabled, sleep(CLOSE_MS, undefined, { ref: false })]);
+    await Promise.race([disabled, sleep(CLOSE_TIMEOUT_MS, undefined, { ref: false })]);
     this.#session.disconnect();
   }
 }

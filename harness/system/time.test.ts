@@ -3,8 +3,8 @@ import lease from '../examples/lease.ts';
 import { exploreInstance } from '../search/explorer/exploreInstance.ts';
 import { defineSystem } from './defineSystem.ts';
 
-/** One host with a timer `tick`, which counts how often it went off. */
-const ticking = (changes) =>
+/** One host that counts how often its timer `tick` fires. */
+const ticking = (overrides) =>
   defineSystem({
     name: 'ticking',
     hosts: 1,
@@ -21,27 +21,29 @@ const ticking = (changes) =>
       },
     },
     invariants: { 'there is a time': ({ time }) => time >= 0 },
-    ...changes,
+    ...overrides,
   });
 
-const holds = (sentence, invariant, changes) => () =>
-  ticking({ invariants: { [sentence]: invariant }, ...changes }).check({ runs: 20, steps: 60 });
+const checkInvariant = (sentence, invariant, overrides) => () =>
+  ticking({ invariants: { [sentence]: invariant }, ...overrides }).check({ runs: 20, steps: 60 });
 
 describe('timers', () => {
-  test('go off once, after the time that they are set to', () => {
+  test('fire once, after their delay', () => {
     expect(
-      holds('no tick is early', ({ hosts: [{ state }] }) => state.at >= 100 * state.ticks),
+      checkInvariant('no tick is early', ({ hosts: [{ state }] }) => state.at >= 100 * state.ticks),
     ).not.toThrow();
-    expect(holds('ticks stop', ({ hosts: [{ state }] }) => state.ticks < 5)).toThrow('ticks stop');
+    expect(checkInvariant('ticks stop', ({ hosts: [{ state }] }) => state.ticks < 5)).toThrow(
+      'ticks stop',
+    );
   });
 
-  test('are not set anew by other changes', () => {
+  test('are not reset by other state changes', () => {
     const busy = { actions: { work: { after: 30, do: ({ update, now }) => update({ at: now }) } } };
-    const rarely = ({ hosts: [{ state }] }) => state.ticks < 3;
-    expect(holds('there are few ticks', rarely, busy)).toThrow('there are few ticks');
+    const hasFewTicks = ({ hosts: [{ state }] }) => state.ticks < 3;
+    expect(checkInvariant('there are few ticks', hasFewTicks, busy)).toThrow('there are few ticks');
   });
 
-  test('do not go off once they are cancelled', () => {
+  test('do not fire after they are cancelled', () => {
     const once = {
       timers: {
         tick({ state, set, cancel, update }) {
@@ -52,11 +54,11 @@ describe('timers', () => {
       },
     };
     expect(
-      holds('it ticks twice', ({ hosts: [{ state }] }) => state.ticks < 3, once),
+      checkInvariant('it ticks twice', ({ hosts: [{ state }] }) => state.ticks < 3, once),
     ).not.toThrow();
   });
 
-  test('run for a random time, at each host for itself', () => {
+  test('have an independent random delay on each host', () => {
     const race = defineSystem({
       name: 'race',
       hosts: 2,
@@ -86,44 +88,44 @@ describe('timers', () => {
     expect(() => race.check({ runs: 20 })).not.toThrow();
   });
 
-  test('that nothing handles are told by name', () => {
+  test('without a handler are reported by name', () => {
     const wrong = { actions: { begin: ({ set }) => set('tock', 100) } };
-    expect(holds('it begins', () => true, wrong)).toThrow(
+    expect(checkInvariant('it begins', () => true, wrong)).toThrow(
       'it sets the timer `tock`, which `timers` does not handle: there are tick',
     );
   });
 });
 
 describe('clocks', () => {
-  const late = ({ hosts: [{ state }], time }) => Math.abs(time - state.at) <= 0.01 * time + 5;
+  const isAccurate = ({ hosts: [{ state }], time }) => Math.abs(time - state.at) <= 0.01 * time + 5;
 
-  test('are as wrong as the description says, beside the time of the world', () => {
-    // Between two ticks time goes on, so the host looks at its clock all the time.
-    const looking = { actions: { look: ({ now, update }) => update({ at: now }) } };
-    expect(holds('the clock is right', late, looking)).not.toThrow();
-    const wrong = { ...looking, clocks: { drift: 0.2, skew: 0 } };
-    expect(holds('the clock is right', late, wrong)).toThrow('the clock is right');
+  test('deviate from real time within the declared bounds', () => {
+    // Time also passes between ticks, so the host reads its clock continually.
+    const polling = { actions: { readClock: ({ now, update }) => update({ at: now }) } };
+    expect(checkInvariant('the clock is right', isAccurate, polling)).not.toThrow();
+    const wrong = { ...polling, clocks: { drift: 0.2, skew: 0 } };
+    expect(checkInvariant('the clock is right', isAccurate, wrong)).toThrow('the clock is right');
   });
 
-  test('are read only if the description says how wrong they can be', () => {
-    expect(holds('it ticks', () => true, { clocks: undefined })).toThrow(
+  test('can be read only if the description declares their error bounds', () => {
+    expect(checkInvariant('it ticks', () => true, { clocks: undefined })).toThrow(
       'it reads `now`, and the description does not bound the clock error',
     );
   });
 
   test('may drift too far for a lease, which the explorer finds', async () => {
-    const explored = async (settings) => {
+    const counterexampleWith = async (settings) => {
       const [instance] = (await lease.exploration()).instances({ hosts: 2, ...settings });
       return exploreInstance(instance, { maxStates: 20_000 }).found.counterexample;
     };
-    expect(await explored({})).toBeUndefined();
-    const { refusal, behaviour } = await explored({ wrong: 'drift' });
+    expect(await counterexampleWith({})).toBeUndefined();
+    const { refusal, behaviour } = await counterexampleWith({ wrong: 'drift' });
     expect(JSON.stringify(refusal)).toContain('only the holder of the latest lease writes');
     expect(behaviour.steps).toHaveLength(10);
   });
 });
 
-/** Hosts take numbers until these differ. */
+/** Two hosts choose numbers until they differ. */
 const differing = (options) =>
   defineSystem({
     name: 'differing',
@@ -131,7 +133,7 @@ const differing = (options) =>
     messages: { has: { number: 'number' } },
     initial: () => ({ number: 0 }),
     actions: {
-      tell: {
+      announce: {
         after: 50,
         do: ({ state, others, send }) => send(others, { type: 'has', number: state.number }),
       },
@@ -149,13 +151,13 @@ const differing = (options) =>
   });
 
 describe('progress', () => {
-  test('comes by chance, where hosts must choose differently', () => {
+  test('is made when hosts must break symmetry at random', () => {
     expect(() => differing([0, 1, 2]).check({ runs: 50, steps: 20 })).not.toThrow();
   });
 
-  test('that does not come is told by its name, with what each host did', () => {
+  test('failures name the goal and the actions of each host', () => {
     const check = () => differing([0]).check({ runs: 5, steps: 20 });
     expect(check).toThrow(/✗ the numbers differ\n/);
-    expect(check).toThrow(/ {4}b +took tell \d+ times.*; waits for a message/);
+    expect(check).toThrow(/ {4}b +took announce \d+ times.*; waits for a message/);
   });
 });

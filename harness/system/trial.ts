@@ -1,8 +1,8 @@
-/** # A thread in which a user's module is loaded for the first time: says what is wrong with it. */
+/** # A worker that test-loads a user's module, and posts the error message if that fails */
 import { parentPort, workerData } from 'node:worker_threads';
 import { importSystem } from './module.ts';
 
-// No await at the top: Node would warn of one that the module never lets end.
+// No top-level await: Node would print a warning if the import never settled.
 importSystem(workerData as string).then(
   () => parentPort?.postMessage(undefined),
   (error: Error) => parentPort?.postMessage(error.message),

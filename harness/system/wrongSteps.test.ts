@@ -9,7 +9,7 @@ const { campaigns } = defineSystem({
   invariants: {
     ...ring.description.invariants,
     'no round is negative': ({ hosts }) => hosts.every(({ state }) => state.round >= 0),
-    'says nothing': ({ hosts }) => hosts.every(({ state }) => state.holds || !state.holds),
+    'a tautology': ({ hosts }) => hosts.every(({ state }) => state.holds || !state.holds),
     'can only throw': ({ hosts }) => hosts.every(({ state }) => new Array(state.round) !== null),
   },
 });
@@ -19,13 +19,13 @@ const tallyOf = (options) => runBatch(campaigns[0], { options, seed: 1, runs: 10
 test('a campaign names the invariants that no wrong step violates, and no others', () => {
   const missed = neverHappened(tallyOf({ steps: 100, wrongSteps: true }));
   expect(missed.filter((goal) => goal.startsWith('a wrong step'))).toEqual([
-    'a wrong step violates: says nothing',
+    'a wrong step violates: a tautology',
     'a wrong step violates: can only throw',
   ]);
 });
 
 test('wrong steps change no behaviour', () => {
-  const { sometimes, ...usual } = tallyOf({ steps: 100 });
-  expect(tallyOf({ steps: 100, wrongSteps: true })).toMatchObject({ ...usual, sometimes });
+  const { sometimes, ...baseline } = tallyOf({ steps: 100 });
+  expect(tallyOf({ steps: 100, wrongSteps: true })).toMatchObject({ ...baseline, sometimes });
   expect(Object.keys(sometimes).join()).not.toContain('wrong step');
 });

@@ -6,7 +6,7 @@ import { StopFlag } from '../../search/campaign/stopFlag.ts';
 import { ThreadPool } from '../../search/campaign/threadPool.ts';
 import type { InstanceFindings } from '../../search/explorer/findings.ts';
 import type { InstanceJob } from '../../search/explorer/instanceThread.ts';
-import { LifeWatch } from '../../system/endlessThread.ts';
+import { HangDetector } from '../../system/hangDetector.ts';
 import type { ExploreCommandOptions } from './explore.ts';
 import { clearProgress, printParallelProgress, progressEvery } from './exploreProgress.ts';
 import { explainOutOfMemory, reportHang } from './thread.ts';
@@ -46,7 +46,7 @@ export async function exploreInParallel(
   const [states, threads] = [0, 1].map(
     () => new Int32Array(new SharedArrayBuffer(instances * Int32Array.BYTES_PER_ELEMENT)),
   ) as [Int32Array, Int32Array];
-  const watches = new Map<number, { readonly watch: LifeWatch; readonly live: Int32Array }>();
+  const watches = new Map<number, { readonly watch: HangDetector; readonly live: Int32Array }>();
   const task: Omit<InstanceJob, 'index' | 'live'> = {
     system,
     settings,
@@ -70,7 +70,7 @@ export async function exploreInParallel(
   const pollTimer = setInterval(() => {
     if (signal.aborted) stop.abort();
     for (const [index, { watch, live }] of watches) {
-      if (watch.hangs(signal.aborted)) reportHang(threads[index] as number, live);
+      if (watch.isHung(signal.aborted)) reportHang(threads[index] as number, live);
     }
     const seconds = (performance.now() - startedAt) / 1_000;
     if (json || seconds < nextReport) return;
@@ -91,7 +91,7 @@ export async function exploreInParallel(
       const bounds = { ...task.options, ...(maxSeconds !== undefined && { maxSeconds }) };
       const counts = new LiveCounts();
       const { shared: live } = counts;
-      watches.set(index, { watch: new LifeWatch(counts), live });
+      watches.set(index, { watch: new HangDetector(counts), live });
       results.add(index, await pool.run({ ...task, index, live, options: bounds }));
       watches.delete(index);
       done++;

@@ -124,7 +124,7 @@ await defineServer(Echo);
 });
 
 test.each([
-  ['randomness', 'Math.random() < 0.5', '`Math.random`: leave it open with `choose`'],
+  ['randomness', 'Math.random() < 0.5', '`Math.random`: use `choose` instead'],
   ['a clock', 'performance.now() % 1 < 0.5', '`performance.now`: read `now`'],
   [
     'a global',

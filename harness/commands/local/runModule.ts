@@ -7,8 +7,8 @@
  */
 import { resolve } from 'node:path';
 import { pathToFileURL } from 'node:url';
-import { readTypeScript } from '../../system/module.ts';
+import { enableTypeScript } from '../../system/module.ts';
 
 process.argv.splice(1, 2, resolve(process.argv[2] ?? ''));
-await readTypeScript();
+await enableTypeScript();
 await import(pathToFileURL(process.argv[1] ?? '').href);

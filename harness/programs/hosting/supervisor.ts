@@ -2,7 +2,7 @@
 import { type MessagePort, Worker } from 'node:worker_threads';
 import { isAnotherThreadRunnable } from '../../simulation/processorTime.ts';
 import { Watchdog } from '../../simulation/watchdog.ts';
-import { evaluateInThread } from '../../system/endlessThread.ts';
+import { evaluateInThread } from '../../system/hangDetector.ts';
 import { EVENT_COUNT, FRAMES, REPLY_COUNT, THREAD } from '../world/messages.ts';
 import { entryUrlOf, THREAD_OPTIONS } from './entry.ts';
 import { watchHeap } from './heapWatch.ts';

@@ -15,15 +15,15 @@ import { type Application, application } from '../../../spec/apps/application.ts
 import type { Bytes } from '../../../spec/framework/bytes.ts';
 import type { AnyMessage } from '../../../spec/framework/support/messages.ts';
 import { machineCalls } from '../../system/machineCalls.ts';
-import type { ServedClients } from '../../system/serving.ts';
-import type { AskedByClients, System } from '../../system/system.ts';
+import type { ClientWorkload } from '../../system/serving.ts';
+import type { RequestGenerator, System } from '../../system/system.ts';
 import { replicaStores } from './stores.ts';
 import { replicaTrace } from './trace.ts';
 
 export function userService(
   service: ServiceClass,
   spec = asApplication(service),
-  request?: AskedByClients,
+  request?: RequestGenerator,
 ): System {
   const name = service.serviceName;
   const serviceType = serviceTypeOf(service);
@@ -39,7 +39,7 @@ export function userService(
   };
 }
 
-const clientsFor = (request: AskedByClients): ServedClients => ({
+const clientsFor = (request: RequestGenerator): ClientWorkload => ({
   count: 4,
   request: (id, random) => request({ id, choose: (options) => random.pick(options) }),
   async connect(service) {

@@ -1,8 +1,8 @@
 /**
- * # Clients of a described system
+ * # The simulated client of a described system
  *
- * Such a client asks one thing at a time: first the host that answered last, and then the others in turn,
- * less and less often, until it is answered.
+ * The client has one request outstanding at a time. It sends the request to the host that replied last, then retries
+ * the hosts in turn, with back-off, until it receives a reply.
  */
 
 import type { Packet } from '../../spec/framework/environment.ts';
@@ -14,32 +14,31 @@ import type { AnyDescription } from './description.ts';
 
 type Clients = NonNullable<AnyDescription['clients']>;
 
-/** How long a client waits for an answer, at first and at most, in milliseconds. */
-const WAITS = 100;
-const WAITS_AT_MOST = 200;
-/** How long it rests between two requests, at most. */
-const RESTS = 20;
+const INITIAL_TIMEOUT_MS = 100;
+const MAX_TIMEOUT_MS = 200;
+/** The longest pause between a reply and the next request. */
+const MAX_THINK_TIME_MS = 20;
 
-export class AskingClient implements SimulatedClient<AnyMessage> {
+export class RetryingClient implements SimulatedClient<AnyMessage> {
   readonly name: string;
   wakeAt: number;
-  /** How many of its requests were answered. */
-  answered = 0;
+  /** The number of requests that have been answered. */
+  replyCount = 0;
   readonly #clients: Clients;
   readonly #hosts: readonly string[];
   readonly #random: Random;
   #id = 0;
   #request: AnyMessage | undefined;
-  /** The place of the host that is asked next. */
-  #next: number;
-  #waits = WAITS;
+  /** The index of the host to try next. */
+  #nextHost: number;
+  #timeoutMs = INITIAL_TIMEOUT_MS;
 
   constructor(name: string, clients: Clients, hosts: readonly string[], random: Random) {
     this.name = name;
     this.#clients = clients;
     this.#hosts = hosts;
     this.#random = random;
-    this.#next = random.below(hosts.length);
+    this.#nextHost = random.below(hosts.length);
     this.wakeAt = random.below(50);
   }
 
@@ -49,19 +48,19 @@ export class AskingClient implements SimulatedClient<AnyMessage> {
       id: ++this.#id,
       choose: (options) => random.pick(options),
     }) as AnyMessage;
-    const dst = this.#hosts[this.#next] as string;
-    this.#next = (this.#next + 1) % this.#hosts.length;
-    this.wakeAt = now + 1 + random.below(this.#waits);
-    this.#waits = Math.min(2 * this.#waits, WAITS_AT_MOST);
+    const dst = this.#hosts[this.#nextHost] as string;
+    this.#nextHost = (this.#nextHost + 1) % this.#hosts.length;
+    this.wakeAt = now + 1 + random.below(this.#timeoutMs);
+    this.#timeoutMs = Math.min(2 * this.#timeoutMs, MAX_TIMEOUT_MS);
     return [{ src: this.name, dst, msg: this.#request }];
   }
 
   hear({ src, msg }: Packet<AnyMessage>, now: number): void {
     if (this.#request === undefined || !isAnswer(this.#clients, msg, this.#request)) return;
     this.#request = undefined;
-    this.#next = Math.max(0, this.#hosts.indexOf(src));
-    this.#waits = WAITS;
-    this.answered++;
-    this.wakeAt = now + 1 + this.#random.below(RESTS);
+    this.#nextHost = Math.max(0, this.#hosts.indexOf(src));
+    this.#timeoutMs = INITIAL_TIMEOUT_MS;
+    this.replyCount++;
+    this.wakeAt = now + 1 + this.#random.below(MAX_THINK_TIME_MS);
   }
 }

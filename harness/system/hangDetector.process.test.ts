@@ -10,7 +10,7 @@ const path = join(folder, 'counting.mjs');
 const blocked = join(folder, 'blocked.mjs');
 const slow = join(folder, 'slow.mjs');
 
-/** Hosts that look for ever for what comes after two, in one of two settings. They sleep meanwhile, to spare the processor. */
+/** A system that loops forever at count 2 in the mode `bad`. The loop sleeps, to save processor time. */
 const counting = (wait: string): string => `
 import { defineSystem } from '${new URL('index.js', pathToFileURL(CLI))}';
 const NEVER = new Int32Array(new SharedArrayBuffer(4));
@@ -26,7 +26,7 @@ export default defineSystem({
       if (state.count < 3) update({ count: state.count + 1 });
     },
   },
-  invariants: { 'nobody counts to four': ({ hosts }) => hosts[0].state.count < 4 },
+  invariants: { 'no host counts to four': ({ hosts }) => hosts[0].state.count < 4 },
   packetInvariants: {},
 });
 `;
@@ -62,7 +62,7 @@ beforeAll(() => {
 afterAll(() => rmSync(folder, { recursive: true }));
 
 test.concurrent.each([['explore', '--jobs', '1'], ['explore', '--jobs', '2'], ['induction']])(
-  'a step that never ends is named, and ends the command: %s %s %s',
+  'the command reports an infinite loop and exits: %s %s %s',
   async (command, ...options) => {
     const { code, stdout } = await ironfleet(command, path, ...options);
     expect(stdout).toContain('REFUSED. This must be true, and is not: a step ends.\n');
@@ -71,12 +71,12 @@ test.concurrent.each([['explore', '--jobs', '1'], ['explore', '--jobs', '2'], ['
   },
 );
 
-test.concurrent('a step that is blocked for good is named, too', async () => {
+test.concurrent('a step that blocks forever is reported too', async () => {
   const { code, stdout } = await ironfleet('explore', blocked, '--jobs', '1');
   expect([code, stdout]).toEqual([1, expect.stringContaining('count, at blocked.mjs:12:')]);
 });
 
-test.concurrent('a handler that returns is no endless loop, however often it is called', async () => {
+test.concurrent('a handler that returns is not reported, however often it is called', async () => {
   const { code, stdout } = await ironfleet('explore', slow, '--jobs', '1');
   expect([code, stdout]).toEqual([0, expect.not.stringContaining('REFUSED')]);
 });
