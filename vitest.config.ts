@@ -5,7 +5,7 @@ import { fileURLToPath } from 'node:url';
 import { defineConfig, type Plugin } from 'vitest/config';
 
 /**
- * The end of a test's name says what kind it is, and when it runs:
+ * The suffix of a test file determines its kind, and when it runs:
  *
  * | name                | what it is                                | `npm test` | `npm run test:long` |
  * | ------------------- | ----------------------------------------- | ---------- | ------------------- |
@@ -21,11 +21,11 @@ const files = (pattern: string): string => `{spec,protocol,impl,refinement,harne
 const ROOT = fileURLToPath(new URL('.', import.meta.url));
 
 /** Modules that only a bundler can load. */
-const FOR_BROWSERS = /\bdocs.step\b|\bbrowser\b/;
+const BROWSER_MODULES = /\bdocs.step\b|\bbrowser\b/;
 
 /**
- * With `--mode built`, tests import what `tsc -b` has built in place of the sources, and Node loads that by itself.
- * The same tests then take a third less time. Without it they need no build, and can be watched.
+ * With `--mode built`, tests import the output of `tsc -b` instead of the sources, and Node loads it natively. That
+ * saves a third of the time. The default mode needs no build, and supports watching.
  */
 const builtModules: Plugin = {
   name: 'built modules',
@@ -34,12 +34,12 @@ const builtModules: Plugin = {
     if (importer === undefined || !/^\..*\.ts$/.test(id)) return undefined;
     const source = relative(ROOT, resolve(dirname(importer), id));
     const built = join(ROOT, 'dist', source.replace(/\.ts$/, '.js'));
-    return existsSync(built) && !FOR_BROWSERS.test(source) ? built : undefined;
+    return existsSync(built) && !BROWSER_MODULES.test(source) ? built : undefined;
   },
 };
 
-// Node reads these certificates whenever it starts, which can take longer than all else that a command does. Tests
-// connect only to this machine, but for the one that lets npm install packages.
+// Node reads these certificates at every start, which can take longer than the command itself. Tests connect only to
+// this machine, except for the one that runs `npm install`.
 const { NODE_EXTRA_CA_CERTS } = process.env;
 if (NODE_EXTRA_CA_CERTS !== undefined) {
   process.env['REGISTRY_CA_CERTS'] = NODE_EXTRA_CA_CERTS;
@@ -48,7 +48,7 @@ if (NODE_EXTRA_CA_CERTS !== undefined) {
 
 const common = {
   setupFiles: ['harness/testing/seed.ts'],
-  // Not to time anything, but to end what hangs: machines may be slow.
+  // Generous, because machines may be slow. These timeouts only stop tests that hang.
   testTimeout: 180_000,
   hookTimeout: 180_000,
 };

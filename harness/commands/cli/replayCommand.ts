@@ -18,8 +18,8 @@ import { loadSystem } from '../../system/load.ts';
 import { isModule, NAMED_SYSTEMS } from '../../system/registry.ts';
 import { campaignAt, type System } from '../../system/system.ts';
 import { isItf, reproductionIn } from '../../views/export/modelTrace.ts';
-import { followTrace, partingFrom, tellParting } from '../../views/export/replayTrace.ts';
-import { withoutTlc } from '../../views/export/tlcTrace.ts';
+import { findDivergence, followTrace, formatDivergence } from '../../views/export/replayTrace.ts';
+import { convertTlcTrace } from '../../views/export/tlcTrace.ts';
 import { printReport } from './printReport.ts';
 import type { ReplayOptions } from './replay.ts';
 import { writeResults } from './writeResults.ts';
@@ -27,7 +27,7 @@ import { prepareViews, writeViews } from './writeViews.ts';
 
 export async function replayCommand(path: string, options: ReplayOptions): Promise<number> {
   prepareViews(options);
-  const content = withoutTlc(path, readFailureJson(path));
+  const content = convertTlcTrace(path, readFailureJson(path));
   const isTrace = isItf(content);
   const reproduction = isTrace ? reproductionIn(content) : content;
   const saved = reproduction === undefined ? undefined : parseFailure(path, reproduction);
@@ -51,7 +51,7 @@ export async function replayCommand(path: string, options: ReplayOptions): Promi
     printReport(options.json ? JSON.stringify({ verdict: 'unrepeatable', note }) : `${note}`);
     return 1;
   }
-  const divergence = isTrace ? partingFrom(path, content, record) : undefined;
+  const divergence = isTrace ? findDivergence(path, content, record) : undefined;
   if (options.json) {
     const { boundary, clause, message } = refusal ?? {};
     const verdict = refusal === undefined ? 'allowed' : 'refused';
@@ -69,7 +69,7 @@ export async function replayCommand(path: string, options: ReplayOptions): Promi
   } else {
     printReport(note === undefined ? text : `${text}\n\n${note}`);
     if (isTrace)
-      printReport(`\n${divergence ? tellParting(divergence) : 'This matches the trace.'}`);
+      printReport(`\n${divergence ? formatDivergence(divergence) : 'This matches the trace.'}`);
   }
   const history = historyOf(service.name, refusal);
   const code = refusal === undefined && divergence === undefined ? 0 : 1;
@@ -186,7 +186,7 @@ export async function replayModel(
         formatStepTable([...(skipped > 0 ? [{ leftOut: skipped }] : []), ...steps.slice(skipped)]),
         '',
         refusal?.message
-          ?? (divergence ? tellParting(divergence) : 'The system matches the trace.'),
+          ?? (divergence ? formatDivergence(divergence) : 'The system matches the trace.'),
         `Compared: ${compared.join(', ')}.`
           + (unmatched.length === 0 ? '' : ` The system does not have: ${unmatched.join(', ')}.`),
       ].join('\n'),

@@ -9,7 +9,12 @@ import {
 } from '../../evidence/record/explainStep.ts';
 import type { BehaviourRecord } from '../../evidence/record/record.ts';
 import type { Source } from '../../search/campaign/sourceLocation.ts';
-import type { Note, Notes, PageBehaviour, PageStep } from '../../views/report/pageData.ts';
+import type {
+  PageBehaviour,
+  PageStep,
+  SourceNote,
+  SourceNotes,
+} from '../../views/report/pageData.ts';
 import { noteAt } from '../../views/report/sourceNotes.ts';
 import type { SteppedSystem } from './steppedSystem.ts';
 
@@ -35,7 +40,7 @@ export function annotateSteps(
   correctProtocol: AnyProtocol,
   { sources, formatHost }: Pick<SteppedSystem, 'sources' | 'formatHost'>,
 ): PageBehaviour {
-  const actions: Record<string, Notes['actions'][string]> = {
+  const actions: Record<string, SourceNotes['actions'][string]> = {
     ...page.notes.actions,
     [RESTART]: sources.flatMap(restartNotes),
   };
@@ -56,7 +61,7 @@ export function annotateSteps(
 }
 
 /** Finds the code that defines what survives a restart: a protocol's `restart` or a description's `durable` list. */
-function restartNotes(source: Source): readonly Note[] {
+function restartNotes(source: Source): readonly SourceNote[] {
   const line = source.lines.findIndex((text) => /^export const restart\b|^ {2}durable:/.test(text));
   return line < 0 ? [] : [noteAt({ source, line })];
 }

@@ -5,7 +5,7 @@ import type { Level } from '../../simulation/simulatedLevel.ts';
 import { defineSystem } from '../../system/defineSystem.ts';
 import { campaignAt, type System } from '../../system/system.ts';
 import { behaviourData } from '../../views/report/behaviourData.ts';
-import { page } from '../../views/report/page.ts';
+import { renderPage } from '../../views/report/page.ts';
 
 function findCounterexample(system: System, level: Level = 'protocol') {
   const campaign = campaignAt(system, level);
@@ -47,7 +47,7 @@ test.each(['protocol', 'impl'] as const)('choices and changes are shown: %s', (l
   expect(text).toContain(`\n${initialState}\n`);
   expect(text).toMatch(/a turn +\d* *chooses 4, sets at = 5 +✗ refused/);
   expect(behaviourData(record, []).steps.at(-1)?.effects).toEqual(['chooses 4', 'sets at = 5']);
-  expect(page({ behaviour: record })).toContain(initialState);
+  expect(renderPage({ behaviour: record })).toContain(initialState);
 });
 
 test('the description’s changes are not shown if the implementation deviates from it', () => {

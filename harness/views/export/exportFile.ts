@@ -1,7 +1,7 @@
 /**
  * # Exported files
  *
- * Writes a behaviour for other tools to read. The end of the file's name says for which.
+ * Writes a behaviour for other tools to read. The file extension selects the format.
  */
 import { closeSync, openSync, rmSync, writeSync } from 'node:fs';
 import { UsageError } from '../../../impl/commandLine/usageError.ts';
@@ -11,36 +11,38 @@ import { linesOfItf, toItf } from './itf.ts';
 import { toMermaid } from './mermaid.ts';
 import { toShiviz } from './shiviz.ts';
 
-type Export = (record: BehaviourRecord, replay?: CampaignFailure) => Iterable<string>;
+type Exporter = (record: BehaviourRecord, replay?: CampaignFailure) => Iterable<string>;
 
-const FORMATS: Readonly<Record<string, Export>> = {
+const FORMATS: Readonly<Record<string, Exporter>> = {
   '.itf.json': (record, replay) => linesOfItf(toItf(record, replay)),
   '.mmd': toMermaid,
   '.log': toShiviz,
 };
 
-/** The format of a file. Throws a UsageError if there is none for its name: ask before long work. */
-export function formatOf(path: string): Export {
-  const found = Object.entries(FORMATS).find(([ending]) => path.endsWith(ending))?.[1];
-  if (found !== undefined) return found;
+/**
+ * Returns the exporter for a path. Throws a UsageError if the extension is unknown, so call it before any long work.
+ */
+export function formatOf(path: string): Exporter {
+  const exporter = Object.entries(FORMATS).find(([extension]) => path.endsWith(extension))?.[1];
+  if (exporter !== undefined) return exporter;
   throw new UsageError(
-    `the name ${path} does not say in which format to write; end it with .itf.json (for TLA+ and `
+    `the name ${path} has no known extension; end it with .itf.json (for TLA+ and `
       + 'Quint tools), .mmd (a Mermaid diagram) or .log (for ShiViz)',
   );
 }
 
-/** `replay` is the failure of which this is the record, if it is of one. */
+/** `replay` is the failure that produced the record, if any. */
 export function writeExport(path: string, record: BehaviourRecord, replay?: CampaignFailure): void {
   const format = formatOf(path);
-  let file: number | undefined;
+  let fd: number | undefined;
   try {
-    file = openSync(path, 'w');
-    for (const line of format(record, replay)) writeSync(file, `${line}\n`);
+    fd = openSync(path, 'w');
+    for (const line of format(record, replay)) writeSync(fd, `${line}\n`);
   } catch (error) {
     if (!(error instanceof Error && 'code' in error)) throw error;
-    if (file !== undefined) rmSync(path, { force: true }); // On a full disk it is there in part.
+    if (fd !== undefined) rmSync(path, { force: true }); // A full disk leaves a partial file.
     throw new UsageError(`could not write ${path}: ${error.message}`);
   } finally {
-    if (file !== undefined) closeSync(file);
+    if (fd !== undefined) closeSync(fd);
   }
 }

@@ -1,12 +1,11 @@
 /**
  * # A system that follows a model
  *
- * Lets the hosts of a system take the steps of a model's trace, and compares their states after each
- * step. So a trace that a model checker has found tests the program that runs.
+ * Drives the hosts of a system through the steps of a model's trace, and compares the states after each step. A trace
+ * found by a model checker thus tests the implementation.
  *
- * The trace says which host took which action and which packet it received.
- * What it leaves open is filled in: the time passes that an action waits for, and of the choices that
- * a protocol has, the one is taken that the model's next state shows.
+ * The trace specifies which host took which action, and which packet it received. The rest is inferred: the clock
+ * advances until the action is enabled, and nondeterministic choices are resolved to match the model's next state.
  */
 import { type Action, IDLE } from '../../../protocol/framework/action.ts';
 import { choicesOf, guardOf, type StepInput, stepOf } from '../../../protocol/framework/steps.ts';
@@ -15,61 +14,65 @@ import type { Difference } from '../../../spec/framework/difference.ts';
 import { equal } from '../../../spec/framework/equal.ts';
 import type { Verdict } from '../../../spec/framework/verdict.ts';
 import type { ActionChoice, SimPacket, SimWorld } from '../../simulation/world.ts';
-import { partingOf } from './compareModel.ts';
+import { firstDifference } from './compareModel.ts';
 import { fromItfValue, toItfValue } from './itfValue.ts';
-import { type Fields, isFields, type ModelState, type ModelStep } from './modelTrace.ts';
-import { ownState, type Snapshot } from './snapshot.ts';
+import { isFields, type ModelFields, type ModelState, type ModelStep } from './modelTrace.ts';
+import { type TraceSnapshot, unwrapState } from './snapshot.ts';
 
-/** Where a system does not do as the trace says. */
-export interface Parting {
-  /** The state of the trace. */
+/** The point at which a system diverges from a trace. */
+export interface TraceDivergence {
+  /** The index of the state in the trace. */
   readonly state: number;
   readonly reason: string;
   readonly difference?: Difference;
 }
 
-/** How long a host may have to wait for what it does next, in milliseconds. */
-const WAITS = [0, 100, 1_000, 10_000, 100_000, 1_000_000, 10_000_000];
+/** The clock advances to try, in order, until an action is enabled. */
+const DELAYS_MS = [0, 100, 1_000, 10_000, 100_000, 1_000_000, 10_000_000];
 
-/** Fields of a step that say who took it, and not what was received. */
-const ROLES = ['host', 'to', 'from', 'action'];
+/** Parameters that describe the step itself, and not the received message. */
+const STEP_FIELDS = ['host', 'to', 'from', 'action'];
 
 const NOT_SENT: Verdict = { failed: 'such a message has been sent' };
 
-export class ModelFollower<Said, P extends SimPacket<Said>> {
-  readonly #world: SimWorld<Said, P>;
+export class ModelFollower<Payload, P extends SimPacket<Payload>> {
+  readonly #world: SimWorld<Payload, P>;
   readonly #sent: P[] = [];
   readonly #received = new Set<P>();
   #clock = 0;
-  /** Why the latest action that was looked at could not be taken. */
-  #refusal: Verdict;
+  /** Why the last action that was tried is disabled. */
+  #disabledReason: Verdict;
 
-  constructor(world: SimWorld<Said, P>) {
+  constructor(world: SimWorld<Payload, P>) {
     this.#world = world;
   }
 
-  get snapshot(): Snapshot {
+  get snapshot(): TraceSnapshot {
     const { protocol, spec } = this.#world;
-    const hosts = protocol.hosts.map((name, host) => [name, ownState(this.#world.stateOf(host))]);
+    const hosts = protocol.hosts.map((name, host) => [
+      name,
+      unwrapState(this.#world.stateOf(host)),
+    ]);
     return { hosts: Object.fromEntries(hosts), spec };
   }
 
-  /** Goes through a trace, as far as the system does the same. */
-  follow(states: readonly ModelState[]): Parting | undefined {
+  /** Replays a trace. Returns the first divergence, if any. */
+  follow(states: readonly ModelState[]): TraceDivergence | undefined {
     for (const [state, { variables, step }] of states.entries()) {
-      const reason = step && this.#take(step, variables);
+      const reason = step && this.#takeStep(step, variables);
       if (reason !== undefined) return { state, reason };
-      const found = partingOf(variables, this.snapshot);
-      if (found !== undefined) return { state, reason: 'the states differ', difference: found };
+      const mismatch = firstDifference(variables, this.snapshot);
+      if (mismatch !== undefined)
+        return { state, reason: 'the states differ', difference: mismatch };
     }
     return undefined;
   }
 
-  /** Takes a step of the model. Gives the reason if the system does not. */
-  #take({ action: name, given }: ModelStep, next: Fields): string | undefined {
+  /** Takes a step of the model. Returns the reason if the system cannot. */
+  #takeStep({ action: name, given: parameters }: ModelStep, next: ModelFields): string | undefined {
     const { protocol, restart } = this.#world;
-    const me = given['host'] ?? given['to'];
-    // Such as the loss of a packet: that is no step of a host.
+    const me = parameters['host'] ?? parameters['to'];
+    // A step of the environment, such as the loss of a packet.
     if (me === undefined) return undefined;
     const host = protocol.hosts.indexOf(String(me));
     if (host < 0) return `there is no host ${me}, only ${protocol.hosts.join(', ')}`;
@@ -83,99 +86,112 @@ export class ModelFollower<Said, P extends SimPacket<Said>> {
       return `hosts have no action ${name}, only ${known.join(', ')}`;
     }
     return action.takes === 'packet'
-      ? this.#receive(action, host, given, next)
+      ? this.#receive(action, host, parameters, next)
       : this.#act(action, host, next);
   }
 
-  #receive(action: AnyAction, host: number, given: Fields, next: Fields): string | undefined {
-    this.#refusal = NOT_SENT;
-    const parcels = this.#parcelsFor(host, given);
-    for (const parcel of parcels) {
-      if (!this.#step(action, host, parcel, this.#clock, next)) continue;
-      this.#received.add(parcel);
-      return this.#instead(action, host);
+  #receive(
+    action: AnyAction,
+    host: number,
+    parameters: ModelFields,
+    next: ModelFields,
+  ): string | undefined {
+    this.#disabledReason = NOT_SENT;
+    const candidates = this.#matchingPackets(host, parameters);
+    for (const simPacket of candidates) {
+      if (!this.#tryStep(action, host, simPacket, this.#clock, next)) continue;
+      this.#received.add(simPacket);
+      return this.#checkLastAction(action, host);
     }
-    // A handler that does nothing is no step of a protocol: the host stays as it was.
-    const isHandled = parcels.some(
+    // A handler without effect is not a protocol step, and leaves the host unchanged.
+    const isHandled = candidates.some(
       ({ msg }) => Object(this.#world.messageOf(msg)).type === action.name,
     );
-    return isHandled && this.#refusal === NOT_SENT ? undefined : this.#impossible(action, host);
+    return isHandled && this.#disabledReason === NOT_SENT
+      ? undefined
+      : this.#formatDisabled(action, host);
   }
 
-  #act(action: AnyAction, host: number, next: Fields): string | undefined {
-    const began = this.#clock;
-    for (const wait of WAITS) {
-      if (!this.#step(action, host, undefined, began + wait, next)) continue;
-      if (this.#world.lastAction !== IDLE) return this.#instead(action, host);
-      this.#refusal = { failed: 'the host that runs has something to do' };
+  #act(action: AnyAction, host: number, next: ModelFields): string | undefined {
+    const startTime = this.#clock;
+    for (const delay of DELAYS_MS) {
+      if (!this.#tryStep(action, host, undefined, startTime + delay, next)) continue;
+      if (this.#world.lastAction !== IDLE) return this.#checkLastAction(action, host);
+      this.#disabledReason = { failed: 'the implementation has something to do' };
     }
-    return this.#impossible(action, host);
+    return this.#formatDisabled(action, host);
   }
 
-  /** Hosts that run decide for themselves what they do. */
-  #instead({ name }: AnyAction, host: number): string | undefined {
+  /** An implementation schedules its own actions. Returns a message if it took a different one. */
+  #checkLastAction({ name }: AnyAction, host: number): string | undefined {
     const { lastAction, names } = this.#world;
     return lastAction === name ? undefined : `${names[host]} does not ${name}, but ${lastAction}`;
   }
 
-  #impossible({ name }: AnyAction, host: number): string {
-    const why =
-      this.#refusal === undefined ? ' now' : `, because this is false: ${this.#refusal.failed}`;
-    return `${this.#world.names[host]} cannot ${name}${why}`;
+  #formatDisabled({ name }: AnyAction, host: number): string {
+    const reason =
+      this.#disabledReason === undefined
+        ? ' now'
+        : `, because this is false: ${this.#disabledReason.failed}`;
+    return `${this.#world.names[host]} cannot ${name}${reason}`;
   }
 
-  /** Whether the host can take a step. */
-  #step(
+  /** Takes the step if it is enabled. Returns true if it was taken. */
+  #tryStep(
     action: AnyAction,
     host: number,
-    parcel: P | undefined,
+    simPacket: P | undefined,
     now: number,
-    next: Fields,
+    next: ModelFields,
   ): boolean {
     const world = this.#world;
-    const packet = parcel && { ...parcel, msg: world.messageOf(parcel.msg) };
+    const packet = simPacket && { ...simPacket, msg: world.messageOf(simPacket.msg) };
     const move = this.#choose(action, host, { packet, now }, next);
-    const sent = move && world.again(host, parcel, now, move);
+    const sent = move && world.again(host, simPacket, now, move);
     if (sent === undefined) return false;
     this.#clock = now;
     this.#sent.push(...sent);
     return true;
   }
 
-  /** The action, with the choice that leads to the model's next state, if there is one. */
+  /** Returns the enabled move that leads to the model's next state, or else the first enabled one. */
   #choose(
     action: AnyAction,
     host: number,
-    given: StepInput<unknown>,
-    { spec: _, ...next }: Fields,
+    input: StepInput<unknown>,
+    { spec: _, ...next }: ModelFields,
   ): ActionChoice | undefined {
     const { names, spec } = this.#world;
     const state = this.#world.stateOf(host);
-    let instead: ActionChoice | undefined;
-    for (const choice of choicesOf(action, state, given)) {
-      this.#refusal = guardOf(action, state, given, choice);
-      if (this.#refusal !== undefined) continue;
+    let fallback: ActionChoice | undefined;
+    for (const choice of choicesOf(action, state, input)) {
+      this.#disabledReason = guardOf(action, state, input, choice);
+      if (this.#disabledReason !== undefined) continue;
       const move = { action: action.name, ...(action.choices && { choice }) };
-      const after = ownState(stepOf(action, state, given, choice).state);
-      if (!partingOf(next, { hosts: { [names[host] as string]: after }, spec })) return move;
-      instead ??= move;
+      const after = unwrapState(stepOf(action, state, input, choice).state);
+      if (!firstDifference(next, { hosts: { [names[host] as string]: after }, spec })) return move;
+      fallback ??= move;
     }
-    return instead;
+    return fallback;
   }
 
-  /** What was sent to a host and fits, first what has not arrived, in its order. */
-  #parcelsFor(host: number, { from, ...given }: Fields): readonly P[] {
+  /**
+   * Returns the packets to `host` that match the parameters: undelivered ones in sending order, then delivered ones,
+   * newest first.
+   */
+  #matchingPackets(host: number, { from, ...parameters }: ModelFields): readonly P[] {
     const { names } = this.#world;
-    const fitting = this.#sent.filter(({ src, dst, msg }) => {
+    const matching = this.#sent.filter(({ src, dst, msg }) => {
       if (dst !== names[host] || (from !== undefined && src !== from)) return false;
       const message = fromItfValue(toItfValue(this.#world.messageOf(msg)));
       return Object.entries(isFields(message) ? message : {}).every(
-        ([name, value]) => ROLES.includes(name) || !(name in given) || equal(value, given[name]),
+        ([name, value]) =>
+          STEP_FIELDS.includes(name) || !(name in parameters) || equal(value, parameters[name]),
       );
     });
     return [
-      ...fitting.filter((parcel) => !this.#received.has(parcel)),
-      ...fitting.filter((parcel) => this.#received.has(parcel)).reverse(),
+      ...matching.filter((simPacket) => !this.#received.has(simPacket)),
+      ...matching.filter((simPacket) => this.#received.has(simPacket)).reverse(),
     ];
   }
 }

@@ -1,9 +1,9 @@
 /**
  * # Values in ITF
  *
- * The expressions of the Informal Trace Format (ADR 15 of Apalache), which TLA+ and Quint tools read
- * and write. It has no bytes and no absence: bytes become hexadecimal text, and what is absent the
- * variant `None`, as in Quint.
+ * The expressions of the Informal Trace Format (ADR 15 of Apalache), which TLA+ and Quint tools read and write. ITF has
+ * neither bytes nor `undefined`. Bytes become a hexadecimal string, and `undefined` becomes the variant `None`, as in
+ * Quint.
  */
 
 import { UnreadableError } from '../../../impl/framework/json.ts';
@@ -21,8 +21,8 @@ export type ItfValue =
 const NONE: ItfValue = { tag: 'None', value: { '#tup': [] } };
 
 export function toItfValue(value: unknown): ItfValue {
-  const items = (all: unknown): readonly ItfValue[] =>
-    Array.from(all as Iterable<unknown>, toItfValue);
+  const items = (collection: unknown): readonly ItfValue[] =>
+    Array.from(collection as Iterable<unknown>, toItfValue);
   switch (kindOf(value)) {
     case 'undefined':
       return NONE;
@@ -52,19 +52,23 @@ export function toItfValue(value: unknown): ItfValue {
 
 const unserializable = (value: unknown): ItfValue => ({ '#unserializable': show(value) });
 
-/** Names that begin with `#` are the format's own. */
+/** ITF reserves field names that start with `#`, so such records are written as maps. */
 const recordToItf = (entries: readonly (readonly [string, unknown])[]): ItfValue =>
   entries.some(([name]) => name.startsWith('#') || name === '__proto__')
     ? { '#map': entries.map(([name, value]) => [name, toItfValue(value)]) }
     : Object.fromEntries(entries.map(([name, value]) => [name, toItfValue(value)]));
 
 /**
- * What a value means, so that two that mean the same are equal. Tools differ in how they write them:
- * an integer may be big or not, a sequence a list or a tuple, a function from strings a map or a
- * record, an optional value `Some` or the value itself, a variant without content its name, and a text
- * a value of a type that has no others, such as `a_OF_HOST`.
+ * Parses an ITF value into a normal form, so that equivalent values are equal. Tools differ in how they write:
  *
- * Throws an UnreadableError where it is no value of the format.
+ * - an integer: as a number or a `#bigint`;
+ * - a sequence: as a list or a tuple;
+ * - a function from strings: as a map or a record;
+ * - an optional value: as `Some` or the value itself;
+ * - a variant without content: as a variant or its name;
+ * - a string: as itself or a value of an uninterpreted type, such as `a_OF_HOST`.
+ *
+ * Throws an UnreadableError if `json` is not valid ITF.
  */
 export function fromItfValue(json: unknown, depth = 0): unknown {
   if (depth > MAX_DEPTH) throw new UnreadableError('a value is nested too deeply');
@@ -75,7 +79,7 @@ export function fromItfValue(json: unknown, depth = 0): unknown {
   if (Array.isArray(json)) return json.map(read);
   const entries = Object.entries(json);
   const [name, content] = entries[0] ?? [];
-  if (name?.startsWith('#')) return readMarked(name, content, read);
+  if (name?.startsWith('#')) return readTagged(name, content, read);
   if (equal(json, UNIT)) return [];
   if (entries.length === 2 && 'tag' in json && 'value' in json) {
     if (json.tag === 'None') return undefined;
@@ -85,20 +89,20 @@ export function fromItfValue(json: unknown, depth = 0): unknown {
   return recordOf(entries.map(([field, value]) => [field, read(value)]));
 }
 
-/** How Apalache names the type of a value that is nothing but a name. */
+/** The suffix that Apalache adds to values of uninterpreted types. */
 const UNINTERPRETED = /_OF_[A-Z_][A-Z0-9_]*$/;
 
-/** The empty tuple of Quint, as Apalache has it. */
+/** Quint's empty tuple, as Apalache writes it. */
 const UNIT = { tag: 'UNIT' };
 
-/** What Quint and Apalache write as the content of a variant that has none. */
+/** The ways in which Quint and Apalache write the content of an empty variant. */
 const UNITS: readonly unknown[] = [{}, { '#tup': [] }, UNIT, 'U_OF_UNIT'];
 
 /** Absent fields are left out. */
 const recordOf = (entries: readonly (readonly [string, unknown])[]): object =>
   Object.fromEntries(entries.filter(([, value]) => value !== undefined));
 
-function readMarked(name: string, content: unknown, read: (json: unknown) => unknown): unknown {
+function readTagged(name: string, content: unknown, read: (json: unknown) => unknown): unknown {
   if (name === '#bigint' && typeof content === 'string' && /^-?\d{1,10000}$/.test(content)) {
     return BigInt(content);
   }
@@ -108,10 +112,11 @@ function readMarked(name: string, content: unknown, read: (json: unknown) => unk
     if (name === '#set') return new Set(content.map(read));
     if (name === '#map' && content.every((pair) => Array.isArray(pair) && pair.length === 2)) {
       const entries = content.map(([key, value]) => [read(key), read(value)] as const);
-      const isNamed = (entry: readonly [unknown, unknown]): entry is readonly [string, unknown] =>
-        typeof entry[0] === 'string';
-      return entries.every(isNamed) ? recordOf(entries) : new Map(entries);
+      const hasStringKey = (
+        entry: readonly [unknown, unknown],
+      ): entry is readonly [string, unknown] => typeof entry[0] === 'string';
+      return entries.every(hasStringKey) ? recordOf(entries) : new Map(entries);
     }
   }
-  throw new UnreadableError(`${show(name)} is not followed by what belongs to it`);
+  throw new UnreadableError(`${show(name)} is not followed by a valid value`);
 }

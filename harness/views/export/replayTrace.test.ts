@@ -7,12 +7,12 @@ import { rerun } from '../../search/campaign/rerun.ts';
 import { campaignAt } from '../../system/system.ts';
 import { toItf } from './itf.ts';
 import { toItfValue } from './itfValue.ts';
-import { followTrace, partingFrom, tellParting } from './replayTrace.ts';
-import { withoutTlc } from './tlcTrace.ts';
+import { findDivergence, followTrace, formatDivergence } from './replayTrace.ts';
+import { convertTlcTrace } from './tlcTrace.ts';
 
-/** What a model of two-phase commit with two hosts has at one moment, in short. */
-interface Moment {
-  /** The step that led there, as `quint run --mbt` has it. */
+/** A compact state of a two-phase commit model with two hosts. */
+interface CommitState {
+  /** The step that led to this state, as `quint run --mbt` records it. */
   readonly action: string;
   readonly picks?: Readonly<Record<string, unknown>>;
   readonly txn: readonly [a: number, b: number];
@@ -24,12 +24,12 @@ const option = (value: unknown) =>
   value === undefined ? toItfValue(value) : { tag: 'Some', value: toItfValue(value) };
 
 const byHost = (values: readonly unknown[]) => ({
-  '#map': ['a', 'b'].map((host, place) => [host, values[place]]),
+  '#map': ['a', 'b'].map((host, index) => [host, values[index]]),
 });
 
-const traceOf = (moments: readonly Moment[]) => ({
+const traceOf = (trace: readonly CommitState[]) => ({
   vars: ['commit::txn', 'commit::outcome', 'commit::vote', 'commit::sent'],
-  states: moments.map(({ action, picks = {}, txn, outcome = [], vote }) => ({
+  states: trace.map(({ action, picks = {}, txn, outcome = [], vote }) => ({
     'commit::txn': byHost(txn.map(toItfValue)),
     'commit::outcome': byHost([option(outcome[0]), option(outcome[1])]),
     'commit::vote': byHost([option(undefined), option(vote)]),
@@ -44,8 +44,8 @@ const traceOf = (moments: readonly Moment[]) => ({
   })),
 });
 
-/** A transaction from its beginning to the next one. */
-const transaction = (yes: boolean): readonly Moment[] => {
+/** One complete transaction, and the start of the next. */
+const transaction = (yes: boolean): readonly CommitState[] => {
   const outcome = yes ? 'commit' : 'abort';
   const decided = { txn: [1, 1], vote: yes, outcome: [outcome] } as const;
   const done = { txn: [1, 1], vote: yes, outcome: [outcome, outcome] } as const;
@@ -54,7 +54,7 @@ const transaction = (yes: boolean): readonly Moment[] => {
     { action: 'begin', picks: { host: 'a' }, txn: [1, 0] },
     { action: 'prepare', picks: { host: 'b', from: 'a' }, txn: [1, 1], vote: yes },
     { action: 'vote', picks: { message: { to: 'a', from: 'b', yes } }, ...decided },
-    // Time must pass before this one, and the network does the next.
+    // `remind` needs time to pass, and `lose` is a step of the network.
     { action: 'remind', picks: { host: 'a' }, ...decided },
     { action: 'lose', ...decided },
     { action: 'decide', picks: { host: 'b', from: 'a' }, ...done },
@@ -69,24 +69,24 @@ const transaction = (yes: boolean): readonly Moment[] => {
   ];
 };
 
-const follow = (moments: readonly Moment[], level: 'impl' | 'protocol' = 'impl') =>
-  followTrace(campaignAt(twoPhase, level), 'x.itf.json', traceOf(moments));
+const follow = (trace: readonly CommitState[], level: 'impl' | 'protocol' = 'impl') =>
+  followTrace(campaignAt(twoPhase, level), 'x.itf.json', traceOf(trace));
 
 describe('the trace of a model', () => {
-  test('is followed by hosts that run', () => {
+  test('is followed by the implementation', () => {
     const { parting, refusal, compared, others } = follow(transaction(true));
     expect({ parting, refusal }).toEqual({ parting: undefined, refusal: undefined });
     expect(compared).toEqual(['txn', 'outcome', 'vote']);
     expect(others).toEqual(['sent']);
   });
 
-  test('may have other variables of one name in two modules', () => {
+  test('may have variables of the same name in two modules', () => {
     const content = traceOf(transaction(true));
     const states = content.states.map(({ 'commit::txn': txn, ...state }) => {
       return { ...state, txn, 'view::txn': byHost([7, 7]), 'view::sent': [] };
     });
-    const followed = followTrace(campaignAt(twoPhase), 'x.itf.json', { ...content, states });
-    expect(followed).toMatchObject({
+    const result = followTrace(campaignAt(twoPhase), 'x.itf.json', { ...content, states });
+    expect(result).toMatchObject({
       parting: undefined,
       compared: ['outcome', 'vote', 'txn'],
       others: ['commit::sent', 'view::txn', 'view::sent'],
@@ -107,56 +107,62 @@ describe('the trace of a model', () => {
     expect(followTrace(campaignAt(twoPhase), 'x.itf.json', wrong).parting?.state).toBe(1);
   });
 
-  test('may be one of TLC', () => {
+  test('may come from TLC', () => {
     const state = [
       [1, { txn: { a: 0, b: 0 } }],
       [2, { txn: { a: 1, b: 0 } }],
       [3, { txn: { a: 1, b: 1 } }],
     ] as const;
-    const taken = (from: number, name: string, context?: object) => {
+    const transition = (from: number, name: string, context?: object) => {
       return [state[from - 1], { name, location: { module: 'Commit' }, context }, state[from]];
     };
     const [begin, prepare] = [{ host: 'a' }, { host: 'b', from: 'a' }];
-    const action = [taken(1, 'begin', begin), taken(2, 'prepare', prepare)];
+    const action = [transition(1, 'begin', begin), transition(2, 'prepare', prepare)];
     for (const content of [
       { state, action },
       { vars: ['txn'], counterexample: { state, action } },
     ]) {
-      const followed = followTrace(campaignAt(twoPhase), 'x.json', withoutTlc('x.json', content));
-      expect(followed).toMatchObject({ parting: undefined, compared: ['txn'] });
-      expect(followed.record.steps).toHaveLength(2);
+      const result = followTrace(
+        campaignAt(twoPhase),
+        'x.json',
+        convertTlcTrace('x.json', content),
+      );
+      expect(result).toMatchObject({ parting: undefined, compared: ['txn'] });
+      expect(result.record.steps).toHaveLength(2);
     }
-    const hostless = { state, action: [taken(1, 'begin'), taken(2, 'prepare')] };
-    expect(() => withoutTlc('x.json', hostless)).toThrow('give actions a parameter `host`');
-    expect(() => withoutTlc('x.json', { state: [1], action: [] })).toThrow('is no trace of TLC');
+    const hostless = { state, action: [transition(1, 'begin'), transition(2, 'prepare')] };
+    expect(() => convertTlcTrace('x.json', hostless)).toThrow('give actions a parameter `host`');
+    expect(() => convertTlcTrace('x.json', { state: [1], action: [] })).toThrow(
+      'is not a TLC trace',
+    );
   });
 
-  test('may have messages that arrive once more and change nothing', () => {
-    const moments = transaction(true);
-    const [last = expect.fail(), once = expect.fail()] = [moments.at(-1), moments.at(-2)];
+  test('may deliver duplicate messages that have no effect', () => {
+    const trace = transaction(true);
+    const [last = expect.fail(), duplicate = expect.fail()] = [trace.at(-1), trace.at(-2)];
     for (const level of ['impl', 'protocol'] as const) {
-      expect(follow([...moments.slice(0, -1), once, last], level).parting).toBeUndefined();
+      expect(follow([...trace.slice(0, -1), duplicate, last], level).parting).toBeUndefined();
     }
-    const wrong = { ...once, txn: [1, 5] } as const;
-    expect(follow([...moments.slice(0, -1), wrong], 'protocol').parting?.reason).toBe(
+    const wrong = { ...duplicate, txn: [1, 5] } as const;
+    expect(follow([...trace.slice(0, -1), wrong], 'protocol').parting?.reason).toBe(
       'the states differ',
     );
   });
 
-  test('shows what hosts of the protocol choose', () => {
+  test('determines the choices of protocol hosts', () => {
     expect(follow(transaction(false), 'protocol').parting).toBeUndefined();
-    // The one that runs votes in its own way.
+    // The implementation chooses its own vote.
     expect(follow(transaction(false)).parting).toMatchObject({
       state: 2,
       difference: { path: 'b.vote', expected: false, actual: true },
     });
   });
 
-  test('is refused at the first state that the system does not reach', () => {
-    const right = transaction(true);
-    for (const [state, moment] of right.entries()) {
-      const wrong = { ...moment, txn: [moment.txn[0], moment.txn[1] + 5] } as const;
-      const { parting } = follow(right.with(state, wrong));
+  test('diverges at the first state that the system does not reach', () => {
+    const valid = transaction(true);
+    for (const [state, modelState] of valid.entries()) {
+      const wrong = { ...modelState, txn: [modelState.txn[0], modelState.txn[1] + 5] } as const;
+      const { parting } = follow(valid.with(state, wrong));
       expect(parting).toMatchObject({ state, difference: { path: 'b.txn' } });
     }
   });
@@ -170,7 +176,7 @@ describe('the trace of a model', () => {
       'a cannot vote, because this is false: such a message has been',
     ],
     ['remind', { host: 'a' }, 'a cannot remind now'],
-  ])('says why hosts do not %s as %j', (action, picks, reason) => {
+  ])('explains why %s is impossible with %j', (action, picks, reason) => {
     const { parting } = follow([
       { action: 'init', txn: [0, 0] },
       { action, picks, txn: [0, 0] },
@@ -179,42 +185,49 @@ describe('the trace of a model', () => {
   });
 
   test.each([
-    [{ vars: [], states: [] }, 'is no ITF trace'],
+    [{ vars: [], states: [] }, 'is not an ITF trace'],
     [{ vars: [], states: [{ x: { '#set': 1 } }] }, 'in state 0, "#set" is not followed'],
     [{ vars: [], states: [{ x: 1 }] }, 'has no variable that is a map from hosts'],
-    [{ vars: [], states: [{ x: { a: 1 } }] }, 'none is a map from hosts to what the system knows'],
-    [{ vars: [], states: [{ txn: { a: 0 } }, { txn: { a: 0 } }] }, 'nothing says which action'],
+    [
+      { vars: [], states: [{ x: { a: 1 } }] },
+      'none is a map from hosts to one of their state fields',
+    ],
+    [{ vars: [], states: [{ txn: { a: 0 } }, { txn: { a: 0 } }] }, 'the action is missing'],
     [
       { vars: [], states: [{ 'model::txn': { a: 5 }, 'view::txn': { a: 0 } }] },
-      'has the variables model::txn and view::txn, and the system one txn',
+      'has the variables model::txn and view::txn, which all match the field txn',
     ],
-  ])('is refused with a reason (%#)', (content, reason) => {
+  ])('is rejected with a reason if invalid (%#)', (content, reason) => {
     expect(() => followTrace(campaignAt(twoPhase), 'x.itf.json', content)).toThrow(reason);
   });
 });
 
-test('an exported trace is that of its behaviour, and a changed one is not', () => {
+test('an exported trace matches its behaviour, and a modified one diverges', () => {
   const service = campaignAt(ring);
   const { failure } = runBatch(service, { options: { hosts: 2 }, seed: 1, runs: 1_000 });
   const { record } = rerun(service, failure as CampaignFailure);
-  const written = JSON.stringify(toItf(record, failure));
-  const part = (change: (states: Record<string, unknown>[]) => void) => {
-    const content = JSON.parse(written);
+  const json = JSON.stringify(toItf(record, failure));
+  const divergenceAfter = (change: (states: Record<string, unknown>[]) => void) => {
+    const content = JSON.parse(json);
     change(content.states);
-    return partingFrom('x.itf.json', content, record);
+    return findDivergence('x.itf.json', content, record);
   };
-  expect(part(() => {})).toBeUndefined();
+  expect(divergenceAfter(() => {})).toBeUndefined();
   expect(record.steps.length).toBeGreaterThan(3);
   for (const state of [0, ...record.steps.keys()]) {
-    const hosts = part((states) => Object.assign(states[state] ?? {}, { hosts: { a: 1 } }));
+    const hosts = divergenceAfter((states) =>
+      Object.assign(states[state] ?? {}, { hosts: { a: 1 } }),
+    );
     expect(hosts).toMatchObject({
       state,
       difference: { path: expect.stringMatching(/^\.hosts\.a/) },
     });
     if (state === 0) continue;
-    const step = part((states) => Object.assign(states[state] ?? {}, { 'mbt::actionTaken': 'x' }));
+    const step = divergenceAfter((states) =>
+      Object.assign(states[state] ?? {}, { 'mbt::actionTaken': 'x' }),
+    );
     expect(step).toMatchObject({ state, difference: { path: 'step.action', expected: 'x' } });
   }
-  const longer = part((states) => states.push({ ...states.at(-1) }));
-  expect(longer && tellParting(longer)).toContain('the behaviour ends before it');
+  const longer = divergenceAfter((states) => states.push({ ...states.at(-1) }));
+  expect(longer && formatDivergence(longer)).toContain('the behaviour ends before it');
 });

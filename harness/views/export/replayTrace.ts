@@ -1,8 +1,8 @@
 /**
- * # ITF traces, replayed
+ * # Replaying ITF traces
  *
- * The trace of a model is followed by a system. A trace that was exported says how to make its
- * behaviour again, and is compared with that.
+ * The trace of a model drives a system step by step. An exported trace embeds the failure that reproduces its
+ * behaviour, and is compared with that rerun.
  */
 import { UsageError } from '../../../impl/commandLine/usageError.ts';
 import type { BoundaryViolation } from '../../../refinement/framework/violation.ts';
@@ -11,39 +11,48 @@ import { equal } from '../../../spec/framework/equal.ts';
 import type { BehaviourRecord } from '../../evidence/record/record.ts';
 import type { AnyCampaignService } from '../../search/campaign/services.ts';
 import { namesOf } from '../../simulation/names.ts';
-import { comparedIn } from './compareModel.ts';
-import { ModelFollower, type Parting } from './followModel.ts';
+import { comparableVariables } from './compareModel.ts';
+import { ModelFollower, type TraceDivergence } from './followModel.ts';
 import { toItf } from './itf.ts';
-import { type Fields, isFields, type ModelState, ownName, readModelTrace } from './modelTrace.ts';
-import type { Snapshot } from './snapshot.ts';
+import {
+  isFields,
+  type ModelFields,
+  type ModelState,
+  readModelTrace,
+  unqualifiedName,
+} from './modelTrace.ts';
+import type { TraceSnapshot } from './snapshot.ts';
 
-/** What a system has made of a trace. */
-interface Followed {
+interface FollowResult {
   readonly record: BehaviourRecord;
   readonly refusal: BoundaryViolation | undefined;
-  /** Where the system does not do as the trace says, if anywhere. */
-  readonly parting: Parting | undefined;
+  /** The first divergence from the trace, if any. */
+  readonly parting: TraceDivergence | undefined;
   /** The variables of the trace that were compared, and those that the system does not have. */
   readonly compared: readonly string[];
   readonly others: readonly string[];
 }
 
-/** Lets a system follow the trace of a model. Throws a UsageError if there is nothing to compare. */
-export function followTrace(service: AnyCampaignService, path: string, content: unknown): Followed {
+/** Drives a system through the trace of a model. Throws a UsageError if no variable can be compared. */
+export function followTrace(
+  service: AnyCampaignService,
+  path: string,
+  content: unknown,
+): FollowResult {
   const states = readModelTrace(path, content);
   const { variables = {} } = states[0] ?? {};
-  const hosts = hostsIn(path, variables);
+  const hosts = countHosts(path, variables);
   const config = configOf(service, hosts);
   let compared: ReadonlySet<string> = new Set();
-  let parting: Parting | undefined;
+  let divergence: TraceDivergence | undefined;
   const outcome = service.behaviours(config).drive?.(
     (world) => {
       const follower = new ModelFollower(world);
       const { snapshot } = follower;
-      refuseTwins(path, variables, snapshot);
-      compared = comparedIn(variables, snapshot);
-      if (compared.size === 0) throw nothingToCompare(path, variables, snapshot);
-      parting = follower.follow(states);
+      rejectAmbiguousNames(path, variables, snapshot);
+      compared = comparableVariables(variables, snapshot);
+      if (compared.size === 0) throw nothingToCompareError(path, variables, snapshot);
+      divergence = follower.follow(states);
     },
     { record: true },
   );
@@ -53,29 +62,34 @@ export function followTrace(service: AnyCampaignService, path: string, content: 
   return {
     record: { ...outcome.record, config },
     refusal: outcome.refusal,
-    parting,
+    parting: divergence,
     compared: [...compared],
     others: Object.keys(variables).filter((name) => !compared.has(name)),
   };
 }
 
-/** Two modules may have a variable of one name, and the system has it, too. */
-function refuseTwins(path: string, variables: Fields, snapshot: Snapshot): void {
+/** Throws a UsageError if variables of two modules match the same field of the system. */
+function rejectAmbiguousNames(path: string, variables: ModelFields, snapshot: TraceSnapshot): void {
   for (const [name, value] of Object.entries(variables)) {
-    const own = ownName(name);
-    // A name without a module is that of the main one.
-    if (Object.hasOwn(variables, own) || comparedIn({ [own]: value }, snapshot).size === 0)
+    const shortName = unqualifiedName(name);
+    // An unqualified name belongs to the main module, and takes precedence.
+    if (
+      Object.hasOwn(variables, shortName)
+      || comparableVariables({ [shortName]: value }, snapshot).size === 0
+    )
       continue;
-    const twins = Object.keys(variables).filter((other) => ownName(other) === own);
+    const candidates = Object.keys(variables).filter(
+      (other) => unqualifiedName(other) === shortName,
+    );
     throw new UsageError(
-      `${path} has the variables ${twins.join(' and ')}, and the system one ${own}; `
-        + 'it is not known which is meant, so give the others another name in the model',
+      `${path} has the variables ${candidates.join(' and ')}, which all match the field ${shortName}; `
+        + 'rename all but one in the model',
     );
   }
 }
 
-/** How many hosts there are, by the first variable that maps them to something. */
-function hostsIn(path: string, variables: Fields): number {
+/** Infers the number of hosts from the first variable that is keyed by host names. */
+function countHosts(path: string, variables: ModelFields): number {
   for (const value of Object.values(variables)) {
     if (!isFields(value)) continue;
     const names = Object.keys(value).sort();
@@ -87,51 +101,54 @@ function hostsIn(path: string, variables: Fields): number {
   );
 }
 
-/** The usual configuration, with this number of hosts. */
-function configOf({ name, usual }: AnyCampaignService, hosts: number): unknown {
-  const count = ['hosts', 'replicas'].find((field) => Object.hasOwn(Object(usual), field));
-  if (count !== undefined) return { ...Object(usual), [count]: hosts };
-  throw new UsageError(`${name} does not say what its usual configuration is`);
+/** Returns the default configuration with this number of hosts. */
+function configOf({ name, usual: defaults }: AnyCampaignService, hosts: number): unknown {
+  const countField = ['hosts', 'replicas'].find((field) => Object.hasOwn(Object(defaults), field));
+  if (countField !== undefined) return { ...Object(defaults), [countField]: hosts };
+  throw new UsageError(`${name} has no default configuration with a number of hosts`);
 }
 
-function nothingToCompare(path: string, variables: Fields, { hosts }: Snapshot): UsageError {
+function nothingToCompareError(
+  path: string,
+  variables: ModelFields,
+  { hosts }: TraceSnapshot,
+): UsageError {
   const fields = Object.keys(Object(Object.values(hosts)[0]));
   return new UsageError(
     `of the variables of ${path}, ${Object.keys(variables).join(', ')}, none is a map from hosts to `
-      + `what the system knows of each: ${fields.join(', ')}`,
+      + `one of their state fields: ${fields.join(', ')}`,
   );
 }
 
-/** Where an exported trace is not what the behaviour is that it was made of; nothing if it is. */
-export function partingFrom(
+/** Compares an exported trace with the record of its rerun. Returns `undefined` if they agree. */
+export function findDivergence(
   path: string,
   content: unknown,
   record: BehaviourRecord,
-): Parting | undefined {
+): TraceDivergence | undefined {
   const states = readModelTrace(path, content);
-  const own = readModelTrace(path, toItf(record));
-  const state = states.findIndex((each, index) => !equal(each, own[index]));
-  return state < 0 ? undefined : { state, ...partingAt(states[state], own[state]) };
+  const replayed = readModelTrace(path, toItf(record));
+  const state = states.findIndex((each, index) => !equal(each, replayed[index]));
+  return state < 0 ? undefined : { state, ...divergenceAt(states[state], replayed[state]) };
 }
 
-function partingAt(
+function divergenceAt(
   trace: ModelState | undefined,
   system: ModelState | undefined,
-): Omit<Parting, 'state'> {
+): Omit<TraceDivergence, 'state'> {
   if (system === undefined) return { reason: 'the behaviour ends before it' };
-  const found =
+  const mismatch =
     difference(trace?.step, system.step, 'step') ?? difference(trace?.variables, system.variables);
-  return { reason: 'they differ', ...(found && { difference: found }) };
+  return { reason: 'they differ', ...(mismatch && { difference: mismatch }) };
 }
 
-/** Where the two part, for a reader. */
-export function tellParting({ state, reason, difference: found }: Parting): string {
-  const parting = `The system does not do as the trace says, in state ${state}: ${reason}`;
-  if (found === undefined) return parting;
-  const [trace, system] = showBoth(found.expected, found.actual);
+export function formatDivergence({ state, reason, difference: mismatch }: TraceDivergence): string {
+  const summary = `The system diverges from the trace in state ${state}: ${reason}`;
+  if (mismatch === undefined) return summary;
+  const [trace, system] = showBoth(mismatch.expected, mismatch.actual);
   return [
-    parting,
-    `    at        ${found.path.replace(/^\./, '')}`,
+    summary,
+    `    at        ${mismatch.path.replace(/^\./, '')}`,
     `    trace     ${trace}`,
     `    system    ${system}`,
   ].join('\n');

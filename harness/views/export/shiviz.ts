@@ -6,38 +6,38 @@
  */
 import type { BehaviourRecord, RecordedStep } from '../../evidence/record/record.ts';
 import { nameOf } from '../../evidence/record/transcript.ts';
-import { tellStep } from './tellStep.ts';
+import { formatStep } from './formatStep.ts';
 
-/** How ShiViz is to read the log: its own default, and the first line of the file. */
+/** ShiViz's default parsing pattern, which is the first line of the file. */
 const PATTERN = '(?<event>.*)\\n(?<host>\\S*) (?<clock>{.*})';
 
-type Clock = ReadonlyMap<string, number>;
+type VectorClock = ReadonlyMap<string, number>;
 
 export function* toShiviz(record: BehaviourRecord): Iterable<string> {
   yield PATTERN;
-  yield ''; // There is one behaviour, so nothing separates several.
-  const clocks: Clock[] = [];
-  const latest = new Map<string, Clock>();
-  for (const [place, step] of record.steps.entries()) {
+  yield ''; // The delimiter between executions: empty, because there is only one.
+  const clocks: VectorClock[] = [];
+  const latest = new Map<string, VectorClock>();
+  for (const [index, step] of record.steps.entries()) {
     const host = nameOf(record, step.participant).replace(/\s+/g, '_');
     const clock = new Map(latest.get(host));
-    for (const [name, time] of senderOf(record, step, clocks) ?? []) {
+    for (const [name, time] of senderClock(record, step, clocks) ?? []) {
       clock.set(name, Math.max(time, clock.get(name) ?? 0));
     }
     clock.set(host, (latest.get(host)?.get(host) ?? 0) + 1);
     clocks.push(clock);
     latest.set(host, clock);
-    yield tellStep(record, place);
+    yield formatStep(record, index);
     yield `${host} ${JSON.stringify(Object.fromEntries(clock))}`;
   }
 }
 
-/** The clock of the step that sent what this one received. */
-function senderOf(
+/** Returns the vector clock of the step that sent the received packet. */
+function senderClock(
   { packets }: BehaviourRecord,
   { received }: RecordedStep,
-  clocks: readonly Clock[],
-): Clock | undefined {
+  clocks: readonly VectorClock[],
+): VectorClock | undefined {
   const sentBy = received === undefined ? undefined : packets[received]?.sentBy;
   return sentBy === undefined ? undefined : clocks[sentBy];
 }

@@ -1,4 +1,4 @@
-/** # What a campaign has seen: what was checked, what happened, and what never did */
+/** # The campaign section of a report: checks, coverage and gaps */
 import { plural, showCount } from '../../../impl/commandLine/counts.ts';
 import { type Boundary, describeBoundary } from '../../../refinement/framework/violation.ts';
 import type { CampaignRequest, CampaignResult } from '../../search/campaign/campaign.ts';
@@ -20,12 +20,11 @@ const VERDICTS = {
 export const campaignVerdict = (request: CampaignRequest, result: CampaignResult): string =>
   VERDICTS[verdictOf(request, result)];
 
-/** How much was done, and how fast. */
-function summary(request: CampaignRequest, result: CampaignResult): string {
+function formatSummary(request: CampaignRequest, result: CampaignResult): string {
   const { tally, seconds } = result;
   const { behaviours, steps } = tally;
-  const done = `${plural(behaviours, 'behaviour')}, ${showCount(steps)} steps`;
-  return `${request.service}, ${request.level}: ${done} in ${seconds.toFixed(1)} s (${formatSpeed(result)}), seed ${request.seed}`;
+  const totals = `${plural(behaviours, 'behaviour')}, ${showCount(steps)} steps`;
+  return `${request.service}, ${request.level}: ${totals} in ${seconds.toFixed(1)} s (${formatSpeed(result)}), seed ${request.seed}`;
 }
 
 /** How many of the functions that never ran are listed. */
@@ -38,7 +37,7 @@ const warning = (heading: string, items: readonly string[]): Markup | undefined 
 
 export function campaignSection(request: CampaignRequest, result: CampaignResult): Markup {
   const { tally, failure } = result;
-  // A refusal ends a campaign early.
+  // A violation stops a campaign early, so its coverage gaps mean nothing.
   const never = failure === undefined ? result.never : [];
   const exercised = failure === undefined ? tally.exercised : undefined;
   const gaps = gapsIn(exercised).map(({ text }) => text);
@@ -47,47 +46,47 @@ export function campaignSection(request: CampaignRequest, result: CampaignResult
     ([name, count]) =>
       [`${name}: ${describeBoundary(name as Boundary, request.level)}`, count] as const,
   );
-  return html`<p class="quiet">${summary(request, result)}</p>
+  return html`<p class="quiet">${formatSummary(request, result)}</p>
 ${warning('Left unchecked', gaps)}${warning('Never happened, so it was not checked', never)}${warning(heading, functions)}
 <div class="levels">
-${table('Checked at each boundary', Object.fromEntries(boundaries))}
-${table('Coverage goals, and in how many behaviours each was met', tally.sometimes)}
-${table('Faults', tally.faults)}
-${actions(tally)}
+${countTable('Checked at each boundary', Object.fromEntries(boundaries))}
+${countTable('Coverage goals, and in how many behaviours each was met', tally.sometimes)}
+${countTable('Faults', tally.faults)}
+${actionTable(tally)}
 </div>`;
 }
 
-/** Counts with bars: the longest is that of the largest. */
-function table(
+/** Renders counts as a bar chart, scaled to the largest. */
+function countTable(
   title: string,
   counts: Counts,
-  more: (name: string) => Markup | undefined = () => undefined,
+  detailsOf: (name: string) => Markup | undefined = () => undefined,
 ): Markup | undefined {
   const rows = Object.entries(counts).filter(([, count]) => !Number.isNaN(count));
   if (rows.length === 0) return undefined;
-  const most = Math.max(1, ...rows.map(([, count]) => count));
+  const maxCount = Math.max(1, ...rows.map(([, count]) => count));
   return html`<section><h2>${title}</h2><table class="counts">${rows.map(
     ([
       name,
       count,
-    ]) => html`<tr${count === 0 ? html` class="never"` : undefined}><td>${name}${more(name)}</td><td>${count === 0 ? '✗ never' : showCount(count)}</td>
-<td><svg aria-hidden="true" height="8"><rect height="8" width="${(100 * count) / most}%"/></svg></td></tr>`,
+    ]) => html`<tr${count === 0 ? html` class="never"` : undefined}><td>${name}${detailsOf(name)}</td><td>${count === 0 ? '✗ never' : showCount(count)}</td>
+<td><svg aria-hidden="true" height="8"><rect height="8" width="${(100 * count) / maxCount}%"/></svg></td></tr>`,
   )}</table></section>`;
 }
 
-/** How often each action was taken, and how often each clause of its guard refused it. */
-function actions({
+/** Shows how often each action was taken, and how often each clause of its guard disabled it. */
+function actionTable({
   actions: taken,
   refused,
   clauses,
 }: CampaignResult['tally']): Markup | undefined {
-  return table('Actions taken', taken, (action) => {
-    const start = disabledByClauseKey(action, '');
-    const guard = Object.entries(clauses).filter(([name]) => name.startsWith(start));
+  return countTable('Actions taken', taken, (action) => {
+    const prefix = disabledByClauseKey(action, '');
+    const guard = Object.entries(clauses).filter(([name]) => name.startsWith(prefix));
     const count = refused[action];
     if (count === undefined) return undefined;
     const missed = guard.filter(([, times]) => times === 0).length;
-    return html`<details><summary>not possible ${showCount(count)} times${missed > 0 ? html`, <strong>${missed} clauses never false</strong>` : undefined}</summary>
-<ul>${guard.map(([name, times]) => html`<li>${name.slice(start.length)}: false ${showCount(times)} times</li>`)}</ul></details>`;
+    return html`<details><summary>disabled ${showCount(count)} times${missed > 0 ? html`, <strong>${missed} clauses never false</strong>` : undefined}</summary>
+<ul>${guard.map(([name, times]) => html`<li>${name.slice(prefix.length)}: false ${showCount(times)} times</li>`)}</ul></details>`;
   });
 }

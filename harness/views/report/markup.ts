@@ -1,12 +1,12 @@
 /**
- * # Markup that keeps text apart
+ * # HTML templates with automatic escaping
  *
- * Names and messages in a report may come from attackers. Whatever is put into a template is text, unless
- * a template made it, so a message cannot become a tag or a script.
+ * Names and messages in a report may come from attackers. Every interpolated value is escaped unless it is itself the
+ * result of a template, so a message cannot inject a tag or a script.
  */
 import { terminalText } from '../../../impl/commandLine/terminalText.ts';
 
-/** Text that is markup already. Only {@link html} makes it. */
+/** Trusted HTML. Only this module can create it. */
 class Markup {
   readonly text: string;
 
@@ -21,17 +21,20 @@ type Part = string | number | undefined | Markup | readonly Markup[];
 
 /** A tag for template strings: html`<b>${name}</b>`. */
 export const html = (strings: TemplateStringsArray, ...parts: readonly Part[]): Markup =>
-  new Markup(strings.map((text, index) => text + textOf(parts[index])).join(''));
+  new Markup(strings.map((text, index) => text + renderPart(parts[index])).join(''));
 
-/** The content of a script or style element, which ends where the text says so: it must not. */
+/** Wraps the content of a script or style element without escaping. Throws if the text could close the element. */
 export function verbatim(text: string): Markup {
   if (/<\/(?:script|style)|<!--/i.test(text)) throw new Error('this text would end its element');
   return new Markup(text);
 }
 
-function textOf(part: Part): string {
+function renderPart(part: Part): string {
   if (part === undefined) return '';
   if (part instanceof Markup) return part.text;
   if (typeof part === 'object') return part.map(({ text }) => text).join('');
-  return terminalText(String(part)).replace(/[&<>"']/g, (sign) => `&#${sign.charCodeAt(0)};`);
+  return terminalText(String(part)).replace(
+    /[&<>"']/g,
+    (character) => `&#${character.charCodeAt(0)};`,
+  );
 }

@@ -12,27 +12,27 @@ import { lostUpdate, SqlSessions } from '../../testing/sessions.ts';
 import { testFolder } from '../../testing/testFolder.ts';
 import { behaviourData } from './behaviourData.ts';
 import type { showBehaviour } from './browser/view.ts';
-import { type Report, writeReport } from './writeReport.ts';
+import { type ReportContent, writeReport } from './writeReport.ts';
 
 const MARKUP = '</script><img src="http://example.invalid/x" onerror="alert(1)"><script>alert(2)';
 
 /**
- * Two hosts send a token to and fro. The last step is refused: it depends on the second step, whose
- * message has markup in it.
+ * Two hosts pass a token back and forth. The last step is a violation. It depends on the second step, whose message
+ * contains markup.
  */
-function passing(count: number): BehaviourRecord {
-  const textOf = (at: number): string => (at === 1 ? `token ${MARKUP}` : `token ${at}`);
-  const packets = Array.from({ length: count - 1 }, (_, at): RecordedPacket => {
-    const [from, to] = [at % 2, (at + 1) % 2];
-    return { from, to, message: {}, text: textOf(at), sentBy: at, receivedBy: [at + 1] };
+function tokenPassing(count: number): BehaviourRecord {
+  const textOf = (index: number): string => (index === 1 ? `token ${MARKUP}` : `token ${index}`);
+  const packets = Array.from({ length: count - 1 }, (_, index): RecordedPacket => {
+    const [from, to] = [index % 2, (index + 1) % 2];
+    return { from, to, message: {}, text: textOf(index), sentBy: index, receivedBy: [index + 1] };
   });
-  const steps = Array.from({ length: count }, (_, at): RecordedStep => {
-    const isLast = at === count - 1;
+  const steps = Array.from({ length: count }, (_, index): RecordedStep => {
+    const isLast = index === count - 1;
     return {
-      ...{ participant: at % 2, number: at, action: 'pass', sent: isLast ? [] : [at] },
-      ...(at > 0 && { received: at - 1 }),
-      ...{ before: { round: Math.max(0, at - 1) }, after: { round: at + 1 } },
-      ...(!isLast && { spec: { state: at, text: `round ${at}` } }),
+      ...{ participant: index % 2, number: index, action: 'pass', sent: isLast ? [] : [index] },
+      ...(index > 0 && { received: index - 1 }),
+      ...{ before: { round: Math.max(0, index - 1) }, after: { round: index + 1 } },
+      ...(!isLast && { spec: { state: index, text: `round ${index}` } }),
       dependsOn: isLast ? [{ field: 'round', steps: [1] }] : [],
     };
   });
@@ -74,8 +74,8 @@ afterAll(async () => {
   await browser.close();
 });
 
-/** Opens a report, and notes all that it asks for and all that goes wrong in it. */
-async function open(report: Report, javaScriptEnabled = true): Promise<[Page, string[]]> {
+/** Opens a report, and records its network requests, errors, console messages and dialogs. */
+async function open(report: ReportContent, javaScriptEnabled = true): Promise<[Page, string[]]> {
   const url = pathToFileURL(writeReport(folder, report)).href;
   const context = await browser.newContext({ javaScriptEnabled });
   const page = await context.newPage();
@@ -88,99 +88,101 @@ async function open(report: Report, javaScriptEnabled = true): Promise<[Page, st
   return [page, events];
 }
 
-const chosen = (page: Page) => page.getByRole('option', { selected: true });
+const selectedStep = (page: Page) => page.getByRole('option', { selected: true });
 
-test('keys lead from the refused step to its cause, and messages stay text', async () => {
-  const [page, events] = await open({ behaviour: passing(10_000) });
-  await expect.poll(() => chosen(page).textContent()).toContain('✗ not allowed');
+test('the keyboard navigates from the violation to its cause, and messages are escaped', async () => {
+  const [page, events] = await open({ behaviour: tokenPassing(10_000) });
+  await expect.poll(() => selectedStep(page).textContent()).toContain('✗ not allowed');
   expect(await page.getByRole('heading', { level: 1 }).textContent()).toContain('rounds are short');
-  // What led here are the refused step and the second one.
+  // Only the violating step and its cause are shown.
   expect(await page.getByRole('status').textContent()).toBe('2 of 10000 steps');
   await page.keyboard.press('ArrowUp');
-  expect(await chosen(page).textContent()).toContain(`sends token ${MARKUP} to a`);
+  expect(await selectedStep(page).textContent()).toContain(`sends token ${MARKUP} to a`);
   await page.keyboard.press('x');
-  expect(await page.getByRole('region', { name: 'The chosen step' }).textContent()).toContain(
+  expect(await page.getByRole('region', { name: 'The selected step' }).textContent()).toContain(
     'round',
   );
   await page.getByRole('button', { name: 'All steps' }).click();
   await page.keyboard.press('Home');
-  expect(await chosen(page).textContent()).toContain('sends token 0 to b');
-  // However many steps there are, only those in sight are drawn.
+  expect(await selectedStep(page).textContent()).toContain('sends token 0 to b');
+  // Only the visible steps are rendered.
   expect(await page.getByRole('option').count()).toBeLessThan(100);
   expect(await page.locator('img').count()).toBe(0);
   expect(events).toEqual([]);
 });
 
-test('a screen reader is told the chosen step, and what it did', async () => {
-  const [page] = await open({ behaviour: passing(3) });
+test('a screen reader announces the selected step and its effects', async () => {
+  const [page] = await open({ behaviour: tokenPassing(3) });
   const steps = page.getByRole('listbox');
-  /** What is read when the listbox has the focus. */
-  const told = async (): Promise<string> => {
+  /** Returns the text that a screen reader reads for the focused listbox. */
+  const announcedText = async (): Promise<string> => {
     expect(await steps.evaluate((list) => list === document.activeElement)).toBe(true);
     const active = await steps.getAttribute('aria-activedescendant');
     return page.locator(`#${active}`).ariaSnapshot();
   };
-  expect(await told()).toMatch(/2 a pass receives .* from b specification: ✗ not allowed/);
+  expect(await announcedText()).toMatch(/2 a pass receives .* from b specification: ✗ not allowed/);
   await page.keyboard.press('ArrowUp');
-  expect(await told()).toContain('1 b pass receives token 0 from a');
+  expect(await announcedText()).toContain('1 b pass receives token 0 from a');
   await page.getByRole('button', { name: 'step 0, a pass' }).click();
-  expect(await told()).toContain('0 a pass sends token 0 to b specification: round 0');
+  expect(await announcedText()).toContain('0 a pass sends token 0 to b specification: round 0');
 });
 
-test('on paper nothing is cut, and all parts are there', async () => {
-  const [page] = await open({ behaviour: passing(60), history: HISTORY });
+test('a printout has all sections and no clipped text', async () => {
+  const [page] = await open({ behaviour: tokenPassing(60), history: HISTORY });
   await page.getByRole('button', { name: 'All steps' }).click();
   await page.setViewportSize({ width: 390, height: 400 });
-  const isCut = () =>
+  const isClipped = () =>
     page
       .locator('.did')
       .evaluateAll((texts) => texts.some((text) => text.scrollWidth > text.clientWidth));
   // On a phone the packets have lines of their own.
-  expect(await isCut()).toBe(false);
+  expect(await isClipped()).toBe(false);
   await page.setViewportSize({ width: 820, height: 400 });
   const rows = page.getByRole('listbox').getByRole('option');
-  // The page draws the rows in sight after the browser has laid it out anew.
-  const drawn = () =>
+  // The page renders the visible rows after the browser's next layout.
+  const nextPaint = () =>
     page.evaluate(
       () => new Promise((done) => requestAnimationFrame(() => requestAnimationFrame(done))),
     );
   await page.waitForFunction(() => innerWidth === 820);
-  await drawn();
-  const inSight = await rows.count();
+  await nextPaint();
+  const visibleRows = await rows.count();
   // How much fits into a line depends on the fonts of the machine.
-  const space = (letterSpacing: string) =>
+  const setLetterSpacing = (letterSpacing: string) =>
     page.evaluate(
       (value) => Object.assign(document.body.style, { letterSpacing: value }),
       letterSpacing,
     );
-  await space('0.5em');
-  await expect.poll(isCut).toBe(true);
+  await setLetterSpacing('0.5em');
+  await expect.poll(isClipped).toBe(true);
   await page.evaluate(() => dispatchEvent(new Event('beforeprint')));
-  expect(await isCut()).toBe(false);
+  expect(await isClipped()).toBe(false);
   expect(await rows.count()).toBe(60);
   expect(await page.getByRole('listitem').filter({ hasText: 'read → 0' }).isVisible()).toBe(true);
-  await space('');
+  await setLetterSpacing('');
   await page.evaluate(() => dispatchEvent(new Event('afterprint')));
-  await expect.poll(() => rows.count()).toBe(inSight);
+  await expect.poll(() => rows.count()).toBe(visibleRows);
 });
 
-test('what is said of few steps is whole', async () => {
-  const [page] = await open({ behaviour: passing(3) });
+test('the text of a short behaviour is not clipped', async () => {
+  const [page] = await open({ behaviour: tokenPassing(3) });
   await page.evaluate(() => Object.assign(document.body.style, { letterSpacing: '0.8em' }));
   await page.setViewportSize({ width: 860, height: 600 });
   const texts = page.locator('.did');
-  const areCut = () =>
+  const areClipped = () =>
     texts.evaluateAll((all) => all.some((text) => text.scrollWidth > text.clientWidth));
-  await expect.poll(areCut).toBe(false);
+  await expect.poll(areClipped).toBe(false);
   expect((await texts.first().boundingBox())?.height).toBeGreaterThan(31);
 });
 
-test('a phone shows first why a step is refused, and does not claim to know what it did', async () => {
-  const { steps, ...record } = passing(3);
-  const refused = steps.map(({ after, ...step }, at) => (at === 2 ? step : { ...step, after }));
-  const [page] = await open({ behaviour: { ...record, steps: refused } });
+test('a phone shows the violation first, and marks the resulting state as unknown', async () => {
+  const { steps, ...record } = tokenPassing(3);
+  const openSteps = steps.map(({ after, ...step }, index) =>
+    index === 2 ? step : { ...step, after },
+  );
+  const [page] = await open({ behaviour: { ...record, steps: openSteps } });
   await page.setViewportSize({ width: 390, height: 844 });
-  const details = page.getByRole('region', { name: 'The chosen step' });
+  const details = page.getByRole('region', { name: 'The selected step' });
   expect(await details.textContent()).toContain('Its state after the step is not known.');
   const { y = 0, height = 0 } = (await details.getByText('✗ Violated').boundingBox()) ?? {};
   expect(y).toBeGreaterThan(0);
@@ -188,7 +190,7 @@ test('a phone shows first why a step is refused, and does not claim to know what
 });
 
 test('calls that no order explains are marked', async () => {
-  const [page, events] = await open({ behaviour: passing(2), history: HISTORY });
+  const [page, events] = await open({ behaviour: tokenPassing(2), history: HISTORY });
   await page.getByRole('button', { name: 'Calls of clients' }).click();
   const calls = page.getByRole('listitem');
   expect(await calls.allTextContents()).toEqual([
@@ -200,14 +202,14 @@ test('calls that no order explains are marked', async () => {
   expect(events).toEqual([]);
 });
 
-test('without scripts there is the story', async () => {
-  const [page] = await open({ behaviour: passing(300) }, false);
+test('without JavaScript the steps are shown as a table', async () => {
+  const [page] = await open({ behaviour: tokenPassing(300) }, false);
   expect(await page.getByText('✗ rounds are short').isVisible()).toBe(true);
   expect(await page.getByRole('row').count()).toBe(201);
   expect(await page.getByText('what each step did').isVisible()).toBe(false);
 });
 
-test('other pages show several behaviours, and keep their address, keys and colours', async () => {
+test('a page can embed several behaviours, and keeps its URL, focus and colours', async () => {
   const page = await browser.newPage({ colorScheme: 'light' });
   await page.setContent(`<input aria-label="Your name"><div id="short"></div>
     <div id="long" style="color-scheme: dark"></div>`);
@@ -216,34 +218,35 @@ test('other pages show several behaviours, and keep their address, keys and colo
   });
   await page.getByLabel('Your name').focus();
   const [short, long] = [page.locator('#short'), page.locator('#long')];
-  for (const [place, count] of [[short, 4] as const, [long, 40] as const]) {
-    await place.evaluate(
+  for (const [container, count] of [[short, 4] as const, [long, 40] as const]) {
+    await container.evaluate(
       (element, behaviour) => (Object(globalThis) as Global).view.showBehaviour(element, behaviour),
-      behaviourData(passing(count)),
+      behaviourData(tokenPassing(count)),
     );
   }
   expect(page.url()).toBe('about:blank');
   await page.keyboard.press('Home');
-  expect(await page.getByLabel('Your name').evaluate((own) => own === document.activeElement)).toBe(
-    true,
-  );
-  const chosenIn = (place: typeof short) => place.getByRole('option', { selected: true });
-  expect(await chosenIn(short).textContent()).toContain('✗ not allowed');
+  expect(
+    await page.getByLabel('Your name').evaluate((input) => input === document.activeElement),
+  ).toBe(true);
+  const selectedStepIn = (container: typeof short) =>
+    container.getByRole('option', { selected: true });
+  expect(await selectedStepIn(short).textContent()).toContain('✗ not allowed');
   await long.getByRole('listbox').focus();
   await page.keyboard.press('ArrowUp');
-  expect(await chosenIn(short).textContent()).toContain('✗ not allowed');
-  expect(await chosenIn(long).textContent()).toContain('1b pass');
-  // A few steps are all there, and need no search.
+  expect(await selectedStepIn(short).textContent()).toContain('✗ not allowed');
+  expect(await selectedStepIn(long).textContent()).toContain('1b pass');
+  // A short behaviour shows all steps and has no search box.
   expect(await short.getByRole('option').count()).toBe(4);
   expect(await short.getByLabel('Find steps').count()).toBe(0);
   expect(await long.getByRole('status').textContent()).toBe('2 of 40 steps');
-  const colourOf = (place: typeof short) =>
-    place.getByRole('listbox').evaluate((list) => getComputedStyle(list).color);
+  const colourOf = (container: typeof short) =>
+    container.getByRole('listbox').evaluate((list) => getComputedStyle(list).color);
   expect(await colourOf(short)).not.toBe(await colourOf(long));
   await page.close();
 });
 
-test('statements stand side by side and on the lanes of their connections, as text', async () => {
+test('statements appear, escaped, in the session table and on the lanes of their connections', async () => {
   const sessions = new SqlSessions().run(2, `SELECT '${MARKUP}', $1`, `{a: ${MARKUP}}`, [MARKUP]);
   const behaviour = lostUpdate(sessions).violating('no money is lost');
   for (const hasScripts of [false, true]) {
@@ -254,7 +257,7 @@ test('statements stand side by side and on the lanes of their connections, as te
     expect(await table.textContent()).toContain(`→ {a: ${MARKUP}}`);
     if (hasScripts) {
       await table.getByRole('link', { name: '1', exact: true }).click();
-      const details = page.getByRole('region', { name: 'The chosen step' });
+      const details = page.getByRole('region', { name: 'The selected step' });
       await expect.poll(() => details.textContent()).toContain(`parameters ${MARKUP}`);
       const lanes = await page.locator('#lanes span').allTextContents();
       expect(lanes).toEqual(['api', 'db ← api #2', 'db ← api #1']);

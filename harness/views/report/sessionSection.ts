@@ -1,24 +1,24 @@
-/** # The table of sessions in a page, which needs no script */
+/** # The session table of a report, which works without JavaScript */
 import type { BehaviourRecord, RecordedStatement } from '../../evidence/record/record.ts';
 import { type SessionRow, sessionTableOf } from '../../evidence/record/sessionTable.ts';
 import { html, type Markup } from './markup.ts';
 
 const MAX_COLUMNS = 5;
 
-/** The summary, which opens to the whole statement if that says more. */
-function statementOf({ summary, text, parameters }: RecordedStatement): Markup {
+/** Renders the summary, which expands to the full statement if the two differ. */
+function renderStatement({ summary, text, parameters }: RecordedStatement): Markup {
   if (summary === text) return html`<code>${text}</code>`;
   const values = parameters.length > 0 ? `\nparameters: ${parameters.join(', ')}` : '';
   return html`<details><summary><code>${summary}</code></summary><pre>${text}${values}</pre></details>`;
 }
 
-function cellOf({ kind, text, label, statement }: SessionRow): Markup {
+function renderCell({ kind, text, label, statement }: SessionRow): Markup {
   const connection = label === undefined ? undefined : html`<span class="label">${label}</span>`;
   if (statement === undefined || kind === 'wait') return html`${connection}${text}`;
-  return html`${connection}${kind === 'statement' ? statementOf(statement) : html`<code>${text}</code>`}`;
+  return html`${connection}${kind === 'statement' ? renderStatement(statement) : html`<code>${text}</code>`}`;
 }
 
-/** Undefined if no statement of the behaviour matters. */
+/** Returns `undefined` if the behaviour has no relevant statement. */
 export function sessionSection(record: BehaviourRecord): Markup | undefined {
   const table = sessionTableOf(record, MAX_COLUMNS);
   if (table === undefined) return undefined;
@@ -29,8 +29,8 @@ export function sessionSection(record: BehaviourRecord): Markup | undefined {
     const link = number === undefined ? undefined : html`<a href="#${step}">${number}</a>`;
     const cells =
       column === undefined
-        ? html`<td colspan="${heads.length}">${cellOf(row)}</td>`
-        : heads.map((_, each) => html`<td>${each === column ? cellOf(row) : undefined}</td>`);
+        ? html`<td colspan="${heads.length}">${renderCell(row)}</td>`
+        : heads.map((_, index) => html`<td>${index === column ? renderCell(row) : undefined}</td>`);
     return html`<tr class="${kind}"><td class="number">${link}</td><td class="number">${clock}</td>${cells}<td class="line"><code>${source}</code></td></tr>
 `;
   });

@@ -31,7 +31,7 @@ const noteOn = (text: string) => {
   return noteAt({ source: { path: 'a.ts', isBuiltIn: false, isOwn: true, lines: LINES }, line });
 };
 
-test('a line is quoted with the block that has a comment, and the comment', () => {
+test('a line is quoted with its enclosing block and the comment on that block', () => {
   const { text, lines, marked, line } = noteOn("name: 'vote'");
   expect({ text, line }).toEqual({ text: 'Votes once.', line: 3 });
   expect([lines[0], lines[marked], lines.at(-1)]).toEqual([
@@ -48,7 +48,7 @@ test('a declaration of several lines is one block', () => {
   expect(lines.at(-1)).toContain('votes are counted');
 });
 
-test('of a comment, lists keep their lines', () => {
+test('lists in comments keep their line breaks', () => {
   const [first, ...items] = noteOn('the vote ends').text?.split('\n') ?? [];
   expect(first).toBe('It stops where one of two things is so:');
   expect(items.map((item) => item.trim().replace(/ +/g, ' '))).toEqual([

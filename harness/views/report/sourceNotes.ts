@@ -1,31 +1,32 @@
 /**
- * # What the source says
+ * # Source excerpts for reports
  *
- * Comments explain actions, fields, messages and clauses, and stand beside them. So a page quotes
- * them, with the lines that they are about. Sources here are formatted: what is inside of something
- * is indented.
+ * Actions, fields, messages and clauses are explained by the comments next to them, so a report quotes those comments
+ * with their code. Blocks are found by indentation, which assumes formatted sources.
  */
 import type { Source, SourceLine } from '../../search/campaign/sourceLocation.ts';
-import type { Note } from './pageData.ts';
+import type { SourceNote } from './pageData.ts';
 
-/** How many lines of source are shown at most before and after the one that matters. */
-const AROUND = 10;
+/** The maximum number of lines shown before and after the highlighted line. */
+const CONTEXT_LINES = 10;
 
-/** A block with at least this many lines is shown without what is around it. */
-const ENOUGH = 6;
+/** A block with at least this many lines is shown without its enclosing block. */
+const MIN_BLOCK_LINES = 6;
 
 /**
- * A line in its source: with the block that begins there, if one does, or else the nearest one around
- * it that has a comment or is long enough. What the comment above the block says comes with it.
+ * Returns the excerpt for a line: the block that starts there, or else the nearest enclosing block that has a comment
+ * or is long enough. Includes the comment above the block.
  */
-export function noteAt({ source, line }: SourceLine): Note {
+export function noteAt({ source, line }: SourceLine): SourceNote {
   const { path: file, lines } = source;
-  const lengthOf = (at: number): number => endOf(lines, at, line) - at + 1;
-  const blocks = blocksAround(lines, line);
-  const around = blocks.find((at) => isComment(lines[at - 1]) || lengthOf(at) >= ENOUGH);
-  const start = lengthOf(line) > 2 ? line : (around ?? line);
-  const first = Math.max(start, line - AROUND);
-  const last = Math.min(endOf(lines, start, line), line + AROUND);
+  const lengthOf = (index: number): number => blockEnd(lines, index, line) - index + 1;
+  const blocks = enclosingBlocks(lines, line);
+  const enclosing = blocks.find(
+    (index) => isComment(lines[index - 1]) || lengthOf(index) >= MIN_BLOCK_LINES,
+  );
+  const start = lengthOf(line) > 2 ? line : (enclosing ?? line);
+  const first = Math.max(start, line - CONTEXT_LINES);
+  const last = Math.min(blockEnd(lines, start, line), line + CONTEXT_LINES);
   const indent = indentOf(lines[start] ?? '');
   return {
     text: commentAbove(lines, start),
@@ -36,30 +37,30 @@ export function noteAt({ source, line }: SourceLine): Note {
   };
 }
 
-/** Where the blocks begin that have a line in them, the innermost first: the line itself. */
-function blocksAround(lines: readonly string[], line: number): readonly number[] {
+/** Returns the first lines of the blocks that contain a line, from the inside out, starting with the line itself. */
+function enclosingBlocks(lines: readonly string[], line: number): readonly number[] {
   const blocks = [line];
   let indent = indentOf(lines[line] ?? '');
-  for (let at = line - 1; at >= 0 && indent > 0; at--) {
-    const text = lines[at] ?? '';
-    // What a closing bracket begins with, such as `): Verdict =>`, goes on with what is above it.
+  for (let index = line - 1; index >= 0 && indent > 0; index--) {
+    const text = lines[index] ?? '';
+    // A line that starts with a closing bracket, such as `): Verdict =>`, continues the line above.
     if (indentOf(text) >= indent || /^\s*(?:$|[)\]}*/])/.test(text)) continue;
     indent = indentOf(text);
-    blocks.push(at);
+    blocks.push(index);
   }
   return blocks;
 }
 
-/** The last line of a block that has `inside` in it. */
-function endOf(lines: readonly string[], start: number, inside: number): number {
+/** Returns the last line of the block that begins at `start` and contains the line `inside`. */
+function blockEnd(lines: readonly string[], start: number, inside: number): number {
   const indent = indentOf(lines[start] ?? '');
   let last = inside;
-  for (let at = inside + 1; at < lines.length; at++) {
-    const text = lines[at] ?? '';
+  for (let index = inside + 1; index < lines.length; index++) {
+    const text = lines[index] ?? '';
     if (text.trim() === '') continue;
     if (indentOf(text) < indent) return last;
-    if (indentOf(text) === indent) return /^\s*[)\]}]/.test(text) ? at : last;
-    last = at;
+    if (indentOf(text) === indent) return /^\s*[)\]}]/.test(text) ? index : last;
+    last = index;
   }
   return last;
 }
@@ -86,22 +87,30 @@ function commentAbove(lines: readonly string[], line: number): string | undefine
   return text === '' ? undefined : text.replace(/(?<!\n)\n(?!\n| *- )/g, ' ');
 }
 
-/** What comments say of fields and of types of messages, by their names. */
+/** Collects the comments on fields and message types, by name. */
 export function commentedNames(
   sources: readonly Source[],
 ): Readonly<Record<'fields' | 'messages', ReadonlyMap<string, string>>> {
   const fields = new Map<string, string>();
   const messages = new Map<string, string>();
-  const keep = (into: Map<string, string>, name: string | undefined, text: string): void => {
-    if (name !== undefined && !into.has(name)) into.set(name, text);
+  const addIfAbsent = (
+    comments: Map<string, string>,
+    name: string | undefined,
+    text: string,
+  ): void => {
+    if (name !== undefined && !comments.has(name)) comments.set(name, text);
   };
   for (const { lines } of sources) {
-    for (const [at, line] of lines.entries()) {
-      if (at === 0 || !isComment(lines[at - 1]) || isComment(line)) continue;
-      const text = commentAbove(lines, at);
+    for (const [index, line] of lines.entries()) {
+      if (index === 0 || !isComment(lines[index - 1]) || isComment(line)) continue;
+      const text = commentAbove(lines, index);
       if (text === undefined) continue;
-      keep(fields, /^\s*(?:readonly )?(\w+)\??: /.exec(line)?.[1], text);
-      keep(messages, /\btype: '([^']+)'/.exec(lines.slice(at, at + 3).join(' '))?.[1], text);
+      addIfAbsent(fields, /^\s*(?:readonly )?(\w+)\??: /.exec(line)?.[1], text);
+      addIfAbsent(
+        messages,
+        /\btype: '([^']+)'/.exec(lines.slice(index, index + 3).join(' '))?.[1],
+        text,
+      );
     }
   }
   return { fields, messages };

@@ -1,18 +1,18 @@
-/** # The view of a behaviour: which steps are shown, which one is chosen, and the keys for it */
+/** # The interactive view of a behaviour: filters, selection and keyboard navigation */
 import type { PageBehaviour } from '../pageData.ts';
 import { detailsOf } from './details.ts';
 import { Diagram } from './diagram.ts';
-import { drawing, element } from './dom.ts';
-import { arrow, line, lost, type StepMark, stepMark } from './marks.ts';
+import { element, svgElement } from './dom.ts';
+import { arrow, line, lostArrow, type StepMark, stepMark } from './marks.ts';
 import { sourceOf } from './statements.ts';
-import { packetsOf, titleOf } from './words.ts';
+import { summariseStep, titleOf } from './stepText.ts';
 
 export interface ViewOptions {
-  /** Which step is chosen first; by default the refused one, or the last. */
+  /** The initially selected step. Default: the violating step, or else the last. */
   readonly chosen?: number | undefined;
-  /** Called with each step that is chosen. */
+  /** Called whenever a step is selected. */
   readonly onChoose?: (step: number) => void;
-  /** Whether the reader can search, and leave steps out. */
+  /** Whether to show the search box and the step filters. */
   readonly hasFilters: boolean;
 }
 
@@ -27,7 +27,7 @@ export class BehaviourView {
   });
   readonly #details = element('div', {
     ...{ id: 'details', role: 'region', tabindex: 0 },
-    'aria-label': 'The chosen step',
+    'aria-label': 'The selected step',
   });
   readonly #status = element('span', { role: 'status', class: 'quiet' });
   readonly #search = element('input', {
@@ -37,23 +37,23 @@ export class BehaviourView {
     input: () => this.#filter(),
   });
   readonly #depth: HTMLInputElement;
-  /** The step that the behaviour is about, and what led to it: how far back each step is. */
-  readonly #last: number;
+  /** The violating or last step, and the causal distance of each step that led to it. */
+  readonly #finalStep: number;
   readonly #causes: ReadonlyMap<number, number>;
-  readonly #opened = new Set<number>();
+  readonly #expanded = new Set<number>();
   #onlyCauses: boolean;
   #shown: readonly number[] = [];
-  #chosen: number;
+  #selected: number;
 
-  /** Draws into an element, which must be in the page. */
+  /** Renders into `app`, which must be attached to the document. */
   constructor(behaviour: PageBehaviour, app: HTMLElement, options: ViewOptions) {
     const { steps, refusal, led } = behaviour;
     this.#behaviour = behaviour;
     this.#options = options;
-    this.#last = refusal?.step ?? steps.length - 1;
+    this.#finalStep = refusal?.step ?? steps.length - 1;
     this.#causes = new Map(led.distances);
     this.#onlyCauses = options.hasFilters && refusal !== undefined && this.#causes.size > 1;
-    this.#chosen = options.chosen ?? this.#last;
+    this.#selected = options.chosen ?? this.#finalStep;
     this.#depth = element('input', {
       type: 'range',
       min: 1,
@@ -64,46 +64,46 @@ export class BehaviourView {
     app.classList.toggle('timed', behaviour.level === 'program');
     app.classList.toggle('connected', behaviour.statements !== undefined);
     const lanes = element('div', { id: 'lanes' });
-    const heads = element(
+    const headers = element(
       'div',
       { class: 'heads' },
       ...[element('span'), lanes],
       behaviour.level === 'program' && element('span', { class: 'time' }, 'ms'),
       ...['what each step did', 'specification'].map((text) => element('span', {}, text)),
     );
-    const parts = [heads, element('div', { class: 'scroller' }, this.#steps), this.#details];
+    const parts = [headers, element('div', { class: 'scroller' }, this.#steps), this.#details];
     if (options.hasFilters) this.#addFilters();
-    const hasFlying = behaviour.packets.some(({ fate }) => fate === 'in flight');
-    this.#tools.append(legend({ hasFilters: options.hasFilters, hasFlying }));
+    const hasInFlight = behaviour.packets.some(({ fate }) => fate === 'in flight');
+    this.#tools.append(legend({ hasFilters: options.hasFilters, hasFlying: hasInFlight }));
     app.replaceChildren(
       ...(options.hasFilters ? [this.#tools, ...parts] : [...parts, this.#tools]),
     );
     this.#diagram = new Diagram(behaviour, this.#steps, lanes, {
-      choose: (step) => this.choose(step),
+      choose: (step) => this.select(step),
       open: (first, last) => {
-        for (let step = first; step <= last; step++) this.#opened.add(step);
+        for (let step = first; step <= last; step++) this.#expanded.add(step);
         this.#filter();
       },
     });
     this.#filter();
-    this.choose(this.#chosen);
+    this.select(this.#selected);
   }
 
   focus(): void {
     this.#steps.focus({ preventScroll: true });
   }
 
-  /** Draws again where there is more or less room. */
+  /** Redraws after a resize. */
   layOut(): void {
     this.#diagram.layOut();
   }
 
   #addFilters(): void {
-    const choice = (text: string, onlyCauses: boolean): HTMLElement => {
+    const filterButton = (text: string, onlyCauses: boolean): HTMLElement => {
       const button = element('button', { type: 'button' }, text);
       button.addEventListener('click', () => {
         this.#onlyCauses = onlyCauses;
-        this.#opened.clear();
+        this.#expanded.clear();
         this.#filter();
       });
       button.dataset['causes'] = String(onlyCauses);
@@ -113,65 +113,66 @@ export class BehaviourView {
       element(
         'span',
         { class: 'choice', role: 'group', 'aria-label': 'Which steps are shown' },
-        choice('What led here', true),
-        choice('All steps', false),
+        filterButton('What led here', true),
+        filterButton('All steps', false),
       ),
       element('label', { class: 'depth' }, 'how far back ', this.#depth),
     ];
     this.#tools.append(...(this.#causes.size > 1 ? causes : []), this.#search, this.#status);
   }
 
-  /** Shows what the reader wants to see, and always the chosen step and the refused one. */
+  /** Applies the filters. The selected step and the final step are always shown. */
   #filter(): void {
     const { steps } = this.#behaviour;
-    const words = this.#search.value.trim().toLowerCase();
+    const query = this.#search.value.trim().toLowerCase();
     const depth = Number(this.#depth.value);
-    const isWanted = (at: number): boolean => {
-      if (at === this.#chosen || at === this.#last || this.#opened.has(at)) return true;
-      if (words !== '') return this.#textOf(at).includes(words);
-      return !this.#onlyCauses || (this.#causes.get(at) ?? Number.POSITIVE_INFINITY) <= depth;
+    const isVisible = (index: number): boolean => {
+      if (index === this.#selected || index === this.#finalStep || this.#expanded.has(index))
+        return true;
+      if (query !== '') return this.#searchTextOf(index).includes(query);
+      return !this.#onlyCauses || (this.#causes.get(index) ?? Number.POSITIVE_INFINITY) <= depth;
     };
-    this.#shown = [...steps.keys()].filter(isWanted);
+    this.#shown = [...steps.keys()].filter(isVisible);
     for (const button of this.#tools.querySelectorAll<HTMLElement>('[data-causes]')) {
-      const isOn = words === '' && button.dataset['causes'] === String(this.#onlyCauses);
+      const isOn = query === '' && button.dataset['causes'] === String(this.#onlyCauses);
       button.setAttribute('aria-pressed', String(isOn));
     }
-    this.#depth.disabled = !this.#onlyCauses || words !== '';
+    this.#depth.disabled = !this.#onlyCauses || query !== '';
     this.#status.textContent = `${this.#shown.length} of ${steps.length} steps`;
     this.#diagram.show({
-      ...{ shown: this.#shown, chosen: this.#chosen, used: this.#used() },
+      ...{ shown: this.#shown, chosen: this.#selected, used: this.#directCauses() },
       isShort: !this.#options.hasFilters,
     });
   }
 
-  #textOf(at: number): string {
-    const step = this.#behaviour.steps[at];
+  #searchTextOf(index: number): string {
+    const step = this.#behaviour.steps[index];
     if (step === undefined) return '';
-    return `${titleOf(this.#behaviour, at)} ${sourceOf(this.#behaviour, at) ?? ''} ${packetsOf(this.#behaviour, step)}`.toLowerCase();
+    return `${titleOf(this.#behaviour, index)} ${sourceOf(this.#behaviour, index) ?? ''} ${summariseStep(this.#behaviour, step)}`.toLowerCase();
   }
 
-  /** What the chosen step depended on directly. */
-  #used(): ReadonlySet<number> {
-    const { dependsOn = [] } = this.#behaviour.steps[this.#chosen] ?? {};
+  /** Returns the steps on which the selected step directly depends. */
+  #directCauses(): ReadonlySet<number> {
+    const { dependsOn = [] } = this.#behaviour.steps[this.#selected] ?? {};
     return new Set(dependsOn.flatMap(({ steps, onlyGuard }) => (onlyGuard ? [] : steps)));
   }
 
-  choose(step: number): void {
-    this.#chosen = step;
-    if (this.#shown.includes(step)) this.#diagram.choose(step, this.#used());
+  select(step: number): void {
+    this.#selected = step;
+    if (this.#shown.includes(step)) this.#diagram.select(step, this.#directCauses());
     else this.#filter();
     this.#details.replaceChildren(
       ...detailsOf(this.#behaviour, step, (to) => {
-        this.choose(to);
-        this.focus(); // The link is gone, with the focus.
+        this.select(to);
+        this.focus(); // The focused link has just been removed.
       }),
     );
     this.#details.scrollTop = 0;
     this.#options.onChoose?.(step);
   }
 
-  /** Does what a key is for, if it is for anything. */
-  press(event: KeyboardEvent): void {
+  /** Handles keyboard shortcuts, and ignores other keys. */
+  onKeyDown(event: KeyboardEvent): void {
     const { target, key, ctrlKey, metaKey, altKey } = event;
     if (ctrlKey || metaKey || altKey) return;
     if (
@@ -185,22 +186,22 @@ export class BehaviourView {
     else {
       const to = this.#stepFor(key);
       if (to === undefined) return;
-      this.choose(to);
+      this.select(to);
     }
     event.preventDefault();
   }
 
   #stepFor(key: string): number | undefined {
     const { steps, packets } = this.#behaviour;
-    const place = this.#shown.indexOf(this.#chosen);
-    const { received, sent = [], dependsOn = [] } = steps[this.#chosen] ?? {};
+    const index = this.#shown.indexOf(this.#selected);
+    const { received, sent = [], dependsOn = [] } = steps[this.#selected] ?? {};
     switch (key) {
       case 'ArrowUp':
       case 'k':
-        return this.#shown[place - 1];
+        return this.#shown[index - 1];
       case 'ArrowDown':
       case 'j':
-        return this.#shown[place + 1];
+        return this.#shown[index + 1];
       case 'ArrowLeft': {
         const sender = received === undefined ? undefined : packets[received]?.sentBy;
         return (
@@ -218,50 +219,55 @@ export class BehaviourView {
       case 'End':
         return this.#shown.at(-1);
       case 'x':
-        return this.#last;
+        return this.#finalStep;
       default:
         return undefined;
     }
   }
 }
 
-// What the marks and the keys mean.
+// The legend.
 
-const STEPS: readonly (readonly [StepMark, string])[] = [
+const STEP_LEGEND: readonly (readonly [StepMark, string])[] = [
   ['changed', 'a step of a host'],
-  ['unchanged', 'a step that leaves its state as it was'],
-  ['restarted', 'a host starts again'],
+  ['unchanged', 'a step that leaves its state unchanged'],
+  ['restarted', 'a host restarts'],
   ['client', 'a client or an administrator sends'],
   ['stranger', 'a stranger forges or repeats a packet'],
-  ['refused', 'the refused step'],
+  ['refused', 'the violating step'],
 ];
 
-const PACKETS: readonly (readonly [string, string])[] = [
+const PACKET_LEGEND: readonly (readonly [string, string])[] = [
   ['', 'a packet that arrives'],
   ['late', 'it arrives after one that was sent later'],
-  ['again', 'it arrives once more'],
+  ['again', 'it is duplicated'],
   ['lost', 'the network loses it'],
   ['cut', 'its link is cut'],
 ];
-const FLYING = ['flying', 'it may yet arrive'] as const;
+const IN_FLIGHT_LEGEND = ['flying', 'it may yet arrive'] as const;
 
-const KEYS: readonly (readonly [string, string])[] = [
+const KEY_LEGEND: readonly (readonly [string, string])[] = [
   ['↑ ↓', 'the step before or after'],
-  ['←', 'what it depends on: the sender of its packet, or who set a field'],
+  ['←', 'what it depends on: the sender of its packet, or the step that set a field'],
   ['→', 'where its packet arrives'],
-  ['x', 'the refused step'],
+  ['x', 'the violating step'],
 ];
-const FIND = ['/', 'find'] as const;
+const SEARCH_KEY_LEGEND = ['/', 'find'] as const;
 
-interface Explained {
+interface LegendOptions {
   readonly hasFilters: boolean;
   readonly hasFlying: boolean;
 }
 
-/** The explanation, which opens. */
-export function legend({ hasFilters, hasFlying }: Explained): HTMLElement {
+/** Creates the collapsible legend. */
+export function legend({ hasFilters, hasFlying: hasInFlight }: LegendOptions): HTMLElement {
   const row = (mark: SVGElement, text: string): HTMLElement =>
-    element('li', {}, drawing('svg', { width: 34, height: 18, 'aria-hidden': 'true' }, mark), text);
+    element(
+      'li',
+      {},
+      svgElement('svg', { width: 34, height: 18, 'aria-hidden': 'true' }, mark),
+      text,
+    );
   const [from, to] = [
     { x: -6, y: 9 },
     { x: 40, y: 9 },
@@ -273,19 +279,22 @@ export function legend({ hasFilters, hasFlying }: Explained): HTMLElement {
     element(
       'ul',
       {},
-      ...STEPS.map(([mark, text]) => row(stepMark({ x: 17, y: 9 }, mark), text)),
-      ...[...PACKETS, ...(hasFlying ? [FLYING] : [])].map(([kind, text]) =>
-        row(/lost|cut/.test(kind) ? lost({ x: -6, y: 4 }, 64, kind) : arrow(from, to, kind), text),
+      ...STEP_LEGEND.map(([mark, text]) => row(stepMark({ x: 17, y: 9 }, mark), text)),
+      ...[...PACKET_LEGEND, ...(hasInFlight ? [IN_FLIGHT_LEGEND] : [])].map(([kind, text]) =>
+        row(
+          /lost|cut/.test(kind) ? lostArrow({ x: -6, y: 4 }, 64, kind) : arrow(from, to, kind),
+          text,
+        ),
       ),
       row(line({ x: 17, y: 0 }, { x: 17, y: 18 }, 'band'), 'a host is paused, cut off or down'),
-      row(drawing('path', { class: 'flush', d: 'M12,7.5h10M12,10.5h10' }), 'a disk is flushed'),
+      row(svgElement('path', { class: 'flush', d: 'M12,7.5h10M12,10.5h10' }), 'a disk is flushed'),
       element(
         'li',
         { class: 'used' },
         element('span', { class: 'number' }),
-        'the chosen step depends on this one',
+        'the selected step depends on this one',
       ),
-      ...[...KEYS, ...(hasFilters ? [FIND] : [])].map(([key, text]) =>
+      ...[...KEY_LEGEND, ...(hasFilters ? [SEARCH_KEY_LEGEND] : [])].map(([key, text]) =>
         element('li', {}, element('kbd', {}, key), text),
       ),
     ),

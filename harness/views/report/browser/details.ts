@@ -1,99 +1,108 @@
 /**
- * # The chosen step
+ * # The details panel of the selected step
  *
- * What it depended on, and then what it did at each level, side by side: the host that runs, the
- * protocol and the specification.
+ * Shows the step's dependencies, and its effects at each level side by side: implementation, protocol and
+ * specification.
  */
 import type {
-  Change,
-  Note,
-  Notes,
   PageBehaviour,
   PagePacket,
-  PageRefusal,
   PageStep,
-  Shown,
+  PageValue,
+  PageViolation,
+  SourceNote,
+  SourceNotes,
+  ValueChange,
 } from '../pageData.ts';
 import { element } from './dom.ts';
 import { statementDetails, statementsAt } from './statements.ts';
-import { nameOf, sentBy, titleOf } from './words.ts';
+import { groupSentPackets, nameOf, titleOf } from './stepText.ts';
 
-type Choose = (step: number) => void;
+type SelectStep = (step: number) => void;
 type Part = HTMLElement | false | undefined;
 
 /** The parts of the panel for a step. */
 export function detailsOf(
   behaviour: PageBehaviour,
-  at: number,
-  choose: Choose,
+  stepIndex: number,
+  select: SelectStep,
 ): readonly HTMLElement[] {
-  const step = behaviour.steps[at];
+  const step = behaviour.steps[stepIndex];
   if (step === undefined) return [];
   const { action, clock, time, note } = step;
   const isProgram = behaviour.level === 'program';
   const notes = action === undefined || isProgram ? [] : (behaviour.notes.actions[action] ?? []);
-  const says = notes[0]?.text?.split('\n\n')[0];
+  const comment = notes[0]?.text?.split('\n\n')[0];
   const facts = [
     ...(clock === undefined ? [] : [isProgram ? `after ${clock} ms` : `its clock read ${clock}`]),
     ...(step.source === undefined ? [] : [`resumes ${step.source}`]),
     ...(time === undefined ? [] : [`time ${time}`]),
     ...(note === undefined ? [] : [note]),
   ];
-  const level = (name: string, ...parts: readonly Part[]): HTMLElement =>
+  const section = (name: string, ...parts: readonly Part[]): HTMLElement =>
     element('section', {}, element('h3', {}, name), ...parts.map((part) => part || undefined));
   const isHost = action !== undefined;
-  // Of a model without hosts, it is not known what a step depends on.
+  // Models without hosts record no dependencies.
   const areDependenciesKnown = behaviour.steps.some(({ dependsOn = [] }) => dependsOn.length > 0);
-  const isRefusedHere = behaviour.refusal?.step === at && isOfHost(behaviour.refusal.boundary);
-  const statements = statementsAt(behaviour, at).map((statement) =>
-    statementDetails(behaviour, statement, (to) => stepLink(behaviour, to, choose)),
+  const isViolationHere =
+    behaviour.refusal?.step === stepIndex && isHostBoundary(behaviour.refusal.boundary);
+  const statements = statementsAt(behaviour, stepIndex).map((statement) =>
+    statementDetails(behaviour, statement, (to) => stepLink(behaviour, to, select)),
   );
   return [
     element(
       'header',
       {},
-      element('h2', {}, titleOf(behaviour, at)),
+      element('h2', {}, titleOf(behaviour, stepIndex)),
       element('span', { class: 'facts' }, facts.join(', ')),
-      says !== undefined && showProse(says),
+      comment !== undefined && showProse(comment),
     ),
     element(
       'div',
       { class: 'levels' },
-      statements.length > 0 && level('Statement', ...statements),
-      areDependenciesKnown && level('Depends on', ...dependencies(behaviour, at, choose)),
+      statements.length > 0 && section('Statement', ...statements),
+      areDependenciesKnown
+        && section('Depends on', ...dependencySection(behaviour, stepIndex, select)),
       isHost
         && !isProgram
         && step.io !== undefined
-        && level('Implementation', ...implementation(step, notes[1], isRefusedHere)),
+        && section('Implementation', ...implementationSection(step, notes[1], isViolationHere)),
       isProgram
-        ? level('Program', ...program(behaviour, at, choose))
-        : level(isHost ? 'Protocol' : 'Packets', ...protocol(behaviour, at, choose, notes[0])),
-      isHost && level('Specification', ...specification(behaviour, at)),
+        ? section('Program', ...programSection(behaviour, stepIndex, select))
+        : section(
+            isHost ? 'Protocol' : 'Packets',
+            ...protocolSection(behaviour, stepIndex, select, notes[0]),
+          ),
+      isHost && section('Specification', ...specificationSection(behaviour, stepIndex)),
     ),
   ];
 }
 
-const quiet = (text: string): HTMLElement => element('p', { class: 'quiet' }, text);
+const mutedText = (text: string): HTMLElement => element('p', { class: 'quiet' }, text);
 
-const stepLink = (behaviour: PageBehaviour, at: number, choose: Choose, text?: string) =>
+const stepLink = (behaviour: PageBehaviour, stepIndex: number, select: SelectStep, text?: string) =>
   element(
     'button',
-    { type: 'button', class: 'link', click: () => choose(at) },
-    text ?? titleOf(behaviour, at),
+    { type: 'button', class: 'link', click: () => select(stepIndex) },
+    text ?? titleOf(behaviour, stepIndex),
   );
 
-function dependencies(behaviour: PageBehaviour, at: number, choose: Choose): readonly Part[] {
-  const { dependsOn = [], received } = behaviour.steps[at] ?? {};
+function dependencySection(
+  behaviour: PageBehaviour,
+  stepIndex: number,
+  select: SelectStep,
+): readonly Part[] {
+  const { dependsOn = [], received } = behaviour.steps[stepIndex] ?? {};
   const packet = received === undefined ? undefined : behaviour.packets[received];
   const cause = behaviour.level === 'program' ? dependsOn[0]?.steps[0] : undefined;
-  const before = stateBefore(behaviour, at);
+  const before = stateBefore(behaviour, stepIndex);
   const sorted = [...dependsOn].sort((a, b) => Number(!!a.onlyGuard) - Number(!!b.onlyGuard));
   const rows = sorted.flatMap(({ field, steps, onlyGuard }) => {
     if (field === undefined) return [];
     const path = field.split('.');
     const links = steps
       .slice(0, 4)
-      .flatMap((from, place) => [place > 0 && ', ', stepLink(behaviour, from, choose)]);
+      .flatMap((from, position) => [position > 0 && ', ', stepLink(behaviour, from, select)]);
     const value = path.reduce(partOf, before);
     return [
       element('dt', {}, fieldName(path, behaviour.notes)),
@@ -104,47 +113,50 @@ function dependencies(behaviour: PageBehaviour, at: number, choose: Choose): rea
         element(
           'div',
           { class: 'from' },
-          steps.length === 0 ? 'as it was at first' : 'set in ',
+          steps.length === 0 ? 'initial value' : 'set in ',
           ...links,
           steps.length > 4 && ` and ${steps.length - 4} more`,
-          onlyGuard && '; it only made the step possible',
+          onlyGuard && '; it only enabled the step',
         ),
       ),
     ];
   });
   return [
-    packet && packetLine(behaviour, 'received', [packet], at, choose),
+    packet && packetLine(behaviour, 'received', [packet], stepIndex, select),
     rows.length > 0 && element('dl', {}, ...rows),
     !packet
       && cause !== undefined
-      && element('p', {}, 'follows from ', stepLink(behaviour, cause, choose)),
-    !packet && cause === undefined && rows.length === 0 && quiet('Nothing that came before.'),
+      && element('p', {}, 'follows from ', stepLink(behaviour, cause, select)),
+    !packet && cause === undefined && rows.length === 0 && mutedText('No earlier step.'),
   ];
 }
 
-/** A message, who had a part in it, and what became of it. */
+/** Renders a message with its sender or receivers, and whether it was delivered. */
 function packetLine(
   behaviour: PageBehaviour,
-  how: 'received' | 'sent',
+  direction: 'received' | 'sent',
   group: readonly [PagePacket, ...PagePacket[]],
-  at: number,
-  choose: Choose,
+  stepIndex: number,
+  select: SelectStep,
 ): HTMLElement {
   const [{ text, type, from, sentBy: sender, receivedBy, repeats, forged }] = group;
-  const said = type === undefined ? undefined : behaviour.notes.messages[type];
-  const isAgain = how === 'received' && receivedBy.indexOf(at) > 0;
-  const others =
-    how === 'received'
+  const comment = type === undefined ? undefined : behaviour.notes.messages[type];
+  const isDuplicate = direction === 'received' && receivedBy.indexOf(stepIndex) > 0;
+  const peers =
+    direction === 'received'
       ? [
           ' from ',
           sender === undefined
             ? nameOf(behaviour, from)
-            : stepLink(behaviour, sender, choose, titleOf(behaviour, sender)),
+            : stepLink(behaviour, sender, select, titleOf(behaviour, sender)),
         ]
-      : [' to ', ...group.flatMap((packet, place) => [place > 0 && ', ', ...receiver(packet)])];
+      : [
+          ' to ',
+          ...group.flatMap((packet, position) => [position > 0 && ', ', ...receiver(packet)]),
+        ];
   function receiver({ to, receivedBy: [first], fate }: PagePacket) {
     const name = nameOf(behaviour, to);
-    if (first !== undefined) return [stepLink(behaviour, first, choose, name)];
+    if (first !== undefined) return [stepLink(behaviour, first, select, name)];
     return [
       name,
       fate !== undefined && element('em', {}, ` (${fate === 'cut off' ? 'link cut' : fate})`),
@@ -153,102 +165,115 @@ function packetLine(
   return element(
     'p',
     { class: 'packet' },
-    `${how} `,
-    element('code', { title: said }, text),
-    ...others,
-    isAgain && element('em', {}, ' (a second time)'),
+    `${direction} `,
+    element('code', { title: comment }, text),
+    ...peers,
+    isDuplicate && element('em', {}, ' (a second time)'),
     repeats !== undefined && element('em', {}, ' (sent again by a stranger)'),
     forged && element('em', {}, ' (forged)'),
   );
 }
 
-const implementation = (
+const implementationSection = (
   { io = [] }: PageStep,
-  note: Note | undefined,
-  isRefused: boolean,
+  note: SourceNote | undefined,
+  isViolation: boolean,
 ): readonly Part[] => [
   io.length > 0
     ? element('ol', {}, ...io.map((operation) => element('li', {}, operation)))
-    : quiet('No input or output.'),
-  note && source(note, isRefused),
+    : mutedText('No input or output.'),
+  note && sourceExcerpt(note, isViolation),
 ];
 
-function protocol(
+function protocolSection(
   behaviour: PageBehaviour,
-  at: number,
-  choose: Choose,
-  note: Note | undefined,
+  stepIndex: number,
+  select: SelectStep,
+  note: SourceNote | undefined,
 ): readonly Part[] {
-  const step = behaviour.steps[at];
+  const step = behaviour.steps[stepIndex];
   if (step === undefined) return [];
   const { participant, changes, choice, action, isOpen = false } = step;
   const { refusal, notes } = behaviour;
-  const isRefusedHere = refusal?.step === at && isOfHost(refusal.boundary);
+  const isViolationHere = refusal?.step === stepIndex && isHostBoundary(refusal.boundary);
   return [
-    isRefusedHere && refused(refusal),
-    ...sentBy(behaviour, step).map((group) => packetLine(behaviour, 'sent', group, at, choose)),
+    isViolationHere && violationBox(refusal),
+    ...groupSentPackets(behaviour, step).map((group) =>
+      packetLine(behaviour, 'sent', group, stepIndex, select),
+    ),
     isChoice(choice) && element('p', {}, 'chose ', showValue(choice)),
-    isRefusedHere && changes.length > 0 && quiet('The protocol would change:'),
+    isViolationHere && changes.length > 0 && mutedText('The protocol would change:'),
     changes.length > 0 && changesOf(changes, notes),
-    changes.length === 0 && action !== undefined && quiet(sayUnchanged(isRefusedHere, isOpen)),
-    note && source(note, refusal?.step === at && !isIn(refusal.note, note)),
+    changes.length === 0
+      && action !== undefined
+      && mutedText(describeUnchanged(isViolationHere, isOpen)),
+    note
+      && sourceExcerpt(note, refusal?.step === stepIndex && !isWithinExcerpt(refusal.note, note)),
     action !== undefined
-      && onDemand(
+      && lazyDetails(
         `The state of ${nameOf(behaviour, participant)} ${isOpen ? 'before' : 'after'} the step`,
-        () => showValue(changes.reduce(apply, stateBefore(behaviour, at)), 2),
+        () => showValue(changes.reduce(applyChange, stateBefore(behaviour, stepIndex)), 2),
       ),
   ];
 }
 
-/** What a whole program did, with all that it printed. */
-function program(behaviour: PageBehaviour, at: number, choose: Choose): readonly Part[] {
-  const step = behaviour.steps[at];
+/** Renders a step at the program level, including its output. */
+function programSection(
+  behaviour: PageBehaviour,
+  stepIndex: number,
+  select: SelectStep,
+): readonly Part[] {
+  const step = behaviour.steps[stepIndex];
   if (step === undefined) return [];
   const { output = [], io = [] } = step;
   return [
     ...output.map((text) => !text.startsWith('prints ') && element('p', {}, text)),
-    ...sentBy(behaviour, step).map((group) => packetLine(behaviour, 'sent', group, at, choose)),
+    ...groupSentPackets(behaviour, step).map((group) =>
+      packetLine(behaviour, 'sent', group, stepIndex, select),
+    ),
     io.length > 0
       ? element('pre', { 'aria-label': 'What it printed' }, io.join('\n'))
-      : quiet('It prints nothing.'),
+      : mutedText('It prints nothing.'),
   ];
 }
 
-/** What there is to say of a host's state where nothing is known to have changed. */
-function sayUnchanged(isRefused: boolean, isOpen: boolean): string {
+/** Returns the text for a step with no known state changes. */
+function describeUnchanged(isViolation: boolean, isOpen: boolean): string {
   if (isOpen) return 'Its state after the step is not known.';
-  return isRefused ? 'The protocol would leave its state as it was.' : 'Its state stays as it was.';
+  return isViolation ? 'The protocol would leave its state unchanged.' : 'Its state is unchanged.';
 }
 
-function specification(behaviour: PageBehaviour, at: number): readonly Part[] {
+function specificationSection(behaviour: PageBehaviour, stepIndex: number): readonly Part[] {
   const { refusal, notes, steps } = behaviour;
-  // What is refused may be no single step, as where progress never comes.
-  const isRefused = refusal !== undefined && (refusal.step ?? steps.length - 1) === at;
-  const { specChanges = [] } = steps[at] ?? {};
+  // A liveness violation has no step of its own, so it is shown at the last step.
+  const isViolation = refusal !== undefined && (refusal.step ?? steps.length - 1) === stepIndex;
+  const { specChanges = [] } = steps[stepIndex] ?? {};
   return [
-    isRefused
-      && (isOfHost(refusal.boundary) && behaviour.level !== 'program'
-        ? quiet('Not checked, because the protocol refused the step.')
-        : refused(refusal)),
+    isViolation
+      && (isHostBoundary(refusal.boundary) && behaviour.level !== 'program'
+        ? mutedText('Not checked, because the step violates the protocol.')
+        : violationBox(refusal)),
     specChanges.length > 0 && changesOf(specChanges, notes),
-    specChanges.length === 0 && !isRefused && quiet('Its state stays as it was.'),
-    onDemand(`The specification ${isRefused ? 'before' : 'after'} the step`, () =>
-      showValue(specChanges.reduce(apply, specBefore(behaviour, at)), 2),
+    specChanges.length === 0 && !isViolation && mutedText('Its state is unchanged.'),
+    lazyDetails(`The specification ${isViolation ? 'before' : 'after'} the step`, () =>
+      showValue(specChanges.reduce(applyChange, specBefore(behaviour, stepIndex)), 2),
     ),
   ];
 }
 
-/** Whether the protocol left anything open; a list of choices may be empty. */
-const isChoice = (choice: Shown | undefined): boolean =>
+/** True if the step made a nondeterministic choice. The list of choices may be empty. */
+const isChoice = (choice: PageValue | undefined): boolean =>
   choice !== undefined && !(Array.isArray(choice) && choice.length === 0);
 
-/** Whether a boundary lies between a host that runs and the protocol. */
-const isOfHost = (boundary: string | undefined): boolean => /^B[01256]$/.test(boundary ?? '');
+/** True for the boundaries between the implementation and the protocol. */
+const isHostBoundary = (boundary: string | undefined): boolean => /^B[01256]$/.test(boundary ?? '');
 
-/** What was violated, and where the source says it. */
-function refused({ boundary, between, clauses, facts, note }: PageRefusal): HTMLElement {
-  // What every host must do is not explained by the source of the checker.
-  const isOfSystem = !(isOfHost(boundary) && note?.file.startsWith('refinement/framework/'));
+/** Renders the violated clause, with its source. */
+function violationBox({ boundary, between, clauses, facts, note }: PageViolation): HTMLElement {
+  // For a rule that applies to all hosts, the checker's source does not help the reader.
+  const isSystemSource = !(
+    isHostBoundary(boundary) && note?.file.startsWith('refinement/framework/')
+  );
   const where = [
     ...(boundary === undefined ? [] : [`at ${boundary}`]),
     ...(between === undefined ? [] : [between]),
@@ -258,21 +283,24 @@ function refused({ boundary, between, clauses, facts, note }: PageRefusal): HTML
     'div',
     { class: 'refusal' },
     element('p', {}, element('strong', {}, '✗ Violated: '), clauses.at(-1) ?? ''),
-    isOfSystem && note?.text !== undefined && showProse(note.text),
+    isSystemSource && note?.text !== undefined && showProse(note.text),
     facts !== '' && element('pre', {}, facts),
     where.length > 0 && element('p', { class: 'quiet' }, `Checked ${where.join(', ')}.`),
-    note && source(note, isOfSystem),
+    note && sourceExcerpt(note, isSystemSource),
   );
 }
 
-/** Whether the line that one note is about is among those of another. */
-const isIn = (note: Note | undefined, { file, line, lines }: Note): boolean => {
-  const place = note?.file === file ? note.line + note.marked - line : -1;
-  return place >= 0 && place < lines.length;
+/** True if the highlighted line of `note` lies within the other excerpt. */
+const isWithinExcerpt = (
+  note: SourceNote | undefined,
+  { file, line, lines }: SourceNote,
+): boolean => {
+  const offset = note?.file === file ? note.line + note.marked - line : -1;
+  return offset >= 0 && offset < lines.length;
 };
 
-/** Lines of source, with the one that matters marked. */
-const source = ({ file, line, lines, marked }: Note, isOpen = false): HTMLElement =>
+/** Renders source lines, with one highlighted. */
+const sourceExcerpt = ({ file, line, lines, marked }: SourceNote, isOpen = false): HTMLElement =>
   element(
     'details',
     { class: 'source', open: isOpen },
@@ -280,92 +308,98 @@ const source = ({ file, line, lines, marked }: Note, isOpen = false): HTMLElemen
     element(
       'pre',
       {},
-      ...lines.map((text, at) => element(at === marked ? 'mark' : 'span', {}, text || ' ')),
+      ...lines.map((text, index) => element(index === marked ? 'mark' : 'span', {}, text || ' ')),
     ),
   );
 
-/** Something large, which is made when it is opened. */
-function onDemand(title: string, make: () => HTMLElement): HTMLElement {
+/** Creates a collapsed element whose content is rendered when it is first opened. */
+function lazyDetails(title: string, render: () => HTMLElement): HTMLElement {
   const details = element('details', {}, element('summary', {}, title));
   const open = (): void =>
-    void (details.open && details.children.length < 2 && details.append(make()));
+    void (details.open && details.children.length < 2 && details.append(render()));
   details.addEventListener('toggle', open);
   return details;
 }
 
-// States, put together from where a behaviour began and what each step changed.
+// Reconstruction of states from the initial state and the changes of each step.
 
 /** A host's state before a step. */
-export function stateBefore({ participants, steps }: PageBehaviour, at: number): Shown | undefined {
-  const who = steps[at]?.participant ?? 0;
+export function stateBefore(
+  { participants, steps }: PageBehaviour,
+  stepIndex: number,
+): PageValue | undefined {
+  const participant = steps[stepIndex]?.participant ?? 0;
   const changes = steps
-    .slice(0, at)
-    .flatMap((step) => (step.participant === who ? step.changes : []));
-  return changes.reduce(apply, participants[who]?.initial);
+    .slice(0, stepIndex)
+    .flatMap((step) => (step.participant === participant ? step.changes : []));
+  return changes.reduce(applyChange, participants[participant]?.initial);
 }
 
 /** The specification's state before a step. */
-export const specBefore = ({ initial, steps }: PageBehaviour, at: number): Shown | undefined =>
+export const specBefore = (
+  { initial, steps }: PageBehaviour,
+  stepIndex: number,
+): PageValue | undefined =>
   steps
-    .slice(0, at)
+    .slice(0, stepIndex)
     .flatMap(({ specChanges }) => specChanges)
-    .reduce(apply, initial.state);
+    .reduce(applyChange, initial.state);
 
-export const apply = (value: Shown | undefined, { path, after }: Change): Shown | undefined =>
-  put(value, path, after);
+export const applyChange = (
+  value: PageValue | undefined,
+  { path, after }: ValueChange,
+): PageValue | undefined => setAtPath(value, path, after);
 
-function put(
-  value: Shown | undefined,
+function setAtPath(
+  value: PageValue | undefined,
   [key, ...path]: readonly string[],
-  after: Shown | undefined,
-): Shown | undefined {
+  after: PageValue | undefined,
+): PageValue | undefined {
   if (key === undefined) return after;
-  const inside = put(partOf(value, key), path, after);
+  const child = setAtPath(partOf(value, key), path, after);
   if (Array.isArray(value)) {
-    const items: Shown[] = [...value];
-    // Of a long list the page may have only the first items.
-    items[Math.min(Number(key), items.length)] = inside ?? null;
+    const items: PageValue[] = [...value];
+    // A long list may have been truncated for the page.
+    items[Math.min(Number(key), items.length)] = child ?? null;
     return items;
   }
   const fields = new Map(Object.entries(value ?? {}));
-  if (inside === undefined) fields.delete(key);
-  else fields.set(key, inside);
+  if (child === undefined) fields.delete(key);
+  else fields.set(key, child);
   return Object.fromEntries(fields);
 }
 
-/** What a value has under a key. */
-export function partOf(value: Shown | undefined, key: string): Shown | undefined {
+/** Returns `value[key]` if it is an own property. */
+export function partOf(value: PageValue | undefined, key: string): PageValue | undefined {
   if (typeof value !== 'object' || value === null || !Object.hasOwn(value, key)) return undefined;
-  return (value as Readonly<Record<string, Shown>>)[key];
+  return (value as Readonly<Record<string, PageValue>>)[key];
 }
 
-// Values and changes for a reader.
+// Rendering of values and changes.
 
-/** A value in one line. */
-export function inLine(value: Shown | undefined): string {
+export function formatInline(value: PageValue | undefined): string {
   if (value === undefined) return 'nothing';
   if (value === null) return 'null';
-  if (Array.isArray(value)) return `[${value.map(inLine).join(', ')}]`;
+  if (Array.isArray(value)) return `[${value.map(formatInline).join(', ')}]`;
   if (typeof value !== 'object') return String(value) || '""';
-  const fields = Object.entries(value).map(([key, field]) => `${key}: ${inLine(field)}`);
+  const fields = Object.entries(value).map(([key, field]) => `${key}: ${formatInline(field)}`);
   return `{${fields.join(', ')}}`;
 }
 
-/** The longest value that is shown in one line. */
-const SHORT = 60;
+const MAX_INLINE_LENGTH = 60;
 
-/** A value; what is long opens by parts. */
-export function showValue(value: Shown | undefined, depth = 1): HTMLElement {
-  const text = inLine(value);
-  if (typeof value !== 'object' || value === null || text.length <= SHORT) {
+/** Renders a short value inline, and a long one as a collapsible tree. */
+export function showValue(value: PageValue | undefined, depth = 1): HTMLElement {
+  const text = formatInline(value);
+  if (typeof value !== 'object' || value === null || text.length <= MAX_INLINE_LENGTH) {
     return element('code', { class: 'value' }, text);
   }
   const items = Object.entries(value).map(([key, item]) => {
-    const isShort = typeof item !== 'object' || inLine(item).length <= SHORT;
-    if (isShort) return element('li', {}, element('code', {}, `${key}: ${inLine(item)}`));
+    const isShort = typeof item !== 'object' || formatInline(item).length <= MAX_INLINE_LENGTH;
+    if (isShort) return element('li', {}, element('code', {}, `${key}: ${formatInline(item)}`));
     const summary = element('summary', {}, element('code', {}, key));
     const details = element('details', { open: depth > 1 }, summary);
-    // What is closed is put together when it is opened.
+    // Collapsed nodes are rendered when they are opened.
     const open = (): void =>
       void (details.children.length < 2 && details.append(showValue(item, depth - 1)));
     if (depth > 1) open();
@@ -375,43 +409,43 @@ export function showValue(value: Shown | undefined, depth = 1): HTMLElement {
   return element('ul', { class: 'value' }, ...items);
 }
 
-/** A name such as `acceptor.votes`. If the source explains it, it opens. */
-export function fieldName(path: readonly string[], notes: Notes): HTMLElement {
-  const known = path.findLast((name) => Object.hasOwn(notes.fields, name));
-  const says = known === undefined ? undefined : notes.fields[known];
-  // A described host has its own state there, beside what the framework keeps.
-  const own = path[0] === 'state' && path.length > 1 ? path.slice(1) : path;
-  const name = own.join('.').replace(/^\d+$/, (index) => `item ${Number(index) + 1}`);
-  return says === undefined
+/** Renders a name such as `acceptor.votes`. It expands to the field's source comment, if there is one. */
+export function fieldName(path: readonly string[], notes: SourceNotes): HTMLElement {
+  const documented = path.findLast((name) => Object.hasOwn(notes.fields, name));
+  const comment = documented === undefined ? undefined : notes.fields[documented];
+  // A described host keeps the user's fields under `state`, next to those of the framework.
+  const userPath = path[0] === 'state' && path.length > 1 ? path.slice(1) : path;
+  const name = userPath.join('.').replace(/^\d+$/, (index) => `item ${Number(index) + 1}`);
+  return comment === undefined
     ? element('span', {}, name)
     : element(
         'details',
         { class: 'field' },
-        element('summary', { title: says }, name),
-        showProse(says),
+        element('summary', { title: comment }, name),
+        showProse(comment),
       );
 }
 
-/** What was different afterwards, a place a line. */
-export const changesOf = (changes: readonly Change[], notes: Notes): HTMLElement =>
+/** Renders one line for each changed path. */
+export const changesOf = (changes: readonly ValueChange[], notes: SourceNotes): HTMLElement =>
   element(
     'dl',
     { class: 'changes' },
     ...changes.flatMap(({ path, before, after }) => {
-      const isLong = inLine(before).length + inLine(after).length > SHORT;
+      const isLong = formatInline(before).length + formatInline(after).length > MAX_INLINE_LENGTH;
       const kind = isLong && 'long';
-      const [was, is] = [
+      const [oldValue, newValue] = [
         element('del', {}, showValue(before)),
         element('ins', {}, showValue(after)),
       ];
       return [
         element('dt', { class: kind }, path.length > 0 && fieldName(path, notes)),
-        element('dd', { class: kind }, was, ' → ', is),
+        element('dd', { class: kind }, oldValue, ' → ', newValue),
       ];
     }),
   );
 
-/** A comment from the source, in which names stand between backticks, and lists may follow a paragraph. */
+/** Renders a source comment: a paragraph with code in backticks, optionally followed by a list. */
 export function showProse(text: string): HTMLElement {
   const [first = '', ...items] = text.split(/\n *- /);
   const list = element('ul', {}, ...items.map((item) => element('li', {}, ...withCode(item))));
@@ -424,4 +458,4 @@ export function showProse(text: string): HTMLElement {
 }
 
 const withCode = (text: string): readonly (HTMLElement | string)[] =>
-  text.split('`').map((part, at) => (at % 2 === 1 ? element('code', {}, part) : part));
+  text.split('`').map((part, index) => (index % 2 === 1 ? element('code', {}, part) : part));

@@ -1,12 +1,12 @@
 /**
- * # Elements
+ * # DOM helpers
  *
- * Makes elements out of text, never out of markup: a message in a report cannot become a tag.
+ * Strings become text nodes and are never parsed as HTML, so a message in a report cannot inject a tag.
  */
 
 type Child = Node | string | number | undefined | false;
 
-/** Attributes; a function listens to the event of that name. What is undefined or false is left out. */
+/** A function is added as a listener for the event of that name. Undefined and false values are skipped. */
 type Attributes = Readonly<
   Record<string, string | number | boolean | undefined | ((event: Event) => void)>
 >;
@@ -15,37 +15,38 @@ export const element = <Tag extends keyof HTMLElementTagNameMap>(
   tag: Tag,
   attributes: Attributes = {},
   ...children: readonly Child[]
-): HTMLElementTagNameMap[Tag] => fill(document.createElement(tag), attributes, children);
+): HTMLElementTagNameMap[Tag] => populate(document.createElement(tag), attributes, children);
 
-const SVG = 'http://www.w3.org/2000/svg';
+const SVG_NAMESPACE = 'http://www.w3.org/2000/svg';
 
-export const drawing = <Tag extends keyof SVGElementTagNameMap>(
+export const svgElement = <Tag extends keyof SVGElementTagNameMap>(
   tag: Tag,
   attributes: Attributes = {},
   ...children: readonly Child[]
-): SVGElementTagNameMap[Tag] => fill(document.createElementNS(SVG, tag), attributes, children);
+): SVGElementTagNameMap[Tag] =>
+  populate(document.createElementNS(SVG_NAMESPACE, tag), attributes, children);
 
-function fill<Made extends Element>(
-  made: Made,
+function populate<Target extends Element>(
+  target: Target,
   attributes: Attributes,
   children: readonly Child[],
-): Made {
+): Target {
   for (const [name, value] of Object.entries(attributes)) {
-    if (typeof value === 'function') made.addEventListener(name, value);
+    if (typeof value === 'function') target.addEventListener(name, value);
     else if (value !== undefined && value !== false) {
-      made.setAttribute(name, value === true ? '' : String(value));
+      target.setAttribute(name, value === true ? '' : String(value));
     }
   }
   for (const child of children) {
     if (child !== undefined && child !== false)
-      made.append(child instanceof Node ? child : String(child));
+      target.append(child instanceof Node ? child : String(child));
   }
-  return made;
+  return target;
 }
 
-/** The element that the page has under this id. Throws an Error if there is none. */
+/** Like `getElementById`, but throws an Error if the element is missing. */
 export function byId(id: string): HTMLElement {
-  const found = document.getElementById(id);
-  if (found === null) throw new Error(`the page has no ${id}`);
-  return found;
+  const node = document.getElementById(id);
+  if (node === null) throw new Error(`the page has no ${id}`);
+  return node;
 }

@@ -3,7 +3,7 @@ import type { PageBehaviour, PageData } from '../pageData.ts';
 import { BehaviourView } from './behaviour.ts';
 import { byId, element } from './dom.ts';
 import { HistoryView } from './history.ts';
-import { whenRoomChanges } from './paper.ts';
+import { onLayoutChange } from './printing.ts';
 
 const TITLES = {
   sessions: 'Statements',
@@ -13,45 +13,45 @@ const TITLES = {
 };
 
 const data: PageData = JSON.parse(byId('data').textContent);
-const root = document.documentElement.classList;
-root.add('scripted');
+const rootClasses = document.documentElement.classList;
+rootClasses.add('scripted');
 try {
-  const isLinked = data.behaviour !== undefined && stepInAddress(data.behaviour) !== undefined;
+  const isLinked = data.behaviour !== undefined && stepInUrl(data.behaviour) !== undefined;
   if (data.behaviour !== undefined) showInPage(data.behaviour);
   if (data.history !== undefined) new HistoryView(data.history);
   addSections(isLinked);
 } catch (error) {
-  root.remove('scripted'); // The text and the table are still there.
+  rootClasses.remove('scripted'); // Falls back to the static text and table.
   throw error;
 }
 
-/** Shows the behaviour with the address and the keys of the page. */
+/** Shows the behaviour, and connects it to the page's URL fragment and keyboard. */
 function showInPage(behaviour: PageBehaviour): void {
   const section = byId('behaviour');
-  // A page that opens with its statements has no step in its address yet.
-  let isAddressed = document.getElementById('sessions') === null;
+  // If the page opens on the statements, the initial selection must not change the URL.
+  let updatesUrl = document.getElementById('sessions') === null;
   const view = new BehaviourView(behaviour, byId('diagram'), {
-    chosen: stepInAddress(behaviour),
-    onChoose: (step) => isAddressed && history.replaceState(null, '', `#${step}`),
+    chosen: stepInUrl(behaviour),
+    onChoose: (step) => updatesUrl && history.replaceState(null, '', `#${step}`),
     hasFilters: true,
   });
-  isAddressed = true;
+  updatesUrl = true;
   view.focus();
-  whenRoomChanges(() => view.layOut());
-  addEventListener('keydown', (event) => section.hidden || view.press(event));
+  onLayoutChange(() => view.layOut());
+  addEventListener('keydown', (event) => section.hidden || view.onKeyDown(event));
   addEventListener('hashchange', () => {
-    const step = stepInAddress(behaviour);
-    if (step !== undefined) view.choose(step);
+    const step = stepInUrl(behaviour);
+    if (step !== undefined) view.select(step);
   });
 }
 
-/** The step that the address names, as in `report.html#12`. */
-function stepInAddress({ steps }: PageBehaviour): number | undefined {
+/** Returns the step in the URL fragment, as in `report.html#12`. */
+function stepInUrl({ steps }: PageBehaviour): number | undefined {
   const step = /^#(\d+)$/.exec(location.hash)?.[1];
   return step !== undefined && Number(step) < steps.length ? Number(step) : undefined;
 }
 
-/** Parts of a report are shown one at a time. A link to a step leads to the diagram. */
+/** Adds tabs that show one section at a time. A link to a step opens the diagram. */
 function addSections(isLinked: boolean): void {
   const sections = Object.entries(TITLES).flatMap(([id, title]) => {
     const section = document.getElementById(id);
@@ -59,16 +59,16 @@ function addSections(isLinked: boolean): void {
       ? []
       : [{ section, button: element('button', { type: 'button' }, title) }];
   });
-  const show = (chosen: HTMLElement | undefined): void => {
+  const show = (selected: HTMLElement | undefined): void => {
     for (const { section, button } of sections) {
-      section.hidden = section !== chosen;
-      button.setAttribute('aria-pressed', String(section === chosen));
+      section.hidden = section !== selected;
+      button.setAttribute('aria-pressed', String(section === selected));
     }
   };
   for (const { section, button } of sections) {
     button.addEventListener('click', () => {
       show(section);
-      dispatchEvent(new Event('resize')); // It had no room until now.
+      dispatchEvent(new Event('resize')); // The section had no size while it was hidden.
     });
   }
   const diagram = sections.find(({ section }) => section.id === 'behaviour');

@@ -1,81 +1,94 @@
 /**
  * # Marks of the diagram
  *
- * What is different has another form, too, not only another colour.
+ * Marks differ in shape, not only in colour.
  */
-import { drawing } from './dom.ts';
+import { svgElement } from './dom.ts';
 
 export interface Point {
   readonly x: number;
   readonly y: number;
 }
 
-/** How a packet fared. */
-export type Fate = 'received' | 'again' | 'late' | 'lost' | 'cut off';
+export type PacketOutcome = 'received' | 'again' | 'late' | 'lost' | 'cut off';
 
-/** How far arrows stay away from the marks of steps. */
+/** The gap between an arrow and the mark of a step. */
 const CLEARANCE = 8;
 
-/** From where a packet was sent to where it arrived. */
+/** Draws a delivered packet. A packet to the same lane is drawn as a loop. */
 export function arrow(from: Point, to: Point, kind: string): SVGElement {
-  const mark = drawing('g', { class: `arrow ${kind}` });
+  const mark = svgElement('g', { class: `arrow ${kind}` });
   if (from.x === to.x) {
-    const out = from.x + Math.min(34, 14 + (to.y - from.y) / 3);
-    const path = `M${from.x + CLEARANCE},${from.y} C${out},${from.y} ${out},${to.y} ${to.x + CLEARANCE},${to.y}`;
-    mark.append(drawing('path', { d: path }), head({ x: to.x + CLEARANCE, y: to.y }, Math.PI));
+    const controlX = from.x + Math.min(34, 14 + (to.y - from.y) / 3);
+    const path = `M${from.x + CLEARANCE},${from.y} C${controlX},${from.y} ${controlX},${to.y} ${to.x + CLEARANCE},${to.y}`;
+    mark.append(
+      svgElement('path', { d: path }),
+      arrowHead({ x: to.x + CLEARANCE, y: to.y }, Math.PI),
+    );
     return mark;
   }
   const angle = Math.atan2(to.y - from.y, to.x - from.x);
   const [start, end] = [shifted(from, angle, CLEARANCE), shifted(to, angle, -CLEARANCE)];
-  mark.append(line(start, shifted(end, angle, -4)), head(end, angle));
+  mark.append(line(start, shifted(end, angle, -4)), arrowHead(end, angle));
   return mark;
 }
 
-/** A packet that leaves for somewhere out of sight, or comes from there. */
-export function stub(at: Point, towards: number, isSent: boolean, kind: string): SVGElement {
-  const far = { x: at.x + 26 * (Math.sign(towards - at.x) || 1), y: at.y + (isSent ? 11 : -11) };
-  return isSent ? arrow(at, far, `${kind} stub`) : arrow(far, at, `${kind} stub`);
+/** Draws a short arrow for a packet whose other end is not visible. */
+export function stubArrow(
+  point: Point,
+  targetX: number,
+  isSent: boolean,
+  kind: string,
+): SVGElement {
+  const tip = {
+    x: point.x + 26 * (Math.sign(targetX - point.x) || 1),
+    y: point.y + (isSent ? 11 : -11),
+  };
+  return isSent ? arrow(point, tip, `${kind} stub`) : arrow(tip, point, `${kind} stub`);
 }
 
-/** A packet that did not arrive: it ends in a cross if it was lost, at a bar if a link was cut. */
-export function lost(from: Point, towards: number, kind: string): SVGElement {
-  const far = short(from, towards);
-  const angle = Math.atan2(far.y - from.y, far.x - from.x);
+/** Draws an undelivered packet. It ends in a cross if it was lost, and in a bar if the link was cut. */
+export function lostArrow(from: Point, targetX: number, kind: string): SVGElement {
+  const tip = pointShortOf(from, targetX);
+  const angle = Math.atan2(tip.y - from.y, tip.x - from.x);
   const end = kind.includes('cut') ? 'M0,-5v10M3,-5v10' : 'M-4,-4l8,8M4,-4l-8,8';
-  return drawing(
+  return svgElement(
     'g',
     { class: `arrow ${kind}` },
-    line(shifted(from, angle, CLEARANCE), far),
-    drawing('path', { d: end, transform: `translate(${far.x},${far.y})` }),
+    line(shifted(from, angle, CLEARANCE), tip),
+    svgElement('path', { d: end, transform: `translate(${tip.x},${tip.y})` }),
   );
 }
 
-/** A packet that may yet arrive. */
-export const onItsWay = (from: Point, towards: number, kind: string): SVGElement =>
-  arrow(from, short(from, towards), `${kind} flying`);
+/** Draws a packet that may still arrive. */
+export const inFlightArrow = (from: Point, targetX: number, kind: string): SVGElement =>
+  arrow(from, pointShortOf(from, targetX), `${kind} flying`);
 
-/** A point a little short of where a packet goes, past all other hosts on the way. */
-function short({ x, y }: Point, towards: number): Point {
-  const way = towards - x || 60;
-  return { x: x + way - Math.sign(way) * Math.min(26, Math.abs(way) * 0.45), y: y + 13 };
+/** Returns a point just before the destination lane, beyond all lanes in between. */
+function pointShortOf({ x, y }: Point, targetX: number): Point {
+  const distance = targetX - x || 60;
+  return {
+    x: x + distance - Math.sign(distance) * Math.min(26, Math.abs(distance) * 0.45),
+    y: y + 13,
+  };
 }
 
-const shifted = ({ x, y }: Point, angle: number, by: number): Point => ({
-  x: x + by * Math.cos(angle),
-  y: y + by * Math.sin(angle),
+const shifted = ({ x, y }: Point, angle: number, distance: number): Point => ({
+  x: x + distance * Math.cos(angle),
+  y: y + distance * Math.sin(angle),
 });
 
 export const line = (from: Point, to: Point, kind?: string): SVGElement =>
-  drawing('line', { class: kind, x1: from.x, y1: from.y, x2: to.x, y2: to.y });
+  svgElement('line', { class: kind, x1: from.x, y1: from.y, x2: to.x, y2: to.y });
 
-const head = ({ x, y }: Point, angle: number): SVGElement =>
-  drawing('path', {
+const arrowHead = ({ x, y }: Point, angle: number): SVGElement =>
+  svgElement('path', {
     class: 'head',
     d: 'M0,0l-7,-3.5v7z',
     transform: `translate(${x},${y}) rotate(${(angle * 180) / Math.PI})`,
   });
 
-/** What happened at one moment of a lane. */
+/** The kinds of step that have distinct marks. */
 export type StepMark = 'changed' | 'unchanged' | 'restarted' | 'client' | 'stranger' | 'refused';
 
 const SHAPES: Readonly<Record<StepMark, string>> = {
@@ -88,9 +101,9 @@ const SHAPES: Readonly<Record<StepMark, string>> = {
 };
 
 export const stepMark = ({ x, y }: Point, kind: StepMark): SVGElement =>
-  drawing(
+  svgElement(
     'g',
     { class: `mark ${kind}`, transform: `translate(${x},${y})` },
-    drawing('path', { d: SHAPES[kind] }),
-    kind === 'refused' && drawing('path', { class: 'cross', d: 'M-3,-3l6,6M3,-3l-6,6' }),
+    svgElement('path', { d: SHAPES[kind] }),
+    kind === 'refused' && svgElement('path', { class: 'cross', d: 'M-3,-3l6,6M3,-3l-6,6' }),
   );

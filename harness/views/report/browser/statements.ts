@@ -1,57 +1,63 @@
 /** # Statements in the diagram, and in the details of a step */
 import type { PageBehaviour } from '../pageData.ts';
-import { drawing, element } from './dom.ts';
+import { element, svgElement } from './dom.ts';
 import { line, type Point } from './marks.ts';
-import { nameOf } from './words.ts';
+import { nameOf } from './stepText.ts';
 
 type Statement = NonNullable<PageBehaviour['statements']>[number];
 
-/** How wide a letter of a label is, how far a label stays from its lane, and how many letters it has. */
-const [LABEL_LETTER, LABEL_MARGIN, MIN_LABEL, MAX_LABEL] = [6.4, 20, 5, 34];
+/** The character width and the margin to the lane are in pixels. */
+const [LABEL_CHAR_WIDTH, LABEL_MARGIN, MIN_LABEL_CHARS, MAX_LABEL_CHARS] = [6.4, 20, 5, 34];
 
 /** The statements that a step sends, receives, blocks or completes. */
 export const statementsAt = (
   { statements = [] }: PageBehaviour,
-  at: number,
+  stepIndex: number,
 ): readonly Statement[] =>
   statements.filter(
     ({ sentBy, step, waits, result }) =>
-      [sentBy, step, result?.step].includes(at) || waits.some((wait) => wait.step === at),
+      [sentBy, step, result?.step].includes(stepIndex)
+      || waits.some((wait) => wait.step === stepIndex),
   );
 
-/** The line of the statement that a step sends or receives, or else the line that it resumes. */
-export function sourceOf({ steps, statements }: PageBehaviour, at: number): string | undefined {
-  if (statements === undefined) return steps[at]?.source;
-  const own = statements.find(({ sentBy, step }) => sentBy === at || step === at);
-  // Beside a statement, the line that was resumed would be taken for the one that sent it.
-  return own ? own.source : steps[at]?.source;
+/** Returns the source line of the statement that a step sends or receives, or else the line at which it resumes. */
+export function sourceOf(
+  { steps, statements }: PageBehaviour,
+  stepIndex: number,
+): string | undefined {
+  if (statements === undefined) return steps[stepIndex]?.source;
+  const statement = statements.find(
+    ({ sentBy, step }) => sentBy === stepIndex || step === stepIndex,
+  );
+  // Next to a statement, the resumed line would be mistaken for the line that sent it.
+  return statement ? statement.source : steps[stepIndex]?.source;
 }
 
 /** Text at a connection's end of an arrow. A step has a row of its own, so labels do not overlap. */
-function arrowLabel(text: string, { x, y }: Point, towards: number): SVGElement {
-  const fits = Math.floor((Math.abs(towards - x) - LABEL_MARGIN) / LABEL_LETTER);
-  const letters = Math.min(MAX_LABEL, fits);
-  const start = letters < MIN_LABEL ? '' : `${text.slice(0, letters - 1)}…`;
-  const shown = text.length > letters ? start : text;
-  const [side, anchor] = towards < x ? [-1, 'end'] : [1, 'start'];
+function arrowLabel(text: string, { x, y }: Point, targetX: number): SVGElement {
+  const availableChars = Math.floor((Math.abs(targetX - x) - LABEL_MARGIN) / LABEL_CHAR_WIDTH);
+  const maxChars = Math.min(MAX_LABEL_CHARS, availableChars);
+  const truncated = maxChars < MIN_LABEL_CHARS ? '' : `${text.slice(0, maxChars - 1)}…`;
+  const shown = text.length > maxChars ? truncated : text;
+  const [side, anchor] = targetX < x ? [-1, 'end'] : [1, 'start'];
   const position = { x: x + side * LABEL_MARGIN, y, 'text-anchor': anchor };
-  return drawing('text', { class: 'statement', ...position }, shown);
+  return svgElement('text', { class: 'statement', ...position }, shown);
 }
 
 /** The labels of the packets that a step of a connection receives and sends. */
 export function drawLabels(
   { steps, packets }: PageBehaviour,
-  at: number,
+  stepIndex: number,
   point: Point,
   laneOf: (participant: number) => number | undefined,
 ): readonly SVGElement[] {
-  const { connection, received = -1, sent = [] } = steps[at] ?? {};
+  const { connection, received = -1, sent = [] } = steps[stepIndex] ?? {};
   if (connection === undefined) return [];
   const [request, reply] = [packets[received], packets[sent.at(-1) ?? -1]];
   const label = (text: string | undefined, peer: number | string | undefined, offset: number) => {
-    const towards = typeof peer === 'number' ? laneOf(peer) : undefined;
-    if (text === undefined || towards === undefined) return [];
-    return [arrowLabel(text, { x: point.x, y: point.y + offset }, towards)];
+    const targetX = typeof peer === 'number' ? laneOf(peer) : undefined;
+    if (text === undefined || targetX === undefined) return [];
+    return [arrowLabel(text, { x: point.x, y: point.y + offset }, targetX)];
   };
   return [...label(request?.text, request?.from, -1), ...label(reply?.text, reply?.to, 11)];
 }
@@ -68,16 +74,16 @@ export function drawWaits(
       if (x === undefined) return [];
       const [y, end] = [heightOf(step), waits[index + 1]?.step ?? result?.step ?? steps.length - 1];
       const numbers = holders.map((holder) => `#${connections[holder]?.number}`).join(', ');
-      const words = numbers === '' ? 'waits' : `waits for ${numbers}`;
+      const label = numbers === '' ? 'waits' : `waits for ${numbers}`;
       return [
         line({ x, y }, { x, y: heightOf(end) }, 'band lock'),
-        drawing('text', { class: 'fault lock', x, y: y + 19 }, words),
+        svgElement('text', { class: 'fault lock', x, y: y + 19 }, label),
       ];
     }),
   );
 }
 
-/** The whole of a statement, and what became of it. */
+/** Renders the full text of a statement, with its lock waits and its result. */
 export function statementDetails(
   behaviour: PageBehaviour,
   { text, parameters, source, client, step, waits, result }: Statement,

@@ -1,8 +1,8 @@
 /**
- * # A behaviour in a page of any kind
+ * # Embedding a behaviour in any page
  *
- * For pages that a bundler makes: it has to know how to import a style as text, as Vite does. The view is that of
- * reports. It has a shadow root, so that the page's styles and its own leave each other alone.
+ * The same view as in reports, for bundled pages. The bundler must be able to import CSS as text, as Vite does. A
+ * shadow root isolates the view's styles from the page's.
  */
 import type { PageBehaviour } from '../pageData.ts';
 import { BehaviourView } from './behaviour.ts';
@@ -14,18 +14,18 @@ import page from './style/page.css?raw';
 import phone from './style/phone.css?raw';
 import steps from './style/steps.css?raw';
 
-/** More steps than this are searched, and left out where they led to nothing. */
-const FEW = 20;
+/** Longer behaviours get a search box and the filter by cause. */
+const MAX_UNFILTERED_STEPS = 20;
 
-/** The style, once for all that the page shows. */
+/** Shared by all views on the page. */
 let sheet: CSSStyleSheet | undefined;
 
 /**
- * Draws a behaviour into an element, in the place of the one that it has there, if any. It is as high as it needs to be,
- * and takes keys only while it has the focus. Its colours follow the `color-scheme` of the element.
+ * Renders a behaviour into `container`, replacing any previous one. The view grows to fit its content, and handles keys
+ * only while it has the focus. Its colours follow the container's `color-scheme`.
  */
-export function showBehaviour(place: HTMLElement, behaviour: PageBehaviour): void {
-  const root = place.shadowRoot ?? place.attachShadow({ mode: 'open' });
+export function showBehaviour(container: HTMLElement, behaviour: PageBehaviour): void {
+  const root = container.shadowRoot ?? container.attachShadow({ mode: 'open' });
   if (sheet === undefined) {
     sheet = new CSSStyleSheet();
     sheet.replaceSync([page, steps, marks, details, phone, embedded].join('\n'));
@@ -33,10 +33,12 @@ export function showBehaviour(place: HTMLElement, behaviour: PageBehaviour): voi
   root.adoptedStyleSheets = [sheet];
   const app = element('div', { class: 'app', id: 'diagram' });
   root.replaceChildren(app);
-  const view = new BehaviourView(behaviour, app, { hasFilters: behaviour.steps.length > FEW });
+  const view = new BehaviourView(behaviour, app, {
+    hasFilters: behaviour.steps.length > MAX_UNFILTERED_STEPS,
+  });
   app.addEventListener('keydown', (event) => {
-    view.press(event);
-    // Pages have keys of their own, such as one for their search.
+    view.onKeyDown(event);
+    // The page may have its own shortcuts, such as one for search.
     if (event.defaultPrevented) event.stopPropagation();
   });
   let width = app.clientWidth;

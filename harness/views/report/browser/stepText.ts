@@ -1,18 +1,18 @@
-/** # Steps in words */
+/** # Text descriptions of steps */
 import type { PageBehaviour, PagePacket, PageStep } from '../pageData.ts';
 
-/** The name of a participant, or of a receiver that did nothing itself. */
-export const nameOf = ({ participants }: PageBehaviour, who: number | string): string =>
-  typeof who === 'string' ? who : (participants[who]?.name ?? '');
+/** Returns the name of a participant. A receiver that took no step has no index, and is passed by name. */
+export const nameOf = ({ participants }: PageBehaviour, participant: number | string): string =>
+  typeof participant === 'string' ? participant : (participants[participant]?.name ?? '');
 
-/** What a step sent; the packets with the same message together. */
-export function sentBy(
+/** Returns the packets that a step sent, grouping consecutive ones with the same message. */
+export function groupSentPackets(
   { packets }: PageBehaviour,
   { sent }: PageStep,
 ): readonly (readonly [PagePacket, ...PagePacket[]])[] {
   const groups: [PagePacket, ...PagePacket[]][] = [];
-  for (const place of sent) {
-    const packet = packets[place];
+  for (const index of sent) {
+    const packet = packets[index];
     if (packet === undefined) continue;
     const latest = groups.at(-1);
     if (latest?.[0].text === packet.text) latest.push(packet);
@@ -21,10 +21,10 @@ export function sentBy(
   return groups;
 }
 
-/** What a step received and sent. */
-export function packetsOf(behaviour: PageBehaviour, step: PageStep): string {
+/** Describes the packets, effects and output of a step in one line. */
+export function summariseStep(behaviour: PageBehaviour, step: PageStep): string {
   const received = step.received === undefined ? undefined : behaviour.packets[step.received];
-  const sent = sentBy(behaviour, step).map((group) => {
+  const sent = groupSentPackets(behaviour, step).map((group) => {
     const to = group.map((packet) => nameOf(behaviour, packet.to));
     return `sends ${group[0].text} to ${to.join(', ')}`;
   });
@@ -37,10 +37,10 @@ export function packetsOf(behaviour: PageBehaviour, step: PageStep): string {
   ].join(', ');
 }
 
-/** How a step is called in sentences: `step 6, a thanks`. */
-export function titleOf(behaviour: PageBehaviour, at: number): string {
-  const step = behaviour.steps[at];
-  if (step === undefined) return `step ${at}`;
+/** Returns the number, host and action of a step, such as `step 6, a vote`. */
+export function titleOf(behaviour: PageBehaviour, index: number): string {
+  const step = behaviour.steps[index];
+  if (step === undefined) return `step ${index}`;
   const name = step.number ?? step.label;
   const number = name === undefined ? '' : `step ${name}, `;
   return `${number}${nameOf(behaviour, step.participant)} ${step.action ?? 'sends'}`;

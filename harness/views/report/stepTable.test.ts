@@ -1,24 +1,24 @@
 import { expect, test } from 'vitest';
 import type { BehaviourRecord, RecordedStep } from '../../evidence/record/record.ts';
-import { storyTable } from './storyTable.ts';
+import { stepTable } from './stepTable.ts';
 
 const record = (...steps: Pick<RecordedStep, 'clock'>[]): BehaviourRecord => ({
   ...{ system: 'tokens', level: 'protocol', source: 'explorer', omitted: 0 },
   participants: [{ name: 'a', kind: 'host' }],
-  steps: steps.map((step, at) => ({
-    ...{ participant: 0, number: at + 1, action: 'pass', sent: [], dependsOn: [], ...step },
+  steps: steps.map((step, index) => ({
+    ...{ participant: 0, number: index + 1, action: 'pass', sent: [], dependsOn: [], ...step },
   })),
   ...{ packets: [], faults: [], initial: { state: 0, text: 'nothing' } },
 });
 
 test('clocks have a column only if a step has read one', () => {
   const [plain, timed] = [record({}, {}), record({}, { clock: 70 })].map(
-    (each) => storyTable(each).text,
+    (each) => stepTable(each).text,
   );
   expect(timed).toContain('<th>clock</th>');
   expect(timed).toContain('<td>70</td>');
   expect(plain).not.toContain('clock');
-  // Each row has as many cells as the head.
+  // Each row has as many cells as the header.
   for (const [text, columns] of [
     [plain, 4],
     [timed, 5],
