@@ -12,7 +12,7 @@ import {
   type SystemCheckOptions,
 } from '../system/checking.ts';
 import type { System } from '../system/system.ts';
-import type { View } from './databases/queries.ts';
+import type { ViewDescription } from './databases/queries.ts';
 import { Deployment } from './deployment.ts';
 import type {
   AnyProgramsDescription,
@@ -36,7 +36,7 @@ export function definePrograms<
   State = undefined,
   Request = undefined,
   Register = undefined,
-  Viewed extends View | undefined = undefined,
+  Viewed extends ViewDescription | undefined = undefined,
 >(
   description: ProgramsDescription<State, Request, Register, Viewed>,
 ): DescribedPrograms<typeof description> {

@@ -38,15 +38,15 @@ import {
 } from './scenario.ts';
 import { NO_FAULTS_WITH_REQUESTS, serverOf } from './serial/checkRequests.ts';
 import { tryPairs } from './serial/pairs.ts';
-import { RequestJudge } from './serial/requestJudge.ts';
+import { RequestChecker } from './serial/requestChecker.ts';
 import {
-  drawRequests,
   type PlannedRequest,
   planOf,
   REQUEST_CLIENTS,
+  randomRequestScenario,
   settleOf,
 } from './serial/requestPlan.ts';
-import type { Requests } from './serial/requests.ts';
+import type { RequestsDescription } from './serial/requests.ts';
 import { SerialCheck } from './serial/serialCheck.ts';
 import { SpecChecker } from './specChecker.ts';
 import type { MachineConfig, ProgramCommand, SavedFiles, WorldConfig } from './world/messages.ts';
@@ -128,22 +128,22 @@ export class Deployment implements ProgramSystem<DeploymentScenario> {
     const choices = this.#choices(kinds ?? faults);
     if (requests === undefined) return randomScenario(random, choices);
     const counts = randomCounts(random, choices.counts);
-    return drawRequests(random, requests, counts, this.#hostsOf(requests, counts).length);
+    return randomRequestScenario(random, requests, counts, this.#hostsOf(requests, counts).length);
   }
 
   createChecker(scenario: DeploymentScenario): SpecChecker {
     const plan = this.#planOf(scenario);
-    return plan ? new RequestJudge(this, scenario, plan) : new SpecChecker(this, scenario);
+    return plan ? new RequestChecker(this, scenario, plan) : new SpecChecker(this, scenario);
   }
 
   *review(
-    { judge: checker }: ProgramsRun,
+    { checker }: ProgramsRun,
     scenario: DeploymentScenario,
     seed: number,
     signal: CancelSignal,
   ): Coroutine<BoundaryViolation | undefined> {
     const { name, programs, requests, reads = [], replace = {} } = this.description;
-    if (requests === undefined || !(checker instanceof RequestJudge)) return undefined;
+    if (requests === undefined || !(checker instanceof RequestChecker)) return undefined;
     // A serial run is needed only for its responses, so a specification must neither abort nor prolong it.
     const withoutSpec = { name, programs, requests, reads, replace, within: this.within };
     this.#serialCheck ??= new SerialCheck(requests, new Deployment(withoutSpec, this.#module));
@@ -153,7 +153,7 @@ export class Deployment implements ProgramSystem<DeploymentScenario> {
   exercised = (run: ProgramsRun, options: CampaignOptions) =>
     exercisedBy(this, run, this.description.requests ? [] : faultKindsIn(options));
 
-  #hostsOf(requests: Requests, counts: DeploymentScenario['counts']): readonly string[] {
+  #hostsOf(requests: RequestsDescription, counts: DeploymentScenario['counts']): readonly string[] {
     const server = serverOf(requests);
     return this.copies(counts).flatMap(({ name, group }) => (group === server ? name : []));
   }
@@ -173,7 +173,7 @@ export class Deployment implements ProgramSystem<DeploymentScenario> {
   tryShortcuts(shrinker: ScenarioShrinker<DeploymentScenario>): void {
     const { requests } = this.description;
     const hasDatabase = Object.values(this.programs).some(({ database }) => database);
-    if (shrinker.refusal.boundary === 'liveness' || !(requests || hasDatabase)) return;
+    if (shrinker.violation.boundary === 'liveness' || !(requests || hasDatabase)) return;
     tryPairs(shrinker, requests ? settleOf(requests) : START_MS);
   }
 
@@ -187,7 +187,7 @@ export class Deployment implements ProgramSystem<DeploymentScenario> {
       );
     }
     // Removing a required program makes others crash or stall, so only B3 and B7 violations are shrunk this way.
-    if (!['B3', 'B7'].includes(shrinker.refusal.boundary)) return;
+    if (!['B3', 'B7'].includes(shrinker.violation.boundary)) return;
     const copies = this.copies(shrinker.scenario.counts);
     for (const { name, group } of copies.toReversed()) {
       const { faults, leftOut } = shrinker.scenario;
@@ -198,8 +198,8 @@ export class Deployment implements ProgramSystem<DeploymentScenario> {
         && others.every((each) => each.group !== group);
       const isInvolved =
         faults.some(({ program }) => program === name)
-        || shrinker.refusal.place.host === name
-        || shrinker.run.judge.steps.some(
+        || shrinker.violation.place.host === name
+        || shrinker.run.checker.steps.some(
           ({ program, connection }) => program === name && connection,
         );
       if (!isInvolved && !isDependency) shrinker.try({ leftOut: [...leftOut, name] });
@@ -248,7 +248,7 @@ export class Deployment implements ProgramSystem<DeploymentScenario> {
     );
     const namesOf: ScenarioOptions['namesOf'] = (chosenCounts) => ({
       all: this.copies(chosenCounts).map(({ name }) => name),
-      mortal: this.copies(chosenCounts).flatMap(({ name, program }) =>
+      killable: this.copies(chosenCounts).flatMap(({ name, program }) =>
         program.crashes ? [name] : [],
       ),
       databases: Object.keys(this.programs).filter((name) => this.programs[name]?.database),
@@ -379,7 +379,7 @@ export class Deployment implements ProgramSystem<DeploymentScenario> {
       ...{ name, group: name, after: after ?? replicaOf, exit: 'restart' },
       command: { file: ready.file, args: [], env: {} },
       database: {
-        ...{ ...ready, kind, replicaOf, queries: this.queries.of(replicaOf ?? name) },
+        ...{ ...ready, kind, replicaOf, queries: this.queries.rawQueriesFor(replicaOf ?? name) },
         port: database.port ?? primary.port ?? DATABASES[kind].port,
         settings: { ...settingsOf(primary), ...settingsOf(database) },
       },

@@ -10,7 +10,7 @@ import {
   type NextOf,
   type StateOf,
   VIEW,
-  type View,
+  type ViewDescription,
 } from './databases/queries.ts';
 import { FAULT_KINDS, type FaultKind } from './scenario.ts';
 import {
@@ -19,7 +19,7 @@ import {
   REQUESTS,
   serverOf,
 } from './serial/checkRequests.ts';
-import type { Requests } from './serial/requests.ts';
+import type { RequestsDescription } from './serial/requests.ts';
 import type { HttpRequest } from './world/messages.ts';
 
 /** One of the copies of a program. Its name is its host name, too. */
@@ -94,7 +94,7 @@ export interface ProgramsDescription<
   State,
   Request,
   MachineState,
-  Viewed extends View | undefined = undefined,
+  Viewed extends ViewDescription | undefined = undefined,
 > {
   readonly name: string;
   readonly about?: string;
@@ -134,7 +134,7 @@ export interface ProgramsDescription<
   /**
    * HTTP requests that need no specification: when they overlap, their responses must match those of some serial order.
    */
-  readonly requests?: Requests;
+  readonly requests?: RequestsDescription;
   readonly clients?: {
     /** Clients start when the named program listens. */
     readonly after?: string;
@@ -165,7 +165,7 @@ export type AnyProgramsDescription = ProgramsDescription<
   unknown,
   unknown,
   unknown,
-  View | undefined
+  ViewDescription | undefined
 >;
 
 const fn = z.custom((value) => typeof value === 'function', 'expected a function');

@@ -14,7 +14,7 @@ function distinctOutputs(source, faults, seeds = 1, program = {}) {
   const folder = projectWith({ 'a.js': PRELUDE + source });
   const runs = Array.from({ length: seeds }, (_, seed) => {
     const all = faults.map((fault) => ({ program: 'a', at: 100, for: 100, ...fault }));
-    const { lines, refusal: violation } = simulate(
+    const { lines, violation } = simulate(
       folder,
       { programs: { a: { run: 'a.js', ...program } } },
       all,

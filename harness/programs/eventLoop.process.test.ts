@@ -9,7 +9,7 @@ function outputsOf(source, { env = {}, seeds = 40 } = {}) {
   const folder = projectWith({ 'a.js': PRELUDE + source, 'empty.js': '' });
   const outputs = Array.from({ length: seeds }, (_, seed) => {
     const programs = { a: { run: 'a.js', env, exit: 'done' } };
-    const { lines, refusal: violation } = simulate(folder, { programs }, [], seed);
+    const { lines, violation } = simulate(folder, { programs }, [], seed);
     expect(violation?.message).toBeUndefined();
     return lines.map((line) => line.slice('a: '.length)).join();
   });

@@ -36,17 +36,18 @@ export function exercisedBy(
     exercised[table] = counts;
   };
   const { faults } = deployment.description;
-  const firstFaultAt = run.judge.steps.find(({ fault }) => fault)?.time ?? Number.POSITIVE_INFINITY;
+  const firstFaultAt =
+    run.checker.steps.find(({ fault }) => fault)?.time ?? Number.POSITIVE_INFINITY;
   countPrograms(run, firstFaultAt, count);
   countServers(run, count);
   countStatements(deployment, run, count);
-  countCalls(run.judge.steps, firstFaultAt, count);
-  run.judge.countExercised(count);
+  countCalls(run.checker.steps, firstFaultAt, count);
+  run.checker.countExercised(count);
   countFaults(deployment, run, chosen ?? faults, count);
-  for (const { group, command } of run.order.machines)
+  for (const { group, command } of run.worldConfig.machines)
     for (const option of command?.startup?.ignored ?? [])
       count('expected', `${option} in NODE_OPTIONS of ${group} was ignored`, 0);
-  for (const [index, { group }] of run.order.machines.entries())
+  for (const [index, { group }] of run.worldConfig.machines.entries())
     for (const host of run.coverage?.machines[index]?.unknownHosts ?? [])
       count('expected', `${group} ${formatUnknownHost(host)}`, 0);
   for (const text of hiddenByStandIns(run)) count('expected', text, 0);
@@ -70,7 +71,7 @@ interface ProcessHistory {
 }
 
 function countPrograms(
-  { order, judge: checker }: ProgramsRun,
+  { worldConfig: order, checker }: ProgramsRun,
   firstFaultAt: number,
   count: AddCount,
 ): void {
@@ -112,7 +113,10 @@ function countPrograms(
 const neverStarted = ({ group, after }: MachineConfig): string =>
   `${group} never started${after === undefined ? '' : ` (\`after\` makes it wait until ${after} listens on a port)`}`;
 
-function countServers({ order, judge: checker, coverage }: ProgramsRun, count: AddCount): void {
+function countServers(
+  { worldConfig: order, checker, coverage }: ProgramsRun,
+  count: AddCount,
+): void {
   for (const [index, { name, database }] of order.machines.entries()) {
     if (database === undefined || !checker.steps.some(({ program }) => program === name)) continue;
     const [text, hasListened] = [`${name} never listened`, coverage?.machines[index]?.hasListened];
@@ -129,7 +133,7 @@ function countServers({ order, judge: checker, coverage }: ProgramsRun, count: A
  */
 function countStatements(
   { programs, queries }: Deployment,
-  { judge: checker }: ProgramsRun,
+  { checker }: ProgramsRun,
   count: AddCount,
 ): void {
   const used = new Set<string>();
@@ -140,7 +144,7 @@ function countStatements(
   for (const [name, { database }] of Object.entries(programs)) {
     if (database === undefined || database.replicaOf !== undefined) continue;
     const text = `no program sent a statement to ${name} (its host name is ${name})`;
-    count(queries.on(name).length > 0 ? 'required' : 'expected', text, used.has(name));
+    count(queries.forServer(name).length > 0 ? 'required' : 'expected', text, used.has(name));
   }
 }
 
@@ -190,7 +194,7 @@ function whyImpossible(
   kind: FaultKind,
   programs: readonly NormalizedProgram[],
 ): string | undefined {
-  const { ends: mayKill, needs } = FAULTS[kind];
+  const { mayKill, needs } = FAULTS[kind];
   if (mayKill && !programs.some(({ crashes }) => crashes)) return 'no program has `crashes: true`';
   if (needs === 'databases' && !programs.some(({ database }) => database))
     return 'no program is a postgres(), redis() or mariadb()';
@@ -201,7 +205,7 @@ function whyImpossible(
 
 function countFaults(
   { programs }: Deployment,
-  { judge: { steps }, coverage }: ProgramsRun,
+  { checker: { steps }, coverage }: ProgramsRun,
   chosen: readonly FaultKind[] | undefined,
   count: AddCount,
 ): void {

@@ -75,7 +75,7 @@ test('a power cut after random changes undoes nothing that was flushed', () => {
   const folder = projectWith({ 'a.js': RANDOM_CHANGES });
   const cut = [{ kind: 'powerCut', program: 'a', at: 100, for: 100 }];
   const outcomes = Array.from({ length: 150 }, (_, seed) => {
-    const { lines, refusal: violation } = simulate(folder, { programs: { a: 'a.js' } }, cut, seed);
+    const { lines, violation } = simulate(folder, { programs: { a: 'a.js' } }, cut, seed);
     return violation?.story.join() ?? lines.join();
   });
   expect(new Set(outcomes)).toEqual(new Set(['a: all kept', 'a: some undone']));
@@ -110,7 +110,7 @@ test.runIf(process.platform === 'linux')(
   'file system calls have the same results and errors as on Linux',
   () => {
     const folder = projectWith({ 'a.js': CALLS });
-    const { lines, refusal: violation } = simulate(folder, ONCE);
+    const { lines, violation } = simulate(folder, ONCE);
     const real = execFileSync(process.execPath, ['--no-warnings', 'a.js'], { cwd: folder });
     expect(violation?.story).toBeUndefined();
     expect(lines.map((line) => line.slice('a: '.length))).toEqual(`${real}`.trimEnd().split('\n'));
@@ -154,7 +154,7 @@ test.for([
       attempt(() => ${call});`,
   });
   truncateSync(join(folder, 'big'), 2 ** 31);
-  const { lines, refusal: violation } = simulate(folder, ONCE);
+  const { lines, violation } = simulate(folder, ONCE);
   expect(lines).toEqual(['a: 5 start 2']);
   expect(violation?.clause).toBe('a writes no more than a simulated disk holds');
   expect(violation?.story.join()).toMatch(/1 GiB.*project\/(?:new|big).*smaller data.*a\.js:4/);

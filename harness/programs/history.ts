@@ -8,8 +8,8 @@ export interface ClientCall<Request = unknown> {
   readonly request: Request;
   /** The call's label in a counterexample. Defaults to the request. */
   readonly text?: string | undefined;
-  readonly began: number;
-  ended?: number;
+  readonly startStep: number;
+  endStep?: number;
   reply?: unknown;
 }
 
@@ -20,7 +20,7 @@ export interface EncodedCall {
   readonly reply: Bytes | undefined;
 }
 
-export interface Calls {
+export interface EncodedHistory {
   /** Models are stateful, so each history needs a new one. */
   readonly newModel: () => CallModel;
   readonly calls: readonly EncodedCall[];
@@ -28,13 +28,13 @@ export interface Calls {
 
 type TimeOf = (step: number) => number;
 
-export function historyOf({ newModel, calls }: Calls, timeOf: TimeOf): CallHistory {
+export function historyOf({ newModel, calls }: EncodedHistory, timeOf: TimeOf): CallHistory {
   const history = new CallHistory(newModel());
   for (const { original, request, reply } of calls) {
-    const completed = reply === undefined ? undefined : timeOf(original.ended ?? 0);
+    const completed = reply === undefined ? undefined : timeOf(original.endStep ?? 0);
     history.add({
       client: original.client,
-      invoked: timeOf(original.began),
+      invoked: timeOf(original.startStep),
       completed,
       request,
       reply,
@@ -61,11 +61,11 @@ const [MAX_WRITES_TRIED, MAX_EXPLANATIONS] = [30, 2];
 
 /** Finds single anomalies that would make the calls invoked up to `step` linearizable, latest write first. */
 export function findExplanations(
-  { newModel, calls: all }: Calls,
+  { newModel, calls: all }: EncodedHistory,
   step: number,
   timeOf: TimeOf,
 ): readonly Explanation[] {
-  const calls = all.filter(({ original }) => original.began <= step);
+  const calls = all.filter(({ original }) => original.startStep <= step);
   const isLinearizable = (changed: readonly EncodedCall[]): boolean =>
     historyOf({ newModel, calls: changed }, timeOf).check({ isOver: () => true }).verdict
     === 'linearizable';
@@ -77,7 +77,7 @@ export function findExplanations(
   for (const write of writes.slice(-MAX_WRITES_TRIED).reverse()) {
     for (const anomaly of Object.keys(ANOMALIES) as Explanation['anomaly'][]) {
       // Removing the violating call would only hide its reply.
-      if (anomaly === 'had been lost' && write.original.ended === step) continue;
+      if (anomaly === 'had been lost' && write.original.endStep === step) continue;
       const changed = calls.flatMap((call) => (call === write ? ANOMALIES[anomaly](call) : call));
       if (
         isLinearizable(changed)

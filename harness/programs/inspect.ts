@@ -11,7 +11,7 @@ import { callWorld, runBlocking, stopWorld } from './worldThread.ts';
  * the violation.
  */
 function defaultIndex(
-  { refusal: violation, judge: checker }: ProgramsRun,
+  { violation, checker }: ProgramsRun,
   traced: readonly StepWithSource[],
 ): number {
   if (violation === undefined)
@@ -83,10 +83,10 @@ export function inspect(run: ProgramsRun, { step: wanted, port, log }: Inspectio
   stopWorld();
   try {
     // A step that hangs is run too, so that the user can pause in it.
-    const steps = Math.max(stepLimitOf(run), run.judge.steps.length);
+    const steps = Math.max(stepLimitOf(run), run.checker.steps.length);
     runBlocking(retrace(run, { steps, inspect: { port, stop: source.stop } }, undefined, announce));
     // Starting another behaviour terminates this one, which closes the inspector.
-    runBlocking(callWorld({ begin: run.order }, run.order, undefined));
+    runBlocking(callWorld({ begin: run.worldConfig }, run.worldConfig, undefined));
   } finally {
     stopWorld();
   }

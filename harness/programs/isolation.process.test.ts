@@ -59,7 +59,7 @@ test.for([
     const [all, none] = ['1', '0'].map((digit) => digit.repeat(PATCHES.length));
     for (const _ of [1, 2]) {
       const crash = { kind: 'crash', program: 'a', at: 500, for: 100 } as const;
-      const { lines, refusal: violation } = simulate(folder, { programs }, [crash]);
+      const { lines, violation } = simulate(folder, { programs }, [crash]);
       expect([lines.toSorted(), violation]).toEqual([
         [`a: ${none}`, `a: ${all}`, `b: ${none}`],
         undefined,
@@ -78,7 +78,7 @@ test.for([
   ['new (await import("node:inspector")).Session().connect()', /uses inspector\.Session\.connect/],
 ] as const)('the violation names the unsupported operation: %s', ([source, message]) => {
   const folder = projectWith({ 'a.js': `${IMPORTS}\n${source}` });
-  expect(simulate(folder, { programs: { a: 'a.js' } }).refusal?.message).toMatch(message);
+  expect(simulate(folder, { programs: { a: 'a.js' } }).violation?.message).toMatch(message);
 });
 
 test.for([

@@ -12,7 +12,7 @@ function output(
   overrides: Partial<AnyProgramsDescription> = {},
 ): readonly string[] {
   const entries = Object.entries(programs).map(([name, each]) => [name, { exit: 'done', ...each }]);
-  const { lines, refusal: violation } = simulate(folder, {
+  const { lines, violation } = simulate(folder, {
     programs: Object.fromEntries(entries),
     ...overrides,
   });

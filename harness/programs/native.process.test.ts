@@ -63,7 +63,7 @@ test('a program that kills its thread causes a violation, and the next behaviour
     'a.cjs': `console.log('before'); setTimeout(() => process.reallyExit(7), 10);`,
     'b.cjs': `console.log('after');`,
   });
-  const { refusal: violation, lines } = simulate(folder, once('a.cjs'));
+  const { violation, lines } = simulate(folder, once('a.cjs'));
   expect(lines).toEqual(['app: before']);
   expect(violation?.clause).toMatch(/^app /);
   expect(simulate(folder, once('b.cjs')).lines).toEqual(['app: after']);
@@ -98,9 +98,7 @@ test.each([
     'a.cjs': `console.log('before');\nsetTimeout(() => require('./addon.node').${name}(), 10);`,
     'idle.cjs': 'setInterval(() => {}, 3);',
   });
-  const { refusal: violation, lines } = simulate(folder, {
-    programs: { idle: 'idle.cjs', app: 'a.cjs' },
-  });
+  const { violation, lines } = simulate(folder, { programs: { idle: 'idle.cjs', app: 'a.cjs' } });
   expect(lines).toEqual(['app: before']);
   expect(violation?.clause).toBe(clause);
   expect(violation?.message).toMatch(detail);

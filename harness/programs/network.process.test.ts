@@ -15,7 +15,7 @@ const PRELUDE = `
 function linesOf(server: string, client: string, ...faults: Partial<Fault>[]): readonly string[] {
   const folder = projectWith({ 'server.js': PRELUDE + server, 'client.js': PRELUDE + client });
   const programs = { server: 'server.js', client: { run: 'client.js', after: 'server' } };
-  const { judge: checker, refusal: violation } = run(
+  const { checker, violation } = run(
     new Deployment({ name: 'test', programs }, `${folder}/system.ts`),
     {
       ...{ counts: {}, leftOut: [], latency: 1, healsAt: 1e6, endsAt: 1e6, calls: [] },
@@ -159,7 +159,7 @@ test.for([
   ['net.createServer().listen({ fd: 3 })', /uncaught EINVAL/],
   ["new (await import('node:tty')).WriteStream(1)", /It uses a stream of node:tty/],
 ] as const)('no real descriptor is used by %s', ([source, message]) => {
-  const { refusal: violation } = simulate(projectWith({ 'a.js': PRELUDE + source }), {
+  const { violation } = simulate(projectWith({ 'a.js': PRELUDE + source }), {
     programs: { a: 'a.js' },
   });
   expect(violation?.message).toMatch(message);

@@ -6,9 +6,9 @@ import type { AddCount } from '../search/campaign/gaps.ts';
 import type { HistoryCheckStats } from '../simulation/historyRecorder.ts';
 import type { ObservationContext } from './description.ts';
 import {
-  type Calls,
   type ClientCall,
   type EncodedCall,
+  type EncodedHistory,
   findExplanations,
   historyOf,
 } from './history.ts';
@@ -81,7 +81,7 @@ export abstract class ProgramChecker {
           client,
           request: output.value,
           text: output.text,
-          began: number,
+          startStep: number,
         });
       if (output.type === 'reply') {
         const end = { endStep: number, reply: output.value };
@@ -117,7 +117,7 @@ export abstract class ProgramChecker {
   }
 
   /** Checks that the clients' history is linearizable. */
-  protected checkHistory(callHistory: Calls): HistoryCheckStats {
+  protected checkHistory(callHistory: EncodedHistory): HistoryCheckStats {
     const timeOf = (step = 0): number => this.steps[step]?.time ?? 0;
     const history = historyOf(callHistory, timeOf);
     const outcome = history.check({ showTime: (time) => `${time.toFixed(1)} ms` });
@@ -132,14 +132,14 @@ export abstract class ProgramChecker {
       time: number | undefined,
     ): ClientCall | undefined =>
       callHistory.calls.find(
-        ({ original }) => original.client === client && timeOf(original.began) === time,
+        ({ original }) => original.client === client && timeOf(original.startStep) === time,
       )?.original;
     const table = partitions.get(violation.place.about ?? '');
     const callInRow = (row: number): ClientCall | undefined => {
       const client = clients[table?.client[row] ?? -1];
       // A model may add a synthetic call for an effect that a real call revealed. Both complete at the same time.
       const endsWithRow = ({ original }: EncodedCall): boolean =>
-        original.client === client && timeOf(original.ended) === table?.completed[row];
+        original.client === client && timeOf(original.endStep) === table?.completed[row];
       return (
         callInvokedAt(client, table?.invoked[row])
         ?? callHistory.calls.findLast(endsWithRow)?.original
@@ -151,19 +151,17 @@ export abstract class ProgramChecker {
     const { length = 0 } = table?.op ?? {};
     const rows =
       length <= FEW_CALLS ? Array.from({ length }, (_, row) => row) : [...unexplained, ...writers];
-    const step = last?.ended ?? this.steps.length - 1;
+    const step = last?.endStep ?? this.steps.length - 1;
     const explained = findExplanations(callHistory, step, timeOf);
     const shown = [last, ...rows.map(callInRow), ...explained.map(({ original }) => original)];
-    this.causes = shown.flatMap((original) => [original?.began ?? -1, original?.ended ?? -1]);
+    this.causes = shown.flatMap((original) => [original?.startStep ?? -1, original?.endStep ?? -1]);
     violation.place = { ...violation.place, step };
     violation.story = [
       ...violation.story,
-      ...explained.map(
-        ({ original: { client, text, request, began: startStep }, anomaly }, index) => {
-          const call = `${client}'s ${text ?? show(request, 60)} (step ${startStep})`;
-          return `    ${index === 0 ? 'The replies are as if' : 'or as if'} ${call} ${anomaly}`;
-        },
-      ),
+      ...explained.map(({ original: { client, text, request, startStep }, anomaly }, index) => {
+        const call = `${client}'s ${text ?? show(request, 60)} (step ${startStep})`;
+        return `    ${index === 0 ? 'The replies are as if' : 'or as if'} ${call} ${anomaly}`;
+      }),
     ];
     throw violation;
   }

@@ -211,7 +211,7 @@ const MODULES = {
 test.for(Object.entries(PROGRAMS))('as in a real process: %s', async ([, source]) => {
   const folder = projectWith({ ...MODULES, 'main.js': PRELUDE + source });
   const before = readdirSync(folder);
-  const { lines, refusal: violation } = simulate(folder, {
+  const { lines, violation } = simulate(folder, {
     programs: { a: { run: 'main.js', exit: 'done' } },
   });
   expect(readdirSync(folder)).toEqual(before);

@@ -28,14 +28,14 @@ export function shrink<Scenario extends AnyScenario>(
   options: ShrinkOptions,
 ): ShrunkFailure {
   const first = runCached(programs, scenario, plan.seed, options.lasting);
-  const length = first.judge.steps.length;
+  const length = first.checker.steps.length;
   const difference = unlessStopped(() =>
     behavioursOf(programs, scenario).difference?.(
       plan,
-      first.refusal ? options.signal : options.lasting,
+      first.violation ? options.signal : options.lasting,
     ),
   );
-  if (difference !== undefined || first.refusal === undefined) {
+  if (difference !== undefined || first.violation === undefined) {
     return {
       config: scenario,
       refusal:
@@ -47,8 +47,8 @@ export function shrink<Scenario extends AnyScenario>(
   const shrinker = new GreedyShrinker(programs, scenario, plan.seed, first, options);
   if (!hangs(first)) shrinker.shrink();
   return {
-    ...{ config: shrinker.scenario, foundIn: scenario, length: shrinker.run.judge.steps.length },
-    refusal: serialiseViolation(shrinker.refusal),
+    ...{ config: shrinker.scenario, foundIn: scenario, length: shrinker.run.checker.steps.length },
+    refusal: serialiseViolation(shrinker.violation),
     ...(shrinker.isExhausted && { endedEarly: true }),
   };
 }
@@ -83,17 +83,17 @@ class GreedyShrinker<Scenario extends AnyScenario> implements ScenarioShrinker<S
     return this.#tried.size >= runs || this.#events >= events || this.#options.signal.aborted;
   }
 
-  get refusal(): BoundaryViolation {
-    return this.run.refusal as BoundaryViolation;
+  get violation(): BoundaryViolation {
+    return this.run.violation as BoundaryViolation;
   }
 
   get time(): number {
-    const step = this.refusal.boundary === 'liveness' ? undefined : this.refusal.place.step;
-    return this.run.judge.steps[step ?? -1]?.time ?? Number.POSITIVE_INFINITY;
+    const step = this.violation.boundary === 'liveness' ? undefined : this.violation.place.step;
+    return this.run.checker.steps[step ?? -1]?.time ?? Number.POSITIVE_INFINITY;
   }
 
   shrink(): void {
-    if (this.refusal.boundary !== 'B7')
+    if (this.violation.boundary !== 'B7')
       this.scenario = {
         ...this.scenario,
         faults: this.scenario.faults.filter(
@@ -141,17 +141,17 @@ class GreedyShrinker<Scenario extends AnyScenario> implements ScenarioShrinker<S
     const key = JSON.stringify(scenario);
     if (this.isExhausted || this.#tried.has(key) || key === JSON.stringify(this.scenario))
       return false;
-    const isHistory = this.refusal.boundary === 'B7';
+    const isHistory = this.violation.boundary === 'B7';
     if (isHistory && scenario.calls.length < (this.#programs.minCalls ?? 0)) return false;
     this.#tried.add(key);
-    this.#options.onShrink?.(this.run.judge.steps.length);
+    this.#options.onShrink?.(this.run.checker.steps.length);
     // A truncated history may fail the check even though the complete one passes.
     const until = isHistory ? undefined : this.time + SLACK_MS;
     const result = unlessStopped(() =>
       run(this.#programs, scenario, this.#seed, this.#options.signal, until),
     );
     this.#events += result?.events ?? 0;
-    if (result?.refusal === undefined || result.refusal.clause !== this.refusal.clause)
+    if (result?.violation === undefined || result.violation.clause !== this.violation.clause)
       return false;
     [this.scenario, this.run] = [scenario, result];
     return true;

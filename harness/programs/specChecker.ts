@@ -221,9 +221,9 @@ export class SpecChecker extends ProgramChecker {
   }
 
   /** Creates a violation at the latest step. */
-  #violation(violation: Violation, details: readonly string[]): SystemViolation {
-    const refusal = new SystemViolation(this.locationOf(this.steps.length - 1), violation);
-    return Object.assign(refusal, { between: describeBoundary('B3', 'program'), story: details });
+  #violation(failedClause: Violation, details: readonly string[]): SystemViolation {
+    const violation = new SystemViolation(this.locationOf(this.steps.length - 1), failedClause);
+    return Object.assign(violation, { between: describeBoundary('B3', 'program'), story: details });
   }
 
   override formatState(state: unknown): string {
@@ -288,7 +288,7 @@ export class SpecChecker extends ProgramChecker {
     const calls = [...this.calls.values()].map((original) => ({
       original,
       request: bytesOf(original.request),
-      reply: original.ended === undefined ? undefined : bytesOf(original.reply),
+      reply: original.endStep === undefined ? undefined : bytesOf(original.reply),
     }));
     this.#historyStats = this.checkHistory({ newModel, calls });
   }

@@ -21,8 +21,8 @@ const DISK_FAULTS: readonly FaultKind[] = ['powerCut', 'slowDisk', 'fullDisk'];
 
 /** Returns the limitation of each stand-in that the behaviour used. */
 export function hiddenByStandIns({
-  order: worldConfig,
-  judge: checker,
+  worldConfig,
+  checker,
   coverage,
 }: ProgramsRun): readonly string[] {
   const withDiskFaults = new Set(

@@ -46,9 +46,9 @@ test('a statement is traced to its source line through pools, queues, wrappers a
     'api.js': API,
   });
   const run = simulate(folder, { programs: { db: postgres(), api: './api.js' } });
-  const record = recordOf('test', run.order, run.judge, run.refusal);
+  const record = recordOf('test', run.worldConfig, run.checker, run.violation);
   const traced = runBlocking(traceRun(run, undefined));
-  expect(traced.filter(({ isSilent }) => !isSilent)).toHaveLength(run.judge.steps.length);
+  expect(traced.filter(({ isSilent }) => !isSilent)).toHaveLength(run.checker.steps.length);
   const { statements = [] } = withTrace(record, traced);
   expect(statements.map(({ text, source }) => `${source} ${text.split(' ')[1]}`)).toEqual(
     [5, 6, 7, 8, 11, 12, 10, 17, 19].map((line) => `api.js:${line} ${line}`),

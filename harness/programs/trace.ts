@@ -38,7 +38,7 @@ const STEPS_FOR_RESULTS = 40;
 
 /** Reruns a behaviour, and calls `onStep` for each step until it returns false. */
 export function* retrace(
-  { order: untraced, judge: { steps } }: ProgramsRun,
+  { worldConfig: untraced, checker: { steps } }: ProgramsRun,
   trace: TraceConfig,
   signal: CancelSignal,
   onStep: (step: ProgramStep) => boolean,
@@ -57,7 +57,7 @@ export function* retrace(
  * Number of steps to rerun. Excludes a last step that would hang or abort again. Unlimited for a liveness violation,
  * where trailing silent steps matter too.
  */
-export function stepLimitOf({ judge: { steps }, refusal: violation }: ProgramsRun): number {
+export function stepLimitOf({ checker: { steps }, violation }: ProgramsRun): number {
   if (violation?.boundary === 'liveness') return Number.POSITIVE_INFINITY;
   return steps.length - Number(['hang', 'abort'].includes(steps.at(-1)?.action ?? ''));
 }
@@ -71,7 +71,7 @@ export function* traceRun(
 ): Coroutine<readonly StepWithSource[]> {
   const cached = traces.get(run);
   if (cached !== undefined) return cached;
-  const [{ steps }, limit] = [run.judge, stepLimitOf(run)];
+  const [{ steps }, limit] = [run.checker, stepLimitOf(run)];
   const [traced, numbered]: [StepWithSource[], ProgramStep[]] = [[], []];
   let silent = 0;
   const onStep = (step: ProgramStep): boolean => {
@@ -91,7 +91,7 @@ export function* traceRun(
       traced.push({ program, time, action, ...trace, number, label });
     return true;
   };
-  const hasDatabase = run.order.machines.some(({ database }) => database !== undefined);
+  const hasDatabase = run.worldConfig.machines.some(({ database }) => database !== undefined);
   const extraSteps = hasDatabase && limit === steps.length ? STEPS_FOR_RESULTS : 0;
   yield* retrace(run, { steps: limit + extraSteps }, signal, onStep);
   const sources = sourcesOf(numbered);

@@ -46,7 +46,7 @@ test.for([
   [{ kind: 'crash', program: 'echo', at: 500, for: 100 }, ['caller: end at 500']],
 ])('a fault, as programs see it: %j', ([fault, expected]) => {
   const folder = projectWith({ 'echo.js': ECHO, 'caller.js': CALLER });
-  const { lines, refusal: violation } = simulate(
+  const { lines, violation } = simulate(
     folder,
     { programs: { echo: 'echo.js', caller: 'caller.js' } },
     [fault],
@@ -62,7 +62,7 @@ test('clock drift affects timers, and a clock jump does not', () => {
     { kind: 'drift', program: 'a', by: 20 },
     { kind: 'jump', program: 'a', at: 10, by: -5_000 },
   ];
-  const { judge: checker, lines } = simulate(
+  const { checker, lines } = simulate(
     folder,
     { programs: { a: { run: 'a.js', exit: 'done' } } },
     faults,
@@ -155,7 +155,7 @@ test('TypeScript runs in ESM and CommonJS packages, with source lines in stack t
     ['commonjs', 'string'],
   ]) {
     const folder = projectWith({ ...files, 'package.json': JSON.stringify({ type }) });
-    const { lines, refusal: violation } = simulate(folder, { programs: { a: 'main.ts' } });
+    const { lines, violation } = simulate(folder, { programs: { a: 'main.ts' } });
     expect(lines).toEqual([`a: 7 4 ${dirname}`]);
     expect(violation?.message).toMatch(
       /✗ a does not end with an uncaught RangeError\n +RangeError: here\n +at main.ts:6:11/,
@@ -175,7 +175,7 @@ test('lines and requests are observed without changing the program', () => {
     onRequest: ({ method, path, body }) => observe('seen', `${method} ${path} ${body}`),
   };
   const spec = { initial: [], next: { seen: (all, what) => [...all, what] } };
-  const { judge: checker } = simulate(folder, {
+  const { checker } = simulate(folder, {
     programs: { 'shop.example': server, user: { run: 'user.js', exit: 'done' } },
     spec,
   });
@@ -193,7 +193,7 @@ test('the stand-in for Redis serves ioredis', () => {
       await Promise.all(Array.from({ length: 20 }, () => redis.incr('a')));
       console.log(await redis.get('a'));`,
   });
-  const { lines, refusal: violation } = simulate(folder, {
+  const { lines, violation } = simulate(folder, {
     programs: { redis: redisStandIn, user: { run: 'user.js', after: 'redis' } },
   });
   expect([lines.at(-1), violation?.message]).toEqual(['user: 20', undefined]);
@@ -232,9 +232,7 @@ test.for([
   ['const a = 1;\nconst = 2;', /SyntaxError: .*a.js:2/],
   ["import 'no-such-package';", /Cannot find package 'no-such-package'/],
 ])('the violation names the program and source line: %s', ([source, message]) => {
-  const { refusal: violation } = simulate(projectWith({ 'a.js': source }), {
-    programs: { a: 'a.js' },
-  });
+  const { violation } = simulate(projectWith({ 'a.js': source }), { programs: { a: 'a.js' } });
   expect(violation?.message).toMatch(message);
 });
 
@@ -246,7 +244,7 @@ test('a supervisor restarts a program, unless it fails immediately', () => {
   const [a, b] = ['a.js', 'b.js'].map((run) =>
     simulate(folder, { programs: { a: { run, exit: 'restart' } } }),
   );
-  expect([a.lines, a.refusal, b.refusal?.clause]).toEqual([
+  expect([a.lines, a.violation, b.violation?.clause]).toEqual([
     ['a: up', 'a: up', 'a: up'],
     undefined,
     'a does not exit',

@@ -45,7 +45,7 @@ export function simulate(
     faults: faults.map((fault) => ({ kind: 'pause', program: '', at: 0, for: 0, by: 0, ...fault })),
   };
   const result = run(deployment, scenario, seed, undefined);
-  const lines = result.judge.steps.flatMap(({ program, output }) =>
+  const lines = result.checker.steps.flatMap(({ program, output }) =>
     output.flatMap((each) => (each.type === 'line' ? [`${program}: ${each.text}`] : [])),
   );
   return { ...result, lines };

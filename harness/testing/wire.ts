@@ -6,7 +6,12 @@ import fc from 'fast-check';
 import { expect, onTestFinished } from 'vitest';
 import type { DatabaseKind } from '../programs/databases/definitions.ts';
 import { temporaryFolder } from '../programs/databases/temporaryFolder.ts';
-import type { Decoder, Exchange, Query, WireEvent } from '../programs/databases/wire/wire.ts';
+import type {
+  Decoder,
+  MonitorExchange,
+  Query,
+  WireEvent,
+} from '../programs/databases/wire/wire.ts';
 import { WIRES } from '../programs/databases/wire/wires.ts';
 import type { PlainServer } from './databases.ts';
 
@@ -125,7 +130,7 @@ export async function openMonitor(kind: DatabaseKind, { socket, login }: PlainSe
   onTestFinished(() => void connection.destroy());
   const chunks = connection[Symbol.asyncIterator]();
   let writes = 0;
-  async function run<Result>(exchange: Exchange<Result>): Promise<Result> {
+  async function run<Result>(exchange: MonitorExchange<Result>): Promise<Result> {
     writes = 0;
     for (let step = exchange.next(); ; ) {
       if (step.done) return step.value;

@@ -60,7 +60,7 @@ describe('the server of a query', () => {
       query: { on: 'db', query: 'select 2' },
     };
     const { queries } = deploymentOf({ programs, spec: { view }, invariants: { a: 'select 3' } });
-    expect([queries.of('db'), queries.of('cache')]).toEqual([
+    expect([queries.rawQueriesFor('db'), queries.rawQueriesFor('cache')]).toEqual([
       ['select 1', 'select 2', 'select 3'],
       [['GET', 'a']],
     ]);
@@ -72,7 +72,7 @@ describe('the server of a query', () => {
     [{ invariants: { x: ['GET', 'a'] } }, /needs a redis\(\)/],
     [{ programs, spec: { view: { on: 'copy', query: 's' } } }, /replica copy; write on: 'db'/],
     [{ programs, spec: { view: { on: 'cache', query: 's' } } }, /for Redis is a list/],
-    [{ spec: { view: { on: 'bd', query: 's' } } }, /"bd", which is no database server.*: db/],
+    [{ spec: { view: { on: 'bd', query: 's' } } }, /"bd", which is not a database server.*: db/],
     [{ spec: { view: { on: 'db', qeury: 's' } } }, /spec.view.*expected SQL/],
     [{ spec: { view: () => 1 } }, /spec.view.*expected SQL/],
     [{ spec: { view: {} } }, /spec.view.*expected SQL/],
@@ -141,7 +141,7 @@ describe('an invariant that is a query', () => {
     ]);
   });
 
-  test('checks nothing if no program uses its server', () => {
+  test('is a fatal gap if no program uses its server', () => {
     expect(gapsOf(checkResults({ invariants }))).toContainEqual(
       expect.stringMatching(/^fatal: no program sent a statement to db/),
     );

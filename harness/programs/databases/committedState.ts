@@ -95,7 +95,7 @@ export class CommittedState {
 
   /** Throws a UsageError for a query that cannot work. */
   update(server: string, results: readonly QueryResult[]): void {
-    for (const [index, serverQuery] of this.#queries.on(server).entries()) {
+    for (const [index, serverQuery] of this.#queries.forServer(server).entries()) {
       const [history, result] = [this.#histories.get(serverQuery), results[index]];
       if (history === undefined || result === undefined) continue;
       if ('failure' in result) {

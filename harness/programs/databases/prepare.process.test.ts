@@ -18,11 +18,11 @@ import { prepareDatabase } from './prepare.ts';
 
 afterEach(() => void vi.unstubAllEnvs());
 
-const preparing = (database: Database, folder: string, signal?: CancelSignal) =>
+const prepareTask = (database: Database, folder: string, signal?: CancelSignal) =>
   prepareDatabase('db', database, { folder, project: folder }, signal);
 
 const prepare = (database: Database, folder = projectWith({})) =>
-  runAsync(preparing(database, folder));
+  runAsync(prepareTask(database, folder));
 
 async function start(database: Database, folder: string) {
   const server = await plainServer(database, folder);
@@ -30,8 +30,8 @@ async function start(database: Database, folder: string) {
   return server;
 }
 
-/** Stands for a database of the user's, and counts its connections. */
-async function bystander(options: ListenOptions) {
+/** A listener that stands in for one of the user's own databases, and counts its connections. */
+async function mockDatabase(options: ListenOptions) {
   const connections = vi.fn((socket) => socket.destroy());
   const server = createServer(connections).listen(options);
   onTestFinished(() => void server.close());
@@ -42,8 +42,8 @@ async function bystander(options: ListenOptions) {
 
 const LOOPBACK = { host: '127.0.0.1', port: 0 };
 
-describe('the data', () => {
-  test('of PostgreSQL is that of files, a module and a command, and the same each time', async () => {
+describe('prepared data', () => {
+  test('of PostgreSQL is built from files, a module and a command, deterministically', async () => {
     vi.stubEnv('PGOPTIONS', '-c default_transaction_read_only=on');
     const files = {
       'sql/1.sql': `create table t (note text, id uuid default gen_random_uuid(), at timestamptz default now());
@@ -119,14 +119,14 @@ drop table t;`,
     const folder = projectWith({});
     const database = { kind: 'redis', prepare: { command: 'echo x >> runs' } } as const;
     const value = await prepare(database, folder);
-    expect(preparing(structuredClone(database), folder).next()).toEqual({ done: true, value });
+    expect(prepareTask(structuredClone(database), folder).next()).toEqual({ done: true, value });
     expect(readFileSync(join(folder, 'runs'), 'utf8')).toBe('x\n');
   });
 });
 
-describe("a database of the user's", () => {
+describe("the user's own database", () => {
   test('is replaced by the private server if it has the same port', async () => {
-    const { port, connections } = await bystander(LOOPBACK);
+    const { port, connections } = await mockDatabase(LOOPBACK);
     const folder = projectWith({});
     await prepare(
       {
@@ -140,10 +140,10 @@ describe("a database of the user's", () => {
     expect(connections).not.toHaveBeenCalled();
   });
 
-  test('is refused at another port, socket or host, even if the step ignores the error', async () => {
+  test('is blocked at another port, socket or host, even if the step ignores the error', async () => {
     const folder = projectWith({});
     const path = join(folder, 'other.sock');
-    const [tcp, unix] = [await bystander(LOOPBACK), await bystander({ path })];
+    const [tcp, unix] = [await mockDatabase(LOOPBACK), await mockDatabase({ path })];
     const command = `redis-cli -p ${tcp.port} ping; redis-cli -s ${path} ping; redis-cli -h other.invalid ping; true`;
     await expect(prepare({ kind: 'redis', prepare: { command } }, folder)).rejects.toThrow(
       `Its connection to 127.0.0.1:${tcp.port}, ${path}, other.invalid was refused`,
@@ -152,7 +152,7 @@ describe("a database of the user's", () => {
   });
 
   test('is out of reach of a program that does not load the library', async () => {
-    const { port, connections } = await bystander(LOOPBACK);
+    const { port, connections } = await mockDatabase(LOOPBACK);
     const command = `env -u LD_PRELOAD redis-cli -p ${port} ping`;
     await expect(prepare({ kind: 'redis', port, prepare: { command } })).rejects.toThrow(
       /Permission denied\n.*statically linked/,
@@ -169,7 +169,7 @@ describe('bad input', () => {
       /bad\.sql exited.*\n.*bad\.sql:2: ERROR: +syntax error/,
     ],
     [
-      'a failing command of Redis',
+      'a failing Redis command',
       { kind: 'redis', prepare: 'bad.redis' },
       /bad\.redis failed.\n.*unknown command 'NOPE'/,
     ],
@@ -199,7 +199,7 @@ describe('bad input', () => {
       { kind: 'mariadb', bin: 'old' },
       /is MySQL 8\.0\.36, which cannot.*apt-get install mariadb-server/s,
     ],
-  ])('%s is explained', async (_, database, message) => {
+  ])('%s produces a helpful error', async (_, database, message) => {
     const folder = projectWith({
       'bad.sql': 'select 1;\nnope;\nselect 2;',
       'bad.redis': 'NOPE\nPING\n',
@@ -220,7 +220,7 @@ describe('bad input', () => {
     );
   });
 
-  test('a missing compiler is explained', async () => {
+  test('a missing compiler produces a helpful error', async () => {
     vi.stubEnv('CC', 'no-such-compiler');
     await expect(prepare({ kind: 'redis', prepare: { command: 'true' } })).rejects.toThrow(
       /CC=no-such-compiler was not found.*apt-get install gcc/s,
@@ -229,7 +229,7 @@ describe('bad input', () => {
 });
 
 test('libraries are cached, but not in a folder that others can write', async () => {
-  // This compiler copies libraries that exist, which is quicker.
+  // A fake compiler that copies prebuilt libraries, to save time.
   const built = dirname((await prepare({ kind: 'redis' })).library);
   const folder = projectWith({
     'cc.sh': `echo >> "$(dirname "$0")/compiled"
@@ -248,13 +248,13 @@ test('libraries are cached, but not in a folder that others can write', async ()
   expect(await compilationsAfter(': 3')).toBe(4);
 });
 
-describe('nothing is left', () => {
+describe('no process or file is left behind', () => {
   const temporary = testFolder();
   const WAIT = { timeout: 60_000 };
   const isAlive = (pid: string) =>
     existsSync(`/proc/${pid}`) && !readFileSync(`/proc/${pid}/stat`, 'utf8').includes(') Z ');
 
-  test('after the signal', async () => {
+  test('after an abort', async () => {
     const folder = projectWith({});
     const pid = join(folder, 'pid');
     const signal = {
@@ -264,7 +264,7 @@ describe('nothing is left', () => {
     };
     const command = 'echo $$ > next; mv next pid; exec sleep 600';
     await expect(
-      runAsync(preparing({ kind: 'redis', prepare: { command } }, folder, signal)),
+      runAsync(prepareTask({ kind: 'redis', prepare: { command } }, folder, signal)),
     ).rejects.toThrow(Stopped);
     await vi.waitFor(() => expect(isAlive(readFileSync(pid, 'utf8').trim())).toBe(false), WAIT);
   });

@@ -6,7 +6,7 @@ import { checkPlatform } from './platform.ts';
 import { migrationsIn, upSection } from './preparation/migrationFiles.ts';
 import { settingsOf } from './prepare.ts';
 
-test('settings are spelled as the server reads them', () => {
+test('settings are converted to the syntax of the server', () => {
   expect(settingsOf({ kind: 'postgres', settings: { TimeZone: 'CET', fsync: false } })).toEqual({
     timezone: 'CET',
     fsync: 'off',
@@ -30,7 +30,7 @@ test.each<[Database['kind'], string, string, string]>([
   ['mariadb', 'loose-datadir', 'a', 'private folder'],
   ['mariadb', 'general_log_file', '/log', 'relative path'],
   ['mariadb', 'log_bin', 'a/../../b', 'relative path'],
-])('%s refuses the setting %s', (kind, name, value, reason) => {
+])('%s rejects the setting %s', (kind, name, value, reason) => {
   expect(() => settingsOf({ kind, settings: { [name]: value } })).toThrow(reason);
 });
 
@@ -38,14 +38,14 @@ test.each([
   ['darwin', 'arm64', false, 'macOS'],
   ['linux', 'arm64', true, 'Linux on arm64'],
   ['linux', 'x64', false, 'Linux without glibc'],
-])('%s on %s is refused with a container recipe', (platform, arch, glibc, system) => {
+])('%s on %s is rejected, and the error suggests a Dockerfile', (platform, arch, glibc, system) => {
   expect(() => checkPlatform('db', { platform, arch, hasGlibc: () => glibc })).toThrow(
     new RegExp(`this is ${system}\\..*\\n  FROM .*node:22-bookworm\\n  RUN apt-get`),
   );
 });
 
-test('migrations run in order, without those that undo them', () => {
-  const kept = [
+test('migrations run in order, and down migrations are skipped', () => {
+  const expected = [
     '2_drill_down.sql',
     '3-a-up.sql',
     '10_b.up.sql',
@@ -54,14 +54,14 @@ test('migrations run in order, without those that undo them', () => {
   ];
   const skipped = ['3-a-down.sql', '10_b.down.sql', '20240601_d/down.sql', 'U1__e.sql', 'notes.md'];
   const folder = projectWith(
-    Object.fromEntries([...kept, ...skipped].map((name) => [`sql/${name}`, ''])),
+    Object.fromEntries([...expected, ...skipped].map((name) => [`sql/${name}`, ''])),
   );
   expect(
     migrationsIn(`${folder}/sql`, ['.sql']).map((path) => relative(`${folder}/sql`, path)),
-  ).toEqual(kept);
+  ).toEqual(expected);
 });
 
-test('the section that undoes a migration is cut off', () => {
+test('the down section of a migration is removed', () => {
   expect(upSection(Buffer.from('-- migrate:up\né;\n-- migrate:down\nb;'))?.toString()).toBe(
     '-- migrate:up\né;\n',
   );

@@ -14,10 +14,10 @@ import { Stopped } from '../../simulation/stepTimeout.ts';
 import { entryUrlOf } from '../hosting/entry.ts';
 import type { PreparedDatabase } from '../world/messages.ts';
 import type { CancelSignal, Coroutine } from '../worldThread.ts';
+import { checkSetting } from './checkSetting.ts';
 import { DATABASES, type Database } from './definitions.ts';
 import { checkPlatform } from './platform.ts';
-import { FILES, type Job, type Outcome } from './preparation/job.ts';
-import { checkSetting } from './refusedSettings.ts';
+import { FILES, type PreparationJob, type PreparationOutcome } from './preparation/job.ts';
 import { temporaryFolder } from './temporaryFolder.ts';
 
 const POLL_MS = 10;
@@ -63,19 +63,21 @@ export function* prepareDatabase(
   const cached = getEnvironmentData(key) as PreparedDatabase | undefined;
   if (cached !== undefined) return cached;
   checkPlatform(`${name} is a real ${DATABASES[kind].title} server`);
-  const prepared = yield* runJob({ ...server, ...context, work: temporaryFolder() }, signal);
+  const prepared = yield* runJob({ ...server, ...context, workFolder: temporaryFolder() }, signal);
   setEnvironmentData(key, prepared);
   return prepared;
 }
 
-function* runJob(job: Job, signal: CancelSignal): Coroutine<PreparedDatabase> {
-  const { work } = job;
-  writeFileSync(join(work, FILES.job), JSON.stringify({ job, env: process.env }), { mode: 0o600 });
+function* runJob(job: PreparationJob, signal: CancelSignal): Coroutine<PreparedDatabase> {
+  const { workFolder } = job;
+  writeFileSync(join(workFolder, FILES.job), JSON.stringify({ job, env: process.env }), {
+    mode: 0o600,
+  });
   const entry = entryUrlOf('../databases/preparation/main.js').href;
   const node = [process.execPath, '--eval', 'import(process.argv[1])', entry];
   // The child has its own process group. It exits when its standard input closes, so also when this process is killed.
   const child = spawn('/bin/sh', ['-c', WRAPPER, 'ironfleet-prepare', ...node], {
-    ...{ cwd: work, env: {}, detached: true },
+    ...{ cwd: workFolder, env: {}, detached: true },
     stdio: ['pipe', 'ignore', 'ignore'],
   });
   child.on('error', () => {}).unref();
@@ -87,14 +89,14 @@ function* runJob(job: Job, signal: CancelSignal): Coroutine<PreparedDatabase> {
     child.stdin.destroy();
   }
   const errors = read(job, FILES.errors);
-  const outcome: Outcome | null = JSON.parse(read(job, FILES.outcome) || 'null');
+  const outcome: PreparationOutcome | null = JSON.parse(read(job, FILES.outcome) || 'null');
   if (outcome !== null && 'prepared' in outcome) return outcome.prepared;
-  rmSync(work, { recursive: true, force: true, maxRetries: 5 });
-  if (outcome !== null) throw new UsageError(outcome.refusal);
+  rmSync(workFolder, { recursive: true, force: true, maxRetries: 5 });
+  if (outcome !== null) throw new UsageError(outcome.usageError);
   throw new Error(`the process that prepares ${job.name} ended unexpectedly\n${errors}`.trim());
 }
 
-function* waitForExit(job: Job, pid: number, signal: CancelSignal): Coroutine<void> {
+function* waitForExit(job: PreparationJob, pid: number, signal: CancelSignal): Coroutine<void> {
   const sleeper = new Int32Array(new SharedArrayBuffer(4));
   const showProgressAt = isatty(2)
     ? performance.now() + PROGRESS_AFTER_MS
@@ -126,6 +128,6 @@ function isRunning(pid: number): boolean {
   }
 }
 
-function read({ work }: Job, file: string): string {
-  return existsSync(join(work, file)) ? readFileSync(join(work, file), 'utf8') : '';
+function read({ workFolder }: PreparationJob, file: string): string {
+  return existsSync(join(workFolder, file)) ? readFileSync(join(workFolder, file), 'utf8') : '';
 }

@@ -32,24 +32,29 @@ const add = (id: number, amount: number) =>
 test.for([
   ['PostgreSQL', postgres(), false],
   ['MariaDB', mariadb(), 0],
-])('queries see what %s has committed, once a program has made the table', ([, db, no]) => {
-  const statements = [
-    'create table accounts (id int primary key, balance int)',
-    'insert into accounts values (1, 100), (2, 0)',
-    ...['begin', add(1, -30), add(2, 30), 'commit'],
-    ...['begin', add(1, 5), 'rollback'],
-    add(1, -1),
-  ];
-  const { judge, refusal } = run(db, statements, {
-    spec: { view: 'select id, balance from accounts' },
-    invariants: { 'they add up': 'select coalesce(sum(balance), 100) = 100 as ok from accounts' },
-  });
-  const balances = judge.states.map((rows) => rows?.map(({ balance }) => balance));
-  expect(balances).toEqual([undefined, [], [100, 0], [70, 30]]);
-  expect(refusal.message).toMatch(new RegExp(`B3.*✗ they add up.*returns +{ok: ${no}}`, 's'));
-});
+])(
+  'queries see what %s has committed, once a program has created the table',
+  ([, db, falseValue]) => {
+    const statements = [
+      'create table accounts (id int primary key, balance int)',
+      'insert into accounts values (1, 100), (2, 0)',
+      ...['begin', add(1, -30), add(2, 30), 'commit'],
+      ...['begin', add(1, 5), 'rollback'],
+      add(1, -1),
+    ];
+    const { checker, violation } = run(db, statements, {
+      spec: { view: 'select id, balance from accounts' },
+      invariants: { 'they add up': 'select coalesce(sum(balance), 100) = 100 as ok from accounts' },
+    });
+    const balances = checker.states.map((rows) => rows?.map(({ balance }) => balance));
+    expect(balances).toEqual([undefined, [], [100, 0], [70, 30]]);
+    expect(violation.message).toMatch(
+      new RegExp(`B3.*✗ they add up.*returns +{ok: ${falseValue}}`, 's'),
+    );
+  },
+);
 
-test('a change of Redis is checked against `next`', () => {
+test('a change in Redis is checked against `next`', () => {
   const commands = [
     'HSET stock tea 2',
     'MULTI',
@@ -58,13 +63,13 @@ test('a change of Redis is checked against `next`', () => {
     'EXEC',
     'HSET stock tea 3',
   ];
-  const { refusal } = run(redis(), commands, {
+  const { violation } = run(redis(), commands, {
     spec: {
       view: ['HGETALL', 'stock'],
       next: { 'stock only falls': (before, after) => !(after.tea > before.tea) },
     },
   });
-  expect(refusal.story).toEqual(['    before    {tea: "1"}', '    after     {tea: "3"}']);
+  expect(violation.story).toEqual(['    before    {tea: "1"}', '    after     {tea: "3"}']);
 });
 
 test('a view that writes is a usage error', () => {

@@ -1,15 +1,15 @@
-/** # The results of queries: in an order that does not depend on the server, and as lines of a counterexample */
+/** # Normalises the row order of query results, and formats them for counterexamples */
 import { plural, showCount } from '../../../impl/commandLine/counts.ts';
 import { show } from '../../../spec/framework/difference.ts';
 import type { Query } from './wire/wire.ts';
 
 /** Literals, quoted names and comments, in which keywords and parentheses mean nothing. */
-const INERT = /'[^']*'|"[^"]*"|`[^`]*`|(\$\w*\$)[\s\S]*?\1|--.*|\/\*[\s\S]*?\*\//g;
+const QUOTED_OR_COMMENT = /'[^']*'|"[^"]*"|`[^`]*`|(\$\w*\$)[\s\S]*?\1|--.*|\/\*[\s\S]*?\*\//g;
 
 /** Whether the query itself has an ORDER BY, and not only a subquery, a window or an aggregate in it. */
-function hasOrder(sql: string): boolean {
+function hasOrderBy(sql: string): boolean {
   let depth = 0;
-  for (const [token] of sql.replace(INERT, ' ').matchAll(/[()]|\border\s+by\b/gi)) {
+  for (const [token] of sql.replace(QUOTED_OR_COMMENT, ' ').matchAll(/[()]|\border\s+by\b/gi)) {
     if (token === '(') depth++;
     else if (token === ')') depth--;
     else if (depth === 0) return true;
@@ -17,7 +17,7 @@ function hasOrder(sql: string): boolean {
   return false;
 }
 
-/** These commands of Redis reply in the order of a hash table, which a restart changes. */
+/** These Redis commands reply in hash table order, which changes on restart. */
 const UNORDERED = /^(?:keys|hkeys|hvals|smembers|sinter|sunion|sdiff)$/i;
 
 const keyOf = (value: unknown): string =>
@@ -29,7 +29,7 @@ function compareValues(a: unknown, b: unknown): number {
   return Number(first > second) - Number(first < second);
 }
 
-/** A reply of Redis has no columns, and counts as one. */
+/** A scalar Redis reply counts as a single column. */
 export const columnsOf = (row: unknown): readonly unknown[] =>
   typeof row === 'object' && row !== null ? Object.values(row) : [row];
 
@@ -42,10 +42,10 @@ function compareRows(a: unknown, b: unknown): number {
   return 0;
 }
 
-/** Sorts rows that the query leaves unordered by their columns, and makes an object of a hash. */
+/** Sorts rows if the query leaves their order unspecified, and converts a Redis hash to an object. */
 export function normalized(query: Query, value: unknown): unknown {
   if (!Array.isArray(value)) return value;
-  if (typeof query === 'string') return hasOrder(query) ? value : value.toSorted(compareRows);
+  if (typeof query === 'string') return hasOrderBy(query) ? value : value.toSorted(compareRows);
   const [command = ''] = query;
   if (command.toLowerCase() !== 'hgetall')
     return UNORDERED.test(command) ? value.toSorted(compareRows) : value;
@@ -56,7 +56,7 @@ export function normalized(query: Query, value: unknown): unknown {
 /** How many rows a counterexample shows, and how many characters of each. */
 const [MAX_ROWS, MAX_WIDTH] = [5, 200];
 
-/** Results that together fit into this many characters are shown whole. */
+/** Results that together fit into this many characters are shown in full. */
 const SHORT = 160;
 
 /** Lines of a counterexample with a label in their first column. */
@@ -68,7 +68,7 @@ export const formatRows = (rows: readonly unknown[]): readonly string[] => [
   ...(rows.length > MAX_ROWS ? [`and ${showCount(rows.length - MAX_ROWS)} more`] : []),
 ];
 
-/** Equal rows are counted, since a result may have duplicates. */
+/** Multiset difference, since a result may contain duplicate rows. */
 function without(rows: readonly unknown[], others: readonly unknown[]): readonly unknown[] {
   const counts = new Map<string, number>();
   for (const key of others.map(keyOf)) counts.set(key, (counts.get(key) ?? 0) + 1);
@@ -79,41 +79,41 @@ function without(rows: readonly unknown[], others: readonly unknown[]): readonly
   });
 }
 
-/** The fields of a hash are compared as rows are. */
+/** Each field of a hash counts as a row. */
 function rowsOf(result: unknown): readonly unknown[] {
   if (Array.isArray(result)) return result;
   if (typeof result !== 'object' || result === null) return [result];
   return Object.entries(result).map(([field, value]) => ({ [field]: value }));
 }
 
-/** Such as `now {id: 2, status: "paid"}`. Removed rows are shown only if none was added. */
+/** Returns a summary such as `now {id: 2, status: "paid"}`. Removed rows are shown only if none was added. */
 export function summarizeChange(before: unknown, after: unknown): string {
-  const [was, is] = [rowsOf(before), rowsOf(after)];
-  const added = without(is, was);
-  const [verb, rows] = added.length > 0 ? ['now', added] : ['no longer', without(was, is)];
+  const [oldRows, newRows] = [rowsOf(before), rowsOf(after)];
+  const added = without(newRows, oldRows);
+  const [verb, rows] = added.length > 0 ? ['now', added] : ['no longer', without(oldRows, newRows)];
   return rows.length === 0 ? 'in another order' : `${verb} ${formatRows(rows).join(', ')}`;
 }
 
-/** A result before and after a change. Of a long one, only the rows that differ are shown. */
+/** Formats a result before and after a change. For a long result, shows only the rows that differ. */
 export function formatChange(before: unknown, after: unknown): readonly string[] {
-  const both = (was: readonly string[], is: readonly string[]) => [
-    ...labelled('before', was.length > 0 ? was : ['no such row']),
-    ...labelled('after', is.length > 0 ? is : ['no such row']),
+  const formatPair = (oldRows: readonly string[], newRows: readonly string[]) => [
+    ...labelled('before', oldRows.length > 0 ? oldRows : ['no such row']),
+    ...labelled('after', newRows.length > 0 ? newRows : ['no such row']),
   ];
   if (show([before, after], SHORT + 1).length <= SHORT)
-    return both([show(before, SHORT)], [show(after, SHORT)]);
-  const [was, is] = [rowsOf(before), rowsOf(after)];
-  const [removed, added] = [without(was, is), without(is, was)];
+    return formatPair([show(before, SHORT)], [show(after, SHORT)]);
+  const [oldRows, newRows] = [rowsOf(before), rowsOf(after)];
+  const [removed, added] = [without(oldRows, newRows), without(newRows, oldRows)];
   if (removed.length + added.length === 0) {
-    const moved = was.findIndex((row, index) => keyOf(row) !== keyOf(is[index]));
+    const moved = oldRows.findIndex((row, index) => keyOf(row) !== keyOf(newRows[index]));
     return [
-      ...both(formatRows(was.slice(moved)), formatRows(is.slice(moved))),
+      ...formatPair(formatRows(oldRows.slice(moved)), formatRows(newRows.slice(moved))),
       ...labelled('', [`Only the order differs, from row ${moved + 1} on.`]),
     ];
   }
-  const same = was.length - removed.length;
+  const unchanged = oldRows.length - removed.length;
   return [
-    ...both(formatRows(removed), formatRows(added)),
-    ...labelled('unchanged', same > 0 ? [plural(same, 'row')] : []),
+    ...formatPair(formatRows(removed), formatRows(added)),
+    ...labelled('unchanged', unchanged > 0 ? [plural(unchanged, 'row')] : []),
   ];
 }

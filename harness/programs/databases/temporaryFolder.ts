@@ -1,11 +1,13 @@
-/** # Temporary folders that are removed however the process ends */
+/** # Temporary folders that are removed even if the process is killed */
 import { spawn } from 'node:child_process';
 import { chmodSync, mkdirSync, realpathSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { UsageError } from '../../../impl/commandLine/usageError.ts';
 
-/** Waits for the end of its input. It retries because a server that is being killed may still write a file. */
+/**
+ * Removes the folder once standard input closes. Retries, because a server that is being killed may still write a file.
+ */
 const JANITOR = `
   trap '' HUP INT TERM
   read -r _
@@ -14,7 +16,7 @@ const JANITOR = `
 let root: string | undefined;
 let count = 0;
 
-/** A server that runs as another account can pass through it, but not list it. */
+/** Mode 711 lets a server that runs as another user traverse the folder, but not list it. */
 function makeFolder(path: string): string {
   mkdirSync(path, { mode: 0o700 });
   chmodSync(path, 0o711);
@@ -24,7 +26,7 @@ function makeFolder(path: string): string {
 function makeRoot(): string {
   // Short, because the path of a Unix socket has at most 107 bytes.
   const path = join(realpathSync(tmpdir()), `ironfleet-${crypto.randomUUID().slice(-12)}`);
-  // Before the folder exists, so that there is no moment at which a kill leaves it behind.
+  // Start the janitor before creating the folder, so that no kill can leave the folder behind.
   const janitor = spawn('/bin/sh', ['-c', JANITOR, 'ironfleet-janitor', path], {
     ...{ cwd: '/', env: { PATH: `/usr/bin:/bin:${process.env['PATH']}` }, detached: true },
     stdio: ['pipe', 'ignore', 'ignore'],
@@ -48,7 +50,7 @@ export function temporaryFolder(): string {
     return makeFolder(join(root, String(++count)));
   } catch (error) {
     throw new UsageError(
-      `cannot make a folder for a database server in ${tmpdir()} (${error}). Set TMPDIR to a writable folder.`,
+      `cannot create a folder for a database server in ${tmpdir()} (${error}). Set TMPDIR to a writable folder.`,
     );
   }
 }

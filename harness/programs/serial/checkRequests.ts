@@ -1,6 +1,6 @@
-/** # What can be wrong with the `requests` of a description */
+/** # Validates the `requests` of a description */
 import { z } from 'zod';
-import { formatIndex, parseRequest, type Requests } from './requests.ts';
+import { formatIndex, parseRequest, type RequestsDescription } from './requests.ts';
 
 const list = z.array(z.unknown()).max(100);
 
@@ -22,13 +22,16 @@ export const REQUESTS = z.strictObject({
 export const NO_FAULTS_WITH_REQUESTS =
   '`requests` are checked without faults, since a request that a fault interrupts may take effect in part; for faults, describe `clients`';
 
-/** The host of `to`, as it is written: a URL would have it in lower case. */
-export const serverOf = ({ to }: Requests): string | undefined =>
+/** Returns the host of `to` in its original case, which `URL` would convert to lower case. */
+export const serverOf = ({ to }: RequestsDescription): string | undefined =>
   URL.canParse(to) ? /^http:\/\/([\w.-]+)(?::\d+)?(?:\/[^?#]*)?$/.exec(to)?.[1] : undefined;
 
-export function checkRequests(requests: Requests, refuse: (what: string) => never): void {
+export function checkRequests(
+  requests: RequestsDescription,
+  reject: (message: string) => never,
+): void {
   if (requests.concurrent.length === 0) {
-    refuse(
+    reject(
       `\`requests.concurrent\` is empty; add the requests that may overlap, such as 'POST /signup {"email":"a@b.c"}'`,
     );
   }
@@ -37,7 +40,7 @@ export function checkRequests(requests: Requests, refuse: (what: string) => neve
       try {
         if (typeof described !== 'function') parseRequest(described);
       } catch (error) {
-        refuse(
+        reject(
           `${formatIndex({ part, index })}: ${error instanceof Error ? error.message : error}`,
         );
       }

@@ -1,20 +1,23 @@
 /** # The serial orders of calls that overlap */
 
-export interface Interval {
-  readonly began: number;
+export interface StepInterval {
+  readonly startStep: number;
   /** Infinite for a call without a response, which may take effect at any later time. */
-  readonly ended: number;
+  readonly endStep: number;
 }
 
-export const overlap = (a: Interval, b: Interval): boolean =>
-  a.began < b.ended && b.began < a.ended;
+export const overlap = (a: StepInterval, b: StepInterval): boolean =>
+  a.startStep < b.endStep && b.startStep < a.endStep;
 
-/** Each order in which no call follows one that began after its end. The first is that of the ends, the likeliest. */
-export function serialOrders<Call extends Interval>(calls: readonly Call[]): readonly Call[][] {
+/**
+ * Returns every order that respects real time: no call follows one that started after it ended. The first is the order
+ * of completion, which is the likeliest to match.
+ */
+export function serialOrders<Call extends StepInterval>(calls: readonly Call[]): readonly Call[][] {
   if (calls.length === 0) return [[]];
   return calls
-    .filter(({ began }) => calls.every(({ ended }) => ended >= began))
-    .sort((a, b) => a.ended - b.ended || a.began - b.began)
+    .filter(({ startStep }) => calls.every(({ endStep }) => endStep >= startStep))
+    .sort((a, b) => a.endStep - b.endStep || a.startStep - b.startStep)
     .flatMap((first) =>
       serialOrders(calls.filter((call) => call !== first)).map((rest) => [first, ...rest]),
     );

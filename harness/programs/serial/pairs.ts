@@ -1,68 +1,80 @@
 /**
  * # Shrinking a race to two calls
  *
- * Leaving out a call moves all later ones in time, which changes their latencies, and a race is then often lost. So
- * pairs of calls that overlapped are tried alone and started together, which is when most races happen.
+ * Removing a call shifts all later calls in time and changes their latencies, so the race often disappears. Instead,
+ * each pair of overlapping calls is tried alone, with both starting together, which is when races are likeliest.
  */
 import { show } from '../../../spec/framework/difference.ts';
 import type { ScenarioShrinker } from '../programs.ts';
 import type { DeploymentScenario, ScenarioCall } from '../scenario.ts';
 import type { ProgramStep } from '../world/messages.ts';
-import { type Interval, overlap } from './orders.ts';
+import { overlap, type StepInterval } from './orders.ts';
 
-/** Its interval is in steps. */
-interface MadeCall extends Interval {
+interface ExecutedCall extends StepInterval {
   readonly call: ScenarioCall;
   readonly text: string;
 }
 
 const MAX_PAIRS = 6;
-/** A pair is tried at this many times, each with other latencies. */
+/** Number of start times tried per pair. Each produces different latencies. */
 const ATTEMPTS = 2;
 
-function madeCalls(
+function executedCalls(
   calls: readonly ScenarioCall[],
   steps: readonly ProgramStep[],
-): readonly MadeCall[] {
-  const made = new Map<ScenarioCall, MadeCall>();
+): readonly ExecutedCall[] {
+  const executed = new Map<ScenarioCall, ExecutedCall>();
   for (const [step, { program, output }] of steps.entries()) {
     for (const each of output) {
       const call = 'call' in each && calls.filter(({ client }) => client === program)[each.call];
       if (!call) continue;
-      const known = made.get(call);
-      if (known) made.set(call, { ...known, ended: step });
+      const started = executed.get(call);
+      if (started) executed.set(call, { ...started, endStep: step });
       else if (each.type === 'call')
-        made.set(call, { call, text: show(each.value), began: step, ended: steps.length });
+        executed.set(call, {
+          call,
+          text: show(each.value),
+          startStep: step,
+          endStep: steps.length,
+        });
     }
   }
-  return [...made.values()];
+  return [...executed.values()];
 }
 
-/** Pairs with different requests, first those that the refusal names, and then the latest. */
-function suspectsIn(made: readonly MadeCall[], causes: readonly number[]): readonly MadeCall[][] {
-  const named = (pair: readonly MadeCall[]): number =>
-    pair.filter(({ began }) => causes.includes(began)).length;
-  const pairs = made
+/**
+ * Returns overlapping pairs, deduplicated by their requests. Pairs among the violation's causes come first, then the
+ * latest.
+ */
+function candidatePairs(
+  executed: readonly ExecutedCall[],
+  causes: readonly number[],
+): readonly ExecutedCall[][] {
+  const causeCount = (pair: readonly ExecutedCall[]): number =>
+    pair.filter(({ startStep }) => causes.includes(startStep)).length;
+  const pairs = executed
     .flatMap((a, index) =>
-      made
+      executed
         .slice(0, index)
         .filter((b) => b.call.client !== a.call.client && overlap(a, b))
         .map((b) => [b, a]),
     )
     .reverse()
-    .sort((a, b) => named(b) - named(a));
+    .sort((a, b) => causeCount(b) - causeCount(a));
   const keys = pairs.map((pair) => JSON.stringify(pair.map(({ text }) => text).sort()));
   return pairs.filter((_, index) => keys.indexOf(keys[index] ?? '') === index).slice(0, MAX_PAIRS);
 }
 
 /** `wait` is long enough for the programs to start, in milliseconds. */
-export function tryPairs(smaller: ScenarioShrinker<DeploymentScenario>, wait: number): void {
-  const { scenario, refusal, run } = smaller;
-  const { step } = refusal.place;
-  const made = madeCalls(scenario.calls, run.judge.steps).filter(({ began }) => began <= step);
+export function tryPairs(shrinker: ScenarioShrinker<DeploymentScenario>, wait: number): void {
+  const { scenario, violation, run } = shrinker;
+  const { step } = violation.place;
+  const executed = executedCalls(scenario.calls, run.checker.steps).filter(
+    ({ startStep }) => startStep <= step,
+  );
   // A lost update shows only in a later read.
-  const reader = made.find(({ ended }) => ended === step);
-  const candidates = suspectsIn(made, run.judge.causes).flatMap((pair) =>
+  const reader = executed.find(({ endStep }) => endStep === step);
+  const candidates = candidatePairs(executed, run.checker.causes).flatMap((pair) =>
     reader === undefined || pair.includes(reader) ? [pair] : [[...pair, reader], pair],
   );
   for (let attempt = 0; attempt < ATTEMPTS; attempt++) {
@@ -72,7 +84,7 @@ export function tryPairs(smaller: ScenarioShrinker<DeploymentScenario>, wait: nu
       );
       const isSmaller = calls.length < scenario.calls.length;
       const stragglers = attempt === 0 ? 0 : scenario.stragglers;
-      if (isSmaller && smaller.try({ calls, stragglers, faults: [] })) return;
+      if (isSmaller && shrinker.try({ calls, stragglers, faults: [] })) return;
     }
   }
 }

@@ -1,19 +1,26 @@
-/** # What a behaviour of `requests` has exercised. Requests that all fail in the same way have a serial order, too. */
+/**
+ * # Coverage gaps of `requests`
+ *
+ * A check can pass vacuously: requests that all fail in the same way also match a serial order.
+ */
 import { type AddCount, type ExerciseCounts, errorKey } from '../../search/campaign/gaps.ts';
 
 import type { AnyProgramsDescription } from '../description.ts';
 import { overlap } from './orders.ts';
-import type { Exchange, RequestJudge } from './requestJudge.ts';
+import type { HttpExchange, RequestChecker } from './requestChecker.ts';
 import { formatIndex, formatRequest, parseRequest } from './requests.ts';
 
-const PAUSES =
+const PAUSES_GAP =
   'some responses match only a serial order without pauses, so a race in work that continues after a response may be hidden';
 
-const BLIND =
+const STATE_UNREAD_GAP =
   'each request always got the same status and no state was read, so a lost update would not show; read the state in `requests.after`';
 
-/** Whether more was compared than a status that never changes. A redirect in `after` leads to a login, not to the state. */
-function showsState(all: readonly Exchange[]): boolean {
+/**
+ * True if the comparison covered more than a constant status. A redirect in `after` does not count: it leads to a
+ * login, not to the state.
+ */
+function showsState(all: readonly HttpExchange[]): boolean {
   return all.some(({ name, reply, planned }) => {
     if (reply === undefined) return false;
     const hasBody = reply.compared !== reply.status;
@@ -22,8 +29,8 @@ function showsState(all: readonly Exchange[]): boolean {
   });
 }
 
-/** Why a response says nothing of what the request does, if it does not. */
-function problemOf({ reply, failure }: Exchange): string | undefined {
+/** Returns why the exchange does not count as a success, or `undefined` if it does. */
+function problemOf({ reply, failure }: HttpExchange): string | undefined {
   if (failure?.includes('ECONNREFUSED'))
     return 'ECONNREFUSED: the program must listen on the port of `requests.to`, and on 0.0.0.0, not only on localhost';
   if (reply === undefined) return `no response: ${failure}`;
@@ -33,19 +40,19 @@ function problemOf({ reply, failure }: Exchange): string | undefined {
 
 export function countRequests(
   { requests, spec, invariants }: AnyProgramsDescription,
-  judge: RequestJudge,
+  checker: RequestChecker,
   count: AddCount,
 ): void {
   const countSuccesses = (
     table: keyof ExerciseCounts,
     gap: string,
-    all: readonly Exchange[],
+    all: readonly HttpExchange[],
   ): void => {
     const problems = all.flatMap((each) => problemOf(each) ?? []);
     count(table, gap, all.length - problems.length);
     for (const problem of problems) count('errors', errorKey(gap, problem), 1);
   };
-  const concurrent = judge.exchanges('concurrent');
+  const concurrent = checker.exchanges('concurrent');
   countSuccesses('required', 'no concurrent request succeeded', concurrent);
   const hasOverlap = concurrent.some((a) => concurrent.some((b) => a !== b && overlap(a, b)));
   count('required', 'no requests overlapped', hasOverlap);
@@ -55,13 +62,16 @@ export function countRequests(
         typeof described === 'function'
           ? formatIndex({ part, index })
           : `${formatRequest(parseRequest(described))} in \`${part}\``;
-      const own = judge.exchanges(part).filter(({ planned }) => planned.request.index === index);
-      countSuccesses('expected', `${name} never succeeded`, own);
+      const exchanges = checker
+        .exchanges(part)
+        .filter(({ planned }) => planned.request.index === index);
+      countSuccesses('expected', `${name} never succeeded`, exchanges);
     }
   }
-  // Requests that fail have a gap of their own.
-  const isBlind =
-    !showsState(judge.exchanges('concurrent', 'after')) && !concurrent.every(problemOf);
-  if (spec === undefined && invariants === undefined) count('expected', BLIND, !isBlind);
-  if (judge.dependsOnPauses) count('expected', PAUSES, 0);
+  // Failed requests are reported as a separate gap.
+  const isStateUnread =
+    !showsState(checker.exchanges('concurrent', 'after')) && !concurrent.every(problemOf);
+  if (spec === undefined && invariants === undefined)
+    count('expected', STATE_UNREAD_GAP, !isStateUnread);
+  if (checker.dependsOnPauses) count('expected', PAUSES_GAP, 0);
 }

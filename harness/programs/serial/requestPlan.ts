@@ -1,4 +1,4 @@
-/** # Which of the `requests` a behaviour sends, from which client, and when */
+/** # Plans which `requests` a behaviour sends, from which client, and when */
 import { UsageError } from '../../../impl/commandLine/usageError.ts';
 import type { Random } from '../../simulation/random.ts';
 import {
@@ -7,35 +7,35 @@ import {
   randomStragglerRate,
   type ScenarioCall,
 } from '../scenario.ts';
-import { formatIndex, type Part, type Requests } from './requests.ts';
-import type { Sending } from './send.ts';
+import { formatIndex, type RequestsDescription, type RequestsPart } from './requests.ts';
+import type { OutgoingHttpRequest } from './send.ts';
 
-/** The first sends `setup` and `after`, and each of the others one of `concurrent`. */
+/** `client0` sends `setup` and `after`. Each other client sends one request of `concurrent`. */
 export const REQUEST_CLIENTS = ['client0', 'client1', 'client2', 'client3', 'client4'] as const;
 
-export const settleOf = ({ settle = 1_000 }: Requests): number => settle;
+export const settleOf = ({ settle = 1_000 }: RequestsDescription): number => settle;
 
 export interface PlannedRequest {
   readonly client: string;
   readonly round: number;
   readonly wait: number;
-  readonly request: Sending;
-  /** Only for one of `concurrent`. */
+  readonly request: OutgoingHttpRequest;
+  /** Set only for requests of `concurrent`. */
   readonly call?: ScenarioCall;
 }
 
-/** Most races need two requests, and four have 24 serial orders. */
-const SIZES = [2, 2, 2, 2, 2, 2, 3, 3, 3, 4];
+/** Weighted towards two requests, which is enough for a typical race. Four already have 24 serial orders. */
+const REQUEST_COUNTS = [2, 2, 2, 2, 2, 2, 3, 3, 3, 4];
 
-/** `copies` is how many copies of the server there are with these `counts`. */
-export function drawRequests(
+/** `copies` is the number of copies of the server under these `counts`. */
+export function randomRequestScenario(
   random: Random,
-  requests: Requests,
+  requests: RequestsDescription,
   counts: DeploymentScenario['counts'],
   copies: number,
 ): DeploymentScenario {
   const latency = random.pick([1, 5, 5]);
-  const offsets = randomOffsets(random, random.pick(SIZES), latency);
+  const offsets = randomOffsets(random, random.pick(REQUEST_COUNTS), latency);
   const { concurrent, setup = [] } = requests;
   // A request races with itself more often than with any other.
   const repeated = random.happens(0.25) ? random.below(concurrent.length) : undefined;
@@ -52,30 +52,32 @@ export function drawRequests(
 
 /** All requests of a behaviour, by round. `hosts` are the copies of the server. */
 export function planOf(
-  requests: Requests,
+  requests: RequestsDescription,
   { calls, faults }: DeploymentScenario,
   hosts: readonly string[],
   timeoutMs: number,
 ): readonly PlannedRequest[] {
   if (faults.length > 0 || calls.some(({ request }) => request === undefined))
-    throw new UsageError('the failure file is not one of `requests`; run the campaign again');
-  const sending = (part: Part, index: number, copy = 0): Sending => {
+    throw new UsageError(
+      'the failure file is not from a campaign with `requests`; run the campaign again',
+    );
+  const outgoing = (part: RequestsPart, index: number, copy = 0): OutgoingHttpRequest => {
     if (requests[part]?.[index] !== undefined)
       return { part, index, host: hosts[copy % hosts.length] ?? '', timeoutMs };
     throw new UsageError(
-      `the failure file sends ${formatIndex({ part, index })}, which is no longer there; run the campaign again`,
+      `the failure file sends ${formatIndex({ part, index })}, which no longer exists; run the campaign again`,
     );
   };
-  const inSequence = (part: Part, firstRound: number): PlannedRequest[] =>
+  const inSequence = (part: RequestsPart, firstRound: number): PlannedRequest[] =>
     (requests[part] ?? []).map((_, index) => ({
       ...{ client: REQUEST_CLIENTS[0], round: firstRound + index },
       wait: part === 'after' && index > 0 ? 0 : settleOf(requests),
-      request: sending(part, index),
+      request: outgoing(part, index),
     }));
   const setup = inSequence('setup', 0);
   const concurrent = calls.map((call) => ({
     ...{ client: call.client, round: setup.length + (call.round ?? 0), wait: call.wait, call },
-    request: sending('concurrent', call.request?.index ?? 0, call.request?.copy),
+    request: outgoing('concurrent', call.request?.index ?? 0, call.request?.copy),
   }));
   const lastRound = Math.max(setup.length, ...concurrent.map(({ round }) => round));
   return [...setup, ...concurrent, ...inSequence('after', lastRound + 1)];

@@ -14,11 +14,13 @@ const permutations = (items: readonly number[]): number[][] =>
 test('the serial orders are the permutations that respect real time', () => {
   const interval = fc
     .tuple(fc.nat(8), fc.constantFrom(0.5, 1.5, 4.5, Number.POSITIVE_INFINITY))
-    .map(([began, length]) => ({ began, ended: began + length }));
+    .map(([startStep, length]) => ({ startStep, endStep: startStep + length }));
   fc.assert(
     fc.property(fc.array(interval, { maxLength: 4 }), (calls) => {
       const expected = permutations([...calls.keys()]).filter((order) =>
-        order.every((a, at) => order.slice(at).every((b) => calls[b].ended > calls[a].began)),
+        order.every((a, index) =>
+          order.slice(index).every((b) => calls[b].endStep > calls[a].startStep),
+        ),
       );
       const actual = serialOrders(calls).map((order) => order.map((call) => calls.indexOf(call)));
       expect(actual.sort()).toEqual(expected.sort());
@@ -39,7 +41,7 @@ test.for([
     { method: 'patch', path: '/', body: {}, headers: { 'Content-Type': 'x/y' } },
     { method: 'PATCH', path: '/', body: '{}', headers: { 'content-type': 'x/y' } },
   ],
-])('%j is a request', ([described, parsed]) => {
+])('parses %j', ([described, parsed]) => {
   expect(parseRequest(described)).toEqual(parsed);
 });
 
@@ -62,7 +64,7 @@ test.for([
     { clients: { ...clients, after: 'db' } },
     'clients start after "db", which is not a program',
   ],
-])('the requests %j with %j are refused', ([changes, others, message]) => {
+])('the requests %j with %j are rejected', ([changes, others, message]) => {
   const requests = { to: 'http://api', concurrent: ['GET /'], ...changes };
   expect(() => programsOf({ name: 'a', programs: { api: 'a.js' }, requests, ...others })).toThrow(
     message,

@@ -1,7 +1,7 @@
 /**
  * # HTTP requests as the only specification
  *
- * The `requests` of a description, and the requests that its short forms stand for. The world's thread loads this too.
+ * Types and parsing for the `requests` of a description. The world's thread loads this module too.
  */
 
 export interface ReceivedResponse {
@@ -12,7 +12,7 @@ export interface ReceivedResponse {
   readonly body: any;
 }
 
-/** What is compared of a response: its status, its status and body, or what a function returns. */
+/** The part of a response to compare: its status, its status and body, or the result of a function. */
 export type Compare = 'status' | 'body' | ((response: ReceivedResponse) => unknown);
 
 export interface RequestOptions {
@@ -31,10 +31,10 @@ export type DescribedRequest =
   | RequestOptions
   | ((setup: readonly ReceivedResponse[]) => string | RequestOptions);
 
-export interface Requests {
+export interface RequestsDescription {
   /** Such as `http://api:3000`, where `api` is a program. Requests are spread over its copies. */
   readonly to: string;
-  /** Sent first, in sequence. All later requests have the cookies that these receive. */
+  /** Sent first, in sequence. Cookies set by their responses are sent with all later requests. */
   readonly setup?: readonly DescribedRequest[];
   /** A behaviour sends two to four of these at nearly the same time, and may send one several times. */
   readonly concurrent: readonly DescribedRequest[];
@@ -48,11 +48,11 @@ export interface Requests {
   readonly settle?: number;
 }
 
-export type Part = 'setup' | 'concurrent' | 'after';
+export type RequestsPart = 'setup' | 'concurrent' | 'after';
 
-/** One of the requests of a description. */
+/** Identifies one request in a description. */
 export interface RequestIndex {
-  readonly part: Part;
+  readonly part: RequestsPart;
   readonly index: number;
 }
 
@@ -79,26 +79,26 @@ function optionsIn(text: string): RequestOptions {
   return { method, path, body, headers: { 'content-type': 'application/json' } };
 }
 
-/** Throws an Error that says what is wrong with it. */
+/** Throws an Error with the reason if the request is invalid. */
 export function parseRequest(described: string | RequestOptions): ParsedRequest {
   const options = typeof described === 'string' ? optionsIn(described) : described;
   if (typeof options?.path !== 'string') throw new Error(FORMS);
   const { path, body, compare, method = body === undefined ? 'GET' : 'POST', ...rest } = options;
   const { headers = {}, ...unknown } = rest;
-  const [other] = Object.keys(unknown);
-  if (other !== undefined) throw new Error(`it has \`${other}\`, but ${FORMS}`);
+  const [unknownKey] = Object.keys(unknown);
+  if (unknownKey !== undefined) throw new Error(`it has \`${unknownKey}\`, but ${FORMS}`);
   if (!/^\/[!-~]*$/.test(path))
     throw new Error('its path must begin with /, and have only ASCII without spaces');
   if (typeof compare !== 'function' && ![undefined, 'status', 'body'].includes(compare))
     throw new Error("its `compare` must be 'status', 'body' or a function");
   const isJson = body !== undefined && typeof body !== 'string';
-  const named = Object.entries(headers).map(([name, value]) => [name.toLowerCase(), value]);
+  const headerEntries = Object.entries(headers).map(([name, value]) => [name.toLowerCase(), value]);
   return {
     ...{ method: method.toUpperCase(), path, compare },
     body: isJson ? JSON.stringify(body) : body,
     headers: {
       ...(isJson && { 'content-type': 'application/json' }),
-      ...Object.fromEntries(named),
+      ...Object.fromEntries(headerEntries),
     },
   };
 }

@@ -1,4 +1,8 @@
-/** # A client sends one of the `requests`. This runs in the world's thread, as code of the client's program. */
+/**
+ * # Sends one of the `requests`
+ *
+ * Runs in the world's thread, as part of the client's program.
+ */
 import type { IncomingMessage } from 'node:http';
 import { show } from '../../../spec/framework/difference.ts';
 import type { SimProgram } from '../world/program.ts';
@@ -12,23 +16,23 @@ import {
   parseRequest,
   type ReceivedResponse,
   type RequestIndex,
-  type Requests,
+  type RequestsDescription,
 } from './requests.ts';
 
-export interface Sending extends RequestIndex {
+export interface OutgoingHttpRequest extends RequestIndex {
   /** The copy of the program that receives it. */
   readonly host: string;
   readonly timeoutMs: number;
 }
 
 /** The value of the output `reply`. */
-export interface Reply {
+export interface HttpReply {
   readonly status: number;
-  /** Two replies are equal if this is. */
+  /** The value by which replies are compared. */
   readonly compared: unknown;
-  /** That in a few words. */
+  /** A short form of `compared` for messages. */
   readonly text: string;
-  /** What the function `compare` threw. */
+  /** The error message, if the `compare` function threw. */
   readonly error?: string;
 }
 
@@ -38,14 +42,16 @@ const MAX_BODY_BYTES = 16_000_000;
 /** The responses to `setup`, which all clients of a world share. */
 const setups = new WeakMap<ProgramWorld, ReceivedResponse[]>();
 
-/** Reports the call and its end. A request that cannot be made is a failure without a call. */
+/**
+ * Reports the call and its reply or failure. A request that cannot be built is reported as a failure without a call.
+ */
 export async function send(
   program: SimProgram,
-  requests: Requests,
+  requests: RequestsDescription,
   call: number,
-  sending: Sending,
+  target: OutgoingHttpRequest,
 ): Promise<void> {
-  const { part, index } = sending;
+  const { part, index } = target;
   const setup = setups.get(program.world) ?? [];
   setups.set(program.world, setup);
   try {
@@ -53,7 +59,7 @@ export async function send(
     const request = parseRequest(
       typeof described === 'function' ? described(structuredClone(setup)) : described,
     );
-    const pending = exchange(requests.to, sending, request, cookiesIn(setup));
+    const pending = exchange(requests.to, target, request, cookiesIn(setup));
     const name = formatRequest(request);
     program.addOutput({ type: 'call', call, value: name, text: name });
     const { response, text } = await pending;
@@ -78,15 +84,15 @@ function cookiesIn(responses: readonly ReceivedResponse[]): string {
   return [...new Map(pairs.map((pair) => [pair.split('=')[0], pair])).values()].join('; ');
 }
 
-/** Throws at once if Node refuses the method or a header. */
+/** Throws synchronously if Node rejects the method or a header. */
 function exchange(
   to: string,
-  { host, timeoutMs }: Sending,
+  { host, timeoutMs }: OutgoingHttpRequest,
   { method, path, headers, body }: ParsedRequest,
   cookie: string,
 ): Promise<{ readonly response: ReceivedResponse; readonly text: string }> {
   const url = new URL(to);
-  // Unlike `fetch`, this module is not evaluated anew for each client.
+  // Unlike `fetch`, this module is not re-evaluated for each client.
   const outgoing = builtIn<typeof import('node:http')>('node:http').request({
     ...{ host, port: url.port || 80, method, agent: false },
     path: url.pathname.replace(/\/$/, '') + path,
@@ -129,7 +135,7 @@ function jsonIn(text: string): unknown {
   }
 }
 
-function replyOf(response: ReceivedResponse, text: string, compare: Compare): Reply {
+function replyOf(response: ReceivedResponse, text: string, compare: Compare): HttpReply {
   const { status, body } = response;
   if (compare === 'status') return { status, compared: status, text: `${status}` };
   if (compare === 'body')
@@ -139,7 +145,7 @@ function replyOf(response: ReceivedResponse, text: string, compare: Compare): Re
     if (compared === undefined) throw new Error('it returned undefined');
     return { status, compared, text: show(compared, 60) };
   } catch (thrown) {
-    // A function that reads the body of a success may fail on that of an error.
+    // A `compare` written for successful responses may throw on an error response.
     const error = firstLineOf(thrown);
     return { status, compared: { status, error }, text: `${status}`, error };
   }

@@ -51,15 +51,15 @@ async function deploymentOf(server: string, parts: string): Promise<() => Deploy
 const runSeed = (deployment: Deployment, seed: number) =>
   run(deployment, deployment.generateScenario(new Random(seed), undefined), seed, undefined);
 
-/** The first refusal or error of a few behaviours, or else their gaps. */
+/** Runs a few behaviours. Returns the first violation or error, or else the coverage gaps. */
 async function verdictOf(requests: string): Promise<string> {
   const deployment = (await deploymentOf(SERVER, `requests: { to: 'http://api', ${requests} }`))();
   const exercised = {};
   try {
     for (let seed = 1; seed <= 6; seed++) {
-      const made = runSeed(deployment, seed);
-      if (made.refusal) return made.refusal.story.map((line) => line.trim()).join(' ');
-      addExercised(exercised, deployment.exercised(made, {}));
+      const result = runSeed(deployment, seed);
+      if (result.violation) return result.violation.story.map((line) => line.trim()).join(' ');
+      addExercised(exercised, deployment.exercised(result, {}));
     }
   } catch (error) {
     return `error: ${error.message}`;
@@ -136,7 +136,7 @@ test.for([
     /^green: POST \/private in `concurrent` never succeeded/,
   ],
   [
-    'a comparison of nothing',
+    'a `compare` that returns undefined',
     "concurrent: ['POST /deposit'], compare: ({ body }) => body.none",
     /^not green/,
   ],
@@ -157,38 +157,47 @@ test('a race is shrunk to two requests, and replayed', () => {
       cwd,
       encoding: 'utf8',
     });
-  const found = ironfleet('campaign', 'system.js', '--seed', '1', '--jobs', '1');
-  expect(found.stdout).toMatch(
+  const campaign = ironfleet('campaign', 'system.js', '--seed', '1', '--jobs', '1');
+  expect(campaign.stdout).toMatch(
     /Both POST \/signup got 201.\n +One after the other, the second gets 409./,
   );
-  const again = ironfleet('replay', 'system.failure.json');
-  expect([found.status, again.status]).toEqual([1, 1]);
-  expect(found.stdout).toContain(again.stdout);
+  const replayed = ironfleet('replay', 'system.failure.json');
+  expect([campaign.status, replayed.status]).toEqual([1, 1]);
+  expect(campaign.stdout).toContain(replayed.stdout);
 });
 
 test('clients wait for the program of `after`', async () => {
   const clients = `clients: { after: 'api', request: () => 0, call: async () => (await fetch('http://api')).status,
     machine: { initial: 0, handle: (state) => ({ state, reply: 404 }) } }, faults: [], duration: 100`;
   const late = `await new Promise((done) => setTimeout(done, 500)); ${serverWith('{}')}`;
-  const { judge } = runSeed((await deploymentOf(late, clients))(), 1);
-  const types = judge.steps.flatMap(({ output }) => output.map(({ type }) => type));
+  const { checker } = runSeed((await deploymentOf(late, clients))(), 1);
+  const types = checker.steps.flatMap(({ output }) => output.map(({ type }) => type));
   expect([types.includes('reply'), types.includes('failure')]).toEqual([true, false]);
 });
 
-/** Statements over the shared `x` and `y`, and a request's own `own`. */
-const STATEMENTS = ['own = x', 'own += y', 'x = own + 1', 'y = own + 2', 'x++', 'own = ++y'];
+/** Statements over the shared variables `x` and `y`, and the per-request variable `local`. */
+const STATEMENTS = [
+  'local = x',
+  'local += y',
+  'x = local + 1',
+  'y = local + 2',
+  'x++',
+  'local = ++y',
+];
 
 /** Computes every permutation with plain functions, without the simulator. */
 function hasSerialOrder(routes: readonly string[][], calls, last: number[]): boolean {
-  const search = (left, [x, y]: number[]): boolean =>
-    left.length === 0
+  const search = (remaining, [x, y]: number[]): boolean =>
+    remaining.length === 0
       ? x === last[0] && y === last[1]
-      : left.some((call) => {
-          const body = `let own = 0; ${routes[call.route].join(';')}; return [own, x, y];`;
-          const [own, ...state] = new Function('x', 'y', body)(x, y);
-          const rest = left.filter((other) => other !== call);
+      : remaining.some((call) => {
+          const body = `let local = 0; ${routes[call.route].join(';')}; return [local, x, y];`;
+          const [local, ...state] = new Function('x', 'y', body)(x, y);
+          const rest = remaining.filter((other) => other !== call);
           return (
-            own === call.own && rest.every(({ ended }) => ended > call.began) && search(rest, state)
+            local === call.local
+            && rest.every(({ ended }) => ended > call.began)
+            && search(rest, state)
           );
         });
   return search(calls, [0, 0]);
@@ -200,15 +209,15 @@ function callsIn(steps) {
     for (const { type, value } of output) {
       if (type === 'call') calls.set(program, { route: Number(value.at(-1)), began: time });
       if (type === 'reply')
-        Object.assign(calls.get(program), { own: value.compared.body, ended: time });
+        Object.assign(calls.get(program), { local: value.compared.body, ended: time });
     }
   }
-  const last = calls.get('client0').own;
+  const last = calls.get('client0').local;
   calls.delete('client0');
   return [[...calls.values()], last] as const;
 }
 
-test('on generated servers the verdict is that of a brute-force search, whatever is cached', async () => {
+test('on generated servers the verdict matches a brute-force search, regardless of the cache', async () => {
   const verdicts = new Set<boolean>();
   for (let server = 0; server < 4; server++) {
     const random = new Random(server);
@@ -217,20 +226,21 @@ test('on generated servers the verdict is that of a brute-force search, whatever
       const body = statements.map(
         (each) => `${random.happens(0.5) ? 'await sleep(2);' : ''}${each};`,
       );
-      return `async '/${index}'() { let own = 0; ${body.join('')} return [200, own]; }`;
+      return `async '/${index}'() { let local = 0; ${body.join('')} return [200, local]; }`;
     });
-    const make = await deploymentOf(
+    const newDeployment = await deploymentOf(
       `let [x, y] = [0, 0]; ${serverWith(`{ ${handlers}, '/all': () => [200, [x, y]] }`)}`,
       "requests: { to: 'http://api', concurrent: ['POST /0', 'POST /1'], after: ['GET /all'], compare: 'body' }",
     );
-    const deployment = make();
+    const deployment = newDeployment();
     for (let seed = 8 * server; seed < 8 * server + 8; seed++) {
-      const { judge, refusal } = runSeed(deployment, seed);
-      expect(refusal === undefined, `seed ${seed}`).toBe(
-        hasSerialOrder(routes, ...callsIn(judge.steps)),
+      const { checker, violation } = runSeed(deployment, seed);
+      expect(violation === undefined, `seed ${seed}`).toBe(
+        hasSerialOrder(routes, ...callsIn(checker.steps)),
       );
-      verdicts.add(refusal === undefined);
-      if (seed % 8 === 7) expect(runSeed(make(), seed).refusal?.message).toBe(refusal?.message);
+      verdicts.add(violation === undefined);
+      if (seed % 8 === 7)
+        expect(runSeed(newDeployment(), seed).violation?.message).toBe(violation?.message);
     }
   }
   expect(verdicts.size).toBe(2);

@@ -92,7 +92,7 @@ function violationOf(
     ...{ latency: 1, healsAt, faults, calls: calls.map((each, id) => ({ ...each, id })) },
     setup: { servers: 3, tls, data: true, trace, option },
   });
-  return run(serverPrograms('store', CHECKERS, mainModules), config, seed, undefined).refusal
+  return run(serverPrograms('store', CHECKERS, mainModules), config, seed, undefined).violation
     ?.message;
 }
 

@@ -14,7 +14,7 @@ import {
   type StoreReply,
   type StoreRequest,
 } from '../../../spec/apps/storeMessages.ts';
-import type { Calls, ClientCall, EncodedCall } from '../../programs/history.ts';
+import type { ClientCall, EncodedCall, EncodedHistory } from '../../programs/history.ts';
 import { KEYS, type ServiceDeployment } from './deployments.ts';
 import type { ScriptReply, ScriptRequest } from './scripts/script.ts';
 
@@ -29,7 +29,7 @@ export function histories(
   { type, operations }: ServiceDeployment,
   allCalls: readonly ClientCall[],
   fastest: number,
-): readonly Calls[] {
+): readonly EncodedHistory[] {
   if (operations.length === 0) return [];
   const isSht = type === 'IronSHT';
   const callsTo = (service: string): readonly ClientCall<ScriptRequest>[] =>
@@ -38,12 +38,13 @@ export function histories(
     );
   const [main, restored] = [callsTo('Main'), callsTo('Restored')];
   const backup = allCalls.find(({ request }) => Object(request).op === 'backup');
-  const { began: from = 0, ended: to = 0 } = backup ?? {};
+  const { startStep: from = 0, endStep: to = 0 } = backup ?? {};
   const backedUp = main
-    .filter(({ began }) => began <= to)
-    .map(({ ended = to, ...rest }) => (ended < from ? { ...rest, ended } : rest));
+    .filter(({ startStep: began }) => began <= to)
+    .map(({ endStep: ended = to, ...rest }) => (ended < from ? { ...rest, ended } : rest));
   const lost = main.filter(
-    ({ began, request }) => began > to && request.op === 'message' && request.value === STATUS,
+    ({ startStep: began, request }) =>
+      began > to && request.op === 'message' && request.value === STATUS,
   );
   return [main, ...(restored.length > 0 ? [[...backedUp, ...lost, ...restored]] : [])].map(
     (calls) => ({
@@ -67,7 +68,7 @@ function encodeShtCall(call: ClientCall<ScriptRequest>): EncodedCall {
   return {
     original: call,
     request: text(request),
-    reply: call.ended === undefined ? undefined : text(reply),
+    reply: call.endStep === undefined ? undefined : text(reply),
   };
 }
 
@@ -77,13 +78,13 @@ const encodeStoreCall = (call: ClientCall<ScriptRequest>): readonly EncodedCall[
         {
           original: call,
           request: call.request.value,
-          reply: call.ended === undefined ? undefined : `${call.reply}`,
+          reply: call.endStep === undefined ? undefined : `${call.reply}`,
         },
       ]
     : messagesOf(call.request, call.reply as ScriptReply).map(([request, reply]) => ({
         original: call,
         request: encodeRequest(request),
-        reply: call.ended === undefined ? undefined : encodeReply(reply),
+        reply: call.endStep === undefined ? undefined : encodeReply(reply),
       }));
 
 function messagesOf(

@@ -109,7 +109,7 @@ export function randomScenario(
   const names = serverNames(servers + Number(tasks.includes('replace')));
   // A server without durable data must never be restarted.
   const data = earlier !== undefined || tasks.includes('restore') || random.happens(0.9);
-  const kinds = options.kinds.filter((kind) => data || !FAULTS[kind].ends);
+  const kinds = options.kinds.filter((kind) => data || !FAULTS[kind].mayKill);
   const { faults, starts } = randomEpisodes(
     random,
     names,
@@ -171,11 +171,11 @@ function randomEpisodes(
     const choices = { clients, duration: Math.min(EPISODE_MS, duration - start) };
     const span = Math.ceil(choices.duration * random.pick([0.3, 1, 1]));
     const generate = (kinds: readonly FaultKind[]): Fault[] =>
-      randomFaults(random, { all: servers, mortal: servers }, { ...choices, kinds }, span);
+      randomFaults(random, { all: servers, killable: servers }, { ...choices, kinds }, span);
     // Much of the code around the hosts handles startup and shutdown, so each episode terminates some servers.
-    const terminations = generate(allKinds.filter((kind) => FAULTS[kind].ends)).slice(0, 3);
+    const terminations = generate(allKinds.filter((kind) => FAULTS[kind].mayKill)).slice(0, 3);
     for (const fault of [...generate(allKinds), ...terminations].sort((a, b) => a.at - b.at)) {
-      const victims = FAULTS[fault.kind].ends && random.happens(0.2) ? servers : [fault.program];
+      const victims = FAULTS[fault.kind].mayKill && random.happens(0.2) ? servers : [fault.program];
       faults.push(...victims.map((program) => ({ ...fault, program, at: start + fault.at })));
     }
   }

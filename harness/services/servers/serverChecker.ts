@@ -190,7 +190,7 @@ export class ServerChecker extends ProgramChecker {
     throw new LivenessViolation({ host, step: this.steps.length, action: 'wait' }, { failed });
   }
 
-  #timeOf({ began }: ClientCall): number {
+  #timeOf({ startStep: began }: ClientCall): number {
     return this.steps[began]?.time ?? 0;
   }
 
@@ -216,7 +216,7 @@ export class ServerChecker extends ProgramChecker {
       'Last output of the servers:',
       ...servers.flatMap((name) => this.lastLines(name, 2).map((line) => `  ${name}: ${line}`)),
     ].map((line) => `    ${line}`);
-    this.causes = [call.began];
+    this.causes = [call.startStep];
     return violation;
   }
 
@@ -240,7 +240,7 @@ export class ServerChecker extends ProgramChecker {
     // The operator's tasks during faults are possible causes of invalid data.
     this.causes = [...this.calls.values()]
       .filter((call) => call.client === OPERATOR && this.#timeOf(call) <= this.#scenario.healsAt)
-      .map(({ began }) => began);
+      .map(({ startStep: began }) => began);
     const { files, bytes } = filesOf(OPERATOR);
     const [, , start, end] = files.find(([path]) => path.endsWith(DIRECTORY_FILE)) ?? [];
     checkData(

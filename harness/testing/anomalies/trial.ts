@@ -46,7 +46,7 @@ export function countStatements(
 ): number {
   // The types of a description matter only to its own functions.
   const deployment = new Deployment(description as AnyProgramsDescription, MODULE);
-  const { judge: checker } = run(deployment, deployment.schema.parse(config), plan.seed, undefined);
+  const { checker } = run(deployment, deployment.schema.parse(config), plan.seed, undefined);
   return checker.steps
     .flatMap(({ output }) => output)
     .filter((each) => each.type === 'wire' && each.event.type === 'statement').length;

@@ -40,7 +40,7 @@ function startupBenchmark(db: AnyProgramsDescription['programs'][string]): () =>
     ...{ healsAt: 0, endsAt: 250 },
   };
   const start = (seed: number): void => {
-    const { refusal: violation } = run(deployment, scenario, seed, undefined);
+    const { violation } = run(deployment, scenario, seed, undefined);
     if (violation) throw violation;
   };
   start(0);
@@ -104,7 +104,7 @@ export async function benchDatabaseGrowth({
   const lines: string[][] = [];
   for (let seed = 1; seed <= count; seed++) {
     const scenario = deployment.generateScenario(new Random(seed), undefined);
-    const { order: setup, refusal: violation } = run(deployment, scenario, seed, undefined);
+    const { worldConfig: setup, violation } = run(deployment, scenario, seed, undefined);
     if (violation) throw violation;
     await nextTurn();
     if (seed % Math.ceil(count / 10) !== 0) continue;

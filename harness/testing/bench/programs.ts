@@ -116,7 +116,7 @@ export async function benchServerPrograms(): Promise<readonly ReportRow[]> {
   let seed = 0;
   const speed = (): number => {
     const startedAt = process.cpuUsage();
-    const { judge: checker, refusal: violation } = run(
+    const { checker, violation } = run(
       programs,
       programs.generateScenario(new Random(++seed), undefined, options),
       seed,

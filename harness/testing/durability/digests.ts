@@ -11,7 +11,7 @@ export function digestsOf(kind: DatabaseKind, seeds: readonly number[]): readonl
   const deployment = deploymentOf(kind);
   return seeds.map((seed) => {
     const scenario = deployment.generateScenario(new Random(seed), undefined);
-    const { judge: checker, refusal: violation } = run(deployment, scenario, seed, undefined);
+    const { checker, violation } = run(deployment, scenario, seed, undefined);
     if (violation) throw violation;
     return createHash('sha256').update(checker.steps.map(formatStep).join('\n')).digest('hex');
   });

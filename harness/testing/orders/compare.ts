@@ -31,7 +31,7 @@ function simulatedOrders(file: string, seed: number): readonly string[] {
   const deployment = new Deployment({ name: 'orders', programs: { program } }, file);
   const times = { latency: 1, healsAt: 0, endsAt: 2_000 };
   const scenario = { counts: {}, leftOut: [], faults: [], calls: [], ...times };
-  const { judge: checker, refusal: violation } = run(deployment, scenario, seed, undefined);
+  const { checker, violation } = run(deployment, scenario, seed, undefined);
   if (violation) throw violation;
   const output = checker.steps.flatMap((step) => step.output);
   if (!output.some(({ type }) => type === 'exit')) throw new Error(`${file} did not exit`);

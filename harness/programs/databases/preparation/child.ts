@@ -20,18 +20,18 @@ export interface Invocation {
   readonly cwd?: string;
   readonly env?: NodeJS.ProcessEnv;
   readonly owner?: Account | undefined;
-  /** Standard input, which is closed after it. */
+  /** Written to standard input, which is then closed. */
   readonly input?: string | Uint8Array;
   readonly onLine?: (line: string) => void;
 }
 
-/** An error with a sentence, and the lines that explain it. */
-export const refusal = (sentence: string, lines: readonly string[] = []): UsageError =>
-  new UsageError([sentence, ...lines].join('\n  '));
+/** Creates a UsageError from a message and indented lines of detail. */
+export const prepareError = (message: string, lines: readonly string[] = []): UsageError =>
+  new UsageError([message, ...lines].join('\n  '));
 
 export class Child {
   readonly lines: string[] = [];
-  /** Undefined after a success, else such as `exited with code 1`. */
+  /** Resolves to `undefined` on success, otherwise to a reason such as `exited with code 1`. */
   readonly ended: Promise<string | undefined>;
   readonly #process: ChildProcess;
 
@@ -44,16 +44,16 @@ export class Child {
       stream.setEncoding('utf8').on('data', (text: string) => {
         const lines = (partial + text).split('\n');
         partial = (lines.pop() ?? '').slice(0, MAX_LINE_LENGTH);
-        for (const line of lines) this.#keep(line, onLine);
+        for (const line of lines) this.#recordLine(line, onLine);
       });
-      stream.on('end', () => this.#keep(partial, onLine));
+      stream.on('end', () => this.#recordLine(partial, onLine));
     }
     const closed = new Promise((resolve) => child.on('close', resolve));
     this.ended = new Promise((resolve) => {
       child.on('error', (error) => resolve(`could not be started (${error.message})`));
       child.on('exit', async (code, signal) => {
         await Promise.race([closed, sleep(DRAIN_MS)]);
-        if (signal !== null) resolve(`was ended by ${signal}`);
+        if (signal !== null) resolve(`was killed by ${signal}`);
         else resolve(code === 0 ? undefined : `exited with code ${code}`);
       });
     });
@@ -63,7 +63,7 @@ export class Child {
     this.#process.kill(signal);
   }
 
-  #keep(raw: string, onLine: Invocation['onLine']): void {
+  #recordLine(raw: string, onLine: Invocation['onLine']): void {
     const line = stripVTControlCharacters(raw).replace(/[^\P{Cc}\t]/gu, '');
     if (line.trim() === '') return;
     onLine?.(line);
@@ -76,23 +76,25 @@ export const TIMEOUT_VARIABLE = 'IRONFLEET_PREPARE_SECONDS';
 const DEFAULT_SECONDS = 120;
 const MAX_SECONDS = 86_400;
 
-/** The limit for one step of `prepare`. */
-export function stepSeconds(): number {
-  const given = process.env[TIMEOUT_VARIABLE] || String(DEFAULT_SECONDS);
-  if (Number(given) > 0) return Math.min(Number(given), MAX_SECONDS);
-  throw refusal(`${TIMEOUT_VARIABLE} is ${given}. Set it to a positive number of seconds.`);
+/** The timeout for one step of `prepare`. */
+export function stepTimeoutSeconds(): number {
+  const setting = process.env[TIMEOUT_VARIABLE] || String(DEFAULT_SECONDS);
+  if (Number(setting) > 0) return Math.min(Number(setting), MAX_SECONDS);
+  throw prepareError(`${TIMEOUT_VARIABLE} is ${setting}. Set it to a positive number of seconds.`);
 }
 
-/** The limit for the simulator's own commands, which a short limit for steps does not lower. */
-export const ownSeconds = (): number => Math.max(DEFAULT_SECONDS, stepSeconds());
+/** The timeout for the simulator's own commands. A short step timeout does not lower it. */
+export const internalTimeoutSeconds = (): number => Math.max(DEFAULT_SECONDS, stepTimeoutSeconds());
 
 export const timeout = (seconds: number): Promise<string> =>
   sleep(1_000 * seconds, `did not end within ${seconds} s`, { ref: false });
 
-/** Returns the last lines of its output. Throws if it fails, in a sentence that begins with `subject`. */
+/**
+ * Runs a command and returns its last lines of output. On failure, throws an error whose message starts with `subject`.
+ */
 export async function run(subject: string, invocation: Invocation): Promise<readonly string[]> {
   const child = new Child(invocation);
-  const failure = await Promise.race([child.ended, timeout(ownSeconds())]);
-  if (failure !== undefined) throw refusal(`${subject} ${failure}:`, child.lines);
+  const failure = await Promise.race([child.ended, timeout(internalTimeoutSeconds())]);
+  if (failure !== undefined) throw prepareError(`${subject} ${failure}:`, child.lines);
   return child.lines;
 }

@@ -1,10 +1,10 @@
-/** # Compiling a library that is preloaded, on first use */
+/** # Compiles an LD_PRELOAD library on first use */
 import { createHash } from 'node:crypto';
 import * as fs from 'node:fs';
 import { homedir } from 'node:os';
 import { dirname, isAbsolute, join } from 'node:path';
 import { fileURLToPath } from 'node:url';
-import { refusal, run } from './child.ts';
+import { prepareError, run } from './child.ts';
 import { isOnPath } from './installation.ts';
 
 const FLAGS = ['-shared', '-fPIC', '-O2', '-U_FORTIFY_SOURCE', '-fno-builtin'];
@@ -33,11 +33,11 @@ function sourcesOf(library: string): Sources {
     .map((name) => [name, fs.readFileSync(join(folder, name), 'utf8')]);
 }
 
-/** Whether only this account and root can change what the path leads to. */
+/** True if only this account and root can modify the path or any of its parent folders. */
 function isPrivate(path: string, isParent = false): boolean {
   const { uid, gid, mode } = fs.statSync(path);
   const isSticky = isParent && (mode & 0o1000) !== 0;
-  // Many systems give each account a group of its own, with the same number, and let it write.
+  // Many systems create a private group for each account, with gid equal to uid, and grant it write access.
   const writers = isParent && gid === uid ? 0o002 : 0o022;
   if ((uid !== 0 && uid !== process.getuid?.()) || (mode & writers && !isSticky)) return false;
   return path === dirname(path) || isPrivate(dirname(path), true);
@@ -45,8 +45,8 @@ function isPrivate(path: string, isParent = false): boolean {
 
 function cacheFolder(): string | undefined {
   try {
-    const given = process.env['XDG_CACHE_HOME'] ?? '';
-    const folder = join(isAbsolute(given) ? given : join(homedir(), '.cache'), 'ironfleet');
+    const cacheHome = process.env['XDG_CACHE_HOME'] ?? '';
+    const folder = join(isAbsolute(cacheHome) ? cacheHome : join(homedir(), '.cache'), 'ironfleet');
     fs.mkdirSync(folder, { recursive: true, mode: 0o700 });
     const real = fs.realpathSync(folder);
     return isPrivate(real) ? real : undefined;
@@ -68,13 +68,13 @@ function store(file: string, cached: string): void {
 }
 
 async function compile(sources: Sources, output: string): Promise<void> {
-  const given = process.env['CC']?.trim();
-  const [file, ...options] = given
-    ? given.split(/\s+/)
+  const customCompiler = process.env['CC']?.trim();
+  const [file, ...options] = customCompiler
+    ? customCompiler.split(/\s+/)
     : ['cc', 'gcc', 'clang'].filter(isOnPath).slice(0, 1);
   if (file === undefined || !(isOnPath(file) || fs.existsSync(file))) {
-    throw refusal(
-      `real servers need a C compiler once, and ${given ? `CC=${given}` : 'cc'} was not found. Install one:`,
+    throw prepareError(
+      `real servers need a C compiler once, and ${customCompiler ? `CC=${customCompiler}` : 'cc'} was not found. Install one:`,
       INSTALL_COMPILER,
     );
   }
@@ -91,19 +91,20 @@ async function compile(sources: Sources, output: string): Promise<void> {
 }
 
 /**
- * Returns the library of the C files in a folder of `databases/`. It is a copy in `work`, because a server that runs as
- * another account cannot read the cache.
+ * Compiles the C files in `databases/<library>/`, or uses the cache. Returns the path of a copy in `workFolder`,
+ * because a server that runs as another account cannot read the cache.
  */
-export async function compiledLibrary(library: string, work: string): Promise<string> {
+export async function compiledLibrary(library: string, workFolder: string): Promise<string> {
   const sources = sourcesOf(library);
   // A home folder may be shared by systems with different versions of glibc.
-  const system = fs.readFileSync('/proc/self/maps', 'utf8').match(/\/\S+\/libc[.-]\S+/)?.[0] ?? '';
-  const libc = fs.statSync(system, { throwIfNoEntry: false })?.size;
-  const inputs = JSON.stringify([sources, FLAGS, LIBRARIES, process.env['CC'], libc]);
+  const libcPath =
+    fs.readFileSync('/proc/self/maps', 'utf8').match(/\/\S+\/libc[.-]\S+/)?.[0] ?? '';
+  const libcSize = fs.statSync(libcPath, { throwIfNoEntry: false })?.size;
+  const inputs = JSON.stringify([sources, FLAGS, LIBRARIES, process.env['CC'], libcSize]);
   const hash = createHash('sha256').update(inputs).digest('hex').slice(0, 24);
   const cache = cacheFolder();
   const cached = cache && join(cache, `${library}-${hash}.so`);
-  const output = join(work, `${library}.so`);
+  const output = join(workFolder, `${library}.so`);
   if (cached && fs.existsSync(cached) && isPrivate(cached)) fs.copyFileSync(cached, output);
   else {
     await compile(sources, output);

@@ -1,46 +1,50 @@
-/** # What differs between the kinds of server while they are prepared */
+/** # The parts of preparation that are specific to each kind of server */
 import type { Login } from '../wire/wire.ts';
 import type { Invocation } from './child.ts';
 import type { Installation } from './installation.ts';
-import type { Job } from './job.ts';
+import type { PreparationJob } from './job.ts';
 
 /** A server that only `prepare` can reach. */
-export interface Site {
-  readonly job: Job;
+export interface PrivateServer {
+  readonly job: PreparationJob;
   readonly installation: Installation;
   readonly login: Login;
-  /** The path of its Unix socket, and the host name that leads there. */
+  /** The path of the server's Unix socket, and the host name that is redirected to it. */
   readonly socket: string;
   readonly host: string;
 }
 
-export type Command = Pick<Invocation, 'file' | 'args' | 'input'>;
+export type EngineCommand = Pick<Invocation, 'file' | 'args' | 'input'>;
 
 export interface Engine {
-  login(job: Job): Login;
+  login(job: PreparationJob): Login;
   socketName(port: number): string;
   /** Fills the empty data folder. `run` runs a command there, as the server's account. */
-  initialize?(site: Site, data: string, run: (command: Command) => Promise<unknown>): Promise<void>;
-  /** Where it listens, and what else `prepare` needs. They take priority over the user's settings. */
-  settings(site: Site): Record<string, string>;
-  /** Matches the line of its log after which it accepts connections. */
+  initialize?(
+    server: PrivateServer,
+    data: string,
+    run: (command: EngineCommand) => Promise<unknown>,
+  ): Promise<void>;
+  /** The listen address and other settings that `prepare` needs. They override the user's settings. */
+  settings(server: PrivateServer): Record<string, string>;
+  /** Matches the log line after which the server accepts connections. */
   readonly ready: RegExp;
-  /** Shuts it down cleanly. */
+  /** The signal for a clean shutdown. */
   readonly stopSignal: NodeJS.Signals;
   /** Creates the user and the database. */
-  setup?(site: Site): Command | undefined;
-  /** The extensions of the files that its client runs. */
+  setup?(server: PrivateServer): EngineCommand | undefined;
+  /** Extensions of the files that the command-line client can run. */
   readonly extensions: readonly string[];
-  client(site: Site, file: string): Command;
+  client(server: PrivateServer, file: string): EngineCommand;
   /** Matches a line of the client's output that reports an error, if its exit code does not. */
   readonly clientError?: RegExp;
-  /** Explains a step's output, if it shows a known mistake. */
+  /** Returns a hint if a step's output shows a known problem. */
   explain?(output: string): string | undefined;
-  /** The variables that lead a step to it. The first is its URL. */
-  variables(site: Site): Record<string, string>;
+  /** Environment variables with which a step connects to the server. The first is its URL. */
+  variables(server: PrivateServer): Record<string, string>;
 }
 
-export function urlOf(scheme: string, { job, host, login }: Site): string {
+export function urlOf(scheme: string, { job, host, login }: PrivateServer): string {
   const [user, database] = [login.user, login.database].map(encodeURIComponent);
   const password = login.password === undefined ? '' : `:${encodeURIComponent(login.password)}`;
   return `${scheme}://${user}${password}@${host}:${job.port}/${database}`;

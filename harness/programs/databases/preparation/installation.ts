@@ -3,7 +3,7 @@ import { accessSync, constants, readdirSync, realpathSync, statSync } from 'node
 import { homedir } from 'node:os';
 import { basename, dirname, isAbsolute, join } from 'node:path';
 import { DATABASES, type DatabaseKind } from '../definitions.ts';
-import { refusal, run } from './child.ts';
+import { prepareError, run } from './child.ts';
 
 const UNTESTED_VARIABLE = 'IRONFLEET_UNTESTED_SERVERS';
 
@@ -40,7 +40,7 @@ export interface Installation {
   /** Such as `PostgreSQL` and `15.18`. */
   readonly product: string;
   readonly version: string;
-  /** What the binaries need of the environment. */
+  /** Environment variables that the binaries need. */
   readonly env: Readonly<Record<string, string>>;
 }
 
@@ -103,16 +103,16 @@ function productOf(kind: DatabaseKind, file: string, banner: string): string {
   return isValkey ? 'Valkey' : DATABASES[kind].title;
 }
 
-async function identify(kind: DatabaseKind, found: string): Promise<Installation> {
+async function identify(kind: DatabaseKind, path: string): Promise<Installation> {
   const libraries = process.env['LD_LIBRARY_PATH'];
   const env = libraries ? { LD_LIBRARY_PATH: libraries } : {};
   const args = kind === 'mariadb' ? ['--no-defaults', '--version'] : ['--version'];
-  const banner = (await run(`${found} --version`, { file: found, args, env })).join(' ');
+  const banner = (await run(`${path} --version`, { file: path, args, env })).join(' ');
   const [, version = 'of an unknown version'] =
     /(?:\(PostgreSQL\) |\bv=|\bVer )(\d+(?:\.\d+)*)/.exec(banner) ?? [];
-  // Redis chooses what to do by the name of its file, and Debian's is a link to redis-check-rdb.
-  const file = kind === 'redis' ? found : realpathSync(found);
-  return { kind, file, product: productOf(kind, found, banner), version, env };
+  // Redis selects its mode by its file name, and Debian's redis-server is a symbolic link to redis-check-rdb.
+  const file = kind === 'redis' ? path : realpathSync(path);
+  return { kind, file, product: productOf(kind, path, banner), version, env };
 }
 
 function isAccepted({ kind, product, version }: Installation): boolean {
@@ -122,17 +122,20 @@ function isAccepted({ kind, product, version }: Installation): boolean {
   return supported.some((prefix) => `${version}.`.startsWith(`${prefix}.`));
 }
 
-function whyRefused({ kind, file, product, version }: Installation): string {
+function whyUnsupported({ kind, file, product, version }: Installation): string {
   const supported = PACKAGING[kind].supported[product];
-  const found = `${file} is ${product} ${version}`;
-  if (supported === undefined) return `${found}, which cannot be simulated. Install MariaDB:`;
+  const summary = `${file} is ${product} ${version}`;
+  if (supported === undefined) return `${summary}, which cannot be simulated. Install MariaDB:`;
   return (
-    `${found}, and the supported versions are ${supported.join(', ')}. `
+    `${summary}, and the supported versions are ${supported.join(', ')}. `
     + `Set ${UNTESTED_VARIABLE}=1 to try it anyway, or install a supported version and name its folder in \`bin\`:`
   );
 }
 
-/** The first server of a supported version: in `bin`, or else on the PATH or where packages put it. */
+/**
+ * Finds the first server of a supported version: in `bin` if that is set, otherwise on the PATH or in the standard
+ * folders.
+ */
 export async function findServer(kind: DatabaseKind, bin?: string): Promise<Installation> {
   const { servers } = PACKAGING[kind];
   const folders = bin === undefined ? [...pathFolders(), ...standardFolders()] : [bin];
@@ -141,7 +144,7 @@ export async function findServer(kind: DatabaseKind, bin?: string): Promise<Inst
     try {
       const installation = await identify(kind, file);
       if (isAccepted(installation)) return installation;
-      firstError ??= refusal(whyRefused(installation), installCommands(kind));
+      firstError ??= prepareError(whyUnsupported(installation), installCommands(kind));
     } catch (error) {
       firstError ??= error;
     }
@@ -149,23 +152,23 @@ export async function findServer(kind: DatabaseKind, bin?: string): Promise<Inst
   if (firstError !== undefined) throw firstError;
   const names = servers.join(' or ');
   if (bin !== undefined)
-    throw refusal(
+    throw prepareError(
       `there is no ${names} in ${bin}. Correct \`bin\`, or remove it to search the PATH.`,
     );
-  throw refusal(
+  throw prepareError(
     `${DATABASES[kind].title} is not installed: ${names} is neither on the PATH nor in the standard folders. `
       + 'Install it, or name its folder in `bin`:',
     installCommands(kind),
   );
 }
 
-/** A program that comes with the server, by any of its names. */
+/** Finds a tool that ships with the server, under any of its names. */
 export function findTool({ kind, file }: Installation, ...names: readonly string[]): string {
-  const beside = [dirname(file), join(dirname(file), '../bin')];
-  const [tool] = executables([...beside, ...pathFolders()], names);
+  const siblingFolders = [dirname(file), join(dirname(file), '../bin')];
+  const [tool] = executables([...siblingFolders, ...pathFolders()], names);
   if (tool !== undefined) return tool;
-  throw refusal(
-    `${names[0]} is neither beside ${file} nor on the PATH. Install the whole server:`,
+  throw prepareError(
+    `${names[0]} is neither beside ${file} nor on the PATH. Install the complete server package:`,
     installCommands(kind),
   );
 }

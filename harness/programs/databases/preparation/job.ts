@@ -1,8 +1,8 @@
-/** # What the process that prepares a database receives and returns */
+/** # Input and output of the process that prepares a database */
 import type { PreparedDatabase } from '../../world/messages.ts';
 import type { DatabaseKind, PrepareStep } from '../definitions.ts';
 
-export interface Job {
+export interface PreparationJob {
   /** The program's name, and its port in the world. */
   readonly name: string;
   readonly port: number;
@@ -12,16 +12,18 @@ export interface Job {
   readonly database: string | undefined;
   readonly settings: Readonly<Record<string, string>>;
   readonly steps: readonly PrepareStep[];
-  /** The folder of the description, and that of its package.json. */
+  /** The folders that contain the description and its package.json. */
   readonly folder: string;
   readonly project: string;
   /** The job's own temporary folder. */
-  readonly work: string;
+  readonly workFolder: string;
 }
 
-export type Outcome = { readonly prepared: PreparedDatabase } | { readonly refusal: string };
+export type PreparationOutcome =
+  | { readonly prepared: PreparedDatabase }
+  | { readonly usageError: string };
 
-/** In the job's folder. */
+/** Names of the files in the job's temporary folder. */
 export const FILES = {
   job: 'job.json',
   outcome: 'outcome.json',

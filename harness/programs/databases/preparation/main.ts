@@ -5,24 +5,24 @@
  */
 import { readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { UsageError } from '../../../../impl/commandLine/usageError.ts';
-import { FILES, type Job, type Outcome } from './job.ts';
+import { FILES, type PreparationJob, type PreparationOutcome } from './job.ts';
 import { makeSnapshot } from './snapshot.ts';
 
-// The parent has ended, or has been interrupted.
+// Standard input closes when the parent exits or is interrupted.
 process.stdin.on('close', () => process.exit(1)).resume();
 
 // The user's variables arrive as data, so that NODE_OPTIONS does not apply to this process.
-const { job, env }: { job: Job; env: NodeJS.ProcessEnv } = JSON.parse(
+const { job, env }: { job: PreparationJob; env: NodeJS.ProcessEnv } = JSON.parse(
   readFileSync(FILES.job, 'utf8'),
 );
 Object.assign(process.env, env);
 rmSync(FILES.job);
 
-const outcome: Outcome = await makeSnapshot(job).then(
+const outcome: PreparationOutcome = await makeSnapshot(job).then(
   (prepared) => ({ prepared }),
   (error) => {
     if (error instanceof UsageError)
-      return { refusal: `cannot prepare ${job.name}: ${error.message}` };
+      return { usageError: `cannot prepare ${job.name}: ${error.message}` };
     throw error;
   },
 );

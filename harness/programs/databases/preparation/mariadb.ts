@@ -2,31 +2,36 @@
 import { existsSync, readFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { argumentsOf } from '../commandLine.ts';
-import { refusal } from './child.ts';
-import { type Command, type Engine, type Site, urlOf } from './engine.ts';
+import { prepareError } from './child.ts';
+import { type Engine, type EngineCommand, type PrivateServer, urlOf } from './engine.ts';
 import { findTool } from './installation.ts';
 
-/** What mariadb-install-db runs, without the help texts and the `sys` schema, which every behaviour would copy. */
+/**
+ * The scripts that mariadb-install-db runs, except the help texts and the `sys` schema, which every behaviour would
+ * have to copy.
+ */
 const SCRIPTS = ['system_tables', 'performance_tables', 'system_tables_data'];
 
 const quoted = (name: string): string => `\`${name.replaceAll('`', '``')}\``;
 
-function systemTables(server: string): string {
-  const share = join(dirname(server), '../share');
+function systemTables(serverBinary: string): string {
+  const share = join(dirname(serverBinary), '../share');
   const files = ['mariadb', 'mysql', '.']
     .flatMap((folder) => ['mariadb', 'mysql'].map((prefix) => join(share, folder, prefix)))
     .map((prefix) => SCRIPTS.map((script) => `${prefix}_${script}.sql`))
     .find((paths) => paths.every((path) => existsSync(path)));
   if (files === undefined)
-    throw refusal(`mysql_system_tables.sql is not under ${share}. Install the whole of MariaDB.`);
+    throw prepareError(
+      `mysql_system_tables.sql is not under ${share}. Install the complete MariaDB server package.`,
+    );
   return files.map((file) => readFileSync(file, 'utf8')).join('\n');
 }
 
 const client = (
-  { installation, socket }: Site,
+  { installation, socket }: PrivateServer,
   input: string | Uint8Array,
   ...args: string[]
-): Command => ({
+): EngineCommand => ({
   file: findTool(installation, 'mariadb', 'mysql'),
   args: [
     ...['--no-defaults', '--host=localhost', '--protocol=socket', `--socket=${socket}`, '--batch'],
@@ -40,10 +45,10 @@ export const MARIADB: Engine = {
   socketName: () => 'mariadb.sock',
 
   async initialize({ job, installation: { file } }, _data, run) {
-    const own = { enforce_storage_engine: '', log_warnings: '0', silent_startup: '1' };
+    const overrides = { enforce_storage_engine: '', log_warnings: '0', silent_startup: '1' };
     await run({
       file,
-      args: [...argumentsOf('mariadb', job.settings, own), '--bootstrap'],
+      args: [...argumentsOf('mariadb', job.settings, overrides), '--bootstrap'],
       input: [
         'CREATE DATABASE mysql;',
         'USE mysql;',
@@ -60,25 +65,25 @@ export const MARIADB: Engine = {
   ready: /ready for connections/,
   stopSignal: 'SIGTERM',
 
-  setup(site) {
-    const users = [...new Set(['root', site.login.user])].map((user) => `${quoted(user)}@'%'`);
+  setup(server) {
+    const users = [...new Set(['root', server.login.user])].map((user) => `${quoted(user)}@'%'`);
     const statements = [
-      ...(hasGrantTables(site) ? users : []).flatMap((user) => [
+      ...(hasGrantTables(server) ? users : []).flatMap((user) => [
         `CREATE USER ${user}`,
         `GRANT ALL ON *.* TO ${user} WITH GRANT OPTION`,
       ]),
-      `CREATE DATABASE IF NOT EXISTS ${quoted(site.login.database)}`,
+      `CREATE DATABASE IF NOT EXISTS ${quoted(server.login.database)}`,
     ];
-    return client(site, `${statements.join(';\n')};\n`, '--user=root');
+    return client(server, `${statements.join(';\n')};\n`, '--user=root');
   },
 
   extensions: ['.sql'],
-  client: (site, file) =>
+  client: (server, file) =>
     client(
-      site,
+      server,
       readFileSync(file),
-      `--user=${site.login.user}`,
-      `--database=${site.login.database}`,
+      `--user=${server.login.user}`,
+      `--database=${server.login.database}`,
     ),
 
   explain: (output) =>
@@ -86,16 +91,16 @@ export const MARIADB: Engine = {
       ? 'Its users have no password. Connect without one, or accept any with settings: { skip_grant_tables: true }.'
       : undefined,
 
-  variables: (site) => ({
-    DATABASE_URL: urlOf('mysql', site),
+  variables: (server) => ({
+    DATABASE_URL: urlOf('mysql', server),
     ...{
-      MYSQL_HOST: site.host,
-      MYSQL_TCP_PORT: String(site.job.port),
-      MYSQL_UNIX_PORT: site.socket,
+      MYSQL_HOST: server.host,
+      MYSQL_TCP_PORT: String(server.job.port),
+      MYSQL_UNIX_PORT: server.socket,
     },
-    ...{ MYSQL_USER: site.login.user, MYSQL_DATABASE: site.login.database },
+    ...{ MYSQL_USER: server.login.user, MYSQL_DATABASE: server.login.database },
   }),
 };
 
-const hasGrantTables = ({ job }: Site): boolean =>
+const hasGrantTables = ({ job }: PrivateServer): boolean =>
   !/^(?:on|1|true)$/i.test(job.settings['skip_grant_tables'] ?? '');

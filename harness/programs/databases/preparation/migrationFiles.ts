@@ -1,11 +1,11 @@
-/** # The files of a folder of migrations, as the common tools lay them out */
+/** # Finds migration files in the layouts of common migration tools */
 import { readdirSync, statSync } from 'node:fs';
 import { extname, join } from 'node:path';
 
 /** Numbers of this length are dates, with or without a time, and compare as text. */
 const DATE_DIGITS = 8;
 
-/** Of dbmate, goose, sql-migrate and node-pg-migrate. */
+/** The down marker of dbmate, goose, sql-migrate and node-pg-migrate. */
 const DOWN_SECTION = /^--\s*(?:migrate:down|\+(?:goose|migrate) down|down migration)\b/im;
 
 function isDown(path: string, all: readonly string[]): boolean {
@@ -18,7 +18,7 @@ function isDown(path: string, all: readonly string[]): boolean {
 const sortKey = (path: string): string =>
   path.replace(/\d+/g, (digits) => digits.padStart(DATE_DIGITS, '0'));
 
-/** In the order of their paths, where 2 is before 10, and without those that undo a migration. */
+/** Returns the up migrations in natural order of their paths (2 before 10). */
 export function migrationsIn(folder: string, extensions: readonly string[]): string[] {
   const all = readdirSync(folder, { recursive: true, encoding: 'utf8' }).sort();
   return all
@@ -28,7 +28,7 @@ export function migrationsIn(folder: string, extensions: readonly string[]): str
     .filter((path) => statSync(path).isFile());
 }
 
-/** Returns the part before the section that undoes the migration, if the file has such a section. */
+/** Returns the contents before the down section, or `undefined` if there is no such section. */
 export function upSection(contents: Buffer): Buffer | undefined {
   const index = contents.toString('latin1').search(DOWN_SECTION);
   return index < 0 ? undefined : contents.subarray(0, index);

@@ -1,7 +1,7 @@
 /** # Preparing PostgreSQL */
 import { existsSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
-import { type Command, type Engine, type Site, urlOf } from './engine.ts';
+import { type Engine, type EngineCommand, type PrivateServer, urlOf } from './engine.ts';
 import { findTool } from './installation.ts';
 
 const SUPERUSER = 'postgres';
@@ -12,7 +12,7 @@ const TRUST_EVERYONE = ['all', 'replication']
 
 const quoted = (name: string): string => `"${name.replaceAll('"', '""')}"`;
 
-const psql = ({ installation }: Site, ...args: string[]): Command => ({
+const psql = ({ installation }: PrivateServer, ...args: string[]): EngineCommand => ({
   file: findTool(installation, 'psql'),
   args: ['--no-psqlrc', '--quiet', '--output=/dev/null', '--set=ON_ERROR_STOP=1', ...args],
 });
@@ -43,9 +43,9 @@ export const POSTGRES: Engine = {
   settings: ({ job, socket }) => ({
     ...{ listen_addresses: '', port: String(job.port) },
     unix_socket_directories: quoted(dirname(socket)),
-    // No standby confirms a commit here, and autovacuum would change the data at a random moment.
+    // No standby confirms a commit here, and autovacuum would change the data at unpredictable times.
     ...{ synchronous_commit: 'local', autovacuum: 'off', fsync: 'off' },
-    // Limits that are meant for programs would depend on the speed of this machine here.
+    // The user's timeouts are meant for simulated programs. Here they would depend on the speed of this machine.
     ...{
       statement_timeout: '0',
       idle_in_transaction_session_timeout: '0',
@@ -55,10 +55,10 @@ export const POSTGRES: Engine = {
   ready: /database system is ready to accept connections/,
   stopSignal: 'SIGINT',
 
-  setup(site) {
-    const [user, database] = [site.login.user, site.login.database].map(quoted);
-    const hasUser = site.login.user === SUPERUSER;
-    const hasDatabase = site.login.database === 'postgres';
+  setup(server) {
+    const [user, database] = [server.login.user, server.login.database].map(quoted);
+    const hasUser = server.login.user === SUPERUSER;
+    const hasDatabase = server.login.database === 'postgres';
     if (hasUser && hasDatabase) return undefined;
     const statements = [
       'SET default_transaction_read_only = off',
@@ -68,15 +68,15 @@ export const POSTGRES: Engine = {
         : `CREATE DATABASE ${database} OWNER ${user} STRATEGY file_copy`,
     ];
     const commands = statements.map((statement) => `--command=${statement}`);
-    return psql(site, `--username=${SUPERUSER}`, '--dbname=postgres', ...commands);
+    return psql(server, `--username=${SUPERUSER}`, '--dbname=postgres', ...commands);
   },
 
   extensions: ['.sql'],
-  client: (site, file) => psql(site, `--file=${file}`),
+  client: (server, file) => psql(server, `--file=${file}`),
 
-  variables: (site) => ({
-    DATABASE_URL: urlOf('postgres', site),
-    ...{ PGHOST: site.host, PGPORT: String(site.job.port) },
-    ...{ PGUSER: site.login.user, PGDATABASE: site.login.database, PGCLIENTENCODING: 'UTF8' },
+  variables: (server) => ({
+    DATABASE_URL: urlOf('postgres', server),
+    ...{ PGHOST: server.host, PGPORT: String(server.job.port) },
+    ...{ PGUSER: server.login.user, PGDATABASE: server.login.database, PGCLIENTENCODING: 'UTF8' },
   }),
 };

@@ -1,30 +1,30 @@
-/** # The library of `databases/redirect/`, which keeps `prepare` away from every other database */
+/** # Preloads the library in `databases/redirect/`, which stops `prepare` from reaching any other database */
 import { readdirSync, readFileSync, truncateSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { assign } from './account.ts';
-import { type Account, Child, refusal } from './child.ts';
+import { setOwner } from './account.ts';
+import { type Account, Child, prepareError } from './child.ts';
 import { compiledLibrary } from './compile.ts';
-import type { Site } from './engine.ts';
+import type { PrivateServer } from './engine.ts';
 import { SEED_NODE } from './seedNode.ts';
 
 const SHARED_BYTES = 4_096;
 
-export interface Connections {
+export interface ConnectionAttempts {
   readonly reachedServer: boolean;
   /** Host names, `address:port`, and paths of Unix sockets. */
   readonly refused: readonly string[];
 }
 
 export interface Redirect {
-  /** The variables that load it. */
+  /** Environment variables that load the library into the server. */
   readonly serverEnv: Readonly<Record<string, string>>;
-  stepEnv(own: NodeJS.ProcessEnv): NodeJS.ProcessEnv;
-  /** Returns those since the last call. */
-  takeConnections(): Connections;
+  stepEnv(baseEnv: NodeJS.ProcessEnv): NodeJS.ProcessEnv;
+  /** Returns the connection attempts since the last call. */
+  takeConnections(): ConnectionAttempts;
 }
 
 /** The loader only warns if it cannot preload a library, and the step would then run unguarded. */
-async function checkLoads(library: string, work: string): Promise<void> {
+async function checkLoads(library: string, workFolder: string): Promise<void> {
   const script =
     'while read -r line; do case $line in *"$0") exit 0;; esac; done </proc/$$/maps; exit 1';
   const probe = new Child({
@@ -33,8 +33,8 @@ async function checkLoads(library: string, work: string): Promise<void> {
     env: { LD_PRELOAD: library },
   });
   if ((await probe.ended) === undefined) return;
-  throw refusal(
-    `a library cannot be loaded from ${work}. Set TMPDIR to a folder that is not mounted noexec, `
+  throw prepareError(
+    `a library cannot be loaded from ${workFolder}. Set TMPDIR to a folder that is not mounted noexec, `
       + 'and has no space or colon in its path.',
     probe.lines,
   );
@@ -47,24 +47,24 @@ function killProcessesWith(variable: string): void {
       if (readFileSync(`/proc/${pid}/environ`).includes(`${variable}\0`))
         process.kill(Number(pid), 'SIGKILL');
     } catch {
-      // It has ended, or belongs to another account.
+      // The process has exited, or belongs to another account.
     }
   }
 }
 
 /** Steps may use Unix sockets in `temporary`, which is their TMPDIR. */
 export async function redirectTo(
-  { job, socket, host }: Site,
+  { job, socket, host }: PrivateServer,
   temporary: string,
   owner: Account | undefined,
 ): Promise<Redirect> {
-  const library = await compiledLibrary('redirect', job.work);
-  await checkLoads(library, job.work);
-  const [shared, report] = [join(job.work, 'shared'), join(job.work, 'connections')];
+  const library = await compiledLibrary('redirect', job.workFolder);
+  await checkLoads(library, job.workFolder);
+  const [shared, report] = [join(job.workFolder, 'shared'), join(job.workFolder, 'connections')];
   writeFileSync(shared, new Uint8Array(SHARED_BYTES), { mode: 0o600 });
   writeFileSync(report, '', { mode: 0o600 });
-  for (const file of [shared, report]) assign(file, owner);
-  const seedNode = join(job.work, 'seed.cjs');
+  for (const file of [shared, report]) setOwner(file, owner);
+  const seedNode = join(job.workFolder, 'seed.cjs');
   writeFileSync(seedNode, SEED_NODE);
   const env = {
     LD_PRELOAD: library,
@@ -80,11 +80,11 @@ export async function redirectTo(
   process.on('exit', () => killProcessesWith(`IRONFLEET_REDIRECT_SHARED=${shared}`));
   return {
     serverEnv: { ...env, IRONFLEET_REDIRECT_SERVER: '1' },
-    stepEnv: (own) => ({
-      ...{ ...own, ...env, TMPDIR: temporary },
+    stepEnv: (baseEnv) => ({
+      ...{ ...baseEnv, ...env, TMPDIR: temporary },
       // npm keeps only its newest logs, and these would be from the future.
       npm_config_logs_dir: temporary,
-      NODE_OPTIONS: `--require ${JSON.stringify(seedNode)} ${own['NODE_OPTIONS'] ?? ''}`,
+      NODE_OPTIONS: `--require ${JSON.stringify(seedNode)} ${baseEnv['NODE_OPTIONS'] ?? ''}`,
     }),
     takeConnections() {
       const lines = [...new Set(readFileSync(report, 'utf8').split('\n'))];

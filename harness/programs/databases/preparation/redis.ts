@@ -10,7 +10,8 @@ export const REDIS: Engine = {
   }),
   socketName: () => 'redis.sock',
 
-  // With a save point, a shutdown writes the RDB file. The append-only file is written if the user's settings read it.
+  // With a save point, a shutdown writes the RDB file. The append-only file is written if the user's settings enable
+  // it.
   settings: ({ socket }) => ({ port: '0', unixsocket: socket, save: '999999999 1' }),
   ready: /ready to accept connections/i,
   stopSignal: 'SIGTERM',
@@ -24,11 +25,11 @@ export const REDIS: Engine = {
   }),
   clientError: /^(?: *\d+\) )*\(error\)|^Invalid argument|^Could not connect|^Error: /,
 
-  variables: (site) => ({
-    REDIS_URL: urlOf('redis', site).replace('//default@', '//'),
-    ...{ REDIS_HOST: site.host, REDIS_PORT: String(site.job.port) },
-    ...(site.login.password !== undefined && {
-      ...{ REDIS_PASSWORD: site.login.password, REDISCLI_AUTH: site.login.password },
+  variables: (server) => ({
+    REDIS_URL: urlOf('redis', server).replace('//default@', '//'),
+    ...{ REDIS_HOST: server.host, REDIS_PORT: String(server.job.port) },
+    ...(server.login.password !== undefined && {
+      ...{ REDIS_PASSWORD: server.login.password, REDISCLI_AUTH: server.login.password },
     }),
   }),
 };

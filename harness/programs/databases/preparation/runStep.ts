@@ -1,26 +1,26 @@
 /** # Running one step of `prepare`, and explaining its failure */
-import { Child, refusal, stepSeconds, TIMEOUT_VARIABLE, timeout } from './child.ts';
-import type { Engine, Site } from './engine.ts';
-import type { Connections, Redirect } from './redirect.ts';
-import type { Step } from './steps.ts';
+import { Child, prepareError, stepTimeoutSeconds, TIMEOUT_VARIABLE, timeout } from './child.ts';
+import type { Engine, PrivateServer } from './engine.ts';
+import type { ConnectionAttempts, Redirect } from './redirect.ts';
+import type { ResolvedStep } from './steps.ts';
 
 const MAX_TARGETS = 3;
 
-const WHY_ENDLESS: Readonly<Record<Step['type'], string>> = {
-  file: 'It may wait for a lock.',
+const TIMEOUT_HINTS: Readonly<Record<ResolvedStep['type'], string>> = {
+  file: 'It may be waiting for a lock.',
   module:
     'A module must close its connections, as with `await pool.end()`, or call process.exit().',
-  command: 'A command must close its connections and exit, and cannot ask questions.',
+  command: 'A command must close its connections and exit, and cannot prompt for input.',
 };
 
 function connectionHints(
   engine: Engine,
-  site: Site,
-  step: Step,
-  { refused, reachedServer }: Connections,
+  server: PrivateServer,
+  step: ResolvedStep,
+  { refused, reachedServer }: ConnectionAttempts,
 ): string[] {
-  const { name, port } = site.job;
-  const [variable] = Object.keys(engine.variables(site));
+  const { name, port } = server.job;
+  const [variable] = Object.keys(engine.variables(server));
   if (refused.length > 0) {
     return [
       `Its connection to ${refused.slice(0, MAX_TARGETS).join(', ')} was refused: \`prepare\` reaches only its own server. `
@@ -29,17 +29,17 @@ function connectionHints(
   }
   if (reachedServer || step.type !== 'command') return [];
   return [
-    'It did not connect to the server. If its output does not say why: statically linked tools, containers, and '
+    'It did not connect to the server. If its output does not show why: statically linked tools, containers, and '
       + 'commands with a cleared environment cannot connect, so name their SQL files in `prepare` instead.',
   ];
 }
 
-/** Throws if the step fails. The caller then exits, which ends the step's processes. */
+/** Throws if the step fails. The caller then exits, which kills the step's processes. */
 export async function runStep(
   engine: Engine,
-  site: Site,
+  server: PrivateServer,
   redirect: Redirect,
-  step: Step,
+  step: ResolvedStep,
 ): Promise<void> {
   const errors: string[] = [];
   const onLine = (line: string): void => {
@@ -48,25 +48,25 @@ export async function runStep(
   };
   redirect.takeConnections();
   const child = new Child({ ...step, env: redirect.stepEnv(step.env), onLine });
-  let isEndless = false;
-  const limit = timeout(stepSeconds()).finally(() => {
-    isEndless = true;
+  let hasTimedOut = false;
+  const limit = timeout(stepTimeoutSeconds()).finally(() => {
+    hasTimedOut = true;
   });
   const failure = await Promise.race([child.ended, limit]);
   const connections = redirect.takeConnections();
-  const hints = connectionHints(engine, site, step, connections);
+  const hints = connectionHints(engine, server, step, connections);
   const explanation = engine.explain?.(child.lines.join('\n'));
   if (explanation !== undefined) hints.push(explanation);
-  if (isEndless)
-    hints.push(`${WHY_ENDLESS[step.type]} If it needs more time, set ${TIMEOUT_VARIABLE}.`);
+  if (hasTimedOut)
+    hints.push(`${TIMEOUT_HINTS[step.type]} If it needs more time, set ${TIMEOUT_VARIABLE}.`);
   const output = child.lines.map((line) => `| ${line}`);
-  if (failure !== undefined) throw refusal(`${step.title} ${failure}.`, [...output, ...hints]);
+  if (failure !== undefined) throw prepareError(`${step.title} ${failure}.`, [...output, ...hints]);
   if (errors.length > 0)
-    throw refusal(
+    throw prepareError(
       `a command in ${step.title} failed.`,
       errors.map((line) => `| ${line}`),
     );
   // A script that only logs its errors would otherwise leave an empty database.
   if (connections.refused.length > 0 && !connections.reachedServer)
-    throw refusal(`${step.title} ended without reaching the server.`, [...output, ...hints]);
+    throw prepareError(`${step.title} ended without reaching the server.`, [...output, ...hints]);
 }

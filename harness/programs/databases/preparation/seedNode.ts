@@ -7,7 +7,7 @@
 import type * as Crypto from 'node:crypto';
 import type * as Fs from 'node:fs';
 
-/** Runs from its source text, so it can use nothing else of this module. */
+/** Serialised with `toString`, so it must not refer to anything else in this module. */
 function seed(crypto: typeof Crypto, fs: typeof Fs, device: string): void {
   let stream: Crypto.Cipher | undefined;
   const next = (size: number): Buffer => {

@@ -1,18 +1,18 @@
 /** # The private server that `prepare` runs against */
 import { argumentsOf } from '../commandLine.ts';
-import { Child, type Invocation, ownSeconds, refusal, timeout } from './child.ts';
-import type { Engine, Site } from './engine.ts';
+import { Child, type Invocation, internalTimeoutSeconds, prepareError, timeout } from './child.ts';
+import type { Engine, PrivateServer } from './engine.ts';
 
 /** Starts the server with the user's settings, runs `work`, and shuts the server down cleanly. */
 export async function withServer(
   engine: Engine,
-  site: Site,
+  server: PrivateServer,
   options: Pick<Invocation, 'cwd' | 'env' | 'owner'>,
   work: () => Promise<void>,
 ): Promise<void> {
-  const { job, installation } = site;
+  const { job, installation } = server;
   const { file, product, version } = installation;
-  const args = argumentsOf(job.kind, job.settings, engine.settings(site));
+  const args = argumentsOf(job.kind, job.settings, engine.settings(server));
   let onReady = (_: undefined): void => {};
   const ready = new Promise<undefined>((resolve) => {
     onReady = resolve;
@@ -20,14 +20,17 @@ export async function withServer(
   const onLine = (line: string): void => {
     if (engine.ready.test(line)) onReady(undefined);
   };
-  const server = new Child({ ...options, file, args, onLine });
-  const died = server.ended.then((failure = 'exited') => failure);
+  const child = new Child({ ...options, file, args, onLine });
+  const died = child.ended.then((failure = 'exited') => failure);
   const check = (failure: string | undefined, when: string): void => {
     if (failure !== undefined)
-      throw refusal(`${product} ${version} ${failure} ${when}. Its log:`, server.lines);
+      throw prepareError(`${product} ${version} ${failure} ${when}. Its log:`, child.lines);
   };
-  check(await Promise.race([ready, died, timeout(ownSeconds())]), 'at its start; check `settings`');
+  check(
+    await Promise.race([ready, died, timeout(internalTimeoutSeconds())]),
+    'during startup; check `settings`',
+  );
   check(await Promise.race([work().then(() => undefined), died]), 'during `prepare`');
-  server.kill(engine.stopSignal);
-  check(await Promise.race([server.ended, timeout(ownSeconds())]), 'at its shutdown');
+  child.kill(engine.stopSignal);
+  check(await Promise.race([child.ended, timeout(internalTimeoutSeconds())]), 'during shutdown');
 }

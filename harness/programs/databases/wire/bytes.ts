@@ -5,11 +5,14 @@ export const NO_BYTES: Buffer = Buffer.alloc(0);
 /** How much of a message a decoder reads. It skips the rest. */
 export const MAX_DECODED_BYTES = 64 * 1024;
 
-/** The first bytes of something that arrives in chunks. Its memory depends on what came, not on what was announced. */
-export class Prefix {
+/**
+ * Buffers the first `maxBytes` of data that arrives in chunks. It grows with the bytes received, not with the announced
+ * length.
+ */
+export class PrefixBuffer {
   readonly #maxBytes: number;
   #buffer = NO_BYTES;
-  /** Includes the bytes that were not kept. */
+  /** Total bytes appended, including those that were discarded. */
   length = 0;
 
   constructor(maxBytes: number) {
@@ -32,7 +35,7 @@ export class Prefix {
     this.length += end - start;
   }
 
-  /** Returns the bytes, and begins again. */
+  /** Returns the bytes, and resets the buffer. */
   take(): Buffer {
     const { bytes } = this;
     this.#buffer = NO_BYTES;
@@ -43,25 +46,25 @@ export class Prefix {
 
 export interface Framing {
   readonly headerBytes: number;
-  /** Returns the length of the frame that begins at `offset`, with its header. Throws if no frame begins so. */
+  /** Returns the length of the frame at `offset`, including its header. Throws if the header is invalid. */
   lengthAt(bytes: Buffer, offset: number): number;
 }
 
-/** Cuts a stream into frames whose headers hold their lengths. */
-export class FrameReader {
+/** Splits a stream into length-prefixed frames. */
+export class FrameSplitter {
   /** It may change between frames. */
   framing: Framing;
-  readonly #partial: Prefix;
+  readonly #partial: PrefixBuffer;
   readonly #maxBytes: number;
   #length: number | undefined;
 
   constructor(framing: Framing, maxBytes: number) {
     this.framing = framing;
     this.#maxBytes = maxBytes;
-    this.#partial = new Prefix(maxBytes);
+    this.#partial = new PrefixBuffer(maxBytes);
   }
 
-  /** Calls back with the first `maxBytes` of each frame that `chunk` completes, and with its whole length. */
+  /** Calls `onFrame` for each frame that `chunk` completes, with its first `maxBytes` and its full length. */
   read(chunk: Buffer, onFrame: (frame: Buffer, length: number) => void): void {
     const partial = this.#partial;
     for (let offset = 0; offset < chunk.length; ) {
@@ -88,7 +91,7 @@ export class FrameReader {
   }
 }
 
-/** Reads the fields of a frame. Strings end early where the frame was cut; numbers beyond its end throw. */
+/** Reads the fields of a frame. In a truncated frame, strings end early and reading a number past the end throws. */
 export class Cursor {
   readonly #frame: Buffer;
   #offset: number;
@@ -98,12 +101,12 @@ export class Cursor {
     this.#offset = offset;
   }
 
-  /** Negative after a string that was cut. */
+  /** Negative after reading a truncated string. */
   get remaining(): number {
     return this.#frame.length - this.#offset;
   }
 
-  /** Returns the offset of what it skips. */
+  /** Advances by `count` bytes, and returns the previous offset. */
   skip(count: number): number {
     if (count < 0) throw new RangeError('a negative length');
     this.#offset += count;
@@ -134,7 +137,7 @@ export class Cursor {
     return this.bytes(Math.max(0, this.remaining));
   }
 
-  /** A string that ends with a zero byte. */
+  /** Reads a null-terminated string. */
   string(): string {
     const zero = this.#frame.indexOf(0, this.#offset);
     const end = zero < 0 ? Math.max(this.#offset, this.#frame.length) : zero;

@@ -1,16 +1,16 @@
-/** # What the decoders of all protocols share */
+/** # Base class and helpers for the protocol decoders */
 import type { Decoder, WireEvent } from './wire.ts';
 
-export type Result = Extract<WireEvent, { type: 'result' }>;
-export type Statement = Extract<WireEvent, { type: 'statement' }>;
+export type ResultEvent = Extract<WireEvent, { type: 'result' }>;
+export type StatementEvent = Extract<WireEvent, { type: 'statement' }>;
 
-export const SKIPPED: Result = { type: 'result', text: 'not executed', outcome: 'skipped' };
+export const SKIPPED: ResultEvent = { type: 'result', text: 'not executed', outcome: 'skipped' };
 
 const MAX_PENDING_REQUESTS = 200_000;
 const MAX_NAMES = 5000;
 
 /** The requests that have no response yet, oldest first. */
-export class Pending<Request> {
+export class PendingQueue<Request> {
   #requests: Request[] = [];
   #start = 0;
 
@@ -35,8 +35,8 @@ export class Pending<Request> {
   }
 }
 
-/** Sets an entry, and forgets the oldest if there are too many. */
-export function remember<Key, Value>(map: Map<Key, Value>, key: Key, value: Value): void {
+/** Sets an entry, and evicts the oldest if the map is full. */
+export function setBounded<Key, Value>(map: Map<Key, Value>, key: Key, value: Value): void {
   map.set(key, value);
   for (const oldest of map.keys()) {
     if (map.size <= MAX_NAMES) break;
@@ -57,7 +57,7 @@ export abstract class BaseDecoder implements Decoder {
   protected abstract readClient(bytes: Buffer): void;
   protected abstract readServer(bytes: Buffer): void;
 
-  /** Whether the server prepares a statement, for which it may wait for a lock. */
+  /** True while the server is preparing a statement, which may wait for a lock. */
   protected get isPreparing(): boolean {
     return false;
   }
@@ -87,13 +87,13 @@ export abstract class BaseDecoder implements Decoder {
     this.#events.push(event);
   }
 
-  protected note(text: string): void {
+  protected emitProtocol(text: string): void {
     this.emit({ type: 'protocol', text });
   }
 
-  /** Ends the decoding with a last event. */
+  /** Emits a final event and stops decoding. */
   protected stop(text: string): void {
-    this.note(text);
+    this.emitProtocol(text);
     this.#hasStopped = true;
   }
 

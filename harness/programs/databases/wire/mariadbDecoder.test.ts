@@ -3,7 +3,7 @@ import { client, decodeChecked, hex, server, withoutProtocol } from '../../../te
 import { CAPABILITY, EXTENSION, packet } from './mariadbPackets.ts';
 
 const uint32 = (value: number) => Buffer.from(Uint32Array.of(value).buffer);
-const counted = (text: string) => String.fromCharCode(text.length) + text;
+const lengthPrefixed = (text: string) => String.fromCharCode(text.length) + text;
 
 const HANDSHAKE = server(
   packet(
@@ -24,7 +24,7 @@ const login = (flags: number, extensions = 0) =>
       Buffer.alloc(24),
       uint32(extensions),
       'app\0',
-      counted('secret'),
+      lengthPrefixed('secret'),
     ),
   );
 
@@ -35,7 +35,7 @@ const error = (code: number, text: string) =>
 const column = (name: string, type: number) =>
   packet(
     2,
-    ['def', '', '', '', name, ''].map(counted).join(''),
+    ['def', '', '', '', name, ''].map(lengthPrefixed).join(''),
     hex('0c 2d00 00000000'),
     Buffer.of(type, 0, 0, 0, 0, 0),
   );
@@ -59,12 +59,18 @@ describe.each([0, CAPABILITY.deprecateEof])('with the capabilities %d', (flags) 
       ),
     );
 
-  test('several results are summed up, and an empty string does not end the rows', () => {
+  test('several results are summarised, and an empty string does not end the rows', () => {
     expect(
       lines(
         client(query('call p()'), query('update t')),
         server(packet(1, hex('02 01')), column('s', 253), column('n', 3), afterColumns),
-        server(packet(4, '\0', counted('7')), packet(4, hex('fbfb')), end(8), ok(0, 2), ok()),
+        server(
+          packet(4, '\0', lengthPrefixed('7')),
+          packet(4, hex('fbfb')),
+          end(8),
+          ok(0, 2),
+          ok(),
+        ),
       ),
     ).toEqual([
       '> call p()',
@@ -144,7 +150,7 @@ test('a login shows no password, and encryption ends the decoding', () => {
   ]);
 });
 
-test('a deadlock ends the transaction, so the next statement is no commit', () => {
+test('a deadlock ends the transaction, so the next statement is not a commit', () => {
   expect(
     lines(
       client(query('begin'), query('update t'), query('do 1')),
@@ -153,7 +159,7 @@ test('a deadlock ends the transaction, so the next statement is no commit', () =
   ).toEqual(['ok: BEGIN', 'error: ERROR 1213: Deadlock', 'ok: OK']);
 });
 
-test('an execution that was sent with its preparation gets the error of that', () => {
+test('an execute pipelined after a failed prepare reports the prepare error', () => {
   expect(
     lines(
       client(packet(0, '\x16selct'), execute('ffffffff', '')),
@@ -162,7 +168,7 @@ test('an execution that was sent with its preparation gets the error of that', (
   ).toEqual(['> selct', 'error: ERROR 1064: syntax']);
 });
 
-test('the packets of a file are no commands, also when their numbers wrap around', () => {
+test('file packets are not decoded as commands, even if their sequence numbers wrap around', () => {
   expect(
     lines(
       client(query('load data')),

@@ -1,36 +1,36 @@
 /**
  * # Decodes a connection to MariaDB
  *
- * A packet of the server does not show what it is: that depends on the command and on the packets before it. So each
- * command queues a generator that reads its response.
+ * Server packets have no type tag: their meaning depends on the command and on the preceding packets. So each command
+ * queues a generator that parses its response.
  */
 import { Cursor, MAX_DECODED_BYTES } from './bytes.ts';
-import { BaseDecoder, Pending, type Result, remember } from './decoder.ts';
+import { BaseDecoder, PendingQueue, type ResultEvent, setBounded } from './decoder.ts';
 import {
   CAPABILITY,
   type Capabilities,
   COMMAND,
-  type Column,
   type Completion,
   ERROR,
   errorOf,
   handshakeOf,
   isEof,
+  type MariadbColumn,
+  type MariadbError,
   OK,
   PacketReader,
-  type Reading,
+  type ResponseParser,
   type ResultListener,
   readColumns,
   readResults,
   readRows,
-  type ServerError,
   STATUS,
 } from './mariadbPackets.ts';
 import {
   binaryRowLiterals,
-  type Parameters,
   readBulkParameters,
   readParameters,
+  type StatementParameters,
   textRowLiterals,
 } from './mariadbValues.ts';
 import { firstKeyword } from './monitor.ts';
@@ -46,7 +46,7 @@ import {
 
 const [DEADLOCK, CONNECTION_KILLED, PROGRESS_REPORT] = [1213, 1927, 0xffff];
 
-/** As the number of a statement: the one that was prepared last, whose response may be still to come. */
+/** Special statement id for the last prepared statement, whose response may still be pending. */
 const LAST_PREPARED = 0xffff_ffff;
 
 const QUOTED_OR_COMMENT =
@@ -54,12 +54,12 @@ const QUOTED_OR_COMMENT =
 const ROLLBACK = /(^|;|\*\/)[ \t]*rollback\b(?!\s+(work\s+)?to\b)/im;
 
 /** A prepared statement, or a query. */
-interface Sql extends Parameters {
+interface Sql extends StatementParameters {
   readonly text: string;
   readonly keyword: string;
-  columns: readonly Column[];
+  columns: readonly MariadbColumn[];
   /** Why it could not be prepared. */
-  error?: ServerError;
+  error?: MariadbError;
 }
 
 const sqlOf = (source: string): Sql => ({
@@ -71,9 +71,9 @@ const sqlOf = (source: string): Sql => ({
   longData: new Map(),
 });
 
-const errorText = ({ code, message }: ServerError): string => oneLine(`ERROR ${code}: ${message}`);
+const errorText = ({ code, message }: MariadbError): string => oneLine(`ERROR ${code}: ${message}`);
 
-/** Like the tags of PostgreSQL. The keyword is only known for the first of several results. */
+/** Imitates PostgreSQL's command tags. The keyword is known only for the first of several results. */
 function completionText({ affectedRows, insertId }: Completion, keyword: string): string {
   const id = insertId === 0 ? '' : ` (id ${insertId})`;
   if (/^(INSERT|UPDATE|DELETE|REPLACE)$/.test(keyword)) return `${keyword} ${affectedRows}${id}`;
@@ -81,7 +81,7 @@ function completionText({ affectedRows, insertId }: Completion, keyword: string)
   return affectedRows === 0 ? 'OK' : `${affectedRows} affected${id}`;
 }
 
-/** Sums up the results of one statement. */
+/** Summarises the results of one statement. */
 class Response implements ResultListener {
   readonly #summary = new ResultSummary();
   readonly #sql: Sql;
@@ -89,7 +89,7 @@ class Response implements ResultListener {
   readonly #connection: { isInTransaction: boolean; isSendingFile: boolean };
   #keyword: string;
   #rows: RowSummary | undefined;
-  #outcome: Result['outcome'] = 'ok';
+  #outcome: ResultEvent['outcome'] = 'ok';
 
   constructor(sql: Sql, format: 'text' | 'binary', connection: MariadbDecoder) {
     this.#sql = sql;
@@ -98,7 +98,7 @@ class Response implements ResultListener {
     this.#connection = connection;
   }
 
-  onColumns(columns: readonly Column[] | undefined): void {
+  onColumns(columns: readonly MariadbColumn[] | undefined): void {
     if (columns !== undefined) this.#sql.columns = columns;
     this.#rows = new RowSummary();
   }
@@ -117,7 +117,7 @@ class Response implements ResultListener {
     this.#summary.add(completion.status & STATUS.cursorExists ? `${text} (suspended)` : text);
     const isInTransaction = (completion.status & STATUS.inTransaction) !== 0;
     const rollsBack = ROLLBACK.test(this.#sql.text);
-    // DDL commits too, and `AND CHAIN` begins the next transaction at once.
+    // DDL commits too, and `AND CHAIN` begins the next transaction immediately.
     const isChained =
       /^(COMMIT|BEGIN|START)$/.test(this.#keyword) || (this.#keyword === 'ROLLBACK' && rollsBack);
     if (this.#connection.isInTransaction && (!isInTransaction || isChained)) {
@@ -128,7 +128,7 @@ class Response implements ResultListener {
     this.#keyword = '';
   }
 
-  resultAfter(error: ServerError | undefined): Result {
+  resultAfter(error: MariadbError | undefined): ResultEvent {
     if (error === undefined) {
       return { type: 'result', text: this.#summary.text, outcome: this.#outcome };
     }
@@ -146,9 +146,9 @@ export class MariadbDecoder extends BaseDecoder {
   isSendingFile = false;
   readonly #client = new PacketReader(MAX_DECODED_BYTES);
   readonly #server = new PacketReader(MAX_DECODED_BYTES);
-  readonly #pending = new Pending<Reading>();
+  readonly #pending = new PendingQueue<ResponseParser>();
   readonly #statements = new Map<number, Sql>();
-  /** The server's, and after the login those that both sides have. */
+  /** The server's capabilities; after the login, those that both sides support. */
   #capabilities: Capabilities | undefined;
   #hasLogin = false;
 
@@ -162,7 +162,7 @@ export class MariadbDecoder extends BaseDecoder {
       if (capabilities === undefined) throw new Error('a request before the handshake');
       if (!this.#hasLogin) this.#onLogin(new Cursor(payload), capabilities);
       else if (this.isSendingFile) this.isSendingFile = payload.length > 0;
-      else if (sequence !== 0) this.note('authentication');
+      else if (sequence !== 0) this.emitProtocol('authentication');
       else this.#onCommand(new Cursor(payload), capabilities);
     });
   }
@@ -171,27 +171,27 @@ export class MariadbDecoder extends BaseDecoder {
     this.#server.read(bytes, (payload) => {
       const error = payload[0] === ERROR ? errorOf(payload) : undefined;
       if (error?.code === PROGRESS_REPORT) return;
-      const reading = this.#pending.at(0);
-      if (reading !== undefined) {
-        if (reading.next(payload).done) this.#pending.shift();
+      const parser = this.#pending.at(0);
+      if (parser !== undefined) {
+        if (parser.next(payload).done) this.#pending.shift();
       } else if (error !== undefined) this.#onSessionError(error);
       else if (this.#capabilities === undefined) {
         const handshake = handshakeOf(payload);
         this.#capabilities = handshake;
         this.session = handshake.session;
-        this.note('handshake');
+        this.emitProtocol('handshake');
       } else throw new Error('a response without a request');
     });
   }
 
-  #onSessionError(error: ServerError): void {
+  #onSessionError(error: MariadbError): void {
     this.isInTransaction = false;
     this.emit({ type: 'push', text: errorText(error) });
   }
 
-  #expect(reading: Reading): void {
-    reading.next();
-    this.#pending.push(reading);
+  #expect(parser: ResponseParser): void {
+    parser.next();
+    this.#pending.push(parser);
   }
 
   #onLogin(body: Cursor, server: Capabilities): void {
@@ -206,18 +206,18 @@ export class MariadbDecoder extends BaseDecoder {
   }
 
   #logIn(body: Cursor): void {
-    this.note(`login as ${valueText(body.string())}`);
+    this.emitProtocol(`login as ${valueText(body.string())}`);
     this.#expect(this.#readLogin());
   }
 
-  *#readLogin(): Reading {
+  *#readLogin(): ResponseParser {
     let payload = yield;
     while (payload[0] !== OK && payload[0] !== ERROR) {
-      this.note('authentication');
+      this.emitProtocol('authentication');
       payload = yield;
     }
     this.isInTransaction = false;
-    if (payload[0] === OK) this.note('ready');
+    if (payload[0] === OK) this.emitProtocol('ready');
     else this.#onSessionError(errorOf(payload));
   }
 
@@ -251,7 +251,7 @@ export class MariadbDecoder extends BaseDecoder {
       }
       case COMMAND.close:
         this.#statements.delete(body.uintLE(4));
-        this.note('close a prepared statement');
+        this.emitProtocol('close a prepared statement');
         break;
       case COMMAND.changeUser:
         this.#logIn(body);
@@ -260,7 +260,7 @@ export class MariadbDecoder extends BaseDecoder {
         this.stop('replication');
         break;
       case COMMAND.quit:
-        this.note('logout');
+        this.emitProtocol('logout');
         break;
       default:
         this.#expect(this.#readOther(command));
@@ -277,11 +277,11 @@ export class MariadbDecoder extends BaseDecoder {
     this.#expect(this.#readResults(new Response(sql, format, this), capabilities));
   }
 
-  *#readResults(response: Response, capabilities: Capabilities): Reading {
+  *#readResults(response: Response, capabilities: Capabilities): ResponseParser {
     this.emit(response.resultAfter(yield* readResults(capabilities, response)));
   }
 
-  *#readFetch(sql: Sql, capabilities: Capabilities): Reading {
+  *#readFetch(sql: Sql, capabilities: Capabilities): ResponseParser {
     this.emit({ type: 'statement', text: sqlText(`FETCH FROM ${sql.text}`), parameters: [] });
     const response = new Response(sql, 'binary', this);
     response.onColumns(undefined);
@@ -292,19 +292,19 @@ export class MariadbDecoder extends BaseDecoder {
 
   #prepare(source: string, capabilities: Capabilities): void {
     const sql = sqlOf(source);
-    // An execution may come before the response, which has the server's count.
+    // Count the parameters here, because an execution may be sent before the server's response reports the count.
     sql.count = source.replace(QUOTED_OR_COMMENT, '').split('?').length - 1;
     this.#statements.set(LAST_PREPARED, sql);
-    this.note(oneLine(`prepare ${sql.text}`));
+    this.emitProtocol(oneLine(`prepare ${sql.text}`));
     this.#expect(this.#readPrepared(sql, capabilities));
   }
 
-  *#readPrepared(sql: Sql, capabilities: Capabilities): Reading {
+  *#readPrepared(sql: Sql, capabilities: Capabilities): ResponseParser {
     const payload = yield;
     if (payload[0] === ERROR) {
       sql.error = errorOf(payload);
       const text = errorText(sql.error);
-      if (this.hasOpenStatement) this.note(text);
+      if (this.hasOpenStatement) this.emitProtocol(text);
       else {
         this.emit({ type: 'statement', text: sql.text, parameters: [] });
         this.emit({ type: 'result', text, outcome: 'error' });
@@ -312,7 +312,7 @@ export class MariadbDecoder extends BaseDecoder {
       return;
     }
     const body = new Cursor(payload, 1);
-    remember(this.#statements, body.uintLE(4), sql);
+    setBounded(this.#statements, body.uintLE(4), sql);
     const columnCount = body.uintLE(2);
     sql.count = body.uintLE(2);
     const hasEof = !(capabilities.flags & CAPABILITY.deprecateEof);
@@ -320,16 +320,16 @@ export class MariadbDecoder extends BaseDecoder {
     if (sql.count > 0 && hasEof) yield;
     sql.columns = yield* readColumns(columnCount, capabilities);
     if (columnCount > 0 && hasEof) yield;
-    this.note('prepared');
+    this.emitProtocol('prepared');
   }
 
-  *#readOther(command: number): Reading {
+  *#readOther(command: number): ResponseParser {
     const isReset = command === COMMAND.resetConnection;
-    this.note(command === COMMAND.ping ? 'ping' : isReset ? 'reset' : `command ${command}`);
+    this.emitProtocol(command === COMMAND.ping ? 'ping' : isReset ? 'reset' : `command ${command}`);
     let payload = yield;
     while (command === COMMAND.fieldList && payload[0] !== ERROR && !isEof(payload))
       payload = yield;
     if (isReset) this.isInTransaction = false;
-    this.note(payload[0] === ERROR ? errorText(errorOf(payload)) : 'ready');
+    this.emitProtocol(payload[0] === ERROR ? errorText(errorOf(payload)) : 'ready');
   }
 }

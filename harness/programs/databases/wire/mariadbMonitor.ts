@@ -1,18 +1,18 @@
 /**
  * # The simulator's own session in MariaDB
  *
- * The queries of one evaluation share a read-only transaction. The session does not allow several statements in one.
+ * The queries of one evaluation share a read-only transaction. The session does not allow multi-statement queries.
  */
 import { NO_BYTES } from './bytes.ts';
 import {
   CAPABILITY,
   type Capabilities,
   COMMAND,
-  type Column,
   ERROR,
   EXTENSION,
   errorOf,
   handshakeOf,
+  type MariadbColumn,
   OK,
   PacketReader,
   packet,
@@ -20,21 +20,28 @@ import {
 } from './mariadbPackets.ts';
 import { rowData } from './mariadbValues.ts';
 import {
-  Channel,
-  type Failure,
+  type FailedQuery,
   isSql,
   isSqlQuery,
   lockWaitsOf,
   MAX_RESULT_BYTES,
   MAX_RESULT_ROWS,
   MONITOR_NAME,
+  MonitorChannel,
   NOT_A_QUERY,
   NOT_SQL,
   QUERY_TIMEOUT_MS,
   RowCollector,
-  required,
+  requireValue,
 } from './monitor.ts';
-import type { Exchange, Login, Monitor, Query, QueryResult, Session } from './wire.ts';
+import type {
+  DatabaseMonitor,
+  DatabaseSession,
+  Login,
+  MonitorExchange,
+  Query,
+  QueryResult,
+} from './wire.ts';
 
 const CAPABILITIES: Capabilities = {
   flags:
@@ -58,7 +65,7 @@ const SETTINGS = `set names utf8mb4, session tx_isolation = 'REPEATABLE-READ', t
   sql_select_limit = ${MAX_RESULT_ROWS + 1}, sql_big_selects = 1, group_concat_max_len = ${MAX_RESULT_BYTES},
   sql_log_off = 1, slow_query_log = 0`;
 
-/** All transactions that have not written have the number 0. Of those, any that holds a lock counts as a holder. */
+/** All transactions that have not written share the id 0. Any of them that holds a lock counts as a holder. */
 const LOCK_WAITS = `select distinct w.trx_mysql_thread_id as waiter, h.trx_mysql_thread_id as holder
   from information_schema.innodb_lock_waits l
   join information_schema.innodb_trx w on w.trx_requested_lock_id = l.requested_lock_id
@@ -66,7 +73,7 @@ const LOCK_WAITS = `select distinct w.trx_mysql_thread_id as waiter, h.trx_mysql
   where w.trx_mysql_thread_id <> h.trx_mysql_thread_id order by 1, 2`;
 
 const [SYNTAX_ERROR, UNKNOWN_SESSION] = [1064, 1094];
-const FAILURES: Readonly<Record<number, Failure['failure']>> = {
+const FAILURES: Readonly<Record<number, FailedQuery['failure']>> = {
   1205: 'locked',
   1213: 'locked',
   1792: 'writes',
@@ -78,11 +85,11 @@ const query = (sql: string): Buffer => packet(0, Buffer.of(COMMAND.query), sql);
 const BEGIN = query('start transaction read only, with consistent snapshot');
 const END = [query('rollback'), query('do release_all_locks()')];
 
-/** A read-only transaction may write files. */
+/** Excludes `INTO OUTFILE` and `INTO DUMPFILE`, because even a read-only transaction may write files. */
 const isEvaluated = (sql: string): boolean =>
   isSqlQuery(sql) && !/\binto\b.*\b(outfile|dumpfile)\b/is.test(sql);
 
-/** The rest is only parsed, to report a typo as one. */
+/** SQL that is not evaluated is still parsed, so that a typo is reported as a syntax error. */
 const requestOf = (sql: string): Buffer =>
   query(isEvaluated(sql) ? sql : `prepare parsed from x'${Buffer.from(sql).toString('hex')}'`);
 
@@ -92,35 +99,37 @@ function loginPacket({ user, database }: Login): Buffer {
   fixed.writeUInt32LE(MAX_RESULT_BYTES, 4);
   fixed.writeUInt8(UTF8MB4, 8);
   fixed.writeUInt32LE(CAPABILITIES.extensions, 28);
-  const counted = (text: string) => String.fromCharCode(text.length) + text;
-  const attributes = counted(counted('program_name') + counted(MONITOR_NAME));
+  const lengthPrefixed = (text: string) => String.fromCharCode(text.length) + text;
+  const attributes = lengthPrefixed(lengthPrefixed('program_name') + lengthPrefixed(MONITOR_NAME));
   return packet(
     1,
     fixed,
     `${user}\0`,
-    counted(''),
+    lengthPrefixed(''),
     `${database}\0mysql_native_password\0`,
     attributes,
   );
 }
 
-export class MariadbMonitor implements Monitor {
+export class MariadbMonitor implements DatabaseMonitor {
   readonly #packets = new PacketReader(2 * MAX_RESULT_BYTES);
-  readonly #channel = new Channel<Buffer>((bytes, onPacket) => this.#packets.read(bytes, onPacket));
+  readonly #channel = new MonitorChannel<Buffer>((bytes, onPacket) =>
+    this.#packets.read(bytes, onPacket),
+  );
 
-  *open(login: Login): Exchange<void> {
+  *open(login: Login): MonitorExchange<void> {
     handshakeOf(yield* this.#loginResponse());
     this.#channel.send(loginPacket(login));
-    // The server may switch to another plugin, to which the password is empty too.
+    // The server may switch to another authentication plugin, which also gets an empty password.
     for (let sequence = 3; (yield* this.#loginResponse())[0] !== OK; sequence += 2) {
       this.#channel.send(packet(sequence, NO_BYTES));
     }
     yield* this.#run(SETTINGS, 'the settings of the session');
   }
 
-  *evaluate(queries: readonly Query[]): Exchange<readonly QueryResult[]> {
+  *evaluate(queries: readonly Query[]): MonitorExchange<readonly QueryResult[]> {
     this.#channel.send(BEGIN, ...queries.filter(isSql).map(requestOf), ...END);
-    required((yield* this.#response()).result, 'MariaDB refused to begin a transaction');
+    requireValue((yield* this.#response()).result, 'MariaDB refused to begin a transaction');
     const results: QueryResult[] = [];
     for (const sql of queries) {
       if (isSql(sql)) {
@@ -131,42 +140,42 @@ export class MariadbMonitor implements Monitor {
       } else results.push(NOT_SQL);
     }
     for (const _ of END) {
-      required((yield* this.#response()).result, 'MariaDB refused to end a transaction');
+      requireValue((yield* this.#response()).result, 'MariaDB refused to end a transaction');
     }
     return results;
   }
 
   /** InnoDB refreshes these tables only if they were not read for 0.1 s. Waits for metadata locks are not in them. */
-  *lockWaits(): Exchange<readonly (readonly [number, number])[]> {
+  *lockWaits(): MonitorExchange<readonly (readonly [number, number])[]> {
     return lockWaitsOf(yield* this.#run(LOCK_WAITS, 'to list its locks'));
   }
 
-  *terminate({ id }: Session): Exchange<void> {
+  *terminate({ id }: DatabaseSession): MonitorExchange<void> {
     if (id === undefined) return;
     this.#channel.send(query(`kill connection ${id}`));
     const { result, code } = yield* this.#response();
-    if (code !== UNKNOWN_SESSION) required(result, 'MariaDB refused to end a session');
+    if (code !== UNKNOWN_SESSION) requireValue(result, 'MariaDB refused to end a session');
   }
 
-  promote(): Exchange<void> {
+  promote(): MonitorExchange<void> {
     throw new Error('MariaDB has no replicas in the simulation');
   }
 
-  *#loginResponse(): Exchange<Buffer> {
+  *#loginResponse(): MonitorExchange<Buffer> {
     const payload = yield* this.#channel.receive();
     if (payload[0] !== ERROR) return payload;
     throw new Error(`MariaDB refused the simulator's login: ${errorOf(payload).message}`);
   }
 
-  *#run(sql: string, purpose: string): Exchange<unknown> {
+  *#run(sql: string, purpose: string): MonitorExchange<unknown> {
     this.#channel.send(query(sql));
-    return required((yield* this.#response()).result, `MariaDB refused ${purpose}`);
+    return requireValue((yield* this.#response()).result, `MariaDB refused ${purpose}`);
   }
 
-  *#response(): Exchange<{ result: QueryResult; code?: number; hasColumns?: boolean }> {
-    let columns: readonly Column[] = [];
+  *#response(): MonitorExchange<{ result: QueryResult; code?: number; hasColumns?: boolean }> {
+    let columns: readonly MariadbColumn[] = [];
     let rows = new RowCollector(columns);
-    const reading = readResults(CAPABILITIES, {
+    const parser = readResults(CAPABILITIES, {
       onColumns(described = []) {
         columns = described;
         rows = new RowCollector(columns);
@@ -174,8 +183,8 @@ export class MariadbMonitor implements Monitor {
       onRow: (payload) => rows.add(payload.length, () => rowData(payload, columns)),
       onCompletion() {},
     });
-    let step = reading.next();
-    while (!step.done) step = reading.next(yield* this.#channel.receive());
+    let step = parser.next();
+    while (!step.done) step = parser.next(yield* this.#channel.receive());
     if (step.value === undefined) return { result: rows.result, hasColumns: columns.length > 0 };
     const { code, message } = step.value;
     return { result: { failure: FAILURES[code] ?? 'error', message }, code };

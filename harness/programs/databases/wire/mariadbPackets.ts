@@ -1,5 +1,5 @@
-/** # Packets of MariaDB's protocol, and the responses that they make up */
-import { Cursor, FrameReader, type Framing } from './bytes.ts';
+/** # Parses the packets and responses of MariaDB's protocol */
+import { Cursor, FrameSplitter, type Framing } from './bytes.ts';
 
 const HEADER_BYTES = 4;
 const MAX_PAYLOAD_BYTES = 0xff_ffff;
@@ -22,7 +22,7 @@ export const CAPABILITY = {
   deprecateEof: 1 << 24,
 } as const;
 
-/** Those of MariaDB alone, in a word of their own. */
+/** MariaDB-specific capabilities, which have a separate 32-bit field. */
 export const EXTENSION = { extendedMetadata: 1 << 3, cacheMetadata: 1 << 4 } as const;
 
 export const STATUS = { inTransaction: 1, moreResults: 1 << 3, cursorExists: 1 << 6 } as const;
@@ -53,13 +53,13 @@ export interface Capabilities {
   readonly extensions: number;
 }
 
-/** Returns the start of each payload. The packets that continue one of 16 MB or more are skipped. */
+/** Delivers the first bytes of each payload. Skips the continuation packets of payloads of 16 MB or more. */
 export class PacketReader {
-  readonly #frames: FrameReader;
+  readonly #frames: FrameSplitter;
   #isContinued = false;
 
   constructor(maxBytes: number) {
-    this.#frames = new FrameReader(PACKETS, maxBytes);
+    this.#frames = new FrameSplitter(PACKETS, maxBytes);
   }
 
   read(chunk: Buffer, onPacket: (payload: Buffer, sequence: number) => void): void {
@@ -87,12 +87,12 @@ function readLength(body: Cursor): number {
 
 export const readString = (body: Cursor): Buffer => body.bytes(readLength(body));
 
-export interface ServerError {
+export interface MariadbError {
   readonly code: number;
   readonly message: string;
 }
 
-export function errorOf(payload: Buffer): ServerError {
+export function errorOf(payload: Buffer): MariadbError {
   const hasSqlState = payload[3] === '#'.charCodeAt(0);
   return { code: payload.readUInt16LE(1), message: payload.toString('utf8', hasSqlState ? 9 : 3) };
 }
@@ -100,7 +100,7 @@ export function errorOf(payload: Buffer): ServerError {
 /** Reads the server's first packet. */
 export function handshakeOf(payload: Buffer): Capabilities & { readonly session: number } {
   const body = new Cursor(payload);
-  if (body.uintLE(1) !== 10) throw new Error('not a handshake of MariaDB');
+  if (body.uintLE(1) !== 10) throw new Error('not a MariaDB handshake');
   body.string();
   const session = body.uintLE(4);
   body.skip(9);
@@ -111,7 +111,7 @@ export function handshakeOf(payload: Buffer): Capabilities & { readonly session:
   return { session, flags, extensions: flags & CAPABILITY.mysql ? 0 : body.uintLE(4) };
 }
 
-export interface Column {
+export interface MariadbColumn {
   readonly name: string;
   readonly type: number;
   readonly isUnsigned: boolean;
@@ -122,7 +122,7 @@ const UNSIGNED = 1 << 5;
 const MAX_COLUMNS = 4096;
 const MAX_NAME_BYTES = 256;
 
-function columnOf(payload: Buffer, { extensions }: Capabilities): Column {
+function columnOf(payload: Buffer, { extensions }: Capabilities): MariadbColumn {
   const body = new Cursor(payload);
   // The catalog, the schema, and two names of the table.
   for (let i = 0; i < 4; i++) readString(body);
@@ -134,8 +134,8 @@ function columnOf(payload: Buffer, { extensions }: Capabilities): Column {
   return { name, type: body.uintLE(1), isUnsigned: (body.uintLE(2) & UNSIGNED) !== 0, isJson };
 }
 
-/** Reads a response: it is resumed with each payload. */
-export type Reading<Result = void> = Generator<void, Result, Buffer>;
+/** A generator that parses one response. It is resumed with each payload. */
+export type ResponseParser<Result = void> = Generator<void, Result, Buffer>;
 
 export interface Completion {
   readonly affectedRows: number;
@@ -151,19 +151,22 @@ function completionOf(payload: Buffer, { flags }: Capabilities): Completion {
   return { affectedRows: readLength(body), insertId: readLength(body), status: body.uintLE(2) };
 }
 
-/** A row begins with that byte only if its first value has 16 MB or more. */
+/** A row starts with the EOF byte only if its first value has 16 MB or more. */
 export const isEof = (payload: Buffer): boolean => payload[0] === EOF && payload.length < 0xff00;
 
-export function* readColumns(count: number, capabilities: Capabilities): Reading<Column[]> {
+export function* readColumns(
+  count: number,
+  capabilities: Capabilities,
+): ResponseParser<MariadbColumn[]> {
   if (count > MAX_COLUMNS) throw new Error('a result with too many columns');
-  const columns: Column[] = [];
+  const columns: MariadbColumn[] = [];
   while (columns.length < count) columns.push(columnOf(yield, capabilities));
   return columns;
 }
 
 export interface ResultListener {
-  /** Undefined if the server relies on the client to remember them. */
-  onColumns(columns: readonly Column[] | undefined): void;
+  /** `columns` is undefined if the server relies on the client's cached metadata. */
+  onColumns(columns: readonly MariadbColumn[] | undefined): void;
   onRow(payload: Buffer): void;
   onCompletion(completion: Completion): void;
   onFileRequest?(): void;
@@ -173,7 +176,7 @@ export interface ResultListener {
 export function* readRows(
   capabilities: Capabilities,
   listener: ResultListener,
-): Reading<Completion | ServerError> {
+): ResponseParser<Completion | MariadbError> {
   for (;;) {
     const payload = yield;
     if (payload[0] === ERROR) return errorOf(payload);
@@ -185,7 +188,7 @@ export function* readRows(
 function* readResult(
   capabilities: Capabilities,
   listener: ResultListener,
-): Reading<Completion | ServerError> {
+): ResponseParser<Completion | MariadbError> {
   let payload = yield;
   if (payload[0] === LOCAL_FILE) {
     listener.onFileRequest?.();
@@ -208,7 +211,7 @@ function* readResult(
 export function* readResults(
   capabilities: Capabilities,
   listener: ResultListener,
-): Reading<ServerError | undefined> {
+): ResponseParser<MariadbError | undefined> {
   for (;;) {
     const end = yield* readResult(capabilities, listener);
     if ('code' in end) return end;

@@ -1,10 +1,10 @@
-/** # Values of MariaDB, as literals for people and as data for specifications */
+/** # Converts MariaDB values to literals for display and to data for specifications */
 import { Cursor } from './bytes.ts';
-import { type Column, readString } from './mariadbPackets.ts';
+import { type MariadbColumn, readString } from './mariadbPackets.ts';
 import { exactNumber, textOrHex } from './monitor.ts';
 import { floatText, MAX_PARAMETERS, OMITTED, quotedOrHex, utf8Of, valueText } from './text.ts';
 
-type ValueType = Pick<Column, 'type' | 'isUnsigned'>;
+type ValueType = Pick<MariadbColumn, 'type' | 'isUnsigned'>;
 
 const TYPE = {
   oldDecimal: 0,
@@ -35,7 +35,7 @@ const INTEGER_BYTES: Readonly<Record<number, number>> = {
 };
 
 const NULL_IN_TEXT = 0xfb;
-/** The most bytes that a length or a value of fixed size takes. */
+/** Maximum encoded size of a length or a fixed-size value. */
 const MAX_FIXED_BYTES = 13;
 
 const isFloat = (type: number): boolean => type === TYPE.float || type === TYPE.double;
@@ -50,10 +50,10 @@ function textLiteral(bytes: Buffer | null, type: number | undefined): string {
 
 const padded = (value: number, digits = 2): string => String(value).padStart(digits, '0');
 
-/** Fields that are zero are left off the end. */
+/** Restores the trailing zero fields that the protocol omits. */
 const withZeros = (bytes: Buffer): Buffer => Buffer.concat([bytes], MAX_FIXED_BYTES);
 
-/** From `offset` come hours, minutes, seconds and microseconds. */
+/** Formats the hours, minutes, seconds and microseconds that start at `offset`. */
 function clockText(fields: Buffer, offset: number, days = 0): string {
   const [hours = 0, minutes = 0, seconds = 0] = fields.subarray(offset);
   const fraction = `.${padded(fields.readUInt32LE(offset + 3), 6)}`.replace(/\.?0*$/, '');
@@ -94,7 +94,7 @@ function readBinaryLiteral(body: Cursor, { type, isUnsigned }: ValueType): strin
   }
 }
 
-/** Returns a literal for each item, as far as the packet was kept. */
+/** Returns a literal for each item, stopping where the packet was truncated. */
 function literalsOf<Item>(
   items: readonly Item[],
   read: (item: Item, index: number) => string,
@@ -103,7 +103,7 @@ function literalsOf<Item>(
   try {
     for (const [i, item] of items.slice(0, MAX_PARAMETERS).entries()) literals.push(read(item, i));
   } catch {
-    // The rest lies behind a long value.
+    // The remaining values were truncated after a long one.
   }
   return literals;
 }
@@ -117,13 +117,13 @@ function readText(body: Cursor): Buffer | null {
   return null;
 }
 
-export function textRowLiterals(payload: Buffer, columns: readonly Column[]): string[] {
+export function textRowLiterals(payload: Buffer, columns: readonly MariadbColumn[]): string[] {
   const body = new Cursor(payload);
   return literalsOf(columns, ({ type }) => textLiteral(readText(body), type));
 }
 
 /** The bitmap of nulls begins at its third bit. */
-export function binaryRowLiterals(payload: Buffer, columns: readonly Column[]): string[] {
+export function binaryRowLiterals(payload: Buffer, columns: readonly MariadbColumn[]): string[] {
   const body = new Cursor(payload, 1);
   const nulls = body.bytes((columns.length + 9) >> 3);
   return literalsOf(columns, (column, i) =>
@@ -131,12 +131,12 @@ export function binaryRowLiterals(payload: Buffer, columns: readonly Column[]): 
   );
 }
 
-/** What an execution needs to know of the parameters of its statement. */
-export interface Parameters {
+/** The parameter state of a prepared statement, needed to decode its executions. */
+export interface StatementParameters {
   count: number;
-  /** A client need not send them again. */
+  /** Cached, because a client need not resend the types. */
   types: readonly ValueType[];
-  /** The starts of the values that were sent ahead, by their indexes. */
+  /** Prefixes of the values sent with COM_STMT_SEND_LONG_DATA, by parameter index. */
   readonly longData: Map<number, string>;
 }
 
@@ -149,8 +149,8 @@ function readTypes(body: Cursor, count: number): ValueType[] {
   return types.slice(0, MAX_PARAMETERS);
 }
 
-/** Reads the rest of COM_STMT_EXECUTE, after the number of the statement. */
-export function readParameters(body: Cursor, parameters: Parameters): string[] {
+/** Reads the rest of COM_STMT_EXECUTE, after the statement id. */
+export function readParameters(body: Cursor, parameters: StatementParameters): string[] {
   const { count, longData } = parameters;
   if (count === 0) return [];
   body.skip(5);
@@ -168,7 +168,7 @@ const SENDS_TYPES = 128;
 const INDICATORS = [undefined, 'NULL', 'DEFAULT', 'IGNORE'];
 
 /** Reads the first row of COM_STMT_BULK_EXECUTE. */
-export function readBulkParameters(body: Cursor, parameters: Parameters): string[] {
+export function readBulkParameters(body: Cursor, parameters: StatementParameters): string[] {
   if (body.uintLE(2) & SENDS_TYPES) parameters.types = readTypes(body, parameters.count);
   const literals = literalsOf(
     parameters.types,
@@ -177,7 +177,7 @@ export function readBulkParameters(body: Cursor, parameters: Parameters): string
   return body.remaining === 0 ? literals : [...literals, OMITTED];
 }
 
-function dataOf(bytes: Buffer | null, { type, isJson }: Column): unknown {
+function dataOf(bytes: Buffer | null, { type, isJson }: MariadbColumn): unknown {
   if (bytes === null) return null;
   if (type === TYPE.bit) return exactNumber(String(BigInt(`0x0${bytes.toString('hex')}`)));
   const text = textOrHex(bytes);
@@ -192,7 +192,7 @@ function dataOf(bytes: Buffer | null, { type, isJson }: Column): unknown {
 }
 
 /** Converts a row in the text format to plain data. */
-export function rowData(payload: Buffer, columns: readonly Column[]): unknown[] {
+export function rowData(payload: Buffer, columns: readonly MariadbColumn[]): unknown[] {
   const body = new Cursor(payload);
   return columns.map((column) => dataOf(readText(body), column));
 }

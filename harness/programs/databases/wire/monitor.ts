@@ -1,16 +1,16 @@
-/** # What the monitors of all protocols share */
+/** # Limits and helpers shared by the monitors of all protocols */
 import { NO_BYTES } from './bytes.ts';
-import type { Exchange, Query, QueryResult } from './wire.ts';
+import type { MonitorExchange, Query, QueryResult } from './wire.ts';
 
 export const MAX_RESULT_ROWS = 100_000;
-/** Less than MariaDB's longest packet, so that a row which was cut is always too large. */
+/** Below MariaDB's maximum packet size, so that a truncated row always counts as too large. */
 export const MAX_RESULT_BYTES = 15 * 1024 * 1024;
 export const QUERY_TIMEOUT_MS = 1000;
 export const MONITOR_NAME = 'ironfleet';
 
-export type Failure = Extract<QueryResult, { failure: string }>;
+export type FailedQuery = Extract<QueryResult, { failure: string }>;
 
-export const TOO_LARGE: Failure = {
+export const TOO_LARGE: FailedQuery = {
   failure: 'error',
   message: `the result has more than ${MAX_RESULT_ROWS} rows or ${MAX_RESULT_BYTES >> 20} MB; select less`,
 };
@@ -18,14 +18,14 @@ export const TOO_LARGE: Failure = {
 export const isSql = (query: Query): query is string =>
   typeof query === 'string' && !query.includes('\0');
 
-export const NOT_SQL: Failure = {
+export const NOT_SQL: FailedQuery = {
   failure: 'error',
-  message: 'a query of this server is a string of SQL without zero bytes',
+  message: 'a query for this server must be an SQL string without zero bytes',
 };
 
-export const NOT_A_QUERY: Failure = {
+export const NOT_A_QUERY: FailedQuery = {
   failure: 'writes',
-  message: 'not a query that only reads: write a SELECT without INTO',
+  message: 'not a read-only query: write a SELECT without INTO',
 };
 
 /** Comments that nest, or that MariaDB executes, do not match. */
@@ -39,11 +39,11 @@ export function firstKeyword(sql: string): string {
   return /^\w*/.exec(sql.slice(offset, offset + 20))?.[0].toLowerCase() ?? '';
 }
 
-/** A read-only transaction does not stop the other statements from ending it, or from changing the session. */
+/** Allows only queries: even in a read-only transaction, other statements could end it or change the session. */
 export const isSqlQuery = (sql: string): boolean =>
   ['select', 'with', 'values', 'table', 'show'].includes(firstKeyword(sql));
 
-/** Returns a number if that prints as the same decimal, and otherwise the text. */
+/** Converts a decimal to a number if that loses no digits; otherwise returns the text. */
 export function exactNumber(decimal: string): number | string {
   const value = Number(decimal);
   if (!(Math.abs(value) <= Number.MAX_SAFE_INTEGER)) return decimal;
@@ -80,7 +80,7 @@ export class RowCollector {
   }
 
   get result(): QueryResult {
-    // In an object one of the two would hide the other.
+    // Duplicate column names would overwrite each other in a row object.
     const repeated = this.#names.find((name, i) => this.#names.indexOf(name) !== i);
     if (repeated !== undefined) {
       return { failure: 'error', message: `two columns are named ${repeated}; rename one with AS` };
@@ -89,18 +89,18 @@ export class RowCollector {
   }
 }
 
-/** Returns the value of a query that must work. */
-export function required(result: QueryResult | undefined, refusal: string): unknown {
+/** Returns the value of a query, or throws if the query failed. */
+export function requireValue(result: QueryResult | undefined, errorPrefix: string): unknown {
   if (result !== undefined && 'value' in result) return result.value;
-  throw new Error(`${refusal}: ${result?.message ?? 'no response'}`);
+  throw new Error(`${errorPrefix}: ${result?.message ?? 'no response'}`);
 }
 
 /** Reads rows with the columns `waiter` and `holder`. */
 export const lockWaitsOf = (rows: unknown): (readonly [number, number])[] =>
   Array.isArray(rows) ? rows.map(({ waiter, holder }) => [Number(waiter), Number(holder)]) : [];
 
-/** The two directions of a monitor's connection. What is sent waits until a response is needed, to share a packet. */
-export class Channel<Message> {
+/** A monitor's connection. Outgoing messages are buffered until a response is needed, so that they share a packet. */
+export class MonitorChannel<Message> {
   readonly #parse: (bytes: Buffer, onMessage: (message: Message) => void) => void;
   #unsent: Buffer[] = [];
   #received: Message[] = [];
@@ -113,7 +113,7 @@ export class Channel<Message> {
     this.#unsent.push(...messages);
   }
 
-  *receive(): Exchange<Message> {
+  *receive(): MonitorExchange<Message> {
     for (;;) {
       const message = this.#received.pop();
       if (message !== undefined) return message;

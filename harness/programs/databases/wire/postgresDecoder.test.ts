@@ -101,7 +101,7 @@ test('a named statement is reused with the types and columns that were described
   ).toEqual(['> select $1 [7]', '> select $1 [NULL]', 'ok: {n: 7}', 'ok: {n: NULL}']);
 });
 
-test('a name that is taken keeps its statement', () => {
+test('a Parse with a duplicate name keeps the older statement', () => {
   expect(
     lines(
       client(parse('s', 'first'), SYNC),
@@ -174,22 +174,24 @@ test('the result of a statement outside of a transaction waits for its commit', 
   expect(decoder.isBusy).toBe(false);
 });
 
-test('the data of a COPY has no events, and a Sync before its end no response', () => {
+test('COPY data produces no events, and a Sync during COPY gets no response', () => {
   const [data, done, copyIn] = [message('d', '1'), message('c'), message('G', hex('000000'))];
-  const begun = server(PARSED, BOUND, copyIn);
-  const ended = [
+  const copyStart = server(PARSED, BOUND, copyIn);
+  const copyEnd = [
     server(complete('COPY 1'), ready()),
     client(message('Q', '')),
     server(message('I'), ready()),
   ];
   const expected = ['> copy', 'ok: COPY 1', '> ', 'ok: empty statement'];
-  expect(lines(client(run('copy'), SYNC), begun, client(data, SYNC, done, SYNC), ...ended)).toEqual(
+  expect(
+    lines(client(run('copy'), SYNC), copyStart, client(data, SYNC, done, SYNC), ...copyEnd),
+  ).toEqual(expected);
+  expect(lines(client(run('copy'), SYNC, data, done, SYNC), copyStart, ...copyEnd)).toEqual(
     expected,
   );
-  expect(lines(client(run('copy'), SYNC, data, done, SYNC), begun, ...ended)).toEqual(expected);
 });
 
-test('an error that ends the session is a result, or else a push', () => {
+test('a fatal error is a result if a statement is pending, otherwise a push', () => {
   const fatal = server(error('57P01', 'terminating', 'FATAL'));
   expect(lines(fatal)).toEqual(['push: FATAL 57P01: terminating']);
   expect(lines(client(message('Q', 'a'), run('b'), SYNC), fatal)).toEqual([
@@ -200,9 +202,9 @@ test('an error that ends the session is a result, or else a push', () => {
   ]);
 });
 
-test('long statements, values and results are cut', () => {
+test('long statements, values and results are truncated', () => {
   const long = 'é'.repeat(40_000);
-  const cut = `'${'é'.repeat(97)}…'`;
+  const truncated = `'${'é'.repeat(97)}…'`;
   const tags = Array.from({ length: 20 }, (_, i) => complete(`UPDATE ${i}`));
   expect(
     lines(
@@ -218,9 +220,9 @@ test('long statements, values and results are cut', () => {
       server(complete('SELECT 4'), ready()),
     ),
   ).toEqual([
-    `> ${'é'.repeat(7999)}… [${cut}, …]`,
+    `> ${'é'.repeat(7999)}… [${truncated}, …]`,
     '> a -- note\nb',
     'ok: UPDATE 1',
-    `ok: UPDATE 0; UPDATE 1; UPDATE 2; UPDATE 3; UPDATE 4; UPDATE 5; …; 4 rows: {c: ${cut}}, {c: 'b'}, {c: 'c'}, …`,
+    `ok: UPDATE 0; UPDATE 1; UPDATE 2; UPDATE 3; UPDATE 4; UPDATE 5; …; 4 rows: {c: ${truncated}}, {c: 'b'}, {c: 'c'}, …`,
   ]);
 });

@@ -1,20 +1,27 @@
 /**
  * # Decodes a connection to PostgreSQL
  *
- * The server responds to requests in their order, so each message of it concerns the oldest pending request. After an
- * error in the extended protocol it skips all requests until the next Sync.
+ * The server responds in order, so each server message refers to the oldest pending request. After an error in the
+ * extended protocol, the server skips all requests until the next Sync.
  */
-import { Cursor, FrameReader, type Framing, MAX_DECODED_BYTES } from './bytes.ts';
-import { BaseDecoder, Pending, type Result, remember, SKIPPED, type Statement } from './decoder.ts';
+import { Cursor, FrameSplitter, type Framing, MAX_DECODED_BYTES } from './bytes.ts';
 import {
-  type Column,
+  BaseDecoder,
+  PendingQueue,
+  type ResultEvent,
+  SKIPPED,
+  type StatementEvent,
+  setBounded,
+} from './decoder.ts';
+import {
   HEADER_BYTES,
   MESSAGES,
+  type PostgresColumn,
+  type PostgresError,
   readColumns,
   readError,
   readIntegers,
   readValues,
-  type ServerError,
   typeOf,
 } from './postgresMessages.ts';
 import { literalOf } from './postgresValues.ts';
@@ -44,19 +51,19 @@ const STARTUP: Framing = {
 /** The response to a request for encryption. */
 const ONE_BYTE: Framing = { headerBytes: 1, lengthAt: () => 1 };
 
-interface Prepared {
+interface PreparedStatement {
   readonly text: string;
   parameterTypes: readonly number[];
-  columns: readonly Column[];
+  columns: readonly PostgresColumn[];
 }
 
 /** A statement with its parameters. A simple query has a portal of its own. */
 interface Portal {
-  readonly prepared: Prepared;
+  readonly prepared: PreparedStatement;
   readonly parameters: readonly string[];
   readonly formats: readonly number[];
-  /** If the portal itself was described. */
-  columns?: readonly Column[];
+  /** Set if the client sent a Describe for the portal itself. */
+  columns?: readonly PostgresColumn[];
 }
 
 type Request =
@@ -65,30 +72,34 @@ type Request =
   | { readonly type: 'describeStatement'; readonly portal: Portal }
   | { readonly type: 'parse'; readonly portal: Portal; readonly undo: () => void };
 
-const portalOf = (prepared: Prepared): Portal => ({ prepared, parameters: [], formats: [] });
-const preparedOf = (text: string): Prepared => ({ text, parameterTypes: [], columns: [] });
+const portalOf = (prepared: PreparedStatement): Portal => ({
+  prepared,
+  parameters: [],
+  formats: [],
+});
+const preparedOf = (text: string): PreparedStatement => ({ text, parameterTypes: [], columns: [] });
 
-const statementOf = ({ prepared, parameters }: Portal): Statement => ({
+const statementOf = ({ prepared, parameters }: Portal): StatementEvent => ({
   type: 'statement',
   text: prepared.text,
   parameters,
 });
 
-/** One format applies to all values. */
+/** A single format code applies to all values. */
 const isBinaryAt = (formats: readonly number[], index: number): boolean =>
   formats[formats.length === 1 ? 0 : index] === 1;
 
-const errorText = ({ severity, code, message }: ServerError): string =>
+const errorText = ({ severity, code, message }: PostgresError): string =>
   oneLine(`${severity} ${code}: ${message}`);
 
-/** Its tag is `ROLLBACK` too, but the transaction goes on. */
+/** `ROLLBACK TO` also has the tag `ROLLBACK`, but the transaction continues. */
 const TO_SAVEPOINT = /\brollback\s+((work|transaction)\s+)?to\b/i;
 
-/** What the server has returned for the oldest statement. */
+/** Accumulates the server's response to the oldest pending statement. */
 class Response {
   readonly summary = new ResultSummary();
   rows = new RowSummary();
-  outcome: Result['outcome'] = 'ok';
+  outcome: ResultEvent['outcome'] = 'ok';
 
   complete(tag: string, hasColumns: boolean): void {
     const { rows } = this;
@@ -102,24 +113,27 @@ class Response {
     this.outcome = 'error';
   }
 
-  get result(): Result {
+  get result(): ResultEvent {
     return { type: 'result', text: this.summary.text, outcome: this.outcome };
   }
 }
 
 export class PostgresDecoder extends BaseDecoder {
-  readonly #client = new FrameReader(STARTUP, MAX_DECODED_BYTES);
-  readonly #server = new FrameReader(MESSAGES, MAX_DECODED_BYTES);
-  readonly #statements = new Map<string, Prepared>();
+  readonly #client = new FrameSplitter(STARTUP, MAX_DECODED_BYTES);
+  readonly #server = new FrameSplitter(MESSAGES, MAX_DECODED_BYTES);
+  readonly #statements = new Map<string, PreparedStatement>();
   readonly #portals = new Map<string, Portal>();
-  readonly #pending = new Pending<Request>();
+  readonly #pending = new PendingQueue<Request>();
   #response = new Response();
   /** The response is complete, but the commit at the next Sync may yet fail. */
   #awaitsCommit = false;
   /** The latest statement that was parsed, until it is executed. */
-  #unexecuted: Prepared | undefined;
-  /** Set while the server skips requests. `reported` has had its events, before the client sent its Execute. */
-  #skipping: { reported: Prepared | undefined } | undefined;
+  #unexecuted: PreparedStatement | undefined;
+  /**
+   * Set while the server skips requests. `reported` is a statement whose events were emitted before the client sent its
+   * Execute.
+   */
+  #skipping: { reported: PreparedStatement | undefined } | undefined;
   #isCopyingIn = false;
   #isReplication = false;
 
@@ -141,12 +155,12 @@ export class PostgresDecoder extends BaseDecoder {
       if (this.#server.framing === ONE_BYTE) {
         if (type !== 'N') throw new Error('the connection is encrypted');
         this.#server.framing = MESSAGES;
-        this.note('no encryption');
+        this.emitProtocol('no encryption');
       } else if (type === 'K') this.session = body.uintBE(4);
       else if (!this.#isReplication) this.#onResponse(type, body);
-      else if (type === 'E') this.note(errorText(readError(body)));
-      else if (type === 'W') this.note('replication begins');
-      else if (type === 'd' && body.peek() === 'w'.charCodeAt(0)) this.note('replication');
+      else if (type === 'E') this.emitProtocol(errorText(readError(body)));
+      else if (type === 'W') this.emitProtocol('replication begins');
+      else if (type === 'd' && body.peek() === 'w'.charCodeAt(0)) this.emitProtocol('replication');
     });
   }
 
@@ -154,7 +168,7 @@ export class PostgresDecoder extends BaseDecoder {
     const code = body.uintBE(4);
     if (code === SSL_REQUEST || code === GSS_REQUEST) {
       this.#server.framing = ONE_BYTE;
-      this.note('request for encryption');
+      this.emitProtocol('request for encryption');
     } else if (code === CANCEL_REQUEST) {
       this.stop(`cancel the statement of session ${body.uintBE(4)}`);
     } else if (code >>> 16 === 3) {
@@ -163,7 +177,7 @@ export class PostgresDecoder extends BaseDecoder {
       this.#isReplication = !/^(false|off|no|0)$/i.test(options.get('replication') ?? 'off');
       this.#client.framing = MESSAGES;
       const user = valueText(options.get('user') ?? '');
-      this.note(`login as ${user}${this.#isReplication ? ' for replication' : ''}`);
+      this.emitProtocol(`login as ${user}${this.#isReplication ? ' for replication' : ''}`);
     } else throw new Error('not version 3 of the protocol');
   }
 
@@ -198,7 +212,7 @@ export class PostgresDecoder extends BaseDecoder {
         break;
       case 'H':
       case 'S':
-        if (this.#unexecuted) this.note(oneLine(`prepare ${this.#unexecuted.text}`));
+        if (this.#unexecuted) this.emitProtocol(oneLine(`prepare ${this.#unexecuted.text}`));
         this.#unexecuted = undefined;
         if (type === 'H' || this.#isCopyingIn) break;
         this.#skipping = undefined;
@@ -208,13 +222,13 @@ export class PostgresDecoder extends BaseDecoder {
       case 'f':
         if (!this.#isCopyingIn && this.hasOpenStatement) this.#request({ type: 'copyEnd' });
         this.#isCopyingIn = false;
-        this.note(type === 'c' ? 'end of the data to copy' : 'copy aborted');
+        this.emitProtocol(type === 'c' ? 'end of the data to copy' : 'copy aborted');
         break;
       case 'p':
-        this.note('authentication');
+        this.emitProtocol('authentication');
         break;
       case 'X':
-        this.note('logout');
+        this.emitProtocol('logout');
         break;
       case 'd':
         break;
@@ -227,8 +241,8 @@ export class PostgresDecoder extends BaseDecoder {
     if (!this.#skipping) this.#pending.push(request);
   }
 
-  /** SQL's `PREPARE` and `DECLARE` make statements and portals that no message has named. */
-  #statement(body: Cursor): Prepared {
+  /** The name may be unknown, because SQL's `PREPARE` and `DECLARE` also create statements and portals. */
+  #statement(body: Cursor): PreparedStatement {
     const name = body.string();
     return this.#statements.get(name) ?? preparedOf(`EXECUTE ${valueText(name)}`);
   }
@@ -243,13 +257,13 @@ export class PostgresDecoder extends BaseDecoder {
     const prepared = preparedOf(sqlText(body.string()));
     prepared.parameterTypes = readIntegers(body, 4);
     const replaced = this.#statements.get(name);
-    // The server refuses a name that is taken, and keeps the older statement.
+    // The server rejects a duplicate name, and keeps the older statement.
     const undo = () => {
       if (name !== '' && replaced && this.#statements.get(name) === prepared) {
         this.#statements.set(name, replaced);
       }
     };
-    remember(this.#statements, name, prepared);
+    setBounded(this.#statements, name, prepared);
     this.#unexecuted = prepared;
     this.#request({ type: 'parse', portal: portalOf(prepared), undo });
   }
@@ -263,7 +277,7 @@ export class PostgresDecoder extends BaseDecoder {
       .map((value, i) => literalOf(value, prepared.parameterTypes[i] ?? 0, isBinaryAt(formats, i)));
     if (parameters.length < count) parameters.push(OMITTED);
     const portal = { prepared, parameters, formats: readIntegers(body, 2) };
-    remember(this.#portals, name, portal);
+    setBounded(this.#portals, name, portal);
     this.#request({ type: 'bind', portal });
   }
 
@@ -335,8 +349,8 @@ export class PostgresDecoder extends BaseDecoder {
       body.skip(4);
       const [channel, payload] = [valueText(body.string()), body.string()];
       this.emit({ type: 'push', text: `NOTIFY ${channel}${payload && `, ${quoted(payload)}`}` });
-    } else if (type === 'N') this.note(errorText(readError(body)));
-    else if (type === 'R' && body.uintBE(4) !== 0) this.note('authentication');
+    } else if (type === 'N') this.emitProtocol(errorText(readError(body)));
+    else if (type === 'R' && body.uintBE(4) !== 0) this.emitProtocol('authentication');
     else if (!'RSvHdc'.includes(type)) throw new Error('an unknown response');
   }
 
@@ -388,7 +402,7 @@ export class PostgresDecoder extends BaseDecoder {
 
   /** The server ignores a Sync while it reads the data. */
   #onCopyIn(): void {
-    this.note('ready to copy');
+    this.emitProtocol('ready to copy');
     const later: Request[] = [];
     for (let each = this.#pending.shift(); each; each = this.#pending.shift()) later.push(each);
     const end = later.findIndex(({ type }) => type === 'copyEnd');
@@ -399,7 +413,7 @@ export class PostgresDecoder extends BaseDecoder {
     }
   }
 
-  #onError(error: ServerError): void {
+  #onError(error: PostgresError): void {
     const text = errorText(error);
     const request = this.#pending.at(0);
     this.#isCopyingIn = false;
@@ -412,11 +426,11 @@ export class PostgresDecoder extends BaseDecoder {
     if (error.endsSession) this.#onSessionEnd();
   }
 
-  /** The error of a Parse or a Bind is the result of the statement that they are for. */
+  /** An error in Parse or Bind is reported as the result of their statement. */
   #skipUntilSync(failed: Request, text: string): void {
-    const failure: Result = { type: 'result', text, outcome: 'error' };
+    const failure: ResultEvent = { type: 'result', text, outcome: 'error' };
     let isReported = false;
-    let reported: Prepared | undefined;
+    let reported: PreparedStatement | undefined;
     if (failed.type === 'parse') failed.undo();
     for (let each = this.#pending.at(0); each && each.type !== 'sync'; each = this.#pending.at(0)) {
       if (each.type === 'execute' || each.type === 'query') {
@@ -443,7 +457,7 @@ export class PostgresDecoder extends BaseDecoder {
 
   #onReady(isInTransaction: boolean): void {
     if (this.#awaitsCommit || this.#pending.at(0)?.type === 'query') this.#emitResult();
-    else this.note('ready');
+    else this.emitProtocol('ready');
     this.#next();
     this.isInTransaction = isInTransaction;
   }

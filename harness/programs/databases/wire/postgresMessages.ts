@@ -3,7 +3,7 @@ import type { Cursor, Framing } from './bytes.ts';
 
 export const HEADER_BYTES = 5;
 
-/** A letter, and a length that counts itself. */
+/** The header is a type letter and a length that includes the length field itself. */
 export const MESSAGES: Framing = {
   headerBytes: HEADER_BYTES,
   lengthAt(bytes, offset) {
@@ -15,15 +15,15 @@ export const MESSAGES: Framing = {
 
 export const typeOf = (message: Buffer): string => String.fromCharCode(message.readUInt8(0));
 
-export interface Column {
+export interface PostgresColumn {
   readonly name: string;
   readonly type: number;
   readonly isBinary: boolean;
 }
 
 /** Reads a RowDescription. */
-export function readColumns(body: Cursor): Column[] {
-  const columns: Column[] = [];
+export function readColumns(body: Cursor): PostgresColumn[] {
+  const columns: PostgresColumn[] = [];
   for (let count = body.uintBE(2); count > 0; count--) {
     const name = body.string();
     if (body.remaining < 18) break;
@@ -35,7 +35,7 @@ export function readColumns(body: Cursor): Column[] {
   return columns;
 }
 
-/** Reads the values of a DataRow or a Bind, as far as the message was kept. */
+/** Reads the values of a DataRow or a Bind, stopping where the message was truncated. */
 export function readValues(body: Cursor, count: number): (Buffer | null)[] {
   const values: (Buffer | null)[] = [];
   while (values.length < count && body.remaining >= 4) {
@@ -45,14 +45,14 @@ export function readValues(body: Cursor, count: number): (Buffer | null)[] {
   return values;
 }
 
-/** Reads a count, and as many integers of `size` bytes. */
+/** Reads a count, followed by that many integers of `size` bytes. */
 export function readIntegers(body: Cursor, size: number): number[] {
   const count = body.remaining < 2 ? 0 : body.uintBE(2);
   const length = Math.min(count, Math.floor(body.remaining / size));
   return Array.from({ length }, () => body.uintBE(size));
 }
 
-export interface ServerError {
+export interface PostgresError {
   readonly severity: string;
   readonly code: string;
   readonly message: string;
@@ -60,7 +60,7 @@ export interface ServerError {
 }
 
 /** Reads an ErrorResponse or a NoticeResponse. */
-export function readError(body: Cursor): ServerError {
+export function readError(body: Cursor): PostgresError {
   const fields = new Map<string, string>();
   while (body.peek()) fields.set(String.fromCharCode(body.uintBE(1)), body.string());
   const severity = fields.get('V') ?? fields.get('S') ?? 'ERROR';
@@ -72,7 +72,7 @@ export function readError(body: Cursor): ServerError {
   };
 }
 
-/** The first message of a connection has no type. */
+/** Encodes a message. `type` is empty for the startup message. */
 export function message(type: string, ...fields: readonly (string | Buffer)[]): Buffer {
   const parts = fields.map((each) => (typeof each === 'string' ? Buffer.from(`${each}\0`) : each));
   const bytes = Buffer.concat([Buffer.from(`${type}\0\0\0\0`), ...parts]);

@@ -2,45 +2,52 @@
  * # The simulator's own session in PostgreSQL
  *
  * The queries of one evaluation share a read-only transaction. Each is followed by a rollback to a savepoint, which
- * ends the effects of an error, and of functions such as `set_config`.
+ * undoes the effects of an error, and of functions such as `set_config`.
  */
-import { Cursor, FrameReader } from './bytes.ts';
+import { Cursor, FrameSplitter } from './bytes.ts';
 import {
-  Channel,
-  type Failure,
+  type FailedQuery,
   isSql,
   isSqlQuery,
   lockWaitsOf,
   MAX_RESULT_BYTES,
   MAX_RESULT_ROWS,
   MONITOR_NAME,
+  MonitorChannel,
   NOT_A_QUERY,
   NOT_SQL,
   QUERY_TIMEOUT_MS,
   RowCollector,
-  required,
+  requireValue,
 } from './monitor.ts';
 import {
-  type Column,
   HEADER_BYTES,
   integer,
   MESSAGES,
   message,
+  type PostgresColumn,
   readColumns,
   readError,
   readValues,
   typeOf,
 } from './postgresMessages.ts';
 import { dataOf } from './postgresValues.ts';
-import type { Exchange, Login, Monitor, Query, QueryResult, Session } from './wire.ts';
+import type {
+  DatabaseMonitor,
+  DatabaseSession,
+  Login,
+  MonitorExchange,
+  Query,
+  QueryResult,
+} from './wire.ts';
 
-/** Those of a login override the settings of the server, the database and the role. */
+/** Sent at login, so they override the settings of the server, the database and the role. */
 const SETTINGS = {
   application_name: MONITOR_NAME,
   client_encoding: 'UTF8',
   DateStyle: 'ISO',
   extra_float_digits: '1',
-  // A replica refuses serializable transactions.
+  // A replica rejects serializable transactions.
   default_transaction_isolation: 'repeatable read',
   default_transaction_read_only: 'on',
   lock_timeout: '1',
@@ -58,14 +65,14 @@ const SETTINGS = {
   client_min_messages: 'error',
 };
 
-/** Versions before 17 refuse a login that names this setting. */
+/** Set by a query, because versions before 17 reject a login that names this setting. */
 const NO_TRANSACTION_TIMEOUT = `select set_config('transaction_timeout', '0', false)
   where current_setting('transaction_timeout', true) is not null`;
 
 const LOCK_WAITS = `select distinct pid as waiter, unnest(pg_blocking_pids(pid)) as holder
   from pg_locks where not granted order by 1, 2`;
 
-const FAILURES: Readonly<Record<string, Failure['failure']>> = {
+const FAILURES: Readonly<Record<string, FailedQuery['failure']>> = {
   '25006': 'writes',
   '55P03': 'locked',
   '57014': 'timeout',
@@ -83,61 +90,64 @@ const EXECUTE = Buffer.concat([
   message('E', '', integer(MAX_RESULT_ROWS + 1, 4)),
 ]);
 
-export class PostgresMonitor implements Monitor {
-  readonly #frames = new FrameReader(MESSAGES, MAX_RESULT_BYTES + 1);
-  readonly #channel = new Channel<Buffer>((bytes, onFrame) => this.#frames.read(bytes, onFrame));
+export class PostgresMonitor implements DatabaseMonitor {
+  readonly #frames = new FrameSplitter(MESSAGES, MAX_RESULT_BYTES + 1);
+  readonly #channel = new MonitorChannel<Buffer>((bytes, onFrame) =>
+    this.#frames.read(bytes, onFrame),
+  );
 
-  *open({ user, database }: Login): Exchange<void> {
+  *open({ user, database }: Login): MonitorExchange<void> {
     const options = Object.entries({ user, database, ...SETTINGS }).flat();
     this.#channel.send(message('', VERSION_3_0, ...options, ''));
     yield* this.#result();
     yield* this.#run(NO_TRANSACTION_TIMEOUT, 'to turn off transaction_timeout');
   }
 
-  *evaluate(queries: readonly Query[]): Exchange<readonly QueryResult[]> {
+  *evaluate(queries: readonly Query[]): MonitorExchange<readonly QueryResult[]> {
     this.#channel.send(BEGIN);
     for (const sql of queries.filter(isSql)) {
-      // Parse refuses several statements in one. What is no query is only parsed, to report a typo as one.
+      // Parse rejects multi-statement strings. A non-query is parsed but not executed, so that a typo is reported as a
+      // syntax error.
       this.#channel.send(message('P', '', sql, NONE), ...(isSqlQuery(sql) ? [EXECUTE] : []));
       this.#channel.send(SYNC, UNDO);
     }
     this.#channel.send(END);
-    required(yield* this.#result(), 'PostgreSQL refused to begin a transaction');
+    requireValue(yield* this.#result(), 'PostgreSQL refused to begin a transaction');
     const results: QueryResult[] = [];
     for (const query of queries) {
       if (isSql(query)) {
         const result = yield* this.#result();
         results.push('value' in result && !isSqlQuery(query) ? NOT_A_QUERY : result);
-        required(yield* this.#result(), 'PostgreSQL refused to roll back a query');
+        requireValue(yield* this.#result(), 'PostgreSQL refused to roll back a query');
       } else results.push(NOT_SQL);
     }
-    required(yield* this.#result(), 'PostgreSQL refused to end a transaction');
+    requireValue(yield* this.#result(), 'PostgreSQL refused to end a transaction');
     return results;
   }
 
-  *lockWaits(): Exchange<readonly (readonly [number, number])[]> {
+  *lockWaits(): MonitorExchange<readonly (readonly [number, number])[]> {
     return lockWaitsOf(yield* this.#run(LOCK_WAITS, 'to list its locks'));
   }
 
-  *terminate({ id }: Session): Exchange<void> {
+  *terminate({ id }: DatabaseSession): MonitorExchange<void> {
     if (id !== undefined)
       yield* this.#run(`select pg_terminate_backend(${id})`, 'to end a session');
   }
 
-  *promote(): Exchange<void> {
+  *promote(): MonitorExchange<void> {
     yield* this.#run('select pg_promote(false) where pg_is_in_recovery()', 'to become the primary');
   }
 
-  *#run(sql: string, purpose: string): Exchange<unknown> {
+  *#run(sql: string, purpose: string): MonitorExchange<unknown> {
     this.#channel.send(message('Q', sql));
-    return required(yield* this.#result(), `PostgreSQL refused ${purpose}`);
+    return requireValue(yield* this.#result(), `PostgreSQL refused ${purpose}`);
   }
 
   /** Reads until ReadyForQuery. */
-  *#result(): Exchange<QueryResult> {
-    let columns: readonly Column[] = [];
+  *#result(): MonitorExchange<QueryResult> {
+    let columns: readonly PostgresColumn[] = [];
     let rows = new RowCollector(columns);
-    let failure: Failure | undefined;
+    let failure: FailedQuery | undefined;
     for (;;) {
       const frame = yield* this.#channel.receive();
       const [type, body] = [typeOf(frame), new Cursor(frame, HEADER_BYTES)];

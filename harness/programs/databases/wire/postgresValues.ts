@@ -1,4 +1,4 @@
-/** # Values of PostgreSQL, as literals for people and as data for specifications */
+/** # Converts PostgreSQL values to literals for display and to data for specifications */
 import { Cursor } from './bytes.ts';
 import { exactNumber } from './monitor.ts';
 import { readValues } from './postgresMessages.ts';
@@ -41,12 +41,12 @@ function numericText(bytes: Buffer): string {
     String(i >= 0 && i < count ? bytes.readUInt16BE(8 + 2 * i) : 0).padStart(4, '0');
   const digits = (start: number, length: number) =>
     Array.from({ length: Math.min(length, 30) }, (_, i) => digitsAt(start + i)).join('');
-  const whole = digits(0, weight + 1).replace(/^0+/, '') || '0';
+  const integerPart = digits(0, weight + 1).replace(/^0+/, '') || '0';
   const fraction = digits(weight + 1, Math.ceil(scale / 4)).slice(0, scale);
-  return NOT_FINITE[sign] ?? `${sign === 4 ? '-' : ''}${whole}${fraction && `.${fraction}`}`;
+  return NOT_FINITE[sign] ?? `${sign === 4 ? '-' : ''}${integerPart}${fraction && `.${fraction}`}`;
 }
 
-const KNOWN: Readonly<Record<string, Type>> = {
+const KNOWN_TYPES: Readonly<Record<string, Type>> = {
   bool: { oids: [16, 1000], kind: 'boolean', textOf: (b) => (b.readUInt8() ? 't' : 'f') },
   int2: { oids: [21, 1005], kind: 'decimal', textOf: (b) => String(b.readInt16BE()) },
   int4: { oids: [23, 1007], kind: 'decimal', textOf: (b) => String(b.readInt32BE()) },
@@ -73,10 +73,10 @@ const KNOWN: Readonly<Record<string, Type>> = {
   },
 };
 
-const TYPES = new Map(Object.values(KNOWN).map((type) => [type.oids[0], type]));
-const ELEMENT_TYPES = new Map(Object.values(KNOWN).map((type) => [type.oids[1], type]));
+const TYPES = new Map(Object.values(KNOWN_TYPES).map((type) => [type.oids[0], type]));
+const ELEMENT_TYPES = new Map(Object.values(KNOWN_TYPES).map((type) => [type.oids[1], type]));
 
-/** The identifiers of users' types begin here. The binary format of an enum is its label. */
+/** The lowest OID of user-defined types. The binary format of an enum is its label. */
 const FIRST_USER_OID = 16_384;
 const MAX_ELEMENTS_SHOWN = 50;
 
@@ -107,7 +107,7 @@ export function literalOf(bytes: Buffer | null, oid: number, isBinary: boolean):
     if (type !== undefined) return textLiteral(type.textOf(bytes), oid);
     if (element !== undefined) return quoted(arrayText(bytes, element));
   } catch {
-    // It is malformed, which is for the server to report, or out of the range of a Date.
+    // The value is malformed, which the server will report, or outside the range of a Date.
   }
   return oid >= FIRST_USER_OID || bytes.length === 0 ? quotedOrHex(bytes) : hexOf(bytes);
 }
@@ -128,17 +128,17 @@ function scalarOf(text: string, type: Type | undefined): unknown {
 }
 
 function arrayOf(text: string, element: Type): unknown {
-  const open: unknown[][] = [[]];
+  const stack: unknown[][] = [[]];
   const tokens = text
     .slice(text.indexOf('{'))
     .matchAll(/[{}]|"([^"\\]*(?:\\.[^"\\]*)*)"|[^{},]+/gs);
   for (const [token, inQuotes] of tokens) {
-    if (token === '{') open.push([]);
-    else if (token === '}') open.at(-2)?.push(open.pop());
-    else if (token === 'NULL') open.at(-1)?.push(null);
-    else open.at(-1)?.push(scalarOf(inQuotes?.replace(/\\(.)/gs, '$1') ?? token, element));
+    if (token === '{') stack.push([]);
+    else if (token === '}') stack.at(-2)?.push(stack.pop());
+    else if (token === 'NULL') stack.at(-1)?.push(null);
+    else stack.at(-1)?.push(scalarOf(inQuotes?.replace(/\\(.)/gs, '$1') ?? token, element));
   }
-  return open[0]?.[0];
+  return stack[0]?.[0];
 }
 
 /** Converts a value in the text format to plain data. */

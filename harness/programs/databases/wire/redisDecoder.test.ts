@@ -11,7 +11,7 @@ const crlf = (text: string) => `${text.replaceAll('|', '\r\n')}\r\n`;
 const lines = (commands: string, replies: string) =>
   decodeChecked('redis', client(crlf(commands)), server(crlf(replies))).filter((l) => l[0] !== '>');
 
-test('commands are arrays or lines, and their words are quoted where that is needed', () => {
+test('decodes array and inline commands, and quotes words where needed', () => {
   expect(
     decodeChecked(
       'redis',
@@ -96,14 +96,14 @@ test.each(['*', '>'])('a subscription has one result, with pushes of type %s', (
   ]);
 });
 
-test('commands whose replies are turned off do not take those of others', () => {
+test('a command whose reply is turned off does not consume the next reply', () => {
   const none = 'ok: no reply requested';
   expect(lines('a|client reply skip|b|c|client reply off|d|client reply on', '+a|+c|+OK')).toEqual([
     ...['ok: a', none, none, 'ok: c', none, none, 'ok: OK'],
   ]);
 });
 
-test('the ends of commands are offsets in the latest bytes', () => {
+test('commandEnds holds offsets into the latest chunk', () => {
   const decoder = new RedisDecoder();
   const endsAfter = (bytes: string) => feed(decoder, client(bytes)) && decoder.commandEnds;
   expect(endsAfter('ping\r\n\r\n*1\r\n$4\r\npi')).toEqual([6]);
@@ -111,7 +111,7 @@ test('the ends of commands are offsets in the latest bytes', () => {
   expect(endsAfter('g\r\nping\n')).toEqual([3, 8]);
 });
 
-test('each part of a reply with statistics is volatile, and its text is not', () => {
+test('each chunk of a statistics reply is volatile, and its text is constant', () => {
   const decoder = new RedisDecoder();
   feed(decoder, client(crlf('ping|info|ping|multi|memory stats|exec|ping')));
   const parts = [
@@ -124,8 +124,8 @@ test('each part of a reply with statistics is volatile, and its text is not', ()
     ':9\r\n',
     '+PONG\r\n',
   ];
-  const seen = parts.map((part) => [feed(decoder, server(part)).at(-1), decoder.isVolatile]);
-  expect(seen).toEqual([
+  const results = parts.map((part) => [feed(decoder, server(part)).at(-1), decoder.isVolatile]);
+  expect(results).toEqual([
     ['ok: PONG', false],
     [undefined, true],
     [undefined, true],
@@ -143,7 +143,7 @@ test("a replica's connection has one event", () => {
   ).toEqual(['protocol: replication']);
 });
 
-test('a script is shown by its start, also when it is called by its hash', () => {
+test('a script is shown as an excerpt, also when it is called by its hash', () => {
   const script = `--[[\n  Moves a job.\n]]${'\nlocal a = 1'.repeat(1000)}`;
   const [sent, called, unknown] = decodeChecked(
     'redis',
@@ -155,7 +155,7 @@ test('a script is shown by its start, also when it is called by its hash', () =>
   expect(unknown).toBe('> EVALSHA abc 0');
 });
 
-test('SHA-1 is that of Node', () => {
+test('sha1 matches node:crypto', () => {
   fc.assert(
     fc.property(fc.uint8Array({ maxLength: 200, size: 'max' }), (bytes) => {
       expect(sha1(Buffer.from(bytes))).toBe(createHash('sha1').update(bytes).digest('hex'));

@@ -4,7 +4,7 @@
  * Each command has one reply, in order. The exceptions are subscriptions, which have one for each channel, and the
  * commands after `CLIENT REPLY OFF` or `SKIP`, which have none.
  */
-import { BaseDecoder, Pending, type Result, remember } from './decoder.ts';
+import { BaseDecoder, PendingQueue, type ResultEvent, setBounded } from './decoder.ts';
 import { commandText, MAX_ITEMS_SHOWN, replyText, scriptText } from './redisText.ts';
 import { isError, keywordOf, pairsOf, RespReader, type RespValue } from './resp.ts';
 import { sha1 } from './sha1.ts';
@@ -19,22 +19,22 @@ const COMMANDS = {
 const REPLIES = { values: 200, itemsPerAggregate: 2 * MAX_ITEMS_SHOWN, bytes: 0 };
 
 const VOLATILE = /^(INFO|MEMORY|CLIENT LIST|CLIENT INFO)$/;
-const NO_REPLY: Result = { type: 'result', text: 'no reply requested', outcome: 'ok' };
+const NO_REPLY: ResultEvent = { type: 'result', text: 'no reply requested', outcome: 'ok' };
 
 interface Command {
   /** With the subcommand for `CLIENT` and `SCRIPT`. */
   readonly name: string;
   readonly isSilent: boolean;
   readonly isVolatile: boolean;
-  /** For a subscription: how many channels are not confirmed yet. It begins at 0 for "all". */
+  /** For a subscription: the number of unconfirmed channels. Starts at 0 if the command names none, meaning "all". */
   unconfirmed: number;
 }
 
 export class RedisDecoder extends BaseDecoder {
   readonly #client = new RespReader('commands', COMMANDS);
   readonly #server = new RespReader('replies', REPLIES);
-  readonly #pending = new Pending<Command>();
-  /** The starts of the scripts that this connection has sent, by their hashes. */
+  readonly #pending = new PendingQueue<Command>();
+  /** Excerpts of the scripts sent on this connection, by SHA-1. */
   readonly #scripts = new Map<string, string>();
   readonly #subscriptions = { channels: 0, patterns: 0, shards: 0 };
   #confirmations = new ResultSummary();
@@ -57,7 +57,7 @@ export class RedisDecoder extends BaseDecoder {
   }
 
   protected readServer(bytes: Buffer): void {
-    // The snapshot that a replica receives holds the primary's use of memory.
+    // The snapshot that a replica receives includes the primary's memory usage.
     this.isVolatile = this.#isReplication;
     if (this.#isReplication) return;
     this.#server.read(bytes, (reply) => this.#onReply(reply));
@@ -77,7 +77,7 @@ export class RedisDecoder extends BaseDecoder {
     if (name === 'REPLCONF' || name === 'PSYNC' || name === 'SYNC') {
       this.#isReplication = true;
       while (this.#pending.shift()) this.emit({ ...NO_REPLY, text: 'not decoded' });
-      this.note('replication');
+      this.emitProtocol('replication');
       return;
     }
     const text = commandText(command, this.#scriptIn(name, command.items));
@@ -88,7 +88,7 @@ export class RedisDecoder extends BaseDecoder {
       isVolatile: VOLATILE.test(name),
       unconfirmed: command.length - 1,
     });
-    this.#endSilentCommands();
+    this.#completeSilentCommands();
   }
 
   #scriptIn(name: string, words: readonly RespValue[]) {
@@ -101,7 +101,7 @@ export class RedisDecoder extends BaseDecoder {
     }
     if (name !== 'EVAL' && name !== 'EVAL_RO' && name !== 'SCRIPT LOAD') return undefined;
     const text = scriptText(word.bytes);
-    remember(this.#scripts, sha1(word.bytes), text);
+    setBounded(this.#scripts, sha1(word.bytes), text);
     return { index, text };
   }
 
@@ -113,24 +113,24 @@ export class RedisDecoder extends BaseDecoder {
     return this.#replyMode !== 'ON' || (before === 'SKIP' && mode !== 'ON');
   }
 
-  #endSilentCommands(): void {
+  #completeSilentCommands(): void {
     while (this.#pending.at(0)?.isSilent) {
       this.#pending.shift();
       this.emit(NO_REPLY);
     }
   }
 
-  #end(text: string, outcome: Result['outcome']): void {
+  #completeCommand(text: string, outcome: ResultEvent['outcome']): void {
     this.#pending.shift();
     this.emit({ type: 'result', text, outcome });
-    this.#endSilentCommands();
+    this.#completeSilentCommands();
   }
 
   #onReply(reply: RespValue): void {
     const command = this.#pending.at(0);
     const kind = keywordOf(reply.items[0]);
     const { channels, patterns, shards } = this.#subscriptions;
-    // In RESP2 a push is an array like any other, but a subscriber can send few commands.
+    // In RESP2 a push looks like any other array, but a subscriber may send only a few commands.
     const mayBePush =
       reply.type === '>'
       || (!this.#isResp3 && (channels + patterns + shards > 0 || command?.name === kind));
@@ -139,7 +139,7 @@ export class RedisDecoder extends BaseDecoder {
     if (isConfirmation && command?.name === kind) {
       this.#confirmations.add(replyText(reply));
       if (--command.unconfirmed > 0 || (command.unconfirmed < 0 && remaining > 0)) return;
-      this.#end(this.#confirmations.text, 'ok');
+      this.#completeCommand(this.#confirmations.text, 'ok');
       this.#confirmations = new ResultSummary();
     } else if (
       command === undefined
@@ -160,11 +160,11 @@ export class RedisDecoder extends BaseDecoder {
       counts.shards = count;
       return count;
     }
-    const [own, other] = kind.startsWith('P')
+    const [changed, other] = kind.startsWith('P')
       ? (['patterns', 'channels'] as const)
       : (['channels', 'patterns'] as const);
-    counts[own] = count - counts[other];
-    return counts[own];
+    counts[changed] = count - counts[other];
+    return counts[changed];
   }
 
   #onResult(command: Command, reply: RespValue): void {
@@ -176,19 +176,20 @@ export class RedisDecoder extends BaseDecoder {
     this.#hasQueuedVolatile =
       this.isInTransaction && (this.#hasQueuedVolatile || command.isVolatile);
     if (isError(reply)) {
-      this.#end(replyText(reply), 'error');
+      this.#completeCommand(replyText(reply), 'error');
       return;
     }
-    if (!this.isInTransaction) this.#follow(name, reply);
+    if (!this.isInTransaction) this.#updateState(name, reply);
     const text = isVolatile ? 'statistics of the server' : replyText(reply);
-    if (!endsTransaction) this.#end(text, 'ok');
-    else if (name !== 'EXEC') this.#end(text, 'rollback');
-    else if (reply.type === '_') this.#end('null (a watched key has changed)', 'rollback');
-    else this.#end(text, 'commit');
+    if (!endsTransaction) this.#completeCommand(text, 'ok');
+    else if (name !== 'EXEC') this.#completeCommand(text, 'rollback');
+    else if (reply.type === '_')
+      this.#completeCommand('null (a watched key has changed)', 'rollback');
+    else this.#completeCommand(text, 'commit');
   }
 
-  /** Follows the state of the connection after a command has succeeded. */
-  #follow(name: string, reply: RespValue): void {
+  /** Updates the connection state after a successful command. */
+  #updateState(name: string, reply: RespValue): void {
     if (name === 'MULTI') this.isInTransaction = true;
     else if (name === 'MONITOR') this.#isMonitoring = true;
     else if (name === 'CLIENT ID') this.session = Number(keywordOf(reply));

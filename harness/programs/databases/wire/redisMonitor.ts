@@ -1,12 +1,12 @@
 /** # The simulator's own connection to Redis or Valkey */
 import {
-  Channel,
   exactNumber,
-  type Failure,
+  type FailedQuery,
   MAX_RESULT_BYTES,
   MAX_RESULT_ROWS,
   MONITOR_NAME,
-  required,
+  MonitorChannel,
+  requireValue,
   TOO_LARGE,
   textOrHex,
 } from './monitor.ts';
@@ -21,7 +21,14 @@ import {
   RespReader,
   type RespValue,
 } from './resp.ts';
-import type { Exchange, Login, Monitor, Query, QueryResult, Session } from './wire.ts';
+import type {
+  DatabaseMonitor,
+  DatabaseSession,
+  Login,
+  MonitorExchange,
+  Query,
+  QueryResult,
+} from './wire.ts';
 
 const LIMITS = {
   values: 10 * MAX_RESULT_ROWS,
@@ -66,26 +73,26 @@ function dataOf(reply: RespValue): unknown {
   }
 }
 
-function resultOf(reply: RespValue, isWhole: boolean): QueryResult {
-  if (!isError(reply)) return isWhole ? { value: dataOf(reply) } : TOO_LARGE;
+function resultOf(reply: RespValue, isComplete: boolean): QueryResult {
+  if (!isError(reply)) return isComplete ? { value: dataOf(reply) } : TOO_LARGE;
   const message = reply.bytes.toString();
   if (message.startsWith('BUSY ')) return { failure: 'locked', message };
   return { failure: message.includes('read-only script') ? 'writes' : 'error', message };
 }
 
-export class RedisMonitor implements Monitor {
+export class RedisMonitor implements DatabaseMonitor {
   readonly #reader = new RespReader('replies', LIMITS);
-  readonly #channel = new Channel<RespMessage>((bytes, onReply) => {
+  readonly #channel = new MonitorChannel<RespMessage>((bytes, onReply) => {
     this.#reader.read(bytes, (reply) => reply.type === '>' || onReply(reply));
   });
-  /** By names such as `GET` and `XINFO|STREAM`. Null for a command that does not exist. */
+  /** Command flags, keyed by names such as `GET` and `XINFO|STREAM`. Null for a command that does not exist. */
   readonly #flags = new Map<string, readonly string[] | null>();
 
-  *open({ user, password, database }: Login): Exchange<void> {
+  *open({ user, password, database }: Login): MonitorExchange<void> {
     const auth = password ? ['AUTH', user || 'default', password] : [];
     yield* this.#run(['HELLO', '3', ...auth, 'SETNAME', MONITOR_NAME], 'the login');
     if (/^[1-9]\d*$/.test(database)) yield* this.#run(['SELECT', database], 'the database');
-    // The setting `timeout` spares subscribers. Each of these may fail: NO-TOUCH is new in 7.2.
+    // Subscribers are exempt from the idle `timeout`. Each of these commands may fail: NO-TOUCH is new in 7.2.
     this.#channel.send(
       encodedCommand('SSUBSCRIBE', MONITOR_NAME),
       encodedCommand('CLIENT', 'NO-EVICT', 'ON'),
@@ -95,36 +102,36 @@ export class RedisMonitor implements Monitor {
     while ((yield* this.#channel.receive()).type !== '$');
   }
 
-  *evaluate(queries: readonly Query[]): Exchange<readonly QueryResult[]> {
+  *evaluate(queries: readonly Query[]): MonitorExchange<readonly QueryResult[]> {
     const commands = queries.map(wordsOf);
     for (const [name] of commands) yield* this.#lookUp(nameOf(name));
-    const refusals = commands.map((words) => this.#refusalOf(words));
-    const results = yield* this.#read(commands.filter((_, i) => refusals[i] === undefined));
-    return refusals.map((refusal) => refusal ?? results.shift() ?? TOO_LARGE);
+    const rejections = commands.map((words) => this.#validate(words));
+    const results = yield* this.#read(commands.filter((_, i) => rejections[i] === undefined));
+    return rejections.map((rejection) => rejection ?? results.shift() ?? TOO_LARGE);
   }
 
   /** Redis has no locks. */
-  *lockWaits(): Exchange<readonly (readonly [number, number])[]> {
+  *lockWaits(): MonitorExchange<readonly (readonly [number, number])[]> {
     yield* [];
     return [];
   }
 
-  *terminate({ address }: Session): Exchange<void> {
+  *terminate({ address }: DatabaseSession): MonitorExchange<void> {
     yield* this.#run(['CLIENT', 'KILL', 'ADDR', address], 'to end a connection');
   }
 
-  *promote(): Exchange<void> {
+  *promote(): MonitorExchange<void> {
     yield* this.#run(['REPLICAOF', 'NO', 'ONE'], 'to become the primary');
   }
 
-  *#run(words: Words, purpose: string): Exchange<RespValue> {
+  *#run(words: Words, purpose: string): MonitorExchange<RespValue> {
     this.#channel.send(encodedCommand(...words));
     const reply = yield* this.#channel.receive();
-    if (isError(reply)) required(resultOf(reply, true), `Redis refused ${purpose}`);
+    if (isError(reply)) requireValue(resultOf(reply, true), `Redis refused ${purpose}`);
     return reply;
   }
 
-  *#lookUp(name: string): Exchange<void> {
+  *#lookUp(name: string): MonitorExchange<void> {
     if (this.#flags.has(name)) return;
     const [info] = (yield* this.#run(['COMMAND', 'INFO', name], 'to describe a command')).items;
     this.#flags.set(name, null);
@@ -134,7 +141,7 @@ export class RedisMonitor implements Monitor {
     }
   }
 
-  #refusalOf([first, second]: Words): Failure | undefined {
+  #validate([first, second]: Words): FailedQuery | undefined {
     const name = nameOf(first);
     const flags = this.#flags.get(`${name}|${nameOf(second)}`) ?? this.#flags.get(name);
     if (!flags) return { failure: 'error', message: `unknown command '${name}'` };
@@ -147,20 +154,20 @@ export class RedisMonitor implements Monitor {
   }
 
   /** Within a transaction the clock stands still, so no key expires between two commands. */
-  *#read(commands: readonly Words[]): Exchange<QueryResult[]> {
+  *#read(commands: readonly Words[]): MonitorExchange<QueryResult[]> {
     const encoded = commands.map((words) => encodedCommand(...words));
     if (commands.length > 1) {
       this.#channel.send(encodedCommand('MULTI'), ...encoded, encodedCommand('EXEC'));
       for (let i = 0; i <= commands.length; i++) yield* this.#channel.receive();
-      const { type, items, isWhole } = yield* this.#channel.receive();
-      if (type === '*' && isWhole) return items.map((reply) => resultOf(reply, true));
+      const { type, items, isComplete } = yield* this.#channel.receive();
+      if (type === '*' && isComplete) return items.map((reply) => resultOf(reply, true));
     }
-    // One malformed command aborts a transaction, and so does a full memory.
+    // Send the commands individually: one malformed command aborts a transaction, and so does running out of memory.
     this.#channel.send(...encoded);
     const results: QueryResult[] = [];
     while (results.length < commands.length) {
       const reply = yield* this.#channel.receive();
-      results.push(resultOf(reply, reply.isWhole));
+      results.push(resultOf(reply, reply.isComplete));
     }
     return results;
   }

@@ -1,4 +1,4 @@
-/** # Commands and replies of Redis as short texts */
+/** # Formats Redis commands and replies for display */
 import { contentOf, isAggregate, isError, keywordOf, pairsOf, type RespValue } from './resp.ts';
 import {
   HIDDEN_PASSWORD,
@@ -8,13 +8,13 @@ import {
   MAX_VALUE_LENGTH,
   OMITTED,
   oneLine,
-  shortened,
+  truncate,
   utf8Of,
 } from './text.ts';
 
 const MAX_SCRIPT_LENGTH = 200;
 
-/** The items of a reply are often the fields of one record, so more are shown than rows. */
+/** Higher than the limit for rows, because the items of a reply are often the fields of one record. */
 export const MAX_ITEMS_SHOWN = 10;
 
 const PASSWORD_SETTING = /^(REQUIREPASS|MASTERAUTH|PRIMARYAUTH|TLS-.*-PASS)$/;
@@ -22,12 +22,12 @@ const PASSWORD_SETTING = /^(REQUIREPASS|MASTERAUTH|PRIMARYAUTH|TLS-.*-PASS)$/;
 function stringText(bytes: Buffer): string {
   const text = utf8Of(bytes);
   if (isBinary(text)) return hexOf(bytes);
-  return `"${shortened(JSON.stringify(text).slice(1, -1), MAX_VALUE_LENGTH - 2)}"`;
+  return `"${truncate(JSON.stringify(text).slice(1, -1), MAX_VALUE_LENGTH - 2)}"`;
 }
 
 function wordText({ bytes }: RespValue): string {
   const text = utf8Of(bytes);
-  return /^[!#-&(-~][!-~]*$/.test(text) ? shortened(text, MAX_VALUE_LENGTH) : stringText(bytes);
+  return /^[!#-&(-~][!-~]*$/.test(text) ? truncate(text, MAX_VALUE_LENGTH) : stringText(bytes);
 }
 
 export const scriptText = (script: Buffer): string =>
@@ -51,7 +51,7 @@ function isPassword(name: string, words: readonly RespValue[], index: number): b
   }
 }
 
-/** `script` is shown in place of the word at its index. */
+/** `script.text` replaces the word at `script.index`. */
 export function commandText(
   { items, length }: RespValue,
   script?: { readonly index: number; readonly text: string },
@@ -62,7 +62,7 @@ export function commandText(
     if (i === script?.index) return script.text;
     return isPassword(name, items, i) ? HIDDEN_PASSWORD : wordText(word);
   });
-  return shortened([...words, ...(length > items.length ? [OMITTED] : [])].join(' '));
+  return truncate([...words, ...(length > items.length ? [OMITTED] : [])].join(' '));
 }
 
 function aggregateText({ type, items, length }: RespValue): string {
@@ -78,7 +78,7 @@ function aggregateText({ type, items, length }: RespValue): string {
 }
 
 export function replyText(reply: RespValue): string {
-  if (isAggregate(reply)) return shortened(aggregateText(reply));
+  if (isAggregate(reply)) return truncate(aggregateText(reply));
   if (isError(reply)) return oneLine(reply.bytes.toString());
   switch (reply.type) {
     case '_':

@@ -1,28 +1,28 @@
 /**
  * # The protocol of Redis: RESP2, RESP3 and inline commands
  *
- * The reader of `impl/resp` does not fit here: it reads requests only, and refuses long ones where this one skips.
+ * The reader in `impl/resp` is not reused: it reads only requests, and rejects long ones, which this reader truncates.
  */
-import { NO_BYTES, Prefix } from './bytes.ts';
+import { NO_BYTES, PrefixBuffer } from './bytes.ts';
 import { MAX_VALUE_BYTES } from './text.ts';
 
 export interface RespValue {
   /** Its first character, such as `$` or `*`. Null is `_` in both versions. */
   readonly type: string;
-  /** The start of a scalar. */
+  /** The bytes of a scalar, possibly truncated. */
   readonly bytes: Buffer;
   /** The first items of an aggregate. In a map, keys and values alternate. */
   readonly items: RespValue[];
-  /** How many bytes or items there were. */
+  /** The number of bytes or items before truncation. */
   readonly length: number;
 }
 
 export interface RespMessage extends RespValue {
-  /** Whether nothing of it was skipped. */
-  readonly isWhole: boolean;
+  /** True if no part of the message was truncated. */
+  readonly isComplete: boolean;
 }
 
-/** What is kept of one message. Beyond `bytes`, each string keeps enough to be shown. */
+/** Limits on the data retained per message. Once `bytes` is used up, each string retains only enough for display. */
 interface RespLimits {
   readonly values: number;
   readonly itemsPerAggregate: number;
@@ -47,7 +47,7 @@ export const isError = ({ type }: RespValue): boolean => type === '-' || type ==
 export const contentOf = ({ type, bytes }: RespValue): Buffer =>
   type === '=' ? bytes.subarray(4) : bytes;
 
-/** For the names of commands and the like. */
+/** Returns the value in upper case, for matching command names and keywords. */
 export const keywordOf = (value: RespValue | undefined): string =>
   value?.bytes.toString('latin1', 0, 40).toUpperCase() ?? '';
 
@@ -70,7 +70,7 @@ function unescaped(_: string, code: string): string {
   return String.fromCharCode(Number.parseInt(code.slice(1), 16));
 }
 
-/** Splits a command as people type it. */
+/** Splits an inline command into words. */
 export function inlineWords(line: Buffer): Buffer[] {
   const words = line
     .toString('latin1')
@@ -90,7 +90,7 @@ export const encodedCommand = (...words: readonly (string | Buffer)[]): Buffer =
 const bytesOf = (part: string | Buffer): Buffer =>
   typeof part === 'string' ? Buffer.from(part) : part;
 
-/** Reads the digits in place: this runs for every word. */
+/** Parses the digits without allocating, because this runs for every word. */
 function lengthIn(bytes: Buffer, start: number, end: number): number {
   if (bytes[start] === MINUS) return -1;
   let length = end > start && end - start <= 15 ? 0 : Number.NaN;
@@ -102,18 +102,20 @@ function lengthIn(bytes: Buffer, start: number, end: number): number {
   return length;
 }
 
-/** Cuts a stream into messages. It throws on bytes that are none. */
+/** Splits a stream into messages. Throws on malformed input. */
 export class RespReader {
   readonly #limits: RespLimits;
   readonly #readsCommands: boolean;
-  readonly #line = new Prefix(MAX_LINE_BYTES);
-  /** The string whose content comes next. */
-  #string: { readonly type: string; readonly length: number; readonly start: Prefix } | undefined;
-  /** The aggregates that have begun, outermost first. */
+  readonly #line = new PrefixBuffer(MAX_LINE_BYTES);
+  /** The bulk string that is being read. */
+  #string:
+    | { readonly type: string; readonly length: number; readonly start: PrefixBuffer }
+    | undefined;
+  /** The incomplete aggregates, outermost first. */
   readonly #open: { readonly value: RespValue; readonly isKept: boolean; missing: number }[] = [];
   #keptValues = 0;
   #keptBytes = 0;
-  #isWhole = true;
+  #isComplete = true;
 
   constructor(reads: 'commands' | 'replies', limits: RespLimits) {
     this.#readsCommands = reads === 'commands';
@@ -151,12 +153,12 @@ export class RespReader {
     const line = this.#line;
     if (line.length === 0 && end - start <= MAX_LINE_BYTES) return this.#onLine(chunk, start, end);
     line.append(chunk, start, end);
-    if (line.length > MAX_LINE_BYTES) this.#isWhole = false;
-    const kept = line.take();
-    return this.#onLine(kept, 0, kept.length);
+    if (line.length > MAX_LINE_BYTES) this.#isComplete = false;
+    const prefix = line.take();
+    return this.#onLine(prefix, 0, prefix.length);
   }
 
-  /** Returns the value, if the line is all of it. */
+  /** Returns the value if this line completes it. */
   #onLine(bytes: Buffer, start: number, lineFeed: number): RespValue | undefined {
     const end = lineFeed > start && bytes[lineFeed - 1] === CR ? lineFeed - 1 : lineFeed;
     const type = String.fromCharCode(bytes[start] ?? LF);
@@ -165,21 +167,22 @@ export class RespReader {
       return { type: '*', bytes: NO_BYTES, items, length: items.length };
     }
     if (this.#readsCommands && this.#open.length > 0 && type !== '$') {
-      throw new Error('not a command of Redis');
+      throw new Error('not a Redis command');
     }
     if ('+-:,(#_'.includes(type)) return scalar(type, Buffer.from(bytes.subarray(start + 1, end)));
-    if (!'$=!*%~>|'.includes(type)) throw new Error('not a reply of Redis');
+    if (!'$=!*%~>|'.includes(type)) throw new Error('not a Redis reply');
     const length = lengthIn(bytes, start + 1, end);
     if (length < 0) return scalar('_', NO_BYTES);
-    if (!'$=!'.includes(type)) return this.#begin(type, '%|'.includes(type) ? 2 * length : length);
+    if (!'$=!'.includes(type))
+      return this.#beginAggregate(type, '%|'.includes(type) ? 2 * length : length);
     const maxBytes = Math.max(MAX_VALUE_BYTES, this.#limits.bytes - this.#keptBytes);
-    this.#string = { type, length, start: new Prefix(Math.min(length, maxBytes)) };
+    this.#string = { type, length, start: new PrefixBuffer(Math.min(length, maxBytes)) };
     this.#keptBytes += length;
-    if (length > maxBytes) this.#isWhole = false;
+    if (length > maxBytes) this.#isComplete = false;
     return undefined;
   }
 
-  #begin(type: string, length: number): RespValue | undefined {
+  #beginAggregate(type: string, length: number): RespValue | undefined {
     const value = { type, bytes: NO_BYTES, items: [], length };
     if (length === 0) return value;
     if (this.#open.length === MAX_DEPTH) throw new Error('a reply that is nested too deeply');
@@ -198,11 +201,11 @@ export class RespReader {
     if (fits) {
       items.push(value);
       this.#keptValues++;
-    } else this.#isWhole = false;
+    } else this.#isComplete = false;
     return fits;
   }
 
-  /** Returns the message, if this value was its last. */
+  /** Returns the message if this value completes it. */
   #onValue(last: RespValue): RespMessage | undefined {
     this.#add(last);
     let value = last;
@@ -210,10 +213,10 @@ export class RespReader {
       const parent = this.#open.at(-1);
       if (parent === undefined) {
         const { type, bytes, items, length } = value;
-        const message = { type, bytes, items, length, isWhole: this.#isWhole };
+        const message = { type, bytes, items, length, isComplete: this.#isComplete };
         this.#keptValues = 0;
         this.#keptBytes = 0;
-        this.#isWhole = true;
+        this.#isComplete = true;
         return message;
       }
       if (--parent.missing > 0) break;

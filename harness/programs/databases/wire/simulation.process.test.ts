@@ -36,11 +36,11 @@ test.each([
     'schema.sql': 'create table t (n int); insert into t values (1); create table other (n int);',
     'app.js': CONNECT[kind] + PROGRAM,
   });
-  const { judge } = simulate(folder, {
+  const { checker } = simulate(folder, {
     programs: { db: server({ prepare: './schema.sql' }), app: { run: './app.js', exit: 'done' } },
     spec: { view: 'select n from t', next: { any: () => true } },
   });
-  const outputs = judge.steps.flatMap(({ output }) => output);
+  const outputs = checker.steps.flatMap(({ output }) => output);
   const statements = outputs.flatMap((each) => {
     if (each.type === 'wire' && each.event.type === 'result') return each.event.text;
     return each.type === 'lockWait' ? `waits for ${each.holders}` : [];

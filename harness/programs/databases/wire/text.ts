@@ -1,4 +1,4 @@
-/** # Statements, values and rows as short texts */
+/** # Formats statements, values and rows for display */
 
 const MAX_TEXT_LENGTH = 2000;
 /** An ORM's WHERE comes after a long list of columns. */
@@ -9,29 +9,29 @@ const MAX_SUMMARY_PARTS = 8;
 export const MAX_PARAMETERS = 100;
 export const MAX_ROWS_SHOWN = 3;
 
-/** Enough for the longest text of a value in any characters. */
+/** Enough UTF-8 bytes for `MAX_VALUE_LENGTH` characters of any width. */
 export const MAX_VALUE_BYTES = 4 * MAX_VALUE_LENGTH + 4;
 
-/** Stands for what is left out. */
+/** Marks omitted text. */
 export const OMITTED = '…';
 export const HIDDEN_PASSWORD = '***';
 
-export function shortened(text: string, maxLength = MAX_TEXT_LENGTH): string {
+export function truncate(text: string, maxLength = MAX_TEXT_LENGTH): string {
   if (text.length <= maxLength) return text;
   const start = text.slice(0, maxLength - 1).replace(/[\ud800-\udbff]$/, '');
-  // A slice would keep the whole of a long string alive.
+  // Copy the text: a slice would keep the entire original string in memory.
   return Buffer.from(start + OMITTED).toString();
 }
 
 export const oneLine = (text: string, maxLength?: number): string =>
-  shortened(text.replace(/\s{2,}|[^\S ]/g, ' ').trim(), maxLength);
+  truncate(text.replace(/\s{2,}|[^\S ]/g, ' ').trim(), maxLength);
 
 const PASSWORD =
   /\b(password\s*\(\s*|password\s+e?|identified\s+by\s+|set\s+password\b[^='"]{0,100}=\s*)('(?:[^'\\]|\\.|'')*'?)/gi;
 
 /** Hides passwords, as in `CREATE USER`. Line breaks stay, since they end comments. */
 export const sqlText = (sql: string): string =>
-  shortened(sql.replace(PASSWORD, `$1'${HIDDEN_PASSWORD}'`).trim(), MAX_SQL_LENGTH);
+  truncate(sql.replace(PASSWORD, `$1'${HIDDEN_PASSWORD}'`).trim(), MAX_SQL_LENGTH);
 
 export const valueText = (text: string): string => oneLine(text, MAX_VALUE_LENGTH);
 
@@ -43,9 +43,9 @@ export const hexOf = (bytes: Buffer): string =>
 const escaped = (character: string): string =>
   character === "'" ? "''" : JSON.stringify(character).slice(1, -1);
 
-/** A string literal of SQL, on one line. */
+/** Formats an SQL string literal on one line. */
 export const quoted = (text: string): string =>
-  `'${shortened(text.replace(/['\p{Cc}]/gu, escaped), MAX_VALUE_LENGTH - 2)}'`;
+  `'${truncate(text.replace(/['\p{Cc}]/gu, escaped), MAX_VALUE_LENGTH - 2)}'`;
 
 export const isBinary = (text: string): boolean =>
   /[^\P{Cc}\t\r\n]|\ufffd(?!$)|^\ufffd/u.test(text);
@@ -56,13 +56,13 @@ export function quotedOrHex(bytes: Buffer): string {
   return isBinary(text) ? hexOf(bytes) : quoted(text);
 }
 
-/** The shortest decimal that is this number of single precision. */
+/** Returns the shortest decimal that rounds to this single-precision number. */
 export function floatText(value: number): string {
   const candidates = [6, 7, 8].map((digits) => Number(value.toPrecision(digits)));
   return String(candidates.find((each) => Math.fround(each) === value) ?? value);
 }
 
-/** Counts the rows of a result, and keeps the first. */
+/** Counts the rows of a result, and keeps the first few. */
 export class RowSummary {
   readonly #shown: string[] = [];
   #count = 0;
@@ -72,7 +72,7 @@ export class RowSummary {
     if (++this.#count > MAX_ROWS_SHOWN) return;
     const fields = valuesOf().map((value, i) => `${columns[i]?.name ?? i + 1}: ${value}`);
     if (fields.length < columns.length) fields.push(OMITTED);
-    this.#shown.push(`{${shortened(fields.join(', '), MAX_ROW_LENGTH)}}`);
+    this.#shown.push(`{${truncate(fields.join(', '), MAX_ROW_LENGTH)}}`);
   }
 
   get isEmpty(): boolean {
@@ -97,7 +97,7 @@ export class ResultSummary {
 
   get text(): string {
     const last = this.#parts.at(-1) ?? '';
-    const earlier = this.#parts.slice(0, -1).map((part) => shortened(part, 2 * MAX_VALUE_LENGTH));
-    return shortened([...earlier, last].join('; '));
+    const earlier = this.#parts.slice(0, -1).map((part) => truncate(part, 2 * MAX_VALUE_LENGTH));
+    return truncate([...earlier, last].join('; '));
   }
 }

@@ -1,17 +1,17 @@
 /**
- * # What the simulator understands of a server's protocol
+ * # Interfaces for the wire protocols of database servers
  *
  * A decoder reads the bytes of a program's connection. A monitor is the simulator's own client of the server. Neither
  * does any input or output.
  */
 
-/** SQL, or a command of Redis with its arguments. */
+/** SQL, or a Redis command with its arguments. */
 export type Query = string | readonly string[];
 
 export type WireEvent =
-  /** A client has asked for this to be executed. Parameters are literals, such as `'ann'`, `7` or `NULL`. */
+  /** A statement sent by the client. Parameters are literals, such as `'ann'`, `7` or `NULL`. */
   | { readonly type: 'statement'; readonly text: string; readonly parameters: readonly string[] }
-  /** The end of the oldest statement that had no result yet. Each statement gets at most one. */
+  /** The result of the oldest pending statement. Each statement gets at most one. */
   | {
       readonly type: 'result';
       /** Such as `{balance: 100}`, `3 rows: …`, `UPDATE 1` or `ERROR 40P01: deadlock detected`. */
@@ -19,30 +19,35 @@ export type WireEvent =
       /** `commit` and `rollback` end a transaction that the client has begun. `skipped` was not executed. */
       readonly outcome: 'ok' | 'error' | 'commit' | 'rollback' | 'skipped';
     }
-  /** What comes unasked: a notification, a published message, an error that ends the session. */
+  /** An unsolicited message: a notification, a published message, or an error that ends the session. */
   | { readonly type: 'push'; readonly text: string }
   /** The rest of the protocol, such as `login as app`, `ready`, `prepare select …` or `replication`. */
   | { readonly type: 'protocol'; readonly text: string };
 
-/** It never throws, and keeps a bounded number of bytes. Bytes that it cannot read cause a last `protocol` event. */
+/** Decodes one connection in bounded memory, and never throws. Malformed input produces a final `protocol` event. */
 export interface Decoder {
   /** Returns the events that these bytes complete. */
   fromClient(bytes: Buffer): readonly WireEvent[];
   fromServer(bytes: Buffer): readonly WireEvent[];
-  /** The server's number for the session, if the protocol has shown it. */
+  /** The server's id for the session, once the protocol has revealed it. */
   readonly session: number | undefined;
-  /** Whether a statement has no result yet, or is being prepared: that may wait for a lock too. */
+  /** True while a statement awaits its result or is being prepared; both can wait for a lock. */
   readonly isBusy: boolean;
-  /** Whether the server has said that a transaction is open. False if that is not known. */
+  /** True if the server has reported an open transaction. False if unknown. */
   readonly isInTransaction: boolean;
-  /** Whether the latest bytes from the server hold figures that no seed decides, such as those of memory in `INFO`. */
+  /**
+   * True if the server's latest bytes contain values that the seed does not determine, such as memory statistics in
+   * `INFO`.
+   */
   readonly isVolatile: boolean;
-  /** The offsets in the latest bytes from the client at which a command ends, where each command is a commit. */
+  /**
+   * Offsets in the client's latest bytes at which a command ends. Only for protocols in which each command is a commit.
+   */
   readonly commandEnds: readonly number[];
 }
 
 /** Yields bytes to send, which may be none, and is resumed with the next bytes that arrive. */
-export type Exchange<Result> = Generator<Buffer, Result, Buffer>;
+export type MonitorExchange<Result> = Generator<Buffer, Result, Buffer>;
 
 /** Rows as objects for SQL, and the reply for Redis. */
 export type QueryResult =
@@ -60,26 +65,29 @@ export interface Login {
   readonly password?: string | undefined;
 }
 
-/** A session of a program, by the server's number and by its `address:port`. */
-export interface Session {
+/** Identifies a program's session by the server's id and the client's `address:port`. */
+export interface DatabaseSession {
   readonly id: number | undefined;
   readonly address: string;
 }
 
-/** One connection. An exchange must end before the next begins; it throws if the server refuses what must work. */
-export interface Monitor {
-  open(login: Login): Exchange<void>;
+/**
+ * The simulator's connection to a server. Exchanges must not overlap. An exchange throws if the server rejects a
+ * required command.
+ */
+export interface DatabaseMonitor {
+  open(login: Login): MonitorExchange<void>;
   /** Evaluates the queries in one snapshot of the committed state. Changes nothing, and holds no lock afterwards. */
-  evaluate(queries: readonly Query[]): Exchange<readonly QueryResult[]>;
-  /** Returns who waits for whose lock, by the server's numbers. */
-  lockWaits(): Exchange<readonly (readonly [waiter: number, holder: number])[]>;
-  /** Ends a session as an administrator would. */
-  terminate(session: Session): Exchange<void>;
-  /** Makes a replica a primary, and does not wait for that. */
-  promote(): Exchange<void>;
+  evaluate(queries: readonly Query[]): MonitorExchange<readonly QueryResult[]>;
+  /** Returns the lock waits as pairs of session ids. */
+  lockWaits(): MonitorExchange<readonly (readonly [waiter: number, holder: number])[]>;
+  /** Terminates a session as an administrator would. */
+  terminate(session: DatabaseSession): MonitorExchange<void>;
+  /** Promotes a replica to primary, without waiting for completion. */
+  promote(): MonitorExchange<void>;
 }
 
-export interface Wire {
+export interface WireProtocol {
   newDecoder(): Decoder;
-  newMonitor(): Monitor;
+  newMonitor(): DatabaseMonitor;
 }

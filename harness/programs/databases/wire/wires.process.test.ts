@@ -36,8 +36,8 @@ describe('PostgreSQL', () => {
     const proxy = await recordingProxy('postgres', server);
     const { session, id } = await connect(proxy.path);
     const expected = ['> select pg_backend_pid() as id', `ok: {id: ${id}}`];
-    async function run(text: string, result: string, values: number[] = [], more = {}) {
-      const error = await messageOf(session.query({ text, values, ...more }));
+    async function run(text: string, result: string, values: number[] = [], options = {}) {
+      const error = await messageOf(session.query({ text, values, ...options }));
       expected.push(
         `> ${text}${values.length > 0 ? ` [${values}]` : ''}`,
         result.replace('…', error),
@@ -121,12 +121,12 @@ describe('PostgreSQL', () => {
     expect((await session.query('select pg_try_advisory_lock(1) ok')).rows).toEqual([{ ok: true }]);
   });
 
-  test('the queries of one evaluation have one snapshot, and a time limit', async () => {
+  test('the queries of one evaluation share a snapshot, and have a timeout', async () => {
     const { session } = await connect();
     await session.query('create table v (n int)');
     const { evaluate } = await openMonitor('postgres', server);
     const results = evaluate('table v', 'select pg_sleep(600)', 'table v');
-    // It inserts while the monitor sleeps, or else after the evaluation.
+    // The insert happens while the monitor sleeps, or else after the evaluation.
     const hasBegun = `select from pg_stat_activity where query ~ 'sleep|unlock_all' and backend_start =
       (select max(backend_start) from pg_stat_activity where application_name = 'ironfleet')`;
     await vi.waitUntil(async () => (await session.query(hasBegun)).rowCount, EVENTUALLY);
@@ -135,7 +135,7 @@ describe('PostgreSQL', () => {
     expect(await evaluate('table v')).toEqual([[{ n: 1 }]]);
   });
 
-  test('the monitor sees who waits for a lock, does not wait itself, and ends sessions', async () => {
+  test('the monitor lists lock waits, does not block on locks, and terminates sessions', async () => {
     const [holder, waiter] = [await connect(), await connect()];
     await holder.session.query('create table l (); commit; begin; lock l');
     const waiting = waiter.session.query('table l');
@@ -204,7 +204,7 @@ describe('Redis', () => {
     ]);
   });
 
-  test('the monitor runs only commands that read', async () => {
+  test('the monitor runs only read-only commands', async () => {
     const redis = await connect();
     await redis
       .pipeline()
@@ -233,7 +233,7 @@ describe('Redis', () => {
     expect(roundTrips()).toBe(1);
   });
 
-  test('the monitor logs in, outlasts idle clients, ends a connection and promotes', async () => {
+  test('the monitor logs in, survives the idle timeout, kills a connection and promotes', async () => {
     const redis = await connect();
     await redis.call('ACL', 'SETUSER', 'ann', 'on', '>secret', '~*', '&*', '+@all');
     const as = (password: string) => ({
@@ -346,7 +346,7 @@ describe('MariaDB', () => {
     expect(rows).toEqual([{ free: 1, next: 1 }]);
   });
 
-  test('the monitor sees who waits for a lock, does not wait itself, and ends sessions', async () => {
+  test('the monitor lists lock waits, does not block on locks, and terminates sessions', async () => {
     const [holder, waiter] = [await connect(), await connect()];
     await holder.query('create table l (n int); insert into l values (1); lock table l write');
     const { monitor, run, evaluate } = await openMonitor('mariadb', server);

@@ -33,7 +33,7 @@ test.each([
   expect(process.memoryUsage().arrayBuffers - before).toBeLessThan(1 << 20);
 });
 
-test('a decoder stops if a client sends requests without end, and gets no response', () => {
+test('a decoder stops when too many requests are unanswered', () => {
   const decoder = WIRES.postgres.newDecoder();
   const syncs = Buffer.alloc(5 * 200_001, hex('53 00000004'));
   expect(feed(decoder, client(hex('00000009 00030000 00'), syncs)).at(-1)).toMatch(/too many/);
@@ -47,7 +47,7 @@ test('a decimal is a number only if no digit is lost', () => {
   expect(inexact.map(exactNumber)).toEqual(inexact);
 });
 
-test('comments do not make a query of another statement', () => {
+test('comments cannot disguise another statement as a query', () => {
   const queries = ['SELECT 1', ' (select 1)', '-- a\r\n/* b */ with', '# a\nvalues (1)'];
   expect(queries.filter((sql) => !isSqlQuery(sql))).toEqual([]);
   const others = [

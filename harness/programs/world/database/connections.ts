@@ -5,7 +5,7 @@
  * A step involves only one connection, so that a counterexample can show a lane for each.
  */
 import type { Socket } from 'node:net';
-import type { Decoder, Session, WireEvent } from '../../databases/wire/wire.ts';
+import type { DatabaseSession, Decoder, WireEvent } from '../../databases/wire/wire.ts';
 import { WIRES } from '../../databases/wire/wires.ts';
 import type { ProgramStep, StepOutput } from '../messages.ts';
 import { recordUnknownHost } from '../network.ts';
@@ -109,7 +109,7 @@ export class DatabaseConnections {
   }
 
   /** Returns the sessions of the program `peer`, or all sessions if it is undefined. */
-  sessionsOf(peer: string | undefined): readonly Session[] {
+  sessionsOf(peer: string | undefined): readonly DatabaseSession[] {
     return [...this.all].flatMap(({ id, decoder, address }) =>
       decoder && (peer ?? id.peer) === id.peer ? { id: decoder.session, address } : [],
     );

@@ -27,7 +27,7 @@ function simulate(
   return run(deploymentOf(kind, options), scenario, seed, undefined);
 }
 
-const stepsOf = ({ judge }: ProgramsRun): string[] => judge.steps.map(formatStep);
+const stepsOf = ({ checker: judge }: ProgramsRun): string[] => judge.steps.map(formatStep);
 const textOf = (result: ProgramsRun): string => stepsOf(result).join('\n');
 
 describe.each(DATABASE_KINDS)('%s', (kind) => {
@@ -39,8 +39,8 @@ describe.each(DATABASE_KINDS)('%s', (kind) => {
       { kind: 'stop', at: 1_700 },
     ];
     const first = simulate(kind, faults);
-    expect(first.refusal).toBeUndefined();
-    expect(first.judge.steps.flatMap(({ fault }) => fault?.kind ?? [])).toEqual(
+    expect(first.violation).toBeUndefined();
+    expect(first.checker.steps.flatMap(({ fault }) => fault?.kind ?? [])).toEqual(
       faults.map((fault) => fault.kind),
     );
     expect(textOf(first)).toMatch(/db .*exits with code 0/);
@@ -49,7 +49,7 @@ describe.each(DATABASE_KINDS)('%s', (kind) => {
 
   test('loses commits in a power cut with relaxed durability settings', () => {
     const clauseAfterPowerCut = (seed: number) =>
-      simulate(kind, [{ kind: 'powerCut' }], { settings: RELAXED[kind] }, seed).refusal?.clause;
+      simulate(kind, [{ kind: 'powerCut' }], { settings: RELAXED[kind] }, seed).violation?.clause;
     expect([1, 2, 3, 4, 5, 6].some((seed) => clauseAfterPowerCut(seed) === LOST_WRITE_CLAUSE)).toBe(
       true,
     );
@@ -58,7 +58,7 @@ describe.each(DATABASE_KINDS)('%s', (kind) => {
   test('disconnects only the chosen program, and invariant queries do not change the behaviour', () => {
     const faults: Partial<Fault>[] = [{ kind: 'disconnect', peer: 'writer2', for: 0 }];
     const baseline = simulate(kind, faults);
-    const errorSteps = baseline.judge.steps.filter(
+    const errorSteps = baseline.checker.steps.filter(
       ({ program, output }) => program !== 'db' && output.some(({ type }) => type === 'line'),
     );
     expect(errorSteps.map(({ program }) => program)).toEqual(['writer2']);
@@ -67,10 +67,10 @@ describe.each(DATABASE_KINDS)('%s', (kind) => {
         ? ['EVAL_RO', "return redis.call('hlen', 'writer1') < 1000", '0']
         : 'select n < 1000, noise from items';
     const observed = simulate(kind, faults, { invariants: { 'few items': query } });
-    expect(observed.refusal).toBeUndefined();
+    expect(observed.violation).toBeUndefined();
     expect(textOf(observed)).toContain('db has committed');
     // MariaDB seeds RAND() and its handshake from the number of statements so far, the simulator's among them.
-    const traffic = ({ judge }: ProgramsRun): string[] =>
+    const traffic = ({ checker: judge }: ProgramsRun): string[] =>
       judge.steps
         .filter(({ sent, received }) => sent.length > 0 || received !== undefined)
         .map((step) =>
@@ -85,17 +85,17 @@ describe.each(DATABASE_KINDS)('%s', (kind) => {
 });
 
 test('a crash alone loses nothing that Redis has written to its log', () => {
-  expect(simulate('redis', [{}], { settings: RELAXED.redis }).refusal).toBeUndefined();
+  expect(simulate('redis', [{}], { settings: RELAXED.redis }).violation).toBeUndefined();
 });
 
 test('a full disk fails the statements that need space, and a slow one delays commits', () => {
   const full = simulate('postgres', [{ kind: 'fullDisk', at: 100, for: 500 }]);
   expect(textOf(full)).toMatch(/ERROR 53100: could not extend file/);
   const slow = simulate('postgres', [{ kind: 'slowDisk', at: 100, for: 200, by: 700 }]);
-  expect(slow.judge.observations.find(({ name }) => name === 'acknowledged')?.time).toBeGreaterThan(
-    700,
-  );
-  expect([full.refusal, slow.refusal]).toEqual([undefined, undefined]);
+  expect(
+    slow.checker.observations.find(({ name }) => name === 'acknowledged')?.time,
+  ).toBeGreaterThan(700);
+  expect([full.violation, slow.violation]).toEqual([undefined, undefined]);
 });
 
 describe.each(['postgres', 'redis'] as const)('a replica of %s', (kind) => {
@@ -105,15 +105,15 @@ describe.each(['postgres', 'redis'] as const)('a replica of %s', (kind) => {
   test('takes over with all commits, even if it crashes later, unless it lags', () => {
     const crash: Partial<Fault> = { program: 'replica', at: 1_600 };
     const result = simulate(kind, [failover, crash], { replica: 'standby' });
-    expect(result.refusal).toBeUndefined();
+    expect(result.violation).toBeUndefined();
     expect(textOf(result)).toContain('takes over from db');
-    expect(simulate(kind, [lag, failover], { replica: 'standby' }).refusal?.clause).toBe(
+    expect(simulate(kind, [lag, failover], { replica: 'standby' }).violation?.clause).toBe(
       LOST_WRITE_CLAUSE,
     );
   });
 
   test('returns stale reads while it lags', () => {
-    expect(simulate(kind, [lag], { replica: 'reads' }).refusal).toMatchObject({
+    expect(simulate(kind, [lag], { replica: 'reads' }).violation).toMatchObject({
       clause: LOST_WRITE_CLAUSE,
     });
   });
@@ -126,6 +126,6 @@ test('synchronous replication loses nothing at a failover to a replica that lags
   ];
   const settings = { synchronous_standby_names: '*' };
   const result = simulate('postgres', faults, { replica: 'standby', settings });
-  expect(result.refusal).toBeUndefined();
+  expect(result.violation).toBeUndefined();
   expect(textOf(result)).toContain('takes over from db');
 });

@@ -4,7 +4,7 @@
  * It is open in every behaviour, so that pids and ids are the same with and without queries. Its exchanges take no
  * simulated time: the task that serves it has a private clock, which is advanced when the task waits for a timeout.
  */
-import type { Exchange, Login, Monitor } from '../../databases/wire/wire.ts';
+import type { DatabaseMonitor, Login, MonitorExchange } from '../../databases/wire/wire.ts';
 import type { DatabaseLink, DatabaseLinks } from './links.ts';
 import type { Scheduler, ServerTask } from './scheduler.ts';
 
@@ -18,7 +18,7 @@ interface Job {
 }
 
 export interface SessionOptions {
-  readonly newMonitor: () => Monitor;
+  readonly newMonitor: () => DatabaseMonitor;
   readonly login: Login;
   /** Whether a connection has a process or thread of its own. */
   readonly hasOwnTask: boolean;
@@ -38,7 +38,7 @@ export class MonitorSession {
   readonly #scheduler: Scheduler;
   readonly #options: SessionOptions;
   #connection:
-    | { readonly link: DatabaseLink; readonly monitor: Monitor; isLoggedIn: boolean }
+    | { readonly link: DatabaseLink; readonly monitor: DatabaseMonitor; isLoggedIn: boolean }
     | undefined;
   #task: ServerTask | undefined;
   #jobs: Job[] = [];
@@ -50,7 +50,7 @@ export class MonitorSession {
   }
 
   /** Connects, unless already connected. */
-  open(callback: Callback<void> = () => {}): Monitor {
+  open(callback: Callback<void> = () => {}): DatabaseMonitor {
     if (this.#connection !== undefined) return this.#connection.monitor;
     const link: DatabaseLink = this.#links.connect(CLIENT_ADDRESS, (bytes) => {
       if (this.#connection?.link !== link) return;
@@ -67,7 +67,7 @@ export class MonitorSession {
   }
 
   run<Result>(
-    createExchange: (monitor: Monitor) => Exchange<Result>,
+    createExchange: (monitor: DatabaseMonitor) => MonitorExchange<Result>,
     callback?: Callback<Result>,
   ): void {
     this.#enqueue(createExchange(this.open()), callback ?? (() => {}));
@@ -102,7 +102,7 @@ export class MonitorSession {
     return true;
   }
 
-  #enqueue<Result>(exchange: Exchange<Result>, callback: Callback<Result>): void {
+  #enqueue<Result>(exchange: MonitorExchange<Result>, callback: Callback<Result>): void {
     this.#jobs.push({
       resume: (bytes) => {
         const next = exchange.next(bytes);

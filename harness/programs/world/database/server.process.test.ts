@@ -45,7 +45,7 @@ const CLIENT = `
 
 function execute(kind: DatabaseKind, statements: readonly string[], host = 'db') {
   const args = [kind, JSON.stringify({ host }), ...statements];
-  const { lines, refusal } = simulate(projectWith({ 'client.js': CLIENT }), {
+  const { lines, violation: refusal } = simulate(projectWith({ 'client.js': CLIENT }), {
     programs: { db: { database: { kind } }, a: { run: 'client.js', args, exit: 'done' } },
   });
   const clientLines = lines.filter((line) => line.startsWith('a: '));

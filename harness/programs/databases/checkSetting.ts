@@ -1,4 +1,4 @@
-/** # Settings that would let a database server leave the simulation */
+/** # Rejects settings that would let a database server escape the simulation */
 import { UsageError } from '../../../impl/commandLine/usageError.ts';
 import { DATABASES, type DatabaseKind } from './definitions.ts';
 
@@ -11,8 +11,8 @@ const REASONS = {
   process: "the simulator starts the server's process. Remove the setting",
 } as const;
 
-/** Patterns of whole names. */
-const REFUSED: Readonly<Record<DatabaseKind, Partial<Record<keyof typeof REASONS, string>>>> = {
+/** Regular expressions that must match the full name of a setting. */
+const FORBIDDEN: Readonly<Record<DatabaseKind, Partial<Record<keyof typeof REASONS, string>>>> = {
   postgres: {
     files: 'data_directory|(config|hba|ident|external_pid)_file|include\\w*|log_directory',
     listener: 'port|listen_addresses|unix_socket_\\w+|bonjour',
@@ -36,22 +36,26 @@ const REFUSED: Readonly<Record<DatabaseKind, Partial<Record<keyof typeof REASONS
   },
 };
 
-/** Many settings of MariaDB and of extensions name a file to write, so a path is refused by its value. */
-const OUTSIDE = /(?:^|[;,\s])(?:[/~]|\.\.(?:\/|$))|\/\.\.(?:\/|$)/;
+/**
+ * Many settings of MariaDB and of extensions name an output file, so paths outside the data folder are detected by
+ * value.
+ */
+const OUTSIDE_PATH = /(?:^|[;,\s])(?:[/~]|\.\.(?:\/|$))|\/\.\.(?:\/|$)/;
 const NAMES_A_FILE = /file|log|dir|path|index/;
-const ONLY_READ =
+const READ_ONLY_PATHS =
   /^(?:dynamic_library_path|extension_control_path|plugin_dir|secure_file_priv|log_line_prefix)$/;
 
 function reasonFor(kind: DatabaseKind, name: string, value: string): string | undefined {
   if (!/^[a-z_][\w.-]*$/.test(name)) return 'that is not the name of a setting. Correct it';
   if (kind === 'redis' && /(?:^| )--/.test(value))
     return 'its value contains another setting. Write each under its own name';
-  const plain = name.replace(/^loose_/, '');
-  const patterns: Readonly<Record<string, string | undefined>> = REFUSED[kind];
+  const baseName = name.replace(/^loose_/, '');
+  const patterns: Readonly<Record<string, string | undefined>> = FORBIDDEN[kind];
   for (const [topic, reason] of Object.entries(REASONS)) {
-    if (new RegExp(`^(?:${patterns[topic] ?? ''})$`).test(plain)) return reason;
+    if (new RegExp(`^(?:${patterns[topic] ?? ''})$`).test(baseName)) return reason;
   }
-  const isOutside = NAMES_A_FILE.test(plain) && !ONLY_READ.test(plain) && OUTSIDE.test(value);
+  const isOutside =
+    NAMES_A_FILE.test(baseName) && !READ_ONLY_PATHS.test(baseName) && OUTSIDE_PATH.test(value);
   return isOutside ? `${REASONS.files}, or use a relative path` : undefined;
 }
 

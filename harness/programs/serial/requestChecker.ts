@@ -1,4 +1,4 @@
-/** # Records what the clients of `requests` see, and ends a behaviour after their last response */
+/** # Records the responses to `requests`, and ends a behaviour after the last one */
 import { UsageError } from '../../../impl/commandLine/usageError.ts';
 import type { AddCount } from '../../search/campaign/gaps.ts';
 import type { Deployment } from '../deployment.ts';
@@ -7,34 +7,34 @@ import type { CheckSummary } from '../programChecker.ts';
 import type { DeploymentScenario } from '../scenario.ts';
 import { SpecChecker } from '../specChecker.ts';
 import type { ProgramStep, StepOutput } from '../world/messages.ts';
-import type { Interval } from './orders.ts';
+import type { StepInterval } from './orders.ts';
 import { countRequests } from './requestGaps.ts';
 import type { PlannedRequest } from './requestPlan.ts';
-import { formatIndex, type Part } from './requests.ts';
-import type { Reply } from './send.ts';
+import { formatIndex, type RequestsPart } from './requests.ts';
+import type { HttpReply } from './send.ts';
 
-/** A request with its outcome. Its interval is in steps. */
-export interface Exchange extends Interval {
+/** A request with its outcome. */
+export interface HttpExchange extends StepInterval {
   readonly planned: PlannedRequest;
   /** Such as `POST /signup`. */
   readonly name: string;
-  readonly reply: Reply | undefined;
-  /** The step in which the client received the response or gave up, and why it did that. */
+  readonly reply: HttpReply | undefined;
+  /** The step in which the client received the response or gave up. `failure` is the reason for giving up. */
   readonly lastStep: number;
   readonly failure?: string;
 }
 
-/** A server that does not listen after this time never does, in milliseconds. */
-const START_MS = 60_000;
-/** A behaviour goes on for at most this long after its last response, in milliseconds. */
+/** A server that is not listening after this time is assumed never to start. */
+const STARTUP_TIMEOUT_MS = 60_000;
+/** Maximum time for which a behaviour continues after its last response. */
 const SLICE_MS = 250;
 
-export class RequestJudge extends SpecChecker {
+export class RequestChecker extends SpecChecker {
   /** Whether the only serial order that explains the responses has no pauses between its requests. */
   dependsOnPauses = false;
   readonly #description: AnyProgramsDescription;
   readonly #plan: readonly PlannedRequest[];
-  readonly #exchanges = new Map<PlannedRequest, Exchange>();
+  readonly #exchanges = new Map<PlannedRequest, HttpExchange>();
   readonly #deadline: number;
 
   constructor(
@@ -45,15 +45,18 @@ export class RequestJudge extends SpecChecker {
     super(deployment, scenario);
     this.#description = deployment.description;
     this.#plan = plan;
-    this.#deadline = plan.reduce((sum, each) => sum + each.wait + each.request.timeoutMs, START_MS);
+    this.#deadline = plan.reduce(
+      (sum, each) => sum + each.wait + each.request.timeoutMs,
+      STARTUP_TIMEOUT_MS,
+    );
   }
 
   get isComplete(): boolean {
     return this.#exchanges.size === this.#plan.length;
   }
 
-  /** Those that have ended, in the order of the plan. */
-  exchanges(...parts: readonly Part[]): readonly Exchange[] {
+  /** Returns the completed exchanges of these parts, in plan order. */
+  exchanges(...parts: readonly RequestsPart[]): readonly HttpExchange[] {
     return this.#plan
       .filter(({ request }) => parts.includes(request.part))
       .flatMap((planned) => this.#exchanges.get(planned) ?? []);
@@ -80,23 +83,23 @@ export class RequestJudge extends SpecChecker {
     if (output.type !== 'reply' && output.type !== 'failure') return;
     const planned = this.#plan.filter(({ client }) => client === step.program)[output.call];
     if (planned === undefined) return;
-    const made = this.calls.get(`${step.program} ${output.call}`);
-    if (made === undefined) throw this.#unsendable(planned, output.text ?? '');
+    const call = this.calls.get(`${step.program} ${output.call}`);
+    if (call === undefined) throw this.#unsendableError(planned, output.text ?? '');
     const lastStep = this.steps.length - 1;
     this.#exchanges.set(planned, {
-      ...{ planned, name: made.text ?? '', began: made.began, lastStep },
+      ...{ planned, name: call.text ?? '', startStep: call.startStep, lastStep },
       ...(output.type === 'failure'
-        ? { ended: Number.POSITIVE_INFINITY, reply: undefined, failure: output.text }
+        ? { endStep: Number.POSITIVE_INFINITY, reply: undefined, failure: output.text }
         : // Only `send` reports the replies of these clients.
-          { ended: lastStep, reply: output.value as Reply }),
+          { endStep: lastStep, reply: output.value as HttpReply }),
     });
   }
 
-  #unsendable({ request }: PlannedRequest, why: string): UsageError {
+  #unsendableError({ request }: PlannedRequest, reason: string): UsageError {
     const setup = this.exchanges('setup').map(
       ({ name, reply, failure }) =>
         `\n  In \`setup\`, ${name} got ${reply?.text ?? `no response (${failure})`}.`,
     );
-    return new UsageError(`${formatIndex(request)} cannot be sent: ${why}${setup.join('')}`);
+    return new UsageError(`${formatIndex(request)} cannot be sent: ${reason}${setup.join('')}`);
   }
 }
