@@ -28,7 +28,7 @@ import { transientIdentity } from '../../impl/identity/transientIdentity.ts';
 import type { Surroundings } from '../../impl/server/serve.ts';
 import { HistoryWriter } from '../evidence/history/writer.ts';
 import { Random } from '../simulation/random.ts';
-import type { ClientWorkload, RequestClient } from './serving.ts';
+import type { ClientWorkload, ConnectedClient } from './serving.ts';
 
 const OPTIONS = {
   clients: wholeNumber(1, 1_000),
@@ -62,10 +62,10 @@ export async function runClients(
   const writer =
     history === undefined ? undefined : HistoryWriter.create(history, serviceType, overwrite);
   const intervalMs = rate === undefined ? 0 : (1_000 * clients) / rate;
-  const connected: RequestClient[] = [];
+  const connected: ConnectedClient[] = [];
   let answered = 0;
   const run = async (
-    client: RequestClient,
+    client: ConnectedClient,
     number: number,
     stopSignal: AbortSignal,
   ): Promise<void> => {
@@ -112,7 +112,7 @@ interface PendingRequest {
  * Sends one request at a time, and retries the servers in turn until one replies. Works for any system whose replies a
  * predicate can recognise. RSL and SHT have dedicated clients.
  */
-export class ServerClient implements RequestClient {
+export class ServerClient implements ConnectedClient {
   readonly #network: ClientNetwork;
   readonly #isReplyTo: (reply: Uint8Array, request: Uint8Array) => boolean;
   #pending: PendingRequest | undefined;

@@ -100,7 +100,7 @@ describe('a predicate that does not return a boolean is reported:', () => {
       { spec: { view, next: {}, initial: here } },
       { spec: { view, next: {}, packets: here } },
     ]) {
-      expect(violationOf(overrides)).toMatch(/here.*it gives .*, and must return true or false/s);
+      expect(violationOf(overrides)).toMatch(/here.*it returns .*, and must return true or false/s);
     }
   });
 
@@ -111,7 +111,7 @@ describe('a predicate that does not return a boolean is reported:', () => {
     };
     const list = () => [];
     await expect(exploreWith({ exploreWhile: list })).rejects.toThrow(
-      'counting cannot be explored: `exploreWhile`: it gives [], and must return true or false',
+      'counting cannot be explored: `exploreWhile`: it returns [], and must return true or false',
     );
     await expect(exploreWith({ sometimes: { here: list } })).rejects.toThrow('here: it returns []');
   });
