@@ -24,7 +24,7 @@ test.for([
   ['a value that was never written', [set('a'), get('b')], []],
 ])('explains %s', ([, messages, expected]) => {
   const calls = messages.map(([request, reply], index) => ({
-    made: { client: 'c', request: index, began: 2 * index, ended: 2 * index + 1 },
+    original: { client: 'c', request: index, startStep: 2 * index, endStep: 2 * index + 1 },
     request: encodeRequest(request),
     reply: encodeReply(reply),
   }));

@@ -34,7 +34,7 @@ export type CancelSignal = Pick<AbortSignal, 'aborted'> | undefined;
  */
 export type Coroutine<Result> = Generator<(ms: number) => void, Result>;
 
-export interface ResponseWithSteps extends WorldReply {
+export interface ReplyWithSteps extends WorldReply {
   readonly steps: readonly ProgramStep[];
 }
 
@@ -82,10 +82,10 @@ class WorldConnection {
     this.#relay.on('error', () => {}).unref();
   }
 
-  send(command: WorldRequest): void {
-    if ('begin' in command) this.#notify({ folder: command.begin.folder });
+  send(request: WorldRequest): void {
+    if ('begin' in request) this.#notify({ folder: request.begin.folder });
     Atomics.add(this.shared, REQUEST_COUNT, 1);
-    this.#messages.port1.postMessage(command);
+    this.#messages.port1.postMessage(request);
   }
 
   receive(): ProgramStep | WorldReply | undefined {
@@ -107,7 +107,7 @@ class WorldConnection {
 
 let connection: WorldConnection | undefined;
 let inProcess = false;
-/** The commands of the current behaviour, which are replayed if the world moves to a child process. */
+/** The requests of the current behaviour, which are replayed if the world moves to a child process. */
 let history: WorldRequest[] = [];
 
 export function stopWorld(): void {
@@ -122,25 +122,25 @@ export function* beginBehaviour(worldConfig: WorldConfig, signal: CancelSignal):
 }
 
 /**
- * Sends a command to the world and returns its response. Throws `Stopped` if the signal aborts. A step that hangs or
+ * Sends a request to the world and returns its reply. Throws `Stopped` if the signal aborts. A step that hangs or
  * crashes becomes the last step, and carries a violation.
  */
 export function* callWorld(
-  command: WorldRequest,
+  request: WorldRequest,
   world: WorldConfig,
   signal: CancelSignal,
-): Coroutine<ResponseWithSteps> {
-  if ('begin' in command) history = [];
-  history.push(command);
-  let response = yield* request(command, world, signal);
-  if (!response.needsProcess) return response;
+): Coroutine<ReplyWithSteps> {
+  if ('begin' in request) history = [];
+  history.push(request);
+  let reply = yield* roundTrip(request, world, signal);
+  if (!reply.needsProcess) return reply;
   stopWorld();
   inProcess = true;
   for (const earlier of history) {
-    response = yield* request(earlier, world, signal);
+    reply = yield* roundTrip(earlier, world, signal);
     if (connection === undefined) break;
   }
-  return response;
+  return reply;
 }
 
 function giveUp(cause: string): never {
@@ -148,19 +148,19 @@ function giveUp(cause: string): never {
   throw new Error(`programs cannot be simulated on Node ${process.versions.node}: ${cause}`);
 }
 
-function* request(
-  command: WorldRequest,
+function* roundTrip(
+  request: WorldRequest,
   world: WorldConfig,
   signal: CancelSignal,
-): Coroutine<ResponseWithSteps> {
+): Coroutine<ReplyWithSteps> {
   connection ??= new WorldConnection(inProcess);
   const current = connection;
   const { shared } = current;
   const steps: ProgramStep[] = [];
-  current.send(command);
+  current.send(request);
   for (;;) {
     // This order of reads misses neither a wake-up nor a message sent before a failure.
-    const responseCount = Atomics.load(shared, REPLY_COUNT);
+    const replyCount = Atomics.load(shared, REPLY_COUNT);
     const failure = current.failure();
     for (let message = current.receive(); message !== undefined; message = current.receive()) {
       if ('program' in message) steps.push(message);
@@ -172,7 +172,7 @@ function* request(
     }
     if (failure?.kind === 'largeHeap') return { time: 0, events: 0, steps: [], needsProcess: true };
     if (failure !== undefined) {
-      if (!current.isLoaded || !('until' in command)) giveUp(failure.detail.join('\n'));
+      if (!current.isLoaded || !('until' in request)) giveUp(failure.detail.join('\n'));
       stopWorld();
       const step = lastStep(failure, world, shared[MACHINE] ?? 0, steps.at(-1)?.time ?? 0);
       return { time: step.time, events: 0, steps: [...steps, step] };
@@ -181,7 +181,7 @@ function* request(
       stopWorld();
       throw new Stopped();
     }
-    yield (ms) => void Atomics.wait(shared, REPLY_COUNT, responseCount, ms);
+    yield (ms) => void Atomics.wait(shared, REPLY_COUNT, replyCount, ms);
   }
 }
 

@@ -13,7 +13,7 @@ export interface SerialRun {
   readonly violatedClause?: string | undefined;
 }
 
-export interface OrderComparison {
+export interface SerialComparison {
   readonly order: readonly HttpExchange[];
   /** The exchanges of the concurrent run: `order`, followed by `after`. */
   readonly observed: readonly HttpExchange[];
@@ -61,7 +61,7 @@ function formatDetail(a: HttpReply | undefined, b: HttpReply | undefined): strin
 }
 
 function formatSerial(
-  { order, observed, serial, mismatches }: OrderComparison,
+  { order, observed, serial, mismatches }: SerialComparison,
   isOnly: boolean,
 ): string {
   const outcomes = mismatches.map((index) => {
@@ -83,7 +83,7 @@ function formatSerial(
 /** Servers with optimistic or advisory locks send these to the loser of a race, on purpose. */
 const CONFLICTS = [409, 412, 423, 429, 503];
 
-function formatHint({ order, mismatches }: OrderComparison): readonly string[] {
+function formatHint({ order, mismatches }: SerialComparison): readonly string[] {
   const status = mismatches
     .map((index) => order[index]?.reply?.status ?? 0)
     .find((each) => CONFLICTS.includes(each));
@@ -94,7 +94,7 @@ function formatHint({ order, mismatches }: OrderComparison): readonly string[] {
 /** `closest` has a comparison for each serial order, the closest first. */
 export function formatRace(
   concurrent: readonly HttpExchange[],
-  closest: readonly OrderComparison[],
+  closest: readonly SerialComparison[],
 ): readonly string[] {
   const shown = closest.slice(0, MAX_ORDERS);
   const after = new Set(

@@ -19,7 +19,7 @@ import type { CancelSignal, Coroutine } from '../worldThread.ts';
 import {
   formatInstability,
   formatRace,
-  type OrderComparison,
+  type SerialComparison,
   type SerialRun,
 } from './explanation.ts';
 import { serialOrders } from './orders.ts';
@@ -73,8 +73,8 @@ export class SerialCheck {
     const run = (order: readonly HttpExchange[], timing: Timing) =>
       this.#cached(this.#scenarioOf(scenario, order, timing), timing.seed, signal);
     /** Returns `undefined` as soon as an order matches; otherwise all comparisons, closest first. */
-    function* compareAll(timing: Timing): Coroutine<OrderComparison[] | undefined> {
-      const all: OrderComparison[] = [];
+    function* compareAll(timing: Timing): Coroutine<SerialComparison[] | undefined> {
+      const all: SerialComparison[] = [];
       for (const order of serialOrders(concurrent)) {
         const [observed, serial] = [[...order, ...after], yield* run(order, timing)];
         const mismatches = findMismatches(
@@ -149,7 +149,7 @@ export class SerialCheck {
 /** The violating step is that of the last response that the message mentions. */
 function violationOf(
   checker: RequestChecker,
-  closest: readonly OrderComparison[],
+  closest: readonly SerialComparison[],
 ): HistoryViolation {
   const concurrent = checker.exchanges('concurrent');
   const mismatches = closest.flatMap(({ observed, mismatches }) =>

@@ -92,7 +92,7 @@ function arrayText(bytes: Buffer, element: Type): string {
 function textLiteral(text: string, oid: number): string {
   const kind = TYPES.get(oid)?.kind;
   if (kind === 'boolean' && (text === 't' || text === 'f')) return String(text === 't');
-  // Most drivers leave the types of parameters to the server.
+  // Drivers typically let the server infer the types of parameters.
   const mayBeNumber = oid === 0 || kind === 'decimal' || kind === 'float';
   const isNumber = mayBeNumber && /^-?(0|[1-9]\d*)(\.\d+)?(e[+-]\d+)?$/.test(text);
   return isNumber ? valueText(text) : quoted(text);
