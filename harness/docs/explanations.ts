@@ -74,7 +74,7 @@ export class Explanations {
     if (action === undefined || service === undefined) return undefined;
     const numbers = (this.#mutations.get(service) ?? [])
       .filter(({ actions }) => actions.length === 1 && actions[0] === action)
-      .flatMap(({ killedBy: refusedBy }) => refusedBy);
+      .flatMap(({ killedBy }) => killedBy);
     const links = this.invariants
       .filter(({ number }) => numbers.includes(number))
       .map(({ number }) => `[${number}](${this.linkTo(number)})`);
@@ -84,8 +84,7 @@ export class Explanations {
   /** Returns the mutations that show why an invariant is needed, preferring those that no other clause kills. */
   mutationsKilledBy({ number, service }: Invariant): readonly MutationSummary[] {
     const killed = (this.#mutations.get(service) ?? []).filter(
-      ({ killedBy: refusedBy, isKilledQuickly: showsSoon }) =>
-        showsSoon && refusedBy.includes(number),
+      ({ killedBy, isKilledQuickly }) => isKilledQuickly && killedBy.includes(number),
     );
     const killedExclusively = killed.filter(hasSingleKiller);
     return killedExclusively.length > 0 ? killedExclusively : killed;
@@ -130,8 +129,7 @@ export class Explanations {
   }
 }
 
-const hasSingleKiller = ({ killedBy: refusedBy }: MutationSummary): boolean =>
-  refusedBy.length === 1;
+const hasSingleKiller = ({ killedBy }: MutationSummary): boolean => killedBy.length === 1;
 
 const commandsFor = (service: DocumentedService, mutations: readonly MutationSummary[]): string =>
   [

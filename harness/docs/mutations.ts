@@ -57,7 +57,7 @@ const summarise = <State, Message>(
       actions: actionsChangedBy(change, actions),
       isKilledQuickly: !SLOW_TO_KILL.has(name),
     }))
-    .filter(({ killedBy: refusedBy }) => refusedBy.some(isInvariantNumber))
+    .filter(({ killedBy }) => killedBy.some(isInvariantNumber))
     .sort((a, b) => a.killedBy.length - b.killedBy.length);
 
 /** Finds the actions that a mutation replaces, by applying it to a stub protocol. */

@@ -71,11 +71,11 @@ interface ProcessHistory {
 }
 
 function countPrograms(
-  { worldConfig: order, checker }: ProgramsRun,
+  { worldConfig, checker }: ProgramsRun,
   firstFaultAt: number,
   count: AddCount,
 ): void {
-  const machines = order.machines.filter(({ client, command }) => command && !client);
+  const machines = worldConfig.machines.filter(({ client, command }) => command && !client);
   const histories = new Map<string, ProcessHistory>();
   for (const { program, time, action, output } of checker.steps) {
     if (action === 'start') histories.set(program, { hasDied: false, hasWorked: false });
@@ -113,11 +113,8 @@ function countPrograms(
 const neverStarted = ({ group, after }: MachineConfig): string =>
   `${group} never started${after === undefined ? '' : ` (\`after\` makes it wait until ${after} listens on a port)`}`;
 
-function countServers(
-  { worldConfig: order, checker, coverage }: ProgramsRun,
-  count: AddCount,
-): void {
-  for (const [index, { name, database }] of order.machines.entries()) {
+function countServers({ worldConfig, checker, coverage }: ProgramsRun, count: AddCount): void {
+  for (const [index, { name, database }] of worldConfig.machines.entries()) {
     if (database === undefined || !checker.steps.some(({ program }) => program === name)) continue;
     const [text, hasListened] = [`${name} never listened`, coverage?.machines[index]?.hasListened];
     count('servers', name, 1);

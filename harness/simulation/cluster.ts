@@ -354,9 +354,9 @@ export class Cluster<Impl extends Host, State, Message, Ghost, Spec>
   }
 
   /** Checks that each frame matches the bytes sent, so that the host did not modify them afterwards. */
-  #checkFrames(host: number, { operations: done, frames }: SimulatedIo): void {
+  #checkFrames(host: number, { operations, frames }: SimulatedIo): void {
     let sent = 0;
-    for (const operation of done) {
+    for (const operation of operations) {
       if (operation.type !== 'send') continue;
       this.monitor.observeFrame(host, frames[sent++] as Uint8Array, operation.bytes);
     }
@@ -364,10 +364,10 @@ export class Cluster<Impl extends Host, State, Message, Ghost, Spec>
 
   /** Returns the packets that a host sent in its latest step, and those it wants redelivered. */
   takeSent(host: number): readonly FramedPacket[] {
-    const { operations: done, frames } = this.#io;
+    const { operations, frames } = this.#io;
     const src = this.names[host] as EndPoint;
     const sent: FramedPacket[] = [];
-    for (const operation of done) {
+    for (const operation of operations) {
       if (operation.type !== 'send') continue;
       const { dst, bytes } = operation;
       const packet = this.parcelOf(src, dst, bytes, frames[sent.length]);

@@ -49,8 +49,8 @@ export async function importSystem(path: string): Promise<System> {
   if (system !== undefined) return system;
   const service = services.get(file);
   if (service !== undefined) {
-    const { userService: ownService } = await import('../services/rsl/userService.ts');
-    return ownService(service, exported.application, exported.request);
+    const { userService } = await import('../services/rsl/userService.ts');
+    return userService(service, exported.application, exported.request);
   }
   throw new UsageError(
     `${path} exports no system; its default export must be what defineSystem or definePrograms returns, and is `

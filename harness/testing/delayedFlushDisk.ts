@@ -38,7 +38,7 @@ export function runOnDelayedFlushDisks(seed: number): number {
     run.requireProgress();
     return steps;
   } finally {
-    for (const disk of disks) disk.remove();
+    for (const disk of disks) disk.dispose();
   }
 }
 
@@ -105,7 +105,7 @@ class DelayedFlushDisk extends NodeDisk implements RunDisk {
   }
 
   /** Removes the folder. */
-  remove(): void {
+  dispose(): void {
     rmSync(this.#root, { recursive: true });
   }
 }

@@ -61,7 +61,7 @@ async function run(name: string, options: Options): Promise<void> {
   const { stopSignal } = await import('../../../impl/server/stopSignals.ts');
   const { abortAfter } = await import('../../../impl/framework/timers.ts');
   const { runCrashes } = await import('../crash/program.ts');
-  const { formatCrashReport: crashReport } = await import('../crash/report.ts');
+  const { formatCrashReport } = await import('../crash/report.ts');
   const { findService } = await import('../local/services.ts');
   const { printReport } = await import('./printReport.ts');
   const { showProgress } = await import('./progress.ts');
@@ -94,7 +94,7 @@ async function run(name: string, options: Options): Promise<void> {
     printReport(
       json
         ? JSON.stringify({ service: service.name, seed, ...report })
-        : crashReport(service, seed, report),
+        : formatCrashReport(service, seed, report),
     );
     process.exitCode = report.failure === undefined && report.cycles > 0 ? 0 : 1;
   } finally {

@@ -35,11 +35,7 @@ export async function replayCommand(path: string, options: ReplayOptions): Promi
   if (saved === undefined) return replayModel(path, content, options);
   const system = options.system ?? systemOf(path, saved);
   const service = campaignOf(await loadSystem(system), saved);
-  const {
-    failure,
-    isReproduced: isRepeated,
-    note,
-  } = reproduceInCurrentWorld(service, saved, options.full);
+  const { failure, isReproduced, note } = reproduceInCurrentWorld(service, saved, options.full);
   const explain = options.report !== undefined || options.export !== undefined;
   const {
     text,
@@ -47,7 +43,7 @@ export async function replayCommand(path: string, options: ReplayOptions): Promi
     story: steps,
     record,
   } = explainFailure(service, failure, options.full, explain);
-  if (!isRepeated && refusal === undefined) {
+  if (!isReproduced && refusal === undefined) {
     printReport(options.json ? JSON.stringify({ verdict: 'unrepeatable', note }) : `${note}`);
     return 1;
   }

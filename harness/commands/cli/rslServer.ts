@@ -46,14 +46,12 @@ export function register(program: Command): void {
       const { parseServerOptions, SERVER_KEYS } = await import(
         '../../../impl/rsl/serverOptions.ts'
       );
-      const { waitForServiceFile: whenServiceIsThere } = await import(
-        '../../../impl/server/start.ts'
-      );
+      const { waitForServiceFile } = await import('../../../impl/server/start.ts');
       const { serveInProcess } = await import('../../../impl/server/serverProcess.ts');
       const serverArgs = serverArguments(args, SERVER_KEYS);
       await serveInProcess(async (context) => {
         const options = parseServerOptions(serverArgs.options);
-        const service = await whenServiceIsThere(serverArgs, options, context);
+        const service = await waitForServiceFile(serverArgs, options, context);
         requireServiceType(service, ...types);
         const serviceClass = await (services[service.serviceType] as () => Promise<ServiceClass>)();
         return runRslServer(serviceClass, serverArgs, context);

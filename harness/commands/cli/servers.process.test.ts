@@ -196,7 +196,7 @@ test.skipIf(!existsSync('/proc/self/fd'))('a replica must be able to delete its 
 
 test.each([LOCK, RSL, SHT])(
   '$command loads neither the protocol nor any checker',
-  async ({ type, hostModule: host }) => {
+  async ({ type, hostModule }) => {
     const coverage = join(directory, type);
     const env = { NODE_V8_COVERAGE: coverage };
     const server = (services.get(type) as TestService).start(1, [], { env });
@@ -206,7 +206,7 @@ test.each([LOCK, RSL, SHT])(
       const { result } = JSON.parse(readFileSync(join(coverage, file), 'utf8'));
       return result.map(({ url }: { url: string }) => url.replace(/.*\/dist\//, 'dist/'));
     });
-    expect(modules).toContain(host);
+    expect(modules).toContain(hostModule);
     expect(modules.filter((url) => /^dist\/(protocol|refinement)\//.test(url))).toEqual([]);
     // The registry and settings modules are allowed: they list names, and load nothing else.
     const forbidden =

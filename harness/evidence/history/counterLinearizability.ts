@@ -266,8 +266,8 @@ class Search {
   }
 
   #opOf(choice: number): CounterOp {
-    const { ops, unanswered: unknown } = this.#timeline;
-    return this.#meaningOf((choice < 0 ? unknown[~choice]?.op : ops[choice]) as number);
+    const { ops, unanswered } = this.#timeline;
+    return this.#meaningOf((choice < 0 ? unanswered[~choice]?.op : ops[choice]) as number);
   }
 }
 

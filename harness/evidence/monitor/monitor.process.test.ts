@@ -67,7 +67,7 @@ test('reports an illegal step while the servers keep running', async () => {
   expect([code, stdout]).toEqual([1, expect.stringContaining(`REFUSED: ${forged}, line 101`)]);
   expect(stdout).toMatch(/at +\.complete/);
   expect(readdirSync(folder)).not.toEqual([]);
-  expect(servers.map(({ hasExited: hasEnded }) => hasEnded)).toEqual([false, false, false]);
+  expect(servers.map(({ hasExited }) => hasExited)).toEqual([false, false, false]);
   expect((await clients.stop('SIGINT')).code).toBe(0);
 });
 

@@ -60,9 +60,9 @@ const baseSystem = defineSystem({
 export const system: System = {
   ...baseSystem,
   exploration: async () => {
-    const { withMutations: withMistakes } = await import('../../search/explorer/withMutations.ts');
-    const { MUTATIONS: MISTAKES } = await import('./mistakes.ts');
-    return withMistakes(await baseSystem.exploration(), MISTAKES);
+    const { withMutations } = await import('../../search/explorer/withMutations.ts');
+    const { MUTATIONS } = await import('./mistakes.ts');
+    return withMutations(await baseSystem.exploration(), MUTATIONS);
   },
   mutants: () => import('./mutants/all.ts'),
 };

@@ -111,8 +111,8 @@ export function arbitraryReplicas(
   const wire = wireOf(service.application, false);
   const start = { system, refinement, service, parameters, names: replicas, wire };
   const syntheticPacket = () => {
-    const { mutator: altered } = induction;
-    const packet = withByteNames(altered.mutatePacket(altered.randomPacket(random), random));
+    const { mutator } = induction;
+    const packet = withByteNames(mutator.mutatePacket(mutator.randomPacket(random), random));
     if (!random.happens(FORGED_RATE)) return packet;
     const context = { replicas, application: service.application, clients: CLIENTS, inBytes: true };
     return { ...packet, src: random.pick(replicas), msg: forgedMessage(context, random) };

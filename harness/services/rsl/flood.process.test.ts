@@ -84,11 +84,11 @@ describe.each(MODES)('replicas over TLS, %s', (_, options) => {
       await honest.submit(SET);
       peak = Math.max(peak, residentMiB());
     }
-    const { sent: taken = 0, calls: answeredAfter = 0 } = flooder.progress ?? {};
+    const { sent = 0, calls: answeredAfter = 0 } = flooder.progress ?? {};
     // The honest client waits only behind the flooder's queued requests, not behind all that it has sent.
     expect((answeredAfter - answeredBefore) / CALLS).toBeLessThan(1_500);
     // The flooder's unserved requests wait in the operating system's buffers, which are bounded.
-    expect(taken - answeredAfter).toBeLessThan(20_000);
+    expect(sent - answeredAfter).toBeLessThan(20_000);
     expect(peak - before).toBeLessThan(250);
     await flooder.stop();
     const exits = await Promise.all(replicas.map((replica) => replica.stop()));

@@ -35,10 +35,10 @@ export class ExpiryCheck {
     const calls = [...callsByName.values()];
     const set = calls.find(({ request }) => request.op === 'set' && request.value === value);
     const isExtended = calls.some(
-      ({ request, endStep: ended = Number.POSITIVE_INFINITY }) =>
+      ({ request, endStep = Number.POSITIVE_INFINITY }) =>
         request.key === key
         && (request.op === 'expire' || request.op === 'persist')
-        && ended >= (set?.startStep ?? 0),
+        && endStep >= (set?.startStep ?? 0),
     );
     if (set === undefined || isExtended || timeOf(set) < this.#quietFrom) return undefined;
     return read.reply !== value;

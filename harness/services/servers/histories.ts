@@ -40,11 +40,11 @@ export function histories(
   const backup = allCalls.find(({ request }) => Object(request).op === 'backup');
   const { startStep: from = 0, endStep: to = 0 } = backup ?? {};
   const backedUp = main
-    .filter(({ startStep: began }) => began <= to)
-    .map(({ endStep: ended = to, ...rest }) => (ended < from ? { ...rest, ended } : rest));
+    .filter(({ startStep }) => startStep <= to)
+    .map(({ endStep = to, ...rest }) => (endStep < from ? { ...rest, ended: endStep } : rest));
   const lost = main.filter(
-    ({ startStep: began, request }) =>
-      began > to && request.op === 'message' && request.value === STATUS,
+    ({ startStep, request }) =>
+      startStep > to && request.op === 'message' && request.value === STATUS,
   );
   return [main, ...(restored.length > 0 ? [[...backedUp, ...lost, ...restored]] : [])].map(
     (calls) => ({

@@ -138,7 +138,7 @@ export class ServerChecker extends ProgramChecker {
 
   #checkExit(
     { program, time }: ProgramStep,
-    { code, signal, wasStopRequested: isAsked, file, detail }: Exit,
+    { code, signal, wasStopRequested, file, detail }: Exit,
   ): void {
     this.#clients.delete(program);
     this.#isOver ||= program === OPERATOR;
@@ -152,7 +152,7 @@ export class ServerChecker extends ProgramChecker {
       );
     if (code === undefined && signal === undefined)
       throw this.runtimeViolation('a server has no uncaught error', detail);
-    const isGraceful = isAsked && (code === 0 || signal === 'SIGTERM');
+    const isGraceful = wasStopRequested && (code === 0 || signal === 'SIGTERM');
     const isCausedByFault = signal
       ? hadFault('pause', 'slow', 'slowDisk')
       : (code === 1 || code === 2) && hadFault('fullDisk');
@@ -167,7 +167,7 @@ export class ServerChecker extends ProgramChecker {
       this.#disruptedUntil = Math.max(this.#disruptedUntil, time);
       return;
     }
-    const clause = isAsked
+    const clause = wasStopRequested
       ? `after SIGTERM a server ends with exit code 0 within ${GRACE_MS / 1_000} s`
       : 'a server does not end by itself, unless its disk is full';
     this.causes = [
@@ -190,8 +190,8 @@ export class ServerChecker extends ProgramChecker {
     throw new LivenessViolation({ host, step: this.steps.length, action: 'wait' }, { failed });
   }
 
-  #timeOf({ startStep: began }: ClientCall): number {
-    return this.steps[began]?.time ?? 0;
+  #timeOf({ startStep }: ClientCall): number {
+    return this.steps[startStep]?.time ?? 0;
   }
 
   #livenessViolation(clause: string, call: ClientCall, failure?: string): LivenessViolation {
@@ -240,7 +240,7 @@ export class ServerChecker extends ProgramChecker {
     // The operator's tasks during faults are possible causes of invalid data.
     this.causes = [...this.calls.values()]
       .filter((call) => call.client === OPERATOR && this.#timeOf(call) <= this.#scenario.healsAt)
-      .map(({ startStep: began }) => began);
+      .map(({ startStep }) => startStep);
     const { files, bytes } = filesOf(OPERATOR);
     const [, , start, end] = files.find(([path]) => path.endsWith(DIRECTORY_FILE)) ?? [];
     checkData(

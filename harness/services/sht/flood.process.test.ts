@@ -47,10 +47,10 @@ describe.each(MODES)('hosts over TLS, %s', (_, options) => {
     expect((calls - answered) / CALLS).toBeLessThan(1_500);
     expect(peak - before).toBeLessThan(250);
     // A client that never acknowledges gets no more answers, but its messages are still read.
-    const { sent: taken } = await silent.until(
+    const { sent } = await silent.until(
       (progress) => progress.calls >= 1_024 && progress.sent > 10_000,
     );
-    await silent.until((progress) => progress.sent > taken + 10_000);
+    await silent.until((progress) => progress.sent > sent + 10_000);
     expect((await silent.stop()).calls).toBe(1_024);
     await flooder.stop();
     honest.close();

@@ -22,19 +22,21 @@ function renderCell({ kind, text, label, statement }: SessionRow): Markup {
 export function sessionSection(record: BehaviourRecord): Markup | undefined {
   const table = sessionTableOf(record, MAX_COLUMNS);
   if (table === undefined) return undefined;
-  const { headers: heads, note } = table;
+  const { headers, note } = table;
   const rows = table.rows.map((row) => {
     const { step = -1, column, kind, source } = row;
     const { label, number = label, clock } = record.steps[step] ?? {};
     const link = number === undefined ? undefined : html`<a href="#${step}">${number}</a>`;
     const cells =
       column === undefined
-        ? html`<td colspan="${heads.length}">${renderCell(row)}</td>`
-        : heads.map((_, index) => html`<td>${index === column ? renderCell(row) : undefined}</td>`);
+        ? html`<td colspan="${headers.length}">${renderCell(row)}</td>`
+        : headers.map(
+            (_, index) => html`<td>${index === column ? renderCell(row) : undefined}</td>`,
+          );
     return html`<tr class="${kind}"><td class="number">${link}</td><td class="number">${clock}</td>${cells}<td class="line"><code>${source}</code></td></tr>
 `;
   });
-  return html`<table><thead><tr><th class="number">step</th><th class="number">ms</th>${heads.map((head) => html`<th class="session">${head}</th>`)}<th class="line">sent by</th></tr></thead>
+  return html`<table><thead><tr><th class="number">step</th><th class="number">ms</th>${headers.map((head) => html`<th class="session">${head}</th>`)}<th class="line">sent by</th></tr></thead>
 <tbody>${rows}</tbody></table>
 <p class="quiet">${note}</p>
 ${record.refusal && html`<pre>${record.refusal.message}</pre>`}`;

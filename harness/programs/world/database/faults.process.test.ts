@@ -27,7 +27,7 @@ function simulate(
   return run(deploymentOf(kind, options), scenario, seed, undefined);
 }
 
-const stepsOf = ({ checker: judge }: ProgramsRun): string[] => judge.steps.map(formatStep);
+const stepsOf = ({ checker }: ProgramsRun): string[] => checker.steps.map(formatStep);
 const textOf = (result: ProgramsRun): string => stepsOf(result).join('\n');
 
 describe.each(DATABASE_KINDS)('%s', (kind) => {
@@ -70,8 +70,8 @@ describe.each(DATABASE_KINDS)('%s', (kind) => {
     expect(observed.violation).toBeUndefined();
     expect(textOf(observed)).toContain('db has committed');
     // MariaDB seeds RAND() and its handshake from the number of statements so far, the simulator's among them.
-    const traffic = ({ checker: judge }: ProgramsRun): string[] =>
-      judge.steps
+    const traffic = ({ checker }: ProgramsRun): string[] =>
+      checker.steps
         .filter(({ sent, received }) => sent.length > 0 || received !== undefined)
         .map((step) =>
           formatStep({

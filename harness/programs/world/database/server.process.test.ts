@@ -45,11 +45,11 @@ const CLIENT = `
 
 function execute(kind: DatabaseKind, statements: readonly string[], host = 'db') {
   const args = [kind, JSON.stringify({ host }), ...statements];
-  const { lines, violation: refusal } = simulate(projectWith({ 'client.js': CLIENT }), {
+  const { lines, violation } = simulate(projectWith({ 'client.js': CLIENT }), {
     programs: { db: { database: { kind } }, a: { run: 'client.js', args, exit: 'done' } },
   });
   const clientLines = lines.filter((line) => line.startsWith('a: '));
-  return { results: clientLines.map((line) => JSON.parse(line.slice(3))), refusal };
+  return { results: clientLines.map((line) => JSON.parse(line.slice(3))), refusal: violation };
 }
 
 /** Generates statements for three sessions, configured to fail instead of waiting for a lock. */

@@ -95,24 +95,24 @@ describe('a counterexample', () => {
 });
 
 describe('supportingInvariants', () => {
-  const { names: numbers } = new Induction(MODELS[0] as RslInductionModel).invariants;
+  const { names } = new Induction(MODELS[0] as RslInductionModel).invariants;
   const options = { seed: 2, states: 600, strange: 1, enough: 1 };
 
   test('finds none for an invariant that is inductive on its own', () => {
-    expect(supportingInvariants(MODELS, 'R17', numbers, { ...options, states: 60 })).toMatchObject({
+    expect(supportingInvariants(MODELS, 'R17', names, { ...options, states: 60 })).toMatchObject({
       needs: [],
       remaining: undefined,
     });
   });
 
   test('finds each with a counterexample that only it excludes', () => {
-    const { needs, because, remaining } = supportingInvariants(MODELS, 'R24', numbers, options);
+    const { needs, because, remaining } = supportingInvariants(MODELS, 'R24', names, options);
     expect(needs).toEqual(expect.arrayContaining(['R23', 'R38']));
     expect([[...because.keys()], remaining]).toEqual([needs, undefined]);
   });
 
   test('returns the counterexample that no invariant excludes', () => {
-    const rest = numbers.filter((number) => number !== 'R31');
+    const rest = names.filter((number) => number !== 'R31');
     const { remaining } = supportingInvariants(MODELS, 'R29', rest, options);
     expect(remaining?.counterexample.law).toBe('R29');
   });

@@ -26,10 +26,10 @@ describe('the invariants of the hash table', () => {
   });
 
   test('are all checked, except B4, which generated states do not determine', () => {
-    const { invariantNames: numbers, invariants } = new Induction(MODELS[0] as ShtInductionModel);
-    expect(numbers).toEqual(invariants.names.filter((number) => number !== 'B4'));
-    expect(numbers.slice(0, 3)).toEqual(['S1', 'S2', 'S3']);
-    expect(numbers.length).toBeGreaterThan(25);
+    const { invariantNames, invariants } = new Induction(MODELS[0] as ShtInductionModel);
+    expect(invariantNames).toEqual(invariants.names.filter((number) => number !== 'B4'));
+    expect(invariantNames.slice(0, 3)).toEqual(['S1', 'S2', 'S3']);
+    expect(invariantNames.length).toBeGreaterThan(25);
   });
 
   test.each([
