@@ -1,9 +1,10 @@
 import { execFileSync } from 'node:child_process';
-import { mkdirSync, writeFileSync } from 'node:fs';
+import { mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { transformSync } from 'esbuild';
 import { beforeAll, expect, test } from 'vitest';
 import { testFolder } from '../testing/testFolder.ts';
+import { memberModules } from './memberModules.ts';
 import { pathModules } from './pathModules.ts';
 
 const SOURCES = {
@@ -14,6 +15,16 @@ const SOURCES = {
   'a/facade': `export * from './queue.ts'; export const put = 'own';`,
   'b/limits': `export const { MAX } = { MAX: 7 }; export type Limits = number;
     export class Limiter {}`,
+  'c/inbox': `export class Inbox<Item> {
+      items: Item[] = [];
+      receive(item: Item) { return this.items.push(item); }
+      receiveAll(items: Item[]) { for (const item of items) this.receive(item); }
+    }`,
+  'c/open': `import { Inbox } from './inbox.ts'; export const open = () => new Inbox();`,
+  'harness/released/aliasMembers': readFileSync(
+    new URL('aliasMembers.ts', import.meta.url),
+    'utf8',
+  ),
 };
 
 const root = testFolder();
@@ -22,6 +33,14 @@ function write(name: string, text: string): void {
   mkdirSync(dirname(join(root, name)), { recursive: true });
   writeFileSync(join(root, name), text);
 }
+
+const run = (program: string): unknown =>
+  JSON.parse(
+    execFileSync(process.execPath, ['--input-type=module', '--eval', program], {
+      cwd: root,
+      encoding: 'utf8',
+    }),
+  );
 
 beforeAll(() => {
   write('package.json', '{ "type": "module" }');
@@ -41,11 +60,7 @@ test('a path exports renamed and moved values, and the default export', () => {
   const program = `import * as queue from './dist/exports/old/queue.js';
     import * as facade from './dist/exports/facade.js';
     console.log(JSON.stringify({ queue, facade }));`;
-  const output = execFileSync(process.execPath, ['--input-type=module', '--eval', program], {
-    cwd: root,
-    encoding: 'utf8',
-  });
-  expect(JSON.parse(output)).toEqual({
+  expect(run(program)).toEqual({
     queue: { default: 'queue', put: 'enqueue', enqueue: 'next', next: 'next', MOST: 7 },
     facade: { put: 'own', enqueue: 'next', next: 'next', MOST: 7 },
   });
@@ -74,4 +89,35 @@ test('every wrong row is reported', () => {
       'names.json: no path in paths.json leads to b/limits.ts',
     ].join('\n'),
   );
+});
+
+const MEMBERS = { 'c/inbox#Inbox': { put: 'receive', list: 'items' } };
+
+test('released members can be called, assigned and overridden, also behind a factory', () => {
+  for (const [name, text] of memberModules(root, MEMBERS)) write(`dist/${name}`, text);
+  const files = pathModules(root, { open: 'c/open', facade: 'a/facade' }, {}, MEMBERS);
+  for (const [name, text] of files) write(`dist/exports/${name}`, text);
+  expect(files.get('facade.js')).not.toContain('members');
+  const program = `import { open } from './dist/exports/open.js';
+    const inbox = open();
+    inbox.list = [1];
+    const length = inbox.put(2);
+    const doubling = new (class extends inbox.constructor { put(item) { super.put(2 * item); } })();
+    doubling.receiveAll([3, 4]);
+    console.log(JSON.stringify([length, inbox.items, doubling.list]));`;
+  expect(run(program)).toEqual([2, [1, 2], [6, 8]]);
+});
+
+test('released members are declared with the types of the current ones', () => {
+  const declaration = memberModules(root, MEMBERS).get('members/c/inbox.Inbox.d.ts');
+  expect(declaration).toContain("put(...args: globalThis.Parameters<Inbox<Item>['receive']>)");
+  expect(declaration).toContain("list: Inbox<Item>['items'];");
+});
+
+test.each([
+  [{ 'c/inbox#Outbox': {} }, 'exports no class Outbox'],
+  [{ 'c/inbox#Inbox': { put: 'push' } }, 'Inbox has no member push'],
+  [{ 'c/inbox#Inbox': { receive: 'receiveAll' } }, 'must not reuse the name receive'],
+])('the row %j is rejected', (members, message) => {
+  expect(() => memberModules(root, members)).toThrow(message);
 });

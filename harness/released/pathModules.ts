@@ -15,10 +15,13 @@
  * The first was renamed, the second has moved, the third has an adapter because its signature changed. Values and types
  * are written alike. A row holds for every path that leads to the module, also through `export *`, and takes precedence
  * over an export of the same name there. Its right side is an export of the sources, never another row.
+ *
+ * For `members.json`, see `memberModules.ts`.
  */
 import { existsSync } from 'node:fs';
-import { join, posix, relative } from 'node:path';
+import { join, relative } from 'node:path';
 import { type ExportKind, exportedNames, parseModule } from './exportedNames.ts';
+import { type MemberTable, memberModulesFor, specifier } from './memberModules.ts';
 
 type Table<Value> = Readonly<Record<string, Value>>;
 
@@ -37,6 +40,7 @@ export function pathModules(
   root: string,
   paths: Table<string>,
   names: Table<Table<string>>,
+  members: MemberTable = {},
 ): ReadonlyMap<string, string> {
   const problems: string[] = [];
   const sourceOf = (module: string): string => join(root, `${module}.ts`);
@@ -71,8 +75,13 @@ export function pathModules(
     );
     const all = [...byName.values()];
     const values = all.filter((each) => each.kind === 'value');
-    files.set(`${path}.js`, formatModule(path, module, values));
-    files.set(`${path}.d.ts`, formatModule(path, module, all));
+    const format = (reexports: readonly Reexport[], includeTypes: boolean): string => {
+      const modules = [module, ...reexports.map((each) => each.module)];
+      const imports = memberModulesFor(root, members, modules, includeTypes);
+      return formatModule(`exports/${path}`, module, reexports, imports);
+    };
+    files.set(`${path}.js`, format(values, false));
+    files.set(`${path}.d.ts`, format(all, true));
   }
   for (const file of unused) {
     problems.push(`names.json: no path in paths.json leads to ${relative(root, file)}`);
@@ -97,12 +106,17 @@ function resolveRow(
   });
 }
 
-function formatModule(path: string, module: string, reexports: readonly Reexport[]): string {
-  const from = (target: string): string =>
-    `from '${posix.relative(posix.dirname(`/exports/${path}`), `/${target}.js`)}';\n`;
+function formatModule(
+  path: string,
+  module: string,
+  reexports: readonly Reexport[],
+  imports: readonly string[],
+): string {
+  const from = (target: string): string => `from ${specifier(path, target)};\n`;
   const named = reexports.map(({ releasedName, module: target, name, kind }) => {
     const alias = name === releasedName ? '' : ` as ${releasedName}`;
     return `export ${kind === 'type' ? 'type ' : ''}{ ${name}${alias} } ${from(target)}`;
   });
-  return [`export * ${from(module)}`, ...named].join('');
+  const sideEffects = imports.map((target) => `import ${specifier(path, target)};\n`);
+  return [`export * ${from(module)}`, ...named, ...sideEffects].join('');
 }

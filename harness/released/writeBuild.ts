@@ -1,8 +1,8 @@
 /**
- * # Which build this is
+ * # The build's digest
  *
- * Two builds of one version may have different code, as two commits have. So each build notes a digest of its code,
- * by which servers tell people what they run; see `impl/commandLine/release.ts`.
+ * Two builds of one version may differ, as two commits do. So each build records a digest of its code, which servers
+ * report with their version; see `impl/commandLine/release.ts`.
  */
 import { writeFileSync } from 'node:fs';
 import { fileURLToPath } from 'node:url';

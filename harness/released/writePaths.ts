@@ -7,18 +7,26 @@
 import { mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { fileURLToPath } from 'node:url';
+import { memberModules } from './memberModules.ts';
 import { pathModules } from './pathModules.ts';
-// The other thing to do after a build.
+// Also runs after every build.
 import './writeBuild.ts';
 
 const root = fileURLToPath(new URL('../../..', import.meta.url));
 const table = (name: string) =>
   JSON.parse(readFileSync(join(root, 'harness/released', name), 'utf8'));
 
-const files = pathModules(root, table('paths.json'), table('names.json'));
-const folder = join(root, 'dist/exports');
-rmSync(folder, { recursive: true, force: true });
-for (const [name, text] of files) {
-  mkdirSync(dirname(join(folder, name)), { recursive: true });
-  writeFileSync(join(folder, name), text);
+function write(folder: string, files: ReadonlyMap<string, string>): void {
+  for (const [name, text] of files) {
+    const file = join(root, folder, name);
+    mkdirSync(dirname(file), { recursive: true });
+    writeFileSync(file, text);
+  }
 }
+
+for (const folder of ['dist/exports', 'dist/members']) {
+  rmSync(join(root, folder), { recursive: true, force: true });
+}
+const members = table('members.json');
+write('dist', memberModules(root, members));
+write('dist/exports', pathModules(root, table('paths.json'), table('names.json'), members));
