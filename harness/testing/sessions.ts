@@ -49,7 +49,7 @@ export class SqlSessions {
       { name: 'api', group: 'api' },
     ];
     const steps = this.steps.slice(0, step + 1);
-    const judge = { steps, observations: [], states: [], causes: [], tellState: () => '' };
+    const judge = { steps, observations: [], states: [], causes: [], formatState: () => '' };
     // The casts are safe because building a record reads no other fields.
     const [setup, checker] = [
       { machines } as unknown as WorldConfig,

@@ -55,7 +55,7 @@ export function violationsInScene<State, Message, Ghost>(
 export function violationsAfterSteps<
   State extends { readonly constants: { readonly me: EndPoint } },
   Message,
-  Ghost extends { act(act: SystemStep<State, Message>): void },
+  Ghost extends { onStep(step: SystemStep<State, Message>): void },
 >(
   invariants: InvariantTables<State, Message, Ghost>,
   earlier: Scene<State, Message>,
@@ -71,7 +71,7 @@ export function violationsAfterSteps<
     const before = globalState.states[host] as State;
     const sends = newPackets.filter(({ src }) => src === names[host]);
     if (state === before && sends.length === 0) return [];
-    ghost.act({ host, action: 'act', before, packet: undefined, step: { state, sends } });
+    ghost.onStep({ host, action: 'act', before, packet: undefined, step: { state, sends } });
     globalState.states[host] = state;
     return [
       ...violatedInvariants(invariants.hostInvariants, state, globalState, host),

@@ -260,7 +260,7 @@ describe('replication: correspondence', () => {
 /** Any request other than an increment reads the counter without changing it. */
 const read = (
   states: readonly bigint[],
-  { asked: payload = '?', client = 'x', seqno = 3 } = {},
+  { payload = '?', client = 'x', seqno = 3 } = {},
 ): Read => ({
   client,
   seqno,

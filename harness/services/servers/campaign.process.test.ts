@@ -112,7 +112,7 @@ test.for(Object.entries(SERVER_BUGS))(
   'reports a violation with the bug, and none without it: %s',
   async ([name, patch]) => {
     expect(violationOf(REPRODUCTIONS[name])).toBeUndefined();
-    expect(await violationWithPatch(patch, REPRODUCTIONS[name])).toMatch(REPRODUCTIONS[name].says);
+    expect(await violationWithPatch(patch, REPRODUCTIONS[name])).toMatch(REPRODUCTIONS[name].expected);
   },
 );
 

@@ -45,15 +45,15 @@ const { lost, changed, refused, stalled } = CLAUSES;
 
 const MUTANTS: readonly ServiceMutant[] = [
   ...bugsIn(ENTRIES, killedBy(changed), {
-    'the checksum is ignored': ['window.readUInt32LE(at) !== crc32(', '0 > crc32('],
+    'the checksum is ignored': ['window.readUInt32LE(offset) !== crc32(', '0 > crc32('],
   }),
   ...bugsIn(ENTRIES, killedBy([changed, lost]), {
     'a torn record is accepted': [
       [
-        'let checksum = crc32(bytes.subarray(4), start);',
-        'let checksum = crc32(bytes.subarray(4, 24), start);',
+        'let checksum = crc32(bytes.subarray(4), seed);',
+        'let checksum = crc32(bytes.subarray(4, 24), seed);',
       ],
-      ['crc32(checked, this.#start)', 'crc32(checked.subarray(0, 20), this.#start)'],
+      ['crc32(checked, this.#seed)', 'crc32(checked.subarray(0, 20), this.#seed)'],
     ],
   }),
   ...bugsIn(RECOVERY, killedBy([changed, lost]), {
@@ -66,8 +66,8 @@ const MUTANTS: readonly ServiceMutant[] = [
     'a failed flush is ignored': [
       `      if (error !== undefined) this.#fail(error);
       if (this.#failure !== undefined) return;
-      this.#haveFlushed(number);`,
-      '      this.#haveFlushed(number);',
+      this.#onFlushed(number);`,
+      '      this.#onFlushed(number);',
     ],
     'a failed flush is tried again': [
       `    this.#current.file.flush((error) => {
@@ -75,16 +75,15 @@ const MUTANTS: readonly ServiceMutant[] = [
       `    this.#current.file.flush((error) => {
       if (error !== undefined) {
         this.#current.file.flush(() => {
-          this.#haveFlushed(number);
+          this.#onFlushed(number);
           done();
         });
         return;
-      }
-`,
+      }\n`,
     ],
     'packets are received before their records are flushed': [
       'this.#current.file.flush((error) => {',
-      '((flushed: (error?: Error) => void) => flushed())((error) => {',
+      '((flushed: (error?: Error) => void) => onFlushed())((error) => {',
     ],
     'a record of the host itself is not flushed': [
       'if (number !== undefined) this.#current.file.flushNow();',
@@ -95,8 +94,8 @@ const MUTANTS: readonly ServiceMutant[] = [
       'of replay.tail.slice(0, 0)) {',
     ],
     'the flush of the last batch is not recorded': [
-      'if (this.#told === this.#flushed || this.#flushed < this.#number) return;',
-      'if (this.#number >= 0) return;',
+      'if (this.#markedFlushed === this.#flushed || this.#flushed < this.#lastBatch) return;',
+      'if (this.#lastBatch >= 0) return;',
     ],
   }),
   ...bugsIn(NODE_DISK, killedBy([lost, refused]), {
@@ -109,37 +108,37 @@ const MUTANTS: readonly ServiceMutant[] = [
       'undefined',
     ],
     'the real disk does not wait until names are flushed': [
-      'file.flush((error) => done(this.#unlessNotSupported(error)));',
-      'file.flush((error) => this.#unlessNotSupported(error));\n        done(undefined);',
+      'file.flush((error) => done(this.#ignoreUnsupported(error)));',
+      'file.flush((error) => this.#ignoreUnsupported(error));\n        done(undefined);',
     ],
     'the real disk does not flush names at once': ['          file.flushNow();\n', ''],
   }),
   ...bugsIn(NODE_DISK, killedBy(stalled), {
     'the real disk takes a flush for done in the next turn': [
-      "      done(error ? explained('flush', this.#path, error) : undefined);\n    });",
+      "      done(error ? toDiskError('flush', this.#path, error) : undefined);\n    });",
       '    });\n    setImmediate(done, undefined);',
     ],
     'the real disk takes names for flushed in the next turn': [
-      'file.flush((error) => done(this.#unlessNotSupported(error)));',
+      'file.flush((error) => done(this.#ignoreUnsupported(error)));',
       'file.flush(() => {});\n        setImmediate(done, undefined);',
     ],
   }),
   ...bugsIn(STATE, killedBy(refused), {
     'a snapshot takes effect before it is flushed': [
       'this.#file.flush((error) => {',
-      '((flushed: (error?: Error) => void) => flushed())((error) => {',
+      '((flushed: (error?: Error) => void) => onFlushed())((error) => {',
     ],
   }),
   ...bugsIn(DISK, killedBy([refused, lost]), {
     'older files are removed before the new manifest is on disk': [
-      '  disk.rename(fresh, name);\n  yield disk.names;\n',
-      '  disk.rename(fresh, name);\n',
+      '  disk.rename(tempName, name);\n  yield disk.names;\n',
+      '  disk.rename(tempName, name);\n',
     ],
   }),
   ...bugsIn(DISK, killedBy(refused), {
     'the names of new files are not flushed before the manifest has them': [
-      'before it has its own.\n  yield disk.names;\n',
-      'before it has its own.\n',
+      'before the rename.\n  yield disk.names;\n',
+      'before the rename.\n',
     ],
   }),
   ...bugsIn(STORE, killedBy(refused), {
@@ -151,12 +150,12 @@ const MUTANTS: readonly ServiceMutant[] = [
       '',
     ],
     'a manifest that does not name the later logs is believed': [
-      'filter((one) => one > lastLog)',
+      'filter((each) => each > lastLog)',
       'filter(() => false)',
     ],
   }),
   ...bugsIn(LOG, killedBy([lost, refused]), {
-    'a log is written to one file only': ['this.#turn = this.#turn === 0 ? 1 : 0;', ''],
+    'a log is written to one file only': ['this.#active = this.#active === 0 ? 1 : 0;', ''],
   }),
   ...bugsIn(QUEUE, killedBy([lost, changed, refused]), {
     'the storage is called quiet while written packets wait': [
@@ -166,7 +165,7 @@ const MUTANTS: readonly ServiceMutant[] = [
 `,
     ],
     'the storage is called quiet while a part of a long record is written': [
-      'isQuiet = this.#longAt === 0',
+      'isQuiet = this.#longOffset === 0',
       'isQuiet = true',
     ],
   }),
@@ -178,7 +177,7 @@ const MUTANTS: readonly ServiceMutant[] = [
   }),
   ...bugsIn(LONG, killedBy([changed, lost]), {
     'a long record that a restart has cut off is put before the next': [
-      'if (head.readUIntLE(0, 6) === 0) this.#parts = [];',
+      'if (header.readUIntLE(0, 6) === 0) this.#parts = [];',
       '',
     ],
   }),

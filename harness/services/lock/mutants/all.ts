@@ -45,7 +45,7 @@ export const mutants: SystemMutants['mutants'] = [
     name: 'nothing is checked at B3',
     refusedBy: 'coverage',
     clauses: ['the specification never took a step'],
-    patches: [patch(SYSTEM, 'this.#refinement.spec(this.#whole.ghost);', 'this.#spec;')],
+    patches: [patch(SYSTEM, 'this.#refinement.spec(this.#globalState.ghost);', 'this.#spec;')],
   },
   // Code that all services share is mutated under the lock.
   ...storage,
@@ -55,42 +55,42 @@ export const mutants: SystemMutants['mutants'] = [
       B0: [
         patch(
           HOST_STEP,
-          'msg: this.#read(place, operation.bytes)',
+          'msg: this.#read(location, operation.bytes)',
           'msg: this.read(operation.bytes)',
         ),
-        patch(HOST_STEP, 'msg: this.#readSent(place, bytes)', 'msg: this.read(bytes)'),
+        patch(HOST_STEP, 'msg: this.#readSent(location, bytes)', 'msg: this.read(bytes)'),
       ],
       B1: [
         patch(
           HOST_STEP,
-          'this.#explain(place, before, observed, impl, onlyChanges)',
+          'this.#matchAction(location, before, observed, impl, onlyChanges)',
           `((action) =>
           action ? stepOf(action, before, { now: 0, ...observed }, undefined) : unchanged(before)
-        )(this.#actionOf(place, observed))`,
+        )(this.#actionOf(location, observed))`,
         ),
       ],
       B5: [
         patch(
           MONITOR,
-          '    this.#restarts++;\n    this.#checkRecovered(this.#place(host, RESTART), impl, act.step.state);\n',
+          '    this.#restarts++;\n    this.#checkRecovered(this.#location(host, RESTART), impl, systemStep.step.state);\n',
           '',
         ),
       ],
-      B2: [patch(HOST_STEP, '    this.#checkOrder(place, io);\n', '')],
-      liveness: [patch('harness/services/lock/hosts.ts', '(goesAround && {', '(false && {')],
+      B2: [patch(HOST_STEP, '    this.#checkOrder(location, io);\n', '')],
+      liveness: [patch('harness/services/lock/hosts.ts', '(isLive && {', '(false && {')],
     },
     { settings: { durable: true } },
   ),
   ...disabledChecks('protocol', {
     B4: [
-      patch(SYSTEM, 'for (const packet of fresh) this.#checkPacket(packet);', ''),
+      patch(SYSTEM, 'for (const packet of newPackets) this.#checkPacket(packet);', ''),
       patch(
         SYSTEM,
-        '      this.#checkSystem(this.#systemLaws);\n    }\n    this.#checkPacket(packet);\n',
+        '      this.#checkSystem(this.#systemInvariants);\n    }\n    this.#checkPacket(packet);\n',
         '    }\n',
       ),
     ],
-    liveness: [patch('harness/services/lock/hosts.ts', '(goesAround && {', '(false && {')],
+    liveness: [patch('harness/services/lock/hosts.ts', '(isLive && {', '(false && {')],
   }),
 ];
 

@@ -69,10 +69,10 @@ const MARSHAL = 'impl/framework/marshal.ts';
 export const wire: readonly ServiceMutant[] = [
   ...bugsIn(MARSHAL, killedBy('a host sends only valid messages'), {
     'integers are written little-endian': [
-      `    const middle = writeHalf(Math.floor(value / 2 ** 32), bytes, at);
-    return writeHalf(value >>> 0, bytes, middle);`,
-      `    for (let index = 0; index < 8; index++) bytes[at + index] = Math.floor(value / 256 ** index);
-    return at + 8;`,
+      `    const middle = writeU32(Math.floor(value / 2 ** 32), bytes, offset);
+    return writeU32(value >>> 0, bytes, middle);`,
+      `    for (let index = 0; index < 8; index++) bytes[offset + index] = Math.floor(value / 256 ** index);
+    return offset + 8;`,
     ],
   }),
   ...bugsIn(MARSHAL, killedBy('the implementation parses the bytes as the wire format defines'), {
@@ -82,15 +82,15 @@ export const wire: readonly ServiceMutant[] = [
     ],
     'a truncated message is accepted': [
       [
-        `    if (bytes.length - at < 8) return undefined;
-    const high = readHalf(bytes, at);`,
-        '    const high = readHalf(bytes, at);',
+        `    if (bytes.length - offset < 8) return undefined;
+    const high = readU32(bytes, offset);`,
+        '    const high = readU32(bytes, offset);',
       ],
       ['return input.at === bytes.length ? value : undefined;', 'return value;'],
     ],
     'the upper half of an integer is not read': [
-      'return high * 2 ** 32 + readHalf(bytes, at + 4);',
-      'return readHalf(bytes, at + 4);',
+      'return high * 2 ** 32 + readU32(bytes, offset + 4);',
+      'return readU32(bytes, offset + 4);',
     ],
   }),
   ...bugsIn(
@@ -110,18 +110,18 @@ export const wire: readonly ServiceMutant[] = [
     killedBy('a frame is the length of its payload, then the payload'),
     {
       'the length of a frame counts its header': [
-        '  writeWord(into, at + 4, length);',
-        '  writeWord(into, at + 4, length + HEADER);',
+        '  writeWord(into, offset + 4, length);',
+        '  writeWord(into, offset + 4, length + HEADER_BYTES);',
       ],
       'a frame that arrives in two chunks loses a byte': [
-        'const payload = this.#partial.subarray(HEADER);',
-        'const payload = this.#partial.subarray(HEADER + 1);',
+        'const payload = this.#partial.subarray(HEADER_BYTES);',
+        'const payload = this.#partial.subarray(HEADER_BYTES + 1);',
       ],
     },
   ),
 ];
 
-const REMEMBER_GRANT = '    this.#remember(false, this.epoch);\n';
+const REMEMBER_GRANT = '    this.#persist(false, this.epoch);\n';
 const GRANT_SENDS =
   "    this.offeredAt = this.#options.compatible ? undefined : now;\n    io.send(this.#successor, marshal({ type: 'transfer', epoch: this.epoch + 1 }));\n";
 
@@ -132,7 +132,7 @@ const GRANT_SENDS =
 export const durable: readonly ServiceMutant[] = [
   ...bugsIn(HOST, killedBy(RECOVERS), {
     'does not persist that it has granted the lock': [REMEMBER_GRANT, ''],
-    'does not persist that it has accepted the lock': ['      this.#remember(true, epoch);\n', ''],
+    'does not persist that it has accepted the lock': ['      this.#persist(true, epoch);\n', ''],
     'continues when a record could not be written': [
       '    storage.write([record]);\n',
       '    try {\n      storage.write([record]);\n    } catch {}\n',

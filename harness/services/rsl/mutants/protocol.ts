@@ -63,7 +63,7 @@ export const protocol: readonly ServiceMutant[] = [
     patches: [
       patch(
         MEMBERSHIP,
-        'voters.every((place) => last.voters.includes(place) || last.learners.includes(place))',
+        'voters.every((index) => last.voters.includes(index) || last.learners.includes(index))',
         'true',
       ),
     ],
@@ -73,7 +73,7 @@ export const protocol: readonly ServiceMutant[] = [
     refusedBy: 'B3',
     clauses: ['R22'],
     options: members,
-    patches: [patch(MEMBERSHIP, '  if (order.after !== last.number) return OUTDATED;\n', '')],
+    patches: [patch(MEMBERSHIP, '  if (command.after !== last.number) return OUTDATED;\n', '')],
   },
   {
     name: 'abstraction: a request that is settled takes effect again',
@@ -106,7 +106,7 @@ export const protocol: readonly ServiceMutant[] = [
     patches: [
       patch(
         'refinement/rsl/operation.ts',
-        'order(tally.ballot, ballot) === 0 && sameBatch(tally.batch, batch),\n  );',
+        'compareBallots(tally.ballot, ballot) === 0 && sameBatch(tally.batch, batch),\n  );',
         'sameBatch(tally.batch, batch),\n  );',
       ),
     ],
@@ -143,7 +143,11 @@ const startsPhase2At = (expression: string) => [
 ];
 
 const ONLY_THE_LEADER = [
-  patch(ELECTION, 'const old = earlierCount > 0 ? all.slice(0, 1) : [];', 'const old = [];'),
+  patch(
+    ELECTION,
+    'const oldest = earlierCount > 0 ? pending.slice(0, 1) : [];',
+    'const oldest = [];',
+  ),
 ];
 
 /** Protocol mutations that are applied to the implementation too. */

@@ -20,12 +20,12 @@ export const bothLevels = mutantsOfBothLevels(MUTATIONS, {
   'looks only at the first key of what it gives': [
     patch(
       MAP,
-      'if (each.low >= range.high) break;\n      if (each.owner !== owner) return false;',
-      'return each.owner === owner;',
+      'if (current.low >= range.high) break;\n      if (current.owner !== owner) return false;',
+      'return current.owner === owner;',
     ),
   ],
   'takes the first key of a range for the last of the one before': [
-    patch(MAP, 'this.#ranges[this.placeOf(key)]', 'this.#ranges[this.placeOf(key - 1n)]'),
+    patch(MAP, 'this.#ranges[this.indexOf(key)]', 'this.#ranges[this.indexOf(key - 1n)]'),
   ],
   'a map gives an owner the key behind a range, too': [
     patch(

@@ -48,14 +48,14 @@ const counter: readonly AppMutant[] = [
 const keyValue: readonly AppMutant[] = [
   ...bugsIn(KEY_VALUE, killedBy(REPLY), {
     'replies to a delete as if it were a set': [
-      '? DELETE_FOUND : DELETE_UNFOUND',
-      '? SET_SUCCESS : DELETE_UNFOUND',
+      '? DELETE_FOUND : DELETE_NOT_FOUND',
+      '? SET_SUCCESS : DELETE_NOT_FOUND',
     ],
   }),
   ...bugsIn(ENTRIES, killedBy([REPLY, STATE]), {
     'keeps the value that was set first': [
-      'const before = values.get(key);\n',
-      'const before = values.get(key);\n    if (before !== undefined) return true;\n',
+      'const previous = values.get(key);\n',
+      'const previous = values.get(key);\n    if (previous !== undefined) return true;\n',
     ],
   }),
   ...bugsIn(ENTRIES, killedBy([STATE, RESTORED]), {
@@ -63,20 +63,20 @@ const keyValue: readonly AppMutant[] = [
   }),
   ...bugsIn(KEY_VALUE, killedBy(REPLY, {}, ALONE), {
     'measures values in bytes': [
-      '(value.length > valueLength && isLonger(bytesOf(value), valueLength))',
+      '(value.length > valueLength && exceedsLength(bytesOf(value), valueLength))',
       'value.length > valueLength',
     ],
   }),
   ...bugsIn(KEY_VALUE, killedBy([REPLY, STATE, RESTORED], {}, ALONE), {
     'decodes keys as Latin-1': [
-      `    const key = bytes.toString('utf8', 2 * LENGTH, keyEnd);
+      `    const key = bytes.toString('utf8', 2 * LENGTH_BYTES, keyEnd);
     const value =`,
-      `    const key = bytes.toString('latin1', 2 * LENGTH, keyEnd);
+      `    const key = bytes.toString('latin1', 2 * LENGTH_BYTES, keyEnd);
     const value =`,
     ],
     'drops the byte order mark of a value': [
-      'const value = readUtf8(bytes, keyEnd + LENGTH);',
-      "const value = readUtf8(bytes, keyEnd + LENGTH).replace(/^\\xef\\xbb\\xbf/, '');",
+      'const value = readUtf8(bytes, keyEnd + LENGTH_BYTES);',
+      "const value = readUtf8(bytes, keyEnd + LENGTH_BYTES).replace(/^\\xef\\xbb\\xbf/, '');",
     ],
   }),
 ];
@@ -95,8 +95,8 @@ const budget: readonly AppMutant[] = [
       '+ growth - ENTRY_BYTES > this.#stateBytes',
     ],
     'loses its budget when it is restored': [
-      'deserialize: (state) => finish(create()',
-      'deserialize: (state) => finish(create(Number.POSITIVE_INFINITY)',
+      'deserialize: (state) => runToCompletion(create()',
+      'deserialize: (state) => runToCompletion(create(Number.POSITIVE_INFINITY)',
     ],
   }),
   ...bugsIn(SPEC, killedBy([REPLY, STATE, RESTORABLE, REJECTS_INVALID], {}, ALONE), {
@@ -107,8 +107,8 @@ const budget: readonly AppMutant[] = [
   }),
   ...bugsIn(SPEC, killedBy(REPLY, {}, ALONE), {
     'is specified to be full for new keys only': [
-      'return isAllowed(after, limits)',
-      'return store.has(key) || isAllowed(after, limits)',
+      'return storeFits(after, limits)',
+      'return store.has(key) || storeFits(after, limits)',
     ],
   }),
 ];
@@ -117,8 +117,8 @@ const budget: readonly AppMutant[] = [
 const snapshots: readonly AppMutant[] = [
   ...bugsIn(ENTRIES, killedBy([RESTORED, INITIAL], {}, ALONE), {
     'restores only what it reads in the first step': [
-      'while (at < bytes.length) {\n        at = this.#read',
-      'if (at < bytes.length) {\n        at = this.#read',
+      'while (offset < bytes.length) {\n        offset = this.#read',
+      'if (offset < bytes.length) {\n        offset = this.#read',
     ],
   }),
 ];
@@ -138,8 +138,8 @@ const sharedWithSpec: readonly AppMutant[] = [
       ),
       patch(
         SPEC,
-        'return isAllowed(after, limits)\n',
-        "return isAllowed(after, limits) && (key !== 'x' || store.size !== 1 || store.has(key))\n",
+        'return storeFits(after, limits)\n',
+        "return storeFits(after, limits) && (key !== 'x' || store.size !== 1 || store.has(key))\n",
       ),
     ],
   },
@@ -166,14 +166,14 @@ const SETTINGS = { settings: { application: 'store' } };
 export const store: readonly ServiceMutant[] = [
   ...bugsIn(KEYS, killedBy(REPLY, SETTINGS), {
     'store: lists keys in insertion order': [
-      'const at = firstFrom(block, key);\n    block.splice(at',
-      'const at = block.length;\n    block.splice(at',
+      'const position = lowerBound(block, key);\n    block.splice(position',
+      'const position = block.length;\n    block.splice(position',
     ],
   }),
   ...bugsIn(STORE, killedBy([REPLY, THROWS], SETTINGS), {
     'store: executes operations whatever the value is': [
-      "if (condition.type === 'is') return isSameValue(present, condition.value);",
-      "if (condition.type === 'is') return present !== undefined;",
+      "if (condition.type === 'is') return isSameValue(current, condition.value);",
+      "if (condition.type === 'is') return current !== undefined;",
     ],
   }),
   ...bugsIn(STORE, killedBy(REPLY, {}, ALONE), {
@@ -187,8 +187,8 @@ export const store: readonly ServiceMutant[] = [
     ],
   }),
   ...bugsIn(STORE, killedBy([REPLY, STATE], {}, ALONE), {
-    'store: leaves a part of a failed transaction behind': ['        this.#undo(before);\n', ''],
-    'store: rolls changes back in the wrong order': ['before.toReversed()', 'before'],
+    'store: leaves a part of a failed transaction behind': ['        this.#undo(undoLog);\n', ''],
+    'store: rolls changes back in the wrong order': ['undoLog.toReversed()', 'undoLog'],
   }),
   ...bugsIn(STORE, killedBy([REPLY, STATE], SETTINGS), {
     'store: executes a new request before the upgrade': [
@@ -202,8 +202,8 @@ export const store: readonly ServiceMutant[] = [
   }),
   ...bugsIn(STORE, killedBy([REPLY, STATE, SNAPSHOT], {}, ALONE), {
     'store: forgets timers in a snapshot': [
-      'this.#recordPieces(iterable(timers))',
-      'this.#recordPieces([])',
+      'this.#recordChunks(iterable(timers))',
+      'this.#recordChunks([])',
     ],
     'store: keeps the timer of a key that is set again': [
       'return this.#overwrite(key, operation.value);',
@@ -216,8 +216,8 @@ export const store: readonly ServiceMutant[] = [
   }),
   ...bugsIn(STORE, killedBy(REPLY, {}, ALONE), {
     'store: compares only the first 64 bytes of values': [
-      'isSameValue(present, condition.value)',
-      'present?.length === condition.value.length && isSameValue(present.slice(0, 64), condition.value.slice(0, 64))',
+      'isSameValue(current, condition.value)',
+      'current?.length === condition.value.length && isSameValue(current.slice(0, 64), condition.value.slice(0, 64))',
     ],
     'store: executes only the first operation of the second branch': [
       'holds ? operations : otherwise)',
@@ -228,8 +228,8 @@ export const store: readonly ServiceMutant[] = [
       "{ type: 'aborted', holds: true, index",
     ],
     'store: does not list the keys at which a restore paused': [
-      'this.#order.add(key);\n      if (++added % KEYS_AT_ONCE === 0) yield;',
-      'if (++added % KEYS_AT_ONCE === 0) yield;\n      else this.#order.add(key);',
+      'this.#orderedKeys.add(key);\n      if (++added % KEYS_PER_STEP === 0) yield;',
+      'if (++added % KEYS_PER_STEP === 0) yield;\n      else this.#orderedKeys.add(key);',
     ],
     'store: does not count restored timers that run': [
       ['  version = 1;', '  version = 1;\n  uncounted = 0;'],

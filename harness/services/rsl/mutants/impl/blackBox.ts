@@ -31,15 +31,19 @@ const ONE_COUNT = 'no two increments come to the same count';
 const DISABLE_STEP_CHECKS: readonly Patch[] = [
   patch(
     'harness/simulation/cluster.ts',
-    '    this.#checkStep({ host, action, io: io.done, time: this.time }, impl, place);\n',
+    '    this.#checkStep({ host, action, io: io.operations, time: this.time }, impl, context);\n',
     '    this.monitor.seen.steps++;\n    this.listener?.passed();\n',
   ),
   patch(
     'harness/search/campaign/behaviour.ts',
-    'comparesOnlyChanges = !isTold',
+    'comparesOnlyChanges = !isObserved',
     'comparesOnlyChanges = false',
   ),
-  patch('harness/services/rsl/hosts.ts', 'ANY_STATES_EVERY = 12', 'ANY_STATES_EVERY = Infinity'),
+  patch(
+    'harness/services/rsl/hosts.ts',
+    'ARBITRARY_STATES_EVERY = 12',
+    'ARBITRARY_STATES_EVERY = Infinity',
+  ),
 ];
 
 /**
@@ -95,12 +99,12 @@ const service: readonly ServiceMutant[] = [
           "import { allocate, keepOnly } from '../framework/allocate.ts';\nimport { marshalReply } from './messages.ts';",
         ],
         [
-          '  keepRequest(r, { client, seqno, request });',
+          '  enqueueRequest(r, { client, seqno, request });',
           `  if (request[3] === 1) {
     io.send(client, marshalReply(seqno, r.executor.app.handleRequest(request)));
     return 'answerFromCache';
   }
-  keepRequest(r, { client, seqno, request });`,
+  enqueueRequest(r, { client, seqno, request });`,
         ],
       ],
     },

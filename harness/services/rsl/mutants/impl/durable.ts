@@ -27,8 +27,8 @@ export const durable: readonly ServiceMutant[] = [
       'others.length > 0',
     ],
     'loses the store identities of its peers in a power cut': [
-      'takeNow(replaceCheckedFile(this.#disk, FILE, remembered));',
-      'for (const _ of replaceCheckedFile(this.#disk, FILE, remembered));',
+      'runStepsSync(replaceCheckedFile(this.#disk, FILE, state));',
+      'for (const _ of replaceCheckedFile(this.#disk, FILE, state));',
     ],
   }),
   ...bugsIn(RECOVERY, BAD_RECOVERY_ALONE, {
@@ -49,11 +49,11 @@ export const durable: readonly ServiceMutant[] = [
   }),
   ...bugsIn(RECOVERY, killedBy([RECOVERS, CAN_RECOVER]), {
     'recovers from the latest state that it received, though it ignored that one': [
-      '[...this.#beyond(msg.operation), msg]',
+      '[...this.#suppliesAfter(msg.operation), msg]',
       '[msg]',
     ],
     'recovers from the first state that it received, though a later one has replaced it': [
-      'this.#supplies = [...this.#beyond(msg.operation), msg];',
+      'this.#supplies = [...this.#suppliesAfter(msg.operation), msg];',
       'if (this.#supplies.length === 0) this.#supplies = [msg];',
     ],
   }),
@@ -65,7 +65,7 @@ export const durable: readonly ServiceMutant[] = [
   }),
   ...bugsIn(EXECUTOR, BAD_RECOVERY, {
     'forgets what it has executed since it began a checkpoint': [
-      '  r.journal?.noteExecuted(operation, batch);\n',
+      '  r.journal?.onExecuted(operation, batch);\n',
       '',
     ],
   }),

@@ -51,26 +51,25 @@ export const library: readonly ServiceMutant[] = [
       ),
       patch(
         REQUESTS,
-        '  /** Takes a request out, wherever it is. */\n',
+        '  /** Removes a request, whether it is queued or in flight. */\n',
         `  renumber() {
     for (const request of [...this.#numbered]) {
       if (request === undefined) continue;
       this.#numbered.replace(request.number, undefined);
       request.number = this.next;
       request.message = request.message.slice();
-      setNumber(request.message, request.number);
+      setSeqno(request.message, request.number);
       this.#numbered.push(request);
     }
   }
-
-`,
+\n`,
       ),
     ],
   },
   ...bugsIn(SESSION, killedBy(COUNTER_CLAUSES, SMALL), {
     'client library: matches an old reply to the newest request': [
-      'read && requests.get(read.seqno);',
-      'read && (requests.get(read.seqno) ?? requests.get(requests.next - 1));',
+      'parsed && requests.get(parsed.seqno);',
+      'parsed && (requests.get(parsed.seqno) ?? requests.get(requests.next - 1));',
     ],
   }),
   ...bugsIn(SESSION, killedBy([NO_EFFECT_IF_UNEXECUTED, ONE_RESULT]), {
@@ -87,14 +86,14 @@ export const library: readonly ServiceMutant[] = [
   }),
   ...bugsIn(SESSION, killedBy([SENDS_PROMPTLY, REQUESTS_COMPLETE], SMALL), {
     'client library: does not use a connection again that was full when it broke': [
-      'connected: true, wanted: false, full: false',
-      'connected: true, wanted: false',
+      'connected: true, isTarget: false, full: false',
+      'connected: true, isTarget: false',
     ],
   }),
   ...bugsIn(SESSION, killedBy([IN_ORDER, SENDS_PROMPTLY], SMALL), {
     'client library: does not resend requests after a reconnection': [
-      'link.next = this.#requests.oldest;\n      link.wanted',
-      'link.next = Math.max(link.next, this.#requests.oldest);\n      link.wanted',
+      'link.next = this.#requests.oldest;\n      link.isTarget',
+      'link.next = Math.max(link.next, this.#requests.oldest);\n      link.isTarget',
     ],
   }),
   ...bugsIn(CLIENT, killedBy(RESPECTS_HELLO, { hosts: 1, settings: { application: 'kv' } }), {
@@ -105,8 +104,8 @@ export const library: readonly ServiceMutant[] = [
   }),
   ...bugsIn(CALL, killedBy(COUNTER_CLAUSES, SMALL), {
     'client library: reports never sent for a request that was sent and timed out': [
-      'const asked = this.request?.asked ?? [];',
-      'const asked = [];',
+      'const sentTo = this.request?.asked ?? [];',
+      'const sentTo = [];',
     ],
     'client library: reports never sent for a request that was sent and aborted': [
       'this.request.asked.length > 0',

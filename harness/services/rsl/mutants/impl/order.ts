@@ -132,8 +132,8 @@ export const liveness: readonly ServiceMutant[] = [
   ...bugsIn(IN_FLIGHT, killedBy([...PROGRESS, REQUESTS_COMPLETE]), {
     'never releases a client whose requests were in flight': [
       [
-        'this.#operations.get(client) ?? -1;\n      if (this.#obstacle >= complete) return true;',
-        'this.#operations.has(client) ? Infinity : -1;\n      if (this.#obstacle >= complete) return true;',
+        'this.#operations.get(client) ?? -1;\n      if (this.#blockingOperation >= complete) return true;',
+        'this.#operations.has(client) ? Infinity : -1;\n      if (this.#blockingOperation >= complete) return true;',
       ],
       ['<= operation) this.#operations.delete(client);', '<= operation) continue;'],
     ],
@@ -154,8 +154,8 @@ const UNSTABLE_MEMBERSHIP: CampaignOptions = {
 export const membership: readonly ServiceMutant[] = [
   ...bugsIn(CONFIGURATION, killedBy([STATE, SENDS], CHANGING_MEMBERS), {
     'running members: a command is decoded with learners and voters swapped': [
-      'LISTS = tuple({ after: u64, voters: PLACES, learners: PLACES })',
-      'LISTS = tuple({ after: u64, learners: PLACES, voters: PLACES })',
+      'COMMAND_HEADER = tuple({ after: u64, voters: REPLICA_INDICES, learners: REPLICA_INDICES })',
+      'COMMAND_HEADER = tuple({ after: u64, learners: REPLICA_INDICES, voters: REPLICA_INDICES })',
     ],
   }),
   ...bugsIn(MEMBERSHIP, killedBy(STATE, UNSTABLE_MEMBERSHIP), {

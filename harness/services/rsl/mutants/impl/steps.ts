@@ -32,8 +32,8 @@ export const steps: readonly ServiceMutant[] = [
       'operation = logTruncationPoint + 1; operation < from;',
     ],
     'changes a vote when it receives an old checkpoint': [
-      '    if (checkpoint <= (this.lastCheckpointed[place] ?? 0)) return;\n',
-      `    if (checkpoint <= (this.lastCheckpointed[place] ?? 0)) {
+      '    if (checkpoint <= (this.lastCheckpointed[replicaIndex] ?? 0)) return;\n',
+      `    if (checkpoint <= (this.lastCheckpointed[replicaIndex] ?? 0)) {
       const [vote] = this.votes;
       if (vote) this.votes.set(vote[0], { ...vote[1], ballot: this.maxBallot });
       return;

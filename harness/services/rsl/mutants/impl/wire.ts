@@ -67,8 +67,8 @@ export const decoding: readonly ServiceMutant[] = [
       ],
     ],
     'swaps the ballot and the operation of a vote that is promised': [
-      'votes: inOrder(msg.votes)',
-      `votes: inOrder(
+      'votes: sortVotes(msg.votes)',
+      `votes: sortVotes(
           msg.votes.map(([operation, { ballot: { seqno, proposer }, batch }]) => [
             proposer,
             { ballot: { seqno: operation, proposer: seqno }, batch },
@@ -106,7 +106,10 @@ export const decoding: readonly ServiceMutant[] = [
       'MAX_COMPATIBLE_VOTES = 7',
       'MAX_COMPATIBLE_VOTES = 8',
     ],
-    'reads messages that the original does not know': ['ADDITIONS = 10', 'ADDITIONS = 11'],
+    'reads messages that the original does not know': [
+      'FIRST_EXTENSION_CASE = 10',
+      'FIRST_EXTENSION_CASE = 11',
+    ],
     'reads no more votes than the original does': [
       'compatible && msg.votes.length',
       'msg.votes.length',
@@ -133,8 +136,8 @@ export const decoding: readonly ServiceMutant[] = [
       'const id = toHex(bytes, from, from + 1);',
     ],
     'confuses names that share a cache slot': [
-      'if (known[index] !== bytes[from + index]) return false;',
-      'if (known[index] === undefined) return false;',
+      'if (cached[index] !== bytes[from + index]) return false;',
+      'if (cached[index] === undefined) return false;',
     ],
   }),
 ];
@@ -152,22 +155,22 @@ export const chunking: readonly ServiceMutant[] = [
       '',
     ],
     'resumes after the last written chunk, not the last confirmed one': [
-      'this.#unconfirmed.splice(0, news)',
+      'this.#unconfirmed.splice(0, newlyConfirmed)',
       'this.#unconfirmed.splice(0)',
     ],
     'drops the part of a chunk that overflows its frame': [
-      'next.length > room ? next.subarray(room) : undefined',
+      'next.length > freeBytes ? next.subarray(freeBytes) : undefined',
       'undefined',
     ],
   }),
   ...bugsIn(RECEIVER, LOST, {
     'treats a duplicate chunk as the next one': [
-      'if (place === pieces.length &&',
-      'if (place <= pieces.length &&',
+      'if (index === chunks.length &&',
+      'if (index <= chunks.length &&',
     ],
     'has the header at the end': [
       ['bytes.set(header)', 'bytes.set(header, length - header.length)'],
-      ['let at = header.length', 'let at = 0'],
+      ['let offset = header.length', 'let offset = 0'],
     ],
   }),
   {
@@ -175,7 +178,7 @@ export const chunking: readonly ServiceMutant[] = [
     ...LOST,
     patches: [
       patch(SENDER, '      channel.writeFrames(this.#unconfirmed);\n', ''),
-      patch(RECEIVER, 'if (place === pieces.length &&', 'if (place >= pieces.length &&'),
+      patch(RECEIVER, 'if (index === chunks.length &&', 'if (index >= chunks.length &&'),
     ],
   },
 ];
@@ -193,8 +196,8 @@ export const encoding: readonly ServiceMutant[] = [
     killedBy(SENDS_VALID_MESSAGES, { compatible: false, settings: { cachedBytes: 8 } }),
     {
       'writes lengths where complete replies are required': [
-        'type: formOf(told), ballot',
-        "type: formOf(told).replace('WithReplies', 'WithWholeReplies'), ballot",
+        'type: supplyWireType(metadata),\n    ballot',
+        "type: supplyWireType(metadata).replace('WithReplies', 'WithWholeReplies'), ballot",
       ],
     },
   ),
@@ -212,8 +215,8 @@ export const encoding: readonly ServiceMutant[] = [
   }),
   ...bugsIn(END_POINTS, killedBy(SENDS_VALID_MESSAGES), {
     'counts the digits of a name as its bytes': [
-      'u64.write(endPointSize(id), bytes, at)',
-      'u64.write(id.length, bytes, at)',
+      'u64.write(endPointSize(id), bytes, offset)',
+      'u64.write(id.length, bytes, offset)',
     ],
   }),
   ...bugsIn('impl/rsl/stateTransfer.ts', killedBy(SENDS_VALID_MESSAGES, { compatible: true }), {
@@ -230,9 +233,9 @@ export const encoding: readonly ServiceMutant[] = [
       };`,
     ],
     'labels a chunked state with a newer operation number': [
-      'marshalSupplyHeader(this.#told, ',
+      'marshalSupplyHeader(this.#metadata, ',
       `marshalSupplyHeader(
-      { ...this.#told, operation: this.#replica.executor.operationsComplete },
+      { ...this.#metadata, operation: this.#replica.executor.operationsComplete },
       `,
     ],
   }),
@@ -256,7 +259,7 @@ export const wrongContents: readonly ServiceMutant[] = [
   }),
   ...bugsIn(MESSAGES, killedBy([SENDS, STATE]), {
     'treats any batch as the one that it knows': [
-      '  if (!isRest(input, batch)) return undefined;\n',
+      '  if (!remainderEquals(input, batch)) return undefined;\n',
       '',
     ],
   }),
@@ -269,7 +272,7 @@ export const wrongContents: readonly ServiceMutant[] = [
     },
     {
       'writes the next messages over the last ones': [
-        'slab = new ArrayBuffer(SLAB);\n    used = 0;',
+        'slab = new ArrayBuffer(SLAB_BYTES);\n    used = 0;',
         'used = 0;',
       ],
     },

@@ -25,15 +25,19 @@ const WAS_REQUESTED = 'every reply answers a request';
 const DISABLE_STEP_CHECKS: readonly Patch[] = [
   patch(
     'harness/simulation/cluster.ts',
-    '    this.#checkStep({ host, action, io: io.done, time: this.time }, impl, place);\n',
+    '    this.#checkStep({ host, action, io: io.operations, time: this.time }, impl, context);\n',
     '    this.monitor.seen.steps++;\n    this.listener?.passed();\n',
   ),
   patch(
     'harness/search/campaign/behaviour.ts',
-    'comparesOnlyChanges = !isTold',
+    'comparesOnlyChanges = !isObserved',
     'comparesOnlyChanges = false',
   ),
-  patch('harness/services/sht/hosts.ts', 'ANY_STATES_EVERY = 4', 'ANY_STATES_EVERY = Infinity'),
+  patch(
+    'harness/services/sht/hosts.ts',
+    'ARBITRARY_STATES_EVERY = 4',
+    'ARBITRARY_STATES_EVERY = Infinity',
+  ),
 ];
 
 /** All clients share a few keys, which move often. No host restarts, because its recovery would be checked. */
@@ -91,8 +95,8 @@ const mutants: readonly ServiceMutant[] = [
     { ...killedBy([LINEARIZABLE, SERVED]), refusedBy: undefined },
     {
       'unseen: clears one key too many': [
-        '    this.#seek(high);\n    const [last, to] = [this.#at, this.#index];',
-        '    this.#seek(high + 1n);\n    const [last, to] = [this.#at, this.#index];',
+        '    this.#seek(high);\n    const [last, to] = [this.#blockIndex, this.#entryIndex];',
+        '    this.#seek(high + 1n);\n    const [last, to] = [this.#blockIndex, this.#entryIndex];',
       ],
     },
   ),
@@ -104,8 +108,8 @@ const mutants: readonly ServiceMutant[] = [
   }),
   ...bugsIn(PEER, killedBy(SAME_REPLY), {
     'unseen: sends its last answer to every client': [
-      'io.send(dst, marshal(this.unacked[place] as SingleMessage));',
-      `const { seqno } = this.unacked[place] as SingleMessage;
+      'io.send(dst, marshal(this.unacked[index] as SingleMessage));',
+      `const { seqno } = this.unacked[index] as SingleMessage;
       const { content } = this.unacked.at(-1) as SingleMessage;
       io.send(dst, marshal({ type: 'single', seqno, dst, content }));`,
     ],

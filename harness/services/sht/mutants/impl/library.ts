@@ -49,17 +49,16 @@ export const library: readonly ServiceMutant[] = [
       patch(
         SESSION,
         '    this.#kind.onConnected?.();\n',
-        '    this.#kind.onConnected?.();\n    this.#questions.addAgain();\n',
+        '    this.#kind.onConnected?.();\n    this.#queue.addAgain();\n',
       ),
       patch(
         REQUEST_QUEUE,
-        '  add(question: Question): void {\n',
+        '  add(request: QueuedRequest): void {\n',
         `  addAgain() {
-    for (const question of this.#inFlight) this.add(question);
+    for (const request of this.#inFlight) this.add(request);
   }
 
-  add(question) {
-`,
+  add(request) {\n`,
       ),
     ],
   },
@@ -72,18 +71,16 @@ export const library: readonly ServiceMutant[] = [
         SESSION,
         '      this.counters.repeatedAnswers += answers.length;\n',
         `      this.counters.repeatedAnswers += answers.length;
-      for (const each of answers) if (each) this.#questions.newestFor(each)?.ended(each);
-`,
+      for (const each of answers) if (each) this.#queue.newestFor(each)?.ended(each);\n`,
       ),
       patch(
         REQUEST_QUEUE,
-        '  add(question: Question): void {\n',
+        '  add(request: QueuedRequest): void {\n',
         `  newestFor(answer) {
-    return [...this.#inFlight].findLast(({ content }) => fits(content, answer));
+    return [...this.#inFlight].findLast(({ content }) => matches(content, answer));
   }
 
-  add(question) {
-`,
+  add(request) {\n`,
       ),
     ],
   },
@@ -96,39 +93,39 @@ export const library: readonly ServiceMutant[] = [
     }),
     {
       'client library: sends again what a host may have accepted before it forgot the client': [
-        'Math.max(seqno, this.#questions.sentAgainBelow)',
+        'Math.max(seqno, this.#queue.sentAgainBelow)',
         '0',
       ],
     },
   ),
   ...bugsIn(REQUEST_QUEUE, killedBy([NO_EFFECT_IF_UNEXECUTED, ONE_RESULT]), {
     'client library: sends a request later that was aborted before it was sent': [
-      'this.#waiting.delete(question.entry);',
+      'this.#waiting.delete(request.entry);',
       '',
     ],
   }),
   ...bugsIn(SESSION, killedBy([SENDS_PROMPTLY, REQUESTS_COMPLETE], CONTENDED), {
     'client library: does not use a connection again that was full when it broke': [
-      '    this.#isFull = false;\n    this.#backoff.heard();',
-      '    this.#backoff.heard();',
+      '    this.#isFull = false;\n    this.#backoff.onMessage();',
+      '    this.#backoff.onMessage();',
     ],
   }),
   ...bugsIn(SESSION, killedBy(RESPECTS_HELLO), {
     'client library: sends batches to a host that restarted as an earlier release': [
       '    this.#chooseKind();\n    this.#kind.onConnected',
-      '    if (!this.#isOwn) this.#chooseKind();\n    this.#kind.onConnected',
+      '    if (!this.#hasExtensions) this.#chooseKind();\n    this.#kind.onConnected',
     ],
   }),
   ...bugsIn(KINDS, STALLS, {
     'client library: acknowledges an answer that has not arrived in its next batch': [
-      'askMessage(from, acks.take(), ',
-      'askMessage(from, acks.take() + 1, ',
+      'batchMessage(from, acks.take(), ',
+      'batchMessage(from, acks.take() + 1, ',
     ],
   }),
   ...bugsIn(CALL, killedBy(LINEARIZABLE), {
     'client library: reports never sent for a request that was sent and timed out': [
-      'const asked = this.#isInFlight ?',
-      'const asked = false ?',
+      'const sentTo = this.#isInFlight ?',
+      'const sentTo = false ?',
     ],
   }),
   ...bugsIn(ERRORS, killedBy(LINEARIZABLE), {
@@ -139,7 +136,7 @@ export const library: readonly ServiceMutant[] = [
   }),
   ...bugsIn(SESSION, killedBy(LINEARIZABLE, CONTENDED), {
     'client library: assumes that a server which rejects it never knew it': [
-      'reason !== undefined && this.#isTurnedAway',
+      'reason !== undefined && this.#wasRejected',
       'reason',
     ],
   }),
@@ -164,9 +161,9 @@ export const library: readonly ServiceMutant[] = [
 export const staleOwners: readonly ServiceMutant[] = [
   ...bugsIn(CLIENT, killedBy(REQUESTS_COMPLETE, FREQUENT_MOVES), {
     'client library: never updates the cached owner of a key': [
-      ['    this.#owners.redirected(call.key, owner);\n', ''],
+      ['    this.#owners.applyRedirect(call.key, owner);\n', ''],
       ['    this.#learner.learn(from, call.key);\n', ''],
-      ['this.#ask(call, owner);', 'this.#ask(call, this.#owners.ownerOf(call.key));'],
+      ['this.#sendTo(call, owner);', 'this.#sendTo(call, this.#owners.ownerOf(call.key));'],
     ],
   }),
 ];

@@ -32,8 +32,8 @@ export const ioOrder: readonly ServiceMutant[] = [
   }),
   ...bugsIn(MOVING, killedBy(IO_ORDER, FREQUENT_MOVES), {
     'receives after it has sent a delegation': [
-      '  handOver(h, io, { low, high: next }, recipient, entries);\n',
-      '  handOver(h, io, { low, high: next }, recipient, entries);\n  io.receive();\n',
+      '  sendDelegation(h, io, { low, high: next }, recipient, entries);\n',
+      '  sendDelegation(h, io, { low, high: next }, recipient, entries);\n  io.receive();\n',
     ],
   }),
 ];
@@ -77,8 +77,8 @@ export const wrongIo: readonly ServiceMutant[] = [
   }),
   ...bugsIn(HOST, killedBy('a host that is woken by a packet receives it', DEFAULT_MODE), {
     'receives packets only when no shard command is queued': [
-      "    if (wake === 'packet') return receive(this, io);\n    const place = this.#placeOfNext;\n",
-      "    const place = this.orders.length > 0 ? (placeOfNext(this) ?? -1) : undefined;\n    if (place === -1) return resend(this, io);\n    if (place === undefined && wake === 'packet') return receive(this, io);\n",
+      "    if (wake === 'packet') return receive(this, io);\n    const index = this.#nextCommandIndex;\n",
+      "    const index = this.orders.length > 0 ? (nextCommandIndex(this) ?? -1) : undefined;\n    if (index === -1) return resend(this, io);\n    if (index === undefined && wake === 'packet') return receive(this, io);\n",
     ],
   }),
 ];
@@ -88,7 +88,7 @@ const CAN_RECOVER = 'a host can recover from what its disk has kept';
 export const recovery: readonly ServiceMutant[] = [
   ...bugsIn('impl/framework/snapshotChunks.ts', killedBy([RECOVERS, CAN_RECOVER], DURABLE), {
     'recovery: saves only the entries of the last chunk': [
-      'if (bytes < most) continue;\n    yield group;\n',
+      'if (bytes < targetBytes) continue;\n    yield group;\n',
       'if (bytes < 99) continue;\n',
     ],
   }),
@@ -101,13 +101,13 @@ export const recovery: readonly ServiceMutant[] = [
 export const liveness: readonly ServiceMutant[] = [
   ...bugsIn(HOST, killedBy(PROGRESS, FREQUENT_MOVES), {
     'resends instead of executing shard commands': [
-      'const place = this.#placeOfNext;\n    if (place !== undefined) {',
-      'const place = this.#placeOfNext;\n    if (place !== undefined) return resend(this, io);\n    if (place !== undefined) {',
+      'const index = this.#nextCommandIndex;\n    if (index !== undefined) {',
+      'const index = this.#nextCommandIndex;\n    if (index !== undefined) return resend(this, io);\n    if (index !== undefined) {',
     ],
   }),
   ...bugsIn(HOST, killedBy(PROGRESS, { ...FREQUENT_MOVES, steps: 100 }), {
     'sleeps while the recipient of a command is disconnected': [
-      '    if (this.#isHoldingKeys) return this.#lookedAt + resendPeriod;\n',
+      '    if (this.#isWaitingForRecipient) return this.#linksCheckedAt + resendPeriod;\n',
       '',
     ],
   }),
@@ -137,7 +137,7 @@ export const pacing: readonly ServiceMutant[] = [
       ['    this.#flow.hold(client);\n', ''],
       [
         '    const isPacing',
-        "    if (wake === 'packet' && this.#held.size > 0 && io.receive()) return 'ignore';\n    const isPacing",
+        "    if (wake === 'packet' && this.#throttled.size > 0 && io.receive()) return 'ignore';\n    const isPacing",
       ],
     ],
   }),

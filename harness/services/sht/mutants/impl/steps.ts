@@ -22,7 +22,7 @@ import {
   TABLE,
 } from './sourcePaths.ts';
 
-const SMALL_BLOCKS = patch(TABLE, 'const BLOCK = 256;', 'const BLOCK = 4;');
+const SMALL_BLOCKS = patch(TABLE, 'const BLOCK_CAPACITY = 256;', 'const BLOCK_CAPACITY = 4;');
 const MANY_KEYS = { settings: { keys: 40 } } as const;
 
 /** Killed at B1. */
@@ -30,8 +30,8 @@ export const steps: readonly ServiceMutant[] = [
   ...bugsIn('impl/sht/batchedRequests.ts', killedBy(SENDS), {
     'batch: repeats the first part of a long answer in the second': ['      contents = [];\n', ''],
     'batch: numbers a part of a long answer after it has queued the next reply': [
-      ['    peer.keep(dst, content);\n', ''],
-      ['    if (bytes > MAX', '    peer.keep(dst, content);\n    if (bytes > MAX'],
+      ['    peer.enqueue(dst, content);\n', ''],
+      ['    if (bytes > MAX', '    peer.enqueue(dst, content);\n    if (bytes > MAX'],
     ],
   }),
   ...bugsIn(PROCESSING, killedBy([STATE, SENDS], DEFAULT_MODE), {
@@ -50,15 +50,15 @@ export const steps: readonly ServiceMutant[] = [
     ]),
     {
       'does not resolve an alias in a shard command': [
-        'const recipient = constants.hostNamed(order.recipient);',
-        'const { recipient } = order;',
+        'const recipient = constants.resolveAlias(command.recipient);',
+        'const { recipient } = command;',
       ],
     },
   ),
   ...bugsIn(PROCESSING, killedBy(STATE, DEFAULT_MODE, 'arbitrary states'), {
     'declines a shard command but queues it': [
-      'return isDeclined(h, waiting, content) ?',
-      'if (isDeclined(h, waiting, content)) takeOrder(h, io, content);\n      return isDeclined(h, waiting, content) ?',
+      'return isDeclined(h, pending, content) ?',
+      'if (isDeclined(h, pending, content)) acceptCommand(h, io, content);\n      return isDeclined(h, pending, content) ?',
     ],
   }),
   ...bugsIn(PROCESSING, killedBy(unless('no other action processes it'), { hosts: 2 }), {
@@ -69,7 +69,7 @@ export const steps: readonly ServiceMutant[] = [
   }),
   ...bugsIn(PROCESSING, killedBy(SENDS, { ...DEFAULT_MODE, settings: { keys: 12 } }), {
     'ignores the requested number of sample keys': [
-      'Math.min(wanted, MAX_SAMPLES, size)',
+      'Math.min(sampleCount, MAX_SAMPLES, size)',
       'Math.min(MAX_SAMPLES, size)',
     ],
   }),
@@ -92,7 +92,10 @@ export const steps: readonly ServiceMutant[] = [
     name: 'table: joins blocks and forgets the second one',
     clauses: [STATE, SENDS],
     options: MANY_KEYS,
-    patches: [SMALL_BLOCKS, patch(TABLE, '      own.values.push(valueAt(right, index));\n', ';\n')],
+    patches: [
+      SMALL_BLOCKS,
+      patch(TABLE, '      writable.values.push(valueAt(right, index));\n', ';\n'),
+    ],
   },
   {
     name: 'table: indexes packed entries off by one',
@@ -100,13 +103,13 @@ export const steps: readonly ServiceMutant[] = [
     options: MANY_KEYS,
     patches: [
       SMALL_BLOCKS,
-      patch(MESSAGES, 'const MANY = 64;', 'const MANY = 1;'),
+      patch(MESSAGES, 'const MIN_PACKED_ENTRIES = 64;', 'const MIN_PACKED_ENTRIES = 1;'),
       patch(BLOCKS, 'block.packed = { entries, from,', 'block.packed = { entries, from: from + 1,'),
     ],
   },
   ...bugsIn(PEER, killedBy(SENDS, { settings: { resent: 1, clients: 4 } }), {
     'ignores the limit on resent messages': [
-      'const count = Math.min(most, this.unacked.length);',
+      'const count = Math.min(limit, this.unacked.length);',
       'const count = this.unacked.length;',
     ],
   }),
@@ -119,6 +122,9 @@ export const steps: readonly ServiceMutant[] = [
     ],
   }),
   ...bugsIn(RECEIVING, killedBy([PACKET_WRONGLY_IGNORED, unless('it acknowledges nothing new')]), {
-    'makes no use of acknowledgements': ['return hearAck(h, src, msg.seqno);', "return 'ignore';"],
+    'makes no use of acknowledgements': [
+      'return handleAck(h, src, msg.seqno);',
+      "return 'ignore';",
+    ],
   }),
 ];

@@ -75,9 +75,9 @@ export const decoding: readonly ServiceMutant[] = [
       'return number === 0n ? KEY_ZERO : KEY_INF;',
       'if (number === 0n) return KEY_ZERO;\n  return number === 42n ? KEY_INF : undefined;',
     ],
-    'accepts bounds with any tag': [' || isNoKey > 1) return undefined;', ') return undefined;'],
+    'accepts bounds with any tag': [' || tag > 1) return undefined;', ') return undefined;'],
     'reads a request of any type but a get as a set': [
-      "return place === 1 ? { type: 'set', key, value: MAYBE_VALUE.read(input) } : undefined;",
+      "return tag === 1 ? { type: 'set', key, value: MAYBE_VALUE.read(input) } : undefined;",
       "return { type: 'set', key, value: MAYBE_VALUE.read(input) };",
     ],
     'accepts messages with trailing bytes': [
