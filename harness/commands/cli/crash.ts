@@ -38,7 +38,7 @@ export function register(program: Command): void {
     .command('crash')
     .description('repeatedly kill the servers of a service, and check that nothing is lost')
     .argument('<service>', 'store, kv, counter, sht, lock, or your own module, such as ./poll.ts')
-    .option('number of kill-and-restart cycles', 'how often', wholeNumber(1), 100)
+    .option('--cycles <count>', 'number of kill-and-restart cycles', wholeNumber(1), 100)
     .option('--time <time>', 'start no cycle after this time, such as 10m', optionValue(seconds(1)))
     .option(
       '--seed <number>',
