@@ -72,7 +72,7 @@ test('a server does not restore a damaged backup, or a backup of another service
   const counter = bytes.toString('latin1').replace('"IronRSLKV"', '"IronRSLCounter"');
   writeFileSync(inFolder('counter'), counter, 'latin1');
   expect(await errorOf(inFolder('counter'))).toContain('is of type IronRSLCounter');
-  expect(await errorOf(service.serviceFile)).toContain('is no backup');
+  expect(await errorOf(service.serviceFile)).toContain('is not a backup');
   expect(await errorOf(inFolder('nothing'))).toContain('Could not read backup');
 });
 

@@ -39,7 +39,7 @@ export type NextOf<Viewed, Observed> = [Viewed] extends [ViewDescription]
 const FORMS = "SQL, a Redis command such as ['GET', 'stock'], or { on, query }";
 
 const query = z.union([z.string().trim().min(1), z.array(z.string()).min(1)]);
-const describedQuery = z.union([query, z.strictObject({ forServer: z.string(), query })]);
+const describedQuery = z.union([query, z.strictObject({ on: z.string(), query })]);
 
 export const VIEW = z.custom(
   (view) => isQuery(view) || areQueries(view),

@@ -69,7 +69,7 @@ export const findHostAction = (
 ): SourceLine | undefined =>
   find(
     sources.filter(({ isOwn }) => isOwn),
-    new RegExp(`\\breturn .*${quoted(action)}`),
+    new RegExp(`(?:\\breturn|^\\s+[?:]) .*${quoted(action)}`),
     /^impl/,
   );
 

@@ -90,7 +90,7 @@ describe('a counterexample', () => {
     expect(induction.distance(shrunk.state)).toBe(0);
     expect(induction.violationAfter(induction.view(shrunk.state), shrunk.event)?.law).toBe('R24');
     const report = formatCounterexample(MODELS, { ...found, counterexample: shrunk }).join('\n');
-    expect(report).toMatch(/as at the beginning[\s\S]* takes .*, and R24 no longer holds:/);
+    expect(report).toMatch(/is in its initial state[\s\S]* takes .*, and R24 no longer holds:/);
   });
 });
 
