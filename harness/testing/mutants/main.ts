@@ -17,7 +17,7 @@ import {
   groupOf,
   summaries,
 } from './report.ts';
-import { runGeneratedMutants } from './runGeneratedMutants.ts';
+import { regenerateSurvivors, runGeneratedMutants } from './runGeneratedMutants.ts';
 import { tryAll } from './tryAll.ts';
 
 const OPTIONS = {
@@ -33,6 +33,7 @@ const OPTIONS = {
   led: { type: 'boolean', default: false },
   ordinary: { type: 'string', default: '' },
   keep: { type: 'boolean', default: false },
+  survivors: { type: 'boolean', default: false },
   json: { type: 'boolean', default: false },
   help: { type: 'boolean', default: false },
 } as const;
@@ -54,6 +55,7 @@ Or generates mutants with mutation operators, such as < to <=, and runs campaign
   --ordinary PATH mutate a folder or a module of impl/ or protocol/, such as protocol/rsl; with --service,
                   --level, --every, --seed and --json as above; client/ folders are skipped unless named
   --keep          try known survivors too, and update their list; only new survivors fail the command
+  --survivors     regenerate the whole list, survivors.txt; the same as npm run survivors
 `;
 
 /** False for expected survivors, and for mutants that only the coverage check kills. */
@@ -84,6 +86,10 @@ async function main(): Promise<void> {
     throw new RangeError(`--${name} must be a non-negative number, not "${values[name]}"`);
   };
   const every = Math.max(1, Math.floor(numberOf('every')));
+  if (values.survivors) {
+    await regenerateSurvivors({ seed: numberOf('seed'), every });
+    return;
+  }
   if (values.ordinary !== '') {
     await runGeneratedMutants({ ...values, path: values.ordinary, seed: numberOf('seed'), every });
     return;

@@ -5,7 +5,7 @@
  * level that uses the module. A survivor marks code that campaigns do not check. `survivors.txt` lists the known
  * survivors. They would dominate the running time, so they run only when that list is regenerated.
  */
-import { readFileSync, writeFileSync } from 'node:fs';
+import { existsSync, readFileSync, writeFileSync } from 'node:fs';
 import { dirname, join, relative, resolve } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { SYSTEMS } from '../../system/registry.ts';
@@ -19,6 +19,23 @@ import { tryAll } from './tryAll.ts';
 
 const ROOT = fileURLToPath(new URL('../../../../', import.meta.url));
 const SURVIVORS = join(ROOT, 'harness/testing/mutants/survivors.txt');
+
+/** The folders whose survivors are listed. */
+const LISTED_FOLDERS = [
+  'protocol/lock',
+  'impl/lock',
+  'protocol/sht',
+  'impl/sht',
+  'protocol/rsl',
+  'impl/rsl',
+  'impl/apps',
+];
+
+const readSurvivors = (): readonly string[] =>
+  readFileSync(SURVIVORS, 'utf8').split('\n').filter(Boolean);
+
+const writeSurvivors = (lines: readonly string[]): void =>
+  writeFileSync(SURVIVORS, `${lines.join('\n')}\n`);
 
 /** Default campaigns cover little of a client library, so it is mutated only if named explicitly. */
 const CLIENT = /\/client(?:\/|$)/;
@@ -52,6 +69,28 @@ interface Result extends GeneratedMutant {
   readonly complaint: string | undefined;
 }
 
+/** Regenerates `survivors.txt`, and prints the new survivors. An interrupted run keeps the entries that it did not try. */
+export async function regenerateSurvivors(
+  options: Pick<GeneratedMutantOptions, 'seed' | 'every'>,
+): Promise<void> {
+  writeSurvivors(readSurvivors().filter((line) => existsSync(join(ROOT, line.replace(/ .*/, '')))));
+  for (const [index, folder] of LISTED_FOLDERS.entries()) {
+    console.log(`${folder} (${index + 1} of ${LISTED_FOLDERS.length})`);
+    const path = join(ROOT, folder);
+    await runGeneratedMutants({
+      ...options,
+      path,
+      service: '',
+      level: '',
+      keep: true,
+      json: false,
+    });
+  }
+  console.log(`Wrote ${readSurvivors().length} survivors to ${relative('.', SURVIVORS)}`);
+  // New survivors are the result here, not a failure.
+  process.exitCode = 0;
+}
+
 /** Runs the generated mutants of the selected modules, and prints the survivors. */
 export async function runGeneratedMutants(request: GeneratedMutantOptions): Promise<void> {
   const build = new PatchedBuild('harness/testing/mutants/generatedTrial.js');
@@ -74,14 +113,14 @@ export async function runGeneratedMutants(request: GeneratedMutantOptions): Prom
     );
     all.push(...instrumented.mutants);
   }
-  const known = readFileSync(SURVIVORS, 'utf8').split('\n').filter(Boolean);
+  const known = readSurvivors();
 
   const isSurvivor = (mutant: GeneratedMutant, result: Result | undefined): boolean =>
     result === undefined ? isKnown(known, mutant) : result.refusedBy === undefined;
   const print = (resultsByMutant: ReadonlyMap<GeneratedMutant, Result>): string => {
     if (request.keep) {
       const survivors = all.filter((mutant) => isSurvivor(mutant, resultsByMutant.get(mutant)));
-      writeFileSync(SURVIVORS, `${withSurvivors(known, files, survivors).join('\n')}\n`);
+      writeSurvivors(withSurvivors(known, files, survivors));
     }
     const results = all.flatMap((mutant) => resultsByMutant.get(mutant) ?? []);
     return request.json ? JSON.stringify(results) : formatResults(results);

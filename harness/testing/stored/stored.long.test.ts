@@ -145,7 +145,7 @@ describe.each(FIXTURES)('the data of $name in $format', (fixture) => {
     const path = join(folder, 'data');
     cpSync(filesOf(fixture.directory, 1).data, path, { recursive: true });
     expect(() => stateAfterRestart(fixture, 2, path)).toThrow(
-      /The store belongs to .*server1, not of .*server2/,
+      /The store belongs to .*server1, not to .*server2/,
     );
     renameSync(join(path, 'manifest'), join(path, 'other'));
     expect(() => stateAfterRestart(fixture, 1, path)).toThrow('its manifest is missing');
