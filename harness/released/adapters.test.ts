@@ -35,10 +35,10 @@ test.each([
 });
 
 test('a map of options has the effect of the table of parameters', () => {
-  const given = { window: 9, port: 1 };
-  const parameters = withOptions(DEFAULT, given, RSL_SHARED_OPTIONS);
+  const options = { window: 9, port: 1 };
+  const parameters = withOptions(DEFAULT, options, RSL_SHARED_OPTIONS);
   expect(parameters).toEqual({ ...DEFAULT, maxLogLength: 9 });
-  expect(withOptions(DEFAULT, given, PARAMETERS)).toEqual(parameters);
+  expect(withOptions(DEFAULT, options, PARAMETERS)).toEqual(parameters);
   expect(asOptions(parameters, RSL_SHARED_OPTIONS)).toEqual(asOptions(parameters, PARAMETERS));
   expect(() => refuseAdditions({ data: 'x' }, ['data'])).toThrow('data= cannot be used');
   expect(() => refuseAdditions({ data: undefined }, ['data'])).not.toThrow();
@@ -66,7 +66,7 @@ test('hosts tick one after the other, and step only between ticks', () => {
   expect(turns([2, 1], 'send')).toEqual([false, false]);
 });
 
-test('all combinations of choices are made', () => {
-  const made = forEveryChoice((choose) => choose(['a', 'b']) + choose(['x', 'y']));
-  expect(made).toEqual(['ax', 'ay', 'bx', 'by']);
+test('all combinations of choices are enumerated', () => {
+  const results = forEveryChoice((choose) => choose(['a', 'b']) + choose(['x', 'y']));
+  expect(results).toEqual(['ax', 'ay', 'bx', 'by']);
 });

@@ -9,8 +9,8 @@ export function isItsTurn(
   host: number,
   action: string,
 ): boolean {
-  const { place, isUrgent } = nextTick(hosts);
-  return action === TICK ? host === place : !isUrgent;
+  const { place: nextHost, isUrgent } = nextTick(hosts);
+  return action === TICK ? host === nextHost : !isUrgent;
 }
 
 /** The results of a function for all combinations of choices, without a limit. */

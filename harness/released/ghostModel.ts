@@ -1,4 +1,4 @@
-/** # Released names of a model whose ghost follows from the packets sent, which is `SystemModel` now. */
+/** # Released adapter for a `SystemModel` whose ghost state is derived from the packets sent */
 import type { SystemRefinement } from '../../refinement/framework/systemRefinement.ts';
 import { SystemModel, type SystemModelOptions } from '../search/explorer/systemModel.ts';
 

@@ -1,4 +1,4 @@
-/** # Released functions for help texts of servers, which `optionHelp` derives from the options now */
+/** # Released formatters of server help, superseded by `optionHelp` */
 import type { ParameterValue } from '../../impl/network/hello.ts';
 import { RESP_OPTIONS } from '../../impl/resp/options.ts';
 import { COMMON_OPTIONS } from '../../impl/server/commonOptions.ts';

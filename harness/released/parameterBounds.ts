@@ -1,4 +1,4 @@
-/** # Released bounds of parameters, which stand in the rows of `PARAMETERS` now */
+/** # Released parameter bounds, derived from `PARAMETERS` */
 import type { ParameterTable } from '../../spec/framework/parameter.ts';
 import { PARAMETERS as RSL } from '../../spec/rsl/parameters.ts';
 import { PARAMETERS as SHT } from '../../spec/sht/parameters.ts';

@@ -52,7 +52,7 @@ beforeAll(() => {
 
 const PATHS = { 'old/queue': 'a/queue', facade: 'a/facade' };
 const NAMES = {
-  'a/queue': { put: 'enqueue', enqueue: 'next', Task: 'Job', MOST: 'b/limits#MAX' },
+  'a/queue': { put: 'enqueue', enqueue: 'next', Task: 'Job', LIMIT: 'b/limits#MAX' },
 };
 
 test('a path exports renamed and moved values, and the default export', () => {
@@ -61,12 +61,12 @@ test('a path exports renamed and moved values, and the default export', () => {
     import * as facade from './dist/exports/facade.js';
     console.log(JSON.stringify({ queue, facade }));`;
   expect(run(program)).toEqual({
-    queue: { default: 'queue', put: 'enqueue', enqueue: 'next', next: 'next', MOST: 7 },
-    facade: { put: 'own', enqueue: 'next', next: 'next', MOST: 7 },
+    queue: { default: 'queue', put: 'enqueue', enqueue: 'next', next: 'next', LIMIT: 7 },
+    facade: { put: 'own', enqueue: 'next', next: 'next', LIMIT: 7 },
   });
 });
 
-test('types stand in the declaration only', () => {
+test('types appear only in the declaration file', () => {
   const names = { 'a/queue': { Task: 'Job', Bounds: 'Limits', Pacer: 'b/limits#Limiter' } };
   const files = pathModules(root, PATHS, names);
   const all = "export * from '../a/facade.js';\n";
@@ -80,11 +80,11 @@ test('types stand in the declaration only', () => {
 
 test('every wrong row is reported', () => {
   const paths = { ...PATHS, lost: 'a/lost' };
-  const names = { 'a/queue': { put: 'push', MOST: 'c/none#MAX' }, 'b/limits': { MOST: 'MAX' } };
+  const names = { 'a/queue': { put: 'push', LIMIT: 'c/none#MAX' }, 'b/limits': { LIMIT: 'MAX' } };
   expect(() => pathModules(root, paths, names)).toThrow(
     [
       'names.json, a/queue, put: a/queue.ts does not export push',
-      'names.json, a/queue, MOST: c/none.ts does not export MAX',
+      'names.json, a/queue, LIMIT: c/none.ts does not export MAX',
       'paths.json, lost: there is no a/lost.ts',
       'names.json: no path in paths.json leads to b/limits.ts',
     ].join('\n'),

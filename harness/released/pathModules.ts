@@ -1,10 +1,10 @@
 /**
  * # The modules at released import paths
  *
- * `paths.json` maps each released import path to a module of today. The path exports all of that module, with its
+ * `paths.json` maps each released import path to a current module. The path exports all of that module, with its
  * default export.
  *
- * `names.json` maps a module of today to the names that it had in a release, and each name to what it is now:
+ * `names.json` maps a current module to the names that it had in a release, and each name to its current name:
  *
  *     "impl/server/commonOptions": {
  *       "oldName": "newName",

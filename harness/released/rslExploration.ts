@@ -1,4 +1,4 @@
-/** # Released names of what explores the replicated service, as `explore` does for all systems now. */
+/** # Released adapters for exploring RSL, superseded by the generic `explore` */
 import {
   type ExploreInstanceOptions,
   exploreInstance as exploreAny,
@@ -22,7 +22,7 @@ export const exploreInstance = (
   options: ExploreInstanceOptions & RslInstanceOptions = {},
 ) => ({ ...exploreAny(rslInstance(instance, options), options), ...instance });
 
-export const summary = (all: readonly Explored[], notBegun = 0): string =>
-  summaryOf(all, { notBegun });
+export const summary = (all: readonly Explored[], notStarted = 0): string =>
+  summaryOf(all, { notBegun: notStarted });
 
 export const rslReportJson = systemReportJson;

@@ -1,4 +1,4 @@
-/** # Released names of wrong protocols of RSL, which `harness/services/rsl/mistakes.ts` lists now. */
+/** # Released adapters for the RSL protocol mutants in `harness/services/rsl/mistakes.ts` */
 import type { Step } from '../../protocol/framework/action.ts';
 import type { Message } from '../../protocol/rsl/messages.ts';
 import type { Replica } from '../../protocol/rsl/replica.ts';

@@ -10,7 +10,7 @@ export interface ServerSettings extends Omit<current.ServerSettings, Optional>, 
   readonly host?: string | undefined;
 }
 
-/** These could be given as undefined. */
+/** The released type accepts an explicit `undefined` for these settings. */
 type Optional = 'port' | 'trace' | 'log' | 'http';
 type OptionalSettings = { [Key in Optional]?: current.ServerSettings[Key] | undefined };
 

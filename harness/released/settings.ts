@@ -1,10 +1,10 @@
-/** # Released names for settings of campaigns, which `settingsFor` derives from a table of parameters now */
+/** # Released constructors of campaign settings, superseded by `settingsFor` */
 import type { SettingDefinition } from '../search/campaign/settings.ts';
 
-const fixing =
+const settingFactory =
   <Takes extends SettingDefinition['takes']>(takes: Takes) =>
   <Parameter extends string>(fixes: Parameter, about: string) => ({ takes, about, fixes });
 
-export const count = fixing('count');
-export const ms = fixing('ms');
-export const bytes = fixing('bytes');
+export const count = settingFactory('count');
+export const ms = settingFactory('ms');
+export const bytes = settingFactory('bytes');

@@ -1,7 +1,7 @@
 /**
  * # Released maps from options to parameters
  *
- * A table of parameters has their job now. Releases passed either to `withOptions` and `asOptions`, so these take both.
+ * Parameter tables supersede these maps. Releases passed either to `withOptions` and `asOptions`, so these accept both.
  */
 import type { NamedParameters, ParameterValue } from '../../impl/network/hello.ts';
 import type { ServiceParameters } from '../../impl/rsl/parameters.ts';
@@ -46,12 +46,12 @@ const isTable = (shared: object): shared is ParameterTable =>
 
 export function withOptions<Parameters>(
   base: Parameters,
-  given: Readonly<Record<string, unknown>>,
+  options: Readonly<Record<string, unknown>>,
   shared: SharedOptions<Parameters> | ParameterTable,
 ): Parameters {
-  if (isTable(shared)) return current.withOptions(base, given, shared);
-  const set = Object.entries(shared).filter(([option]) => given[option] !== undefined);
-  return { ...base, ...Object.fromEntries(set.map(([option, name]) => [name, given[option]])) };
+  if (isTable(shared)) return current.withOptions(base, options, shared);
+  const set = Object.entries(shared).filter(([option]) => options[option] !== undefined);
+  return { ...base, ...Object.fromEntries(set.map(([option, name]) => [name, options[option]])) };
 }
 
 export function asOptions<Name extends string>(
@@ -72,6 +72,6 @@ export function asOptions(parameters: object, shared: object): NamedParameters {
 
 /** Throws a UsageError if one of these options, which the original lacks, is given. */
 export const refuseAdditions = <Name extends string>(
-  given: { readonly [Option in Name]?: unknown },
+  options: { readonly [Option in Name]?: unknown },
   additions: readonly Name[],
-): void => current.requireOriginal(given, {}, additions);
+): void => current.requireOriginal(options, {}, additions);

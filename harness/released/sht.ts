@@ -16,7 +16,7 @@ export { impossible, showTable, shtProtocol as shtService, urgent } from '../ser
 
 export type Hope = string;
 
-/** Goals that cannot be met in some configuration. */
+/** Returns the coverage goals that are unreachable in this configuration. */
 export const hopeless = (config: ShtConfig): readonly Hope[] =>
   Object.entries(goalsOf(config)).flatMap(([goal, steps]) => (steps === false ? goal : []));
 

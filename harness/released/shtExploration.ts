@@ -1,4 +1,4 @@
-/** # Released names of what explores the hash table, as `explore` does for all systems now. */
+/** # Released adapters for exploring SHT, superseded by the generic `explore` */
 import {
   type ExploreInstanceOptions,
   exploreInstance as exploreAny,
@@ -23,12 +23,12 @@ export const exploreInstance = (
   options: ExploreInstanceOptions & ShtModelOptions = {},
 ) => ({ ...exploreAny(shtInstance(instance, options), options), instance });
 
-export const summary = (all: readonly ReturnType<typeof exploreAny>[], notBegun = 0): string =>
-  summaryOf(all, { notBegun });
+export const summary = (all: readonly ReturnType<typeof exploreAny>[], notStarted = 0): string =>
+  summaryOf(all, { notBegun: notStarted });
 
 export const shtReportJson = systemReportJson;
 
-/** What `new` gives is what the function returns. */
+/** Makes `shtModel` callable with `new`, which yields the function's return value. */
 export const ShtModel = function model(instance: ShtInstance, options?: ShtModelOptions) {
   return shtModel(instance, options);
 } as unknown as new (

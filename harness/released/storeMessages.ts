@@ -1,4 +1,4 @@
-/** # Released names of a store's messages, which follow from one row for each message now */
+/** # Released names for the store's messages, derived from the message tables */
 import { MessageReader as CurrentInput, MAX_LIST_LENGTH } from '../../impl/apps/messages.ts';
 import { CONDITIONS, REPLIES, REQUESTS, type StoreRequest } from '../../impl/apps/storeMessages.ts';
 

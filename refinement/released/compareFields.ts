@@ -1,18 +1,18 @@
 /**
- * # Comparing states in place
+ * # Comparing states field by field
  *
- * For each field of a protocol host's state, says where the running host keeps the same value. The compiler demands
+ * Maps each field of a protocol host's state to the same value in the implementation. The compiler requires
  * an entry for every field, so that none is forgotten when the protocol grows.
  */
 import { type Difference, difference } from '../../spec/framework/difference.ts';
 import { equal } from '../../spec/framework/equal.ts';
 
-/** For each field its counterpart in the implementation, or that it never changes. */
+/** For each field, a getter for its counterpart in the implementation, or `'constant'` if it never changes. */
 export type Counterparts<Impl, State> = {
   readonly [Field in keyof State]: 'constant' | ((impl: Impl) => State[Field]);
 };
 
-/** A comparison that stops at the first field that differs. */
+/** Returns a comparison that stops at the first field that differs. */
 export function compareFields<Impl, State extends object>(
   counterparts: Counterparts<Impl, State>,
 ): (impl: Impl, state: State) => Difference | undefined {
@@ -25,8 +25,8 @@ export function compareFields<Impl, State extends object>(
     for (const { field, counterpart } of compared) {
       const [expected, actual] = [state[field], counterpart(impl)];
       if (equal(expected, actual)) continue;
-      const found = difference(expected, actual);
-      return found && { ...found, path: `.${field}${found.path}` };
+      const mismatch = difference(expected, actual);
+      return mismatch && { ...mismatch, path: `.${field}${mismatch.path}` };
     }
     return undefined;
   };

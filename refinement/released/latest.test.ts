@@ -3,22 +3,22 @@ import { expect, test } from 'vitest';
 import { Log } from '../../spec/framework/log.ts';
 import { Latest } from './latest.ts';
 
-/** Logs that grow from one another as they like, and others with the same beginning. */
+/** Generates logs that each extend an earlier log, or a copy of one. */
 const logs = fc.array(fc.tuple(fc.nat(), fc.nat(3), fc.boolean()), { maxLength: 30 }).map((all) => {
-  const made: Log<readonly [name: string]>[] = [Log.of(), Log.of(['0'], ['1'])];
-  for (const [which, name, copies] of all) {
-    const log = made[which % made.length] ?? Log.of();
-    made.push((copies ? Log.of(...log) : log).append([`${name}`]));
+  const pool: Log<readonly [name: string]>[] = [Log.of(), Log.of(['0'], ['1'])];
+  for (const [parent, name, copies] of all) {
+    const log = pool[parent % pool.length] ?? Log.of();
+    pool.push((copies ? Log.of(...log) : log).append([`${name}`]));
   }
-  return made;
+  return pool;
 });
 
-test('the latest of a name is the last item that has it, of whatever log was asked before', () => {
+test('returns the last item with a name, whichever log was queried before', () => {
   fc.assert(
-    fc.property(logs, fc.infiniteStream(fc.nat()), (made, order) => {
+    fc.property(logs, fc.infiniteStream(fc.nat()), (pool, order) => {
       const latest = new Latest<readonly [name: string]>(([name]) => name);
       for (let round = 0; round < 60; round++) {
-        const log = made[order.next().value % made.length] ?? Log.of();
+        const log = pool[order.next().value % pool.length] ?? Log.of();
         for (const name of ['0', '1', '2', '3', '4']) {
           expect(latest.in(log, [name])).toBe([...log].findLast(([each]) => each === name));
         }

@@ -5,23 +5,23 @@ import * as table from './hashTableService.ts';
 import * as replicated from './replicatedService.ts';
 
 const SERVERS = new Set(['a']);
-const REFUSED = { failed: 'what a server replies was executed' };
+const VIOLATION = { failed: 'what a server replies was executed' };
 const POSITIONS = [undefined, 0, 1, 2, -1];
 
-test('a reply of the replicated service is looked for where it is said to be', () => {
+test('a reply of the replicated service is looked up at the given position', () => {
   const rows = ['x', 'y'].map((client) => ({ client, seqno: 1, request: '', reply: client }));
   const s = { servers: SERVERS, app: 0, executed: Log.of(...rows) };
   const packet = { src: 'a', dst: 'y', msg: { type: 'reply', seqno: 1, reply: 'y' } } as const;
   expect(POSITIONS.map((position) => replicated.replyWasExecuted(packet, s, position))).toEqual([
     undefined,
-    REFUSED,
+    VIOLATION,
     undefined,
-    REFUSED,
-    REFUSED,
+    VIOLATION,
+    VIOLATION,
   ]);
 });
 
-test('a reply of the hash table is looked for where it is said to be', () => {
+test('a reply of the hash table is looked up at the given position', () => {
   const rows = [1, 2].map((seqno) => {
     const request = { type: 'get', key: 7n } as const;
     return { client: 'x', server: 'a', seqno, request, reply: undefined, replySeqno: seqno };
@@ -31,9 +31,9 @@ test('a reply of the hash table is looked for where it is said to be', () => {
   const packet = { src: 'a', dst: 'x', msg };
   expect(POSITIONS.map((position) => table.replyWasExecuted(packet, s, position))).toEqual([
     undefined,
-    REFUSED,
+    VIOLATION,
     undefined,
-    REFUSED,
-    REFUSED,
+    VIOLATION,
+    VIOLATION,
   ]);
 });

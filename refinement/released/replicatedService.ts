@@ -1,7 +1,7 @@
 /**
  * # The replicated service for programs written for version 0.2
  *
- * `ironfleet/spec/rsl/service` leads here: to the specification, with the argument that `replyWasExecuted` had in
+ * `ironfleet/spec/rsl/service` resolves here. This is the specification, with the argument that `replyWasExecuted` had in
  * that version. New programs import `ironfleet/spec/replication/service`.
  */
 import type { Packet } from '../../spec/framework/environment.ts';
