@@ -18,7 +18,7 @@ x-server: &server
   read_only: true
   cap_drop: [ALL]
   security_opt: ["no-new-privileges:true"]
-  # Also after a reboot, before which the servers end in good order.
+  # Restart after a reboot too, although the servers exited cleanly before it.
   restart: unless-stopped
   healthcheck:
     test: [CMD, node, -e, "fetch('http://localhost:4211/livez').then((r) => process.exit(r.ok ? 0 : 1), () => process.exit(1))"]

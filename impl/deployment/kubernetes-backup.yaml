@@ -4,7 +4,7 @@
 #   kubectl create job --from=cronjob/kv-0-backup first-backup    # One backup now.
 #   kubectl logs --follow --pod-running-timeout=5m job/first-backup
 #
-# The job asks the server over a socket in its data folder, so it runs on the same node and mounts the same volume.
+# The job contacts the server over a socket in its data folder, so it runs on the same node and mounts the same volume.
 # ReadWriteOnce allows that; ReadWriteOncePod does not, nor do sandboxes that give each pod its own kernel.
 # On nodes that enforce SELinux, kv-0 must already run with the level that the job has: apply kubernetes.yaml first, and
 # wait for `kubectl rollout status statefulset/kv`. Otherwise the job relabels the volume, and kv-0 is denied its own data.
@@ -20,7 +20,7 @@ spec:
   # The node of kv-0 must be able to mount it. With zones, use a storage class with WaitForFirstConsumer.
   accessModes: [ReadWriteOnce]
   resources:
-    # Room for one backup more than are kept.
+    # Space for one backup more than are kept.
     requests: { storage: 20Gi }
 ---
 apiVersion: batch/v1

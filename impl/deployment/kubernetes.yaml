@@ -38,7 +38,7 @@ metadata:
 spec:
   serviceName: kv
   replicas: 3
-  # All must run at the same time once.
+  # On their first start, all servers must run at the same time.
   podManagementPolicy: Parallel
   selector:
     matchLabels: { app: kv }
@@ -53,7 +53,7 @@ spec:
         runAsUser: 1000
         fsGroup: 1000
         # The job of kubernetes-backup.yaml shares a volume, so it needs the same level. Nodes without SELinux ignore it.
-        # Where the cluster gives all pods of a namespace one level, as OpenShift does, remove it from both files.
+        # Where the cluster assigns all pods of a namespace one level, as OpenShift does, remove it from both files.
         seLinuxOptions: { level: "s0:c401,c411" }
         seccompProfile: { type: RuntimeDefault }
       affinity:
@@ -71,7 +71,7 @@ spec:
           env:
             - { name: IRONFLEET_SERVICE, value: /service/service.txt }
             - { name: IRONFLEET_PRIVATE, value: /keys/private.txt }
-            # All addresses of the pod, of IPv4 and IPv6.
+            # All addresses of the pod, IPv4 and IPv6.
             - { name: IRONFLEET_ADDR, value: "::" }
             - { name: IRONFLEET_HTTP, value: "[::]:4211" }
             - name: POD_NAME
@@ -102,7 +102,7 @@ spec:
           volumeMounts:
             - { name: data, mountPath: /data }
             - { name: service, mountPath: /service, readOnly: true }
-            # Of all keys, a server sees only its own.
+            # Each server sees only its own key.
             - { name: keys, mountPath: /keys/private.txt, subPathExpr: $(POD_NAME), readOnly: true }
       volumes:
         - name: service
