@@ -10,12 +10,12 @@ module twoPhase {
   pure val PARTICIPANTS = Set("b", "c")
   pure val HOSTS = COORDINATOR.union(PARTICIPANTS)
 
-  // Fields of each host. They are compared with what the hosts of the system have under these names.
+  // Fields of each host. They are compared with the system's host fields of the same names.
   var txn: str -> int
   var outcome: str -> Option[str]
   var yes: str -> Set[str]
 
-  // Quint has one name for one thing, and `done` is an action. So this variable is not compared.
+  // Names are unique in Quint, and `done` is an action. So this variable is not compared.
   var finished: Set[str]
   var sent: Set[Message]
 
@@ -40,7 +40,7 @@ module twoPhase {
     }
   }
 
-  // All vote yes, as the hosts that run do at first.
+  // All vote yes, as the implemented hosts do at first.
   action prepare = {
     nondet host = PARTICIPANTS.oneOf()
     nondet from = COORDINATOR.oneOf()

@@ -1,4 +1,4 @@
-/** Two deposits at once can lose one. To repair that, add `for update` to the select of the deposit. */
+/** One of two concurrent deposits can be lost. To fix that, add `for update` to the select of the deposit. */
 import express from 'express';
 import pg from 'pg';
 

@@ -1,6 +1,6 @@
 /*
  * The lock protocol for spin, with the same states as `lockModel`. Epochs go around the ring, so a transfer and
- * its answer are known by their epochs, and the highest one that was sent tells which were.
+ * its reply are identified by their epochs, and the highest epoch sent determines which were sent.
  */
 bool held[HOSTS];
 bool offering[HOSTS];

@@ -7,9 +7,9 @@
 #include <time.h>
 #include <ucontext.h>
 
-/* The machine was booted this long before the server's start. Servers take a monotonic time of 0 for "never". */
+/* The machine was booted this long before the server's start. Servers treat a monotonic time of 0 as "never". */
 #define BOOTED_US 1e9
-/* A task that waits for the clock in a loop sees a microsecond pass at each reading after this many in one turn. */
+/* After this many clock reads in one turn, each read adds a microsecond, so that busy-wait loops end. */
 #define FREE_READINGS 2000
 
 double alarm_at = INFINITY;
@@ -59,7 +59,7 @@ int getrusage(__rusage_who_t who, struct rusage *usage) {
   return 0;
 }
 
-/* No server uses an interval, or the time that was left. */
+/* No server uses an interval, or the remaining time. */
 int setitimer(__itimer_which_t which, const struct itimerval *timer, struct itimerval *before) {
   double us = timer->it_value.tv_sec * 1e6 + timer->it_value.tv_usec;
   if (which == ITIMER_REAL) alarm_at = us ? uptime() + us : INFINITY;

@@ -1,6 +1,6 @@
 /*
  * Files are real, and are never really flushed. A flush takes simulated time, in which other tasks run: without that,
- * single statements would never overlap. In a behaviour with faults of the disk, the scheduler sees each write first.
+ * single statements would never overlap. In a behaviour with disk faults, the scheduler sees each write first.
  */
 #include "lockstep.h"
 #include <limits.h>
@@ -22,7 +22,7 @@ static const char *reported_path(int fd, struct stat *stats) {
   return path;
 }
 
-/* A negative offset is the file's own position. Sets errno if the disk is full. */
+/* A negative offset means the file's current position. Sets errno if the disk is full. */
 bool may_write(int fd, off64_t offset, size_t length) {
   struct stat stats;
   const char *path = reported_path(fd, &stats);
@@ -98,7 +98,7 @@ static bool starts_with(const char *text, const char *prefix) { return strncmp(t
 
 static bool is_random_device(const char *path) { return !strcmp(path, "/dev/urandom") || !strcmp(path, "/dev/random"); }
 
-/* A server would learn of the real machine and of its own memory there. */
+/* These paths would expose the real machine and the server's own memory. */
 static bool is_hidden(const char *path) { return starts_with(path, "/proc/") || starts_with(path, "/sys/"); }
 
 /* A pipe with enough bytes for a seed, and for the buffer that stdio fills. */

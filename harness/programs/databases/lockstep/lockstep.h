@@ -3,7 +3,7 @@
  *
  * Each process and thread of the server is a task, and only one task runs at a time. A call that would block is tried
  * without blocking. If that fails, the task reports what it waits for, and reads its next turn from a FIFO. A turn
- * brings the time and the signals. All times are in microseconds.
+ * carries the time and the signals. All times are in microseconds.
  */
 #pragma once
 #define _GNU_SOURCE
@@ -20,7 +20,7 @@
 #include <string.h>
 #include <unistd.h>
 
-/* The function that this library's one of the same name replaces. */
+/* The original function that this library overrides. */
 #define REAL(name) ({ static __typeof__(name) *real; real ? real : (real = dlsym(RTLD_NEXT, #name)); })
 #define ALIAS(name, target) extern __typeof__(name) name __attribute__((alias(#target)))
 #define FAIL(code) (errno = (code), -1)
@@ -30,7 +30,7 @@
 
 #pragma GCC visibility push(hidden)
 
-/* What a task reports. The same list is in world/database/records.ts. */
+/* The kinds of records that a task sends. The same list is in world/database/records.ts. */
 enum record {
   WAIT, WATCH, WAKE, WAKE_PIPE, OUTPUT, CLOSE, SIGNAL, SIGNAL_THREAD, SPAWNED, THREAD_END, FLUSHED, HEARTBEAT,
   /* These are requests: the task waits for a reply. */
@@ -44,7 +44,7 @@ enum { SIGNALS = 1, LISTENER = 2 };
 
 struct turn {
   double wall, uptime;
-  /* A bit for each signal, and the pid of a child that has ended. */
+  /* A bit for each signal, and the pid of a child that has exited. */
   double signals, ended;
   /* Whether writes to files are to be reported. */
   double reports_writes;
@@ -52,7 +52,7 @@ struct turn {
   double results[3];
 };
 
-/* What the supervisor sees of the running task. `pid` is its real one, and 0 while no task runs. */
+/* The running task, as seen by the supervisor. `pid` is its real pid, or 0 while no task runs. */
 struct progress {
   volatile unsigned turns;
   volatile pid_t pid;

@@ -1,4 +1,4 @@
-/* Processes, signals and what processes share. Pids are simulated, and no real signal goes to another process. */
+/* Processes, signals and shared memory. Pids are simulated, and no real signal goes to another process. */
 #include "lockstep.h"
 #include <semaphore.h>
 #include <stdarg.h>
@@ -125,7 +125,7 @@ int sem_post(sem_t *semaphore) {
   return REAL(sem_post)(semaphore);
 }
 
-/* PostgreSQL makes one small System V segment, which would outlive a kill. Anonymous memory takes its place. */
+/* PostgreSQL makes one small System V segment, which would outlive a kill. Anonymous memory replaces it. */
 
 static size_t segment_size;
 

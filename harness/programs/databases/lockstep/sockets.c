@@ -72,7 +72,7 @@ int accept4(int fd, __SOCKADDR_ARG peer, socklen_t *length, int flags) {
 
 int accept(int fd, __SOCKADDR_ARG peer, socklen_t *length) { return accept4(fd, peer, length, 0); }
 
-/* It succeeds at once, as with a proxy: the simulator connects to us, and closes that socket if the peer refuses. */
+/* Succeeds immediately, as with a proxy: the simulator connects to us, and closes that socket if the peer refuses. */
 int connect(int fd, __CONST_SOCKADDR_ARG to, socklen_t length) {
   if (!own_pid) return REAL(connect)(fd, to, length);
   struct tcp *tcp = tcp_of(fd);

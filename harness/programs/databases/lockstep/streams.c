@@ -10,7 +10,7 @@
 #include <sys/uio.h>
 
 double channels[MAX_FDS];
-/* No descriptor from this one on has had a channel. */
+/* An exclusive upper bound on the descriptors that have had a channel. */
 static int fd_limit;
 
 double channel_of(int fd) { return takes_turns && fd >= 0 && fd < MAX_FDS ? channels[fd] : 0; }
@@ -59,7 +59,7 @@ int select(int limit, fd_set *reads, fd_set *writes, fd_set *errors, struct time
 
 static bool blocks(int fd) { return channel_of(fd) && !(fcntl(fd, F_GETFL) & O_NONBLOCK); }
 
-/* Waits in turns until a call on a blocking descriptor would return at once. */
+/* Waits in turns until a call on a blocking descriptor would not block. */
 void await_ready(int fd, short events) {
   while (blocks(fd) && poll(&(struct pollfd){ fd, events }, 1, -1) < 0 && errno == EINTR) continue;
 }
@@ -87,7 +87,7 @@ ssize_t recv(int fd, void *bytes, size_t count, int flags) {
   return after_read(fd, REAL(recv)(fd, bytes, count, flags));
 }
 
-/* A descriptor that is ready takes PIPE_BUF bytes without blocking. */
+/* A descriptor that is ready accepts PIPE_BUF bytes without blocking. */
 static ssize_t write_in_turns(int fd, const char *bytes, size_t count) {
   size_t done = 0;
   while (done < count) {
@@ -133,7 +133,7 @@ int close(int fd) {
   return REAL(close)(fd);
 }
 
-/* MariaDB ends a session so, from another thread. */
+/* MariaDB uses this to close a session from another thread. */
 int shutdown(int fd, int how) {
   after_close(fd);
   if (channel_of(fd)) report(WAKE, channels[fd], 0);

@@ -1,6 +1,6 @@
 /*
  * The process that the simulator starts never reaches the server's `main`. It forks a new server for each start, which
- * saves loading the binary, and kills that server on request. When the simulator is gone, however it has ended, the
+ * saves loading the binary, and kills that server on request. When the simulator exits, for whatever reason, the
  * supervisor kills the server and removes the folder.
  */
 #include "lockstep.h"
@@ -49,7 +49,7 @@ static double processor_ms(pid_t pid) {
   return time.tv_sec * 1e3 + time.tv_nsec / 1e6;
 }
 
-/* The simulator's thread is blocked in a read while a task runs. A heartbeat lets it notice that it is to end. */
+/* The simulator's thread is blocked in a read while a task runs. A heartbeat lets it notice that it should stop. */
 static void send_heartbeat(int task) {
   char name[32];
   double record[4] = { HEARTBEAT };
@@ -140,7 +140,7 @@ static void pin_addresses(void) {
   }
   uintptr_t heap_end = ((uintptr_t)sbrk(0) + PAGE_BYTES - 1) / PAGE_BYTES * PAGE_BYTES;
   mmap((void *)heap_end, PAGE_BYTES, PROT_NONE, flags | MAP_FIXED_NOREPLACE, -1, 0);
-  /* What is left of the heap is used up. Other allocators have already mapped their first memory. */
+  /* Exhausts the rest of the heap. Other allocators have already mapped their first memory. */
   while ((uintptr_t)malloc(PAGE_BYTES) - 1 < heap_end) continue;
 }
 

@@ -46,7 +46,7 @@ static void park(const void *address, enum reason reason, double until) {
   self->parked_at = NULL;
 }
 
-/* Wakes all threads at the address. Every kind of wait here may wake without a cause. */
+/* Wakes all threads at the address. Every kind of wait here may wake spuriously. */
 static int wake(const void *address) {
   for (int index = 0; takes_turns && index < used; index++)
     if (threads[index].parked_at == address) return report(WAKE, (uintptr_t)address, 0), 0;
@@ -156,7 +156,7 @@ int pthread_create(pthread_t *id, const pthread_attr_t *attributes, void *(*run)
   if (thread == threads + MAX_THREADS) return EAGAIN;
   if (used == 1) pthread_key_create(&last_key, end_thread);
   if (thread == threads + used) used++;
-  /* An ended thread cannot close these itself: their numbers would become free at a moment that no seed decides. */
+  /* An exiting thread cannot close these itself: their numbers would become free at a nondeterministic time. */
   if (thread->task) close_fifos(thread->fifos);
   int task = request(SPAWN, 0, 0, NULL);
   *thread = (struct thread){ .task = task, .fifos = open_fifos(task), .run = run, .argument = argument };

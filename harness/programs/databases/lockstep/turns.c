@@ -47,7 +47,7 @@ void close_fifos(struct fifos fifos) {
   close_fifo(fifos.records);
 }
 
-/* The scheduler learns of a process's end when its FIFOs are closed, so no child may keep them open. */
+/* The scheduler detects a process's exit when its FIFOs are closed, so no child may keep them open. */
 void close_inherited_fifos(struct fifos kept) {
   for (int fd = 0; fd < MAX_FDS; fd++)
     if (is_fifo[fd] && fd != kept.turns && fd != kept.records) close_fifo(fd);
@@ -70,10 +70,10 @@ static void append(enum record kind, double a, double b, const char *text) {
   count += needed;
 }
 
-/* It is sent with the next request or wait. */
+/* The record is sent with the next request or wait. */
 void report(enum record kind, double a, double b) { append(kind, a, b, NULL); }
 
-/* The C library frees a thread's stack and heap after its last turn. That decides later addresses, so it must be over. */
+/* The C library frees a thread's stack and heap after its last turn. That decides later addresses, so it must finish first. */
 static void await_ended_thread(void) {
   while (ended_thread && REAL(syscall)(SYS_tgkill, real_pid, ended_thread, 0) == 0)
     REAL(nanosleep)(&(struct timespec){ 0, 20000 }, NULL);
@@ -125,7 +125,7 @@ static bool deliver_signals(const sigset_t *mask) {
   return is_interrupted;
 }
 
-/* Ends the turn. The next one may come early, so callers check again what they wait for. */
+/* Ends the turn. The next one may come early, so callers recheck their condition. */
 bool yield(enum reason reason, double until) {
   int saved = errno;
   sigset_t mask = block_signals();
@@ -135,7 +135,7 @@ bool yield(enum reason reason, double until) {
   return is_interrupted;
 }
 
-/* Until its first turn a new task runs beside its creator, and touches nothing that they share. */
+/* Until its first turn a new task runs concurrently with its creator, and touches nothing that they share. */
 void begin_task(int number, struct fifos fifos) {
   sigset_t mask = block_signals();
   task = number, own = fifos, takes_turns = true;

@@ -18,20 +18,20 @@
 
 // Two seconds before 2030-01-01 UTC.
 #define START_NS ((1893456000L - 2) * SECOND)
-// So many responses take a millisecond each, and the rest a microsecond, so that a million fit before the epoch.
+// This many responses take a millisecond each, and the rest a microsecond, so that a million fit before the epoch.
 #define SLOW_RESPONSES 1000
-// After so long a pause, real time counts. Steps and background processes rarely wait for the wall clock.
+// After a pause this long, real time counts. Steps and background processes rarely wait for the wall clock.
 #define SESSION_PAUSE_NS SECOND
 #define OTHER_PAUSE_NS (30 * SECOND)
 // MariaDB's background threads do, and its start and shutdown wait for them.
 #define THREAD_PAUSE_NS (50 * MILLISECOND)
-// Between these numbers of readings, the clock of a server that is starting moves with each.
+// Between these numbers of readings, the clock of a server that is starting advances on each read.
 #define MIN_SPINS 1000
 #define MAX_SPINS 50000
 
 static int (*real_clock)(clockid_t, struct timespec *);
 static int64_t started_ns;
-// Of this thread's session, so that other sessions do not keep its sleep from ending.
+// Thread-local, so that other sessions do not keep this session's sleep from ending.
 static __thread int64_t request_ns;
 static __thread bool owes_response;
 

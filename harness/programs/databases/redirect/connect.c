@@ -1,4 +1,4 @@
-// Connections lead to the private server, or are refused. Each is noted in the report.
+// Connections are redirected to the private server, or are refused. Each is recorded in the report.
 #include "redirect.h"
 #include <arpa/inet.h>
 #include <errno.h>
@@ -16,7 +16,7 @@
 #include <sys/un.h>
 #include <unistd.h>
 
-// What the server's names resolve to. It is a multicast address, so TCP cannot reach it without this library.
+// The address that the server's names resolve to. It is multicast, so TCP cannot reach it without this library.
 #define SERVER_ADDRESS "233.252.0.1"
 // An unused argument of the system call, by which the filter recognizes this library.
 #define PERMIT 0x1f1ee7db

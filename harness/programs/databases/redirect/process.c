@@ -1,4 +1,4 @@
-// The start and the end of a process.
+// Process startup and exit.
 #include "redirect.h"
 #include <fcntl.h>
 #include <pthread.h>

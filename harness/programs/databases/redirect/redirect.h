@@ -16,7 +16,7 @@
     real;                                                                                          \
   })
 
-// Each has its own sequence of random bytes, so that the timing of one does not change another.
+// Each stream has its own sequence of random bytes, so that the timing of one does not change another.
 enum stream { MAIN_STREAM, SESSION_STREAM, BACKGROUND_STREAM, STEP_STREAM, NODE_STREAM, STREAMS };
 
 // Mapped from one file by all processes.
