@@ -11,9 +11,12 @@
 import type { Action, Protocol } from '../../protocol/framework/action.ts';
 import type { Packet } from '../../spec/framework/environment.ts';
 import type { Verdict } from '../../spec/framework/verdict.ts';
-import { disabledByClauseKey } from '../search/campaign/coverage.ts';
 import { Random } from './random.ts';
 import type { Clauses } from './service.ts';
+
+/** The coverage item for an action being disabled by one clause of its guard. */
+export const disabledByClauseKey = (action: string, clause: string): string =>
+  `${action} is not allowed, because this is false: ${clause}`;
 
 const NO_CHOICES: readonly never[] = [];
 

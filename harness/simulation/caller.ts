@@ -9,10 +9,9 @@
  * as an {@link ActionChoice}, so that schedules can replay them.
  */
 
+import type { Settlement, SubmitOptions } from '../../impl/client/caller.ts';
 import type { ClientNetwork, NetworkListener } from '../../impl/client/network.ts';
 import type { Timers } from '../../impl/framework/timers.ts';
-import type { Settlement } from '../../impl/rsl/client/call.ts';
-import type { SubmitOptions } from '../../impl/rsl/client/client.ts';
 import type { EndPoint } from '../../spec/framework/environment.ts';
 import { ConnectionRules, type RequestSummary } from './connectionRules.ts';
 import { type HelloOf, SimulatedConnections } from './connections.ts';
@@ -21,9 +20,16 @@ import type { ReportedCalls } from './reportedCalls.ts';
 import { VirtualTimers } from './virtualTimers.ts';
 import type { ActionChoice } from './world.ts';
 
+interface RequestOptions extends SubmitOptions {
+  /** Marks the request as read-only. A library may ignore this. */
+  readonly reads?: boolean | undefined;
+  /** The first version of the service that supports the request. A library may ignore this. */
+  readonly requestsVersion?: number | undefined;
+}
+
 /** The interface that all client libraries share. */
 export interface LibraryClient {
-  request(request: Uint8Array, settlement: Settlement, options: SubmitOptions): void;
+  request(request: Uint8Array, settlement: Settlement, options: RequestOptions): void;
   close(): void;
   readonly counters: { readonly resent: number };
 }

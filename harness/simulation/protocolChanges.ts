@@ -7,7 +7,15 @@
 import type { Action, PacketAction, Protocol, Step } from '../../protocol/framework/action.ts';
 import type { Packet } from '../../spec/framework/environment.ts';
 import { assuming, type Verdict } from '../../spec/framework/verdict.ts';
-import type { AnyProtocol } from '../evidence/record/explainStep.ts';
+
+/** A protocol with its type parameters erased. */
+export interface AnyProtocol
+  extends Pick<
+    Protocol<unknown, unknown>,
+    'name' | 'hosts' | 'actions' | 'init' | 'describe' | 'mayRestart'
+  > {
+  restart?(state: unknown): unknown;
+}
 
 export type ProtocolChange<State, Message> = (
   protocol: Protocol<State, Message>,

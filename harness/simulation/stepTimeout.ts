@@ -12,7 +12,7 @@ import {
   type StepLocation,
   SystemViolation,
 } from '../../refinement/framework/violation.ts';
-import { endOutsideCalls } from '../system/outsideCalls.ts';
+import { endOutsideCalls } from './outsideCalls.ts';
 import { currentThread, queuedMsOf, usageOf } from './processorTime.ts';
 import type { Level } from './simulatedLevel.ts';
 

@@ -1,14 +1,10 @@
 /** # Annotations for steps that ignore a message or break the protocol */
 import { RESTART } from '../../../refinement/framework/systemRefinement.ts';
 import { equal } from '../../../spec/framework/equal.ts';
-import {
-  type AnyProtocol,
-  explainStep,
-  type TakenStep,
-  takenStepAt,
-} from '../../evidence/record/explainStep.ts';
+import { explainStep, type TakenStep, takenStepAt } from '../../evidence/record/explainStep.ts';
 import type { BehaviourRecord } from '../../evidence/record/record.ts';
 import type { Source } from '../../search/campaign/sourceLocation.ts';
+import type { AnyProtocol } from '../../simulation/protocolChanges.ts';
 import type {
   PageBehaviour,
   PageStep,

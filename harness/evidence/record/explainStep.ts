@@ -4,21 +4,13 @@
  * Actions are pure functions, so a recorded step can be replayed at any time. The record of an implementation does not
  * contain its choices; they are inferred by finding the choice that reproduces the step.
  */
-import type { Action, Protocol, Step } from '../../../protocol/framework/action.ts';
+import type { Action, Step } from '../../../protocol/framework/action.ts';
 import { choicesOf, guardOf, stepOf } from '../../../protocol/framework/steps.ts';
 import type { Packet } from '../../../spec/framework/environment.ts';
 import { equal } from '../../../spec/framework/equal.ts';
+import type { AnyProtocol } from '../../simulation/protocolChanges.ts';
 import type { BehaviourRecord } from './record.ts';
 import { nameOf } from './transcript.ts';
-
-/** A protocol with its type parameters erased. */
-export interface AnyProtocol
-  extends Pick<
-    Protocol<unknown, unknown>,
-    'name' | 'hosts' | 'actions' | 'init' | 'describe' | 'mayRestart'
-  > {
-  restart?(state: unknown): unknown;
-}
 
 /** The known inputs and outputs of a step that a host took. */
 export interface TakenStep {

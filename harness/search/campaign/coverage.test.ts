@@ -1,9 +1,9 @@
 import { describe, expect, test } from 'vitest';
+import { disabledByClauseKey } from '../../simulation/actionScheduler.ts';
 import { emptyTally } from './batch.ts';
 import {
   addCoverage,
   type Coverage,
-  disabledByClauseKey,
   disabledKey,
   emptyCoverage,
   neverHappened,

@@ -14,7 +14,7 @@ export interface Coverage {
   /** How often each action was disabled. Unknown for hosts that choose their own actions. */
   readonly refused: Record<string, number>;
   /**
-   * How often each guard clause disabled its action, by {@link disabledByClauseKey}. The count is 0 for a clause that
+   * How often each guard clause disabled its action, by `disabledByClauseKey`. The count is 0 for a clause that
    * could be false but never was.
    */
   readonly clauses: Record<string, number>;
@@ -34,10 +34,6 @@ export const emptyCoverage = (): Coverage => ({
  * The coverage item for an action being disabled. A configuration lists it in `never` if the action is always enabled.
  */
 export const disabledKey = (action: string): string => `${action} is not allowed`;
-
-/** The coverage item for an action being disabled by one clause of its guard. */
-export const disabledByClauseKey = (action: string, clause: string): string =>
-  `${action} is not allowed, because this is false: ${clause}`;
 
 /** Adds the counts in `from` to `into`, by name. */
 export function addCounts(

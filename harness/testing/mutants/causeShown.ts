@@ -16,8 +16,9 @@ import { equal } from '../../../spec/framework/equal.ts';
 import { causalSlice, nearestSteps } from '../../evidence/record/causalSlice.ts';
 import type { AnyRefinement } from '../../evidence/record/causes.ts';
 import { withDependencies } from '../../evidence/record/dependencies.ts';
-import { type AnyProtocol, explainStep, takenStepAt } from '../../evidence/record/explainStep.ts';
+import { explainStep, takenStepAt } from '../../evidence/record/explainStep.ts';
 import type { BehaviourRecord } from '../../evidence/record/record.ts';
+import type { AnyProtocol } from '../../simulation/protocolChanges.ts';
 
 export interface CauseShown {
   /** The number of steps that the report initially shows. */

@@ -2,10 +2,10 @@
 import { plural, showCount } from '../../../impl/commandLine/counts.ts';
 import { type Boundary, describeBoundary } from '../../../refinement/framework/violation.ts';
 import type { CampaignRequest, CampaignResult } from '../../search/campaign/campaign.ts';
-import { disabledByClauseKey } from '../../search/campaign/coverage.ts';
 import { formatNeverRun, gapsIn } from '../../search/campaign/gaps.ts';
 import { verdictOf } from '../../search/campaign/report.ts';
 import { formatSpeed } from '../../search/campaign/speed.ts';
+import { disabledByClauseKey } from '../../simulation/actionScheduler.ts';
 import { html, type Markup } from './markup.ts';
 
 type Counts = Readonly<Record<string, number>>;

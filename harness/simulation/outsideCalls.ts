@@ -15,7 +15,6 @@ import promisedTimers from 'node:timers/promises';
 import { promiseHooks } from 'node:v8';
 import type { CallObserver } from '../../impl/framework/runningHost.ts';
 import { HandlerError } from '../../protocol/framework/described/handlerRunner.ts';
-import type { AnyDescription } from './description.ts';
 
 const TIMER_HINT = 'set a timer with `set`, and add its handler to `timers`';
 const SYNC_HINT = 'do the work synchronously, or set a timer with `set`';
@@ -145,38 +144,3 @@ function replace(owner: object, name: string, prefix: string, hint: string): () 
  * proxy trap.
  */
 const isCalledByNode = (stack = ''): boolean => /[ (]node:/.test(stack.split('\n')[3] ?? '');
-
-/** Wraps all handlers of a description so that forbidden calls throw. */
-export function withoutOutsideCalls(system: AnyDescription): AnyDescription {
-  const { actions, on, timers: timerHandlers, initial } = system;
-  return {
-    ...system,
-    initial: guardHandler(initial),
-    ...(actions && {
-      actions: mapValues(actions, (handler) =>
-        typeof handler === 'function'
-          ? guardHandler(handler)
-          : { ...handler, do: guardHandler((turn) => handler.do(turn)) },
-      ),
-    }),
-    ...(on && { on: mapValues(on, (handler) => handler && guardHandler(handler)) }),
-    ...(timerHandlers && { timers: mapValues(timerHandlers, guardHandler) }),
-  };
-}
-
-const guardHandler =
-  <Turn, Result>(handler: (turn: Turn) => Result) =>
-  (turn: Turn): Result => {
-    outsideCalls.begin();
-    try {
-      return handler(turn);
-    } finally {
-      outsideCalls.end();
-    }
-  };
-
-const mapValues = <Value>(
-  table: Readonly<Record<string, Value>>,
-  transform: (value: Value) => Value,
-): Readonly<Record<string, Value>> =>
-  Object.fromEntries(Object.entries(table).map(([name, value]) => [name, transform(value)]));

@@ -4,7 +4,7 @@ import { expect, test, vi } from 'vitest';
 import { runBatch } from '../search/campaign/batch.ts';
 import { exploreInstance } from '../search/explorer/exploreInstance.ts';
 import { defineSystem } from './defineSystem.ts';
-import { withoutOutsideCalls } from './outsideCalls.ts';
+import { withoutOutsideCalls } from './withoutOutsideCalls.ts';
 
 const systemWithAction = (act, overrides = {}) =>
   defineSystem({
