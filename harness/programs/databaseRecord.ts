@@ -8,7 +8,7 @@ import type {
 import type { WireEvent } from './databases/wire/wire.ts';
 import { isSetup, summarize } from './statementSummary.ts';
 import { groupBy, packetsReadBy, type TrafficStatement, trafficOf } from './statements.ts';
-import type { MachineConfig, ProgramStep } from './world/messages.ts';
+import type { MachineConfig, ProgramStep } from './worldMessages.ts';
 
 const MAX_LABEL_LENGTH = 160;
 

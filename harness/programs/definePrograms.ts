@@ -3,6 +3,7 @@
  *
  * Defines a system of ordinary Node programs, which campaigns run in a simulated world.
  */
+
 import { fileURLToPath } from 'node:url';
 import type { PortableArbitrary } from '../search/campaign/arbitrary.ts';
 import {
@@ -14,11 +15,8 @@ import {
 import type { System } from '../system/system.ts';
 import type { ViewDescription } from './databases/queries.ts';
 import { Deployment } from './deployment.ts';
-import type {
-  AnyProgramsDescription,
-  ProgramDescription,
-  ProgramsDescription,
-} from './description.ts';
+import type { AnyProgramsDescription, ProgramsDescription } from './description.ts';
+import type { ProgramDescription } from './programDescription.ts';
 import { campaignOf } from './programs.ts';
 import { REDIS_STAND_IN } from './standIns.ts';
 

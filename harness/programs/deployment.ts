@@ -1,4 +1,5 @@
 /** # The `ProgramSystem` for a user's description */
+
 import { realpathSync, statSync } from 'node:fs';
 import { dirname, resolve } from 'node:path';
 import type { z } from 'zod';
@@ -8,7 +9,6 @@ import type { BoundaryViolation } from '../../refinement/framework/violation.ts'
 import type { CampaignOptions } from '../search/campaign/services.ts';
 import { Random } from '../simulation/random.ts';
 import { callUserFunction } from '../system/checkedFunctions.ts';
-import type { ProgramsRun } from './behaviour.ts';
 import { DATABASES } from './databases/definitions.ts';
 import { prepareDatabase, settingsOf } from './databases/prepare.ts';
 import { Queries } from './databases/queries.ts';
@@ -17,14 +17,15 @@ import {
   ARGS,
   ENV,
   type NormalizedProgram,
-  type ProgramCopy,
-  type ProgramDescription,
   programsOf,
+  type ResolvedDescription,
 } from './description.ts';
 import { exercisedBy } from './exercised.ts';
 import { isFolder, type ProjectFolders, prepareFiles, projectOf } from './files.ts';
 import { startupOf } from './nodeOptions.ts';
-import { faultKindsIn, type ProgramSystem, type ScenarioShrinker } from './programs.ts';
+import type { ProgramCopy, ProgramDescription } from './programDescription.ts';
+import type { ProgramSystem, ProgramsRun, ScenarioShrinker } from './programSystem.ts';
+import { faultKindsIn } from './programs.ts';
 import {
   type DeploymentScenario,
   FAULT_KINDS,
@@ -49,10 +50,10 @@ import {
 import type { RequestsDescription } from './serial/requests.ts';
 import { SerialCheck } from './serial/serialCheck.ts';
 import { SpecChecker } from './specChecker.ts';
-import type { MachineConfig, ProgramCommand, SavedFiles, WorldConfig } from './world/messages.ts';
+import type { MachineConfig, ProgramCommand, SavedFiles, WorldConfig } from './worldMessages.ts';
 import type { CancelSignal, Coroutine } from './worldThread.ts';
 
-export class Deployment implements ProgramSystem<DeploymentScenario> {
+export class Deployment implements ProgramSystem<DeploymentScenario>, ResolvedDescription {
   readonly schema = schema;
   readonly runs = { perCampaign: 200, perBatch: 4 };
   readonly shrinkBudget = { runs: 300, events: Number.POSITIVE_INFINITY };

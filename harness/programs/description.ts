@@ -1,4 +1,5 @@
 /** # The description of programs and their properties: types and validation */
+
 import { z } from 'zod';
 import { firstIssue } from '../../impl/commandLine/firstIssue.ts';
 import { closest } from '../../impl/commandLine/spelling.ts';
@@ -8,11 +9,13 @@ import {
   type DescribedQuery,
   INVARIANTS,
   type NextOf,
+  type Queries,
   type StateOf,
   VIEW,
   type ViewDescription,
 } from './databases/queries.ts';
-import { FAULT_KINDS, type FaultKind } from './scenario.ts';
+import type { ProgramCopy, ProgramDescription } from './programDescription.ts';
+import { type DeploymentScenario, FAULT_KINDS, type FaultKind } from './scenario.ts';
 import {
   checkRequests,
   NO_FAULTS_WITH_REQUESTS,
@@ -20,61 +23,21 @@ import {
   serverOf,
 } from './serial/checkRequests.ts';
 import type { RequestsDescription } from './serial/requests.ts';
-import type { HttpRequest } from './world/messages.ts';
-
-/** One of the copies of a program. Its name is its host name, too. */
-export interface ProgramCopy {
-  readonly name: string;
-  /** Index of this copy in `names`, which lists all copies. */
-  readonly index: number;
-  readonly names: readonly string[];
-}
-
-export interface ProgramDescription {
-  /** The main module, relative to the description's folder: TypeScript, an ES module or CommonJS. */
-  readonly run: string;
-  /** Number of copies, named `worker1`, `worker2` and so on. Given a list, campaigns try each number. */
-  readonly count?: number | readonly [number, ...number[]];
-  readonly args?: readonly string[] | ((copy: ProgramCopy) => readonly string[]);
-  /** The complete environment; nothing is inherited. */
-  readonly env?:
-    | Readonly<Record<string, string>>
-    | ((copy: ProgramCopy) => Readonly<Record<string, string>>);
-  /**
-   * Node options, such as `['--import', './tracing.ts']`. As in `NODE_OPTIONS`, paths are relative to the working
-   * folder.
-   */
-  readonly execArgv?: readonly string[] | ((copy: ProgramCopy) => readonly string[]);
-  /**
-   * The working folder, relative to the description's folder. Defaults to the folder of the description's package.json.
-   */
-  readonly cwd?: string;
-  /** Replacements for this program only. They take priority over those of the description. */
-  readonly replace?: Readonly<Record<string, string>>;
-  /** Delays the start until the named program listens. */
-  readonly after?: string;
-  /**
-   * A setup module that runs once, alone and to completion. In every behaviour the program starts with the files that
-   * it wrote.
-   */
-  readonly prepare?: string;
-  /** Whether faults may kill the program. It is then restarted, and keeps its files. */
-  readonly crashes?: boolean;
-  /**
-   * `done`: the program may exit with code 0. `restart`: it may exit in any way, and is restarted. By default any exit
-   * is a violation.
-   */
-  readonly exit?: 'done' | 'restart';
-  /**
-   * Callbacks for each line that the program prints and each HTTP request that it receives. They may call `observe`.
-   */
-  onLine?(line: string, copy: ProgramCopy): void;
-  onRequest?(request: HttpRequest, copy: ProgramCopy): void;
-}
 
 /** A Node program or a database server, in the form that `Deployment` uses. */
 export interface NormalizedProgram extends Partial<ProgramDescription> {
   readonly database?: Database;
+}
+
+/** A validated description, with its defaults applied and its queries assigned to servers. */
+export interface ResolvedDescription {
+  readonly description: AnyProgramsDescription;
+  readonly programs: Readonly<Record<string, NormalizedProgram>>;
+  readonly queries: Queries;
+  readonly within: number;
+  copies(
+    counts: DeploymentScenario['counts'],
+  ): readonly (ProgramCopy & { readonly group: string; readonly program: NormalizedProgram })[];
 }
 
 /** Where and when an observation was made. `time` is in virtual milliseconds. */

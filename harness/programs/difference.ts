@@ -4,7 +4,7 @@ import { determinismViolationWith } from '../search/campaign/determinism.ts';
 import type { CampaignFailure } from '../search/campaign/failure.ts';
 import type { WireEvent } from './databases/wire/wire.ts';
 import { formatOutput } from './record.ts';
-import type { ProgramStep, StepOutput } from './world/messages.ts';
+import type { ProgramStep, StepOutput } from './worldMessages.ts';
 
 export const CAUSES = [
   '  Common causes: a native module with its own clock, files or random numbers; Temporal.Now, which',

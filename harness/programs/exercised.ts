@@ -1,11 +1,11 @@
 /** # Counts what one behaviour exercised, so that its campaign can report coverage gaps */
+
 import { type AddCount, type ExerciseCounts, errorKey } from '../search/campaign/gaps.ts';
-import type { ProgramsRun } from './behaviour.ts';
-import type { Deployment } from './deployment.ts';
-import type { NormalizedProgram } from './description.ts';
+import type { NormalizedProgram, ResolvedDescription } from './description.ts';
+import type { ProgramsRun } from './programSystem.ts';
 import { FAULTS, type FaultKind } from './scenario.ts';
 import { hiddenByStandIns } from './standIns.ts';
-import { formatUnknownHost, type MachineConfig, type ProgramStep } from './world/messages.ts';
+import { formatUnknownHost, type MachineConfig, type ProgramStep } from './worldMessages.ts';
 
 /** A process that lives this long is assumed to have done useful work. */
 const WORKING_MS = 1_000;
@@ -25,7 +25,7 @@ const PROPERTY_KEYS = ['spec', 'clients', 'requests'];
 
 /** `chosen` lists the faults selected on the command line, if any. */
 export function exercisedBy(
-  deployment: Deployment,
+  deployment: ResolvedDescription,
   run: ProgramsRun,
   chosen: readonly FaultKind[] | undefined,
 ): ExerciseCounts {
@@ -58,7 +58,7 @@ export function exercisedBy(
   return exercised;
 }
 
-const hasChecks = ({ description, queries }: Deployment): boolean =>
+const hasChecks = ({ description, queries }: ResolvedDescription): boolean =>
   queries.invariants.length > 0
   || Object.entries(description).some(([part, value]) => PROPERTY_KEYS.includes(part) && value);
 
@@ -129,7 +129,7 @@ function countServers({ worldConfig, checker, coverage }: ProgramsRun, count: Ad
  * statements.
  */
 function countStatements(
-  { programs, queries }: Deployment,
+  { programs, queries }: ResolvedDescription,
   { checker }: ProgramsRun,
   count: AddCount,
 ): void {
@@ -201,7 +201,7 @@ function whyImpossible(
 }
 
 function countFaults(
-  { programs }: Deployment,
+  { programs }: ResolvedDescription,
   { checker: { steps }, coverage }: ProgramsRun,
   chosen: readonly FaultKind[] | undefined,
   count: AddCount,

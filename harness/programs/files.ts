@@ -4,7 +4,7 @@ import { dirname, join } from 'node:path';
 import { getEnvironmentData, setEnvironmentData } from 'node:worker_threads';
 import { UsageError } from '../../impl/commandLine/usageError.ts';
 import { pnpFolders } from './hosting/pnpApi.ts';
-import type { MachineConfig, SavedFiles, WorldConfig } from './world/messages.ts';
+import type { MachineConfig, SavedFiles, WorldConfig } from './worldMessages.ts';
 import { beginBehaviour, type CancelSignal, type Coroutine, callWorld } from './worldThread.ts';
 
 export type ProjectFolders = Pick<WorldConfig, 'folder' | 'readable'>;

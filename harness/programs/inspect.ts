@@ -1,9 +1,10 @@
 /** # Replays a behaviour of programs in the user's debugger */
+
 import { UsageError } from '../../impl/commandLine/usageError.ts';
 import type { Inspection } from '../search/campaign/services.ts';
-import type { ProgramsRun } from './behaviour.ts';
+import type { ProgramsRun } from './programSystem.ts';
 import { retrace, type StepWithSource, stepLimitOf, traceRun } from './trace.ts';
-import type { ProgramStep } from './world/messages.ts';
+import type { ProgramStep } from './worldMessages.ts';
 import { callWorld, runBlocking, stopWorld } from './worldThread.ts';
 
 /**

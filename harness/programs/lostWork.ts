@@ -4,7 +4,7 @@
  * In a liveness violation the last steps are heartbeats, which explain nothing. Work is typically lost near a fault, or
  * in a kind of step that is rare in the behaviour.
  */
-import type { ProgramStep, StepOutput } from './world/messages.ts';
+import type { ProgramStep, StepOutput } from './worldMessages.ts';
 
 /** Limits on the steps shown besides faults: in total, and chosen for being rare. */
 const [MAX_STEPS, MAX_RARE] = [11, 5];

@@ -3,7 +3,8 @@ import { dirname, join } from 'node:path';
 import { expect, test } from 'vitest';
 import { usageErrorText } from '../../impl/server/errorLines.ts';
 import { projectWith, simulate } from '../testing/programs.ts';
-import type { AnyProgramsDescription, ProgramDescription } from './description.ts';
+import type { AnyProgramsDescription } from './description.ts';
+import type { ProgramDescription } from './programDescription.ts';
 
 /** Runs programs to completion. Returns their output lines, followed by the violation's message, if any. */
 function output(

@@ -1,6 +1,6 @@
 /** # Parses a program's Node options from `NODE_OPTIONS` and `execArgv` */
 import { UsageError } from '../../impl/commandLine/usageError.ts';
-import type { StartupOptions } from './world/messages.ts';
+import type { StartupOptions } from './worldMessages.ts';
 
 /** Options that only concern memory, warnings, stacks or features that the world always has. */
 const NO_EFFECT = new RegExp(

@@ -12,7 +12,7 @@ import {
   findExplanations,
   historyOf,
 } from './history.ts';
-import type { ProgramStep, SavedFiles, StepOutput } from './world/messages.ts';
+import type { ProgramStep, SavedFiles, StepOutput } from './worldMessages.ts';
 
 export interface Observation extends ObservationContext {
   readonly step: number;

@@ -5,15 +5,16 @@
  * as long as a run of described hosts, so few candidates are tried, and each run stops soon after the time of the
  * violation.
  */
+
 import type { BoundaryViolation } from '../../refinement/framework/violation.ts';
 import { determinismViolationWith } from '../search/campaign/determinism.ts';
 import { type CampaignFailure, serialiseViolation } from '../search/campaign/failure.ts';
 import { unlessStopped } from '../search/campaign/search.ts';
 import type { ShrinkOptions } from '../search/campaign/services.ts';
 import type { Plan } from '../simulation/plan.ts';
-import { behavioursOf, hangs, type ProgramsRun, run, runCached } from './behaviour.ts';
+import { behavioursOf, hangs, run, runCached } from './behaviour.ts';
 import { CAUSES } from './difference.ts';
-import type { ProgramSystem, ScenarioShrinker } from './programs.ts';
+import type { ProgramSystem, ProgramsRun, ScenarioShrinker } from './programSystem.ts';
 import type { AnyScenario } from './scenario.ts';
 
 /** How much later the violation may occur in a smaller scenario. */

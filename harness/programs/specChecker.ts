@@ -20,14 +20,13 @@ import { machineCalls } from '../system/machineCalls.ts';
 import { checkedTable } from '../system/pureFunctions.ts';
 import { PurityCheck } from '../system/purityCheck.ts';
 import { CommittedState } from './databases/committedState.ts';
-import type { Deployment } from './deployment.ts';
-import { suggestName } from './description.ts';
+import { type ResolvedDescription, suggestName } from './description.ts';
 import { lostWork } from './lostWork.ts';
 import { OBSERVER } from './observe.ts';
 import { type CheckSummary, type Observation, ProgramChecker } from './programChecker.ts';
 import type { DeploymentScenario } from './scenario.ts';
 import { StateChecks } from './stateChecks.ts';
-import type { ProgramStep, StepOutput } from './world/messages.ts';
+import type { ProgramStep, StepOutput } from './worldMessages.ts';
 
 /** The observation name used for new results of the view. */
 const VIEW = 'the view';
@@ -36,9 +35,9 @@ export class SpecChecker extends ProgramChecker {
   readonly #sometimes: GoalTracker<[unknown]>;
   /** The `eventually` conditions. Set when the last fault ends. */
   #livenessGoals: GoalTracker<[unknown, unknown]> | undefined;
-  readonly #deployment: Deployment;
+  readonly #deployment: ResolvedDescription;
   readonly #scenario: DeploymentScenario;
-  readonly #copies: ReturnType<Deployment['copies']>;
+  readonly #copies: ReturnType<ResolvedDescription['copies']>;
   readonly #purity: PurityCheck;
   readonly #checks: StateChecks;
   readonly #eventually;
@@ -51,7 +50,7 @@ export class SpecChecker extends ProgramChecker {
   #stateAtHealing: unknown;
   #historyStats: HistoryCheckStats | undefined;
 
-  constructor(deployment: Deployment, scenario: DeploymentScenario) {
+  constructor(deployment: ResolvedDescription, scenario: DeploymentScenario) {
     super();
     const { name, spec, sometimes = {}, eventually = {} } = deployment.description;
     const purity = new PurityCheck(name, 'campaign');

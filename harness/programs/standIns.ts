@@ -1,11 +1,15 @@
 /** # Limitations of database stand-ins, which a green verdict reports */
+
 import { fileURLToPath } from 'node:url';
-import type { ProgramsRun } from './behaviour.ts';
+import type { ProgramsRun } from './programSystem.ts';
 import type { FaultKind } from './scenario.ts';
 
-/** The main module of `redisStandIn`. */
+/** The main module of `redisStandIn`. It runs as a program, and is never imported. */
 export const REDIS_STAND_IN = fileURLToPath(
-  new URL(import.meta.url.endsWith('.ts') ? 'redis.ts' : 'redis.js', import.meta.url),
+  new URL(
+    `../services/rsl/redisStandIn.${import.meta.url.endsWith('.ts') ? 'ts' : 'js'}`,
+    import.meta.url,
+  ),
 );
 
 const LIMITATIONS = {

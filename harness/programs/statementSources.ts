@@ -6,7 +6,7 @@
  * evidence is ambiguous a statement has no line.
  */
 import { groupBy, packetsReadBy, type TrafficStatement, trafficOf } from './statements.ts';
-import type { CallSite, MaybeSite, ProgramStep } from './world/messages.ts';
+import type { CallSite, MaybeSite, ProgramStep } from './worldMessages.ts';
 
 export interface StatementSource {
   /** As `file:line`. */

@@ -1,6 +1,6 @@
 /** # Extracts statements, with their lock waits and results, from the steps of database servers */
 import type { RecordedResult } from '../evidence/record/record.ts';
-import type { ProgramStep, StepOutput } from './world/messages.ts';
+import type { ProgramStep, StepOutput } from './worldMessages.ts';
 
 export interface TrafficConnection {
   readonly server: string;

@@ -4,6 +4,7 @@
  * The lines are collected in a second run, in a world that records stack traces. The verdict and the step numbers
  * always come from the first run.
  */
+
 import type {
   BehaviourRecord,
   Dependency,
@@ -11,9 +12,9 @@ import type {
   RecordedStep,
 } from '../evidence/record/record.ts';
 import { transactionsOf } from '../evidence/record/relevantStatements.ts';
-import type { ProgramsRun } from './behaviour.ts';
+import type { ProgramsRun } from './programSystem.ts';
 import { type StatementSource, sourcesOf } from './statementSources.ts';
-import type { ProgramStep, StepTrace, TraceConfig } from './world/messages.ts';
+import type { ProgramStep, StepTrace, TraceConfig } from './worldMessages.ts';
 import { type CancelSignal, type Coroutine, callWorld } from './worldThread.ts';
 
 export interface StepWithSource

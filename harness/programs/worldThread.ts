@@ -25,7 +25,7 @@ import {
   type WorldConfig,
   type WorldReply,
   type WorldRequest,
-} from './world/messages.ts';
+} from './worldMessages.ts';
 
 export type CancelSignal = Pick<AbortSignal, 'aborted'> | undefined;
 

@@ -1,11 +1,13 @@
 /** # Writing test programs and simulating one behaviour of them */
+
 import { mkdirSync, mkdtempSync, realpathSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { onTestFinished } from 'vitest';
-import { type ProgramsRun, run } from '../programs/behaviour.ts';
+import { run } from '../programs/behaviour.ts';
 import { Deployment } from '../programs/deployment.ts';
 import type { AnyProgramsDescription } from '../programs/description.ts';
+import type { ProgramsRun } from '../programs/programSystem.ts';
 import type { DeploymentScenario, Fault } from '../programs/scenario.ts';
 import { ROOT } from './pages.ts';
 

@@ -3,7 +3,7 @@ import { SystemViolation } from '../../refinement/framework/violation.ts';
 import type { BehaviourRecord, RecordedResult } from '../evidence/record/record.ts';
 import type { ProgramChecker } from '../programs/programChecker.ts';
 import { recordOf } from '../programs/record.ts';
-import type { ProgramStep, StepOutput, WorldConfig } from '../programs/world/messages.ts';
+import type { ProgramStep, StepOutput, WorldConfig } from '../programs/worldMessages.ts';
 
 /** The program `api` sends statements to the server `db`, on numbered connections. */
 export class SqlSessions {

@@ -5,7 +5,9 @@
  *
  * These functions only build descriptions. A campaign locates the binaries when it starts.
  */
-import type { ProgramDescription } from '../description.ts';
+
+import type { ProgramDescription } from '../programDescription.ts';
+import type { Login } from './wire/wire.ts';
 
 export const DATABASE_KINDS = ['postgres', 'redis', 'mariadb'] as const;
 export type DatabaseKind = (typeof DATABASE_KINDS)[number];
@@ -50,6 +52,25 @@ interface ReplicaOptions {
 
 export interface Database extends ServerOptions, SqlOptions, ReplicaOptions {
   readonly kind: DatabaseKind;
+}
+
+/** An installed database server, with the data that `prepare` produced. */
+export interface PreparedDatabase {
+  /** The server's binary. */
+  readonly file: string;
+  /** For example `PostgreSQL 15.18`. */
+  readonly version: string;
+  /** Environment variables that the binary needs, such as `LD_LIBRARY_PATH`. */
+  readonly env: Readonly<Record<string, string>>;
+  /** The compiled library that is preloaded into it. */
+  readonly library: string;
+  /** The data folder after a clean shutdown. It is only read. */
+  readonly snapshot: string;
+  /** The folder in which a world creates its temporary folders. */
+  readonly temporary: string;
+  /** The account that it runs as, if the campaign runs as root. */
+  readonly owner?: { readonly uid: number; readonly gid: number } | undefined;
+  readonly login: Login;
 }
 
 type Supervision = Pick<ProgramDescription, 'crashes' | 'onLine'>;

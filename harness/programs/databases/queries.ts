@@ -6,8 +6,7 @@
  */
 import { z } from 'zod';
 import { UsageError } from '../../../impl/commandLine/usageError.ts';
-import type { AnyProgramsDescription, NormalizedProgram } from '../description.ts';
-import { DATABASES, type DatabaseKind } from './definitions.ts';
+import { DATABASES, type Database, type DatabaseKind } from './definitions.ts';
 import type { Query } from './wire/wire.ts';
 
 /** SQL or a Redis command. `on` names the server, and is needed only if several could match. */
@@ -73,7 +72,17 @@ export interface ServerQuery {
 export const formatQuery = (query: Query): string =>
   typeof query === 'string' ? query.trim().replace(/\s*\n\s*/g, ' ') : query.join(' ');
 
-type ProgramsByName = Readonly<Record<string, NormalizedProgram>>;
+type ProgramsByName = Readonly<Record<string, { readonly database?: Database }>>;
+
+/** The parts of a description that may contain queries. */
+interface DescribedProperties {
+  readonly spec?: {
+    readonly initial?: unknown;
+    readonly view?: ViewDescription | undefined;
+    readonly next?: object;
+  };
+  readonly invariants?: Readonly<Record<string, ((state: never) => boolean) | DescribedQuery>>;
+}
 
 function reject(message: string): never {
   throw new UsageError(`definePrograms: ${message}`);
@@ -116,10 +125,7 @@ function resolveServer(
   );
 }
 
-function viewOf(
-  { spec }: AnyProgramsDescription,
-  programs: ProgramsByName,
-): readonly ServerQuery[] {
+function viewOf({ spec }: DescribedProperties, programs: ProgramsByName): readonly ServerQuery[] {
   if (spec === undefined) return [];
   const { view, initial, next } = spec;
   if (view === undefined)
@@ -138,7 +144,7 @@ export class Queries {
   readonly invariants: readonly ServerQuery[];
 
   /** Throws a UsageError unless each query has exactly one server. */
-  constructor(description: AnyProgramsDescription, programs: ProgramsByName) {
+  constructor(description: DescribedProperties, programs: ProgramsByName) {
     this.view = viewOf(description, programs);
     this.invariants = Object.entries(description.invariants ?? {}).flatMap(([name, each]) =>
       typeof each === 'function'

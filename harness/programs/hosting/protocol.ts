@@ -1,7 +1,7 @@
 /** # Control messages and shared memory of the threads and the child process that host a world */
 
 /**
- * Shared-memory indexes that follow those of `../world/messages.ts`: the number of requests sent, and a flag that is 1
+ * Shared-memory indexes that follow those of `../worldMessages.ts`: the number of requests sent, and a flag that is 1
  * while a native job runs.
  */
 export const [REQUEST_COUNT, AWAITS_JOB] = [6, 7];

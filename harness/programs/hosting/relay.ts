@@ -12,7 +12,7 @@ import { join } from 'node:path';
 import type { Readable } from 'node:stream';
 import { deserialize } from 'node:v8';
 import { type MessagePort, parentPort, workerData } from 'node:worker_threads';
-import { MACHINE, type ProgramStep, REPLY_COUNT, type WorldReply } from '../world/messages.ts';
+import { MACHINE, type ProgramStep, REPLY_COUNT, type WorldReply } from '../worldMessages.ts';
 import { entryUrlOf } from './entry.ts';
 import {
   type CrashContext,

@@ -3,7 +3,7 @@ import { type MessagePort, Worker } from 'node:worker_threads';
 import { isAnotherThreadRunnable } from '../../simulation/processorTime.ts';
 import { Watchdog } from '../../simulation/watchdog.ts';
 import { evaluateInThread } from '../../system/hangDetector.ts';
-import { EVENT_COUNT, FRAMES, REPLY_COUNT, THREAD } from '../world/messages.ts';
+import { EVENT_COUNT, FRAMES, REPLY_COUNT, THREAD } from '../worldMessages.ts';
 import { entryUrlOf, THREAD_OPTIONS } from './entry.ts';
 import { watchHeap } from './heapWatch.ts';
 import { AWAITS_JOB, INSPECTED, REQUEST_COUNT, type SupervisorReport } from './protocol.ts';

@@ -6,7 +6,7 @@
  */
 import { rmSync } from 'node:fs';
 import { MessageChannel } from 'node:worker_threads';
-import type { WorldRequest } from '../world/messages.ts';
+import type { WorldRequest } from '../worldMessages.ts';
 import { createSharedMemory, REQUEST_COUNT } from './protocol.ts';
 import { supervise } from './supervisor.ts';
 

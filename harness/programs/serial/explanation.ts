@@ -1,10 +1,10 @@
 /** # Explains how concurrent responses differ from serial ones */
+
 import { plural } from '../../../impl/commandLine/counts.ts';
 import { terminalLine } from '../../../impl/commandLine/terminalText.ts';
 import { difference, showBoth } from '../../../spec/framework/difference.ts';
-import type { HttpExchange } from './requestChecker.ts';
-import { formatIndex } from './requests.ts';
-import type { HttpReply } from './send.ts';
+import type { HttpExchange } from './requestPlan.ts';
+import { formatIndex, type HttpReply } from './requests.ts';
 
 export interface SerialRun {
   /** The replies to the requests in serial order, followed by those to `after`. */

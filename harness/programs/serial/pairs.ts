@@ -4,10 +4,11 @@
  * Removing a call shifts all later calls in time and changes their latencies, so the race often disappears. Instead,
  * each pair of overlapping calls is tried alone, with both starting together, which is when races are likeliest.
  */
+
 import { show } from '../../../spec/framework/difference.ts';
-import type { ScenarioShrinker } from '../programs.ts';
+import type { ScenarioShrinker } from '../programSystem.ts';
 import type { DeploymentScenario, ScenarioCall } from '../scenario.ts';
-import type { ProgramStep } from '../world/messages.ts';
+import type { ProgramStep } from '../worldMessages.ts';
 import { overlap, type StepInterval } from './orders.ts';
 
 interface ExecutedCall extends StepInterval {

@@ -1,28 +1,14 @@
 /** # Records the responses to `requests`, and ends a behaviour after the last one */
 import { UsageError } from '../../../impl/commandLine/usageError.ts';
 import type { AddCount } from '../../search/campaign/gaps.ts';
-import type { Deployment } from '../deployment.ts';
-import type { AnyProgramsDescription } from '../description.ts';
+import type { AnyProgramsDescription, ResolvedDescription } from '../description.ts';
 import type { CheckSummary } from '../programChecker.ts';
 import type { DeploymentScenario } from '../scenario.ts';
 import { SpecChecker } from '../specChecker.ts';
-import type { ProgramStep, StepOutput } from '../world/messages.ts';
-import type { StepInterval } from './orders.ts';
+import type { ProgramStep, StepOutput } from '../worldMessages.ts';
 import { countRequests } from './requestGaps.ts';
-import type { PlannedRequest } from './requestPlan.ts';
-import { formatIndex, type RequestsPart } from './requests.ts';
-import type { HttpReply } from './send.ts';
-
-/** A request with its outcome. */
-export interface HttpExchange extends StepInterval {
-  readonly planned: PlannedRequest;
-  /** Such as `POST /signup`. */
-  readonly name: string;
-  readonly reply: HttpReply | undefined;
-  /** The step in which the client received the response or gave up. `failure` is the reason for giving up. */
-  readonly lastStep: number;
-  readonly failure?: string;
-}
+import type { HttpExchange, PlannedRequest } from './requestPlan.ts';
+import { formatIndex, type HttpReply, type RequestsPart } from './requests.ts';
 
 /** A server that is not listening after this time is assumed never to start. */
 const STARTUP_TIMEOUT_MS = 60_000;
@@ -38,7 +24,7 @@ export class RequestChecker extends SpecChecker {
   readonly #deadline: number;
 
   constructor(
-    deployment: Deployment,
+    deployment: ResolvedDescription,
     scenario: DeploymentScenario,
     plan: readonly PlannedRequest[],
   ) {

@@ -3,12 +3,12 @@
  *
  * A check can pass vacuously: requests that all fail in the same way also match a serial order.
  */
-import { type AddCount, type ExerciseCounts, errorKey } from '../../search/campaign/gaps.ts';
 
+import { type AddCount, type ExerciseCounts, errorKey } from '../../search/campaign/gaps.ts';
 import type { AnyProgramsDescription } from '../description.ts';
 import { overlap } from './orders.ts';
-import type { HttpExchange, RequestChecker } from './requestChecker.ts';
-import { formatIndex, formatRequest, parseRequest } from './requests.ts';
+import type { HttpExchange } from './requestPlan.ts';
+import { formatIndex, formatRequest, parseRequest, type RequestsPart } from './requests.ts';
 
 const PAUSES_GAP =
   'some responses match only a serial order without pauses, so a race in work that continues after a response may be hidden';
@@ -38,9 +38,15 @@ function problemOf({ reply, failure }: HttpExchange): string | undefined {
   return reply.error === undefined ? undefined : `\`compare\` failed: ${reply.error}`;
 }
 
+/** The outcome of the requests of one behaviour. */
+interface CheckedRequests {
+  readonly dependsOnPauses: boolean;
+  exchanges(...parts: readonly RequestsPart[]): readonly HttpExchange[];
+}
+
 export function countRequests(
   { requests, spec, invariants }: AnyProgramsDescription,
-  checker: RequestChecker,
+  checker: CheckedRequests,
   count: AddCount,
 ): void {
   const countSuccesses = (

@@ -1,4 +1,5 @@
 /** # Plans which `requests` a behaviour sends, from which client, and when */
+
 import { UsageError } from '../../../impl/commandLine/usageError.ts';
 import type { Random } from '../../simulation/random.ts';
 import {
@@ -7,8 +8,14 @@ import {
   randomStragglerRate,
   type ScenarioCall,
 } from '../scenario.ts';
-import { formatIndex, type RequestsDescription, type RequestsPart } from './requests.ts';
-import type { OutgoingHttpRequest } from './send.ts';
+import type { StepInterval } from './orders.ts';
+import {
+  formatIndex,
+  type HttpReply,
+  type OutgoingHttpRequest,
+  type RequestsDescription,
+  type RequestsPart,
+} from './requests.ts';
 
 /** `client0` sends `setup` and `after`. Each other client sends one request of `concurrent`. */
 export const REQUEST_CLIENTS = ['client0', 'client1', 'client2', 'client3', 'client4'] as const;
@@ -26,6 +33,17 @@ export interface PlannedRequest {
 
 /** Weighted towards two requests, which is enough for a typical race. Four already have 24 serial orders. */
 const REQUEST_COUNTS = [2, 2, 2, 2, 2, 2, 3, 3, 3, 4];
+
+/** A request with its outcome. */
+export interface HttpExchange extends StepInterval {
+  readonly planned: PlannedRequest;
+  /** Such as `POST /signup`. */
+  readonly name: string;
+  readonly reply: HttpReply | undefined;
+  /** The step in which the client received the response or gave up. `failure` is the reason for giving up. */
+  readonly lastStep: number;
+  readonly failure?: string;
+}
 
 /** `copies` is the number of copies of the server under these `counts`. */
 export function randomRequestScenario(

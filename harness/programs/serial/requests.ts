@@ -79,6 +79,23 @@ function optionsIn(text: string): RequestOptions {
   return { method, path, body, headers: { 'content-type': 'application/json' } };
 }
 
+export interface OutgoingHttpRequest extends RequestIndex {
+  /** The copy of the program that receives it. */
+  readonly host: string;
+  readonly timeoutMs: number;
+}
+
+/** The value of the output `reply`. */
+export interface HttpReply {
+  readonly status: number;
+  /** The value by which replies are compared. */
+  readonly compared: unknown;
+  /** A short form of `compared` for messages. */
+  readonly text: string;
+  /** The error message, if the `compare` function threw. */
+  readonly error?: string;
+}
+
 /** Throws an Error with the reason if the request is invalid. */
 export function parseRequest(described: string | RequestOptions): ParsedRequest {
   const options = typeof described === 'string' ? optionsIn(described) : described;

@@ -9,11 +9,12 @@
  *   pauses, so a run without them is accepted too, and the campaign reports that.
  * - Only the closest orders are run with other seeds, to distinguish a race from varying ids and timestamps.
  */
+
 import { isDeepStrictEqual } from 'node:util';
 import { UsageError } from '../../../impl/commandLine/usageError.ts';
 import { HistoryViolation } from '../../../refinement/framework/violation.ts';
 import { runIsolated } from '../behaviour.ts';
-import type { ProgramSystem } from '../programs.ts';
+import type { ProgramSystem } from '../programSystem.ts';
 import type { DeploymentScenario } from '../scenario.ts';
 import type { CancelSignal, Coroutine } from '../worldThread.ts';
 import {
@@ -23,8 +24,8 @@ import {
   type SerialRun,
 } from './explanation.ts';
 import { serialOrders } from './orders.ts';
-import { type HttpExchange, RequestChecker } from './requestChecker.ts';
-import { settleOf } from './requestPlan.ts';
+import { RequestChecker } from './requestChecker.ts';
+import { type HttpExchange, settleOf } from './requestPlan.ts';
 import type { RequestsDescription } from './requests.ts';
 
 /** How one serial order is run. */

@@ -8,16 +8,17 @@
  * A write alone can mislead, because a pool or a queue sends one caller's statement from another caller's callback. So
  * the promises that a driver settles when it reads a reply are reported too. `../statementSources.ts` combines both.
  */
+
 import { createHook, executionAsyncResource } from 'node:async_hooks';
 import { relative } from 'node:path';
 import { types } from 'node:util';
 import { promiseHooks } from 'node:v8';
-import type { Endpoint } from './endpoint.ts';
-import type { MaybeSite, StepTrace } from './messages.ts';
-import { asSimulator, running } from './seams.ts';
+import type { MaybeSite, StepTrace } from '../worldMessages.ts';
+import { asSimulator } from './caller.ts';
+import { running } from './seams.ts';
+import type { BufferedSocket, ProgramWorld } from './simProgram.ts';
 import { originalPositionOf, type SourcePosition } from './sourceMaps.ts';
 import { captureFrames, fileOf, isInUserFile } from './stackFrames.ts';
-import type { ProgramWorld } from './world.ts';
 
 /** How many frames are searched, and how many of the user's are kept. */
 const [MAX_FRAMES, MAX_USER_FRAMES] = [80, 4];
@@ -50,7 +51,7 @@ export class CallSites {
     object,
     { readonly site: Site | undefined; readonly event: number }
   >();
-  readonly #unflushed = new Map<Endpoint, (Site | undefined)[]>();
+  readonly #unflushed = new Map<BufferedSocket, (Site | undefined)[]>();
   #writes: { readonly packet: number; readonly sites: readonly (Site | undefined)[] }[] = [];
   #settled: (Site | undefined)[] = [];
   #stackCount = 0;
@@ -120,7 +121,7 @@ export class CallSites {
     if (frames !== undefined && !isRunningUserCode(frames)) this.#settled.push(origin.site);
   }
 
-  onWrite(socket: Endpoint): void {
+  onWrite(socket: BufferedSocket): void {
     if (!this.#isInProgram || socket.peerMachine?.config.database === undefined) return;
     const sites = this.#unflushed.get(socket) ?? [];
     sites.push(this.#currentSite());
@@ -128,7 +129,7 @@ export class CallSites {
   }
 
   /** Called just before the socket's buffered writes are sent as packets. */
-  onFlush(socket: Endpoint): void {
+  onFlush(socket: BufferedSocket): void {
     const sites = this.#unflushed.get(socket);
     if (sites !== undefined) this.#writes.push({ packet: this.#world.packets, sites });
     this.#unflushed.delete(socket);

@@ -1,9 +1,10 @@
 /** # A client: a program that loads the description and makes its calls in sequence */
+
 import type { AnyProgramsDescription } from '../description.ts';
-import { type OutgoingHttpRequest, send } from '../serial/send.ts';
-import type { MachineConfig } from './messages.ts';
-import type { SimProgram } from './program.ts';
-import type { ProgramWorld } from './world.ts';
+import type { OutgoingHttpRequest } from '../serial/requests.ts';
+import type { MachineConfig } from '../worldMessages.ts';
+import { send } from './sendRequest.ts';
+import type { ProgramWorld, SimProgram } from './simProgram.ts';
 
 /** After this long without a reply, a client moves on to its next call. */
 const CALL_TIMEOUT_MS = 3_000;

@@ -4,10 +4,11 @@
  * Node appends every timer to a list, including internal ones such as socket timeouts. This module schedules an event
  * of the world instead. When the timer is due, Node's own code runs it.
  */
+
 import { setTimeout } from 'node:timers';
-import type { Handle, SimProgram } from './program.ts';
-import { asSimulator, builtIn, internalBinding, perProgram, replace, running } from './seams.ts';
-import type { ProgramEvent } from './world.ts';
+import { asSimulator } from './caller.ts';
+import { builtIn, internalBinding, perProgram, replace, running } from './seams.ts';
+import type { Handle, ProgramEvent, SimProgram } from './simProgram.ts';
 
 interface ListNode {
   _idleNext?: ListNode;

@@ -5,11 +5,13 @@
  * `_resolveFilename`, `_extensions` and `_compile`. So `require` passes through all of these, in the order in which
  * Node calls them.
  */
+
 import { readFileSync } from 'node:fs';
 import { basename, dirname, isAbsolute, join, resolve } from 'node:path';
 import { fileURLToPath } from 'node:url';
-import type { SimProgram } from './program.ts';
-import { builtIn, computeOnce } from './seams.ts';
+import { computeOnce } from './caller.ts';
+import { builtIn } from './seams.ts';
+import type { SimProgram } from './simProgram.ts';
 
 export type Exports = Record<string, unknown>;
 

@@ -11,7 +11,7 @@ import { fileURLToPath } from 'node:url';
 import { builtIn } from './seams.ts';
 
 /** The root of this package, which includes the Redis stand-in. */
-const PACKAGE_ROOT = fileURLToPath(new URL('../../..', import.meta.url));
+const PACKAGE_ROOT = fileURLToPath(import.meta.url.replace(/^(.*\/)harness\/programs\/.*$/, '$1'));
 const INSTALLED = /[\\/](?:node_modules|\.yarn)[\\/]/;
 
 interface Script {

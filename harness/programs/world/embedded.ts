@@ -1,6 +1,7 @@
 /** # Tracks databases embedded in a program's process, so that the verdict can mention what they hide */
-import type { EmbeddedDatabase } from './messages.ts';
-import type { SimProgram } from './program.ts';
+
+import type { EmbeddedDatabase } from '../worldMessages.ts';
+import type { SimProgram } from './simProgram.ts';
 
 const PGLITE = /[\\/]@electric-sql[\\/]pglite[\\/]/;
 

@@ -5,6 +5,7 @@
  * program is paused. The data that a program writes in one step is sent as one packet, unless it is large. Times are in
  * milliseconds.
  */
+
 import {
   DATA_RETRY,
   describePacket,
@@ -13,8 +14,7 @@ import {
   outageOf,
   whenReachable,
 } from './network.ts';
-import type { SimProgram } from './program.ts';
-import type { ProgramWorld, WorldMachine } from './world.ts';
+import type { ProgramWorld, SimProgram, WorldMachine } from './simProgram.ts';
 
 /** A probe has no data. Its only effect is the reset from a peer that has lost the connection. */
 type Payload = Buffer | 'end' | 'reset' | 'probe';

@@ -5,14 +5,11 @@
  * decide which callbacks fall into which iteration. This class samples those delays and preserves the order of the
  * phases.
  */
+
 import timers from 'node:timers';
 import { Random } from '../../simulation/random.ts';
-import type { SimProgram } from './program.ts';
 import { builtIn, internalBinding } from './seams.ts';
-import type { ProgramEvent } from './world.ts';
-
-/** `thread` is work in the thread pool, which runs no JavaScript. */
-export type Phase = 'timers' | 'poll' | 'check' | 'thread';
+import type { Phase, ProgramEvent, ProgramLoop, SimProgram } from './simProgram.ts';
 
 interface Immediate extends NodeJS.Immediate {
   _destroyed: boolean;
@@ -44,10 +41,8 @@ const ITERATIONS_PER_MS = 100;
 /** A program that busy-waits on the clock sees a millisecond pass after this many reads in one step. */
 const CLOCK_READS_PER_MS = 10_000;
 
-export class EventLoop {
-  /** Separate from the program's generator, so that the program's random numbers do not depend on its timing. */
+export class EventLoop implements ProgramLoop {
   readonly random: Random;
-  /** How many iterations in a row had immediates. */
   iterations = 0;
   readonly #program: SimProgram;
   /** The probability of a delay. Some processes run on a busy machine, and some on an idle one. */
@@ -75,7 +70,6 @@ export class EventLoop {
     this.#load = this.random.pick([0.1, 0.4, 0.7]);
   }
 
-  /** Often 0. Otherwise each order of magnitude from 0.1 ms up to the maximum is equally likely. */
   sampleDelay(maxMs: number): number {
     if (!this.random.happens(this.#load)) return 0;
     const { time } = this.#program.world;
@@ -92,7 +86,6 @@ export class EventLoop {
     return ms;
   }
 
-  /** Schedules a timer. The process may stall after setting a short timer, which then runs before other due events. */
   setTimer(duration: number, run: () => void): ProgramEvent {
     const { world, machine } = this.#program;
     const delay = this.#lagMs + duration / machine.rate;
@@ -115,7 +108,6 @@ export class EventLoop {
     machine.busyUntil = Math.max(machine.busyUntil, world.timeAfter(this.#lagMs));
   }
 
-  /** Moves an event to the end of a stall. Timers come first then, and Node runs those of one duration together. */
   postpone(event: ProgramEvent, until: number): void {
     event.time = until;
     // An event that has waited through an earlier stall keeps its position, so that timers cannot starve reads.
@@ -129,7 +121,6 @@ export class EventLoop {
     this.#firstDue.set(event.duration, event.due);
   }
 
-  /** Returns the event to run now: this one, or the immediates that must come before it. */
   enter(event: ProgramEvent): ProgramEvent {
     const isAfterPoll = event.phase === 'timers' && this.#phase === 'poll';
     const next = isAfterPoll ? (this.#checkEvent ?? event) : event;
@@ -138,10 +129,6 @@ export class EventLoop {
     return next;
   }
 
-  /**
-   * Called before the queued immediates would run. Returns true if it has moved them to a later step, because other
-   * callbacks may come first.
-   */
   holdImmediates(): boolean {
     const { world, handles, isTerminated } = this.#program;
     if (isTerminated) return false;
@@ -168,7 +155,6 @@ export class EventLoop {
     return true;
   }
 
-  /** True if no immediate is left for a later step. */
   get isIdle(): boolean {
     return this.#checkEvent === undefined;
   }

@@ -3,15 +3,14 @@
  *
  * Many faults are passive: the network and the disk look them up with `findActive`.
  */
+
 import { Random } from '../../simulation/random.ts';
 import type { Fault, FaultKind } from '../scenario.ts';
 import { hashOf } from './hash.ts';
-import type { SimProgram } from './program.ts';
+import type { ProgramWorld, SimProgram, WorldFaults, WorldMachine } from './simProgram.ts';
 import type { Tcp } from './tcp.ts';
-import type { ProgramWorld, WorldMachine } from './world.ts';
 
-export class ScenarioFaults {
-  /** The kinds of fault that `findActive` has returned. */
+export class ScenarioFaults implements WorldFaults {
   readonly encountered = new Set<FaultKind>();
   readonly #world: ProgramWorld;
   #injected: Fault[] = [];
@@ -34,7 +33,6 @@ export class ScenarioFaults {
     }
   }
 
-  /** Returns an active fault of one of these kinds on the machine, or on its link to `peer`. */
   findActive(
     kinds: readonly FaultKind[],
     machine: WorldMachine,
@@ -70,7 +68,6 @@ export class ScenarioFaults {
       if (fault.afterSending && this.#armed.delete(fault)) this.#inject(fault);
   }
 
-  /** Called before each change to the disk. If that triggers a fault, the program's step ends here. */
   beforeWrite({ machine, result }: SimProgram): void {
     const world = this.#world;
     for (const [fault, writes] of result ? [] : this.#armedOn(machine)) {

@@ -1,9 +1,10 @@
 /** # Replaces the binding of `node:fs` with the simulated operations */
+
 import fs from 'node:fs';
-import { Errno } from './disk.ts';
 import { performFileCall } from './fileCall.ts';
 import { toNodeError } from './fileErrors.ts';
 import { FLUSH, fileOf, OPERATIONS } from './files.ts';
+import { Errno } from './inode.ts';
 import { forbidCalls, internalBinding, replace } from './seams.ts';
 
 const binding = internalBinding<object>('fs');

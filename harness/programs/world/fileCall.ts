@@ -1,8 +1,9 @@
 /** # Dispatches a call of Node's `fs` binding. Calls with a callback or a promise run in the simulated thread pool. */
-import { Errno } from './disk.ts';
+
 import { toNodeError, validateArguments } from './fileErrors.ts';
-import type { SimProgram } from './program.ts';
+import { Errno } from './inode.ts';
 import { internalBinding, NativePromise, running } from './seams.ts';
+import type { SimProgram } from './simProgram.ts';
 
 type Operation = (...args: never[]) => unknown;
 type Callback = (error: unknown, result?: unknown) => void;

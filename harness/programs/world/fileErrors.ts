@@ -1,6 +1,7 @@
 /** # The errors thrown by Node's `fs` binding */
+
 import { getSystemErrorMap, types } from 'node:util';
-import { Errno } from './disk.ts';
+import { Errno } from './inode.ts';
 import { builtIn, errno } from './seams.ts';
 
 const { validateInt32 } = builtIn<{

@@ -4,9 +4,15 @@
  * The synchronous, callback and promise APIs of `node:fs` share one binding, so each operation is implemented once.
  * None reaches the real disk.
  */
+
 import { constants } from 'node:buffer';
 import fs from 'node:fs';
 import { isAbsolute, join, resolve } from 'node:path';
+import type { MemoryDisk } from './disk.ts';
+import { type Flush, performFileCall } from './fileCall.ts';
+import { pathToString } from './fileErrors.ts';
+import { FileHandle } from './fileHandle.ts';
+import { print } from './globals.ts';
 import {
   Errno,
   FILE,
@@ -14,17 +20,12 @@ import {
   type Inode,
   LINK,
   MAX_BYTES,
-  type MemoryDisk,
   type OpenFile,
   realStat,
   SOCKET,
-} from './disk.ts';
-import { type Flush, performFileCall } from './fileCall.ts';
-import { pathToString } from './fileErrors.ts';
-import { FileHandle } from './fileHandle.ts';
-import { print } from './globals.ts';
-import type { SimProgram } from './program.ts';
+} from './inode.ts';
 import { errno, internalBinding, running } from './seams.ts';
+import type { SimProgram } from './simProgram.ts';
 import { isSystemPath, STANDARD_STREAMS } from './systemFiles.ts';
 
 type Path = string | Uint8Array;

@@ -1,11 +1,13 @@
 /** # Isolates, per program, the subscribers, hooks and defaults that Node keeps per thread */
+
 import asyncHooks, { AsyncLocalStorage, type HookCallbacks } from 'node:async_hooks';
 import diagnostics from 'node:diagnostics_channel';
 import type { PerformanceEntry } from 'node:perf_hooks';
 import { isDeepStrictEqual } from 'node:util';
+import { asSimulator } from './caller.ts';
 import { makeHot } from './patches.ts';
-import type { SimProgram } from './program.ts';
-import { asSimulator, builtIn, perProgram, replace, running } from './seams.ts';
+import { builtIn, perProgram, replace, running } from './seams.ts';
+import type { SimProgram } from './simProgram.ts';
 import { ObjectSnapshot, type Slot, valueSlot } from './slots.ts';
 
 type Functions = Record<string, (...args: unknown[]) => unknown>;

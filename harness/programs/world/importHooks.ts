@@ -4,8 +4,10 @@
  * Hooks are asynchronous and compiled modules import synchronously. So before a module runs, the hooks resolve and load
  * its whole graph, and the loader looks the results up here. Node runs hooks in a thread; here they run in the program.
  */
+
 import { fileURLToPath, pathToFileURL } from 'node:url';
 import type { Exports } from './commonJs.ts';
+import type { HookResults } from './simProgram.ts';
 
 interface ResolveResult {
   readonly url: string;
@@ -52,10 +54,8 @@ const chain =
   async (subject, context = {}) =>
     hook(subject, context, (other, changes) => next(other, { ...context, ...changes }));
 
-export class ImportHooks {
-  /** The sources that hooks have returned, by id. */
+export class ImportHooks implements HookResults {
   readonly sources = new Map<string, string>();
-  /** Whether a module or one of its imports has a top-level `await`, by id. */
   readonly isAsyncById = new Map<string, boolean>();
   readonly #loader: ImportLoader;
   readonly #imports = new Map<string, string>();
@@ -93,7 +93,6 @@ export class ImportHooks {
     this.#registration = this.#registration.then(add).catch(onError);
   }
 
-  /** Returns the id to which the hooks resolved an import. */
   resolvedId(specifier: string, parent: string): string | undefined {
     return this.#imports.get(`${parent} ${specifier}`);
   }

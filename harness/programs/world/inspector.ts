@@ -1,10 +1,11 @@
 /** # Pauses in the user's debugger, at the first line of user code that an event runs */
+
 import inspector, { type Debugger } from 'node:inspector';
 import { pathToFileURL } from 'node:url';
 import { INSPECTED } from '../hosting/protocol.ts';
-import type { InspectConfig, ProgramStep } from './messages.ts';
+import type { InspectConfig, ProgramStep } from '../worldMessages.ts';
+import { asSimulator } from './caller.ts';
 import { shared } from './reply.ts';
-import { asSimulator } from './seams.ts';
 import { debugging } from './sourceMaps.ts';
 
 /** Captured before a program can replace them. */

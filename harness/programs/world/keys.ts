@@ -5,11 +5,13 @@
  * a tenth of a second per key. Here a behaviour takes its keys from a fixed sequence. They are valid and distinct, but
  * not secret: each is built from two primes of the same small set.
  */
+
 import type { KeyObject, RSAKeyPairOptions } from 'node:crypto';
 import { rsaKey, toNumber } from '../../simulation/rsaKey.ts';
-import { EXPENSIVE } from './pool.ts';
-import type { SimProgram } from './program.ts';
-import { builtIn, computeOnce, replace } from './seams.ts';
+import { computeOnce } from './caller.ts';
+import { builtIn, replace } from './seams.ts';
+import type { SimProgram } from './simProgram.ts';
+import { EXPENSIVE } from './simThreadPool.ts';
 
 type Crypto = typeof import('node:crypto');
 type Options = RSAKeyPairOptions<'pem', 'pem'>;

@@ -1,9 +1,11 @@
 /** # The machine as a program sees it: a fixed Linux system, with no access to the real one */
+
 import { readFileSync } from 'node:fs';
 import os from 'node:os';
-import { HOME } from './messages.ts';
-import type { SimProgram } from './program.ts';
-import { builtIn, computeOnce, errno, forbidCalls, perProgram, replace, running } from './seams.ts';
+import { HOME } from '../worldMessages.ts';
+import { computeOnce } from './caller.ts';
+import { builtIn, errno, forbidCalls, perProgram, replace, running } from './seams.ts';
+import type { SimProgram } from './simProgram.ts';
 
 const GB = 2 ** 30;
 

@@ -1,4 +1,5 @@
 /** # The modules that one run of a program has loaded */
+
 import { existsSync } from 'node:fs';
 import { isBuiltin } from 'node:module';
 import { dirname, join } from 'node:path';
@@ -7,6 +8,8 @@ import vm from 'node:vm';
 import { mariadb, postgres, redis } from '../databases/definitions.ts';
 import type { AnyProgramsDescription } from '../description.ts';
 import { observe } from '../observe.ts';
+import type { StartupOptions } from '../worldMessages.ts';
+import { asSimulator, computeOnce } from './caller.ts';
 import {
   type CommonJsModule,
   createModuleClass,
@@ -17,19 +20,10 @@ import { type CompiledModule, compile, javaScriptOf, resolveModule } from './com
 import { markLoaded } from './coverage.ts';
 import { markIfEmbedded } from './embedded.ts';
 import { HARNESS, ImportHooks, urlOf } from './importHooks.ts';
-import type { StartupOptions } from './messages.ts';
 import { loadNative } from './native.ts';
-import type { SimProgram } from './program.ts';
-import {
-  asSimulator,
-  builtIn,
-  computeOnce,
-  NativePromise,
-  perProgram,
-  replace,
-  running,
-} from './seams.ts';
+import { builtIn, NativePromise, perProgram, replace, running } from './seams.ts';
 import { loadShared } from './sharedObjects.ts';
+import type { ProgramModules, SimProgram } from './simProgram.ts';
 
 /** Marks the file of a package that programs share. */
 const SHARED_PREFIX = 'shared:';
@@ -108,11 +102,10 @@ function isAsyncModule(file: string): boolean {
   return cache.get(file) === true;
 }
 
-export class Modules {
+export class Modules implements ProgramModules {
   readonly descriptions = new Map<string, AnyProgramsDescription>();
   /** True until the main module has finished evaluating. */
   isLoading = false;
-  /** Set by the first call of `module.register`. */
   hooks: ImportHooks | undefined;
   readonly #program: SimProgram;
   readonly #Module: ModuleClass;
@@ -195,7 +188,6 @@ export class Modules {
     return this.#loading.get(file);
   }
 
-  /** Implements `import()`, which must resolve to a V8 module object. */
   async dynamicImport(specifier: string, parent: string): Promise<unknown> {
     await undefined;
     const file = this.hooks

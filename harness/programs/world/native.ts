@@ -5,14 +5,16 @@
  * asynchronous work must report the result once, through a promise or a callback in its last argument. The world
  * delivers that result in a later step.
  */
+
 import { createHook } from 'node:async_hooks';
 import { basename, dirname, resolve } from 'node:path';
 import { isPromise } from 'node:util/types';
+import { asSimulator, computeOnce } from './caller.ts';
 import { framesOf } from './compile.ts';
 import { beginJob, deliverLater } from './nativeJob.ts';
-import type { SimProgram } from './program.ts';
 import { abortWorld, requireChildProcess, sendCrashContext } from './reply.ts';
-import { asSimulator, builtIn, computeOnce, internalBinding, replace, running } from './seams.ts';
+import { builtIn, internalBinding, replace, running } from './seams.ts';
+import type { SimProgram } from './simProgram.ts';
 import { isBetterSqlite, simulateBetterSqlite, simulateNodeSqlite } from './sqlite.ts';
 
 type Exports = Record<string, unknown>;

@@ -1,10 +1,10 @@
 /** # Delivers the results of real native work in virtual time */
 
 import { AWAITS_JOB } from '../hosting/protocol.ts';
-import { EXPENSIVE } from './pool.ts';
-import type { SimProgram } from './program.ts';
 import { shared } from './reply.ts';
 import { NativePromise } from './seams.ts';
+import type { SimProgram } from './simProgram.ts';
+import { EXPENSIVE } from './simThreadPool.ts';
 
 /**
  * Keeps the current step open until the real job has completed. Returns a function to call on completion, with a

@@ -4,14 +4,14 @@
  * Every program runs on its own machine. A packet sent over a cut link is retransmitted until the link recovers or TCP
  * times out.
  */
+
 import { setImmediate } from 'node:timers';
 import type { Fault } from '../scenario.ts';
+import type { PacketSummary } from '../worldMessages.ts';
 import { MAX_STALL_MS } from './eventLoop.ts';
 import { hashOf } from './hash.ts';
-import type { PacketSummary } from './messages.ts';
-import type { SimProgram } from './program.ts';
 import { builtIn, errno, internalBinding, replace } from './seams.ts';
-import type { ProgramWorld, WorldMachine } from './world.ts';
+import type { ProgramWorld, SimProgram, WorldMachine } from './simProgram.ts';
 
 export const isLoopback = (address: string): boolean =>
   /^(?:127\.|::1?$|0\.0\.0\.0$)/.test(address);

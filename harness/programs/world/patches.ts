@@ -7,7 +7,7 @@
  * program may have seen a patch before a scan found it, the patch has leaked, and the behaviour is rerun with that slot
  * hot. So the result does not depend on which slots were already hot.
  */
-import type { SimProgram } from './program.ts';
+import type { ProgramCommand } from '../worldMessages.ts';
 import type { Slot } from './slots.ts';
 
 /**
@@ -25,12 +25,17 @@ const slotGroups: (readonly Slot[])[] = [];
 const hotSlots: Slot[] = [];
 let hasHotIntrinsics = false;
 
-const patchesByProgram = new WeakMap<SimProgram, readonly Patch[]>();
+/** The part of a program that this module depends on. */
+interface PatchOwner {
+  readonly command: ProgramCommand;
+}
+
+const patchesByProgram = new WeakMap<PatchOwner, readonly Patch[]>();
 /** The running program, and whether its patches are applied. */
-let current: SimProgram | undefined;
+let current: PatchOwner | undefined;
 let isApplied = false;
 /** The programs that have run since the last scan. */
-const candidates = new Set<SimProgram>();
+const candidates = new Set<PatchOwner>();
 /** The main modules whose first step has been scanned. */
 const scannedFiles = new Set<string>();
 let isFirstStep = false;
@@ -55,7 +60,7 @@ function removePatches(slots: readonly Slot[], patches: Patch[] = []): Patch[] {
   return patches;
 }
 
-function savePatches(program: SimProgram, patches: readonly Patch[]): void {
+function savePatches(program: PatchOwner, patches: readonly Patch[]): void {
   if (patches.length === 0) patchesByProgram.delete(program);
   else patchesByProgram.set(program, patches);
   hasHotIntrinsics ||= patches.some(({ slot }) => slot.isIntrinsic);
@@ -95,7 +100,7 @@ function scan(): void {
 }
 
 /** Called before each step, and with `undefined` when the simulator takes over. */
-export function switchPatches(next: SimProgram | undefined): void {
+export function switchPatches(next: PatchOwner | undefined): void {
   if (next !== current) {
     suspend();
     current = undefined;
@@ -122,7 +127,7 @@ export function afterStep(): void {
  * Removes the patches of a program that is about to exit. Returns the names of the JavaScript built-ins that it had
  * replaced.
  */
-export function dropPatches(program: SimProgram): readonly string[] {
+export function dropPatches(program: PatchOwner): readonly string[] {
   if (program !== current) return [];
   scan();
   return (patchesByProgram.get(program) ?? []).flatMap(({ slot }) =>

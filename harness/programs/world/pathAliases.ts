@@ -1,6 +1,8 @@
 /** # Resolves import aliases from `paths` and `baseUrl` in the nearest tsconfig.json */
+
 import { dirname, isAbsolute, sep } from 'node:path';
-import { builtIn, computeOnce } from './seams.ts';
+import { computeOnce } from './caller.ts';
+import { builtIn } from './seams.ts';
 
 /** Returns the candidate paths for a specifier, in order of priority. */
 export function aliasesOf(specifier: string, parent: string): readonly string[] {

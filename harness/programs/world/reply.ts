@@ -1,4 +1,5 @@
 /** # Sends messages from the world's thread to the campaign, including errors thrown while the thread loads */
+
 import { writeSync } from 'node:fs';
 import { getHeapStatistics, serialize } from 'node:v8';
 import { workerData } from 'node:worker_threads';
@@ -11,8 +12,8 @@ import {
   type WorldFailure,
 } from '../hosting/protocol.ts';
 import type { WorldData } from '../hosting/supervisor.ts';
-import { type ProgramStep, REPLY_COUNT, THREAD, type WorldReply } from './messages.ts';
-import { asSimulator } from './seams.ts';
+import { type ProgramStep, REPLY_COUNT, THREAD, type WorldReply } from '../worldMessages.ts';
+import { asSimulator } from './caller.ts';
 
 export const { port, shared, scratch } = workerData as WorldData;
 

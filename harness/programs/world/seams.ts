@@ -5,9 +5,10 @@
  * identifies the caller. Interception happens below those modules, mainly in their bindings: sockets, HTTP, TLS,
  * streams and timers still run Node's own code.
  */
+
 import { createRequire } from 'node:module';
-import { withOriginalFs } from './patches.ts';
-import type { SimProgram } from './program.ts';
+import { asSimulator, caller } from './caller.ts';
+import type { SimProgram } from './simProgram.ts';
 
 /** Loads a built-in module, which may be internal. Many must not be loaded before their bindings are replaced. */
 export const builtIn = <Exports>(name: string): Exports => load(name) as Exports;
@@ -20,30 +21,8 @@ export const { internalBinding } = builtIn<{
 /** A program may replace the global `Promise`, but Node's own code accepts only native promises. */
 export const NativePromise = Promise;
 
-export const running: { program: SimProgram | undefined } = { program: undefined };
-
-/** Runs `work` outside any program, so that its calls are not intercepted and reach the real disk. */
-export function asSimulator<Result>(work: () => Result): Result {
-  const { program } = running;
-  running.program = undefined;
-  try {
-    return work();
-  } finally {
-    running.program = program;
-  }
-}
-
-/** The results of `computeOnce` by key, shared by all behaviours in this thread. */
-const cache = new Map<string, unknown>();
-
-export function computeOnce<Result>(key: string, compute: () => Result): Result {
-  if (!cache.has(key))
-    cache.set(
-      key,
-      asSimulator(() => withOriginalFs(compute)),
-    );
-  return cache.get(key) as Result;
-}
+/** `caller` with its full type. Programs are assigned only through this name, so each is a `SimProgram`. */
+export const running = caller as { program: SimProgram | undefined };
 
 export interface InterceptedCall<Self = unknown> {
   readonly program: SimProgram;

@@ -1,7 +1,8 @@
 /** # Watches the objects that programs share, and detects some patches of them without a scan */
+import { asSimulator } from './caller.ts';
 import { forbidCallsOf } from './machine.ts';
 import { addToScans, hideFromLoader, makeHot, withoutPatches } from './patches.ts';
-import { asSimulator, builtIn, isPerProgram, running } from './seams.ts';
+import { builtIn, isPerProgram, running } from './seams.ts';
 import { ObjectSnapshot, valueSlot } from './slots.ts';
 
 const { apply, defineProperty, getOwnPropertyDescriptor, getPrototypeOf, ownKeys } = Reflect;

@@ -1,9 +1,10 @@
 /** # Maps positions in compiled code to the user's source */
+
 import { readFileSync } from 'node:fs';
 import { SourceMap, type SourceMapPayload, type SourceMapping } from 'node:module';
 import { dirname, resolve } from 'node:path';
 import { fileURLToPath, pathToFileURL } from 'node:url';
-import { computeOnce } from './seams.ts';
+import { computeOnce } from './caller.ts';
 
 /** Lines and columns count from 0. */
 export interface SourcePosition {

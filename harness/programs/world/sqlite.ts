@@ -1,16 +1,11 @@
 /** # Runs `node:sqlite` and better-sqlite3 on copies of their files, with the program's clock */
+
 import { fileURLToPath } from 'node:url';
+import { asSimulator, computeOnce } from './caller.ts';
 import { markEmbedded } from './embedded.ts';
 import { deliverLater } from './nativeJob.ts';
-import type { SimProgram } from './program.ts';
-import {
-  asSimulator,
-  computeOnce,
-  type InterceptedCall,
-  internalBinding,
-  replace,
-  running,
-} from './seams.ts';
+import { type InterceptedCall, internalBinding, replace, running } from './seams.ts';
+import type { SimProgram } from './simProgram.ts';
 import { SqliteFiles } from './sqliteFiles.ts';
 import {
   type Evaluate,

@@ -5,12 +5,13 @@
  * written back to the simulated disk when the program accesses the file, and when the program terminates. The database
  * is not closed first: the next start recovers from the journal, as after a real crash.
  */
+
 import { existsSync, mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { basename, dirname, join, resolve } from 'node:path';
-import { FILE, type Inode } from './disk.ts';
-import type { SimProgram } from './program.ts';
+import { asSimulator } from './caller.ts';
+import { FILE, type Inode } from './inode.ts';
 import { requireChildProcess } from './reply.ts';
-import { asSimulator } from './seams.ts';
+import type { SimProgram } from './simProgram.ts';
 
 const JOURNAL_SUFFIXES = ['-wal', '-journal'];
 

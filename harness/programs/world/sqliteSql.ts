@@ -1,5 +1,5 @@
 /** # Intercepts SQL's access to the real machine: files, the clock and random numbers */
-import type { SimProgram } from './program.ts';
+import type { SimProgram } from './simProgram.ts';
 
 /** The SQL function that maps the name of a database to its copy. */
 export const PATH_FUNCTION = 'ironfleet_path';

@@ -1,15 +1,15 @@
 /** # The Linux system files that packages read to detect their environment */
+
 import { readFileSync } from 'node:fs';
 import { dirname } from 'node:path';
-import type { SimProgram } from './program.ts';
-import { computeOnce } from './seams.ts';
+import { type Caller, computeOnce } from './caller.ts';
 
 /** A character device. */
 export interface Device {
   /** The standard stream that receives writes. Without one, writes are discarded. */
   readonly fd?: number;
   /** Returns the number of bytes that were read. */
-  read(buffer: Uint8Array, program: SimProgram): number;
+  read(buffer: Uint8Array, program: Caller): number;
 }
 
 const random: Device = {
@@ -35,10 +35,10 @@ const ldd = (): string =>
     return '#!/bin/sh\n# This file is part of the GNU C Library.\n# GLIBC 2.36\n';
   });
 
-const hostname = ({ machine }: SimProgram): string => `${machine.config.name}\n`;
+const hostname = ({ machine }: Caller): string => `${machine.config.name}\n`;
 const release = (): string => 'NAME="Linux"\nPRETTY_NAME="Linux"\nID=linux\n';
 
-export const SYSTEM_FILES = new Map<string, Device | ((program: SimProgram) => string)>([
+export const SYSTEM_FILES = new Map<string, Device | ((program: Caller) => string)>([
   ...STANDARD_STREAMS.flatMap((name, fd) =>
     [name, `/dev/fd/${fd}`, `/proc/self/fd/${fd}`].map((path) => [path, { ...EMPTY, fd }] as const),
   ),

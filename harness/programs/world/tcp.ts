@@ -11,8 +11,8 @@ import { resolve } from 'node:path';
 import { setImmediate } from 'node:timers';
 import type { FaultKind } from '../scenario.ts';
 import { simulateDescriptors } from './descriptors.ts';
-import { Errno, type Inode, SOCKET } from './disk.ts';
 import { Endpoint, MAX_READ } from './endpoint.ts';
+import { Errno, type Inode, SOCKET } from './inode.ts';
 import {
   CONNECT_RETRY,
   isLoopback,
@@ -22,9 +22,8 @@ import {
   simulateDns,
   whenReachable,
 } from './network.ts';
-import type { Handle, SimProgram } from './program.ts';
 import { builtIn, errno, forbidCalls, internalBinding, running } from './seams.ts';
-import type { WorldMachine } from './world.ts';
+import type { Handle, SimProgram, WorldMachine } from './simProgram.ts';
 
 declare class NativeStream {
   readBuffer(bytes: Buffer): void;
@@ -72,6 +71,17 @@ const { kBuffer: USER_BUFFER } = builtIn<{ kBuffer: symbol }>('internal/stream_b
 
 /** Set while socket data is passed to native code. In a real process no JavaScript would be on the stack then. */
 export const polling = { isEmittingData: false };
+
+/** Listening sockets by port, or by the inode of a Unix domain socket. */
+type Listeners = Map<number | Inode, readonly Tcp[]>;
+
+const listenersByMachine = new WeakMap<WorldMachine, Listeners>();
+
+function listenersOn(machine: WorldMachine): Listeners {
+  const listeners: Listeners = listenersByMachine.get(machine) ?? new Map();
+  listenersByMachine.set(machine, listeners);
+  return listeners;
+}
 
 export class Tcp extends JSStream {
   onconnection?: (status: number, accepted: Tcp) => void;
@@ -184,7 +194,7 @@ export class Tcp extends JSStream {
     const machine = this.#machine;
     for (let tries = MIN_PORT; tries <= MAX_PORT; tries++) {
       machine.port = machine.port < MAX_PORT ? machine.port + 1 : MIN_PORT;
-      if (!machine.listeners.has(machine.port)) break;
+      if (!listenersOn(machine).has(machine.port)) break;
     }
     return machine.port;
   }
@@ -207,7 +217,8 @@ export class Tcp extends JSStream {
   }
 
   listen(): number {
-    const { listeners, ports } = this.#machine;
+    const { ports } = this.#machine;
+    const listeners = listenersOn(this.#machine);
     const key = this.#file?.inode ?? this.#local.port;
     if (this.#state === 'listening') return 0;
     if (this.#isAddressTaken) return errno('EADDRINUSE');
@@ -221,7 +232,7 @@ export class Tcp extends JSStream {
 
   get #isAddressTaken(): boolean {
     const { address, port } = this.#local;
-    return (this.#machine.listeners.get(this.#file?.inode ?? port) ?? []).some(
+    return (listenersOn(this.#machine).get(this.#file?.inode ?? port) ?? []).some(
       (other) => other.#listensOn(address) || this.#listensOn(other.#local.address),
     );
   }
@@ -288,7 +299,7 @@ export class Tcp extends JSStream {
       whenReachable(world, from, next, CONNECT_RETRY, done, startedAt);
     };
     const respond = (): void => {
-      const candidates = to.listeners.get(key) ?? [];
+      const candidates = listenersOn(to).get(key) ?? [];
       // `localhost` stands for any address of the other program that has this port.
       const isAny = typeof key !== 'number' || (to !== machine && isLoopback(address));
       const listener = candidates.find((each) => isAny || each.#listensOn(address));
@@ -469,7 +480,7 @@ export class Tcp extends JSStream {
 
   #stopListening(): void {
     if (this.#state !== 'listening') return;
-    const { listeners } = this.#machine;
+    const listeners = listenersOn(this.#machine);
     const key = this.#file?.inode ?? this.#local.port;
     const others = listeners.get(key)?.filter((each) => each !== this) ?? [];
     if (others.length > 0) listeners.set(key, others);

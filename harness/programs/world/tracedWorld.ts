@@ -4,14 +4,15 @@
  * It takes the same steps as an untraced world, and is used only to record a behaviour. It also reports silent steps,
  * which resume user code but have no visible effect.
  */
+
 import { relative } from 'node:path';
+import type { ProgramStep, TraceConfig, WorldConfig } from '../worldMessages.ts';
+import { asSimulator } from './caller.ts';
 import { CallSites } from './callSites.ts';
 import { Breakpoint } from './inspector.ts';
-import type { ProgramStep, TraceConfig, WorldConfig } from './messages.ts';
 import { type Resumption, ResumptionTracker, type StepRef } from './resumption.ts';
-import { asSimulator } from './seams.ts';
 import { originalPositionOf } from './sourceMaps.ts';
-import { ProgramWorld } from './world.ts';
+import { ScenarioWorld } from './world.ts';
 
 /** Silent steps beyond this limit are omitted. */
 const MAX_SILENT_STEPS = 50_000;
@@ -19,7 +20,7 @@ const MAX_SILENT_STEPS = 50_000;
 /** Not a field, since the constructor of a world already schedules events. */
 let resumptions: ResumptionTracker | undefined;
 
-export class TracedWorld extends ProgramWorld {
+export class TracedWorld extends ScenarioWorld {
   readonly #trace: TraceConfig;
   readonly #report: (step: ProgramStep) => void;
   readonly #breakpoint: Breakpoint | undefined;
@@ -49,7 +50,7 @@ export class TracedWorld extends ProgramWorld {
     this.#breakpoint = trace.inspect && new Breakpoint(trace.inspect, report);
   }
 
-  override schedule(...[program, delay, action, run]: Parameters<ProgramWorld['schedule']>) {
+  override schedule(...[program, delay, action, run]: Parameters<ScenarioWorld['schedule']>) {
     const current = resumptions;
     if (current === undefined) return super.schedule(program, delay, action, run);
     current.sample();
@@ -60,26 +61,26 @@ export class TracedWorld extends ProgramWorld {
     });
   }
 
-  override next(until: number): ReturnType<ProgramWorld['next']> {
+  override next(until: number): ReturnType<ScenarioWorld['next']> {
     const next = this.steps < this.#trace.steps ? super.next(until) : undefined;
     resumptions?.take();
     if (next !== undefined) asSimulator(() => this.#breakpoint?.beforeEvent(this.events));
     return next;
   }
 
-  override addOutput(...args: Parameters<ProgramWorld['addOutput']>): void {
+  override addOutput(...args: Parameters<ScenarioWorld['addOutput']>): void {
     resumptions?.sample();
     super.addOutput(...args);
   }
 
   override runExternalStep(
-    ...[machine, action, effect, fault]: Parameters<ProgramWorld['runExternalStep']>
+    ...[machine, action, effect, fault]: Parameters<ScenarioWorld['runExternalStep']>
   ): void {
     if (resumptions) resumptions.step = { index: fault ? undefined : resumptions.step.index };
     super.runExternalStep(machine, action, effect, fault);
   }
 
-  override endStep(...args: Parameters<ProgramWorld['endStep']>): ProgramStep | undefined {
+  override endStep(...args: Parameters<ScenarioWorld['endStep']>): ProgramStep | undefined {
     const { step } = this;
     const visibleStep = super.endStep(...args);
     const resumption = resumptions?.take();

@@ -6,8 +6,9 @@
  * the rest: each sector of a file, and its size, reverts to some earlier version, and the latest changes to folder
  * entries are lost.
  */
+
 import type { Random } from '../../simulation/random.ts';
-import type { Inode } from './disk.ts';
+import type { Inode } from './inode.ts';
 
 const SECTOR_BYTES = 512;
 

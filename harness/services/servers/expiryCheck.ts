@@ -5,7 +5,7 @@
  * and no recent output from a server, such as a startup message or a change of leader.
  */
 import type { ClientCall } from '../../programs/history.ts';
-import type { ProgramStep } from '../../programs/world/messages.ts';
+import type { ProgramStep } from '../../programs/worldMessages.ts';
 import { SETTLING_MS } from './deployments.ts';
 import type { ScriptRequest } from './scripts/script.ts';
 

@@ -19,7 +19,7 @@ import {
   type ProgramStep,
   type SavedFiles,
   type StepOutput,
-} from '../../programs/world/messages.ts';
+} from '../../programs/worldMessages.ts';
 import { GoalTracker } from '../../simulation/goalTracker.ts';
 import type { HistoryCheckStats } from '../../simulation/historyRecorder.ts';
 import {

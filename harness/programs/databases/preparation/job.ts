@@ -1,6 +1,5 @@
 /** # Input and output of the process that prepares a database */
-import type { PreparedDatabase } from '../../world/messages.ts';
-import type { DatabaseKind, PrepareStep } from '../definitions.ts';
+import type { DatabaseKind, PreparedDatabase, PrepareStep } from '../definitions.ts';
 
 export interface PreparationJob {
   /** The program's name, and its port in the world. */

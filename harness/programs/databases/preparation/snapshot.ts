@@ -1,8 +1,7 @@
 /** # From a description to a data folder: find the server, initialize it, run the steps, and shut it down */
 import { mkdirSync, rmSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
-import type { PreparedDatabase } from '../../world/messages.ts';
-import type { DatabaseKind } from '../definitions.ts';
+import type { DatabaseKind, PreparedDatabase } from '../definitions.ts';
 import { checkAccess, serverAccount, setOwner } from './account.ts';
 import { prepareError, run } from './child.ts';
 import { compiledLibrary } from './compile.ts';

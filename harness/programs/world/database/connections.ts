@@ -4,16 +4,18 @@
  * Each pairs a simulated socket to the peer with a real link to the server, and has a decoder that reports the traffic.
  * A step involves only one connection, so that a counterexample can show a lane for each.
  */
+
 import type { Socket } from 'node:net';
 import type { DatabaseSession, Decoder, WireEvent } from '../../databases/wire/wire.ts';
 import { WIRES } from '../../databases/wire/wires.ts';
-import type { ProgramStep, StepOutput } from '../messages.ts';
+import type { ProgramStep, StepOutput } from '../../worldMessages.ts';
+import { asSimulator } from '../caller.ts';
 import { recordUnknownHost } from '../network.ts';
-import type { SimProgram } from '../program.ts';
-import { asSimulator, builtIn } from '../seams.ts';
+import { builtIn } from '../seams.ts';
+import type { SimProgram } from '../simProgram.ts';
 import type { Tcp } from '../tcp.ts';
-import type { DatabaseMachine } from './databaseMachine.ts';
 import type { DatabaseLink, DatabaseLinks } from './links.ts';
+import type { ServerState } from './serverState.ts';
 
 export interface DatabaseConnection {
   readonly id: NonNullable<ProgramStep['connection']>;
@@ -42,7 +44,7 @@ export class DatabaseConnections {
   /** Whether a statement has begun or ended since this was last set to false. */
   hasChanged = false;
   readonly #program: SimProgram;
-  readonly #machine: DatabaseMachine;
+  readonly #machine: ServerState;
   readonly #links: DatabaseLinks;
   readonly #callbacks: Callbacks;
   /** Connections that the server initiated during its turn. Their simulated sockets are opened after the turn. */
@@ -50,7 +52,7 @@ export class DatabaseConnections {
 
   constructor(
     program: SimProgram,
-    machine: DatabaseMachine,
+    machine: ServerState,
     links: DatabaseLinks,
     callbacks: Callbacks,
   ) {

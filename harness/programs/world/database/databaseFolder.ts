@@ -1,7 +1,8 @@
 /** # A server's copy of the prepared data. Each behaviour restores only the files that the previous one changed. */
+
 import fs from 'node:fs';
 import { join } from 'node:path';
-import type { PreparedDatabase } from '../messages.ts';
+import type { PreparedDatabase } from '../../databases/definitions.ts';
 
 /** Yields `[relative path, isFolder]` for each entry, with folders before their contents. */
 function* entriesOf(root: string, folder = ''): Generator<readonly [string, boolean]> {

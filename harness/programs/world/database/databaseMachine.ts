@@ -1,21 +1,19 @@
-/** # The state of a real database server that survives its restarts within a behaviour */
-import type { DatabaseConfig } from '../messages.ts';
-import type { SimProgram } from '../program.ts';
-import { asSimulator } from '../seams.ts';
-import type { ProgramWorld, WorldMachine } from '../world.ts';
+/** # Starts and controls the real database server of a machine */
+
+import type { DatabaseConfig } from '../../worldMessages.ts';
+import { asSimulator } from '../caller.ts';
+import type { DatabaseControl, ProgramWorld, SimProgram, WorldMachine } from '../simProgram.ts';
 import { SERVER_PROFILES, serverArguments } from './kinds.ts';
 import { DatabaseServer } from './server.ts';
 import { ServerDisk } from './serverDisk.ts';
 import { closeHostsExcept, hostOf, type ServerHost } from './serverHost.ts';
+import type { ServerState } from './serverState.ts';
 
-export class DatabaseMachine {
+export class DatabaseMachine implements DatabaseControl, ServerState {
   readonly config: DatabaseConfig;
   readonly disk: ServerDisk;
-  /** The total number of connections so far. */
   connectionCount = 0;
-  /** The last reported query results, as JSON. */
   lastReportedResults: string | undefined;
-  /** The primary that this replica is taking over from, or has taken over from. */
   failedPrimary: WorldMachine | undefined;
   readonly #world: ProgramWorld;
   readonly #machine: WorldMachine;
@@ -55,18 +53,15 @@ export class DatabaseMachine {
     return host;
   }
 
-  /** Terminates the sessions of the program `peer`, or all sessions if it is undefined. */
   disconnect(peer: string | undefined): void {
     this.#server?.disconnect(peer);
   }
 
-  /** A replica that is down is promoted when it is up again. */
   promote(primary: WorldMachine): void {
     this.failedPrimary = primary;
     this.#server?.promote();
   }
 
-  /** Called at the end of the behaviour. */
   end(): void {
     asSimulator(() => this.disk.close());
   }

@@ -4,9 +4,10 @@ import {
   deploymentOf,
   RELAXED,
 } from '../../../testing/durability/systems.ts';
-import { type ProgramsRun, run } from '../../behaviour.ts';
+import { run } from '../../behaviour.ts';
 import { DATABASE_KINDS, type DatabaseKind } from '../../databases/definitions.ts';
 import { formatStep } from '../../difference.ts';
+import type { ProgramsRun } from '../../programSystem.ts';
 import type { Fault } from '../../scenario.ts';
 
 const LOST_WRITE_CLAUSE = 'the specification allows `read`';

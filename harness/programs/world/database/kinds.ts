@@ -2,7 +2,7 @@
 import { constants } from 'node:os';
 import { argumentsOf } from '../../databases/commandLine.ts';
 import type { DatabaseKind } from '../../databases/definitions.ts';
-import type { DatabaseConfig } from '../messages.ts';
+import type { DatabaseConfig } from '../../worldMessages.ts';
 
 type Settings = Readonly<Record<string, string>>;
 

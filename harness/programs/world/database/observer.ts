@@ -1,17 +1,18 @@
 /** # Observes a database server: runs the description's queries after each commit, and polls for lock waits */
+
 import type { QueryResult } from '../../databases/wire/wire.ts';
-import type { SimProgram } from '../program.ts';
-import { asSimulator } from '../seams.ts';
+import { asSimulator } from '../caller.ts';
+import type { SimProgram } from '../simProgram.ts';
 import type { DatabaseConnection, DatabaseConnections } from './connections.ts';
-import type { DatabaseMachine } from './databaseMachine.ts';
 import { SERVER_PROFILES } from './kinds.ts';
 import type { MonitorSession } from './monitorSession.ts';
+import type { ServerState } from './serverState.ts';
 
 const SKIPPED: QueryResult = { failure: 'locked', message: 'the server did not respond' };
 
 export class DatabaseObserver {
   readonly #program: SimProgram;
-  readonly #machine: DatabaseMachine;
+  readonly #machine: ServerState;
   readonly #session: MonitorSession;
   readonly #connections: DatabaseConnections;
   #isStarted = false;
@@ -24,7 +25,7 @@ export class DatabaseObserver {
 
   constructor(
     program: SimProgram,
-    machine: DatabaseMachine,
+    machine: ServerState,
     session: MonitorSession,
     connections: DatabaseConnections,
   ) {

@@ -5,8 +5,8 @@
  * watches has changed. Simulated time does not advance during a turn.
  */
 import { constants } from 'node:os';
+import { EVENT_COUNT } from '../../worldMessages.ts';
 import { hashOf } from '../hash.ts';
-import { EVENT_COUNT } from '../messages.ts';
 import { shared } from '../reply.ts';
 import { type Clock, Fifos, REASONS, SIGNALS, type TaskRecord } from './records.ts';
 

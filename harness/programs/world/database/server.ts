@@ -3,14 +3,14 @@
  *
  * Each event sets the server's clock, and lets its tasks take turns until all of them wait.
  */
+
 import { DATABASES } from '../../databases/definitions.ts';
 import { WIRES } from '../../databases/wire/wires.ts';
+import { STATEMENTS_FINISH_CLAUSE } from '../../worldMessages.ts';
+import { asSimulator } from '../caller.ts';
 import { print } from '../globals.ts';
-import { STATEMENTS_FINISH_CLAUSE } from '../messages.ts';
-import type { SimProgram } from '../program.ts';
-import { asSimulator } from '../seams.ts';
+import type { SimProgram } from '../simProgram.ts';
 import { DatabaseConnections } from './connections.ts';
-import type { DatabaseMachine } from './databaseMachine.ts';
 import { SERVER_PROFILES } from './kinds.ts';
 import { DatabaseLinks } from './links.ts';
 import { MonitorSession } from './monitorSession.ts';
@@ -18,6 +18,7 @@ import { DatabaseObserver } from './observer.ts';
 import type { TaskRecord } from './records.ts';
 import { type Kernel, Scheduler, type ServerTask } from './scheduler.ts';
 import type { ServerExitStatus, ServerHost } from './serverHost.ts';
+import type { ServerState } from './serverState.ts';
 
 /** Simulated pids are above all real ones. */
 const FIRST_PID = 5_000_000;
@@ -37,7 +38,7 @@ const HANG_MESSAGES: Readonly<Record<NonNullable<ServerExitStatus['cause']> | 's
 
 export class DatabaseServer implements Kernel {
   readonly #program: SimProgram;
-  readonly #machine: DatabaseMachine;
+  readonly #machine: ServerState;
   readonly #host: ServerHost;
   readonly #scheduler: Scheduler;
   readonly #links: DatabaseLinks;
@@ -50,7 +51,7 @@ export class DatabaseServer implements Kernel {
   #startLog: string | undefined = '';
   #exitStatus: ServerExitStatus | undefined;
 
-  constructor(program: SimProgram, machine: DatabaseMachine, host: ServerHost) {
+  constructor(program: SimProgram, machine: ServerState, host: ServerHost) {
     const { kind, login } = machine.config;
     const pid = FIRST_PID + 10_000 * program.random.below(100);
     [this.#program, this.#machine, this.#host] = [program, machine, host];

@@ -4,14 +4,14 @@
  * The server's files are real. The preloaded library reports each write before it happens, so a power cut can undo
  * unflushed writes, as on the simulated disk. Changes to folder entries are durable immediately.
  */
+
 import fs from 'node:fs';
 import { basename } from 'node:path';
 import type { Random } from '../../../simulation/random.ts';
 import type { FaultKind } from '../../scenario.ts';
-import type { SimProgram } from '../program.ts';
-import { asSimulator } from '../seams.ts';
+import { asSimulator } from '../caller.ts';
+import type { ProgramWorld, SimProgram, WorldMachine } from '../simProgram.ts';
 import { type LoggedFile, UndoLog } from '../undoLog.ts';
-import type { ProgramWorld, WorldMachine } from '../world.ts';
 
 /** Keeps the file open, so that it follows renames and its inode is not reused. */
 class RealFile implements LoggedFile {

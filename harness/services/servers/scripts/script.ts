@@ -1,10 +1,11 @@
 /** # Types and helpers for the client and operator scripts, which run in the simulated world */
+
 import { randomInt } from 'node:crypto';
 import { get } from 'node:http';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { HOME, type ProgramCommand } from '../../../programs/world/messages.ts';
-import type { ProgramResult } from '../../../programs/world/program.ts';
 import type { Shell } from '../../../programs/world/shell.ts';
+import type { ProgramResult } from '../../../programs/world/simProgram.ts';
+import { HOME, type ProgramCommand } from '../../../programs/worldMessages.ts';
 import type { ClientOperation, DeployedServiceName, ServiceDeployment } from '../deployments.ts';
 import type { ScheduledCall, ServerSetup } from '../scenario.ts';
 

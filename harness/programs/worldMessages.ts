@@ -1,7 +1,9 @@
 /** # Requests to the world's thread, and its replies. All are plain data. */
-import type { DatabaseKind } from '../databases/definitions.ts';
-import type { Login, Query, QueryResult, WireEvent } from '../databases/wire/wire.ts';
-import type { Fault } from '../scenario.ts';
+
+import type { DatabaseKind, PreparedDatabase } from './databases/definitions.ts';
+import type { Query, QueryResult, WireEvent } from './databases/wire/wire.ts';
+import type { HttpRequest } from './programDescription.ts';
+import type { Fault } from './scenario.ts';
 
 /** A folder or a file on a disk, with the range of its contents in `SavedFiles.bytes`. */
 export type SavedFile = readonly [path: string, mode: number, start: number, end: number];
@@ -42,25 +44,6 @@ export interface StartupOptions {
   readonly imports: readonly string[];
   /** Options in `NODE_OPTIONS` that cannot be simulated. The verdict names them. */
   readonly ignored: readonly string[];
-}
-
-/** An installed database server, with the data that `prepare` produced. */
-export interface PreparedDatabase {
-  /** The server's binary. */
-  readonly file: string;
-  /** For example `PostgreSQL 15.18`. */
-  readonly version: string;
-  /** Environment variables that the binary needs, such as `LD_LIBRARY_PATH`. */
-  readonly env: Readonly<Record<string, string>>;
-  /** The compiled library that is preloaded into it. */
-  readonly library: string;
-  /** The data folder after a clean shutdown. It is only read. */
-  readonly snapshot: string;
-  /** The folder in which a world creates its temporary folders. */
-  readonly temporary: string;
-  /** The account that it runs as, if the campaign runs as root. */
-  readonly owner?: { readonly uid: number; readonly gid: number } | undefined;
-  readonly login: Login;
 }
 
 export interface DatabaseConfig extends PreparedDatabase {
@@ -219,14 +202,6 @@ export const [REPLY_COUNT, EVENT_COUNT, MACHINE, THREAD] = [0, 1, 2, 3];
 
 /** Key of the symbol under which `process` stores a function that formats a stack. The debugger calls it. */
 export const FRAMES = 'ironfleet.frames';
-
-export interface HttpRequest {
-  readonly method: string;
-  /** Includes the query string. */
-  readonly path: string;
-  readonly headers: Readonly<Record<string, string | readonly string[] | undefined>>;
-  readonly body: string;
-}
 
 /** The exit of a machine's program. Not reported if a fault killed it. */
 export interface Exit {

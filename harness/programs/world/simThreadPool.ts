@@ -5,23 +5,17 @@
  * and requests run while the program awaits one. A job takes effect at some instant between its start and its callback,
  * so effects and callbacks can occur in different orders.
  */
-import type { SimProgram } from './program.ts';
+import type { JobDuration, JobPool, SimProgram } from './simProgram.ts';
 
 const [DEFAULT_THREADS, MAX_THREADS] = [4, 1_024];
 
 /** The maximum duration of a job that is not delayed, which is the common case. */
 const FAST_MS = 0.125;
 
-/** In milliseconds. A job with a minimum, such as a flush, does its work when it starts. */
-export interface JobDuration {
-  readonly minMs?: number;
-  readonly maxMs?: number;
-}
-
 /** For work that is slow by design, such as hashing a password. */
 export const EXPENSIVE: JobDuration = { maxMs: 100 };
 
-export class SimThreadPool {
+export class SimThreadPool implements JobPool {
   readonly #program: SimProgram;
   readonly #queue: (() => void)[] = [];
   #queueHead = 0;
@@ -33,7 +27,6 @@ export class SimThreadPool {
     this.#program = program;
   }
 
-  /** Calls `work`, now or later, and then `done` in a later step, in the current asynchronous context. */
   submit(action: string, work: () => void, done: () => void, duration: JobDuration = {}): void {
     const { world, handles, command } = this.#program;
     const callback = world.bind(done);

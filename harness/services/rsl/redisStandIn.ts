@@ -6,10 +6,10 @@
  */
 import { existsSync } from 'node:fs';
 import { homedir } from 'node:os';
-import { StoreService } from '../../impl/apps/store.ts';
-import { runRslServer } from '../../impl/rsl/server.ts';
-import { SERVER_KEYS } from '../../impl/rsl/serverOptions.ts';
-import { serverArguments } from '../../impl/server/serverArguments.ts';
+import { StoreService } from '../../../impl/apps/store.ts';
+import { runRslServer } from '../../../impl/rsl/server.ts';
+import { SERVER_KEYS } from '../../../impl/rsl/serverOptions.ts';
+import { serverArguments } from '../../../impl/server/serverArguments.ts';
 
 const prefix = `${homedir()}/Redis.IronRSLStore`;
 
@@ -27,7 +27,7 @@ if (existsSync(`${prefix}.service.txt`)) {
     signal: new AbortController().signal,
   });
 } else {
-  const { createCerts } = await import('../../impl/identity/createCerts.ts');
+  const { createCerts } = await import('../../../impl/identity/createCerts.ts');
   const args = [
     'name=Redis',
     'type=IronRSLStore',

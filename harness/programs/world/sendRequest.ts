@@ -3,38 +3,22 @@
  *
  * Runs in the world's thread, as part of the client's program.
  */
+
 import type { IncomingMessage } from 'node:http';
 import { show } from '../../../spec/framework/difference.ts';
-import type { SimProgram } from '../world/program.ts';
-import { builtIn } from '../world/seams.ts';
-import type { ProgramWorld } from '../world/world.ts';
 import {
   type Compare,
   excerpt,
   formatRequest,
+  type HttpReply,
+  type OutgoingHttpRequest,
   type ParsedRequest,
   parseRequest,
   type ReceivedResponse,
-  type RequestIndex,
   type RequestsDescription,
-} from './requests.ts';
-
-export interface OutgoingHttpRequest extends RequestIndex {
-  /** The copy of the program that receives it. */
-  readonly host: string;
-  readonly timeoutMs: number;
-}
-
-/** The value of the output `reply`. */
-export interface HttpReply {
-  readonly status: number;
-  /** The value by which replies are compared. */
-  readonly compared: unknown;
-  /** A short form of `compared` for messages. */
-  readonly text: string;
-  /** The error message, if the `compare` function threw. */
-  readonly error?: string;
-}
+} from '../serial/requests.ts';
+import { builtIn } from './seams.ts';
+import type { ProgramWorld, SimProgram } from './simProgram.ts';
 
 /** The rest of a longer body is dropped. */
 const MAX_BODY_BYTES = 16_000_000;

@@ -4,9 +4,10 @@
  * Random bytes are derived from the seed. The simulated pool decides when a `crypto` or `zlib` job completes. A
  * `crypto` job then runs on a real thread while the world waits. WebAssembly is compiled synchronously.
  */
-import { EXPENSIVE, type JobDuration } from './pool.ts';
-import type { RealJob, SimProgram } from './program.ts';
-import { asSimulator, builtIn, internalBinding, NativePromise, replace, running } from './seams.ts';
+import { asSimulator } from './caller.ts';
+import { builtIn, internalBinding, NativePromise, replace, running } from './seams.ts';
+import type { JobDuration, RealJob, SimProgram } from './simProgram.ts';
+import { EXPENSIVE } from './simThreadPool.ts';
 
 interface Job {
   ondone?(...results: unknown[]): void;

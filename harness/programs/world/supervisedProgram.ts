@@ -1,32 +1,28 @@
-/** # One run of a program, from start to exit */
+/** # One run of a program, and what its supervisor does when it exits */
+
 import { Random } from '../../simulation/random.ts';
+import {
+  type Exit,
+  formatUnknownHost,
+  type ProgramCommand,
+  type StepOutput,
+} from '../worldMessages.ts';
 import { framesOf } from './compile.ts';
-import type { OpenFile } from './disk.ts';
 import { EventLoop } from './eventLoop.ts';
 import { hashOf } from './hash.ts';
-import { type Exit, formatUnknownHost, type ProgramCommand, type StepOutput } from './messages.ts';
+import type { OpenFile } from './inode.ts';
 import { Modules } from './modules.ts';
 import { unsupportedMessage } from './packageFrames.ts';
 import { dropPatches } from './patches.ts';
-import { SimThreadPool } from './pool.ts';
-import type { ProgramWorld, WorldMachine } from './world.ts';
-
-/** A timer, a socket or a request. The program exits when no handle is referenced. */
-export interface Handle {
-  hasRef(): boolean;
-  /** The operating system's cleanup when the program terminates. */
-  release?(hasPower: boolean): void;
-}
-
-/** Starts work on a real thread. On completion, calls `done` with a function that delivers the result. */
-export type RealJob = (done: (deliver?: () => void) => void) => void;
-
-/** The exit code and output of a command. */
-export interface ProgramResult {
-  code: number | undefined;
-  readonly stdout: string[];
-  readonly stderr: string[];
-}
+import type {
+  Handle,
+  ProgramResult,
+  ProgramWorld,
+  RealJob,
+  SimProgram,
+  WorldMachine,
+} from './simProgram.ts';
+import { SimThreadPool } from './simThreadPool.ts';
 
 /** Thrown to unwind the stack of a program that has terminated. */
 const PROGRAM_ENDED = new Error('the program has ended');
@@ -40,7 +36,7 @@ const [RESTART_MS, MAX_RESTART_MS, STABLE_UPTIME_MS] = [100, 3_200, 3_000];
 /** The maximum number of missing variables, or of patches, listed in a message. */
 const MAX_LISTED = 5;
 
-export class SimProgram {
+export class SupervisedProgram implements SimProgram {
   readonly world: ProgramWorld;
   readonly machine: WorldMachine;
   readonly command: ProgramCommand;
@@ -51,15 +47,11 @@ export class SimProgram {
   readonly modules: Modules = new Modules(this);
   readonly handles = new Set<Handle>();
   readonly files = new Map<number, OpenFile>();
-  /** Work for real threads. The current step waits for it, one job at a time. */
   readonly jobs: RealJob[] = [];
-  /** Unset environment variables that the program has read, each with the location if user code read it. */
   readonly missingVariables = new Map<string, string | undefined>();
   readonly startedAt: number;
-  /** Set only for a command that runs alongside the machine's program. */
   result: ProgramResult | undefined;
   readonly onEnd: (() => void)[] = [];
-  /** True once a stop has been requested. */
   isStopping = false;
   folder: string;
   umask = 0o022;
@@ -82,17 +74,14 @@ export class SimProgram {
     this.startedAt = world.time;
   }
 
-  /** The monotonic clock, in milliseconds since the start. */
   uptime(): number {
     return (this.loop.readClock() - this.startedAt) * this.machine.rate;
   }
 
-  /** The wall clock. */
   now(): number {
     return Math.floor(this.wallAtStart() + this.uptime());
   }
 
-  /** The wall clock minus the monotonic one. */
   wallAtStart(): number {
     const { rate, offset } = this.machine;
     return EPOCH + offset + this.startedAt * rate;
@@ -109,7 +98,6 @@ export class SimProgram {
     for (const read of this.machine.readers) read(line);
   }
 
-  /** Delivers a signal in a separate step. An unhandled signal terminates the program. */
   signal(signal: NodeJS.Signals): void {
     const pending = { hasRef: () => true };
     this.handles.add(pending);
@@ -125,7 +113,6 @@ export class SimProgram {
     this.#handleExit({ text, signal, detail: [`It ${text}.`] }, 'does not exit');
   }
 
-  /** Calls `run` in a later step, in the current asynchronous context. */
   runLater(delay: number, action: string, run: () => void): void {
     const request = { hasRef: () => true };
     const complete = this.world.bind(run);
@@ -136,10 +123,6 @@ export class SimProgram {
     });
   }
 
-  /**
-   * Exits, as Node does, if there is nothing left to wait for. Returns true if `beforeExit` listeners ran instead, and
-   * may have added work.
-   */
   exitIfIdle(skipBeforeExit: boolean): boolean {
     if (this.isTerminated) return false;
     for (const handle of this.handles) if (handle.hasRef()) return false;
@@ -156,7 +139,6 @@ export class SimProgram {
     throw PROGRAM_ENDED;
   }
 
-  /** Exits without emitting `exit`. */
   exitImmediately(code?: number): never {
     this.#isExiting = true;
     return this.exit(code);
@@ -185,9 +167,6 @@ export class SimProgram {
     });
   }
 
-  /**
-   * Terminates the program after an uncaught error. Node emits no `exit` if an uncaught-exception handler itself threw.
-   */
   crash(error: unknown, emitsExit = true): void {
     if (this.isTerminated) return;
     try {
@@ -271,12 +250,10 @@ export class SimProgram {
     ]);
   }
 
-  /** Reports a violation of `clause`, which ends the behaviour. */
   reportViolation(clause: string, detail: readonly string[]): void {
     this.#finish({ type: 'refused', clause: `${this.machine.config.group} ${clause}`, detail });
   }
 
-  /** Reports the current call as a violation, with its stack, and throws to unwind the program. */
   rejectCall(clause: string, ...detail: readonly string[]): never {
     dropPatches(this);
     this.reportViolation(clause, [...detail, ...framesOf(new Error(), this.world.config.folder)]);
@@ -292,7 +269,6 @@ export class SimProgram {
     this.kill();
   }
 
-  /** If `hasPower` is false, peers are not notified that the connections have closed. */
   kill(hasPower = true): void {
     if (this.isTerminated) return;
     for (const handle of [...this.handles]) handle.release?.(hasPower);

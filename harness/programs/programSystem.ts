@@ -1,0 +1,75 @@
+/** # The interface between campaigns and whole programs: a user's, or this project's servers */
+import type { z } from 'zod';
+import type { BoundaryViolation } from '../../refinement/framework/violation.ts';
+import type { ExerciseCounts } from '../search/campaign/gaps.ts';
+import type { CampaignOptions } from '../search/campaign/services.ts';
+import type { SettingDefinitions } from '../search/campaign/settings.ts';
+import type { Random } from '../simulation/random.ts';
+import type { ProgramChecker } from './programChecker.ts';
+import type { AnyScenario, FaultKind } from './scenario.ts';
+import type { ProgramStep, WorldConfig, WorldCoverage } from './worldMessages.ts';
+import type { CancelSignal, Coroutine } from './worldThread.ts';
+
+export interface ProgramSystem<Scenario extends AnyScenario> {
+  readonly name: string;
+  readonly schema: z.ZodType<Scenario>;
+  /** Default numbers of behaviours. */
+  readonly runs: { readonly perCampaign: number; readonly perBatch: number };
+  /** Limits on the runs and total events of shrinking. A time limit would make the result depend on the machine. */
+  readonly shrinkBudget: { readonly runs: number; readonly events: number };
+  /** A history needs at least this many calls to fail, so shrinking tries no fewer. */
+  readonly minCalls?: number;
+  readonly settings: SettingDefinitions;
+  validateOptions(options: CampaignOptions): readonly string[];
+  /** `kinds` lists the faults selected on the command line, if any. */
+  generateScenario(
+    random: Random,
+    kinds: readonly FaultKind[] | undefined,
+    options: CampaignOptions,
+  ): Scenario;
+  /** The coverage goals that cannot be met with only these faults and options. */
+  unreachableGoals?(
+    kinds: readonly FaultKind[] | undefined,
+    options: CampaignOptions,
+  ): readonly string[];
+  /** One-time setup, which each thread would otherwise repeat before its first behaviour. */
+  prepare?(signal: CancelSignal): Coroutine<void>;
+  worldConfig(scenario: Scenario, seed: number, signal: CancelSignal): Coroutine<WorldConfig>;
+  createChecker(scenario: Scenario): ProgramChecker;
+  /** Compares a run that passed the checker with additional runs. */
+  review?(
+    run: ProgramsRun,
+    scenario: Scenario,
+    seed: number,
+    signal: CancelSignal,
+  ): Coroutine<BoundaryViolation | undefined>;
+  /** Counts what a run exercised, for the campaign's coverage gaps. If this is defined, the world measures coverage. */
+  exercised?(run: ProgramsRun, options: CampaignOptions): ExerciseCounts;
+  /** Shrinking hooks: `tryShortcuts` runs first, `simplify` after faults and clients have been reduced. */
+  tryShortcuts?(shrinker: ScenarioShrinker<Scenario>): void;
+  simplify?(shrinker: ScenarioShrinker<Scenario>): void;
+  /** Lists the scenario's programs in a few words. */
+  describe(scenario: Scenario): string;
+}
+
+/** Holds the smallest failing scenario found so far. */
+export interface ScenarioShrinker<Scenario> {
+  readonly scenario: Scenario;
+  readonly run: ProgramsRun;
+  readonly violation: BoundaryViolation;
+  /** Time of the violating step; infinite for a liveness violation. */
+  readonly time: number;
+  /** Keeps the changes if the same violation still occurs. Returns true if it does. */
+  try(changes: Partial<Scenario>): boolean;
+}
+
+export interface ProgramsRun {
+  readonly worldConfig: WorldConfig;
+  readonly checker: ProgramChecker;
+  readonly events: number;
+  readonly violation?: BoundaryViolation | undefined;
+  /** Set with `hasCoverage`, unless there was a violation. */
+  readonly coverage?: WorldCoverage | undefined;
+  /** With `reportsSilentSteps`: the checked steps, and the silent steps between them. */
+  readonly trace: readonly ProgramStep[];
+}

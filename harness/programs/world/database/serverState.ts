@@ -1,0 +1,15 @@
+/** # The state of a real database server that survives its restarts within a behaviour */
+import type { DatabaseConfig } from '../../worldMessages.ts';
+import type { WorldMachine } from '../simProgram.ts';
+import type { ServerDisk } from './serverDisk.ts';
+
+export interface ServerState {
+  readonly config: DatabaseConfig;
+  readonly disk: ServerDisk;
+  /** The total number of connections so far. */
+  connectionCount: number;
+  /** The last reported query results, as JSON. */
+  lastReportedResults: string | undefined;
+  /** The primary that this replica is taking over from, or has taken over from. */
+  failedPrimary: WorldMachine | undefined;
+}
