@@ -1,22 +1,43 @@
 /** Tests the output that a new user sees first. */
 import { readFileSync } from 'node:fs';
+import type { Command } from 'commander';
 import { expect, test } from 'vitest';
 import { ironfleet } from '../../testing/commandLine.ts';
+import { newProgram } from './runCommand.ts';
 
-test('without arguments, lists all commands on one screen', async () => {
-  const { code, stdout } = await ironfleet();
-  expect(code).toBe(0);
-  const lines = stdout.trimEnd().split('\n');
-  expect(lines.length).toBeLessThan(24);
-  expect(lines.filter((line) => line.length > 80)).toEqual([]);
-  const commands = [...(await ironfleet('--help')).stdout.matchAll(/^ {2}([a-z][\w-]+)/gm)];
-  expect(commands.length).toBeGreaterThan(15);
-  const words = new Set(stdout.split(/[\s,]+/));
-  expect(commands.map(([, name]) => name).filter((name = '') => !words.has(name))).toEqual([
-    'help',
-  ]);
-  expect(stdout.match(/^ {2}npx ironfleet /gm)).toHaveLength(3);
+const tooWide = (text: string) => text.split('\n').filter((line) => line.length > 80);
+
+test.each([[[]], [['--help']], [['help']]])(
+  'with the arguments %j, lists all commands on one screen',
+  async (args) => {
+    const { code, stdout } = await ironfleet(...args);
+    expect(code).toBe(0);
+    expect(stdout.trimEnd().split('\n').length).toBeLessThan(24);
+    expect(tooWide(stdout)).toEqual([]);
+    const names = newProgram().commands.map((command) => command.name());
+    expect(names).toContain('rsl-counter-server');
+    expect(stdout.split(/[\s,]+/)).toEqual(expect.arrayContaining(names));
+  },
+);
+
+test('without arguments, suggests three commands', async () => {
+  expect((await ironfleet()).stdout.match(/^ {2}npx ironfleet /gm)).toHaveLength(3);
 });
+
+const descriptions = ({ commands }: Command, prefix = ''): [path: string, description: string][] =>
+  commands.flatMap((command) => [
+    [prefix + command.name(), command.description()],
+    ...descriptions(command, `${prefix}${command.name()} `),
+  ]);
+
+test.each(descriptions(newProgram()))(
+  'the help of %s has its description and fits 80 columns',
+  async (path, description) => {
+    const { stdout } = await ironfleet(...path.split(' '), '--help');
+    expect(stdout.replace(/\s+/g, ' ')).toContain(description);
+    expect(tooWide(stdout)).toEqual([]);
+  },
+);
 
 test('--failure-file requires a system', async () => {
   const { code, stderr } = await ironfleet('campaign', '--failure-file', 'x.json');

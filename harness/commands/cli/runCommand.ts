@@ -7,6 +7,7 @@
  * Exit codes: 0 success; 1 a violation was found; 2 bad usage or environment; 3 an internal error, which has its own
  * code so that it is never mistaken for a violation.
  */
+
 import { Command, CommanderError } from 'commander';
 import { environmentMessage } from '../../../impl/commandLine/environmentError.ts';
 import type { LogStyle } from '../../../impl/commandLine/logLine.ts';
@@ -21,6 +22,7 @@ import { register as crash } from './crash.ts';
 import { register as createCerts } from './createCerts.ts';
 import { register as data } from './data.ts';
 import { register as explore } from './explore.ts';
+import { fitHelp, HELP_WIDTH } from './fitHelp.ts';
 import { register as induction } from './induction.ts';
 import { register as init } from './init.ts';
 import { register as local } from './local.ts';
@@ -41,28 +43,29 @@ import { register as testIo } from './testIo.ts';
 import { register as users } from './users.ts';
 import { register as worker } from './worker.ts';
 
+/** All commands, by heading. Commands with the same summary share a line of `ironfleet --help`. */
 const COMMANDS = {
-  'Check systems:': [init, campaign, worker, explore, induction, crash],
-  'Look at results:': [replay, checkTrace, checkHistory, data],
-  'Run services:': [
-    local,
-    createCerts,
-    stores,
-    users,
-    status,
-    backup,
-    monitor,
-    serve,
-    clients,
-    lockServer,
-    rslServer,
-    rslClient,
-    rslAdmin,
-    shtServer,
-    shtClient,
-    shtAdmin,
-    testIo,
-  ],
+  'Check systems:': {
+    'describe a Node backend, to look for races': [init],
+    'simulate random behaviours, check each step': [campaign, worker],
+    'model-check; test invariants for induction': [explore, induction],
+    'kill real servers, check for lost writes': [crash],
+  },
+  'Look at results:': {
+    'replay a counterexample, step by step': [replay],
+    'check traces, histories and data folders': [checkTrace, checkHistory, data],
+  },
+  'Run services:': {
+    'run a service locally; create its keys': [local, createCerts],
+    'read and write the values of a service': [stores],
+    'operate a running service': [users, status, backup, monitor],
+    'run servers and clients of your own system': [serve, clients],
+    'run a replica of a Multi-Paxos service': [rslServer],
+    'measure its throughput and latency': [rslClient],
+    'list and change its members': [rslAdmin],
+    'run, measure and rebalance a sharded table': [shtServer, shtClient, shtAdmin],
+    'run a lock server; test the transport': [lockServer, testIo],
+  },
 };
 
 /** Servers print errors in the format of their log. */
@@ -75,21 +78,57 @@ function errorLogStyle(): LogStyle {
 export const printError = (text: string): void =>
   void process.stderr.write(errorText(errorLogStyle(), text));
 
-function newProgram(): Command {
+/** Creates the command line, with all commands registered. */
+export function newProgram(): Command {
   const program = new Command('ironfleet')
-    .description(
-      'Distributed systems that are checked while they run: refinement campaigns, an explorer and servers.',
-    )
+    .description('Distributed systems that are checked while they run.')
     .version(VERSION)
-    .configureOutput({ writeErr: printError })
+    .configureHelp({ helpWidth: HELP_WIDTH })
+    .configureOutput({
+      writeOut: (help) => process.stdout.write(fitHelp(help)),
+      writeErr: (help) => printError(fitHelp(help)),
+      outputError: printError,
+    })
     .showHelpAfterError('(add --help to see how to use this command)')
     .hook('preAction', (_, command) => expandPaths(command))
     .exitOverride();
-  for (const [heading, commands] of Object.entries(COMMANDS)) {
+  for (const [heading, rows] of Object.entries(COMMANDS)) {
     program.commandsGroup(heading);
-    for (const register of commands) register(program);
+    for (const [summary, commands] of Object.entries(rows)) {
+      const first = program.commands.length;
+      for (const register of commands) register(program);
+      for (const command of program.commands.slice(first)) command.summary(summary);
+    }
   }
-  return program;
+  // Set last, so that the commands do not inherit it.
+  return program.configureHelp({ formatHelp: overview });
+}
+
+/** Groups commands by a key, in order of registration. */
+const groupCommands = (commands: readonly Command[], keyOf: (command: Command) => string) =>
+  [...new Set(commands.map(keyOf))].map((key) => {
+    const members = commands.filter((command) => keyOf(command) === key);
+    return { key, members, names: members.map((command) => command.name()).join(', ') };
+  });
+
+/** The output of `ironfleet --help`: every command, on a screen of 24 lines. */
+function overview(program: Command): string {
+  const rowsOf = (commands: readonly Command[]) =>
+    groupCommands(commands, (command) => command.summary());
+  const width = Math.max(...rowsOf(program.commands).map(({ names }) => names.length));
+  return [
+    'Usage: ironfleet [-h | --help] [-V | --version] <command>',
+    program.description(),
+    '',
+    ...groupCommands(program.commands, (command) => command.helpGroup()).flatMap(
+      ({ key: heading, members }) => [
+        heading,
+        ...rowsOf(members).map(({ key: summary, names }) => `  ${names.padEnd(width)}  ${summary}`),
+      ],
+    ),
+    '',
+    'For details: ironfleet <command> --help, or ironfleet help <command>\n',
+  ].join('\n');
 }
 
 /** Runs the command that the arguments of this process name, and sets its exit code. */
@@ -131,20 +170,14 @@ What each command does:  npx ironfleet --help
 How to use one of them:  npx ironfleet campaign --help
 `;
 
-const WIDTH = 80;
-
 /** The output of `ironfleet` without arguments: an overview that fits on a screen of 24 lines. */
 export function welcome(program: Command): string {
-  const groups = new Map<string, string[]>();
-  for (const command of program.commands) {
-    const heading = command.helpGroup();
-    groups.set(heading, [...(groups.get(heading) ?? []), command.name()]);
-  }
-  const indent = Math.max(...[...groups.keys()].map((heading) => heading.length)) + 1;
-  const rows = [...groups].map(([heading, names]) =>
+  const groups = groupCommands(program.commands, (command) => command.helpGroup());
+  const indent = Math.max(...groups.map(({ key }) => key.length)) + 1;
+  const rows = groups.map(({ key: heading, names }) =>
     program
       .createHelp()
-      .boxWrap(names.join(', '), WIDTH - indent)
+      .boxWrap(names, HELP_WIDTH - indent)
       .replace(/\n/g, `\n${' '.repeat(indent)}`)
       .replace(/^/, heading.padEnd(indent)),
   );
