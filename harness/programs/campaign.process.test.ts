@@ -37,7 +37,7 @@ test('the job queue example charges a card twice, and the README shows its descr
   const stepLines = stdout.match(/^ {2}\d+ +(?:db|pay|worker\d) .*/gm);
   expect([code, stepLines.length <= 15]).toEqual([1, true]);
   expect(stdout).toMatch(
-    /with 1 fault:[\s\S]*observes charged \{job: (\d)\}[\s\S]*observes charged \{job: \1\}.*✗ refused[\s\S]*clause: jobs.ts:\d+/,
+    /with 1 fault:[\s\S]*observes charged \{job: (\d)\}[\s\S]*observes charged \{job: \1\}.*✗ violation[\s\S]*clause: jobs.ts:\d+/,
   );
   expect(readFileSync(join(folder, 'report.html'), 'utf8')).toContain('POST /charges?job=');
   expect(readFileSync(join(ROOT, 'harness/programs/README.md'), 'utf8')).toContain(

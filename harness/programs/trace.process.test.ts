@@ -131,7 +131,7 @@ async function firstPause(url: string, expression: string) {
 test('a race shows both handlers line by line, and replay stops in the debugger', async () => {
   const folder = projectWith(RACE);
   expect((await campaign(folder)).text).toMatch(
-    /server\.ts:5 +continues step[\s\S]*server\.ts:5 +continues step[\s\S]*server\.ts:6 .*✗ refused/,
+    /server\.ts:5 +continues step[\s\S]*server\.ts:5 +continues step[\s\S]*server\.ts:6 .*✗ violation/,
   );
   const replay = (...args: string[]) => ironfleet(folder, 'replay', 'system.failure.json', ...args);
   const inspected = replay('--inspect', '--inspect-port', '0');

@@ -19,7 +19,7 @@ const clients = {
 test('the search is exhaustive if the explorer understands every part of the description', async () => {
   const { verdict, notChecked } = await exploreDescription(door({ strangers: false }));
   expect([verdict, notChecked]).toEqual([
-    'Nothing was refused, and nothing was cut: all of it is known.',
+    'No violation was found, and the search was complete.',
     [],
   ]);
 });
@@ -43,7 +43,7 @@ test.each([
   [{ actions: { go: { after: 1, do() {}, priority: 1 } } }, '`actions.go.priority`'],
 ])('the verdict reports the gap caused by %j', async (overrides, gap) => {
   const { verdict, report } = await exploreDescription(door(overrides));
-  expect(verdict).toContain('but this is not all of it');
+  expect(verdict).toContain('but the search was incomplete');
   expect(verdict).toContain(gap);
   expect(report).not.toContain('The search was exhaustive');
 });

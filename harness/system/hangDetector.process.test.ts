@@ -65,7 +65,7 @@ test.concurrent.each([['explore', '--jobs', '1'], ['explore', '--jobs', '2'], ['
   'the command reports an infinite loop and exits: %s %s %s',
   async (command, ...options) => {
     const { code, stdout } = await ironfleet(command, path, ...options);
-    expect(stdout).toContain('REFUSED. This must be true, and is not: a step ends.\n');
+    expect(stdout).toContain('REFUSED: a step does not terminate\n');
     expect(stdout).toContain('It did not return: count, at counting.mjs:12:');
     expect(code).toBe(1);
   },

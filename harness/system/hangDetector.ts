@@ -129,7 +129,7 @@ export const formatHang = (location: string, json = false): string =>
         counterexample: { refusal: [TERMINATION_CLAUSE], place: location },
       })
     : [
-        `REFUSED. This must be true, and is not: ${TERMINATION_CLAUSE}.`,
+        'REFUSED: a step does not terminate',
         `  It did not return: ${location}`,
         '  Look for an infinite loop in the handlers, or in the checks that run after each step.',
         '  To see the preceding steps, run: ironfleet campaign',

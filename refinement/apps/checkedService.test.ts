@@ -210,7 +210,7 @@ describe('a checked service', () => {
     const decimal: Application = { ...counter, handle: (state) => ({ state, reply: '\0' }) };
     const service = checkedService(CounterService, decimal).initialize();
     expect(() => service.handleRequest(Uint8Array.of(7))).toThrow(
-      `B6 (implementation application to specification application) refuses step 1, Counter handleRequest
+      `B6 (application refines specification): violation at step 1, Counter handleRequest
   ✗ the reply is that of the application
     about     1 bytes 07
     at        the reply

@@ -22,7 +22,7 @@ const EXAMPLES: readonly [BoundaryViolation, string, string][] = [
       { path: '.epoch', expected: 2, actual: 144115188075855870 },
     ),
     'WireRefusal',
-    `B0 (bytes on the wire to messages) refuses step 3, b accept
+    `B0 (wire format): violation at step 3, b accept
   ✗ the implementation parses the bytes as the wire format defines
     at        .epoch
     expected  2
@@ -34,7 +34,7 @@ const EXAMPLES: readonly [BoundaryViolation, string, string][] = [
       { failed: 'the action is enabled', because: [{ failed: 'the sender is a host' }] },
     ),
     'HostRefusal',
-    `B1 (implementation step to protocol step) refuses step 12, b accept
+    `B1 (implementation refines protocol): violation at step 12, b accept
   ✗ the action is enabled
     ✗ the sender is a host`,
   ],
@@ -44,7 +44,7 @@ const EXAMPLES: readonly [BoundaryViolation, string, string][] = [
       { failed: 'receives first', because: [{ failed: 'this one did S R' }] },
     ),
     'IoOrderRefusal',
-    `B2 (order of IO to one atomic step) refuses step 0, a grant
+    `B2 (step atomicity): violation at step 0, a grant
   ✗ receives first
     ✗ this one did S R`,
   ],
@@ -54,7 +54,7 @@ const EXAMPLES: readonly [BoundaryViolation, string, string][] = [
       { failed: 'L3', because: [{ failed: 'only the last holder in history holds the lock' }] },
     ),
     'SystemRefusal',
-    `B3 (protocol system to specification) refuses step 5, a grant
+    `B3 (protocol refines specification): violation at step 5, a grant
   ✗ L3
     ✗ only the last holder in history holds the lock
     about     c`,
@@ -65,7 +65,7 @@ const EXAMPLES: readonly [BoundaryViolation, string, string][] = [
       { failed: 'the epoch has begun' },
     ),
     'PacketRefusal',
-    `B4 (packets to specification) refuses step 7, b accept
+    `B4 (packets match specification): violation at step 7, b accept
   ✗ the epoch has begun
     about     b>a:locked(9)`,
   ],
@@ -76,7 +76,7 @@ const EXAMPLES: readonly [BoundaryViolation, string, string][] = [
       { path: '.epoch', expected: 2, actual: 1 },
     ),
     'RecoveryRefusal',
-    `B5 (recovery to the restart step of the protocol) refuses step 4, a restart
+    `B5 (crash recovery): violation at step 4, a restart
   ✗ the host keeps its epoch
     at        .epoch
     expected  2
@@ -89,7 +89,7 @@ const EXAMPLES: readonly [BoundaryViolation, string, string][] = [
       { path: 'the bytes', expected: Uint8Array.of(1), actual: Uint8Array.of(2) },
     ),
     'ApplicationRefusal',
-    `B6 (implementation application to specification application) refuses step 3, KV handleRequest
+    `B6 (application refines specification): violation at step 3, KV handleRequest
   ✗ the reply is that of the application
     at        the bytes
     expected  1 bytes 01
@@ -102,7 +102,7 @@ const EXAMPLES: readonly [BoundaryViolation, string, string][] = [
       ['    answer    nothing', '  This call cannot be explained:'],
     ),
     'HistoryRefusal',
-    `B7 (what clients saw to one order of their calls) refuses step 12, client3 get
+    `B7 (linearizability): violation at step 12, client3 get
   ✗ the history is linearizable
     about     key "x"
     answer    nothing
@@ -114,13 +114,13 @@ const EXAMPLES: readonly [BoundaryViolation, string, string][] = [
       { failed: 'every host comes to accept in time' },
     ),
     'LivenessRefusal',
-    `liveness (a fair behaviour to progress) refuses step 99, the deadline for a, c
+    `liveness (progress under fairness): violation at step 99, the deadline for a, c
   ✗ every host comes to accept in time`,
   ],
   [
     new RuntimeViolation({ host: 'db', step: 0, action: 'start' }, { failed: 'db does not exit' }),
     'RuntimeRefusal',
-    `runtime (a program to what its process may do) refuses step 0, db start
+    `runtime (process rules): violation at step 0, db start
   ✗ db does not exit`,
   ],
 ];

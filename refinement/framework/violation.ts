@@ -9,28 +9,37 @@ import { showBoth } from '../../spec/framework/difference.ts';
 import { explain, type Violation } from '../../spec/framework/verdict.ts';
 import type { CallHistory } from './linearizability.ts';
 
-/**
- * The checks: the boundaries between levels, with what each compares; liveness; and the runtime rules for simulated
- * programs.
- */
+/** The names of the checks: the boundaries between levels, liveness, and the runtime rules for simulated programs. */
 export const BOUNDARIES = {
-  B0: 'bytes on the wire to messages',
-  B1: 'implementation step to protocol step',
-  B2: 'order of IO to one atomic step',
-  B3: 'protocol system to specification',
-  B4: 'packets to specification',
-  B5: 'recovery to the restart step of the protocol',
-  B6: 'implementation application to specification application',
-  B7: 'what clients saw to one order of their calls',
-  liveness: 'a fair behaviour to progress',
-  runtime: 'a program to what its process may do',
+  B0: 'wire format',
+  B1: 'implementation refines protocol',
+  B2: 'step atomicity',
+  B3: 'protocol refines specification',
+  B4: 'packets match specification',
+  B5: 'crash recovery',
+  B6: 'application refines specification',
+  B7: 'linearizability',
+  liveness: 'progress under fairness',
+  runtime: 'process rules',
 } as const;
 
 export type Boundary = keyof typeof BOUNDARIES;
 
-/** Describes what a boundary compares. Simulated programs have no protocol level. */
+/** Returns the name of a boundary. Simulated programs have no protocol level. */
 export const describeBoundary = (boundary: Boundary, level: string): string =>
-  boundary === 'B3' && level === 'program' ? 'observations to specification' : BOUNDARIES[boundary];
+  boundary === 'B3' && level === 'program' ? 'program refines specification' : BOUNDARIES[boundary];
+
+const isBoundary = (check: string): check is Boundary => Object.hasOwn(BOUNDARIES, check);
+
+/** Formats a boundary for all reports: `B7 (linearizability)`. Another check, such as `R7`, is returned unchanged. */
+export const formatBoundary = (
+  check: string,
+  { level = '', name }: { readonly level?: string; readonly name?: string | undefined } = {},
+): string => (isBoundary(check) ? `${check} (${name ?? describeBoundary(check, level)})` : check);
+
+/** Returns the step number in a violation's message, of any release. Failure files store it nowhere else. */
+export const stepInMessage = (message: string): string | undefined =>
+  /^.*? step (\d+),/.exec(message)?.[1];
 
 /** Where in a behaviour a violation occurred. */
 export interface StepLocation {
@@ -51,7 +60,7 @@ export abstract class BoundaryViolation extends Error {
   story: readonly string[] = [];
   /** Other clauses that fail in the same step, in the order in which they are checked. */
   others: readonly string[] = [];
-  /** Overrides the default description of the boundary. */
+  /** Overrides the default name of the boundary. */
   declare between?: string;
   /** The failed clause, with its nested causes. */
   readonly refusal: Violation;
@@ -83,7 +92,7 @@ export abstract class BoundaryViolation extends Error {
     const { host, step, action, about } = this.place;
     const isDeadline = this.boundary === 'liveness' && action === 'wait';
     const subject = isDeadline ? `the deadline for ${host}` : `${host} ${action}`;
-    const heading = `${this.boundary} (${this.between ?? BOUNDARIES[this.boundary]}) refuses step ${step}, ${subject}`;
+    const heading = `${formatBoundary(this.boundary, { name: this.between })}: violation at step ${step}, ${subject}`;
     const lines = [heading, explain(this.refusal, '  ')];
     if (about !== undefined) lines.push(`    about     ${about}`);
     if (this.difference !== undefined) {

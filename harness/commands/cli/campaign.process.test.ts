@@ -1,4 +1,4 @@
-import { execFile, spawn } from 'node:child_process';
+import { execFile, spawn, spawnSync } from 'node:child_process';
 import { once } from 'node:events';
 import { existsSync, readdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
@@ -48,7 +48,26 @@ const ironfleet = (...args: readonly string[]): Promise<CommandResult> =>
     });
   });
 
+/** Runs a command whose standard output claims to be a terminal, and returns that output. */
+const onTerminal = (...args: readonly string[]): string =>
+  spawnSync(
+    process.execPath,
+    ['--import', 'data:text/javascript,process.stdout.isTTY=true', CLI, ...args],
+    { cwd: folder, encoding: 'utf8' },
+  ).stdout;
+
 describe('ironfleet campaign', () => {
+  test('on a terminal, prints the tables of a green campaign only with --verbose', () => {
+    const args = ['campaign', 'lock', '--runs', '3', '--seed', '1', '--jobs', '1'];
+    const [brief, verbose] = [onTerminal(...args), onTerminal(...args, '--verbose')];
+    expect(brief).toMatch(
+      /^Checked .* Seed 1\.\n[\s\S]*Add --verbose .*\nGREEN.*\nBut this never happened/,
+    );
+    expect(brief).not.toContain('At each boundary:');
+    expect(verbose).toContain('At each boundary:\n  B0 (wire format) ');
+    expect(brief.split('GREEN')[1]).toBe(verbose.split('GREEN')[1]);
+  });
+
   test('is green for the lock, and reports what it checked at each boundary', async () => {
     const args = ['campaign', 'lock', '--runs', '50', '--seed', '1'];
     const { code, stdout, stderr } = await ironfleet(...args);
@@ -56,7 +75,7 @@ describe('ironfleet campaign', () => {
     // Progress lines appear only if the run is slow.
     expect(stderr).toMatch(/^(?:campaign lock \d+% \| .* steps\/s\n)*$/);
     for (const boundary of ['B0', 'B1', 'B2', 'B3', 'B4'])
-      expect(stdout).toContain(`  ${boundary}  `);
+      expect(stdout).toContain(`  ${boundary} (`);
     expect(stdout).toContain('GREEN: every step was allowed at every boundary.');
   });
 
@@ -123,9 +142,9 @@ describe('ironfleet campaign', () => {
     const args = ['campaign', 'lock', '--level', 'protocol', '--runs', '50', '--seed', '1'];
     const { code, stdout } = await ironfleet(...args);
     expect(code).toBe(0);
-    for (const boundary of ['B3', 'B4', 'liveness']) expect(stdout).toContain(`  ${boundary}  `);
-    expect(stdout).not.toContain('  B1  ');
-    expect(stdout).toContain('Actions taken, and how often each was not possible:');
+    for (const boundary of ['B3', 'B4', 'liveness']) expect(stdout).toContain(`  ${boundary} (`);
+    expect(stdout).not.toContain('  B1 (');
+    expect(stdout).toContain('Actions taken, and how often each was disabled:');
     expect(stdout).toContain('GREEN: every step was allowed');
   });
 
@@ -166,7 +185,7 @@ describe('ironfleet campaign', () => {
 
   test('replays the failures in its corpus first, and stops if one still fails', async () => {
     const args = ['campaign', RING, '--corpus', 'failures', '--seed', '1', '--runs', '50'];
-    expect((await ironfleet(...args)).stdout).toContain('B3 (protocol system');
+    expect((await ironfleet(...args)).stdout).toContain('B3 (protocol refines');
     const files = ['--failure-file', 'new/again.json', '--junit', 'new/ci/again.xml'];
     const again = await ironfleet(...args, '--no-keep-going', ...files);
     expect(again.code).toBe(1);

@@ -1,13 +1,14 @@
 /** # `ironfleet campaign` without a system: runs each built-in system in turn. */
+
 import { showCount } from '../../../impl/commandLine/counts.ts';
 import { UsageError } from '../../../impl/commandLine/usageError.ts';
 import { stopSignal } from '../../../impl/server/stopSignals.ts';
+import { formatBoundary } from '../../../refinement/framework/violation.ts';
 import type { CampaignRequest, CampaignResult } from '../../search/campaign/campaign.ts';
-import { table, verdictOf } from '../../search/campaign/report.ts';
+import { report, table, verdictOf } from '../../search/campaign/report.ts';
 import { flagOf } from '../../search/campaign/settings.ts';
 import { SYSTEMS } from '../../system/registry.ts';
-import type { CampaignCommandOptions } from './campaign.ts';
-import { campaignCommand } from './campaignCommand.ts';
+import { type CampaignCommandOptions, campaignCommand } from './campaignCommand.ts';
 import { printReport } from './printReport.ts';
 
 const DEFAULT_TOTAL_SECONDS = 60;
@@ -28,11 +29,13 @@ export async function campaignAll(options: CampaignCommandOptions): Promise<numb
   const names = Object.keys(SYSTEMS);
   const rows: (readonly [string, string, string])[] = [];
   const addRow = (request: CampaignRequest, result: CampaignResult): void => {
+    if (options.verbose) printReport(`${report(request, result)}\n`);
     const { tally, never, failure } = result;
     const missed = never.length === 0 ? '' : `, ${never.length} coverage goals missed`;
     const steps = `${showCount(tally.steps)} steps`;
     const verdict = verdictOf(request, result) === 'green' ? 'GREEN' : 'NOT GREEN';
-    const violation = failure && `REFUSED at ${failure.refusal.boundary}`;
+    const violation =
+      failure && `REFUSED at ${formatBoundary(failure.refusal.boundary, { level: failure.level })}`;
     rows.push([request.service, steps, violation ?? `${verdict}${missed}`]);
   };
   let worstCode = 0;

@@ -64,7 +64,7 @@ test.each([
     const campaign = new ServerProcess([CLI, ...args], { STALL: 'yes' });
     await until(() => existsSync(failureFile));
     const { code, stdout } = await campaign.stop(signal);
-    expect(stdout).toContain('This must be true, and is not: counts stay low.');
+    expect(stdout).toContain('violates "counts stay low"');
     expect(stdout).toContain('(shrinking ended early; a shorter one may exist)');
     expect(stdout).toContain(`Written to ${failureFile}`);
     expect(code).toBe(1);

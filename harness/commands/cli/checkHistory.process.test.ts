@@ -69,12 +69,14 @@ describe('check-history reports', () => {
     const path = writeHistory('1', [...SETS, ['bob', 3n, 4n, GET, NO_VALUE]]);
     const { code, stdout, stderr } = await ironfleet('check-history', path);
     expect([code, stderr]).toEqual([1, '']);
-    expect(stdout).toMatch(/^REFUSED: .*\n *B7 .* refuses step 1, bob get\b/m);
+    expect(stdout).toMatch(/^REFUSED: .*\n *B7 .* violation at step 1, bob get\b/m);
     expect(stdout).toMatch(/answer {4}no value$/m);
     const folder = join(directory, 'reports');
     const json = await ironfleet('check-history', '--json', '--report', folder, path);
     expect(json.code).toBe(1);
-    expect(readFileSync(join(folder, 'report.html'), 'utf8')).toContain('refuses step 1, bob get');
+    expect(readFileSync(join(folder, 'report.html'), 'utf8')).toContain(
+      'violation at step 1, bob get',
+    );
     expect(JSON.parse(json.stdout)).toMatchObject({
       verdict: 'refused',
       service: 'kv',

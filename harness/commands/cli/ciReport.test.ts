@@ -39,7 +39,11 @@ const failure: CampaignFailure = {
   level: 'protocol',
   config: {},
   plan: { seed: 1, steps: 1, faults: NO_FAULTS },
-  refusal: { boundary: 'B3', clause: 'the token stays', message: 'B3 refuses\n  100% of <it>' },
+  refusal: {
+    boundary: 'B3',
+    clause: 'the token stays',
+    message: 'B3: violation at step 5, a pass\n  100% of <it>',
+  },
   length: 1,
 };
 const COUNTEREXAMPLE = {
@@ -63,8 +67,8 @@ describe('an annotation', () => {
   test('has the violation and its location on one line', () => {
     const request = { ...REQUEST, module: join(folder, 'test', 'ring.ts') };
     expect(annotationOf(request, { ...RESULT, failure }, COUNTEREXAMPLE)).toBe(
-      '::error file=ring.ts,line=7,title=campaign ring%2C 100%25::REFUSED at B3. This must be true, '
-        + 'and is not: the token stays.%0AB3 refuses%0A  100%25 of <it>',
+      '::error file=ring.ts,line=7,title=campaign ring%2C 100%25::REFUSED at B3 '
+        + '(protocol refines specification): step 5 violates "the token stays"%0AB3: violation at step 5, a pass%0A  100%25 of <it>',
     );
   });
 

@@ -26,7 +26,9 @@ describe('ironfleet explore', () => {
     const { code, stdout } = await explore(...wrong, '--no-invariants');
     expect(stdout).toContain('with a mistake: still has what it hands on');
     expect(stdout).toContain('only sets change the table, each only its key');
-    expect(stdout).toContain('Checked in every state and step: B3 B4.');
+    expect(stdout).toContain(
+      'Checked in every state and step: B3 (protocol refines specification), B4 (packets match specification).',
+    );
     expect(stdout).toMatch(/^ +5 {2}a set → client1: 1:reply\(0,"x"\)$/m);
     expect(code).toBe(1);
     const json = JSON.parse((await explore(...wrong, '--json')).stdout);
@@ -79,7 +81,7 @@ describe('ironfleet explore', () => {
     expect(stdout).toContain('agreement: 3 replicas, 1 operation, 2 ballots');
     expect(stdout).toMatch(/without startEpoch, suspect, .*sendHeartbeat: /);
     expect(stdout).toMatch(/4,209 states \(for 21,121: 5\.0 times as many\)/);
-    expect(stdout).toContain('Nothing was refused, and nothing was cut: all of it is known.');
+    expect(stdout).toContain('No violation was found, and the search was complete.');
     expect(code).toBe(0);
     const size = ['--part', 'agreement', '--replicas', '2', '--ballots', '2', '--json'];
     const [reduced] = JSON.parse((await explore('rsl', ...size)).stdout).instances;
@@ -107,7 +109,7 @@ describe('ironfleet explore', () => {
     const { code, stdout } = await explore('sht', '--part', 'lossy');
     expect(stdout).toContain('admin1 to a: 1:shard([0,2),b)');
     expect(stdout).toContain('keys go where they are ordered to, in every fair behaviour');
-    expect(stdout).toContain('Nothing was refused, and nothing was cut: all of it is known.');
+    expect(stdout).toContain('No violation was found, and the search was complete.');
     expect(code).toBe(0);
     const bounded = await explore('sht', '--max-states', '50', '--jobs', '1', '--json');
     const { instances, refused } = JSON.parse(bounded.stdout);

@@ -13,7 +13,9 @@ describe('ironfleet induction', () => {
 
   test('finds no counterexample for the hash table', async () => {
     const { code, stdout } = await induction('sht', '--states', '20');
-    expect(stdout).toMatch(/^Hypothesis and conclusion: S1 S2 S3 .*; and B3 after each step\.$/m);
+    expect(stdout).toMatch(
+      /^Hypothesis and conclusion: S1 S2 S3 .*; and B3 \(.*\) after each step\.$/m,
+    );
     expect(stdout).toContain('No counterexample to induction was found.');
     expect(stdout).toMatch(/^20 states \(\d+ different\) and [\d,]+ steps from them/m);
     expect(code).toBe(0);
@@ -61,7 +63,7 @@ describe('ironfleet induction', () => {
     expect(unknown.code).toBe(2);
     const unknownInvariant = await induction('rsl', '--only', 'R99');
     expect(unknownInvariant.stderr).toMatch(
-      /^ERROR - there is no invariant R99; there are: B3 B4 R1 .*\n$/,
+      /^ERROR - there is no invariant R99; there are: B3 \(.*\) B4 \(.*\) R1 .*\n$/,
     );
     expect(unknownInvariant.code).toBe(2);
     const states = await induction('rsl', '--states', 'many');

@@ -1,5 +1,7 @@
 /** # The command `ironfleet induction` */
+
 import { UsageError } from '../../../impl/commandLine/usageError.ts';
+import { formatBoundary } from '../../../refinement/framework/violation.ts';
 import { fullClaim, Induction } from '../../search/induction/induction.ts';
 import { B3 } from '../../search/induction/invariantTable.ts';
 import type { InductionModel } from '../../search/induction/model.ts';
@@ -74,7 +76,9 @@ function tryInduction<State, Message extends object, Ghost, Spec>(
     .invariantNames;
   const { only } = options;
   if (only !== undefined && only !== B3 && !invariants.includes(only)) {
-    throw new UsageError(`there is no invariant ${only}; there are: ${B3} ${invariants.join(' ')}`);
+    throw new UsageError(
+      `there is no invariant ${only}; there are: ${formatInvariants([B3, ...invariants])}`,
+    );
   }
   if (only !== undefined) return printDependencies(models, invariants, [only], options);
   return options.table
@@ -119,7 +123,7 @@ function checkAllInvariants<State, Message extends object, Ghost, Spec>(
     });
   } else {
     print(
-      `Hypothesis and conclusion: ${formatInvariants(invariants)}; and ${B3} after each step.`,
+      `Hypothesis and conclusion: ${formatInvariants(invariants)}; and ${formatBoundary(B3)} after each step.`,
       ...formatStatistics(models, stats, seconds),
       ...(lines.length > 0 ? ['', ...lines] : ['No counterexample to induction was found.']),
       ...(lines.length > 0 ? [] : notChecked.map((gap) => `Not checked: ${gap}.`)),
@@ -130,7 +134,9 @@ function checkAllInvariants<State, Message extends object, Ghost, Spec>(
 
 /** An invariant is named by a number or by a sentence. Sentences need a separator. */
 const formatInvariants = (invariants: readonly string[]): string =>
-  invariants.join(invariants.some((invariant) => invariant.includes(' ')) ? '; ' : ' ');
+  invariants
+    .map((each) => formatBoundary(each))
+    .join(invariants.some((invariant) => invariant.includes(' ')) ? '; ' : ' ');
 
 /** Prints the invariants that each target depends on and, for a single target, why. Returns the exit code. */
 function printDependencies<State, Message extends object, Ghost, Spec>(

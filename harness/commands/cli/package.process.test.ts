@@ -341,7 +341,7 @@ describe('a user-defined system', () => {
     for (const name of ['ring.test.ts', 'property.test.ts']) {
       const { code, stderr } = await runVitest(name);
       expect(code).toBe(1);
-      expect(stderr).toMatch(/\w thanks +receives thanks\(round \d+\) from \w.*✗ refused/);
+      expect(stderr).toMatch(/\w thanks +receives thanks\(round \d+\) from \w.*✗ violation/);
     }
     writeFileSync(
       join(projectDir, 'ring.ts'),

@@ -52,7 +52,7 @@ describe('ironfleet replay', () => {
       write('forged.json', { ...allowed, schedule }),
     );
     expect(code).toBe(1);
-    expect(stdout).toContain('B4 (packets to specification) refuses');
+    expect(stdout).toContain('B4 (packets match specification): violation');
     expect(stdout).toContain('only hosts send under the names of hosts');
   });
 

@@ -27,6 +27,8 @@ export interface SystemCommand {
   readonly inThread: boolean;
   /** True if the system is optional. Without it, the command runs all built-in systems. */
   readonly forAll?: boolean;
+  /** Flags that a system's setting replaces, because an earlier release allowed settings of these names. */
+  readonly overridableFlags?: readonly string[];
 }
 
 /** Adds the command. Its action gets the system's name or path, and the options. */
@@ -89,13 +91,18 @@ function findSystemArgument(command: Command, args: readonly string[]): string |
 
 async function addSystemOptions(
   command: Command,
-  { settings = () => ({}), help }: SystemCommand,
+  { settings = () => ({}), help, overridableFlags = [] }: SystemCommand,
   system: System,
   args: readonly string[],
 ): Promise<void> {
   const group = `Options of ${system.name}:`;
   for (const option of optionsFor(await settings(system))) {
-    if (command.options.some((other) => hasFlag(other, option.long))) {
+    if (overridableFlags.some((flag) => hasFlag(option, flag))) {
+      // Commander has no method that removes an option.
+      Object.assign(command, {
+        options: command.options.filter((other) => !hasFlag(other, option.long)),
+      });
+    } else if (command.options.some((other) => hasFlag(other, option.long))) {
       throw new UsageError(
         `${system.name} has a setting with the flag ${option.long}, which \`${command.name()}\` has already; rename the setting`,
       );

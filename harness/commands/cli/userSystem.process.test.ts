@@ -129,7 +129,7 @@ test.each([
   [
     'a global',
     '(globalThis.n = (globalThis.n ?? 0) + 1) % 7 < 3',
-    'determinism refuses this system',
+    'determinism: two runs of this system differ',
   ],
 ])(
   'a system that uses %s fails the determinism check, with a hint',

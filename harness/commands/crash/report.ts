@@ -1,5 +1,7 @@
 /** # The text report of `ironfleet crash` */
+
 import { showCount } from '../../../impl/commandLine/counts.ts';
+import { formatBoundary } from '../../../refinement/framework/violation.ts';
 import type { LocalService } from '../local/services.ts';
 import type { CrashReport } from './program.ts';
 
@@ -12,12 +14,15 @@ export function formatCrashReport(
   const summary =
     `${showCount(cycles)} cycles of ${name}, seed ${seed}: servers were killed ${showCount(kills)} times, `
     + `${showCount(allAtOnce)} times all at once`;
-  const callCount = calls === 0 ? '' : `${showCount(calls)} client calls (B7), `;
-  const checked = `Checked ${callCount}${showCount(steps)} server steps (B0 to B4) and ${showCount(restarts)} restarts (B5)`;
+  const checked = [
+    ...(calls === 0 ? [] : [`Checked ${showCount(calls)} client calls at ${formatBoundary('B7')}`]),
+    `Checked ${showCount(steps)} server steps at ${formatBoundary('B0')} to ${formatBoundary('B4')}`,
+    `Checked ${showCount(restarts)} restarts at ${formatBoundary('B5')}`,
+  ];
   if (failure === undefined) {
     const verdict =
       cycles === 0 ? 'NOTHING CHECKED: no server was killed' : 'GREEN: nothing is lost';
-    const lines = [verdict, summary, checked];
+    const lines = [verdict, summary, ...checked];
     if (module !== undefined && load === undefined) lines.push(NO_CLIENTS);
     return lines.join('\n');
   }

@@ -45,7 +45,7 @@ test.each(['protocol', 'impl'] as const)('choices and changes are shown: %s', (l
   const { text, record } = findCounterexample(dial(4), level);
   const initialState = 'a begins with {at: 1}, by choosing 1';
   expect(text).toContain(`\n${initialState}\n`);
-  expect(text).toMatch(/a turn +\d* *chooses 4, sets at = 5 +✗ refused/);
+  expect(text).toMatch(/a turn +\d* *chooses 4, sets at = 5 +✗ violation/);
   expect(behaviourData(record, []).steps.at(-1)?.effects).toEqual(['chooses 4', 'sets at = 5']);
   expect(renderPage({ behaviour: record })).toContain(initialState);
 });
@@ -64,7 +64,7 @@ test('only the new items of a long list are shown', () => {
     invariants: { 'the log is short': ({ hosts: [{ state }] }) => state.log.length < 32 },
   });
   expect(findCounterexample(log).text).toMatch(
-    /sets log\[30\] = 7\n.*sets log\[31\] = 7 +✗ refused/,
+    /sets log\[30\] = 7\n.*sets log\[31\] = 7 +✗ violation/,
   );
 });
 
@@ -77,5 +77,5 @@ test('values that are not plain data do not hide the failure', () => {
     actions: { add: ({ state, update }) => update({ all: [...state.all, 0].map(() => /a/) }) },
     invariants: { 'there are few': ({ hosts: [{ state }] }) => state.all.length < 12 },
   });
-  expect(findCounterexample(system).text).toContain('✗ refused');
+  expect(findCounterexample(system).text).toContain('✗ violation');
 });

@@ -63,7 +63,7 @@ describe('a recorded run of lock servers', () => {
       expect(B0).toBeGreaterThan(report.received);
       expect(others).toMatchObject({ B1: report.steps, B2: report.steps, B3: report.steps });
       expect(describeReport(report)).toContain(
-        `allowed at B0 (${B0} messages, without their frames), B1 (${report.steps} steps), B2`,
+        `allowed at\n  B0 (wire format): ${B0} messages, without their frames\n  B1 (implementation refines protocol): ${report.steps} steps\n  B2`,
       );
       expect(JSON.parse(reportJson(report))).toMatchObject({
         verdict: 'legal',
@@ -92,7 +92,7 @@ describe('a recorded run of lock servers', () => {
       }
       lock.close();
       expect(describeReport(checkTraces(lock.paths))).toMatch(
-        /is allowed at B1 \(3 steps\), B2 \(3 steps\), B3 \(3 steps\)\n/,
+        /is allowed at\n {2}B1 .*: 3 steps\n {2}B2 .*: 3 steps\n {2}B3 .*: 3 steps\nTraces/,
       );
     });
   });

@@ -54,7 +54,7 @@ async function run(
 
 test('reports a non-terminating step as a violation', async () => {
   const { failure, tally } = await run({ aborted: false }, TIMEOUTS);
-  expect(failure?.refusal.message).toContain('refuses step 2, a count\n  ✗ a step ends\n');
+  expect(failure?.refusal.message).toContain('violation at step 2, a count\n  ✗ a step ends\n');
   expect(tally.behaviours).toBe(1);
 });
 

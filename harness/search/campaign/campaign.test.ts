@@ -317,9 +317,9 @@ describe('the step table of a counterexample', () => {
       [1, 'b'],
       [2, 'the system'],
     ]);
-    expect(refusal?.message).toContain('refuses step 2, the system is checked');
+    expect(refusal?.message).toContain('violation at step 2, the system is checked');
     expect(formatStepTable(steps).split('\n').at(-1)).toMatch(
-      /^ *2 +the system is checked +✗ refused$/,
+      /^ *2 +the system is checked +✗ violation$/,
     );
   });
 
@@ -333,7 +333,7 @@ describe('the step table of a counterexample', () => {
       },
       { story: true },
     );
-    expect(refusal?.message).toContain('refuses step 1, b sends');
+    expect(refusal?.message).toContain('violation at step 1, b sends');
     expect(steps.map(({ step }) => step)).toEqual([0, 1]);
   });
 

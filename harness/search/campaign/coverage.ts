@@ -6,6 +6,7 @@
  * coverage goal. An item that is impossible in a behaviour is not counted there, so it is not reported as missed if it
  * is impossible in all of them.
  */
+import { formatBoundary } from '../../../refinement/framework/violation.ts';
 import type { FaultCounts } from '../../simulation/faults.ts';
 import type { CampaignTally } from './batch.ts';
 
@@ -100,7 +101,9 @@ export function vacuityOf(
     (boundary) =>
       !(Number(checked[boundary]) > 0) && (boundary !== 'B5' || faults[RESTARTED] !== 0),
   );
-  return unchecked.length === 0 ? undefined : `nothing was checked at ${unchecked.join(', ')}`;
+  return unchecked.length === 0
+    ? undefined
+    : `nothing was checked at ${unchecked.map((each) => formatBoundary(each)).join(', ')}`;
 }
 
 /** The tolerated share of inconclusive liveness checks, and of inconclusive history checks. */

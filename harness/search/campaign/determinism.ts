@@ -53,7 +53,7 @@ export function determinismViolationWith(
 ): CampaignFailure['refusal'] {
   const clause = 'the same seed leads to the same behaviour';
   const message = [
-    'determinism refuses this system',
+    'determinism: two runs of this system differ',
     `  ✗ ${clause}`,
     ...detail.map((line, index) => (index === 0 ? `    ${line}` : `      ${line}`)),
     ...advice,

@@ -49,7 +49,7 @@ test('states are counted without their orders, unless --check-order is given', a
   const { found, verdict } = await exploreDescription(description);
   expect([found.distinctStates, verdict]).toEqual([
     9,
-    expect.stringContaining('all of it is known'),
+    expect.stringContaining('the search was complete'),
   ]);
   expect((await exploreDescription(description, { keepOrder: true })).found.distinctStates).toBe(
     17,
@@ -61,7 +61,7 @@ test('a step may read the order', async () => {
   const { verdict } = await exploreDescription(
     delivery(dropsOldest, new Set(), (items) => items.size < 3),
   );
-  expect(verdict).toContain('all of it is known');
+  expect(verdict).toContain('the search was complete');
 });
 
 test('the verdict reports orders that were not checked', async () => {

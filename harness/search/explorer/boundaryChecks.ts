@@ -5,11 +5,21 @@ import {
 } from '../../../refinement/framework/invariantCheck.ts';
 import type { SystemRefinement } from '../../../refinement/framework/systemRefinement.ts';
 import { BOUNDARIES } from '../../../refinement/framework/violation.ts';
-import type { Verdict } from '../../../spec/framework/verdict.ts';
+import type { Verdict, Violation } from '../../../spec/framework/verdict.ts';
 
-/** The boundaries that the explorer checks. */
-export const B3 = `B3 (${BOUNDARIES.B3})`;
-export const B4 = `B4 (${BOUNDARIES.B4})`;
+/** The labels of the boundaries that the explorer checks. They are values in its JSON; text uses `formatBoundary`. */
+export const B3 = 'B3 (protocol system to specification)';
+export const B4 = 'B4 (packets to specification)';
+
+/** The inverse of {@link atBoundary}. A violation of a user-defined model may have no boundary. */
+export function splitBoundary(outer: Violation): {
+  readonly boundary: string | undefined;
+  readonly violation: Violation;
+} {
+  const { failed, because: [inner = outer] = [] } = outer;
+  const boundary = Object.keys(BOUNDARIES).find((each) => failed.startsWith(`${each} (`));
+  return { boundary, violation: boundary === undefined ? outer : inner };
+}
 
 /** Nests a violation under its boundary. */
 export const atBoundary = (boundary: string, violation: Verdict): Verdict =>

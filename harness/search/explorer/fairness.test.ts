@@ -107,7 +107,7 @@ test('liveness is not checked if a time limit ends every behaviour', async () =>
   expect(result.liveness).toBeUndefined();
   expect(instanceReport(result)).toContain('Liveness: not checked because with `clocks` time ends');
   expect(summary([result])).toContain(
-    'not all of it: polling, 2 hosts was cut; and liveness was not',
+    'the search was incomplete: polling, 2 hosts was cut; and liveness was not',
   );
 });
 
@@ -121,14 +121,14 @@ test('the explorer does not claim that clients are answered', async () => {
   expect(instanceReport(result)).toContain(
     'because only campaigns check that clients are answered',
   );
-  expect(summary([result])).toContain('not all of it: liveness was not decided');
+  expect(summary([result])).toContain('the search was incomplete: liveness was not decided');
 });
 
 test('the summary reports undecided liveness', async () => {
   const result = await exploreSystem(polling(answers));
   const undecided = { ...result, liveness: { ...result.liveness, holds: undefined } } as never;
-  expect(summary([result])).toContain('all of it is known');
+  expect(summary([result])).toContain('the search was complete');
   expect(summary([undecided])).toMatch(
-    /not all of it: liveness was not decided in polling, 2 hosts\.$/,
+    /the search was incomplete: liveness was not decided in polling, 2 hosts\.$/,
   );
 });

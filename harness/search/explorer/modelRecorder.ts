@@ -5,7 +5,7 @@
  * names, or else the model itself as the only participant.
  */
 
-import { BOUNDARIES } from '../../../refinement/framework/violation.ts';
+import { formatBoundary } from '../../../refinement/framework/violation.ts';
 import type { Packet } from '../../../spec/framework/environment.ts';
 import { explain, type Violation } from '../../../spec/framework/verdict.ts';
 import { withDependencies } from '../../evidence/record/dependencies.ts';
@@ -15,6 +15,7 @@ import {
   type DraftStep,
   RecordBuilder,
 } from '../../evidence/record/recordBuilder.ts';
+import { splitBoundary } from './boundaryChecks.ts';
 import type { InstanceResult } from './exploreInstance.ts';
 import type { HostsView, ViewedStep } from './hostsView.ts';
 import type { Behaviour, BehaviourStep, Model, ParticipantsView } from './model.ts';
@@ -42,7 +43,7 @@ export function recordOfExplored(
   }
   if (liveness?.lasso === undefined) return undefined;
   const { property, lasso } = liveness;
-  const refusal = { failed: `liveness (${BOUNDARIES.liveness})`, because: [{ failed: property }] };
+  const refusal = { failed: formatBoundary('liveness'), because: [{ failed: property }] };
   const message = `A fair behaviour violates this liveness property: ${property}`;
   return recordOfBehaviour(system, livenessModel, {
     ...lasso.stem,
@@ -106,10 +107,9 @@ class ModelRecorder<State, Label> {
     for (const modelStep of cycle ?? []) this.#add(modelStep);
     const head = { system, level: 'protocol', source: 'explorer' } as const;
     if (outer === undefined) return builder.finish(head);
-    const { failed, because: [inner] = [] } = outer;
-    const boundary = Object.keys(BOUNDARIES).find((each) => failed.startsWith(`${each} (`));
-    const refusal = boundary === undefined || inner === undefined ? outer : inner;
-    const { message = explain(outer) } = behaviour;
+    const { boundary, violation: refusal } = splitBoundary(outer);
+    const named = boundary === undefined ? outer : { ...outer, failed: formatBoundary(boundary) };
+    const { message = explain(named) } = behaviour;
     const step = cycle === undefined ? builder.steps.at(-1) : undefined;
     if (step?.spec !== undefined) {
       const outcome = `it would lead to ${step.spec.text}`;

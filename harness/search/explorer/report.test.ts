@@ -44,7 +44,7 @@ describe('the report', () => {
       '  pour from big to small            16',
       'Never taken: break a jug.',
       expect.stringContaining('fingerprint collision'),
-      'Nothing was refused, and nothing was cut: all of it is known.',
+      'No violation was found, and the search was complete.',
     ]);
   });
 
@@ -65,24 +65,26 @@ describe('the report', () => {
     const shown = lines(report(never4));
     expect(shown).toContain('  The search stopped at the first violation.');
     expect(shown.at(-1)).toBe('REFUSED in Die Hard.');
-    expect(shown.slice(shown.indexOf('REFUSED')).slice(0, 18)).toEqual([
-      'REFUSED',
-      '  ✗ not 4',
-      '    ✗ big ≠ 4',
-      '',
-      '    0  begin',
-      '       {small: 0, big: 0}',
-      '    1  fill the big jug',
-      ...[
-        '       {small: 0, big: 5}',
-        '    2  pour from big to small',
-        '       {small: 3, big: 2}',
+    expect(shown.slice(shown.findIndex((line) => line.startsWith('REFUSED'))).slice(0, 18)).toEqual(
+      [
+        'REFUSED: step 6 violates "not 4: big ≠ 4"',
+        '  ✗ not 4',
+        '    ✗ big ≠ 4',
+        '',
+        '    0  begin',
+        '       {small: 0, big: 0}',
+        '    1  fill the big jug',
+        ...[
+          '       {small: 0, big: 5}',
+          '    2  pour from big to small',
+          '       {small: 3, big: 2}',
+        ],
+        ...['    3  empty the small jug', '       {small: 0, big: 2}'],
+        ...['    4  pour from big to small', '       {small: 2, big: 0}'],
+        ...['    5  fill the big jug', '       {small: 2, big: 5}'],
+        ...['    6  pour from big to small', '       {small: 3, big: 4}'],
       ],
-      ...['    3  empty the small jug', '       {small: 0, big: 2}'],
-      ...['    4  pour from big to small', '       {small: 2, big: 0}'],
-      ...['    5  fill the big jug', '       {small: 2, big: 5}'],
-      ...['    6  pour from big to small', '       {small: 3, big: 4}'],
-    ]);
+    );
   });
 
   test('shows the checks, hosts, packets and history of the lock', () => {
@@ -95,11 +97,13 @@ describe('the report', () => {
       strangers: [],
     });
     const text = report(model);
-    expect(text).toContain('Checked in every state and step: B3 B4 L1 L2 L3 L4 L5 L6 L7 L8.');
+    expect(text).toContain(
+      'Checked in every state and step: B3 (protocol refines specification), B4 (packets match specification), L1, L2, L3, L4, L5, L6, L7, L8.',
+    );
     const [counterexample = ''] = text.split('\n  grant ');
     expect(lines(counterexample).slice(-9)).toEqual([
-      '  ✗ B4 (packets to specification)',
-      '    ✗ no host locks',
+      'REFUSED at B4 (packets match specification): step 2 violates "no host locks"',
+      '  ✗ no host locks',
       '',
       '    0  begin',
       '       history ⟨a⟩',
@@ -116,7 +120,7 @@ describe('the report', () => {
     const property = lockCirculates(instance, model);
     const unfairNetwork = { ...property, asksFor: () => [] };
     expect(lines(livenessReport(model, checkLiveness(model, unfairNetwork, { clock })))).toEqual([
-      expect.stringMatching(/^REFUSED: .*every host gets the lock again and again/),
+      expect.stringMatching(/^REFUSED at liveness .*every host gets the lock again and again/),
       '',
       '    0  begin',
       '       history ⟨a⟩',

@@ -1,7 +1,11 @@
 /** # Reports of an exploration, as text and as JSON */
+
 import { showCount } from '../../../impl/commandLine/counts.ts';
+import { formatBoundary } from '../../../refinement/framework/violation.ts';
 import { show } from '../../../spec/framework/difference.ts';
 import { explain, type Violation } from '../../../spec/framework/verdict.ts';
+import { verdictLine } from '../campaign/verdictLine.ts';
+import { splitBoundary } from './boundaryChecks.ts';
 import type { Exploration, SearchBound } from './breadthFirst.ts';
 import type { LivenessResult } from './liveness.ts';
 import type { Behaviour, BehaviourStep, Model } from './model.ts';
@@ -51,26 +55,31 @@ export function report<State, Label>(
   ].join('\n');
 }
 
-/** Lists the checks: on one line if they are numbers such as B3, or else one per line. */
-export const checksReport = (checks: readonly string[]): string =>
-  checks.some((check) => check.includes(' '))
-    ? ['Checked in every state and step:', ...checks].join('\n  ')
-    : `Checked in every state and step: ${checks.join(' ')}.`;
+/** Lists the checks: on one line if they are numbers such as R7, or else one per line. */
+export function checksReport(checks: readonly string[]): string {
+  const names = checks.map((check) => formatBoundary(check));
+  return checks.some((check) => check.includes(' '))
+    ? ['Checked in every state and step:', ...names].join('\n  ')
+    : `Checked in every state and step: ${names.join(', ')}.`;
+}
 
 /** Formats the violation and its counterexample, if there is one. */
-export const violationReport = <State, Label>(
+export function violationReport<State, Label>(
   model: Model<State, Label>,
   { counterexample }: Exploration<State, Label>,
-): string[] =>
-  counterexample === undefined
-    ? []
-    : [
-        '',
-        'REFUSED',
-        explain(counterexample.refusal, '  '),
-        '',
-        ...formatBehaviour(model, counterexample.behaviour),
-      ];
+): string[] {
+  if (counterexample === undefined) return [];
+  const { boundary, violation } = splitBoundary(counterexample.refusal);
+  const { length } = counterexample.behaviour.steps;
+  const subject = length === 0 ? 'the initial state' : `step ${length}`;
+  return [
+    '',
+    verdictLine({ boundary, subject, clause: clausePath(violation).join(': ') }),
+    explain(violation, '  '),
+    '',
+    ...formatBehaviour(model, counterexample.behaviour),
+  ];
+}
 
 /** States whether the search was exhaustive, and if not, why. */
 export function formatCompleteness<State, Label>({
@@ -117,8 +126,8 @@ export function formatOverallCompleteness(
       : []),
   ];
   return missing.length > 0
-    ? `Nothing was refused, but this is not all of it: ${missing.join('; and ')}.`
-    : 'Nothing was refused, and nothing was cut: all of it is known.';
+    ? `No violation was found, but the search was incomplete: ${missing.join('; and ')}.`
+    : 'No violation was found, and the search was complete.';
 }
 
 /** Formats the result of a liveness check. */
@@ -139,7 +148,7 @@ export function livenessReport<State, Label>(
   }
   const shown = formatBehaviour(model, lasso.stem);
   return [
-    `REFUSED: a fair behaviour violates the property that ${property} (${size}).`,
+    `${verdictLine({ boundary: 'liveness', subject: 'a fair behaviour', clause: property })} (${size})`,
     '',
     ...shown,
     ...(lasso.cycle.length === 0

@@ -1,5 +1,7 @@
 /** # Reports of the induction check */
+
 import { showCount } from '../../../impl/commandLine/counts.ts';
+import { formatBoundary } from '../../../refinement/framework/violation.ts';
 import { show } from '../../../spec/framework/difference.ts';
 import type { Packet } from '../../../spec/framework/environment.ts';
 import { explain } from '../../../spec/framework/verdict.ts';
@@ -74,7 +76,7 @@ export function formatCounterexample<State, Message, Ghost, Spec>(
     ...hosts.map((line) => `  ${line}`),
     state.sent.length === 0 ? '  nothing has been sent' : '  sent:',
     ...state.sent.map((packet) => `    ${formatPacket(packet)}`),
-    `Then ${formatEvent(event)}, and ${invariant} no longer holds:`,
+    `Then ${formatEvent(event)}, and ${formatBoundary(invariant)} no longer holds:`,
     explain(refusal, '  '),
   ];
 }
@@ -91,9 +93,12 @@ export function formatSupport<State, Message>({
   states,
   steps,
 }: Support<State, Message>): string {
-  const others = needs.length === 0 ? 'on its own' : `with ${needs.join(' ')}`;
+  const others =
+    needs.length === 0
+      ? 'on its own'
+      : `with ${needs.map((each) => formatBoundary(each)).join(' ')}`;
   const tried = `${showCount(states)} states, ${showCount(steps)} steps`;
   return remaining === undefined
-    ? `${invariant.padEnd(4)} is preserved ${others} (${tried})`
-    : `${invariant.padEnd(4)} is NOT preserved even with all other invariants`;
+    ? `${formatBoundary(invariant).padEnd(4)} is preserved ${others} (${tried})`
+    : `${formatBoundary(invariant).padEnd(4)} is NOT preserved even with all other invariants`;
 }

@@ -22,7 +22,7 @@ export function formatStep(record: BehaviourRecord, index: number): string {
 
 /** Returns the violated clause, or the new state of the specification, or '' if there is neither. */
 export function formatOutcome({ steps, initial, refusal }: BehaviourRecord, index: number): string {
-  if (refusal?.step === index) return `✗ refused: ${innermostClause(refusal.refusal)}`;
+  if (refusal?.step === index) return `✗ violation: ${innermostClause(refusal.refusal)}`;
   const before = index === 0 ? initial : steps[index - 1]?.spec;
   const after = steps[index]?.spec;
   return after === undefined || after.text === before?.text ? '' : `→ ${after.text}`;

@@ -1,6 +1,6 @@
 /** # The campaign section of a report: checks, coverage and gaps */
 import { plural, showCount } from '../../../impl/commandLine/counts.ts';
-import { type Boundary, describeBoundary } from '../../../refinement/framework/violation.ts';
+import { formatBoundary } from '../../../refinement/framework/violation.ts';
 import type { CampaignRequest, CampaignResult } from '../../search/campaign/campaign.ts';
 import { formatNeverRun, gapsIn } from '../../search/campaign/gaps.ts';
 import { verdictOf } from '../../search/campaign/report.ts';
@@ -12,9 +12,9 @@ type Counts = Readonly<Record<string, number>>;
 
 const VERDICTS = {
   green: 'Every step was allowed',
-  refused: 'A step was refused',
+  refused: 'A violation was found',
   vacuous: 'Too little was checked',
-  incomplete: 'No step was refused, but the campaign is incomplete',
+  incomplete: 'No violation was found, but the campaign is incomplete',
 } as const;
 
 export const campaignVerdict = (request: CampaignRequest, result: CampaignResult): string =>
@@ -43,8 +43,7 @@ export function campaignSection(request: CampaignRequest, result: CampaignResult
   const gaps = gapsIn(exercised).map(({ text }) => text);
   const [heading = '', ...functions] = formatNeverRun(exercised, MAX_FUNCTIONS);
   const boundaries = Object.entries(tally.checked).map(
-    ([name, count]) =>
-      [`${name}: ${describeBoundary(name as Boundary, request.level)}`, count] as const,
+    ([name, count]) => [formatBoundary(name, { level: request.level }), count] as const,
   );
   return html`<p class="quiet">${formatSummary(request, result)}</p>
 ${warning('Left unchecked', gaps)}${warning('Never happened, so it was not checked', never)}${warning(heading, functions)}

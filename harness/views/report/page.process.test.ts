@@ -42,7 +42,7 @@ function tokenPassing(count: number): BehaviourRecord {
     ...{ steps, packets, initial: { state: 0, text: 'nothing' } },
     refusal: {
       ...{ step: count - 1, boundary: 'B3', refusal: { failed: 'rounds are short' } },
-      message: 'B3 refuses it\n  ✗ rounds are short',
+      message: 'B3: violation\n  ✗ rounds are short',
     },
   };
 }

@@ -119,7 +119,7 @@ describe('a key-value history is not linearizable', () => {
   test.each<[string, string, ...HistoryRow[]]>([
     [
       'if a read is stale',
-      `B7 (what clients saw to one order of their calls) refuses step 2, c get
+      `B7 (linearizability): violation at step 2, c get
   ✗ the history is linearizable
     about     x
     answer    "1"

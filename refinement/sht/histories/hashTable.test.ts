@@ -101,7 +101,7 @@ describe('a hash table history is a violation', () => {
   test.each<[string, string, ...CallRow[]]>([
     [
       'if a get is stale',
-      `B7 (what clients saw to one order of their calls) refuses step 2, c get
+      `B7 (linearizability): violation at step 2, c get
   ✗ the history is linearizable
     about     key 5
     answer    "1"

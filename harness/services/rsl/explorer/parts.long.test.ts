@@ -125,9 +125,9 @@ describe('the report of a replicated service', () => {
   });
 
   test('states whether the exploration was exhaustive', () => {
-    expect(summary([agreement])).toContain('Nothing was refused, and nothing was cut');
+    expect(summary([agreement])).toContain('No violation was found, and the search was complete');
     expect(summary([agreement, truncated])).toContain(
-      'but this is not all of it: log: 2 replicas, 2 operations, 2 ballots was cut.',
+      'but the search was incomplete: log: 2 replicas, 2 operations, 2 ballots was cut.',
     );
     expect(summary([agreement])).toContain('Never taken: ');
   });

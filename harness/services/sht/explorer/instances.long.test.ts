@@ -75,7 +75,7 @@ describe('keys eventually arrive', () => {
     expect(explored.liveness?.holds).toBe(false);
     expect(hasCounterexample(explored)).toBe(true);
     const report = instanceReport(explored);
-    expect(report).toContain('REFUSED: a fair behaviour violates the property that all');
+    expect(report).toContain('a fair behaviour violates "all');
     expect(report).toContain('a delegate → b: 1:delegate([0,');
     expect(summary([explored])).toContain('REFUSED in lossy: ');
   });
@@ -96,7 +96,7 @@ describe('keys eventually arrive', () => {
     );
     const truncated = exploreInstance(shtInstance(instanceNamed('lossy')), { maxStates: 100 });
     expect(truncated.whyNotLiveness).toBe('not all states are known');
-    expect(summary([truncated])).toContain('this is not all of it: lossy: ');
+    expect(summary([truncated])).toContain('the search was incomplete: lossy: ');
   });
 });
 

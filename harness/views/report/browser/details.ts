@@ -269,14 +269,19 @@ const isChoice = (choice: PageValue | undefined): boolean =>
 const isHostBoundary = (boundary: string | undefined): boolean => /^B[01256]$/.test(boundary ?? '');
 
 /** Renders the violated clause, with its source. */
-function violationBox({ boundary, between, clauses, facts, note }: PageViolation): HTMLElement {
+function violationBox({
+  boundary,
+  boundaryLabel,
+  clauses,
+  facts,
+  note,
+}: PageViolation): HTMLElement {
   // For a rule that applies to all hosts, the checker's source does not help the reader.
   const isSystemSource = !(
     isHostBoundary(boundary) && note?.file.startsWith('refinement/framework/')
   );
   const where = [
-    ...(boundary === undefined ? [] : [`at ${boundary}`]),
-    ...(between === undefined ? [] : [between]),
+    ...(boundaryLabel === undefined ? [] : [`at ${boundaryLabel}`]),
     ...(clauses.length > 1 ? [`as part of “${clauses.slice(0, -1).join(': ')}”`] : []),
   ];
   return element(
