@@ -20,7 +20,7 @@ import type { LivenessProperty } from '../../../search/explorer/liveness.ts';
 import { variantOf } from '../../../search/explorer/variant.ts';
 import { withMutations } from '../../../search/explorer/withMutations.ts';
 import { MUTATIONS } from '../mistakes.ts';
-import { type InstanceSize, replicasOf, showSize, validateSize } from './instance.ts';
+import { type InstanceSize, replicasOf, showSize, sizeOf, validateSize } from './instance.ts';
 import {
   type RslModel,
   type RslMove,
@@ -32,18 +32,6 @@ import {
 } from './model.ts';
 import { type NetworkAssumption, PARTS, type RslPart } from './parts.ts';
 
-const size = (
-  replicas: number,
-  operations: number,
-  ballots: number,
-  restarts = 0,
-): InstanceSize => ({
-  replicas,
-  operations,
-  ballots,
-  restarts,
-});
-
 /** Instances that are known to expose particular mutations. */
 export const KILLING_INSTANCES: readonly (readonly [
   part: string,
@@ -52,7 +40,7 @@ export const KILLING_INSTANCES: readonly (readonly [
 ])[] = [
   [
     'agreement',
-    size(2, 1, 3),
+    sizeOf(2, 1, 3),
     [
       'promises and does not raise its promise',
       'promises and tells no votes',
@@ -69,12 +57,12 @@ export const KILLING_INSTANCES: readonly (readonly [
   ],
   [
     'catch-up',
-    size(3, 2, 1),
+    sizeOf(3, 2, 1),
     ['truncates its log where the furthest replica is', 'adopts a state and keeps its own replies'],
   ],
   [
     'reads',
-    size(3, 1, 2),
+    sizeOf(3, 1, 2),
     [
       'answers reads when one fewer than a quorum has confirmed',
       'answers reads from before the last write',
@@ -84,16 +72,16 @@ export const KILLING_INSTANCES: readonly (readonly [
   ],
   [
     'told',
-    size(3, 1, 2),
+    sizeOf(3, 1, 2),
     [
       'decides by its vote in an older ballot than the leader speaks of',
       'votes for its own proposal below its promise',
     ],
   ],
-  ['told', size(3, 2, 1), ['says that all that it has proposed is chosen']],
+  ['told', sizeOf(3, 2, 1), ['says that all that it has proposed is chosen']],
   [
     'restart',
-    size(2, 1, 2, 1),
+    sizeOf(2, 1, 2, 1),
     [
       'restart: an acceptor forgets its promise',
       'restart: a proposer goes on with its ballot from the first operation',

@@ -4,16 +4,9 @@ import type { Message } from '../../../../protocol/rsl/messages.ts';
 import type { Replica } from '../../../../protocol/rsl/replica.ts';
 import { checkLiveness } from '../../../search/explorer/liveness.ts';
 import { requestsAreExecuted } from './exploration.ts';
-import type { InstanceSize } from './instance.ts';
+import { type InstanceSize, sizeOf } from './instance.ts';
 import { refinementOf, rslModel } from './model.ts';
 import { type NetworkAssumption, type OmittedActions, partOf, type RslPart } from './parts.ts';
-
-const size = (replicas: number, operations: number, ballots: number): InstanceSize => ({
-  replicas,
-  operations,
-  ballots,
-  restarts: 0,
-});
 
 /** Omits heartbeats and checkpoints. */
 const NO_HEARTBEATS: OmittedActions = {
@@ -59,7 +52,7 @@ describe('requests are eventually executed', () => {
   const service = withoutHeartbeats(partNamed('service'));
 
   test.each([1, 2])('on a network that loses packets, by %i replicas', (replicas) => {
-    const { holds, states } = livenessOf(service, size(replicas, 1, 1));
+    const { holds, states } = livenessOf(service, sizeOf(replicas, 1, 1));
     expect(holds).toBe(true);
     expect(states).toBeGreaterThan(10 * replicas);
   });
@@ -72,7 +65,7 @@ describe('requests are eventually executed', () => {
     ['receiveRequest'],
     ['collectPromise'],
   ])('but not without %s', (action) => {
-    const { holds, cycle } = livenessOf(service, size(2, 1, 1), [action]);
+    const { holds, cycle } = livenessOf(service, sizeOf(2, 1, 1), [action]);
     expect(holds).toBe(false);
     expect(cycle).not.toContain('execute');
   });
@@ -82,21 +75,21 @@ describe('requests are eventually executed', () => {
     ['default mode', false],
   ])('even if their batch never fills, in %s', (_, compatible) => {
     const part = { ...service, parameters: { maxBatchSize: 2, durable: false, compatible } };
-    expect(livenessOf(part, size(2, 1, 1), [], 'reliable').holds).toBe(true);
+    expect(livenessOf(part, sizeOf(2, 1, 1), [], 'reliable').holds).toBe(true);
     // A request that need not wait for others needs no timer.
-    expect(livenessOf(part, size(2, 1, 1), ['startBatchTimer'], 'reliable').holds).toBe(
+    expect(livenessOf(part, sizeOf(2, 1, 1), ['startBatchTimer'], 'reliable').holds).toBe(
       !compatible,
     );
   });
 
   test('but not on a lossy network without retries', () => {
     const retries = ['repeat1a', 'repeat2a', 'askForVotes', 'askForState'];
-    expect(livenessOf(service, size(2, 1, 1), retries).holds).toBe(false);
+    expect(livenessOf(service, sizeOf(2, 1, 1), retries).holds).toBe(false);
   });
 
   test('without retries on a reliable network', () => {
     const retries = ['repeat1a', 'repeat2a', 'askForVotes', 'askForState'];
-    expect(livenessOf(service, size(2, 1, 1), retries, 'reliable').holds).toBe(true);
+    expect(livenessOf(service, sizeOf(2, 1, 1), retries, 'reliable').holds).toBe(true);
   });
 });
 
@@ -105,11 +98,13 @@ describe('a log with a gap is eventually executed', () => {
   const retries = ['noteProgress'];
 
   test('because the gap is filled', () => {
-    expect(livenessOf(gap, size(2, 2, 2), retries).holds).toBe(true);
+    expect(livenessOf(gap, sizeOf(2, 2, 2), retries).holds).toBe(true);
   });
 
   test('but not without fillGap', () => {
-    expect(livenessOf(gap, size(2, 2, 2), [...retries, 'fillGap'])).toMatchObject({ holds: false });
+    expect(livenessOf(gap, sizeOf(2, 2, 2), [...retries, 'fillGap'])).toMatchObject({
+      holds: false,
+    });
   });
 });
 
@@ -120,17 +115,17 @@ describe('a leader that has stopped is replaced', () => {
     ['may change', succession.members],
     ['are fixed', undefined],
   ])('because the others suspect it, where members %s', (_, members) => {
-    expect(livenessOf({ ...succession, members }, size(3, 1, 2)).holds).toBe(true);
+    expect(livenessOf({ ...succession, members }, sizeOf(3, 1, 2)).holds).toBe(true);
   });
 
   test.each([['suspect'], ['sendHeartbeat'], ['changeView'], ['startPhase1']])(
     'but not without %s',
     (action) => {
-      expect(livenessOf(succession, size(3, 1, 2), [action]).holds).toBe(false);
+      expect(livenessOf(succession, sizeOf(3, 1, 2), [action]).holds).toBe(false);
     },
   );
 
   test('but not on a lossy network, because this part omits retries', () => {
-    expect(livenessOf(succession, size(3, 1, 2), [], 'lossy').holds).toBe(false);
+    expect(livenessOf(succession, sizeOf(3, 1, 2), [], 'lossy').holds).toBe(false);
   });
 });

@@ -9,21 +9,9 @@ import type { ProtocolChange } from '../../../simulation/protocolChanges.ts';
 import { lowestOf, proposes, reportedVotes, startsPhase2At } from '../mistakes/proposer.ts';
 import { MUTATIONS } from '../mistakes.ts';
 import { KILLING_INSTANCES } from './exploration.ts';
-import type { InstanceSize } from './instance.ts';
+import { type InstanceSize, sizeOf } from './instance.ts';
 import { type RslRefinement, refinementOf, rslModel } from './model.ts';
 import { partOf, type RslPart } from './parts.ts';
-
-const size = (
-  replicas: number,
-  operations: number,
-  ballots: number,
-  restarts = 0,
-): InstanceSize => ({
-  replicas,
-  operations,
-  ballots,
-  restarts,
-});
 
 const path = ({ failed, because = [] }: Violation): string[] => [
   failed,
@@ -67,9 +55,9 @@ const beginsWhereExecuted = mutateProtocol(
 );
 
 test('a leader that cannot propose violates R34, but not the specification', () => {
-  const result = findViolation('takeover', size(3, 1, 3), beginsWhereExecuted);
+  const result = findViolation('takeover', sizeOf(3, 1, 3), beginsWhereExecuted);
   expect([result.path?.[1], result.steps.length]).toEqual(['R34', 7]);
-  const specOnly = findViolation('takeover', size(3, 1, 3), (correct) =>
+  const specOnly = findViolation('takeover', sizeOf(3, 1, 3), (correct) =>
     withoutInvariants(beginsWhereExecuted(correct)),
   );
   expect(specOnly).toEqual({ complete: true, path: undefined, steps: [] });
@@ -91,7 +79,7 @@ describe('a mutant decides two values for one operation', () => {
   ];
 
   test.each(mutationsNamed(MUTATIONS, names))('if it $name', ({ change }) => {
-    const result = findViolation('agreement', size(3, 1, 2), (correct) =>
+    const result = findViolation('agreement', sizeOf(3, 1, 2), (correct) =>
       withoutInvariants(mutateProtocol(change)(correct)),
     );
     expect([result.path, result.steps.length]).toEqual([DISAGREEMENT, 18]);
@@ -104,16 +92,16 @@ describe('a mutant decides two values for one operation', () => {
     mutateProtocol(proposes((r) => choose(reportedVotes(r))?.batch));
 
   test('if it adopts the vote of the lowest ballot, which takes three ballots', () => {
-    const two = findViolation('agreement', size(3, 1, 2), adopts(lowestOf));
+    const two = findViolation('agreement', sizeOf(3, 1, 2), adopts(lowestOf));
     expect(two).toEqual({ complete: true, path: undefined, steps: [] });
-    const three = findViolation('agreement', size(3, 1, 3), adopts(lowestOf));
+    const three = findViolation('agreement', sizeOf(3, 1, 3), adopts(lowestOf));
     expect(three.path?.[1]).toBe('R5');
     expect(three.steps.length).toBe(23);
     expect(three.steps.at(-1)).toMatch(/^c proposeVoted → all: 2a\(1\.2 0: \[c0#1\]\)$/);
   });
 
   test('if it adopts the last vote that it reads, even with invariants off', () => {
-    const result = findViolation('agreement', size(3, 1, 3), (correct) =>
+    const result = findViolation('agreement', sizeOf(3, 1, 3), (correct) =>
       withoutInvariants(adopts((votes) => votes.at(-1))(correct)),
     );
     expect(result.path?.[0]).toMatch(/^proposeVoted does not depend on the order/);

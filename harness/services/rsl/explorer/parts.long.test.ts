@@ -8,34 +8,22 @@ import {
   systemReportJson,
 } from '../../../search/explorer/systemReport.ts';
 import { INSTANCES, rslInstance, sizeProblem } from './exploration.ts';
-import { type InstanceSize, validateSize } from './instance.ts';
+import { type InstanceSize, sizeOf, validateSize } from './instance.ts';
 import { refinementOf, rslModel } from './model.ts';
 import { PARTS, partOf, type RslPart } from './parts.ts';
-
-const size = (
-  replicas: number,
-  operations: number,
-  ballots: number,
-  restarts = 0,
-): InstanceSize => ({
-  replicas,
-  operations,
-  ballots,
-  restarts,
-});
 
 const partNamed = (name: string): RslPart => partOf(name) as RslPart;
 
 /** Smaller than the default sizes, so that all actions are reached quickly. */
 const SMALL: Readonly<Record<string, InstanceSize>> = {
-  agreement: size(2, 1, 2),
-  log: size(2, 2, 2),
-  restart: size(2, 1, 2, 1),
-  told: size(3, 1, 1),
-  'told-restart': size(2, 1, 1, 1),
-  takeover: size(3, 1, 2),
-  reads: size(2, 1, 2),
-  service: size(1, 1, 1, 1),
+  agreement: sizeOf(2, 1, 2),
+  log: sizeOf(2, 2, 2),
+  restart: sizeOf(2, 1, 2, 1),
+  told: sizeOf(3, 1, 1),
+  'told-restart': sizeOf(2, 1, 1, 1),
+  takeover: sizeOf(3, 1, 2),
+  reads: sizeOf(2, 1, 2),
+  service: sizeOf(1, 1, 1, 1),
 };
 
 // The invariants are checked exhaustively by `ironfleet explore rsl`, not here.
@@ -55,7 +43,7 @@ describe('the parts of a replicated service', () => {
         if (times > 0) taken.add(action);
       }
     }
-    const names = refinementOf(partNamed('service'), size(2, 1, 1)).protocol.actions;
+    const names = refinementOf(partNamed('service'), sizeOf(2, 1, 1)).protocol.actions;
     const all = [...names.map(({ name }) => name), RESTART, CLIENT_SENDS].filter(
       (name) => name !== 'ignore',
     );
@@ -90,19 +78,19 @@ describe('the parts of a replicated service', () => {
   });
 
   test('explain why a size is not supported', () => {
-    expect(sizeProblem(partNamed('catch-up'), size(2, 1, 1))).toBe(
+    expect(sizeProblem(partNamed('catch-up'), sizeOf(2, 1, 1))).toBe(
       'catch-up needs at least 3 replicas',
     );
-    expect(sizeProblem(partNamed('service'), size(2, 1, 2))).toBe('service has at most 1 ballot');
-    expect(validateSize(size(0, 1, 1))).toEqual(['there must be at least one replica']);
+    expect(sizeProblem(partNamed('service'), sizeOf(2, 1, 2))).toBe('service has at most 1 ballot');
+    expect(validateSize(sizeOf(0, 1, 1))).toEqual(['there must be at least one replica']);
   });
 
   test('fail if a step of the setup run is impossible', () => {
     const part = partNamed('agreement');
-    const correct = refinementOf(part, size(2, 1, 2));
+    const correct = refinementOf(part, sizeOf(2, 1, 2));
     const actions = correct.protocol.actions.filter(({ name }) => name !== 'changeView');
     const refinement = { ...correct, protocol: { ...correct.protocol, actions } };
-    expect(() => rslModel(part, size(2, 1, 2), { refinement })).toThrow(
+    expect(() => rslModel(part, sizeOf(2, 1, 2), { refinement })).toThrow(
       'the setup run fails: changeView cannot',
     );
   });
@@ -110,11 +98,14 @@ describe('the parts of a replicated service', () => {
 
 describe('the report of a replicated service', () => {
   const agreement = exploreInstance(
-    rslInstance({ part: partNamed('agreement'), size: size(2, 1, 2) }),
+    rslInstance({ part: partNamed('agreement'), size: sizeOf(2, 1, 2) }),
   );
-  const truncated = exploreInstance(rslInstance({ part: partNamed('log'), size: size(2, 2, 2) }), {
-    maxStates: 100,
-  });
+  const truncated = exploreInstance(
+    rslInstance({ part: partNamed('log'), size: sizeOf(2, 2, 2) }),
+    {
+      maxStates: 100,
+    },
+  );
 
   test('lists the omitted actions and the effect of symmetry reduction', () => {
     const text = instanceReport(agreement);
@@ -137,14 +128,18 @@ describe('the report of a replicated service', () => {
       JSON.stringify(systemReportJson([agreement, truncated])),
     );
     expect(refused).toBe(false);
-    expect(instances[0]).toMatchObject({ part: 'agreement', size: size(2, 1, 2), complete: true });
+    expect(instances[0]).toMatchObject({
+      part: 'agreement',
+      size: sizeOf(2, 1, 2),
+      complete: true,
+    });
     expect(instances[0].standFor).toBeGreaterThan(instances[0].distinctStates);
     expect(instances[1].bounds[0].bound).toBe('maxStates');
   });
 
   test('shows the counterexample of a violation', () => {
     const part = partNamed('agreement');
-    const correct = refinementOf(part, size(2, 1, 1));
+    const correct = refinementOf(part, sizeOf(2, 1, 1));
     const refinement = {
       ...correct,
       systemInvariants: {
@@ -154,7 +149,7 @@ describe('the report of a replicated service', () => {
             : undefined,
       },
     };
-    const violating = exploreInstance(rslInstance({ part, size: size(2, 1, 1) }, { refinement }));
+    const violating = exploreInstance(rslInstance({ part, size: sizeOf(2, 1, 1) }, { refinement }));
     expect(hasCounterexample(violating)).toBe(true);
     const lines = instanceReport(violating).split('\n');
     expect(lines).toContain('    ✗ X1');

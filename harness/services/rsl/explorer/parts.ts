@@ -13,7 +13,7 @@ import type { Replica } from '../../../../protocol/rsl/replica.ts';
 import type { Packet } from '../../../../spec/framework/environment.ts';
 import type { RslInitialState, RslSetupRun } from './initialStates.ts';
 import * as initialStates from './initialStates.ts';
-import type { InstanceSize } from './instance.ts';
+import { type InstanceSize, sizeOf } from './instance.ts';
 
 /** Actions that an instance leaves out, and why. */
 export interface OmittedActions {
@@ -87,18 +87,6 @@ const NO_VIEW_CHANGES: OmittedActions = {
   actions: VIEW_CHANGE_ACTIONS,
   because: 'the leader is never replaced',
 };
-
-const sizeOf = (
-  replicas: number,
-  operations: number,
-  ballots: number,
-  restarts = 0,
-): InstanceSize => ({
-  replicas,
-  operations,
-  ballots,
-  restarts,
-});
 
 export const PARTS: readonly RslPart[] = [
   {

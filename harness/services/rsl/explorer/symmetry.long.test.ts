@@ -7,7 +7,7 @@ import { explore } from '../../../search/explorer/breadthFirst.ts';
 import type { Symmetry } from '../../../search/explorer/symmetry.ts';
 import { MUTATIONS } from '../mistakes.ts';
 import type { RslInitialState } from './initialStates.ts';
-import type { InstanceSize } from './instance.ts';
+import { type InstanceSize, sizeOf } from './instance.ts';
 import {
   type RslModel,
   type RslModelOptions,
@@ -20,31 +20,19 @@ import { symmetryOf } from './symmetryCheck.ts';
 
 const partNamed = (name: string): RslPart => partOf(name) as RslPart;
 
-const size = (
-  replicas: number,
-  operations: number,
-  ballots: number,
-  restarts = 0,
-): InstanceSize => ({
-  replicas,
-  operations,
-  ballots,
-  restarts,
-});
-
 const run = (part: RslPart, size: InstanceSize, options: RslModelOptions) => {
   const model = rslModel(part, size, options);
   return { model, found: explore(model) };
 };
 
 const SMALL: readonly (readonly [name: string, size: InstanceSize, ratio: number])[] = [
-  ['agreement', size(3, 1, 2), 4.5],
-  ['agreement', size(2, 1, 3), 1.7],
-  ['agreement', size(4, 1, 1), 7],
-  ['log', size(2, 2, 2), 1.6],
-  ['execution', size(3, 2, 1), 1.5],
-  ['restart', size(3, 1, 1, 1), 1.6],
-  ['election', size(2, 1, 3), 1.5],
+  ['agreement', sizeOf(3, 1, 2), 4.5],
+  ['agreement', sizeOf(2, 1, 3), 1.7],
+  ['agreement', sizeOf(4, 1, 1), 7],
+  ['log', sizeOf(2, 2, 2), 1.6],
+  ['execution', sizeOf(3, 2, 1), 1.5],
+  ['restart', sizeOf(3, 1, 1, 1), 1.6],
+  ['election', sizeOf(2, 1, 3), 1.5],
 ];
 
 describe('symmetry reduction', () => {
@@ -63,24 +51,24 @@ describe('symmetry reduction', () => {
 
   test('cannot count the unreduced states if the initial state is asymmetric', () => {
     const part = partNamed('takeover');
-    expect(rslModel(part, size(4, 2, 2)).standFor).toBeUndefined();
-    expect(rslModel(part, size(4, 2, 2), { symmetry: false }).standFor).toBe(0);
+    expect(rslModel(part, sizeOf(4, 2, 2)).standFor).toBeUndefined();
+    expect(rslModel(part, sizeOf(4, 2, 2), { symmetry: false }).standFor).toBe(0);
   });
 
   /** Larger instances, each with the size of its symmetry group. */
   const LARGER: readonly (readonly [name: string, size: InstanceSize, renamings: number])[] = [
-    ['agreement', size(3, 1, 3), 6],
-    ['agreement', size(2, 1, 4), 2],
-    ['log', size(3, 2, 2), 6],
-    ['execution', size(3, 2, 2), 6],
-    ['restart', size(4, 1, 2, 1), 2],
-    ['catch-up', size(3, 2, 1), 1],
-    ['catch-up', size(4, 2, 1), 2],
-    ['takeover', size(4, 2, 2), 2],
-    ['election', size(3, 1, 3), 6],
-    ['service', size(3, 1, 1), 2],
-    ['gap', size(4, 2, 2), 2],
-    ['succession', size(4, 1, 2), 2],
+    ['agreement', sizeOf(3, 1, 3), 6],
+    ['agreement', sizeOf(2, 1, 4), 2],
+    ['log', sizeOf(3, 2, 2), 6],
+    ['execution', sizeOf(3, 2, 2), 6],
+    ['restart', sizeOf(4, 1, 2, 1), 2],
+    ['catch-up', sizeOf(3, 2, 1), 1],
+    ['catch-up', sizeOf(4, 2, 1), 2],
+    ['takeover', sizeOf(4, 2, 2), 2],
+    ['election', sizeOf(3, 1, 3), 6],
+    ['service', sizeOf(3, 1, 1), 2],
+    ['gap', sizeOf(4, 2, 2), 2],
+    ['succession', sizeOf(4, 1, 2), 2],
   ];
 
   test.each(LARGER)(
@@ -129,7 +117,7 @@ describe('symmetry reduction', () => {
     'does not change the length of the counterexample: $name',
     ({ change }) => {
       const part = partNamed('agreement');
-      const small = size(3, 1, 2);
+      const small = sizeOf(3, 1, 2);
       const correct = refinementOf(part, small);
       const refinement = { ...correct, protocol: change(correct.protocol) };
       const full = run(part, small, { refinement, symmetry: false }).found.counterexample;

@@ -2,25 +2,13 @@ import { describe, expect, test } from 'vitest';
 import type { Replica } from '../../../../protocol/rsl/replica.ts';
 import { explore } from '../../../search/explorer/breadthFirst.ts';
 import { NO_SYMMETRY } from '../../../search/explorer/symmetry.ts';
-import { type InstanceSize, NOW } from './instance.ts';
+import { NOW, sizeOf } from './instance.ts';
 import { refinementOf, rslModel } from './model.ts';
 import { type OmittedActions, PARTS, partOf, type RslPart } from './parts.ts';
 import { SetupRun } from './setupRun.ts';
 import { hasCompleteLog, symmetryOf } from './symmetryCheck.ts';
 
 const partNamed = (name: string): RslPart => partOf(name) as RslPart;
-
-const size = (
-  replicas: number,
-  operations: number,
-  ballots: number,
-  restarts = 0,
-): InstanceSize => ({
-  replicas,
-  operations,
-  ballots,
-  restarts,
-});
 
 /** Adds an omitted action back to a part. */
 const withAction = (part: RslPart, action: string): RslPart => ({
@@ -64,34 +52,34 @@ describe('symmetryOf', () => {
       except: () => [0],
     };
     const asymmetric = { ...part, without: [...part.without, omission] };
-    expect(() => symmetryOf(asymmetric, size(3, 2, 2))).toThrow('only some acceptors may vote');
+    expect(() => symmetryOf(asymmetric, sizeOf(3, 2, 2))).toThrow('only some acceptors may vote');
   });
 
   test('rejects acceptor symmetry if a replica stops or restarts', () => {
     const part = partNamed('agreement');
-    expect(() => symmetryOf(part, size(3, 1, 2, 1))).toThrow('restarts');
-    expect(() => symmetryOf({ ...part, stopped: [0] }, size(3, 1, 2))).toThrow('has stopped');
+    expect(() => symmetryOf(part, sizeOf(3, 1, 2, 1))).toThrow('restarts');
+    expect(() => symmetryOf({ ...part, stopped: [0] }, sizeOf(3, 1, 2))).toThrow('has stopped');
   });
 
   test('rejects acceptor symmetry if logs are truncated', () => {
     const part: RslPart = { ...partNamed('log'), parameters: { maxLogLength: 1 } };
-    expect(() => symmetryOf(part, size(3, 2, 2))).toThrow('shorter than the operations');
+    expect(() => symmetryOf(part, sizeOf(3, 2, 2))).toThrow('shorter than the operations');
     const { begin, parameters = {} } = partNamed('catch-up');
     const late: RslPart = { ...partNamed('log'), parameters: { ...parameters, maxLogLength: 2 } };
-    const initial = begin(new SetupRun(refinementOf(late, size(3, 2, 1)), NOW), size(3, 2, 1));
-    expect(symmetryOf(late, size(3, 2, 1)).size).toBe(6);
-    expect(symmetryOf(late, size(3, 2, 1), initial)).toBe(NO_SYMMETRY);
+    const initial = begin(new SetupRun(refinementOf(late, sizeOf(3, 2, 1)), NOW), sizeOf(3, 2, 1));
+    expect(symmetryOf(late, sizeOf(3, 2, 1)).size).toBe(6);
+    expect(symmetryOf(late, sizeOf(3, 2, 1), initial)).toBe(NO_SYMMETRY);
   });
 
   test('rejects replica symmetry if a replica may lead', () => {
     const part = withAction(partNamed('election'), 'startPhase1');
-    expect(() => symmetryOf(part, size(3, 1, 2))).toThrow('may lead');
+    expect(() => symmetryOf(part, sizeOf(3, 1, 2))).toThrow('may lead');
   });
 
   test.each([
-    ['agreement', size(2, 1, 2)],
-    ['log', size(2, 2, 2)],
-    ['execution', size(2, 2, 2)],
+    ['agreement', sizeOf(2, 1, 2)],
+    ['log', sizeOf(2, 2, 2)],
+    ['execution', sizeOf(2, 2, 2)],
   ])('is right that no log is ever truncated in part %s', (name, size) => {
     const part = partNamed(name);
     const correct = refinementOf(part, size);

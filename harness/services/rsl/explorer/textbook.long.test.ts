@@ -1,7 +1,7 @@
 import { describe, expect, test } from 'vitest';
 import { type Exploration, explore } from '../../../search/explorer/breadthFirst.ts';
 import { textbookModel } from '../../../search/explorer/textbookModel.ts';
-import { type InstanceSize, NOW } from './instance.ts';
+import { type InstanceSize, NOW, sizeOf } from './instance.ts';
 import { type RslModelOptions, refinementOf, rslModel, stepFilter } from './model.ts';
 import { partOf, type RslPart } from './parts.ts';
 import { SetupRun } from './setupRun.ts';
@@ -46,20 +46,13 @@ const statistics = ({
 const exploreOptimised = (part: RslPart, size: InstanceSize, options: RslModelOptions) =>
   explore(rslModel(part, size, { symmetry: false, normal: false, ...options }));
 
-const size = (replicas: number, operations: number, ballots: number): InstanceSize => ({
-  replicas,
-  operations,
-  ballots,
-  restarts: 0,
-});
-
 const SMALL: readonly (readonly [name: string, size: InstanceSize])[] = [
-  ['agreement', size(1, 1, 2)],
-  ['agreement', size(2, 1, 1)],
-  ['agreement', size(2, 1, 2)],
-  ['log', size(2, 2, 1)],
-  ['execution', size(3, 2, 1)],
-  ['election', size(2, 1, 2)],
+  ['agreement', sizeOf(1, 1, 2)],
+  ['agreement', sizeOf(2, 1, 1)],
+  ['agreement', sizeOf(2, 1, 2)],
+  ['log', sizeOf(2, 2, 1)],
+  ['execution', sizeOf(3, 2, 1)],
+  ['election', sizeOf(2, 1, 2)],
 ];
 
 describe('a part of a replicated service', () => {
