@@ -8,7 +8,8 @@ import type { FaultCounts, FaultPlan } from './faults.ts';
 import type { MachineFault } from './machine.ts';
 import type { FaultyNetwork } from './network.ts';
 import type { Random } from './random.ts';
-import type { SimPacket, SimWorld } from './world.ts';
+import type { SimWorld } from './world.ts';
+import type { SimPacket } from './worldEvent.ts';
 
 /** The operations that the simulator provides to the adversary. */
 export interface FaultInjector<P> {

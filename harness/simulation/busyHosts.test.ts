@@ -5,7 +5,7 @@ import { pingService } from '../testing/pingProtocol.ts';
 import { ProtocolWorld } from './protocolWorld.ts';
 import { Random } from './random.ts';
 import { SimulatedIo, takeStep } from './simulatedIo.ts';
-import type { WorldEvent } from './world.ts';
+import type { WorldEvent } from './worldEvent.ts';
 
 /** The hosts are busy while this action is enabled. */
 const URGENT = ['greet'];

@@ -18,7 +18,7 @@ import { type HelloOf, SimulatedConnections } from './connections.ts';
 import type { Random } from './random.ts';
 import type { ReportedCalls } from './reportedCalls.ts';
 import { VirtualTimers } from './virtualTimers.ts';
-import type { ActionChoice } from './world.ts';
+import type { ActionChoice } from './worldEvent.ts';
 
 interface RequestOptions extends SubmitOptions {
   /** Marks the request as read-only. A library may ignore this. */

@@ -16,12 +16,12 @@ import { HistoryViolation } from '../../refinement/framework/violation.ts';
 import type { EndPoint } from '../../spec/framework/environment.ts';
 import type { SimulatedCaller } from './caller.ts';
 import type { Callers } from './callers.ts';
-import { Cluster, type FramedPacket } from './cluster.ts';
+import { Cluster } from './cluster.ts';
 import type { AnnouncedMembers } from './connections.ts';
 import type { Random } from './random.ts';
 import type { ReportedCalls } from './reportedCalls.ts';
 import type { SimulatedService } from './service.ts';
-import type { ActionChoice } from './world.ts';
+import type { ActionChoice, FramedPacket } from './worldEvent.ts';
 
 const ONLY_MEMBERS = 'a client library sends requests only to members, as far as it was told';
 

@@ -19,23 +19,18 @@ import { type Boundary, HostViolation } from '../../refinement/framework/violati
 import type { EndPoint, Packet } from '../../spec/framework/environment.ts';
 import { checkArbitraryStates } from './arbitraryStates.ts';
 import type { Callers } from './callers.ts';
-import { type DurableHostMonitor, DurableHosts, type RecoveryReport } from './durableHosts.ts';
+import { type DurableHostMonitor, DurableHosts } from './durableHosts.ts';
 import type { HistoryCheckStats, HistoryRecorder } from './historyRecorder.ts';
 import type { RecoveryCheck } from './hostStorage.ts';
 import type { BoundedLiveness } from './liveness.ts';
+import type { RecoveryReport } from './machine.ts';
 import type { Random } from './random.ts';
 import type { SimulatedService } from './service.ts';
 import { SimulatedFlow, withReleaseCheck } from './simulatedFlow.ts';
 import { frameOf, SimulatedIo, type StepContext, takeStep } from './simulatedIo.ts';
 import { HUGE_BYTES, malformedBytes, STRANGERS } from './strangers.ts';
-import {
-  type ActionChoice,
-  type ForgedMessage,
-  type Machines,
-  type SimPacket,
-  SimWorld,
-  type StepReport,
-} from './world.ts';
+import { type ForgedMessage, type Machines, SimWorld, type StepReport } from './world.ts';
+import type { ActionChoice, FramedPacket } from './worldEvent.ts';
 
 /** The longest payload that the simulated network carries, in bytes. */
 const MAX_PAYLOAD = 1 << 20;
@@ -46,12 +41,6 @@ const SPLIT_EVERY = 8;
  */
 const FORGE_RATE = 0.5;
 const EMPTY = new Uint8Array(0);
-
-/** A packet of bytes in the simulated network. */
-export interface FramedPacket extends SimPacket<Uint8Array> {
-  /** The bytes as they travel on a stream. */
-  readonly frame: Uint8Array;
-}
 
 export class Cluster<Impl extends Host, State, Message, Ghost, Spec>
   extends SimWorld<Uint8Array, FramedPacket>

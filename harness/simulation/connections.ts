@@ -8,7 +8,7 @@
 import type { ClientNetwork, NetworkListener } from '../../impl/client/network.ts';
 import type { Hello } from '../../impl/network/hello.ts';
 import type { EndPoint } from '../../spec/framework/environment.ts';
-import type { FramedPacket } from './cluster.ts';
+import type { FramedPacket } from './worldEvent.ts';
 
 /** The membership of a service, as its hosts announce it to clients. */
 export interface AnnouncedMembers {

@@ -12,18 +12,19 @@ import { RESTART } from '../../refinement/framework/systemRefinement.ts';
 import { RecoveryViolation } from '../../refinement/framework/violation.ts';
 import type { EndPoint } from '../../spec/framework/environment.ts';
 import type { Violation } from '../../spec/framework/verdict.ts';
-import type { FramedPacket } from './cluster.ts';
-import type { RecoveryCheck } from './hostStorage.ts';
+import type { RecoveryCheck, StepWrites } from './hostStorage.ts';
 import {
   DISK_LOST,
   emptyMachineGoals,
   type MachineFault,
   type MachineGoals,
   PLAIN_FAULT,
+  type RecoveryReport,
   type RestartResult,
   SimulatedMachine,
 } from './machine.ts';
-import type { Machines, WorldEvent } from './world.ts';
+import type { Machines } from './world.ts';
+import type { FramedPacket, WorldEvent } from './worldEvent.ts';
 
 /** Creates durable hosts and checks their steps. */
 export interface DurableHostMonitor<Impl> {
@@ -45,21 +46,6 @@ export interface DurableHostMonitor<Impl> {
   observeRestart(host: number, impl: Impl, recovery: RecoveryReport): void;
   readonly seen: { readonly steps: number };
   readonly listener: { event(event: WorldEvent<never>): void } | undefined;
-}
-
-/** The disk writes of one step. */
-export interface StepWrites {
-  /** The batch that has the record of the step, or of the packet that it received. */
-  readonly batch?: number | undefined;
-  /** True if the host started a snapshot. */
-  readonly saves?: boolean;
-}
-
-/** Why a host crashed, and how much of its data survived. */
-export interface RecoveryReport extends Pick<RestartResult, 'kept' | 'savedUpTo'> {
-  readonly stoppedBy: MachineFault['kind'];
-  /** A human-readable summary. */
-  readonly note: string;
 }
 
 export class DurableHosts<Impl extends DurableHost> implements Machines {

@@ -11,7 +11,14 @@ import type {
   Storage,
 } from '../../impl/framework/durable.ts';
 import type { DurableStore } from '../../impl/storage/durableStore.ts';
-import type { StepWrites } from './durableHosts.ts';
+
+/** The disk writes of one step. */
+export interface StepWrites {
+  /** The batch that has the record of the step, or of the packet that it received. */
+  readonly batch?: number | undefined;
+  /** True if the host started a snapshot. */
+  readonly saves?: boolean;
+}
 
 /** Creates a fresh host, fills it with `recover`, and compares it with the state that must survive a restart. */
 export type RecoveryCheck = (recover: (host: DurableHost) => void) => void;

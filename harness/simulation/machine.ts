@@ -15,8 +15,7 @@ import { PeerStores } from '../../impl/storage/peerStores.ts';
 import { recoverHost } from '../../impl/storage/recovery.ts';
 import { WriteAheadQueue } from '../../impl/storage/writeAhead.ts';
 import type { EndPoint } from '../../spec/framework/environment.ts';
-import type { StepWrites } from './durableHosts.ts';
-import { HostStorage, type SnapshotWrite } from './hostStorage.ts';
+import { HostStorage, type SnapshotWrite, type StepWrites } from './hostStorage.ts';
 import { Random } from './random.ts';
 import { type DiskOperation, SimulatedDisk } from './simulatedDisk.ts';
 
@@ -120,6 +119,13 @@ export interface RestartResult {
   readonly savedUpTo: number;
   /** True if a snapshot was being saved when the host stopped. */
   readonly wasSaving: boolean;
+}
+
+/** Why a host crashed, and how much of its data survived. */
+export interface RecoveryReport extends Pick<RestartResult, 'kept' | 'savedUpTo'> {
+  readonly stoppedBy: MachineFault['kind'];
+  /** A human-readable summary. */
+  readonly note: string;
 }
 
 export class SimulatedMachine<Impl extends DurableHost> {

@@ -2,7 +2,7 @@ import { describe, expect, test } from 'vitest';
 import { emptyFaultCounts, type FaultPlan, NO_FAULTS } from './faults.ts';
 import { FaultyNetwork, LinkCuts } from './network.ts';
 import { Random } from './random.ts';
-import type { SimPacket } from './world.ts';
+import type { SimPacket } from './worldEvent.ts';
 
 const NAMES = ['a', 'b', 'c'];
 const packet = (src: string, dst: string): SimPacket<string> => ({ src, dst, msg: 'x', index: 0 });

@@ -9,7 +9,7 @@ import {
 } from '../testing/pingProtocol.ts';
 import { ProtocolWorld } from './protocolWorld.ts';
 import { Random } from './random.ts';
-import type { SimPacket, WorldEvent } from './world.ts';
+import type { SimPacket, WorldEvent } from './worldEvent.ts';
 
 /** Returns a world in which `a` has sent its first packet to `b`, and that packet. */
 function afterFirstSend() {

@@ -23,7 +23,8 @@ import { ActionScheduler, type EnabledAction } from './actionScheduler.ts';
 import { Random } from './random.ts';
 import type { SimulatedProtocol } from './service.ts';
 import { STRANGERS } from './strangers.ts';
-import { type ActionChoice, type ForgedMessage, type SimPacket, SimWorld } from './world.ts';
+import { type ForgedMessage, SimWorld } from './world.ts';
+import type { ActionChoice, SimPacket } from './worldEvent.ts';
 
 const NO_PACKETS: readonly never[] = [];
 /** Probability of delivery to a busy host. */

@@ -18,9 +18,10 @@ import type { Ghost } from '../../refinement/sht/ghost.ts';
 import { shtRefinement } from '../../refinement/sht/service.ts';
 import type { EndPoint } from '../../spec/framework/environment.ts';
 import type { State } from '../../spec/sht/service.ts';
-import { Cluster, type FramedPacket } from '../simulation/cluster.ts';
+import { Cluster } from '../simulation/cluster.ts';
 import { Random } from '../simulation/random.ts';
 import type { VirtualTimers } from '../simulation/virtualTimers.ts';
+import type { FramedPacket } from '../simulation/worldEvent.ts';
 import { TimedConnections, type Timing } from './timedConnections.ts';
 
 /** A message that a client wrote to a connection. */

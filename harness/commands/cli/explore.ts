@@ -1,23 +1,10 @@
 import { availableParallelism } from 'node:os';
 import type { Command } from 'commander';
 import { byteCount, seconds } from '../../../impl/commandLine/quantity.ts';
+import type { ExploreFlags } from './exploreCommandOptions.ts';
 import { optionValue, wholeNumber } from './keyValueArguments.ts';
 import { addSystemCommand } from './systemCommand.ts';
 import { inThread, type StopRequest } from './thread.ts';
-
-interface Options {
-  readonly liveness: boolean;
-  readonly invariants: boolean;
-  readonly checkDeadlock?: boolean;
-  readonly checkOrder?: boolean;
-  readonly maxStates: number;
-  readonly maxSeconds?: number | undefined;
-  readonly maxMemory?: number;
-  readonly jobs: number;
-  readonly json?: boolean;
-  readonly report?: string;
-  readonly export?: string;
-}
 
 const DEFAULT_MEMORY = 2 ** 30;
 
@@ -71,7 +58,7 @@ export function register(program: Command): void {
     .option('--export <path>', 'export it for another tool, as `ironfleet replay` does')
     .option('--json', 'print the result as one line of JSON')
     .addHelpText('after', () => (systemHelp === undefined ? HELP : ''))
-    .action(async (system: string, options: Options) => {
+    .action(async (system: string, options: ExploreFlags) => {
       const explore = async (stop: StopRequest): Promise<number> => {
         const { exploreCommand } = await import('./exploreCommand.ts');
         const { maxMemory = DEFAULT_MEMORY } = options;
@@ -79,10 +66,4 @@ export function register(program: Command): void {
       };
       process.exitCode = await inThread(explore, { reports: true, asks: true });
     });
-}
-
-export interface ExploreCommandOptions extends Options {
-  readonly maxMemory: number;
-  /** Stops the search, which then reports its results so far. */
-  readonly signal: StopRequest;
 }

@@ -13,7 +13,7 @@ import { exploreUntilViolation } from '../../search/explorer/firstViolation.ts';
 import { combinedJson, summary } from '../../search/explorer/systemReport.ts';
 import { LIST } from '../../search/explorer/withMutations.ts';
 import { loadExploration } from '../../system/load.ts';
-import type { ExploreCommandOptions } from './explore.ts';
+import type { ExploreCommandOptions } from './exploreCommandOptions.ts';
 import { checksOf, exploreInParallel, TimeBudget } from './exploreInParallel.ts';
 import { exploreWithProgress } from './exploreProgress.ts';
 import { writeResults } from './writeResults.ts';

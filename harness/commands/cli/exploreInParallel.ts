@@ -7,7 +7,7 @@ import { ThreadPool } from '../../search/campaign/threadPool.ts';
 import type { InstanceFindings } from '../../search/explorer/findings.ts';
 import type { InstanceJob } from '../../search/explorer/instanceThread.ts';
 import { HangDetector } from '../../system/hangDetector.ts';
-import type { ExploreCommandOptions } from './explore.ts';
+import type { ExploreCommandOptions } from './exploreCommandOptions.ts';
 import { clearProgress, printParallelProgress, progressEvery } from './exploreProgress.ts';
 import { explainOutOfMemory, reportHang } from './thread.ts';
 

@@ -1,7 +1,7 @@
 /** # Progress output of `ironfleet explore` */
 import { showCount } from '../../../impl/commandLine/counts.ts';
 import type { ExploreOptions, ExplorerProgress } from '../../search/explorer/breadthFirst.ts';
-import type { ExploreCommandOptions } from './explore.ts';
+import type { ExploreCommandOptions } from './exploreCommandOptions.ts';
 import { formatSeconds } from './progress.ts';
 
 const CLEAR_LINE = '\r\u001b[2K';

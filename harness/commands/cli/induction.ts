@@ -1,15 +1,8 @@
 import type { Command } from 'commander';
+import type { InductionFlags } from './inductionCommand.ts';
 import { wholeNumber } from './keyValueArguments.ts';
 import { addSystemCommand } from './systemCommand.ts';
 import { inThread, type StopRequest } from './thread.ts';
-
-interface Options {
-  readonly states?: number;
-  readonly seed: number;
-  readonly only?: string;
-  readonly table?: boolean;
-  readonly json?: boolean;
-}
 
 const HELP = `
 An invariant is inductive if no step leads from a state in which it holds to one
@@ -39,16 +32,11 @@ export function register(program: Command): void {
     .option('--table', 'find the dependencies of every invariant (slow)')
     .option('--json', 'print the result as one line of JSON')
     .addHelpText('after', HELP)
-    .action(async (system: string, options: Options) => {
+    .action(async (system: string, options: InductionFlags) => {
       const search = async (signal: StopRequest): Promise<number> => {
         const { inductionCommand } = await import('./inductionCommand.ts');
         return inductionCommand(system, { ...options, signal });
       };
       process.exitCode = await inThread(search, { asks: true });
     });
-}
-
-export interface InductionCommandOptions extends Options {
-  /** Read in each state, which signals to the watchdog that the search is making progress. */
-  readonly signal: StopRequest;
 }

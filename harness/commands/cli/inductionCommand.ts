@@ -14,9 +14,21 @@ import { search } from '../../search/induction/search.ts';
 import { shrink } from '../../search/induction/shrink.ts';
 import { supportingInvariants } from '../../search/induction/supportingInvariants.ts';
 import { loadSystem } from '../../system/load.ts';
-import type { InductionCommandOptions } from './induction.ts';
 import { showProgress } from './progress.ts';
 import type { StopRequest } from './thread.ts';
+
+export interface InductionFlags {
+  readonly states?: number;
+  readonly seed: number;
+  readonly only?: string;
+  readonly table?: boolean;
+  readonly json?: boolean;
+}
+
+export interface InductionCommandOptions extends InductionFlags {
+  /** Read in each state, which signals to the watchdog that the search is making progress. */
+  readonly signal: StopRequest;
+}
 
 /** Checking this many states takes half a minute or more. */
 const DEFAULT_STATES = 10_000;

@@ -1,4 +1,5 @@
 import type { Command } from 'commander';
+import type { MonitorOptions } from './monitorCommand.ts';
 import { inThread } from './thread.ts';
 
 const HELP = `
@@ -21,11 +22,6 @@ traces too; a folder is scanned for new ones.
 
 The exit code is 0 if every step is allowed, 1 for a violation or if no host took a step, and
 2 for wrong usage, or if a trace could not be read to its end.`;
-
-export interface MonitorOptions {
-  readonly json?: boolean;
-  readonly report?: string;
-}
 
 export function register(program: Command): void {
   program

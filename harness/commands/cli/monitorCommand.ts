@@ -8,11 +8,15 @@ import { LiveCheck } from '../../evidence/monitor/liveCheck.ts';
 import type { TraceReport } from '../../evidence/trace/checkTraces.ts';
 import { describeReport, reportJson, verdictOf } from '../../evidence/trace/report.ts';
 import { systemsOf } from '../../system/load.ts';
-import type { MonitorOptions } from './monitor.ts';
 import { printReport } from './printReport.ts';
 import type { StopRequest } from './thread.ts';
 import { writeResults } from './writeResults.ts';
 import { prepareViews, writeViews } from './writeViews.ts';
+
+export interface MonitorOptions {
+  readonly json?: boolean;
+  readonly report?: string;
+}
 
 /** How long to check steps before yielding to signal handlers and the display. */
 const SLICE_MS = 100;

@@ -21,9 +21,19 @@ import { isItf, reproductionIn } from '../../views/export/modelTrace.ts';
 import { findDivergence, followTrace, formatDivergence } from '../../views/export/replayTrace.ts';
 import { convertTlcTrace } from '../../views/export/tlcTrace.ts';
 import { printReport } from './printReport.ts';
-import type { ReplayOptions } from './replay.ts';
 import { writeResults } from './writeResults.ts';
 import { prepareViews, writeViews } from './writeViews.ts';
+
+export interface ReplayOptions {
+  readonly system?: string;
+  readonly level?: Level;
+  readonly full?: boolean;
+  readonly report?: string;
+  readonly export?: string;
+  readonly json?: boolean;
+  readonly inspect?: string | true;
+  readonly inspectPort?: number;
+}
 
 export async function replayCommand(path: string, options: ReplayOptions): Promise<number> {
   prepareViews(options);

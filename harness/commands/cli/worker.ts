@@ -1,11 +1,6 @@
 import type { Command } from 'commander';
 import { wholeNumber } from './keyValueArguments.ts';
-
-export interface WorkerCommandOptions {
-  readonly queue?: string | true;
-  readonly jobs?: number;
-  readonly module?: readonly string[];
-}
+import type { WorkerCommandOptions } from './workerCommand.ts';
 
 const HELP = `
 Start one on each machine, in any order, before or during campaigns:

@@ -1,7 +1,9 @@
 /** # The interface between a system and the interactive stepper */
 import type { Packet } from '../../../spec/framework/environment.ts';
+import type { Fingerprint } from '../../../spec/framework/support/fingerprint.ts';
 import type { Source } from '../../search/campaign/sourceLocation.ts';
-import type { SteppableModel } from './stepper.ts';
+import type { HostsView } from '../../search/explorer/hostsView.ts';
+import type { Model } from '../../search/explorer/model.ts';
 
 /** Selects the correct protocol. */
 export const NO_MUTATION = 'none';
@@ -10,6 +12,12 @@ export const NO_MUTATION = 'none';
 export interface HostLine {
   readonly field: string;
   readonly text: string;
+}
+
+/** A model of hosts in which steps are never merged. */
+export interface SteppableModel<State, Label> extends Model<State, Label> {
+  readonly hosts: HostsView<State, Label>;
+  fingerprint(state: State): Fingerprint;
 }
 
 export interface SteppedSystem {

@@ -12,17 +12,11 @@ import {
 } from '../../../refinement/framework/violation.ts';
 import type { Packet } from '../../../spec/framework/environment.ts';
 import { equal } from '../../../spec/framework/equal.ts';
-import type { RecoveryReport } from '../../simulation/durableHosts.ts';
+import type { RecoveryReport } from '../../simulation/machine.ts';
 import type { HealPlan } from '../../simulation/plan.ts';
 import type { Level } from '../../simulation/simulatedLevel.ts';
-import type {
-  FaultEvent,
-  SimPacket,
-  SimWorld,
-  StepReport,
-  WorldEvent,
-  WorldListener,
-} from '../../simulation/world.ts';
+import type { SimWorld, StepReport, WorldListener } from '../../simulation/world.ts';
+import type { FaultEvent, SimPacket, WorldEvent } from '../../simulation/worldEvent.ts';
 import { findLostStep, SNAPSHOT_STARTED } from './findLostStep.ts';
 import type { BehaviourRecord, Participant, RecordedSpec } from './record.ts';
 import {

@@ -14,7 +14,8 @@ import { NO_FAULTS } from '../../simulation/faults.ts';
 import { type MachineFault, machineFault, PLAIN_FAULT } from '../../simulation/machine.ts';
 import { type HealPlan, healPlan } from '../../simulation/plan.ts';
 import { Simulation } from '../../simulation/simulation.ts';
-import type { SimPacket, SimWorld, WorldEvent } from '../../simulation/world.ts';
+import type { SimWorld } from '../../simulation/world.ts';
+import type { SimPacket, WorldEvent } from '../../simulation/worldEvent.ts';
 
 const back = z.int().min(0);
 

@@ -20,7 +20,7 @@ import { ApplicationViolation } from '../../../refinement/framework/violation.ts
 import type { Application } from '../../../spec/apps/application.ts';
 import { type Arbitrary, toLocalArbitrary } from '../../search/campaign/arbitrary.ts';
 import { catchViolation } from '../../search/campaign/behaviourRun.ts';
-import { RESTORE_METHODS } from './guidedEvents.ts';
+import { type ByteCorruption, RESTORE_METHODS, type ServiceEvent } from './guidedEvents.ts';
 
 export interface ServiceTrial {
   /** Generates valid requests. */
@@ -33,28 +33,6 @@ export interface ServiceTrial {
   readonly seed?: number;
   /** The states are compared after every n-th request. Default: 1. */
   readonly every?: number;
-}
-
-/** One event of a test sequence. */
-export type ServiceEvent =
-  | { readonly type: 'ask'; readonly request: Uint8Array }
-  /** Replaces the service with a copy restored by this method, and repeats the latest reads. */
-  | { readonly type: 'restore'; readonly method?: (typeof RESTORE_METHODS)[number] }
-  /** Starts a snapshot. */
-  | { readonly type: 'snapshot' }
-  /** Reads the next chunk of an open snapshot. A complete snapshot must be restorable. */
-  | { readonly type: 'readPiece'; readonly of: number }
-  /** Tries to restore the service from a corrupted copy of its serialised state. */
-  | { readonly type: 'restoreChanged'; readonly change: ByteCorruption };
-
-/** Damage to bytes, applied in this order: repeat them, truncate, append, alter one byte. */
-export interface ByteCorruption {
-  readonly twice: boolean;
-  readonly drop: number;
-  readonly add: Uint8Array;
-  /** The position of the altered byte as a fraction of the length. `by` is added to that byte. */
-  readonly at: number;
-  readonly by: number;
 }
 
 export interface ServiceFinding {

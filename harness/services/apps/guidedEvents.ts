@@ -8,7 +8,6 @@ import { ofBytes } from '../../../refinement/framework/byteStrings.ts';
 import type { Application, AppState } from '../../../spec/apps/application.ts';
 import type { Bytes } from '../../../spec/framework/bytes.ts';
 import type { Random } from '../../simulation/random.ts';
-import type { ServiceEvent } from './checkService.ts';
 import type { HandledRequest } from './limits.ts';
 
 export interface RequestGuide {
@@ -29,6 +28,28 @@ const CANDIDATES = 2;
 const [RESTORE_RATE, SNAPSHOT_RATE, CORRUPTION_RATE] = [0.03, 0.04, 0.04];
 
 export const RESTORE_METHODS = ['deserializeInSteps', 'deserialize', 'restore'] as const;
+
+/** One event of a test sequence. */
+export type ServiceEvent =
+  | { readonly type: 'ask'; readonly request: Uint8Array }
+  /** Replaces the service with a copy restored by this method, and repeats the latest reads. */
+  | { readonly type: 'restore'; readonly method?: (typeof RESTORE_METHODS)[number] }
+  /** Starts a snapshot. */
+  | { readonly type: 'snapshot' }
+  /** Reads the next chunk of an open snapshot. A complete snapshot must be restorable. */
+  | { readonly type: 'readPiece'; readonly of: number }
+  /** Tries to restore the service from a corrupted copy of its serialised state. */
+  | { readonly type: 'restoreChanged'; readonly change: ByteCorruption };
+
+/** Damage to bytes, applied in this order: repeat them, truncate, append, alter one byte. */
+export interface ByteCorruption {
+  readonly twice: boolean;
+  readonly drop: number;
+  readonly add: Uint8Array;
+  /** The position of the altered byte as a fraction of the length. `by` is added to that byte. */
+  readonly at: number;
+  readonly by: number;
+}
 
 /** Returns the events, each request with the application's result, and the hit count of each branch. */
 export function guidedEvents(guide: RequestGuide, random: Random) {

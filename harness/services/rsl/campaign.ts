@@ -33,6 +33,7 @@ import {
 } from '../../search/campaign/settings.ts';
 import { NO_FAULTS } from '../../simulation/faults.ts';
 import {
+  APPLICATIONS,
   MAX_CLIENTS,
   MAX_REPLICAS,
   type RslConfig,
@@ -41,7 +42,7 @@ import {
   rslHostConfig,
 } from './configuration.ts';
 import { executesOnce, rslHosts, rslProtocol } from './hosts.ts';
-import { APPLICATIONS, SMALL_BUDGETS } from './requests.ts';
+import { SMALL_BUDGETS } from './requests.ts';
 
 const { maxInteger, ...SERVER_SETTINGS } = settingsFor(PARAMETERS, {
   maxLogLength: 'operations in flight, at most (default: 1 to 7)',

@@ -3,7 +3,10 @@ import { z } from 'zod';
 import { rslParameters } from '../../evidence/trace/parameters.ts';
 import { librarySettings } from '../../search/campaign/clientLibrary.ts';
 import { namesOf } from '../../simulation/names.ts';
-import { APPLICATIONS } from './requests.ts';
+
+export const APPLICATIONS = ['counter', 'kv', 'store'] as const;
+
+export type ApplicationName = (typeof APPLICATIONS)[number];
 
 /** Replicas are named by single letters. */
 export const MAX_REPLICAS = 26;

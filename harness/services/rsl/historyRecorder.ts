@@ -21,7 +21,8 @@ import type { Bytes } from '../../../spec/framework/bytes.ts';
 import type { EndPoint, Packet } from '../../../spec/framework/environment.ts';
 import { HistoryRecorder } from '../../simulation/historyRecorder.ts';
 import type { ReportedCalls } from '../../simulation/reportedCalls.ts';
-import { type ApplicationName, WORKLOADS } from './requests.ts';
+import type { ApplicationName } from './configuration.ts';
+import { WORKLOADS } from './requests.ts';
 
 interface RecordedCall {
   readonly client: EndPoint;

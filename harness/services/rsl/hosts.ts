@@ -48,13 +48,13 @@ import { administratorsOf } from './administrator.ts';
 import { arbitraryReplicas } from './arbitraryReplicas.ts';
 import { rslCallers } from './callers.ts';
 import { clausesFor, hasNoReads } from './clauses.ts';
-import { type RslConfig, replicasOf } from './configuration.ts';
+import { type ApplicationName, type RslConfig, replicasOf } from './configuration.ts';
 import { forgedMessage } from './forgedMessages.ts';
 import { durabilityGoals, goalsOf } from './goals.ts';
 import { RslHistoryRecorder } from './historyRecorder.ts';
 import { leaderRules } from './leaderRules.ts';
 import { expectReply, IMPL_TIMING } from './liveness.ts';
-import { type ApplicationName, clientsOf, oneRequestFillsBatch, WORKLOADS } from './requests.ts';
+import { clientsOf, oneRequestFillsBatch, WORKLOADS } from './requests.ts';
 
 const RECEIVERS = Object.fromEntries(
   Object.entries(RECEIVED_BY).map(([type, actions]) => [

@@ -85,12 +85,8 @@ import type {
 } from '../../simulation/liveness.ts';
 import { Random } from '../../simulation/random.ts';
 import { PersistentClient } from '../../simulation/requestClient.ts';
-import {
-  type ApplicationName,
-  clientProtocolFor,
-  MAX_REQUEST_BYTES,
-  WORKLOADS,
-} from './requests.ts';
+import type { ApplicationName } from './configuration.ts';
+import { clientProtocolFor, MAX_REQUEST_BYTES, WORKLOADS } from './requests.ts';
 
 /** The client's retry period (A), in milliseconds. */
 const CLIENT_PERIOD = 50;

@@ -5,10 +5,10 @@ import { counter } from '../../../spec/apps/counter.ts';
 import { ProtocolWorld } from '../../simulation/protocolWorld.ts';
 import { Random } from '../../simulation/random.ts';
 import { rslProtocolCampaign } from './campaign.ts';
-import { type RslConfig, replicasOf } from './configuration.ts';
+import { APPLICATIONS, type RslConfig, replicasOf } from './configuration.ts';
 import { forgedMessage } from './forgedMessages.ts';
 import { rslProtocol } from './hosts.ts';
-import { APPLICATIONS, clientProtocolFor, MALFORMED_REQUESTS } from './requests.ts';
+import { clientProtocolFor, MALFORMED_REQUESTS } from './requests.ts';
 
 const CONFIG: RslConfig = { replicas: 3, application: 'counter', clients: 2, parameters: DEFAULT };
 

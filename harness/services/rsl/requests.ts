@@ -11,10 +11,7 @@ import type { Bytes } from '../../../spec/framework/bytes.ts';
 import type { EndPoint } from '../../../spec/framework/environment.ts';
 import type { Random } from '../../simulation/random.ts';
 import { RequestClient, type RequestFormat } from '../../simulation/requestClient.ts';
-import type { RslConfig } from './configuration.ts';
-
-export const APPLICATIONS = ['counter', 'kv', 'store'] as const;
-export type ApplicationName = (typeof APPLICATIONS)[number];
+import type { ApplicationName, RslConfig } from './configuration.ts';
 
 interface ApplicationWorkload {
   readonly application: Application;

@@ -18,32 +18,15 @@ import type { Random } from '../../simulation/random.ts';
 import {
   CLIENTS,
   type ClientKind,
-  COORDINATION,
   COUNTERS,
   KEYS,
-  OPERATIONS,
   OPERATOR,
   type OperatorTask,
   type ServiceDeployment,
   serverNames,
-  TASKS,
 } from './deployments.ts';
+import { type ScheduledCall, scheduledCall } from './scheduledCall.ts';
 import { lastCalls, randomTimedCalls } from './timeScenario.ts';
-
-const call = z.strictObject({
-  client: z.string(),
-  at: z.number().min(0).max(1e9),
-  op: z.enum([...OPERATIONS, ...COORDINATION, ...TASKS, 'probe']),
-  key: z.string().max(100).optional(),
-  /** Makes the value that it writes unique. */
-  id: z.int().min(0),
-  /** The value is padded to this length. */
-  bytes: z.int().min(0).max(1e7).optional(),
-  /** The time to live of its key or its lock. */
-  ttl: z.int().min(1).max(1e9).optional(),
-  /** True if the call is pipelined: it does not wait for the previous one. */
-  together: z.boolean().optional(),
-});
 
 const setup = z.strictObject({
   servers: z.int().min(1).max(26),
@@ -59,10 +42,9 @@ const setup = z.strictObject({
 export const scenario = z.strictObject({
   ...ANY_SCENARIO,
   setup,
-  calls: z.array(call).max(1_000_000),
+  calls: z.array(scheduledCall).max(1_000_000),
 });
 
-export type ScheduledCall = Readonly<z.infer<typeof call>>;
 export type ServerSetup = Readonly<z.infer<typeof setup>>;
 export type ServerScenario = Readonly<z.infer<typeof scenario>>;
 

@@ -2,7 +2,7 @@
 import type { Fault, FaultKind } from '../../programs/scenario.ts';
 import type { Random } from '../../simulation/random.ts';
 import { KEYS, TTL_KEYS } from './deployments.ts';
-import type { ScheduledCall } from './scenario.ts';
+import type { ScheduledCall } from './scheduledCall.ts';
 
 const WATCHERS = ['library1', 'relayed1'];
 const HOLDERS = ['library2', 'relayed2'];

@@ -9,8 +9,8 @@ import { driverFromCheck, messagesAlone } from '../../../testing/mutants/testDri
 import { checkApplication } from '../../apps/guidedTrials.ts';
 import { arbitraryReplicas } from '../arbitraryReplicas.ts';
 import { rslHostCampaign } from '../campaign.ts';
+import { APPLICATIONS } from '../configuration.ts';
 import { rslHosts } from '../hosts.ts';
-import { APPLICATIONS } from '../requests.ts';
 
 /** The number of request sequences per application in one run. */
 const SEQUENCES = 5;

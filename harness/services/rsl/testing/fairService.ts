@@ -12,7 +12,7 @@ import { INCREMENT } from '../../../../spec/apps/counter.ts';
 import type { EndPoint } from '../../../../spec/framework/environment.ts';
 import type { State } from '../../../../spec/replication/service.ts';
 import { ProtocolWorld } from '../../../simulation/protocolWorld.ts';
-import type { SimPacket } from '../../../simulation/world.ts';
+import type { SimPacket } from '../../../simulation/worldEvent.ts';
 import { rslProtocol } from '../hosts.ts';
 import type { RslChange } from '../mistakes/builders.ts';
 

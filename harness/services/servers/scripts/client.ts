@@ -13,7 +13,7 @@ import {
   type ServiceDirectory,
   serviceFile,
 } from '../deployments.ts';
-import type { ScheduledCall } from '../scenario.ts';
+import type { ScheduledCall } from '../scheduledCall.ts';
 import type { Coordination } from './coordination.ts';
 import type { ScriptConnection } from './library.ts';
 import {

@@ -7,7 +7,8 @@ import type { Shell } from '../../../programs/world/shell.ts';
 import type { ProgramResult } from '../../../programs/world/simProgram.ts';
 import { HOME, type ProgramCommand } from '../../../programs/worldMessages.ts';
 import type { ClientOperation, DeployedServiceName, ServiceDeployment } from '../deployments.ts';
-import type { ScheduledCall, ServerSetup } from '../scenario.ts';
+import type { ServerSetup } from '../scenario.ts';
+import type { ScheduledCall } from '../scheduledCall.ts';
 
 export interface ScriptConfig {
   readonly served: ServiceDeployment;

@@ -18,7 +18,6 @@ import { type Host, peerAt } from '../../../../protocol/sht/host.ts';
 import { KEY_INF, type Key } from '../../../../protocol/sht/keys.ts';
 import type { Content, Message, Request } from '../../../../protocol/sht/messages.ts';
 import { lastSent } from '../../../../protocol/sht/singleDelivery.ts';
-import type { SystemRefinement } from '../../../../refinement/framework/systemRefinement.ts';
 import { Ghost } from '../../../../refinement/sht/ghost.ts';
 import { shtSystem } from '../../../../refinement/sht/service.ts';
 import type { EndPoint, Packet } from '../../../../spec/framework/environment.ts';
@@ -29,6 +28,7 @@ import {
   type InductionModel,
 } from '../../../search/induction/model.ts';
 import type { Random } from '../../../simulation/random.ts';
+import type { ShtRefinement } from '../explorer/model.ts';
 import { randomRange } from '../keys.ts';
 
 // The instances are so small that randomly generated parts often fit together: two or three hosts, two clients, and a
@@ -98,7 +98,6 @@ export const SMALL_CONFIGS: readonly SmallShtConfig[] = [
 export const TIMES: readonly number[] = [0, 1_000];
 
 export type ShtInductionModel = InductionModel<Host, Message, Ghost, State>;
-export type ShtRefinement = SystemRefinement<Host, Message, Ghost, State>;
 
 /** The probability of a request before each step of a behaviour. */
 const REQUEST_RATE = 0.3;
