@@ -7,7 +7,7 @@
 import { once } from 'node:events';
 import { type ClientHttp2Stream, connect, constants } from 'node:http2';
 import { prefixEnd } from '../../../impl/rsl/client/storeClient.ts';
-import type { BenchClient } from './storeClients.ts';
+import type { BenchClient } from './benchClient.ts';
 
 /**
  * Encodes a protobuf field of under 128 bytes. In `etcdserverpb` requests, field 1 is the key, and 2 a value or range

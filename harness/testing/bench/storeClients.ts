@@ -7,27 +7,12 @@
 import { fork } from 'node:child_process';
 import { once } from 'node:events';
 import { fileURLToPath } from 'node:url';
+import type { ClientTarget } from './benchClient.ts';
 import { watchProcessors } from './processors.ts';
 import type { Throughput } from './stats.ts';
 import type { ClientCommands } from './storeClientsProcess.ts';
 
 const PROGRAM = fileURLToPath(new URL('./storeClientsProcess.js', import.meta.url));
-
-export interface BenchClient {
-  get(key: string): Promise<unknown>;
-  set(key: string, value: Buffer): Promise<unknown>;
-  /** Resolves once the watch is established. */
-  watch(prefix: string, onChange: () => void, signal: AbortSignal): Promise<unknown>;
-}
-
-/**
- * The URL of etcd's leader, or a store's service file. `build` is another commit's `dist` folder, whose library is
- * used.
- */
-export type ClientTarget = { readonly pids: readonly number[] } & (
-  | { readonly leader: string }
-  | { readonly serviceFile: string; readonly build?: string }
-);
 
 export async function startClients(servers: ClientTarget, count: number) {
   const child = fork(PROGRAM, [JSON.stringify({ servers, count })]);

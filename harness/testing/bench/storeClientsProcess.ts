@@ -7,9 +7,9 @@ import { randomInt } from 'node:crypto';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { StoreClient } from '../../../impl/rsl/client/storeClient.ts';
 import { ChangesForgottenError, type WatchOptions } from '../../../impl/rsl/client/storeWatch.ts';
+import type { BenchClient, ClientTarget } from './benchClient.ts';
 import { connectToEtcd } from './etcdClient.ts';
 import { summarise } from './stats.ts';
-import type { BenchClient, ClientTarget } from './storeClients.ts';
 import { SETS } from './storeLoad.ts';
 
 const VALUE = Buffer.alloc(SETS.valueBytes, 'a');

@@ -8,11 +8,12 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { showCount } from '../../../impl/commandLine/counts.ts';
 import { DEFAULT_LIMITS } from '../../../impl/network/transportLimits.ts';
+import type { ClientTarget } from './benchClient.ts';
 import { startEtcdCluster } from './etcd.ts';
 import { IN_MEMORY, newFolder } from './machine.ts';
 import { startService } from './services.ts';
 import { type Benchmark, formatStats, ratio, summarise } from './stats.ts';
-import { type ClientTarget, cpuMicrosecondsPerRequest, startClients } from './storeClients.ts';
+import { cpuMicrosecondsPerRequest, startClients } from './storeClients.ts';
 
 const WATCHERS = 1000;
 const WRITERS = 50;
