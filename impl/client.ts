@@ -41,12 +41,6 @@ export {
 } from './rsl/client/client.ts';
 export { CounterClient } from './rsl/client/counterClient.ts';
 export { KvClient } from './rsl/client/keyValueClient.ts';
-export { OperationFailedError, StoreClient } from './rsl/client/storeClient.ts';
-export {
-  ChangesForgottenError,
-  type StoreChange,
-  type WatchOptions,
-} from './rsl/client/storeWatch.ts';
 export {
   type AdministratorOptions,
   type ArrangeOptions,
@@ -69,5 +63,11 @@ export {
   UnansweredError,
   UnknownOwnerError,
 } from './sht/client/errors.ts';
-export { LockLostError, type LockOptions, type StoreLock } from './store/lock.ts';
+export { LockLostError, type LockOptions, type StoreLock } from './store/client/lock.ts';
+export { OperationFailedError, StoreClient } from './store/client/storeClient.ts';
+export {
+  ChangesForgottenError,
+  type StoreChange,
+  type WatchOptions,
+} from './store/client/storeWatch.ts';
 export { type StoreUser, StoreUsers } from './store/users.ts';

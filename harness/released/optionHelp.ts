@@ -1,8 +1,8 @@
 /** # Released formatters of server help, superseded by `optionHelp` */
+import { optionHelp } from '../../impl/commandLine/optionHelp.ts';
 import type { ParameterValue } from '../../impl/network/hello.ts';
 import { RESP_OPTIONS } from '../../impl/resp/options.ts';
 import { COMMON_OPTIONS } from '../../impl/server/commonOptions.ts';
-import { optionHelp } from '../../impl/server/optionHelp.ts';
 import { NO_LIMIT } from '../../spec/framework/parameter.ts';
 import type { SharedOptions } from './sharedOptions.ts';
 

@@ -2,7 +2,7 @@
  * # The build's digest
  *
  * Two builds of one version may differ, as two commits do. So each build records a digest of its code, which servers
- * report with their version; see `impl/commandLine/release.ts`.
+ * report with their version; see `impl/commandLine/version.ts`.
  */
 import { writeFileSync } from 'node:fs';
 import { fileURLToPath } from 'node:url';

@@ -11,8 +11,8 @@
  * Each step is checked against the guarantees of a client library: see {@link ReportedCalls} and `connectionRules.ts`.
  */
 import type { Host } from '../../impl/framework/io.ts';
+import { HistoryViolation } from '../../refinement/framework/linearizability.ts';
 import type { SystemStep } from '../../refinement/framework/systemRefinement.ts';
-import { HistoryViolation } from '../../refinement/framework/violation.ts';
 import type { EndPoint } from '../../spec/framework/environment.ts';
 import type { SimulatedCaller } from './caller.ts';
 import type { Callers } from './callers.ts';

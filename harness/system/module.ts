@@ -12,7 +12,7 @@ import { basename, resolve } from 'node:path';
 import { pathToFileURL } from 'node:url';
 import type { ServiceClass } from '../../impl/apps/service.ts';
 import { UsageError } from '../../impl/commandLine/usageError.ts';
-import { COLLECTOR } from '../../impl/rsl/defineServer.ts';
+import { COLLECTOR } from '../../impl/main/rsl/defineServer.ts';
 import type { Application } from '../../spec/apps/application.ts';
 import type { RequestGenerator, System } from './system.ts';
 

@@ -2,8 +2,8 @@
 import type { Patch } from './mutants/mutant.ts';
 
 const TIMEKEEPER = 'impl/store/timekeeper.ts';
-const WATCH = 'impl/rsl/client/storeWatch.ts';
-const LOCK = 'impl/store/lock.ts';
+const WATCH = 'impl/store/client/storeWatch.ts';
+const LOCK = 'impl/store/client/lock.ts';
 
 export const SERVER_BUGS = {
   'a server that waits for its lease takes SIGTERM for a failure': {
@@ -22,7 +22,7 @@ export const SERVER_BUGS = {
     replace: 'stored === undefined',
   },
   'a restored store goes on from the revision of its backup': {
-    file: 'impl/rsl/server.ts',
+    file: 'impl/main/rsl/server.ts',
     find: 'extension && BUMP_SUFFIX',
     replace: "''",
   },

@@ -40,8 +40,8 @@ export interface Service {
   readonly requestsRefused?: number;
 }
 
-/** The name under which servers announce their {@link ServiceClass.requestsVersion} to peers and clients. */
-export const REQUESTS_VERSION = 'requestsversion';
+/** The default budget of a state, where there is enough memory. */
+export const DEFAULT_STATE_BYTES = 256 * 2 ** 20;
 
 /** Creates and restores the instances of a service. */
 export interface ServiceClass<S extends Service = Service> {

@@ -81,3 +81,6 @@ export function copyInto(value: Uint8Array, target: Uint8Array, offset: number):
     value.buffer === target.buffer && value.byteOffset === target.byteOffset + offset;
   if (!isSameMemory) target.set(value, offset);
 }
+
+/** True if a message is long enough to be sent in chunks. */
+export const isLong = ({ length }: Uint8Array): boolean => length >= LONG_BYTES;

@@ -278,3 +278,21 @@ function writeU32(value: number, bytes: Uint8Array, offset: number): number {
   bytes[offset + 3] = value;
   return offset + 4;
 }
+
+const UNBOUNDED_BYTES = byteArray(Number.POSITIVE_INFINITY);
+
+/** Prefixes a value with its encoded length. On reading, the length must match exactly. */
+export const lengthPrefixed = <T>(codec: Codec<T>): Codec<T> => ({
+  minSize: 8 + codec.minSize,
+  size: (value) => 8 + codec.size(value),
+  write(value, bytes, offset) {
+    const start = offset + 8;
+    const end = codec.write(value, bytes, start);
+    u64.write(end - start, bytes, offset);
+    return end;
+  },
+  read(input) {
+    const bytes = UNBOUNDED_BYTES.read(input);
+    return bytes && parse(codec, bytes);
+  },
+});

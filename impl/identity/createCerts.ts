@@ -21,8 +21,8 @@ import {
 } from 'node:fs/promises';
 import { availableParallelism } from 'node:os';
 import { join } from 'node:path';
-import { makeFolder } from '../commandLine/makeFolder.ts';
 import { UsageError } from '../commandLine/usageError.ts';
+import { makeFolder } from '../storage/makeFolder.ts';
 import { flushDirectory } from '../storage/nodeDisk.ts';
 import { createServerCredentials } from './certificate.ts';
 import {

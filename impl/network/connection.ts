@@ -12,7 +12,7 @@ import { closeGracefully } from './gracefulClose.ts';
 import { type Hello, HelloReader, isHello } from './hello.ts';
 import type { Inbox, Inboxes, InboxOwner, PeerRole } from './inboxes.ts';
 import type { IdentifiedSocket } from './pendingConnection.ts';
-import { isRelayFrame } from './relay.ts';
+import { isRelayFrame } from './relayFrames.ts';
 import { SocketWriter } from './socketWriter.ts';
 import type { TransportCounters, TransportLimits } from './transportLimits.ts';
 

@@ -1,6 +1,6 @@
 import fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
-import { RELEASE } from '../commandLine/release.ts';
+import { RELEASE } from '../commandLine/version.ts';
 import { marshal } from '../lock/messages.ts';
 import {
   encodeHello,

@@ -15,13 +15,16 @@
  */
 import { z } from 'zod';
 import { oneLine } from '../commandLine/rateLimitedLog.ts';
-import { RELEASE } from '../commandLine/release.ts';
+import { RELEASE } from '../commandLine/version.ts';
 
 /** The value of an option. */
 export type ParameterValue = string | number | boolean;
 
 /** Options by their names. */
 export type NamedParameters = Readonly<Record<string, ParameterValue>>;
+
+/** The name under which servers announce their {@link ServiceClass.requestsVersion} to peers and clients. */
+export const REQUESTS_VERSION = 'requestsversion';
 
 export interface Hello {
   /** The version of the program. */

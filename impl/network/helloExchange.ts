@@ -5,7 +5,6 @@
  * sends no hello, like the original's, is accepted. Both cases are logged.
  */
 import type { EndPoint } from '../../spec/framework/environment.ts';
-import { REQUESTS_VERSION } from '../apps/service.ts';
 import { RateLimitedLog } from '../commandLine/rateLimitedLog.ts';
 import type { HostStatus } from '../framework/io.ts';
 import { describe, type ServerIdentity } from '../identity/identity.ts';
@@ -16,9 +15,9 @@ import {
   isReadable,
   type NamedParameters,
   parameterMismatch,
+  REQUESTS_VERSION,
 } from './hello.ts';
 import type { KnownService } from './knownService.ts';
-import type { TransportPeer } from './peer.ts';
 import type { TransportLimits } from './transportLimits.ts';
 
 /** Information about the host that is included in hellos. */
@@ -116,7 +115,10 @@ export class HelloExchange {
   helloFor({
     endPoint,
     server,
-  }: Pick<TransportPeer, 'endPoint' | 'server'>): readonly Uint8Array[] {
+  }: {
+    readonly endPoint: EndPoint;
+    readonly server: ServerIdentity | undefined;
+  }): readonly Uint8Array[] {
     if (server !== undefined) return this.#toServers;
     const status = this.#known.isAdministrator(endPoint) ? this.host.status?.() : undefined;
     if (status !== undefined) {

@@ -12,9 +12,9 @@
  * the largest first.
  */
 import type { EndPoint } from '../../spec/framework/environment.ts';
+import { isLong } from '../framework/allocate.ts';
 import { Fifo } from '../framework/fifo.ts';
 import type { FlowControl, ReceivedPacket } from '../framework/io.ts';
-import { isLong } from './longMessage.ts';
 import { FRAME_OVERHEAD, type TransportCounters, type TransportLimits } from './transportLimits.ts';
 
 /** The connection that fills an inbox. */

@@ -10,7 +10,7 @@
 import type { EndPoint } from '../../spec/framework/environment.ts';
 import { type ServerIdentity, type ServiceIdentity, serversByIndex } from '../identity/identity.ts';
 import { isNewer, readSigned, type SignedService } from '../identity/signedService.ts';
-import type { SocketAddress } from './listener.ts';
+import type { SocketAddress } from './listenAddresses.ts';
 
 export class KnownService {
   /** The current servers, except any whose address a newer server has taken over. Changes mutate this same map. */

@@ -10,7 +10,6 @@ import { lookup } from 'node:dns/promises';
 import { once } from 'node:events';
 import { isIP } from 'node:net';
 import { TransientUsageError } from '../commandLine/usageError.ts';
-import type { SocketAddress } from './listener.ts';
 
 export interface ListenAddresses {
   readonly addresses: readonly string[];
@@ -18,6 +17,12 @@ export interface ListenAddresses {
   readonly warning?: string;
   /** True if another address may appear once the other servers are resolvable and routable. */
   readonly mayGrow?: boolean;
+}
+
+/** A host name or IP address, and a port. */
+export interface SocketAddress {
+  readonly host: string;
+  readonly port: number;
 }
 
 /** The operating system's name resolution and routing. */

@@ -14,6 +14,7 @@ import {
   listenAddresses,
   outboundAddress,
   type Routes,
+  type SocketAddress,
 } from './listenAddresses.ts';
 import type {
   HandshakeListener,
@@ -27,12 +28,6 @@ import type { TransportLimits } from './transportLimits.ts';
  * addresses become available late.
  */
 const RETRY_MS = 5000;
-
-/** A host name or IP address, and a port. */
-export interface SocketAddress {
-  readonly host: string;
-  readonly port: number;
-}
 
 /** Where one server of a service listens. */
 export interface ListenOptions extends SocketAddress {

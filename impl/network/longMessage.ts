@@ -13,7 +13,7 @@
  */
 
 import type { EndPoint } from '../../spec/framework/environment.ts';
-import { LONG_BYTES, PADDING_BYTES } from '../framework/allocate.ts';
+import { PADDING_BYTES } from '../framework/allocate.ts';
 import {
   type ChunkFrame,
   ChunkSender,
@@ -29,8 +29,6 @@ export const HEADER_RESERVE = 64;
 
 /** Small enough that a frame typically arrives in one read, and is copied only once. */
 const FRAME_PAYLOAD_BYTES = 16 * 1024 - 32;
-
-export const isLong = ({ length }: Uint8Array): boolean => length >= LONG_BYTES;
 
 /** A transfer whose body is known now, and whose enclosing message may be supplied later. */
 class LongMessage implements Transfer {

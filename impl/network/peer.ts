@@ -11,21 +11,61 @@
  * Follows Common/Native/IoFramework.cs of IronFleet. Unlike there, queues are bounded, and a connection that appears
  * stalled is replaced.
  */
+
 import type { EndPoint } from '../../spec/framework/environment.ts';
-import { type ChunkFrame, ChunkSender } from '../framework/chunkedTransfer.ts';
+import { isLong } from '../framework/allocate.ts';
+import { type ChunkFrame, type ChunkReceiver, ChunkSender } from '../framework/chunkedTransfer.ts';
 import type { ChunkedMessage } from '../framework/io.ts';
 import type { ServerIdentity } from '../identity/identity.ts';
 import { type ConnectionListener, PeerConnection } from './connection.ts';
 import { Dialler, type DiallerOwner } from './dialler.ts';
-import { FailureDetector, PROBE_BYTES } from './failureDetector.ts';
+import { FailureDetector, type FailureDetectorTimes, PROBE_BYTES } from './failureDetector.ts';
+import type { Gate } from './gate.ts';
+import type { Handshake } from './handshake.ts';
 import { encodeHello, type Hello } from './hello.ts';
 import type { HelloExchange } from './helloExchange.ts';
-import type { PeerRole } from './inboxes.ts';
-import { isLong, LongReceiver, LongSender } from './longMessage.ts';
-import type { PeerContext } from './peerContext.ts';
+import type { Inboxes, PeerRole } from './inboxes.ts';
+import { LongReceiver, LongSender } from './longMessage.ts';
 import type { HandshakeFailure, IdentifiedSocket } from './pendingConnection.ts';
-import { isRelayFrame } from './relay.ts';
-import { FRAME_OVERHEAD } from './transportLimits.ts';
+import type { Relay } from './relay.ts';
+import { isRelayFrame } from './relayFrames.ts';
+import { FRAME_OVERHEAD, type TransportCounters, type TransportLimits } from './transportLimits.ts';
+
+/** State and callbacks shared by all peers of a transport. */
+export interface PeerContext {
+  readonly limits: TransportLimits;
+  readonly counters: TransportCounters;
+  readonly silenceTimes: FailureDetectorTimes;
+  readonly inboxes: Inboxes;
+  readonly pieces: ChunkReceiver;
+  readonly relay: Relay;
+  readonly handshake: Handshake;
+  /** If absent, no hellos are sent and incoming ones are ignored. */
+  readonly greeter: HelloExchange | undefined;
+  readonly gate?: Gate | undefined;
+  /** True if this server was removed from the service, so silence from the others is expected. */
+  readonly isRemoved: boolean;
+  /** A connection was dialled, and is now open. */
+  opened(connection: IdentifiedSocket): void;
+  /**
+   * A server was unreachable or failed the handshake. `isRepeat` is true unless this was the first attempt since it
+   * last sent data.
+   */
+  dialFailed(failure: HandshakeFailure, isRepeat: boolean): void;
+  /** The peer sent a service file, which may be newer than the local one. */
+  hearMembers(peer: TransportPeer, file: string): void;
+  /** The peer's last connection has closed. */
+  abandoned(peer: TransportPeer): void;
+  /**
+   * Reserves `bytes` of the send capacity shared by all clients, for a client that has used up its own quota. Returns
+   * false if none is left.
+   */
+  takeSpareRoom(bytes: number): boolean;
+  /** The peer exceeded a limit, and its connection was closed. */
+  troubled(peer: TransportPeer, reason: string): void;
+  /** A server's reachability may have changed. */
+  reachChanged(): void;
+}
 
 interface PendingMessage {
   readonly bytes: Uint8Array;

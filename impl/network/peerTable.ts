@@ -16,20 +16,19 @@ import { describeEndPoint, type ServerIdentity } from '../identity/identity.ts';
 import type { PeerStores } from '../storage/peerStores.ts';
 import type { FailureDetectorTimes } from './failureDetector.ts';
 import type { Gate } from './gate.ts';
-import { RejectedConnections } from './gracefulClose.ts';
 import type { Handshake, HandshakeRejection } from './handshake.ts';
 import { encodeHello } from './hello.ts';
 import type { HelloExchange, RequestVersions } from './helloExchange.ts';
 import type { Inboxes } from './inboxes.ts';
 import type { KnownService } from './knownService.ts';
 import type { ListenerOwner } from './listener.ts';
-import { TransportPeer } from './peer.ts';
-import type { PeerContext } from './peerContext.ts';
-import type {
-  HandshakeFailure,
-  HandshakeListener,
-  IdentifiedSocket,
-  PendingConnection,
+import { type PeerContext, TransportPeer } from './peer.ts';
+import {
+  type HandshakeFailure,
+  type HandshakeListener,
+  type IdentifiedSocket,
+  type PendingConnection,
+  RejectedConnections,
 } from './pendingConnection.ts';
 import { Relay } from './relay.ts';
 import type { TransportCounters, TransportLimits } from './transportLimits.ts';

@@ -8,10 +8,12 @@
  * side started is completed before closing, even if the connection is no longer needed. A busy server may take a long
  * time. A process that is ready to exit waits too, but with a shorter timeout.
  */
+
 import type { Socket } from 'node:net';
 import type { EndPoint } from '../../spec/framework/environment.ts';
-import { FrameReader } from './frame.ts';
+import { FrameReader, joinFrames } from './frame.ts';
 import { closeGracefully } from './gracefulClose.ts';
+import { encodeHello, HelloReader, isHello, MAX_HELLO_FRAME } from './hello.ts';
 import { isOutOfDescriptors, raiseLimitAdvice } from './openFiles.ts';
 import type { PeerRejectionReason, TransportLimits } from './transportLimits.ts';
 import { unfinishedHandshakes } from './unfinishedHandshakes.ts';
@@ -180,4 +182,55 @@ export class PendingConnection {
   readonly #onClose = (): void => {
     this.fail('brokenHandshake', this.#detail);
   };
+}
+
+/** Keeps rejected peers connected briefly, so that any that send a hello can be sent the reason. */
+export class RejectedConnections {
+  readonly #limits: TransportLimits;
+  readonly #sockets = new Set<Socket>();
+
+  constructor(limits: TransportLimits) {
+    this.#limits = limits;
+  }
+
+  /** Closes the connection. If the peer sends a hello in time, replies with the reason first. */
+  reject({ socket, reader }: IdentifiedSocket, reason: string): void {
+    socket.on('error', () => {}); // Errors no longer matter.
+    if (this.#sockets.size >= this.#limits.refusals) {
+      socket.destroy();
+      return;
+    }
+    this.#sockets.add(socket);
+    const timer = setTimeout(() => socket.destroy(), this.#limits.greetingMs);
+    socket.once('close', () => {
+      clearTimeout(timer);
+      this.#sockets.delete(socket);
+    });
+    const helloReader = new HelloReader();
+    const read = (): void => {
+      for (let frame = reader.next(); frame !== undefined; frame = reader.next()) {
+        if (!isHello(frame)) {
+          socket.destroy();
+          return;
+        }
+        if (helloReader.read(frame) === undefined) continue;
+        socket.off('data', onData);
+        for (const buffer of joinFrames(encodeHello({ refusal: reason }))) socket.write(buffer);
+        closeGracefully(socket, this.#limits);
+        return;
+      }
+      if (reader.failure !== undefined) socket.destroy();
+    };
+    const onData = (chunk: Uint8Array): void => {
+      reader.feed(chunk);
+      read();
+    };
+    reader.limit = MAX_HELLO_FRAME;
+    socket.on('data', onData);
+    read(); // Frames may have arrived with the handshake.
+  }
+
+  close(): void {
+    for (const socket of this.#sockets) socket.destroy();
+  }
 }

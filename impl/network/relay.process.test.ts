@@ -12,7 +12,7 @@ import type { ReceivedPacket } from '../framework/io.ts';
 import { endPointOf, type PrivateIdentity } from '../identity/identity.ts';
 import { encodeFrame, FrameReader } from './frame.ts';
 import { encodeHello, isHello } from './hello.ts';
-import { encodeRelayed } from './relay.ts';
+import { encodeRelayed } from './relayFrames.ts';
 import type { Transport } from './transport.ts';
 import type { TransportLimits } from './transportLimits.ts';
 

@@ -12,20 +12,38 @@
  * lost, so the client is disconnected and resends them all. When that connection is full, reading from clients pauses,
  * so that protocol messages queue behind little relayed data.
  */
+
 import type { EndPoint } from '../../spec/framework/environment.ts';
 import { allocate } from '../framework/allocate.ts';
-import { endPoint } from '../framework/endPoints.ts';
 import type { Host } from '../framework/io.ts';
-import { byteArray, u64 } from '../framework/marshal.ts';
+import type { ServerIdentity } from '../identity/identity.ts';
 import type { PeerConnection } from './connection.ts';
 import type { Gate } from './gate.ts';
-import type { Inbox } from './inboxes.ts';
-import type { TransportPeer } from './peer.ts';
-import type { PeerContext } from './peerContext.ts';
-import { FRAME_OVERHEAD } from './transportLimits.ts';
+import type { Inbox, Inboxes } from './inboxes.ts';
+import { decodeRelayed, encodeRelayed, type RelayedMessage } from './relayFrames.ts';
+import { FRAME_OVERHEAD, type TransportCounters, type TransportLimits } from './transportLimits.ts';
 
 /** Delay before flushing again when a connection was full. */
 const RETRY_MS = 1;
+
+/** The part of a transport that the relay uses. */
+interface RelayContext {
+  readonly limits: TransportLimits;
+  readonly counters: TransportCounters;
+  readonly inboxes: Inboxes;
+}
+
+/** The part of a client or server that the relay uses; see `peer.ts`. */
+interface RelayPeer {
+  readonly endPoint: EndPoint;
+  readonly server: ServerIdentity | undefined;
+  readonly queued: number;
+  readonly relayConnection: PeerConnection | undefined;
+  relaying: 'wanted' | 'begun' | undefined;
+  send(bytes: Uint8Array): boolean;
+  flush(): void;
+  destroy(): void;
+}
 
 /** The route to a client whose requests arrive through another server. */
 interface Route {
@@ -40,8 +58,8 @@ export class Relay {
   /** Provides the current leader. */
   host: Pick<Host, 'leader' | 'isForLeader'> = {};
   gate: Pick<Gate, 'noteRelayed'> | undefined;
-  readonly #context: Pick<PeerContext, 'limits' | 'counters' | 'inboxes'>;
-  readonly #peers: ReadonlyMap<EndPoint, TransportPeer>;
+  readonly #context: RelayContext;
+  readonly #peers: ReadonlyMap<EndPoint, RelayPeer>;
   /** The connection last used to forward requests to the leader. */
   #leaderConnection: PeerConnection | undefined;
   readonly #outboxes = new Map<EndPoint, RelayOutbox>();
@@ -53,10 +71,7 @@ export class Relay {
   /** Equal to the limit on connected clients. */
   readonly #maxRoutes: number;
 
-  constructor(
-    context: Pick<PeerContext, 'limits' | 'counters' | 'inboxes'>,
-    peers: ReadonlyMap<EndPoint, TransportPeer>,
-  ) {
+  constructor(context: RelayContext, peers: ReadonlyMap<EndPoint, RelayPeer>) {
     this.#context = context;
     this.#maxRoutes = context.limits.clients;
     this.#peers = peers;
@@ -67,7 +82,7 @@ export class Relay {
    * notices requests that stay unanswered.
    */
   forward(
-    client: TransportPeer,
+    client: RelayPeer,
     connection: PeerConnection,
     messages: readonly Uint8Array[],
   ): readonly Uint8Array[] {
@@ -109,7 +124,7 @@ export class Relay {
 
   /** Handles a frame of relayed messages from another server. */
   onFrame(server: EndPoint, frame: Uint8Array): void {
-    const recipients: TransportPeer[] = [];
+    const recipients: RelayPeer[] = [];
     for (const { client, bytes, isReply } of decodeRelayed(frame)) {
       const peer = this.#peers.get(client);
       if (peer?.server !== undefined) continue; // Servers are never relayed.
@@ -144,7 +159,7 @@ export class Relay {
     }
   }
 
-  get #leader(): TransportPeer | undefined {
+  get #leader(): RelayPeer | undefined {
     const { leader } = this.host;
     return leader === undefined ? undefined : this.#peers.get(leader);
   }
@@ -165,7 +180,7 @@ export class Relay {
     return true;
   }
 
-  #outboxTo({ endPoint }: TransportPeer): RelayOutbox {
+  #outboxTo({ endPoint }: RelayPeer): RelayOutbox {
     const existing = this.#outboxes.get(endPoint);
     if (existing !== undefined) return existing;
     const outbox = new RelayOutbox();
@@ -260,50 +275,3 @@ export class RelayOutbox {
 }
 
 const costOf = ({ bytes }: RelayedMessage): number => bytes.length + FRAME_OVERHEAD;
-
-// Frames of relayed messages. Like hellos, they start with magic bytes that no message starts with:
-//
-//     magic (8 bytes), then for each message: 0, or 1 for a reply (8), the client's end point, the message
-
-/** A message of a client, or a reply to it. */
-export interface RelayedMessage {
-  readonly client: EndPoint;
-  readonly bytes: Uint8Array;
-  readonly isReply: boolean;
-}
-
-const MAGIC = new TextEncoder().encode('Relayed:');
-const BYTES = byteArray(Number.POSITIVE_INFINITY);
-
-/** True if a frame carries relayed messages. */
-export function isRelayFrame(frame: Uint8Array): boolean {
-  if (frame[0] !== MAGIC[0]) return false; // Fast path for ordinary messages.
-  return MAGIC.every((byte, index) => frame[index] === byte);
-}
-
-export function encodeRelayed(messages: readonly RelayedMessage[]): Uint8Array {
-  let size = MAGIC.length;
-  for (const { client, bytes } of messages) size += 8 + endPoint.size(client) + BYTES.size(bytes);
-  const frame = Buffer.allocUnsafe(size);
-  frame.set(MAGIC);
-  let offset = MAGIC.length;
-  for (const { client, bytes, isReply } of messages) {
-    offset = u64.write(isReply ? 1 : 0, frame, offset);
-    offset = BYTES.write(bytes, frame, endPoint.write(client, frame, offset));
-  }
-  return frame;
-}
-
-/** Decodes a frame that satisfies {@link isRelayFrame}. Stops at the first malformed message. */
-export function decodeRelayed(frame: Uint8Array): readonly RelayedMessage[] {
-  const messages: RelayedMessage[] = [];
-  const input = { bytes: frame, at: MAGIC.length };
-  while (input.at < frame.length) {
-    const kind = u64.read(input);
-    const client = kind === undefined ? undefined : endPoint.read(input);
-    const bytes = client === undefined ? undefined : BYTES.read(input);
-    if (client === undefined || bytes === undefined) break;
-    messages.push({ client, bytes, isReply: kind === 1 });
-  }
-  return messages;
-}

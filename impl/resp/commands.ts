@@ -9,8 +9,8 @@
  * Upper-case words are literal tokens. Square brackets mark optional parts, parentheses group, and `...` marks
  * repetition.
  */
-import { CONNECTION_COMMANDS, type ConnectionCommand } from './connectionCommands.ts';
-import { DATA_COMMANDS, type DataCommand } from './dataCommands.ts';
+import { CONNECTION_COMMANDS } from './connectionCommands.ts';
+import { DATA_COMMANDS } from './dataCommands.ts';
 import {
   ErrorReply,
   MAX_ECHOED_BYTES,
@@ -18,9 +18,11 @@ import {
   StatusReply,
   wrongArity,
 } from './replies.ts';
+import type { DataCommand } from './requestPlan.ts';
 import { SCRIPT } from './scripts.ts';
 import { SERVER_COMMANDS } from './serverCommands.ts';
-import { SUBSCRIPTION_COMMANDS } from './subscriptions.ts';
+import type { ConnectionCommand, RedisCommand } from './session.ts';
+import { SUBSCRIPTION_COMMANDS } from './subscriptionCommands.ts';
 import { TRANSACTION_COMMANDS } from './transactions.ts';
 
 export interface CommandArgument {
@@ -88,11 +90,6 @@ export function keyPositions([first]: readonly CommandArgument[]): readonly [
   const group = first?.type === 'block' ? first.parts : [first];
   return group[0]?.type === 'key' ? [1, first?.isRepeated ? -1 : 1, group.length] : [0, 0, 0];
 }
-
-export type RedisCommand = (ConnectionCommand | DataCommand) & {
-  /** The number of words, including the name; −2 means two or more. */
-  readonly arity: number;
-};
 
 const DEFINITIONS: Readonly<Record<string, ConnectionCommand | DataCommand>> = {
   ...DATA_COMMANDS,

@@ -3,9 +3,7 @@
  *
  * The server answers these itself, without involving the service.
  */
-import type { Logins } from './logins.ts';
-import type { Notifications } from './notifications.ts';
-import type { Password } from './password.ts';
+
 import {
   ErrorReply,
   MAX_ECHOED_BYTES,
@@ -17,88 +15,8 @@ import {
   unknownSubcommand,
   wrongArity,
 } from './replies.ts';
-import type { Execute, RequestPlan } from './requestPlan.ts';
-import type { ScanCursors } from './scanCursors.ts';
-import { Subscriptions } from './subscriptions.ts';
-import { RedisTransaction } from './transactions.ts';
+import { type ClientState, type ConnectionCommand, RespSession } from './session.ts';
 import { toToken } from './words.ts';
-
-/** The per-connection state that a client's commands set. */
-export class RespSession {
-  name = '';
-  protocol: RespVersion = 2;
-  isAuthenticated: boolean;
-  /** The logged-in user, if the service has users. */
-  user: { readonly name: string; readonly key: string } | undefined;
-  /** True if the client selected a database that does not exist. Its later commands must not affect database 0. */
-  hasInvalidDatabase = false;
-  transaction = new RedisTransaction();
-  readonly subscriptions = new Subscriptions();
-  /** The number of upcoming replies to suppress; see `CLIENT REPLY`. */
-  repliesToSkip = 0;
-
-  constructor({ password, logins }: ServerState) {
-    this.isAuthenticated = password === undefined && logins === undefined;
-  }
-
-  /**
-   * In protocol 2, replies cannot be distinguished from pushed messages, so a subscriber may send only a few commands.
-   */
-  get isInSubscriberMode(): boolean {
-    return this.protocol === 2 && this.subscriptions.count > 0;
-  }
-}
-
-/** The `name:value` lines of `INFO`, by section. */
-export type InfoSections = Readonly<Record<string, Readonly<Record<string, string | number>>>>;
-
-/** The part of the server that connection commands use. */
-export interface ServerState {
-  readonly password: Password | undefined;
-  /** Present if the service has users. */
-  readonly logins: Logins | undefined;
-  /** Present if the service is a store. */
-  readonly notifications: Notifications | undefined;
-  readonly scans: ScanCursors;
-  readonly clients: readonly ClientState[];
-  info(): InfoSections;
-}
-
-/** The part of a connection that connection commands use. */
-export interface ClientState {
-  readonly id: number;
-  readonly server: ServerState;
-  readonly peer: { readonly host: string; readonly port: number; readonly connectedAtMs: number };
-  session: RespSession;
-  /** True if the connection closes after the next reply. */
-  isEnding: boolean;
-  readonly isClosed: boolean;
-  /** The request takes effect after the client's earlier ones, and has the rights of its user. */
-  readonly execute: Execute;
-  /** Sends messages about a key, if the user may read it. `cost` is their size in bytes. */
-  notify(key: Buffer, messages: readonly (readonly RespReply[])[], cost: number): void;
-  /** Closes the connection after the pending replies. */
-  close(): void;
-}
-
-export interface ConnectionCommand {
-  /** In the notation of `commands.ts`. */
-  readonly syntax: string;
-  readonly summary: string;
-  /** True if the command is allowed before authentication. */
-  readonly isOpen?: boolean;
-  /** True if the command runs immediately inside a transaction. */
-  readonly isImmediate?: boolean;
-  /**
-   * True if the command is queued inside a transaction. It must then return a plain reply and have no side effect.
-   * Commands that are neither queued nor immediate are rejected there.
-   */
-  readonly isQueued?: boolean;
-  /** Whether a subscriber may send it in protocol 2. */
-  readonly isForSubscribers?: boolean;
-  /** Returning a promise blocks the client's later commands; returning a plan does not. */
-  run(state: ClientState, words: readonly Buffer[]): RespReply | Promise<RespReply> | RequestPlan;
-}
 
 /** The Redis version that this server emulates. Some clients use it to select features. */
 export const REDIS_VERSION = '7.0.0';

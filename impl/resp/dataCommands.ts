@@ -25,30 +25,18 @@ import {
 } from './replies.ts';
 import {
   count,
+  type DataCommand,
   expectNumber,
   expectStatus,
   expectValue,
-  type MultiStepCommand,
   planAll,
   planOne,
   planTransaction,
   type RequestPlan,
   STATUS,
 } from './requestPlan.ts';
-import type { ScanCursors } from './scanCursors.ts';
 import { evaluate, hashOf } from './scripts.ts';
-import { type CommandWords, parseInteger, toToken } from './words.ts';
-
-export interface DataCommand {
-  /** In the notation of `commands.ts`. */
-  readonly syntax: string;
-  readonly summary: string;
-  readonly isWriting: boolean;
-  /** Whether it may be in a transaction. */
-  readonly isQueued: boolean;
-  /** Translates the command into a plan for the service, or returns an error. */
-  ask(words: CommandWords, scans: ScanCursors): RequestPlan | MultiStepCommand | ErrorReply;
-}
+import { parseInteger, toToken } from './words.ts';
 
 type Definition = readonly [syntax: string, summary: string, ask: DataCommand['ask']];
 

@@ -9,17 +9,27 @@
  *
  * A subscriber gets every change after its subscription's reply, in order, or it is disconnected.
  */
-import type { ClientState } from './connectionCommands.ts';
+
 import { literalPrefix } from './glob.ts';
 import type { KeyEvent, StoreFeatures } from './keyspace.ts';
 import type { RespReply } from './replies.ts';
 import { WORD_COST } from './requestReader.ts';
+import type { Subscriptions } from './subscriptions.ts';
 
 const EVENTS = { set: 'set', deleted: 'del', expired: 'expired' } as const;
 
+/** The part of a connection that receives notifications. */
+export interface Subscriber {
+  readonly session: { readonly subscriptions: Subscriptions };
+  /** Sends messages about a key, if the user may read it. `cost` is their size in bytes. */
+  notify(key: Buffer, messages: readonly (readonly RespReply[])[], cost: number): void;
+  /** Closes the connection after the pending replies. */
+  close(): void;
+}
+
 export class Notifications {
   readonly #store: StoreFeatures;
-  readonly #subscribers = new Set<ClientState>();
+  readonly #subscribers = new Set<Subscriber>();
   #watchController: AbortController | undefined;
 
   constructor(store: StoreFeatures) {
@@ -27,14 +37,14 @@ export class Notifications {
   }
 
   /** A watch that is running may be past `revision`, but only by changes that precede the subscription's reply. */
-  add(subscriber: ClientState, revision: number): void {
+  add(subscriber: Subscriber, revision: number): void {
     this.#subscribers.add(subscriber);
     if (this.#watchController !== undefined) return;
     this.#watchController = new AbortController();
     void this.#watch(revision, this.#watchController.signal);
   }
 
-  remove(subscriber: ClientState): void {
+  remove(subscriber: Subscriber): void {
     if (!this.#subscribers.delete(subscriber) || this.#subscribers.size > 0) return;
     this.#watchController?.abort();
     this.#watchController = undefined;
@@ -101,7 +111,7 @@ export class Notifications {
   /**
    * Disconnects a subscriber that would miss a change. No error is sent, since libraries fail on unsolicited replies.
    */
-  #drop(subscriber: ClientState): void {
+  #drop(subscriber: Subscriber): void {
     this.remove(subscriber);
     subscriber.close();
   }

@@ -2,9 +2,9 @@
  * # Options for Redis clients
  */
 import { type OptionValues, text } from '../commandLine/keyValue.ts';
+import { option } from '../commandLine/optionHelp.ts';
 import { UsageError } from '../commandLine/usageError.ts';
-import { type PortAddress, portAddress } from '../server/extraPort.ts';
-import { option } from '../server/optionHelp.ts';
+import { type PortAddress, portAddress } from '../network/extraPort.ts';
 import type { CertificateFiles } from './certificate.ts';
 
 export const RESP_OPTIONS = {

@@ -12,7 +12,7 @@ import { freePorts } from '../../harness/testing/serverProcess.ts';
 import { testFolder } from '../../harness/testing/testFolder.ts';
 import { type ServiceType, TestService } from '../../harness/testing/testService.ts';
 import { KvClient } from '../rsl/client/keyValueClient.ts';
-import { StoreClient } from '../rsl/client/storeClient.ts';
+import { StoreClient } from '../store/client/storeClient.ts';
 import { StoreUsers } from '../store/users.ts';
 
 const directory = testFolder();

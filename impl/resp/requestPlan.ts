@@ -4,6 +4,7 @@
  * A plan pairs a store request, of one or several atomic operations, with the translation of its reply for a Redis
  * client.
  */
+
 import type {
   OperationReply,
   StoreOperation,
@@ -14,6 +15,8 @@ import type {
 import { UnexpectedReplyError } from '../client/errors.ts';
 import { errorFromException, errorFromReply } from './keyspace.ts';
 import { ErrorReply, type RespReply } from './replies.ts';
+import type { ScanCursors } from './scanCursors.ts';
+import type { CommandWords } from './words.ts';
 
 export interface RequestPlan {
   readonly request: StoreRequest;
@@ -107,3 +110,14 @@ export const unexpectedReply = ({ type }: StoreReply): UnexpectedReplyError =>
   new UnexpectedReplyError(
     `The service answered with ${type}, which is not a valid reply to this command`,
   );
+
+export interface DataCommand {
+  /** In the notation of `commands.ts`. */
+  readonly syntax: string;
+  readonly summary: string;
+  readonly isWriting: boolean;
+  /** Whether it may be in a transaction. */
+  readonly isQueued: boolean;
+  /** Translates the command into a plan for the service, or returns an error. */
+  ask(words: CommandWords, scans: ScanCursors): RequestPlan | MultiStepCommand | ErrorReply;
+}

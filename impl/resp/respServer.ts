@@ -8,7 +8,7 @@ import { createServer, type Server, type Socket } from 'node:net';
 import { createServer as createTlsServer } from 'node:tls';
 import { UsageError } from '../commandLine/usageError.ts';
 import { VERSION } from '../commandLine/version.ts';
-import { listenAt } from '../server/extraPort.ts';
+import { listenAt } from '../network/extraPort.ts';
 import {
   CERTIFICATE_POLL_MS,
   type Certificate,
@@ -18,7 +18,7 @@ import {
   watchCertificate,
 } from './certificate.ts';
 import { type ConnectionOwner, RespConnection } from './connection.ts';
-import { type ClientState, type InfoSections, REDIS_VERSION } from './connectionCommands.ts';
+import { REDIS_VERSION } from './connectionCommands.ts';
 import type { KeyspaceOwner, StoreFeatures } from './keyspace.ts';
 import { Logins } from './logins.ts';
 import { Notifications } from './notifications.ts';
@@ -26,6 +26,7 @@ import type { RespSettings } from './options.ts';
 import { Password } from './password.ts';
 import { ErrorReply } from './replies.ts';
 import { ScanCursors } from './scanCursors.ts';
+import type { ClientState, InfoSections } from './session.ts';
 
 const LIMITS = {
   /** Connected clients. */

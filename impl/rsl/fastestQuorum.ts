@@ -5,7 +5,13 @@
  * previous operation. The others get several proposals together a few milliseconds later, which saves CPU time on both
  * sides. If a fast replica stops answering, another one completes the quorum and replaces it.
  */
-import type { ProposerContext } from './proposer.ts';
+import type { FlowControl } from '../framework/io.ts';
+import type { Membership } from './membership.ts';
+
+interface QuorumContext {
+  readonly proposer: { fastestQuorum: ReadonlySet<number> };
+  readonly membership: Membership;
+}
 
 /** True if the first entries of `voters` are exactly the replicas in `fastest`. */
 function isStillFastest(fastest: ReadonlySet<number>, voters: ReadonlySet<number>): boolean {
@@ -19,7 +25,7 @@ function isStillFastest(fastest: ReadonlySet<number>, voters: ReadonlySet<number
 
 /** Called when an operation is decided. `voters` is in order of arrival. */
 export function updateFastestQuorum(
-  { proposer, membership }: Pick<ProposerContext, 'proposer' | 'membership'>,
+  { proposer, membership }: QuorumContext,
   operation: number,
   voters: ReadonlySet<number>,
 ): void {
@@ -41,7 +47,7 @@ export function deferSendsToOthers({
   proposer: { fastestQuorum },
   membership,
   flow,
-}: ProposerContext): void {
+}: QuorumContext & { readonly flow: FlowControl }): void {
   if (flow.letWait === undefined || fastestQuorum.size === 0) return;
   for (const other of membership.others) {
     if (!fastestQuorum.has(membership.indices.get(other) ?? -1)) flow.letWait(other);

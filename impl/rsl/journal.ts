@@ -12,13 +12,13 @@ import type { SnapshotChunk, Storage } from '../framework/durable.ts';
 import {
   array,
   type CodecValue,
+  lengthPrefixed,
   marshal,
   parse,
   taggedUnion,
   tuple,
   u64,
 } from '../framework/marshal.ts';
-import { lengthPrefixed } from '../framework/snapshotChunks.ts';
 import { BATCH, type Batch } from './batch.ts';
 import { BALLOT, type Ballot, type Vote } from './messages.ts';
 import type { Parameters } from './parameters.ts';

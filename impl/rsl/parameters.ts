@@ -1,7 +1,7 @@
 /** # Parameters of a replicated service, which are equal on all its replicas */
 import { bytes, NO_LIMIT, type ParameterTable } from '../../spec/framework/parameter.ts';
 import * as protocol from '../../spec/rsl/parameters.ts';
-import { DEFAULT_STATE_BYTES } from '../server/stateBudget.ts';
+import { DEFAULT_STATE_BYTES } from '../apps/service.ts';
 
 export type { Parameters } from '../../spec/rsl/parameters.ts';
 

@@ -358,3 +358,33 @@ function startBatchTimer({ proposer, constants: { parameters } }: ProposerContex
   proposer.batchDeadline = boundedSum(io.readClock(), parameters.maxBatchDelay, parameters);
   return 'startBatchTimer';
 }
+
+/** How often to poll without getting a new request. */
+const MAX_EMPTY_POLLS = 4;
+
+/**
+ * Waits briefly for a batch to fill. Clients that are answered together soon send their next requests. If the first
+ * were proposed alone, all others would wait behind it. So with nothing in flight, the leader polls a few times for
+ * more requests, until it has as many as in the latest batch. This takes microseconds, and a single client never waits.
+ */
+export class BatchLinger {
+  #lastLength = 0;
+  #polls = 0;
+
+  /** True if the network should be polled again before acting. Call once after each poll. */
+  shouldPollAgain({
+    proposer: p,
+    constants,
+  }: Pick<ProposerContext, 'proposer' | 'constants'>): boolean {
+    const { length, isFull } = p.requestQueue;
+    const expectsMore =
+      length > 0 && length < p.latestBatchSize && !isFull && p.proposed.size === 0;
+    if (!expectsMore || p.phase !== 2 || constants.parameters.compatible) {
+      this.#lastLength = 0;
+      return false;
+    }
+    if (length > this.#lastLength) this.#polls = 0;
+    this.#lastLength = length;
+    return ++this.#polls <= MAX_EMPTY_POLLS;
+  }
+}

@@ -52,6 +52,7 @@ import type { Parameters } from './parameters.ts';
 import { BackPressure } from './pendingRequests.ts';
 import {
   announceChosen,
+  BatchLinger,
   batchTime,
   MAX_LOG_BYTES,
   mayAnnounceChosen,
@@ -68,7 +69,6 @@ import { giveUpReads, nextReadAction, Reads } from './reads.ts';
 import { parsePacket, type ReceiveContext, receive } from './receiving.ts';
 import { mustBeLogged, Recovery, viewAfterRestart } from './recovery.ts';
 import type { ReplicaState } from './replicaState.ts';
-import { BatchLinger } from './requestQueue.ts';
 import { Retry, retry, retryTime } from './retry.ts';
 import type { ReplicaAction } from './roleContext.ts';
 import {

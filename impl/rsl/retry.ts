@@ -14,7 +14,6 @@ import type { FlowControl, Io } from '../framework/io.ts';
 import type { Acceptor } from './acceptor.ts';
 import { isSame, NO_BALLOT } from './ballot.ts';
 import { boundedSum, type Constants } from './constants.ts';
-import type { Election } from './election.ts';
 import type { Learner } from './learner.ts';
 import { type Ballot, marshal } from './messages.ts';
 import type { Proposer } from './proposer.ts';
@@ -98,7 +97,7 @@ export class Retry {
 interface RetryContext extends RoleContext {
   readonly retry: Retry;
   readonly proposer: Proposer;
-  readonly election: Election;
+  readonly election: { readonly view: Ballot };
   readonly acceptor: Acceptor;
   readonly learner: Learner;
   readonly flow: FlowControl;

@@ -14,13 +14,14 @@ import {
   array,
   byteArray,
   type CodecValue,
+  lengthPrefixed,
   marshal,
   parse,
   taggedUnion,
   tuple,
   u64,
 } from '../framework/marshal.ts';
-import { inGroups, lengthPrefixed } from '../framework/snapshotChunks.ts';
+import { inGroups } from '../framework/snapshotChunks.ts';
 import type { Acceptor } from './acceptor.ts';
 import { BATCH, EMPTY_BATCH } from './batch.ts';
 import { CONFIGURATIONS, type MemberConfiguration } from './configuration.ts';

@@ -5,10 +5,10 @@
  */
 import { flag, type OptionValues, port, text } from '../commandLine/keyValue.ts';
 import { logStyle } from '../commandLine/logLine.ts';
+import { option } from '../commandLine/optionHelp.ts';
 import { milliseconds } from '../commandLine/quantity.ts';
 import { hostAddress } from '../identity/hostAddress.ts';
-import { portAddress } from './extraPort.ts';
-import { option } from './optionHelp.ts';
+import { portAddress } from '../network/extraPort.ts';
 
 const IN_KEY_FILE = 'from the private key file';
 

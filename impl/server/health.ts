@@ -1,7 +1,7 @@
 /** # Health figures of a server */
 import { statfsSync } from 'node:fs';
 import type { Host } from '../framework/io.ts';
-import type { ServerSettings } from './serve.ts';
+import type { ServerSettings } from './serverSettings.ts';
 
 /** Values by metric name. */
 export type Health = Readonly<Record<string, number>>;

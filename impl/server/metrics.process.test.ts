@@ -5,8 +5,8 @@ import { freePorts } from '../../harness/testing/serverProcess.ts';
 import { perTestFolder } from '../../harness/testing/testFolder.ts';
 import { type ServiceType, TestService } from '../../harness/testing/testService.ts';
 import { KvClient } from '../rsl/client/keyValueClient.ts';
-import { StoreClient } from '../rsl/client/storeClient.ts';
 import { ShtClient } from '../sht/client/client.ts';
+import { StoreClient } from '../store/client/storeClient.ts';
 
 const directory = perTestFolder();
 

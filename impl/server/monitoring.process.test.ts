@@ -1,7 +1,7 @@
 import { request } from 'node:http';
 import { afterEach, describe, expect, test } from 'vitest';
 import { freePorts } from '../../harness/testing/serverProcess.ts';
-import { portAddress } from './extraPort.ts';
+import { portAddress } from '../network/extraPort.ts';
 import { type MonitoringSource, openMonitoring } from './serverMonitor.ts';
 
 describe('an HTTP address', () => {

@@ -3,14 +3,15 @@
  *
  * The service port, and optional ports for monitoring and for Redis clients.
  */
-import { REQUESTS_VERSION } from '../apps/service.ts';
+
 import { fingerprint } from '../identity/identity.ts';
+import { REQUESTS_VERSION } from '../network/hello.ts';
 import { lowLimitWarning } from '../network/openFiles.ts';
 import { Transport } from '../network/transport.ts';
 import { DEFAULT_LIMITS } from '../network/transportLimits.ts';
 import type { RespServer } from '../resp/respServer.ts';
-import type { ServerExtension, ServerSettings } from './serve.ts';
 import { ServerMonitor } from './serverMonitor.ts';
+import type { ServerExtension, ServerSettings } from './serverSettings.ts';
 import { retryUntilAvailable, type StartWait } from './startWait.ts';
 
 export interface ServerPorts {

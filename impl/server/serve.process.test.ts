@@ -6,7 +6,8 @@ import { UsageError } from '../commandLine/usageError.ts';
 import type { Host, Io, WakeReason } from '../framework/io.ts';
 import { fingerprint, type PrivateIdentity } from '../identity/identity.ts';
 import { signService } from '../identity/signService.ts';
-import { type ServerSettings, serve } from './serve.ts';
+import { serve } from './serve.ts';
+import type { ServerSettings } from './serverSettings.ts';
 import { asOptions } from './sharedOptions.ts';
 
 let me: PrivateIdentity;

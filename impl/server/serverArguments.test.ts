@@ -2,9 +2,9 @@ import { mkdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, test, vi } from 'vitest';
 import { testFolder } from '../../harness/testing/testFolder.ts';
+import { serverHelp } from '../main/rsl/serverHelp.ts';
+import { SERVER_KEYS } from '../main/rsl/serverOptions.ts';
 import { Password } from '../resp/password.ts';
-import { serverHelp } from '../rsl/serverHelp.ts';
-import { SERVER_KEYS } from '../rsl/serverOptions.ts';
 import { serverArguments } from './serverArguments.ts';
 
 const directory = testFolder();

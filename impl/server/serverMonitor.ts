@@ -15,15 +15,14 @@
  */
 
 import { createServer, type IncomingMessage, type ServerResponse } from 'node:http';
-import { RELEASE } from '../commandLine/release.ts';
-import { VERSION } from '../commandLine/version.ts';
+import { RELEASE, VERSION } from '../commandLine/version.ts';
 import type { Host } from '../framework/io.ts';
+import { listenAt, type PortAddress } from '../network/extraPort.ts';
 import { countReachable, formatReachable } from '../network/reachabilityReport.ts';
 import type { Transport } from '../network/transport.ts';
-import { listenAt, type PortAddress } from './extraPort.ts';
 import { type Health, healthOf } from './health.ts';
 import type { Metrics } from './metrics.ts';
-import type { ServerSettings } from './serve.ts';
+import type { ServerSettings } from './serverSettings.ts';
 
 export class ServerMonitor {
   readonly metrics: Metrics;

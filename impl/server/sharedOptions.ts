@@ -11,10 +11,10 @@ import {
   type ParameterTable,
 } from '../../spec/framework/parameter.ts';
 import { flag, wholeNumber } from '../commandLine/keyValue.ts';
+import { option, type ServerOption } from '../commandLine/optionHelp.ts';
 import { byteCount, milliseconds } from '../commandLine/quantity.ts';
 import { UsageError } from '../commandLine/usageError.ts';
 import type { NamedParameters } from '../network/hello.ts';
-import { option, type ServerOption } from './optionHelp.ts';
 
 const KINDS = {
   count: (min: number, max = NO_LIMIT) => wholeNumber(min, max),

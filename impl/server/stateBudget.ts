@@ -9,8 +9,10 @@
  * holds the message. If the receiver does not support chunks, or a trace is being recorded, the snapshot is sent as one
  * message. The sender then holds several copies: live, serialised, in the message, and in the network buffer.
  */
+
 import { totalmem } from 'node:os';
 import { getHeapStatistics } from 'node:v8';
+import { DEFAULT_STATE_BYTES } from '../apps/service.ts';
 import { UsageError } from '../commandLine/usageError.ts';
 import { storedParameters } from '../storage/manifest.ts';
 import { NodeDisk } from '../storage/nodeDisk.ts';
@@ -23,9 +25,6 @@ const HEAP_OVERHEAD_BYTES = 32 * MEBIBYTE;
 
 /** The worst-case memory use of the process, as a multiple of the state's size. */
 const STATES_IN_MEMORY = 8;
-
-/** The default budget of a state, where there is enough memory. */
-export const DEFAULT_STATE_BYTES = 256 * MEBIBYTE;
 
 /** The memory available to a process, in bytes. */
 export interface MemoryLimits {

@@ -5,11 +5,12 @@
  * stall the process, mainly because the garbage collector has to move so many new objects. Instead, each value is
  * decoded on access.
  */
+
+import type { Bytes } from '../../spec/framework/bytes.ts';
 import { readBytes } from '../framework/byteStrings.ts';
 import type { ReadCursor } from '../framework/marshal.ts';
-import type { Key, Value } from './messages.ts';
 
-export interface TableEntries extends Iterable<readonly [Key, Value]> {
+export interface TableEntries extends Iterable<readonly [key: bigint, value: Bytes]> {
   readonly length: number;
 }
 
@@ -56,7 +57,7 @@ export class PackedEntries implements TableEntries {
     return new PackedEntries(bytes, halves, starts);
   }
 
-  valueAt(index: number): Value {
+  valueAt(index: number): Bytes {
     const start = this.#starts[index] as number;
     return readBytes(this.#bytes, start, start + this.lengthAt(index));
   }
@@ -66,7 +67,7 @@ export class PackedEntries implements TableEntries {
     return (this.#starts[index + 1] as number) - HEADER_BYTES - (this.#starts[index] as number);
   }
 
-  *[Symbol.iterator](): Generator<readonly [Key, Value]> {
+  *[Symbol.iterator](): Generator<readonly [key: bigint, value: Bytes]> {
     for (let index = 0; index < this.length; index++) {
       const high = BigInt(this.halves[2 * index] as number);
       yield [(high << 32n) | BigInt(this.halves[2 * index + 1] as number), this.valueAt(index)];

@@ -10,13 +10,14 @@ import {
   array,
   type Codec,
   type CodecValue,
+  lengthPrefixed,
   marshal,
   parse,
   taggedUnion,
   tuple,
   u64,
 } from '../framework/marshal.ts';
-import { inGroups, lengthPrefixed } from '../framework/snapshotChunks.ts';
+import { inGroups } from '../framework/snapshotChunks.ts';
 import { DelegationMap } from './delegationMap.ts';
 import type { PeerState, PendingMessage } from './hostState.ts';
 import { CONTENT, KEY_INF, MESSAGE, type ShardCommand, valueBytes } from './messages.ts';

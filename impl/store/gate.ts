@@ -18,7 +18,7 @@ import type { Hello } from '../network/hello.ts';
 import type { Transport } from '../network/transport.ts';
 import { HEADER_BYTES } from '../rsl/client/messages.ts';
 import { CASE_OFFSET, marshal, parse, READ_CASE } from '../rsl/messages.ts';
-import { readPoll } from './polls.ts';
+import { readPoll } from '../rsl/pollFrames.ts';
 import type { Watchers } from './watchers.ts';
 
 /** A user is known by its key. In a service without users, every other client is `anonymous`. */

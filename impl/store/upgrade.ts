@@ -12,10 +12,9 @@
  * then sends the setup's requests.
  */
 import { CLIENT_VERSION, LATEST_VERSION } from '../../spec/apps/storeMessages.ts';
-import { REQUESTS_VERSION } from '../apps/service.ts';
 import type { StoreStateMachine } from '../apps/store.ts';
 import { UsageError } from '../commandLine/usageError.ts';
-import type { Hello } from '../network/hello.ts';
+import { type Hello, REQUESTS_VERSION } from '../network/hello.ts';
 import type { Transport } from '../network/transport.ts';
 import type { DurableStore as Data } from '../storage/durableStore.ts';
 import type { LocalRequests } from './localRequests.ts';

@@ -11,10 +11,16 @@
 import type { EndPoint } from '../../spec/framework/environment.ts';
 import type { ByteString } from '../apps/fields.ts';
 import type { StoreStateMachine } from '../apps/store.ts';
-import { decodeReply, decodeRequest, encodeReply, encodeRequest } from '../apps/storeMessages.ts';
+import {
+  decodeReply,
+  decodeRequest,
+  encodeReply,
+  encodeRequest,
+  keyPoll,
+} from '../apps/storeMessages.ts';
 import { Fifo } from '../framework/fifo.ts';
 import type { Transport } from '../network/transport.ts';
-import { keyPoll, POLL_MS, pollFrame } from './polls.ts';
+import { POLL_MS, pollFrame } from '../rsl/pollFrames.ts';
 
 const LIMITS = {
   /** Maximum number of held polls. */

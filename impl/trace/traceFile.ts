@@ -10,8 +10,8 @@ import {
 } from 'node:fs';
 import { dirname } from 'node:path';
 import { crc32 } from 'node:zlib';
-import { makeFolder } from '../commandLine/makeFolder.ts';
 import { UsageError } from '../commandLine/usageError.ts';
+import { makeFolder } from '../storage/makeFolder.ts';
 import {
   CONTINUED_TRACE_VERSION,
   SEAL_LENGTH,

@@ -16,16 +16,22 @@
 import { MAX_REQUEST_BYTES } from '../../spec/apps/application.ts';
 import { clause } from '../../spec/framework/verdict.ts';
 import type { Step } from '../framework/action.ts';
-import { addPending } from './election.ts';
+import { addPending, type Election } from './election.ts';
+import type { Executor } from './executor.ts';
 import { type Message, type Request, send } from './messages.ts';
-import { queueRequest } from './proposer.ts';
+import { type ProposerContext, queueRequest } from './proposerState.ts';
 import { fromAnyone, fromReplica } from './receiving.ts';
-import type { Replica } from './replica.ts';
 import { isSettled } from './replyCache.ts';
 import type { RoleReceiver } from './role.ts';
 
+/** The part of a replica that handles requests. */
+export interface RequestContext extends ProposerContext {
+  readonly election: Election;
+  readonly executor: Executor;
+}
+
 /** Answers an executed request with the client's latest reply, whose sequence number identifies its request. */
-export const answerFromCache: RoleReceiver<Replica> = fromAnyone('request', {
+export const answerFromCache: RoleReceiver<RequestContext> = fromAnyone('request', {
   name: 'answerFromCache',
   guard: ({ executor }, { seqno, request }, client) =>
     clause('the request is not too long', request.length <= MAX_REQUEST_BYTES)
@@ -38,7 +44,7 @@ export const answerFromCache: RoleReceiver<Replica> = fromAnyone('request', {
 });
 
 /** Accepts a request: remembers it, and queues it if this replica leads. */
-export const receiveRequest: RoleReceiver<Replica> = fromAnyone('request', {
+export const receiveRequest: RoleReceiver<RequestContext> = fromAnyone('request', {
   name: 'receiveRequest',
   guard: ({ constants, executor }, { seqno, request }, client) =>
     clause('the request is not too long', request.length <= MAX_REQUEST_BYTES)
@@ -50,7 +56,7 @@ export const receiveRequest: RoleReceiver<Replica> = fromAnyone('request', {
 });
 
 /** Accepts a request that another replica has forwarded: see `election.ts`. */
-export const receivePassed: RoleReceiver<Replica> = fromReplica('passedRequest', {
+export const receivePassed: RoleReceiver<RequestContext> = fromReplica('passedRequest', {
   name: 'receivePassed',
   guard: ({ executor }, { request: { client, seqno } }) =>
     clause('the request is not yet executed', !isSettled(executor.replyCache, client, seqno)),
@@ -58,7 +64,7 @@ export const receivePassed: RoleReceiver<Replica> = fromReplica('passedRequest',
 });
 
 /** Remembers a request, and queues it if this replica leads. */
-export function enqueueRequest<R extends Replica>(r: R, request: Request): Step<R, Message> {
+export function enqueueRequest<R extends RequestContext>(r: R, request: Request): Step<R, Message> {
   const election = addPending(r.election, r.constants, request);
   const proposer = queueRequest(r.proposer, request);
   if (election === r.election && proposer === r.proposer) return { state: r, sends: [] };

@@ -43,7 +43,8 @@ import {
   type Request,
   send,
 } from './messages.ts';
-import { hasPromiseQuorum, type Proposer, type ProposerContext, stepDown } from './proposer.ts';
+import { hasPromiseQuorum } from './proposer.ts';
+import { type Proposer, type ProposerContext, stepDown } from './proposerState.ts';
 import { isSettled } from './replyCache.ts';
 import type { RoleAction } from './role.ts';
 

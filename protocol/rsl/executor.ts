@@ -24,16 +24,11 @@ import { type Ballot, higherOf, isSame, NO_BALLOT } from './ballot.ts';
 import type { Constants, Parameters } from './configuration.ts';
 import { type Election, removeExecuted } from './election.ts';
 import { forgetBefore, type Learner } from './learner.ts';
-import {
-  changeMembers,
-  hasJoined,
-  isQuorum,
-  type MemberConfiguration,
-  parseCommand,
-} from './membership.ts';
+import { changeMembers, hasJoined, isQuorum, parseCommand } from './membership.ts';
 import {
   type Batch,
   type CachedReply,
+  type MemberConfiguration,
   type Message,
   type Operation,
   type ReplyCache,
@@ -41,7 +36,7 @@ import {
   send,
   type Vote,
 } from './messages.ts';
-import { forgetProposed, forgetRequested, type Proposer } from './proposer.ts';
+import { forgetProposed, forgetRequested, type Proposer } from './proposerState.ts';
 import {
   cacheReply,
   cacheSizeAfter,

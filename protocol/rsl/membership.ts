@@ -36,22 +36,13 @@
 import { type Bytes, readU64, u64 } from '../../spec/framework/bytes.ts';
 import type { EndPoint, Packet } from '../../spec/framework/environment.ts';
 import type { Constants } from './configuration.ts';
-import { broadcast, type Message, type Operation, type Request } from './messages.ts';
-
-/** The members for the operations from `from` up to the next configuration. */
-export interface MemberConfiguration {
-  /** Configurations are numbered from 0. */
-  readonly number: number;
-  readonly from: Operation;
-  /** The indices of the voting members. */
-  readonly voters: readonly number[];
-  /** The members that do not vote. */
-  readonly learners: readonly number[];
-  /** The index of the next replica that may join. */
-  readonly next: number;
-  /** The members' public keys and addresses, for servers. Opaque to the protocol. */
-  readonly file: Bytes;
-}
+import {
+  broadcast,
+  type MemberConfiguration,
+  type Message,
+  type Operation,
+  type Request,
+} from './messages.ts';
 
 /**
  * A replica's knowledge of the members: the configuration in force, and the next one if there is one. `configurations`

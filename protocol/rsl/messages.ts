@@ -14,7 +14,6 @@ import type { Bytes } from '../../spec/framework/bytes.ts';
 import type { EndPoint, Packet } from '../../spec/framework/environment.ts';
 import { type Ballot, showBallot } from './ballot.ts';
 import type { Constants } from './configuration.ts';
-import type { MemberConfiguration } from './membership.ts';
 
 /** A request. Its client and number identify it. */
 export interface Request {
@@ -61,6 +60,21 @@ export interface CachedReply {
 
 /** The latest reply to each client, in the order in which the clients were last served. */
 export type ReplyCache = ReadonlyMap<EndPoint, CachedReply>;
+
+/** The members for the operations from `from` up to the next configuration: see `membership.ts`. */
+export interface MemberConfiguration {
+  /** Configurations are numbered from 0. */
+  readonly number: number;
+  readonly from: Operation;
+  /** The indices of the voting members. */
+  readonly voters: readonly number[];
+  /** The members that do not vote. */
+  readonly learners: readonly number[];
+  /** The index of the next replica that may join. */
+  readonly next: number;
+  /** The members' public keys and addresses, for servers. Opaque to the protocol. */
+  readonly file: Bytes;
+}
 
 export type Message =
   /** From a client to any replica; the client is the packet's source. */

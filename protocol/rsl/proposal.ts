@@ -16,7 +16,7 @@ import { isBelow } from './ballot.ts';
 import { countOwnVote } from './learner.ts';
 import { acceptsFrom, toMembers } from './membership.ts';
 import type { Batch, Message, Operation } from './messages.ts';
-import type { Proposer, ProposerContext } from './proposer.ts';
+import type { Proposer, ProposerContext } from './proposerState.ts';
 import type { RoleAction } from './role.ts';
 
 /** Where the votes for a proposal are sent. */

@@ -33,13 +33,13 @@ import { type Application, MAX_REQUEST_BYTES } from '../../spec/apps/application
 import { clause } from '../../spec/framework/verdict.ts';
 import type { Acceptor } from './acceptor.ts';
 import { type Ballot, isBelow, isSame } from './ballot.ts';
-import { enqueueRequest } from './clients.ts';
+import { enqueueRequest, type RequestContext } from './clients.ts';
 import { boundedSum, replicaIndex } from './configuration.ts';
 import { isQuorum, type MembershipContext, toMembers } from './membership.ts';
 import { type Operation, type Request, send } from './messages.ts';
-import { hasPromiseQuorum, type Proposer } from './proposer.ts';
+import { hasPromiseQuorum } from './proposer.ts';
+import type { Proposer } from './proposerState.ts';
 import { fromAnyone, fromReplica } from './receiving.ts';
-import type { Replica } from './replica.ts';
 import { isSettled, replyOrLength } from './replyCache.ts';
 import type { RoleAction, RoleReceiver } from './role.ts';
 
@@ -63,12 +63,17 @@ export interface ReadRound {
   readonly deadline: number;
 }
 
+/** The part of a replica that handles reads. */
+interface ReadContext extends RequestContext {
+  readonly reads: Reads;
+}
+
 const NONE: ReadonlySet<number> = new Set();
 
 export const initReads = (): Reads => ({ waiting: [], rounds: 0, round: undefined });
 
 /** Accepts a read if this replica leads. Otherwise it is an ordinary request: see `clients.ts`. */
-export const receiveRead = (application: Application): RoleReceiver<Replica> =>
+export const receiveRead = (application: Application): RoleReceiver<ReadContext> =>
   fromAnyone('request', {
     name: 'receiveRead',
     guard: ({ constants, proposer, reads }, { request, isRead }) =>
@@ -90,7 +95,7 @@ function firstUnproposed({ nextOperation, received1bs }: Proposer): Operation {
 }
 
 /** Starts a round for all pending reads: requests confirmation from all members that this replica still leads. */
-export const startRound: RoleAction<Replica> = {
+export const startRound: RoleAction<ReadContext> = {
   name: 'startRound',
   takes: 'nothing',
   readsClock: true,
@@ -129,7 +134,7 @@ export const confirm: RoleReceiver<MembershipContext & { readonly acceptor: Acce
   });
 
 /** Counts the confirmation of one member. */
-export const collectConfirmation: RoleReceiver<Replica> = fromReplica('confirmed', {
+export const collectConfirmation: RoleReceiver<ReadContext> = fromReplica('confirmed', {
   name: 'collectConfirmation',
   guard: ({ constants, reads: { rounds, round } }, msg, src) =>
     clause('a round is under way', round !== undefined)
@@ -151,11 +156,11 @@ export const collectConfirmation: RoleReceiver<Replica> = fromReplica('confirmed
 });
 
 /** Whether this replica still leads in the ballot of its round, as far as it knows. */
-const isLeading = ({ proposer, reads: { round } }: Replica): boolean =>
+const isLeading = ({ proposer, reads: { round } }: ReadContext): boolean =>
   round !== undefined && proposer.phase === 2 && isSame(round.ballot, proposer.maxBallotSent1a);
 
 /** Answers all reads of a confirmed round. */
-export const answerReads = (application: Application): RoleAction<Replica> => ({
+export const answerReads = (application: Application): RoleAction<ReadContext> => ({
   name: 'answerReads',
   takes: 'nothing',
   readsClock: false,
@@ -184,7 +189,7 @@ export const answerReads = (application: Application): RoleAction<Replica> => ({
 });
 
 /** Treats all reads as ordinary requests: this replica does not lead any more, or is not confirmed in time. */
-export const giveUpReads: RoleAction<Replica> = {
+export const giveUpReads: RoleAction<ReadContext> = {
   name: 'giveUpReads',
   takes: 'nothing',
   readsClock: true,
@@ -203,7 +208,7 @@ export const giveUpReads: RoleAction<Replica> = {
   },
 };
 
-const mustGiveUp = (r: Replica, now: number): boolean =>
+const mustGiveUp = (r: ReadContext, now: number): boolean =>
   r.reads.round === undefined
     ? r.proposer.phase !== 2
     : !isLeading(r) || now >= r.reads.round.deadline;

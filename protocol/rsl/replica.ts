@@ -21,7 +21,7 @@ import { type Executor, initExecutor, restartExecutor, stableCheckpoint } from '
 import { initLearner, type Learner } from './learner.ts';
 import { initialConfigurations, toMembers } from './membership.ts';
 import type { Message } from './messages.ts';
-import { initProposer, type Proposer, restartProposer, stepDown } from './proposer.ts';
+import { initProposer, type Proposer, restartProposer, stepDown } from './proposerState.ts';
 import { initReads, type Reads } from './reads.ts';
 import { fromReplica } from './receiving.ts';
 import { initRetry, type Retry } from './retry.ts';

@@ -23,7 +23,7 @@ import type { Executor } from './executor.ts';
 import type { Learner } from './learner.ts';
 import { acceptsFrom, isRemoved, type MembershipContext, toMembers } from './membership.ts';
 import { type Message, type Operation, send } from './messages.ts';
-import type { Proposer } from './proposer.ts';
+import type { Proposer } from './proposerState.ts';
 import type { RoleAction } from './role.ts';
 
 export interface Retry {

@@ -11,18 +11,19 @@
  * 1. `ballot.ts`: attempts to lead, and their order
  * 2. `messages.ts`: what clients and replicas send to each other
  * 3. `acceptor.ts`: promises and votes, the memory of Paxos
- * 4. `proposer.ts`: which batch a leader may propose
- * 5. `proposal.ts`: where votes go, and how chosen operations are announced
- * 6. `learner.ts`: counts votes until a batch is chosen
- * 7. `executor.ts`: runs the application and replies to clients
- * 8. `replyCache.ts`: why a request is executed only once
- * 9. `clients.ts`: what replicas do with requests
- * 10. `reads.ts`: how the leader answers read-only requests
- * 11. `stateTransfer.ts`: how a replica that is far behind catches up
- * 12. `election.ts`: when another replica leads
- * 13. `retry.ts`: what is sent again because the network loses messages
- * 14. `membership.ts`: how replicas are added and removed
- * 15. `replica.ts`: all roles together, and what survives a crash
+ * 4. `proposerState.ts`: what a leader remembers
+ * 5. `proposer.ts`: which batch a leader may propose
+ * 6. `proposal.ts`: where votes go, and how chosen operations are announced
+ * 7. `learner.ts`: counts votes until a batch is chosen
+ * 8. `executor.ts`: runs the application and replies to clients
+ * 9. `replyCache.ts`: why a request is executed only once
+ * 10. `clients.ts`: what replicas do with requests
+ * 11. `reads.ts`: how the leader answers read-only requests
+ * 12. `stateTransfer.ts`: how a replica that is far behind catches up
+ * 13. `election.ts`: when another replica leads
+ * 14. `retry.ts`: what is sent again because the network loses messages
+ * 15. `membership.ts`: how replicas are added and removed
+ * 16. `replica.ts`: all roles together, and what survives a crash
  *
  * Look these up when you need them:
  *
@@ -41,8 +42,7 @@
 import type { Application } from '../../spec/apps/application.ts';
 import type { EndPoint } from '../../spec/framework/environment.ts';
 import { clause } from '../../spec/framework/verdict.ts';
-import type { Action, PacketAction, Protocol } from '../framework/action.ts';
-import { unchanged } from '../framework/action.ts';
+import { type Action, type PacketAction, type Protocol, unchanged } from '../framework/action.ts';
 import { promise, repeatPromise, repeatVotes, truncate, vote } from './acceptor.ts';
 import { answerFromCache, receivePassed, receiveRequest } from './clients.ts';
 import {

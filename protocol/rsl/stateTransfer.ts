@@ -20,7 +20,7 @@ import type { Executor } from './executor.ts';
 import { forgetBefore } from './learner.ts';
 import { toMembers } from './membership.ts';
 import { send } from './messages.ts';
-import { forgetProposed, forgetRequested } from './proposer.ts';
+import { forgetProposed, forgetRequested } from './proposerState.ts';
 import { fromReplica } from './receiving.ts';
 import type { Replica } from './replica.ts';
 import type { RoleReceiver } from './role.ts';

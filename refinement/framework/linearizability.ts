@@ -17,19 +17,22 @@
  *
  * See Herlihy and Wing, "Linearizability: A Correctness Condition for Concurrent Objects" (1990).
  */
+
 import type { Bytes } from '../../spec/framework/bytes.ts';
+import type { Violation } from '../../spec/framework/verdict.ts';
 import { firstIndex } from './firstIndex.ts';
 import { anonymise } from './linearizing/anonymise.ts';
-import {
-  buildViolation,
-  type FailedPartition,
-  type ViolationCause,
-} from './linearizing/buildViolation.ts';
 import {
   type Contradiction,
   findContradiction,
   type WorkBudget,
 } from './linearizing/contradiction.ts';
+import {
+  type FailedPartition,
+  formatCalls,
+  type ViolationCause,
+  writersFor,
+} from './linearizing/formatCalls.ts';
 import type { PrintableMachine, SequentialMachine } from './linearizing/machine.ts';
 import { findOrder, type SearchLimits } from './linearizing/search.ts';
 import {
@@ -39,7 +42,7 @@ import {
 } from './linearizing/shortestFailingPrefix.ts';
 import { type SweepLimits, sweep } from './linearizing/sweep.ts';
 import { type CallTable, Timeline } from './linearizing/timeline.ts';
-import { HistoryViolation } from './violation.ts';
+import { BoundaryViolation, type StepLocation } from './violation.ts';
 
 /** A call as its client observed it. All times use the same clock, in any unit. */
 export interface HistoryCall {
@@ -127,6 +130,30 @@ export class ImpossibleReply extends Error {
     super(clauseName);
     this.request = request;
     this.reply = reply;
+  }
+}
+
+/** B7: the history is not linearizable. */
+export class HistoryViolation extends BoundaryViolation {
+  readonly boundary = 'B7';
+  override readonly name = 'HistoryRefusal';
+  /**
+   * Rows of the partition: the call with the failing reply, a minimal set of calls that cannot be linearized, and the
+   * calls that wrote the values they read.
+   */
+  calls:
+    | {
+        readonly refused: number;
+        readonly unexplained: readonly number[];
+        readonly writers: readonly number[];
+      }
+    | undefined;
+  /** The complete history, if all of it was checked. */
+  history: CallHistory | undefined;
+
+  constructor(location: StepLocation, violation: Violation, details: readonly string[]) {
+    super(location, violation);
+    this.story = details;
   }
 }
 
@@ -434,6 +461,33 @@ export class CallHistory {
       showTime,
     });
   }
+}
+
+export function buildViolation(
+  machine: PrintableMachine,
+  failure: FailedPartition,
+): HistoryViolation {
+  const { table, clients, partition, law: clauseName, row, rows = [] } = failure;
+  const op = table.op[row] as number;
+  const completed = table.completed[row] as number;
+  const answered = table.completed.filter((time) => time < completed).length;
+  const writers = writersFor(machine, table, rows);
+  const violation = new HistoryViolation(
+    {
+      host: clients[table.client[row] as number] as string,
+      step: answered,
+      action: machine.showRequest(op),
+      about: partition,
+    },
+    { failed: clauseName },
+    [
+      `    answer    ${machine.showReply(op)}`,
+      `    before    ${answered === 1 ? '1 other call was' : `${answered} other calls were`} answered here`,
+      ...formatCalls(machine, failure, writers),
+    ],
+  );
+  violation.calls = { refused: row, unexplained: rows.length > 0 ? rows : [row], writers };
+  return violation;
 }
 
 /** Scales the search limits by `share`, and caps them according to the number of calls. */

@@ -1,9 +1,9 @@
 import { describe, expect, test } from 'vitest';
+import { HistoryViolation } from './linearizability.ts';
 import {
   ApplicationViolation,
   BOUNDARIES,
   BoundaryViolation,
-  HistoryViolation,
   HostViolation,
   IoOrderViolation,
   LivenessViolation,

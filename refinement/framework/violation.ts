@@ -2,12 +2,10 @@
  * # Violations at a boundary
  *
  * A violation is thrown when the level above does not allow a step. It identifies the boundary, the host, the step, the
- * action, the failed clause and the field that differs.
+ * action, the failed clause and the field that differs. The violation of B7 is in `linearizability.ts`.
  */
-import type { Difference } from '../../spec/framework/difference.ts';
-import { showBoth } from '../../spec/framework/difference.ts';
+import { type Difference, showBoth } from '../../spec/framework/difference.ts';
 import { explain, type Violation } from '../../spec/framework/verdict.ts';
-import type { CallHistory } from './linearizability.ts';
 
 /** The names of the checks: the boundaries between levels, liveness, and the runtime rules for simulated programs. */
 export const BOUNDARIES = {
@@ -160,30 +158,6 @@ export class RecoveryViolation extends BoundaryViolation {
 export class ApplicationViolation extends BoundaryViolation {
   readonly boundary = 'B6';
   override readonly name = 'ApplicationRefusal';
-}
-
-/** B7: the history is not linearizable. */
-export class HistoryViolation extends BoundaryViolation {
-  readonly boundary = 'B7';
-  override readonly name = 'HistoryRefusal';
-  /**
-   * Rows of the partition: the call with the failing reply, a minimal set of calls that cannot be linearized, and the
-   * calls that wrote the values they read.
-   */
-  calls:
-    | {
-        readonly refused: number;
-        readonly unexplained: readonly number[];
-        readonly writers: readonly number[];
-      }
-    | undefined;
-  /** The complete history, if all of it was checked. */
-  history: CallHistory | undefined;
-
-  constructor(location: StepLocation, violation: Violation, details: readonly string[]) {
-    super(location, violation);
-    this.story = details;
-  }
 }
 
 /** Liveness: something did not happen in time. */

@@ -7,8 +7,7 @@
  */
 
 import type { Ballot } from '../../protocol/rsl/ballot.ts';
-import type { MemberConfiguration } from '../../protocol/rsl/membership.ts';
-import type { Batch, Operation, Vote } from '../../protocol/rsl/messages.ts';
+import type { Batch, MemberConfiguration, Operation, Vote } from '../../protocol/rsl/messages.ts';
 import { type Application, type AppState, MAX_REPLY_BYTES } from '../../spec/apps/application.ts';
 import type { EndPoint } from '../../spec/framework/environment.ts';
 import { equal } from '../../spec/framework/equal.ts';

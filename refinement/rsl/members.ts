@@ -5,8 +5,7 @@
  * operation afterwards. It is written independently of `protocol/rsl/membership.ts`, so that the two can be compared.
  */
 import type { MembershipOptions } from '../../protocol/rsl/configuration.ts';
-import type { MemberConfiguration } from '../../protocol/rsl/membership.ts';
-import type { Operation, Request } from '../../protocol/rsl/messages.ts';
+import type { MemberConfiguration, Operation, Request } from '../../protocol/rsl/messages.ts';
 import { type Bytes, u64 } from '../../spec/framework/bytes.ts';
 import { clause, forAll, type Verdict } from '../../spec/framework/verdict.ts';
 import { ofBytes } from '../framework/byteStrings.ts';

@@ -18,9 +18,15 @@ import type { Ballot } from '../../protocol/rsl/ballot.ts';
 import type { Election } from '../../protocol/rsl/election.ts';
 import type { Executor } from '../../protocol/rsl/executor.ts';
 import type { ChosenPrefix, Learner, VoteTally } from '../../protocol/rsl/learner.ts';
-import type { MemberConfiguration } from '../../protocol/rsl/membership.ts';
-import type { Batch, CachedReply, Promise1b, Request, Vote } from '../../protocol/rsl/messages.ts';
-import type { Proposer } from '../../protocol/rsl/proposer.ts';
+import type {
+  Batch,
+  CachedReply,
+  MemberConfiguration,
+  Promise1b,
+  Request,
+  Vote,
+} from '../../protocol/rsl/messages.ts';
+import type { Proposer } from '../../protocol/rsl/proposerState.ts';
 import type { ReadRound, Reads } from '../../protocol/rsl/reads.ts';
 import type { Replica } from '../../protocol/rsl/replica.ts';
 import type { Retry } from '../../protocol/rsl/retry.ts';

@@ -10,9 +10,9 @@
  * grammar. New are the messages that IronFleet does not have.
  */
 import type { Ballot } from '../../protocol/rsl/ballot.ts';
-import type { MemberConfiguration } from '../../protocol/rsl/membership.ts';
 import type {
   CachedReply,
+  MemberConfiguration,
   Message,
   Operation,
   ReplyOrLength,

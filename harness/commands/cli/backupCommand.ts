@@ -13,7 +13,6 @@ import type { Socket } from 'node:net';
 import { dirname } from 'node:path';
 import { pipeline } from 'node:stream/promises';
 import { plural } from '../../../impl/commandLine/counts.ts';
-import { prepareFile } from '../../../impl/commandLine/outputFile.ts';
 import { terminalLine } from '../../../impl/commandLine/terminalText.ts';
 import { UsageError } from '../../../impl/commandLine/usageError.ts';
 import { BACKUP_REQUEST } from '../../../impl/server/backupRequests.ts';
@@ -21,6 +20,7 @@ import { Backup, type BackupHeader, verifyBackupStream } from '../../../impl/sto
 import { manifestIn } from '../../../impl/storage/dataFolder.ts';
 import { connectToHolder } from '../../../impl/storage/folderLock.ts';
 import { flushDirectory } from '../../../impl/storage/nodeDisk.ts';
+import { prepareFile } from '../../../impl/storage/outputFile.ts';
 import { DatedBackup, type PrunedFile } from '../data/backupSeries.ts';
 
 interface Options {

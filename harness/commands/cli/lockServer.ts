@@ -1,6 +1,6 @@
 import type { Command } from 'commander';
-import { OWN, SERVER_KEYS, SHARED } from '../../../impl/lock/serverOptions.ts';
-import { NARROW, optionHelp } from '../../../impl/server/optionHelp.ts';
+import { NARROW, optionHelp } from '../../../impl/commandLine/optionHelp.ts';
+import { OWN, SERVER_KEYS, SHARED } from '../../../impl/main/lock/serverOptions.ts';
 import { serverArguments } from '../../../impl/server/serverArguments.ts';
 import { addKeyValueArguments } from './keyValueArguments.ts';
 
@@ -36,7 +36,7 @@ export function register(program: Command): void {
     private: 'the private key file of this server',
   };
   addKeyValueArguments(command, positionals, async (args) => {
-    const { runLockServer } = await import('../../../impl/lock/server.ts');
+    const { runLockServer } = await import('../../../impl/main/lock/server.ts');
     const { serveInProcess } = await import('../../../impl/server/serverProcess.ts');
     const serverArgs = serverArguments(args, SERVER_KEYS);
     await serveInProcess((context) => runLockServer(serverArgs, context), serverArgs.options);

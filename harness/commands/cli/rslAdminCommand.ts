@@ -11,6 +11,7 @@ import {
   type ServiceIdentity,
   serversByIndex,
 } from '../../../impl/identity/identity.ts';
+import { optionsFor } from '../../../impl/main/rsl/serverOptions.ts';
 import {
   RslAdministrator,
   requireChangeable,
@@ -24,7 +25,6 @@ import {
 } from '../../../impl/rsl/client/joiningServer.ts';
 import type { MemberSurvey } from '../../../impl/rsl/client/memberStatus.ts';
 import { ImpossibleMembersError, nameOf } from '../../../impl/rsl/client/memberSteps.ts';
-import { optionsFor } from '../../../impl/rsl/serverOptions.ts';
 import {
   type AdminCommandOptions,
   administrate as administrateAny,

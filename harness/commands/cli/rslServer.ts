@@ -1,6 +1,6 @@
 import type { Command } from 'commander';
 import type { ServiceClass } from '../../../impl/apps/service.ts';
-import { serverHelp } from '../../../impl/rsl/serverHelp.ts';
+import { serverHelp } from '../../../impl/main/rsl/serverHelp.ts';
 import { serverArguments } from '../../../impl/server/serverArguments.ts';
 import { addKeyValueArguments } from './keyValueArguments.ts';
 
@@ -42,9 +42,9 @@ export function register(program: Command): void {
       .addHelpText('after', () => serverHelp(`ironfleet ${command}`, types[0] as string));
     addKeyValueArguments(server, positionals, async (args) => {
       const { requireServiceType } = await import('../../../impl/identity/identity.ts');
-      const { runRslServer } = await import('../../../impl/rsl/server.ts');
+      const { runRslServer } = await import('../../../impl/main/rsl/server.ts');
       const { parseServerOptions, SERVER_KEYS } = await import(
-        '../../../impl/rsl/serverOptions.ts'
+        '../../../impl/main/rsl/serverOptions.ts'
       );
       const { waitForServiceFile } = await import('../../../impl/server/start.ts');
       const { serveInProcess } = await import('../../../impl/server/serverProcess.ts');

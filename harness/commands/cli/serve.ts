@@ -1,7 +1,7 @@
 import type { Command } from 'commander';
 import { text } from '../../../impl/commandLine/keyValue.ts';
+import { NARROW, option, optionHelp } from '../../../impl/commandLine/optionHelp.ts';
 import { COMMON_OPTIONS, ORIGINAL_OPTIONS } from '../../../impl/server/commonOptions.ts';
-import { NARROW, option, optionHelp } from '../../../impl/server/optionHelp.ts';
 import { addKeyValueArguments } from './keyValueArguments.ts';
 
 const OPTIONS = {

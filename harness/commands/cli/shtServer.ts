@@ -1,8 +1,8 @@
 import type { Command } from 'commander';
+import { optionHelp } from '../../../impl/commandLine/optionHelp.ts';
 import { UNITS_HELP } from '../../../impl/commandLine/quantity.ts';
-import { optionHelp } from '../../../impl/server/optionHelp.ts';
+import { ORIGINAL, OTHERS, SHARED } from '../../../impl/main/sht/serverOptions.ts';
 import { serverArguments } from '../../../impl/server/serverArguments.ts';
-import { ORIGINAL, OTHERS, SHARED } from '../../../impl/sht/serverOptions.ts';
 import { addKeyValueArguments } from './keyValueArguments.ts';
 
 export function register(program: Command): void {
@@ -15,8 +15,8 @@ export function register(program: Command): void {
     private: 'the private key file of this host',
   };
   addKeyValueArguments(command, positionals, async (args) => {
-    const { runShtServer } = await import('../../../impl/sht/server.ts');
-    const { SERVER_KEYS } = await import('../../../impl/sht/serverOptions.ts');
+    const { runShtServer } = await import('../../../impl/main/sht/server.ts');
+    const { SERVER_KEYS } = await import('../../../impl/main/sht/serverOptions.ts');
     const { serveInProcess } = await import('../../../impl/server/serverProcess.ts');
     const serverArgs = serverArguments(args, SERVER_KEYS);
     await serveInProcess((context) => runShtServer(serverArgs, context), serverArgs.options);

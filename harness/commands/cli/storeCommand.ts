@@ -17,8 +17,8 @@ import { UsageError } from '../../../impl/commandLine/usageError.ts';
 import { readServiceIdentity } from '../../../impl/identity/identity.ts';
 import { MAX_PAYLOAD } from '../../../impl/network/frame.ts';
 import { CounterClient } from '../../../impl/rsl/client/counterClient.ts';
-import { type ListOptions, StoreClient } from '../../../impl/rsl/client/storeClient.ts';
-import { ChangesForgottenError, type WatchOptions } from '../../../impl/rsl/client/storeWatch.ts';
+import { type ListOptions, StoreClient } from '../../../impl/store/client/storeClient.ts';
+import { ChangesForgottenError, type WatchOptions } from '../../../impl/store/client/storeWatch.ts';
 import { patternWarning } from './prefixes.ts';
 import { printReport } from './printReport.ts';
 import {

@@ -13,9 +13,9 @@ import {
   type ServiceIdentity,
 } from '../../../impl/identity/identity.ts';
 import { KvClient } from '../../../impl/rsl/client/keyValueClient.ts';
-import { StoreClient } from '../../../impl/rsl/client/storeClient.ts';
 import { ShtClient } from '../../../impl/sht/client/client.ts';
 import { KEY_INF } from '../../../impl/sht/client/messages.ts';
+import { StoreClient } from '../../../impl/store/client/storeClient.ts';
 
 export interface StoreAdapter {
   get(key: string): Promise<Uint8Array | undefined>;

@@ -3,10 +3,10 @@
  */
 import { readFileSync } from 'node:fs';
 import { createInterface } from 'node:readline';
-import { makeFolder } from '../../../impl/commandLine/makeFolder.ts';
 import { UsageError } from '../../../impl/commandLine/usageError.ts';
 import { stopSignal } from '../../../impl/server/stopSignals.ts';
 import { lockFolder } from '../../../impl/storage/folderLock.ts';
+import { makeFolder } from '../../../impl/storage/makeFolder.ts';
 import { clearFolder, type FolderOptions, hideFromGit, openFolder } from './folder.ts';
 import { requireFree } from './ports.ts';
 import { EventReport, eventJson } from './report.ts';

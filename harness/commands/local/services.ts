@@ -65,7 +65,7 @@ export interface LocalService {
 export const CLI = fileURLToPath(new URL('../../cli.js', import.meta.url));
 const RUN_MODULE = fileURLToPath(new URL('./runModule.js', import.meta.url));
 
-/** The line must match the one that `impl/rsl/server.ts` prints. */
+/** The line must match the one that `impl/main/rsl/server.ts` prints. */
 const LEADER: Role = {
   line: /^This replica leads now$/,
   verb: 'leads',

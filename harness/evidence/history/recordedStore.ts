@@ -13,9 +13,9 @@
 import type { Text } from '../../../impl/apps/messages.ts';
 import { encodeReply, encodeRequest } from '../../../impl/apps/storeMessages.ts';
 import type { RslClient } from '../../../impl/rsl/client/client.ts';
-import { StoreClient } from '../../../impl/rsl/client/storeClient.ts';
-import type { StoreChange, WatchOptions } from '../../../impl/rsl/client/storeWatch.ts';
-import type { LockOptions, StoreLock } from '../../../impl/store/lock.ts';
+import type { LockOptions, StoreLock } from '../../../impl/store/client/lock.ts';
+import { StoreClient } from '../../../impl/store/client/storeClient.ts';
+import type { StoreChange, WatchOptions } from '../../../impl/store/client/storeWatch.ts';
 import { LOCK_USER_PREFIX } from '../../../refinement/rsl/histories/storeLocks.ts';
 import type { HistoryWriter } from './writer.ts';
 

@@ -30,8 +30,8 @@ import {
 } from 'node:fs';
 import { dirname } from 'node:path';
 import { RequestError } from '../../../impl/client/errors.ts';
-import { makeFolder } from '../../../impl/commandLine/makeFolder.ts';
 import { UsageError } from '../../../impl/commandLine/usageError.ts';
+import { makeFolder } from '../../../impl/storage/makeFolder.ts';
 import { MAX_LINE } from '../../../impl/trace/traceFormat.ts';
 
 export const HISTORY_FORMAT = 'ironfleet-history';

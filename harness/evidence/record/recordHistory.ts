@@ -4,14 +4,15 @@
  * The linearizations that are shown are searched for again here, so that a check without a record does not pay for
  * them.
  */
-import type {
-  CallHistory,
-  HistoryContent,
-  HistoryOutcome,
+
+import {
+  type CallHistory,
+  type HistoryContent,
+  type HistoryOutcome,
+  HistoryViolation,
 } from '../../../refinement/framework/linearizability.ts';
 import { orderOf } from '../../../refinement/framework/linearizing/order.ts';
 import type { CallTable } from '../../../refinement/framework/linearizing/timeline.ts';
-import { HistoryViolation } from '../../../refinement/framework/violation.ts';
 import { isOfClass } from '../../simulation/isOfClass.ts';
 import type { HistoryRecord, ShownCall, ShownPartition } from './history.ts';
 

@@ -12,7 +12,7 @@
 
 import { isDeepStrictEqual } from 'node:util';
 import { UsageError } from '../../../impl/commandLine/usageError.ts';
-import { HistoryViolation } from '../../../refinement/framework/violation.ts';
+import { HistoryViolation } from '../../../refinement/framework/linearizability.ts';
 import { runIsolated } from '../behaviour.ts';
 import type { ProgramSystem } from '../programSystem.ts';
 import type { DeploymentScenario } from '../scenario.ts';

@@ -1,7 +1,7 @@
 import { isDeepStrictEqual as equals } from 'node:util';
 import fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
-import { parseServerOptions } from '../../../impl/rsl/serverOptions.ts';
+import { parseServerOptions } from '../../../impl/main/rsl/serverOptions.ts';
 import { COMPATIBLE, DEFAULT, type Parameters } from '../../../protocol/rsl/configuration.ts';
 import type { CampaignOptions } from '../../search/campaign/services.ts';
 import type { RslSettings } from './campaign.ts';

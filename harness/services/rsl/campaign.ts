@@ -1,6 +1,6 @@
 /** # Campaigns on the replicated service: settings and generated configurations */
 import fc from 'fast-check';
-import { DEFAULT_STATE_BYTES } from '../../../impl/server/stateBudget.ts';
+import { DEFAULT_STATE_BYTES } from '../../../impl/apps/service.ts';
 import {
   COMPATIBLE,
   configurationErrors,

@@ -3,13 +3,13 @@ import { isDeepStrictEqual as equals } from 'node:util';
 import { isSame, showBallot } from '../../../protocol/rsl/ballot.ts';
 import {
   isRemoved,
-  type MemberConfiguration,
   type MembershipCommand,
   parseCommand,
 } from '../../../protocol/rsl/membership.ts';
 import {
   type Accept2a,
   bytesOf,
+  type MemberConfiguration,
   type Message,
   type Operation,
 } from '../../../protocol/rsl/messages.ts';

@@ -11,8 +11,11 @@
  * Strangers' requests count like those of clients. If a client uses one sequence number for two different requests,
  * only one is executed, and the replies do not show which.
  */
-import type { CallHistory, CallModel } from '../../../refinement/framework/linearizability.ts';
-import { HistoryViolation } from '../../../refinement/framework/violation.ts';
+import {
+  type CallHistory,
+  type CallModel,
+  HistoryViolation,
+} from '../../../refinement/framework/linearizability.ts';
 import { counterCalls } from '../../../refinement/rsl/histories/counter.ts';
 import { KeyValueCalls } from '../../../refinement/rsl/histories/keyValue.ts';
 import { StoreCalls } from '../../../refinement/rsl/histories/store.ts';

@@ -71,10 +71,9 @@ import { type Parameters, quorumOf } from '../../../protocol/rsl/configuration.t
 import {
   acceptsFrom,
   configurationInForce,
-  type MemberConfiguration,
   parseCommand,
 } from '../../../protocol/rsl/membership.ts';
-import type { Message } from '../../../protocol/rsl/messages.ts';
+import type { MemberConfiguration, Message } from '../../../protocol/rsl/messages.ts';
 import type { Replica } from '../../../protocol/rsl/replica.ts';
 import { isMajorityOf } from '../../../refinement/rsl/members.ts';
 import type { EndPoint } from '../../../spec/framework/environment.ts';

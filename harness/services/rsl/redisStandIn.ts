@@ -7,8 +7,8 @@
 import { existsSync } from 'node:fs';
 import { homedir } from 'node:os';
 import { StoreService } from '../../../impl/apps/store.ts';
-import { runRslServer } from '../../../impl/rsl/server.ts';
-import { SERVER_KEYS } from '../../../impl/rsl/serverOptions.ts';
+import { runRslServer } from '../../../impl/main/rsl/server.ts';
+import { SERVER_KEYS } from '../../../impl/main/rsl/serverOptions.ts';
 import { serverArguments } from '../../../impl/server/serverArguments.ts';
 
 const prefix = `${homedir()}/Redis.IronRSLStore`;

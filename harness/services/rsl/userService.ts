@@ -6,8 +6,8 @@
  * on its serialised state. The replicas must then still behave like a single machine.
  */
 import type { ServiceClass } from '../../../impl/apps/service.ts';
+import { serviceTypeOf } from '../../../impl/main/rsl/server.ts';
 import { RslClient } from '../../../impl/rsl/client/client.ts';
-import { serviceTypeOf } from '../../../impl/rsl/server.ts';
 import { decoded } from '../../../refinement/apps/decoded.ts';
 import { ofBytes, toBytes } from '../../../refinement/framework/byteStrings.ts';
 import type { CallModel } from '../../../refinement/framework/linearizability.ts';

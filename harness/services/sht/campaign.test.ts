@@ -1,7 +1,7 @@
 import { isDeepStrictEqual as equals } from 'node:util';
 import fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
-import { parseServerOptions } from '../../../impl/sht/serverOptions.ts';
+import { parseServerOptions } from '../../../impl/main/sht/serverOptions.ts';
 import { COMPATIBLE, DEFAULT, type Parameters } from '../../../protocol/sht/configuration.ts';
 import { anyService, type CampaignOptions } from '../../search/campaign/services.ts';
 import type { ShtSettings } from './campaign.ts';

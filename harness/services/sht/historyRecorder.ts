@@ -14,8 +14,11 @@
 
 import type { Content } from '../../../protocol/sht/messages.ts';
 import { ofBytes, toBytes } from '../../../refinement/framework/byteStrings.ts';
-import type { CallHistory, CallModel } from '../../../refinement/framework/linearizability.ts';
-import { HistoryViolation } from '../../../refinement/framework/violation.ts';
+import {
+  type CallHistory,
+  type CallModel,
+  HistoryViolation,
+} from '../../../refinement/framework/linearizability.ts';
 import { HashTableCalls } from '../../../refinement/sht/histories/hashTable.ts';
 import { readContent, readMessage, writeContent } from '../../../refinement/sht/wire.ts';
 import type { Bytes } from '../../../spec/framework/bytes.ts';

@@ -1,8 +1,8 @@
 import { describe, expect, test } from 'vitest';
+import { SERVICE_TYPE } from '../../../impl/main/sht/server.ts';
 import { ShtHost } from '../../../impl/sht/host.ts';
 import { type Content, KEY_INF, KEY_ZERO, marshal } from '../../../impl/sht/messages.ts';
 import { COMPATIBLE, DEFAULT, type Parameters } from '../../../impl/sht/parameters.ts';
-import { SERVICE_TYPE } from '../../../impl/sht/server.ts';
 import { BoundaryViolation } from '../../../refinement/framework/violation.ts';
 import { checkTraces, type TraceReport } from '../../released/builtIn.ts';
 import { endPoint, RECORDED_HOSTS, RecordedHosts } from '../../testing/recordedHosts.ts';

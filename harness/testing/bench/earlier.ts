@@ -9,7 +9,7 @@ import { execSync } from 'node:child_process';
 import { symlinkSync } from 'node:fs';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
-import { StoreClient } from '../../../impl/rsl/client/storeClient.ts';
+import { StoreClient } from '../../../impl/store/client/storeClient.ts';
 import { freePorts } from '../serverProcess.ts';
 import { newFolder } from './machine.ts';
 import { benchmarkRedis, hasRedis } from './redis.ts';

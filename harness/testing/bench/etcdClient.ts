@@ -6,7 +6,7 @@
  */
 import { once } from 'node:events';
 import { type ClientHttp2Stream, connect, constants } from 'node:http2';
-import { prefixEnd } from '../../../impl/rsl/client/storeClient.ts';
+import { prefixEnd } from '../../../impl/store/client/storeClient.ts';
 import type { BenchClient } from './benchClient.ts';
 
 /**

@@ -8,8 +8,8 @@
  */
 import { setTimeout as sleep } from 'node:timers/promises';
 import { showCount } from '../../../impl/commandLine/counts.ts';
-import { StoreClient } from '../../../impl/rsl/client/storeClient.ts';
-import { StoreRequests } from '../../../impl/rsl/client/storeRequests.ts';
+import { StoreClient } from '../../../impl/store/client/storeClient.ts';
+import { StoreRequests } from '../../../impl/store/client/storeRequests.ts';
 import { startService } from './services.ts';
 import { type Benchmark, formatComparison, formatStats, row, summarise } from './stats.ts';
 

@@ -5,8 +5,8 @@
  */
 import { randomInt } from 'node:crypto';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { StoreClient } from '../../../impl/rsl/client/storeClient.ts';
-import { ChangesForgottenError, type WatchOptions } from '../../../impl/rsl/client/storeWatch.ts';
+import { StoreClient } from '../../../impl/store/client/storeClient.ts';
+import { ChangesForgottenError, type WatchOptions } from '../../../impl/store/client/storeWatch.ts';
 import type { BenchClient, ClientTarget } from './benchClient.ts';
 import { connectToEtcd } from './etcdClient.ts';
 import { summarise } from './stats.ts';
@@ -20,7 +20,9 @@ async function connect(servers: ClientTarget): Promise<BenchClient> {
   if ('leader' in servers) return connectToEtcd(servers.leader);
   const { build, serviceFile } = servers;
   const library: { readonly StoreClient: typeof StoreClient } =
-    build === undefined ? { StoreClient } : await import(`${build}/impl/rsl/client/storeClient.js`);
+    build === undefined
+      ? { StoreClient }
+      : await import(`${build}/impl/store/client/storeClient.js`);
   const store = await library.StoreClient.connect(serviceFile);
   const follow = async (options: WatchOptions, onChange: () => void): Promise<void> => {
     try {

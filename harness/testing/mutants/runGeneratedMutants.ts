@@ -28,6 +28,7 @@ const LISTED_FOLDERS = [
   'impl/sht',
   'protocol/rsl',
   'impl/rsl',
+  'impl/main/rsl',
   'impl/apps',
 ];
 

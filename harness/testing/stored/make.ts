@@ -9,7 +9,6 @@
 import { cpSync, existsSync, mkdtempSync, renameSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
-import { makeFolder } from '../../../impl/commandLine/makeFolder.ts';
 import type { DurableHost } from '../../../impl/framework/durable.ts';
 import type { HostAdapter, RunningHost } from '../../../impl/framework/runningHost.ts';
 import { createCerts } from '../../../impl/identity/createCerts.ts';
@@ -19,12 +18,13 @@ import { RslAdministrator } from '../../../impl/rsl/client/administrator.ts';
 import { CounterClient } from '../../../impl/rsl/client/counterClient.ts';
 import { prepareJoiningServer } from '../../../impl/rsl/client/joiningServer.ts';
 import { KvClient } from '../../../impl/rsl/client/keyValueClient.ts';
-import { StoreClient } from '../../../impl/rsl/client/storeClient.ts';
 import type { Replica } from '../../../impl/rsl/replica.ts';
 import { ShtAdministrator } from '../../../impl/sht/client/administrator.ts';
 import { ShtClient } from '../../../impl/sht/client/client.ts';
 import type { ShtHost } from '../../../impl/sht/host.ts';
 import { DurableStore } from '../../../impl/storage/durableStore.ts';
+import { makeFolder } from '../../../impl/storage/makeFolder.ts';
+import { StoreClient } from '../../../impl/store/client/storeClient.ts';
 import { StoreUsers } from '../../../impl/store/users.ts';
 import { until } from '../transports.ts';
 import {

@@ -4,8 +4,8 @@ import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import { CounterClient } from '../../../impl/rsl/client/counterClient.ts';
 import { KvClient } from '../../../impl/rsl/client/keyValueClient.ts';
-import { StoreClient } from '../../../impl/rsl/client/storeClient.ts';
 import { ShtClient } from '../../../impl/sht/client/client.ts';
+import { StoreClient } from '../../../impl/store/client/storeClient.ts';
 import { until } from '../transports.ts';
 import { FIXTURES, StoredServers, type StoredServiceName } from './services.ts';
 

@@ -8,11 +8,11 @@ import { keyValue, keyValueWithLimits } from '../../../spec/apps/keyValue.ts';
 import { encodeReply, encodeRequest } from '../../../spec/apps/keyValueMessages.ts';
 import { store as specifiedStore, storeWithLimits } from '../../../spec/apps/store.ts';
 import { RequestRefusedError, UnexpectedReplyError } from '../../client/errors.ts';
+import { OperationFailedError, StoreClient } from '../../store/client/storeClient.ts';
 import { RslClient } from './client.ts';
 import { CounterClient } from './counterClient.ts';
 import { KvClient } from './keyValueClient.ts';
 import { deleteRequest, getRequest, readKeyValueReply, setRequest } from './keyValueMessages.ts';
-import { OperationFailedError, StoreClient } from './storeClient.ts';
 
 /** A client of replicas that run an application. */
 function clientOf(application: Application) {

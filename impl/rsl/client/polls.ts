@@ -10,7 +10,7 @@ import { type Abortable, AbortListeners } from '../../client/abortListeners.ts';
 import type { ServerConnections } from '../../client/network.ts';
 import { Alarm } from '../../client/retry.ts';
 import type { Timers } from '../../framework/timers.ts';
-import { POLL_MS, pollFrame, readPoll } from '../../store/polls.ts';
+import { POLL_MS, pollFrame, readPoll } from '../pollFrames.ts';
 
 interface PendingPoll extends Abortable {
   readonly server: number;

@@ -26,7 +26,6 @@ import { atEndOfTurn, type Timers } from '../../framework/timers.ts';
 import type { Hello } from '../../network/hello.ts';
 import { type Message, marshal } from '../messages.ts';
 import { Acknowledgements } from './acknowledgements.ts';
-import { zeroCounters } from './counters.ts';
 import { type HostKind, kindFor, type SessionChannel } from './hostKinds.ts';
 import {
   type AnswerBatch,
@@ -58,6 +57,24 @@ const NEVER = Number.POSITIVE_INFINITY;
 
 /** `numbers`: fetching the host's sequence numbers. `nonce`: skipping answers to earlier programs. `open`: ready. */
 type Stage = 'numbers' | 'nonce' | 'open';
+
+/** All counters are totals since the client started. */
+export const zeroCounters = () => ({
+  answers: 0,
+  /** Answers that matched no request. Included in `answers`. */
+  strays: 0,
+  repeatedAnswers: 0,
+  /** Answers that arrived out of order. */
+  gaps: 0,
+  malformed: 0,
+  /** Retries after a timeout or a missing answer. */
+  retries: 0,
+  /** Retransmitted requests. */
+  resent: 0,
+  connectionsLost: 0,
+});
+
+export type HostSessionCounters = ReturnType<typeof zeroCounters>;
 
 export class HostSession {
   readonly counters = zeroCounters();

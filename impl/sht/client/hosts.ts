@@ -11,8 +11,12 @@ import { ServerLinks } from '../../client/serverLinks.ts';
 import { systemTimers, type Timers } from '../../framework/timers.ts';
 import type { ServiceIdentity } from '../../identity/identity.ts';
 import { transientIdentity } from '../../identity/transientIdentity.ts';
-import { type HostSessionCounters, zeroCounters } from './counters.ts';
-import { HostSession, type HostSessionSettings } from './hostSession.ts';
+import {
+  HostSession,
+  type HostSessionCounters,
+  type HostSessionSettings,
+  zeroCounters,
+} from './hostSession.ts';
 import { getRequest } from './messages.ts';
 import type { ShtOutcome } from './requestQueue.ts';
 

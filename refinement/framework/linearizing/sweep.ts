@@ -12,6 +12,7 @@
  * It uses the same pruning rules as the search, and also drops dominated configurations. This is the just-in-time
  * linearization of Lowe, "Testing for Linearizability" (2017).
  */
+import { NO_UNANSWERED } from './choices.ts';
 import { GoalStates } from './goalStates.ts';
 import { ILLEGAL, NO_STATE, type SequentialMachine } from './machine.ts';
 import { NEVER, StateIndex } from './stateIndex.ts';
@@ -42,8 +43,6 @@ const POLL_INTERVAL = 1 << 10;
 
 /** This many comparisons of configurations count as one visit to a call. */
 const COMPARISONS_PER_VISIT = 16;
-
-const NO_UNANSWERED = -1;
 
 /** Sweeps a timeline, from any of these states. */
 export const sweep = (

@@ -9,7 +9,7 @@
  *
  * All of this is new. In IronFleet the replicas are fixed.
  */
-import type { MemberConfiguration } from '../../../protocol/rsl/membership.ts';
+import type { MemberConfiguration } from '../../../protocol/rsl/messages.ts';
 import type { Replica } from '../../../protocol/rsl/replica.ts';
 import { clause, forAll } from '../../../spec/framework/verdict.ts';
 import { everyReplica, implies, type RslInvariants } from './terms.ts';

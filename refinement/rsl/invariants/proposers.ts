@@ -10,7 +10,7 @@
  * IronFleet.
  */
 import type { Ballot } from '../../../protocol/rsl/ballot.ts';
-import type { Proposer } from '../../../protocol/rsl/proposer.ts';
+import type { Proposer } from '../../../protocol/rsl/proposerState.ts';
 import { clause, forAll, type Verdict } from '../../../spec/framework/verdict.ts';
 import type { RslGhost } from '../ghost.ts';
 import { supporters } from '../operation.ts';

@@ -6,7 +6,7 @@
 
 import { type Ballot, isSame, NO_BALLOT, showBallot } from '../../../../protocol/rsl/ballot.ts';
 import type { Batch, Message } from '../../../../protocol/rsl/messages.ts';
-import type { Proposer } from '../../../../protocol/rsl/proposer.ts';
+import type { Proposer } from '../../../../protocol/rsl/proposerState.ts';
 import type { Replica } from '../../../../protocol/rsl/replica.ts';
 import { initRetry, type Retry } from '../../../../protocol/rsl/retry.ts';
 import { ignore } from '../../../../protocol/rsl/rsl.ts';

@@ -21,7 +21,7 @@ import type { Constants } from '../../../../protocol/rsl/configuration.ts';
 import type { Election } from '../../../../protocol/rsl/election.ts';
 import type { Learner } from '../../../../protocol/rsl/learner.ts';
 import type { Message } from '../../../../protocol/rsl/messages.ts';
-import type { Proposer } from '../../../../protocol/rsl/proposer.ts';
+import type { Proposer } from '../../../../protocol/rsl/proposerState.ts';
 import type { Reads } from '../../../../protocol/rsl/reads.ts';
 import type { EndPoint } from '../../../../spec/framework/environment.ts';
 import {

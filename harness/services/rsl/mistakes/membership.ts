@@ -4,7 +4,7 @@
  * Includes the rules that `harness/search/explorer/models/membership.ts` shows to be unsafe, where they apply to this
  * protocol.
  */
-import type { MemberConfiguration } from '../../../../protocol/rsl/membership.ts';
+import type { MemberConfiguration } from '../../../../protocol/rsl/messages.ts';
 import { hasPromiseQuorum } from '../../../../protocol/rsl/proposer.ts';
 import type { Replica } from '../../../../protocol/rsl/replica.ts';
 import {

@@ -1,7 +1,7 @@
 /** # Watches and locks of a library client. Their calls are recorded in the same way as in a real program. */
 import { setTimeout as sleep } from 'node:timers/promises';
 import { ServersOutdatedError } from '../../../../impl/client/errors.ts';
-import type { StoreClient } from '../../../../impl/rsl/client/storeClient.ts';
+import type { StoreClient } from '../../../../impl/store/client/storeClient.ts';
 import { lockCallOf, showLockRequest } from '../../../../refinement/rsl/histories/storeLocks.ts';
 import {
   decodeRequest,

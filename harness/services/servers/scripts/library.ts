@@ -1,7 +1,7 @@
 /** # Executes requests through the client libraries */
 import { KvClient } from '../../../../impl/rsl/client/keyValueClient.ts';
-import { StoreClient } from '../../../../impl/rsl/client/storeClient.ts';
 import { ShtClient } from '../../../../impl/sht/client/client.ts';
+import { StoreClient } from '../../../../impl/store/client/storeClient.ts';
 import { PREFIX, type ServiceDeployment } from '../deployments.ts';
 import type { ScriptReply, ScriptRequest } from './script.ts';
 

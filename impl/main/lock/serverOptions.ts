@@ -1,0 +1,27 @@
+/** # Options of the lock server */
+import { flag, text } from '../../commandLine/keyValue.ts';
+import { option } from '../../commandLine/optionHelp.ts';
+import { milliseconds } from '../../commandLine/quantity.ts';
+import { COMMON_OPTIONS, ORIGINAL_OPTIONS } from '../../server/commonOptions.ts';
+
+export const OWN = {
+  ...ORIGINAL_OPTIONS,
+  ...COMMON_OPTIONS,
+  data: option(
+    text,
+    'DIR',
+    'folder for durable state, so that the same command can restart the server;\n'
+      + 'not possible with compatible=true',
+  ),
+  hold: option(milliseconds(0), 'MS', 'how long to keep the lock before it is granted', '0'),
+};
+
+/** Options that must be equal on all servers of a service. */
+export const SHARED = {
+  compatible: option(flag, 'BOOL', 'grant once and forget, as the original does', 'false'),
+  retry: option(milliseconds(1), 'MS', 'how long to wait before an offer is repeated', '200'),
+};
+
+export const OPTIONS = { ...OWN, ...SHARED };
+
+export const SERVER_KEYS = Object.keys(OPTIONS);

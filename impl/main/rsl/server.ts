@@ -1,0 +1,237 @@
+/**
+ * # The server of a replicated service
+ *
+ * Runs one replica of any service on the network. Without a data folder, its promises are only in memory, and a restart
+ * would break them. So the server deletes its private key as soon as startup can no longer fail.
+ *
+ * Follows Services/RSL/Program.cs of IronFleet, with its arguments and its output; departs from it in the options that
+ * it adds, in that it fails with an exit code, and in that invalid arguments do not cause the key to be deleted.
+ */
+import { MAX_REQUEST_BYTES } from '../../../spec/apps/application.ts';
+import type { EndPoint } from '../../../spec/framework/environment.ts';
+import type { ServiceClass } from '../../apps/service.ts';
+import { RateLimitedLog } from '../../commandLine/rateLimitedLog.ts';
+import { UsageError } from '../../commandLine/usageError.ts';
+import {
+  describeEndPoint,
+  endPointsByIndex,
+  type ServiceIdentity,
+} from '../../identity/identity.ts';
+import { deleteKeyFile } from '../../identity/keyFile.ts';
+import { respSettings } from '../../resp/options.ts';
+import type { MembershipOptions } from '../../rsl/membership.ts';
+import { NO_BUDGET, PARAMETERS, type ServiceParameters } from '../../rsl/parameters.ts';
+import { Replica, type ReplicaObserver } from '../../rsl/replica.ts';
+import { resolveInitialService, restoreWarnings } from '../../rsl/restoreBackup.ts';
+import { type Surroundings, serve } from '../../server/serve.ts';
+import type { ServerArguments } from '../../server/serverArguments.ts';
+import type { RequestObserver } from '../../server/serverSettings.ts';
+import { asOptions } from '../../server/sharedOptions.ts';
+import { announceStart, commonSettings, waitForFiles } from '../../server/start.ts';
+import {
+  checkStateBytes,
+  defaultStateBytes,
+  memoryOfProcess,
+  storedStateBytes,
+} from '../../server/stateBudget.ts';
+import { BUMP_SUFFIX } from '../../store/setup.ts';
+import { parseServerOptions } from './serverOptions.ts';
+import { storeExtension } from './storeExtension.ts';
+
+export type { ServerArguments as RslServerArguments } from '../../server/serverArguments.ts';
+
+/** The service type that the service file must declare for this class. */
+export const serviceTypeOf = ({ serviceName }: ServiceClass): string => `IronRSL${serviceName}`;
+
+/** A request of 128 MiB, plus its header. */
+const MAX_CLIENT_MESSAGE_BYTES = MAX_REQUEST_BYTES + 24;
+
+/**
+ * Runs one replica of a service until it is stopped, and returns the exit code. Throws a {@link UsageError} if the
+ * arguments or files are invalid, or if the server cannot listen or record.
+ */
+export async function runRslServer(
+  serviceClass: ServiceClass,
+  { options, ...files }: ServerArguments,
+  surroundings: Surroundings,
+): Promise<0 | 1> {
+  const type = serviceTypeOf(serviceClass);
+  const warn = announceStart(`${type}Server`, options, surroundings);
+  const initialOptions = parseServerOptions(options);
+  const finalArgs = await waitForFiles({ options, ...files }, initialOptions, surroundings);
+  const storedBudget = storedStateBytes(parseServerOptions(finalArgs).data);
+  const parsedOptions = parseServerOptions(
+    finalArgs,
+    serviceClass.limitedTo === undefined ? NO_BUDGET : (storedBudget ?? defaultStateBytes()),
+  );
+  const limitedClass = withBudget(serviceClass, parsedOptions.parameters, storedBudget, warn);
+  const common = commonSettings(type, files, parsedOptions);
+  const { service, me, data } = common;
+  const { parameters, progress = false, safeguard = true } = parsedOptions;
+  const replicas = endPointsByIndex(service);
+  const members = membersOf(service, parameters);
+  const index = replicas.indexOf(me.endPoint);
+  const isFounder = index < (members?.founders ?? replicas.length);
+  const extension = storeExtension(serviceClass, service, parameters);
+  const suffix = extension && BUMP_SUFFIX;
+  const initial = resolveInitialService(limitedClass, type, parsedOptions, isFounder, suffix);
+  const hasChangedMembers = service.change !== undefined;
+  for (const warning of restoreWarnings(parsedOptions, { hasChangedMembers, suffix }))
+    warn(warning);
+  const { restored } = initial;
+  const longestMessage = longestMessageOf(parameters);
+  return serve(
+    {
+      ...common,
+      resp: respSettings(parsedOptions),
+      acceptClients: true,
+      longestMessage,
+      longestRequest: MAX_CLIENT_MESSAGE_BYTES,
+      dataFormat: 3,
+      parameters: data === undefined ? parameters : { ...parameters, durable: true },
+      members,
+      sharedOptions: { ...asOptions(parameters, PARAMETERS), ...(restored && { restored }) },
+      requestsVersion: serviceClass.requestsVersion,
+      quorum: Math.floor(service.servers.length / 2) + 1,
+      heartbeatMs: parameters.heartbeatPeriod,
+      createExtension: extension && ((transport) => extension(transport, restored)),
+      beforeReady: (print) => {
+        // A replica that is stopped before it has served may keep its key.
+        if (surroundings.signal.aborted || data !== undefined) return;
+        if (safeguard) deleteKeyFile(files.privateKeyFile);
+        (safeguard ? KEY_DELETED_LINES : SAFEGUARD_OFF_LINES).forEach(print);
+      },
+      createHost: (announce, flow, storage, requests) => {
+        const warnings = new RateLimitedLog(announce);
+        const stateTooLarge = (reason: string): void =>
+          warnings.line(
+            'WARNING - A replica has fallen behind and cannot catch up, because the state of the '
+              + `service is too large to be handed over: ${reason}`,
+          );
+        const leads = (): void => announce(LEADER_LINE);
+        const logger = progress ? progressLogger(service, announce) : undefined;
+        const observer = { ...combineObservers(logger, requests), stateTooLarge, leads };
+        return new Replica(me.endPoint, replicas, parameters, initial.serviceClass, {
+          flow,
+          observer,
+          longestMessage,
+          members,
+          ...(storage && { storage }),
+        });
+      },
+    },
+    surroundings,
+  );
+}
+
+/** Printed when a replica becomes the leader. */
+export const LEADER_LINE = 'This replica leads now';
+
+const KEY_DELETED_LINES = [
+  'Deleted private key file after reading it since RSL servers should never run twice.',
+];
+
+const SAFEGUARD_OFF_LINES = [
+  '  *** DANGER:  safeguard=false keeps the private key file. If this server is ***',
+  '  *** ever started again, it will break the promises that it has made, and   ***',
+  '  *** replicas may diverge. Do this for tests only.                          ***',
+];
+
+/** Applies the state budget to the class. Throws a {@link UsageError} if the class does not support one. */
+function withBudget(
+  serviceClass: ServiceClass,
+  { maxStateBytes }: ServiceParameters,
+  storedBudget: number | undefined,
+  warn: (warning: string) => void,
+): ServiceClass {
+  if (maxStateBytes === NO_BUDGET) return serviceClass;
+  if (serviceClass.limitedTo === undefined) {
+    throw new UsageError(
+      `storebytes= cannot be used with ${serviceClass.serviceName}: its class has no method limitedTo, `
+        + 'so its state has no limit',
+    );
+  }
+  checkStateBytes(maxStateBytes, warn, memoryOfProcess(), storedBudget);
+  return serviceClass.limitedTo(maxStateBytes);
+}
+
+/**
+ * Returns the options for dynamic membership, or `undefined` if it is unavailable. It needs administrators and TLS to
+ * authenticate them, and does not work in compatible mode.
+ */
+export function membersOf(
+  { administrators = [], change, servers, useSsl }: ServiceIdentity,
+  { compatible }: Pick<ServiceParameters, 'compatible'>,
+): MembershipOptions | undefined {
+  if (administrators.length === 0 || !useSsl || compatible) return undefined;
+  return {
+    founders: change?.founders ?? servers.length,
+    administrators: administrators.map(({ endPoint }) => endPoint),
+  };
+}
+
+/** Returns an observer that notifies both arguments of requests and replies. */
+const combineObservers = (
+  logger: ReplicaObserver | undefined,
+  requests: RequestObserver | undefined,
+): ReplicaObserver =>
+  requests === undefined
+    ? { ...logger }
+    : {
+        ...logger,
+        requestReceived(client, seqno) {
+          requests.requestReceived(client, seqno);
+          logger?.requestReceived?.(client, seqno);
+        },
+        replySent(client, seqno) {
+          requests.replySent(client, seqno);
+          logger?.replySent?.(client, seqno);
+        },
+      };
+
+/** Prints a line for each request and each reply. */
+function progressLogger(service: ServiceIdentity, print: (line: string) => void): ReplicaObserver {
+  const logAs = (prefix: string) => (client: EndPoint, seqno: number) =>
+    print(`${prefix} client ${describeEndPoint(service, client)} with sequence number ${seqno}`);
+  return {
+    requestReceived: logAs('Received request from'),
+    replySent: logAs('Sending reply to'),
+    cachedReplySent: logAs('Sending cached reply to'),
+  };
+}
+
+const MEBIBYTE = 2 ** 20;
+
+/**
+ * Enough for a promise with a full log: 64 MiB plus the longest batch. The snapshot of a service without a budget must
+ * also fit.
+ */
+const DEFAULT_MESSAGE_LIMIT = 512 * MEBIBYTE;
+
+/** Node 20 limits arrays to 4 GiB. */
+const MAX_MESSAGE_LIMIT = 4095 * MEBIBYTE;
+
+/** Allowance for state that the budget does not count: a store's change log and users. */
+const UNBUDGETED_BYTES = 32 * MEBIBYTE;
+
+/** Overhead per cached reply, in bytes: the client id and a few numbers. */
+const REPLY_COST = 64;
+
+/**
+ * Returns the size in bytes of the longest message that a replica accepts. This is normally a snapshot with its reply
+ * cache: if that did not fit, a lagging replica could never catch up.
+ *
+ * Throws a {@link UsageError} if a state within the budget might not fit.
+ */
+export function longestMessageOf(parameters: ServiceParameters): number {
+  const { maxStateBytes, maxCachedBytes, maxCachedReplies } = parameters;
+  if (maxStateBytes === NO_BUDGET) return DEFAULT_MESSAGE_LIMIT;
+  const overhead = maxCachedBytes + maxCachedReplies * REPLY_COST + MEBIBYTE;
+  const total = maxStateBytes + overhead;
+  if (total <= MAX_MESSAGE_LIMIT)
+    return Math.min(Math.max(total + UNBUDGETED_BYTES, DEFAULT_MESSAGE_LIMIT), MAX_MESSAGE_LIMIT);
+  throw new UsageError(
+    `storebytes=${maxStateBytes} is too large for a snapshot to be sent to a lagging replica: `
+      + `give all servers storebytes=${Math.floor((MAX_MESSAGE_LIMIT - overhead) / MEBIBYTE)}MiB or less`,
+  );
+}

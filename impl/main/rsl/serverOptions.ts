@@ -1,0 +1,86 @@
+/**
+ * # Options of the RSL server
+ *
+ * The original's options, and those that this project adds. Options that set parameters are defined in impl/rsl/parameters.ts.
+ */
+import { flag, parseKeyValues, text } from '../../commandLine/keyValue.ts';
+import { option } from '../../commandLine/optionHelp.ts';
+import type { NamedParameters } from '../../network/hello.ts';
+import { RESP_OPTIONS } from '../../resp/options.ts';
+import { COMPATIBLE, DEFAULT, NO_BUDGET, PARAMETERS } from '../../rsl/parameters.ts';
+import { COMMON_OPTIONS, ORIGINAL_OPTIONS, PROFILE } from '../../server/commonOptions.ts';
+import {
+  asOptions,
+  requireOriginal,
+  sharedOptions,
+  withOptions,
+} from '../../server/sharedOptions.ts';
+
+export const ORIGINAL = {
+  ...ORIGINAL_OPTIONS,
+  ...PROFILE,
+  progress: option(flag, 'BOOL', 'log every request received and every reply sent', 'false'),
+  safeguard: option(
+    flag,
+    'BOOL',
+    'delete the private key file once the server is ready to serve',
+    'true',
+  ),
+};
+
+export const OTHERS = {
+  data: option(
+    text,
+    'DIR',
+    'folder for the durable state of the replica, so that it can be\n'
+      + 'stopped, killed and started again; each replica has its own;\n'
+      + 'not possible with compatible=true',
+  ),
+  restore: option(
+    text,
+    'FILE',
+    'start a new service from this backup, on all of its replicas;\n'
+      + 'see `ironfleet backup --help`',
+  ),
+  ...COMMON_OPTIONS,
+  ...RESP_OPTIONS,
+};
+
+/** Options that must be equal on all replicas of a service. */
+export const SHARED = sharedOptions(
+  PARAMETERS,
+  'behave exactly like the original, to form a cluster with it',
+);
+
+const OPTIONS = {
+  ...ORIGINAL,
+  ...OTHERS,
+  /** The id of the backup that the service started from, for a server that joins later. */
+  restored: text,
+  ...SHARED,
+};
+
+export const SERVER_KEYS = Object.keys(OPTIONS);
+
+/**
+ * Parses a server's `key=value` options. `stateBytes` is the default state budget. Throws a {@link UsageError} for
+ * invalid options.
+ */
+export function parseServerOptions(args: readonly string[], stateBytes = DEFAULT.maxStateBytes) {
+  const parsedOptions = parseKeyValues(args, OPTIONS);
+  const base = parsedOptions.compatible ? COMPATIBLE : { ...DEFAULT, maxStateBytes: stateBytes };
+  if (parsedOptions.compatible)
+    requireOriginal(parsedOptions, PARAMETERS, ['data', 'restore', 'restored']);
+  return { ...parsedOptions, parameters: withOptions(base, parsedOptions, PARAMETERS) };
+}
+
+/**
+ * Returns the options that a new server needs to match the parameters that running servers report. Always includes the
+ * state budget, because its default depends on the machine.
+ */
+export function optionsFor(parameters: NamedParameters): readonly string[] {
+  const defaults = asOptions({ ...DEFAULT, maxStateBytes: NO_BUDGET }, PARAMETERS);
+  return [...Object.keys(SHARED), 'restored']
+    .filter((name) => name in parameters && parameters[name] !== defaults[name])
+    .map((name) => `${name}=${parameters[name]}`);
+}

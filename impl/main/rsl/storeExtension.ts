@@ -1,0 +1,91 @@
+/**
+ * # The store's server extension
+ *
+ * Runs beside the replica. It advances the store's time, negotiates the request version with the other servers, serves
+ * watchers and authenticates users. The replica is unaware of it: every state change arrives as an ordinary request.
+ */
+import { randomBytes } from 'node:crypto';
+import type { ServiceClass } from '../../apps/service.ts';
+import { StoreService, type StoreStateMachine } from '../../apps/store.ts';
+import { UsageError } from '../../commandLine/usageError.ts';
+import { systemTimers } from '../../framework/timers.ts';
+import type { ServiceIdentity } from '../../identity/identity.ts';
+import type { Transport } from '../../network/transport.ts';
+import type { Replica } from '../../rsl/replica.ts';
+import type { ServerExtension } from '../../server/serverSettings.ts';
+import { StoreGate } from '../../store/gate.ts';
+import { LocalRequests } from '../../store/localRequests.ts';
+import { Readiness } from '../../store/readiness.ts';
+import { StoreSetup } from '../../store/setup.ts';
+import { Timekeeper } from '../../store/timekeeper.ts';
+import { Upgrade } from '../../store/upgrade.ts';
+import { Watchers } from '../../store/watchers.ts';
+
+const NO_USERS_NOTICE =
+  'This service has no users: every client that reaches a server may read and change all keys';
+
+/**
+ * Returns the extension's factory, or `undefined` for other services. Throws a {@link UsageError} if the service has
+ * users but cannot authenticate them.
+ */
+export function storeExtension(
+  { initialize }: ServiceClass,
+  { clients, useSsl, friendlyName }: ServiceIdentity,
+  { compatible }: { readonly compatible: boolean },
+): ((transport: Transport, restored?: string) => ServerExtension) | undefined {
+  // Servers in compatible mode exchange no hellos.
+  const isExtended = initialize === StoreService.initialize && !compatible;
+  if (clients === undefined || (isExtended && useSsl))
+    return isExtended ? createExtension : undefined;
+  throw new UsageError(
+    `Service ${friendlyName} has Clients, which only a store over TLS can check, and not with compatible=true`,
+  );
+}
+
+/** `restored` is the value of the option `restored=`. */
+function createExtension(transport: Transport, restored?: string): ServerExtension {
+  let replica: Replica | undefined;
+  let starts: readonly string[] | undefined;
+  // Looked up each time, because adopting a snapshot replaces the store object.
+  const store = () => replica?.executor.app as StoreStateMachine | undefined;
+  const leads = (): boolean => replica?.leads === true;
+  const isLeaderGone = (): boolean => transport.isGone(replica?.leader ?? '');
+  const requests = new LocalRequests(transport);
+  const setup = new StoreSetup(transport.service, restored);
+  const upgrade = new Upgrade(transport, requests, { store, leads }, setup);
+  const readiness = new Readiness(transport, requests, setup, () => replica);
+  const servedStore = () => (readiness.isServing ? store() : undefined);
+  const currentStore = () => (readiness.isCurrent ? store() : undefined);
+  const timekeeper = new Timekeeper(requests, { store, leads, isLeaderGone }, systemTimers);
+  const watchers = new Watchers(transport, servedStore);
+  transport.gate = new StoreGate(transport, currentStore, watchers, () => timekeeper.beforeWrite());
+  return {
+    opened(data) {
+      upgrade.opened(data);
+      starts = data.addStart(randomBytes(4).toString('hex'));
+    },
+    serves(host, print) {
+      replica = host as Replica;
+      // The start ids are on disk by now.
+      if (starts !== undefined) transport.starts = starts;
+      if (transport.service.clients === undefined) print(NO_USERS_NOTICE);
+      setup.warn = print;
+      upgrade.begin(print);
+      readiness.check();
+    },
+    afterBatch() {
+      upgrade.check();
+      readiness.check();
+      timekeeper.check();
+      watchers.check();
+    },
+    forgottenEvents(since) {
+      const changes = store()?.changes;
+      return changes && since < changes.forgotten ? changes.forgottenEvents(since) : undefined;
+    },
+    close() {
+      replica = undefined;
+      for (const part of [requests, upgrade, timekeeper, watchers]) part.close();
+    },
+  };
+}

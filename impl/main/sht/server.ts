@@ -1,0 +1,108 @@
+/**
+ * # The server of the hash table
+ *
+ * Runs one host of the service on the network.
+ *
+ * Follows IronSHTServer/Program.cs of IronFleet, with the same arguments and output. Adds options, and an exit code on
+ * failure.
+ */
+import type { EndPoint } from '../../../spec/framework/environment.ts';
+import type { ServiceIdentity } from '../../identity/identity.ts';
+import { respSettings } from '../../resp/options.ts';
+import { type Surroundings, serve } from '../../server/serve.ts';
+import type { ServerArguments } from '../../server/serverArguments.ts';
+import { asOptions } from '../../server/sharedOptions.ts';
+import { announceStart, commonSettings, waitForFiles } from '../../server/start.ts';
+import {
+  checkStateBytes,
+  defaultStateBytes,
+  memoryOfProcess,
+  storedStateBytes,
+} from '../../server/stateBudget.ts';
+import type { Configuration } from '../../sht/configuration.ts';
+import { MAX_END_POINT_BYTES } from '../../sht/messages.ts';
+import { PacedHost } from '../../sht/pacedHost.ts';
+import { PARAMETERS, type Parameters } from '../../sht/parameters.ts';
+import { parseServerOptions } from './serverOptions.ts';
+
+export type { ServerArguments as ShtServerArguments } from '../../server/serverArguments.ts';
+
+/** The service type that the service file must have. */
+export const SERVICE_TYPE = 'IronSHT';
+
+/**
+ * An upper bound on the size of a message without its entries: two end points, which may be long, and the fixed fields.
+ */
+const OVERHEAD_BYTES = 2 * MAX_END_POINT_BYTES + 1024;
+
+/**
+ * The longest delegation that any options of the sender allow. This host's own options do not matter: a delegation that
+ * exceeds the limit never arrives, and its keys are lost.
+ */
+const MAX_DELEGATION_MESSAGE_BYTES =
+  OVERHEAD_BYTES + 16 * PARAMETERS.maxDelegationKeys.most + PARAMETERS.maxDelegationBytes.most;
+
+/**
+ * A set whose value is too long is rejected with a reason. Above this size the connection is closed instead, since the
+ * host would have to buffer the entire request to answer it.
+ */
+const maxRequestBytes = ({ maxValueBytes }: Parameters): number =>
+  OVERHEAD_BYTES + 4 * Math.max(maxValueBytes, 4 * 1024 * 1024);
+
+/**
+ * Runs one host until it is stopped. Returns the exit code. Throws a {@link UsageError} if the arguments or files are
+ * invalid, or the server cannot listen or record.
+ */
+export async function runShtServer(
+  { options, ...files }: ServerArguments,
+  surroundings: Surroundings,
+): Promise<0 | 1> {
+  const warn = announceStart('IronSHTServer', options, surroundings);
+  const initialOptions = parseServerOptions(options);
+  const finalArgs = await waitForFiles({ options, ...files }, initialOptions, surroundings);
+  const storedBytes = storedStateBytes(parseServerOptions(finalArgs).data);
+  const parsed = parseServerOptions(finalArgs, storedBytes ?? defaultStateBytes());
+  const { parameters } = parsed;
+  checkStateBytes(parameters.maxStoreBytes, warn, memoryOfProcess(), storedBytes);
+  const common = commonSettings(SERVICE_TYPE, files, parsed);
+  const { service, me, data } = common;
+  const configuration = configurationOf(service);
+  const { administrators, aliases } = configuration;
+  return serve(
+    {
+      ...common,
+      resp: respSettings(parsed),
+      acceptClients: true,
+      longestMessage: MAX_DELEGATION_MESSAGE_BYTES,
+      longestRequest: maxRequestBytes(parameters),
+      dataFormat: 3,
+      parameters: {
+        ...parameters,
+        administrators,
+        aliases: [...aliases],
+        ...(data !== undefined && { durable: true }),
+      },
+      sharedOptions: asOptions(parameters, PARAMETERS),
+      beforeReady: (print) => print('IronFleet program started.'),
+      createHost: (_, flow, storage) =>
+        new PacedHost(me.endPoint, configuration, parameters, flow, storage),
+    },
+    surroundings,
+  );
+}
+
+/**
+ * Builds the host configuration from a service file. Public keys become aliases, because the original's client uses
+ * them to name hosts in shard commands.
+ */
+export function configurationOf({ servers, administrators }: ServiceIdentity) {
+  const aliases = new Map<EndPoint, EndPoint>();
+  for (const { publicKey, endPoint } of servers) {
+    aliases.set(Buffer.from(publicKey).toString('hex'), endPoint);
+  }
+  return {
+    hosts: servers.map(({ endPoint }) => endPoint),
+    administrators: administrators?.map(({ endPoint }) => endPoint),
+    aliases,
+  } satisfies Configuration;
+}

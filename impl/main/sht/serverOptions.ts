@@ -1,0 +1,41 @@
+/**
+ * # Options of the SHT server
+ *
+ * The original server's options, and those that this project adds. Options that set protocol parameters are defined in
+ * `PARAMETERS`.
+ */
+import { parseKeyValues, text } from '../../commandLine/keyValue.ts';
+import { option } from '../../commandLine/optionHelp.ts';
+import { RESP_OPTIONS } from '../../resp/options.ts';
+import { COMMON_OPTIONS, ORIGINAL_OPTIONS, PROFILE } from '../../server/commonOptions.ts';
+import { requireOriginal, sharedOptions, withOptions } from '../../server/sharedOptions.ts';
+import { COMPATIBLE, DEFAULT, PARAMETERS } from '../../sht/parameters.ts';
+
+export const ORIGINAL = { ...ORIGINAL_OPTIONS, ...PROFILE };
+
+export const OTHERS = {
+  ...COMMON_OPTIONS,
+  ...RESP_OPTIONS,
+  data: option(text, 'DIR', 'store the table in this folder; restart with the same command'),
+};
+
+/** Options that must be the same on all hosts of a service. */
+export const SHARED = sharedOptions(
+  PARAMETERS,
+  'behave like the original IronFleet, to share keys with it',
+);
+
+const OPTIONS = { ...ORIGINAL, ...OTHERS, ...SHARED };
+
+export const SERVER_KEYS = Object.keys(OPTIONS);
+
+/**
+ * Parses `key=value` arguments. Throws a {@link UsageError} if they are invalid. `storeBytes` is the default budget of
+ * the table.
+ */
+export function parseServerOptions(args: readonly string[], storeBytes = DEFAULT.maxStoreBytes) {
+  const parsed = parseKeyValues(args, OPTIONS);
+  if (parsed.compatible) requireOriginal(parsed, PARAMETERS);
+  const base = { ...(parsed.compatible ? COMPATIBLE : DEFAULT), maxStoreBytes: storeBytes };
+  return { ...parsed, parameters: withOptions(base, parsed, PARAMETERS) };
+}

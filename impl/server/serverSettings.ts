@@ -1,0 +1,90 @@
+/**
+ * # The settings of a server
+ *
+ * What a service's program passes to `serve`: its options, and the hooks that create its host and its extension.
+ */
+import type { EndPoint } from '../../spec/framework/environment.ts';
+import type { Storage } from '../framework/durable.ts';
+import type { FlowControl, Host } from '../framework/io.ts';
+import type { PrivateIdentity, ServiceIdentity } from '../identity/identity.ts';
+import type { NamedParameters } from '../network/hello.ts';
+import type { Transport } from '../network/transport.ts';
+import type { ForgottenEvents } from '../resp/keyspace.ts';
+import type { RespSettings } from '../resp/options.ts';
+import type { DataSettings } from '../storage/dataFolder.ts';
+import type { DurableStore } from '../storage/durableStore.ts';
+import type { TracedMembers } from '../trace/traceFormat.ts';
+import type { CommonOptions } from './commonOptions.ts';
+
+/** The common options, and the settings that each service's program adds. */
+export interface ServerSettings extends CommonOptions {
+  readonly service: ServiceIdentity;
+  readonly me: PrivateIdentity;
+  /** Whether peers other than the service's servers may connect. */
+  readonly acceptClients: boolean;
+  /** The longest message that a server of the service sends, in bytes. */
+  readonly longestMessage: number;
+  /** The longest message that a client may send, in bytes. */
+  readonly longestRequest?: number;
+  /** Where Redis clients are served, if anywhere. */
+  readonly resp?: RespSettings | undefined;
+  /** The protocol's parameters, for the trace header. */
+  readonly parameters: unknown;
+  /** The membership settings for the trace header, if the members can change. */
+  readonly members?: TracedMembers | undefined;
+  /**
+   * The configurable parameters, by option name. Servers that differ in any of them reject each other. If absent,
+   * servers do not compare parameters.
+   */
+  readonly sharedOptions?: NamedParameters;
+  /** See {@link ServiceClass.requestsVersion}. */
+  readonly requestsVersion?: number | undefined;
+  /** The number of connected servers needed to serve, if the service needs a quorum. */
+  readonly quorum?: number;
+  /** The longest interval between messages among servers, if they send heartbeats. */
+  readonly heartbeatMs?: number;
+  /** Whether to print how long actions take. */
+  readonly profile?: boolean;
+  /**
+   * Called after all other start-up checks have passed, just before the server reports ready. May throw a
+   * {@link UsageError} to abort the start.
+   */
+  beforeReady?(print: (line: string) => void): void;
+  /** How long to wait at start-up for unavailable resources; see startWait.ts. */
+  readonly startWaitMs?: number;
+  /** The location of the durable state. Without it, the server cannot be restarted. */
+  readonly data?: DataSettings | undefined;
+  /** The format of the durable state; see `impl/storage/manifest.ts`. */
+  readonly dataFormat?: number;
+  /**
+   * Creates the host. `announce` prints a line, and `flow` provides flow control. With `data`, it also receives
+   * `storage` and must return a {@link DurableHost}. With `http`, it may report client requests to `requests`.
+   */
+  createHost(
+    announce: (line: string) => void,
+    flow: FlowControl,
+    storage?: Storage,
+    requests?: RequestObserver,
+  ): Host;
+  /** Creates the server's extension, before any client can connect. */
+  createExtension?: ((transport: Transport) => ServerExtension) | undefined;
+}
+
+/** Hooks for work that a server does outside its host. */
+export interface ServerExtension {
+  /** Called after the durable store is opened, before recovery. Throws a {@link UsageError} if it is unusable. */
+  opened(store: DurableStore): void;
+  /** Called before the host's first step. */
+  serves(host: Host, print: (line: string) => void): void;
+  /** Called after each batch of steps. */
+  afterBatch(): void;
+  /** For the keyspace notifications of Redis clients. */
+  readonly forgottenEvents?: ForgottenEvents;
+  close(): void;
+}
+
+/** Measures how long requests wait. */
+export interface RequestObserver {
+  requestReceived(client: EndPoint, seqno: number): void;
+  replySent(client: EndPoint, seqno: number): void;
+}

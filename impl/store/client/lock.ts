@@ -1,0 +1,198 @@
+/**
+ * # Locks in a store
+ *
+ * A lock is a key with a time to live. Its value is the holder's unique id, a space, and a value that the holder
+ * publishes. The holder keeps renewing the key, so it expires when the holder dies. Waiters watch the key, and retry
+ * when it is gone.
+ *
+ * The key lives for at least its time to live after a renewal was *sent*. So the holder counts from then. It considers
+ * the lock lost slightly earlier, because its clock may be slower than the leader's.
+ *
+ * A holder may be paused between checking the lock and using it. The fencing token covers that case: it is the store's
+ * revision at acquisition, so every later holder has a higher one.
+ */
+import { randomUUID } from 'node:crypto';
+import type { Text } from '../../apps/messages.ts';
+import type { StoreOperation, Transaction } from '../../apps/storeMessages.ts';
+import {
+  FateUnknownError,
+  ReplyUnavailableError,
+  RequestTimeoutError,
+} from '../../client/errors.ts';
+import type { SubmitOptions } from '../../rsl/client/client.ts';
+import { errorOf, type StoreRequests } from './storeRequests.ts';
+import type { Watches } from './storeWatch.ts';
+
+export interface LockOptions {
+  /** How long the lock outlives a crashed or partitioned holder, in milliseconds. Default: 10,000. Minimum: 100. */
+  readonly ttl?: number | undefined;
+  /** Information about the holder that others can read, such as its address. */
+  readonly value?: Text | undefined;
+  /** Stops waiting for the lock. */
+  readonly signal?: AbortSignal | undefined;
+}
+
+/** A lock is not held any more. */
+export class LockLostError extends Error {
+  override readonly name = 'LockLostError';
+}
+
+export const MIN_LOCK_TTL = 100;
+
+/** Fractions of the time to live: how long a holder relies on the lock, and when it renews it. */
+const SAFE_FRACTION = 0.9;
+const RENEWAL_FRACTION = 0.25;
+
+/** The length of a UUID plus a space. */
+const ID_LENGTH = 37;
+
+/** Extracts the holder's published value from the value of a lock's key. */
+export const holderValue = (value: Buffer): Buffer => value.subarray(ID_LENGTH);
+
+/** A reading of both clocks, because the monotonic one stops while the machine is suspended. */
+type Timestamp = readonly [monotonic: number, wall: number];
+
+export class StoreLock {
+  #token = 0;
+  readonly #requests: StoreRequests;
+  readonly #key: Text;
+  readonly #value: Buffer;
+  readonly #ttl: number;
+  readonly #lost = new AbortController();
+  /** When the latest successful renewal was sent. */
+  #renewedAt: Timestamp = [Number.NEGATIVE_INFINITY, 0];
+
+  private constructor(requests: StoreRequests, key: Text, ttl: number, value: Text) {
+    this.#requests = requests;
+    this.#key = key;
+    this.#value = Buffer.concat([Buffer.from(`${randomUUID()} `), Buffer.from(value)]);
+    this.#ttl = ttl;
+  }
+
+  /** Acquires a lock. If it is held, waits using `watches`, or returns `undefined` if `watches` is omitted. */
+  static async take(
+    requests: StoreRequests,
+    key: Text,
+    { ttl, value = '', signal }: LockOptions & { readonly ttl: number },
+    watches?: Watches,
+  ): Promise<StoreLock | undefined> {
+    const lock = new StoreLock(requests, key, ttl, value);
+    const options = { signal, ...(watches && { timeout: Number.POSITIVE_INFINITY }) };
+    try {
+      for (;;) {
+        const { holds, revision } = await lock.#claim(true, options);
+        lock.#token = revision;
+        // The reply may arrive so late that the lock can no longer be relied on.
+        if (holds && lock.#remainingMs > 0) break;
+        if (watches === undefined) return holds ? void (await lock.release()) : undefined;
+        if (!holds) await watches.untilChanged(key, revision, signal);
+      }
+    } catch (error) {
+      // The request may have been executed.
+      lock.release().catch(() => {});
+      throw error;
+    }
+    void lock.#keepAlive();
+    return lock;
+  }
+
+  /** The fencing token. Pass it to each protected resource, which must reject a token lower than one it has seen. */
+  get token(): number {
+    return this.#token;
+  }
+
+  /** Aborted with a {@link LockLostError} when the lock is lost or released. */
+  get signal(): AbortSignal {
+    if (this.#remainingMs <= 0) this.#markLost('it was not renewed in time');
+    else if (this.#requests.client.closed.aborted) this.#markLost('the client is closed');
+    return this.#lost.signal;
+  }
+
+  /** Reads the clocks, so it is correct even just after the process was paused. */
+  get isHeld(): boolean {
+    return !this.signal.aborted;
+  }
+
+  /** Releases the lock immediately. If the request fails, the lock expires after its time to live. */
+  async release(options?: SubmitOptions): Promise<void> {
+    this.#markLost('it was released');
+    await this.#requests.expect(
+      'committed',
+      this.#ifHeld({ type: 'delete', key: this.#key }),
+      options,
+    );
+  }
+
+  #markLost(reason: string): void {
+    if (this.#lost.signal.aborted) return;
+    this.#lost.abort(
+      new LockLostError(`The lock ${Buffer.from(this.#key)} is not held any more: ${reason}`),
+    );
+  }
+
+  get #now(): Timestamp {
+    return [this.#requests.client.timers.now(), Date.now()];
+  }
+
+  /** How much longer the lock is guaranteed to be held. */
+  get #remainingMs(): number {
+    const [[monotonic, wall], renewedAt] = [this.#now, this.#renewedAt];
+    return SAFE_FRACTION * this.#ttl - Math.max(monotonic - renewedAt[0], wall - renewedAt[1]);
+  }
+
+  #ifHeld(operation: StoreOperation): Transaction {
+    const conditions = [{ type: 'is', key: this.#key, value: this.#value }] as const;
+    return { type: 'transaction', conditions, operations: [operation], otherwise: [] };
+  }
+
+  /** Renews the lock. With `mayAcquire`, first acquires it if it is free. The request is safe to repeat. */
+  async #claim(
+    mayAcquire: boolean,
+    options: SubmitOptions,
+  ): Promise<{ holds: boolean; revision: number }> {
+    const [key, value, sentAt] = [this.#key, this.#value, this.#now];
+    const expire = { type: 'expire', key, ttl: this.#ttl } as const;
+    const take: Transaction = {
+      ...{ type: 'transaction', conditions: [{ type: 'missing', key }] },
+      ...{ operations: [{ type: 'set', key, value }, expire], otherwise: [] },
+    };
+    const requests = [
+      ...(mayAcquire ? [take] : []),
+      this.#ifHeld(expire),
+      { type: 'status' } as const,
+    ];
+    const batch = { type: 'batch', watched: [], requests } as const;
+    try {
+      const { replies } = await this.#requests.expect('batched', batch, options);
+      const [renewal, status] = replies.slice(-2);
+      const failed = replies.find(({ type }) => type === 'aborted');
+      if (failed || renewal?.type !== 'committed' || status?.type !== 'status') {
+        throw errorOf(batch, failed ?? { type: 'invalid' });
+      }
+      // A lock that has run out meanwhile stays lost.
+      if (renewal.holds && (mayAcquire || this.isHeld)) this.#renewedAt = sentAt;
+      return { holds: renewal.holds, revision: status.revision };
+    } catch (error) {
+      if (error instanceof FateUnknownError || error instanceof ReplyUnavailableError)
+        return this.#claim(mayAcquire, options);
+      throw error;
+    }
+  }
+
+  async #keepAlive(): Promise<void> {
+    const { signal } = this.#lost;
+    while (this.isHeld) {
+      await this.#requests.sleep(
+        this.#remainingMs - (SAFE_FRACTION - RENEWAL_FRACTION) * this.#ttl,
+        signal,
+      );
+      if (!this.isHeld) return;
+      try {
+        const { holds } = await this.#claim(false, { timeout: this.#remainingMs, signal });
+        if (!holds) this.#markLost('its key is gone, or has another value');
+      } catch (error) {
+        if (!(error instanceof RequestTimeoutError)) this.#markLost((error as Error).message);
+      }
+    }
+  }
+}

@@ -1,0 +1,156 @@
+/**
+ * # Requests to a store
+ *
+ * The request logic that all store clients share. It retries reads, and waits briefly for servers that do not accept
+ * newer request types yet.
+ */
+import { CLIENT_VERSION } from '../../../spec/apps/storeMessages.ts';
+import type { Text } from '../../apps/messages.ts';
+import {
+  decodeReply,
+  encodeRequest,
+  FAILURES,
+  isFailure,
+  isReadOnly,
+  type StoreFailure,
+  type StoreReply,
+  type StoreRequest,
+  type UserRequest,
+  versionOf,
+} from '../../apps/storeMessages.ts';
+import { AbortListeners } from '../../client/abortListeners.ts';
+import {
+  FateUnknownError,
+  RequestRefusedError,
+  ServersOutdatedError,
+  UnexpectedReplyError,
+} from '../../client/errors.ts';
+import type { RslClient, SubmitOptions } from '../../rsl/client/client.ts';
+
+/** An operation could not be executed, and nothing was changed. */
+export class OperationFailedError extends RequestRefusedError {
+  readonly failure: StoreFailure;
+  /** The operation's index in its transaction. */
+  readonly index: number;
+
+  constructor(failure: StoreFailure, index = 0) {
+    super(`${FAILURES[failure].text}: nothing was changed`);
+    this.failure = failure;
+    this.index = index;
+  }
+}
+
+/** Returns the error for a failed or unexpected reply. */
+export function errorOf({ type }: StoreRequest, reply: StoreReply): Error {
+  const [{ type: failure }, index] =
+    reply.type === 'aborted' ? [reply.reply, reply.index] : [reply, 0];
+  return isFailure(failure)
+    ? new OperationFailedError(failure, index)
+    : new UnexpectedReplyError(`A ${type} was answered with ${failure}; is it another service?`);
+}
+
+/** How long a request of a newer type waits for freshly started servers to enable it. */
+const UPGRADE_TIMEOUT_MS = 3_000;
+const POLL_INTERVAL_MS = 100;
+
+const STATUS = { type: 'status' } as const;
+
+export class StoreRequests {
+  readonly client: RslClient;
+  readonly #user: Text | undefined;
+  readonly #aborts = new AbortListeners();
+  /** True once the store is known to accept the newer request types. */
+  #isReady = false;
+  /** The number of write requests submitted so far. */
+  #writes = 0;
+
+  /** With `user`, requests have the rights of the user with that key. Only servers may do this. */
+  constructor(client: RslClient, user?: Text) {
+    this.client = client;
+    this.#user = user;
+  }
+
+  /** Submits a request and returns its reply. If the store has not enabled its type yet, waits and retries once. */
+  async ask(userRequest: UserRequest, options?: SubmitOptions): Promise<StoreReply> {
+    const request = this.#withUser(userRequest);
+    const writes = isReadOnly(request) ? this.#writes : ++this.#writes;
+    const wasReady = this.#isReady;
+    const reply = await this.#submit(request, options);
+    if (wasReady || reply.type !== 'invalid' || versionOf(request) === 1) return reply;
+    await this.ready(options);
+    // A retried write must not take effect after a later write.
+    if (writes !== this.#writes && !isReadOnly(request)) throw this.#outdatedError();
+    return this.#submit(request, options);
+  }
+
+  /** Submits a request, and throws unless the reply has this type. */
+  async expect<Type extends StoreReply['type']>(
+    type: Type,
+    request: UserRequest,
+    options?: SubmitOptions,
+  ): Promise<StoreReply & { readonly type: Type }> {
+    const reply = await this.ask(request, options);
+    if (reply.type !== type) throw errorOf(request, reply);
+    return reply as StoreReply & { readonly type: Type };
+  }
+
+  /** Sends a long poll. Returns `undefined` if there is no reply. */
+  async poll(request: UserRequest, signal?: AbortSignal): Promise<StoreReply | undefined> {
+    const reply = await this.client.poll(encodeRequest(this.#withUser(request)), signal);
+    return reply && decodeReply(reply);
+  }
+
+  async ready(options?: SubmitOptions): Promise<void> {
+    for (let waited = 0; !this.#isReady; waited += POLL_INTERVAL_MS) {
+      if (waited > 0) await this.sleep(POLL_INTERVAL_MS, options?.signal);
+      const reply = await this.#submit(STATUS, options);
+      if (this.#isReady || waited < UPGRADE_TIMEOUT_MS) continue;
+      throw reply.type === 'invalid' ? this.#outdatedError() : errorOf(STATUS, reply);
+    }
+  }
+
+  /** Ends early if the signal is aborted or the client is closed. */
+  sleep(milliseconds: number, signal?: AbortSignal): Promise<void> {
+    const signals = [this.client.closed, ...(signal ? [signal] : [])];
+    if (signals.some(({ aborted }) => aborted)) return Promise.resolve();
+    return new Promise((resolve) => {
+      const wake = (): void => {
+        cancel();
+        for (const each of signals) this.#aborts.remove(each, sleeper);
+        resolve();
+      };
+      const sleeper = { abort: wake };
+      const cancel = this.client.timers.after(milliseconds, wake);
+      for (const each of signals) this.#aborts.add(each, sleeper);
+    });
+  }
+
+  #withUser(request: UserRequest): StoreRequest {
+    return this.#user === undefined ? request : { type: 'as', user: this.#user, request };
+  }
+
+  #outdatedError(): Error {
+    return new ServersOutdatedError('refused', this.client.lacking(CLIENT_VERSION));
+  }
+
+  async #submit(request: StoreRequest, options: SubmitOptions | undefined): Promise<StoreReply> {
+    const bytes = encodeRequest(request);
+    const isRead = isReadOnly(request);
+    const needsUpgrade = !this.#isReady && versionOf(request) > 1;
+    // A replica of an earlier release does not know that a new request only reads.
+    const submitOptions = { ...options, reads: isRead && !needsUpgrade };
+    for (;;) {
+      try {
+        const reply = decodeReply(await this.client.submit(bytes, submitOptions));
+        if (reply === undefined) {
+          throw new UnexpectedReplyError('The reply is not from a store; is it another service?');
+        }
+        if (needsUpgrade && reply.type !== 'invalid' && reply.type !== 'denied')
+          this.#isReady = true;
+        return reply;
+      } catch (error) {
+        if (!(isRead && error instanceof FateUnknownError)) throw error;
+      }
+    }
+  }
+}

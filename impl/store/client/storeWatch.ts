@@ -1,0 +1,220 @@
+/**
+ * # Watching a store
+ *
+ * A watcher repeatedly reads the changes after its revision; see `spec/apps/storeChanges.ts`. Normally it long-polls
+ * one server, which answers when there is a change. If a poll fails, the watcher falls back to an ordinary read, which
+ * also finds the leader.
+ *
+ * A rollback invalidates revisions, so each revision is paired with the rollback count at which it was seen.
+ */
+import type { Text } from '../../apps/messages.ts';
+import {
+  type ChangeMessage,
+  keyPoll,
+  type StoreReply,
+  type UserRequest,
+} from '../../apps/storeMessages.ts';
+import { ReplyUnavailableError } from '../../client/errors.ts';
+import type { SubmitOptions } from '../../rsl/client/client.ts';
+import { POLL_MS } from '../../rsl/pollFrames.ts';
+import { errorOf, type StoreRequests } from './storeRequests.ts';
+
+export interface WatchOptions {
+  /** Watches only the keys with this prefix. */
+  readonly prefix?: Text | undefined;
+  /** Yields the changes after this revision. Default: the revision at the time of the call. */
+  readonly since?: number | undefined;
+  /** Ends the watch, as closing the client does. */
+  readonly signal?: AbortSignal | undefined;
+}
+
+export interface StoreChange {
+  readonly type: 'set' | 'deleted' | 'expired';
+  readonly revision: number;
+  readonly key: Buffer;
+  /** The value that was set, unless it is longer than 256 KiB. */
+  readonly value?: Buffer;
+}
+
+/** The store does not have the changes that a watcher needs next. */
+export class ChangesForgottenError extends Error {
+  override readonly name = 'ChangesForgottenError';
+
+  constructor(since: number, reason: string) {
+    super(
+      `The store does not have the changes after revision ${since}: ${reason}. Read the keys again, and watch from then on`,
+    );
+  }
+}
+
+/** The interval between ordinary reads while polls fail. */
+const FALLBACK_INTERVAL_MS = 100;
+
+/** How often a watcher polls without an answer before it believes an ordinary read that returns `forgotten`. */
+const MAX_UNANSWERED_POLLS = 3;
+
+/** For how many returned revisions the client remembers the rollback count. */
+const MAX_TRACKED_REVISIONS = 1_000;
+
+const ROLLED_BACK = 'its servers were put back to earlier data';
+
+const NO_TIMEOUT = { timeout: Number.POSITIVE_INFINITY };
+
+export class Watches {
+  readonly #requests: StoreRequests;
+  /** When a watcher last made sure that the server it polls is not cut off from the others. */
+  #checkedAt = Number.NEGATIVE_INFINITY;
+  /** The rollback count for each revision recently returned to the caller, who may watch from it. */
+  readonly #rollbacksBefore = new Map<number, number>();
+
+  constructor(requests: StoreRequests) {
+    this.#requests = requests;
+  }
+
+  async revision(options?: SubmitOptions): Promise<number> {
+    const { revision } = await this.#requests.expect('status', { type: 'status' }, options);
+    this.#remember(revision, this.#rollbacks);
+    return revision;
+  }
+
+  watch(options: WatchOptions): AsyncGenerator<StoreChange, void> {
+    const { since, signal } = options;
+    const rollbacks =
+      since === undefined ? undefined : (this.#rollbacksBefore.get(since) ?? this.#rollbacks);
+    // Fetch the revision now, not at the generator's first `next()`.
+    const status = this.#status(signal).then(({ revision }) => ({
+      revision,
+      rollbacks: rollbacks ?? this.#rollbacks,
+    }));
+    status.catch(() => {});
+    return this.#changes(options, status);
+  }
+
+  /** Waits until a key that existed at `revision` may have changed. Needs only the right to read that key. */
+  async untilChanged(key: Text, revision: number, signal: AbortSignal | undefined): Promise<void> {
+    const [requests, read] = [this.#requests, { type: 'length', key } as const];
+    for (let since = revision; ; ) {
+      const polled = await requests.poll(keyPoll(key, since), signal);
+      if (polled?.type === 'batched') {
+        const [status] = polled.replies;
+        if (!polled.holds || status?.type !== 'status') return;
+        since = Math.max(since, status.revision);
+      } else if (polled !== undefined) await requests.sleep(FALLBACK_INTERVAL_MS, signal);
+      // The server that was polled may be cut off from the others.
+      const reply = await this.#read(read, signal);
+      if (reply?.type === 'notFound') return;
+      if (reply !== undefined && reply.type !== 'number') throw errorOf(read, reply);
+    }
+  }
+
+  get #rollbacks(): number {
+    return this.#requests.client.rollbacks.count;
+  }
+
+  #remember(revision: number, rollbacks: number): void {
+    // No change precedes revision 0, so it is the same after a rollback.
+    if (revision === 0) return;
+    const remembered = this.#rollbacksBefore;
+    remembered.delete(revision);
+    remembered.set(revision, rollbacks);
+    const [oldest = revision] = remembered.keys();
+    if (remembered.size > MAX_TRACKED_REVISIONS) remembered.delete(oldest);
+  }
+
+  async #status(signal: AbortSignal | undefined): Promise<{ readonly revision: number }> {
+    const request = { type: 'status' } as const;
+    for (;;) {
+      const reply = await this.#read(request, signal);
+      if (reply?.type === 'status') return reply;
+      if (reply !== undefined) throw errorOf(request, reply);
+    }
+  }
+
+  /** An ordinary request. Returns undefined if its reply is lost. */
+  #read(request: UserRequest, signal: AbortSignal | undefined): Promise<StoreReply | undefined> {
+    return this.#requests.ask(request, { ...NO_TIMEOUT, signal }).catch((error) => {
+      if (error instanceof ReplyUnavailableError) return undefined;
+      throw error;
+    });
+  }
+
+  async *#changes(
+    { prefix = '', since: requested, signal }: WatchOptions,
+    status: Promise<{ readonly revision: number; readonly rollbacks: number }>,
+  ): AsyncGenerator<StoreChange, void> {
+    const isStopped = (): boolean =>
+      signal?.aborted === true || this.#requests.client.closed.aborted;
+    let delivered: readonly [revision: number, rollbacks: number] | undefined;
+    try {
+      const { revision, rollbacks } = await status;
+      let since = requested ?? revision;
+      if (since > revision)
+        throw new ChangesForgottenError(since, `its latest revision is ${revision}`);
+      while (!isStopped()) {
+        const reply = await this.#next(prefix, since, signal);
+        if (rollbacks !== this.#rollbacks) throw new ChangesForgottenError(since, ROLLED_BACK);
+        if (reply.changes.length === 0) this.#checkLeader(since);
+        for (const change of reply.changes) {
+          if (isStopped()) return;
+          delivered = [change.revision, rollbacks];
+          yield toStoreChange(change);
+        }
+        since = reply.revision;
+      }
+    } catch (error) {
+      if (!isStopped()) throw error;
+    } finally {
+      if (delivered !== undefined) this.#remember(...delivered);
+    }
+  }
+
+  async #next(
+    prefix: Text,
+    since: number,
+    signal: AbortSignal | undefined,
+  ): Promise<StoreReply & { readonly type: 'changed' }> {
+    const [requests, request] = [this.#requests, { type: 'changes', prefix, since } as const];
+    const polled = await requests.poll(request, signal);
+    if (polled?.type === 'changed') return polled;
+    const unchanged = { type: 'changed', revision: since, changes: [] } as const;
+    const reply = (await this.#read(request, signal)) ?? unchanged;
+    if (reply.type === 'forgotten') {
+      // Only a poll skips the forgotten changes of other keys. The read has found the leader for it.
+      for (let count = 0; count < MAX_UNANSWERED_POLLS; count++) {
+        const retried = await requests.poll(request, signal);
+        if (retried?.type === 'changed') return retried;
+        if (retried !== undefined) break;
+      }
+      throw new ChangesForgottenError(
+        since,
+        `it keeps only those after revision ${reply.revision}`,
+      );
+    }
+    if (reply.type !== 'changed') throw errorOf(request, reply);
+    if (reply.changes.length === 0 && polled !== undefined)
+      await requests.sleep(FALLBACK_INTERVAL_MS, signal);
+    return reply;
+  }
+
+  /**
+   * An empty poll may mean that the server is partitioned, so an ordinary request finds the leader for the next polls.
+   * The leader is never behind a watcher, except after a rollback that no hello reveals: to a snapshot of running
+   * servers, or with servers of an earlier release.
+   */
+  #checkLeader(since: number): void {
+    const now = this.#requests.client.timers.now();
+    if (now - this.#checkedAt < POLL_MS) return;
+    this.#checkedAt = now;
+    const { rollbacks } = this.#requests.client;
+    const { count } = rollbacks;
+    this.#requests.expect('status', { type: 'status' }, { timeout: 2 * POLL_MS }).then(
+      ({ revision }) => {
+        if (revision < since && rollbacks.count === count) rollbacks.count++;
+      },
+      () => {},
+    );
+  }
+}
+
+const toStoreChange = (change: ChangeMessage): StoreChange =>
+  change.type === 'setLong' ? { ...change, type: 'set' } : change;
