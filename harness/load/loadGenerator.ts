@@ -8,7 +8,6 @@
 import * as hdr from 'hdr-histogram-js';
 import { RequestError } from '../../impl/client/errors.ts';
 import type { Timers } from '../../impl/framework/timers.ts';
-import { RefusedError } from '../../impl/sht/client/errors.ts';
 import type { Random } from '../simulation/random.ts';
 
 /** A request, with the check of its reply. */
@@ -210,7 +209,7 @@ export class LoadGenerator {
   }
 
   #recordError(error: RequestError): void {
-    const kind = error instanceof RefusedError ? `${error.name} (${error.reason})` : error.name;
+    const kind = 'reason' in error ? `${error.name} (${error.reason})` : error.name;
     this.errors.set(kind, (this.errors.get(kind) ?? 0) + 1);
   }
 

@@ -10,6 +10,7 @@ import { readFileSync, statSync } from 'node:fs';
 import { isBuiltin } from 'node:module';
 import { dirname, join, resolve } from 'node:path';
 import { fileURLToPath } from 'node:url';
+import { BATCH_WORKER_URL } from '../search/campaign/batchWorker.ts';
 
 const IMPORT = /\b(?:from|import|require)\s*\(?\s*(['"])([^'"\n]+)\1/g;
 
@@ -22,7 +23,7 @@ export function digestOf(module: string): string {
 
 /** A digest of the code that runs batches, with all built-in systems. */
 export const programDigest = (): string => {
-  const entry = fileURLToPath(new URL('../search/campaign/worker.js', import.meta.url));
+  const entry = fileURLToPath(BATCH_WORKER_URL);
   return digestOf(resolveImport(entry) ?? entry);
 };
 

@@ -2,6 +2,7 @@ import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
+import { systemLoader } from '../registry/load.ts';
 import { emptyTally } from '../search/campaign/batch.ts';
 import type { CampaignFailure } from '../search/campaign/failure.ts';
 import { NO_FAULTS } from '../simulation/faults.ts';
@@ -60,7 +61,7 @@ describe('the digest of a module', () => {
     const subject = subjectOf(main());
     const copy = createFile('elsewhere/x.ts', 'another');
     const match = (modules: string[]) =>
-      matchSubject(subject, { ownProgram: subject.program, modules });
+      matchSubject(subject, { ownProgram: subject.program, modules }, systemLoader);
     expect(match([copy, main()])).toEqual({ system: main() });
     // A path outside the worker's directory is ignored.
     expect(match([copy])).toEqual({ objection: expect.stringContaining('--module') });
@@ -69,17 +70,17 @@ describe('the digest of a module', () => {
   test('excludes workers with different code, whatever their version', () => {
     const subject = subjectOf('lock');
     const worker = { ownProgram: subject.program, modules: [] };
-    expect(matchSubject(subject, worker)).toEqual({ system: 'lock' });
+    expect(matchSubject(subject, worker, systemLoader)).toEqual({ system: 'lock' });
     const others = [
       { ...subject, program: 'x' },
       { ...subject, program: 'x', version: '9.0.0' },
     ];
-    const matches = others.map((other) => matchSubject(other, worker));
+    const matches = others.map((other) => matchSubject(other, worker, systemLoader));
     expect(matches).toEqual([
       { objection: expect.stringContaining('other code or packages') },
       { objection: expect.stringContaining('version 9.0.0') },
     ]);
-    expect(matchSubject({ ...subject, system: 'chess' }, worker)).toEqual({
+    expect(matchSubject({ ...subject, system: 'chess' }, worker, systemLoader)).toEqual({
       objection: 'it has no system chess',
     });
   });

@@ -4,8 +4,8 @@ import { existsSync, readdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { describe, expect, test, vi } from 'vitest';
+import { SYSTEMS } from '../../registry/registry.ts';
 import type { CampaignFailure } from '../../search/campaign/failure.ts';
-import { SYSTEMS } from '../../system/registry.ts';
 import { testFolder } from '../../testing/testFolder.ts';
 
 const RING = fileURLToPath(new URL('../../../dist/harness/examples/ring.js', import.meta.url));

@@ -4,10 +4,10 @@ import { showCount } from '../../../impl/commandLine/counts.ts';
 import { UsageError } from '../../../impl/commandLine/usageError.ts';
 import { stopSignal } from '../../../impl/server/stopSignals.ts';
 import { formatBoundary } from '../../../refinement/framework/violation.ts';
+import { SYSTEMS } from '../../registry/registry.ts';
 import type { CampaignRequest, CampaignResult } from '../../search/campaign/campaign.ts';
 import { report, table, verdictOf } from '../../search/campaign/report.ts';
 import { flagOf } from '../../search/campaign/settings.ts';
-import { SYSTEMS } from '../../system/registry.ts';
 import { type CampaignCommandOptions, campaignCommand } from './campaignCommand.ts';
 import { printReport } from './printReport.ts';
 

@@ -43,7 +43,7 @@ export function register(program: Command): void {
 
 async function run(args: readonly string[], options: Options): Promise<number> {
   const { allowTorn, json, report: folder } = options;
-  const { systemsOf } = await import('../../system/load.ts');
+  const { systemsOf } = await import('../../registry/load.ts');
   const { checkTracesOf } = await import('../../evidence/trace/checkTraces.ts');
   const { describeReport, reportJson, verdictOf } = await import('../../evidence/trace/report.ts');
   const { writeResults } = await import('./writeResults.ts');

@@ -45,7 +45,7 @@ export function register(program: Command): void {
 }
 
 async function inspect(args: readonly string[], { json }: Options): Promise<number> {
-  const { systemsOf } = await import('../../system/load.ts');
+  const { systemsOf } = await import('../../registry/load.ts');
   const { inspectData } = await import('../data/verify.ts');
   const { describeStores } = await import('../data/report.ts');
   const { systems, files } = await systemsOf(args);
@@ -57,7 +57,7 @@ async function inspect(args: readonly string[], { json }: Options): Promise<numb
 }
 
 async function verify(args: readonly string[], { json }: Options): Promise<number> {
-  const { systemsOf } = await import('../../system/load.ts');
+  const { systemsOf } = await import('../../registry/load.ts');
   const { verifyData } = await import('../data/verify.ts');
   const { describeVerified } = await import('../data/report.ts');
   const { systems, files } = await systemsOf(args);

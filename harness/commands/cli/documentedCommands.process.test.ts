@@ -2,7 +2,7 @@
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
-import { NAMED_SYSTEMS } from '../../system/registry.ts';
+import { NAMED_SYSTEMS } from '../../registry/registry.ts';
 import { ironfleet } from '../../testing/commandLine.ts';
 import { PAGES, ROOT } from '../../testing/pages.ts';
 import { ironfleet as asProcess } from '../../testing/serverProcess.ts';

@@ -1,18 +1,18 @@
 /** # The command `ironfleet explore` */
 import { showCount } from '../../../impl/commandLine/counts.ts';
+import { loadExploration } from '../../registry/load.ts';
 import type { CampaignSettings } from '../../search/campaign/settings.ts';
 import type { ExploreOptions } from '../../search/explorer/breadthFirst.ts';
 import type { ExploredInstance } from '../../search/explorer/exploration.ts';
 import { exploreInstance, hasCounterexample } from '../../search/explorer/exploreInstance.ts';
+import { exploreUntilViolation } from '../../search/explorer/exploreUntilViolation.ts';
 import {
   counterexampleRecord,
   findingsOf,
   type InstanceFindings,
 } from '../../search/explorer/findings.ts';
-import { exploreUntilViolation } from '../../search/explorer/firstViolation.ts';
 import { combinedJson, summary } from '../../search/explorer/systemReport.ts';
 import { LIST } from '../../search/explorer/withMutations.ts';
-import { loadExploration } from '../../system/load.ts';
 import type { ExploreCommandOptions } from './exploreCommandOptions.ts';
 import { checksOf, exploreInParallel, TimeBudget } from './exploreInParallel.ts';
 import { exploreWithProgress } from './exploreProgress.ts';

@@ -1,11 +1,12 @@
 /** # Exploring several instances in parallel, one thread each */
+
+import type { InstanceJob } from '../../registry/instanceThread.ts';
 import { LiveCounts } from '../../search/campaign/liveCounts.ts';
 import { ReorderBuffer } from '../../search/campaign/reorderBuffer.ts';
 import type { CampaignSettings } from '../../search/campaign/settings.ts';
 import { StopFlag } from '../../search/campaign/stopFlag.ts';
 import { ThreadPool } from '../../search/campaign/threadPool.ts';
 import type { InstanceFindings } from '../../search/explorer/findings.ts';
-import type { InstanceJob } from '../../search/explorer/instanceThread.ts';
 import { HangDetector } from '../../system/hangDetector.ts';
 import type { ExploreCommandOptions } from './exploreCommandOptions.ts';
 import { clearProgress, printParallelProgress, progressEvery } from './exploreProgress.ts';
@@ -79,7 +80,7 @@ export async function exploreInParallel(
     printParallelProgress({ instances, done, distinctStates, seconds });
   }, POLL_MS);
   const pool = new ThreadPool<InstanceJob, InstanceFindings>({
-    filename: new URL('../../search/explorer/instanceThread.js', import.meta.url).href,
+    filename: new URL('../../registry/instanceThread.js', import.meta.url).href,
     name: 'explore',
     threads: jobs,
   });

@@ -2,6 +2,7 @@
 
 import { UsageError } from '../../../impl/commandLine/usageError.ts';
 import { formatBoundary } from '../../../refinement/framework/violation.ts';
+import { loadSystem } from '../../registry/load.ts';
 import { fullClaim, Induction } from '../../search/induction/induction.ts';
 import { B3 } from '../../search/induction/invariantTable.ts';
 import type { InductionModel } from '../../search/induction/model.ts';
@@ -13,7 +14,6 @@ import {
 import { search } from '../../search/induction/search.ts';
 import { shrink } from '../../search/induction/shrink.ts';
 import { supportingInvariants } from '../../search/induction/supportingInvariants.ts';
-import { loadSystem } from '../../system/load.ts';
 import { showProgress } from './progress.ts';
 import type { StopRequest } from './thread.ts';
 

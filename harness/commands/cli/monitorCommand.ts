@@ -7,7 +7,7 @@ import { Display } from '../../evidence/monitor/display.ts';
 import { LiveCheck } from '../../evidence/monitor/liveCheck.ts';
 import type { TraceReport } from '../../evidence/trace/checkTraces.ts';
 import { describeReport, reportJson, verdictOf } from '../../evidence/trace/report.ts';
-import { systemsOf } from '../../system/load.ts';
+import { systemsOf } from '../../registry/load.ts';
 import { printReport } from './printReport.ts';
 import type { StopRequest } from './thread.ts';
 import { writeResults } from './writeResults.ts';

@@ -4,6 +4,8 @@ import { dirname, relative, resolve } from 'node:path';
 import { UsageError } from '../../../impl/commandLine/usageError.ts';
 import { historyOf } from '../../evidence/record/recordHistory.ts';
 import { transcriptOf } from '../../evidence/record/transcript.ts';
+import { loadSystem } from '../../registry/load.ts';
+import { NAMED_SYSTEMS } from '../../registry/registry.ts';
 import { explainFailure } from '../../search/campaign/explainFailure.ts';
 import {
   type CampaignFailure,
@@ -14,9 +16,7 @@ import { formatStepTable } from '../../search/campaign/report.ts';
 import type { AnyCampaignService } from '../../search/campaign/services.ts';
 import { reproduceInCurrentWorld } from '../../search/campaign/worldVersion.ts';
 import type { Level } from '../../simulation/simulatedLevel.ts';
-import { loadSystem } from '../../system/load.ts';
-import { isModule, NAMED_SYSTEMS } from '../../system/registry.ts';
-import { campaignAt, type System } from '../../system/system.ts';
+import { campaignAt, isModule, type System } from '../../system/system.ts';
 import { isItf, reproductionIn } from '../../views/export/modelTrace.ts';
 import { findDivergence, followTrace, formatDivergence } from '../../views/export/replayTrace.ts';
 import { convertTlcTrace } from '../../views/export/tlcTrace.ts';

@@ -45,7 +45,7 @@ export function register(program: Command): void {
     private: 'the private key file of this server',
   };
   addKeyValueArguments(command, positionals, async ([path = '', ...args]) => {
-    const { loadSystem } = await import('../../system/load.ts');
+    const { loadSystem } = await import('../../registry/load.ts');
     const { EndlessWatch } = await import('../../system/endlessWatch.ts');
     const { runServer } = await import('../../system/server.ts');
     const { serveInProcess } = await import('../../../impl/server/serverProcess.ts');

@@ -7,9 +7,9 @@
 import { type Command, InvalidArgumentError, Option } from 'commander';
 import { byteCount, milliseconds } from '../../../impl/commandLine/quantity.ts';
 import { UsageError } from '../../../impl/commandLine/usageError.ts';
+import { builtInSystems, NAMED_SYSTEMS, SYSTEMS } from '../../registry/registry.ts';
 import { flagOf, type SettingDefinitions } from '../../search/campaign/settings.ts';
-import { builtInSystems, isModule, NAMED_SYSTEMS, SYSTEMS } from '../../system/registry.ts';
-import type { System } from '../../system/system.ts';
+import { isModule, type System } from '../../system/system.ts';
 import { optionValue } from './keyValueArguments.ts';
 import { delegatesToWorker } from './thread.ts';
 
@@ -47,7 +47,7 @@ export function addSystemCommand(program: Command, definition: SystemCommand): C
     if (inThread && delegatesToWorker()) {
       command.allowUnknownOption().allowExcessArguments().helpOption(false);
     } else {
-      const { loadSystem } = await import('../../system/load.ts');
+      const { loadSystem } = await import('../../registry/load.ts');
       await addSystemOptions(command, definition, await loadSystem(nameOrPath), args);
     }
   });

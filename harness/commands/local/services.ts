@@ -8,7 +8,7 @@ import { fileURLToPath } from 'node:url';
 import { closest } from '../../../impl/commandLine/spelling.ts';
 import { UsageError } from '../../../impl/commandLine/usageError.ts';
 import type { Random } from '../../simulation/random.ts';
-import { isModule } from '../../system/registry.ts';
+import { isModule } from '../../system/system.ts';
 
 /** Files that users of a running service need. */
 export interface UserFiles {
@@ -230,7 +230,7 @@ export async function findService(nameOrPath: string): Promise<LocalService> {
 
 /** Loads the service that a module passes to `defineServer`, or the system that it exports. */
 async function loadUserService(path: string): Promise<LocalService> {
-  const { loadSystem } = await import('../../system/load.ts');
+  const { loadSystem } = await import('../../registry/load.ts');
   const { serving, clients, traces = {} } = await loadSystem(path);
   const serviceType = serving?.serviceType ?? Object.keys(traces)[0];
   if (serviceType === undefined) {

@@ -11,10 +11,10 @@ import type {
   BatchStopSignals,
   OnInterim,
 } from './batchRunner.ts';
+import { BATCH_WORKER_URL, type BatchWorkerJob } from './batchWorker.ts';
 import { LiveCounts } from './liveCounts.ts';
 import { StopFlag } from './stopFlag.ts';
 import { ThreadPool } from './threadPool.ts';
-import type { BatchWorkerJob } from './worker.ts';
 
 /** How long a thread may compute or block without progress, in milliseconds; see {@link Watchdog}. */
 export const HANG_TIMEOUTS = {
@@ -56,7 +56,7 @@ export class BatchThreads implements BatchRunner {
     this.atOnce = threads;
     this.threads = threads;
     this.#pool = new ThreadPool({
-      filename: new URL('./worker.js', import.meta.url).href,
+      filename: BATCH_WORKER_URL.href,
       threads,
     });
     this.#stop = stop;

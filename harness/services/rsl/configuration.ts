@@ -1,8 +1,21 @@
 /** # A configuration of the replicated service. */
 import { z } from 'zod';
-import { rslParameters } from '../../evidence/trace/parameters.ts';
+import { PARAMETERS, type Parameters } from '../../../spec/rsl/parameters.ts';
+import { integerSchemas, unlimited } from '../../evidence/trace/parameters.ts';
 import { librarySettings } from '../../search/campaign/clientLibrary.ts';
 import { namesOf } from '../../simulation/names.ts';
+
+export const rslParameters = z.strictObject({
+  ...integerSchemas(PARAMETERS),
+  maxCachedBytes: unlimited,
+  compatible: z.boolean(),
+}) satisfies z.ZodType<Parameters>;
+
+/** The parameters of a replicated service's servers, which add a state size limit and durability. */
+export const rslServiceParameters = rslParameters.extend({
+  maxStateBytes: unlimited,
+  durable: z.boolean().default(false),
+});
 
 export const APPLICATIONS = ['counter', 'kv', 'store'] as const;
 

@@ -22,8 +22,8 @@ import { counter } from '../../../spec/apps/counter.ts';
 import { keyValue } from '../../../spec/apps/keyValue.ts';
 import { store } from '../../../spec/apps/store.ts';
 import type { EndPoint } from '../../../spec/framework/environment.ts';
-import { rslServiceParameters } from '../../evidence/trace/parameters.ts';
 import { type TracedService, tracedService } from '../../evidence/trace/tracedService.ts';
+import { rslServiceParameters } from './configuration.ts';
 
 const count = z.int().min(0);
 const time = z.number();

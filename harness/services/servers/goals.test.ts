@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { loadSystem } from '../../system/load.ts';
+import { loadSystem } from '../../registry/load.ts';
 import { campaignAt } from '../../system/system.ts';
 
 const store = campaignAt(await loadSystem('store'), 'program');

@@ -2,11 +2,19 @@
 import { z } from 'zod';
 import { COMPATIBLE, type ShtConfiguration } from '../../../protocol/sht/configuration.ts';
 import type { EndPoint } from '../../../spec/framework/environment.ts';
-import { shtParameters } from '../../evidence/trace/parameters.ts';
+import { PARAMETERS, type Parameters } from '../../../spec/sht/parameters.ts';
+import { integerSchemas, unlimited } from '../../evidence/trace/parameters.ts';
 import { librarySettings } from '../../search/campaign/clientLibrary.ts';
 import { HEX_STRANGERS, hexClientName, hexHostNames, namesOf } from '../../simulation/names.ts';
 import { STRANGERS } from '../../simulation/strangers.ts';
 import { MAX_KEYS } from './keys.ts';
+
+export const shtParameters = z.strictObject({
+  ...integerSchemas(PARAMETERS),
+  maxStoreBytes: unlimited,
+  forgetsClients: z.boolean().default(false),
+  compatible: z.boolean(),
+}) satisfies z.ZodType<Parameters>;
 
 /** Hosts are named by single letters. */
 export const MAX_HOSTS = 26;

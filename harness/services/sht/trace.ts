@@ -2,8 +2,8 @@
 import { z } from 'zod';
 import type { HostSummary } from '../../../impl/sht/hostState.ts';
 import { summaryRefinement } from '../../../refinement/sht/summary.ts';
-import { shtParameters } from '../../evidence/trace/parameters.ts';
 import { type TracedService, tracedService } from '../../evidence/trace/tracedService.ts';
+import { shtParameters } from './configuration.ts';
 import { showTable } from './hosts.ts';
 
 const count = z.int().min(0);

@@ -12,6 +12,7 @@ import { availableParallelism } from 'node:os';
 import { fileURLToPath } from 'node:url';
 import { promisify } from 'node:util';
 import { showCount } from '../../../impl/commandLine/counts.ts';
+import { loadSystem } from '../../registry/load.ts';
 import type { CampaignSettings } from '../../search/campaign/settings.ts';
 import { explore } from '../../search/explorer/breadthFirst.ts';
 import type { Model } from '../../search/explorer/model.ts';
@@ -21,7 +22,6 @@ import {
   instanceRefinement,
   lockModel,
 } from '../../services/lock/explorer/model.ts';
-import { loadSystem } from '../../system/load.ts';
 import { CLI } from '../serverProcess.ts';
 import { processorTime } from './processors.ts';
 import { spinVerifier } from './spin.ts';

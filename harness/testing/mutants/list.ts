@@ -1,5 +1,5 @@
 /** # Loading the mutants of all built-in systems */
-import { SYSTEMS } from '../../system/registry.ts';
+import { SYSTEMS } from '../../registry/registry.ts';
 import type { Mutant, SystemMutants } from './mutant.ts';
 
 /** Throws a RangeError if there is no system of this name. */

@@ -8,7 +8,7 @@
 import { existsSync, readFileSync, writeFileSync } from 'node:fs';
 import { dirname, join, relative, resolve } from 'node:path';
 import { fileURLToPath } from 'node:url';
-import { SYSTEMS } from '../../system/registry.ts';
+import { SYSTEMS } from '../../registry/registry.ts';
 import { type GeneratedMutant, instrument } from './generatedMutants.ts';
 import type { BehaviourSample, GeneratedMutantJob, MutantCoverage } from './generatedTrial.ts';
 import { systemNamed } from './list.ts';

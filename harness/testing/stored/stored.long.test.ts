@@ -10,7 +10,7 @@ import { readManifest, type StoreIdentity } from '../../../impl/storage/manifest
 import { NodeDisk } from '../../../impl/storage/nodeDisk.ts';
 import { openManifest, recoverHost } from '../../../impl/storage/recovery.ts';
 import { verifyData } from '../../commands/data/verify.ts';
-import { builtInSystems } from '../../system/registry.ts';
+import { builtInSystems } from '../../registry/registry.ts';
 import election from '../election.ts';
 import {
   FIXTURES,

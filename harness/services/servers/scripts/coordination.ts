@@ -8,8 +8,8 @@ import {
   encodeManagement,
   encodeReply,
 } from '../../../../spec/apps/storeMessages.ts';
-import { RecordedStore } from '../../../evidence/history/recordedStore.ts';
 import type { Shell } from '../../../programs/world/shell.ts';
+import { RecordedStore } from '../../rsl/recordedStore.ts';
 import { type DeployedServiceName, LOCK, PREFIX } from '../deployments.ts';
 import { randomBelow, recordCall, UnexpectedError } from './script.ts';
 

@@ -14,7 +14,7 @@ import type { ServiceClass } from '../../impl/apps/service.ts';
 import { UsageError } from '../../impl/commandLine/usageError.ts';
 import { COLLECTOR } from '../../impl/main/rsl/defineServer.ts';
 import type { Application } from '../../spec/apps/application.ts';
-import type { RequestGenerator, System } from './system.ts';
+import type { RequestGenerator, System } from '../system/system.ts';
 
 /** A module with a system, or one that calls `defineServer`. */
 interface ModuleExports {

@@ -17,7 +17,7 @@ import type { LockOptions, StoreLock } from '../../../impl/store/client/lock.ts'
 import { StoreClient } from '../../../impl/store/client/storeClient.ts';
 import type { StoreChange, WatchOptions } from '../../../impl/store/client/storeWatch.ts';
 import { LOCK_USER_PREFIX } from '../../../refinement/rsl/histories/storeLocks.ts';
-import type { HistoryWriter } from './writer.ts';
+import type { HistoryWriter } from '../../evidence/history/writer.ts';
 
 type Submit = Parameters<HistoryWriter['record']>[2];
 

@@ -1,13 +1,13 @@
 /** # A thread that explores the first states of a system */
 
-import { processMs } from '../../simulation/processorTime.ts';
-import { loadExploration, loadSystem } from '../../system/load.ts';
-import { campaignAt } from '../../system/system.ts';
-import { LiveCounts } from '../campaign/liveCounts.ts';
-import type { CampaignOptions } from '../campaign/services.ts';
-import { StopFlag } from '../campaign/stopFlag.ts';
-import { wrapTask } from '../campaign/threadResult.ts';
-import { type FirstStatesResult, firstStates } from './firstStates.ts';
+import { LiveCounts } from '../search/campaign/liveCounts.ts';
+import type { CampaignOptions } from '../search/campaign/services.ts';
+import { StopFlag } from '../search/campaign/stopFlag.ts';
+import { wrapTask } from '../search/campaign/threadResult.ts';
+import { type FirstStatesResult, firstStates } from '../search/explorer/firstStates.ts';
+import { processMs } from '../simulation/processorTime.ts';
+import { campaignAt } from '../system/system.ts';
+import { loadExploration, loadSystem } from './load.ts';
 
 export interface FirstStatesJob {
   readonly system: string;

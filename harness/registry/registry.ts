@@ -3,7 +3,7 @@
  *
  * Each system is loaded on first use.
  */
-import type { System } from './system.ts';
+import type { System } from '../system/system.ts';
 
 interface RegistryEntry {
   readonly about: string;
@@ -41,9 +41,3 @@ export const NAMED_SYSTEMS: Readonly<Record<string, RegistryEntry>> = {
 /** Loads all systems in {@link SYSTEMS}. */
 export const builtInSystems = (): Promise<readonly System[]> =>
   Promise.all(Object.values(SYSTEMS).map(async ({ load }) => (await load()).system));
-
-/** True if the path names a source file rather than a recording. */
-export const isProgram = (path: string): boolean => /\.[cm]?[jt]s$/.test(path);
-
-/** True if an argument is a module path rather than the name of a built-in system. */
-export const isModule = (name: string): boolean => /[\\/]/.test(name) || isProgram(name);

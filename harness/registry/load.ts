@@ -11,8 +11,8 @@ import { closest } from '../../impl/commandLine/spelling.ts';
 import { UsageError } from '../../impl/commandLine/usageError.ts';
 import type { SystemExploration } from '../search/explorer/exploration.ts';
 import { isAnotherThreadRunnable, processMs } from '../simulation/processorTime.ts';
-import { builtInSystems, isModule, isProgram, NAMED_SYSTEMS } from './registry.ts';
-import type { System } from './system.ts';
+import { isModule, isProgram, type System, type SystemLoader } from '../system/system.ts';
+import { builtInSystems, NAMED_SYSTEMS } from './registry.ts';
 
 /**
  * The processor time that loading may use. It normally needs one or two seconds, which can take much longer in real
@@ -40,9 +40,13 @@ export async function systemsOf(
     : { systems: await builtInSystems(), files: args };
 }
 
+const isBuiltIn = (name: string): boolean => Object.hasOwn(NAMED_SYSTEMS, name);
+
+export const systemLoader: SystemLoader = { isBuiltIn, load: loadSystem };
+
 /** Throws a {@link UsageError} if the name is unknown or the module cannot be loaded. */
 export async function loadSystem(nameOrPath: string): Promise<System> {
-  const builtIn = Object.hasOwn(NAMED_SYSTEMS, nameOrPath) ? NAMED_SYSTEMS[nameOrPath] : undefined;
+  const builtIn = isBuiltIn(nameOrPath) ? NAMED_SYSTEMS[nameOrPath] : undefined;
   if (builtIn !== undefined) return (await builtIn.load()).system;
   if (!isModule(nameOrPath)) throw unknownNameError(nameOrPath);
   const key = `ironfleet can load ${resolve(nameOrPath)}`;

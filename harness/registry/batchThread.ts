@@ -1,27 +1,15 @@
 /** # A campaign's worker thread: runs one batch at a time */
 import { setFlagsFromString } from 'node:v8';
-import type { MessagePort } from 'node:worker_threads';
-import { loadSystem } from '../../system/load.ts';
-import { campaignAt } from '../../system/system.ts';
-import { type BatchRequest, type BatchResult, runBatch } from './batch.ts';
-import type { BatchJob } from './batchRunner.ts';
-import { LiveCounts } from './liveCounts.ts';
-import { StopFlag } from './stopFlag.ts';
-import { wrapTask } from './threadResult.ts';
+import { type BatchResult, runBatch } from '../search/campaign/batch.ts';
+import type { BatchWorkerJob } from '../search/campaign/batchWorker.ts';
+import { LiveCounts } from '../search/campaign/liveCounts.ts';
+import { StopFlag } from '../search/campaign/stopFlag.ts';
+import { wrapTask } from '../search/campaign/threadResult.ts';
+import { campaignAt } from '../system/system.ts';
+import { loadSystem } from './load.ts';
 
 // Inlining takes V8 more time than it saves, because a step calls many different functions.
 setFlagsFromString('--max-inlined-bytecode-size-cumulative=200');
-
-/** A batch job, with the channels to the main thread. */
-export interface BatchWorkerJob extends BatchJob, Pick<BatchRequest, 'patience'> {
-  /** The shared memory of two {@link StopFlag}s. */
-  readonly stop: Int32Array;
-  readonly stopShrinking: Int32Array;
-  /** The shared memory of {@link LiveCounts}. */
-  readonly live: Int32Array;
-  /** The port for the batch's interim results. */
-  readonly interim?: MessagePort;
-}
 
 const work = wrapTask(async (job: BatchWorkerJob): Promise<BatchResult> => {
   const { system, level, stop, stopShrinking, live, interim, ...request } = job;

@@ -1,45 +1,11 @@
-/**
- * # The first violation
- *
- * Finds a counterexample programmatically:
- *
- *     const record = await firstViolation('harness/examples/paxos.ts', { wrong: 'lowest-vote' });
- */
-
-import type { BehaviourRecord } from '../../evidence/record/record.ts';
-import { loadExploration } from '../../system/load.ts';
-import type { CampaignSettings } from '../campaign/settings.ts';
+/** # Exploring the instances of a system until one has a violation */
 import type { SearchBound } from './breadthFirst.ts';
 import type { ExploredInstance } from './exploration.ts';
-import {
-  type ExploreInstanceOptions,
-  exploreInstance,
-  hasCounterexample,
-} from './exploreInstance.ts';
-import { counterexampleRecord, findingsOf, type InstanceFindings } from './findings.ts';
+import { hasCounterexample } from './exploreInstance.ts';
+import type { InstanceFindings } from './findings.ts';
 
 /** How many states of each instance are explored before any is explored in full. */
 const SHALLOW_PASS_STATES = 5_000;
-
-/**
- * Explores a system in this thread. Returns a shortest counterexample, or `undefined` if there is no violation.
- * `nameOrPath` and the settings are those of `ironfleet explore`.
- */
-export async function firstViolation(
-  nameOrPath: string,
-  settings: CampaignSettings = {},
-  options: ExploreInstanceOptions = {},
-): Promise<BehaviourRecord | undefined> {
-  const { name, exploration } = await loadExploration(nameOrPath);
-  const { maxStates = Number.POSITIVE_INFINITY } = options;
-  const found = exploreUntilViolation(
-    exploration.instances(settings),
-    maxStates,
-    (instance, limit) =>
-      findingsOf(name, exploreInstance(instance, { ...options, maxStates: limit })),
-  );
-  return found.flatMap((each) => counterexampleRecord(each) ?? [])[0];
-}
 
 /**
  * Explores instances in turn. Returns only the findings of the first with a violation, or else all findings. Suspect

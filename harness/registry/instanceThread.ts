@@ -1,12 +1,15 @@
 /** # A thread that explores instances */
 import { threadId } from 'node:worker_threads';
-import { loadExploration } from '../../system/load.ts';
-import { LiveCounts } from '../campaign/liveCounts.ts';
-import type { CampaignSettings } from '../campaign/settings.ts';
-import { StopFlag } from '../campaign/stopFlag.ts';
-import { wrapTask } from '../campaign/threadResult.ts';
-import { type ExploreInstanceOptions, exploreInstance } from './exploreInstance.ts';
-import { findingsOf, type InstanceFindings } from './findings.ts';
+import { LiveCounts } from '../search/campaign/liveCounts.ts';
+import type { CampaignSettings } from '../search/campaign/settings.ts';
+import { StopFlag } from '../search/campaign/stopFlag.ts';
+import { wrapTask } from '../search/campaign/threadResult.ts';
+import {
+  type ExploreInstanceOptions,
+  exploreInstance,
+} from '../search/explorer/exploreInstance.ts';
+import { findingsOf, type InstanceFindings } from '../search/explorer/findings.ts';
+import { loadExploration } from './load.ts';
 
 export interface InstanceJob {
   readonly system: string;

@@ -1,0 +1,37 @@
+/**
+ * # The first violation
+ *
+ * Finds a counterexample programmatically:
+ *
+ *     const record = await firstViolation('harness/examples/paxos.ts', { wrong: 'lowest-vote' });
+ */
+
+import type { BehaviourRecord } from '../evidence/record/record.ts';
+import type { CampaignSettings } from '../search/campaign/settings.ts';
+import {
+  type ExploreInstanceOptions,
+  exploreInstance,
+} from '../search/explorer/exploreInstance.ts';
+import { exploreUntilViolation } from '../search/explorer/exploreUntilViolation.ts';
+import { counterexampleRecord, findingsOf } from '../search/explorer/findings.ts';
+import { loadExploration } from './load.ts';
+
+/**
+ * Explores a system in this thread. Returns a shortest counterexample, or `undefined` if there is no violation.
+ * `nameOrPath` and the settings are those of `ironfleet explore`.
+ */
+export async function firstViolation(
+  nameOrPath: string,
+  settings: CampaignSettings = {},
+  options: ExploreInstanceOptions = {},
+): Promise<BehaviourRecord | undefined> {
+  const { name, exploration } = await loadExploration(nameOrPath);
+  const { maxStates = Number.POSITIVE_INFINITY } = options;
+  const found = exploreUntilViolation(
+    exploration.instances(settings),
+    maxStates,
+    (instance, limit) =>
+      findingsOf(name, exploreInstance(instance, { ...options, maxStates: limit })),
+  );
+  return found.flatMap((each) => counterexampleRecord(each) ?? [])[0];
+}
