@@ -1,7 +1,7 @@
 /** # Base class of the checkers for the steps of programs */
 import { RuntimeViolation, type StepLocation } from '../../refinement/framework/violation.ts';
 import { show } from '../../spec/framework/difference.ts';
-import type { BehaviourOutcome } from '../search/campaign/behaviour.ts';
+import type { BehaviourOutcome } from '../search/campaign/behaviourRun.ts';
 import type { AddCount } from '../search/campaign/gaps.ts';
 import type { HistoryCheckStats } from '../simulation/historyRecorder.ts';
 import type { ObservationContext } from './description.ts';

@@ -2,8 +2,7 @@
 import type { z } from 'zod';
 import type { BoundaryViolation } from '../../refinement/framework/violation.ts';
 import type { ExerciseCounts } from '../search/campaign/gaps.ts';
-import type { CampaignOptions } from '../search/campaign/services.ts';
-import type { SettingDefinitions } from '../search/campaign/settings.ts';
+import type { CampaignOptions, SettingDefinitions } from '../search/campaign/settings.ts';
 import type { Random } from '../simulation/random.ts';
 import type { ProgramChecker } from './programChecker.ts';
 import type { AnyScenario, FaultKind } from './scenario.ts';

@@ -5,7 +5,14 @@
  * channel for announcements.
  */
 import type { Queue, Worker } from 'bullmq';
-import type { RedisLink } from './redisLink.ts';
+import type { Redis } from 'ioredis';
+
+/** A connection to one Redis database. */
+export interface RedisDatabase {
+  readonly redis: Redis;
+  /** The prefix of channel names. It includes the database, because all databases of a server share its channels. */
+  readonly prefix: string;
+}
 
 /** Redis deletes the keys of a killed campaign after this time. */
 const KEY_TTL_MS = 3_600_000;
@@ -13,12 +20,12 @@ const KEY_TTL_MS = 3_600_000;
 /** The braces are a hash tag, which makes a cluster keep all keys on one node. */
 export const KEY_PREFIX = 'ironfleet:{queue}';
 
-export const announcementChannel = ({ prefix }: RedisLink): string => `${prefix}:campaigns`;
-export const workerChannel = ({ prefix }: RedisLink, campaign: string): string =>
+export const announcementChannel = ({ prefix }: RedisDatabase): string => `${prefix}:campaigns`;
+export const workerChannel = ({ prefix }: RedisDatabase, campaign: string): string =>
   `${prefix}:workers:${campaign}`;
 
 /** The version of Redis was already checked when the link was opened. */
-export const queueOptions = ({ redis }: RedisLink) => ({
+export const queueOptions = ({ redis }: RedisDatabase) => ({
   connection: redis,
   prefix: KEY_PREFIX,
   skipVersionCheck: true,
@@ -34,7 +41,7 @@ const LONG_LIVED_KEYS = ['id', 'meta', 'events', 'marker', 'wait', 'active', 'st
  * this must be called whenever jobs have moved.
  */
 export async function extendExpiry(
-  { redis }: RedisLink,
+  { redis }: RedisDatabase,
   queue: Queue | Worker,
   batches: readonly number[] = [],
 ): Promise<void> {

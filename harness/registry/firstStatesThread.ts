@@ -1,7 +1,7 @@
 /** # A thread that explores the first states of a system */
 
 import { LiveCounts } from '../search/campaign/liveCounts.ts';
-import type { CampaignOptions } from '../search/campaign/services.ts';
+import type { CampaignOptions } from '../search/campaign/settings.ts';
 import { StopFlag } from '../search/campaign/stopFlag.ts';
 import { wrapTask } from '../search/campaign/threadResult.ts';
 import { type FirstStatesResult, firstStates } from '../search/explorer/firstStates.ts';

@@ -1,10 +1,7 @@
 import { fc, test } from '@fast-check/vitest';
 import { describe, expect } from 'vitest';
-import {
-  type BehaviourOutcome,
-  behavioursOf,
-  protocolBehavioursOf,
-} from '../search/campaign/behaviour.ts';
+import { behavioursOf, protocolBehavioursOf } from '../search/campaign/behaviour.ts';
+import type { BehaviourOutcome } from '../search/campaign/behaviourRun.ts';
 import { faultPlans } from '../search/campaign/plans.ts';
 import { type LockConfig, lockHosts } from '../services/lock/hosts.ts';
 import { PING_PROTOCOL_WITHOUT_RESTART, pingService } from '../testing/pingProtocol.ts';

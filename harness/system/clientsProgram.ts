@@ -28,7 +28,19 @@ import { transientIdentity } from '../../impl/identity/transientIdentity.ts';
 import type { Surroundings } from '../../impl/server/serve.ts';
 import { HistoryWriter } from '../evidence/history/writer.ts';
 import { Random } from '../simulation/random.ts';
-import type { ClientWorkload, ConnectedClient } from './serving.ts';
+
+/** Creates the clients of a system's servers, and their encoded requests. */
+export interface ClientWorkload {
+  readonly count: number;
+  request(id: number, random: Random): Uint8Array;
+  connect(service: ServiceIdentity): Promise<ConnectedClient>;
+}
+
+/** A client that sends one request at a time and resolves to the reply. */
+export interface ConnectedClient {
+  ask(request: Uint8Array): Promise<Uint8Array>;
+  close(): void;
+}
 
 const OPTIONS = {
   clients: wholeNumber(1, 1_000),

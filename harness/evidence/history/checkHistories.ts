@@ -10,35 +10,12 @@
 import { statSync } from 'node:fs';
 import { showCount } from '../../../impl/commandLine/counts.ts';
 import { UsageError } from '../../../impl/commandLine/usageError.ts';
-import {
-  CallHistory,
-  type CallModel,
-  type HistoryOutcome,
-} from '../../../refinement/framework/linearizability.ts';
-import type { HistoryRecord } from '../record/history.ts';
+import { CallHistory, type CallModel } from '../../../refinement/framework/linearizability.ts';
 import { recordHistory } from '../record/recordHistory.ts';
 import { isJepsenHistory } from './ednFile.ts';
 import { type JepsenOptions, JepsenReader } from './jepsen.ts';
 import { HistoryReader, type RecordedCall } from './reader.ts';
-import { describeReport } from './report.ts';
-
-/** The result of checking a history. */
-export interface HistoryReport {
-  readonly service: string;
-  readonly files: readonly string[];
-  readonly calls: number;
-  /** The number of calls with an unknown outcome. */
-  readonly unanswered: number;
-  readonly clients: number;
-  readonly partitions: number;
-  /** The number of reads in a Jepsen history that returned nil and therefore carry no information. */
-  readonly nilReads?: number;
-  readonly outcome: HistoryOutcome;
-  /** True if the search timed out before reaching a verdict. */
-  readonly isLate?: boolean;
-  /** Present if the `record` option was set. */
-  readonly record?: HistoryRecord;
-}
+import { describeReport, type HistoryReport } from './report.ts';
 
 /**
  * Called periodically. Reading and checking each account for half of `total`, which is 0 for pipes. `note` has the

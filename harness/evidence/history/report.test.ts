@@ -1,6 +1,5 @@
 import { expect, test } from 'vitest';
-import type { HistoryReport } from './checkHistories.ts';
-import { describeReport, reportJson, verdictOf } from './report.ts';
+import { describeReport, type HistoryReport, reportJson, verdictOf } from './report.ts';
 
 const undecided = (...partitions: readonly string[]): HistoryReport => ({
   service: 'kv',

@@ -1,6 +1,25 @@
 /** # The result of a history check, as text and as JSON */
 import { plural, showCount } from '../../../impl/commandLine/counts.ts';
-import type { HistoryReport } from './checkHistories.ts';
+import type { HistoryOutcome } from '../../../refinement/framework/linearizability.ts';
+import type { HistoryRecord } from '../record/history.ts';
+
+/** The result of checking a history. */
+export interface HistoryReport {
+  readonly service: string;
+  readonly files: readonly string[];
+  readonly calls: number;
+  /** The number of calls with an unknown outcome. */
+  readonly unanswered: number;
+  readonly clients: number;
+  readonly partitions: number;
+  /** The number of reads in a Jepsen history that returned nil and therefore carry no information. */
+  readonly nilReads?: number;
+  readonly outcome: HistoryOutcome;
+  /** True if the search timed out before reaching a verdict. */
+  readonly isLate?: boolean;
+  /** Present if the `record` option was set. */
+  readonly record?: HistoryRecord;
+}
 
 /**
  * Returns the verdict that determines the exit code. A history without any reply has nothing to check, so it is

@@ -8,12 +8,13 @@
 
 import type { BoundaryViolation } from '../../../refinement/framework/violation.ts';
 import { isTerminationClause, RERUN_STEP_TIMEOUT_MS } from '../../simulation/stepTimeout.ts';
-import type { BehaviourOutcome, Behaviours } from './behaviour.ts';
+import type { Behaviours } from './behaviour.ts';
+import type { BehaviourOutcome } from './behaviourRun.ts';
 import type { NewCoverage } from './corpusGuide.ts';
-import { addCounts, addCoverage, type Coverage, emptyCoverage } from './coverage.ts';
+import { addCounts, addCoverage, type CampaignTally, emptyCoverage } from './coverage.ts';
 import { determinismViolation, findNondeterminism } from './determinism.ts';
 import { type CampaignFailure, serialiseViolation, violationKey } from './failure.ts';
-import { addExercised, type ExerciseCounts } from './gaps.ts';
+import { addExercised } from './gaps.ts';
 import { type SearchRequest, search, unlessStopped } from './search.ts';
 import type { AnyCampaignService, TestCase } from './services.ts';
 import { behavioursIfValid, shrinkAll, simplify, timeLimit } from './shrink.ts';
@@ -41,34 +42,6 @@ export interface BatchRequest extends SearchRequest {
   readonly onShrink?: (events: number) => void;
   /** Called before and after a counterexample is shrunk, with the result to use if the batch is killed. */
   readonly onInterim?: (result: BatchResult) => void;
-}
-
-/** Statistics of one or more batches. Plain data, so that it can be sent between threads and summed. */
-export interface CampaignTally extends Coverage {
-  /** Distinct behaviours. A behaviour that was run twice is counted once, here and in the other fields. */
-  behaviours: number;
-  steps: number;
-  /** The number of checks at each required boundary. */
-  readonly checked: Record<string, number>;
-  /** Single steps from arbitrary states. */
-  anyStateSteps: number;
-  specSteps: number;
-  messages: number;
-  packets: number;
-  /** Behaviours that were run twice to check determinism. */
-  repeated: number;
-  /** Requests checked against the application that the hosts run (B6). */
-  requests: number;
-  /** Client calls whose replies were checked (B7), and the number of histories they belong to. */
-  calls: number;
-  histories: number;
-  /** Behaviours whose client history check was inconclusive. */
-  unclear: number;
-  /** Liveness checks that passed (`kept`) or were abandoned (`undecided`). */
-  kept: number;
-  undecided: number;
-  /** Only for described programs. */
-  exercised?: ExerciseCounts;
 }
 
 export interface BatchResult {

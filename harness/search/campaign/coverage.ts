@@ -8,7 +8,7 @@
  */
 import { formatBoundary } from '../../../refinement/framework/violation.ts';
 import type { FaultCounts } from '../../simulation/faults.ts';
-import type { CampaignTally } from './batch.ts';
+import type { ExerciseCounts } from './gaps.ts';
 
 export interface Coverage {
   readonly actions: Record<string, number>;
@@ -21,6 +21,34 @@ export interface Coverage {
   readonly clauses: Record<string, number>;
   readonly faults: Record<string, number>;
   readonly sometimes: Record<string, number>;
+}
+
+/** Statistics of one or more batches. Plain data, so that it can be sent between threads and summed. */
+export interface CampaignTally extends Coverage {
+  /** Distinct behaviours. A behaviour that was run twice is counted once, here and in the other fields. */
+  behaviours: number;
+  steps: number;
+  /** The number of checks at each required boundary. */
+  readonly checked: Record<string, number>;
+  /** Single steps from arbitrary states. */
+  anyStateSteps: number;
+  specSteps: number;
+  messages: number;
+  packets: number;
+  /** Behaviours that were run twice to check determinism. */
+  repeated: number;
+  /** Requests checked against the application that the hosts run (B6). */
+  requests: number;
+  /** Client calls whose replies were checked (B7), and the number of histories they belong to. */
+  calls: number;
+  histories: number;
+  /** Behaviours whose client history check was inconclusive. */
+  unclear: number;
+  /** Liveness checks that passed (`kept`) or were abandoned (`undecided`). */
+  kept: number;
+  undecided: number;
+  /** Only for described programs. */
+  exercised?: ExerciseCounts;
 }
 
 export const emptyCoverage = (): Coverage => ({

@@ -11,9 +11,11 @@ import type { ShtConfig } from '../../services/sht/configuration.ts';
 import * as sht from '../../services/sht/goals.ts';
 import { shtProtocol } from '../../services/sht/hosts.ts';
 import type { AnyProtocolChange } from '../../simulation/protocolChanges.ts';
-import { type BehaviourOutcome, type Behaviours, protocolBehavioursOf } from './behaviour.ts';
+import { type Behaviours, protocolBehavioursOf } from './behaviour.ts';
+import type { BehaviourOutcome } from './behaviourRun.ts';
 import { avoiding, type GoalStep, type StepGoals } from './goals.ts';
-import type { CampaignOptions, TestCase } from './services.ts';
+import type { TestCase } from './services.ts';
+import type { CampaignOptions } from './settings.ts';
 
 interface Subject {
   readonly name: string;

@@ -7,7 +7,7 @@
 import type { Boundary } from '../../../refinement/framework/violation.ts';
 import { lacks, type ProtocolChange } from '../../simulation/protocolChanges.ts';
 import type { Clauses } from '../../simulation/service.ts';
-import type { CampaignOptions } from './services.ts';
+import type { CampaignOptions } from './settings.ts';
 
 export interface Mutation<State, Message> {
   /** Describes the bug as a verb phrase, such as "votes below its promise". */

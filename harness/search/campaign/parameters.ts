@@ -7,8 +7,8 @@
 import fc from 'fast-check';
 import type { ParameterTable } from '../../../spec/framework/parameter.ts';
 import { Random } from '../../simulation/random.ts';
-import type { CampaignOptions, TestCase } from './services.ts';
-import type { SettingDefinition } from './settings.ts';
+import type { TestCase } from './services.ts';
+import type { CampaignOptions, SettingDefinition } from './settings.ts';
 
 export const weighted = <T>(weight: number, value: T) => ({
   weight,

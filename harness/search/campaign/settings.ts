@@ -60,3 +60,20 @@ export type CampaignSettings = Readonly<Record<string, number | string | boolean
 /** Converts a name to its flag: `maxSeqno` becomes `--max-seqno`. */
 export const flagOf = (name: string): string =>
   `--${name.replace(/[A-Z]/g, (letter) => `-${letter.toLowerCase()}`)}`;
+
+/** Values that a user can fix instead of having them generated. */
+export interface CampaignOptions<ServiceSettings = CampaignSettings> {
+  /** The number of hosts. */
+  readonly hosts?: number | undefined;
+  /** Restricts hosts to the behaviour of the original IronFleet. */
+  readonly compatible?: boolean | undefined;
+  /** The maximum number of steps in a behaviour's fault phase. */
+  readonly steps?: number | undefined;
+  /** Also checks altered steps, to find invariants that detect none of them. */
+  readonly wrongSteps?: boolean | undefined;
+  readonly settings?: ServiceSettings | undefined;
+}
+
+/** Whether the options leave the whole configuration to the campaign. */
+export const fixesNothing = ({ hosts, compatible, settings = {} }: CampaignOptions): boolean =>
+  hosts === undefined && !compatible && Object.values(settings).every((each) => each === undefined);

@@ -7,12 +7,8 @@ import {
 import { clause } from '../../../spec/framework/verdict.ts';
 import { lockProtocol } from '../../services/lock/hosts.ts';
 import { NO_FAULTS } from '../../simulation/faults.ts';
-import {
-  type BehaviourOutcome,
-  type Behaviours,
-  emptyOutcome,
-  protocolBehavioursOf,
-} from './behaviour.ts';
+import { type Behaviours, emptyOutcome, protocolBehavioursOf } from './behaviour.ts';
+import type { BehaviourOutcome } from './behaviourRun.ts';
 import type { Schedule, ScheduledEvent } from './schedule.ts';
 import { shrink, simplify } from './shrink.ts';
 

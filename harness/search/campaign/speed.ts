@@ -4,10 +4,14 @@
  * During the first seconds V8 is still compiling the code, and steps take up to three times as long. The speed of a
  * longer campaign excludes this warm-up.
  */
-import { plural, showCount } from '../../../impl/commandLine/counts.ts';
-import type { CampaignResult } from './campaign.ts';
 
 const WARM_UP_SECONDS = 10;
+
+export interface CampaignSpeed {
+  readonly seconds: number;
+  /** The speed after the warm-up, if the campaign was long enough. */
+  readonly stepsPerSecond?: number | undefined;
+}
 
 export class SpeedMeter {
   readonly #startedAt = performance.now();
@@ -17,7 +21,7 @@ export class SpeedMeter {
    * How long the campaign has taken, and its speed since the warm-up, given the number of steps so far. The
    * speed is unknown until the campaign is twice as long as the warm-up. Must be called regularly.
    */
-  measure(steps: number): Pick<CampaignResult, 'seconds' | 'stepsPerSecond'> {
+  measure(steps: number): CampaignSpeed {
     const seconds = (performance.now() - this.#startedAt) / 1_000;
     if (seconds < WARM_UP_SECONDS) return { seconds };
     this.#warmUp ??= { steps, seconds };
@@ -28,19 +32,12 @@ export class SpeedMeter {
   }
 }
 
-/** Formats the speed of a finished campaign. */
-export function formatSpeed({ tally, seconds, jobs, stepsPerSecond }: CampaignResult): string {
-  const rate = showCount(stepsPerSecond ?? tally.steps / seconds);
-  const suffix = stepsPerSecond === undefined ? '' : ' after the warm-up';
-  return `${rate} steps/s on ${plural(jobs, 'thread')}${suffix}`;
-}
-
 const LONG_SECONDS = 60;
 const FASTER_NODE = 24;
 
 /** A hint after a long campaign, if another version of Node would have been faster. */
 export function nodeVersionHint(
-  { seconds }: Pick<CampaignResult, 'seconds'>,
+  { seconds }: Pick<CampaignSpeed, 'seconds'>,
   version = process.versions.node,
 ): string | undefined {
   const major = Number.parseInt(version, 10);

@@ -12,7 +12,7 @@ import type {
 import { type CampaignSettings, flagOf, type SettingDefinitions } from '../campaign/settings.ts';
 import type { LivenessProperty } from './liveness.ts';
 import type { Model } from './model.ts';
-import type { SystemModelOptions } from './systemOptions.ts';
+import type { SystemModelOptions } from './systemModel.ts';
 import type { Variant } from './variant.ts';
 
 /** How a system is explored. */

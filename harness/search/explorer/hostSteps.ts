@@ -16,16 +16,12 @@ import {
   type InvariantCheck,
   invariantCheck,
 } from '../../../refinement/framework/invariantCheck.ts';
-import {
-  RESTART,
-  type SystemRefinement,
-  type SystemStep,
-} from '../../../refinement/framework/systemRefinement.ts';
+import { RESTART, type SystemRefinement } from '../../../refinement/framework/systemRefinement.ts';
 import type { Packet } from '../../../spec/framework/environment.ts';
 import type { Verdict } from '../../../spec/framework/verdict.ts';
 import { atBoundary, B3, checkInvariants } from './boundaryChecks.ts';
 import { findOrderDependence, orderViolation, type ReorderingCopy } from './elementOrder.ts';
-import { type HostPart, HostParts } from './hostParts.ts';
+import { HostParts } from './hostParts.ts';
 import {
   type InternedPacketSet,
   NO_BITS,
@@ -34,33 +30,7 @@ import {
   withBit,
 } from './packetSets.ts';
 import type { Symmetry } from './symmetry.ts';
-import { byPacket } from './transition.ts';
-
-/** One step of a host in one state. */
-export interface HostMove<State, Message, Ghost> {
-  /** Unique across all hosts. */
-  readonly id: number;
-  readonly action: string;
-  /** The action's index in the protocol. */
-  readonly kind: number;
-  readonly packet: PacketPart<Message> | undefined;
-  /** What the clock read, if the action reads it. */
-  readonly now: number | undefined;
-  /** The choice made by a nondeterministic action. */
-  readonly choice: unknown;
-  readonly before: HostPart<State, Message, Ghost>;
-  readonly after: HostPart<State, Message, Ghost>;
-  /** The packets that it sends, each once. */
-  readonly sends: readonly PacketPart<Message>[];
-  /** The step, with the interned next state and the packets as the action returned them. */
-  readonly step: Step<State, Message>;
-  /** The interned form of each packet in `step.sends`. */
-  readonly parts: readonly PacketPart<Message>[];
-  /** The step as passed to the ghost; created lazily. */
-  act: SystemStep<State, Message> | undefined;
-  /** A violation of a step invariant, or a dependence on the order of elements. */
-  readonly refusal: Verdict;
-}
+import { byPacket, type HostMove, type HostPart } from './transition.ts';
 
 /** A candidate step, which an instance may exclude. */
 export interface PossibleStep<State, Message> {

@@ -1,11 +1,7 @@
 /** # A model's hosts and packets, as behaviour records need them */
 import type { Protocol } from '../../../protocol/framework/action.ts';
-import type { SystemRefinement } from '../../../refinement/framework/systemRefinement.ts';
 import type { EndPoint, Packet } from '../../../spec/framework/environment.ts';
 import type { AnyRefinement } from '../../evidence/record/causes.ts';
-import { OUTSIDE } from './hostSteps.ts';
-import type { SystemState } from './systemState.ts';
-import type { Transition } from './transition.ts';
 
 /** A step, without the states before and after it. */
 export interface ViewedStep {
@@ -39,19 +35,3 @@ export interface HostsView<State, Label> {
    */
   stepOf(label: Label, from?: State): ViewedStep | undefined;
 }
-
-export const hostsOf = <State, Message, Ghost, Spec>(
-  refinement: SystemRefinement<State, Message, Ghost, Spec>,
-): HostsView<SystemState<State, Message, Ghost>, Transition<State, Message, Ghost>> => ({
-  // Behaviour records are untyped.
-  protocol: refinement.protocol as unknown as Protocol<unknown, unknown>,
-  refinement: refinement as unknown as AnyRefinement,
-  statesOf: (s) => s.states(),
-  specOf: ({ ghost }) => ghost && refinement.spec(ghost.value),
-  stepOf: ({ move: { action, before, packet, now, choice, parts } }) => {
-    const sends = parts.map(({ value }) => value);
-    const host = before.place;
-    const who = host === OUTSIDE ? sends[0]?.src : refinement.protocol.hosts[host];
-    return { who: who ?? '', host, action, packet: packet?.value, now, choice, sends };
-  },
-});

@@ -3,7 +3,8 @@ import { describe, expect, test } from 'vitest';
 import type { Message } from '../../../protocol/rsl/messages.ts';
 import type { Replica } from '../../../protocol/rsl/replica.ts';
 import { runBatch } from '../../search/campaign/batch.ts';
-import type { BehaviourOutcome, Behaviours } from '../../search/campaign/behaviour.ts';
+import type { Behaviours } from '../../search/campaign/behaviour.ts';
+import type { BehaviourOutcome } from '../../search/campaign/behaviourRun.ts';
 import { mutationsNamed } from '../../search/campaign/mutation.ts';
 import type { Schedule, ScheduledEvent } from '../../search/campaign/schedule.ts';
 import {

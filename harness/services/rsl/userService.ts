@@ -14,8 +14,8 @@ import type { CallModel } from '../../../refinement/framework/linearizability.ts
 import { type Application, application } from '../../../spec/apps/application.ts';
 import type { Bytes } from '../../../spec/framework/bytes.ts';
 import type { AnyMessage } from '../../../spec/framework/support/messages.ts';
+import type { ClientWorkload } from '../../system/clientsProgram.ts';
 import { machineCalls } from '../../system/machineCalls.ts';
-import type { ClientWorkload } from '../../system/serving.ts';
 import type { RequestGenerator, System } from '../../system/system.ts';
 import { replicaStores } from './stores.ts';
 import { replicaTrace } from './trace.ts';

@@ -17,13 +17,10 @@ import {
   withNewerParameters,
 } from '../../search/campaign/parameters.ts';
 import { DEFAULT_STEPS, longPlans } from '../../search/campaign/plans.ts';
+import type { CampaignService, TestCase } from '../../search/campaign/services.ts';
 import {
   type CampaignOptions,
-  type CampaignService,
   fixesNothing,
-  type TestCase,
-} from '../../search/campaign/services.ts';
-import {
   type SettingDefinitions,
   type SettingsOf,
   settingsFor,

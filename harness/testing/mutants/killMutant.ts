@@ -7,9 +7,11 @@
 import fc from 'fast-check';
 import { ALLOWED } from '../../../refinement/framework/systemMonitor.ts';
 import type { BoundaryViolation } from '../../../refinement/framework/violation.ts';
-import type { BehaviourRunOptions, Behaviours } from '../../search/campaign/behaviour.ts';
+import type { Behaviours } from '../../search/campaign/behaviour.ts';
+import type { BehaviourRunOptions } from '../../search/campaign/behaviourRun.ts';
 import { unlessStopped } from '../../search/campaign/search.ts';
-import type { CampaignOptions, TestCase } from '../../search/campaign/services.ts';
+import type { TestCase } from '../../search/campaign/services.ts';
+import type { CampaignOptions } from '../../search/campaign/settings.ts';
 import { shrinkAll, timeLimit } from '../../search/campaign/shrink.ts';
 import type { KillReason, TestDriver } from './mutant.ts';
 

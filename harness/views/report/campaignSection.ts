@@ -3,8 +3,7 @@ import { plural, showCount } from '../../../impl/commandLine/counts.ts';
 import { formatBoundary } from '../../../refinement/framework/violation.ts';
 import type { CampaignRequest, CampaignResult } from '../../search/campaign/campaign.ts';
 import { formatNeverRun, gapsIn } from '../../search/campaign/gaps.ts';
-import { verdictOf } from '../../search/campaign/report.ts';
-import { formatSpeed } from '../../search/campaign/speed.ts';
+import { formatSpeed, verdictOf } from '../../search/campaign/report.ts';
 import { disabledByClauseKey } from '../../simulation/actionScheduler.ts';
 import { html, type Markup } from './markup.ts';
 

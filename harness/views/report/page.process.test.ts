@@ -12,7 +12,8 @@ import { lostUpdate, SqlSessions } from '../../testing/sessions.ts';
 import { testFolder } from '../../testing/testFolder.ts';
 import { behaviourData } from './behaviourData.ts';
 import type { showBehaviour } from './browser/view.ts';
-import { type ReportContent, writeReport } from './writeReport.ts';
+import type { ReportContent } from './page.ts';
+import { writeReport } from './writeReport.ts';
 
 const MARKUP = '</script><img src="http://example.invalid/x" onerror="alert(1)"><script>alert(2)';
 

@@ -2,7 +2,7 @@
 import type { Message } from '../../../../protocol/rsl/messages.ts';
 import type { Replica } from '../../../../protocol/rsl/replica.ts';
 import { type Mutation, mutations } from '../../../search/campaign/mutation.ts';
-import type { CampaignOptions } from '../../../search/campaign/services.ts';
+import type { CampaignOptions } from '../../../search/campaign/settings.ts';
 import type { ProtocolChange } from '../../../simulation/protocolChanges.ts';
 
 export type RslMutation = Mutation<Replica, Message>;

@@ -1,6 +1,6 @@
 /** # Mutations that delete one clause of a guard */
 import { clauseDeletions } from '../../../search/campaign/mutation.ts';
-import type { CampaignOptions } from '../../../search/campaign/services.ts';
+import type { CampaignOptions } from '../../../search/campaign/settings.ts';
 import { type Exemption, falsifiableClauses } from '../../../simulation/guardClauses.ts';
 import { CLAUSES, EXEMPT } from '../clauses.ts';
 import type { RslConfig } from '../configuration.ts';

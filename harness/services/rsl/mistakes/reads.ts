@@ -1,6 +1,6 @@
 /** # Mutations that cause stale reads */
 import type { ReadRound, Reads } from '../../../../protocol/rsl/reads.ts';
-import type { CampaignOptions } from '../../../search/campaign/services.ts';
+import type { CampaignOptions } from '../../../search/campaign/settings.ts';
 import { asIf, leaves } from '../../../simulation/protocolChanges.ts';
 import { mutationGroup, type RslChange, STALE_READ, withQuorum } from './builders.ts';
 import { countsAnyReplica } from './membership.ts';

@@ -2,7 +2,7 @@
 import type { Host } from '../../../../protocol/sht/host.ts';
 import type { Message } from '../../../../protocol/sht/messages.ts';
 import { type Mutation, mutations } from '../../../search/campaign/mutation.ts';
-import type { CampaignOptions } from '../../../search/campaign/services.ts';
+import type { CampaignOptions } from '../../../search/campaign/settings.ts';
 import type { ProtocolChange } from '../../../simulation/protocolChanges.ts';
 
 export type ShtMutation = Mutation<Host, Message>;

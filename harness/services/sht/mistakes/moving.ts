@@ -7,7 +7,7 @@ import { assign, singleOwnerMap } from '../../../../protocol/sht/delegationMap.t
 import { clearPending, ownsKey } from '../../../../protocol/sht/host.ts';
 import { KEY_INF } from '../../../../protocol/sht/keys.ts';
 import type { RejectionReason, ShardCommand } from '../../../../protocol/sht/messages.ts';
-import type { CampaignOptions } from '../../../search/campaign/services.ts';
+import type { CampaignOptions } from '../../../search/campaign/settings.ts';
 import { allows, both, does, keeps, lacks, leaves } from '../../../simulation/protocolChanges.ts';
 import {
   FREQUENT_MOVES,

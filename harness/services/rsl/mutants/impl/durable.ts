@@ -4,7 +4,8 @@
  * B5: the recovered state differs from the result of the protocol's restart step, or the replica reveals state that is
  * not yet durable.
  */
-import type { CampaignOptions } from '../../../../search/campaign/services.ts';
+
+import type { CampaignOptions } from '../../../../search/campaign/settings.ts';
 import { RECOVERS } from '../../../../testing/mutants/clauses.ts';
 import { bugsIn, killedBy, type ServiceMutant } from '../../../../testing/mutants/mutant.ts';
 import { EXECUTOR, JOURNAL, RECOVERY, SNAPSHOT } from './sourcePaths.ts';

@@ -3,7 +3,8 @@
  *
  * The service is correct, so only callers can observe these bugs.
  */
-import type { CampaignOptions } from '../../../../search/campaign/services.ts';
+
+import type { CampaignOptions } from '../../../../search/campaign/settings.ts';
 import {
   IN_ORDER,
   RESPECTS_HELLO,
