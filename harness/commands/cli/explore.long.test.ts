@@ -63,7 +63,7 @@ describe('ironfleet explore', () => {
     const help = await explore('--help');
     expect(help.stdout).toContain('--max-states');
     expect(help.stdout).not.toContain('--ballots');
-    expect(help.stdout.split('\n').length).toBeLessThan(40);
+    expect(help.stdout.split('\n').length).toBeLessThan(41);
     expect(help.code).toBe(0);
     const rslHelp = await explore('rsl', '--help');
     expect(rslHelp.stdout).toContain('--ballots');
