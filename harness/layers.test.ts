@@ -1,9 +1,12 @@
+/** The import graph of the sources. Type imports and dynamic imports count; tests, their helpers and mutants do not. */
 import { readdirSync, readFileSync } from 'node:fs';
 import { posix } from 'node:path';
 import { expect, test } from 'vitest';
 
-/** The folders of the harness. Each may import only those before it. */
-const LAYERS = [
+type Edge = readonly [from: string, to: string];
+
+/** The folders of the harness that work for any system. */
+const CHECKER = [
   'simulation',
   'evidence',
   'search',
@@ -12,51 +15,83 @@ const LAYERS = [
   'queue',
   'views',
   'load',
-  'examples',
-  'services',
-  'commands',
 ];
 
-/** Modules that still import upwards. The list may only become shorter. */
-const EXCEPTIONS = [
-  // They load a system by its name.
-  'search/campaign/worker.ts',
-  'search/explorer/firstViolation.ts',
-  'search/explorer/firstStatesThread.ts',
-  'search/explorer/instanceThread.ts',
-  'system/module.ts',
-  'system/registry.ts',
-  // Each imports one name that belongs in a lower layer.
-  'simulation/protocolChanges.ts',
-  'simulation/stepTimeout.ts',
-  'simulation/actionScheduler.ts',
-  'simulation/world.ts',
-];
+/** A folder may import only those before it. */
+const LAYERS = {
+  harness: [...CHECKER, 'examples', 'services', 'registry', 'commands', 'docs', 'released'],
+  impl: [
+    ...['commandLine', 'framework', 'storage', 'identity', 'network', 'client', 'apps', 'trace'],
+    ...['lock', 'primaryBackup', 'rsl', 'sht', 'store', 'resp', 'server', 'main'],
+  ],
+};
+
+const BUILT_IN_SERVICE = /^harness\/services\/|^\w+\/(?:lock|primaryBackup|rsl|sht|store|main)\//;
 
 const ROOT = new URL('..', import.meta.url).pathname;
 
-/** Returns the imports under a folder as [importer, imported] pairs. Skips tests, test helpers and mutants. */
-const importsIn = (folder: string) =>
-  readdirSync(ROOT + folder, { recursive: true, encoding: 'utf8' })
-    .map((name) => `${folder}/${name}`)
-    .filter((path) => path.endsWith('.ts') && !/\.test\.ts$|\/(?:mutants|testing)\//.test(path))
-    .flatMap((path) =>
-      [...readFileSync(ROOT + path, 'utf8').matchAll(/(?:from |import\()'(\.[^']+)'/g)].map(
-        ([, target = '']) => [path, posix.join(path, '..', target)] as const,
-      ),
-    );
+const isSource = (path: string): boolean =>
+  path.endsWith('.ts') && !/\.test\.ts$|\/(?:mutants|testing|node_modules)\//.test(path);
 
-const layerOf = (path: string): number =>
-  LAYERS.findIndex((layer) => path.startsWith(`harness/${layer}/`));
+const IMPORTS = ['spec', 'protocol', 'impl', 'refinement', 'harness']
+  .flatMap((level) =>
+    readdirSync(ROOT + level, { recursive: true, encoding: 'utf8' }).map(
+      (name) => `${level}/${name}`,
+    ),
+  )
+  .filter(isSource)
+  .flatMap((path) =>
+    [...readFileSync(ROOT + path, 'utf8').matchAll(/(?:from |import[ (]\s*)'(\.[^']+)'/g)].map(
+      ([, target = '']): Edge => [path, posix.join(path, '..', target)],
+    ),
+  );
 
-test('a folder of the harness imports only those below it', () => {
-  const upwards = importsIn('harness')
-    .filter(([from, to]) => layerOf(from) >= 0 && layerOf(to) > layerOf(from))
-    .map(([from]) => from.slice('harness/'.length));
-  expect([...new Set(upwards)].sort()).toEqual(EXCEPTIONS.toSorted());
+/** The edge between the two sibling folders that an import crosses, if any. */
+function folderEdge([from, to]: Edge): readonly Edge[] {
+  const [a, b] = [from, to].map((path) => path.split('/').slice(0, -1));
+  const depth = a.findIndex((name, index) => name !== b[index]);
+  if (depth < 0 || depth >= b.length) return [];
+  return [[a.slice(0, depth + 1).join('/'), b.slice(0, depth + 1).join('/')]];
+}
+
+/** The edges on or between cycles: those that remain when sources and sinks are removed repeatedly. */
+function cyclicEdges(edges: readonly Edge[]): readonly Edge[] {
+  const importers = new Set(edges.map(([from]) => from));
+  const imported = new Set(edges.map(([, to]) => to));
+  const rest = edges.filter(([from, to]) => imported.has(from) && importers.has(to));
+  return rest.length === edges.length ? rest : cyclicEdges(rest);
+}
+
+test.each(Object.entries(LAYERS))('a folder of %s imports only those below it', (level, layers) => {
+  const folderOf = (path: string) => new RegExp(`^${level}/(\\w+)/`).exec(path)?.[1];
+  const folders = new Set(IMPORTS.flatMap(([from]) => folderOf(from) ?? []));
+  expect(folders).toEqual(new Set(layers));
+  const layerOf = (path: string) => layers.indexOf(folderOf(path));
+  expect(IMPORTS.filter(([from, to]) => folderOf(from) && layerOf(to) > layerOf(from))).toEqual([]);
 });
 
-test('no specification needs the support code', () => {
-  const support = (path: string) => path.startsWith('spec/framework/support/');
-  expect(importsIn('spec').filter(([from, to]) => !support(from) && support(to))).toEqual([]);
+test('the checker imports no built-in service', () => {
+  const isChecker = (path: string) => CHECKER.some((name) => path.startsWith(`harness/${name}/`));
+  expect(IMPORTS.filter(([from, to]) => isChecker(from) && BUILT_IN_SERVICE.test(to))).toEqual([]);
+});
+
+test('sibling folders form no cycle, at any depth', () => {
+  expect(cyclicEdges(IMPORTS.flatMap(folderEdge))).toEqual([]);
+});
+
+test('files form no cycle', () => {
+  expect(cyclicEdges(IMPORTS)).toEqual([]);
+});
+
+test('an import that closes a cycle is detected', () => {
+  const upward: Edge = ['impl/framework/io.ts', 'impl/lock/host.ts'];
+  const imports = [...IMPORTS, upward];
+  expect(cyclicEdges(imports)).toContain(upward);
+  expect(cyclicEdges(imports.flatMap(folderEdge))).toContainEqual(['impl/framework', 'impl/lock']);
+});
+
+test('no specification imports the support code', () => {
+  const isSupport = (path: string) => path.startsWith('spec/framework/support/');
+  const isSpec = (path: string) => path.startsWith('spec/') && !isSupport(path);
+  expect(IMPORTS.filter(([from, to]) => isSpec(from) && isSupport(to))).toEqual([]);
 });

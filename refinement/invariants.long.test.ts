@@ -7,10 +7,10 @@ import { rslProtocolCampaign } from '../harness/services/rsl/campaign.ts';
 import { rslProtocol } from '../harness/services/rsl/hosts.ts';
 import { shtProtocolCampaign } from '../harness/services/sht/campaign.ts';
 import { shtProtocol } from '../harness/services/sht/hosts.ts';
+import { WrongSteps } from '../harness/simulation/mutation/wrongSteps.ts';
 import { Random } from '../harness/simulation/random.ts';
-import { WrongSteps } from '../harness/simulation/wrongSteps.ts';
-import { clausesOf } from '../harness/testing/clauses.ts';
-import { simulate } from '../harness/testing/simulate.ts';
+import { clausesOf } from '../harness/testing/checkers/clauses.ts';
+import { simulate } from '../harness/testing/checkers/simulate.ts';
 
 const STEPS = 400;
 /** The number of behaviours in which violations are counted, and the maximum number that the test runs. */

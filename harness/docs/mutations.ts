@@ -1,6 +1,6 @@
 /** # The hand-written mutations, and the clauses that kill them */
 import type { PacketAction, Protocol } from '../../protocol/framework/action.ts';
-import { type Mutation, mutationsNamed } from '../search/campaign/mutation.ts';
+import { type Mutation, mutationsNamed } from '../search/campaign/generation/mutation.ts';
 import { MUTATIONS as lock } from '../services/lock/mistakes.ts';
 import { MUTATIONS as rsl } from '../services/rsl/mistakes.ts';
 import { MUTATIONS as sht } from '../services/sht/mistakes.ts';

@@ -8,8 +8,8 @@
  * explored in a minimal instance that has a counterexample.
  */
 import { UsageError } from '../../impl/commandLine/usageError.ts';
+import type { Visit } from '../search/explorer/engine/model.ts';
 import type { ExploredInstance } from '../search/explorer/exploration.ts';
-import type { Visit } from '../search/explorer/model.ts';
 import {
   type Acceptors,
   isQuorum,

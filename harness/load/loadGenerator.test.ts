@@ -1,9 +1,9 @@
 import { describe, expect, test } from 'vitest';
 import { RslClient } from '../../impl/rsl/client/client.ts';
 import { RefusedError } from '../../impl/sht/client/errors.ts';
+import { VirtualTimers } from '../simulation/clients/virtualTimers.ts';
 import { Random } from '../simulation/random.ts';
-import { VirtualTimers } from '../simulation/virtualTimers.ts';
-import { FakeReplicas } from '../testing/fakeReplicas.ts';
+import { FakeReplicas } from '../testing/rsl/fakeReplicas.ts';
 import type { LoadCall } from './loadGenerator.ts';
 import { LoadGenerator, type LoadGeneratorSettings } from './loadGenerator.ts';
 

@@ -5,7 +5,7 @@
  */
 
 import { fileURLToPath } from 'node:url';
-import type { PortableArbitrary } from '../search/campaign/arbitrary.ts';
+import type { PortableArbitrary } from '../search/campaign/generation/arbitrary.ts';
 import {
   behaviours,
   check,

@@ -6,7 +6,7 @@ import type { z } from 'zod';
 import { firstIssue } from '../../impl/commandLine/firstIssue.ts';
 import { UsageError } from '../../impl/commandLine/usageError.ts';
 import type { BoundaryViolation } from '../../refinement/framework/violation.ts';
-import type { CampaignOptions } from '../search/campaign/settings.ts';
+import type { CampaignOptions } from '../search/campaign/generation/settings.ts';
 import { Random } from '../simulation/random.ts';
 import { callUserFunction } from '../system/checkedFunctions.ts';
 import { DATABASES } from './databases/definitions.ts';

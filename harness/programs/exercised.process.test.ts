@@ -3,8 +3,8 @@ import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, onTestFinished, test, vi } from 'vitest';
 import { runBatch } from '../search/campaign/batch.ts';
-import { functionsNeverRun, gapsIn } from '../search/campaign/gaps.ts';
-import { reproduceInCurrentWorld } from '../search/campaign/worldVersion.ts';
+import { reproduceInCurrentWorld } from '../search/campaign/counterexamples/worldVersion.ts';
+import { functionsNeverRun, gapsIn } from '../search/campaign/coverage/gaps.ts';
 import { ROOT } from '../testing/pages.ts';
 import { projectWith } from '../testing/programs.ts';
 

@@ -1,6 +1,6 @@
 /** # Counts what one behaviour exercised, so that its campaign can report coverage gaps */
 
-import { type AddCount, type ExerciseCounts, errorKey } from '../search/campaign/gaps.ts';
+import { type AddCount, type ExerciseCounts, errorKey } from '../search/campaign/coverage/gaps.ts';
 import type { NormalizedProgram, ResolvedDescription } from './description.ts';
 import type { ProgramsRun } from './programSystem.ts';
 import { FAULTS, type FaultKind } from './scenario.ts';

@@ -4,7 +4,7 @@ import { isBuiltin } from 'node:module';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import { projectWith, simulate } from '../testing/programs.ts';
-import { redirectFiles } from './world/sqliteSql.ts';
+import { redirectFiles } from './world/native/sqliteSql.ts';
 
 /** A native addon in C. It declares the Node-API functions itself, so that no headers have to be installed. */
 const ADDON = `

@@ -1,9 +1,9 @@
 /** # Base class of the checkers for the steps of programs */
 import { RuntimeViolation, type StepLocation } from '../../refinement/framework/violation.ts';
 import { show } from '../../spec/framework/difference.ts';
-import type { BehaviourOutcome } from '../search/campaign/behaviourRun.ts';
-import type { AddCount } from '../search/campaign/gaps.ts';
-import type { HistoryCheckStats } from '../simulation/historyRecorder.ts';
+import type { BehaviourOutcome } from '../search/campaign/behaviour/behaviourRun.ts';
+import type { AddCount } from '../search/campaign/coverage/gaps.ts';
+import type { HistoryCheckStats } from '../simulation/clients/historyRecorder.ts';
 import type { ObservationContext } from './description.ts';
 import {
   type ClientCall,

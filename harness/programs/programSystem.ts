@@ -1,8 +1,11 @@
 /** # The interface between campaigns and whole programs: a user's, or this project's servers */
 import type { z } from 'zod';
 import type { BoundaryViolation } from '../../refinement/framework/violation.ts';
-import type { ExerciseCounts } from '../search/campaign/gaps.ts';
-import type { CampaignOptions, SettingDefinitions } from '../search/campaign/settings.ts';
+import type { ExerciseCounts } from '../search/campaign/coverage/gaps.ts';
+import type {
+  CampaignOptions,
+  SettingDefinitions,
+} from '../search/campaign/generation/settings.ts';
 import type { Random } from '../simulation/random.ts';
 import type { ProgramChecker } from './programChecker.ts';
 import type { AnyScenario, FaultKind } from './scenario.ts';

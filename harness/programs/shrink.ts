@@ -7,11 +7,11 @@
  */
 
 import type { BoundaryViolation } from '../../refinement/framework/violation.ts';
-import { determinismViolationWith } from '../search/campaign/determinism.ts';
-import { type CampaignFailure, serialiseViolation } from '../search/campaign/failure.ts';
+import { determinismViolationWith } from '../search/campaign/behaviour/determinism.ts';
+import { type CampaignFailure, serialiseViolation } from '../search/campaign/behaviour/failure.ts';
 import { unlessStopped } from '../search/campaign/search.ts';
 import type { ShrinkOptions } from '../search/campaign/services.ts';
-import type { Plan } from '../simulation/plan.ts';
+import type { Plan } from '../simulation/faults/plan.ts';
 import { behavioursOf, hangs, run, runCached } from './behaviour.ts';
 import { CAUSES } from './difference.ts';
 import type { ProgramSystem, ProgramsRun, ScenarioShrinker } from './programSystem.ts';

@@ -4,7 +4,7 @@ import { checkOne } from '../../refinement/framework/viewRefinement.ts';
 import { show } from '../../spec/framework/difference.ts';
 import { deepFreeze } from '../../spec/framework/support/deepFreeze.ts';
 import type { Violation } from '../../spec/framework/verdict.ts';
-import { observationClause } from '../search/campaign/sourceLocation.ts';
+import { observationClause } from '../search/campaign/counterexamples/sourceLocation.ts';
 import { callUserFunction } from '../system/checkedFunctions.ts';
 import { checkedTable } from '../system/pureFunctions.ts';
 import type { PurityCheck } from '../system/purityCheck.ts';

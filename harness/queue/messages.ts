@@ -8,9 +8,9 @@
 import { z } from 'zod';
 import { fromJson, toJson } from '../../impl/framework/json.ts';
 import { type BatchResult, emptyTally } from '../search/campaign/batch.ts';
-import type { BatchJob } from '../search/campaign/batchRunner.ts';
-import { failureSchema } from '../search/campaign/failure.ts';
-import { plan } from '../simulation/plan.ts';
+import { failureSchema } from '../search/campaign/behaviour/failure.ts';
+import type { BatchJob } from '../search/campaign/threads/batchRunner.ts';
+import { plan } from '../simulation/faults/plan.ts';
 import { LEVELS } from '../simulation/simulatedLevel.ts';
 
 const text = z.string().max(1_000);

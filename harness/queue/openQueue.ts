@@ -1,7 +1,7 @@
 /** # A campaign whose batches are run by workers on other machines */
 import { UsageError } from '../../impl/commandLine/usageError.ts';
-import type { BatchRunner, BatchStopSignals } from '../search/campaign/batchRunner.ts';
 import type { CampaignResult } from '../search/campaign/campaign.ts';
+import type { BatchRunner, BatchStopSignals } from '../search/campaign/threads/batchRunner.ts';
 import { BatchQueue } from './batchQueue.ts';
 import { RedisLink } from './redisLink.ts';
 import { subjectOf } from './subject.ts';

@@ -1,10 +1,10 @@
 /** # A campaign's worker thread: runs one batch at a time */
 import { setFlagsFromString } from 'node:v8';
 import { type BatchResult, runBatch } from '../search/campaign/batch.ts';
-import type { BatchWorkerJob } from '../search/campaign/batchWorker.ts';
-import { LiveCounts } from '../search/campaign/liveCounts.ts';
-import { StopFlag } from '../search/campaign/stopFlag.ts';
-import { wrapTask } from '../search/campaign/threadResult.ts';
+import type { BatchWorkerJob } from '../search/campaign/threads/batchWorker.ts';
+import { LiveCounts } from '../search/campaign/threads/liveCounts.ts';
+import { StopFlag } from '../search/campaign/threads/stopFlag.ts';
+import { wrapTask } from '../search/campaign/threads/threadResult.ts';
 import { campaignAt } from '../system/system.ts';
 import { loadSystem } from './load.ts';
 

@@ -1,11 +1,11 @@
 /** # A thread that explores the first states of a system */
 
-import { LiveCounts } from '../search/campaign/liveCounts.ts';
-import type { CampaignOptions } from '../search/campaign/settings.ts';
-import { StopFlag } from '../search/campaign/stopFlag.ts';
-import { wrapTask } from '../search/campaign/threadResult.ts';
+import type { CampaignOptions } from '../search/campaign/generation/settings.ts';
+import { LiveCounts } from '../search/campaign/threads/liveCounts.ts';
+import { StopFlag } from '../search/campaign/threads/stopFlag.ts';
+import { wrapTask } from '../search/campaign/threads/threadResult.ts';
 import { type FirstStatesResult, firstStates } from '../search/explorer/firstStates.ts';
-import { processMs } from '../simulation/processorTime.ts';
+import { processMs } from '../simulation/supervision/processorTime.ts';
 import { campaignAt } from '../system/system.ts';
 import { loadExploration, loadSystem } from './load.ts';
 

@@ -7,13 +7,13 @@
  */
 
 import type { BehaviourRecord } from '../evidence/record/record.ts';
-import type { CampaignSettings } from '../search/campaign/settings.ts';
+import type { CampaignSettings } from '../search/campaign/generation/settings.ts';
 import {
   type ExploreInstanceOptions,
   exploreInstance,
 } from '../search/explorer/exploreInstance.ts';
 import { exploreUntilViolation } from '../search/explorer/exploreUntilViolation.ts';
-import { counterexampleRecord, findingsOf } from '../search/explorer/findings.ts';
+import { counterexampleRecord, findingsOf } from '../search/explorer/results/findings.ts';
 import { loadExploration } from './load.ts';
 
 /**

@@ -10,7 +10,7 @@ import { getEnvironmentData, setEnvironmentData, Worker } from 'node:worker_thre
 import { closest } from '../../impl/commandLine/spelling.ts';
 import { UsageError } from '../../impl/commandLine/usageError.ts';
 import type { SystemExploration } from '../search/explorer/exploration.ts';
-import { isAnotherThreadRunnable, processMs } from '../simulation/processorTime.ts';
+import { isAnotherThreadRunnable, processMs } from '../simulation/supervision/processorTime.ts';
 import { isModule, isProgram, type System, type SystemLoader } from '../system/system.ts';
 import { builtInSystems, NAMED_SYSTEMS } from './registry.ts';
 

@@ -1,8 +1,8 @@
 /** # Released adapter for a `SystemModel` whose ghost state is derived from the packets sent */
 import type { SystemRefinement } from '../../refinement/framework/systemRefinement.ts';
-import { SystemModel, type SystemModelOptions } from '../search/explorer/systemModel.ts';
+import { SystemModel, type SystemModelOptions } from '../search/explorer/hosts/systemModel.ts';
 
-export type { InitialSystemState } from '../search/explorer/systemModel.ts';
+export type { InitialSystemState } from '../search/explorer/hosts/systemModel.ts';
 
 export type GhostModelOptions<State, Message, Ghost> = SystemModelOptions<
   State,

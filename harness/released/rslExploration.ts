@@ -3,7 +3,7 @@ import {
   type ExploreInstanceOptions,
   exploreInstance as exploreAny,
 } from '../search/explorer/exploreInstance.ts';
-import { summary as summaryOf, systemReportJson } from '../search/explorer/systemReport.ts';
+import { summary as summaryOf, systemReportJson } from '../search/explorer/results/systemReport.ts';
 import {
   type SizedPart as Instance,
   type RslInstanceOptions,
@@ -11,7 +11,7 @@ import {
 } from '../services/rsl/explorer/exploration.ts';
 
 export { hasCounterexample } from '../search/explorer/exploreInstance.ts';
-export { instanceReport } from '../search/explorer/systemReport.ts';
+export { instanceReport } from '../search/explorer/results/systemReport.ts';
 export { INSTANCES } from '../services/rsl/explorer/exploration.ts';
 export type { Instance };
 

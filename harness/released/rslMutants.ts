@@ -4,7 +4,7 @@ import type { Message } from '../../protocol/rsl/messages.ts';
 import type { Replica } from '../../protocol/rsl/replica.ts';
 import type { Verdict } from '../../spec/framework/verdict.ts';
 import { MUTATIONS } from '../services/rsl/mistakes.ts';
-import { changes, type ProtocolChange, restarts } from '../simulation/protocolChanges.ts';
+import { changes, type ProtocolChange, restarts } from '../simulation/mutation/protocolChanges.ts';
 
 export interface RslMutant {
   readonly name: string;

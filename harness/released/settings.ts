@@ -1,5 +1,5 @@
 /** # Released constructors of campaign settings, superseded by `settingsFor` */
-import type { SettingDefinition } from '../search/campaign/settings.ts';
+import type { SettingDefinition } from '../search/campaign/generation/settings.ts';
 
 const settingFactory =
   <Takes extends SettingDefinition['takes']>(takes: Takes) =>

@@ -3,7 +3,7 @@ import {
   type ExploreInstanceOptions,
   exploreInstance as exploreAny,
 } from '../search/explorer/exploreInstance.ts';
-import { summary as summaryOf, systemReportJson } from '../search/explorer/systemReport.ts';
+import { summary as summaryOf, systemReportJson } from '../search/explorer/results/systemReport.ts';
 import { shtInstance } from '../services/sht/explorer/exploration.ts';
 import type { ShtInstance } from '../services/sht/explorer/instance.ts';
 import {
@@ -13,7 +13,7 @@ import {
 } from '../services/sht/explorer/model.ts';
 
 export { hasCounterexample } from '../search/explorer/exploreInstance.ts';
-export { instanceReport } from '../search/explorer/systemReport.ts';
+export { instanceReport } from '../search/explorer/results/systemReport.ts';
 export { refinementOf } from '../services/sht/explorer/model.ts';
 
 export type Explored = ReturnType<typeof exploreInstance>;

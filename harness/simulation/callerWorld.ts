@@ -8,18 +8,18 @@
  * and reorders packets. So when a packet arrives, all earlier messages of its connection are delivered with it, in
  * order. Lost packets are retransmitted, as in TCP.
  *
- * Each step is checked against the guarantees of a client library: see {@link ReportedCalls} and `connectionRules.ts`.
+ * Each step is checked against the guarantees of a client library: see {@link ReportedCalls} and `clients/connectionRules.ts`.
  */
 import type { Host } from '../../impl/framework/io.ts';
 import { HistoryViolation } from '../../refinement/framework/linearizability.ts';
 import type { SystemStep } from '../../refinement/framework/systemRefinement.ts';
 import type { EndPoint } from '../../spec/framework/environment.ts';
-import type { SimulatedCaller } from './caller.ts';
-import type { Callers } from './callers.ts';
+import type { SimulatedCaller } from './clients/caller.ts';
+import type { Callers } from './clients/callers.ts';
+import type { AnnouncedMembers } from './clients/connections.ts';
+import type { ReportedCalls } from './clients/reportedCalls.ts';
 import { Cluster } from './cluster.ts';
-import type { AnnouncedMembers } from './connections.ts';
 import type { Random } from './random.ts';
-import type { ReportedCalls } from './reportedCalls.ts';
 import type { SimulatedService } from './service.ts';
 import type { ActionChoice, FramedPacket } from './worldEvent.ts';
 

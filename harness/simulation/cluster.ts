@@ -17,18 +17,18 @@ import { Monitor, type MonitorStats } from '../../refinement/framework/monitor.t
 import { RESTART } from '../../refinement/framework/systemRefinement.ts';
 import { type Boundary, HostViolation } from '../../refinement/framework/violation.ts';
 import type { EndPoint, Packet } from '../../spec/framework/environment.ts';
-import { checkArbitraryStates } from './arbitraryStates.ts';
-import type { Callers } from './callers.ts';
-import { type DurableHostMonitor, DurableHosts } from './durableHosts.ts';
-import type { HistoryCheckStats, HistoryRecorder } from './historyRecorder.ts';
-import type { RecoveryCheck } from './hostStorage.ts';
+import type { Callers } from './clients/callers.ts';
+import type { HistoryCheckStats, HistoryRecorder } from './clients/historyRecorder.ts';
+import { HUGE_BYTES, malformedBytes, STRANGERS } from './faults/strangers.ts';
+import { checkArbitraryStates } from './hosts/arbitraryStates.ts';
+import { type DurableHostMonitor, DurableHosts } from './hosts/durableHosts.ts';
+import type { RecoveryCheck } from './hosts/hostStorage.ts';
+import type { RecoveryReport } from './hosts/machine.ts';
+import { SimulatedFlow, withReleaseCheck } from './hosts/simulatedFlow.ts';
+import { frameOf, SimulatedIo, type StepContext, takeStep } from './hosts/simulatedIo.ts';
 import type { BoundedLiveness } from './liveness.ts';
-import type { RecoveryReport } from './machine.ts';
 import type { Random } from './random.ts';
 import type { SimulatedService } from './service.ts';
-import { SimulatedFlow, withReleaseCheck } from './simulatedFlow.ts';
-import { frameOf, SimulatedIo, type StepContext, takeStep } from './simulatedIo.ts';
-import { HUGE_BYTES, malformedBytes, STRANGERS } from './strangers.ts';
 import { type ForgedMessage, type Machines, SimWorld, type StepReport } from './world.ts';
 import type { ActionChoice, FramedPacket } from './worldEvent.ts';
 

@@ -6,7 +6,7 @@
  * service may guarantee progress within a time bound.
  */
 import { LivenessViolation } from '../../refinement/framework/violation.ts';
-import type { SimulatedClient } from './client.ts';
+import type { SimulatedClient } from './clients/client.ts';
 
 /** The conditions at the start of a liveness check. */
 export interface HealedConditions {

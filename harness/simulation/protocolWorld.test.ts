@@ -6,7 +6,7 @@ import {
   PING_PROTOCOL_WITHOUT_RESTART,
   pingService,
   sendPing,
-} from '../testing/pingProtocol.ts';
+} from '../testing/checkers/pingProtocol.ts';
 import { ProtocolWorld } from './protocolWorld.ts';
 import { Random } from './random.ts';
 import type { SimPacket, WorldEvent } from './worldEvent.ts';

@@ -19,10 +19,10 @@ import {
   SystemViolation,
 } from '../../refinement/framework/violation.ts';
 import type { EndPoint, Packet } from '../../spec/framework/environment.ts';
-import { ActionScheduler, type EnabledAction } from './actionScheduler.ts';
+import { STRANGERS } from './faults/strangers.ts';
+import { ActionScheduler, type EnabledAction } from './hosts/actionScheduler.ts';
 import { Random } from './random.ts';
 import type { SimulatedProtocol } from './service.ts';
-import { STRANGERS } from './strangers.ts';
 import { type ForgedMessage, SimWorld } from './world.ts';
 import type { ActionChoice, SimPacket } from './worldEvent.ts';
 

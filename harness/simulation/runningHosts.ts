@@ -6,8 +6,8 @@
  */
 import type { Host } from '../../impl/framework/io.ts';
 import type { Packet } from '../../spec/framework/environment.ts';
-import type { SimulatedClient } from './client.ts';
-import { edgeCaseMessage as messageAtLimits, tamperedMessage } from './edgeCaseMessages.ts';
+import type { SimulatedClient } from './clients/client.ts';
+import { edgeCaseMessage as messageAtLimits, tamperedMessage } from './faults/edgeCaseMessages.ts';
 import type { LivenessCheck } from './liveness.ts';
 import type { SimulatedService, SimulatedSystem } from './service.ts';
 

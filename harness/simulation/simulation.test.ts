@@ -1,11 +1,11 @@
 import { fc, test } from '@fast-check/vitest';
 import { describe, expect } from 'vitest';
-import { behavioursOf, protocolBehavioursOf } from '../search/campaign/behaviour.ts';
-import type { BehaviourOutcome } from '../search/campaign/behaviourRun.ts';
-import { faultPlans } from '../search/campaign/plans.ts';
+import { behavioursOf, protocolBehavioursOf } from '../search/campaign/behaviour/behaviour.ts';
+import type { BehaviourOutcome } from '../search/campaign/behaviour/behaviourRun.ts';
+import { faultPlans } from '../search/campaign/generation/plans.ts';
 import { type LockConfig, lockHosts } from '../services/lock/hosts.ts';
-import { PING_PROTOCOL_WITHOUT_RESTART, pingService } from '../testing/pingProtocol.ts';
-import { type FaultPlan, NO_FAULTS } from './faults.ts';
+import { PING_PROTOCOL_WITHOUT_RESTART, pingService } from '../testing/checkers/pingProtocol.ts';
+import { type FaultPlan, NO_FAULTS } from './faults/faults.ts';
 import { everyHostTakes } from './liveness.ts';
 
 const CONFIG: LockConfig = {

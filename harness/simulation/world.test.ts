@@ -1,9 +1,9 @@
 import { describe, expect, test } from 'vitest';
-import { Clocks } from './clocks.ts';
-import { NO_FAULTS } from './faults.ts';
-import { LinkCuts } from './network.ts';
+import { Clocks } from './faults/clocks.ts';
+import { NO_FAULTS } from './faults/faults.ts';
+import { LinkCuts } from './faults/network.ts';
+import { malformedBytes } from './faults/strangers.ts';
 import { Random } from './random.ts';
-import { malformedBytes } from './strangers.ts';
 
 describe('Random', () => {
   test('is deterministic and uniform', () => {

@@ -4,8 +4,8 @@
  * The simulator generates these events, a world applies them, and a schedule records them for replay.
  */
 import type { Packet } from '../../spec/framework/environment.ts';
-import type { HostFault, LinkFault } from './faults.ts';
-import type { MachineFault } from './machine.ts';
+import type { HostFault, LinkFault } from './faults/faults.ts';
+import type { MachineFault } from './hosts/machine.ts';
 
 /** A packet in the simulated network. Its payload is a message or its encoding. */
 export interface SimPacket<Payload> extends Packet<Payload> {

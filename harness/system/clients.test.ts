@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 import { runBatch } from '../search/campaign/batch.ts';
-import { exploreDescription } from '../testing/exploreDescription.ts';
+import { exploreDescription } from '../testing/checkers/exploreDescription.ts';
 import { defineSystem } from './defineSystem.ts';
 import { campaignAt } from './system.ts';
 

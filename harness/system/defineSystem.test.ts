@@ -1,7 +1,7 @@
 import fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import { runBatch } from '../search/campaign/batch.ts';
-import { vacuityOf } from '../search/campaign/coverage.ts';
+import { vacuityOf } from '../search/campaign/coverage/coverage.ts';
 import { exploreInstance } from '../search/explorer/exploreInstance.ts';
 import { defineSystem } from './defineSystem.ts';
 

@@ -3,11 +3,11 @@ import { dirname, join } from 'node:path';
 import { pathToFileURL } from 'node:url';
 import { afterEach, beforeAll, expect, test } from 'vitest';
 import { CLI, ironfleet, killServers, ServerProcess } from '../testing/serverProcess.ts';
+import { TestService } from '../testing/servers/testService.ts';
+import { until } from '../testing/servers/transports.ts';
 import { testFolder } from '../testing/testFolder.ts';
-import { TestService } from '../testing/testService.ts';
-import { until } from '../testing/transports.ts';
 
-const SYSTEM = join(dirname(CLI), 'testing/election.js');
+const SYSTEM = join(dirname(CLI), 'testing/checkers/election.js');
 
 const directory = testFolder();
 let service: TestService;

@@ -1,10 +1,10 @@
 import { describe, expect, test } from 'vitest';
 import type { RecordParts, Storage } from '../../impl/framework/durable.ts';
-import { behavioursOf } from '../search/campaign/behaviour.ts';
-import { NO_FAULTS } from '../simulation/faults.ts';
-import { emptyMachineGoals, PACKET_KEPT } from '../simulation/machine.ts';
+import { behavioursOf } from '../search/campaign/behaviour/behaviour.ts';
+import { NO_FAULTS } from '../simulation/faults/faults.ts';
+import { emptyMachineGoals, PACKET_KEPT } from '../simulation/hosts/machine.ts';
 import { namesOf } from '../simulation/names.ts';
-import { election, Voter } from '../testing/election.ts';
+import { election, Voter } from '../testing/checkers/election.ts';
 import { SystemInstance } from './instance.ts';
 
 const FAULTS = { ...NO_FAULTS, loss: 0.1, latency: 20, restart: 0.3 };

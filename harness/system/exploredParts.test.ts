@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { exploreDescription } from '../testing/exploreDescription.ts';
+import { exploreDescription } from '../testing/checkers/exploreDescription.ts';
 
 const door = (overrides = {}) => ({
   messages: { open: {} },

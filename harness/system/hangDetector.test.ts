@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
-import { LiveCounts } from '../search/campaign/liveCounts.ts';
-import { Watchdog } from '../simulation/watchdog.ts';
+import { LiveCounts } from '../search/campaign/threads/liveCounts.ts';
+import { Watchdog } from '../simulation/supervision/watchdog.ts';
 import { HangDetector, userLocationIn } from './hangDetector.ts';
 
 test('a thread is hung once it stops polling its signals', () => {
@@ -26,8 +26,10 @@ test('a thread is hung once it stops polling its signals', () => {
 });
 
 test('the reported location is the innermost frame of user code', () => {
-  const internalFile = new URL('../../dist/harness/search/explorer/systemModel.js', import.meta.url)
-    .href;
+  const internalFile = new URL(
+    '../../dist/harness/search/explorer/hosts/systemModel.js',
+    import.meta.url,
+  ).href;
   const stack = (...frames: readonly string[]) =>
     ['Error', 'at eval (eval at count (/ring.ts), <anonymous>:1:1)', ...frames].join('\n    ');
   const userFrame = 'at Object.count (file:///home/me/ring.ts:5:12)';

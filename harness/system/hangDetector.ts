@@ -5,8 +5,8 @@
  * loop: a handler, an invariant or a guard. The debugger then finds the location; until then it costs nothing.
  */
 import { setTimeout as sleep } from 'node:timers/promises';
-import type { LiveCounts } from '../search/campaign/liveCounts.ts';
-import { Watchdog } from '../simulation/watchdog.ts';
+import type { LiveCounts } from '../search/campaign/threads/liveCounts.ts';
+import { Watchdog } from '../simulation/supervision/watchdog.ts';
 import { ThreadDebugger } from './threadDebugger.ts';
 
 /** How long a thread may compute or block without polling its signals: normally, and after a request to stop. */

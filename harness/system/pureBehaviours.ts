@@ -1,7 +1,10 @@
 /** # Behaviours that report an impure function as a violation of determinism */
 import { SystemViolation } from '../../refinement/framework/violation.ts';
-import type { Behaviours } from '../search/campaign/behaviour.ts';
-import { determinismViolationWith, findNondeterminism } from '../search/campaign/determinism.ts';
+import type { Behaviours } from '../search/campaign/behaviour/behaviour.ts';
+import {
+  determinismViolationWith,
+  findNondeterminism,
+} from '../search/campaign/behaviour/determinism.ts';
 import type { PurityCheck } from './purityCheck.ts';
 
 export function withPurityCheck(behaviours: Behaviours, purity: PurityCheck): Behaviours {

@@ -13,7 +13,7 @@ import type { Chooser } from '../../protocol/framework/described/handlers.ts';
 import { type AnySnapshot, snapshotOf } from '../../refinement/framework/viewRefinement.ts';
 import type { Packet } from '../../spec/framework/environment.ts';
 import { deepFreeze } from '../../spec/framework/support/deepFreeze.ts';
-import { deepCopy } from '../simulation/contents.ts';
+import { deepCopy } from '../simulation/mutation/contents.ts';
 import type { AnyDescription } from './description.ts';
 import type { PurityCheck } from './purityCheck.ts';
 

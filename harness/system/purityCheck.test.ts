@@ -1,6 +1,6 @@
 import fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
-import { exploreDescription } from '../testing/exploreDescription.ts';
+import { exploreDescription } from '../testing/checkers/exploreDescription.ts';
 import { defineSystem } from './defineSystem.ts';
 import { campaignAt } from './system.ts';
 

@@ -7,7 +7,7 @@
 
 import type { Packet } from '../../spec/framework/environment.ts';
 import type { AnyMessage } from '../../spec/framework/support/messages.ts';
-import type { SimulatedClient } from '../simulation/client.ts';
+import type { SimulatedClient } from '../simulation/clients/client.ts';
 import type { Random } from '../simulation/random.ts';
 import { isAnswer } from './checkedFunctions.ts';
 import type { AnyDescription } from './description.ts';

@@ -1,6 +1,6 @@
 /** Keeps the handlers of a described system from calling the process's timers, clocks and random numbers. */
 
-import { outsideCalls } from '../simulation/outsideCalls.ts';
+import { outsideCalls } from '../simulation/supervision/outsideCalls.ts';
 import type { AnyDescription } from './description.ts';
 
 /** Wraps all handlers of a description so that forbidden calls throw. */

@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
 import ring from '../examples/inductiveRing.ts';
 import { runBatch } from '../search/campaign/batch.ts';
-import { neverHappened } from '../search/campaign/coverage.ts';
+import { neverHappened } from '../search/campaign/coverage/coverage.ts';
 import { defineSystem } from './defineSystem.ts';
 
 const { campaigns } = defineSystem({

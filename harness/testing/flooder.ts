@@ -10,11 +10,11 @@ import { fileURLToPath } from 'node:url';
 import { readServiceIdentity } from '../../impl/identity/identity.ts';
 import { FrameReader } from '../../impl/network/frame.ts';
 import { setRequest } from '../../impl/rsl/client/keyValueMessages.ts';
-import { requestBytes } from './originalClient.ts';
-import { ackBytes, setBytes, singleBytes } from './originalShtClient.ts';
-import { connectToAll, framed } from './originalSockets.ts';
+import { requestBytes } from './original/originalClient.ts';
+import { ackBytes, setBytes, singleBytes } from './original/originalShtClient.ts';
+import { connectToAll, framed } from './original/originalSockets.ts';
 import { ServerProcess } from './serverProcess.ts';
-import { until } from './transports.ts';
+import { until } from './servers/transports.ts';
 
 /** The path of this module's compiled file. */
 const PROGRAM = fileURLToPath(import.meta.url).replace(

@@ -13,13 +13,13 @@ export const SERVER_BUGS = {
   },
   'relayed requests count as those of the server that relays them': {
     file: 'impl/network/relay.ts',
-    find: "inboxes.open(client, 'client', OWNER)",
-    replace: "inboxes.open(server, 'client', OWNER)",
+    find: "inboxes.open(client, 'client', NO_BACKPRESSURE)",
+    replace: "inboxes.open(server, 'client', NO_BACKPRESSURE)",
   },
   'a replica that is started again does without its backup': {
     file: 'impl/rsl/restoreBackup.ts',
-    find: 'stored?.state === undefined',
-    replace: 'stored === undefined',
+    find: 'manifest?.state === undefined',
+    replace: 'manifest === undefined',
   },
   'a restored store goes on from the revision of its backup': {
     file: 'impl/main/rsl/server.ts',
@@ -29,7 +29,7 @@ export const SERVER_BUGS = {
   'a scan skips keys that begin with the last one of a part': {
     file: 'impl/resp/listing.ts',
     find: 'Buffer.concat([last, Buffer.of(0)])',
-    replace: 'after(last)',
+    replace: 'prefixEnd(last)',
   },
   'a Redis command is submitted again when its reply is late': {
     file: 'impl/resp/storeKeyspace.ts',
@@ -39,18 +39,18 @@ export const SERVER_BUGS = {
   },
   'the disk does not wait for its flush': {
     file: 'impl/storage/nodeDisk.ts',
-    find: `      done(error ? explained('flush', this.#path, error) : undefined);
+    find: `      done(error ? toDiskError('flush', this.#path, error) : undefined);
     });`,
     replace: '}); setImmediate(done, undefined);',
   },
   'rsl-admin does not wait for servers that start': {
-    file: 'harness/commands/cli/rslAdminCommand.ts',
-    find: 'await whenServing(administrator, signal)',
+    file: 'harness/commands/cli/operate/rslAdminCommand.ts',
+    find: 'await waitUntilServing(administrator, signal)',
     replace: 'await administrator.survey()',
   },
   'rsl-admin waits for a leader that an idle service does not replace': {
     file: 'impl/rsl/client/changeMembers.ts',
-    find: 'await overseer.probe(survey);',
+    find: 'await admin.probe(cluster);',
     replace: '',
   },
 } as const satisfies Readonly<Record<string, Patch>>;
@@ -64,8 +64,8 @@ export const STORE_BUGS = {
   },
   'time is taken from a client': {
     file: 'impl/store/gate.ts',
-    find: 'needed === undefined || needed === role',
-    replace: "needed !== 'administrator' || needed === role",
+    find: 'requiredRole === undefined || requiredRole === role',
+    replace: "requiredRole !== 'administrator' || requiredRole === role",
   },
   'a new leader begins at 0': {
     file: TIMEKEEPER,
@@ -75,7 +75,7 @@ export const STORE_BUGS = {
   'a new leader counts time that it has not seen': {
     file: TIMEKEEPER,
     find: 'offset: time.now - now,',
-    replace: 'offset: time.now - now + (time.isStarting ? 0 : PERIOD_MS),',
+    replace: 'offset: time.now - now + (time.isStarting ? 0 : MAX_TICK_INTERVAL_MS),',
   },
   'a timer starts at the stale time': {
     file: TIMEKEEPER,
@@ -84,13 +84,13 @@ export const STORE_BUGS = {
   },
   'the leader ticks only once a second': {
     file: TIMEKEEPER,
-    find: 'Math.min(now + PERIOD_MS, firstDeadline + 1)',
-    replace: 'now + PERIOD_MS',
+    find: 'Math.min(now + MAX_TICK_INTERVAL_MS, firstDeadline + 1)',
+    replace: 'now + MAX_TICK_INTERVAL_MS',
   },
   'a watcher skips what came while it reconnected': {
     file: WATCH,
     find: 'const reply = (await this.#read(request,',
-    replace: `request.since = (await requests.expect('status', { type: 'status' }, FOR_EVER)).revision;
+    replace: `request.since = (await requests.expect('status', { type: 'status' }, NO_TIMEOUT)).revision;
     const reply = (await this.#read(request,`,
   },
   'a watcher gets a change twice': {
@@ -100,13 +100,13 @@ export const STORE_BUGS = {
   },
   'a server skips the change that wakes a poll': {
     file: 'impl/store/watchers.ts',
-    find: 'Math.max(poll.since, this.#seen)',
-    replace: 'Math.max(poll.since, this.#seen + 1)',
+    find: 'Math.max(poll.since, this.#seenRevision)',
+    replace: 'Math.max(poll.since, this.#seenRevision + 1)',
   },
   'a holder that slept does not notice': {
     file: LOCK,
     find: 'return !this.signal.aborted;',
-    replace: 'queueMicrotask(() => this.signal); return !this.#ending.signal.aborted;',
+    replace: 'queueMicrotask(() => this.signal); return !this.#lost.signal.aborted;',
   },
   'a token does not grow': {
     file: LOCK,

@@ -7,7 +7,7 @@ import { type ChildProcess, execFile, spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { createServer } from 'node:net';
 import { fileURLToPath } from 'node:url';
-import { until } from './transports.ts';
+import { until } from './servers/transports.ts';
 
 /** The path of the compiled CLI, whether this module runs from source or from `dist`. */
 export const CLI = fileURLToPath(

@@ -7,7 +7,7 @@ import {
   TransportFixture,
   textOf,
   until,
-} from '../../harness/testing/transports.ts';
+} from '../../harness/testing/servers/transports.ts';
 import type { PrivateIdentity } from '../identity/identity.ts';
 
 let bench: TransportFixture;

@@ -1,5 +1,5 @@
 import { afterEach, beforeAll, describe, expect, test } from 'vitest';
-import { onFrames } from '../../harness/testing/originalSockets.ts';
+import { onFrames } from '../../harness/testing/original/originalSockets.ts';
 import {
   makeIdentities,
   nextPacket,
@@ -8,7 +8,7 @@ import {
   textOf,
   until,
   untilClosed,
-} from '../../harness/testing/transports.ts';
+} from '../../harness/testing/servers/transports.ts';
 import { endPointOf, type PrivateIdentity } from '../identity/identity.ts';
 import { encodeFrame } from './frame.ts';
 import { encodeHello, HelloReader, type NamedParameters } from './hello.ts';

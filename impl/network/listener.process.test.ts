@@ -9,7 +9,7 @@ import {
   textOf,
   until,
   untilClosed,
-} from '../../harness/testing/transports.ts';
+} from '../../harness/testing/servers/transports.ts';
 import { UsageError } from '../commandLine/usageError.ts';
 import { endPointOf, type PrivateIdentity } from '../identity/identity.ts';
 import { encodeFrame } from './frame.ts';

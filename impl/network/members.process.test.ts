@@ -6,7 +6,7 @@ import {
   TransportFixture,
   textOf,
   until,
-} from '../../harness/testing/transports.ts';
+} from '../../harness/testing/servers/transports.ts';
 import { fingerprint, type PrivateIdentity, type ServiceIdentity } from '../identity/identity.ts';
 import { signService } from '../identity/signService.ts';
 import { encodeFrame } from './frame.ts';
@@ -207,7 +207,7 @@ describe('a peer that has sent a hello', () => {
     const one = await start(0);
     const { sendHello } = await connectWithHello(identity(4), {});
     sendHello({ members: fileOf(1, [0, 2]).text.replace('"Test"', '"Tests"') });
-    const forged = /Ignored a service file from .*: it is not as .* has signed it/;
+    const forged = /Ignored a service file from .*: it does not match the signature of /;
     await until(() => bench.log.some((line) => forged.test(line)));
     expect(one.service).toEqual(initial);
     sendHello({ members: fileOf(1, [0, 2]).text });

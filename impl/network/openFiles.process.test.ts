@@ -1,9 +1,9 @@
 import { connect, type Socket } from 'node:net';
 import { afterEach, beforeAll, expect, test } from 'vitest';
 import { killServers } from '../../harness/testing/serverProcess.ts';
+import { TestService } from '../../harness/testing/servers/testService.ts';
+import { until } from '../../harness/testing/servers/transports.ts';
 import { testFolder } from '../../harness/testing/testFolder.ts';
-import { TestService } from '../../harness/testing/testService.ts';
-import { until } from '../../harness/testing/transports.ts';
 
 const directory = testFolder();
 let service: TestService;

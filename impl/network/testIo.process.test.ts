@@ -4,7 +4,11 @@ import { mkdtemp, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
-import { makeIdentities, TransportFixture, until } from '../../harness/testing/transports.ts';
+import {
+  makeIdentities,
+  TransportFixture,
+  until,
+} from '../../harness/testing/servers/transports.ts';
 import { UsageError } from '../commandLine/usageError.ts';
 import type { PrivateIdentity } from '../identity/identity.ts';
 import { privateFileText, serviceFileText } from '../identity/identityText.ts';

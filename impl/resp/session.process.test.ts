@@ -1,8 +1,8 @@
 import { connect } from 'node:net';
 import fc from 'fast-check';
 import { afterAll, expect, test } from 'vitest';
-import { LocalStore } from '../../harness/testing/localStore.ts';
-import { RedisServer } from '../../harness/testing/redisServer.ts';
+import { LocalStore } from '../../harness/testing/servers/localStore.ts';
+import { RedisServer } from '../../harness/testing/servers/redisServer.ts';
 
 const redis = await RedisServer.start();
 const store = await LocalStore.serve();

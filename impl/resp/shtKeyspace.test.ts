@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
-import { VirtualTimers } from '../../harness/simulation/virtualTimers.ts';
-import { HOST_NAMES, RunningShtHosts } from '../../harness/testing/runningShtHosts.ts';
+import { VirtualTimers } from '../../harness/simulation/clients/virtualTimers.ts';
+import { HOST_NAMES, RunningShtHosts } from '../../harness/testing/sht/runningShtHosts.ts';
 import { ShtClient } from '../sht/client/client.ts';
 import { ShtKeyspace } from './shtKeyspace.ts';
 

@@ -2,8 +2,8 @@ import { once } from 'node:events';
 import { connect } from 'node:net';
 import { Redis, type RedisOptions } from 'ioredis';
 import { afterEach, describe, expect, test } from 'vitest';
-import { LocalStore } from '../../harness/testing/localStore.ts';
-import { until } from '../../harness/testing/transports.ts';
+import { LocalStore } from '../../harness/testing/servers/localStore.ts';
+import { until } from '../../harness/testing/servers/transports.ts';
 import type { Right } from '../../spec/apps/storeMessages.ts';
 import type { StoreFeatures } from './keyspace.ts';
 

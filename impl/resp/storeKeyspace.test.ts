@@ -1,8 +1,8 @@
 import { setImmediate as turn } from 'node:timers/promises';
 import fc from 'fast-check';
 import { expect, test } from 'vitest';
-import { VirtualTimers } from '../../harness/simulation/virtualTimers.ts';
-import { FakeReplicas } from '../../harness/testing/fakeReplicas.ts';
+import { VirtualTimers } from '../../harness/simulation/clients/virtualTimers.ts';
+import { FakeReplicas } from '../../harness/testing/rsl/fakeReplicas.ts';
 import { store } from '../../spec/apps/store.ts';
 import { encodeManagement } from '../../spec/apps/storeMessages.ts';
 import {

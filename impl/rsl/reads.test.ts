@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { RunningReplicas } from '../../harness/testing/runningReplicas.ts';
+import { RunningReplicas } from '../../harness/testing/rsl/runningReplicas.ts';
 import { StoreService } from '../apps/store.ts';
 import { encodeRequest } from '../apps/storeMessages.ts';
 import type { Request } from './batch.ts';

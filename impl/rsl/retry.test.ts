@@ -1,6 +1,6 @@
 import fc from 'fast-check';
 import { expect, test } from 'vitest';
-import { RunningReplicas } from '../../harness/testing/runningReplicas.ts';
+import { RunningReplicas } from '../../harness/testing/rsl/runningReplicas.ts';
 import { CounterService } from '../apps/counter.ts';
 import { batchOf } from './batch.ts';
 import type { Message } from './messages.ts';

@@ -3,8 +3,8 @@ import { createServer } from 'node:net';
 import { join } from 'node:path';
 import { beforeAll, expect, test } from 'vitest';
 import { CLI, type ProcessResult, ServerProcess } from '../../harness/testing/serverProcess.ts';
+import { TestService } from '../../harness/testing/servers/testService.ts';
 import { testFolder } from '../../harness/testing/testFolder.ts';
-import { TestService } from '../../harness/testing/testService.ts';
 
 const directory = testFolder();
 let service: TestService;

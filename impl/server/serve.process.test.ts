@@ -1,6 +1,10 @@
 import { Writable } from 'node:stream';
 import { afterEach, beforeAll, beforeEach, describe, expect, test } from 'vitest';
-import { makeIdentities, TransportFixture, until } from '../../harness/testing/transports.ts';
+import {
+  makeIdentities,
+  TransportFixture,
+  until,
+} from '../../harness/testing/servers/transports.ts';
 import { NO_LIMIT } from '../../spec/framework/parameter.ts';
 import { UsageError } from '../commandLine/usageError.ts';
 import type { Host, Io, WakeReason } from '../framework/io.ts';

@@ -2,10 +2,15 @@ import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { describe, expect, test } from 'vitest';
-import { SimulatedDisk } from '../../harness/simulation/simulatedDisk.ts';
-import { runOnDelayedFlushDisks } from '../../harness/testing/delayedFlushDisk.ts';
-import { Ledger } from '../../harness/testing/ledger.ts';
-import { DAMAGE_NAMES, damaged, IDENTITY, StoreRun } from '../../harness/testing/storeRuns.ts';
+import { SimulatedDisk } from '../../harness/simulation/hosts/simulatedDisk.ts';
+import { runOnDelayedFlushDisks } from '../../harness/testing/hosts/delayedFlushDisk.ts';
+import { Ledger } from '../../harness/testing/hosts/ledger.ts';
+import {
+  DAMAGE_NAMES,
+  damaged,
+  IDENTITY,
+  StoreRun,
+} from '../../harness/testing/hosts/storeRuns.ts';
 import { UsageError } from '../commandLine/usageError.ts';
 import { type Disk, runStepsSync } from './disk.ts';
 import { DurableStore } from './durableStore.ts';

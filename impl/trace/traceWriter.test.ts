@@ -1,7 +1,7 @@
 import { existsSync, readFileSync, rmSync, truncateSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, test } from 'vitest';
-import { withDirectory } from '../../harness/testing/traces.ts';
+import { withDirectory } from '../../harness/testing/hosts/traces.ts';
 import { UsageError } from '../commandLine/usageError.ts';
 import type { Io } from '../framework/io.ts';
 import type { DurableStore } from '../storage/durableStore.ts';

@@ -4,7 +4,7 @@ import {
   type PingHost,
   receivePing,
   sendPing,
-} from '../../harness/testing/pingProtocol.ts';
+} from '../../harness/testing/checkers/pingProtocol.ts';
 import type { Packet } from '../../spec/framework/environment.ts';
 import { clause } from '../../spec/framework/verdict.ts';
 import type { LocalAction } from './action.ts';

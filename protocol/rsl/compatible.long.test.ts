@@ -6,8 +6,8 @@ import {
   type ReplicaSituation,
   situations,
 } from '../../harness/services/rsl/testing/situations.ts';
-import { ORIGINAL_ACTIONS, originalReceive } from '../../harness/testing/originalRsl.ts';
-import { simulate } from '../../harness/testing/simulate.ts';
+import { simulate } from '../../harness/testing/checkers/simulate.ts';
+import { ORIGINAL_ACTIONS, originalReceive } from '../../harness/testing/original/originalRsl.ts';
 import type { Packet } from '../../spec/framework/environment.ts';
 import { equal } from '../../spec/framework/equal.ts';
 import type { Step } from '../framework/action.ts';

@@ -1,5 +1,11 @@
 import { describe, expect, test } from 'vitest';
 import {
+  localGuard,
+  packetGuard,
+  receive,
+  take,
+} from '../../harness/testing/checkers/singleSteps.ts';
+import {
   ballot,
   COMPATIBLE,
   member,
@@ -7,8 +13,7 @@ import {
   replica,
   request,
   votesOf,
-} from '../../harness/testing/rslReplicas.ts';
-import { localGuard, packetGuard, receive, take } from '../../harness/testing/singleSteps.ts';
+} from '../../harness/testing/rsl/rslReplicas.ts';
 import { MAX_REQUEST_BYTES } from '../../spec/apps/application.ts';
 import { counter } from '../../spec/apps/counter.ts';
 import { vote } from './acceptor.ts';

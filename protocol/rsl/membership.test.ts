@@ -1,4 +1,5 @@
 import { describe, expect, test } from 'vitest';
+import { localGuard, take } from '../../harness/testing/checkers/singleSteps.ts';
 import {
   ballot,
   configuration,
@@ -9,8 +10,7 @@ import {
   REPLICAS,
   type ReplicaOverrides,
   withPart,
-} from '../../harness/testing/rslReplicas.ts';
-import { localGuard, take } from '../../harness/testing/singleSteps.ts';
+} from '../../harness/testing/rsl/rslReplicas.ts';
 import { u64 } from '../../spec/framework/bytes.ts';
 import { truncate } from './acceptor.ts';
 import { configurationErrors } from './configuration.ts';

@@ -1,6 +1,7 @@
 import { readFileSync } from 'node:fs';
 import { describe, expect, test } from 'vitest';
-import { clausesIn, untestedClauses } from '../../harness/testing/clauses.ts';
+import { clausesIn, untestedClauses } from '../../harness/testing/checkers/clauses.ts';
+import { localGuard, take } from '../../harness/testing/checkers/singleSteps.ts';
 import {
   ballot,
   COMPATIBLE,
@@ -14,8 +15,7 @@ import {
   toAll,
   votesOf,
   withPart,
-} from '../../harness/testing/rslReplicas.ts';
-import { localGuard, take } from '../../harness/testing/singleSteps.ts';
+} from '../../harness/testing/rsl/rslReplicas.ts';
 import type { Ballot } from './ballot.ts';
 import type { Parameters } from './configuration.ts';
 import type { Request, Votes } from './messages.ts';

@@ -1,5 +1,11 @@
 import { describe, expect, test } from 'vitest';
 import {
+  localGuard,
+  packetGuard,
+  receive,
+  take,
+} from '../../harness/testing/checkers/singleSteps.ts';
+import {
   COMPATIBLE,
   host,
   PARAMETERS,
@@ -7,8 +13,7 @@ import {
   single,
   table,
   waiting,
-} from '../../harness/testing/shtHosts.ts';
-import { localGuard, packetGuard, receive, take } from '../../harness/testing/singleSteps.ts';
+} from '../../harness/testing/sht/shtHosts.ts';
 import { serve } from './batchedRequests.ts';
 import { evictClientsIfFull, SEQNO_GAP } from './forgetting.ts';
 import { mayDelegate, peerAt } from './host.ts';

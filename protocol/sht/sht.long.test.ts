@@ -3,7 +3,9 @@ import { beforeAll, describe, expect, test } from 'vitest';
 import type { ShtConfig } from '../../harness/services/sht/configuration.ts';
 import { shtProtocol } from '../../harness/services/sht/hosts.ts';
 import { SERVICES } from '../../harness/services/sht/testing/services.ts';
-import { clausesOf, untestedClauses } from '../../harness/testing/clauses.ts';
+import { clausesOf, untestedClauses } from '../../harness/testing/checkers/clauses.ts';
+import { simulate } from '../../harness/testing/checkers/simulate.ts';
+import { localGuard, take } from '../../harness/testing/checkers/singleSteps.ts';
 import {
   COMPATIBLE,
   HOSTS,
@@ -11,9 +13,7 @@ import {
   PARAMETERS,
   peer,
   waiting,
-} from '../../harness/testing/shtHosts.ts';
-import { simulate } from '../../harness/testing/simulate.ts';
-import { localGuard, take } from '../../harness/testing/singleSteps.ts';
+} from '../../harness/testing/sht/shtHosts.ts';
 import type { SystemStep } from '../../refinement/framework/systemRefinement.ts';
 import type { Packet } from '../../spec/framework/environment.ts';
 import { equal } from '../../spec/framework/equal.ts';

@@ -1,11 +1,11 @@
 import { describe, expect, test } from 'vitest';
-import { catchViolation } from '../../harness/testing/catchViolation.ts';
+import { catchViolation } from '../../harness/testing/checkers/catchViolation.ts';
 import {
   initialHost,
   type PingRefinement,
   pingMonitor,
   pingPacket,
-} from '../../harness/testing/pingProtocol.ts';
+} from '../../harness/testing/checkers/pingProtocol.ts';
 import { clause } from '../../spec/framework/verdict.ts';
 
 const HELLO = pingPacket('a', 'b', 1);

@@ -2,7 +2,7 @@ import { expect, test } from 'vitest';
 import { rslProtocol } from '../../harness/services/rsl/hosts.ts';
 import { SAFE_VARIANTS } from '../../harness/services/rsl/mistakes.ts';
 import { SERVICES } from '../../harness/services/rsl/testing/services.ts';
-import { simulate } from '../../harness/testing/simulate.ts';
+import { simulate } from '../../harness/testing/checkers/simulate.ts';
 
 test.each(SAFE_VARIANTS)('the monitor allows a protocol that %s', (_, change) => {
   for (const config of SERVICES) {

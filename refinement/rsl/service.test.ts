@@ -2,7 +2,8 @@ import { describe, expect, test } from 'vitest';
 import { replicasOf } from '../../harness/services/rsl/configuration.ts';
 import { rslProtocol } from '../../harness/services/rsl/hosts.ts';
 import { SERVICES } from '../../harness/services/rsl/testing/services.ts';
-import { ballot, COMPATIBLE, PARAMETERS } from '../../harness/testing/rslReplicas.ts';
+import { simulate } from '../../harness/testing/checkers/simulate.ts';
+import { ballot, COMPATIBLE, PARAMETERS } from '../../harness/testing/rsl/rslReplicas.ts';
 import {
   CHOSEN,
   requestPacket,
@@ -10,8 +11,7 @@ import {
   withReplica,
   X,
   Y,
-} from '../../harness/testing/rslScenes.ts';
-import { simulate } from '../../harness/testing/simulate.ts';
+} from '../../harness/testing/rsl/rslScenes.ts';
 import type { Message, ReplyOrLength, Request } from '../../protocol/rsl/messages.ts';
 import type { Replica } from '../../protocol/rsl/replica.ts';
 import { counter } from '../../spec/apps/counter.ts';

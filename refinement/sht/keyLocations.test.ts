@@ -5,7 +5,7 @@ import {
   delegation,
   IN_FLIGHT_DELEGATION,
   MOVING,
-} from '../../harness/testing/shtScenes.ts';
+} from '../../harness/testing/sht/shtScenes.ts';
 import {
   assign,
   type DelegationMap,

@@ -3,9 +3,9 @@ import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import { NAMED_SYSTEMS } from '../../registry/registry.ts';
-import { ironfleet } from '../../testing/commandLine.ts';
 import { PAGES, ROOT } from '../../testing/pages.ts';
 import { ironfleet as asProcess } from '../../testing/serverProcess.ts';
+import { ironfleet } from '../../testing/servers/commandLine.ts';
 
 const GROUPS = ['data', 'kv', 'rsl-admin', 'sht', 'sht-admin'];
 

@@ -2,7 +2,7 @@
 import { readFileSync } from 'node:fs';
 import type { Command } from 'commander';
 import { expect, test } from 'vitest';
-import { ironfleet } from '../../testing/commandLine.ts';
+import { ironfleet } from '../../testing/servers/commandLine.ts';
 import { newProgram } from './runCommand.ts';
 
 const tooWide = (text: string) => text.split('\n').filter((line) => line.length > 80);

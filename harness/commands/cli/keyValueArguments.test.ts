@@ -1,14 +1,14 @@
 import { Command, CommanderError } from 'commander';
 import { describe, expect, test } from 'vitest';
-import { register as createCerts } from './createCerts.ts';
 import { addKeyValueArguments } from './keyValueArguments.ts';
-import { register as lockServer } from './lockServer.ts';
-import { register as rslClient } from './rslClient.ts';
-import { register as rslServer } from './rslServer.ts';
-import { register as shtAdmin } from './shtAdmin.ts';
-import { register as shtClient } from './shtClient.ts';
-import { register as shtServer } from './shtServer.ts';
-import { register as testIo } from './testIo.ts';
+import { register as shtAdmin } from './operate/shtAdmin.ts';
+import { register as createCerts } from './run/createCerts.ts';
+import { register as lockServer } from './run/lockServer.ts';
+import { register as rslClient } from './run/rslClient.ts';
+import { register as rslServer } from './run/rslServer.ts';
+import { register as shtClient } from './run/shtClient.ts';
+import { register as shtServer } from './run/shtServer.ts';
+import { register as testIo } from './run/testIo.ts';
 
 /** Runs a command, and returns its exit code and error output. */
 async function run(register: (program: Command) => void, ...args: readonly string[]) {

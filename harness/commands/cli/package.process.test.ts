@@ -20,8 +20,8 @@ import {
   type ProcessResult,
   ServerProcess,
 } from '../../testing/serverProcess.ts';
+import { TestService } from '../../testing/servers/testService.ts';
 import { testFolder } from '../../testing/testFolder.ts';
-import { TestService } from '../../testing/testService.ts';
 
 const ROOT = fileURLToPath(new URL('../../..', import.meta.url));
 const SOURCES = ['spec', 'protocol', 'impl', 'refinement', 'harness'];
@@ -42,7 +42,7 @@ beforeAll(async () => {
   const [store = '', server = '', client = ''] = readmeExamples('impl', 3);
   const [ring = '', vitest = '', fastCheck = '', leases = ''] = readmeExamples('harness', 4);
   compilerErrors = await compile({
-    'store.ts': store,
+    'operate/store.ts': store,
     'poll.ts': server,
     'vote.ts': client,
     'entries.ts': OTHER_ENTRIES,

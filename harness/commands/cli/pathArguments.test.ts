@@ -1,7 +1,7 @@
 import { symlinkSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterEach, expect, test, vi } from 'vitest';
-import { ironfleet } from '../../testing/commandLine.ts';
+import { ironfleet } from '../../testing/servers/commandLine.ts';
 import { testFolder } from '../../testing/testFolder.ts';
 
 const home = testFolder();

@@ -2,10 +2,10 @@ import { existsSync, readFileSync, statSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterEach, beforeAll, describe, expect, test } from 'vitest';
 import { CLI, killServers, ServerProcess } from '../../testing/serverProcess.ts';
-import { CTRL_C, CTRL_Q, CTRL_S, hasTerminals, Terminal } from '../../testing/terminal.ts';
+import { CTRL_C, CTRL_Q, CTRL_S, hasTerminals, Terminal } from '../../testing/servers/terminal.ts';
+import { TestService } from '../../testing/servers/testService.ts';
+import { until } from '../../testing/servers/transports.ts';
 import { testFolder } from '../../testing/testFolder.ts';
-import { TestService } from '../../testing/testService.ts';
-import { until } from '../../testing/transports.ts';
 
 const directory = testFolder();
 let single: TestService;

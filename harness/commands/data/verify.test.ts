@@ -15,7 +15,7 @@ import { lockFolder } from '../../../impl/storage/folderLock.ts';
 import type { StoreIdentity } from '../../../impl/storage/manifest.ts';
 import { NodeDisk } from '../../../impl/storage/nodeDisk.ts';
 import { system as lock } from '../../services/lock/system.ts';
-import { Ledger } from '../../testing/ledger.ts';
+import { Ledger } from '../../testing/hosts/ledger.ts';
 import { describeStores, describeVerified } from './report.ts';
 import { inspectData, verifyData } from './verify.ts';
 

@@ -7,8 +7,8 @@ import { afterEach, describe, expect, test } from 'vitest';
 import { readServiceIdentity } from '../../../impl/identity/identity.ts';
 import { KvClient } from '../../../impl/rsl/client/keyValueClient.ts';
 import { CLI, ironfleet } from '../../testing/serverProcess.ts';
+import { until } from '../../testing/servers/transports.ts';
 import { testFolder } from '../../testing/testFolder.ts';
-import { until } from '../../testing/transports.ts';
 
 const home = testFolder();
 const commands = new Set<ChildProcess>();

@@ -3,8 +3,8 @@ import { RESTART } from '../../../refinement/framework/systemRefinement.ts';
 import { equal } from '../../../spec/framework/equal.ts';
 import { explainStep, type TakenStep, takenStepAt } from '../../evidence/record/explainStep.ts';
 import type { BehaviourRecord } from '../../evidence/record/record.ts';
-import type { Source } from '../../search/campaign/sourceLocation.ts';
-import type { AnyProtocol } from '../../simulation/protocolChanges.ts';
+import type { Source } from '../../search/campaign/counterexamples/sourceLocation.ts';
+import type { AnyProtocol } from '../../simulation/mutation/protocolChanges.ts';
 import type {
   PageBehaviour,
   PageStep,

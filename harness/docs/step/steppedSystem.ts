@@ -1,9 +1,9 @@
 /** # The interface between a system and the interactive stepper */
 import type { Packet } from '../../../spec/framework/environment.ts';
 import type { Fingerprint } from '../../../spec/framework/support/fingerprint.ts';
-import type { Source } from '../../search/campaign/sourceLocation.ts';
-import type { HostsView } from '../../search/explorer/hostsView.ts';
-import type { Model } from '../../search/explorer/model.ts';
+import type { Source } from '../../search/campaign/counterexamples/sourceLocation.ts';
+import type { HostsView } from '../../search/explorer/engine/hostsView.ts';
+import type { Model } from '../../search/explorer/engine/model.ts';
 
 /** Selects the correct protocol. */
 export const NO_MUTATION = 'none';

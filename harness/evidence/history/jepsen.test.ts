@@ -9,8 +9,11 @@ import {
   type HistoryWorkload,
   hasLinearization,
   possiblyWrongHistory,
-} from '../../testing/histories.ts';
-import { GROWING_LIST_WORKLOAD, REGISTER_WORKLOAD } from '../../testing/toyStateMachines.ts';
+} from '../../testing/checkers/histories.ts';
+import {
+  GROWING_LIST_WORKLOAD,
+  REGISTER_WORKLOAD,
+} from '../../testing/checkers/toyStateMachines.ts';
 import { checkHistoriesOf } from './checkHistories.ts';
 import type { JepsenOptions } from './jepsen.ts';
 import { verdictOf } from './report.ts';

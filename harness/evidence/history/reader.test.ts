@@ -3,7 +3,7 @@ import { join } from 'node:path';
 import fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import { UsageError } from '../../../impl/commandLine/usageError.ts';
-import { withDirectory } from '../../testing/traces.ts';
+import { withDirectory } from '../../testing/hosts/traces.ts';
 import { HistoryReader, type RecordedCall } from './reader.ts';
 import { HistoryWriter } from './writer.ts';
 

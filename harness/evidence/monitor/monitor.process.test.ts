@@ -4,8 +4,8 @@ import { setTimeout as pause } from 'node:timers/promises';
 import { afterEach, expect, test } from 'vitest';
 import { SealChain } from '../../../impl/trace/traceFormat.ts';
 import { CLI, killServers, ServerProcess } from '../../testing/serverProcess.ts';
+import { TestService } from '../../testing/servers/testService.ts';
 import { testFolder } from '../../testing/testFolder.ts';
-import { TestService } from '../../testing/testService.ts';
 
 const directory = testFolder();
 afterEach(killServers);

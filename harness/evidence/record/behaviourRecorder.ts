@@ -12,8 +12,8 @@ import {
 } from '../../../refinement/framework/violation.ts';
 import type { Packet } from '../../../spec/framework/environment.ts';
 import { equal } from '../../../spec/framework/equal.ts';
-import type { RecoveryReport } from '../../simulation/machine.ts';
-import type { HealPlan } from '../../simulation/plan.ts';
+import type { HealPlan } from '../../simulation/faults/plan.ts';
+import type { RecoveryReport } from '../../simulation/hosts/machine.ts';
 import type { Level } from '../../simulation/simulatedLevel.ts';
 import type { SimWorld, StepReport, WorldListener } from '../../simulation/world.ts';
 import type { FaultEvent, SimPacket, WorldEvent } from '../../simulation/worldEvent.ts';

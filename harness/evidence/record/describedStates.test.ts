@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 import { runBatch } from '../../search/campaign/batch.ts';
-import { explainFailure } from '../../search/campaign/explainFailure.ts';
+import { explainFailure } from '../../search/campaign/counterexamples/explainFailure.ts';
 import type { Level } from '../../simulation/simulatedLevel.ts';
 import { defineSystem } from '../../system/defineSystem.ts';
 import { campaignAt, type System } from '../../system/system.ts';

@@ -6,7 +6,7 @@
  */
 import { show } from '../../../spec/framework/difference.ts';
 import { equal } from '../../../spec/framework/equal.ts';
-import { diffFields } from '../../simulation/stateChange.ts';
+import { diffFields } from '../../simulation/hosts/stateChange.ts';
 import type { BehaviourRecord, RecordedStep } from './record.ts';
 
 /** Length limits for one value, for all changes of a step, and for an initial state. */

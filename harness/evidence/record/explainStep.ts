@@ -8,7 +8,7 @@ import type { Action, Step } from '../../../protocol/framework/action.ts';
 import { choicesOf, guardOf, stepOf } from '../../../protocol/framework/steps.ts';
 import type { Packet } from '../../../spec/framework/environment.ts';
 import { equal } from '../../../spec/framework/equal.ts';
-import type { AnyProtocol } from '../../simulation/protocolChanges.ts';
+import type { AnyProtocol } from '../../simulation/mutation/protocolChanges.ts';
 import type { BehaviourRecord } from './record.ts';
 import { nameOf } from './transcript.ts';
 

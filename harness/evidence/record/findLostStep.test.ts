@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
 import type { Storage } from '../../../impl/framework/durable.ts';
 import { LockHost } from '../../../impl/lock/host.ts';
-import { behavioursOf } from '../../search/campaign/behaviour.ts';
+import { behavioursOf } from '../../search/campaign/behaviour/behaviour.ts';
 import { lockHosts } from '../../services/lock/hosts.ts';
 import { withDependencies } from './dependencies.ts';
 

@@ -7,7 +7,7 @@
 
 import type { ObservedIo } from '../../../refinement/framework/hostStep.ts';
 import type { BoundaryViolation } from '../../../refinement/framework/violation.ts';
-import type { AnyProtocol } from '../../simulation/protocolChanges.ts';
+import type { AnyProtocol } from '../../simulation/mutation/protocolChanges.ts';
 import { explainStep } from './explainStep.ts';
 import type {
   BehaviourRecord,

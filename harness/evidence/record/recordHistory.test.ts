@@ -8,12 +8,12 @@ import {
   hasLinearization,
   keyValueWorkload,
   possiblyWrongHistory,
-} from '../../testing/histories.ts';
+} from '../../testing/checkers/histories.ts';
 import {
   GROWING_LIST_WORKLOAD,
   QUEUE_WORKLOAD,
   REGISTER_WORKLOAD,
-} from '../../testing/toyStateMachines.ts';
+} from '../../testing/checkers/toyStateMachines.ts';
 import type { HistoryRecord, ShownPartition } from './history.ts';
 import { recordHistory } from './recordHistory.ts';
 

@@ -3,14 +3,14 @@ import { describe, expect, test } from 'vitest';
 import { UsageError } from '../../../impl/commandLine/usageError.ts';
 import { BoundaryViolation } from '../../../refinement/framework/violation.ts';
 import { checkTraces, type TraceReport } from '../../released/builtIn.ts';
-import { RecordedLock } from '../../testing/recordedHosts.ts';
+import { RecordedLock } from '../../testing/hosts/recordedHosts.ts';
 import {
   type EditableTraceLine,
   forge,
   STRANGER,
   withDirectory,
   withTraces,
-} from '../../testing/traces.ts';
+} from '../../testing/hosts/traces.ts';
 import { TraceViolation } from './reader.ts';
 import { describeReport, reportJson, verdictOf } from './report.ts';
 

@@ -4,8 +4,8 @@ import fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import { PREFIX_BYTES } from '../../../impl/trace/payloads.ts';
 import { TraceWriter } from '../../../impl/trace/traceWriter.ts';
-import { endPoint, RecordedLock } from '../../testing/recordedHosts.ts';
-import { forge, linesOf, withDirectory } from '../../testing/traces.ts';
+import { endPoint, RecordedLock } from '../../testing/hosts/recordedHosts.ts';
+import { forge, linesOf, withDirectory } from '../../testing/hosts/traces.ts';
 import { TraceReader, type TraceStep } from './reader.ts';
 
 const HEADER = {

@@ -14,8 +14,8 @@ import type { LockHost } from '../../../impl/lock/host.ts';
 import { marshal } from '../../../impl/lock/messages.ts';
 import type { Host } from '../../../protocol/lock/host.ts';
 import { lockRefinement } from '../../../refinement/lock/service.ts';
-import { RECORDED_HOSTS, RecordedLock } from '../../testing/recordedHosts.ts';
-import { type EditableTraceLine, forge, withDirectory } from '../../testing/traces.ts';
+import { RECORDED_HOSTS, RecordedLock } from '../../testing/hosts/recordedHosts.ts';
+import { type EditableTraceLine, forge, withDirectory } from '../../testing/hosts/traces.ts';
 import { checkTracesOf, type TraceReport } from './checkTraces.ts';
 import { type TracedService, tracedService } from './tracedService.ts';
 

@@ -3,8 +3,13 @@ import { join } from 'node:path';
 import { gzipSync } from 'node:zlib';
 import { describe, expect, test } from 'vitest';
 import { UsageError } from '../../../impl/commandLine/usageError.ts';
-import { RECORDED_HOSTS, RecordedLock } from '../../testing/recordedHosts.ts';
-import { type EditableTraceLine, forge, STRANGER, withDirectory } from '../../testing/traces.ts';
+import { RECORDED_HOSTS, RecordedLock } from '../../testing/hosts/recordedHosts.ts';
+import {
+  type EditableTraceLine,
+  forge,
+  STRANGER,
+  withDirectory,
+} from '../../testing/hosts/traces.ts';
 import { LineReader } from './lineReader.ts';
 import { TraceReader, type TraceStep, TraceViolation } from './reader.ts';
 

@@ -1,9 +1,9 @@
 import { afterEach, beforeAll, expect, test } from 'vitest';
-import { ironfleet } from '../../testing/commandLine.ts';
 import { killServers } from '../../testing/serverProcess.ts';
+import { ironfleet } from '../../testing/servers/commandLine.ts';
+import { TestService } from '../../testing/servers/testService.ts';
+import { until } from '../../testing/servers/transports.ts';
 import { testFolder } from '../../testing/testFolder.ts';
-import { TestService } from '../../testing/testService.ts';
-import { until } from '../../testing/transports.ts';
 
 const directory = testFolder();
 let service: TestService;

@@ -1,8 +1,13 @@
 import { describe, expect, test } from 'vitest';
 import { marshal } from '../../../impl/lock/messages.ts';
 import { system } from '../../services/lock/system.ts';
-import { RECORDED_HOSTS, RecordedLock } from '../../testing/recordedHosts.ts';
-import { type EditableTraceLine, forge, STRANGER, withDirectory } from '../../testing/traces.ts';
+import { RECORDED_HOSTS, RecordedLock } from '../../testing/hosts/recordedHosts.ts';
+import {
+  type EditableTraceLine,
+  forge,
+  STRANGER,
+  withDirectory,
+} from '../../testing/hosts/traces.ts';
 import type { BehaviourRecord } from '../record/record.ts';
 import { checkTracesOf, type TraceReport } from './checkTraces.ts';
 

@@ -2,8 +2,13 @@ import { describe, expect, test } from 'vitest';
 import { UsageError } from '../../../impl/commandLine/usageError.ts';
 import { encodeHello } from '../../../impl/network/hello.ts';
 import { checkTraces } from '../../released/builtIn.ts';
-import { endPoint, RecordedLock } from '../../testing/recordedHosts.ts';
-import { type EditableTraceLine, forge, withDirectory, withTraces } from '../../testing/traces.ts';
+import { endPoint, RecordedLock } from '../../testing/hosts/recordedHosts.ts';
+import {
+  type EditableTraceLine,
+  forge,
+  withDirectory,
+  withTraces,
+} from '../../testing/hosts/traces.ts';
 import { describeReport } from './report.ts';
 
 describe('traces that do not belong together', () => {

@@ -8,7 +8,7 @@ import { isDeepStrictEqual } from 'node:util';
 import { UsageError } from '../../../impl/commandLine/usageError.ts';
 import { show } from '../../../spec/framework/difference.ts';
 import { deepFreeze } from '../../../spec/framework/support/deepFreeze.ts';
-import { type AddCount, errorKey } from '../../search/campaign/gaps.ts';
+import { type AddCount, errorKey } from '../../search/campaign/coverage/gaps.ts';
 import { formatQuery, type Queries, type ServerQuery } from './queries.ts';
 import {
   columnsOf,

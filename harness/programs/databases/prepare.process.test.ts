@@ -7,10 +7,10 @@ import { Redis } from 'ioredis';
 import { createConnection } from 'mysql2/promise';
 import pg from 'pg';
 import { afterEach, describe, expect, onTestFinished, test, vi } from 'vitest';
-import { Stopped } from '../../simulation/stepTimeout.ts';
-import { plainServer } from '../../testing/databases.ts';
+import { Stopped } from '../../simulation/supervision/stepTimeout.ts';
 import { ROOT } from '../../testing/pages.ts';
 import { projectWith } from '../../testing/programs.ts';
+import { plainServer } from '../../testing/servers/databases.ts';
 import { testFolder } from '../../testing/testFolder.ts';
 import { type CancelSignal, runAsync } from '../worldThread.ts';
 import type { Database } from './definitions.ts';
@@ -277,7 +277,7 @@ describe('no process or file is left behind', () => {
         \\o
         \\! echo $PPID >> next; mv next pids
         do $$ begin loop end loop; end $$;`,
-      'main.js': `import { plainServer } from '${ROOT}/dist/harness/testing/databases.js';
+      'main.js': `import { plainServer } from '${ROOT}/dist/harness/testing/servers/databases.js';
         await plainServer({ kind: 'postgres', prepare: { command: 'setsid --wait psql -X -f busy.sql' } });`,
     });
     const TMPDIR = join(temporary, 'tmp');

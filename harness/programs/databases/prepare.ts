@@ -10,7 +10,7 @@ import { join, resolve } from 'node:path';
 import { isatty } from 'node:tty';
 import { getEnvironmentData, setEnvironmentData } from 'node:worker_threads';
 import { UsageError } from '../../../impl/commandLine/usageError.ts';
-import { Stopped } from '../../simulation/stepTimeout.ts';
+import { Stopped } from '../../simulation/supervision/stepTimeout.ts';
 import { entryUrlOf } from '../hosting/entry.ts';
 import type { CancelSignal, Coroutine } from '../worldThread.ts';
 import { checkSetting } from './checkSetting.ts';

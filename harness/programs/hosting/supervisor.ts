@@ -1,7 +1,7 @@
 /** # Starts the world's thread, and reports when it exits or hangs */
 import { type MessagePort, Worker } from 'node:worker_threads';
-import { isAnotherThreadRunnable } from '../../simulation/processorTime.ts';
-import { Watchdog } from '../../simulation/watchdog.ts';
+import { isAnotherThreadRunnable } from '../../simulation/supervision/processorTime.ts';
+import { Watchdog } from '../../simulation/supervision/watchdog.ts';
 import { evaluateInThread } from '../../system/hangDetector.ts';
 import { EVENT_COUNT, FRAMES, REPLY_COUNT, THREAD } from '../worldMessages.ts';
 import { entryUrlOf, THREAD_OPTIONS } from './entry.ts';

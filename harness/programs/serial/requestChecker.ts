@@ -1,6 +1,6 @@
 /** # Records the responses to `requests`, and ends a behaviour after the last one */
 import { UsageError } from '../../../impl/commandLine/usageError.ts';
-import type { AddCount } from '../../search/campaign/gaps.ts';
+import type { AddCount } from '../../search/campaign/coverage/gaps.ts';
 import type { AnyProgramsDescription, ResolvedDescription } from '../description.ts';
 import type { CheckSummary } from '../programChecker.ts';
 import type { DeploymentScenario } from '../scenario.ts';

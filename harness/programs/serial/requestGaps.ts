@@ -4,7 +4,11 @@
  * A check can pass vacuously: requests that all fail in the same way also match a serial order.
  */
 
-import { type AddCount, type ExerciseCounts, errorKey } from '../../search/campaign/gaps.ts';
+import {
+  type AddCount,
+  type ExerciseCounts,
+  errorKey,
+} from '../../search/campaign/coverage/gaps.ts';
 import type { AnyProgramsDescription } from '../description.ts';
 import { overlap } from './orders.ts';
 import type { HttpExchange } from './requestPlan.ts';

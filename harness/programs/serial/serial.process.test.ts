@@ -1,7 +1,7 @@
 import { spawnSync } from 'node:child_process';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
-import { addExercised, formatGaps, gapsIn } from '../../search/campaign/gaps.ts';
+import { addExercised, formatGaps, gapsIn } from '../../search/campaign/coverage/gaps.ts';
 import { Random } from '../../simulation/random.ts';
 import { ROOT } from '../../testing/pages.ts';
 import { projectWith } from '../../testing/programs.ts';

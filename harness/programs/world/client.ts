@@ -3,8 +3,8 @@
 import type { AnyProgramsDescription } from '../description.ts';
 import type { OutgoingHttpRequest } from '../serial/requests.ts';
 import type { MachineConfig } from '../worldMessages.ts';
+import type { ProgramWorld, SimProgram } from './core/simProgram.ts';
 import { send } from './sendRequest.ts';
-import type { ProgramWorld, SimProgram } from './simProgram.ts';
 
 /** After this long without a reply, a client moves on to its next call. */
 const CALL_TIMEOUT_MS = 3_000;

@@ -6,9 +6,9 @@
 
 import { Random } from '../../simulation/random.ts';
 import type { Fault, FaultKind } from '../scenario.ts';
-import { hashOf } from './hash.ts';
-import type { ProgramWorld, SimProgram, WorldFaults, WorldMachine } from './simProgram.ts';
-import type { Tcp } from './tcp.ts';
+import { hashOf } from './core/hash.ts';
+import type { ProgramWorld, SimProgram, WorldFaults, WorldMachine } from './core/simProgram.ts';
+import type { Tcp } from './io/tcp.ts';
 
 export class ScenarioFaults implements WorldFaults {
   readonly encountered = new Set<FaultKind>();

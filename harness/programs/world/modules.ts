@@ -9,21 +9,21 @@ import { mariadb, postgres, redis } from '../databases/definitions.ts';
 import type { AnyProgramsDescription } from '../description.ts';
 import { observe } from '../observe.ts';
 import type { StartupOptions } from '../worldMessages.ts';
-import { asSimulator, computeOnce } from './caller.ts';
+import { asSimulator, computeOnce } from './core/caller.ts';
+import { builtIn, NativePromise, perProgram, replace, running } from './core/seams.ts';
+import type { ProgramModules, SimProgram } from './core/simProgram.ts';
 import {
   type CommonJsModule,
   createModuleClass,
   type Exports,
   type ModuleClass,
-} from './commonJs.ts';
-import { type CompiledModule, compile, javaScriptOf, resolveModule } from './compile.ts';
-import { markLoaded } from './coverage.ts';
-import { markIfEmbedded } from './embedded.ts';
-import { HARNESS, ImportHooks, urlOf } from './importHooks.ts';
-import { loadNative } from './native.ts';
-import { builtIn, NativePromise, perProgram, replace, running } from './seams.ts';
-import { loadShared } from './sharedObjects.ts';
-import type { ProgramModules, SimProgram } from './simProgram.ts';
+} from './loading/commonJs.ts';
+import { type CompiledModule, compile, javaScriptOf, resolveModule } from './loading/compile.ts';
+import { markLoaded } from './loading/coverage.ts';
+import { HARNESS, ImportHooks, urlOf } from './loading/importHooks.ts';
+import { markIfEmbedded } from './native/embedded.ts';
+import { loadNative } from './native/native.ts';
+import { loadShared } from './process/sharedObjects.ts';
 
 /** Marks the file of a package that programs share. */
 const SHARED_PREFIX = 'shared:';

@@ -17,8 +17,8 @@ import {
   type ReceivedResponse,
   type RequestsDescription,
 } from '../serial/requests.ts';
-import { builtIn } from './seams.ts';
-import type { ProgramWorld, SimProgram } from './simProgram.ts';
+import { builtIn } from './core/seams.ts';
+import type { ProgramWorld, SimProgram } from './core/simProgram.ts';
 
 /** The rest of a longer body is dropped. */
 const MAX_BODY_BYTES = 16_000_000;

@@ -1,7 +1,7 @@
 /** # A script's access to the machines, like an operator's ssh and scp */
 
 import type { ProgramCommand, StepOutput } from '../worldMessages.ts';
-import type { ProgramResult, SimProgram, WorldMachine } from './simProgram.ts';
+import type { ProgramResult, SimProgram, WorldMachine } from './core/simProgram.ts';
 
 /** The latency of an operation on another machine. */
 const LATENCY_MS = 1;

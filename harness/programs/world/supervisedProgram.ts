@@ -7,13 +7,9 @@ import {
   type ProgramCommand,
   type StepOutput,
 } from '../worldMessages.ts';
-import { framesOf } from './compile.ts';
-import { EventLoop } from './eventLoop.ts';
-import { hashOf } from './hash.ts';
-import type { OpenFile } from './inode.ts';
-import { Modules } from './modules.ts';
-import { unsupportedMessage } from './packageFrames.ts';
-import { dropPatches } from './patches.ts';
+import { hashOf } from './core/hash.ts';
+import type { OpenFile } from './core/inode.ts';
+import { dropPatches } from './core/patches.ts';
 import type {
   Handle,
   ProgramResult,
@@ -21,8 +17,12 @@ import type {
   RealJob,
   SimProgram,
   WorldMachine,
-} from './simProgram.ts';
-import { SimThreadPool } from './simThreadPool.ts';
+} from './core/simProgram.ts';
+import { framesOf } from './loading/compile.ts';
+import { Modules } from './modules.ts';
+import { EventLoop } from './process/eventLoop.ts';
+import { SimThreadPool } from './process/simThreadPool.ts';
+import { unsupportedMessage } from './tracing/packageFrames.ts';
 
 /** Thrown to unwind the stack of a program that has terminated. */
 const PROGRAM_ENDED = new Error('the program has ended');

@@ -7,11 +7,11 @@
 
 import { relative } from 'node:path';
 import type { ProgramStep, TraceConfig, WorldConfig } from '../worldMessages.ts';
-import { asSimulator } from './caller.ts';
-import { CallSites } from './callSites.ts';
-import { Breakpoint } from './inspector.ts';
-import { type Resumption, ResumptionTracker, type StepRef } from './resumption.ts';
-import { originalPositionOf } from './sourceMaps.ts';
+import { asSimulator } from './core/caller.ts';
+import { originalPositionOf } from './loading/sourceMaps.ts';
+import { CallSites } from './tracing/callSites.ts';
+import { Breakpoint } from './tracing/inspector.ts';
+import { type Resumption, ResumptionTracker, type StepRef } from './tracing/resumption.ts';
 import { ScenarioWorld } from './world.ts';
 
 /** Silent steps beyond this limit are omitted. */

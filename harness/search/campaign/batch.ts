@@ -7,17 +7,20 @@
  */
 
 import type { BoundaryViolation } from '../../../refinement/framework/violation.ts';
-import { isTerminationClause, RERUN_STEP_TIMEOUT_MS } from '../../simulation/stepTimeout.ts';
-import type { Behaviours } from './behaviour.ts';
-import type { BehaviourOutcome } from './behaviourRun.ts';
+import {
+  isTerminationClause,
+  RERUN_STEP_TIMEOUT_MS,
+} from '../../simulation/supervision/stepTimeout.ts';
+import type { Behaviours } from './behaviour/behaviour.ts';
+import type { BehaviourOutcome } from './behaviour/behaviourRun.ts';
+import { determinismViolation, findNondeterminism } from './behaviour/determinism.ts';
+import { type CampaignFailure, serialiseViolation, violationKey } from './behaviour/failure.ts';
 import type { NewCoverage } from './corpusGuide.ts';
-import { addCounts, addCoverage, type CampaignTally, emptyCoverage } from './coverage.ts';
-import { determinismViolation, findNondeterminism } from './determinism.ts';
-import { type CampaignFailure, serialiseViolation, violationKey } from './failure.ts';
-import { addExercised } from './gaps.ts';
+import { behavioursIfValid, shrinkAll, simplify, timeLimit } from './counterexamples/shrink.ts';
+import { addCounts, addCoverage, type CampaignTally, emptyCoverage } from './coverage/coverage.ts';
+import { addExercised } from './coverage/gaps.ts';
 import { type SearchRequest, search, unlessStopped } from './search.ts';
 import type { AnyCampaignService, TestCase } from './services.ts';
-import { behavioursIfValid, shrinkAll, simplify, timeLimit } from './shrink.ts';
 
 type StopSignal = Pick<AbortSignal, 'aborted'>;
 

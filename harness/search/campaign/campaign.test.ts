@@ -9,16 +9,16 @@ import type { BoundaryViolation } from '../../../refinement/framework/violation.
 import { serviceNamed } from '../../released/builtIn.ts';
 import { lockHostCampaign } from '../../services/lock/campaign.ts';
 import { type LockConfig, lockHosts } from '../../services/lock/hosts.ts';
-import { NO_FAULTS } from '../../simulation/faults.ts';
+import { NO_FAULTS } from '../../simulation/faults/faults.ts';
 import { everyHostTakes } from '../../simulation/liveness.ts';
 import { legend } from '../../simulation/names.ts';
 import { addTally, emptyTally, runBatch } from './batch.ts';
-import { behavioursOf } from './behaviour.ts';
-import { Digest } from './behaviourRun.ts';
-import { type CampaignFailure, readFailureFile, writeFailureFile } from './failure.ts';
+import { behavioursOf } from './behaviour/behaviour.ts';
+import { Digest } from './behaviour/behaviourRun.ts';
+import { type CampaignFailure, readFailureFile, writeFailureFile } from './behaviour/failure.ts';
+import { shrink } from './counterexamples/shrink.ts';
 import { formatStepTable, headline } from './report.ts';
 import { anyService } from './services.ts';
-import { shrink } from './shrink.ts';
 
 const LOCK = serviceNamed('lock');
 

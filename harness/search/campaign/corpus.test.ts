@@ -3,9 +3,9 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, test } from 'vitest';
 import { serviceNamed } from '../../released/builtIn.ts';
-import { NO_FAULTS } from '../../simulation/faults.ts';
+import { NO_FAULTS } from '../../simulation/faults/faults.ts';
+import type { CampaignFailure } from './behaviour/failure.ts';
 import { Corpus } from './corpus.ts';
-import type { CampaignFailure } from './failure.ts';
 import type { TestCase } from './services.ts';
 
 const lock = serviceNamed('lock');

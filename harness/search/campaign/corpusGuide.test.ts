@@ -1,5 +1,5 @@
 import { describe, expect, test } from 'vitest';
-import { NO_FAULTS } from '../../simulation/faults.ts';
+import { NO_FAULTS } from '../../simulation/faults/faults.ts';
 import { CorpusGuide } from './corpusGuide.ts';
 import type { TestCase } from './services.ts';
 

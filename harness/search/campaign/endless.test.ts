@@ -5,7 +5,7 @@ import {
   runWithTimeout,
   TimedAttempts,
   withinProcessorTime,
-} from '../../simulation/stepTimeout.ts';
+} from '../../simulation/supervision/stepTimeout.ts';
 import { defineSystem } from '../../system/defineSystem.ts';
 import { campaignAt } from '../../system/system.ts';
 import { runBatch } from './batch.ts';

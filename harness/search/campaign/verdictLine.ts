@@ -1,7 +1,7 @@
 /** # The one-line verdict on a violation, for campaigns and the explorer */
 import { formatBoundary, stepInMessage } from '../../../refinement/framework/violation.ts';
-import { isTerminationClause } from '../../simulation/stepTimeout.ts';
-import type { CampaignFailure } from './failure.ts';
+import { isTerminationClause } from '../../simulation/supervision/stepTimeout.ts';
+import type { CampaignFailure } from './behaviour/failure.ts';
 
 /** The outer clause of every violation of a specification's step. The boundary's name already implies it. */
 const SPEC_STEP_PREFIX = /^the specification allows the step: /;

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { explore } from './breadthFirst.ts';
+import { explore } from './engine/breadthFirst.ts';
 import { EmptyDisks } from './models/emptyDisks.ts';
 
 test.each([

@@ -9,10 +9,14 @@ import type {
   GlobalState,
   SystemRefinement,
 } from '../../../refinement/framework/systemRefinement.ts';
-import { type CampaignSettings, flagOf, type SettingDefinitions } from '../campaign/settings.ts';
-import type { LivenessProperty } from './liveness.ts';
-import type { Model } from './model.ts';
-import type { SystemModelOptions } from './systemModel.ts';
+import {
+  type CampaignSettings,
+  flagOf,
+  type SettingDefinitions,
+} from '../campaign/generation/settings.ts';
+import type { Model } from './engine/model.ts';
+import type { SystemModelOptions } from './hosts/systemModel.ts';
+import type { LivenessProperty } from './liveness/liveness.ts';
 import type { Variant } from './variant.ts';
 
 /** How a system is explored. */

@@ -5,11 +5,11 @@
  * was exhaustive and found few enough states.
  */
 import { showCount } from '../../../impl/commandLine/counts.ts';
-import { exploreInAllOrders } from './allOrders.ts';
-import type { Exploration, ExploreOptions } from './breadthFirst.ts';
+import { exploreInAllOrders } from './engine/allOrders.ts';
+import type { Exploration, ExploreOptions } from './engine/breadthFirst.ts';
+import type { Model } from './engine/model.ts';
 import type { ExploredInstance, InstanceLiveness } from './exploration.ts';
-import { checkLiveness, type LivenessResult } from './liveness.ts';
-import type { Model } from './model.ts';
+import { checkLiveness, type LivenessResult } from './liveness/liveness.ts';
 
 export interface ExploreInstanceOptions extends ExploreOptions {
   readonly liveness?: boolean;

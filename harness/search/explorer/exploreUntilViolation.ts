@@ -1,8 +1,8 @@
 /** # Exploring the instances of a system until one has a violation */
-import type { SearchBound } from './breadthFirst.ts';
+import type { SearchBound } from './engine/breadthFirst.ts';
 import type { ExploredInstance } from './exploration.ts';
 import { hasCounterexample } from './exploreInstance.ts';
-import type { InstanceFindings } from './findings.ts';
+import type { InstanceFindings } from './results/findings.ts';
 
 /** How many states of each instance are explored before any is explored in full. */
 const SHALLOW_PASS_STATES = 5_000;

@@ -1,9 +1,9 @@
 import { describe, expect, test } from 'vitest';
 import { type DescribedSystem, defineSystem } from '../../system/defineSystem.ts';
 import { campaignAt } from '../../system/system.ts';
-import { explainFailure } from '../campaign/explainFailure.ts';
-import type { CampaignSettings } from '../campaign/settings.ts';
-import { explore } from './breadthFirst.ts';
+import { explainFailure } from '../campaign/counterexamples/explainFailure.ts';
+import type { CampaignSettings } from '../campaign/generation/settings.ts';
+import { explore } from './engine/breadthFirst.ts';
 import { type FirstStatesResult, firstStates } from './firstStates.ts';
 
 /** Runs a campaign's initial exploration, and lists the steps of any counterexample. */

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 import { RIGHT, WRONG } from '../../examples/membership.ts';
-import { explore } from './breadthFirst.ts';
+import { explore } from './engine/breadthFirst.ts';
 
 test.each(Object.entries(RIGHT))('the rule is safe: %s', (_, model) => {
   const { complete, counterexample, coverage } = explore(model);

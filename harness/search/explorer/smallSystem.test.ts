@@ -5,11 +5,11 @@ import type {
   SystemRefinement,
 } from '../../../refinement/framework/systemRefinement.ts';
 import { clause } from '../../../spec/framework/verdict.ts';
-import { explore } from './breadthFirst.ts';
+import { explore } from './engine/breadthFirst.ts';
 import type { SmallSystem } from './exploration.ts';
 import { exploreInstance, hasCounterexample } from './exploreInstance.ts';
+import { instanceReport, summary, systemReportJson } from './results/systemReport.ts';
 import { explorationOf } from './smallSystem.ts';
-import { instanceReport, summary, systemReportJson } from './systemReport.ts';
 
 /** A host that adds up the numbers that clients send. The action `forget` resets the sum. */
 interface Counter {

@@ -6,9 +6,9 @@
  */
 import { closest } from '../../../impl/commandLine/spelling.ts';
 import { UsageError } from '../../../impl/commandLine/usageError.ts';
-import type { AnyProtocolChange } from '../../simulation/protocolChanges.ts';
-import type { Survival } from '../campaign/mutation.ts';
-import type { CampaignSettings } from '../campaign/settings.ts';
+import type { AnyProtocolChange } from '../../simulation/mutation/protocolChanges.ts';
+import type { Survival } from '../campaign/generation/mutation.ts';
+import type { CampaignSettings } from '../campaign/generation/settings.ts';
 import type { ExploredInstance, SystemExploration } from './exploration.ts';
 
 /** A mutation with its type parameters erased. */

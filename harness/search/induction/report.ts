@@ -5,7 +5,7 @@ import { formatBoundary } from '../../../refinement/framework/violation.ts';
 import { show } from '../../../spec/framework/difference.ts';
 import type { Packet } from '../../../spec/framework/environment.ts';
 import { explain } from '../../../spec/framework/verdict.ts';
-import { diffFields } from '../../simulation/stateChange.ts';
+import { diffFields } from '../../simulation/hosts/stateChange.ts';
 import { type InductionEvent, isHostStep } from './event.ts';
 import type { InductionModel } from './model.ts';
 import type { InductionFindings, ModelCounterexample } from './search.ts';

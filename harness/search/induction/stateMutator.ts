@@ -9,9 +9,9 @@ import type { Protocol } from '../../../protocol/framework/action.ts';
 import type { EndPoint, Packet } from '../../../spec/framework/environment.ts';
 import { equal } from '../../../spec/framework/equal.ts';
 import { kindOf } from '../../../spec/framework/kind.ts';
-import { contentsOf } from '../../simulation/contents.ts';
+import { contentsOf } from '../../simulation/mutation/contents.ts';
+import { ValueMutator } from '../../simulation/mutation/valueMutator.ts';
 import type { Random } from '../../simulation/random.ts';
-import { ValueMutator } from '../../simulation/valueMutator.ts';
 import { type InductionState, initialState } from './systemState.ts';
 
 /** The keys under which end points and messages are learned. */

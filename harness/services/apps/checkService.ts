@@ -18,8 +18,8 @@ import {
 } from '../../../refinement/apps/checkedService.ts';
 import { ApplicationViolation } from '../../../refinement/framework/violation.ts';
 import type { Application } from '../../../spec/apps/application.ts';
-import { type Arbitrary, toLocalArbitrary } from '../../search/campaign/arbitrary.ts';
-import { catchViolation } from '../../search/campaign/behaviourRun.ts';
+import { catchViolation } from '../../search/campaign/behaviour/behaviourRun.ts';
+import { type Arbitrary, toLocalArbitrary } from '../../search/campaign/generation/arbitrary.ts';
 import { type ByteCorruption, RESTORE_METHODS, type ServiceEvent } from './guidedEvents.ts';
 
 export interface ServiceTrial {

@@ -14,7 +14,7 @@ import { counter, INCREMENT } from '../../../spec/apps/counter.ts';
 import { ENTRY_BYTES, keyValue, keyValueWithLimits } from '../../../spec/apps/keyValue.ts';
 import { type StoreState, store, storeWithLimits } from '../../../spec/apps/store.ts';
 import { type Bytes, i32, u64 } from '../../../spec/framework/bytes.ts';
-import type { Arbitrary } from '../../search/campaign/arbitrary.ts';
+import type { Arbitrary } from '../../search/campaign/generation/arbitrary.ts';
 import { Random } from '../../simulation/random.ts';
 import { storeRequests } from './storeRequests.ts';
 

@@ -1,10 +1,10 @@
 /** # Campaigns on the lock: settings and generated configurations */
 import fc from 'fast-check';
 import { DEFAULT_OPTIONS } from '../../../impl/lock/host.ts';
-import { behavioursOf, protocolBehavioursOf } from '../../search/campaign/behaviour.ts';
-import { DEFAULT_STEPS, plans } from '../../search/campaign/plans.ts';
+import { behavioursOf, protocolBehavioursOf } from '../../search/campaign/behaviour/behaviour.ts';
+import { DEFAULT_STEPS, plans } from '../../search/campaign/generation/plans.ts';
+import type { SettingDefinitions, SettingsOf } from '../../search/campaign/generation/settings.ts';
 import type { CampaignService } from '../../search/campaign/services.ts';
-import type { SettingDefinitions, SettingsOf } from '../../search/campaign/settings.ts';
 import { type LockConfig, lockConfig, lockHosts, lockProtocol } from './hosts.ts';
 
 const LOCK_SETTINGS = {

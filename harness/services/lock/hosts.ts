@@ -15,16 +15,16 @@ import {
 import { lockRefinement } from '../../../refinement/lock/service.ts';
 import type { EndPoint } from '../../../spec/framework/environment.ts';
 import type { State } from '../../../spec/lock/service.ts';
-import { type StepGoals, watchGoals } from '../../search/campaign/goals.ts';
-import type { StepSetup } from '../../simulation/arbitraryStates.ts';
-import { LINK_FAULTS } from '../../simulation/faults.ts';
+import { type StepGoals, watchGoals } from '../../search/campaign/coverage/goals.ts';
+import { LINK_FAULTS } from '../../simulation/faults/faults.ts';
+import { malformedBytes } from '../../simulation/faults/strangers.ts';
+import type { StepSetup } from '../../simulation/hosts/arbitraryStates.ts';
+import { PACKET_KEPT } from '../../simulation/hosts/machine.ts';
 import { everyHostTakes } from '../../simulation/liveness.ts';
-import { PACKET_KEPT } from '../../simulation/machine.ts';
 import { namesOf } from '../../simulation/names.ts';
 import type { Random } from '../../simulation/random.ts';
 import { runningHosts } from '../../simulation/runningHosts.ts';
 import type { SimulatedSystem } from '../../simulation/service.ts';
-import { malformedBytes } from '../../simulation/strangers.ts';
 
 /** Hosts are named by single letters. */
 export const MAX_HOSTS = 26;

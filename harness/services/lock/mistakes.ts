@@ -5,7 +5,7 @@
  */
 import { type Host, init, type Message, successor } from '../../../protocol/lock/host.ts';
 import type { EndPoint, Packet } from '../../../spec/framework/environment.ts';
-import type { Mutation } from '../../search/campaign/mutation.ts';
+import type { Mutation } from '../../search/campaign/generation/mutation.ts';
 import {
   allows,
   both,
@@ -16,7 +16,7 @@ import {
   type ProtocolChange,
   restarts,
   silent,
-} from '../../simulation/protocolChanges.ts';
+} from '../../simulation/mutation/protocolChanges.ts';
 
 type LockChange = ProtocolChange<Host, Message>;
 type Received = Packet<Message> | undefined;

@@ -10,25 +10,28 @@ import {
 } from '../../../protocol/rsl/configuration.ts';
 import type { EndPoint } from '../../../spec/framework/environment.ts';
 import { PARAMETERS } from '../../../spec/rsl/parameters.ts';
-import { behavioursOf, protocolBehavioursOf } from '../../search/campaign/behaviour.ts';
-import { LIBRARY_EVERY, withClientLibrary } from '../../search/campaign/clientLibrary.ts';
+import { behavioursOf, protocolBehavioursOf } from '../../search/campaign/behaviour/behaviour.ts';
+import {
+  LIBRARY_EVERY,
+  withClientLibrary,
+} from '../../search/campaign/generation/clientLibrary.ts';
 import {
   arbitraryParameters,
   fixedParameters,
   orElse,
   weighted,
   withNewerParameters,
-} from '../../search/campaign/parameters.ts';
-import { DEFAULT_STEPS, longPlans } from '../../search/campaign/plans.ts';
-import type { CampaignService, TestCase } from '../../search/campaign/services.ts';
+} from '../../search/campaign/generation/parameters.ts';
+import { DEFAULT_STEPS, longPlans } from '../../search/campaign/generation/plans.ts';
 import {
   type CampaignOptions,
   fixesNothing,
   type SettingDefinitions,
   type SettingsOf,
   settingsFor,
-} from '../../search/campaign/settings.ts';
-import { NO_FAULTS } from '../../simulation/faults.ts';
+} from '../../search/campaign/generation/settings.ts';
+import type { CampaignService, TestCase } from '../../search/campaign/services.ts';
+import { NO_FAULTS } from '../../simulation/faults/faults.ts';
 import {
   APPLICATIONS,
   MAX_CLIENTS,

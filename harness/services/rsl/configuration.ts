@@ -2,7 +2,7 @@
 import { z } from 'zod';
 import { PARAMETERS, type Parameters } from '../../../spec/rsl/parameters.ts';
 import { integerSchemas, unlimited } from '../../evidence/trace/parameters.ts';
-import { librarySettings } from '../../search/campaign/clientLibrary.ts';
+import { librarySettings } from '../../search/campaign/generation/clientLibrary.ts';
 import { namesOf } from '../../simulation/names.ts';
 
 export const rslParameters = z.strictObject({

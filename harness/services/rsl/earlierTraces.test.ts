@@ -7,8 +7,8 @@ import { ignore } from '../../../protocol/rsl/rsl.ts';
 import { summaryRefinement } from '../../../refinement/rsl/summary.ts';
 import { counter } from '../../../spec/apps/counter.ts';
 import type { Packet } from '../../../spec/framework/environment.ts';
-import { REPLICAS, replica, request } from '../../testing/rslReplicas.ts';
-import { NOW, sentFrom } from '../../testing/singleSteps.ts';
+import { NOW, sentFrom } from '../../testing/checkers/singleSteps.ts';
+import { REPLICAS, replica, request } from '../../testing/rsl/rslReplicas.ts';
 import { allowEarlierReleases } from './trace.ts';
 
 const replicated = { service: CounterService, application: counter };

@@ -5,10 +5,10 @@ import { afterEach, beforeEach, describe, expect, test } from 'vitest';
 import type { ServiceIdentity } from '../../../impl/identity/identity.ts';
 import { RslClient } from '../../../impl/rsl/client/client.ts';
 import { Flooder } from '../../testing/flooder.ts';
-import { OriginalClient } from '../../testing/originalClient.ts';
+import { OriginalClient } from '../../testing/original/originalClient.ts';
 import type { ServerProcess } from '../../testing/serverProcess.ts';
+import { TestService } from '../../testing/servers/testService.ts';
 import { perTestFolder } from '../../testing/testFolder.ts';
-import { TestService } from '../../testing/testService.ts';
 
 const directory = perTestFolder();
 let replicas: readonly ServerProcess[];

@@ -6,7 +6,7 @@ import { keyValue } from '../../../spec/apps/keyValue.ts';
 import { encodeReply, encodeRequest } from '../../../spec/apps/keyValueMessages.ts';
 import { type Bytes, u64 } from '../../../spec/framework/bytes.ts';
 import { historyOf } from '../../evidence/record/recordHistory.ts';
-import { catchViolation } from '../../testing/catchViolation.ts';
+import { catchViolation } from '../../testing/checkers/catchViolation.ts';
 import { RslHistoryRecorder } from './historyRecorder.ts';
 
 const wire = wireOf(counter, false);

@@ -2,19 +2,19 @@ import fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import { CounterService } from '../../../impl/apps/counter.ts';
 import { counter } from '../../../spec/apps/counter.ts';
-import { behavioursOf } from '../../search/campaign/behaviour.ts';
-import type { BehaviourOutcome } from '../../search/campaign/behaviourRun.ts';
-import type { Schedule } from '../../search/campaign/schedule.ts';
+import { behavioursOf } from '../../search/campaign/behaviour/behaviour.ts';
+import type { BehaviourOutcome } from '../../search/campaign/behaviour/behaviourRun.ts';
+import type { Schedule } from '../../search/campaign/behaviour/schedule.ts';
+import type { CampaignOptions } from '../../search/campaign/generation/settings.ts';
 import type { TestCase } from '../../search/campaign/services.ts';
-import type { CampaignOptions } from '../../search/campaign/settings.ts';
-import { checkArbitraryStates } from '../../simulation/arbitraryStates.ts';
+import { checkArbitraryStates } from '../../simulation/hosts/arbitraryStates.ts';
 import { HEX_STRANGERS, hexClientName, hexHostNames } from '../../simulation/names.ts';
 import { Random } from '../../simulation/random.ts';
 import {
   expectShrinks,
   firstCounterexample,
   testSimulation,
-} from '../../testing/simulationSuite.ts';
+} from '../../testing/checkers/simulationSuite.ts';
 import { arbitraryReplicas } from './arbitraryReplicas.ts';
 import type { RslSettings } from './campaign.ts';
 import { rslHostCampaign } from './campaign.ts';

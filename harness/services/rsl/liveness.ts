@@ -77,13 +77,13 @@ import type { MemberConfiguration, Message } from '../../../protocol/rsl/message
 import type { Replica } from '../../../protocol/rsl/replica.ts';
 import { isMajorityOf } from '../../../refinement/rsl/members.ts';
 import type { EndPoint } from '../../../spec/framework/environment.ts';
+import { PersistentClient } from '../../simulation/clients/requestClient.ts';
 import type {
   BoundedLiveness,
   HealedConditions,
   LivenessCheck,
 } from '../../simulation/liveness.ts';
 import { Random } from '../../simulation/random.ts';
-import { PersistentClient } from '../../simulation/requestClient.ts';
 import type { ApplicationName } from './configuration.ts';
 import { clientProtocolFor, MAX_REQUEST_BYTES, WORKLOADS } from './requests.ts';
 

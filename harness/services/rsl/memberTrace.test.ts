@@ -5,8 +5,8 @@ import { DEFAULT } from '../../../impl/rsl/parameters.ts';
 import { ofBytes } from '../../../refinement/framework/byteStrings.ts';
 import { INCREMENT } from '../../../spec/apps/counter.ts';
 import { checkTraces } from '../../released/builtIn.ts';
-import { endPoint, RecordedReplicas } from '../../testing/recordedHosts.ts';
-import { withDirectory } from '../../testing/traces.ts';
+import { endPoint, RecordedReplicas } from '../../testing/hosts/recordedHosts.ts';
+import { withDirectory } from '../../testing/hosts/traces.ts';
 
 const [CLIENT, ADMINISTRATOR] = [endPoint('1'), endPoint('9')];
 const MEMBERS = { founders: 3, administrators: [ADMINISTRATOR] };

@@ -4,7 +4,7 @@
  * Each breaks one rule of the protocol. The invariants that they violate, in `refinement/rsl/invariants/`, explain why
  * the rules are needed.
  */
-import { never } from '../../simulation/protocolChanges.ts';
+import { never } from '../../simulation/mutation/protocolChanges.ts';
 import { acceptor, learner } from './mistakes/acceptor.ts';
 import type { RslChange, RslMutation } from './mistakes/builders.ts';
 import { chosen } from './mistakes/chosen.ts';

@@ -9,8 +9,8 @@ import { store } from '../../../spec/apps/store.ts';
 import * as storeMessages from '../../../spec/apps/storeMessages.ts';
 import type { Bytes } from '../../../spec/framework/bytes.ts';
 import type { EndPoint } from '../../../spec/framework/environment.ts';
+import { RequestClient, type RequestFormat } from '../../simulation/clients/requestClient.ts';
 import type { Random } from '../../simulation/random.ts';
-import { RequestClient, type RequestFormat } from '../../simulation/requestClient.ts';
 import type { ApplicationName, RslConfig } from './configuration.ts';
 
 interface ApplicationWorkload {

@@ -3,21 +3,21 @@ import { describe, expect, test } from 'vitest';
 import type { Message } from '../../../protocol/rsl/messages.ts';
 import type { Replica } from '../../../protocol/rsl/replica.ts';
 import { runBatch } from '../../search/campaign/batch.ts';
-import type { Behaviours } from '../../search/campaign/behaviour.ts';
-import type { BehaviourOutcome } from '../../search/campaign/behaviourRun.ts';
-import { mutationsNamed } from '../../search/campaign/mutation.ts';
-import type { Schedule, ScheduledEvent } from '../../search/campaign/schedule.ts';
+import type { Behaviours } from '../../search/campaign/behaviour/behaviour.ts';
+import type { BehaviourOutcome } from '../../search/campaign/behaviour/behaviourRun.ts';
+import type { Schedule, ScheduledEvent } from '../../search/campaign/behaviour/schedule.ts';
+import { mutationsNamed } from '../../search/campaign/generation/mutation.ts';
 import {
   type AnyCampaignService,
   anyService,
   type TestCase,
 } from '../../search/campaign/services.ts';
-import type { ProtocolChange } from '../../simulation/protocolChanges.ts';
+import type { ProtocolChange } from '../../simulation/mutation/protocolChanges.ts';
 import {
   expectShrinks,
   firstCounterexample,
   testSimulation,
-} from '../../testing/simulationSuite.ts';
+} from '../../testing/checkers/simulationSuite.ts';
 import { rslProtocolCampaign } from './campaign.ts';
 import type { RslConfig } from './configuration.ts';
 import { MUTATIONS } from './mistakes.ts';

@@ -8,8 +8,8 @@ import { BoundaryViolation } from '../../../refinement/framework/violation.ts';
 import { INCREMENT } from '../../../spec/apps/counter.ts';
 import { encodeRequest } from '../../../spec/apps/keyValueMessages.ts';
 import { checkTraces, type TraceReport } from '../../released/builtIn.ts';
-import { endPoint, RecordedReplicas } from '../../testing/recordedHosts.ts';
-import { type EditableTraceLine, forge, withDirectory } from '../../testing/traces.ts';
+import { endPoint, RecordedReplicas } from '../../testing/hosts/recordedHosts.ts';
+import { type EditableTraceLine, forge, withDirectory } from '../../testing/hosts/traces.ts';
 
 const CLIENTS = ['1', '2', '3', '4'].map(endPoint);
 

@@ -5,8 +5,8 @@ import { ofBytes, toBytes } from '../../../refinement/framework/byteStrings.ts';
 import { CallHistory } from '../../../refinement/framework/linearizability.ts';
 import { application } from '../../../spec/apps/application.ts';
 import { checkTracesOf } from '../../evidence/trace/checkTraces.ts';
-import { endPoint, RecordedReplicas } from '../../testing/recordedHosts.ts';
-import { withDirectory } from '../../testing/traces.ts';
+import { endPoint, RecordedReplicas } from '../../testing/hosts/recordedHosts.ts';
+import { withDirectory } from '../../testing/hosts/traces.ts';
 import { userService } from './userService.ts';
 
 /** Replies with all requests so far, concatenated. */

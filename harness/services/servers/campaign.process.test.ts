@@ -2,8 +2,8 @@ import { fileURLToPath } from 'node:url';
 import { expect, test } from 'vitest';
 import { PatchedBuild } from '../../../dist/harness/testing/mutants/patchedBuild.js';
 import { run } from '../../programs/behaviour.ts';
-import { ironfleet } from '../../testing/commandLine.ts';
 import { SERVER_BUGS, STORE_BUGS } from '../../testing/serverBugs.ts';
+import { ironfleet } from '../../testing/servers/commandLine.ts';
 import { REPLICA_STORES } from '../rsl/stores.ts';
 import { REPLICA_TRACES } from '../rsl/trace.ts';
 import { serverPrograms } from './campaign.ts';
@@ -102,7 +102,7 @@ const BUILDS = {
 };
 
 function violationWithPatch(patch, behaviour) {
-  const main = /^impl\/(?:rsl\/client\/store|store\/lock)/.test(patch.file) ? 'client' : 'cli';
+  const main = patch.file.startsWith('impl/store/client/') ? 'client' : 'cli';
   return BUILDS[main].with([patch], async (url) =>
     violationOf(behaviour, { [main]: fileURLToPath(url) }),
   );
@@ -112,7 +112,9 @@ test.for(Object.entries(SERVER_BUGS))(
   'reports a violation with the bug, and none without it: %s',
   async ([name, patch]) => {
     expect(violationOf(REPRODUCTIONS[name])).toBeUndefined();
-    expect(await violationWithPatch(patch, REPRODUCTIONS[name])).toMatch(REPRODUCTIONS[name].expected);
+    expect(await violationWithPatch(patch, REPRODUCTIONS[name])).toMatch(
+      REPRODUCTIONS[name].expected,
+    );
   },
 );
 

@@ -20,8 +20,8 @@ import {
   type SavedFiles,
   type StepOutput,
 } from '../../programs/worldMessages.ts';
-import { GoalTracker } from '../../simulation/goalTracker.ts';
-import type { HistoryCheckStats } from '../../simulation/historyRecorder.ts';
+import type { HistoryCheckStats } from '../../simulation/clients/historyRecorder.ts';
+import { GoalTracker } from '../../simulation/goals/goalTracker.ts';
 import {
   CLIENTS,
   DIRECTORY_FILE,

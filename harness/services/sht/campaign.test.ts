@@ -3,8 +3,8 @@ import fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import { parseServerOptions } from '../../../impl/main/sht/serverOptions.ts';
 import { COMPATIBLE, DEFAULT, type Parameters } from '../../../protocol/sht/configuration.ts';
+import type { CampaignOptions } from '../../search/campaign/generation/settings.ts';
 import { anyService } from '../../search/campaign/services.ts';
-import type { CampaignOptions } from '../../search/campaign/settings.ts';
 import type { ShtSettings } from './campaign.ts';
 import { shtProtocolCampaign } from './campaign.ts';
 

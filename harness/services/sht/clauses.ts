@@ -8,7 +8,7 @@ import {
   clausesOfGuards,
   type Exemption,
   falsifiableClauses,
-} from '../../simulation/guardClauses.ts';
+} from '../../simulation/goals/guardClauses.ts';
 import type { Clauses } from '../../simulation/service.ts';
 import {
   forgetsClients,

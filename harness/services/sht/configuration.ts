@@ -4,9 +4,9 @@ import { COMPATIBLE, type ShtConfiguration } from '../../../protocol/sht/configu
 import type { EndPoint } from '../../../spec/framework/environment.ts';
 import { PARAMETERS, type Parameters } from '../../../spec/sht/parameters.ts';
 import { integerSchemas, unlimited } from '../../evidence/trace/parameters.ts';
-import { librarySettings } from '../../search/campaign/clientLibrary.ts';
+import { librarySettings } from '../../search/campaign/generation/clientLibrary.ts';
+import { STRANGERS } from '../../simulation/faults/strangers.ts';
 import { HEX_STRANGERS, hexClientName, hexHostNames, namesOf } from '../../simulation/names.ts';
-import { STRANGERS } from '../../simulation/strangers.ts';
 import { MAX_KEYS } from './keys.ts';
 
 export const shtParameters = z.strictObject({

@@ -4,8 +4,8 @@ import { ShtClient } from '../../../impl/sht/client/client.ts';
 import { Flooder } from '../../testing/flooder.ts';
 import type { ServerProcess } from '../../testing/serverProcess.ts';
 import { sumOfCounter } from '../../testing/serverProcess.ts';
+import { TestService } from '../../testing/servers/testService.ts';
 import { perTestFolder } from '../../testing/testFolder.ts';
-import { TestService } from '../../testing/testService.ts';
 
 const directory = perTestFolder();
 

@@ -3,7 +3,7 @@ import { COMPATIBLE, DEFAULT } from '../../../protocol/sht/configuration.ts';
 import { KEY_INF, KEY_ZERO } from '../../../protocol/sht/keys.ts';
 import type { Content } from '../../../protocol/sht/messages.ts';
 import { GRAMMAR, readMessage } from '../../../refinement/sht/wire.ts';
-import { edgeCaseMessage } from '../../simulation/edgeCaseMessages.ts';
+import { edgeCaseMessage } from '../../simulation/faults/edgeCaseMessages.ts';
 import { Random } from '../../simulation/random.ts';
 import { type NextShtRequest, SimulatedShtClient } from './client.ts';
 import { AdminProfile, ReadWriteProfile } from './clients.ts';

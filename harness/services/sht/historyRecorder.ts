@@ -23,8 +23,8 @@ import { HashTableCalls } from '../../../refinement/sht/histories/hashTable.ts';
 import { readContent, readMessage, writeContent } from '../../../refinement/sht/wire.ts';
 import type { Bytes } from '../../../spec/framework/bytes.ts';
 import type { EndPoint, Packet } from '../../../spec/framework/environment.ts';
-import { HistoryRecorder } from '../../simulation/historyRecorder.ts';
-import type { ReportedCalls } from '../../simulation/reportedCalls.ts';
+import { HistoryRecorder } from '../../simulation/clients/historyRecorder.ts';
+import type { ReportedCalls } from '../../simulation/clients/reportedCalls.ts';
 import { mayAnswer } from './client.ts';
 
 interface RecordedCall {

@@ -32,7 +32,7 @@ import { isOverBudget } from '../../../protocol/sht/budget.ts';
 import type { Host } from '../../../protocol/sht/host.ts';
 import type { Content, Message } from '../../../protocol/sht/messages.ts';
 import type { EndPoint, Packet } from '../../../spec/framework/environment.ts';
-import type { SimulatedClient } from '../../simulation/client.ts';
+import type { SimulatedClient } from '../../simulation/clients/client.ts';
 import type {
   BoundedLiveness,
   HealedConditions,

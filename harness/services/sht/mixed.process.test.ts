@@ -1,16 +1,16 @@
 import { describe, expect, test } from 'vitest';
 import { ShtClient } from '../../../impl/sht/client/client.ts';
-import { ironfleet } from '../../testing/commandLine.ts';
 import {
   getBytes,
   OriginalShtClient,
   setBytes,
   shardBytes,
-} from '../../testing/originalShtClient.ts';
-import { framed, word } from '../../testing/originalSockets.ts';
+} from '../../testing/original/originalShtClient.ts';
+import { framed, word } from '../../testing/original/originalSockets.ts';
 import { sumOfCounter } from '../../testing/serverProcess.ts';
+import { ironfleet } from '../../testing/servers/commandLine.ts';
+import { TestService } from '../../testing/servers/testService.ts';
 import { perTestFolder } from '../../testing/testFolder.ts';
-import { TestService } from '../../testing/testService.ts';
 
 const directory = perTestFolder();
 

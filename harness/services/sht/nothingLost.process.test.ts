@@ -1,9 +1,9 @@
 import { afterEach, beforeAll, describe, expect, test } from 'vitest';
 import { ShtClient } from '../../../impl/sht/client/client.ts';
-import { ironfleet } from '../../testing/commandLine.ts';
 import { killServers } from '../../testing/serverProcess.ts';
+import { ironfleet } from '../../testing/servers/commandLine.ts';
+import { TestService } from '../../testing/servers/testService.ts';
 import { testFolder } from '../../testing/testFolder.ts';
-import { TestService } from '../../testing/testService.ts';
 
 const directory = testFolder();
 let service: TestService;

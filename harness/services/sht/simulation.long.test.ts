@@ -1,12 +1,12 @@
 import { describe, expect, test } from 'vitest';
 import type { Host } from '../../../protocol/sht/host.ts';
 import type { Message } from '../../../protocol/sht/messages.ts';
-import type { ProtocolChange } from '../../simulation/protocolChanges.ts';
+import type { ProtocolChange } from '../../simulation/mutation/protocolChanges.ts';
 import {
   expectShrinks,
   firstCounterexample,
   testSimulation,
-} from '../../testing/simulationSuite.ts';
+} from '../../testing/checkers/simulationSuite.ts';
 import { shtProtocolCampaign } from './campaign.ts';
 import { hasUnboundedCounters, type ShtConfig } from './configuration.ts';
 import { MUTATIONS } from './mistakes.ts';

@@ -6,21 +6,21 @@ import { afterEach, beforeEach, describe, expect, test } from 'vitest';
 import { readCredentials } from '../../../impl/identity/identity.ts';
 import { ShtAdministrator } from '../../../impl/sht/client/administrator.ts';
 import { ShtClient } from '../../../impl/sht/client/client.ts';
-import { ironfleet } from '../../testing/commandLine.ts';
-import { OriginalClient } from '../../testing/originalClient.ts';
+import { OriginalClient } from '../../testing/original/originalClient.ts';
 import {
   ackBytes,
   getBytes,
   setBytes,
   shardBytes,
   singleBytes,
-} from '../../testing/originalShtClient.ts';
-import { framed, word } from '../../testing/originalSockets.ts';
+} from '../../testing/original/originalShtClient.ts';
+import { framed, word } from '../../testing/original/originalSockets.ts';
 import type { ServerProcess } from '../../testing/serverProcess.ts';
 import { sumOfCounter } from '../../testing/serverProcess.ts';
+import { ironfleet } from '../../testing/servers/commandLine.ts';
+import { TestService } from '../../testing/servers/testService.ts';
+import { until } from '../../testing/servers/transports.ts';
 import { perTestFolder } from '../../testing/testFolder.ts';
-import { TestService } from '../../testing/testService.ts';
-import { until } from '../../testing/transports.ts';
 
 const directory = perTestFolder();
 let resources: { close(): unknown }[];

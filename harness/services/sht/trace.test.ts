@@ -5,8 +5,8 @@ import { type Content, KEY_INF, KEY_ZERO, marshal } from '../../../impl/sht/mess
 import { COMPATIBLE, DEFAULT, type Parameters } from '../../../impl/sht/parameters.ts';
 import { BoundaryViolation } from '../../../refinement/framework/violation.ts';
 import { checkTraces, type TraceReport } from '../../released/builtIn.ts';
-import { endPoint, RECORDED_HOSTS, RecordedHosts } from '../../testing/recordedHosts.ts';
-import { type EditableTraceLine, forge, withDirectory } from '../../testing/traces.ts';
+import { endPoint, RECORDED_HOSTS, RecordedHosts } from '../../testing/hosts/recordedHosts.ts';
+import { type EditableTraceLine, forge, withDirectory } from '../../testing/hosts/traces.ts';
 import { shtTrace } from './trace.ts';
 
 const [A = '', B = '', C = ''] = RECORDED_HOSTS;

@@ -5,8 +5,8 @@ import { run } from '../../programs/behaviour.ts';
 import { Deployment } from '../../programs/deployment.ts';
 import type { AnyProgramsDescription } from '../../programs/description.ts';
 import { runBatch } from '../../search/campaign/batch.ts';
-import type { CampaignFailure } from '../../search/campaign/failure.ts';
-import { formatGaps, gapsIn } from '../../search/campaign/gaps.ts';
+import type { CampaignFailure } from '../../search/campaign/behaviour/failure.ts';
+import { formatGaps, gapsIn } from '../../search/campaign/coverage/gaps.ts';
 import { campaignAt } from '../../system/system.ts';
 import type { ANOMALIES } from './systems.ts';
 

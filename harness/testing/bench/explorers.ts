@@ -13,10 +13,10 @@ import { fileURLToPath } from 'node:url';
 import { promisify } from 'node:util';
 import { showCount } from '../../../impl/commandLine/counts.ts';
 import { loadSystem } from '../../registry/load.ts';
-import type { CampaignSettings } from '../../search/campaign/settings.ts';
-import { explore } from '../../search/explorer/breadthFirst.ts';
-import type { Model } from '../../search/explorer/model.ts';
-import { textbookModel } from '../../search/explorer/textbookModel.ts';
+import type { CampaignSettings } from '../../search/campaign/generation/settings.ts';
+import { explore } from '../../search/explorer/engine/breadthFirst.ts';
+import type { Model } from '../../search/explorer/engine/model.ts';
+import { textbookModel } from '../../search/explorer/hosts/textbookModel.ts';
 import {
   forgedPackets,
   instanceRefinement,

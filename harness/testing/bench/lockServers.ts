@@ -7,7 +7,7 @@
 import { closeSync, fstatSync, openSync, readSync } from 'node:fs';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { showCount } from '../../../impl/commandLine/counts.ts';
-import { TestService } from '../testService.ts';
+import { TestService } from '../servers/testService.ts';
 import { startEcho } from './echo.ts';
 import { newFolder } from './machine.ts';
 import { alternate, formatStats, type ReportRow, ratio, row, type Stats } from './stats.ts';

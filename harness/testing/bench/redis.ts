@@ -7,8 +7,8 @@
 import { execFile, spawn } from 'node:child_process';
 import { createInterface } from 'node:readline';
 import { promisify } from 'node:util';
-import { selfSignedFile } from '../selfSigned.ts';
 import { freePorts } from '../serverProcess.ts';
+import { selfSignedFile } from '../servers/selfSigned.ts';
 import type { RequestSpec } from './loadCodecs.ts';
 import { isInstalled, newFolder } from './machine.ts';
 import { LOAD_PROCESSOR, pinPrefix, SERVER_PROCESSOR, watchProcessors } from './processors.ts';

@@ -5,7 +5,7 @@
  */
 import { join } from 'node:path';
 import { CLI, ServerProcess } from '../serverProcess.ts';
-import { type ServiceType, TestService } from '../testService.ts';
+import { type ServiceType, TestService } from '../servers/testService.ts';
 import { newFolder } from './machine.ts';
 import { pinPrefix, serverProcessor } from './processors.ts';
 

@@ -11,7 +11,7 @@ import { runBatch } from '../../search/campaign/batch.ts';
 import type { AnyCampaignService } from '../../search/campaign/services.ts';
 import type { ExploredInstance } from '../../search/explorer/exploration.ts';
 import { exploreInstance, type InstanceResult } from '../../search/explorer/exploreInstance.ts';
-import { instanceReport, summary } from '../../search/explorer/systemReport.ts';
+import { instanceReport, summary } from '../../search/explorer/results/systemReport.ts';
 import { defineSystem } from '../../system/defineSystem.ts';
 import { campaignAt } from '../../system/system.ts';
 import { type Feature, type GeneratedDescription, generate } from './generate.ts';

@@ -5,7 +5,7 @@
  * levels cannot detect that; only an independent invariant can. Each such bug is therefore injected into the protocol
  * alone, and into both levels.
  */
-import type { Mutation } from '../../search/campaign/mutation.ts';
+import type { Mutation } from '../../search/campaign/generation/mutation.ts';
 import { type Patch, protocolMutants, type SystemMutants } from './mutant.ts';
 
 /** `patches` maps the name of a protocol mutation to the patches that make the implementation follow it. */

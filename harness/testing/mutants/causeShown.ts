@@ -18,7 +18,7 @@ import type { AnyRefinement } from '../../evidence/record/causes.ts';
 import { withDependencies } from '../../evidence/record/dependencies.ts';
 import { explainStep, takenStepAt } from '../../evidence/record/explainStep.ts';
 import type { BehaviourRecord } from '../../evidence/record/record.ts';
-import type { AnyProtocol } from '../../simulation/protocolChanges.ts';
+import type { AnyProtocol } from '../../simulation/mutation/protocolChanges.ts';
 
 export interface CauseShown {
   /** The number of steps that the report initially shows. */

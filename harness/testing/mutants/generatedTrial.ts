@@ -5,7 +5,7 @@
  * first run unmutated, and each mutant then runs only in those that reach it.
  */
 import fc from 'fast-check';
-import type { BehaviourOutcome } from '../../search/campaign/behaviourRun.ts';
+import type { BehaviourOutcome } from '../../search/campaign/behaviour/behaviourRun.ts';
 import type { TestCase } from '../../search/campaign/services.ts';
 import type { Level } from '../../simulation/simulatedLevel.ts';
 import { campaignAt } from '../../system/system.ts';

@@ -7,12 +7,12 @@
 import fc from 'fast-check';
 import { ALLOWED } from '../../../refinement/framework/systemMonitor.ts';
 import type { BoundaryViolation } from '../../../refinement/framework/violation.ts';
-import type { Behaviours } from '../../search/campaign/behaviour.ts';
-import type { BehaviourRunOptions } from '../../search/campaign/behaviourRun.ts';
+import type { Behaviours } from '../../search/campaign/behaviour/behaviour.ts';
+import type { BehaviourRunOptions } from '../../search/campaign/behaviour/behaviourRun.ts';
+import { shrinkAll, timeLimit } from '../../search/campaign/counterexamples/shrink.ts';
+import type { CampaignOptions } from '../../search/campaign/generation/settings.ts';
 import { unlessStopped } from '../../search/campaign/search.ts';
 import type { TestCase } from '../../search/campaign/services.ts';
-import type { CampaignOptions } from '../../search/campaign/settings.ts';
-import { shrinkAll, timeLimit } from '../../search/campaign/shrink.ts';
 import type { KillReason, TestDriver } from './mutant.ts';
 
 export interface KillOptions {

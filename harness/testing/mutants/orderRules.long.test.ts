@@ -11,8 +11,8 @@ import {
   hasLinearization,
   keyValueWorkload,
   possiblyWrongHistory,
-} from '../histories.ts';
-import { GROWING_LIST_WORKLOAD, SILENT_REGISTER_WORKLOAD } from '../toyStateMachines.ts';
+} from '../checkers/histories.ts';
+import { GROWING_LIST_WORKLOAD, SILENT_REGISTER_WORKLOAD } from '../checkers/toyStateMachines.ts';
 
 const FOLDER = 'refinement/framework/linearizing';
 const SINGLE_KEY = keyValueWorkload('a');
@@ -48,29 +48,29 @@ const UNSOUND_RULES: readonly (readonly [
   [
     'an unanswered call is considered only for pending calls',
     SILENT_REGISTER_WORKLOAD,
-    'undecided',
-    'if (!areComplete) {',
-    'if (!areComplete && pending.length > 1) {',
+    'unlinearizedCalls',
+    'if (!allOverwrite) {',
+    'if (!allOverwrite && pending.length > 1) {',
   ],
   [
     'the search never leaves a state that a later call requires',
     SINGLE_KEY,
     'choices',
-    '&& needs.givenAt(this.#place, this.#limit) > until',
+    '&& stateIndex.producedAt(this.#stateId, this.#limit) > until',
     '',
   ],
   [
     'the next call also counts as a later call that requires a state',
     COUNTER,
-    'goals',
+    'goalStates',
     'goal !== next && !this.#mayBecome',
     '!this.#mayBecome',
   ],
   [
     'other calls that could lead to the required state are ignored',
     GROWING_LIST_WORKLOAD,
-    'goals',
-    '&& !this.#mayBeGiven(goal, next)',
+    'goalStates',
+    '&& !this.#mayBeProduced(goal, next)',
     '',
   ],
 ];

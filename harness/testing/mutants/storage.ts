@@ -4,8 +4,8 @@
  * These are tested on a durable store alone, in random runs with power cuts and damaged files. B5 reports a violation
  * if the host loses a record that it has acted on.
  */
-import { runOnDelayedFlushDisks } from '../delayedFlushDisk.ts';
-import { CLAUSES, DAMAGE_NAMES, damaged, StoreRun } from '../storeRuns.ts';
+import { runOnDelayedFlushDisks } from '../hosts/delayedFlushDisk.ts';
+import { CLAUSES, DAMAGE_NAMES, damaged, StoreRun } from '../hosts/storeRuns.ts';
 import { bugsIn, killedBy, type Mutant, type ServiceMutant } from './mutant.ts';
 import { driverFromCheck } from './testDrivers.ts';
 
@@ -83,7 +83,7 @@ const MUTANTS: readonly ServiceMutant[] = [
     ],
     'packets are received before their records are flushed': [
       'this.#current.file.flush((error) => {',
-      '((flushed: (error?: Error) => void) => onFlushed())((error) => {',
+      '((onFlushed: (error?: Error) => void) => onFlushed())((error) => {',
     ],
     'a record of the host itself is not flushed': [
       'if (number !== undefined) this.#current.file.flushNow();',
@@ -126,7 +126,7 @@ const MUTANTS: readonly ServiceMutant[] = [
   ...bugsIn(STATE, killedBy(refused), {
     'a snapshot takes effect before it is flushed': [
       'this.#file.flush((error) => {',
-      '((flushed: (error?: Error) => void) => onFlushed())((error) => {',
+      '((onFlushed: (error?: Error) => void) => onFlushed())((error) => {',
     ],
   }),
   ...bugsIn(DISK, killedBy([refused, lost]), {

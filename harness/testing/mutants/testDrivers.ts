@@ -9,13 +9,13 @@ import fc from 'fast-check';
 import { type Protocol, unchanged } from '../../../protocol/framework/action.ts';
 import { type HostRefinement, HostStepChecker } from '../../../refinement/framework/hostStep.ts';
 import { BoundaryViolation } from '../../../refinement/framework/violation.ts';
-import { emptyOutcome } from '../../search/campaign/behaviour.ts';
-import type { BehaviourOutcome } from '../../search/campaign/behaviourRun.ts';
+import { emptyOutcome } from '../../search/campaign/behaviour/behaviour.ts';
+import type { BehaviourOutcome } from '../../search/campaign/behaviour/behaviourRun.ts';
 import type { AnyCampaignService, CampaignService } from '../../search/campaign/services.ts';
-import { NO_FAULTS } from '../../simulation/faults.ts';
-import type { AnyProtocolChange } from '../../simulation/protocolChanges.ts';
+import { NO_FAULTS } from '../../simulation/faults/faults.ts';
+import { malformedBytes } from '../../simulation/faults/strangers.ts';
+import type { AnyProtocolChange } from '../../simulation/mutation/protocolChanges.ts';
 import { Random } from '../../simulation/random.ts';
-import { malformedBytes } from '../../simulation/strangers.ts';
 import { campaignAt, type System } from '../../system/system.ts';
 import type { Mutant, SystemMutants, TestDriver } from './mutant.ts';
 

@@ -2,7 +2,7 @@
 import { once } from 'node:events';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { Worker } from 'node:worker_threads';
-import { Watchdog } from '../../simulation/watchdog.ts';
+import { Watchdog } from '../../simulation/supervision/watchdog.ts';
 
 const LOAD_TIMEOUT_SECONDS = 30;
 const POLL_MS = 500;

@@ -2,7 +2,7 @@
 import { once } from 'node:events';
 import { availableParallelism } from 'node:os';
 import { exitCodeOf, stopSignal } from '../../../impl/server/stopSignals.ts';
-import { showProgress } from '../../commands/cli/progress.ts';
+import { showProgress } from '../../commands/cli/output/progress.ts';
 
 /** Runs items sequentially on one core. */
 export interface ItemRunner<Item, Result> {

@@ -1,6 +1,6 @@
 /** # The worker thread for mutants: each message has a job and the module that runs it */
 import { parentPort, workerData } from 'node:worker_threads';
-import { currentThread } from '../../simulation/processorTime.ts';
+import { currentThread } from '../../simulation/supervision/processorTime.ts';
 
 Atomics.store(workerData as Int32Array, 0, currentThread());
 

@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
 import mutex from '../../examples/mutex.ts';
 import paxosCommit from '../../examples/paxosCommit.ts';
-import { explore } from '../../search/explorer/breadthFirst.ts';
+import { explore } from '../../search/explorer/engine/breadthFirst.ts';
 
 test.each([
   ['Paxos Commit', 1_321_761, paxosCommit],

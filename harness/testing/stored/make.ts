@@ -26,7 +26,7 @@ import { DurableStore } from '../../../impl/storage/durableStore.ts';
 import { makeFolder } from '../../../impl/storage/makeFolder.ts';
 import { StoreClient } from '../../../impl/store/client/storeClient.ts';
 import { StoreUsers } from '../../../impl/store/users.ts';
-import { until } from '../transports.ts';
+import { until } from '../servers/transports.ts';
 import {
   filesOf,
   SERVERS,

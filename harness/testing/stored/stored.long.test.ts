@@ -11,7 +11,7 @@ import { NodeDisk } from '../../../impl/storage/nodeDisk.ts';
 import { openManifest, recoverHost } from '../../../impl/storage/recovery.ts';
 import { verifyData } from '../../commands/data/verify.ts';
 import { builtInSystems } from '../../registry/registry.ts';
-import election from '../election.ts';
+import election from '../checkers/election.ts';
 import {
   FIXTURES,
   filesOf,

@@ -6,7 +6,7 @@ import { CounterClient } from '../../../impl/rsl/client/counterClient.ts';
 import { KvClient } from '../../../impl/rsl/client/keyValueClient.ts';
 import { ShtClient } from '../../../impl/sht/client/client.ts';
 import { StoreClient } from '../../../impl/store/client/storeClient.ts';
-import { until } from '../transports.ts';
+import { until } from '../servers/transports.ts';
 import { FIXTURES, StoredServers, type StoredServiceName } from './services.ts';
 
 /** For each fixture of `service`, starts servers on a copy, runs `check`, and stops them. */

@@ -6,7 +6,7 @@
 import { closeSync, openSync, rmSync, writeSync } from 'node:fs';
 import { UsageError } from '../../../impl/commandLine/usageError.ts';
 import type { BehaviourRecord } from '../../evidence/record/record.ts';
-import type { CampaignFailure } from '../../search/campaign/failure.ts';
+import type { CampaignFailure } from '../../search/campaign/behaviour/failure.ts';
 import { linesOfItf, toItf } from './itf.ts';
 import { toMermaid } from './mermaid.ts';
 import { toShiviz } from './shiviz.ts';

@@ -2,9 +2,9 @@
 import { plural, showCount } from '../../../impl/commandLine/counts.ts';
 import { formatBoundary } from '../../../refinement/framework/violation.ts';
 import type { CampaignRequest, CampaignResult } from '../../search/campaign/campaign.ts';
-import { formatNeverRun, gapsIn } from '../../search/campaign/gaps.ts';
+import { formatNeverRun, gapsIn } from '../../search/campaign/coverage/gaps.ts';
 import { formatSpeed, verdictOf } from '../../search/campaign/report.ts';
-import { disabledByClauseKey } from '../../simulation/actionScheduler.ts';
+import { disabledByClauseKey } from '../../simulation/hosts/actionScheduler.ts';
 import { html, type Markup } from './markup.ts';
 
 type Counts = Readonly<Record<string, number>>;

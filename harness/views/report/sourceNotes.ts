@@ -4,7 +4,7 @@
  * Actions, fields, messages and clauses are explained by the comments next to them, so a report quotes those comments
  * with their code. Blocks are found by indentation, which assumes formatted sources.
  */
-import type { Source, SourceLine } from '../../search/campaign/sourceLocation.ts';
+import type { Source, SourceLine } from '../../search/campaign/counterexamples/sourceLocation.ts';
 import type { SourceNote } from './pageData.ts';
 
 /** The maximum number of lines shown before and after the highlighted line. */

@@ -1,8 +1,8 @@
 import { join } from 'node:path';
 import { beforeAll, expect, test } from 'vitest';
 import { freePorts, type ServerProcess } from '../../../harness/testing/serverProcess.ts';
+import { TestService } from '../../../harness/testing/servers/testService.ts';
 import { testFolder } from '../../../harness/testing/testFolder.ts';
-import { TestService } from '../../../harness/testing/testService.ts';
 import { readCredentials } from '../../identity/identity.ts';
 import { RslAdministrator } from './administrator.ts';
 import { prepareJoiningServer } from './joiningServer.ts';

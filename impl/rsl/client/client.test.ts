@@ -1,6 +1,6 @@
 import { describe, expect, test } from 'vitest';
-import { clientFixture as scene } from '../../../harness/testing/clientFixture.ts';
-import { replyMessage, replyTo } from '../../../harness/testing/fakeReplicas.ts';
+import { clientFixture as scene } from '../../../harness/testing/rsl/clientFixture.ts';
+import { replyMessage, replyTo } from '../../../harness/testing/rsl/fakeReplicas.ts';
 import {
   ClientClosedError,
   FateUnknownError,

@@ -1,12 +1,12 @@
 import fc from 'fast-check';
 import { expect, test } from 'vitest';
-import { VirtualTimers } from '../../../harness/simulation/virtualTimers.ts';
+import { VirtualTimers } from '../../../harness/simulation/clients/virtualTimers.ts';
 import {
   FakeReplicas,
   replyMessage,
   replyTo,
   type SentRequest,
-} from '../../../harness/testing/fakeReplicas.ts';
+} from '../../../harness/testing/rsl/fakeReplicas.ts';
 import { FateUnknownError, RequestError, RequestTimeoutError } from '../../client/errors.ts';
 import { RslClient } from './client.ts';
 

@@ -1,6 +1,6 @@
 import { describe, expect, test } from 'vitest';
-import { DELAY, clientFixture as scene } from '../../../harness/testing/clientFixture.ts';
-import { replyMessage, replyTo } from '../../../harness/testing/fakeReplicas.ts';
+import { DELAY, clientFixture as scene } from '../../../harness/testing/rsl/clientFixture.ts';
+import { replyMessage, replyTo } from '../../../harness/testing/rsl/fakeReplicas.ts';
 
 describe('a session', () => {
   test('starts with the first server, and then follows the leader', async () => {

@@ -1,5 +1,5 @@
 import { describe, expect, test } from 'vitest';
-import { VirtualTimers } from '../../../harness/simulation/virtualTimers.ts';
+import { VirtualTimers } from '../../../harness/simulation/clients/virtualTimers.ts';
 import { arrange, type ShardAdmin } from './arrange.ts';
 import { type HostReport, type KeyLayout, mergeReports } from './keyLayout.ts';
 import { KEY_INF, type KeyRange, type Reason } from './messages.ts';

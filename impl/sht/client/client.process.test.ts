@@ -3,7 +3,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, afterEach, beforeAll, describe, expect, test } from 'vitest';
 import { killServers } from '../../../harness/testing/serverProcess.ts';
-import { TestService } from '../../../harness/testing/testService.ts';
+import { TestService } from '../../../harness/testing/servers/testService.ts';
 import { ServiceUnreachableError } from '../../client/errors.ts';
 import { readCredentials } from '../../identity/identity.ts';
 import { ShtAdministrator } from './administrator.ts';

@@ -1,11 +1,11 @@
 import { describe, expect, test } from 'vitest';
-import { VirtualTimers } from '../../../harness/simulation/virtualTimers.ts';
+import { VirtualTimers } from '../../../harness/simulation/clients/virtualTimers.ts';
 import {
   HOST_NAMES,
   RunningShtHosts,
   type RunningShtOptions,
-} from '../../../harness/testing/runningShtHosts.ts';
-import { CLIENT_ID, shtClientFixture } from '../../../harness/testing/shtClientFixture.ts';
+} from '../../../harness/testing/sht/runningShtHosts.ts';
+import { CLIENT_ID, shtClientFixture } from '../../../harness/testing/sht/shtClientFixture.ts';
 import type { RequestError } from '../../client/errors.ts';
 import { MAX_STATUS_RANGES } from '../messages.ts';
 import { COMPATIBLE } from '../parameters.ts';

@@ -1,6 +1,6 @@
 import { describe, expect, test } from 'vitest';
-import type { RunningShtOptions } from '../../../harness/testing/runningShtHosts.ts';
-import { CLIENT_ID, shtClientFixture } from '../../../harness/testing/shtClientFixture.ts';
+import type { RunningShtOptions } from '../../../harness/testing/sht/runningShtHosts.ts';
+import { CLIENT_ID, shtClientFixture } from '../../../harness/testing/sht/shtClientFixture.ts';
 import type { RequestError } from '../../client/errors.ts';
 import type { ShtClientOptions } from './client.ts';
 

@@ -1,7 +1,7 @@
 import fc from 'fast-check';
 import { expect, test } from 'vitest';
-import { VirtualTimers } from '../../../harness/simulation/virtualTimers.ts';
-import { HOST_NAMES, RunningShtHosts } from '../../../harness/testing/runningShtHosts.ts';
+import { VirtualTimers } from '../../../harness/simulation/clients/virtualTimers.ts';
+import { HOST_NAMES, RunningShtHosts } from '../../../harness/testing/sht/runningShtHosts.ts';
 import { RequestError } from '../../client/errors.ts';
 import { COMPATIBLE, DEFAULT } from '../parameters.ts';
 import { ShtClient } from './client.ts';

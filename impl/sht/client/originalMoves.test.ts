@@ -1,5 +1,5 @@
 import { describe, expect, test } from 'vitest';
-import { VirtualTimers } from '../../../harness/simulation/virtualTimers.ts';
+import { VirtualTimers } from '../../../harness/simulation/clients/virtualTimers.ts';
 import { OrderRefusedError, StuckError } from './errors.ts';
 import { KEY_INF } from './messages.ts';
 import { moveAsOriginal } from './originalMoves.ts';

@@ -1,5 +1,8 @@
 import { describe, expect, test } from 'vitest';
-import { CLIENT_ID, shtClientFixture as setUp } from '../../../harness/testing/shtClientFixture.ts';
+import {
+  CLIENT_ID,
+  shtClientFixture as setUp,
+} from '../../../harness/testing/sht/shtClientFixture.ts';
 import type { RequestError } from '../../client/errors.ts';
 
 const MIB = 1024 * 1024;

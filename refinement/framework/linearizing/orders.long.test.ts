@@ -9,14 +9,14 @@ import {
   observedHistory,
   possiblyWrongHistory,
   tableOf,
-} from '../../../harness/testing/histories.ts';
+} from '../../../harness/testing/checkers/histories.ts';
 import {
   GROWING_LIST_WORKLOAD,
   LIST_WORKLOAD,
   QUEUE_WORKLOAD,
   REGISTER_WORKLOAD,
   SILENT_REGISTER_WORKLOAD,
-} from '../../../harness/testing/toyStateMachines.ts';
+} from '../../../harness/testing/checkers/toyStateMachines.ts';
 import { type HistoryCall, ImpossibleReply } from '../linearizability.ts';
 import { findContradiction } from './contradiction.ts';
 import { ILLEGAL, NO_STATE, type SequentialMachine } from './machine.ts';

@@ -1,5 +1,11 @@
 import { describe, expect, test } from 'vitest';
-import { ballot, REPLICAS, replica, request } from '../../../harness/testing/rslReplicas.ts';
+import {
+  expectAllClausesTested,
+  expectViolated,
+  violatedInvariants,
+  violationsAfterSteps,
+} from '../../../harness/testing/checkers/violatedInvariants.ts';
+import { ballot, REPLICAS, replica, request } from '../../../harness/testing/rsl/rslReplicas.ts';
 import {
   CHOSEN,
   FIRST_BALLOT,
@@ -8,13 +14,7 @@ import {
   violationsIn,
   withPackets,
   withReplica,
-} from '../../../harness/testing/rslScenes.ts';
-import {
-  expectAllClausesTested,
-  expectViolated,
-  violatedInvariants,
-  violationsAfterSteps,
-} from '../../../harness/testing/violatedInvariants.ts';
+} from '../../../harness/testing/rsl/rslScenes.ts';
 import type { Ballot } from '../../../protocol/rsl/ballot.ts';
 import type { Message } from '../../../protocol/rsl/messages.ts';
 import type { ReadRound } from '../../../protocol/rsl/reads.ts';

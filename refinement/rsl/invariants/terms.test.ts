@@ -2,7 +2,7 @@ import { expect, test } from 'vitest';
 import { replicasOf } from '../../../harness/services/rsl/configuration.ts';
 import { rslProtocol } from '../../../harness/services/rsl/hosts.ts';
 import { SERVICES } from '../../../harness/services/rsl/testing/services.ts';
-import { simulate } from '../../../harness/testing/simulate.ts';
+import { simulate } from '../../../harness/testing/checkers/simulate.ts';
 import type { CastVote, Message } from '../../../protocol/rsl/messages.ts';
 import { counter } from '../../../spec/apps/counter.ts';
 import type { EndPoint, Packet } from '../../../spec/framework/environment.ts';

@@ -1,5 +1,10 @@
 import { expect, test } from 'vitest';
-import { type HostOverrides, host, PARAMETERS, table } from '../../../harness/testing/shtHosts.ts';
+import {
+  type HostOverrides,
+  host,
+  PARAMETERS,
+  table,
+} from '../../../harness/testing/sht/shtHosts.ts';
 import {
   MOVING,
   peerWith,
@@ -8,7 +13,7 @@ import {
   violationsIn,
   violationsOfStep,
   withSent,
-} from '../../../harness/testing/shtScenes.ts';
+} from '../../../harness/testing/sht/shtScenes.ts';
 import { clearPending, type Host, sendTo } from '../../../protocol/sht/host.ts';
 import { KEY_INF, KEY_ZERO } from '../../../protocol/sht/keys.ts';
 import {

@@ -1,5 +1,11 @@
 import { describe, expect, test } from 'vitest';
-import { client, decodeChecked, hex, server, withoutProtocol } from '../../../testing/wire.ts';
+import {
+  client,
+  decodeChecked,
+  hex,
+  server,
+  withoutProtocol,
+} from '../../../testing/servers/wire.ts';
 import { CAPABILITY, EXTENSION, packet } from './mariadbPackets.ts';
 
 const uint32 = (value: number) => Buffer.from(Uint32Array.of(value).buffer);

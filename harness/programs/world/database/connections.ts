@@ -9,11 +9,11 @@ import type { Socket } from 'node:net';
 import type { DatabaseSession, Decoder, WireEvent } from '../../databases/wire/wire.ts';
 import { WIRES } from '../../databases/wire/wires.ts';
 import type { ProgramStep, StepOutput } from '../../worldMessages.ts';
-import { asSimulator } from '../caller.ts';
-import { recordUnknownHost } from '../network.ts';
-import { builtIn } from '../seams.ts';
-import type { SimProgram } from '../simProgram.ts';
-import type { Tcp } from '../tcp.ts';
+import { asSimulator } from '../core/caller.ts';
+import { builtIn } from '../core/seams.ts';
+import type { SimProgram } from '../core/simProgram.ts';
+import { recordUnknownHost } from '../io/network.ts';
+import type { Tcp } from '../io/tcp.ts';
 import type { DatabaseLink, DatabaseLinks } from './links.ts';
 import type { ServerState } from './serverState.ts';
 

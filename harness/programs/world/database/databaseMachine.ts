@@ -1,8 +1,13 @@
 /** # Starts and controls the real database server of a machine */
 
 import type { DatabaseConfig } from '../../worldMessages.ts';
-import { asSimulator } from '../caller.ts';
-import type { DatabaseControl, ProgramWorld, SimProgram, WorldMachine } from '../simProgram.ts';
+import { asSimulator } from '../core/caller.ts';
+import type {
+  DatabaseControl,
+  ProgramWorld,
+  SimProgram,
+  WorldMachine,
+} from '../core/simProgram.ts';
 import { SERVER_PROFILES, serverArguments } from './kinds.ts';
 import { DatabaseServer } from './server.ts';
 import { ServerDisk } from './serverDisk.ts';

@@ -1,8 +1,8 @@
 /** # Observes a database server: runs the description's queries after each commit, and polls for lock waits */
 
 import type { QueryResult } from '../../databases/wire/wire.ts';
-import { asSimulator } from '../caller.ts';
-import type { SimProgram } from '../simProgram.ts';
+import { asSimulator } from '../core/caller.ts';
+import type { SimProgram } from '../core/simProgram.ts';
 import type { DatabaseConnection, DatabaseConnections } from './connections.ts';
 import { SERVER_PROFILES } from './kinds.ts';
 import type { MonitorSession } from './monitorSession.ts';

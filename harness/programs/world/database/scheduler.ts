@@ -6,8 +6,8 @@
  */
 import { constants } from 'node:os';
 import { EVENT_COUNT } from '../../worldMessages.ts';
-import { hashOf } from '../hash.ts';
-import { shared } from '../reply.ts';
+import { hashOf } from '../core/hash.ts';
+import { shared } from '../core/reply.ts';
 import { type Clock, Fifos, REASONS, SIGNALS, type TaskRecord } from './records.ts';
 
 export interface ServerTask {

@@ -6,11 +6,11 @@ import { dirname, join } from 'node:path';
 import { promisify } from 'node:util';
 import { expect, onTestFinished, test, vi } from 'vitest';
 import { Random } from '../../../simulation/random.ts';
-import { plainServer } from '../../../testing/databases.ts';
 import { digestsOf } from '../../../testing/durability/digests.ts';
 import { ROOT } from '../../../testing/pages.ts';
 import { projectWith, simulate } from '../../../testing/programs.ts';
 import { CLI } from '../../../testing/serverProcess.ts';
+import { plainServer } from '../../../testing/servers/databases.ts';
 import { DATABASE_KINDS, type DatabaseKind, postgres } from '../../databases/definitions.ts';
 
 const WAIT = { timeout: 120_000, interval: 50 };

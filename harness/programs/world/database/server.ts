@@ -7,9 +7,9 @@
 import { DATABASES } from '../../databases/definitions.ts';
 import { WIRES } from '../../databases/wire/wires.ts';
 import { STATEMENTS_FINISH_CLAUSE } from '../../worldMessages.ts';
-import { asSimulator } from '../caller.ts';
-import { print } from '../globals.ts';
-import type { SimProgram } from '../simProgram.ts';
+import { asSimulator } from '../core/caller.ts';
+import type { SimProgram } from '../core/simProgram.ts';
+import { print } from '../process/globals.ts';
 import { DatabaseConnections } from './connections.ts';
 import { SERVER_PROFILES } from './kinds.ts';
 import { DatabaseLinks } from './links.ts';

@@ -9,9 +9,9 @@ import fs from 'node:fs';
 import { basename } from 'node:path';
 import type { Random } from '../../../simulation/random.ts';
 import type { FaultKind } from '../../scenario.ts';
-import { asSimulator } from '../caller.ts';
-import type { ProgramWorld, SimProgram, WorldMachine } from '../simProgram.ts';
-import { type LoggedFile, UndoLog } from '../undoLog.ts';
+import { asSimulator } from '../core/caller.ts';
+import type { ProgramWorld, SimProgram, WorldMachine } from '../core/simProgram.ts';
+import { type LoggedFile, UndoLog } from '../core/undoLog.ts';
 
 /** Keeps the file open, so that it follows renames and its inode is not reused. */
 class RealFile implements LoggedFile {

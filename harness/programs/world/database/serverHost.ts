@@ -7,7 +7,7 @@
 import fs from 'node:fs';
 import { join } from 'node:path';
 import type { DatabaseConfig } from '../../worldMessages.ts';
-import { builtIn, internalBinding } from '../seams.ts';
+import { builtIn, internalBinding } from '../core/seams.ts';
 import { DatabaseFolder } from './databaseFolder.ts';
 import { openReader } from './records.ts';
 

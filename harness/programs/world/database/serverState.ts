@@ -1,6 +1,6 @@
 /** # The state of a real database server that survives its restarts within a behaviour */
 import type { DatabaseConfig } from '../../worldMessages.ts';
-import type { WorldMachine } from '../simProgram.ts';
+import type { WorldMachine } from '../core/simProgram.ts';
 import type { ServerDisk } from './serverDisk.ts';
 
 export interface ServerState {

@@ -6,7 +6,7 @@
  * The state machine is that of DieHard.tla in the TLA+ Examples: 16 states, 97 states generated.
  */
 import { clause } from '../../../../spec/framework/verdict.ts';
-import { invariants, type Model } from '../model.ts';
+import { invariants, type Model } from '../engine/model.ts';
 
 export interface Jugs {
   readonly small: number;

@@ -9,7 +9,7 @@
  * a quorum has stored when it is acknowledged.
  */
 import { clause, type Verdict } from '../../../../spec/framework/verdict.ts';
-import type { Model, Visit } from '../model.ts';
+import type { Model, Visit } from '../engine/model.ts';
 
 export interface DiskServerState {
   /** The id of its store; 0 while its disk is empty. */

@@ -15,7 +15,7 @@
  * `harness/examples/membership.ts` has instances, and mutants that each override one method.
  */
 import { clause, type Verdict } from '../../../../spec/framework/verdict.ts';
-import type { Model, ParticipantsView, Visit } from '../model.ts';
+import type { Model, ParticipantsView, Visit } from '../engine/model.ts';
 
 /** A set of replicas, each with a letter for its name, such as 'abc'. */
 export type Replicas = string;

@@ -8,8 +8,8 @@
  * 11 levels.
  */
 import { clause } from '../../../../spec/framework/verdict.ts';
-import type { LivenessProperty } from '../liveness.ts';
-import { invariants, type Model } from '../model.ts';
+import { invariants, type Model } from '../engine/model.ts';
+import type { LivenessProperty } from '../liveness/liveness.ts';
 
 type ProgramCounter = 'idle' | 'raise' | 'yield' | 'wait' | 'critical' | 'lower';
 type Pair<T> = readonly [T, T];

@@ -8,7 +8,7 @@
  * generated, 13 levels).
  */
 import { clause } from '../../../../spec/framework/verdict.ts';
-import { invariants, type Model } from '../model.ts';
+import { invariants, type Model } from '../engine/model.ts';
 
 type Request = `${'read' | 'write'} ${number}`;
 

@@ -10,7 +10,7 @@
  * have the votes.
  */
 import { clause, type Verdict } from '../../../../spec/framework/verdict.ts';
-import type { Model, ParticipantsView, Visit } from '../model.ts';
+import type { Model, ParticipantsView, Visit } from '../engine/model.ts';
 import {
   isQuorum,
   type MemberConfiguration,

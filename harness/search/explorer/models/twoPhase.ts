@@ -9,7 +9,7 @@
  * 8,832 for 5 and 50,816 for 6.
  */
 import { clause } from '../../../../spec/framework/verdict.ts';
-import { invariants, type Model } from '../model.ts';
+import { invariants, type Model } from '../engine/model.ts';
 
 type Resource = 'working' | 'prepared' | 'committed' | 'aborted';
 

@@ -10,13 +10,16 @@ import type { SystemRefinement } from '../../../../refinement/framework/systemRe
 import { lockSystem } from '../../../../refinement/lock/service.ts';
 import type { Packet } from '../../../../spec/framework/environment.ts';
 import type { State as Service } from '../../../../spec/lock/service.ts';
-import type { SettingDefinitions, SettingsOf } from '../../../search/campaign/settings.ts';
+import type {
+  SettingDefinitions,
+  SettingsOf,
+} from '../../../search/campaign/generation/settings.ts';
 import { requireRanges, type SystemExploration } from '../../../search/explorer/exploration.ts';
-import type { LivenessProperty } from '../../../search/explorer/liveness.ts';
+import { SystemModel, type SystemOptions } from '../../../search/explorer/hosts/systemModel.ts';
+import type { SystemState } from '../../../search/explorer/hosts/systemState.ts';
+import type { Transition } from '../../../search/explorer/hosts/transition.ts';
+import type { LivenessProperty } from '../../../search/explorer/liveness/liveness.ts';
 import { fullInstance } from '../../../search/explorer/smallSystem.ts';
-import { SystemModel, type SystemOptions } from '../../../search/explorer/systemModel.ts';
-import type { SystemState } from '../../../search/explorer/systemState.ts';
-import type { Transition } from '../../../search/explorer/transition.ts';
 import { type Variant, variantOf } from '../../../search/explorer/variant.ts';
 import { withMutations } from '../../../search/explorer/withMutations.ts';
 import { namesOf } from '../../../simulation/names.ts';

@@ -1,8 +1,8 @@
 /** # The lock's mutants, grouped by the boundary that must kill them */
 
 import type { Host, Message } from '../../../../protocol/lock/host.ts';
-import { explore } from '../../../search/explorer/breadthFirst.ts';
-import type { ProtocolChange } from '../../../simulation/protocolChanges.ts';
+import { explore } from '../../../search/explorer/engine/breadthFirst.ts';
+import type { ProtocolChange } from '../../../simulation/mutation/protocolChanges.ts';
 import { disabledChecks } from '../../../testing/mutants/disabledChecks.ts';
 import {
   hostMutants,

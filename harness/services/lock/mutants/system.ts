@@ -86,7 +86,7 @@ export const abstraction: readonly ServiceMutant[] = [
 /** B4: the packets on the network contradict the specification. */
 export const packets: readonly ServiceMutant[] = [
   ...bugsIn(
-    'harness/simulation/network.ts',
+    'harness/simulation/faults/network.ts',
     killedBy('a packet is received only after it was sent'),
     {
       'network: packets reach other recipients': [

@@ -10,13 +10,13 @@ import {
   flagOf,
   type SettingDefinitions,
   type SettingsOf,
-} from '../../../search/campaign/settings.ts';
+} from '../../../search/campaign/generation/settings.ts';
 import {
   type ExploredInstance,
   requireRanges,
   type SystemExploration,
 } from '../../../search/explorer/exploration.ts';
-import type { LivenessProperty } from '../../../search/explorer/liveness.ts';
+import type { LivenessProperty } from '../../../search/explorer/liveness/liveness.ts';
 import { variantOf } from '../../../search/explorer/variant.ts';
 import { withMutations } from '../../../search/explorer/withMutations.ts';
 import { MUTATIONS } from '../mistakes.ts';

@@ -12,7 +12,7 @@ import type { Replica } from '../../../../protocol/rsl/replica.ts';
 import type { RslGhost } from '../../../../refinement/rsl/ghost.ts';
 import type { EndPoint, Packet } from '../../../../spec/framework/environment.ts';
 import type { State as Service } from '../../../../spec/replication/service.ts';
-import type { InitialSystemState } from '../../../search/explorer/systemModel.ts';
+import type { InitialSystemState } from '../../../search/explorer/hosts/systemModel.ts';
 import { namesOf } from '../../../simulation/names.ts';
 import { ballotsOf, type InstanceSize, replicasOf } from './instance.ts';
 import type { SetupRun } from './setupRun.ts';

@@ -17,10 +17,10 @@ import { type Application, application } from '../../../../spec/apps/application
 import type { Bytes } from '../../../../spec/framework/bytes.ts';
 import type { State as Service } from '../../../../spec/replication/service.ts';
 import { withoutActions } from '../../../search/explorer/exploration.ts';
-import type { PossibleStep } from '../../../search/explorer/hostSteps.ts';
-import { SystemModel } from '../../../search/explorer/systemModel.ts';
-import type { SystemState } from '../../../search/explorer/systemState.ts';
-import type { Transition } from '../../../search/explorer/transition.ts';
+import type { PossibleStep } from '../../../search/explorer/hosts/hostSteps.ts';
+import { SystemModel } from '../../../search/explorer/hosts/systemModel.ts';
+import type { SystemState } from '../../../search/explorer/hosts/systemState.ts';
+import type { Transition } from '../../../search/explorer/hosts/transition.ts';
 import { votesGoToAll, votesGoToLeader } from '../voteRouting.ts';
 import {
   type InstanceSize,

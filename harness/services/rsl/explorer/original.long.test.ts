@@ -1,6 +1,6 @@
 import { describe, expect, test } from 'vitest';
 import type { Replica } from '../../../../protocol/rsl/replica.ts';
-import { explore } from '../../../search/explorer/breadthFirst.ts';
+import { explore } from '../../../search/explorer/engine/breadthFirst.ts';
 import { refinementOf, rslModel } from './model.ts';
 import { partOf, type RslPart } from './parts.ts';
 

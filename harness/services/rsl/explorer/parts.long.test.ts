@@ -1,12 +1,12 @@
 import { describe, expect, test } from 'vitest';
 import { RESTART } from '../../../../refinement/framework/systemRefinement.ts';
 import { exploreInstance, hasCounterexample } from '../../../search/explorer/exploreInstance.ts';
-import { CLIENT_SENDS } from '../../../search/explorer/hostSteps.ts';
+import { CLIENT_SENDS } from '../../../search/explorer/hosts/hostSteps.ts';
 import {
   instanceReport,
   summary,
   systemReportJson,
-} from '../../../search/explorer/systemReport.ts';
+} from '../../../search/explorer/results/systemReport.ts';
 import { INSTANCES, rslInstance, sizeProblem } from './exploration.ts';
 import { type InstanceSize, sizeOf, validateSize } from './instance.ts';
 import { refinementOf, rslModel } from './model.ts';

@@ -10,7 +10,7 @@ import type {
   SystemStep,
 } from '../../../../refinement/framework/systemRefinement.ts';
 import type { Packet } from '../../../../spec/framework/environment.ts';
-import type { InitialSystemState } from '../../../search/explorer/systemModel.ts';
+import type { InitialSystemState } from '../../../search/explorer/hosts/systemModel.ts';
 import { restart, stateAfter, tryAction } from '../../../search/induction/event.ts';
 import {
   type InductionState,

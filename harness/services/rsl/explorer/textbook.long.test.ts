@@ -1,6 +1,6 @@
 import { describe, expect, test } from 'vitest';
-import { type Exploration, explore } from '../../../search/explorer/breadthFirst.ts';
-import { textbookModel } from '../../../search/explorer/textbookModel.ts';
+import { type Exploration, explore } from '../../../search/explorer/engine/breadthFirst.ts';
+import { textbookModel } from '../../../search/explorer/hosts/textbookModel.ts';
 import { type InstanceSize, NOW, sizeOf } from './instance.ts';
 import { type RslModelOptions, refinementOf, rslModel, stepFilter } from './model.ts';
 import { partOf, type RslPart } from './parts.ts';

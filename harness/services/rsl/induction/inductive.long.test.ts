@@ -1,5 +1,5 @@
 import { describe, expect, test } from 'vitest';
-import { mutationsNamed } from '../../../search/campaign/mutation.ts';
+import { mutationsNamed } from '../../../search/campaign/generation/mutation.ts';
 import {
   type Claim,
   fullClaim,
@@ -10,7 +10,7 @@ import { formatCounterexample } from '../../../search/induction/report.ts';
 import { search } from '../../../search/induction/search.ts';
 import { shrink } from '../../../search/induction/shrink.ts';
 import { supportingInvariants } from '../../../search/induction/supportingInvariants.ts';
-import { breaksInvariant } from '../../../testing/breaksInvariant.ts';
+import { breaksInvariant } from '../../../testing/checkers/breaksInvariant.ts';
 import { MUTATIONS } from '../mistakes.ts';
 import { MEMBERSHIP_CONFIG, type RslInductionModel, rslModel, SMALL_CONFIGS } from './model.ts';
 

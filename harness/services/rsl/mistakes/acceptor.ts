@@ -12,7 +12,7 @@ import {
   misreads,
   never,
   sends,
-} from '../../../simulation/protocolChanges.ts';
+} from '../../../simulation/mutation/protocolChanges.ts';
 import {
   killedBy,
   LEADER_CHANGES,

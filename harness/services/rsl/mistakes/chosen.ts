@@ -2,8 +2,8 @@
 import { NO_BALLOT } from '../../../../protocol/rsl/ballot.ts';
 import type { Operation } from '../../../../protocol/rsl/messages.ts';
 import type { Replica } from '../../../../protocol/rsl/replica.ts';
-import type { CampaignOptions } from '../../../search/campaign/settings.ts';
-import { asIf, misreads, never, sends } from '../../../simulation/protocolChanges.ts';
+import type { CampaignOptions } from '../../../search/campaign/generation/settings.ts';
+import { asIf, misreads, never, sends } from '../../../simulation/mutation/protocolChanges.ts';
 import { PROPOSE, votesAlwaysGoToLeader } from '../voteRouting.ts';
 import {
   killedBy,

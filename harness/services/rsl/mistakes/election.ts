@@ -14,7 +14,7 @@ import {
   restarts,
   sends,
   silent,
-} from '../../../simulation/protocolChanges.ts';
+} from '../../../simulation/mutation/protocolChanges.ts';
 import type { RslSettings } from '../campaign.ts';
 import {
   ANSWERED_VIA_ANY,

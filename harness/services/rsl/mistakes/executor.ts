@@ -2,7 +2,14 @@
 import { NO_BALLOT } from '../../../../protocol/rsl/ballot.ts';
 import type { Batch, CachedReply, Message, ReplyCache } from '../../../../protocol/rsl/messages.ts';
 import type { Replica } from '../../../../protocol/rsl/replica.ts';
-import { asIf, does, keeps, leaves, sends, silent } from '../../../simulation/protocolChanges.ts';
+import {
+  asIf,
+  does,
+  keeps,
+  leaves,
+  sends,
+  silent,
+} from '../../../simulation/mutation/protocolChanges.ts';
 import {
   CAUGHT_UP,
   killedBy,

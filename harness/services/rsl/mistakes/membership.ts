@@ -15,7 +15,7 @@ import {
   lacks,
   leaves,
   never,
-} from '../../../simulation/protocolChanges.ts';
+} from '../../../simulation/mutation/protocolChanges.ts';
 import { PROPOSE } from '../voteRouting.ts';
 import { killedBy, mutationGroup, type RslChange } from './builders.ts';
 

@@ -15,7 +15,7 @@ import {
   never,
   sends,
   takenAsIf,
-} from '../../../simulation/protocolChanges.ts';
+} from '../../../simulation/mutation/protocolChanges.ts';
 import { hasLaterVote } from '../goals.ts';
 import { PROPOSE } from '../voteRouting.ts';
 import {

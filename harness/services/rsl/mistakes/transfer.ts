@@ -2,7 +2,13 @@
 import { NO_BALLOT } from '../../../../protocol/rsl/ballot.ts';
 import type { Message } from '../../../../protocol/rsl/messages.ts';
 import type { Replica } from '../../../../protocol/rsl/replica.ts';
-import { keeps, leaves, never, restarts, sends } from '../../../simulation/protocolChanges.ts';
+import {
+  keeps,
+  leaves,
+  never,
+  restarts,
+  sends,
+} from '../../../simulation/mutation/protocolChanges.ts';
 import { killedBy, mutationGroup, type RslChange, STUCK, withCampaign } from './builders.ts';
 
 /** Violated if a restart keeps state that the actions do not declare as durable. */

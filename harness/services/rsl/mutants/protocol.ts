@@ -129,7 +129,7 @@ export const protocol: readonly ServiceMutant[] = [
     clauses: ['a packet is received by its destination'],
     patches: [
       patch(
-        'harness/simulation/network.ts',
+        'harness/simulation/faults/network.ts',
         'return this.#indexOf.get(dst);',
         `const place = this.#indexOf.get(dst);
     return place === undefined ? undefined : (place + 1) % this.#indexOf.size;`,

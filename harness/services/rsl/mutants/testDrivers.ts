@@ -1,8 +1,8 @@
 /** # Test drivers that kill some RSL mutants faster than full behaviours do */
 import { CounterService } from '../../../../impl/apps/counter.ts';
 import { counter } from '../../../../spec/apps/counter.ts';
-import { checkArbitraryStates } from '../../../simulation/arbitraryStates.ts';
-import { checkChunkedTransfer } from '../../../simulation/chunkedTransfer.ts';
+import { checkChunkedTransfer } from '../../../simulation/faults/chunkedTransfer.ts';
+import { checkArbitraryStates } from '../../../simulation/hosts/arbitraryStates.ts';
 import { Random } from '../../../simulation/random.ts';
 import type { SystemMutants } from '../../../testing/mutants/mutant.ts';
 import { driverFromCheck, messagesAlone } from '../../../testing/mutants/testDrivers.ts';

@@ -8,7 +8,7 @@ import type { Message } from '../../../../protocol/rsl/messages.ts';
 import type { Replica } from '../../../../protocol/rsl/replica.ts';
 import type { Packet } from '../../../../spec/framework/environment.ts';
 import { Random } from '../../../simulation/random.ts';
-import { simulate } from '../../../testing/simulate.ts';
+import { simulate } from '../../../testing/checkers/simulate.ts';
 import type { RslConfig } from '../configuration.ts';
 import { rslProtocol } from '../hosts.ts';
 

@@ -3,8 +3,8 @@
 import { randomInt } from 'node:crypto';
 import { get } from 'node:http';
 import { setTimeout as sleep } from 'node:timers/promises';
+import type { ProgramResult } from '../../../programs/world/core/simProgram.ts';
 import type { Shell } from '../../../programs/world/shell.ts';
-import type { ProgramResult } from '../../../programs/world/simProgram.ts';
 import { HOME, type ProgramCommand } from '../../../programs/worldMessages.ts';
 import type { ClientOperation, DeployedServiceName, ServiceDeployment } from '../deployments.ts';
 import type { ServerSetup } from '../scenario.ts';

@@ -6,9 +6,12 @@
 import { UsageError } from '../../../../impl/commandLine/usageError.ts';
 import { type Host, peerAt } from '../../../../protocol/sht/host.ts';
 import { describe } from '../../../../protocol/sht/messages.ts';
-import type { SettingDefinitions, SettingsOf } from '../../../search/campaign/settings.ts';
+import type {
+  SettingDefinitions,
+  SettingsOf,
+} from '../../../search/campaign/generation/settings.ts';
 import type { ExploredInstance, SystemExploration } from '../../../search/explorer/exploration.ts';
-import type { LivenessProperty } from '../../../search/explorer/liveness.ts';
+import type { LivenessProperty } from '../../../search/explorer/liveness/liveness.ts';
 import { variantOf } from '../../../search/explorer/variant.ts';
 import { withMutations } from '../../../search/explorer/withMutations.ts';
 import { MUTATIONS } from '../mistakes.ts';

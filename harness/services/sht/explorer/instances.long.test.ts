@@ -5,8 +5,8 @@ import {
   instanceReport,
   summary,
   systemReportJson,
-} from '../../../search/explorer/systemReport.ts';
-import { allows, restarts } from '../../../simulation/protocolChanges.ts';
+} from '../../../search/explorer/results/systemReport.ts';
+import { allows, restarts } from '../../../simulation/mutation/protocolChanges.ts';
 import { shtInstance } from './exploration.ts';
 import { parametersOf, type ShtInstance } from './instance.ts';
 import { INSTANCES } from './instances.ts';

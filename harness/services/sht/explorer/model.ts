@@ -15,9 +15,9 @@ import { inFlight, rangesOf, waitingAt } from '../../../../refinement/sht/keyLoc
 import { shtSystem } from '../../../../refinement/sht/service.ts';
 import type { State as Service } from '../../../../spec/sht/service.ts';
 import { withoutActions } from '../../../search/explorer/exploration.ts';
-import { SystemModel } from '../../../search/explorer/systemModel.ts';
-import type { SystemState } from '../../../search/explorer/systemState.ts';
-import type { Transition } from '../../../search/explorer/transition.ts';
+import { SystemModel } from '../../../search/explorer/hosts/systemModel.ts';
+import type { SystemState } from '../../../search/explorer/hosts/systemState.ts';
+import type { Transition } from '../../../search/explorer/hosts/transition.ts';
 import { CLOCK_READINGS, configurationOf, parametersOf, type ShtInstance } from './instance.ts';
 
 export type ShtRefinement = SystemRefinement<Host, Message, Ghost, Service>;

@@ -1,6 +1,6 @@
 import { describe, expect, test } from 'vitest';
 import type { Violation } from '../../../../spec/framework/verdict.ts';
-import { explore } from '../../../search/explorer/breadthFirst.ts';
+import { explore } from '../../../search/explorer/engine/breadthFirst.ts';
 import { withoutInvariants } from '../../../search/explorer/variant.ts';
 import { MUTATIONS } from '../mistakes.ts';
 import { instanceFor } from './exploration.ts';

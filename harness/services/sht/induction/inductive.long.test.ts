@@ -1,8 +1,8 @@
 import { describe, expect, test } from 'vitest';
-import { mutationsNamed } from '../../../search/campaign/mutation.ts';
+import { mutationsNamed } from '../../../search/campaign/generation/mutation.ts';
 import { type Claim, fullClaim, Induction } from '../../../search/induction/induction.ts';
 import { search } from '../../../search/induction/search.ts';
-import { breaksInvariant } from '../../../testing/breaksInvariant.ts';
+import { breaksInvariant } from '../../../testing/checkers/breaksInvariant.ts';
 import { MUTATIONS } from '../mistakes.ts';
 import { type ShtInductionModel, SMALL_CONFIGS, shtModel } from './model.ts';
 

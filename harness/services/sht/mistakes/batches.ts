@@ -2,7 +2,13 @@
 import { peerAt, sendTo } from '../../../../protocol/sht/host.ts';
 import { bytesOf, type Content, type Message } from '../../../../protocol/sht/messages.ts';
 import { lastSent, type Peer } from '../../../../protocol/sht/singleDelivery.ts';
-import { asIf, does, keeps, misreads, sends } from '../../../simulation/protocolChanges.ts';
+import {
+  asIf,
+  does,
+  keeps,
+  misreads,
+  sends,
+} from '../../../simulation/mutation/protocolChanges.ts';
 import {
   EXECUTED,
   FEW_PEERS,

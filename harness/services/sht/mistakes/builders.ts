@@ -1,9 +1,9 @@
 /** # Builders, expected violations and campaign options shared by the hash table's mutations */
 import type { Host } from '../../../../protocol/sht/host.ts';
 import type { Message } from '../../../../protocol/sht/messages.ts';
-import { type Mutation, mutations } from '../../../search/campaign/mutation.ts';
-import type { CampaignOptions } from '../../../search/campaign/settings.ts';
-import type { ProtocolChange } from '../../../simulation/protocolChanges.ts';
+import { type Mutation, mutations } from '../../../search/campaign/generation/mutation.ts';
+import type { CampaignOptions } from '../../../search/campaign/generation/settings.ts';
+import type { ProtocolChange } from '../../../simulation/mutation/protocolChanges.ts';
 
 export type ShtMutation = Mutation<Host, Message>;
 export type ShtChange = ProtocolChange<Host, Message>;

@@ -3,8 +3,11 @@
  *
  * Lists the invariants that depend on each clause, and the clauses that can safely be removed.
  */
-import { clauseDeletions, expectedWithoutClause } from '../../../search/campaign/mutation.ts';
-import { falsifiableClauses } from '../../../simulation/guardClauses.ts';
+import {
+  clauseDeletions,
+  expectedWithoutClause,
+} from '../../../search/campaign/generation/mutation.ts';
+import { falsifiableClauses } from '../../../simulation/goals/guardClauses.ts';
 import { CLAUSES, EXEMPT } from '../clauses.ts';
 import {
   type ExpectedShtViolation,

@@ -11,7 +11,7 @@ import {
   restarts,
   sends,
   silent,
-} from '../../../simulation/protocolChanges.ts';
+} from '../../../simulation/mutation/protocolChanges.ts';
 import {
   DURABLE,
   FEW_PEERS,

@@ -7,8 +7,15 @@ import { assign, singleOwnerMap } from '../../../../protocol/sht/delegationMap.t
 import { clearPending, ownsKey } from '../../../../protocol/sht/host.ts';
 import { KEY_INF } from '../../../../protocol/sht/keys.ts';
 import type { RejectionReason, ShardCommand } from '../../../../protocol/sht/messages.ts';
-import type { CampaignOptions } from '../../../search/campaign/settings.ts';
-import { allows, both, does, keeps, lacks, leaves } from '../../../simulation/protocolChanges.ts';
+import type { CampaignOptions } from '../../../search/campaign/generation/settings.ts';
+import {
+  allows,
+  both,
+  does,
+  keeps,
+  lacks,
+  leaves,
+} from '../../../simulation/mutation/protocolChanges.ts';
 import {
   FREQUENT_MOVES,
   killedBy,

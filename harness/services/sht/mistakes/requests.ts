@@ -1,7 +1,7 @@
 /** # Mutations in executing and answering clients' requests */
 import { ownerOf } from '../../../../protocol/sht/delegationMap.ts';
 import { clearPending, ownsKey, sendTo } from '../../../../protocol/sht/host.ts';
-import { asIf, does, keeps, lacks, leaves } from '../../../simulation/protocolChanges.ts';
+import { asIf, does, keeps, lacks, leaves } from '../../../simulation/mutation/protocolChanges.ts';
 import { killedBy, mutationGroup, type ShtMutation, SPEC_STEP, WRONG_REPLY } from './builders.ts';
 import {
   ANSWER_ACTIONS,

@@ -17,7 +17,7 @@ import { rejectionReason } from '../../../../protocol/sht/moving.ts';
 import type { Peer } from '../../../../protocol/sht/singleDelivery.ts';
 import type { EndPoint } from '../../../../spec/framework/environment.ts';
 import { withEntry } from '../../../../spec/framework/insertionOrderMap.ts';
-import { allows, asIf, does, leaves } from '../../../simulation/protocolChanges.ts';
+import { allows, asIf, does, leaves } from '../../../simulation/mutation/protocolChanges.ts';
 import type { ShtChange } from './builders.ts';
 
 type ContentOf<Type extends Content['type']> = Extract<Content, { readonly type: Type }>;

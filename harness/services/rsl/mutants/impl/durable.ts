@@ -5,7 +5,7 @@
  * not yet durable.
  */
 
-import type { CampaignOptions } from '../../../../search/campaign/settings.ts';
+import type { CampaignOptions } from '../../../../search/campaign/generation/settings.ts';
 import { RECOVERS } from '../../../../testing/mutants/clauses.ts';
 import { bugsIn, killedBy, type ServiceMutant } from '../../../../testing/mutants/mutant.ts';
 import { EXECUTOR, JOURNAL, RECOVERY, SNAPSHOT } from './sourcePaths.ts';

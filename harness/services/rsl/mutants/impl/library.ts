@@ -4,12 +4,12 @@
  * The service is correct, so only callers can observe these bugs.
  */
 
-import type { CampaignOptions } from '../../../../search/campaign/settings.ts';
+import type { CampaignOptions } from '../../../../search/campaign/generation/settings.ts';
 import {
   IN_ORDER,
   RESPECTS_HELLO,
   SENDS_PROMPTLY,
-} from '../../../../simulation/connectionRules.ts';
+} from '../../../../simulation/clients/connectionRules.ts';
 import {
   AT_MOST_ONCE,
   NO_EFFECT_IF_UNEXECUTED,

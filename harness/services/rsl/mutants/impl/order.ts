@@ -1,6 +1,6 @@
 /** # Mutants of the replica implementation: I/O order, scheduling and membership */
 
-import type { CampaignOptions } from '../../../../search/campaign/settings.ts';
+import type { CampaignOptions } from '../../../../search/campaign/generation/settings.ts';
 import {
   PARSES_CORRECTLY,
   REQUESTS_COMPLETE,

@@ -29,7 +29,7 @@ const DISABLE_STEP_CHECKS: readonly Patch[] = [
     '    this.monitor.seen.steps++;\n    this.listener?.passed();\n',
   ),
   patch(
-    'harness/search/campaign/behaviour.ts',
+    'harness/search/campaign/behaviour/behaviour.ts',
     'comparesOnlyChanges = !isObserved',
     'comparesOnlyChanges = false',
   ),

@@ -4,8 +4,8 @@
  * The servers are correct, so only callers of the library can observe these bugs.
  */
 
-import type { CampaignOptions } from '../../../../search/campaign/settings.ts';
-import { RESPECTS_HELLO, SENDS_PROMPTLY } from '../../../../simulation/connectionRules.ts';
+import type { CampaignOptions } from '../../../../search/campaign/generation/settings.ts';
+import { RESPECTS_HELLO, SENDS_PROMPTLY } from '../../../../simulation/clients/connectionRules.ts';
 import {
   AT_MOST_ONCE,
   NO_EFFECT_IF_UNEXECUTED,

@@ -1,6 +1,6 @@
 /** # Mutants of the hash table's implementation: I/O order, recovery, scheduling and pacing */
 
-import type { CampaignOptions } from '../../../../search/campaign/settings.ts';
+import type { CampaignOptions } from '../../../../search/campaign/generation/settings.ts';
 import { RECOVERS } from '../../../../testing/mutants/clauses.ts';
 import { bugsIn, killedBy, type ServiceMutant } from '../../../../testing/mutants/mutant.ts';
 import { DURABLE, FREQUENT_MOVES, PROGRESS } from '../../mistakes/builders.ts';

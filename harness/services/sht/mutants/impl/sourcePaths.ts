@@ -1,5 +1,5 @@
 /** # The source files that the hash table's mutants patch */
-import type { CampaignOptions } from '../../../../search/campaign/settings.ts';
+import type { CampaignOptions } from '../../../../search/campaign/generation/settings.ts';
 
 export const BLOCKS = 'impl/sht/table.ts';
 export const BYTE_STRINGS = 'impl/framework/byteStrings.ts';

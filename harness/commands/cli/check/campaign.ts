@@ -1,0 +1,87 @@
+import { type Command, Option } from 'commander';
+import { byteCount, seconds } from '../../../../impl/commandLine/quantity.ts';
+import type { SettingDefinitions } from '../../../search/campaign/generation/settings.ts';
+import type { Level } from '../../../simulation/simulatedLevel.ts';
+import type { System } from '../../../system/system.ts';
+import { optionValue, wholeNumber } from '../keyValueArguments.ts';
+import type { CampaignCommandOptions } from './campaignCommand.ts';
+import { addSystemCommand } from './systemCommand.ts';
+
+/** Duplicates the campaign's list of levels, because that code is loaded only when a campaign starts. */
+const LEVELS = ['impl', 'protocol', 'program'] as const satisfies readonly Level[];
+
+const MAX_CORPUS_BYTES = 1e12;
+
+const HELP = `
+Without a system, runs all built-in systems for one minute in total. For your
+own system, it first explores all short behaviours, up to 50,000 states.
+
+The exit code is 0 if every step was allowed, 1 if there was a violation or too
+little was checked, 2 for wrong usage.`;
+
+export function register(program: Command): void {
+  addSystemCommand(program, {
+    name: 'campaign',
+    description: 'simulate many random behaviours of a system and check every step',
+    settings: settingsOf,
+    inThread: false,
+    forAll: true,
+    overridableFlags: ['--verbose'],
+  })
+    .addOption(
+      new Option('--level <level>', 'implementation, protocol, or real programs').choices(LEVELS),
+    )
+    .option('--runs <count>', 'number of behaviours to run', wholeNumber(1))
+    .option('--time <time>', 'run for this long instead, such as 10m', optionValue(seconds(1)))
+    .option(
+      '--seed <number>',
+      'random seed, to repeat a campaign',
+      wholeNumber(-(2 ** 31), 2 ** 32),
+    )
+    .option('--jobs <count>', 'threads (default: one for each core)', wholeNumber(1, 1_024))
+    .addOption(new Option('--queue [url]', 'run on workers, through this Redis').conflicts('jobs'))
+    .option('--hosts <count>', 'hosts (default: a few, at random)', wholeNumber(1, 26))
+    .addOption(new Option('--replicas <count>').argParser(wholeNumber(1, 26)).hideHelp())
+    .option('--steps <count>', 'maximum steps with faults (default: 1000)', wholeNumber(1))
+    .option('--require-coverage', 'fail if a coverage goal was missed')
+    .option('--wrong-steps', 'mutate steps, and list invariants that catch none')
+    .option('--failure-file <path>', 'where to write a counterexample')
+    .option('--keep-going', 'continue after a violation (default with --corpus)')
+    .addOption(new Option('--no-keep-going').hideHelp())
+    .option('--guided', 'stop behaviours that no longer reach rare states')
+    .option('--corpus <folder>', 'keep behaviours and failures for later campaigns')
+    .option(
+      '--corpus-size <bytes>',
+      'size limit of the corpus (default: 16MB)',
+      optionValue(byteCount(0, MAX_CORPUS_BYTES)),
+    )
+    .option('--verbose', 'print the tables of a green campaign on a terminal')
+    .option('--report <folder>', 'write an HTML report of the result')
+    .option('--ci', 'print annotations for GitHub, and write a JUnit file')
+    .option('--junit <path>', 'where to write the JUnit file')
+    .option('--json', 'print the result as one line of JSON')
+    .addHelpText('after', HELP)
+    .action(async (system: string | undefined, options: CampaignCommandOptions) => {
+      const { campaignCommand } = await import('./campaignCommand.ts');
+      const { campaignAll } = await import('./campaignAll.ts');
+      process.exitCode = await (system === undefined
+        ? campaignAll(options)
+        : campaignCommand(system, options));
+    });
+}
+
+const COMPATIBLE_SETTING: SettingDefinitions = {
+  compatible: {
+    takes: 'nothing',
+    about: 'hosts behave as in the original IronFleet',
+    otherwise: 'hosts are not restricted to that',
+  },
+};
+
+/** Merges the settings of all levels of a system. */
+const settingsOf = ({ hasOriginal, campaigns }: System): SettingDefinitions =>
+  Object.assign(
+    {},
+    hasOriginal && COMPATIBLE_SETTING,
+    ...campaigns.map(({ settings }) => settings),
+  );

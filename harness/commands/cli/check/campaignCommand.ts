@@ -1,0 +1,499 @@
+/** # The command `ironfleet campaign` */
+import { randomInt } from 'node:crypto';
+import { parse, resolve } from 'node:path';
+import { showCount } from '../../../../impl/commandLine/counts.ts';
+import { terminalText } from '../../../../impl/commandLine/terminalText.ts';
+import { UsageError } from '../../../../impl/commandLine/usageError.ts';
+import { exitCodeOf, stopSignal } from '../../../../impl/server/stopSignals.ts';
+import { prepareFile } from '../../../../impl/storage/outputFile.ts';
+import { historyOf } from '../../../evidence/record/recordHistory.ts';
+import type { OpenQueue } from '../../../queue/openQueue.ts';
+import type { FirstStatesJob } from '../../../registry/firstStatesThread.ts';
+import { loadSystem } from '../../../registry/load.ts';
+import { emptyTally } from '../../../search/campaign/batch.ts';
+import { type CampaignFailure, violationKey } from '../../../search/campaign/behaviour/failure.ts';
+import {
+  type CampaignHooks,
+  type CampaignRequest,
+  type CampaignResult,
+  runCampaign,
+} from '../../../search/campaign/campaign.ts';
+import { Corpus, type SavedFailure } from '../../../search/campaign/corpus.ts';
+import { explainFailure } from '../../../search/campaign/counterexamples/explainFailure.ts';
+import { timeLimit } from '../../../search/campaign/counterexamples/shrink.ts';
+import { failuresIn } from '../../../search/campaign/counterexamples/violationSet.ts';
+import { reproduceInCurrentWorld } from '../../../search/campaign/counterexamples/worldVersion.ts';
+import type { CampaignTally } from '../../../search/campaign/coverage/coverage.ts';
+import {
+  type CampaignOptions,
+  type CampaignSettings,
+  flagOf,
+} from '../../../search/campaign/generation/settings.ts';
+import { briefReport, report, reportJson, verdictOf } from '../../../search/campaign/report.ts';
+import type { AnyCampaignService, ProgramSupport } from '../../../search/campaign/services.ts';
+import { nodeVersionHint } from '../../../search/campaign/speed.ts';
+import { LiveCounts } from '../../../search/campaign/threads/liveCounts.ts';
+import { StopFlag } from '../../../search/campaign/threads/stopFlag.ts';
+import { ThreadPool } from '../../../search/campaign/threads/threadPool.ts';
+import type { FirstStatesResult } from '../../../search/explorer/firstStates.ts';
+import { isOfClass } from '../../../simulation/isOfClass.ts';
+import type { Level } from '../../../simulation/simulatedLevel.ts';
+import { Stopped } from '../../../simulation/supervision/stepTimeout.ts';
+import { Watchdog } from '../../../simulation/supervision/watchdog.ts';
+import { campaignAt, isModule, type System } from '../../../system/system.ts';
+import { makeReportFolder, writeReport } from '../../../views/report/writeReport.ts';
+import { printReport, printReportPath } from '../output/printReport.ts';
+import { showProgress } from '../output/progress.ts';
+import { writeResults } from '../output/writeResults.ts';
+import {
+  confirmFailures,
+  earlySaveCallbacks,
+  saveFailure,
+  showFailure,
+} from './campaignFailures.ts';
+import { annotationOf, writeJunitFile } from './ciReport.ts';
+
+export interface CampaignCommandOptions {
+  readonly level?: Level;
+  readonly runs?: number;
+  readonly time?: number;
+  readonly seed?: number;
+  readonly jobs?: number;
+  readonly queue?: string | true;
+  readonly hosts?: number;
+  readonly replicas?: number;
+  readonly steps?: number;
+  readonly compatible?: boolean;
+  readonly requireCoverage?: boolean;
+  readonly wrongSteps?: boolean;
+  readonly failureFile?: string;
+  readonly keepGoing?: boolean;
+  readonly guided?: boolean;
+  readonly corpus?: string;
+  readonly corpusSize?: number;
+  readonly report?: string;
+  readonly verbose?: boolean;
+  readonly ci?: boolean;
+  readonly junit?: string;
+  readonly json?: boolean;
+}
+
+type ResultPrinter = (request: CampaignRequest, result: CampaignResult) => void;
+
+/** Prints the report. On a terminal, a green campaign omits its tables unless `verbose` is set. */
+const reportPrinter =
+  ({ verbose }: CampaignCommandOptions): ResultPrinter =>
+  (request, result) => {
+    const isBrief = process.stdout.isTTY && !verbose && verdictOf(request, result) === 'green';
+    printReport((isBrief ? briefReport : report)(request, result));
+  };
+
+/** The result of a campaign that ran no behaviours, for example because a saved failure still fails. */
+const EMPTY_RESULT: CampaignResult = {
+  tally: emptyTally(),
+  failure: undefined,
+  never: [],
+  seconds: 0,
+  jobs: 0,
+};
+
+/** Runs a campaign and reports its result. Returns the exit code. */
+export async function campaignCommand(
+  nameOrPath: string,
+  options: CampaignCommandOptions,
+  printResult = reportPrinter(options),
+): Promise<number> {
+  const system = await loadSystem(nameOrPath);
+  const service = campaignOf(system, options.level);
+  const module = isModule(nameOrPath) ? resolve(nameOrPath) : undefined;
+  rejectOptionsOfOtherLevels(system, service, options);
+  const request = requestFor(service, module, options);
+  printNotes(...service.remarks(request.options));
+  const { name } = parse(nameOrPath);
+  const path = options.failureFile ?? `${name}.failure.json`;
+  const junit = options.junit ?? (options.ci ? `${name}.junit.xml` : undefined);
+  prepareOutputs(path, junit, options);
+  const corpus =
+    options.corpus === undefined
+      ? undefined
+      : openCorpus(options.corpus, service, request.options, options.corpusSize);
+  const knownFailures = corpus ? replayFailures(corpus, service) : [];
+  const skipRun = knownFailures.length > 0 && !request.keepGoing;
+  const queue = skipRun ? undefined : await queueFor(nameOrPath, options.queue);
+  const runResult = skipRun
+    ? EMPTY_RESULT
+    : await exploreAndRun(
+        { ...request, known: knownFailures.map(({ refusal }) => violationKey(refusal)) },
+        !options.json,
+        { service, queue, corpus, ...earlySaveCallbacks(path, module, corpus) },
+      );
+  queue?.requireWork(runResult);
+  // The explorer finds violations at the protocol level, whichever level the campaign runs.
+  const serviceOf = ({ level }: CampaignFailure): AnyCampaignService => campaignOf(system, level);
+  const newFailures = await confirmFailures(failuresIn(runResult), serviceOf);
+  const [failure, ...others] = [...newFailures, ...knownFailures];
+  const result = { ...runResult, failure, others };
+  const counterexample =
+    failure && (await showFailure(serviceOf(failure), failure, options.report !== undefined));
+  // The verdict describes the rerun whose steps are printed. A saved failure may have failed at another step.
+  const shown = {
+    ...result,
+    failure: failure && { ...failure, refusal: counterexample?.refusal ?? failure.refusal },
+  };
+  const signal = stopSignal();
+  if (signal.aborted) process.stderr.write(`Interrupted by ${signal.reason}; seen so far:\n`);
+  if (options.json) {
+    printReport(reportJson(request, result));
+  } else {
+    printResult(request, shown);
+    if (counterexample !== undefined) printReport(`\n${counterexample.text}`);
+  }
+  const hint = process.stderr.isTTY ? nodeVersionHint(result) : undefined;
+  printNotes(corpus?.writeError, corpus?.overflowWarning, hint);
+  if (options.ci) process.stderr.write(`${annotationOf(request, shown, counterexample)}\n`);
+  const isGreen = verdictOf(request, result) === 'green';
+  const isInterrupted = result.stoppedBy === 'signal' && failure === undefined;
+  const code = isInterrupted ? exitCodeOf(signal.reason) : isGreen ? 0 : 1;
+  return writeResults(
+    code,
+    ...failuresIn(result).map((each, index) => () => {
+      const written = saveFailure(path, module, each, index);
+      if (!options.json) printReport(`\n${written}`);
+    }),
+    () => {
+      if (options.report === undefined) return;
+      const history = historyOf(name, counterexample?.refusal);
+      const campaign = { request, result };
+      // A failure that does not reproduce has no behaviour to show.
+      const behaviour = failure?.repeats === false ? undefined : counterexample?.record;
+      printReportPath(writeReport(options.report, { behaviour, history, campaign }));
+    },
+    () => junit !== undefined && writeJunitFile(junit, request, shown, counterexample),
+    () => queue?.requireRedis(),
+  );
+}
+
+function printNotes(...notes: readonly (string | undefined)[]): void {
+  for (const note of notes) {
+    if (note !== undefined) process.stderr.write(`NOTE - ${note}\n`);
+  }
+}
+
+/** Throws a UsageError before the campaign starts if a requested output cannot be written. */
+function prepareOutputs(
+  failureFile: string,
+  junit: string | undefined,
+  options: CampaignCommandOptions,
+): void {
+  if (options.report !== undefined) makeReportFolder(options.report);
+  if (junit !== undefined) prepareFile(junit, 'the JUnit file');
+  try {
+    prepareFile(failureFile, 'a counterexample');
+  } catch (error) {
+    // Only warn about the default file: the user did not request it, and a green campaign does not write it.
+    if (options.failureFile !== undefined || !(error instanceof UsageError)) throw error;
+    process.stderr.write(`NOTE - ${error.message}; give another --failure-file\n`);
+  }
+}
+
+/** Opens the queue, if one was requested. Its code is loaded only then. */
+async function queueFor(
+  nameOrPath: string,
+  url: CampaignCommandOptions['queue'],
+): Promise<OpenQueue | undefined> {
+  if (url === undefined) return undefined;
+  const { openQueue } = await import('../../../queue/openQueue.ts');
+  return openQueue(url, nameOrPath);
+}
+
+/** Throws a UsageError if the options are invalid or contradict each other. */
+function requestFor(
+  service: AnyCampaignService,
+  module: string | undefined,
+  options: CampaignCommandOptions,
+): CampaignRequest {
+  const { runs, time, jobs, hosts, replicas, steps, compatible, requireCoverage } = options;
+  if (hosts !== undefined && replicas !== undefined && hosts !== replicas) {
+    throw new UsageError('--hosts and --replicas are the same, and cannot be different');
+  }
+  const campaignOptions: CampaignOptions = {
+    hosts: hosts ?? replicas,
+    steps,
+    compatible,
+    wrongSteps: options.wrongSteps,
+    settings: pickSettings(service, options),
+  };
+  const errors = service.objections(campaignOptions);
+  if (errors.length > 0) throw new UsageError(errors.join('; '));
+  return {
+    service: service.name,
+    module,
+    level: service.level,
+    options: campaignOptions,
+    seed: options.seed ?? randomInt(2 ** 31),
+    runs: runs ?? (time === undefined ? service.runs : undefined),
+    seconds: time,
+    jobs,
+    requireCoverage: requireCoverage ?? false,
+    usualRuns: service.runs,
+    specifiesOnlyPackets: service.specifiesOnlyPackets || undefined,
+    batch: service.programs?.batch,
+    keepGoing: options.keepGoing ?? options.corpus !== undefined,
+    guided: options.guided || options.corpus !== undefined,
+  };
+}
+
+function campaignOf(system: System, level: Level | undefined): AnyCampaignService {
+  try {
+    return campaignAt(system, level);
+  } catch (error) {
+    throw new UsageError((error as RangeError).message);
+  }
+}
+
+/** Throws a UsageError if an option applies only to another level of the system. */
+function rejectOptionsOfOtherLevels(
+  { campaigns }: System,
+  { level, settings }: AnyCampaignService,
+  options: object,
+): void {
+  const allSettings = campaigns.flatMap((other) => Object.keys(other.settings));
+  const unsupported = Object.keys(options).find(
+    (name) => allSettings.includes(name) && !Object.hasOwn(settings, name),
+  );
+  if (unsupported !== undefined)
+    throw new UsageError(`${flagOf(unsupported)} does not apply to the level ${level}`);
+}
+
+const pickSettings = ({ settings }: AnyCampaignService, options: object): CampaignSettings =>
+  Object.fromEntries(Object.entries(options).filter(([name]) => Object.hasOwn(settings, name)));
+
+interface RunContext {
+  readonly service: AnyCampaignService;
+  readonly queue?: OpenQueue | undefined;
+  readonly corpus?: Corpus | undefined;
+  readonly onFailure: NonNullable<CampaignHooks['onFailure']>;
+  readonly onInterim: CampaignHooks['onInterim'];
+}
+
+const RUNS_AFTER_IMPURITY = 100;
+
+/** Explores short behaviours, then runs random ones. A violation found by the explorer ends it, unless `keepGoing`. */
+async function exploreAndRun(
+  request: CampaignRequest,
+  showsProgress: boolean,
+  context: RunContext,
+): Promise<CampaignResult> {
+  const startedAt = performance.now();
+  const { programs } = context.service;
+  const { explored, failure, impurity } = await (programs
+    ? preparePrograms(programs, request, showsProgress)
+    : exploreFirst(request, showsProgress));
+  if (impurity !== undefined) {
+    // Look for a random behaviour that shows the impurity, because that can be replayed. Otherwise report the
+    // explorer's message.
+    const shortRequest = {
+      ...request,
+      runs: Math.min(request.runs ?? RUNS_AFTER_IMPURITY, RUNS_AFTER_IMPURITY),
+      keepGoing: false,
+    };
+    const result = await runWithProgress(shortRequest, showsProgress, context);
+    if (result.failure === undefined) throw new UsageError(impurity);
+    return result;
+  }
+  const elapsed = (performance.now() - startedAt) / 1_000;
+  const name = failure && violationKey(failure.refusal);
+  const { known = [], seconds } = request;
+  const newFailure = name === undefined || known.includes(name) ? undefined : failure;
+  if (newFailure !== undefined) {
+    context.onFailure(newFailure);
+    if (!request.keepGoing) {
+      context.queue?.close();
+      return { ...EMPTY_RESULT, seconds: elapsed, explored, failure: newFailure };
+    }
+  }
+  const remainingRequest = {
+    ...request,
+    known: name === undefined ? known : [...known, name],
+    // Random behaviours get at least half of the time limit.
+    seconds: seconds && Math.max(seconds / 2, seconds - elapsed),
+  };
+  const result = { ...(await runWithProgress(remainingRequest, showsProgress, context)), explored };
+  return newFailure === undefined
+    ? result
+    : { ...result, failure: newFailure, others: failuresIn(result) };
+}
+
+async function runWithProgress(
+  request: CampaignRequest,
+  showsProgress: boolean,
+  { queue, corpus, onFailure, onInterim }: RunContext,
+): Promise<CampaignResult> {
+  const startedAt = performance.now();
+  const seconds = (): number => (performance.now() - startedAt) / 1_000;
+  const { runs, seconds: limit } = request;
+  const progress = showProgress(`campaign ${request.service}`, runs ?? limit ?? 1, showsProgress);
+  let violations = 0;
+  const countFailure = (failure: CampaignFailure): void => {
+    violations++;
+    onFailure(failure);
+  };
+  const onProgress = (tally: CampaignTally, shrinking?: number, stepsPerSecond?: number): void => {
+    const rate = Math.round(stepsPerSecond ?? tally.steps / seconds());
+    const throughput = `${tally.behaviours} behaviours, ${rate} steps/s`;
+    const violationCount = violations === 0 ? undefined : `${violations} failed`;
+    const status = [violationCount, corpus?.writeError, queue?.summary, throughput]
+      .filter(Boolean)
+      .join('; ');
+    if (shrinking !== undefined) {
+      progress.update(undefined, `found a counterexample; shrinking it, ${shrinking} events left`);
+    } else if (stopSignal().aborted || seconds() > (limit ?? Number.POSITIVE_INFINITY)) {
+      progress.update(undefined, 'stopping');
+    } else {
+      progress.update(runs === undefined ? seconds() : tally.behaviours, status);
+    }
+  };
+  try {
+    // The first signal stops the campaign, which still reports its results.
+    const runnerFor = queue?.runnerFor;
+    const watch = {
+      onProgress,
+      onFailure: countFailure,
+      onInterim,
+      signal: stopSignal(),
+      runnerFor,
+      corpus,
+    };
+    return await runCampaign(request, watch);
+  } finally {
+    progress.stop();
+  }
+}
+
+// The corpus: opening it, and checking whether its saved failures still fail.
+
+const DEFAULT_CORPUS_BYTES = 16_000_000;
+
+/** Throws a UsageError if the folder cannot be used. */
+export function openCorpus(
+  folder: string,
+  service: AnyCampaignService,
+  options: CampaignOptions,
+  maxBytes = DEFAULT_CORPUS_BYTES,
+): Corpus {
+  const corpus = new Corpus(folder, service, options, maxBytes);
+  for (const note of corpus.warnings) log(`NOTE - ${note}`);
+  const { length } = corpus.behaviours;
+  if (length > 0) log(`Behaviours to replay from earlier campaigns: ${length}`);
+  return corpus;
+}
+
+/** Replays the failures that earlier campaigns found, and returns those that still fail. */
+export function replayFailures(
+  { failures }: Corpus,
+  service: AnyCampaignService,
+): readonly CampaignFailure[] {
+  const failing = failures.flatMap((each) => stillFailing(each, service) ?? []);
+  if (failures.length > 0) {
+    log(`Earlier failures that still reproduce: ${failing.length} of ${failures.length}`);
+  }
+  for (const { path, failure } of failing) log(`  ${path}: ${failure.refusal.clause}`);
+  return failing.map(({ failure }) => failure);
+}
+
+function stillFailing(saved: SavedFailure, service: AnyCampaignService): SavedFailure | undefined {
+  const { path } = saved;
+  try {
+    const { failure, isReproduced, note } = reproduceInCurrentWorld(service, saved.failure);
+    if (!isReproduced) log(`NOTE - ${path}: ${note}`);
+    return explainFailure(service, failure).refusal === undefined
+      ? undefined
+      : { ...saved, failure };
+  } catch (error) {
+    if (!(error instanceof UsageError)) throw error;
+    log(`NOTE - ${path} is not used: ${error.message}`);
+    return undefined;
+  }
+}
+
+const log = (line: string): void => void process.stderr.write(`${terminalText(line)}\n`);
+
+// The first phase of a campaign: a worker thread explores the states nearest to the initial ones.
+
+const NOTHING_EXPLORED: FirstStatesResult = { explored: [] };
+
+/** The fraction of a campaign's time limit that exploration may use. */
+const EXPLORE_TIME_SHARE = 0.5;
+
+/** A thread that makes no progress for this long is considered hung. The campaign then names the step that hangs. */
+const HANG_TIMEOUT_MS = 10_000;
+const HANG_TIMEOUT_AFTER_STOP_MS = 1_000;
+const POLL_MS = 100;
+
+/** Programs are not explored. Their files are prepared instead. */
+async function preparePrograms(
+  programs: ProgramSupport,
+  { service, seconds }: CampaignRequest,
+  showsProgress: boolean,
+): Promise<FirstStatesResult> {
+  const progress = showProgress(`campaign ${service}`, 1, showsProgress);
+  const timer = setInterval(
+    () => progress.update(undefined, 'preparing the files of programs'),
+    POLL_MS,
+  );
+  try {
+    await programs.prepare(timeLimit(seconds ?? Number.POSITIVE_INFINITY, stopSignal()));
+  } catch (error) {
+    if (!isOfClass(error, Stopped)) throw error;
+  } finally {
+    clearInterval(timer);
+    progress.stop();
+  }
+  return NOTHING_EXPLORED;
+}
+
+/** Returns an empty result for built-in systems, and if the exploration hangs or throws. */
+export async function exploreFirst(
+  { service, module, options, seconds }: CampaignRequest,
+  showsProgress: boolean,
+): Promise<FirstStatesResult> {
+  if (module === undefined) return NOTHING_EXPLORED;
+  const stop = new StopFlag();
+  const killThread = new AbortController();
+  const counts = new LiveCounts();
+  const pool = new ThreadPool<FirstStatesJob, FirstStatesResult>({
+    filename: new URL('../../../registry/firstStatesThread.js', import.meta.url).href,
+    name: 'exploreFirst',
+    threads: 1,
+  });
+  const progress = showProgress(`campaign ${service}`, 1, showsProgress);
+  const watchdog = new Watchdog(counts);
+  const timer = setInterval(() => {
+    if (stopSignal().aborted) stop.abort();
+    if (
+      counts.polls > 0
+      && watchdog.stalledMs() > (stop.aborted ? HANG_TIMEOUT_AFTER_STOP_MS : HANG_TIMEOUT_MS)
+    )
+      killThread.abort();
+    progress.update(
+      undefined,
+      `exploring the shortest behaviours, ${showCount(counts.steps)} states`,
+    );
+  }, POLL_MS);
+  const maxSeconds = seconds && EXPLORE_TIME_SHARE * seconds;
+  const task = { system: module, options, maxSeconds, stop: stop.shared, live: counts.shared };
+  try {
+    return await pool.run(task, { signal: killThread.signal });
+  } catch (error) {
+    // Campaigns can run systems that the explorer cannot, such as one with a function in a state.
+    if (!killThread.signal.aborted && !stopSignal().aborted) {
+      const reason = (error as Error).message.split('\n')[0];
+      process.stderr.write(`NOTE - The shortest behaviours were not explored first: ${reason}\n`);
+    }
+    return NOTHING_EXPLORED;
+  } finally {
+    clearInterval(timer);
+    progress.stop();
+    await pool.destroy();
+  }
+}

@@ -1,0 +1,134 @@
+/**
+ * # Saving and printing the failures of a campaign
+ *
+ * A signal may end a campaign at any time. So a failure is saved before it is shrunk, and it is run again to show its
+ * steps only if that does not delay the end.
+ */
+import { statSync } from 'node:fs';
+import { join, parse } from 'node:path';
+import { UsageError } from '../../../../impl/commandLine/usageError.ts';
+import { stopSignal } from '../../../../impl/server/stopSignals.ts';
+import {
+  type CampaignFailure,
+  writeFailureFile,
+} from '../../../search/campaign/behaviour/failure.ts';
+import type { Corpus } from '../../../search/campaign/corpus.ts';
+import {
+  explainFailure,
+  markIfFlaky,
+} from '../../../search/campaign/counterexamples/explainFailure.ts';
+import { headline } from '../../../search/campaign/report.ts';
+import type { AnyCampaignService } from '../../../search/campaign/services.ts';
+import { isOfClass } from '../../../simulation/isOfClass.ts';
+import {
+  AttemptTimeoutError,
+  runWithTimeout,
+  Stopped,
+} from '../../../simulation/supervision/stepTimeout.ts';
+
+/** The time limit for rerunning a behaviour after a signal. */
+const RERUN_MS = 1_500;
+
+/** Saves a failure in case the process is killed. The final write reports errors, and is the only one to a pipe. */
+function saveEarly(path: string, failure: CampaignFailure, module: string | undefined): void {
+  try {
+    if (statSync(path, { throwIfNoEntry: false })?.isFile() !== false)
+      writeFailureFile(path, failure, module);
+  } catch (error) {
+    if (!(error instanceof UsageError) && Object(error).syscall === undefined) throw error;
+  }
+}
+
+/** The callbacks that save failures while a campaign runs. */
+export function earlySaveCallbacks(
+  path: string,
+  module: string | undefined,
+  corpus: Corpus | undefined,
+) {
+  let hasFailure = false;
+  const onInterim = (failure: CampaignFailure): void => {
+    if (!hasFailure) saveEarly(path, failure, module);
+  };
+  const onFailure = (failure: CampaignFailure): void => {
+    onInterim(failure);
+    hasFailure = true;
+    corpus?.saveFailure(failure, module);
+  };
+  return { onInterim, onFailure };
+}
+
+/** Saves the campaign's failure number `index`. Returns a message with its path. */
+export function saveFailure(
+  firstPath: string,
+  module: string | undefined,
+  failure: CampaignFailure,
+  index: number,
+): string {
+  const { dir, name, ext } = parse(firstPath);
+  const path = index === 0 ? firstPath : join(dir, `${name}-${index + 1}${ext}`);
+  writeFailureFile(path, failure, module);
+  const prefix = index === 0 ? 'Written' : `${failure.refusal.clause}: written`;
+  const replayHint =
+    failure.repeats === false ? '' : `; see it again with: ironfleet replay ${path}`;
+  return `${prefix} to ${path}${replayHint}`;
+}
+
+/** The result of `rerun`, which runs the failure's behaviour again; undefined if a signal leaves no time for it. */
+async function unlessInterrupted<Result>(
+  { programs }: AnyCampaignService,
+  failure: CampaignFailure,
+  rerun: () => Result,
+): Promise<Result | undefined> {
+  const signal = stopSignal();
+  try {
+    if (programs === undefined) return signal.aborted ? runWithTimeout(RERUN_MS, rerun) : rerun();
+    if (!signal.aborted)
+      await programs.preload({ config: failure.config, plan: failure.plan }, signal);
+    return signal.aborted ? undefined : rerun();
+  } catch (error) {
+    if (error instanceof AttemptTimeoutError || isOfClass(error, Stopped)) return undefined;
+    throw error;
+  }
+}
+
+/** Reruns each failure, and marks those that do not reproduce. */
+export async function confirmFailures(
+  failures: readonly CampaignFailure[],
+  serviceOf: (failure: CampaignFailure) => AnyCampaignService,
+): Promise<readonly CampaignFailure[]> {
+  const results: CampaignFailure[] = [];
+  // In reverse order: the first failure is printed afterwards, and programs cache only their latest run.
+  for (const failure of failures.toReversed()) {
+    const service = serviceOf(failure);
+    const confirm = (): CampaignFailure => markIfFlaky(service, failure);
+    const checked = stopSignal().aborted
+      ? undefined
+      : await unlessInterrupted(service, failure, confirm);
+    results.unshift(checked ?? failure);
+  }
+  return results;
+}
+
+type ReplayedFailure = ReturnType<typeof explainFailure>;
+type FormattedFailure = Pick<ReplayedFailure, 'text' | 'refusal' | 'place'> &
+  Partial<ReplayedFailure>;
+
+/** Formats a failure with its steps or, after a signal, with only the message of its violation. */
+export async function showFailure(
+  service: AnyCampaignService,
+  failure: CampaignFailure,
+  explain: boolean,
+): Promise<FormattedFailure> {
+  const withSteps = await unlessInterrupted(service, failure, () =>
+    explainFailure(service, failure, false, explain),
+  );
+  if (withSteps !== undefined) return withSteps;
+  const text = [
+    headline(failure, service.usual, service.programs),
+    '',
+    failure.refusal.message,
+    '',
+    'Its steps are not shown, because the campaign was interrupted.',
+  ].join('\n');
+  return { text, refusal: failure.refusal, place: undefined };
+}

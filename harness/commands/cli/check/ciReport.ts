@@ -1,0 +1,215 @@
+/**
+ * # Results for continuous integration
+ *
+ * Produces a GitHub annotation, which appears beside the source line concerned, and a JUnit file, which nearly all CI
+ * services can read.
+ */
+import { existsSync, writeFileSync } from 'node:fs';
+import { dirname, join, relative, resolve } from 'node:path';
+import { terminalText } from '../../../../impl/commandLine/terminalText.ts';
+import { UsageError } from '../../../../impl/commandLine/usageError.ts';
+import type { CampaignFailure } from '../../../search/campaign/behaviour/failure.ts';
+import type { CampaignRequest, CampaignResult } from '../../../search/campaign/campaign.ts';
+import { locateText } from '../../../search/campaign/counterexamples/sourceLocation.ts';
+import { gapsIn } from '../../../search/campaign/coverage/gaps.ts';
+import { conclusion, uncheckedIn, verdictOf } from '../../../search/campaign/report.ts';
+
+/** One JUnit test case. */
+interface Check {
+  readonly name: string;
+  readonly outcome: 'passed' | 'failed' | 'skipped';
+  /** A short explanation, used unless the check passed. `details` is the full text. */
+  readonly text: string;
+  readonly details?: string | undefined;
+}
+
+/** A counterexample: its formatted steps, its violation, and the source location (`file:line`) of the clause. */
+export interface CounterexampleReport {
+  readonly text: string;
+  readonly refusal: Pick<CampaignFailure['refusal'], 'message'> | undefined;
+  readonly place: string | undefined;
+}
+
+/** The campaign's conclusion, followed by the message of the violation, if any. */
+const summaryOf = (
+  request: CampaignRequest,
+  result: CampaignResult,
+  counterexample: CounterexampleReport | undefined,
+): string =>
+  [conclusion(request, result), counterexample?.refusal?.message].filter(Boolean).join('\n');
+
+/** Returns one check for "every step is allowed", and one for each coverage goal. */
+function checksOf(
+  request: CampaignRequest,
+  result: CampaignResult,
+  counterexample: CounterexampleReport | undefined,
+): readonly Check[] {
+  const verdict = verdictOf(request, result);
+  const { never, stoppedBy, tally } = result;
+  const isMissed = verdict === 'incomplete' && never.length > 0 && stoppedBy !== 'signal';
+  const missed = new Set(never);
+  const met = Object.keys(tally.sometimes).filter((name) => !missed.has(name));
+  return [
+    {
+      name: 'every step is allowed at every boundary',
+      outcome: verdict === 'green' || isMissed ? 'passed' : 'failed',
+      text: summaryOf(request, result, counterexample),
+      details: counterexample?.text,
+    },
+    ...met.map((name): Check => ({ name, outcome: 'passed', text: '' })),
+    ...never.map(
+      (name): Check => ({
+        name,
+        outcome: isMissed ? 'failed' : 'skipped',
+        text: `This coverage goal was missed: ${name}`,
+      }),
+    ),
+    ...(verdict === 'refused' ? [] : gapsIn(tally.exercised)).map(
+      ({ text, isFatal }): Check => ({ name: text, outcome: isFatal ? 'failed' : 'skipped', text }),
+    ),
+  ];
+}
+
+/**
+ * Returns a line that GitHub turns into an annotation. It points to the violated clause, or else to the first missed
+ * coverage goal that is defined in the repository.
+ */
+export function annotationOf(
+  request: CampaignRequest,
+  result: CampaignResult,
+  counterexample?: CounterexampleReport,
+): string {
+  const { service, module } = request;
+  const isGreen = verdictOf(request, result) === 'green';
+  const hasGaps = result.never.length > 0 || uncheckedIn(result).length > 0;
+  const kind = !isGreen ? 'error' : hasGaps ? 'warning' : 'notice';
+  const locations = [
+    counterexample?.place,
+    ...result.never.map((name) => locateText(name, service)),
+  ];
+  const location = locations
+    .map((each) => locationInRepository(each, module))
+    .find((each) => each !== undefined);
+  const text = summaryOf(request, result, counterexample);
+  return formatAnnotation(kind, { ...location, title: `campaign ${service}` }, text);
+}
+
+/** GitHub decodes these, and no others. */
+const PERCENT_ESCAPES: Readonly<Record<string, string>> = {
+  '%': '%25',
+  '\r': '%0D',
+  '\n': '%0A',
+  ':': '%3A',
+  ',': '%2C',
+};
+const percentEncode = (text: string, characters: RegExp): string =>
+  text.replace(characters, (character) => PERCENT_ESCAPES[character] ?? character);
+
+function formatAnnotation(
+  kind: 'error' | 'warning' | 'notice',
+  properties: Readonly<Record<string, string>>,
+  text: string,
+): string {
+  const pairs = Object.entries(properties).map(
+    ([name, value]) => `${name}=${percentEncode(value, /[%\r\n:,]/g)}`,
+  );
+  return `::${kind} ${pairs.join(',')}::${percentEncode(terminalText(text), /[%\r\n]/g)}`;
+}
+
+/**
+ * Converts a location relative to the project into one relative to the repository root, where CI jobs normally run. The
+ * project may be in a subfolder. Returns `undefined` if the file is outside the repository.
+ */
+function locationInRepository(
+  location: string | undefined,
+  module = '.',
+): { readonly file: string; readonly line: string } | undefined {
+  const [, path = '', line = ''] = /^(.*):(\d+)$/.exec(location ?? '') ?? [];
+  if (path === '') return undefined;
+  const root = process.env['GITHUB_WORKSPACE'] ?? '.';
+  for (let folder = dirname(resolve(module, 'x')); ; folder = dirname(folder)) {
+    const file = relative(root, join(folder, path));
+    if (!file.startsWith('..') && existsSync(join(folder, path))) return { file, line };
+    if (folder === dirname(folder)) return undefined;
+  }
+}
+
+/** Throws a UsageError if the file cannot be written. */
+export function writeJunitFile(
+  path: string,
+  request: CampaignRequest,
+  result: CampaignResult,
+  counterexample?: CounterexampleReport,
+): void {
+  try {
+    writeFileSync(path, formatJunit(request, result, counterexample));
+  } catch (error) {
+    throw new UsageError(`could not write the JUnit file ${path}: ${(error as Error).message}`);
+  }
+}
+
+function formatJunit(
+  request: CampaignRequest,
+  result: CampaignResult,
+  counterexample: CounterexampleReport | undefined,
+): string {
+  const checks = checksOf(request, result, counterexample);
+  const count = (wanted: Check['outcome']): number =>
+    checks.filter(({ outcome }) => outcome === wanted).length;
+  const suite = formatAttributes({
+    name: `ironfleet campaign ${request.service}`,
+    tests: checks.length,
+    failures: count('failed'),
+    errors: 0,
+    skipped: count('skipped'),
+    time: result.seconds.toFixed(3),
+  });
+  const [first, ...others] = checks.map((check, index) =>
+    formatTestCase(check, request, index === 0 ? result.seconds : 0),
+  );
+  return [
+    '<?xml version="1.0" encoding="UTF-8"?>',
+    '<testsuites>',
+    `  <testsuite ${suite}>`,
+    first,
+    ...others,
+    '  </testsuite>',
+    '</testsuites>',
+    '',
+  ].join('\n');
+}
+
+const ELEMENT = { failed: 'failure', skipped: 'skipped' } as const;
+
+function formatTestCase(
+  { name, outcome, text, details = text }: Check,
+  { service, level }: CampaignRequest,
+  seconds: number,
+): string {
+  const head = formatAttributes({
+    classname: `${service}.${level}`,
+    name,
+    time: seconds.toFixed(3),
+  });
+  if (outcome === 'passed') return `    <testcase ${head}/>`;
+  const [message = ''] = text.split('\n', 1);
+  const element = ELEMENT[outcome];
+  const content = `<${element} ${formatAttributes({ message })}>${escapeXml(details)}</${element}>`;
+  return `    <testcase ${head}>${content}</testcase>`;
+}
+
+const formatAttributes = (values: Readonly<Record<string, string | number>>): string =>
+  Object.entries(values)
+    .map(([name, value]) => `${name}="${escapeXml(String(value)).replaceAll('\n', '&#10;')}"`)
+    .join(' ');
+
+const ENTITIES: Readonly<Record<string, string>> = {
+  '&': '&amp;',
+  '<': '&lt;',
+  '>': '&gt;',
+  '"': '&quot;',
+};
+
+/** XML has no way to write control characters, so they are shown as on a terminal. */
+const escapeXml = (text: string): string =>
+  terminalText(text).replace(/[&<>"]/g, (character) => ENTITIES[character] ?? character);

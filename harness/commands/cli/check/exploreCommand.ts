@@ -1,0 +1,152 @@
+/** # The command `ironfleet explore` */
+import { showCount } from '../../../../impl/commandLine/counts.ts';
+import { loadExploration } from '../../../registry/load.ts';
+import type { CampaignSettings } from '../../../search/campaign/generation/settings.ts';
+import type { ExploreOptions } from '../../../search/explorer/engine/breadthFirst.ts';
+import type { ExploredInstance } from '../../../search/explorer/exploration.ts';
+import { exploreInstance, hasCounterexample } from '../../../search/explorer/exploreInstance.ts';
+import { exploreUntilViolation } from '../../../search/explorer/exploreUntilViolation.ts';
+import {
+  counterexampleRecord,
+  findingsOf,
+  type InstanceFindings,
+} from '../../../search/explorer/results/findings.ts';
+import { combinedJson, summary } from '../../../search/explorer/results/systemReport.ts';
+import { LIST } from '../../../search/explorer/withMutations.ts';
+import { writeResults } from '../output/writeResults.ts';
+import { prepareViews, writeViews } from '../output/writeViews.ts';
+import type { ExploreCommandOptions } from './exploreCommandOptions.ts';
+import { checksOf, exploreInParallel, TimeBudget } from './exploreInParallel.ts';
+import { exploreWithProgress } from './exploreProgress.ts';
+
+/** Explores the instances of a system and reports the results. Returns the exit code. */
+export async function exploreCommand(
+  nameOrPath: string,
+  options: ExploreCommandOptions,
+): Promise<number> {
+  const { name, exploration } = await loadExploration(nameOrPath);
+  const { settings, mistakes, note } = exploration;
+  const entries = Object.entries(options).filter(([option]) => Object.hasOwn(settings, option));
+  const chosenSettings = Object.fromEntries(entries) as CampaignSettings;
+  const isMutant = mistakes !== undefined && chosenSettings['wrong'] !== undefined;
+  if (isMutant && chosenSettings['wrong'] === LIST) {
+    process.stdout.write(`${options.json ? JSON.stringify(mistakes) : mistakes.join('\n')}\n`);
+    return 0;
+  }
+  // Reading the signal starts hang detection, so a function that never returns is noticed from here on.
+  options.signal.aborted;
+  const instances = exploration.instances(chosenSettings);
+  const { json = false, signal, jobs, report: folder } = options;
+  prepareViews(options);
+  const results: InstanceFindings[] = [];
+  const startedAt = performance.now();
+  const onResult = (result: InstanceFindings): void => {
+    const isKnown = results.some(({ about }) => about.join() === result.about.join());
+    results.push(result);
+    if (!json) process.stdout.write(`${isKnown ? result.shortReport : result.report}\n\n`);
+  };
+  const time = new TimeBudget(options.maxSeconds);
+  let startedCount = 0;
+  /** Returns `undefined` if the time ran out, or a signal arrived, before the search started. */
+  const exploreOne = (
+    instance: ExploredInstance,
+    maxStates = options.maxStates,
+    pending = 1,
+  ): InstanceFindings | undefined => {
+    const maxSeconds = time.share(pending);
+    if (startedCount++ > 0 && (signal.aborted || maxSeconds === 0)) return undefined;
+    const search = (bounds: ExploreOptions) =>
+      exploreInstance(instance, { ...bounds, ...checksOf(options) });
+    return findingsOf(name, exploreWithProgress({ ...options, maxStates, maxSeconds }, search));
+  };
+  if (isMutant) {
+    for (const result of exploreUntilViolation(instances, options.maxStates, exploreOne))
+      onResult(result);
+  } else if (Math.min(jobs, instances.length) > 1) {
+    const task = { system: nameOrPath, settings: chosenSettings, instances: instances.length };
+    await exploreInParallel(task, { ...options, time }, onResult);
+  } else {
+    for (const [index, instance] of instances.entries()) {
+      const result = exploreOne(instance, options.maxStates, instances.length - index);
+      if (result === undefined) break;
+      onResult(result);
+    }
+  }
+  const hasViolation = results.some(({ figures }) => hasCounterexample(figures));
+  const names = new Set(results.map(({ figures }) => figures.instance.name));
+  const unexplored = {
+    // Once a mutant is killed, the remaining instances are not needed.
+    notBegun:
+      isMutant && hasViolation
+        ? []
+        : instances.flatMap((instance) => (names.has(instance.name) ? [] : [instance.name])),
+    leftOut: exploration.leftOut?.(chosenSettings) ?? 0,
+  };
+  const mutantSurvived = isMutant && !hasViolation && isExhaustive(results, unexplored);
+  const seconds = (performance.now() - startedAt) / 1_000;
+  const report = json
+    ? formatJson(results, unexplored)
+    : formatSummary(results, unexplored, mutantSurvived ? MUTANT_SURVIVED : note, seconds);
+  process.stdout.write(`${report}\n`);
+  return writeResults(hasViolation ? 1 : 0, () => {
+    if (folder !== undefined || options.export !== undefined)
+      writeCounterexamples(results, options);
+  });
+}
+
+/** The names of instances that were not started, and the number of omitted combinations of settings. */
+interface Unexplored {
+  readonly notBegun: readonly string[];
+  readonly leftOut: number;
+}
+
+const isExhaustive = (
+  results: readonly InstanceFindings[],
+  { notBegun, leftOut }: Unexplored,
+): boolean =>
+  notBegun.length + leftOut === 0
+  && results.every(({ figures: { found } }) =>
+    found.bounds.every(({ bound }) => bound === 'constraint'),
+  );
+
+const formatJson = (
+  results: readonly InstanceFindings[],
+  { notBegun, leftOut }: Unexplored,
+): string =>
+  JSON.stringify({
+    ...combinedJson(
+      results.map(({ figures }) => figures),
+      results.map((result) => result.json),
+      notBegun,
+    ),
+    ...(leftOut > 0 && { leftOut }),
+  });
+
+function formatSummary(
+  results: readonly InstanceFindings[],
+  { notBegun, leftOut }: Unexplored,
+  note: string | undefined,
+  seconds: number,
+): string {
+  const omittedNote = `${showCount(leftOut)} more combinations of settings are too many to explore; choose some`;
+  return summary(
+    results.map(({ figures }) => figures),
+    { notBegun, missing: leftOut > 0 ? [omittedNote] : [], note, seconds },
+  );
+}
+
+const MUTANT_SURVIVED =
+  'This mutant survives in all of these small instances. Campaigns try larger ones, with other settings.';
+
+/** Writes an HTML report for each counterexample, and exports only the first. */
+function writeCounterexamples(
+  results: readonly InstanceFindings[],
+  options: Pick<ExploreCommandOptions, 'report' | 'export'>,
+): void {
+  const records = results.flatMap((result) => counterexampleRecord(result) ?? []);
+  for (const [index, record] of records.entries()) {
+    writeViews(record, index === 0 ? options : { ...options, export: undefined });
+  }
+  if (records.length > 0) return;
+  process.stderr.write('No violation was found, so there is no counterexample to show\n');
+}

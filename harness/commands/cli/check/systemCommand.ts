@@ -1,0 +1,153 @@
+/**
+ * # Commands with a system argument
+ *
+ * Such as `ironfleet campaign sht` or `ironfleet campaign ./ring.ts`. Without a system, the help lists the options that
+ * all systems share. With one, it also lists that system's options.
+ */
+import { type Command, InvalidArgumentError, Option } from 'commander';
+import { byteCount, milliseconds } from '../../../../impl/commandLine/quantity.ts';
+import { UsageError } from '../../../../impl/commandLine/usageError.ts';
+import { builtInSystems, NAMED_SYSTEMS, SYSTEMS } from '../../../registry/registry.ts';
+import { flagOf, type SettingDefinitions } from '../../../search/campaign/generation/settings.ts';
+import { isModule, type System } from '../../../system/system.ts';
+import { optionValue } from '../keyValueArguments.ts';
+import { delegatesToWorker } from '../thread.ts';
+
+export interface SystemCommand {
+  readonly name: string;
+  readonly description: string;
+  /** The options that a system adds. */
+  settings?(system: System): SettingDefinitions | Promise<SettingDefinitions>;
+  /** Additional help text for a system. */
+  help?(system: System): Promise<string | undefined>;
+  /**
+   * True if the command runs in a worker thread. Then only the worker loads the system and knows its options; the main
+   * thread forwards all arguments.
+   */
+  readonly inThread: boolean;
+  /** True if the system is optional. Without it, the command runs all built-in systems. */
+  readonly forAll?: boolean;
+  /** Flags that a system's setting replaces, because an earlier release allowed settings of these names. */
+  readonly overridableFlags?: readonly string[];
+}
+
+/** Adds the command. Its action gets the system's name or path, and the options. */
+export function addSystemCommand(program: Command, definition: SystemCommand): Command {
+  const { name, description, inThread, forAll = false } = definition;
+  const command = program
+    .command(name)
+    .description(description)
+    .argument(forAll ? '[system]' : '<system>');
+  command.addHelpText('after', `\n${listOfSystems(definition)}`);
+  program.hook('preSubcommand', async (_, subcommand) => {
+    if (subcommand !== command) return;
+    const args = process.argv.slice(process.argv.indexOf(name) + 1);
+    const nameOrPath = findSystemArgument(command, args);
+    if (nameOrPath === undefined) return;
+    if (inThread && delegatesToWorker()) {
+      command.allowUnknownOption().allowExcessArguments().helpOption(false);
+    } else {
+      const { loadSystem } = await import('../../../registry/load.ts');
+      await addSystemOptions(command, definition, await loadSystem(nameOrPath), args);
+    }
+  });
+  return command;
+}
+
+const RSL_CAMPAIGN_ROW = [
+  'rsl, kv, store',
+  'Multi-Paxos, and the servers of its stores as whole programs',
+] as const;
+
+function listOfSystems({ name: command, settings }: SystemCommand): string {
+  const rows = [
+    ...Object.entries(SYSTEMS).map(([name, { about }]) =>
+      command === 'campaign' && name === 'rsl' ? RSL_CAMPAIGN_ROW : ([name, about] as const),
+    ),
+    ['./ring.ts', 'your own: a module that exports a system'] as const,
+  ];
+  const width = Math.max(...rows.map(([name]) => name.length));
+  return [
+    'Systems:',
+    ...rows.map(([name, about]) => `  ${name.padEnd(width)}  ${about}`),
+    ...(settings ? [`For a system's own options: ironfleet ${command} rsl --help`] : []),
+  ].join('\n');
+}
+
+const hasFlag = ({ long, short }: Option, flag: string | undefined): boolean =>
+  flag !== undefined && (flag === long || flag === short);
+
+/** Finds the system among the arguments. It may appear between options that are known only once it is loaded. */
+function findSystemArgument(command: Command, args: readonly string[]): string | undefined {
+  const positionals = args.filter((arg, index) => {
+    const previousOption = command.options.find((option) => hasFlag(option, args[index - 1]));
+    return !arg.startsWith('-') && !previousOption?.required && !previousOption?.optional;
+  });
+  return (
+    positionals.find((word) => Object.hasOwn(NAMED_SYSTEMS, word) || isModule(word))
+    ?? positionals[0]
+  );
+}
+
+async function addSystemOptions(
+  command: Command,
+  { settings = () => ({}), help, overridableFlags = [] }: SystemCommand,
+  system: System,
+  args: readonly string[],
+): Promise<void> {
+  const group = `Options of ${system.name}:`;
+  for (const option of optionsFor(await settings(system))) {
+    if (overridableFlags.some((flag) => hasFlag(option, flag))) {
+      // Commander has no method that removes an option.
+      Object.assign(command, {
+        options: command.options.filter((other) => !hasFlag(other, option.long)),
+      });
+    } else if (command.options.some((other) => hasFlag(other, option.long))) {
+      throw new UsageError(
+        `${system.name} has a setting with the flag ${option.long}, which \`${command.name()}\` has already; rename the setting`,
+      );
+    }
+    command.addOption(option.helpGroup(group));
+  }
+  const systemHelp = await help?.(system);
+  if (systemHelp !== undefined) command.addHelpText('after', `\n${systemHelp}`);
+  const unknown = args
+    .filter((arg) => arg.startsWith('--'))
+    .map((arg) => arg.split('=', 1)[0] ?? '')
+    .find((flag) => flag !== '--help' && !command.options.some((option) => hasFlag(option, flag)));
+  if (unknown === undefined) return;
+  for (const other of await builtInSystems()) {
+    if (!optionsFor(await settings(other)).some((option) => hasFlag(option, unknown))) continue;
+    throw new UsageError(
+      `${unknown} is an option of ${other.name}; ${system.name} does not have it`,
+    );
+  }
+}
+
+/** Passes plain integers through unchecked, so that the system can reject them with its own message. */
+const numberOr =
+  (read: (text: string) => number) =>
+  (text: string): number =>
+    /^-?\d+$/.test(text) ? Number(text) : read(text);
+
+const NUMBER_PARSERS = {
+  count: numberOr(() => {
+    throw new InvalidArgumentError('It must be a whole number.');
+  }),
+  ms: numberOr(optionValue(milliseconds(0))),
+  bytes: numberOr(optionValue(byteCount(0, Number.MAX_SAFE_INTEGER))),
+};
+
+const optionsFor = (settings: SettingDefinitions): readonly Option[] =>
+  Object.entries(settings).flatMap(([name, { takes, about, otherwise }]) => {
+    const flag = flagOf(name);
+    if (takes === 'nothing') {
+      const negatedFlag = flag.replace('--', '--no-');
+      return [
+        new Option(flag, about),
+        ...(otherwise === undefined ? [] : [new Option(negatedFlag, otherwise)]),
+      ];
+    }
+    const option = new Option(`${flag} <${takes}>`, about);
+    return [takes === 'name' ? option : option.argParser(NUMBER_PARSERS[takes])];
+  });

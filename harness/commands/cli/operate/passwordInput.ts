@@ -1,0 +1,61 @@
+/** # Reading a password from standard input */
+import { createInterface } from 'node:readline';
+import { Writable } from 'node:stream';
+import { passwordWarning, stripBomAndNewline } from '../../../../impl/commandLine/typedPassword.ts';
+import { printWarning, type Warn } from '../../../../impl/commandLine/typedPath.ts';
+import { UsageError } from '../../../../impl/commandLine/usageError.ts';
+
+const MAX_BYTES = 1024 * 1024;
+
+/** Reads the first line of the input, without echo on a terminal. */
+export async function readPassword(
+  input: AsyncIterable<Buffer> & { readonly isTTY?: boolean } = process.stdin,
+  warn: Warn = printWarning,
+): Promise<string> {
+  const text = input.isTTY ? await readFromTerminal() : await readFirstLine(input);
+  const [password = '', ...rest] = stripBomAndNewline(text).split(/[\r\n]/);
+  const hasMore = rest.join('').trim() !== '';
+  if (password === '') {
+    throw new UsageError(
+      hasMore
+        ? 'The first line of the input is empty; the password must be on that line'
+        : 'The password is empty; --none removes a password',
+    );
+  }
+  if (hasMore) warn('The input has several lines. Only the first is the password');
+  const warning = passwordWarning(password);
+  if (warning !== undefined) warn(warning);
+  return password;
+}
+
+async function readFromTerminal(): Promise<string> {
+  const { stdin: input, stderr } = process;
+  stderr.write('Password: ');
+  const output = new Writable({ write: (_chunk, _encoding, done) => done() });
+  const lines = createInterface({ input, output, terminal: true });
+  const { value = '' } = await lines[Symbol.asyncIterator]().next();
+  lines.close();
+  stderr.write('\n');
+  return value;
+}
+
+/** Reads up to the first line break, plus the rest of that chunk. Does not wait for EOF: a pipe may stay open. */
+async function readFirstLine(input: AsyncIterable<Buffer>): Promise<string> {
+  let bytes = Buffer.alloc(0);
+  for await (const chunk of input) {
+    bytes = Buffer.concat([bytes, chunk]);
+    if (/[\r\n]/.test(decode(bytes))) break;
+    if (bytes.length > MAX_BYTES) throw new UsageError('The input is too long for a password');
+  }
+  return decode(bytes);
+}
+
+/** Detects UTF-16 by its byte-order mark, or by the zero byte of a leading Latin-1 character. */
+function decode(bytes: Buffer): string {
+  const [first, second] = bytes;
+  const isLittleEndian = (first === 0xff && second === 0xfe) || (second === 0 && bytes.length > 3);
+  const isBigEndian = (first === 0xfe && second === 0xff) || (first === 0 && bytes.length > 3);
+  if (!isLittleEndian && !isBigEndian) return bytes.toString();
+  const pairs = Buffer.from(bytes.subarray(0, bytes.length - (bytes.length % 2)));
+  return (isBigEndian ? pairs.swap16() : pairs).toString('utf16le');
+}

@@ -1,0 +1,83 @@
+import type { Command } from 'commander';
+import { showCount } from '../../../../impl/commandLine/counts.ts';
+import type { TraceProgress, TraceReport } from '../../../evidence/trace/checkTraces.ts';
+import { printReport } from '../output/printReport.ts';
+import type { ProgressDisplay } from '../output/progress.ts';
+import { inThread } from '../thread.ts';
+
+const HELP = `
+Servers started with trace=FILE record every step. Given the traces of all servers
+of a service, this checks that what they did is allowed at every boundary.
+
+Examples:
+  $ ironfleet check-trace server1.trace server2.trace server3.trace
+  $ ironfleet check-trace ./poll.ts poll1.trace poll2.trace poll3.trace
+
+A module exports a system, or passes a class to defineServer. It may also export
+the \`application\` that the class is meant to implement.
+
+The exit code is 0 if every step is allowed; 1 for a violation, a modified trace,
+or if no host took a step; and 2 for wrong usage, such as a missing trace.`;
+
+interface Options {
+  readonly allowTorn?: boolean;
+  readonly json?: boolean;
+  readonly report?: string;
+  readonly export?: string;
+}
+
+export function register(program: Command): void {
+  program
+    .command('check-trace')
+    .description('check the traces of real servers at every boundary')
+    .argument('<file...>', 'one trace per server; for your own system, put its module first')
+    .option('--allow-torn', 'ignore an incomplete last line')
+    .option('--report <folder>', 'write an HTML report of the behaviour')
+    .option('--export <path>', 'export it for another tool, as `ironfleet replay` does')
+    .option('--json', 'print the result as one line of JSON')
+    .addHelpText('after', HELP)
+    .action(async (args, options) => {
+      process.exitCode = await inThread(() => run(args, options));
+    });
+}
+
+async function run(args: readonly string[], options: Options): Promise<number> {
+  const { allowTorn, json, report: folder } = options;
+  const { systemsOf } = await import('../../../registry/load.ts');
+  const { checkTracesOf } = await import('../../../evidence/trace/checkTraces.ts');
+  const { describeReport, reportJson, verdictOf } = await import(
+    '../../../evidence/trace/report.ts'
+  );
+  const { writeResults } = await import('../output/writeResults.ts');
+  const { prepareViews, writeViews } = await import('../output/writeViews.ts');
+  const { systems, files } = await systemsOf(args);
+  prepareViews(options);
+  const isRecorded = folder !== undefined || options.export !== undefined;
+  const services = Object.assign({}, ...systems.map(({ traces }) => traces));
+  const progress = await traceProgress(!json);
+  let report: TraceReport;
+  try {
+    report = checkTracesOf(services, files, allowTorn, progress.update, undefined, isRecorded);
+  } finally {
+    progress.stop();
+  }
+  printReport(json ? reportJson(report) : describeReport(report));
+  return writeResults(verdictOf(report) === 'legal' ? 0 : 1, () => {
+    const { serviceType, record } = report;
+    if (record === undefined) return;
+    const { name } = systems.find(({ traces = {} }) => serviceType in traces) ?? {};
+    writeViews({ ...record, system: name ?? record.system }, options);
+  });
+}
+
+/** Creates a progress bar that appears with the first update. Only long traces produce updates. */
+async function traceProgress(enabled: boolean) {
+  const { showProgress } = await import('../output/progress.ts');
+  let bar: ProgressDisplay | undefined;
+  const update: TraceProgress = (bytes, total, steps) => {
+    // The total size of a pipe is unknown.
+    bar ??= showProgress('check-trace', total, enabled && total > 0);
+    bar.update(bytes, `${showCount(steps)} steps`);
+  };
+  return { update, stop: () => bar?.stop() };
+}

@@ -1,0 +1,54 @@
+import { type Command, InvalidArgumentError, Option } from 'commander';
+import { inThread } from '../thread.ts';
+import type { ReplayOptions } from './replayCommand.ts';
+
+function parsePort(text: string): number {
+  if (/^\d{1,5}$/.test(text) && Number(text) <= 65_535) return Number(text);
+  throw new InvalidArgumentError('It must be a number from 0 to 65535.');
+}
+
+export function register(program: Command): void {
+  program
+    .command('replay')
+    .description('replay a counterexample, step by step')
+    .argument('<file>', 'a failure file that a campaign wrote, or an ITF trace')
+    .option('--system <module>', 'the module of the system, if it has moved')
+    .addOption(
+      new Option(
+        '--level <level>',
+        "the level that follows a model's trace: implementation or protocol",
+      ).choices(['impl', 'protocol']),
+    )
+    .option('--full', 'replay the behaviour as it was found, not the shrunk one')
+    .option('--report <folder>', 'write an HTML report of the behaviour')
+    .option('--export <path>', 'export it for another tool; the file extension selects the format')
+    .option('--json', 'print the outcome as one line of JSON')
+    .option('--inspect [step]', 'stop programs in a debugger, at this step or the violating one')
+    .option('--inspect-port <port>', 'debugger port on 127.0.0.1: 9229, or 0 for any', parsePort)
+    .addHelpText(
+      'after',
+      `
+The file records the system, the level, and everything else that a replay needs.
+
+Export formats, to draw or analyse a behaviour with other tools:
+  --export why.mmd       a Mermaid sequence diagram, for Markdown
+  --export why.log       a log that ShiViz reads directly. Its pattern is
+                         (?<event>.*)\\n(?<host>\\S*) (?<clock>{.*})
+  --export why.itf.json  an ITF trace, for TLA+ and Quint tools
+
+A system can follow the trace of a model, as \`quint run --mbt --out-itf\`, Apalache
+(ITF) or TLC (\`-dumpTrace json\`) write it: its hosts take the same steps, and their
+states are compared. For an example see harness/README.md.
+
+  $ ironfleet replay trace.itf.json --system ./twoPhase.ts
+
+The exit code is 1 if the violation still occurs or the behaviour diverges from
+the trace, 0 if every step is allowed now, and 2 for wrong usage.`,
+    )
+    .action(async (file: string, options: ReplayOptions) => {
+      process.exitCode = await inThread(async () => {
+        const { replayCommand } = await import('./replayCommand.ts');
+        return replayCommand(file, options);
+      });
+    });
+}

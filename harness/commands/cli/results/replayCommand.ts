@@ -1,0 +1,214 @@
+/** # The command `ironfleet replay`: prints a counterexample step by step */
+import { existsSync } from 'node:fs';
+import { dirname, relative, resolve } from 'node:path';
+import { UsageError } from '../../../../impl/commandLine/usageError.ts';
+import { historyOf } from '../../../evidence/record/recordHistory.ts';
+import { transcriptOf } from '../../../evidence/record/transcript.ts';
+import { loadSystem } from '../../../registry/load.ts';
+import { NAMED_SYSTEMS } from '../../../registry/registry.ts';
+import {
+  type CampaignFailure,
+  parseFailure,
+  readFailureJson,
+} from '../../../search/campaign/behaviour/failure.ts';
+import { explainFailure } from '../../../search/campaign/counterexamples/explainFailure.ts';
+import { reproduceInCurrentWorld } from '../../../search/campaign/counterexamples/worldVersion.ts';
+import { formatStepTable } from '../../../search/campaign/report.ts';
+import type { AnyCampaignService } from '../../../search/campaign/services.ts';
+import type { Level } from '../../../simulation/simulatedLevel.ts';
+import { campaignAt, isModule, type System } from '../../../system/system.ts';
+import { isItf, reproductionIn } from '../../../views/export/modelTrace.ts';
+import {
+  findDivergence,
+  followTrace,
+  formatDivergence,
+} from '../../../views/export/replayTrace.ts';
+import { convertTlcTrace } from '../../../views/export/tlcTrace.ts';
+import { printReport } from '../output/printReport.ts';
+import { writeResults } from '../output/writeResults.ts';
+import { prepareViews, writeViews } from '../output/writeViews.ts';
+
+export interface ReplayOptions {
+  readonly system?: string;
+  readonly level?: Level;
+  readonly full?: boolean;
+  readonly report?: string;
+  readonly export?: string;
+  readonly json?: boolean;
+  readonly inspect?: string | true;
+  readonly inspectPort?: number;
+}
+
+export async function replayCommand(path: string, options: ReplayOptions): Promise<number> {
+  prepareViews(options);
+  const content = convertTlcTrace(path, readFailureJson(path));
+  const isTrace = isItf(content);
+  const reproduction = isTrace ? reproductionIn(content) : content;
+  const saved = reproduction === undefined ? undefined : parseFailure(path, reproduction);
+  checkInspect(path, saved, options);
+  if (saved === undefined) return replayModel(path, content, options);
+  const system = options.system ?? systemOf(path, saved);
+  const service = campaignOf(await loadSystem(system), saved);
+  const { failure, isReproduced, note } = reproduceInCurrentWorld(service, saved, options.full);
+  const explain = options.report !== undefined || options.export !== undefined;
+  const {
+    text,
+    refusal,
+    story: steps,
+    record,
+  } = explainFailure(service, failure, options.full, explain);
+  if (!isReproduced && refusal === undefined) {
+    printReport(options.json ? JSON.stringify({ verdict: 'unrepeatable', note }) : `${note}`);
+    return 1;
+  }
+  const divergence = isTrace ? findDivergence(path, content, record) : undefined;
+  if (options.json) {
+    const { boundary, clause, message } = refusal ?? {};
+    const verdict = refusal === undefined ? 'allowed' : 'refused';
+    printReport(
+      JSON.stringify({
+        verdict,
+        boundary,
+        clause,
+        message,
+        story: steps,
+        parting: divergence,
+        note,
+      }),
+    );
+  } else {
+    printReport(note === undefined ? text : `${text}\n\n${note}`);
+    if (isTrace)
+      printReport(`\n${divergence ? formatDivergence(divergence) : 'This matches the trace.'}`);
+  }
+  const history = historyOf(service.name, refusal);
+  const code = refusal === undefined && divergence === undefined ? 0 : 1;
+  const exitCode = writeResults(code, () =>
+    writeViews(record, options, reproductionOf(failure, system, options), history),
+  );
+  const { inspect: step, inspectPort: port = INSPECT_PORT } = options;
+  if (step !== undefined) {
+    const log = (lines: string): void => void process.stderr.write(`\n${lines}\n`);
+    const inspection = { step: step === true ? undefined : step, port, log };
+    service.programs?.inspect({ config: record.config, plan: failure.plan }, inspection);
+  }
+  return exitCode;
+}
+
+/** The default port of Node's inspector. */
+const INSPECT_PORT = 9_229;
+
+function checkInspect(
+  path: string,
+  failure: CampaignFailure | undefined,
+  options: ReplayOptions,
+): void {
+  const { inspect, inspectPort } = options;
+  if (inspect === undefined && inspectPort !== undefined)
+    throw new UsageError('--inspect-port needs --inspect');
+  if (typeof inspect === 'string' && !/^\d+(?:\.\d+)?$/.test(inspect))
+    throw new UsageError(`--inspect takes a step, such as 12 or 12.1, and not "${inspect}"`);
+  if (inspect !== undefined && failure?.level !== 'program') {
+    throw new UsageError(
+      `--inspect is for failures of whole programs, and ${path} is not one; --report shows the state of its hosts at each step`,
+    );
+  }
+}
+
+/** Returns the failure to embed in an exported trace for replay. Its module path is relative to the export folder. */
+function reproductionOf(
+  { foundIn, schedule, ...failure }: CampaignFailure,
+  system: string,
+  { export: path = '', full = false }: ReplayOptions,
+): CampaignFailure {
+  return {
+    ...failure,
+    ...(full ? foundIn !== undefined && { config: foundIn } : { schedule }),
+    ...(isModule(system) && { module: relative(dirname(resolve(path)), resolve(system)) }),
+  };
+}
+
+/**
+ * Returns the name or module path of the failure's system. A module is resolved against the failure file's folder, then
+ * against the working directory. Throws a UsageError if it is not found.
+ */
+function systemOf(path: string, { service, module }: CampaignFailure): string {
+  if (module === undefined && Object.hasOwn(NAMED_SYSTEMS, service)) return service;
+  const modulePath =
+    module === undefined
+      ? undefined
+      : [resolve(dirname(path), module), resolve(module)].find((file) => existsSync(file));
+  if (modulePath !== undefined) return modulePath;
+  const problem = module === undefined ? 'is not built in' : `is not in ${module} any more`;
+  throw new UsageError(
+    `${path} belongs to the system "${service}", which ${problem}; give its module: --system ./ring.ts`,
+  );
+}
+
+function campaignOf(system: System, { level }: CampaignFailure): AnyCampaignService {
+  try {
+    return campaignAt(system, level);
+  } catch (error) {
+    throw new UsageError(`in the failure file, ${(error as RangeError).message}`);
+  }
+}
+
+/** Only this many steps at the end of a trace are printed. */
+const MAX_PRINTED_STEPS = 60;
+
+/** `ironfleet replay` of a model's trace: the system takes the same steps. */
+export async function replayModel(
+  path: string,
+  content: unknown,
+  options: ReplayOptions,
+): Promise<number> {
+  const { system, level, json } = options;
+  if (system === undefined) {
+    throw new UsageError(`${path} is the trace of a model; specify its system: --system ./mine.ts`);
+  }
+  const {
+    record,
+    refusal,
+    parting: divergence,
+    compared,
+    others: unmatched,
+  } = followTrace(serviceAt(await loadSystem(system), level), path, content);
+  const steps = transcriptOf(record);
+  const matchesTrace = refusal === undefined && divergence === undefined;
+  if (json) {
+    const verdict = matchesTrace ? 'allowed' : 'refused';
+    const { boundary, clause, message } = refusal ?? {};
+    printReport(
+      JSON.stringify({
+        verdict,
+        boundary,
+        clause,
+        message,
+        story: steps,
+        parting: divergence,
+        compared,
+      }),
+    );
+  } else {
+    const skipped = Math.max(0, steps.length - MAX_PRINTED_STEPS);
+    printReport(
+      [
+        formatStepTable([...(skipped > 0 ? [{ leftOut: skipped }] : []), ...steps.slice(skipped)]),
+        '',
+        refusal?.message
+          ?? (divergence ? formatDivergence(divergence) : 'The system matches the trace.'),
+        `Compared: ${compared.join(', ')}.`
+          + (unmatched.length === 0 ? '' : ` The system does not have: ${unmatched.join(', ')}.`),
+      ].join('\n'),
+    );
+  }
+  return writeResults(matchesTrace ? 0 : 1, () => writeViews(record, options));
+}
+
+function serviceAt(system: System, level: Level | undefined): AnyCampaignService {
+  try {
+    return campaignAt(system, level);
+  } catch (error) {
+    throw new UsageError((error as RangeError).message);
+  }
+}

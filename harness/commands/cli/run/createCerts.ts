@@ -1,0 +1,62 @@
+import type { Command } from 'commander';
+import { addKeyValueArguments } from '../keyValueArguments.ts';
+import { printReport } from '../output/printReport.ts';
+
+const HELP = `
+Settings (keys in any case; values are used literally):
+  name=NAME        name of the service                 (MyIronfleetService)
+                   letters, digits, - and _, with dots or spaces between them
+  type=TYPE        service type, such as IronLock      (IronRSLKV)
+  outputdir=DIR    output folder, created if missing   (.)
+  addr<n>=HOST     host name or IP address of server n, without a port
+  port<n>=PORT     port of server n; n counts from 1
+  admins=N         number of administrators            (0)
+  clients=NAMES    the users of a store, separated by commas
+  usessl=BOOL      mutual TLS, or plain TCP that trusts everyone (true)
+  verbose=BOOL     also print the keys                 (false)
+  overwrite=BOOL   replace existing files              (false)
+
+It writes NAME.TYPE.service.txt, which everyone may read, and for each server
+NAME.TYPE.server<n>.private.txt, which only that server should ever see.
+
+If a service has administrators, only they may move the keys of a sharded hash table. Otherwise
+any client that reaches the servers may, as in the original. Each administrator's key is in
+NAME.TYPE.admin<n>.private.txt. Anyone who has that file can act as that administrator.
+
+With clients= the service is a store (IronRSLStore) with one administrator, unless admins= sets more.
+It serves only its users and administrators. Each user has a key in NAME.TYPE.<user>.private.txt, and
+may initially read and write everything; \`ironfleet users\` changes that. Without clients= a service
+serves every client that reaches it.
+
+Example, three hosts that share a lock:
+  $ npx ironfleet create-certs name=MyLock type=IronLock outputdir=certs \\
+      addr1=127.0.0.1 port1=4001 addr2=127.0.0.1 port2=4002 addr3=127.0.0.1 port3=4003
+`;
+
+export function register(program: Command): void {
+  const command = program
+    .command('create-certs')
+    .description(
+      'Create the keys of a new service: one public file, and a private file for each key.',
+    )
+    .addHelpText('after', HELP);
+  addKeyValueArguments(command, {}, run);
+}
+
+async function run(args: readonly string[]): Promise<void> {
+  const { SingleBar } = await import('cli-progress');
+  const { createCerts } = await import('../../../../impl/identity/createCerts.ts');
+  const bar = new SingleBar({
+    format: 'Making keys [{bar}] {value}/{total}',
+    clearOnComplete: true,
+  });
+  try {
+    await createCerts(args, {
+      now: new Date(),
+      print: printReport,
+      progress: (done, total) => (done === 0 ? bar.start(total, 0) : bar.update(done)),
+    });
+  } finally {
+    bar.stop();
+  }
+}

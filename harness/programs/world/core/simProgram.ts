@@ -1,0 +1,303 @@
+/**
+ * # A simulated program, its machine and its world
+ *
+ * The replacements of Node's APIs reach the simulation only through these interfaces, starting at the program that
+ * calls them. `harness/programs/world/world.ts` and `harness/programs/world/supervisedProgram.ts` assemble the implementations.
+ */
+
+import type { Random } from '../../../simulation/random.ts';
+import type { AnyProgramsDescription } from '../../description.ts';
+import type { Fault, FaultKind } from '../../scenario.ts';
+import type {
+  MachineConfig,
+  ProgramCommand,
+  ProgramStep,
+  StepOutput,
+  WorldConfig,
+} from '../../worldMessages.ts';
+import type { Caller } from './caller.ts';
+import type { MemoryDisk } from './disk.ts';
+import type { OpenFile } from './inode.ts';
+
+/** One run of a program, from start to exit. */
+export interface SimProgram extends Caller {
+  readonly world: ProgramWorld;
+  readonly machine: WorldMachine;
+  readonly command: ProgramCommand;
+  readonly pid: number;
+  readonly loop: ProgramLoop;
+  readonly pool: JobPool;
+  readonly modules: ProgramModules;
+  readonly handles: Set<Handle>;
+  readonly files: Map<number, OpenFile>;
+  /** Work for real threads. The current step waits for it, one job at a time. */
+  readonly jobs: RealJob[];
+  /** Unset environment variables that the program has read, each with the location if user code read it. */
+  readonly missingVariables: Map<string, string | undefined>;
+  readonly startedAt: number;
+  /** Set only for a command that runs alongside the machine's program. */
+  result: ProgramResult | undefined;
+  readonly onEnd: (() => void)[];
+  /** True once a stop has been requested. */
+  isStopping: boolean;
+  folder: string;
+  exitCode: number | string | undefined;
+  readonly isTerminated: boolean;
+  /** The monotonic clock, in milliseconds since the start. */
+  uptime(): number;
+  /** The wall clock minus the monotonic one. */
+  wallAtStart(): number;
+  addOutput(output: StepOutput): void;
+  print(descriptor: number, line: string): void;
+  /** Delivers a signal in a separate step. An unhandled signal terminates the program. */
+  signal(signal: NodeJS.Signals): void;
+  terminateBySignal(signal: NodeJS.Signals): void;
+  /** Calls `run` in a later step, in the current asynchronous context. */
+  runLater(delay: number, action: string, run: () => void): void;
+  /**
+   * Exits, as Node does, if there is nothing left to wait for. Returns true if `beforeExit` listeners ran instead, and
+   * may have added work.
+   */
+  exitIfIdle(skipBeforeExit: boolean): boolean;
+  exit(code?: number | string): never;
+  /** Exits without emitting `exit`. */
+  exitImmediately(code?: number): never;
+  /**
+   * Terminates the program after an uncaught error. Node emits no `exit` if an uncaught-exception handler itself threw.
+   */
+  crash(error: unknown, emitsExit?: boolean): void;
+  /** Reports a violation of `clause`, which ends the behaviour. */
+  reportViolation(clause: string, detail: readonly string[]): void;
+  /** Reports the current call as a violation, with its stack, and throws to unwind the program. */
+  rejectCall(clause: string, ...detail: readonly string[]): never;
+  rejectUnsupported(feature: string): never;
+  /** If `hasPower` is false, peers are not notified that the connections have closed. */
+  kill(hasPower?: boolean): void;
+}
+
+/** A timer, a socket or a request. The program exits when no handle is referenced. */
+export interface Handle {
+  hasRef(): boolean;
+  /** The operating system's cleanup when the program terminates. */
+  release?(hasPower: boolean): void;
+}
+
+/** Starts work on a real thread. On completion, calls `done` with a function that delivers the result. */
+export type RealJob = (done: (deliver?: () => void) => void) => void;
+
+/** The exit code and output of a command. */
+export interface ProgramResult {
+  code: number | undefined;
+  readonly stdout: string[];
+  readonly stderr: string[];
+}
+
+/** The event loop of a program. */
+export interface ProgramLoop {
+  /** Separate from the program's generator, so that the program's random numbers do not depend on its timing. */
+  readonly random: Random;
+  /** How many iterations in a row had immediates. */
+  iterations: number;
+  /** True if no immediate is left for a later step. */
+  readonly isIdle: boolean;
+  /** Often 0. Otherwise each order of magnitude from 0.1 ms up to the maximum is equally likely. */
+  sampleDelay(maxMs: number): number;
+  /** Schedules a timer. The process may stall after setting a short timer, which then runs before other due events. */
+  setTimer(duration: number, run: () => void): ProgramEvent;
+  /** Moves an event to the end of a stall. Timers come first then, and Node runs those of one duration together. */
+  postpone(event: ProgramEvent, until: number): void;
+  /** Returns the event to run now: this one, or the immediates that must come before it. */
+  enter(event: ProgramEvent): ProgramEvent;
+  /**
+   * Called before the queued immediates would run. Returns true if it has moved them to a later step, because other
+   * callbacks may come first.
+   */
+  holdImmediates(): boolean;
+}
+
+/** The thread pool of a program. */
+export interface JobPool {
+  /** Calls `work`, now or later, and then `done` in a later step, in the current asynchronous context. */
+  submit(action: string, work: () => void, done: () => void, duration?: JobDuration): void;
+}
+
+/** In milliseconds. A job with a minimum, such as a flush, does its work when it starts. */
+export interface JobDuration {
+  readonly minMs?: number;
+  readonly maxMs?: number;
+}
+
+/** The module loader of a program. */
+export interface ProgramModules {
+  readonly descriptions: Map<string, AnyProgramsDescription>;
+  /** Set by the first call of `module.register`. */
+  readonly hooks: HookResults | undefined;
+  /** Implements `import()`, which must resolve to a V8 module object. */
+  dynamicImport(specifier: string, parent: string): Promise<unknown>;
+  requireFor(parent: string): (specifier: string) => unknown;
+  builtIn(name: string): unknown;
+}
+
+/** The results of a program's `module.register` hooks. */
+export interface HookResults {
+  /** The sources that hooks have returned, by id. */
+  readonly sources: ReadonlyMap<string, string>;
+  /** Whether a module or one of its imports has a top-level `await`, by id. */
+  readonly isAsyncById: Map<string, boolean>;
+  /** Returns the id to which the hooks resolved an import. */
+  resolvedId(specifier: string, parent: string): string | undefined;
+}
+
+export interface WorldMachine {
+  readonly config: MachineConfig;
+  readonly index: number;
+  readonly address: string;
+  readonly disk: MemoryDisk;
+  /** Only for a real database server. */
+  database?: DatabaseControl;
+  /** After a failover, the replica to which this machine's address is routed. */
+  successor?: WorldMachine;
+  /** The ports on which it has ever listened. */
+  readonly ports: Set<number>;
+  /** The first few names and addresses that its programs tried to reach and that match no machine. */
+  readonly unknownHosts: Set<string>;
+  /** The command that its supervisor runs. */
+  command: ProgramCommand | undefined;
+  /** The latest run of `command`. */
+  program?: SimProgram;
+  /** All live processes on the machine. */
+  readonly running: Set<SimProgram>;
+  /** Callbacks for each printed line. */
+  readonly readers: Set<(line: string) => void>;
+  /** Counts of its program's starts, of consecutive failures, and of all processes created. */
+  starts: number;
+  failures: number;
+  processes: number;
+  /** Its program is not started before this time. */
+  downUntil: number;
+  /** The last ephemeral port assigned. */
+  port: number;
+  /** Its program takes no step before this time. */
+  busyUntil: number;
+  /** The speed of its clocks, and the offset of its wall clock. */
+  rate: number;
+  offset: number;
+}
+
+/** The operations of the world and its faults on a real database server. */
+export interface DatabaseControl {
+  readonly disk: Pick<MemoryDisk, 'cutPower'>;
+  start(program: SimProgram): void;
+  /** Terminates the sessions of the program `peer`, or all sessions if it is undefined. */
+  disconnect(peer: string | undefined): void;
+  /** A replica that is down is promoted when it is up again. */
+  promote(primary: WorldMachine): void;
+  /** Called at the end of the behaviour. */
+  end(): void;
+}
+
+/** The virtual time, the event queue and the machines of one behaviour. */
+export interface ProgramWorld {
+  readonly config: WorldConfig;
+  readonly machines: readonly WorldMachine[];
+  readonly faults: WorldFaults;
+  readonly time: number;
+  readonly events: number;
+  packets: number;
+  /** True once a program has generated keys or signatures that the seed does not determine. */
+  hasSecrets: boolean;
+  /** The number of RSA keys generated so far, by key size in bits. */
+  readonly keys: Map<number, number>;
+  readonly step: ProgramStep | undefined;
+  /** Sockets that were written to in this step. */
+  readonly unsent: Set<BufferedSocket>;
+  /**
+   * The next timer of each database server. It enters the queue only when it is due, since programs' timing depends on
+   * what is in the queue, and the simulator's own queries must not change that.
+   */
+  readonly alarms: Map<SimProgram, Alarm>;
+  boot(machine: WorldMachine): void;
+  /** Starts each program whose dependencies are all listening. */
+  startReady(): void;
+  restart(machine: WorldMachine, delay: number): void;
+  /** Runs a command alongside the machine's program. */
+  run(machine: WorldMachine, command: ProgramCommand, done: (result: ProgramResult) => void): void;
+  /** Sends SIGTERM to the machine's program, then SIGKILL if it has not exited within the grace period. */
+  stop(machine: WorldMachine): void;
+  /** Schedules an event that belongs to no program. */
+  runAfter(delay: number, run: () => void): void;
+  schedule(
+    program: SimProgram | undefined,
+    delay: number,
+    action: string,
+    run: () => void,
+  ): ProgramEvent;
+  timeAfter(delay: number): number;
+  /** True if some event is due within this many milliseconds, or a packet is about to be sent. */
+  isDueIn(ms: number): boolean;
+  bind(run: () => void): () => void;
+  addOutput(output: StepOutput): void;
+  /** Called when the program is idle. Ends its step, and applies the faults that the step triggers. */
+  finishStep(program: SimProgram): void;
+  /** Ends the program's step, and begins another at the same instant unless a fault has killed it. */
+  splitStep(program: SimProgram, action: string): void;
+  /**
+   * Ends the step, and returns it if it has a visible effect. The number of silent steps depends on the version of
+   * Node.
+   */
+  endStep(machine: WorldMachine): ProgramStep | undefined;
+  /** Runs a step in which the simulator acts on a machine, as with a fault or SIGKILL. */
+  runExternalStep(machine: WorldMachine, action: string, effect: () => void, fault?: Fault): void;
+}
+
+export interface Alarm {
+  readonly time: number;
+  readonly run: () => void;
+}
+
+/** A socket whose writes are sent at the end of the step. */
+export interface BufferedSocket {
+  readonly peerMachine: WorldMachine | undefined;
+  flush(): void;
+}
+
+/** The faults of the scenario, as the network and the disks see them. */
+export interface WorldFaults {
+  /** The kinds of fault that `findActive` has returned. */
+  readonly encountered: Set<FaultKind>;
+  /** Returns an active fault of one of these kinds on the machine, or on its link to `peer`. */
+  findActive(
+    kinds: readonly FaultKind[],
+    machine: WorldMachine,
+    peer?: WorldMachine,
+  ): Fault | undefined;
+  /** Called before each change to the disk. If that triggers a fault, the program's step ends here. */
+  beforeWrite(program: SimProgram): void;
+}
+
+/** `thread` is work in the thread pool, which runs no JavaScript. */
+export type Phase = 'timers' | 'poll' | 'check' | 'thread';
+
+/** The number of a step once it is reported; until then, the number of its cause. */
+export type Origin = { number: number | undefined };
+
+export interface ProgramEvent {
+  time: number;
+  /**
+   * Events with equal `time` are ordered by `ready` (the end of the first stall that delayed them), `rank` (their
+   * priority after that stall), `due` (their original time) and `sequence` (their creation order).
+   */
+  ready: number;
+  rank: number;
+  due: number;
+  readonly sequence: number;
+  phase: Phase;
+  /** Set only for a timer. */
+  duration: number | undefined;
+  /** Absent for network and fault events. */
+  readonly program?: SimProgram | undefined;
+  readonly action: string;
+  readonly origin: Origin;
+  received?: number | undefined;
+  run: (() => void) | undefined;
+}

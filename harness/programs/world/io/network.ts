@@ -1,0 +1,261 @@
+/**
+ * # Names, addresses and links
+ *
+ * Every program runs on its own machine. A packet sent over a cut link is retransmitted until the link recovers or TCP
+ * times out.
+ */
+
+import { setImmediate } from 'node:timers';
+import type { Fault } from '../../scenario.ts';
+import type { PacketSummary } from '../../worldMessages.ts';
+import { hashOf } from '../core/hash.ts';
+import { builtIn, errno, internalBinding, replace } from '../core/seams.ts';
+import type { ProgramWorld, SimProgram, WorldMachine } from '../core/simProgram.ts';
+import { MAX_STALL_MS } from '../process/eventLoop.ts';
+
+export const isLoopback = (address: string): boolean =>
+  /^(?:127\.|::1?$|0\.0\.0\.0$)/.test(address);
+
+export const isWildcard = (address: string): boolean => address === '0.0.0.0' || address === '::';
+
+const [MAX_UNKNOWN_HOSTS, MAX_HOST_LENGTH] = [3, 100];
+
+export function recordUnknownHost({ unknownHosts }: WorldMachine, host: string): void {
+  if (unknownHosts.size < MAX_UNKNOWN_HOSTS) unknownHosts.add(truncate(host, MAX_HOST_LENGTH));
+}
+
+/**
+ * Returns the machine at an address. As on a developer's machine, `localhost` reaches another program if the caller has
+ * never listened on that port.
+ */
+export function machineAt(
+  { world, machine }: SimProgram,
+  address: string,
+  port: number,
+): WorldMachine | undefined {
+  const target = isLoopback(address)
+    ? ([machine, ...world.machines].find(({ ports }) => ports.has(port)) ?? machine)
+    : world.machines.find((each) => each.address === address);
+  if (target === undefined) recordUnknownHost(machine, address);
+  return target?.successor ?? target;
+}
+
+const STRAGGLER_FACTOR = 16;
+
+/**
+ * Returns the latency of a packet sent now. Between machines it depends only on the link and the time, so it does not
+ * change when other packets are removed.
+ */
+export function latencyOf(world: ProgramWorld, from: WorldMachine, to: WorldMachine): number {
+  if (from === to) return 0.1 + (from.program?.loop.sampleDelay(MAX_STALL_MS) ?? 0);
+  const { seed, latency, stragglers = 0 } = world.config;
+  const sample = (salt: string): number =>
+    hashOf(`${salt}${from.config.name} ${to.config.name} ${world.time}`, seed) / 2 ** 32;
+  const factor = stragglers > 0 && sample('late ') < stragglers ? STRAGGLER_FACTOR : 1;
+  const fault =
+    world.faults.findActive(['delay'], from, to) ?? world.faults.findActive(['lag'], to, from);
+  return factor * latency * (0.25 + 0.75 * sample('')) + (fault?.by ?? 0);
+}
+
+/** Returns the fault that currently blocks packets, if any: the link is cut, or the destination has no power. */
+export function outageOf(
+  world: ProgramWorld,
+  from: WorldMachine,
+  to: WorldMachine,
+): Fault | undefined {
+  if (from === to) return undefined;
+  return (
+    world.faults.findActive(['cut', 'partition'], from, to)
+    ?? world.faults.findActive(['partition', 'powerCut', 'failover'], to, from)
+  );
+}
+
+/** The delay before the first retransmission, and TCP's overall timeout. The interval doubles after each attempt. */
+interface RetryPolicy {
+  readonly firstMs: number;
+  readonly timeoutMs: number;
+}
+
+/** The defaults of Linux: `tcp_retries2` and `tcp_syn_retries`. */
+export const DATA_RETRY: RetryPolicy = { firstMs: 200, timeoutMs: 924_600 };
+export const CONNECT_RETRY: RetryPolicy = { firstMs: 1_000, timeoutMs: 127_000 };
+
+/**
+ * Linux backs off for up to two minutes. Here a retransmission comes at most this long after an outage, so that a
+ * liveness check measures the programs and not the back-off.
+ */
+const MAX_RETRY_LAG_MS = 2_000;
+
+/** Calls back synchronously if the link is up; otherwise at the first successful retransmission, or on timeout. */
+export function whenReachable(
+  world: ProgramWorld,
+  from: WorldMachine,
+  to: WorldMachine,
+  retry: RetryPolicy,
+  callback: (hasTimedOut: boolean) => void,
+  sentAt = world.time,
+): void {
+  const outage = outageOf(world, from, to);
+  if (outage === undefined) {
+    callback(false);
+    return;
+  }
+  const endsAt = outage.at + outage.for;
+  let backOff = retry.firstMs;
+  while (sentAt + backOff <= endsAt) backOff = 2 * backOff + retry.firstMs;
+  const jitter = hashOf(`${from.config.name} ${sentAt}`, world.config.seed) / 2 ** 32;
+  const retryAt = Math.min(sentAt + backOff, endsAt + (MAX_RETRY_LAG_MS * (1 + jitter)) / 2);
+  const timeoutAt = Math.max(sentAt + retry.timeoutMs, world.time);
+  if (timeoutAt <= endsAt) world.runAfter(timeoutAt - world.time, () => callback(true));
+  else
+    world.runAfter(retryAt - world.time, () =>
+      whenReachable(world, from, to, retry, callback, sentAt),
+    );
+}
+
+/** True if a connection that starts with these bytes uses TLS. */
+export const isTls = (bytes: Buffer): boolean => bytes[0] === 0x16 && bytes[1] === 0x03;
+
+/** Limits on how much of a packet is scanned for text, and how much of that text is shown. */
+const [MAX_SCANNED_BYTES, MAX_PREVIEW_LENGTH] = [400, 32];
+
+/** Summarises a packet: HTTP by its first line, anything else by its length and its longest printable string. */
+export function describePacket(bytes: Buffer, isSecret: boolean): Omit<PacketSummary, 'to'> {
+  const start = bytes.toString('latin1', 0, MAX_SCANNED_BYTES);
+  const hash = isSecret ? undefined : hashOf(bytes);
+  const http = /^(?:([A-Z]+ \S+) HTTP\/1\.\d\r|HTTP\/1\.\d (\d+.*))/.exec(start);
+  if (http) return { text: truncate(http[1] ?? http[2] ?? '', 2 * MAX_PREVIEW_LENGTH), hash };
+  const length = `${bytes.length} byte${bytes.length === 1 ? '' : 's'}`;
+  const texts = isSecret ? [] : (start.replace(/\s+/g, ' ').match(/[ -~]{8,}/g) ?? []);
+  const longest = texts.reduce((a, b) => (b.length > a.length ? b : a), '').trim();
+  return {
+    text: longest === '' ? length : `${length} "${truncate(longest, MAX_PREVIEW_LENGTH)}"`,
+    hash,
+  };
+}
+
+const truncate = (text: string, maxLength: number): string =>
+  text.length > maxLength ? `${text.slice(0, maxLength)}…` : text;
+
+interface Query {
+  oncomplete(status: number | string, ...results: readonly unknown[]): void;
+}
+
+/**
+ * Returns the addresses of a name, or an error code. A group name, such as `worker`, resolves to all its machines in a
+ * random order.
+ */
+function resolve(program: SimProgram, name: string): readonly string[] | string {
+  const { world, machine, random } = program;
+  const hostname = name.toLowerCase().replace(/\.$/, '');
+  if (hostname === 'localhost') return ['127.0.0.1'];
+  const matches = world.machines.filter(({ config }) =>
+    [config.name, config.group].some((each) => each.toLowerCase() === hostname),
+  );
+  const first = matches.length > 1 ? random.below(matches.length) : 0;
+  if (matches.length === 0) {
+    recordUnknownHost(machine, name);
+    return 'EAI_NONAME';
+  }
+  if (world.faults.findActive(['dns'], machine, matches[first])) return 'EAI_AGAIN';
+  return [...matches.slice(first), ...matches.slice(0, first)].map(({ address }) => address);
+}
+
+/** Returns the names of an address, or an error. */
+function reverse({ world, machine }: SimProgram, address: string): readonly string[] | string {
+  if (address === '127.0.0.1' || address === '::1') return ['localhost'];
+  const target = world.machines.find((each) => each.address === address.replace(/^::ffff:/i, ''));
+  if (target === undefined) return 'EAI_NONAME';
+  return world.faults.findActive(['dns'], machine, target) ? 'EAI_AGAIN' : [target.config.name];
+}
+
+/** How long a name server takes to respond, in milliseconds. */
+const [LOOKUP_MS, MAX_LOOKUP_MS] = [0.1, 25];
+const TTL_SECONDS = 60;
+/** Node's error number for a change of name servers during a query. */
+const PENDING_QUERIES = -1_000;
+const SERVICES: Readonly<Record<number, string>> = { 22: 'ssh', 80: 'http', 443: 'https' };
+
+export function simulateDns(): void {
+  const binding = internalBinding<{ ChannelWrap: { prototype: object } }>('cares_wrap');
+  replace(binding, 'getaddrinfo', ({ program }, query: Query, name: string, family: number) => {
+    let result = resolve(program, name);
+    if (family === 6 && typeof result !== 'string')
+      result = result[0] === '127.0.0.1' ? ['::1'] : 'EAI_NONAME';
+    return lookUp(program, query, name, typeof result === 'string' ? result : [result]);
+  });
+  replace(binding, 'getnameinfo', ({ program }, query: Query, address: string, port: number) => {
+    const result = reverse(program, address);
+    const service = SERVICES[port] ?? String(port);
+    return lookUp(
+      program,
+      query,
+      address,
+      typeof result === 'string' ? result : [result[0], service],
+    );
+  });
+  simulateResolver(binding.ChannelWrap.prototype);
+}
+
+/** Simulates a call of the C library's resolver. `results` holds its results or an error code. */
+function lookUp(
+  program: SimProgram,
+  query: Query,
+  name: string,
+  results: unknown[] | string,
+): number {
+  const done = (): void => {
+    if (typeof results === 'string') {
+      program.addOutput({ type: 'note', text: `cannot resolve ${name}` });
+      query.oncomplete(errno(results));
+    } else query.oncomplete(0, ...results);
+  };
+  program.pool.submit('lookup', () => {}, done);
+  return 0;
+}
+
+/** The results of a method of c-ares, or an error. Machines have records of the types A and PTR only. */
+function recordsOf(program: SimProgram, method: string, name: string): unknown[] | string {
+  const pointer = /^(.*)\.in-addr\.arpa\.?$/i.exec(name)?.[1]?.split('.').reverse().join('.');
+  const address = method === 'getHostByAddr' ? name : pointer;
+  const result = address === undefined ? resolve(program, name) : reverse(program, address);
+  if (typeof result === 'string') return result === 'EAI_AGAIN' ? 'ETIMEOUT' : 'ENOTFOUND';
+  if (address !== undefined) return /Ptr$|Addr$/.test(method) ? [result] : 'ENODATA';
+  if (method === 'queryA') return [result, result.map(() => TTL_SECONDS)];
+  if (method !== 'queryAny') return 'ENODATA';
+  return [result.map((each) => ({ address: each, ttl: TTL_SECONDS, type: 'A' }))];
+}
+
+/** Simulates `dns.resolve`, `dns.reverse` and related functions, which do not use the thread pool. */
+function simulateResolver(prototype: object): void {
+  const pending = new WeakMap<SimProgram, Map<Query, unknown>>();
+  const methods = Object.getOwnPropertyNames(prototype).filter((name) =>
+    /^query|^getHostByAddr$/.test(name),
+  );
+  for (const method of methods) {
+    replace(prototype, method, ({ program, self }, query: Query, name: string) => {
+      const { isIP } = builtIn<typeof import('node:net')>('node:net');
+      if (method === 'getHostByAddr' && !isIP(name)) return errno('EINVAL');
+      const results = recordsOf(program, method, name);
+      const queries = pending.get(program) ?? new Map<Query, unknown>();
+      pending.set(program, queries.set(query, self));
+      program.runLater(LOOKUP_MS + program.loop.sampleDelay(MAX_LOOKUP_MS), 'lookup', () => {
+        if (!queries.delete(query)) return undefined;
+        if (typeof results !== 'string') return query.oncomplete(0, ...results);
+        if (method === 'queryA')
+          program.addOutput({ type: 'note', text: `cannot resolve ${name}` });
+        return query.oncomplete(results);
+      });
+      return 0;
+    });
+  }
+  replace(prototype, 'setServers', ({ program, self, real }, servers: unknown) =>
+    [...(pending.get(program)?.values() ?? [])].includes(self) ? PENDING_QUERIES : real(servers),
+  );
+  replace(prototype, 'cancel', ({ program, self }) => {
+    const queries = pending.get(program);
+    for (const [query, channel] of queries ?? [])
+      if (channel === self && queries?.delete(query))
+        setImmediate(() => query.oncomplete('ECANCELLED'));
+  });
+}

@@ -1,0 +1,274 @@
+/**
+ * # Compiles modules to functions
+ *
+ * Each file is compiled once, to a wrapper function like the one Node uses for CommonJS. Every start of a program calls
+ * these functions again, so it gets fresh module instances without recompiling. esbuild translates TypeScript and ES
+ * modules.
+ */
+
+import { readFileSync, realpathSync } from 'node:fs';
+import { createRequire, isBuiltin, SourceMap } from 'node:module';
+import { basename, dirname, join, resolve, sep } from 'node:path';
+import { fileURLToPath, pathToFileURL } from 'node:url';
+import { compileFunction } from 'node:vm';
+import { realStat } from '../core/inode.ts';
+import { builtIn } from '../core/seams.ts';
+import { registerScript } from './coverage.ts';
+import { aliasesOf, isTypeScript } from './pathAliases.ts';
+import { withSourceMap } from './sourceMaps.ts';
+
+export interface CompiledModule {
+  readonly run: (...args: unknown[]) => void;
+  /**
+   * `loose` means `import` or `export` in a CommonJS package, as is common in TypeScript. Such a file may use both
+   * syntaxes.
+   */
+  readonly format: 'commonjs' | 'module' | 'loose';
+  /** The specifiers of its `import` statements. */
+  readonly imports: readonly string[];
+  readonly hasTopLevelAwait: boolean;
+}
+
+const COMMONJS_PARAMETERS = ['exports', 'require', 'module', '__filename', '__dirname'];
+const ESM_PARAMETERS = ['_import', '_importMeta', '_topLevel'];
+
+const esbuild = (): typeof import('esbuild') => builtIn('esbuild');
+const sourceMaps = new Map<string, string>();
+
+/** `dynamicImport` implements `import()` in the module. Throws a SyntaxError with the file and line. */
+export function compile(
+  file: string,
+  dynamicImport: (specifier: string) => Promise<unknown>,
+  hookedSource?: string,
+): CompiledModule {
+  const toFunction = (code: string, parameters: readonly string[]) => {
+    const map = /\/\/# sourceMappingURL=data:application\/json;base64,(.*)\n?$/.exec(
+      code.slice(code.lastIndexOf('//# ')),
+    );
+    if (map?.[1]) sourceMaps.set(file, map[1]);
+    registerScript(file, code, map?.[1]);
+    const options = { filename: file, importModuleDynamically: dynamicImport };
+    return compileFunction(
+      withSourceMap(code, file),
+      parameters,
+      options as object,
+    ) as CompiledModule['run'];
+  };
+  const source = javaScriptOf(file, hookedSource).replace(/^\uFEFF?#!/, '//');
+  const isModule =
+    /\.m[jt]s$/.test(file)
+    || (!/\.c[jt]s$/.test(file) && typeOfPackage(dirname(file)) === 'module');
+  try {
+    if (!isModule)
+      return {
+        run: toFunction(source, COMMONJS_PARAMETERS),
+        format: 'commonjs',
+        imports: [],
+        hasTopLevelAwait: false,
+      };
+  } catch {
+    // Either it is an ES module, or esbuild reports the syntax error below.
+  }
+  const { code, hasTopLevelAwait } = toCommonJs(source, file, isModule);
+  const imports: string[] = [];
+  const linked = code.replace(IMPORT, (_, before: string, specifier: string) => {
+    imports.push(JSON.parse(specifier));
+    return `${before}_import(${specifier})`;
+  });
+  // The code is wrapped in a block because it may declare `__dirname` itself.
+  const run = toFunction(`"use strict";{${linked.replace(/\n(?=\/\/# .*\n?$)|$/, '\n}\n')}`, [
+    ...COMMONJS_PARAMETERS,
+    ...ESM_PARAMETERS,
+  ]);
+  return { run, format: isModule ? 'module' : 'loose', imports, hasTopLevelAwait };
+}
+
+/** Returns a file's source, or `hookedSource` if a hook has transformed it, with types stripped. */
+export const javaScriptOf = (file: string, hookedSource?: string): string =>
+  isTypeScript(file)
+    ? stripTypes(file, hookedSource)
+    : (hookedSource ?? readFileSync(file, 'utf8'));
+
+/** An `import` statement as esbuild translates it. */
+const IMPORT =
+  /^((?:var [\w$]+ = (?:__toESM\d*\()?|__reExport\d*\([\w$]+, )?)require\(("[^"\n]+")\)/gm;
+
+const ESBUILD_OPTIONS = {
+  target: `node${process.versions.node}`,
+  sourcemap: 'inline',
+  sourcesContent: false,
+  logLevel: 'silent',
+} as const;
+
+/** Follows the project's tsconfig.json. */
+const stripTypes = (file: string, hookedSource?: string): string =>
+  withSyntaxErrors(file, () =>
+    hookedSource === undefined || hookedSource === readFileSync(file, 'utf8')
+      ? (esbuild().buildSync({ ...ESBUILD_OPTIONS, entryPoints: [file], write: false })
+          .outputFiles[0]?.text ?? '')
+      : esbuild().transformSync(hookedSource, { ...ESBUILD_OPTIONS, loader: 'ts' }).code,
+  );
+
+function withSyntaxErrors<Result>(file: string, translate: () => Result): Result {
+  try {
+    return translate();
+  } catch (error) {
+    const [first] = (error as Partial<import('esbuild').TransformFailure>).errors ?? [];
+    if (first === undefined) throw error;
+    throw new SyntaxError(`${first.text}, at ${file}:${first.location?.line}`);
+  }
+}
+
+/** CommonJS has no `await` at the top level. So the body of such a module becomes a function, between its imports and exports. */
+function toCommonJs(
+  source: string,
+  file: string,
+  isModule: boolean,
+): { code: string; hasTopLevelAwait: boolean } {
+  const transform = (format: 'cjs' | 'esm', code: string): string =>
+    withSyntaxErrors(
+      file,
+      () =>
+        esbuild().transformSync(code, {
+          ...ESBUILD_OPTIONS,
+          format,
+          // Packages test `typeof module` to learn whether they run as CommonJS.
+          define: { 'import.meta': '_importMeta', ...(isModule && { module: '_module' }) },
+        }).code,
+    );
+  try {
+    return { code: transform('cjs', source), hasTopLevelAwait: false };
+  } catch (error) {
+    if (!/Top-level await/.test(String(error))) throw error;
+  }
+  let [head, getters] = ['', ''];
+  const lineBreaks = (text: string): string => text.replace(/.+/g, '');
+  const body = transform('esm', source)
+    .replace(
+      /^(?:import (?:[\w$*{},\s]+ from )?|export \* (?:as [\w$]+ )?from )"[^"\n]+".*;$/gm,
+      (statement) => {
+        head += statement.replaceAll('\n', ' ');
+        return lineBreaks(statement);
+      },
+    )
+    .replace(/^export \{([^}]*)\};$/m, (statement, list: string) => {
+      const names = list.split(',').map((each) => each.trim().split(' as '));
+      getters = names
+        .map(([local, name = local]) => (local ? `get ${name}() { return ${local}; },` : ''))
+        .join('');
+      return lineBreaks(statement);
+    })
+    .replace(/^(?=\/\/# sourceMappingURL=.*\n?$(?![\s\S]))/m, () => `return { ${getters} }; });\n`);
+  return {
+    code: transform('cjs', `${head}_topLevel(async () => {${body}`),
+    hasTopLevelAwait: true,
+  };
+}
+
+const packageTypes = new Map<string, unknown>();
+
+function typeOfPackage(folder: string): unknown {
+  if (basename(folder) === 'node_modules') return undefined;
+  const file = join(folder, 'package.json');
+  if (!realStat(file))
+    return folder === dirname(folder) ? undefined : typeOfPackage(dirname(folder));
+  if (!packageTypes.has(file)) packageTypes.set(file, JSON.parse(readFileSync(file, 'utf8')).type);
+  return packageTypes.get(file);
+}
+
+/** Resolves a specifier to a file, or to the `node:` name of a built-in module. */
+export function resolveModule(
+  specifier: string,
+  parent: string,
+  mode: 'import' | 'require',
+): string {
+  if (isBuiltin(specifier)) return specifier.replace(/^(?:node:)?/, 'node:');
+  const aliased = resultOrError(() => aliasesOf(specifier, parent));
+  const aliases = aliased instanceof Error ? [] : aliased;
+  // JavaScript may be build output, whose imports refer to the packages and not to their aliased sources.
+  const candidates = isTypeScript(parent) ? [...aliases, specifier] : [specifier, ...aliases];
+  let failure: Error | undefined;
+  for (const candidate of candidates) {
+    const file = resultOrError(() => resolveFile(candidate, parent, mode));
+    if (typeof file === 'string') return file;
+    if (candidate === specifier) failure = file;
+  }
+  if (failure && aliased instanceof Error)
+    failure.message += `\nThe \`paths\` of tsconfig.json could not be read: ${aliased.message}`;
+  throw failure;
+}
+
+function resultOrError<Result>(work: () => Result): Result | Error {
+  try {
+    return work();
+  } catch (error) {
+    return error as Error;
+  }
+}
+
+/** TypeScript imports may omit the extension, or use `.js` for a `.ts` file. */
+function resolveFile(specifier: string, parent: string, mode: 'import' | 'require'): string {
+  try {
+    if (mode === 'require') return createRequire(parent).resolve(specifier);
+    const url = import.meta.resolve(specifier, pathToFileURL(parent).href);
+    if (!url.startsWith('file:') || realStat(fileURLToPath(url))?.isFile())
+      return url.startsWith('file:') ? fileURLToPath(url) : url;
+    return createRequire(parent).resolve(specifier);
+  } catch (error) {
+    const path = resolve(dirname(parent), specifier);
+    const candidates = [
+      path.replace(/\.([cm]?)js$/, '.$1ts'),
+      path.replace(/\.jsx?$/, '.tsx'),
+      ...['.ts', '.tsx', '/index.ts', '/index.tsx'].map((suffix) => path + suffix),
+    ];
+    const found = candidates.find((each) => realStat(each)?.isFile());
+    if (found === undefined) throw error;
+    return realpathSync(found);
+  }
+}
+
+/** The URL of `world/`, whichever of its subfolders holds this module. */
+const SIMULATOR_FOLDER = import.meta.url.replace(/^(.*\/harness\/programs\/world)\/.*$/, '$1');
+/** That folder as it appears in the stacks of a program that applies source maps. */
+const SIMULATOR_SOURCE_FOLDER = SIMULATOR_FOLDER.replace(
+  /\/dist(?=\/harness\/programs\/world$)/,
+  '',
+);
+const MAX_FRAMES = 8;
+
+/**
+ * Returns the program's frames in an error's stack, mapped to source locations. With `caller`, only the direct caller.
+ */
+export function framesOf(error: unknown, folder: string, only?: 'caller'): readonly string[] {
+  const frames = String(Object(error).stack)
+    .split('\n')
+    .filter(
+      (line) =>
+        /^\s+at .*:\d+:\d+/.test(line)
+        && !line.includes(SIMULATOR_FOLDER)
+        && !line.includes(SIMULATOR_SOURCE_FOLDER),
+    );
+  return frames
+    .slice(0, only && 1)
+    .filter((frame) => !/[( ]node:/.test(frame))
+    .slice(0, MAX_FRAMES)
+    .map(
+      (frame) =>
+        `  ${frame
+          .trim()
+          .replace(/([^(]+?):(\d+):(\d+)/, toSourceLocation)
+          .replace(folder + sep, '')}`,
+    );
+}
+
+function toSourceLocation(location: string, file: string, line: string, column: string): string {
+  const map = sourceMaps.get(file.replace(/^at (?:async )?/, ''));
+  if (map === undefined) return location;
+  const entry = new SourceMap(JSON.parse(Buffer.from(map, 'base64').toString())).findEntry(
+    +line - 1,
+    +column - 1,
+  );
+  return 'originalLine' in entry
+    ? `${file}:${entry.originalLine + 1}:${entry.originalColumn + 1}`
+    : location;
+}

@@ -1,0 +1,23 @@
+/** # Resolves import aliases from `paths` and `baseUrl` in the nearest tsconfig.json */
+
+import { dirname, isAbsolute, sep } from 'node:path';
+import { computeOnce } from '../core/caller.ts';
+import { builtIn } from '../core/seams.ts';
+
+/** Returns the candidate paths for a specifier, in order of priority. */
+export function aliasesOf(specifier: string, parent: string): readonly string[] {
+  const isInPackage = parent.includes(`${sep}node_modules${sep}`);
+  if (isInPackage || specifier.startsWith('.') || isAbsolute(specifier)) return [];
+  const { match, allowJs } = computeOnce(`tsconfig ${dirname(parent)}`, () => {
+    const { getTsconfig, createPathsMatcher } =
+      builtIn<typeof import('get-tsconfig')>('get-tsconfig');
+    const tsconfig = getTsconfig(dirname(parent));
+    return {
+      match: tsconfig && createPathsMatcher(tsconfig),
+      allowJs: tsconfig?.config.compilerOptions?.allowJs,
+    };
+  });
+  return allowJs || isTypeScript(parent) ? (match?.(specifier) ?? []) : [];
+}
+
+export const isTypeScript = (file: string): boolean => /\.[cm]?tsx?$/.test(file);

@@ -1,0 +1,125 @@
+/**
+ * # Timers and clocks
+ *
+ * Node appends every timer to a list, including internal ones such as socket timeouts. This module schedules an event
+ * of the world instead. When the timer is due, Node's own code runs it.
+ */
+
+import { setTimeout } from 'node:timers';
+import { asSimulator } from '../core/caller.ts';
+import { builtIn, internalBinding, perProgram, replace, running } from '../core/seams.ts';
+import type { Handle, ProgramEvent, SimProgram } from '../core/simProgram.ts';
+
+interface ListNode {
+  _idleNext?: ListNode;
+  _idlePrev?: ListNode;
+}
+
+interface Timer extends ListNode, Handle {
+  readonly _idleTimeout: number;
+}
+
+interface Timers {
+  readonly Timeout: { readonly prototype: Handle };
+  readonly timerListMap: Record<number, ListNode | undefined>;
+  readonly timerListQueue: { insert(list: ListNode): void };
+  getTimerCallbacks(runTicks: () => void): { processTimers(now: number): void };
+}
+
+export function simulateClocks(): void {
+  simulateTimers();
+  const RealDate = Date;
+  const now = (): number => running.program?.now() ?? realNow();
+  const realNow = Date.now;
+  Date.now = now;
+  globalThis.Date = new Proxy(RealDate, {
+    apply: () => new RealDate(now()).toString(),
+    construct: (_, args, type) =>
+      Reflect.construct(RealDate, args.length > 0 ? args : [now()], type),
+  });
+  RealDate.prototype.constructor = Date;
+  simulateFormats(now);
+  replace(performance, 'now', ({ program }) => program.uptime());
+  perProgram(performance, 'timeOrigin', (program) => program.now() - Math.floor(program.uptime()));
+  replace(process, 'uptime', ({ program }) => program.uptime() / 1_000);
+  const nanoseconds = (program: SimProgram): number => Math.round(program.uptime() * 1e6) + 1e9;
+  replace(process.hrtime, 'bigint', ({ program }) => BigInt(nanoseconds(program)));
+  replace(process, 'hrtime', ({ program }, [seconds, rest]: readonly [number, number] = [0, 0]) => {
+    const elapsed = nanoseconds(program) - seconds * 1e9 - rest;
+    return [Math.floor(elapsed / 1e9), elapsed % 1e9];
+  });
+  // In Node's implementation, the garbage collector may cancel the timer.
+  replace(AbortSignal, 'timeout', ({ real }, delay: number) => {
+    asSimulator(() => real(delay));
+    const controller = new AbortController();
+    const reason = new DOMException('The operation was aborted due to timeout', 'TimeoutError');
+    setTimeout(() => controller.abort(reason), delay).unref();
+    return controller.signal;
+  });
+  const http = builtIn<object>('internal/http');
+  replace(http, 'utcDate', () => new Date().toUTCString());
+  replace(http, 'utcDateHeader', () => `Date: ${new Date().toUTCString()}\r\n`);
+}
+
+/** When called without a date, `format` and `formatToParts` would read the real clock. */
+function simulateFormats(now: () => number): void {
+  const { prototype } = Intl.DateTimeFormat;
+  const get = Object.getOwnPropertyDescriptor(prototype, 'format')?.get;
+  Object.defineProperty(prototype, 'format', {
+    get() {
+      const format = get?.call(this);
+      return (date: unknown = now()) => format(date);
+    },
+  });
+  replace(prototype, 'formatToParts', ({ real }, date: unknown = now()) => real(date));
+}
+
+/** Node keys its timer lists by duration, and no real timer has this one. */
+const DUE_LIST_KEY = -1;
+
+function simulateTimers(): void {
+  const lists =
+    builtIn<Record<'append' | 'remove', (...items: ListNode[]) => void>>('internal/linkedlist');
+  const { timerListMap, timerListQueue, getTimerCallbacks, Timeout } =
+    builtIn<Timers>('internal/timers');
+  const { processTimers } = getTimerCallbacks(() => {});
+  const { append, remove } = lists;
+  const events = new WeakMap<ListNode, ProgramEvent>();
+  /** The only list that is ever non-empty. It holds the timer that is due. */
+  const dueList = { expiry: -1, id: 0, msecs: DUE_LIST_KEY } as ListNode;
+  dueList._idleNext = dueList._idlePrev = dueList;
+
+  const cancel = (timer: ListNode): void => {
+    const event = events.get(timer);
+    if (event === undefined) return;
+    event.run = undefined;
+    events.delete(timer);
+    event.program?.handles.delete(timer as Timer);
+  };
+  lists.remove = (timer) => {
+    cancel(timer);
+    remove(timer);
+  };
+  lists.append = (_, item) => {
+    const [{ program }, timer] = [running, item as Timer];
+    cancel(timer);
+    if (program === undefined) return;
+    timer._idleNext = timer._idlePrev = timer;
+    // The deprecated `timers.active` of Node 20 and 22 accepts any object as a timer.
+    if (!('hasRef' in item))
+      Object.defineProperty(item, 'hasRef', { value: Timeout.prototype.hasRef });
+    program.handles.add(timer);
+    const run = (): void => {
+      if (timerListMap[DUE_LIST_KEY] === undefined) timerListQueue.insert(dueList);
+      timerListMap[DUE_LIST_KEY] = dueList;
+      append(dueList, timer);
+      processTimers(Number.MAX_SAFE_INTEGER);
+    };
+    events.set(timer, program.loop.setTimer(Math.trunc(timer._idleTimeout), run));
+  };
+  Object.assign(internalBinding<object>('timers'), {
+    getLibuvNow: () => Math.floor(running.program?.uptime() ?? 0),
+    scheduleTimer() {},
+    toggleTimerRef() {},
+  });
+}

@@ -1,0 +1,28 @@
+/** # Captures the current stack without the program noticing */
+import { isAbsolute, sep } from 'node:path';
+import { builtIn } from '../core/seams.ts';
+
+/** Unlike `Error.prepareStackTrace`, programs cannot see it. */
+const { overrideStackTrace } = builtIn<{
+  overrideStackTrace: WeakMap<object, (error: object, frames: NodeJS.CallSite[]) => unknown>;
+}>('internal/errors');
+const [RealError, { captureStackTrace }] = [Error, Error];
+
+/** Returns the frames, innermost first, followed by the async functions that await the outermost one. */
+export function captureFrames(limit: number): readonly NodeJS.CallSite[] {
+  const holder: { stack?: unknown } = {};
+  const { stackTraceLimit } = RealError;
+  overrideStackTrace.set(holder, (_, frames) => frames);
+  Reflect.set(RealError, 'stackTraceLimit', limit);
+  captureStackTrace(holder, captureFrames);
+  Reflect.set(RealError, 'stackTraceLimit', stackTraceLimit);
+  const frames = holder.stack;
+  return Array.isArray(frames) ? frames : [];
+}
+
+export const fileOf = (frame: NodeJS.CallSite): string => frame.getFileName() ?? '';
+
+export function isInUserFile(frame: NodeJS.CallSite): boolean {
+  const file = fileOf(frame);
+  return isAbsolute(file) && !file.includes(`${sep}node_modules${sep}`);
+}

@@ -1,0 +1,34 @@
+/**
+ * # Behaviours in which clients use the client library
+ *
+ * In all other behaviours the clients are simulated, and may send messages that no client library sends.
+ */
+import { z } from 'zod';
+import { Random } from '../../../simulation/random.ts';
+import type { TestCase } from '../services.ts';
+
+export const librarySettings = z.strictObject({
+  /** The maximum number of requests that a client has in flight. */
+  inFlight: z.int().min(1),
+  /** How long a client waits for a reply before it retries, in milliseconds. */
+  retry: z.number().min(1),
+  /** Whether replicas may restart as an earlier release. SHT hosts always may. */
+  downgrades: z.boolean().optional(),
+});
+
+export type LibrarySettings = z.infer<typeof librarySettings>;
+
+/** One behaviour in this many uses the client library. */
+export const LIBRARY_EVERY = 8;
+
+/** Enables the client library in some test cases. The plan's seed decides, so all other test cases are unaffected. */
+export function withClientLibrary<Config>({ config, plan }: TestCase<Config>): TestCase<Config> {
+  if (plan.seed % LIBRARY_EVERY !== 0) return { config, plan };
+  const random = new Random(plan.seed);
+  const clientLibrary: LibrarySettings = {
+    inFlight: random.pick([1, 2, 4, 128]),
+    retry: random.pick([50, 200, 1_000]),
+    downgrades: random.happens(0.5),
+  };
+  return { config: { ...config, clientLibrary }, plan };
+}

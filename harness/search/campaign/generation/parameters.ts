@@ -1,0 +1,82 @@
+/**
+ * # Random host parameters
+ *
+ * Only parameters that no option fixes are generated. A good share of behaviours use the servers' default parameters,
+ * or those of the original IronFleet.
+ */
+import fc from 'fast-check';
+import type { ParameterTable } from '../../../../spec/framework/parameter.ts';
+import { Random } from '../../../simulation/random.ts';
+import type { TestCase } from '../services.ts';
+import type { CampaignOptions, SettingDefinition } from './settings.ts';
+
+export const weighted = <T>(weight: number, value: T) => ({
+  weight,
+  arbitrary: fc.constant(value),
+});
+
+/** Generates `defaultValue` `weight` times as often as a value from `other`. */
+export const orElse = <T>(
+  weight: number,
+  defaultValue: T,
+  other: fc.Arbitrary<T>,
+): fc.Arbitrary<T> => fc.oneof(weighted(weight, defaultValue), { weight: 1, arbitrary: other });
+
+/** The probability that a parameter added in a later release gets a low value. */
+const LOW_PROBABILITY = 0.25;
+
+/**
+ * Occasionally sets parameters added in later releases, which a campaign need not generate, low enough for their limits
+ * to be reached. The plan's seed decides, so all other behaviours are unaffected.
+ */
+export function withNewerParameters(table: ParameterTable, fixed: object) {
+  const newer = Object.entries(table).filter(
+    ([name, { since }]) => since !== undefined && !(name in fixed),
+  );
+  return <Config extends { readonly parameters: { readonly compatible: boolean } }>({
+    config,
+    plan,
+  }: TestCase<Config>): TestCase<Config> => {
+    if (newer.length === 0 || config.parameters.compatible) return { config, plan };
+    const random = new Random(plan.seed);
+    const low = newer
+      .filter(() => random.happens(LOW_PROBABILITY))
+      .map(([name, { least: min = 1 }]) => [name, min + random.below(5)]);
+    const parameters = { ...config.parameters, ...Object.fromEntries(low) };
+    return { config: { ...config, parameters }, plan };
+  };
+}
+
+/** Returns the parameters that the options fix. `described` maps settings to parameters. */
+export function fixedParameters<Parameters>(
+  described: Readonly<Record<string, SettingDefinition & { readonly fixes?: keyof Parameters }>>,
+  { settings = {}, compatible }: CampaignOptions<object>,
+): Partial<Parameters> {
+  const values: Readonly<Record<string, unknown>> = { ...settings };
+  const fixed = Object.entries(described)
+    .filter(([setting, { fixes }]) => fixes !== undefined && values[setting] !== undefined)
+    .map(([setting, { fixes }]) => [fixes, values[setting]]);
+  return { ...Object.fromEntries(fixed), ...(compatible !== undefined && { compatible }) };
+}
+
+/**
+ * Mixes generated parameters with the presets. Compatible mode is not generated if it cannot support the fixed values.
+ */
+export function arbitraryParameters<Parameters extends { readonly compatible: boolean }>(
+  generated: fc.Arbitrary<Partial<Parameters>>,
+  fixed: Partial<Parameters>,
+  { COMPATIBLE, DEFAULT }: Readonly<Record<'COMPATIBLE' | 'DEFAULT', Parameters>>,
+  validate: (parameters: Parameters) => readonly string[],
+): fc.Arbitrary<Parameters> {
+  const presets = fixed.compatible
+    ? [weighted(1, COMPATIBLE)]
+    : [weighted(1, COMPATIBLE), weighted(3, DEFAULT)];
+  const mayBeCompatible = validate({ ...COMPATIBLE, ...fixed, compatible: true }).length === 0;
+  return fc
+    .oneof({ weight: fixed.compatible ? 2 : 10, arbitrary: generated }, ...presets)
+    .map((parameters) => ({ ...DEFAULT, ...parameters, ...fixed }))
+    .map((parameters) => ({
+      ...parameters,
+      compatible: fixed.compatible ?? (parameters.compatible && mayBeCompatible),
+    }));
+}

@@ -1,0 +1,49 @@
+/**
+ * # Random plans
+ *
+ * Generates the adversary's fault rates. Every kind of fault is frequent in some behaviours and absent in others,
+ * because some bugs need a calm network.
+ */
+import fc from 'fast-check';
+import { type FaultPlan, mapRates } from '../../../simulation/faults/faults.ts';
+import type { Plan } from '../../../simulation/faults/plan.ts';
+import type { Arbitrary } from './arbitrary.ts';
+
+const rate = (max: number): fc.Arbitrary<number> =>
+  fc.oneof(
+    { weight: 1, arbitrary: fc.constant(0) },
+    { weight: 2, arbitrary: fc.integer({ min: 0, max: 100 }).map((share) => (share * max) / 100) },
+  );
+
+const faultPlansWith = (isMild: boolean): fc.Arbitrary<FaultPlan> => {
+  const rates = mapRates(({ most: max, mild = max }) => rate(isMild ? mild : max));
+  const { loss, duplication, straggling, partition, pause, ...otherRates } = rates;
+  // The key order determines which values a seed generates.
+  return fc.record({
+    loss,
+    duplication,
+    latency: fc.constantFrom(1, 5, 20, 100),
+    straggling,
+    partition,
+    pause,
+    skew: fc.constantFrom(0, 10, 100_000),
+    ...otherRates,
+  });
+};
+
+export const faultPlans: Arbitrary<FaultPlan> = faultPlansWith(false);
+
+const plansWith = (faults: Arbitrary<FaultPlan>, steps: fc.Arbitrary<number>): fc.Arbitrary<Plan> =>
+  fc.record({ seed: fc.noShrink(fc.integer()), steps, faults });
+
+const upTo = (maxSteps: number): fc.Arbitrary<number> =>
+  fc.integer({ min: Math.min(10, maxSteps), max: maxSteps });
+
+export const plans = (maxSteps: number): Arbitrary<Plan> => plansWith(faultPlans, upTo(maxSteps));
+
+/** Longer plans with milder faults, for services that need many delivered messages to make progress. */
+export const longPlans = (maxSteps: number): Arbitrary<Plan> =>
+  plansWith(faultPlansWith(true), fc.oneof(upTo(maxSteps), fc.constant(maxSteps)));
+
+/** The default maximum number of steps in a behaviour's fault phase. */
+export const DEFAULT_STEPS = 1_000;

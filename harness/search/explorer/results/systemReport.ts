@@ -1,0 +1,228 @@
+/**
+ * # Reports on all instances of a system
+ *
+ * Text for each instance, an overall summary, and JSON.
+ */
+import { showCount } from '../../../../impl/commandLine/counts.ts';
+import type { Exploration } from '../engine/breadthFirst.ts';
+import { collisionProbability } from '../engine/stateTable.ts';
+import type { ActionOmission } from '../exploration.ts';
+import { hasCounterexample, type InstanceResult, NOT_REQUESTED } from '../exploreInstance.ts';
+import {
+  checksReport,
+  formatBehaviour,
+  formatCompleteness,
+  formatOverallCompleteness,
+  livenessReport,
+  reportJson,
+  violationReport,
+} from './report.ts';
+
+/** Formats the result of one instance. `isBrief` omits the instance's description. */
+export function instanceReport(result: InstanceResult, isBrief = false): string {
+  const { instance, model, found, standFor, unmet, notChecked = [] } = result;
+  const { liveness, livenessModel, whyNotLiveness } = result;
+  const { distinctStates, transitions, depth, seconds } = found;
+  const reduction =
+    standFor === undefined || standFor === distinctStates
+      ? ''
+      : ` (for ${showCount(standFor)}: ${(standFor / distinctStates).toFixed(1)} times as many)`;
+  const description = isBrief ? [] : [...instance.about, ...instance.without.map(showOmission)];
+  return [
+    instance.name,
+    ...description.map((line) => `  ${line}`),
+    `  ${showCount(distinctStates)} states${reduction}, ${showCount(transitions)} steps, ${depth} deep,`
+      + ` ${seconds.toFixed(1)} s`,
+    `  ${found.complete && notChecked.length > 0 ? 'No bound was reached.' : formatCompleteness(found)}`,
+    ...(notChecked.length > 0 && !hasCounterexample(result)
+      ? [`  Not checked: ${notChecked.join('; ')}.`]
+      : []),
+    ...(model.warnings ?? []).map((warning) => `  Warning: ${warning}`),
+    ...deadlockReport(result),
+    ...(unmet.length > 0 ? [`  Coverage goals that no state meets: ${unmet.join('; ')}.`] : []),
+    ...(liveness ? [`  ${livenessReport(livenessModel, liveness)}`] : []),
+    ...(whyNotLiveness ? [`  Liveness: not checked because ${whyNotLiveness}.`] : []),
+    ...violationReport(model, found),
+  ].join('\n');
+}
+
+function deadlockReport({ model, found }: InstanceResult): readonly string[] {
+  const { deadlocks, stuck, counterexample } = found;
+  if (deadlocks === 0 || counterexample !== undefined) return [];
+  const count = `  No step leads from ${showCount(deadlocks)} of the states.`;
+  if (stuck === undefined)
+    return [
+      `${count} --check-deadlock treats that as a violation, and shows the steps to the first.`,
+    ];
+  return [
+    `${count} This is a deadlock, in which messages wait for ever; --check-deadlock treats it as a violation:`,
+    ...formatBehaviour(model, stuck),
+  ];
+}
+
+function showOmission({ actions, because, exceptAt = [] }: ActionOmission): string {
+  const exceptions = exceptAt.length > 0 ? ` (but at ${exceptAt.join(', ')})` : '';
+  return `without ${actions.join(', ')}${exceptions}: ${because}`;
+}
+
+/** The part of an {@link InstanceResult} that the summary needs, and that threads send back. */
+export interface InstanceStatistics {
+  readonly instance: { readonly name: string };
+  readonly model: { readonly checks?: readonly string[] };
+  readonly found: Pick<
+    Exploration<unknown, unknown>,
+    'distinctStates' | 'seconds' | 'coverage' | 'bounds'
+  > & { readonly counterexample?: unknown };
+  readonly standFor: number | undefined;
+  readonly liveness: { readonly seconds: number; readonly holds: boolean | undefined } | undefined;
+  readonly whyNotLiveness?: string | undefined;
+  readonly notChecked?: readonly string[] | undefined;
+}
+
+export interface SummaryOptions {
+  /** The names, or the number, of the instances that were not started. */
+  readonly notBegun?: number | readonly string[];
+  /** Further gaps, as sentences without a full stop. */
+  readonly missing?: readonly string[];
+  /** A caveat that applies to all reports. */
+  readonly note?: string | undefined;
+  /** The total wall-clock time. Defaults to the sum over the instances. */
+  readonly seconds?: number | undefined;
+}
+
+/** Formats the summary of all instances, ending with the verdict. */
+export function summary(
+  results: readonly InstanceStatistics[],
+  { notBegun = 0, missing = [], note, seconds: wallSeconds }: SummaryOptions = {},
+): string {
+  const states = sum(results, ({ found }) => found.distinctStates);
+  const representedStates = sum(results, ({ found, standFor = found.distinctStates }) => standFor);
+  const livenessSeconds = sum(results, ({ liveness }) => liveness?.seconds ?? 0);
+  const seconds = wallSeconds ?? sum(results, ({ found }) => found.seconds);
+  const probability = sum(results, ({ found }) => collisionProbability(found.distinctStates));
+  const coverage = coverageOf(results);
+  const taken = coverage.filter(([, times]) => times > 0);
+  const width = Math.max(0, ...taken.map(([action]) => action.length));
+  const neverTaken = coverage.filter(([, times]) => times === 0).map(([action]) => action);
+  const checks = [...new Set(results.flatMap(({ model }) => model.checks ?? []))];
+  const violated = results.filter(hasCounterexample).map(nameOf);
+  const cut = results.filter(({ found }) => found.bounds.length > 0);
+  const represented = representedStates === states ? '' : ` for ${showCount(representedStates)}`;
+  const totals =
+    `All together: ${showCount(states)} states${represented} in ${formatDuration(seconds)},`
+    + ` ${showCount(states / Math.max(seconds, 1e-9))} states/s;`
+    + (wallSeconds === undefined
+      ? ` liveness took ${formatDuration(livenessSeconds)} more.`
+      : ' liveness included.');
+  return [
+    ...(results.length > 1 ? [totals] : []),
+    ...taken.map(
+      ([action, times]) => `  ${action.padEnd(width)}  ${showCount(times).padStart(12)}`,
+    ),
+    ...(neverTaken.length > 0 ? [`Never taken: ${neverTaken.join(', ')}.`] : []),
+    ...(checks.length > 0 ? [checksReport(checks)] : []),
+    ...(note ? [note] : []),
+    `The probability of a fingerprint collision is ${probability.toExponential(0)}.`,
+    violated.length > 0
+      ? `REFUSED in ${violated.join('; ')}.`
+      : formatOverallCompleteness(cut.map(nameOf), notBegun, [
+          ...livenessGaps(results),
+          ...gapsOf(results),
+          ...missing,
+        ]),
+  ].join('\n');
+}
+
+const nameOf = ({ instance }: InstanceStatistics): string => instance.name;
+
+/** Reports where liveness is undecided or unchecked although all states were explored. */
+function livenessGaps(results: readonly InstanceStatistics[]): readonly string[] {
+  const undecided = results.filter(({ found, liveness, whyNotLiveness }) =>
+    whyNotLiveness === undefined
+      ? liveness !== undefined && liveness.holds === undefined
+      : whyNotLiveness !== NOT_REQUESTED
+        && found.bounds.every(({ bound }) => bound === 'constraint'),
+  );
+  return [
+    ...(undecided.length > 0
+      ? [`liveness was not decided in ${undecided.map(nameOf).join('; ')}`]
+      : []),
+    ...(results.some((each) => each.whyNotLiveness === NOT_REQUESTED)
+      ? ['liveness was not checked']
+      : []),
+  ];
+}
+
+function gapsOf(results: readonly InstanceStatistics[]): readonly string[] {
+  const gaps = [...new Set(results.flatMap(({ notChecked = [] }) => notChecked))];
+  return gaps.length > 0 ? [`not checked: ${gaps.join('; ')}`] : [];
+}
+
+const formatDuration = (seconds: number): string => `${seconds.toFixed(seconds < 10 ? 1 : 0)} s`;
+
+const sum = (
+  results: readonly InstanceStatistics[],
+  select: (result: InstanceStatistics) => number,
+): number => results.reduce((total, result) => total + select(result), 0);
+
+/** How often each action was taken, in all instances together. */
+function coverageOf(
+  results: readonly InstanceStatistics[],
+): (readonly [action: string, times: number])[] {
+  const total = new Map<string, number>();
+  for (const { found } of results) {
+    for (const [action, times] of Object.entries(found.coverage)) {
+      total.set(action, (total.get(action) ?? 0) + times);
+    }
+  }
+  return [...total];
+}
+
+/**
+ * Returns the results as a JSON-serialisable object. If there is only one instance, its fields also appear at the top
+ * level.
+ */
+export const systemReportJson = (results: readonly InstanceResult[], notBegun = 0) =>
+  combinedJson(results, results.map(instanceJson), notBegun);
+
+/** Like {@link systemReportJson}, for instances that have been converted already. */
+export function combinedJson<Instance extends object>(
+  results: readonly InstanceStatistics[],
+  instances: readonly Instance[],
+  notBegun: number | readonly string[] = 0,
+) {
+  const [count, names] =
+    typeof notBegun === 'number' ? [notBegun, undefined] : [notBegun.length, notBegun];
+  return {
+    ...(instances.length + count === 1 && instances[0]),
+    instances,
+    coverage: Object.fromEntries(coverageOf(results)),
+    refused: results.some(hasCounterexample),
+    ...(count > 0 && { notBegun: count, ...(names && { notExplored: names }) }),
+  };
+}
+
+export const instanceJson = ({
+  instance,
+  model,
+  found,
+  standFor,
+  unmet,
+  liveness,
+  livenessModel,
+  whyNotLiveness,
+  notChecked = [],
+}: InstanceResult) => ({
+  ...instance.json,
+  standFor: standFor ?? null,
+  unmet,
+  notChecked,
+  warnings: model.warnings ?? [],
+  without: instance.without.map(({ actions, because, exceptAt = [] }) => ({
+    actions,
+    because,
+    exceptAt,
+  })),
+  ...reportJson(model, found, liveness, livenessModel),
+  ...(whyNotLiveness !== undefined && { liveness: { holds: null, reason: whyNotLiveness } }),
+});

@@ -1,0 +1,306 @@
+/**
+ * # A program that uses a service through its client library
+ *
+ * The client library is the real one. Its connections and its time are simulated, and so is the program that calls it:
+ * it makes requests with different timeouts, aborts some, and may close the client while requests are in flight. Each
+ * call and its result are recorded (B7).
+ *
+ * Like a host, a caller takes a step when a message or a deadline wakes it. The random choices of a step are recorded
+ * as an {@link ActionChoice}, so that schedules can replay them.
+ */
+
+import type { Settlement, SubmitOptions } from '../../../impl/client/caller.ts';
+import type { ClientNetwork, NetworkListener } from '../../../impl/client/network.ts';
+import type { Timers } from '../../../impl/framework/timers.ts';
+import type { EndPoint } from '../../../spec/framework/environment.ts';
+import type { Random } from '../random.ts';
+import type { ActionChoice } from '../worldEvent.ts';
+import { ConnectionRules, type RequestSummary } from './connectionRules.ts';
+import { type HelloOf, SimulatedConnections } from './connections.ts';
+import type { ReportedCalls } from './reportedCalls.ts';
+import { VirtualTimers } from './virtualTimers.ts';
+
+interface RequestOptions extends SubmitOptions {
+  /** Marks the request as read-only. A library may ignore this. */
+  readonly reads?: boolean | undefined;
+  /** The first version of the service that supports the request. A library may ignore this. */
+  readonly requestsVersion?: number | undefined;
+}
+
+/** The interface that all client libraries share. */
+export interface LibraryClient {
+  request(request: Uint8Array, settlement: Settlement, options: RequestOptions): void;
+  close(): void;
+  readonly counters: { readonly resent: number };
+}
+
+/** The service-specific parts of a caller. */
+export interface CallerProgram<Client extends LibraryClient> {
+  /** Creates a client of the library under test. */
+  connect(network: (listener: NetworkListener) => ClientNetwork, timers: Timers): Client;
+  /** Generates the next request. `count` is the number of earlier requests. */
+  request(random: Random, count: number): Uint8Array;
+  /** Returns true if a request is read-only. Only for libraries that use this. */
+  reads?(request: Uint8Array): boolean;
+  /** Supplies the hosts' hello messages. Only for libraries that use them. */
+  readonly greetingOf?: HelloOf;
+  /** Extracts the request numbers and required capability from a message that the library has sent. */
+  askingIn(message: Uint8Array): RequestSummary;
+  /** True if any request may be sent to any host. */
+  readonly asksAnyHost: boolean;
+  /** The final request, sent once the network has healed and all other requests have completed. */
+  readonly last: Uint8Array;
+}
+
+/** Candidates for the longest pause between two steps, and for request timeouts. */
+const MAX_PAUSES_MS = [10, 40, 200] as const;
+const TIMEOUTS_MS = [60, 400, 4_000, Number.POSITIVE_INFINITY] as const;
+/** The pause between steps once the network has healed. */
+const HEALED_PAUSE_MS = 100;
+const IN_FLIGHT_LIMITS = [1, 1, 3, 8] as const;
+/** Candidates for the probability, per step, that a connection breaks. */
+const DISCONNECT_RATES = [0, 0.03, 0.2] as const;
+/** The share of disconnects that affect all connections, as when the client's machine loses its network. */
+const DISCONNECT_ALL_RATE = 0.3;
+/** Candidates for the probability that a host rejects a connecting client. */
+const REJECT_RATES = [0, 0, 0.05, 0.9] as const;
+const RECONNECT_RATE = 0.5;
+const ABORT_RATE = 0.03;
+const CLOSE_RATE = 0.003;
+
+const FULL = 'the server is full';
+
+interface Profile {
+  readonly maxPauseMs: number;
+  readonly maxInFlight: number;
+  readonly disconnectRate: number;
+  readonly rejectRate: number;
+}
+
+export class SimulatedCaller<Client extends LibraryClient = LibraryClient> {
+  readonly name: EndPoint;
+  readonly connections: SimulatedConnections;
+  readonly client: Client;
+  /** Whether a request was sent again over a new connection. */
+  hasResent = false;
+  /** True if requests have had to wait because no connection was open. */
+  hasWaited = false;
+  readonly rules: ConnectionRules;
+  readonly #program: CallerProgram<Client>;
+  readonly #calls: ReportedCalls;
+  readonly #timers = new VirtualTimers();
+  /** The abort controllers of pending calls, oldest first. */
+  readonly #pending = new Set<AbortController>();
+  readonly #hosts: readonly EndPoint[];
+  #profile: Profile | undefined;
+  /** The clock reading in the latest step. */
+  #clock = Number.POSITIVE_INFINITY;
+  #nextMoveAt = 0;
+  #requestCount = 0;
+  #isClosed = false;
+  #hasSentLast = false;
+
+  /** `initialMemberCount` is the number of hosts that the service started with; by default all. */
+  constructor(
+    name: EndPoint,
+    hosts: readonly EndPoint[],
+    program: CallerProgram<Client>,
+    calls: ReportedCalls,
+    initialMemberCount?: number,
+  ) {
+    this.name = name;
+    this.#hosts = hosts;
+    this.#program = program;
+    this.#calls = calls;
+    this.connections = new SimulatedConnections(hosts, initialMemberCount, program.greetingOf);
+    this.rules = new ConnectionRules(this.connections, program.askingIn);
+    this.client = program.connect(this.connections.network, this.#timers);
+  }
+
+  /** True if the client is closed, or all its requests have completed, including the final one. */
+  get isDone(): boolean {
+    return this.#isClosed || (this.#hasSentLast && this.#pending.size === 0);
+  }
+
+  /** Returns the clock reading at which it next needs to step, given the current one. */
+  deadline(clock: number): number {
+    if (this.#needsNewBaseline(clock)) return clock;
+    return clock + Math.max(Math.min(this.#timers.next, this.#nextMoveAt) - this.#timeAt(clock), 0);
+  }
+
+  /** Returns true if the client library has work to do at this clock reading. */
+  isDue(clock: number): boolean {
+    return (
+      this.#needsNewBaseline(clock)
+      || this.#timers.next <= this.#timeAt(clock)
+      || this.connections.hasDrained
+    );
+  }
+
+  /** Advances the timers to this clock reading. No time passes if the clock was set back. */
+  advanceTo(clock: number): void {
+    this.#timers.pass(this.#timeAt(clock) - this.#timers.now());
+    this.#clock = clock;
+    this.connections.drain();
+  }
+
+  /** Runs the callbacks that the client library deferred to the end of the step. */
+  endStep(): void {
+    this.#timers.pass(0);
+  }
+
+  /** Converts a clock reading to the monotonic time that programs use. */
+  #timeAt(clock: number): number {
+    return this.#timers.now() + (this.#needsNewBaseline(clock) ? 0 : clock - this.#clock);
+  }
+
+  /**
+   * True for the first reading, and after the clock was set back. Setting a new baseline needs a step, because a
+   * schedule records only the readings of steps.
+   */
+  #needsNewBaseline(clock: number): boolean {
+    return clock < this.#clock;
+  }
+
+  /** Chooses the next action or connection fault, if any. `random` is undefined once the network has healed. */
+  choose(clock: number, random: Random | undefined): ActionChoice | undefined {
+    const now = this.#timeAt(clock);
+    if (now < this.#nextMoveAt && random !== undefined) return undefined;
+    if (random === undefined) {
+      this.#nextMoveAt = now + HEALED_PAUSE_MS;
+      return this.#chooseAfterHeal();
+    }
+    this.#profile ??= {
+      maxPauseMs: random.pick(MAX_PAUSES_MS),
+      maxInFlight: random.pick(IN_FLIGHT_LIMITS),
+      disconnectRate: random.pick(DISCONNECT_RATES),
+      rejectRate: random.pick(REJECT_RATES),
+    };
+    this.#nextMoveAt = now + 1 + random.below(this.#profile.maxPauseMs);
+    return this.#chooseAtRandom(this.#profile, random);
+  }
+
+  #chooseAtRandom(
+    { maxInFlight, disconnectRate, rejectRate }: Profile,
+    random: Random,
+  ): ActionChoice | undefined {
+    if (this.#isClosed) return undefined;
+    const { open, broken, stuck } = this.connections;
+    if (stuck !== undefined) return this.#connect(stuck);
+    if (broken.length > 0 && random.happens(RECONNECT_RATE)) {
+      const host = random.pick(broken);
+      return random.happens(rejectRate)
+        ? { action: 'is refused', choice: this.#hosts[host] }
+        : this.#connect(host);
+    }
+    if (open.length > 0 && random.happens(disconnectRate)) {
+      if (random.happens(DISCONNECT_ALL_RATE)) return { action: 'loses all connections' };
+      return { action: 'loses the connection', choice: this.#hosts[random.pick(open)] };
+    }
+    if (this.#pending.size > 0 && random.happens(ABORT_RATE)) {
+      return { action: 'aborts', choice: random.below(this.#pending.size) };
+    }
+    if (random.happens(CLOSE_RATE)) return { action: 'closes' };
+    if (this.#pending.size >= maxInFlight) return undefined;
+    const request = this.#program.request(random, this.#requestCount);
+    return { action: 'calls', choice: { request, timeout: random.pick(TIMEOUTS_MS) } };
+  }
+
+  /** Connects to all hosts, waits for pending requests, and then makes the final request. */
+  #chooseAfterHeal(): ActionChoice | undefined {
+    if (this.#isClosed) return undefined;
+    const host = this.connections.stuck ?? this.connections.broken[0];
+    if (host !== undefined) {
+      this.#nextMoveAt = 0;
+      return this.#connect(host);
+    }
+    if (this.#pending.size > 0 || this.#hasSentLast) return undefined;
+    this.#hasSentLast = true;
+    const request = this.#program.last;
+    return { action: 'calls', choice: { request, timeout: Number.POSITIVE_INFINITY } };
+  }
+
+  readonly #connect = (host: number): ActionChoice => ({
+    action: 'connects',
+    choice: this.#hosts[host],
+  });
+
+  /** Executes a move. Returns false if it is not possible. */
+  act({ action, choice }: ActionChoice): boolean {
+    const host = this.#hosts.indexOf(String(choice));
+    switch (action) {
+      case 'calls':
+        return isCall(choice) && this.#call(choice.request, choice.timeout);
+      case 'aborts': {
+        // The oldest, unless another is chosen.
+        const call = [...this.#pending][typeof choice === 'number' ? choice : 0];
+        call?.abort();
+        return call !== undefined;
+      }
+      case 'closes':
+        this.#isClosed = true;
+        this.client.close();
+        return true;
+      case 'connects': {
+        const { resent } = this.client.counters;
+        if (host >= 0) {
+          this.connections.disconnect(host);
+          if (this.#waitsFor(host)) [this.rules.expectedHost, this.hasWaited] = [host, true];
+          this.connections.connect(host);
+        }
+        this.hasResent ||= this.client.counters.resent > resent;
+        return host >= 0;
+      }
+      case 'loses the connection':
+        if (host >= 0) this.connections.disconnect(host);
+        return host >= 0;
+      case 'loses all connections': {
+        const { open } = this.connections;
+        for (const each of open) this.connections.disconnect(each);
+        return open.length > 0;
+      }
+      case 'is refused':
+        if (host >= 0) this.connections.deliverHello(host, { refusal: FULL });
+        return host >= 0;
+      default:
+        return false;
+    }
+  }
+
+  /** True if requests are waiting with no connection open, and this host may receive them. */
+  #waitsFor(host: number): boolean {
+    const { connections } = this;
+    const isCutOff = this.#pending.size > 0 && connections.open.length === 0;
+    return isCutOff && this.#program.asksAnyHost && connections.isMember(host);
+  }
+
+  #call(request: Uint8Array, timeout: number): boolean {
+    const controller = new AbortController();
+    const call = this.#calls.recordCall(this.name, request);
+    this.#requestCount++;
+    this.#pending.add(controller);
+    const settlement: Settlement = {
+      resolve: (reply) => {
+        this.#pending.delete(controller);
+        call.replied(reply);
+      },
+      reject: (error) => {
+        this.#pending.delete(controller);
+        call.failed(error);
+      },
+    };
+    const reads = this.#program.reads?.(request);
+    this.client.request(request, settlement, { timeout, signal: controller.signal, reads });
+    return true;
+  }
+}
+
+interface CallChoice {
+  readonly request: Uint8Array;
+  readonly timeout: number;
+}
+
+function isCall(choice: unknown): choice is CallChoice {
+  const { request, timeout } = Object(choice) as Partial<CallChoice>;
+  return request instanceof Uint8Array && typeof timeout === 'number' && timeout >= 0;
+}

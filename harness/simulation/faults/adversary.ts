@@ -1,0 +1,127 @@
+/**
+ * # The adversary
+ *
+ * Injects faults. It gets a turn at regular intervals, in which each kind of fault may occur once. Faults that it
+ * cannot apply directly to the world or the network are delegated to the simulator.
+ */
+
+import type { MachineFault } from '../hosts/machine.ts';
+import type { Random } from '../random.ts';
+import type { SimWorld } from '../world.ts';
+import type { SimPacket } from '../worldEvent.ts';
+import type { FaultCounts, FaultPlan } from './faults.ts';
+import type { FaultyNetwork } from './network.ts';
+
+/** The operations that the simulator provides to the adversary. */
+export interface FaultInjector<P> {
+  /** Pauses a host until the given time. */
+  pause(host: number, until: number): void;
+  /** Crashes a host and restarts it at time `at`. If the host has a machine, the cause is `fault` or a random one. */
+  restart(host: number, at: number, fault?: MachineFault): void;
+  setClock(host: number, deltaMs: number): void;
+  /** Schedules the delivery of a stranger's packet. */
+  carry(packet: P): void;
+}
+
+/** Upper bounds for pauses, link cuts and clock jumps. */
+const MAX_PAUSE_MS = 2_000;
+const MAX_CUT_MS = [20, 100, 3_000] as const;
+/** The share of packets that a cut link still delivers. */
+const LEAK_RATES = [0, 0, 0.4] as const;
+const MAX_JUMP_MS = 10_000;
+
+export class Adversary<Payload, P extends SimPacket<Payload>> {
+  readonly #world: SimWorld<Payload, P>;
+  readonly #plan: FaultPlan;
+  readonly #random: Random;
+  readonly #network: FaultyNetwork<P>;
+  readonly #faults: FaultCounts;
+  readonly #injector: FaultInjector<P>;
+
+  constructor(
+    world: SimWorld<Payload, P>,
+    plan: FaultPlan,
+    random: Random,
+    network: FaultyNetwork<P>,
+    faults: FaultCounts,
+    injector: FaultInjector<P>,
+  ) {
+    this.#world = world;
+    this.#plan = plan;
+    this.#random = random;
+    this.#network = network;
+    this.#faults = faults;
+    this.#injector = injector;
+  }
+
+  takeTurn(now: number): void {
+    const { partition, pause, jump, stranger, restart } = this.#plan;
+    const random = this.#random;
+    const count = this.#world.names.length;
+    this.#network.links.restoreExpired(now);
+    if (random.happens(partition)) this.#cut(random.below(count), random.below(count), now);
+    if (random.happens(pause)) {
+      this.#faults['a host paused']++;
+      this.#injector.pause(random.below(count), now + random.below(MAX_PAUSE_MS));
+    }
+    if (random.happens(jump)) {
+      const host = random.below(count);
+      const maxJump = Math.min(MAX_JUMP_MS, this.#plan.jumpBy ?? MAX_JUMP_MS);
+      const deltaMs = random.below(2 * maxJump) - maxJump;
+      this.#faults[deltaMs >= 0 ? 'a clock was set forward' : 'a clock was set back']++;
+      this.#injector.setClock(host, deltaMs);
+    }
+    if (random.happens(stranger)) this.#sendFromStranger(random.below(count));
+    if (this.#world.restart !== undefined && random.happens(restart)) {
+      const isImmediate = random.happens(0.5);
+      const [host, at] = [
+        random.below(count),
+        now + (isImmediate ? 0 : random.below(MAX_PAUSE_MS)),
+      ];
+      if (this.#world.mayRestart(host)) this.#injector.restart(host, at);
+    }
+  }
+
+  /**
+   * May crash a host right after it has sent a packet, when others may know state that it has not persisted. It
+   * restarts immediately, while they still rely on that state.
+   */
+  afterSend(host: number, now: number): void {
+    const { restartAfterSending = 0 } = this.#plan;
+    const random = this.#random;
+    if (!this.#world.mayRestart(host) || !random.happens(restartAfterSending)) return;
+    // A machine that has written nothing has nothing to lose.
+    if (this.#world.machines?.hasWritten(host) === false) return;
+    this.#faults['a host stopped right after it had sent']++;
+    this.#injector.restart(host, now, { kind: 'power', after: 0, seed: random.below(2 ** 31) });
+  }
+
+  #cut(from: number, to: number, now: number): void {
+    const until = now + this.#random.below(this.#random.pick(MAX_CUT_MS));
+    const leak = this.#random.pick(LEAK_RATES);
+    if (from === to) {
+      this.#faults['a host was cut off']++;
+      this.#network.links.cutOff(from, until, leak);
+      this.#world.listener?.trouble?.({ type: 'host cut off', host: from, until });
+    } else {
+      this.#faults['a link was cut one way']++;
+      this.#network.links.cut(from, to, until, leak);
+      this.#world.listener?.trouble?.({ type: 'link cut', from, to, until });
+    }
+  }
+
+  #sendFromStranger(host: number): void {
+    const random = this.#random;
+    const { captured } = this.#network;
+    const src = random.pick(this.#world.strangers);
+    const dst = this.#world.names[host] as string;
+    if (captured.length > 0 && random.happens(0.5)) {
+      this.#faults['a stranger repeated a host']++;
+      this.#injector.carry(this.#world.repeat(src, dst, random.pick(captured)));
+    } else {
+      const { msg, fault } = this.#world.lie(random, captured);
+      this.#faults[fault]++;
+      this.#injector.carry(this.#world.send(src, dst, msg));
+    }
+  }
+}

@@ -1,0 +1,42 @@
+/**
+ * # The plan of a behaviour
+ *
+ * A behaviour is determined by the service's configuration and a plan.
+ */
+import { z } from 'zod';
+import type { Random } from '../random.ts';
+import { faultPlan } from './faults.ts';
+
+/** The seed, length and fault rates of the fault phase. */
+export const plan = z.strictObject({
+  seed: z.int(),
+  /** How many steps hosts take before the network heals. */
+  steps: z.int().min(0).max(100_000_000),
+  faults: faultPlan,
+});
+export type Plan = Readonly<z.infer<typeof plan>>;
+
+/** Together with the world's state, determines the phase after the network heals. */
+export const healPlan = z.strictObject({
+  seed: z.int(),
+  /** Each host's clock reading at the start of that phase. */
+  clocks: z.array(z.number()).readonly(),
+  /** The indices of the hosts that stay silent. */
+  silent: z.array(z.int().min(0)).readonly(),
+});
+export type HealPlan = Readonly<z.infer<typeof healPlan>>;
+
+/** Chooses up to `maxSilent` hosts to stay silent, including those that are `gone`. */
+export function randomHealPlan(
+  random: Random,
+  clocks: readonly number[],
+  maxSilent: number,
+  gone: Iterable<number> = [],
+): HealPlan {
+  const silent = new Set(gone);
+  // In half of all behaviours no host is silent.
+  const silentCount = random.happens(0.5) ? random.below(maxSilent + 1) : 0;
+  while (silent.size < silentCount) silent.add(random.below(clocks.length));
+  const seed = random.below(2 ** 31);
+  return { seed, clocks, silent: [...silent].sort((a, b) => a - b) };
+}

@@ -1,0 +1,30 @@
+/** # Tracks which coverage goals a behaviour has met */
+
+import { checkOne } from '../../../refinement/framework/viewRefinement.ts';
+import { SystemViolation } from '../../../refinement/framework/violation.ts';
+
+export class GoalTracker<Args extends readonly unknown[]> {
+  readonly met: Record<string, boolean> = {};
+  unmet: readonly string[];
+  readonly #checks: Readonly<Record<string, (...args: Args) => boolean>>;
+
+  constructor(checks: Readonly<Record<string, (...args: Args) => boolean>>) {
+    this.#checks = checks;
+    this.unmet = Object.keys(checks);
+    for (const goal of this.unmet) this.met[goal] = false;
+  }
+
+  evaluate(...args: Args): void {
+    if (this.unmet.length === 0) return;
+    for (const goal of this.unmet) if (this.#holds(goal, args)) this.met[goal] = true;
+    if (this.unmet.some((goal) => this.met[goal])) {
+      this.unmet = this.unmet.filter((goal) => !this.met[goal]);
+    }
+  }
+
+  #holds(goal: string, args: Args): boolean {
+    const verdict = checkOne(goal, this.#checks[goal] as (...args: Args) => boolean, ...args);
+    if (verdict?.because === undefined) return verdict === undefined;
+    throw new SystemViolation({ host: 'the system', step: 0, action: 'is checked' }, verdict);
+  }
+}

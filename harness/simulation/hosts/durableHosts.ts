@@ -1,0 +1,303 @@
+/**
+ * # Hosts that crash and recover
+ *
+ * Each host runs on a {@link SimulatedMachine}. After a crash, the disk decides what counts as having happened: a
+ * packet whose record survived was received, and a step whose record survived was taken. The pre-crash host catches up
+ * on these under the monitor, but its packets are discarded. The recovered host must then match the result of the
+ * protocol's restart step (B5).
+ */
+import type { DurableHost, Storage } from '../../../impl/framework/durable.ts';
+import type { ReceivedPacket } from '../../../impl/framework/io.ts';
+import { RESTART } from '../../../refinement/framework/systemRefinement.ts';
+import { RecoveryViolation } from '../../../refinement/framework/violation.ts';
+import type { EndPoint } from '../../../spec/framework/environment.ts';
+import type { Violation } from '../../../spec/framework/verdict.ts';
+import type { Machines } from '../world.ts';
+import type { FramedPacket, WorldEvent } from '../worldEvent.ts';
+import type { RecoveryCheck, StepWrites } from './hostStorage.ts';
+import {
+  DISK_LOST,
+  emptyMachineGoals,
+  type MachineFault,
+  type MachineGoals,
+  PLAIN_FAULT,
+  type RecoveryReport,
+  type RestartResult,
+  SimulatedMachine,
+} from './machine.ts';
+
+/** Creates durable hosts and checks their steps. */
+export interface DurableHostMonitor<Impl> {
+  create(host: number, storage: Storage): Impl;
+  /** Runs and checks one step of a host. Returns false if the packet is still queued. */
+  observe(host: number, impl: Impl, received: ReceivedPacket | undefined, clock: number): boolean;
+  /** Returns the packets that the host sent in its latest step. */
+  takeSent(host: number): readonly FramedPacket[];
+  /** Whether the host has sent anything in this step so far. */
+  readonly hasSent: boolean;
+  /** Checks that a step whose record could not be written has changed nothing. */
+  observeUnwritten(host: number, impl: Impl): void;
+  /**
+   * Called when a host starts a snapshot of its state after the latest step. Returns a check to apply to the records
+   * that the snapshot replaces, and to its chunks once they are on disk.
+   */
+  observeSave(host: number): RecoveryCheck;
+  /** Checks a recovered host. */
+  observeRestart(host: number, impl: Impl, recovery: RecoveryReport): void;
+  readonly seen: { readonly steps: number };
+  readonly listener: { event(event: WorldEvent<never>): void } | undefined;
+}
+
+export class DurableHosts<Impl extends DurableHost> implements Machines {
+  readonly goals: MachineGoals = emptyMachineGoals();
+  onRestart: (host: number) => void = () => {};
+  readonly #names: readonly EndPoint[];
+  readonly #monitor: DurableHostMonitor<Impl>;
+  readonly #machines: readonly SimulatedMachine<Impl>[];
+  readonly #restarted = new Set<number>();
+  readonly gone = new Set<number>();
+  /** Includes the disks that are already lost. */
+  #maxLostDisks = 0;
+  /** The machine of the host that is stepping. */
+  #stepping: SimulatedMachine<Impl> | undefined;
+  /** The last surviving batch, while a crashed host catches up with its disk. */
+  #catchUpBatch: number | undefined;
+  /** True once machine faults have ended. */
+  #isHealed = false;
+  /** Each host's latest clock reading. */
+  readonly #clocks: number[];
+
+  constructor(names: readonly EndPoint[], monitor: DurableHostMonitor<Impl>) {
+    this.#names = names;
+    this.#monitor = monitor;
+    this.#clocks = names.map(() => 0);
+    this.#machines = names.map((name, host) => {
+      const create = (storage: Storage) => monitor.create(host, storage);
+      return new SimulatedMachine(name, create, () => this.#checkUnsent(host), this.goals);
+    });
+    for (const [host, machine] of this.#machines.entries()) {
+      for (const other of this.#machines.slice(host + 1)) machine.exchangeHellos(other);
+    }
+  }
+
+  hostAt(host: number): Impl {
+    return this.#at(host).host;
+  }
+
+  /** Returns true if a packet is ready for the host to receive. */
+  isReady(host: number): boolean {
+    return this.#at(host).isReady;
+  }
+
+  /**
+   * Handles an arriving packet or a wake-up. Returns the packets that the host sends, or `undefined` if it takes no
+   * step, as when the packet must wait for the disk. Queued packets are written only at the end of a turn, when the
+   * host has no more immediate work.
+   */
+  step(
+    host: number,
+    arrived: ReceivedPacket | undefined,
+    clock: number,
+  ): readonly FramedPacket[] | undefined {
+    const machine = this.#at(host);
+    this.#stepping = machine;
+    this.#clocks[host] = clock;
+    if (arrived !== undefined) machine.arrive(arrived);
+    const received = machine.next();
+    const takesStep = arrived === undefined || received !== undefined;
+    const sent = takesStep ? this.#takeStep(host, machine, received) : undefined;
+    if (machine.host.nextDeadline() > clock) machine.endTurn();
+    this.#recoverIfStopped(host, machine);
+    return sent;
+  }
+
+  /** Returns the disk writes of a host's latest step. */
+  writesOf(host: number): StepWrites {
+    if (this.#catchUpBatch === undefined) return this.#at(host).stepWrites;
+    return { batch: this.#catchUpBatch };
+  }
+
+  /** Called when the stepping host receives its packet. */
+  markReceived(): void {
+    this.#stepping?.markReceived();
+  }
+
+  /** Injects a fault into a host's machine. It may take effect later. */
+  injectFault(host: number, fault: MachineFault = PLAIN_FAULT): void {
+    this.#monitor.listener?.event({ type: 'restart', host, fault });
+    const machine = this.#at(host);
+    machine.injectFault(fault);
+    this.#recoverIfStopped(host, machine);
+  }
+
+  set losable(count: number) {
+    this.#maxLostDisks = count;
+    if (count > 0) this.goals[DISK_LOST] = false;
+  }
+
+  get losable(): number {
+    return this.#maxLostDisks - this.gone.size;
+  }
+
+  isBusy(host: number): boolean {
+    return !this.gone.has(host) && this.#machines[host]?.isBusy === true;
+  }
+
+  hasPackets(host: number): boolean {
+    return !this.gone.has(host) && this.#machines[host]?.hasPackets === true;
+  }
+
+  hasWritten(host: number): boolean {
+    return this.#machines[host]?.hasWritten === true;
+  }
+
+  work(host: number): void {
+    if (!this.isBusy(host)) return;
+    this.#monitor.listener?.event({ type: 'disk', host });
+    const machine = this.#at(host);
+    machine.work();
+    // After healing, a record that is written in parts must not delay a reply longer than any other.
+    while (this.#isHealed && machine.hasPackets && !machine.isReady && machine.isBusy) {
+      machine.work();
+    }
+    const saved = machine.takeCompletedSnapshot();
+    if (saved !== undefined)
+      this.#tryRecovery(host, () => saved.check?.((fresh) => fresh.restore(saved.pieces)));
+    this.#recoverIfStopped(host, machine);
+  }
+
+  hasRestarted(host: number): boolean {
+    return this.#restarted.delete(host);
+  }
+
+  heal(): void {
+    this.#isHealed = true;
+    for (const machine of this.#machines) machine.heal();
+  }
+
+  #at(host: number): SimulatedMachine<Impl> {
+    return this.#machines[host] as SimulatedMachine<Impl>;
+  }
+
+  #takeStep(
+    host: number,
+    machine: SimulatedMachine<Impl>,
+    received: ReceivedPacket | undefined,
+  ): readonly FramedPacket[] | undefined {
+    try {
+      const isReceived = this.#monitor.observe(host, machine.host, received, this.#clock(host));
+      if (!isReceived && received !== undefined) machine.putBack(received);
+      this.#observeSave(host, machine);
+      return machine.stopped === undefined ? this.#monitor.takeSent(host) : undefined;
+    } catch (error) {
+      if (machine.stopped === undefined || error instanceof RecoveryViolation) throw error;
+      this.#monitor.observeUnwritten(host, machine.host);
+      this.#recover(host, machine, { received });
+      return undefined;
+    }
+  }
+
+  /**
+   * Restarts read only a few of all records, because snapshots soon replace them. So when a snapshot starts, recover a
+   * fresh host from the records and check it, unless that would be slow.
+   */
+  #observeSave(host: number, machine: SimulatedMachine<Impl>): void {
+    const { pendingSnapshot: snapshot } = machine;
+    if (snapshot === undefined || snapshot.check !== undefined) return;
+    const check = this.#monitor.observeSave(host);
+    snapshot.check = check;
+    if (machine.stopped === undefined && machine.isSmall)
+      this.#tryRecovery(host, () => check((fresh) => machine.readInto(fresh)));
+  }
+
+  #clock(host: number): number {
+    return this.#clocks[host] as number;
+  }
+
+  #recoverIfStopped(host: number, machine: SimulatedMachine<Impl>): void {
+    if (machine.stopped === undefined || this.gone.has(host)) return;
+    if (machine.stopped === 'lost' && !this.#rejoinsWithEmptyDisk(host, machine))
+      this.gone.add(host);
+    else this.#recover(host, machine);
+  }
+
+  #rejoinsWithEmptyDisk(host: number, machine: SimulatedMachine<Impl>): boolean {
+    const others = this.#machines.filter(
+      (other, index) => other !== machine && !this.gone.has(index),
+    );
+    return this.#tryRecovery(host, () => machine.rejoinsWithEmptyDisk(others));
+  }
+
+  /** Restarts a host. `step` is the step that the crash interrupted, if any. */
+  #recover(
+    host: number,
+    machine: SimulatedMachine<Impl>,
+    step?: { readonly received: ReceivedPacket | undefined },
+  ): void {
+    const oldHost = machine.host;
+    const stoppedBy = machine.stopped ?? 'kill';
+    const result = this.#tryRecovery(host, () => machine.restart());
+    const { kept, savedUpTo } = result;
+    this.#catchUpBatch = kept;
+    const catchUp = (received: ReceivedPacket | undefined): void => {
+      while (!this.#monitor.observe(host, oldHost, received, this.#clock(host)));
+    };
+    if (step !== undefined && result.hasStep) catchUp(step.received);
+    for (const packet of result.packets) catchUp(packet);
+    // Also finish the work that a surviving packet triggers.
+    if (oldHost.isBusy) this.#monitor.observe(host, oldHost, undefined, this.#clock(host));
+    this.#catchUpBatch = undefined;
+    this.#restarted.add(host);
+    try {
+      const meanwhile = result.wasSaving ? ' while it saved a snapshot' : '';
+      const note = `${CRASH_DESCRIPTIONS[stoppedBy]}${meanwhile}; ${formatDisk(result)}`;
+      this.#monitor.observeRestart(host, machine.host, { stoppedBy, kept, savedUpTo, note });
+    } catch (error) {
+      if (error instanceof RecoveryViolation) error.story = [`    disk      ${formatDisk(result)}`];
+      throw error;
+    }
+  }
+
+  /** Runs recovery code, and reports any exception as a violation. */
+  #tryRecovery<T>(host: number, start: () => T): T {
+    try {
+      return start();
+    } catch (error) {
+      if (error instanceof RecoveryViolation) throw error;
+      const because = [{ failed: String(error) }];
+      throw this.#violation(host, RESTART, {
+        failed: 'a host can recover from what its disk has kept',
+        because,
+      });
+    }
+  }
+
+  /** Other hosts may learn of a step only once it is durable. */
+  #checkUnsent(host: number): void {
+    if (!this.#monitor.hasSent) return;
+    throw this.#violation(host, 'writes', {
+      failed: 'a step sends nothing before its record is on disk',
+    });
+  }
+
+  #violation(host: number, action: string, violation: Violation): RecoveryViolation {
+    const location = {
+      host: this.#names[host] as EndPoint,
+      step: this.#monitor.seen.steps,
+      action,
+    };
+    return new RecoveryViolation(location, violation);
+  }
+}
+
+const formatDisk = ({ written, kept, savedUpTo }: RestartResult): string =>
+  `kept ${kept} of ${written} batches of records`
+  + (savedUpTo === 0 ? '' : `, the first ${savedUpTo} as a snapshot`);
+
+const CRASH_DESCRIPTIONS: Readonly<Record<MachineFault['kind'], string>> = {
+  kill: 'was killed',
+  power: 'lost power',
+  flush: 'stopped because a flush failed',
+  full: 'stopped because the disk was full',
+  lost: 'lost its disk',
+};

@@ -1,0 +1,166 @@
+/**
+ * # Flow control and connection status of a simulated host
+ *
+ * A host can hold a client, that is, stop reading from it. As in a real server, the client's packets wait until the
+ * host releases it. Two rules are checked: a host holds only clients that it has just received from or replied to, and
+ * it releases them in time.
+ *
+ * Packets that a host wants redelivered go through the network again like any others.
+ *
+ * The flow also reports whether a host is connected to its peers, whether they appear dead, and whether it is about to
+ * shut down. These depend only on the host's clock, so that they stay the same when a behaviour is replayed or shrunk.
+ */
+import type { FlowControl, ReceivedPacket } from '../../../impl/framework/io.ts';
+import type { ObservedIo } from '../../../refinement/framework/hostStep.ts';
+import { HostViolation, type StepLocation } from '../../../refinement/framework/violation.ts';
+import type { EndPoint } from '../../../spec/framework/environment.ts';
+import type { BoundedLiveness, HealedConditions, LivenessCheck } from '../liveness.ts';
+
+/**
+ * A host is disconnected during one in every `PERIODS` periods of this length on its clock. After `STEADY_AFTER_MS` it
+ * is always connected.
+ */
+const DISCONNECTED_MS = 300;
+const PERIODS = 3;
+const STEADY_AFTER_MS = 3 * PERIODS * DISCONNECTED_MS;
+
+/** Until the network heals, all peers appear dead at the end of each such period. */
+const GONE_EVERY_MS = 1_009;
+const GONE_FOR_MS = 15;
+/** Peers appear to run an earlier release during one in every `OLD_RELEASE_EVERY` periods of this length. */
+const OLD_RELEASE_FOR_MS = 700;
+const OLD_RELEASE_EVERY = 3;
+/** The host is notified of a shutdown at the end of each such period. */
+const STOP_EVERY_MS = 503;
+const STOP_FOR_MS = 4;
+
+export class SimulatedFlow implements FlowControl {
+  /** The held clients, each with the host's clock reading when the hold began. */
+  readonly held = new Map<EndPoint, number>();
+  /** The packets that the host wants redelivered. */
+  redeliveries: ReceivedPacket[] = [];
+  /** The clients held since the last check. */
+  #newlyHeld: EndPoint[] = [];
+  /** The host's clock reading in its latest step. */
+  #clock = 0;
+  #isHealed = false;
+
+  /** Called at the start of each step. */
+  begin(clock: number, isHealed = false): void {
+    this.#clock = clock;
+    this.#isHealed = isHealed;
+  }
+
+  isGone(): boolean {
+    return this.#isAtPeriodEnd(GONE_EVERY_MS, GONE_FOR_MS);
+  }
+
+  /** True if the host is to be notified of a shutdown in this step. */
+  get isStopping(): boolean {
+    return this.#isAtPeriodEnd(STOP_EVERY_MS, STOP_FOR_MS);
+  }
+
+  /** True during the last `milliseconds` of each period, until the network heals. */
+  #isAtPeriodEnd(period: number, milliseconds: number): boolean {
+    return !this.#isHealed && this.#clock % period >= period - milliseconds;
+  }
+
+  /** False during the periods in which peers appear to run an earlier release. */
+  takesChosen(): boolean {
+    return Math.floor(this.#clock / OLD_RELEASE_FOR_MS) % OLD_RELEASE_EVERY !== 0;
+  }
+
+  connect(): boolean {
+    return (
+      this.#clock >= STEADY_AFTER_MS
+      || Math.floor(this.#clock / DISCONNECTED_MS) % PERIODS !== PERIODS - 1
+    );
+  }
+
+  hold(src: EndPoint): void {
+    this.held.set(src, Number.NEGATIVE_INFINITY);
+    this.#newlyHeld.push(src);
+  }
+
+  release(src: EndPoint): void {
+    this.held.delete(src);
+  }
+
+  deliverAgain(packet: ReceivedPacket): void {
+    this.redeliveries.push(packet);
+  }
+
+  /** True if the host has held a client since the last check. */
+  get hasNewHolds(): boolean {
+    return this.#newlyHeld.length > 0;
+  }
+
+  /** Checks the new holds against the step's I/O operations. Holding one of `hosts` is always a violation. */
+  check(
+    location: StepLocation,
+    clock: number,
+    hosts: readonly EndPoint[],
+    operations: readonly ObservedIo[],
+  ): void {
+    for (const client of this.#newlyHeld) {
+      this.held.set(client, clock);
+      const isClient = !hosts.includes(client);
+      if (isClient && operations.some((operation) => peerOf(operation) === client)) continue;
+      const because = [{ failed: `it holds ${client}` }];
+      const failed = 'a host holds only clients that it hears or answers in the same step';
+      throw new HostViolation(location, { failed, because });
+    }
+    this.#newlyHeld = [];
+  }
+}
+
+const peerOf = (operation: ObservedIo): EndPoint | undefined => {
+  if (operation.type === 'receive') return operation.src;
+  return operation.type === 'send' ? operation.dst : undefined;
+};
+
+/** The longest time for which a host may hold a client. */
+const MAX_HOLD_MS = 2_000;
+
+/** Appends a final check to a liveness property: live hosts release all held clients in time. */
+export function withReleaseCheck(
+  { silent, begin }: BoundedLiveness<Uint8Array>,
+  names: readonly EndPoint[],
+  flows: readonly SimulatedFlow[],
+): BoundedLiveness<Uint8Array> {
+  const release = ({ live, clocks, reaction }: HealedConditions): LivenessCheck<Uint8Array> => {
+    // A host whose clock was set back first waits for the clock to catch up.
+    const setBack = live.flatMap((host) =>
+      [...(flows[host]?.held.values() ?? [])].map((since) => since - (clocks[host] ?? 0)),
+    );
+    return {
+      law: 'once the network delivers, a host releases the clients that it holds in time',
+      bound: Math.max(0, ...setBack) + MAX_HOLD_MS + 2 * reaction,
+      observe: () => {},
+      waitsFor: () =>
+        live.flatMap((host) =>
+          [...(flows[host]?.held.keys() ?? [])].map(
+            (client) => `${client}, held by ${names[host]}`,
+          ),
+        ),
+    };
+  };
+  const extend = (check: LivenessCheck<Uint8Array>): LivenessCheck<Uint8Array> => {
+    const { after } = check;
+    return { ...check, after: after ? (healed) => extend(after(healed)) : release };
+  };
+  return { silent, begin: (healed) => extend(begin(healed)) };
+}
+
+/** Extends a liveness bound by the time until every host is permanently connected. */
+export const withConnectDelay = <Payload>({
+  silent,
+  begin,
+}: BoundedLiveness<Payload>): BoundedLiveness<Payload> => ({
+  silent,
+  begin: (healed) => {
+    const check = begin(healed);
+    const delays = healed.clocks.map((clock) => STEADY_AFTER_MS - clock);
+    return { ...check, bound: check.bound + Math.max(0, ...delays) };
+  },
+});
