@@ -31,7 +31,7 @@ describe('a protocol host', () => {
     const { world, packet } = afterFirstSend();
     expect(packet).toEqual({ src: 'a', dst: 'b', msg: 1, index: 0 });
     expect(world.step(1, packet, 5, undefined)).toEqual([]);
-    expect(world.lastAction).toBe('hear');
+    expect(world.lastAction).toBe('receivePing');
     expect(world.monitor.states[1]).toMatchObject({ highestReceived: 1, lastReceivedAt: 5 });
   });
 
@@ -56,7 +56,7 @@ describe('a protocol host', () => {
       const [event] = events;
       if (event?.type === 'step') taken.add(JSON.stringify(event.move));
     }
-    expect([...taken].sort()).toEqual(['{"action":"echo"}', '{"action":"tease","choice":1}']);
+    expect([...taken].sort()).toEqual(['{"action":"echo"}', '{"action":"echoEarlier","choice":1}']);
   });
 
   test('takes enabled actions round-robin under fair scheduling', () => {
@@ -67,21 +67,21 @@ describe('a protocol host', () => {
       world.step(1, second, 11, undefined);
       return world.lastAction;
     });
-    expect(actions).toEqual(['echo', 'tease', 'echo', 'tease']);
+    expect(actions).toEqual(['echo', 'echoEarlier', 'echo', 'echoEarlier']);
   });
 
   test('counts how often each action was disabled, and by which clause', () => {
     const { world, packet } = afterFirstSend();
     world.step(1, packet, 0, undefined);
     world.step(0, undefined, 5, undefined);
-    const disabled = { greet: 1, hear: 0, echo: 1, tease: 1, shrug: 1 };
+    const disabled = { sendPing: 1, receivePing: 0, echo: 1, echoEarlier: 1, ignoreStale: 1 };
     expect(world.refused()).toEqual(disabled);
     const clauses = Object.entries(world.clauses());
-    const sums = ['greet', 'hear', 'echo', 'shrug'].map((action) => {
+    const sums = ['sendPing', 'receivePing', 'echo', 'ignoreStale'].map((action) => {
       const ofAction = clauses.filter(([clause]) => clause.startsWith(`${action} is not allowed`));
       return [action, ofAction.reduce((sum, [, count]) => sum + count, 0)];
     });
-    expect({ ...Object.fromEntries(sums), tease: 1 }).toEqual(disabled);
+    expect({ ...Object.fromEntries(sums), echoEarlier: 1 }).toEqual(disabled);
   });
 
   test('causes a violation if a guard or a step throws', () => {
@@ -90,7 +90,7 @@ describe('a protocol host', () => {
     };
     for (const override of [{ guard: throwing }, { step: throwing }]) {
       const actions = PING_PROTOCOL.actions.map((each) =>
-        each.name === 'greet' ? { ...sendPing, ...override } : each,
+        each.name === 'sendPing' ? { ...sendPing, ...override } : each,
       );
       const world = new ProtocolWorld(pingService({ ...PING_PROTOCOL, actions }));
       const wake = () => world.step(0, undefined, 0, undefined);
@@ -121,13 +121,13 @@ describe('a protocol host', () => {
     world.step(0, undefined, 0, undefined);
     const [second] = world.step(0, undefined, 10, undefined) ?? [];
     world.step(1, second, 11, undefined);
-    world.again(1, second, 12, { action: 'tease', choice: 1 });
+    world.again(1, second, 12, { action: 'echoEarlier', choice: 1 });
     world.restart?.(1);
     expect(observed.ghost).toMatchObject([
-      { host: 0, action: 'greet', now: 0 },
-      { host: 0, action: 'greet', now: 10 },
-      { host: 1, action: 'hear', packet: second, now: 11 },
-      { host: 1, action: 'tease', packet: second, now: undefined, choice: 1 },
+      { host: 0, action: 'sendPing', now: 0 },
+      { host: 0, action: 'sendPing', now: 10 },
+      { host: 1, action: 'receivePing', packet: second, now: 11 },
+      { host: 1, action: 'echoEarlier', packet: second, now: undefined, choice: 1 },
       { host: 1, action: 'restart', packet: undefined },
     ]);
     for (const [index, step] of observed.ghost.entries()) {
@@ -178,20 +178,20 @@ describe('a recorded step', () => {
     const { world, packet } = afterFirstSend();
     const [second] = world.step(0, undefined, 10, undefined) ?? [];
     world.step(1, second, 10, undefined);
-    const sends = world.again(1, second, 11, { action: 'tease', choice: 1 });
+    const sends = world.again(1, second, 11, { action: 'echoEarlier', choice: 1 });
     expect(sends).toMatchObject([{ src: 'b', dst: 'a', msg: 1 }]);
-    expect(world.lastAction).toBe('tease');
-    expect(world.again(1, packet, 11, { action: 'shrug' })).toEqual([]);
+    expect(world.lastAction).toBe('echoEarlier');
+    expect(world.again(1, packet, 11, { action: 'ignoreStale' })).toEqual([]);
   });
 
   test('is skipped if its action is disabled or unknown', () => {
     const { world, packet } = afterFirstSend();
     const { steps } = world.seen;
-    expect(world.again(0, undefined, 5, { action: 'greet' })).toBeUndefined();
+    expect(world.again(0, undefined, 5, { action: 'sendPing' })).toBeUndefined();
     expect(world.again(0, undefined, 50, { action: 'dance' })).toBeUndefined();
-    expect(world.again(0, undefined, 50, { action: 'hear' })).toBeUndefined();
-    expect(world.again(1, packet, 50, { action: 'greet' })).toBeUndefined();
-    expect(world.again(1, packet, 50, { action: 'tease', choice: 7 })).toBeUndefined();
+    expect(world.again(0, undefined, 50, { action: 'receivePing' })).toBeUndefined();
+    expect(world.again(1, packet, 50, { action: 'sendPing' })).toBeUndefined();
+    expect(world.again(1, packet, 50, { action: 'echoEarlier', choice: 7 })).toBeUndefined();
     expect(world.again(1, packet, 50, undefined)).toBeUndefined();
     expect(world.seen.steps).toBe(steps);
   });
@@ -219,5 +219,5 @@ test('a stranger can forge and replay messages, but not under the name of a host
 test('messages round-trip through JSON, and other values are rejected', () => {
   const { world, packet } = afterFirstSend();
   expect(world.read(world.write(packet.msg))).toBe(packet.msg);
-  expect(() => world.read('hello')).toThrow('"hello" is not a message of greeters');
+  expect(() => world.read('hello')).toThrow('"hello" is not a message of ping');
 });

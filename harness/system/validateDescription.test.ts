@@ -132,7 +132,10 @@ test.each([
     field({ list: { deep: { optional: 'int' } } }),
     '`messages.vote.yes.list.deep`: "int" is not a valid field kind; did you mean \'number\'?',
   ],
-  [field({ map: ['string', { set: 'str' }] }), '`messages.vote.yes.map[1].set`: "str" is not a valid field kind'],
+  [
+    field({ map: ['string', { set: 'str' }] }),
+    '`messages.vote.yes.map[1].set`: "str" is not a valid field kind',
+  ],
   [field({ map: 'string' }), '`messages.vote.yes`: a map has two kinds'],
   [field({ set: { id: 'number' } }), 'use a list'],
   [field({ list: 'number', max: 'many' }), '`max` is a whole number, not "many"'],

@@ -13,16 +13,16 @@ import {
 } from '../../harness/testing/checkers/pingProtocol.ts';
 import { clause, mismatch } from '../../spec/framework/verdict.ts';
 
-const HELLO = pingPacket('a', 'b', 1);
+const PING = pingPacket('a', 'b', 1);
 
 describe('the system monitor', () => {
   test('tracks the states, packets and statistics of a behaviour', () => {
     const monitor = pingMonitor();
-    monitor.take(0, 'greet');
-    monitor.take(1, 'hear', HELLO);
-    monitor.take(1, 'echo', HELLO);
+    monitor.take(0, 'sendPing');
+    monitor.take(1, 'receivePing', PING);
+    monitor.take(1, 'echo', PING);
     monitor.observeExternalPacket(pingPacket('mallory', 'a', 7));
-    monitor.take(0, 'hear', pingPacket('mallory', 'a', 7));
+    monitor.take(0, 'receivePing', pingPacket('mallory', 'a', 7));
     monitor.restart(0);
     expect(monitor.states).toEqual([
       { me: 'a', pingsSent: 1, highestReceived: 0, lastReceivedAt: 0 },
@@ -30,7 +30,7 @@ describe('the system monitor', () => {
     ]);
     expect(monitor.spec).toBe(1);
     expect(monitor.ghost.packets).toEqual([
-      HELLO,
+      PING,
       pingPacket('b', 'a', 1),
       pingPacket('mallory', 'a', 7),
     ]);
@@ -38,7 +38,7 @@ describe('the system monitor', () => {
       steps: 5,
       specSteps: 1,
       packets: 3,
-      actions: { greet: 1, hear: 2, echo: 1, tease: 0, shrug: 0, restart: 1 },
+      actions: { sendPing: 1, receivePing: 2, echo: 1, echoEarlier: 0, ignoreStale: 0, restart: 1 },
     });
   });
 
@@ -50,7 +50,7 @@ describe('the system monitor', () => {
 
   test('rejects a host index outside the configuration', () => {
     expect(() =>
-      pingMonitor().act(2, 'greet', undefined, { state: {} as PingHost, sends: [] }),
+      pingMonitor().act(2, 'sendPing', undefined, { state: {} as PingHost, sends: [] }),
     ).toThrow(RangeError);
     expect(() => pingMonitor().restart(-1)).toThrow(RangeError);
   });
@@ -59,7 +59,7 @@ describe('the system monitor', () => {
     const monitor = pingMonitor();
     const before = initialHost('a');
     const step = { state: before, sends: [] };
-    const systemStep = { host: 0, action: 'shrug', before, packet: undefined, step };
+    const systemStep = { host: 0, action: 'ignoreStale', before, packet: undefined, step };
     expect(() => monitor.observe(systemStep)).toThrow(RangeError);
     expect(() =>
       monitor.observe({ ...systemStep, before: monitor.states[0] as PingHost }),
@@ -68,11 +68,13 @@ describe('the system monitor', () => {
 
   test('distinguishes packets by content, not by description', () => {
     const monitor = pingMonitor({ protocol: { ...PING_PROTOCOL, describe: () => 'hello' } });
-    monitor.take(0, 'greet');
+    monitor.take(0, 'sendPing');
     const step = { state: monitor.states[1] as PingHost, sends: [] };
-    const violation = catchViolation(() => monitor.act(1, 'hear', pingPacket('a', 'b', 2), step));
+    const violation = catchViolation(() =>
+      monitor.act(1, 'receivePing', pingPacket('a', 'b', 2), step),
+    );
     expect(violation.clause).toBe('a packet is received only after it was sent: a>b:hello');
-    monitor.take(0, 'greet');
+    monitor.take(0, 'sendPing');
     expect(monitor.seen.packets).toBe(2);
   });
 });
@@ -82,35 +84,35 @@ type Row = readonly [what: string, clause: string, act: (monitor: PingMonitor) =
 const VIOLATIONS: readonly Row[] = [
   [
     'a packet that was never sent',
-    'B4 a packet is received only after it was sent: a>b:hello(2)',
-    (m) => m.take(1, 'hear', pingPacket('a', 'b', 2)),
+    'B4 a packet is received only after it was sent: a>b:ping(2)',
+    (m) => m.take(1, 'receivePing', pingPacket('a', 'b', 2)),
   ],
   [
     'a packet with the wrong source',
-    'B4 a packet is received only after it was sent: mallory>b:hello(1)',
-    (m) => m.take(1, 'hear', pingPacket('mallory', 'b', 1)),
+    'B4 a packet is received only after it was sent: mallory>b:ping(1)',
+    (m) => m.take(1, 'receivePing', pingPacket('mallory', 'b', 1)),
   ],
   [
     'a packet that was sent to another host',
-    'B4 a packet is received by its destination: a>b:hello(1)',
-    (m) => m.act(0, 'hear', HELLO, { state: initialHost('a'), sends: [] }),
+    'B4 a packet is received by its destination: a>b:ping(1)',
+    (m) => m.act(0, 'receivePing', PING, { state: initialHost('a'), sends: [] }),
   ],
   [
     'a host that impersonates another',
-    'B4 a host sends under its own name: a>b:hello(1)',
-    (m) => m.act(1, 'echo', undefined, { state: initialHost('b'), sends: [HELLO] }),
+    'B4 a host sends under its own name: a>b:ping(1)',
+    (m) => m.act(1, 'echo', undefined, { state: initialHost('b'), sends: [PING] }),
   ],
   [
     'a stranger that impersonates a host',
     'B4 only hosts send under the names of hosts',
-    (m) => m.observeExternalPacket(HELLO),
+    (m) => m.observeExternalPacket(PING),
   ],
 ];
 
 describe('the system monitor reports a violation for', () => {
   test.each(VIOLATIONS)('%s', (_, clauseName, run) => {
     const monitor = pingMonitor();
-    monitor.take(0, 'greet');
+    monitor.take(0, 'sendPing');
     const { boundary, clause: violated, place: location } = catchViolation(() => run(monitor));
     expect(`${boundary} ${violated}`).toBe(clauseName);
     expect(location.step).toBe(1);
@@ -118,16 +120,16 @@ describe('the system monitor reports a violation for', () => {
 
   test('an initial state that the specification does not allow', () => {
     const violation = catchViolation(() => pingMonitor({ spec: () => 1 }));
-    expect([violation.boundary, violation.clause]).toEqual(['B3', 'nobody has greeted']);
+    expect([violation.boundary, violation.clause]).toEqual(['B3', 'no ping was sent']);
     expect(violation.place).toEqual({ host: 'the system', step: 0, action: 'begins' });
   });
 
   test('a step of a host or a stranger that the specification does not allow', () => {
     const monitor = pingMonitor({ spec: ({ packets }) => 2 * packets.length });
-    const violation = catchViolation(() => monitor.take(1, 'greet'));
-    const clauseName = 'the specification allows the step: there is one greeting more';
+    const violation = catchViolation(() => monitor.take(1, 'sendPing'));
+    const clauseName = 'the specification allows the step: one more ping was sent';
     expect([violation.boundary, violation.clause]).toEqual(['B3', clauseName]);
-    expect(violation.place).toEqual({ host: 'b', step: 0, action: 'greet' });
+    expect(violation.place).toEqual({ host: 'b', step: 0, action: 'sendPing' });
     const other = pingMonitor({ spec: ({ packets }) => 2 * packets.length });
     const fromStranger = catchViolation(() =>
       other.observeExternalPacket(pingPacket('mallory', 'b', 1)),
@@ -147,13 +149,13 @@ describe('the system monitor reports a violation for', () => {
       },
     });
     expect(
-      catchViolation(() => monitor.take(1, 'greet'))
+      catchViolation(() => monitor.take(1, 'sendPing'))
         .message.split('\n')
         .slice(1),
     ).toEqual([
       ...['  ✗ G1', '    ✗ few pings are sent'],
       ...['    at        pings', '    expected  at most 0', '    actual    1'],
-      '    also ✗    the specification allows the step: there is one greeting more',
+      '    also ✗    the specification allows the step: one more ping was sent',
     ]);
   });
 
@@ -161,7 +163,7 @@ describe('the system monitor reports a violation for', () => {
     const correspondence: PingRefinement['correspondence'] = ({ msg }, { pings }) =>
       clause('the number is within the count', msg <= pings);
     const monitor = pingMonitor({ correspondence });
-    monitor.take(0, 'greet');
+    monitor.take(0, 'sendPing');
     const violation = catchViolation(() =>
       monitor.observeExternalPacket(pingPacket('mallory', 'b', 3)),
     );
@@ -169,7 +171,7 @@ describe('the system monitor reports a violation for', () => {
       'B4',
       'the number is within the count',
     ]);
-    const about = 'mallory>b:hello(3)';
+    const about = 'mallory>b:ping(3)';
     expect(violation.place).toEqual({ host: 'mallory', step: 1, action: 'sends', about });
   });
 });

@@ -8,7 +8,7 @@ import {
 } from '../../harness/testing/checkers/pingProtocol.ts';
 import { clause } from '../../spec/framework/verdict.ts';
 
-const HELLO = pingPacket('a', 'b', 1);
+const PING = pingPacket('a', 'b', 1);
 
 /** Invariants of each kind that fail when b receives a's message and replies. */
 const FAILING_INVARIANTS: readonly [
@@ -19,7 +19,7 @@ const FAILING_INVARIANTS: readonly [
   [
     'packet',
     { packetInvariants: { X: (p) => clause('there is no packet', p.dst === 'b') } },
-    'b>a:hello(1)',
+    'b>a:ping(1)',
   ],
   [
     'host',
@@ -60,14 +60,14 @@ describe('the system monitor evaluates', () => {
     '%s invariants, and reports a B3 violation by number',
     (kind, overrides, about) => {
       const monitor = pingMonitor(overrides, 1);
-      monitor.take(0, 'greet');
+      monitor.take(0, 'sendPing');
       const replyStep = {
         state: { ...initialHost('b'), highestReceived: 1 },
         sends: [pingPacket('b', 'a', 1)],
       };
-      const violation = catchViolation(() => monitor.act(1, 'hear', HELLO, replyStep));
+      const violation = catchViolation(() => monitor.act(1, 'receivePing', PING, replyStep));
       expect([violation.boundary, violation.clause]).toEqual(['B3', `X: there is no ${kind}`]);
-      const location = { host: 'b', step: 1, action: 'hear' };
+      const location = { host: 'b', step: 1, action: 'receivePing' };
       expect(violation.place).toEqual(about === undefined ? location : { ...location, about });
     },
   );
@@ -119,9 +119,9 @@ describe('the system monitor evaluates', () => {
     expect(evaluated()).toEqual(['a0 pingsSent 0 of 0', 'b1 pingsSent 0 of 0', 'all 00']);
     const twoSends = {
       state: { ...initialHost('a'), pingsSent: 1 },
-      sends: [HELLO, pingPacket('a', 'b', 2)],
+      sends: [PING, pingPacket('a', 'b', 2)],
     };
-    monitor.act(0, 'greet', undefined, twoSends);
+    monitor.act(0, 'sendPing', undefined, twoSends);
     // A step of the specification may change what is true of any host.
     expect(evaluated()).toEqual([
       'a pingsSent 0→1',
@@ -133,9 +133,9 @@ describe('the system monitor evaluates', () => {
       'agrees 2 of 2',
       'packet 2 of 2, 10',
     ]);
-    monitor.take(1, 'hear', HELLO);
+    monitor.take(1, 'receivePing', PING);
     expect(evaluated()).toEqual(['b pingsSent 0→0', 'b1 pingsSent 0 of 1', 'all 10']);
-    monitor.take(1, 'echo', HELLO);
+    monitor.take(1, 'echo', PING);
     expect(evaluated()).toEqual([
       'b1 pingsSent 0 of 1',
       'all 10',
@@ -143,7 +143,7 @@ describe('the system monitor evaluates', () => {
       'packet 1 of 3, 10',
     ]);
     // A packet that was sent before is not checked again.
-    monitor.take(1, 'echo', HELLO);
+    monitor.take(1, 'echo', PING);
     expect(evaluated()).toEqual([]);
     monitor.observeExternalPacket(pingPacket('mallory', 'a', 3));
     expect(evaluated()).toEqual(['agrees 3 of 5', 'packet 3 of 5, 10']);
@@ -153,9 +153,9 @@ describe('the system monitor evaluates', () => {
 
   test('restart invariants instead of step invariants on a restart', () => {
     const { monitor, evaluated } = recordingMonitor();
-    monitor.take(0, 'greet');
+    monitor.take(0, 'sendPing');
     monitor.observeExternalPacket(pingPacket('mallory', 'a', 3));
-    monitor.take(0, 'hear', pingPacket('mallory', 'a', 3));
+    monitor.take(0, 'receivePing', pingPacket('mallory', 'a', 3));
     evaluated();
     monitor.restart(0);
     expect(evaluated()).toEqual(['a highestReceived 3→0', 'a0 pingsSent 1 of 1', 'all 10']);
@@ -176,7 +176,7 @@ describe('the system monitor evaluates', () => {
 
   test('host, system and sampled invariants in `checkAll`', () => {
     const { monitor, evaluated } = recordingMonitor();
-    monitor.take(0, 'greet');
+    monitor.take(0, 'sendPing');
     evaluated();
     monitor.checkAll();
     expect(evaluated()).toEqual([

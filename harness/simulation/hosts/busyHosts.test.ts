@@ -8,7 +8,7 @@ import type { WorldEvent } from '../worldEvent.ts';
 import { SimulatedIo, takeStep } from './simulatedIo.ts';
 
 /** The hosts are busy while this action is enabled. */
-const URGENT = ['greet'];
+const URGENT = ['sendPing'];
 const busyWorld = () => new ProtocolWorld({ ...pingService(), urgent: () => URGENT });
 
 describe('a busy protocol host', () => {
@@ -22,11 +22,11 @@ describe('a busy protocol host', () => {
       return [world.lastAction, world.needsRedelivery];
     });
     expect(steps).toEqual([
-      ['greet', true],
-      ['hear', false],
-      ['greet', true],
+      ['sendPing', true],
+      ['receivePing', false],
+      ['sendPing', true],
       ['echo', false],
-      ['greet', true],
+      ['sendPing', true],
     ]);
     // The event of an urgent step has no packet.
     const received = events.map((event) => event.type === 'step' && event.parcel !== undefined);
@@ -38,7 +38,7 @@ describe('a busy protocol host', () => {
     const packet = world.send('mallory', 'a', 1);
     world.step(0, undefined, 0, undefined);
     world.step(0, packet, 5, undefined);
-    expect([world.lastAction, world.needsRedelivery]).toEqual(['hear', false]);
+    expect([world.lastAction, world.needsRedelivery]).toEqual(['receivePing', false]);
   });
 
   test('sometimes receives the packet first under random scheduling', () => {
@@ -47,14 +47,14 @@ describe('a busy protocol host', () => {
       world.step(0, world.send('mallory', 'a', 1), 0, new Random(seed));
       return world.lastAction;
     });
-    expect(firstActions.filter((action) => action === 'hear').length).toBeGreaterThan(5);
-    expect(firstActions.filter((action) => action === 'greet').length).toBeGreaterThan(20);
+    expect(firstActions.filter((action) => action === 'receivePing').length).toBeGreaterThan(5);
+    expect(firstActions.filter((action) => action === 'sendPing').length).toBeGreaterThan(20);
   });
 
   test('takes a local action when it is woken without a packet', () => {
     const world = busyWorld();
     world.step(0, undefined, 0, undefined);
-    expect([world.lastAction, world.needsRedelivery]).toEqual(['greet', false]);
+    expect([world.lastAction, world.needsRedelivery]).toEqual(['sendPing', false]);
   });
 });
 

@@ -20,9 +20,7 @@ async function connect(servers: ClientTarget): Promise<BenchClient> {
   if ('leader' in servers) return connectToEtcd(servers.leader);
   const { build, serviceFile } = servers;
   const library: { readonly StoreClient: typeof StoreClient } =
-    build === undefined
-      ? { StoreClient }
-      : await import(`${build}/impl/store/client/storeClient.js`);
+    build === undefined ? { StoreClient } : await import(`${build}/impl/index.js`);
   const store = await library.StoreClient.connect(serviceFile);
   const follow = async (options: WatchOptions, onChange: () => void): Promise<void> => {
     try {

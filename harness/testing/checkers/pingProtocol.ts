@@ -33,7 +33,7 @@ export const HOSTS = ['a', 'b'];
 export const otherThan = (me: EndPoint): EndPoint => (me === 'a' ? 'b' : 'a');
 
 export const sendPing: LocalAction<PingHost, number> = {
-  name: 'greet',
+  name: 'sendPing',
   takes: 'nothing',
   readsClock: true,
   guard: (h, { now }) => clause('it is time', h.pingsSent < 3 && now >= 10 * h.pingsSent),
@@ -44,7 +44,7 @@ export const sendPing: LocalAction<PingHost, number> = {
 };
 
 export const receivePing: PacketAction<PingHost, number> = {
-  name: 'hear',
+  name: 'receivePing',
   takes: 'packet',
   readsClock: true,
   guard: (h, { packet: { msg }, now }) =>
@@ -65,7 +65,7 @@ export const echo: PacketAction<PingHost, number> = {
 };
 
 export const ignoreStale: PacketAction<PingHost, number> = {
-  name: 'shrug',
+  name: 'ignoreStale',
   takes: 'packet',
   readsClock: false,
   guard: (h, { packet: { msg } }) => clause('it is old', msg < h.highestReceived),
@@ -74,7 +74,7 @@ export const ignoreStale: PacketAction<PingHost, number> = {
 
 /** Answers one of the first three pings with a nondeterministically chosen earlier one. */
 export const echoEarlier: PacketAction<PingHost, number, number> = {
-  name: 'tease',
+  name: 'echoEarlier',
   takes: 'packet',
   readsClock: false,
   choices: (_h, _now, { msg }) => [msg - 1, msg - 2, msg],
@@ -96,12 +96,12 @@ const ACTIONS: readonly Action<PingHost, number>[] = [
 ];
 
 export const PING_PROTOCOL: Protocol<PingHost, number> = {
-  name: 'greeters',
+  name: 'ping',
   hosts: HOSTS,
   actions: ACTIONS,
   init: (me) => ({ me, pingsSent: 0, highestReceived: 0, lastReceivedAt: 0 }),
   restart: (h) => ({ ...h, highestReceived: 0, lastReceivedAt: 0 }),
-  describe: (msg) => `hello(${msg})`,
+  describe: (msg) => `ping(${msg})`,
 };
 
 /** The same protocol, with hosts that never crash. */
@@ -120,7 +120,7 @@ export const PING_REFINEMENT: PingRefinement = {
   copy: ({ pings, packets }) => ({ pings, packets: [...packets] }),
   act: (ghost, { action, step }) => {
     ghost.packets.push(...step.sends);
-    if (action === 'greet') ghost.pings++;
+    if (action === 'sendPing') ghost.pings++;
     return ghost;
   },
   hear: (ghost, packet) => {
@@ -128,8 +128,8 @@ export const PING_REFINEMENT: PingRefinement = {
     return ghost;
   },
   spec: ({ pings }) => pings,
-  init: (s) => clause('nobody has greeted', s === 0),
-  next: (s, t) => clause('there is one greeting more', t === s + 1),
+  init: (s) => clause('no ping was sent', s === 0),
+  next: (s, t) => clause('one more ping was sent', t === s + 1),
   correspondence: () => undefined,
   packetInvariants: {},
   hostInvariants: {},
@@ -167,7 +167,7 @@ export const initialHost = (me: EndPoint): PingHost => PING_PROTOCOL.init(me);
 export const pingService = (
   protocol: Protocol<PingHost, number> = PING_PROTOCOL,
 ): SimulatedProtocol<PingHost, number, PingGhost, number> => ({
-  name: 'greeters',
+  name: 'ping',
   refinement: { ...PING_REFINEMENT, protocol },
   isMessage: (payload) => typeof payload === 'number',
   receivers: () => [receivePing, echo, echoEarlier, ignoreStale].map(({ name }) => name),
@@ -179,9 +179,9 @@ export const pingService = (
     let steps = 0;
     return {
       step: () => void steps++,
-      sometimes: () => ({ 'somebody did something': steps > 0 }),
+      sometimes: () => ({ 'a host took a step': steps > 0 }),
     };
   },
   never: [],
-  showSpec: (pings) => `${pings} greetings`,
+  showSpec: (pings) => `${pings} pings`,
 });

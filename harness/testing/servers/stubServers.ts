@@ -118,7 +118,7 @@ export class StubServers {
       const text = Buffer.from(request.bytes).toString();
       this.#requests[server]?.push(text);
       if (this.leader !== server) continue;
-      const bytes = Buffer.from(`server ${server} was asked ${text}`);
+      const bytes = Buffer.from(`server ${server} processed ${text}`);
       const { number } = request;
       transport.send(packet.src, marshal(message, { case: REPLY, number, bytes }));
     }

@@ -60,30 +60,29 @@ export async function runRslServer(
   const initialOptions = parseServerOptions(options);
   const finalArgs = await waitForFiles({ options, ...files }, initialOptions, surroundings);
   const storedBudget = storedStateBytes(parseServerOptions(finalArgs).data);
-  const parsedOptions = parseServerOptions(
+  const parsed = parseServerOptions(
     finalArgs,
     serviceClass.limitedTo === undefined ? NO_BUDGET : (storedBudget ?? defaultStateBytes()),
   );
-  const limitedClass = withBudget(serviceClass, parsedOptions.parameters, storedBudget, warn);
-  const common = commonSettings(type, files, parsedOptions);
+  const limitedClass = withBudget(serviceClass, parsed.parameters, storedBudget, warn);
+  const common = commonSettings(type, files, parsed);
   const { service, me, data } = common;
-  const { parameters, progress = false, safeguard = true } = parsedOptions;
+  const { parameters, progress = false, safeguard = true } = parsed;
   const replicas = endPointsByIndex(service);
   const members = membersOf(service, parameters);
   const index = replicas.indexOf(me.endPoint);
   const isFounder = index < (members?.founders ?? replicas.length);
   const extension = storeExtension(serviceClass, service, parameters);
   const suffix = extension && BUMP_SUFFIX;
-  const initial = resolveInitialService(limitedClass, type, parsedOptions, isFounder, suffix);
+  const initial = resolveInitialService(limitedClass, type, parsed, isFounder, suffix);
   const hasChangedMembers = service.change !== undefined;
-  for (const warning of restoreWarnings(parsedOptions, { hasChangedMembers, suffix }))
-    warn(warning);
+  for (const warning of restoreWarnings(parsed, { hasChangedMembers, suffix })) warn(warning);
   const { restored } = initial;
   const longestMessage = longestMessageOf(parameters);
   return serve(
     {
       ...common,
-      resp: respSettings(parsedOptions),
+      resp: respSettings(parsed),
       acceptClients: true,
       longestMessage,
       longestRequest: MAX_CLIENT_MESSAGE_BYTES,

@@ -35,7 +35,7 @@ describe.each([
     const client = await connect({ inFlight: 7 });
     const numbers = Array.from({ length: 100 }, (_each, index) => `${index}`);
     const replies = await Promise.all(numbers.map((each) => client.submit(Buffer.from(each))));
-    expect(replies.map(text)).toEqual(numbers.map((each) => `server 0 was asked ${each}`));
+    expect(replies.map(text)).toEqual(numbers.map((each) => `server 0 processed ${each}`));
     expect(servers.requestsTo(0)).toEqual(numbers);
     expect([servers.requestsTo(1), servers.requestsTo(2)]).toEqual([[], []]);
     expect(client.leader).toBe(0);
@@ -47,9 +47,9 @@ describe.each([
     await client.submit(Buffer.from('first'));
     servers.leader = 2;
     await servers.stop(0);
-    expect(text(await client.submit(Buffer.from('second')))).toBe('server 2 was asked second');
+    expect(text(await client.submit(Buffer.from('second')))).toBe('server 2 processed second');
     for (const next of ['third', 'fourth']) {
-      expect(text(await client.submit(Buffer.from(next)))).toBe(`server 2 was asked ${next}`);
+      expect(text(await client.submit(Buffer.from(next)))).toBe(`server 2 processed ${next}`);
     }
     expect(client.leader).toBe(2);
     expect(client.counters).toMatchObject({ retries: 0, leaderChanges: 1, connectionsLost: 1 });
@@ -76,7 +76,7 @@ test('a full service rejects a client immediately, and accepts one after another
   const connections = servers.connections;
   first.close();
   await until(() => servers.connections === connections - 3);
-  expect(text(await (await connect()).submit(Buffer.from('now')))).toBe('server 0 was asked now');
+  expect(text(await (await connect()).submit(Buffer.from('now')))).toBe('server 0 processed now');
 });
 
 test('connect can be aborted', async () => {

@@ -31,21 +31,21 @@ test('a client follows membership changes, and finds the members through any ser
   servers = await StubServers.start(identities, true, {}, 2);
   const { service } = servers;
   const client = await connect(service);
-  expect(await submit(client, 'first')).toBe('server 0 was asked first');
+  expect(await submit(client, 'first')).toBe('server 0 processed first');
   await servers.restart(2);
   await servers.restart(3);
   servers.reconfigure(1, [2, 3]);
   servers.leader = 3;
-  expect(await submit(client, 'second')).toBe('server 3 was asked second');
+  expect(await submit(client, 'second')).toBe('server 3 processed second');
   for (const next of ['more', 'again']) {
-    expect(await submit(client, next)).toBe(`server 3 was asked ${next}`);
+    expect(await submit(client, next)).toBe(`server 3 processed ${next}`);
   }
   expect([client.leader, client.counters.retries]).toEqual([3, 0]);
   const requestCount = servers.requestsTo(0).length;
   // Of the servers in the original file, only the first still runs, and it is no longer a member.
   await servers.stop(1);
   const late = await connect(service);
-  expect(await submit(late, 'third')).toBe('server 3 was asked third');
+  expect(await submit(late, 'third')).toBe('server 3 processed third');
   expect(servers.requestsTo(0)).toHaveLength(requestCount);
 });
 
@@ -65,5 +65,5 @@ test('a new server at the address of an old one leads a client to the members', 
   };
   const client = await connect(moved);
   servers.leader = 2;
-  expect(await submit(client, 'who')).toBe('server 2 was asked who');
+  expect(await submit(client, 'who')).toBe('server 2 processed who');
 });

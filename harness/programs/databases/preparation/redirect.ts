@@ -68,7 +68,7 @@ export async function redirectTo(
   writeFileSync(seedNode, SEED_NODE);
   const env = {
     LD_PRELOAD: library,
-    // Equal descriptions without steps share their data, whatever their names.
+    // Identical databases without `prepare` steps share their prepared data, so it must not depend on the name.
     IRONFLEET_REDIRECT_NAME: job.steps.length > 0 ? job.name : '',
     IRONFLEET_REDIRECT_HOST: host,
     IRONFLEET_REDIRECT_PORT: String(job.port),
@@ -82,7 +82,7 @@ export async function redirectTo(
     serverEnv: { ...env, IRONFLEET_REDIRECT_SERVER: '1' },
     stepEnv: (baseEnv) => ({
       ...{ ...baseEnv, ...env, TMPDIR: temporary },
-      // npm keeps only its newest logs, and these would be from the future.
+      // npm keeps only its newest logs, and logs dated by the fake clock would evict the user's real ones.
       npm_config_logs_dir: temporary,
       NODE_OPTIONS: `--require ${JSON.stringify(seedNode)} ${baseEnv['NODE_OPTIONS'] ?? ''}`,
     }),

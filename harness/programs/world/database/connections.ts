@@ -44,7 +44,7 @@ export class DatabaseConnections {
   /** Whether a statement has begun or ended since this was last set to false. */
   hasChanged = false;
   readonly #program: SimProgram;
-  readonly #machine: ServerState;
+  readonly #serverState: ServerState;
   readonly #links: DatabaseLinks;
   readonly #callbacks: Callbacks;
   /** Connections that the server initiated during its turn. Their simulated sockets are opened after the turn. */
@@ -56,7 +56,7 @@ export class DatabaseConnections {
     links: DatabaseLinks,
     callbacks: Callbacks,
   ) {
-    [this.#program, this.#machine, this.#links] = [program, machine, links];
+    [this.#program, this.#serverState, this.#links] = [program, machine, links];
     this.#callbacks = callbacks;
   }
 
@@ -75,7 +75,7 @@ export class DatabaseConnections {
       );
       this.#callbacks.settle();
     });
-    server.listen(this.#machine.config.port, '0.0.0.0');
+    server.listen(this.#serverState.config.port, '0.0.0.0');
   }
 
   /** This method and the next two reply to the server's `accept`, `connect` and `getaddrinfo`. */
@@ -136,9 +136,9 @@ export class DatabaseConnections {
   #add(ip: string, port: number): DatabaseConnection {
     const peer = this.#program.world.machines.find(({ address }) => address === ip);
     const connection = {
-      id: { number: ++this.#machine.connectionCount, peer: peer?.config.name ?? ip },
+      id: { number: ++this.#serverState.connectionCount, peer: peer?.config.name ?? ip },
       address: `${ip}:${port}`,
-      decoder: peer?.database ? undefined : WIRES[this.#machine.config.kind].newDecoder(),
+      decoder: peer?.database ? undefined : WIRES[this.#serverState.config.kind].newDecoder(),
       pending: [],
     };
     this.all.add(connection);

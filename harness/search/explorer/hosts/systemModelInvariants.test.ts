@@ -112,14 +112,15 @@ describe('a ghost', () => {
     const readsPacket: typeof refinement = {
       ...refinement,
       act: (ghost, step) => {
-        if (step.action === 'shrug' && step.packet === undefined) throw new Error('no packet');
+        if (step.action === 'ignoreStale' && step.packet === undefined)
+          throw new Error('no packet');
         return refinement.act(ghost, step);
       },
     };
     const model = (separate: boolean) =>
       new SystemModel(readsPacket, { strangers: forgedPackets, separate });
     expect(() => explore(model(false))).toThrow(
-      'which packet shrug received: explore steps separately',
+      'which packet ignoreStale received: explore steps separately',
     );
     expect(explore(model(true)).complete).toBe(true);
   });

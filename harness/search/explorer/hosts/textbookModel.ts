@@ -43,6 +43,23 @@ export interface TextbookInstance<State, Message, Ghost> {
   ) => boolean;
 }
 
+const actionOf = <State, Message>(event: DistributedEvent<State, Message>): string =>
+  event.type === 'act' ? event.action.name : RESTART;
+
+/** The step that the host takes, by the definition of its action. */
+const systemStepOf = <State, Message>(
+  host: number,
+  s: DistributedState<State, Message>,
+  event: DistributedEvent<State, Message>,
+  next: typeof s,
+) => {
+  const [before, state] = [s.hosts[host] as State, next.hosts[host] as State];
+  const common = { host, action: actionOf(event), before };
+  if (event.type !== 'act') return { ...common, packet: undefined, step: { state, sends: [] } };
+  const { action, packet, choice } = event;
+  return { ...common, packet, step: stepOf(action, before, { packet, now: s.time }, choice) };
+};
+
 export function textbookModel<State, Message, Ghost, Spec>(
   refinement: SystemRefinement<State, Message, Ghost, Spec>,
   strangers: readonly Packet<Message>[] = [],
@@ -62,23 +79,6 @@ export function textbookModel<State, Message, Ghost, Spec>(
 
   const hostIndexOf = (event: DistributedEvent<State, Message>): number =>
     protocol.hosts.indexOf('host' in event ? event.host : '');
-
-  const actionOf = (event: DistributedEvent<State, Message>): string =>
-    event.type === 'act' ? event.action.name : RESTART;
-
-  /** The step that the host takes, by the definition of its action. */
-  const systemStepOf = (
-    s: DistributedState<State, Message>,
-    event: DistributedEvent<State, Message>,
-    next: typeof s,
-  ) => {
-    const host = hostIndexOf(event);
-    const [before, state] = [s.hosts[host] as State, next.hosts[host] as State];
-    const common = { host, action: actionOf(event), before };
-    if (event.type !== 'act') return { ...common, packet: undefined, step: { state, sends: [] } };
-    const { action, packet, choice } = event;
-    return { ...common, packet, step: stepOf(action, before, { packet, now: s.time }, choice) };
-  };
 
   const checkPacket = (packet: Packet<Message>, globalState: GlobalState<State, Ghost>): Verdict =>
     atBoundary(B4, refinement.correspondence(packet, globalState.ghost))
@@ -100,7 +100,8 @@ export function textbookModel<State, Message, Ghost, Spec>(
         if (instance?.has(s.system, event) === false) continue;
         const next = system.next(s.system, event);
         if (next === undefined) continue;
-        const ghost = refinement.act(refinement.copy(s.ghost), systemStepOf(s.system, event, next));
+        const step = systemStepOf(hostIndexOf(event), s.system, event, next);
+        const ghost = refinement.act(refinement.copy(s.ghost), step);
         visit(event, { system: next, ghost });
       }
     },
