@@ -102,7 +102,7 @@ describe('the mutation report', () => {
     const [summary] = summaries(RESULTS);
     expect(summary && formatSummary(summary)).toBe(
       [
-        'rsl: 5 mutants, killed by B3 3, B4 1',
+        'rsl: 5 mutants, killed by B3 (protocol refines specification) 3, B4 (packets match specification) 1',
         '  seconds until killed: median 9.0, worst 20.0 (slowest)',
         '  survives as expected: does no harm (equivalent)',
       ].join('\n'),

@@ -1,6 +1,8 @@
 /** # The mutation report: a row for each mutant, and summaries */
+
 import Table from 'cli-table3';
 import { showCount } from '../../../impl/commandLine/counts.ts';
+import { formatBoundary } from '../../../refinement/framework/violation.ts';
 import type { Mutant } from './mutant.ts';
 import type { MutantResult } from './mutantRunner.ts';
 
@@ -43,7 +45,7 @@ const rowOf = (result: MutantResult): string[] => {
   return [
     complaint === undefined ? '' : '✗',
     mutant.name,
-    violation?.boundary ?? mutant.survives?.class ?? 'survives',
+    (violation && formatBoundary(violation.boundary)) ?? mutant.survives?.class ?? 'survives',
     violation?.clause ?? mutant.survives?.reason ?? '',
     showCount(steps),
     seconds.toFixed(1),
@@ -149,7 +151,7 @@ export function formatSummary(summary: MutantSummary): string {
   const boundaries = Object.entries(killed).sort(([a], [b]) => (a < b ? -1 : 1));
   const lines = [
     `${service}: ${mutants} mutants, killed by ${boundaries
-      .map(([boundary, count]) => `${boundary} ${count}`)
+      .map(([boundary, count]) => `${formatBoundary(boundary)} ${count}`)
       .join(', ')}`,
   ];
   if (seconds !== undefined) {

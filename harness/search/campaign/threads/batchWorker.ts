@@ -2,7 +2,7 @@
  * # The contract with the threads that run batches
  *
  * Functions cannot be sent to a thread, so the thread loads its system by name. Its entry point therefore belongs to
- * the registry, above the built-in services. The URL below is the checker's only reference to that layer.
+ * the registry, above the built-in services. The checker names it by URL, and does not import it.
  */
 import type { MessagePort } from 'node:worker_threads';
 import type { BatchRequest } from '../batch.ts';
