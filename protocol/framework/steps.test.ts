@@ -85,6 +85,8 @@ describe('the steps of an action', () => {
   });
 
   test('cannot be computed for a packet action without a packet', () => {
-    expect(() => stepOf(receivePing, HOST, NO_PACKET, undefined)).toThrow('receivePing without a packet');
+    expect(() => stepOf(receivePing, HOST, NO_PACKET, undefined)).toThrow(
+      'receivePing without a packet',
+    );
   });
 });
