@@ -152,7 +152,7 @@ describe('the report of a replicated service', () => {
     const violating = exploreInstance(rslInstance({ part, size: sizeOf(2, 1, 1) }, { refinement }));
     expect(hasCounterexample(violating)).toBe(true);
     const lines = instanceReport(violating).split('\n');
-    expect(lines).toContain('    ✗ X1');
+    expect(lines).toContain('  ✗ X1');
     expect(lines.at(-2)).toMatch(/^ +8 {2}. vote ← a: 2a\(1\.0 0: \[c0#1\]\) → all: 2b/);
     expect(lines.at(-1)).toMatch(/voted \{0: 1\.0 \[c0#1\]\}; effective ⟨⟩$/);
     expect(summary([violating])).toContain(
