@@ -42,7 +42,7 @@ beforeAll(async () => {
   const [store = '', server = '', client = ''] = readmeExamples('impl', 3);
   const [ring = '', vitest = '', fastCheck = '', leases = ''] = readmeExamples('harness', 4);
   compilerErrors = await compile({
-    'operate/store.ts': store,
+    'store.ts': store,
     'poll.ts': server,
     'vote.ts': client,
     'entries.ts': OTHER_ENTRIES,

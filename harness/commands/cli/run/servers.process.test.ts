@@ -210,7 +210,7 @@ test.each([LOCK, RSL, SHT])(
     expect(modules.filter((url) => /^dist\/(protocol|refinement)\//.test(url))).toEqual([]);
     // The registry and settings modules are allowed: they list names, and load nothing else.
     const forbidden =
-      /^dist\/harness\/(?!cli\.js$|commands\/cli\/|\w+\/\w+\/settings\.js$|system\/registry\.js$)/;
+      /^dist\/harness\/(?!cli\.js$|commands\/cli\/|\w+\/\w+\/settings\.js$|registry\/registry\.js$)/;
     expect(modules.filter((url) => forbidden.test(url))).toEqual([]);
     expect(modules.filter((url) => url.includes('fast-check'))).toEqual([]);
   },
