@@ -208,9 +208,9 @@ test.each([LOCK, RSL, SHT])(
     });
     expect(modules).toContain(hostModule);
     expect(modules.filter((url) => /^dist\/(protocol|refinement)\//.test(url))).toEqual([]);
-    // The registry and settings modules are allowed: they list names, and load nothing else.
+    // The command line needs the registry, the settings and `isModule` for its arguments. They load nothing else.
     const forbidden =
-      /^dist\/harness\/(?!cli\.js$|commands\/cli\/|\w+\/\w+\/settings\.js$|registry\/registry\.js$)/;
+      /^dist\/harness\/(?!cli\.js$|commands\/cli\/|[\w/]+\/settings\.js$|registry\/registry\.js$|system\/system\.js$)/;
     expect(modules.filter((url) => forbidden.test(url))).toEqual([]);
     expect(modules.filter((url) => url.includes('fast-check'))).toEqual([]);
   },
