@@ -20,3 +20,8 @@ export const PAGES: ReadonlyMap<string, string> = new Map(
     ),
   ].map((path) => [path, readFileSync(join(ROOT, path), 'utf8')]),
 );
+
+/** The pages that no program generates. */
+export const WRITTEN_PAGES: ReadonlyMap<string, string> = new Map(
+  [...PAGES].filter(([, text]) => !text.startsWith('<!-- Generated ')),
+);

@@ -1,0 +1,25 @@
+/** Runs the examples of each page with the packed package, and compares their output with the page. */
+import { beforeAll, onTestFinished, test } from 'vitest';
+import { parseExamples } from '../testing/manual/examples.ts';
+import { Shell } from '../testing/manual/shell.ts';
+import { packForExamples } from '../testing/manual/workspace.ts';
+import { WRITTEN_PAGES } from '../testing/pages.ts';
+import { testFolder } from '../testing/testFolder.ts';
+
+const TIMEOUT_MS = 900_000;
+
+const folder = testFolder();
+let createWorkspace: ReturnType<typeof packForExamples>;
+
+beforeAll(() => {
+  createWorkspace = packForExamples(folder);
+}, TIMEOUT_MS);
+
+for (const [path, text] of WRITTEN_PAGES) {
+  if (!/^```(?!text$|.* skip=)\w/m.test(text)) continue;
+  test(path, { timeout: TIMEOUT_MS }, async () => {
+    const shell = new Shell(createWorkspace({ install: !path.includes('/start/') }));
+    onTestFinished(() => shell.close());
+    await shell.run(parseExamples(text));
+  });
+}

@@ -1,0 +1,90 @@
+/**
+ * # The folders in which examples run
+ *
+ * The current build is packed once. Each page gets an empty project beside `ironfleet`, the unpacked package, which
+ * stands for the reader's clone. Packages are linked from this checkout, so that examples use the locked versions and
+ * need no registry. `harness/commands/cli/package.process.test.ts` tests the build from a Git URL.
+ */
+import { execFileSync } from 'node:child_process';
+import { mkdirSync, mkdtempSync, readFileSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { ROOT } from '../pages.ts';
+import type { Workspace } from './shell.ts';
+
+/** Stand-ins for the commands of npm that need a registry. The others go to the next `npm` on the PATH. */
+const NPM = `#!/usr/bin/env bash
+set -e
+link() {
+  [ -d "$CHECKOUT/node_modules/$1" ] || { echo "$1 is not a dependency of the project"; exit 1; }
+  mkdir -p "$(dirname "node_modules/$1")"
+  ln -sfn "$CHECKOUT/node_modules/$1" "node_modules/$1"
+  [ ! -e "$CHECKOUT/node_modules/.bin/$1" ] || ln -sf "$CHECKOUT/node_modules/.bin/$1" node_modules/.bin
+}
+case $1 in
+  ci) [ -d dist ] && npm install $DEPENDENCIES && ln -sf ../../dist/harness/cli.js node_modules/.bin/ironfleet ;;
+  pack) ls ironfleet-*.tgz ;;
+  install)
+    mkdir -p node_modules/.bin
+    for name in "\${@:2}"; do
+      case $name in
+        -*) ;;
+        *.tgz)
+          mkdir node_modules/ironfleet
+          tar -xzf "$name" --strip-components=1 -C node_modules/ironfleet
+          ln -s ../ironfleet/dist/harness/cli.js node_modules/.bin/ironfleet
+          npm install $DEPENDENCIES ;;
+        *) link "$name" ;;
+      esac
+    done ;;
+  *) PATH=\${PATH#*:} exec npm "$@" ;;
+esac
+`;
+
+const NPX = `#!/usr/bin/env bash
+exec "node_modules/.bin/$1" "\${@:2}"
+`;
+
+/** A copy is packed, because npm would rebuild the checkout while other tests use it. */
+const PACK = `set -e
+mkdir source ironfleet
+tar -cf - -C "$CHECKOUT" --exclude=dist/docs --exclude=node_modules "$@" | tar -xf - -C source
+cd source
+npm pkg delete scripts workspaces
+PATH=\${PATH#*:} npm pack --loglevel=error --pack-destination=../ironfleet
+cd ../ironfleet
+tar -xzf ironfleet-*.tgz --strip-components=1
+npm ci`;
+
+const INSTALL = `echo '{ "type": "module" }' > package.json && npm install ../ironfleet/ironfleet-*.tgz`;
+
+/** Packs the package in `folder`. Returns a function that creates a project there, with or without the package. */
+export function packForExamples(folder: string): (options: { install: boolean }) => Workspace {
+  const { files, dependencies }: { files: string[]; dependencies: object } = JSON.parse(
+    readFileSync(join(ROOT, 'package.json'), 'utf8'),
+  );
+  const bin = join(folder, 'bin');
+  mkdirSync(bin);
+  writeFileSync(join(bin, 'npm'), NPM, { mode: 0o755 });
+  writeFileSync(join(bin, 'npx'), NPX, { mode: 0o755 });
+  const env = {
+    HOME: process.env['HOME'],
+    TMPDIR: process.env['TMPDIR'],
+    PATH: `${bin}:${process.env['PATH']}`,
+    NO_COLOR: '1',
+    npm_config_update_notifier: 'false',
+    CHECKOUT: ROOT,
+    DEPENDENCIES: Object.keys(dependencies).join(' '),
+  };
+  const sources = [
+    'package.json',
+    'README.md',
+    'LICENSE',
+    ...files.filter((name) => /^\w+$/.test(name)),
+  ];
+  execFileSync('bash', ['-c', PACK, 'pack', ...sources], { cwd: folder, env });
+  return ({ install }) => {
+    const project = mkdtempSync(join(folder, 'project-'));
+    if (install) execFileSync('bash', ['-c', INSTALL], { cwd: project, env });
+    return { project, clone: join(folder, 'ironfleet'), env };
+  };
+}
