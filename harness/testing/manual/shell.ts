@@ -88,7 +88,11 @@ class Job {
   readonly #closed: Promise<void>;
 
   constructor(script: string, cwd: string, env: NodeJS.ProcessEnv) {
-    this.#child = spawn('bash', ['-c', `exec 2>&1\n${script}`], { cwd, env, detached: true });
+    this.#child = spawn('bash', ['--norc', '-c', `exec 2>&1\n${script}`], {
+      cwd,
+      env,
+      detached: true,
+    });
     this.#child.stdout.setEncoding('utf8').on('data', (text: string) => {
       this.#output += text;
     });

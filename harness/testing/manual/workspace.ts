@@ -81,10 +81,10 @@ export function packForExamples(folder: string): (options: { install: boolean })
     'LICENSE',
     ...files.filter((name) => /^\w+$/.test(name)),
   ];
-  execFileSync('bash', ['-c', PACK, 'pack', ...sources], { cwd: folder, env });
+  execFileSync('bash', ['--norc', '-c', PACK, 'pack', ...sources], { cwd: folder, env });
   return ({ install }) => {
     const project = mkdtempSync(join(folder, 'project-'));
-    if (install) execFileSync('bash', ['-c', INSTALL], { cwd: project, env });
+    if (install) execFileSync('bash', ['--norc', '-c', INSTALL], { cwd: project, env });
     return { project, clone: join(folder, 'ironfleet'), env };
   };
 }
