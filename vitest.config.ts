@@ -21,7 +21,7 @@ const files = (pattern: string): string => `{spec,protocol,impl,refinement,harne
 const ROOT = fileURLToPath(new URL('.', import.meta.url));
 
 /** Modules that only a bundler can load. */
-const BROWSER_MODULES = /\bdocs.step\b|\bbrowser\b/;
+const BROWSER_MODULES = /\bsite.step\b|\bbrowser\b/;
 
 /**
  * With `--mode built`, tests import the output of `tsc -b` instead of the sources, and Node loads it natively. That

@@ -5,7 +5,7 @@
 import { existsSync, readdirSync, readFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { expect, test } from 'vitest';
-import { modulesListedIn } from './docs/readingOrder.ts';
+import { modulesListedIn } from './docs/site/readingOrder.ts';
 import { PAGES, ROOT } from './testing/pages.ts';
 
 const read = (path: string): string => readFileSync(join(ROOT, path), 'utf8');

@@ -1,0 +1,118 @@
+/**
+ * # Counterexamples that show why a rule is needed
+ *
+ * The explorer finds them while the site is built, so the pages always match the code.
+ */
+import { mkdirSync, writeFileSync } from 'node:fs';
+import { dirname, join } from 'node:path';
+import type { BehaviourRecord } from '../../evidence/record/record.ts';
+import { firstViolation } from '../../registry/firstViolation.ts';
+import {
+  clausesOf,
+  loadedSources,
+  type Source,
+} from '../../search/campaign/counterexamples/sourceLocation.ts';
+import type { CampaignSettings } from '../../search/campaign/generation/settings.ts';
+import { toSlug } from '../../search/explorer/withMutations.ts';
+import { behaviourData } from '../../views/report/behaviourData.ts';
+import { stepTable } from '../../views/report/stepTable.ts';
+import type { Invariant } from './invariants.ts';
+import type { MutationSummary } from './mutations.ts';
+import type { SiteContext } from './siteContext.ts';
+import type { Sources } from './sources.ts';
+
+/** Runs the equivalent of `npx ironfleet explore` with these arguments, and renders the counterexample. */
+export async function renderCounterexample(
+  exploreArgs: string,
+  site: SiteContext,
+): Promise<string> {
+  const [system = '', ...options] = exploreArgs.split(/\s+/);
+  const { invariants, ...settings } = parseSettings(options);
+  const record = await firstViolation(system, settings, { invariants: invariants !== false });
+  if (record === undefined) throw new Error(`no violation was found by: explore ${exploreArgs}`);
+  return `${renderDiagram(exploreArgs, record, site)}
+
+\`\`\`sh
+npx ironfleet explore ${exploreArgs}
+\`\`\``;
+}
+
+/** Small enough that exploring for all invariants takes only a few seconds in total. */
+const MAX_STATES_PER_INVARIANT = 300;
+
+/**
+ * Renders a collapsible counterexample in which the mutant violates the invariant. Returns `undefined` if the explorer
+ * finds none within the state limit.
+ */
+export async function renderInvariantViolation(
+  { number, service }: Invariant,
+  { name }: MutationSummary,
+  site: SiteContext,
+): Promise<string | undefined> {
+  const wrong = toSlug(name);
+  const record = await firstViolation(service, { wrong }, { maxStates: MAX_STATES_PER_INVARIANT });
+  if (!record?.refusal || !clausesOf(record.refusal.refusal).includes(number)) return undefined;
+  return `<details>
+<summary>Show a counterexample for the mutant “${name}”</summary>
+
+${renderDiagram(`${service} --wrong ${wrong}`, record, site)}
+
+</details>`;
+}
+
+/** Caches `sourcesOf`, which is slow. */
+const sourcesBySystem = new Map<string, readonly Source[]>();
+
+/**
+ * Writes the behaviour to a JSON file. Returns the element that draws it, with a table as the fallback for browsers
+ * without scripts.
+ */
+function renderDiagram(
+  exploreArgs: string,
+  record: BehaviourRecord,
+  { sources, publicFolder, base }: SiteContext,
+): string {
+  const [system = ''] = exploreArgs.split(' ', 1);
+  const file = `behaviours/${exploreArgs.replace(/[^\w]+/g, '-')}.json`;
+  mkdirSync(dirname(join(publicFolder, file)), { recursive: true });
+  const systemSources = sourcesBySystem.get(system) ?? sourcesOf(system, sources);
+  sourcesBySystem.set(system, systemSources);
+  writeFileSync(join(publicFolder, file), JSON.stringify(behaviourData(record, systemSources)));
+  // Kept on one line, because in markdown a blank line would close the element.
+  const table = stepTable(record).text.replaceAll('\n', '&#10;');
+  return `<ironfleet-behaviour v-pre src="${base}${file}">
+${table}
+</ironfleet-behaviour>`;
+}
+
+/**
+ * Returns the source files to search for actions and clauses. This process loads all services, so a system given as a
+ * file is limited to its imports. Lists of mutations are excluded because they repeat clause names.
+ */
+function sourcesOf(system: string, sources: Sources): readonly Source[] {
+  const loaded = loadedSources(system).filter(({ path }) => !path.includes('mistakes'));
+  if (!system.endsWith('.ts')) return loaded;
+  const reachable = new Set([system]);
+  for (const path of reachable) {
+    for (const [imported] of sources.module(path).imported.values()) reachable.add(imported);
+  }
+  return loaded.filter(({ path }) => reachable.has(path));
+}
+
+/** Parses options such as `--hosts 3 --durable --no-invariants`. */
+export const parseSettings = (options: readonly string[]): CampaignSettings =>
+  Object.fromEntries(
+    options.flatMap((option, index) => {
+      const [, negation, name] = /^--(no-)?(.+)$/.exec(option) ?? [];
+      if (name === undefined) return [];
+      const value = options[index + 1];
+      const isFlag = value === undefined || value.startsWith('--');
+      const key = name.replace(/-(\w)/g, (_, letter: string) => letter.toUpperCase());
+      return [
+        [
+          key,
+          isFlag ? negation === undefined : Number.isNaN(Number(value)) ? value : Number(value),
+        ],
+      ];
+    }),
+  );

@@ -1,0 +1,111 @@
+import { describe, expect, test } from 'vitest';
+import type { Host } from '../../../../protocol/lock/host.ts';
+import { lock } from './lock.ts';
+import { paxos } from './paxos.ts';
+import type { SteppedSystem } from './steppedSystem.ts';
+import { Stepper } from './stepper.ts';
+
+const newStepper = (system: SteppedSystem, rule?: string) => new Stepper(system, rule);
+
+/** Takes the only step of a host with this action. */
+function take(stepper: ReturnType<typeof newStepper>, who: string, action: string) {
+  const matches = stepper
+    .choices()
+    .filter((choice) => choice.who === who && choice.action === action);
+  expect(matches).toHaveLength(1);
+  for (const choice of matches) stepper.take(choice);
+}
+
+describe.each([lock, paxos])('$name, stepped by hand', (system) => {
+  test('each mutant reaches a violation or a dead end, at the last step only', () => {
+    expect(system.mutations.length).toBeGreaterThan(0);
+    for (const [name, , breaksLiveness = false] of system.mutations) {
+      const stepper = newStepper(system, name);
+      const steps = stepper.example();
+      expect([name, steps.length > 1]).toEqual([name, true]);
+      for (const step of steps) {
+        expect([stepper.violation, stepper.isDeadEnd]).toEqual([undefined, false]);
+        step();
+      }
+      expect([name, stepper.violation !== undefined, stepper.isDeadEnd]).toEqual([
+        ...[name, !breaksLiveness, breaksLiveness],
+      ]);
+      const { steps: shown, refusal, notes } = stepper.behaviour();
+      const mutatedStep = shown.find(({ note }) => note === 'against the rule');
+      const [rule] = notes.actions[mutatedStep?.action ?? ''] ?? [];
+      expect([name, rule?.text !== undefined]).toEqual([name, !breaksLiveness]);
+      if (breaksLiveness) continue;
+      expect(stepper.choices()).toEqual([]);
+      expect([shown.length, refusal?.step]).toEqual([steps.length, steps.length - 1]);
+      expect(refusal?.note).toBeDefined();
+    }
+  });
+
+  test('the correct protocol reaches its goal', () => {
+    const stepper = newStepper(system);
+    for (const step of stepper.example()) step();
+    expect(system.goal(stepper.hosts.map(([, state]) => state))).toBe(true);
+    expect(stepper.violation).toBeUndefined();
+    expect(stepper.behaviour().steps.flatMap(({ note }) => note ?? [])).toEqual([]);
+  });
+});
+
+test('each unsafe mutant of the lock lets two hosts hold it', () => {
+  for (const [name, , breaksLiveness = false] of lock.mutations) {
+    const stepper = newStepper(lock, name);
+    for (const step of stepper.example()) step();
+    const holders = stepper.hosts.filter(([, state]) => (state as Host).held);
+    expect([name, holders.length]).toEqual([name, breaksLiveness ? 0 : 2]);
+  }
+});
+
+test('an ignored message is annotated with the reason', () => {
+  const stepper = newStepper(paxos);
+  take(stepper, 'a', 'propose');
+  take(stepper, 'b', 'lead');
+  take(stepper, 'b', 'accept');
+  const { steps, notes } = stepper.behaviour();
+  expect(steps.at(-1)).toMatchObject({
+    action: 'ignores accept',
+    note: 'it has promised ballot 2',
+  });
+  expect(notes.actions['ignores accept']).toHaveLength(1);
+});
+
+test('losing all messages is a dead end', () => {
+  const stepper = newStepper(paxos);
+  take(stepper, 'a', 'propose');
+  take(stepper, 'b', 'lead');
+  take(stepper, 'c', 'lead');
+  expect(stepper.isDeadEnd).toBe(false);
+  for (const [packet] of stepper.inFlight) stepper.lose(packet);
+  expect(stepper.isDeadEnd).toBe(true);
+});
+
+test('only durable hosts can crash', () => {
+  const canCrash = (rule?: string) =>
+    newStepper(lock, rule)
+      .choices()
+      .some(({ action }) => action === 'restart');
+  expect(canCrash()).toBe(true);
+  expect(canCrash('takes the lock back when its offer is accepted')).toBe(false);
+});
+
+test('a packet is in flight until it is delivered or lost, and the network may duplicate it', () => {
+  const stepper = newStepper(lock);
+  const fates = () => stepper.behaviour().packets.map(({ fate }) => fate);
+  take(stepper, 'a', 'grant');
+  take(stepper, 'a', 'offer');
+  const [[packet, count] = []] = stepper.inFlight;
+  expect([packet?.dst, count]).toEqual(['b', 2]);
+  expect(fates()).toEqual(['in flight', 'in flight']);
+  if (packet !== undefined) stepper.lose(packet);
+  expect(fates()).toEqual(['lost', 'in flight']);
+  if (packet !== undefined) stepper.duplicate(packet);
+  take(stepper, 'b', 'accept');
+  take(stepper, 'b', 'answer');
+  expect(stepper.behaviour().packets[1]?.receivedBy).toEqual([2, 3]);
+  expect([...stepper.inFlight].map(([{ dst }, times]) => [dst, times])).toEqual([['a', 2]]);
+  for (let times = 0; times < 4; times++) stepper.undo();
+  expect(fates()).toEqual(['in flight', 'in flight']);
+});
