@@ -12,24 +12,26 @@ import {
   loadedSources,
   type Source,
 } from '../../search/campaign/counterexamples/sourceLocation.ts';
-import type { CampaignSettings } from '../../search/campaign/generation/settings.ts';
 import { toSlug } from '../../search/explorer/withMutations.ts';
 import { behaviourData } from '../../views/report/behaviourData.ts';
 import { stepTable } from '../../views/report/stepTable.ts';
+import { counterexamplePage, findCounterexample } from './counterexamples.ts';
 import type { Invariant } from './invariants.ts';
 import type { MutationSummary } from './mutations.ts';
+import type { CounterexampleLink } from './notation.ts';
 import type { SiteContext } from './siteContext.ts';
-import type { Sources } from './sources.ts';
+import { read, type Sources } from './sources.ts';
 
-/** Runs the equivalent of `npx ironfleet explore` with these arguments, and renders the counterexample. */
+/** Finds a counterexample and renders it. Throws if its generated page shows a different one. */
 export async function renderCounterexample(
-  exploreArgs: string,
+  link: CounterexampleLink,
   site: SiteContext,
 ): Promise<string> {
-  const [system = '', ...options] = exploreArgs.split(/\s+/);
-  const { invariants, ...settings } = parseSettings(options);
-  const record = await firstViolation(system, settings, { invariants: invariants !== false });
-  if (record === undefined) throw new Error(`no violation was found by: explore ${exploreArgs}`);
+  const { path, exploreArgs } = link;
+  const record = await findCounterexample(exploreArgs);
+  if (!read(path).endsWith(counterexamplePage(link, record))) {
+    throw new Error(`${path} is stale. Delete its folder, and run \`npm run reference\``);
+  }
   return `${renderDiagram(exploreArgs, record, site)}
 
 \`\`\`sh
@@ -98,21 +100,3 @@ function sourcesOf(system: string, sources: Sources): readonly Source[] {
   }
   return loaded.filter(({ path }) => reachable.has(path));
 }
-
-/** Parses options such as `--hosts 3 --durable --no-invariants`. */
-export const parseSettings = (options: readonly string[]): CampaignSettings =>
-  Object.fromEntries(
-    options.flatMap((option, index) => {
-      const [, negation, name] = /^--(no-)?(.+)$/.exec(option) ?? [];
-      if (name === undefined) return [];
-      const value = options[index + 1];
-      const isFlag = value === undefined || value.startsWith('--');
-      const key = name.replace(/-(\w)/g, (_, letter: string) => letter.toUpperCase());
-      return [
-        [
-          key,
-          isFlag ? negation === undefined : Number.isNaN(Number(value)) ? value : Number(value),
-        ],
-      ];
-    }),
-  );

@@ -1,7 +1,10 @@
 /** # The configuration of VitePress */
 
+import { anchorOf } from './anchors.ts';
 import { browserShims } from './browserShims.ts';
+import { codeBlocks } from './codeBlocks.ts';
 import { type CodeLinks, colours, linkTransformer } from './highlighting.ts';
+import { search } from './search.ts';
 
 /** The part of the configuration that is derived from the pages. */
 export interface SiteData {
@@ -36,49 +39,24 @@ export const siteConfig = ({ base, sidebar, code }: SiteData) => ({
   markdown: {
     theme: colours,
     codeTransformers: [linkTransformer(code)],
-    config: colourIndentedCode,
+    config: codeBlocks,
+    anchor: { slugify: anchorOf },
   },
   // The search index is one large chunk, but it is loaded on demand.
-  vite: { build: { chunkSizeWarningLimit: 1_000 }, plugins: [browserShims()] },
+  vite: { build: { chunkSizeWarningLimit: 2_000 }, plugins: [browserShims()] },
   themeConfig: {
+    nav: NAVIGATION,
     sidebar,
     outline: 'deep',
     notFound: { title: 'There is no such page', quote: '', linkText: 'Start', linkLabel: 'Start' },
-    search: {
-      provider: 'local',
-      options: { _render: renderForSearch, miniSearch: BOOST_WHY_PAGES },
-    },
+    search,
   },
 });
 
-/** Ranks the pages under `why/` above the sources that they explain. */
-const BOOST_WHY_PAGES = {
-  searchOptions: { boostDocument: (page: string) => (page.includes('/why/') ? 4 : 1) },
-};
-
-interface Markdown {
-  render(text: string, page: object): string;
-  readonly renderer: { readonly rules: Record<string, RenderRule> };
-}
-
-type RenderRule = (
-  tokens: readonly { info: string }[],
-  index: number,
-  ...rest: unknown[]
-) => string;
-
-/** Highlights indented code blocks as shell, because the manuals use them for commands. */
-function colourIndentedCode({ renderer: { rules } }: Markdown): void {
-  rules['code_block'] = (tokens, index, ...rest) => {
-    const token = tokens[index];
-    if (token !== undefined) token.info = 'sh';
-    return rules['fence']?.(tokens, index, ...rest) ?? '';
-  };
-}
-
-/** Omits code from the search index. Definitions are still found, because their names are headings. */
-const renderForSearch = (text: string, page: object, markdown: Markdown): string =>
-  markdown.render(
-    text.replace(/^```[\s\S]*?^```$|^<ironfleet-[\s\S]*?^<\/ironfleet-.*$/gm, ''),
-    page,
-  );
+const NAVIGATION = [
+  { text: 'Start', link: '/start/install', activeMatch: '^/start/' },
+  { text: 'Manual', link: '/manual', activeMatch: '^/(manual|check/|operate/|develop/)' },
+  { text: 'Reference', link: '/reference/commands', activeMatch: '^/reference/' },
+  { text: 'Why', link: '/why/', activeMatch: '^/(why|step)/' },
+  { text: 'Source', link: '/reading', activeMatch: '^/(reading|spec/|protocol/|refinement/)' },
+];

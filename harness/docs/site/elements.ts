@@ -1,51 +1,29 @@
-/**
- * # Custom elements that the build expands in hand-written pages
- *
- * Each element must be on a line of its own:
- *
- *     <Rule at="protocol/rsl/acceptor.ts#promise,vote" />    the source code of these definitions
- *     <Without explore="sht --wrong forgets-orders" />       a shortest counterexample from the explorer
- *     <Step system="lock" />                                 a system whose steps the reader chooses
- *     <Invariants />                                         the list of all invariants
- *
- * A page's front matter may name the `invariants` that it explains. They are listed in its footer and link back to it.
- */
+/** # Renders a markdown page for the site, expanding the lines that `notation.ts` describes */
+import { posix } from 'node:path';
 import { renderCounterexample } from './behaviours.ts';
-import { type DocumentedService, type Invariant, SERVICES } from './invariants.ts';
+import type { Invariant } from './invariants.ts';
 import { codeBlock } from './literate.ts';
-import { proseOf } from './prose.ts';
+import { rewriteLinks } from './markdown.ts';
+import { parseCounterexample, parseInvariants, parseRule, STEPPER } from './notation.ts';
+import { firstSentence, proseOf } from './prose.ts';
 import type { SiteContext } from './siteContext.ts';
-import { titleOf } from './sources.ts';
+import { read } from './sources.ts';
 
-const ELEMENT = /^(<\w+(?: \w+="[^"]*")* \/>)$/m;
-
-export async function expandElements(text: string, site: SiteContext): Promise<string> {
-  const parts = text.split(ELEMENT);
-  const expanded: string[] = [];
-  for (const [index, part] of parts.entries()) {
-    expanded.push(index % 2 === 0 ? part : `\n${await renderElement(part, site)}\n`);
-  }
-  return expanded.join('');
+export async function expandPage(page: string, site: SiteContext): Promise<string> {
+  const lines: string[] = [];
+  for (const line of read(page).split('\n')) lines.push(await expandLine(page, line, site));
+  return rewriteLinks(page, lines.join('\n'), site.sources);
 }
 
-async function renderElement(element: string, site: SiteContext): Promise<string> {
-  const attribute = (name: string): string => {
-    const value = new RegExp(` ${name}="([^"]*)"`).exec(element)?.[1];
-    if (value === undefined) throw new Error(`${element} has no ${name}`);
-    return value;
-  };
-  switch (/\w+/.exec(element)?.[0]) {
-    case 'Rule':
-      return renderDefinitions(attribute('at'), site);
-    case 'Without':
-      return renderCounterexample(attribute('explore'), site);
-    case 'Step':
-      return renderStepper(attribute('system'));
-    case 'Invariants':
-      return SERVICES.map((service) => renderServiceInvariants(service, site)).join('\n\n');
-    default:
-      throw new Error(`unknown element ${element}`);
+async function expandLine(page: string, line: string, site: SiteContext): Promise<string> {
+  const rule = parseRule(page, line);
+  if (rule) return renderDefinitions(rule.path, rule.names, site);
+  const counterexample = parseCounterexample(page, line);
+  if (counterexample) return renderCounterexample(counterexample, site);
+  if (parseInvariants(line)) {
+    return `## Invariants behind it\n\n${renderInvariantList(site.explanations.explainedOn(page), site)}`;
   }
+  return line === STEPPER ? renderStepper(posix.basename(page, '.md')) : line;
 }
 
 /**
@@ -57,10 +35,8 @@ const renderStepper = (system: string): string =>
 <p>To choose steps yourself, allow this page to run scripts. The answers that are linked below show steps in tables, too.</p>
 </ironfleet-step>`;
 
-/** Renders the source of definitions or their methods, given a reference like `protocol/rsl/acceptor.ts#promise`. */
-function renderDefinitions(reference: string, site: SiteContext): string {
-  const [path = '', list = ''] = reference.split('#');
-  const names = list.split(',');
+/** Renders the source of definitions or their methods. */
+function renderDefinitions(path: string, names: readonly string[], site: SiteContext): string {
   const module = site.sources.module(path);
   const parts = names.map((name) => {
     const definition =
@@ -77,25 +53,11 @@ function renderDefinitions(reference: string, site: SiteContext): string {
   return [...parts, `<div class="below">\n\n[${path}](${link})\n\n</div>`].join('\n\n');
 }
 
-function renderServiceInvariants(service: DocumentedService, site: SiteContext): string {
-  const table = `refinement/${service}/invariants.ts`;
-  const serviceInvariants = site.explanations.invariants.filter((each) => each.service === service);
-  return `## [${titleOf(table)}](${site.sources.linkTo(table)})\n\n${renderInvariantList(serviceInvariants, site)}`;
-}
-
 /** Lists each invariant with the first sentence of its doc comment. */
 const renderInvariantList = (invariants: readonly Invariant[], site: SiteContext): string =>
   invariants
     .map(({ number, path, doc }) => {
-      const [sentence] = proseOf(site.sources.module(path), doc, site).split(/(?<=\.)\s/, 1);
+      const sentence = firstSentence(proseOf(site.sources.module(path), doc, site));
       return `- [${number}](${site.explanations.linkTo(number)}) ${sentence}`;
     })
     .join('\n');
-
-/** Renders the list of invariants that a hand-written page explains. */
-export function renderInvariantsFooter(page: string, site: SiteContext): string {
-  const explained = site.explanations.explainedOn(page);
-  return explained.length === 0
-    ? ''
-    : `\n## Invariants behind it\n\n${renderInvariantList(explained, site)}\n`;
-}

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { parseSettings } from './behaviours.ts';
+import { parseSettings } from './counterexamples.ts';
 import { Explanations } from './explanations.ts';
 import { rewriteLinks } from './markdown.ts';
 import { Sources } from './sources.ts';

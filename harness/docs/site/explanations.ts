@@ -7,14 +7,13 @@
 import { toSlug } from '../../search/explorer/withMutations.ts';
 import { type DocumentedService, type Invariant, invariantsOf, SERVICES } from './invariants.ts';
 import { type MutationSummary, mutationsOf } from './mutations.ts';
+import { parseInvariants, parseRule } from './notation.ts';
 import { filesIn, modulesIn, PAGES, read, type Sources, titleOf } from './sources.ts';
 import type { Declaration, ParsedModule } from './syntax.ts';
 
 /** Per invariant. */
 const MAX_MUTATIONS_SHOWN = 3;
 
-const RULE_ELEMENT = /^<Rule at="([^"#]+)#([^"]+)" \/>$/gm;
-const FRONT_MATTER_INVARIANTS = /^---\ninvariants: (.+)\n---\n/;
 const ACTION_NAME = /\bname: '(\w+)'/;
 
 export class Explanations {
@@ -37,13 +36,11 @@ export class Explanations {
       }),
     );
     for (const page of filesIn(PAGES, '.md')) {
-      const rules = Array.from(read(page).matchAll(RULE_ELEMENT), ([, path = '', names = '']) =>
-        names.split(',').map((name) => `${path}#${name}`),
-      );
-      for (const topic of [
-        ...this.explainedOn(page).map(({ number }) => number),
-        ...rules.flat(),
-      ]) {
+      const rules = read(page)
+        .split('\n')
+        .flatMap((line) => parseRule(page, line) ?? [])
+        .flatMap(({ path, names }) => names.map((name) => `${path}#${name}`));
+      for (const topic of [...this.explainedOn(page).map(({ number }) => number), ...rules]) {
         this.#pagesByTopic.set(topic, [...(this.#pagesByTopic.get(topic) ?? []), page]);
       }
     }
@@ -111,9 +108,9 @@ export class Explanations {
     ]);
   }
 
-  /** Returns the invariants named in a page's front matter. */
+  /** Returns the invariants that a page explains. */
   explainedOn(page: string): readonly Invariant[] {
-    const numbers = FRONT_MATTER_INVARIANTS.exec(read(page))?.[1]?.split(', ') ?? [];
+    const numbers = parseInvariants(read(page)) ?? [];
     return numbers.map((number) => {
       const invariant = this.invariants.find((each) => each.number === number);
       if (invariant === undefined)

@@ -17,7 +17,8 @@ export interface CodeLink {
 const COLOURS: Readonly<Record<string, readonly string[]>> = {
   comment: ['comment', 'punctuation.definition.comment'],
   keyword: ['keyword.control', 'keyword.operator.expression', 'keyword.operator.new', 'storage'],
-  string: ['string.quoted', 'string.template', 'string.regexp'],
+  string: ['string.quoted', 'string.template', 'string.regexp', 'markup.inserted'],
+  deleted: ['markup.deleted'],
   number: ['constant.numeric', 'constant.language'],
 };
 

@@ -6,14 +6,15 @@
  */
 import { existsSync, statSync } from 'node:fs';
 import { join, posix } from 'node:path';
+import { isInvariantNumber } from './invariants.ts';
 import { ROOT, type Sources } from './sources.ts';
 
-const LINK = /(!?)\[((?:[^[\]]|\[[^\]]*\])*)\]\((?!\w+:)([^)#\s]*)(#[^)\s]+)?\)/g;
+const LINK = /(!?)\[((?:[^[\]]|\[[^\]]*\])*)\]\((?!\w+:|\/)([^)#\s]*)(#[^)\s]+)?\)/g;
 
-/** Applies `transform` to the text outside fenced and indented code blocks. */
+/** Applies `transform` to the text outside code blocks. */
 const mapOutsideCodeBlocks = (text: string, transform: (part: string) => string): string =>
   text
-    .split(/(^```[\s\S]*?^```$|^ {4}.*$)/m)
+    .split(/(^```[\s\S]*?^```$)/m)
     .map((part, index) => (index % 2 === 0 ? transform(part) : part))
     .join('');
 
@@ -36,7 +37,9 @@ export const rewriteLinks = (path: string, text: string, sources: Sources): stri
       if (target === '') return match;
       const file = posix.join(posix.dirname(path), target);
       if (image !== '') return `![${label}](/${file})`;
-      const link = sources.linkTo(entryFileOf(file));
+      const isInvariant =
+        file.includes('/invariants') && file.endsWith('.ts') && isInvariantNumber(label);
+      const link = sources.linkTo(entryFileOf(file), isInvariant ? label : undefined);
       if (link !== undefined) return `[${label}](${link}${hash})`;
       if (!existsSync(join(ROOT, file)))
         throw new Error(`${path} links ${target}, which does not exist`);

@@ -3,13 +3,18 @@ import { posix } from 'node:path';
 import type { SiteContext } from './siteContext.ts';
 import type { ParsedModule, Span } from './syntax.ts';
 
-/** The text of a doc comment, with links from the names in it to their definitions. */
-export function proseOf(module: ParsedModule, { start, end }: Span, site: SiteContext): string {
-  const text = module.text
+export const commentText = ({ text }: ParsedModule, { start, end }: Span): string =>
+  text
     .slice(start, end)
     .replace(/^\/\*\*[ \n]?|\s*\*\/$/g, '')
-    .replace(/^ *\* ?/gm, '');
-  return text
+    .replace(/^ *\* ?/gm, '')
+    .replace(/\{@link ([\w.]+)\}/g, '`$1`');
+
+export const firstSentence = (text: string): string => text.replace(/(?<=\.)\s[\s\S]*/, '');
+
+/** The text of a doc comment, with links from the names in it to their definitions. */
+export function proseOf(module: ParsedModule, comment: Span, site: SiteContext): string {
+  return commentText(module, comment)
     .split(/(?<=\n\n|^)((?: {4,}.*\n?)+)/)
     .map((part) => (/^ {4}/.test(part) ? toFencedBlock(part) : linkNames(part, module, site)))
     .join('');
@@ -22,7 +27,6 @@ const toFencedBlock = (block: string): string =>
 /** Links names to their definitions, and escapes characters that would be parsed as markup. */
 const linkNames = (text: string, module: ParsedModule, site: SiteContext): string =>
   text
-    .replace(/\{@link ([\w.]+)\}/g, '`$1`')
     .split(/(`[^`]+`)/)
     .map((part, index) => {
       if (index % 2 === 0) return linkInvariants(escapeMarkup(part), site);

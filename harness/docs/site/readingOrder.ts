@@ -1,11 +1,11 @@
 /**
  * # The reading order
  *
- * `spec/README.md` lists the modules to read, in order, and each may list further modules in its header. The site
- * follows these lists, so the order is defined only once.
+ * `harness/docs/reading.md` lists the modules to read, in order, and each may list further modules in its header. The
+ * site follows these lists, so the order is defined only once.
  */
 import { posix } from 'node:path';
-import { read, titleOf } from './sources.ts';
+import { PAGES, read, titleOf } from './sources.ts';
 import type { ParsedModule } from './syntax.ts';
 
 export interface Chapter {
@@ -13,19 +13,19 @@ export interface Chapter {
   readonly paths: readonly string[];
 }
 
-const READING_ORDER_FILE = 'spec/README.md';
+const READING_ORDER_FILE = `${PAGES}/reading.md`;
 
 /**
  * Returns one chapter per list under "Reading order": the linked modules, each followed by the modules in its header.
  */
 export function chapters(moduleAt: (path: string) => ParsedModule): readonly Chapter[] {
-  const text = /^## Reading order\n([\s\S]*?)^## /m.exec(read(READING_ORDER_FILE))?.[1];
+  const text = /^## Reading order\n([\s\S]*)/m.exec(read(READING_ORDER_FILE))?.[1];
   if (text === undefined) throw new Error(`${READING_ORDER_FILE} has no reading order`);
   const lists = text.split(/\n(?=1\. )/).slice(1);
   return lists.map((list) => {
     const [items = ''] = list.split('\n\n', 1);
     const paths = Array.from(items.matchAll(/\]\(([^)#]+\.ts)\)/g), ([, link = '']) =>
-      posix.join('spec', link),
+      posix.join(PAGES, link),
     ).flatMap((path) => [path, ...modulesListedIn(path, moduleAt(path).text)]);
     const specification = paths.find((path) => path.endsWith('/service.ts')) ?? '';
     return { title: titleOf(specification), paths: [...new Set(paths)] };

@@ -10,7 +10,15 @@ const linksIn = ({ link, items = [] }: SidebarItem): readonly string[] => [
 
 test('the sidebar lists each page once, with the URL that VitePress needs for next-page links', () => {
   const links = sidebar(new Sources([])).flatMap(linksIn);
-  expect(links).toContain('/spec/');
+  expect(links[0]).toBe('/start/install');
+  expect(links).toEqual(
+    expect.arrayContaining([
+      '/why/',
+      '/why/promise',
+      '/reference/commands/campaign',
+      '/spec/lock/service',
+    ]),
+  );
   expect(links.filter((link) => link.endsWith('/index'))).toEqual([]);
   expect(new Set(links).size).toBe(links.length);
 });

@@ -1,47 +1,42 @@
 /** # The site's navigation sidebar */
-import { posix } from 'node:path';
+
 import type { SidebarItem } from './config.ts';
+import { contents, type Entry } from './contents.ts';
 import { linksIn } from './markdown.ts';
 import { type Chapter, chapters } from './readingOrder.ts';
-import { addressOf, PAGES, read, type Sources, titleOf } from './sources.ts';
+import { addressOf, read, type Sources, titleOf } from './sources.ts';
 
-export const README = 'README.md';
-export const MANUALS = [
-  'harness/programs/README.md',
-  'harness/programs/REFERENCE.md',
-  'harness/programs/DATABASES.md',
-  'harness/README.md',
-  'impl/README.md',
-  'impl/store/README.md',
-  'impl/resp/README.md',
-  'harness/commands/data/README.md',
-  'harness/GLOSSARY.md',
-];
+/** VitePress recognises a folder's index page only as `folder/`. */
+const linkTo = (path: string): string => `/${addressOf(path)}`.replace(/\/index$/, '/');
 
 const pageItem = (path: string): SidebarItem => ({
-  text: titleOf(path),
-  // VitePress recognises a folder's index page only as `folder/`.
-  link: `/${addressOf(path)}`.replace(/\/index$/, '/'),
+  text: titleOf(path).replaceAll('`', ''),
+  link: linkTo(path),
 });
 
-export function sidebar(sources: Sources): readonly SidebarItem[] {
-  const homeLinks = linksIn(`${PAGES}/why/README.md`, read(`${PAGES}/why/README.md`));
-  const itemsIn = (folder: string) =>
-    homeLinks.filter((path) => posix.dirname(path) === posix.join(PAGES, folder)).map(pageItem);
-  const services = chapters((path) => sources.module(path)).map(chapterItem);
-  return [
-    {
-      text: 'Use it',
-      items: [{ ...pageItem(README), text: 'Overview' }, ...MANUALS.map(pageItem)],
-    },
-    { text: 'Why is it right?', items: itemsIn('why') },
-    {
-      text: 'Read the source',
-      items: [pageItem('spec/README.md'), ...services, pageItem(`${PAGES}/invariants.md`)],
-    },
-    { text: 'Step it yourself', items: itemsIn('step') },
-    pageItem(`${PAGES}/trust.md`),
-  ];
+/** The sections of the manual, then the sources. VitePress opens the section of the current page. */
+export const sidebar = (sources: Sources): readonly SidebarItem[] => [
+  ...contents().map(({ title, entries }, index) => ({
+    text: title,
+    collapsed: index > 0,
+    items: entries.map(entryItem),
+  })),
+  {
+    text: 'Read the source',
+    collapsed: true,
+    items: chapters((path) => sources.module(path)).map(chapterItem),
+  },
+];
+
+/** The children of an index page are the pages of its folder that it links to. */
+function entryItem({ title, path }: Entry): SidebarItem {
+  const folder = path.replace(/(?:\/README)?\.md$/, '/');
+  const children = new Set(linksIn(path, read(path)).filter((each) => each.startsWith(folder)));
+  return {
+    text: title,
+    link: linkTo(path),
+    ...(children.size > 0 && { collapsed: true, items: [...children].map(pageItem) }),
+  };
 }
 
 const LEVELS = { spec: 'Specification', protocol: 'Protocol', refinement: 'Invariants' };

@@ -8,8 +8,10 @@ const HERE = fileURLToPath(new URL('.', import.meta.url));
 /** The project root, whether this module runs from source or from `dist`. */
 export const ROOT = join(HERE, HERE.includes(join('dist', 'harness')) ? '../../../..' : '../../..');
 
-/** Hand-written pages. */
+/** The manual. */
 export const PAGES = 'harness/docs';
+export const CONTENTS = `${PAGES}/README.md`;
+export const HOME = 'README.md';
 
 export const read = (path: string): string => readFileSync(join(ROOT, path), 'utf8');
 
@@ -27,8 +29,9 @@ export const modulesIn = (folder: string): readonly string[] =>
 /** Returns the URL path of a file's page, without an extension. */
 export const addressOf = (path: string): string =>
   path
+    .replace(CONTENTS, 'manual')
     .replace(`${PAGES}/`, '')
-    .replace(/^README\.md$/, 'overview')
+    .replace(/\/index\.ts$/, '/index-ts')
     .replace(/README\.md$/, 'index')
     .replace(/\.(?:ts|md)$/, '')
     .replace(/\.(\w+)$/, '-$1');

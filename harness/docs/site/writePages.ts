@@ -1,33 +1,42 @@
 /**
  * # The pages of the site, in markdown
  *
- * Each build regenerates them from the sources, the manuals and the pages in `pages/`.
+ * Each build regenerates them from the manual and the sources.
  */
 import { cpSync, existsSync, mkdirSync, rmSync, statSync, writeFileSync } from 'node:fs';
 import { basename, dirname, join } from 'node:path';
 import { codeLinks } from './codeLinks.ts';
 import type { SiteData } from './config.ts';
-import { expandElements, renderInvariantsFooter } from './elements.ts';
+import { contents } from './contents.ts';
+import { expandPage } from './elements.ts';
 import { Explanations } from './explanations.ts';
 import { literatePage } from './literate.ts';
-import { entryFileOf, linksIn, rewriteLinks } from './markdown.ts';
-import { MANUALS, README, sidebar } from './sidebar.ts';
+import { entryFileOf, linksIn } from './markdown.ts';
+import { sidebar } from './sidebar.ts';
 import type { SiteContext } from './siteContext.ts';
-import { addressOf, filesIn, modulesIn, PAGES, ROOT, read, Sources } from './sources.ts';
+import { addressOf, filesIn, HOME, modulesIn, PAGES, ROOT, read, Sources } from './sources.ts';
 
 /** Every module in these folders gets a page, so that identifiers can link to it. */
 const LEVELS = ['spec', 'protocol', 'refinement/lock', 'refinement/rsl', 'refinement/sht'];
+
+/** The site shows these as diagrams, inside the pages that link to them. */
+const isCounterexample = (path: string): boolean =>
+  path.startsWith(`${PAGES}/why/counterexamples/`);
+
+/** The reference names too many modules to give each a page. */
+const isReference = (path: string): boolean => path.startsWith(`${PAGES}/reference/`);
 
 /** Adds, transitively, the files that the pages link to or that comments mention. */
 function withLinkedFiles(pages: readonly string[]): ReadonlySet<string> {
   const reachable = new Set(pages);
   for (const path of reachable) {
+    if (isReference(path)) continue;
     const text = read(path);
     const linked = path.endsWith('.md')
       ? linksIn(path, text).map(entryFileOf)
       : Array.from(text.matchAll(/`((?:\w+\/)+\w+\.ts)`/g), ([, file = '']) => file);
     for (const file of linked) {
-      if (isText(file)) reachable.add(file);
+      if (isText(file) && !isCounterexample(file)) reachable.add(file);
     }
   }
   return reachable;
@@ -37,26 +46,31 @@ const isText = (path: string): boolean =>
   existsSync(join(ROOT, path)) && statSync(join(ROOT, path)).isFile() && !IMAGE.test(path);
 const IMAGE = /\.(?:png|svg)$/;
 
+/** Adds links to the tutorials below the first paragraph. */
+function withBeginnings(text: string, { sources }: SiteContext): string {
+  const links = contents()
+    .flatMap(({ entries }) => entries)
+    .filter(({ path }) => path.startsWith(`${PAGES}/start/first-`))
+    .map(({ title, path }) => `- [${title}](${sources.linkTo(path)})`);
+  return text
+    .split('\n\n')
+    .toSpliced(2, 0, '<nav class="beginnings" aria-label="Tutorials">', links.join('\n'), '</nav>')
+    .join('\n\n');
+}
+
 /** Renders a file as markdown. */
 const renderPage = async (path: string, site: SiteContext): Promise<string> => {
-  if (path.endsWith('.md')) {
-    const text = await expandElements(rewriteLinks(path, read(path), site.sources), site);
-    return text + renderInvariantsFooter(path, site);
-  }
+  if (path === HOME) return withBeginnings(await expandPage(path, site), site);
+  if (path.endsWith('.md')) return expandPage(path, site);
   if (path.endsWith('.ts')) return literatePage(site.sources.module(path), site);
-  return `# ${basename(path)}\n\n\`\`\`text\n${read(path).trimEnd()}\n\`\`\``;
+  const language = /\.[cm]?(js|json|sql)$/.exec(path)?.[1] ?? 'text';
+  return `# ${basename(path)}\n\n\`\`\`${language}\n${read(path).trimEnd()}\n\`\`\``;
 };
 
 /** Writes the pages into a folder. Returns the data for the site's configuration. */
 export async function writePages(folder: string, base: string): Promise<SiteData> {
-  const pages = filesIn(PAGES, '.md');
-  const shown = withLinkedFiles([
-    ...pages,
-    README,
-    ...MANUALS,
-    'spec/README.md',
-    ...LEVELS.flatMap(modulesIn),
-  ]);
+  const pages = filesIn(PAGES, '.md').filter((path) => !isCounterexample(path));
+  const shown = withLinkedFiles([...pages, HOME, 'spec/README.md', ...LEVELS.flatMap(modulesIn)]);
   const sources = new Sources(shown);
   const publicFolder = join(folder, 'public');
   const site: SiteContext = {

@@ -5,9 +5,12 @@
  */
 import type { PageBehaviour } from '../../../views/report/pageData.ts';
 
+const isInSearchResult = (element: Element): boolean => element.closest('.excerpt') !== null;
+
 /** Draws the behaviour in the JSON file at `src`. */
 class BehaviourElement extends HTMLElement {
   async connectedCallback(): Promise<void> {
+    if (isInSearchResult(this)) return;
     const details = this.closest('details');
     if (details?.open === false) {
       await new Promise((resolve) => details.addEventListener('toggle', resolve, { once: true }));
@@ -25,6 +28,7 @@ class BehaviourElement extends HTMLElement {
 /** A small system whose steps the reader chooses. */
 class StepElement extends HTMLElement {
   async connectedCallback(): Promise<void> {
+    if (isInSearchResult(this)) return;
     const { startStepping } = await import('../step/main.ts');
     await startStepping(this, this.getAttribute('system') === 'lock' ? 'lock' : 'paxos');
   }

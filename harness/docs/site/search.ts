@@ -1,0 +1,44 @@
+/**
+ * # The site's search
+ *
+ * VitePress sends the functions under `miniSearch` to the browser as text, so they cannot use other definitions.
+ */
+import type { Markdown } from './codeBlocks.ts';
+
+const miniSearch = {
+  options: {
+    // An option, such as `--require-coverage` or `data=`, is indexed as a whole and by its words.
+    tokenize: (html: string): readonly string[] => {
+      const text = html.replace(/&#?\w+;/g, ' ');
+      return [/--\w[\w-]*|\b\w+=/g, /[\p{L}\p{N}]+/gu].flatMap((term) => text.match(term) ?? []);
+    },
+  },
+  searchOptions: {
+    tokenize: (query: string): readonly string[] =>
+      query.match(/--\w[\w-]*|\w+=|[\p{L}\p{N}]+/gu) ?? [],
+    prefix: (_: string, index: number, terms: readonly string[]) => index === terms.length - 1,
+    fuzzy: (term: string) => (/^\p{L}{6,}$/u.test(term) ? 1 : false),
+    // The manual ranks above the sources.
+    boostDocument: (page: string) =>
+      /\/(?:spec|protocol|refinement|impl|harness)\//.test(page) ? 0.1 : 1,
+  },
+};
+
+/**
+ * Indexes the manual's code blocks, without the cost of highlighting. Diagrams and the code of modules are omitted;
+ * definitions are still found, because their names are headings.
+ */
+const renderForSearch = (text: string, page: object, markdown: Markdown): string =>
+  markdown.render(
+    text
+      .replace(/^<ironfleet-[\s\S]*?^<\/ironfleet-.*$/gm, '')
+      .replace(/^```(.*)\n([\s\S]*?)^```$/gm, (_, info: string, code: string) =>
+        info.includes(' at=') ? '' : `<pre>${markdown.utils.escapeHtml(code)}</pre>`,
+      ),
+    page,
+  );
+
+export const search = {
+  provider: 'local',
+  options: { _render: renderForSearch, miniSearch, detailedView: true },
+};
