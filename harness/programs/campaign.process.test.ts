@@ -19,7 +19,7 @@ const ironfleet = (cwd: string, ...args: string[]) =>
 const systemSource = (parts: string) =>
   `import { definePrograms } from 'ironfleet/harness';\nexport default definePrograms({ name: 'mine', ${parts} });`;
 
-test('the job queue example charges a card twice, and the README shows its description', async () => {
+test('the job queue example charges a card twice', async () => {
   const jobs = join(ROOT, 'harness/examples/jobs');
   const files = Object.fromEntries(
     readdirSync(jobs).map((name) => [name, readFileSync(join(jobs, name), 'utf8')]),
@@ -40,9 +40,6 @@ test('the job queue example charges a card twice, and the README shows its descr
     /with 1 fault:[\s\S]*observes charged \{job: (\d)\}[\s\S]*observes charged \{job: \1\}.*✗ violation[\s\S]*clause: jobs.ts:\d+/,
   );
   expect(readFileSync(join(folder, 'report.html'), 'utf8')).toContain('POST /charges?job=');
-  expect(readFileSync(join(ROOT, 'harness/programs/README.md'), 'utf8')).toContain(
-    files['jobs.ts'].slice(files['jobs.ts'].indexOf('export default')),
-  );
 });
 
 /** A register whose writes are replicated asynchronously. */

@@ -106,7 +106,7 @@ export function draftOf(project: NodeProject): Draft {
       : []),
   ];
   const lines = [
-    '// The guide is harness/programs/README.md in the package ironfleet.',
+    '// The guide is harness/docs/check/programs.md in the package ironfleet.',
     `import { ${imports.join(', ')} } from 'ironfleet/harness';`,
     '',
     '// The complete environment of api. The name of each program is its host name.',
