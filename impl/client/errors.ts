@@ -8,8 +8,16 @@
 
 export type Fate = 'never sent' | 'not executed' | 'unknown';
 
-/** Base class of errors for requests that got no reply. */
+/**
+ * The base class of errors for requests that got no reply.
+ *
+ * @executed Possibly, if `fate` is `unknown`. Otherwise no.
+ * @remedy It is safe to retry unless `fate` is `unknown`. In that case, retry only an idempotent request.
+ * @example
+ * if (error instanceof RequestError && error.fate !== 'unknown') console.log('It is safe to retry');
+ */
 export abstract class RequestError extends Error {
+  /** Whether the request may have been executed: `never sent`, `not executed` or `unknown`. */
   readonly fate: Fate;
 
   constructor(message: string, fate: Fate, options?: ErrorOptions) {
@@ -23,7 +31,15 @@ const fateOf = (sent: boolean): Fate => (sent ? 'unknown' : 'never sent');
 const describeFate = (sent: boolean): string =>
   sent ? 'it may have been executed, or may be later' : 'it was not sent, and will not be executed';
 
-/** No reply arrived before the timeout. */
+/**
+ * No reply arrived before the timeout.
+ *
+ * @executed Possibly, unless `fate` is `never sent`.
+ * @remedy Check the servers with `ironfleet status`: a replicated service needs a majority of them. If they are only
+ * slow, raise the `timeout` option.
+ * @example
+ * if (error instanceof RequestTimeoutError) console.error('No reply from', error.asked, error.fate);
+ */
 export class RequestTimeoutError extends RequestError {
   override readonly name = 'RequestTimeoutError';
   /** How long the client waited, in milliseconds. */
@@ -47,7 +63,14 @@ export class RequestTimeoutError extends RequestError {
   }
 }
 
-/** The caller's signal was aborted; its reason is the cause. */
+/**
+ * The caller's signal was aborted. The error's `name` is `AbortError`, and its `cause` is the signal's reason.
+ *
+ * @executed Possibly, unless `fate` is `never sent`.
+ * @remedy Aborting does not undo a request, so check `fate` before you assume that it had no effect.
+ * @example
+ * if (error instanceof RequestAbortedError) console.error('Aborted:', error.cause, error.fate);
+ */
 export class RequestAbortedError extends RequestError {
   // The conventional name for errors caused by an AbortSignal.
   override readonly name = 'AbortError';
@@ -57,7 +80,14 @@ export class RequestAbortedError extends RequestError {
   }
 }
 
-/** The client was closed. */
+/**
+ * The client was closed before the request was made, or before its reply arrived.
+ *
+ * @executed Possibly, unless `fate` is `never sent`.
+ * @remedy Await all requests before you call `close()`. To send more, connect again.
+ * @example
+ * if (error instanceof ClientClosedError) console.error('Closed too early:', error.fate);
+ */
 export class ClientClosedError extends RequestError {
   override readonly name = 'ClientClosedError';
 
@@ -69,6 +99,12 @@ export class ClientClosedError extends RequestError {
 /**
  * A later request of the same client has been answered, and servers cache only the latest reply. Either this request's
  * reply was lost, or it never took effect. Occurs only with several requests in flight, and only when servers fail.
+ *
+ * @executed Possibly.
+ * @remedy Repeat the request only if it is idempotent. Otherwise read the state to find out what happened. The option
+ * `inFlight: 1` avoids this error, at the cost of throughput.
+ * @example
+ * if (error instanceof FateUnknownError) console.log('The value is', await store.get('colour'));
  */
 export class FateUnknownError extends RequestError {
   override readonly name = 'FateUnknownError';
@@ -85,6 +121,11 @@ export class FateUnknownError extends RequestError {
  * The request was executed, but its reply is unavailable: it is too long to send, or it was lost in transit and did not
  * fit in the servers' cache. The fate is `unknown`, as for every request that may have had an effect, so a program that
  * retries only unexecuted requests stays correct.
+ *
+ * @executed Yes.
+ * @remedy Do not repeat a write. Request less data at a time, or raise `cachedbytes=` on all servers.
+ * @example
+ * if (error instanceof ReplyUnavailableError) console.error('Executed; bytes lost:', error.length);
  */
 export class ReplyUnavailableError extends RequestError {
   override readonly name = 'ReplyUnavailableError';
@@ -102,7 +143,14 @@ export class ReplyUnavailableError extends RequestError {
   }
 }
 
-/** Some servers run an earlier release that does not support this request. */
+/**
+ * Some servers run an earlier release that does not support this request.
+ *
+ * @executed Possibly, if `fate` is `unknown`. Otherwise no.
+ * @remedy Upgrade the servers that the error names, and start or replace any that are down.
+ * @example
+ * if (error instanceof ServersOutdatedError) console.error('Upgrade', error.servers);
+ */
 export class ServersOutdatedError extends RequestError {
   override readonly name = 'ServersOutdatedError';
   /** Display names of the outdated servers. */
@@ -122,7 +170,14 @@ export class ServersOutdatedError extends RequestError {
   }
 }
 
-/** The request is longer than any server accepts. */
+/**
+ * The request is longer than any server accepts.
+ *
+ * @executed No.
+ * @remedy Split the value or the transaction into smaller ones.
+ * @example
+ * if (error instanceof RequestTooLongError) console.error('Split the value:', error.message);
+ */
 export class RequestTooLongError extends RequestError {
   override readonly name = 'RequestTooLongError';
 
@@ -131,7 +186,15 @@ export class RequestTooLongError extends RequestError {
   }
 }
 
-/** Servers reject the client, for example because they are full, and no other server is available. */
+/**
+ * Servers reject the client, for example because they are full, and no other server is available.
+ *
+ * @executed No.
+ * @remedy Read the reasons in `servers`. If the servers have too many clients, share one client within each process,
+ * and retry later.
+ * @example
+ * if (error instanceof ClientRefusedError) console.error(error.servers.join('\n'));
+ */
 export class ClientRefusedError extends RequestError {
   override readonly name = 'ClientRefusedError';
   /** Each server's display name, with the reason. */
@@ -144,7 +207,15 @@ export class ClientRefusedError extends RequestError {
   }
 }
 
-/** No server of the service could be reached, or none accepts the client. */
+/**
+ * No server of the service could be reached, or none accepts the client.
+ *
+ * @executed No.
+ * @remedy Check with `ironfleet status` that the servers run and that the service file is theirs. A store with users
+ * also needs the `key` option.
+ * @example
+ * if (error instanceof ServiceUnreachableError) console.error(error.servers.join('\n'));
+ */
 export class ServiceUnreachableError extends Error {
   override readonly name = 'ServiceUnreachableError';
   /** Each server's display name, with the reason. */
@@ -162,17 +233,38 @@ export class ServiceUnreachableError extends Error {
   }
 }
 
-/** The store rejected the request: a key or a value is too long, or the store is full. */
+/**
+ * The store rejected the request: a key or a value is too long, the store is full, or a change of users is not allowed.
+ *
+ * @executed No.
+ * @remedy Correct what the message names. If the store is full, delete keys, or raise `storebytes=` on all servers.
+ * @example
+ * if (error instanceof RequestRefusedError) console.error('Nothing was changed:', error.message);
+ */
 export class RequestRefusedError extends Error {
   override readonly name = 'RequestRefusedError';
 }
 
-/** The reply is not valid for this kind of service. The client may be connected to the wrong one. */
+/**
+ * The reply is not valid for this kind of service. The client may be connected to the wrong one.
+ *
+ * @executed Possibly.
+ * @remedy Use the client class that matches the `ServiceType` in the service file.
+ * @example
+ * if (error instanceof UnexpectedReplyError) console.error('Check the service file:', error.message);
+ */
 export class UnexpectedReplyError extends Error {
   override readonly name = 'UnexpectedReplyError';
 }
 
-/** An operation has made no progress for too long. */
+/**
+ * A change of members, or a move of keys, has made no progress for too long.
+ *
+ * @executed Possibly in part, and the servers may still complete it.
+ * @remedy Start any server that is down, and repeat the call to resume. The `patience` option sets how long it waits.
+ * @example
+ * if (error instanceof StuckError) console.error('Not finished:', error.message);
+ */
 export class StuckError extends Error {
   override readonly name = 'StuckError';
 

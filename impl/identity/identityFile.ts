@@ -1,11 +1,11 @@
 /**
  * # Identity files
  *
- * The schemas of service files and private key files.
+ * Service files and private key files each hold one JSON object. Unknown fields are ignored, unless they look like a
+ * misspelling of a known one.
  *
- * Follows Common/Native/IoFramework.cs of IronFleet, except that all its properties but `UseSsl` are required, and that
- * property names are case-insensitive. `Administrators`, `Number` and `Change` are additions, which the original
- * ignores.
+ * Unlike in IronFleet, all of its fields but `UseSsl` are required, and their names, except `UseSsl`, are
+ * case-insensitive. `Administrators`, `Clients`, `Number` and `Change` are additions, which the original ignores.
  */
 import { createPublicKey } from 'node:crypto';
 import { z } from 'zod';
@@ -60,14 +60,24 @@ const bytes = z
 const publicKey = bytes.refine(isPublicKey, 'must be an RSA public key (PKCS#1 in DER)');
 
 const server = caseInsensitiveObject({
+  /** The server's name, which its certificate must have too. */
   FriendlyName: name,
+  /** An RSA public key, as PKCS#1 in DER. */
   PublicKey: publicKey,
+  /** Where clients and other servers reach it. */
   HostNameOrAddress: address,
+  /** Its TCP port. */
   Port: port,
+  /** Its index among all servers that the service has ever had. Defaults to its index in `Servers`. */
   Number: wholeNumber(0, MAX_SERVER_INDEX).optional(),
 });
 
-const administrator = caseInsensitiveObject({ FriendlyName: name, PublicKey: publicKey });
+const administrator = caseInsensitiveObject({
+  /** The name of the administrator or user. */
+  FriendlyName: name,
+  /** An RSA public key, as PKCS#1 in DER. */
+  PublicKey: publicKey,
+});
 
 /** The original ignores `useSsl`, so its programs would use plain TCP while ours use TLS. */
 function requireSameSecurity(value: unknown, context: z.core.$RefinementCtx): unknown {
@@ -85,25 +95,35 @@ function requireSameSecurity(value: unknown, context: z.core.$RefinementCtx): un
 export const serviceFile = z.preprocess(
   requireSameSecurity,
   caseInsensitiveObject({
+    /** The service's name. */
     FriendlyName: name,
+    /** What the servers run, such as `IronRSLStore`, `IronSHT` or `IronLock`. */
     ServiceType: name,
+    /** At least one server, each with its own key. Their order matters. */
     Servers: z
       .array(server, 'must be an array')
       .min(1, 'must name at least one server')
       .refine(haveDistinctKeys, 'must not contain the same key twice')
       .refine(haveDistinctIndexes, 'must not contain the same Number twice'),
+    /** True for mutual TLS. If false or absent, peers use plain TCP without authentication. */
     UseSsl: z.boolean('must be true or false').default(false),
+    /** Who may change the members, manage users and move keys. */
     Administrators: z
       .array(administrator, 'must be an array')
       .refine(haveDistinctKeys, 'must not contain the same key twice')
       .optional(),
+    /** The initial users of a store. If absent, every client is served. */
     Clients: z
       .array(administrator, 'must be an array')
       .refine(haveDistinctKeys, 'must not contain the same key twice')
       .optional(),
+    /** Present once the members have changed. */
     Change: caseInsensitiveObject({
+      /** The number of this configuration. The file with the higher one is newer. */
       Number: wholeNumber(1),
+      /** The fingerprint of the service's first file, in 16 hexadecimal digits. */
       First: z.string('must be a string').regex(/^[\da-f]{16}$/, 'must be 16 hexadecimal digits'),
+      /** How many servers the service began with. */
       Founders: wholeNumber(1),
     }).optional(),
   }),
@@ -111,7 +131,12 @@ export const serviceFile = z.preprocess(
 
 export type ServiceFile = z.infer<typeof serviceFile>;
 
-const credentials = { FriendlyName: name, Pkcs12: bytes };
+const credentials = {
+  /** The name of the key's owner. */
+  FriendlyName: name,
+  /** The private key and its self-signed certificate, as PKCS#12 with an empty password. */
+  Pkcs12: bytes,
+};
 
 export const credentialsFile = caseInsensitiveObject(credentials);
 
@@ -129,7 +154,9 @@ const serverAddress = z
 
 export const privateFile = caseInsensitiveObject({
   ...credentials,
+  /** The address that a server listens on. Administrators and users need none. */
   HostNameOrAddress: serverAddress,
+  /** The port that a server listens on. */
   Port: port,
 });
 

@@ -7,6 +7,9 @@
  *
  * The signature covers the parsed content, including properties unknown to this release, rather than the text. A file
  * that an editor has reformatted remains valid.
+ *
+ * The field `Signature` has the signer's name as `Administrator`, and the signature in Base64 as `Value`. It is RSA-PSS
+ * with SHA-256 and a salt of 32 bytes, over the JSON of all other fields, with sorted keys and no white space.
  */
 import { constants, verify } from 'node:crypto';
 import { z } from 'zod';

@@ -49,7 +49,10 @@ export class LockHost implements DurableHost, LockState {
   epoch: number;
   offeredAt: number | undefined = undefined;
   /** `malformed` counts packets that cannot be parsed. */
-  readonly counters = { malformed: 0 };
+  readonly counters = {
+    /** Packets that could not be parsed. */
+    malformed: 0,
+  };
   /** The local time at which this host first saw that it holds the lock. */
   #heldSince: number | undefined = undefined;
   readonly #ring: ReadonlySet<EndPoint>;

@@ -102,18 +102,31 @@ export function limitsWith(overrides: Partial<TransportLimits> = {}): TransportL
   return { ...limits, heldBytes: overrides.heldBytes ?? heldBytes };
 }
 
-/** Why a peer is rejected. */
-export type PeerRejectionReason =
-  | 'noCertificate'
-  | 'notRsa'
-  | 'wrongKey' // a dialled server's key differs from the service file
-  | 'wrongSubject' // a key of the service under another name
-  | 'unknownKey' // a client, where only servers are accepted
-  | 'brokenHandshake'
-  | 'tooSlow'
-  | 'crowdedOut' // too many pending handshakes
-  | 'tooManyClients'
-  | 'otherParameters'; // a server that runs with other parameters
+/** How many peers were rejected, by reason. */
+interface PeerRejections {
+  /** The peer presented no certificate. */
+  noCertificate: number;
+  /** The peer's key is not an RSA key. */
+  notRsa: number;
+  /** A dialled server's key differs from the service file. */
+  wrongKey: number;
+  /** The peer presented a key of the service under another name. */
+  wrongSubject: number;
+  /** A client connected where only servers are accepted. */
+  unknownKey: number;
+  /** The handshake failed. */
+  brokenHandshake: number;
+  /** The handshake timed out. */
+  tooSlow: number;
+  /** There were too many pending handshakes. */
+  crowdedOut: number;
+  /** The server has reached its limit of clients. */
+  tooManyClients: number;
+  /** The peer is a server that runs with other parameters. */
+  otherParameters: number;
+}
+
+export type PeerRejectionReason = keyof PeerRejections;
 
 /** All numbers count from the start of the transport. */
 export interface TransportCounters {

@@ -30,7 +30,23 @@ export class StatusReply {
   }
 }
 
-/** An error reply. The text begins with an upper-case error code. */
+/**
+ * An error reply. The text begins with an upper-case error code.
+ *
+ * As in Redis, the first word of an error is its code. If the command may have been executed, the text says so.
+ *
+ * | Code | Meaning | What to do |
+ * | --- | --- | --- |
+ * | `ERR` | The command is invalid or unsupported, or the request failed. | Read the rest of the text. |
+ * | `EXECABORT` | The transaction was discarded, and changed nothing. | Correct the command that failed. |
+ * | `LOADING` | The server is not ready yet. | Retry, or use another server. |
+ * | `NOAUTH` | The port requires a password. | Send `AUTH` first. |
+ * | `NOPERM` | The user has no right to a key, or was removed. | Use `ironfleet users grant`. |
+ * | `NOPROTO` | `HELLO` named an unknown protocol version. | Use 2 or 3. |
+ * | `NOSCRIPT` | The script is unknown, and the server runs no Lua. | Use `WATCH` and `MULTI`. |
+ * | `OOM` | The store is full. | Delete keys, or raise `storebytes=`. |
+ * | `WRONGPASS` | The name or the password is wrong. | Check `resppassword=`, or use `ironfleet users password`. |
+ */
 export class ErrorReply {
   readonly text: string;
 

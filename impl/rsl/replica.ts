@@ -106,9 +106,13 @@ class Counters implements Readonly<Record<string, number>> {
   readonly [name: string]: number;
   /** Packets and snapshots that cannot be parsed. */
   malformed = 0;
+  /** Packets other than requests that were ignored, as when their sender is not a member. */
   uncalledFor = 0;
+  /** Repeated requests that were answered from the reply cache. */
   answeredFromCache = 0;
+  /** Replies that were too long to be sent. */
   repliesTooLong = 0;
+  /** Writes rejected because the store was full. */
   writesRefused = 0;
   /** How often a client was paused by back-pressure. */
   clientsHeld = 0;

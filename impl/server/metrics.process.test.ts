@@ -8,6 +8,11 @@ import { KvClient } from '../rsl/client/keyValueClient.ts';
 import { ShtClient } from '../sht/client/client.ts';
 import { StoreClient } from '../store/client/storeClient.ts';
 
+const REFERENCE = readFileSync(
+  new URL('../../harness/docs/reference/metrics.md', import.meta.url),
+  'utf8',
+);
+
 const directory = perTestFolder();
 
 const fetchText = async (port: number, path: string): Promise<string> =>
@@ -22,9 +27,11 @@ async function startAll(type: ServiceType, options: readonly string[] = []) {
     ...options,
   ]);
   const fetchAll = (path: string) => Promise.all(ports.map((port) => fetchText(port, path)));
-  /** The sum of a metric over all servers. */
+  /** The sum of a metric over all servers. Also checks that the manual lists all their metrics. */
   const sum = async (metric: string): Promise<number> => {
     const lines = (await fetchAll('/metrics')).flatMap((text) => text.split('\n'));
+    const names = lines.flatMap((line) => line.match(/(?<=^# TYPE )ironfleet_\w+/) ?? []);
+    expect(names.filter((name) => !REFERENCE.includes(`\`${name}\``))).toEqual([]);
     const samples = lines.filter((line) => line.startsWith(`${metric} `));
     expect(samples).toHaveLength(ports.length);
     return samples.reduce((total, line) => total + Number(line.slice(metric.length)), 0);

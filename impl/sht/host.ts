@@ -45,7 +45,9 @@ class Counters implements Readonly<Record<string, number>> {
   turnedAway = 0;
   /** Messages sent again. */
   resent = 0;
+  /** Keys moved to other hosts. */
   keysHandedOn = 0;
+  /** Keys received from other hosts. */
   keysAdopted = 0;
   /** How often a client was throttled after a large answer or retransmission. */
   clientsHeld = 0;

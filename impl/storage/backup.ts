@@ -1,8 +1,8 @@
 /**
  * # Backups
  *
- * The state of a replicated service in one file. The first line is a JSON header. The snapshot's chunks follow as
- * entries, in the format of a durable store's files. An entry without records marks the end.
+ * A backup holds the state of a replicated service. The first line is a JSON header. The snapshot's chunks follow, one
+ * in each entry, in the format of a durable store's files. An entry without records marks the end.
  */
 import { basename, dirname } from 'node:path';
 import { crc32 } from 'node:zlib';
@@ -12,16 +12,23 @@ import { EntryReader, encodeEntry } from './entries.ts';
 import { NodeDisk } from './nodeDisk.ts';
 
 const headerSchema = z.object({
+  /** Identifies the kind of file. */
   format: z.literal('ironfleet-backup'),
+  /** The version of the format. */
   version: z.literal(1),
+  /** Unique to this backup. */
   id: z.uuid(),
+  /** The service's name. */
   service: z.string(),
+  /** The service's type. */
   serviceType: z.string(),
-  /** The server that made the backup, and whether it was the leader. */
+  /** The server that made the backup. */
   server: z.string(),
+  /** Whether that server was the leader. */
   leads: z.boolean(),
   /** How many operations had been executed. */
   operation: z.int(),
+  /** When the backup was made, in UTC. */
   time: z.iso.datetime(),
 });
 

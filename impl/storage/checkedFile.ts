@@ -1,8 +1,8 @@
 /**
  * # Small files with a checksum
  *
- * One line of JSON, and one line with its checksum. The file is replaced atomically: after a crash it has either the
- * old or the new content.
+ * The file has one line of JSON, and one line with the CRC-32 of that JSON in eight hexadecimal digits. After a crash
+ * during its replacement, it has either the old or the new content.
  */
 import { crc32 } from 'node:zlib';
 import { type Disk, type DiskSteps, replaceFile } from './disk.ts';

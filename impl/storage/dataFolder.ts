@@ -4,6 +4,12 @@
  * With `data=DIR`, a server keeps its durable state in that folder and can be restarted with the same command. It
  * rejects a folder that belongs to another server, or that lacks its latest data, since it would have forgotten its
  * promises.
+ *
+ *     manifest            the owner of the data, and which snapshot and logs are current
+ *     state-N             a snapshot: one entry for each chunk, then an entry without records
+ *     log-Na, log-Nb      the two files of a write-ahead log
+ *     peers               the ids of the other servers' stores, with a checksum like the manifest's
+ *     lock-ID, lease-ID   a socket and a lease, which keep a second server out of the folder
  */
 import { randomUUID } from 'node:crypto';
 import { existsSync, readdirSync, statSync } from 'node:fs';

@@ -4,6 +4,8 @@
  * A server must never start without its promises, as it would with an empty folder or an outdated copy. So on each
  * start it writes a marker file next to its key, with the id of its durable store and the number of the last log, which
  * increases with each start.
+ *
+ * The marker has the key file's name followed by `.data`. It is a JSON object with the fields `id`, `folder` and `log`.
  */
 import { existsSync, readFileSync } from 'node:fs';
 import { basename, dirname, resolve } from 'node:path';

@@ -1,7 +1,7 @@
 /**
  * # Entries of a store's files
  *
- * Every file except the manifest consists of an identifying line of text, followed by entries. An entry holds records
+ * Each log and each snapshot consists of an identifying line of text, followed by entries. An entry holds records
  * that were flushed together: a batch, or a snapshot chunk. Its checksum also covers the file's first line, so an entry
  * from another file is invalid here.
  *
@@ -15,6 +15,10 @@
  * lengths  4 bytes each
  * records
  * ```
+ *
+ * Numbers are unsigned and little-endian. The first line is `ironfleet store ID, format 1, NAME`, with the `id` from
+ * the manifest and the file's name. In a snapshot, `flushed` is the last batch that it covers. The bytes of a record
+ * are defined by the service.
  */
 import { crc32 } from 'node:zlib';
 import { LONG_BYTES } from '../framework/allocate.ts';

@@ -1,7 +1,7 @@
 /**
  * # The manifest of a store
  *
- * A small file that identifies the store's owner and lists its files. It is replaced atomically, after the files that
+ * The manifest identifies the store's owner and lists its files. It is replaced atomically, after the files that
  * it lists are on disk. So a missing file is detected, and unlisted files are leftovers from a crash.
  */
 import type { EndPoint } from '../../spec/framework/environment.ts';
@@ -15,6 +15,7 @@ export interface StoreIdentity {
   readonly format?: number;
   /** The service: its type, and what its servers must agree on. */
   readonly service: string;
+  /** The host's end point. */
   readonly host: string;
   /** The host's display name, which may change. */
   readonly name?: string;
@@ -33,13 +34,15 @@ export interface SavedSnapshot {
 }
 
 export interface Manifest extends StoreIdentity {
+  /** The format of the files and records. A server rejects a higher one than it knows. */
   readonly format: number;
   /** Unique, even among successive stores of the same host. */
   readonly id: string;
+  /** The snapshot's `number`, and as `after` the number of the last batch that it covers. */
   readonly state?: SavedSnapshot | undefined;
   /** The version of the application's requests that the log may have, if that is not 1. */
   readonly requestsVersion?: number;
-  /** The ids of the latest starts of the server, oldest first. Earlier releases keep them and add none. */
+  /** The ids of the latest starts of the server, oldest first. A release that does not know them adds none. */
   readonly starts?: readonly string[];
   /** The numbers of the logs after the snapshot, in order. */
   readonly logs: readonly number[];

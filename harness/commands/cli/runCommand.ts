@@ -119,7 +119,6 @@ function overview(program: Command): string {
   return [
     'Usage: ironfleet [-h | --help] [-V | --version] <command>',
     program.description(),
-    '',
     ...groupCommands(program.commands, (command) => command.helpGroup()).flatMap(
       ({ key: heading, members }) => [
         heading,
@@ -127,11 +126,25 @@ function overview(program: Command): string {
       ],
     ),
     '',
-    'For details: ironfleet <command> --help, or ironfleet help <command>\n',
+    'For details: ironfleet <command> --help, or ironfleet help <command>',
+    'The manual:  node_modules/ironfleet/harness/docs/README.md\n',
   ].join('\n');
 }
 
-/** Runs the command that the arguments of this process name, and sets its exit code. */
+/**
+ * Runs the command that the arguments of this process name, and sets its exit code.
+ *
+ * | Code | Meaning |
+ * | --- | --- |
+ * | 0 | The command succeeded, or the server was stopped cleanly. |
+ * | 1 | A check found a violation or checked too little, a request failed, or a server had to stop. |
+ * | 2 | The usage or the environment is wrong: an unknown option, a missing file, a port in use. |
+ * | 3 | An unexpected exception, printed as `INTERNAL ERROR` with a stack trace. Report it as a bug. |
+ * | 4 | `kv` and `sht`: the key has no value. |
+ * | 5 | `kv`: the condition of a write does not hold. |
+ * | 6 | `kv watch`: the changes to watch have been discarded. |
+ * | 128 + n | Signal n ended the command before it had a result: 130 is Ctrl-C, and 143 is SIGTERM. |
+ */
 export async function runCommand(): Promise<void> {
   const program = newProgram();
   try {
@@ -164,7 +177,7 @@ Try one of these:
 
 const WELCOME_FOOTER = `To look for races in a Node backend, run npx ironfleet init in its folder.
 To check a system of your own, describe it in a file such as ring.ts, and run
-npx ironfleet campaign ./ring.ts. Its guide is harness/README.md in the package.
+npx ironfleet campaign ./ring.ts. See harness/docs/README.md in the package.
 
 What each command does:  npx ironfleet --help
 How to use one of them:  npx ironfleet campaign --help

@@ -1,5 +1,10 @@
 /** # The pages that `npm run reference` generates */
 import { PAGES } from '../../testing/pages.ts';
+import { commandPages } from './commands/pages.ts';
+import { errorPages } from './errors.ts';
+import { formatPages } from './formats.ts';
+import { messagePages } from './messages.ts';
+import { metricPages } from './metrics.ts';
 import { counterexamplePages, invariantsPage } from './whyPages.ts';
 
 /** Returns markdown by its path from the project root, without the first line that marks it as generated. */
@@ -7,6 +12,11 @@ type Generator = () => Promise<ReadonlyMap<string, string>>;
 
 const GENERATORS: readonly Generator[] = [
   // The output must be the same on every machine.
+  commandPages,
+  errorPages,
+  messagePages,
+  metricPages,
+  formatPages,
   counterexamplePages,
   invariantsPage,
 ];

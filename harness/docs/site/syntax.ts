@@ -47,7 +47,7 @@ export interface ParsedModule {
   readonly references: readonly Reference[];
 }
 
-interface AstNode extends Span {
+export interface AstNode extends Span {
   readonly type: string;
   readonly [field: string]: unknown;
 }
@@ -55,7 +55,7 @@ interface AstNode extends Span {
 const isNode = (value: unknown): value is AstNode =>
   typeof value === 'object' && value !== null && 'type' in value;
 
-const nodesIn = (value: unknown): readonly AstNode[] =>
+export const nodesIn = (value: unknown): readonly AstNode[] =>
   (Array.isArray(value) ? value : [value]).filter(isNode);
 
 export function parseModule(path: string, text: string): ParsedModule {

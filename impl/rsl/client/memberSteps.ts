@@ -36,7 +36,15 @@ export type MembershipStep =
   | { readonly type: 'wait'; readonly what: WaitReason; readonly voters: readonly number[] }
   | { readonly type: 'done' };
 
-/** The requested membership is invalid. */
+/**
+ * The requested change of members is not possible.
+ *
+ * @executed Not this step, but earlier steps of the change remain.
+ * @remedy List the members with `ironfleet rsl-admin show`. Keep at least one voter, and give a joining server a key
+ * that was never used.
+ * @example
+ * if (error instanceof ImpossibleMembersError) console.error('Cannot change the members:', error.message);
+ */
 export class ImpossibleMembersError extends Error {
   override readonly name = 'ImpossibleMembersError';
 }

@@ -7,9 +7,17 @@ import { type Fate, RequestError } from '../../client/errors.ts';
 
 export { StuckError } from '../../client/errors.ts';
 
-/** The host rejected the request, with a reason. */
+/**
+ * A host of a sharded hash table rejected the request.
+ *
+ * @executed No.
+ * @remedy Keep values within `valuebytes=`. If the host is full, delete keys or move some with `ironfleet sht-admin`.
+ * @example
+ * if (error instanceof RefusedError && error.reason === 'the store is full') console.error('Delete some keys');
+ */
 export class RefusedError extends RequestError {
   override readonly name = 'RefusedError';
+  /** Why, such as `the value is too long` or `the store is full`. */
   readonly reason: string;
 
   /** `detail` is the rest of a sentence that begins with the reason. */
@@ -20,7 +28,14 @@ export class RefusedError extends RequestError {
   }
 }
 
-/** The host closed each connection over which the request was sent. */
+/**
+ * A host of a sharded hash table closed each connection over which the request was sent.
+ *
+ * @executed Possibly.
+ * @remedy Send a shorter value, and check the host's `valuebytes=`.
+ * @example
+ * if (error instanceof CutOffError) console.error('Try a shorter value:', error.message);
+ */
 export class CutOffError extends RequestError {
   override readonly name = 'CutOffError';
 
@@ -33,7 +48,15 @@ export class CutOffError extends RequestError {
   }
 }
 
-/** The host accepted the request but discarded it, as the original does with values that are too long. */
+/**
+ * A host of a sharded hash table discarded the request. Only the original IronFleet and hosts with `compatible=true` do
+ * that.
+ *
+ * @executed No.
+ * @remedy Keep values within 1,023 bytes, and delete keys if the host is full.
+ * @example
+ * if (error instanceof UnansweredError) console.error('The value was not set:', error.message);
+ */
 export class UnansweredError extends RequestError {
   override readonly name = 'UnansweredError';
 
@@ -46,7 +69,15 @@ export class UnansweredError extends RequestError {
   }
 }
 
-/** An answer was lost with a broken connection, and the host does not resend it. Original hosts never do. */
+/**
+ * A reply from a sharded hash table was lost with a broken connection, and the host does not resend it. Hosts of the
+ * original IronFleet never do.
+ *
+ * @executed Possibly.
+ * @remedy Repeat the request only if it is idempotent. Otherwise read the state to find out what happened.
+ * @example
+ * if (error instanceof AnswerLostError) console.log('The value is', await table.get(7));
+ */
 export class AnswerLostError extends RequestError {
   override readonly name = 'AnswerLostError';
 
@@ -58,7 +89,14 @@ export class AnswerLostError extends RequestError {
   }
 }
 
-/** The key's owner is not listed in the service file. */
+/**
+ * The host that owns the key is not listed in the service file of the sharded hash table.
+ *
+ * @executed No.
+ * @remedy Connect with the service file that the hosts were started with.
+ * @example
+ * if (error instanceof UnknownOwnerError) console.error('Check the service file:', error.message);
+ */
 export class UnknownOwnerError extends RequestError {
   override readonly name = 'UnknownOwnerError';
 
@@ -71,7 +109,14 @@ export class UnknownOwnerError extends RequestError {
   }
 }
 
-/** The client has too many unsettled requests to accept another. */
+/**
+ * The client of a sharded hash table has too many pending requests to accept another.
+ *
+ * @executed No.
+ * @remedy Await earlier requests before you send more, or raise the options `maxRequests` and `maxRequestBytes`.
+ * @example
+ * if (error instanceof QueueFullError) await Promise.allSettled(pendingRequests);
+ */
 export class QueueFullError extends RequestError {
   override readonly name = 'QueueFullError';
 
@@ -83,7 +128,15 @@ export class QueueFullError extends RequestError {
   }
 }
 
-/** A host did not report its status. */
+/**
+ * A host of a sharded hash table did not report its status to an administrator.
+ *
+ * @executed A status request changes nothing, but a move that has begun continues.
+ * @remedy Check that the host runs, and that no other program uses the same administrator's key. Hosts with
+ * `compatible=true` never report their status.
+ * @example
+ * if (error instanceof SilentHostError && !error.isOriginal) console.error('A host', error.matter);
+ */
 export class SilentHostError extends Error {
   override readonly name = 'SilentHostError';
   /** The problem, phrased to follow the host's name in a sentence. */
@@ -109,9 +162,17 @@ export class SilentHostError extends Error {
   }
 }
 
-/** A host permanently rejected a shard command. */
+/**
+ * A host of a sharded hash table permanently rejected a command to move keys.
+ *
+ * @executed Not this command, but other ranges of the same call may have moved.
+ * @remedy Correct what `reason` names, and repeat the call. `ironfleet sht-admin show` lists where the keys are.
+ * @example
+ * if (error instanceof OrderRefusedError) console.error('Not moved:', error.reason);
+ */
 export class OrderRefusedError extends Error {
   override readonly name = 'OrderRefusedError';
+  /** Why, such as `only an administrator may move keys`. */
   readonly reason: string;
 
   constructor(server: string, reason: string) {

@@ -32,7 +32,15 @@ export interface LockOptions {
   readonly signal?: AbortSignal | undefined;
 }
 
-/** A lock is not held any more. */
+/**
+ * A lock has expired or was released, or its client was closed. This error is the reason of the lock's `signal`.
+ *
+ * @executed Work that was begun under the lock may still take effect.
+ * @remedy Stop the work that the lock protects, and acquire it again. Pass the lock's fencing `token` to each resource,
+ * and raise `ttl` if renewals are late.
+ * @example
+ * if (error instanceof LockLostError) lock = await store.lock('leader');
+ */
 export class LockLostError extends Error {
   override readonly name = 'LockLostError';
 }

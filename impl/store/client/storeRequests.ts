@@ -27,8 +27,17 @@ import {
 } from '../../client/errors.ts';
 import type { RslClient, SubmitOptions } from '../../rsl/client/client.ts';
 
-/** An operation could not be executed, and nothing was changed. */
+/**
+ * The store could not execute an operation.
+ *
+ * @executed No, and neither was any other operation of its transaction.
+ * @remedy For `full`, delete keys or raise `storebytes=`. For `denied`, grant the right with `ironfleet users grant`.
+ * Otherwise correct the request.
+ * @example
+ * if (error instanceof OperationFailedError && error.failure === 'full') await store.delete('cache/report');
+ */
 export class OperationFailedError extends RequestRefusedError {
+  /** The code of the failure, such as `full` or `denied`. */
   readonly failure: StoreFailure;
   /** The operation's index in its transaction. */
   readonly index: number;

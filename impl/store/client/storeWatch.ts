@@ -36,7 +36,15 @@ export interface StoreChange {
   readonly value?: Buffer;
 }
 
-/** The store does not have the changes that a watcher needs next. */
+/**
+ * The store does not have the changes that a watcher needs next: the watcher fell too far behind, or the store was
+ * restored to an earlier state.
+ *
+ * @executed A watch changes nothing.
+ * @remedy Get the store's `revision()`, read the keys again, and watch with that revision as `since`.
+ * @example
+ * if (error instanceof ChangesForgottenError) since = await store.revision();
+ */
 export class ChangesForgottenError extends Error {
   override readonly name = 'ChangesForgottenError';
 

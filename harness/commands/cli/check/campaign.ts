@@ -16,6 +16,10 @@ const HELP = `
 Without a system, runs all built-in systems for one minute in total. For your
 own system, it first explores all short behaviours, up to 50,000 states.
 
+Examples:
+  $ ironfleet campaign ./ring.ts --seed 1 --report reports
+  $ ironfleet campaign rsl --time 10m
+
 The exit code is 0 if every step was allowed, 1 if there was a violation or too
 little was checked, 2 for wrong usage.`;
 
@@ -41,13 +45,19 @@ export function register(program: Command): void {
     .option('--jobs <count>', 'threads (default: one for each core)', wholeNumber(1, 1_024))
     .addOption(new Option('--queue [url]', 'run on workers, through this Redis').conflicts('jobs'))
     .option('--hosts <count>', 'hosts (default: a few, at random)', wholeNumber(1, 26))
-    .addOption(new Option('--replicas <count>').argParser(wholeNumber(1, 26)).hideHelp())
+    .addOption(
+      new Option('--replicas <count>', 'the same as --hosts')
+        .argParser(wholeNumber(1, 26))
+        .hideHelp(),
+    )
     .option('--steps <count>', 'maximum steps with faults (default: 1000)', wholeNumber(1))
     .option('--require-coverage', 'fail if a coverage goal was missed')
     .option('--wrong-steps', 'mutate steps, and list invariants that catch none')
     .option('--failure-file <path>', 'where to write a counterexample')
     .option('--keep-going', 'continue after a violation (default with --corpus)')
-    .addOption(new Option('--no-keep-going').hideHelp())
+    .addOption(
+      new Option('--no-keep-going', 'stop at the first violation, even with --corpus').hideHelp(),
+    )
     .option('--guided', 'stop behaviours that no longer reach rare states')
     .option('--corpus <folder>', 'keep behaviours and failures for later campaigns')
     .option(

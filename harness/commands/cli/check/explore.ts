@@ -1,5 +1,5 @@
 import { availableParallelism } from 'node:os';
-import type { Command } from 'commander';
+import { type Command, Option } from 'commander';
 import { byteCount, seconds } from '../../../../impl/commandLine/quantity.ts';
 import { optionValue, wholeNumber } from '../keyValueArguments.ts';
 import { inThread, type StopRequest } from '../thread.ts';
@@ -48,11 +48,10 @@ export function register(program: Command): void {
       'for states; the rest spill to disk (default: 1GiB)',
       optionValue(byteCount(2 ** 20, 2 ** 40)),
     )
-    .option(
-      '--jobs <count>',
-      'instances to explore in parallel, one per core',
-      wholeNumber(1, 64),
-      availableParallelism(),
+    .addOption(
+      new Option('--jobs <count>', 'instances to explore in parallel')
+        .argParser(wholeNumber(1, 64))
+        .default(availableParallelism(), 'one for each core'),
     )
     .option('--report <folder>', 'write an HTML report of the counterexample')
     .option('--export <path>', 'export it for another tool, as `ironfleet replay` does')

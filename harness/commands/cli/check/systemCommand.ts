@@ -31,6 +31,9 @@ export interface SystemCommand {
   readonly overridableFlags?: readonly string[];
 }
 
+/** The definition of each command, from which the manual lists the options of all systems. */
+export const systemCommands = new WeakMap<Command, SystemCommand>();
+
 /** Adds the command. Its action gets the system's name or path, and the options. */
 export function addSystemCommand(program: Command, definition: SystemCommand): Command {
   const { name, description, inThread, forAll = false } = definition;
@@ -38,6 +41,7 @@ export function addSystemCommand(program: Command, definition: SystemCommand): C
     .command(name)
     .description(description)
     .argument(forAll ? '[system]' : '<system>');
+  systemCommands.set(command, definition);
   command.addHelpText('after', `\n${listOfSystems(definition)}`);
   program.hook('preSubcommand', async (_, subcommand) => {
     if (subcommand !== command) return;
@@ -138,7 +142,7 @@ const NUMBER_PARSERS = {
   bytes: numberOr(optionValue(byteCount(0, Number.MAX_SAFE_INTEGER))),
 };
 
-const optionsFor = (settings: SettingDefinitions): readonly Option[] =>
+export const optionsFor = (settings: SettingDefinitions): readonly Option[] =>
   Object.entries(settings).flatMap(([name, { takes, about, otherwise }]) => {
     const flag = flagOf(name);
     if (takes === 'nothing') {

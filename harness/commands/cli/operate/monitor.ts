@@ -7,7 +7,7 @@ Servers started with trace=FILE record every step. This reads the traces while t
 checks each step as \`ironfleet check-trace\` does, until all servers have exited or Ctrl-C.
 
 Give the traces of all servers, or a folder that has them. A trace may be a pipe, so servers
-on other machines can be followed:
+on other machines can be followed.
 
 Examples:
   $ ironfleet monitor ironfleet-kv

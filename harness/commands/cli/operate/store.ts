@@ -61,14 +61,14 @@ export function register(program: Command): void {
       key,
     });
     addServiceArguments(group.command('get').description('print the value of a key'))
-      .argument('<key>')
+      .argument('<key>', 'the key')
       .option('--json', 'print it as one line of JSON')
       .action(async (service, key, flags) => {
         const { get } = await load();
         process.exitCode = await get(requestOf(service, key, flags), flags.json === true);
       });
     const set = addServiceArguments(group.command('set').description('set the value of a key'))
-      .argument('<key>')
+      .argument('<key>', 'the key')
       .argument('[value]', 'read from standard input if omitted')
       .action(async (service, key, value, flags) => {
         const { set } = await load();
@@ -80,7 +80,7 @@ export function register(program: Command): void {
         );
       });
     addServiceArguments(group.command('delete').description('delete a key'))
-      .argument('<key>')
+      .argument('<key>', 'the key')
       .action(async (service, key, flags) => {
         const { remove } = await load();
         process.exitCode = await remove(requestOf(service, key, flags));
@@ -160,7 +160,7 @@ function registerList(group: Command): void {
 function registerTtl(group: Command): void {
   const description = "print a key's remaining time to live in milliseconds, or never";
   addServiceArguments(group.command('ttl').description(description))
-    .argument('<key>')
+    .argument('<key>', 'the key')
     .action(async (service: string, key: string, flags: Flags) => {
       const { timeLeft } = await load();
       process.exitCode = await timeLeft(targetOf(service, flags), key);

@@ -38,25 +38,30 @@ export function register(program: Command): void {
     'print a line of JSON for each',
   );
   subcommand('add', 'add a user without rights, and write its private key file')
-    .argument('<user>')
+    .argument('<user>', "the user's name")
     .option(
       '--output-dir <folder>',
       'where to write the key file (default: beside the service file)',
     );
-  subcommand('remove', 'remove a user; its key is rejected from then on').argument('<user>');
+  subcommand('remove', 'remove a user; its key is rejected from then on').argument(
+    '<user>',
+    "the user's name",
+  );
   subcommand('grant', 'grant a user a right, replacing any existing right for this prefix')
-    .argument('<user>')
-    .addArgument(new Argument('<access>').choices(['read', 'write', 'none']))
-    .argument('<prefix>')
+    .argument('<user>', "the user's name")
+    .addArgument(
+      new Argument('<access>', 'what the user may do').choices(['read', 'write', 'none']),
+    )
+    .argument('<prefix>', "the start of the keys, or '' for all keys")
     .option('--literal', LITERAL_HELP);
   subcommand('revoke', 'remove the right for this prefix')
-    .argument('<user>')
-    .argument('<prefix>')
+    .argument('<user>', "the user's name")
+    .argument('<prefix>', "the start of the keys, or '' for all keys")
     .option('--literal', LITERAL_HELP);
   subcommand(
     'password',
     'set the password for Redis clients, from the standard input or the terminal',
   )
-    .argument('<user>')
+    .argument('<user>', "the user's name")
     .option('--none', 'remove the password');
 }

@@ -38,7 +38,7 @@ Export formats, to draw or analyse a behaviour with other tools:
 
 A system can follow the trace of a model, as \`quint run --mbt --out-itf\`, Apalache
 (ITF) or TLC (\`-dumpTrace json\`) write it: its hosts take the same steps, and their
-states are compared. For an example see harness/README.md.
+states are compared. For an example see harness/docs/check/tla.md in the package.
 
   $ ironfleet replay trace.itf.json --system ./twoPhase.ts
 

@@ -2,7 +2,7 @@
  * # Failure files
  *
  * A failure file stores a counterexample with everything needed to reproduce it: the configuration, the plan and, if
- * there is one, the shrunk schedule.
+ * there is one, the shrunk schedule. It is one JSON object, and unknown fields are rejected.
  */
 import { writeFileSync } from 'node:fs';
 import { dirname, relative, resolve } from 'node:path';
@@ -24,26 +24,36 @@ import { schedule } from './schedule.ts';
 const VERSION = 1;
 
 export const failureSchema = z.strictObject({
+  /** The version of the format. */
   version: z.literal(VERSION),
+  /** The system's name. */
   service: z.string(),
   /**
    * The path of the module that exports the system, relative to the failure file's folder. Absent for built-in systems.
    */
   module: z.string().optional(),
+  /** The level that was run: `impl`, `protocol` or `program`. */
   level: z.enum(LEVELS),
   /**
    * For programs: the version of the simulated world. A seed is reproducible only within one version. Absent in the
    * first version.
    */
   world: z.int().optional(),
+  /** The generated configuration, such as the number of hosts. Its fields depend on the system. */
   config: z.unknown(),
   /** The original configuration, which the plan needs. `config` may be a simpler one that suffices for the schedule. */
   foundIn: z.unknown().optional(),
+  /** The `seed`, the number of `steps` and the rates of `faults` that produce the behaviour as it was found. */
   plan,
+  /** The shrunk behaviour, event by event. */
   schedule: schedule.optional(),
+  /** The violation. */
   refusal: z.strictObject({
+    /** The check that failed, such as `B3`, `liveness` or `determinism`. */
     boundary: z.enum([...Object.keys(BOUNDARIES), 'determinism']),
+    /** The clause that was false. */
     clause: z.string(),
+    /** The explanation that was printed. */
     message: z.string(),
   }),
   /** How many events the behaviour has. */

@@ -5,6 +5,15 @@
  * clock read and, if the host does not choose for itself, which action it took. Everything else is deterministic.
  * Unlike a seed, a schedule can be shrunk: replay skips an event that has become impossible, because its packet was
  * never sent or its action is disabled.
+ *
+ * The fields of an event determine its kind:
+ *
+ *     step, …             a host takes a step
+ *     restart, fault      a host crashes and restarts, perhaps with a fault of its machine
+ *     disk                a host's disk completes its next operation
+ *     heal                the faults of machines and connections end
+ *     from, to, says      a client or stranger sends a message
+ *     from, to, repeats   a stranger replays a packet
  */
 import { z } from 'zod';
 import { fromJson, toJson } from '../../../../impl/framework/json.ts';
@@ -22,9 +31,11 @@ const back = z.int().min(0);
 const step = z.strictObject({
   /** The host that steps. */
   step: z.string(),
-  /** The action and its choice, unless the host selects them itself. */
+  /** The action, unless the host selects it itself. */
   action: z.string().optional(),
+  /** The action's nondeterministic choice, if it has one. */
   choice: z.unknown().optional(),
+  /** What the host's clock reads. */
   clock: z.number(),
   /** The global time, if the specification refers to time. */
   time: z.number().optional(),
@@ -57,6 +68,7 @@ export const scheduledEvent = z.union([
 ]);
 
 export const schedule = z.strictObject({
+  /** The events, in order. */
   events: z.array(scheduledEvent).max(10_000_000),
   /** If set, the network is reliable after the events, and liveness is checked. */
   thenFair: healPlan.optional(),
