@@ -5,6 +5,7 @@
  */
 
 import { setTimeout as pause } from 'node:timers/promises';
+import { ServiceUnreachableError } from '../../impl/client/errors.ts';
 import { FirstConnections } from '../../impl/client/firstConnections.ts';
 import type { ClientNetwork } from '../../impl/client/network.ts';
 import { ServerLinks } from '../../impl/client/serverLinks.ts';
@@ -103,6 +104,8 @@ export async function runClients(
       stopped,
       Promise.all(connected.map((each, index) => run(each, index + 1, stopSignal))),
     ]);
+  } catch (error) {
+    throw error instanceof ServiceUnreachableError ? new UsageError(error.message) : error;
   } finally {
     writer?.finish();
     for (const client of connected) client.close();

@@ -34,9 +34,9 @@ describe('ironfleet crash', () => {
 
   test('finds that killed servers lose nothing', async () => {
     const data = join(home, 'kv');
-    const args = ['--cycles', '3', '--seed', '2', '--time', '15s', '--data', data, '--json'];
+    const args = ['--cycles', '3', '--seed', '2', '--time', '10m', '--data', data, '--json'];
     const { code, stdout, stderr } = await ironfleet('crash', 'kv', ...args);
-    expect([code, stderr]).toEqual([0, '']);
+    expect([code, stderr], stdout.trim()).toEqual([0, '']);
     const report = JSON.parse(stdout);
     expect(report).toMatchObject({ service: 'kv', seed: 2 });
     for (const counter of ['kills', 'calls', 'steps', 'restarts']) {
@@ -45,12 +45,13 @@ describe('ironfleet crash', () => {
     expect(existsSync(data)).toBe(false);
   });
 
-  test('runs clients against a user-defined service whose module exports `request`', async () => {
+  test('runs the clients of a user-defined service, and waits for a server that is slow to answer', async () => {
     const module = join(home, 'diary.mjs');
     writeFileSync(module, DIARY);
-    const args = ['--cycles', '2', '--servers', '1', '--data', join(home, 'diary'), '--json'];
+    const data = join(home, 'diary');
+    const args = ['--cycles', '2', '--seed', '1', '--servers', '1', '--data', data, '--json'];
     const { code, stdout, stderr } = await ironfleet('crash', module, ...args);
-    expect([code, stderr]).toEqual([0, '']);
+    expect([code, stderr], stdout.trim()).toEqual([0, '']);
     expect(JSON.parse(stdout).calls).toBeGreaterThan(0);
   });
 
@@ -69,9 +70,11 @@ describe('ironfleet crash', () => {
 
 const IMPL = JSON.stringify(new URL('../../../dist/impl/index.js', import.meta.url).href);
 
-/** A service that keeps its latest requests. */
+/** A service that keeps its latest requests. Its server stalls for longer than the first attempt of the final reads. */
 const DIARY = `
+import { existsSync } from 'node:fs';
 import { defineServer } from ${IMPL};
+let mayStall = process.argv.some((each) => each.startsWith('data='));
 class Diary {
   static serviceName = 'Diary';
   constructor(text) { this.text = text; }
@@ -79,6 +82,10 @@ class Diary {
   static deserialize(state) { return new Diary(Buffer.from(state)); }
   serialize() { return this.text; }
   handleRequest(request) {
+    if (mayStall && existsSync(new URL('diary/round1/reads.history', import.meta.url))) {
+      mayStall = false;
+      Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, 3000);
+    }
     this.text = Buffer.concat([request, this.text]).subarray(0, 20);
     return this.text;
   }

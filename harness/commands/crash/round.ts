@@ -4,7 +4,7 @@
  * Runs the servers of a new service under load, and kills some of them in each cycle. At the end, clients read the
  * final state and all processes shut down cleanly. The round leaves client histories and server traces in files.
  */
-import { existsSync } from 'node:fs';
+import { existsSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { setTimeout as pause } from 'node:timers/promises';
 import type { Random } from '../../simulation/random.ts';
@@ -17,8 +17,8 @@ const OUTPUT_POLL_MS = 20;
 /** How long a server may take to start. */
 const START_TIMEOUT_MS = 60_000;
 
-/** How long clients read after the last cycle. */
-const FINAL_READ_SECONDS = 2;
+/** How long clients read after the last cycle. Each further attempt is made only if none had a reply yet. */
+const FINAL_READ_SECONDS = [2, 8, 30];
 
 export interface RoundOptions {
   readonly cycles: number;
@@ -51,6 +51,7 @@ export class CrashRound {
   readonly #ready = new Set<GuardedProcess>();
   /** The most recent admin command. */
   #adminCommand: GuardedProcess | undefined;
+  readonly #histories: string[] = [];
   #failure: ProcessFailure | undefined;
 
   constructor(service: LocalService, folder: ServiceFolder, options: RoundOptions) {
@@ -75,9 +76,9 @@ export class CrashRound {
     });
   }
 
-  /** The paths of the client histories. A client that never got a reply writes none. */
+  /** The paths of the client histories. A client that never sent a request writes none. */
   get histories(): readonly string[] {
-    return ['load', 'reads'].map((each) => this.#historyPath(each)).filter(existsSync);
+    return this.#histories.filter(existsSync);
   }
 
   /** Runs all cycles. Throws a {@link ProcessFailure} if a server or client fails. */
@@ -89,8 +90,9 @@ export class CrashRound {
     const load = this.#createClient('load', ({ options }) => [...options, 'duration=0']);
     try {
       await this.#start(this.#servers);
-      load?.start();
       for (let cycle = 0; cycle < cycles && !signal.aborted && !this.#failure; cycle++) {
+        // Also restarts a client that gave up on its first connection while the servers were down.
+        if (!existsSync(this.#historyPath('load'))) load?.start();
         const crash = nextCrash(random, this.#servers.length);
         this.#startAdminCommand(random);
         await this.#crash(crash);
@@ -150,12 +152,20 @@ export class CrashRound {
 
   /** Reads the final state, so that a lost write shows up in the history. */
   async #readFinalState(): Promise<void> {
-    const reads = this.#createClient('reads', ({ reading }) => [
-      ...reading,
-      `duration=${FINAL_READ_SECONDS}`,
-    ]);
-    reads?.start();
-    await reads?.exited;
+    let lastLines: readonly string[] = [];
+    for (const [attempt, seconds] of FINAL_READ_SECONDS.entries()) {
+      const name = attempt === 0 ? 'reads' : `reads${attempt + 1}`;
+      const reads = this.#createClient(name, ({ reading }) => [...reading, `duration=${seconds}`]);
+      if (reads === undefined || this.#failure !== undefined) return;
+      reads.start();
+      await reads.exited;
+      if (hasReply(this.#historyPath(name))) return;
+      lastLines = reads.lastLines;
+    }
+    this.#failure ??= new ProcessFailure(
+      'The clients got no answer, although all servers were running',
+      lastLines,
+    );
   }
 
   #createClient(
@@ -164,12 +174,14 @@ export class CrashRound {
   ): GuardedProcess | undefined {
     const { load } = this.#service;
     if (load === undefined) return undefined;
-    const commonOptions = [`rate=${this.#options.rate}`, `history=${this.#historyPath(name)}`];
+    const history = this.#historyPath(name);
+    this.#histories.push(history);
+    const commonOptions = [`rate=${this.#options.rate}`, `history=${history}`];
     const args = [CLI, ...load.command, this.#folder.service, ...commonOptions, ...optionsOf(load)];
     const client = new GuardedProcess(name, join(this.#folder.path, `${name}.log`), args);
     client.onExit = ({ code, isWanted }) => {
-      // The load client may get no reply at all while servers are down. Once all are running, clients must succeed.
-      if (isWanted || code === 0) return;
+      const isRetried = name === 'load' ? !existsSync(history) : !hasReply(history);
+      if (isWanted || code === 0 || isRetried) return;
       this.#failure ??= new ProcessFailure(
         `The clients got no answer or a wrong one: ${load.command[0]} ended with exit code ${code}`,
         client.lastLines,
@@ -182,6 +194,9 @@ export class CrashRound {
     return join(this.#folder.path, `${name}.history`);
   }
 }
+
+const hasReply = (history: string): boolean =>
+  existsSync(history) && readFileSync(history).includes('"completed":');
 
 /** The plan of one cycle, in which some servers are killed and restarted. Times are in milliseconds. */
 export interface CrashPlan {
