@@ -127,7 +127,7 @@ test('every documented npm script exists', () => {
 
 test('every dependency is justified in the documentation', () => {
   const { dependencies, peerDependencies, devDependencies } = JSON.parse(read('package.json'));
-  const page = read('harness/DEPENDENCIES.md');
+  const page = read('harness/docs/contribute/dependencies.md');
   const [table = ''] = page.split('\n## ');
   const [, , ...rows] = [...table.matchAll(/^\| ([^|]+) \|/gm)].map(([, names = '']) => names);
   const named = rows.flatMap((names) => names.split(', ').map((name) => name.replace(/ .*/, '')));

@@ -14,6 +14,8 @@ import {
 import { dirname, join } from 'node:path';
 import { fileURLToPath, pathToFileURL } from 'node:url';
 import { afterEach, beforeAll, describe, expect, test } from 'vitest';
+import { parseExamples } from '../../testing/manual/examples.ts';
+import { WRITTEN_PAGES } from '../../testing/pages.ts';
 import {
   freePorts,
   killServers,
@@ -32,27 +34,19 @@ const directory = testFolder();
 /** The user's project, in which the package is installed. */
 let projectDir: string;
 let packedFiles: readonly string[];
-/** Compiler output for the README examples, and for a program that imports every entry point. */
+/** Compiler output for the manual's examples, and for a program that imports every entry point. */
 let compilerErrors: string;
 
 beforeAll(async () => {
   const tarball = pack(join(directory, 'build'));
   projectDir = join(directory, 'home');
   packedFiles = install(tarball, projectDir);
-  const [store = '', server = '', client = ''] = readmeExamples('impl', 3);
-  const [ring = '', vitest = '', fastCheck = '', leases = ''] = readmeExamples('harness', 4);
   compilerErrors = await compile({
-    'store.ts': store,
-    'poll.ts': server,
-    'vote.ts': client,
+    ...manualPrograms(),
     'entries.ts': OTHER_ENTRIES,
-    'ring.ts': ring,
-    'leases.ts': leases,
     'twoPhase.ts': readFileSync(join(ROOT, 'harness', 'examples', 'twoPhase.ts'), 'utf8'),
     'register.ts': readFileSync(join(ROOT, 'harness', 'examples', 'register.ts'), 'utf8'),
   });
-  writeFileSync(join(projectDir, 'ring.test.ts'), vitest);
-  writeFileSync(join(projectDir, 'property.test.ts'), fastCheck);
 }, 600_000);
 
 afterEach(killServers);
@@ -144,12 +138,14 @@ function installOtherFastCheck(folder: string): void {
   );
 }
 
-/** Returns the TypeScript examples in a folder's README, in order. */
-function readmeExamples(folder: string, count: number): readonly string[] {
-  const page = join(projectDir, 'node_modules', 'ironfleet', folder, 'README.md');
-  const programs = [...readFileSync(page, 'utf8').matchAll(/```ts\n([\s\S]*?)```/g)];
-  expect(programs).toHaveLength(count);
-  return programs.map(([, program = '']) => program);
+/** Returns the programs of the manual by their file names, without its tests. */
+function manualPrograms(): Record<string, string> {
+  const programs = [...WRITTEN_PAGES.values()]
+    .flatMap(parseExamples)
+    .filter((step) => step.kind === 'save' && /(?<!\.test)\.ts$|^vote\.mjs$/.test(step.path))
+    .map(({ path, lines }) => [path, lines.join('\n')]);
+  expect(new Map(programs).size, 'two pages save a program of the same name').toBe(programs.length);
+  return Object.fromEntries(programs);
 }
 
 /** Runs Node in the user's project. */
@@ -234,7 +230,7 @@ describe('the packed package', () => {
           ...readFileSync(join(packageDir, page), 'utf8').matchAll(/\]\((?!https?:|#)([^)#]+)/g),
         ].map(([, target = '']) => join(dirname(page), target)),
       );
-    expect(links).toEqual(expect.arrayContaining(['spec/README.md', 'spec/lock/service.ts']));
+    expect(links).toEqual(expect.arrayContaining(['harness/docs/operate/backup.md', 'spec/lock/service.ts']));
     expect(links.filter((target) => !existsSync(join(packageDir, target)))).toEqual([]);
   });
 
@@ -270,7 +266,7 @@ describe('the packed package', () => {
     expect(stderr).toContain('TypeError: A service class must have a static serviceName');
   });
 
-  test('runs the README example as a replicated service', async () => {
+  test("runs the manual's example as a replicated service", async () => {
     const addresses = (await freePorts(3)).map(
       (port, index) => `addr${index + 1}=127.0.0.1 port${index + 1}=${port}`,
     );
@@ -285,10 +281,10 @@ describe('the packed package', () => {
     };
     const servers = [start(1), start(2, 'verbose=true'), start(3)];
     await Promise.all(servers.map((each) => each.printed('[[READY]]')));
-    const voted = await node('vote.js');
+    const voted = await node('vote.mjs');
     expect(voted).toEqual({ code: 0, stdout: 'tea: 1\ncoffee: 1\ntea: 2\n', stderr: '' });
     await servers[0]?.stop('SIGKILL');
-    expect((await node('vote.js')).stdout).toBe('tea: 3\ncoffee: 2\ntea: 4\n');
+    expect((await node('vote.mjs')).stdout).toBe('tea: 3\ncoffee: 2\ntea: 4\n');
     const results = await Promise.all(servers.slice(1).map((each) => each.stop('SIGINT')));
     for (const { code, stdout } of results) {
       expect(code).toBe(0);

@@ -21,7 +21,7 @@ link() {
   [ ! -e "$CHECKOUT/node_modules/.bin/$1" ] || ln -sf "$CHECKOUT/node_modules/.bin/$1" node_modules/.bin
 }
 case $1 in
-  ci) [ -d dist ] && npm install $DEPENDENCIES && ln -sf ../../dist/harness/cli.js node_modules/.bin/ironfleet ;;
+  ci) [ -d dist ] && npm install $DEPENDENCIES express pg && ln -sf ../../dist/harness/cli.js node_modules/.bin/ironfleet ;;
   pack) ls ironfleet-*.tgz ;;
   install)
     mkdir -p node_modules/.bin

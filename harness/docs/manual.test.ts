@@ -1,0 +1,24 @@
+/** The structure of the manual. `harness/pages.test.ts` checks its links. */
+import { expect, test } from 'vitest';
+import { parseExamples } from '../testing/manual/examples.ts';
+import { PAGES, WRITTEN_PAGES } from '../testing/pages.ts';
+import { linksIn } from './site/markdown.ts';
+
+const isInManual = (path: string): boolean => path.startsWith('harness/docs/');
+const linksOf = (path: string): readonly string[] => linksIn(path, PAGES.get(path) ?? '');
+
+test('the README, the pages and the maps of folders stay short', () => {
+  const maxWords = (path: string) => (path === 'README.md' ? 900 : isInManual(path) ? 1_200 : 160);
+  const long = [...WRITTEN_PAGES].filter(([path, text]) => text.split(/\s+/).length > maxWords(path));
+  expect(long.map(([path]) => path)).toEqual([]);
+});
+
+test('every written page is within two links of the README', () => {
+  const first = linksOf('README.md');
+  const near = new Set([...first, ...first.flatMap(linksOf)]);
+  expect([...WRITTEN_PAGES.keys()].filter((path) => isInManual(path) && !near.has(path))).toEqual([]);
+});
+
+test('every code block is checked, or says why not', () => {
+  expect([...WRITTEN_PAGES.values()].flatMap(parseExamples).length).toBeGreaterThan(100);
+});
