@@ -123,7 +123,7 @@ export class FateUnknownError extends RequestError {
  * retries only unexecuted requests stays correct.
  *
  * @executed Yes.
- * @remedy Do not repeat a write. Request less data at a time, or raise `cachedbytes=` on all servers.
+ * @remedy Do not repeat a write. Read its result with another request, and request less data at a time.
  * @example
  * if (error instanceof ReplyUnavailableError) console.error('Executed; bytes lost:', error.length);
  */
@@ -237,7 +237,8 @@ export class ServiceUnreachableError extends Error {
  * The store rejected the request: a key or a value is too long, the store is full, or a change of users is not allowed.
  *
  * @executed No.
- * @remedy Correct what the message names. If the store is full, delete keys, or raise `storebytes=` on all servers.
+ * @remedy Correct what the message names. If the store is full, delete keys, or restore a backup into a service with a
+ * larger `storebytes=`.
  * @example
  * if (error instanceof RequestRefusedError) console.error('Nothing was changed:', error.message);
  */

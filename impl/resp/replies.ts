@@ -44,7 +44,7 @@ export class StatusReply {
  * | `NOPERM` | The user has no right to a key, or was removed. | Use `ironfleet users grant`. |
  * | `NOPROTO` | `HELLO` named an unknown protocol version. | Use 2 or 3. |
  * | `NOSCRIPT` | The script is unknown, and the server runs no Lua. | Use `WATCH` and `MULTI`. |
- * | `OOM` | The store is full. | Delete keys, or raise `storebytes=`. |
+ * | `OOM` | The store is full. | Delete keys; reads and deletes still work. |
  * | `WRONGPASS` | The name or the password is wrong. | Check `resppassword=`, or use `ironfleet users password`. |
  */
 export class ErrorReply {

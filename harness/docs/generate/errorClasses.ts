@@ -62,7 +62,7 @@ export function errorClassSections(): readonly string[] {
 }
 
 function classSection(name: string, base: string, files: readonly SourceFile[]): string {
-  const file = files.find((each) => each.textOf(each.nodes[0]).includes(`class ${name} `));
+  const file = files.find((each) => each.text.includes(`class ${name} `));
   if (file === undefined) throw new Error(`No module of impl declares ${name}`);
   const definition = file.definition(name);
   const [summary = '', ...tags] = definition.doc.split(/\n+@/);

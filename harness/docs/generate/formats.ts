@@ -31,8 +31,8 @@ const JSON_TYPES = [
 
 function jsonType(file: SourceFile, source: string): string {
   const text = source.replace(/\s/g, '').replace(/^:|^\(.*?\)=>/, '');
-  const resolve = (name: string) => file.textOf(file.initialiserOf(name));
-  const literals = text.match(/(?<=^z\.literal\()[^)]+|(?<=typeof)\w+/g);
+  const resolve = (name: string) => file.textOf(file.resolve(name));
+  const literals = text.match(/(?<=^z\.literal\()[^)]+|(?<=(?:^|\|)typeof)[A-Z]\w+/g);
   if (literals !== null) {
     return literals.map((each) => code((resolve(each) || each).replaceAll("'", '"'))).join(', ');
   }

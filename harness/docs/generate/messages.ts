@@ -13,7 +13,7 @@ const AREAS = [
   ['Local services', 'start/first-cluster.md', /\/(?:local|crash)\b/],
   ['Clients and administration', 'develop/client.md', /\/(?:client|operate|load)\//],
   ['Starting a server', 'operate/deploy.md', /^impl\/(?!commandLine)|\/serv(?:er|ing)\.ts/],
-  ['Programs and databases', 'check/programs.md', /\/programs\/|\/init/],
+  ['Programs and databases', 'check/programs.md', /\/programs\/|\/init(?!ial)/],
   ['Descriptions of systems', 'check/describe.md', /\/(?:system|registry)\//],
   ['Workers and queues', 'check/ci.md', /\/queue\/|worker/],
   ['Failure files, replays and exports', 'check/failures.md', /failure|replay|\/views\//],
@@ -25,7 +25,8 @@ const AREAS = [
 const INTRODUCTION = `A command or a server that cannot do what it was asked prints one of these messages, and exits with code 2. Most of
 them end with what to do. Search for a few words of yours, without its names and numbers: \`…\` stands for a part that
 varies. Messages that are mostly composed at run time are not listed. [Errors](errors.md) has the exit codes, the
-verdicts and the errors of the client library.`;
+verdicts and the errors of the client library. A server first waits for a missing file or a busy port, as long as its
+\`startwait=\` allows.`;
 
 function usageSections(): readonly string[] {
   const files = ['impl', 'harness'].flatMap((folder) =>
@@ -36,7 +37,7 @@ function usageSections(): readonly string[] {
     const messages = files
       .filter(({ path }) => AREAS.find(([, , pattern]) => pattern.test(path)) === area)
       .flatMap((file) => messagesIn(file, /UsageError$|^DamagedStore$/));
-    return section(`## ${heading}`, `See also [the guide](../${page}).`, list(readable(messages)));
+    return section(`## ${heading}`, `See also [the manual](../${page}).`, list(readable(messages)));
   });
 }
 

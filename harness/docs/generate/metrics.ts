@@ -20,8 +20,8 @@ const INTRODUCTION = `A server that is started with \`http=PORT\` serves these m
 [Monitoring](../operate/monitor.md) explains how to use them. RSL (the replicated state machine library) stands for the
 servers of a store, a counter or a replicated service of your own, and SHT for those of a sharded hash table.
 
-Counters start at 0 with each process. The gauges of a host appear once it serves, and those of a store only if it has a
-budget. Servers also export the default metrics of \`prom-client\`, whose names begin with \`process_\` and \`nodejs_\`.`;
+Counters start at 0 with each process. The gauges of a host appear once it serves, and those of a store only if it
+reports a size and has a budget. Servers also export the default metrics of \`prom-client\`, whose names begin with \`process_\` and \`nodejs_\`.`;
 
 function scrape(): Promise<string> {
   const transport = { counters: newCounters(), waiting: 0, reached: new Set<string>() };

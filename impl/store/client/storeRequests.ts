@@ -31,8 +31,8 @@ import type { RslClient, SubmitOptions } from '../../rsl/client/client.ts';
  * The store could not execute an operation.
  *
  * @executed No, and neither was any other operation of its transaction.
- * @remedy For `full`, delete keys or raise `storebytes=`. For `denied`, grant the right with `ironfleet users grant`.
- * Otherwise correct the request.
+ * @remedy For `full`, delete keys. For `denied`, grant the right with `ironfleet users grant`. Otherwise correct the
+ * request.
  * @example
  * if (error instanceof OperationFailedError && error.failure === 'full') await store.delete('cache/report');
  */

@@ -10,7 +10,7 @@ export interface HelpRow {
 
 /** A paragraph, and the indented lines after it: either the rows of a table, or verbatim text. */
 export interface HelpBlock {
-  readonly topic: 'description' | 'options' | 'examples' | 'exit codes';
+  readonly topic: 'arguments' | 'description' | 'options' | 'examples' | 'exit codes';
   readonly prose: string;
   readonly rows: readonly HelpRow[];
   readonly verbatim: string;
@@ -47,9 +47,10 @@ function parseBlock(block: string): HelpBlock {
     return { ...empty, topic: 'options', rows: lines.map(optionRow) };
   }
   if (lines.every((line) => TWO_COLUMN_ROW.test(line))) {
-    return { ...empty, topic: 'description', rows: lines.map(plainRow) };
+    const topic = /^\w+:$/.test(empty.prose) ? 'arguments' : 'description';
+    return { ...empty, topic, rows: lines.map(plainRow) };
   }
-  const isAboutOptions = /^(?:[a-z]|Times may|For a system's own options)/.test(prose);
+  const isAboutOptions = /^(?:Times may|.*system's own (?:options|settings))/.test(prose);
   return { ...empty, topic: isAboutOptions ? 'options' : 'description', verbatim: indented };
 }
 

@@ -14,7 +14,7 @@ const FOLDER = 'harness/docs/reference/commands';
 const SERVER_NOTE = `It also takes the [options of all servers](../commands.md#options-of-all-servers), and reads options from
 [the environment and a configuration file](../commands.md#environment-and-configuration-file).`;
 
-const EXIT_NOTE = 'See also the [exit codes of all commands](../errors.md#exit-codes).';
+const EXIT_NOTE = '[Exit codes](../errors.md#exit-codes) lists those that all commands share.';
 
 export async function commandPages(): Promise<ReadonlyMap<string, string>> {
   const { commands } = newProgram();
@@ -88,6 +88,7 @@ async function commandPage(command: Command, shared: readonly HelpRow[]): Promis
     `# ${fullName(command)}`,
     synopsis(command),
     argumentTable(command),
+    ...about('arguments'),
     commandTable(command.commands, (each) => `#${fullName(each).replaceAll(' ', '-')}`),
     section('## Description', ...about('description')),
     section('## Examples', ...about('examples')),

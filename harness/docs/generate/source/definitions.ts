@@ -2,7 +2,7 @@
 import { posix } from 'node:path';
 import { parseSync } from 'vite';
 import { modulesIn, read } from '../../site/sources.ts';
-import { type AstNode, nodesIn } from '../../site/syntax.ts';
+import { type AstNode, nodesIn, parseModule } from '../../site/syntax.ts';
 import { escapeText, fence } from '../markdown.ts';
 
 /** A named piece of a module: a declaration, or a field of an object, class or interface. */
@@ -18,7 +18,9 @@ export const childOf = (node: AstNode | undefined, field: string): AstNode | und
 /** A node and all nodes within it, outermost first. */
 export function descendants(node: AstNode, found: AstNode[] = []): readonly AstNode[] {
   found.push(node);
-  for (const child of Object.values(node).flatMap(nodesIn)) descendants(child, found);
+  for (const value of Object.values(node)) {
+    if (typeof value === 'object') for (const child of nodesIn(value)) descendants(child, found);
+  }
   return found;
 }
 
@@ -31,24 +33,39 @@ const uncomment = (comment: string): string =>
 export class SourceFile {
   readonly path: string;
   readonly nodes: readonly AstNode[];
-  readonly #text: string;
+  readonly text: string;
 
   constructor(path: string) {
     this.path = path;
-    this.#text = read(path);
-    this.nodes = nodesIn(parseSync(path, this.#text).program).flatMap((node) => descendants(node));
+    this.text = read(path);
+    this.nodes = nodesIn(parseSync(path, this.text).program).flatMap((node) => descendants(node));
   }
 
   textOf(node: AstNode | undefined): string {
-    return node === undefined ? '' : this.#text.slice(node.start, node.end);
+    return node === undefined ? '' : this.text.slice(node.start, node.end);
   }
 
-  /** The initial value of a variable, if the module has exactly one of this name. */
-  initialiserOf(name: string): AstNode | undefined {
-    const variables = this.nodes.filter(
-      (node) => node.type === 'VariableDeclarator' && this.#nameOf(node) === name,
+  /** The value of the constant, function or method that a name means at an offset, or else at the top level. */
+  resolve(name: string, offset = -1): AstNode | undefined {
+    const scopes = this.nodes.filter(
+      ({ type, start, end }) => type === 'Program' || (start <= offset && offset < end),
     );
-    return variables.length === 1 ? childOf(variables[0], 'init') : undefined;
+    for (const scope of scopes.reverse()) {
+      const parameters = nodesIn(scope['params']).flatMap((node) => descendants(node));
+      if (parameters.some((node) => node['name'] === name)) return undefined;
+      const found = nodesIn(scope['body'])
+        .map((node) => childOf(node, 'declaration') ?? node)
+        .flatMap((node) => (node['kind'] === 'const' ? nodesIn(node['declarations']) : [node]))
+        .find((node) => this.#nameOf(node) === name);
+      if (found !== undefined) return childOf(found, 'init') ?? childOf(found, 'value') ?? found;
+    }
+    return undefined;
+  }
+
+  /** The module of the project from which a name is imported. */
+  exporterOf(name: string): SourceFile | undefined {
+    const [path] = parseModule(this.path, this.text).imported.get(name) ?? [];
+    return path === undefined ? undefined : new SourceFile(path);
   }
 
   /** The first declaration or class member of this name. */
@@ -78,11 +95,11 @@ export class SourceFile {
   }
 
   #nameOf(node: AstNode): string {
-    return String((childOf(node, 'id') ?? childOf(node, 'key'))?.['name']);
+    return this.textOf(childOf(node, 'id') ?? childOf(node, 'key')).replace(/:.*/s, '');
   }
 
   #define(node: AstNode): Definition {
-    const before = this.#text.slice(0, this.#text.lastIndexOf('\n', node.start));
+    const before = this.text.slice(0, node.start).replace(/\n[\w ]*$/, '');
     const doc = before.endsWith('*/') ? uncomment(before.slice(before.lastIndexOf('/**'))) : '';
     return { name: this.#nameOf(node), node, doc };
   }
