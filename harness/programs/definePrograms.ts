@@ -20,16 +20,33 @@ import type { ProgramDescription } from './programDescription.ts';
 import { campaignOf } from './programs.ts';
 import { REDIS_STAND_IN } from './standIns.ts';
 
+/** A {@link System} that tests can also check directly. For the command line, make it the module's default export. */
 export interface DescribedPrograms<Description> extends System {
   /** The description as it was passed in, for deriving variants of the system. */
   readonly description: Description;
-  /** Runs random behaviours from a test suite. Throws an Error that describes the first violation. */
+  /**
+   * Runs random behaviours from a test suite. Throws an Error that describes the first violation. It also throws if the
+   * verdict is not green, and otherwise warns of what was left unchecked. It takes `seed`, `runs` and `settings`, such
+   * as `{ faults: 'pause,cut' }`; see {@link SystemCheckOptions}.
+   */
   check(options?: Pick<SystemCheckOptions, 'seed' | 'runs' | 'settings'>): void;
-  /** Returns a fast-check arbitrary of random behaviours. */
+  /** Returns a fast-check arbitrary of random behaviours. Each has a method `check()` that runs it. */
   behaviours(options?: Pick<SystemCheckOptions, 'settings'>): PortableArbitrary<GeneratedBehaviour>;
 }
 
-/** Describes ordinary Node programs and what must hold of them, so that campaigns can check them. */
+/**
+ * Describes ordinary Node programs and what must hold of them, so that campaigns can check them.
+ *
+ * @example
+ * export default definePrograms({
+ *   name: 'bank',
+ *   programs: {
+ *     db: postgres({ prepare: './schema.sql' }),
+ *     api: { run: './api.mjs', env: { DATABASE_URL: 'postgres://postgres@db/postgres' } },
+ *   },
+ *   requests: { to: 'http://api:3000', concurrent: ['POST /deposit'], after: ['GET /balance'] },
+ * });
+ */
 export function definePrograms<
   State = undefined,
   Request = undefined,
@@ -49,7 +66,16 @@ export function definePrograms<
   return system;
 }
 
-/** This project's store as a program that serves Redis clients on port 6379: `programs: { redis: redisStandIn }`. */
+/**
+ * A stand-in for Redis that needs no installed server. It is one server of this project's store, without a disk, on
+ * port 6379. It has strings, expiry, transactions and keyspace notifications, but no Lua, `PUBLISH`, lists or hashes.
+ *
+ * @example
+ * export default definePrograms({
+ *   name: 'cache',
+ *   programs: { redis: redisStandIn, api: { run: './api.mjs', after: 'redis' } },
+ * });
+ */
 export const redisStandIn: ProgramDescription = { run: REDIS_STAND_IN, prepare: REDIS_STAND_IN };
 
 /** The file of the module that has called `definePrograms`. */

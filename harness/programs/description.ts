@@ -53,57 +53,149 @@ type NamedPredicates<Args extends readonly unknown[]> = Readonly<
   Record<string, (...args: Args) => boolean>
 >;
 
+/** A description names the programs and what must hold of them. Times are milliseconds of virtual time. */
 export interface ProgramsDescription<
   State,
   Request,
   MachineState,
   Viewed extends ViewDescription | undefined = undefined,
 > {
+  /**
+   * What reports call the system.
+   * @example name: 'billing'
+   */
   readonly name: string;
+  /**
+   * A short summary of the system.
+   * @example about: 'workers charge each job once'
+   */
   readonly about?: string;
+  /**
+   * The programs, each under its host name. A program is the path of its main module, an object (see
+   * {@link ProgramDescription}), or a database server: {@link postgres}, {@link redis} or {@link mariadb}.
+   *
+   * @example
+   * programs: {
+   *   db: postgres({ prepare: './schema.sql' }),
+   *   api: { run: './api.ts', count: 2 },
+   *   'payments.example.com': './fakePayments.ts',
+   * }
+   */
   readonly programs: Readonly<Record<string, string | ProgramDescription | DatabaseProgram>>;
-  /** A state machine over the observations, or over a view of the databases. */
+  /**
+   * The specification: a state machine over the events that programs report with {@link observe}, or over a view of the
+   * databases. States and values are frozen, and the functions must be pure.
+   *
+   * @example
+   * spec: {
+   *   initial: [] as readonly number[],
+   *   next: { charged: (jobs, job: number) => !jobs.includes(job) && [...jobs, job] },
+   *   show: (jobs) => jobs.join(', '),
+   * }
+   */
   readonly spec?: {
+    /** The state before the first observation. */
     readonly initial?: State;
-    /** A query, or several by name. Its result on the committed data is the state. */
+    /**
+     * A query, or an object of named queries; see {@link DescribedQuery}. Its result on the committed data is the state
+     * for `invariants`, `sometimes`, `eventually` and `show`. With a view there is no `initial`, and no `observe`.
+     */
     readonly view?: Viewed;
     /**
-     * For each observation name: returns the next state, or `false` if the observation is not allowed in this state.
-     * With a view: named predicates on `(before, after)` that must hold for every change.
+     * For each observed name, a function of `(state, value, { program, time })` that returns the next state, or `false`
+     * if the observation is not allowed in this state. With a view: named predicates on `(before, after)`, all of which
+     * must hold for every change.
      */
     readonly next?: Readonly<Record<string, NoInfer<NextOf<Viewed, Next<State>>>>>;
+    /** Formats a state for reports. */
     show?(state: NoInfer<StateOf<Viewed, State>>): string;
   };
-  /** Predicates that must hold in every state of the specification. */
+  /**
+   * Named predicates that must hold in every state of the specification.
+   *
+   * An invariant may instead be a query, which needs no `spec`; see {@link DescribedQuery}. The first column of every
+   * row must be true, or 1 in MariaDB and Redis; NULL is a violation. Failing rows are shown, so select their keys too.
+   *
+   * @example
+   * invariants: {
+   *   'at most ten jobs are charged': (jobs) => jobs.length <= 10,
+   *   'no account is overdrawn': 'select balance >= 0, id from accounts',
+   * }
+   */
   readonly invariants?: Readonly<
     Record<string, ((state: NoInfer<StateOf<Viewed, State>>) => boolean) | DescribedQuery>
   >;
-  /** Coverage goals: predicates that some behaviour should satisfy. */
+  /**
+   * Coverage goals: named predicates on the state that some behaviour should satisfy.
+   * @example sometimes: { 'a job is charged': (jobs) => jobs.length > 0 }
+   */
   readonly sometimes?: NamedPredicates<[state: NoInfer<StateOf<Viewed, State>>]>;
-  /** Conditions that must become true after the last fault; `then` is the state at that time. */
+  /**
+   * Liveness: conditions that must become true after the last fault. The second argument is the state at that fault.
+   * @example eventually: { 'another job is charged': (now, then) => now.length > then.length }
+   */
   readonly eventually?: NamedPredicates<
     [now: NoInfer<StateOf<Viewed, State>>, then: NoInfer<StateOf<Viewed, State>>]
   >;
-  /** Deadline for `eventually`, in milliseconds after the last fault; 10,000 by default. */
+  /**
+   * Deadline for `eventually`, in milliseconds after the last fault; 10,000 by default.
+   * @example within: 30_000
+   */
   readonly within?: number;
-  /** Maximum length of the period with faults, in milliseconds; 5,000 by default. */
+  /**
+   * Maximum length of the period with faults, in milliseconds; 5,000 by default.
+   * @example duration: 20_000
+   */
   readonly duration?: number;
-  /** The kinds of faults to inject; all by default. */
+  /**
+   * The kinds of faults to inject; all by default. `--faults pause,cut` or `--faults none` chooses for one campaign.
+   * @example faults: ['crash', 'pause', 'partition']
+   */
   readonly faults?: readonly FaultKind[];
-  /** Files and folders outside of the project that programs may read. */
+  /**
+   * Files and folders outside of the project that programs may read.
+   * @example reads: ['/usr/share/zoneinfo']
+   */
   readonly reads?: readonly string[];
-  /** Modules that programs load instead of packages or built-in modules, such as `{ sharp: './fake.ts' }`. */
+  /**
+   * Modules that programs load instead of packages or built-in modules. A key matches one specifier, so `sharp/lib/x`
+   * needs its own. The replacement itself gets the real package.
+   * @example replace: { sharp: './fake.ts' }
+   */
   readonly replace?: Readonly<Record<string, string>>;
   /**
    * HTTP requests that need no specification: when they overlap, their responses must match those of some serial order.
+   * They cannot be combined with `clients` or faults, and the description cannot be in a test file. See
+   * {@link RequestsDescription}.
+   * @example requests: { to: 'http://api:3000', concurrent: ['POST /deposit'], after: ['GET /balance'] }
    */
   readonly requests?: RequestsDescription;
+  /**
+   * Simulated clients whose history must be linearizable. A violation names a lost or repeated write that would explain
+   * it. With a database server, clients mostly call at the same time, and half of the behaviours have no faults.
+   * Clients load the description's module, so it cannot be a test file.
+   *
+   * @example
+   * clients: {
+   *   after: 'api',
+   *   request: ({ choose }) => choose([1, 10]),
+   *   async call(amount) {
+   *     const response = await fetch(`http://api:3000/add/${amount}`, { method: 'POST' });
+   *     if (!response.ok) throw new Error(response.statusText);
+   *     return response.json();
+   *   },
+   *   machine: {
+   *     initial: 0,
+   *     handle: (sum, amount) => ({ state: sum + amount, reply: sum + amount }),
+   *   },
+   * }
+   */
   readonly clients?: {
     /** Clients start when the named program listens. */
     readonly after?: string;
     /** Number of clients; 2 by default. */
     readonly count?: number;
-    /** Generates a client's next request. `id` is unique to the request. */
+    /** Generates a client's next request from `{ id, choose }`. `id` is unique to the request. */
     request(client: {
       readonly id: number;
       choose<const Option>(options: readonly Option[]): Option;
@@ -115,7 +207,9 @@ export interface ProgramsDescription<
     call(request: NoInfer<Request>, client: { readonly name: string }): Promise<unknown>;
     /** The sequential model. The clients' history must be linearizable with respect to it. */
     readonly machine: {
+      /** The model's initial state. */
       readonly initial: MachineState;
+      /** Returns the next `state` and the `reply`. */
       handle(
         state: NoInfer<MachineState>,
         request: NoInfer<Request>,

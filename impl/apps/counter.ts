@@ -12,17 +12,24 @@ import type { Service } from './service.ts';
 /** The length of an increment request, of a reply, and of the serialised state. */
 const BYTES = 8;
 
+/**
+ * A 64-bit counter, the service `IronRSLCounter`. Its client is {@link CounterClient}.
+ * @example await defineServer(CounterService);
+ */
 export class CounterService implements Service {
+  /** The service type without `IronRSL`. */
   static readonly serviceName = 'Counter';
 
   /** The count as two 32-bit halves, because a `number` loses precision at 2⁵³. */
   #high = 0;
   #low = 0;
 
+  /** Returns a counter at 0. */
   static initialize(): CounterService {
     return new CounterService();
   }
 
+  /** Restores a counter. Throws unless the state has eight bytes. */
   static deserialize(state: Uint8Array): CounterService {
     if (state.length !== BYTES) {
       throw new RangeError(`a counter's state has ${BYTES} bytes, not ${state.length}`);
@@ -34,6 +41,7 @@ export class CounterService implements Service {
     return counter;
   }
 
+  /** Returns the count as eight bytes. */
   serialize(): Uint8Array {
     const bytes = new Uint8Array(BYTES);
     const view = new DataView(bytes.buffer);
@@ -42,6 +50,7 @@ export class CounterService implements Service {
     return bytes;
   }
 
+  /** Increments the count if the request is eight zero bytes, and returns the count. */
   handleRequest(request: Uint8Array): Uint8Array {
     if (isIncrement(request)) {
       this.#low = (this.#low + 1) >>> 0;

@@ -49,30 +49,40 @@ const ORIGINAL_LIMITS: KeyValueLimits = {
   reply: MAX_REPLY_BYTES,
 };
 
+/**
+ * IronFleet's original key-value service, `IronRSLKV`. Its client is {@link KvClient}.
+ * @example await defineServer(KeyValueService);
+ */
 export class KeyValueService implements Service {
+  /** The service type without `IronRSL`. */
   static readonly serviceName = 'KV';
 
   readonly #limits: KeyValueLimits;
   readonly #entries: EntryMap;
 
+  /** Creates an empty map. `pieceBytes` is the size of a snapshot's chunks. */
   constructor(limits: KeyValueLimits = ORIGINAL_LIMITS, pieceBytes = CHUNK_BYTES) {
     this.#limits = limits;
     const { keys, stateBytes } = limits;
     this.#entries = new EntryMap({ keysAs: 'utf8', keys, stateBytes, pieceBytes });
   }
 
+  /** Returns an empty map with the default limits. */
   static initialize(): KeyValueService {
     return new KeyValueService();
   }
 
+  /** Restores the map from a serialised state. Throws if that is malformed. */
   static deserialize(state: Uint8Array): KeyValueService {
     return KeyValueService.within().deserialize(state);
   }
 
+  /** Like `deserialize`, but incremental: the last step returns the service. */
   static deserializeInSteps(state: Uint8Array): Iterator<unknown, KeyValueService> {
     return new KeyValueService().restoreInSteps([state]);
   }
 
+  /** Restores the map from the chunks of a snapshot. */
   static restore(chunks: Iterable<Uint8Array>): KeyValueService {
     return runToCompletion(new KeyValueService().restoreInSteps(chunks));
   }
@@ -94,18 +104,22 @@ export class KeyValueService implements Service {
     return KeyValueService.within({ ...ORIGINAL_LIMITS, stateBytes });
   }
 
+  /** The bytes of the budget in use. */
   get usedBytes(): number {
     return this.#entries.bytes;
   }
 
+  /** The number of requests rejected for exceeding the budget. */
   get requestsRefused(): number {
     return this.#entries.rejected;
   }
 
+  /** Returns all entries, in the order of their keys. */
   serialize(): Uint8Array {
     return this.#entries.serialize();
   }
 
+  /** Returns the current entries in chunks, which later requests do not affect. */
   snapshot(): Iterator<Uint8Array> {
     return this.#entries.snapshot();
   }
@@ -121,6 +135,7 @@ export class KeyValueService implements Service {
     return this;
   }
 
+  /** Executes a get, a set or a delete. Any other request changes nothing. */
   handleRequest(request: Uint8Array): Uint8Array {
     const bytes = bufferOf(request);
     const keyEnd = endOfField(bytes, LENGTH_BYTES);
@@ -135,6 +150,7 @@ export class KeyValueService implements Service {
     return this.#entries.delete(key) ? DELETE_FOUND : DELETE_NOT_FOUND;
   }
 
+  /** Returns true for a get. */
   reads(request: Uint8Array): boolean {
     const bytes = bufferOf(request);
     return endOfField(bytes, LENGTH_BYTES) === bytes.length && bytes.readInt32BE(0) === REQUEST.get;

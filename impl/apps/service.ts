@@ -8,14 +8,24 @@
  * Follows Services/RSL/AppStateMachine.s.dfy of IronFleet and the Service class of its servers.
  */
 
-/** An instance of a replicated state machine. */
+/**
+ * An instance of a replicated state machine. It must be deterministic: no clock, no random numbers, and no input other
+ * than the requests. See the example of {@link defineServer}.
+ *
+ * A request and a reply may each be up to 128 MiB. The leader sends a long request to the other replicas in chunks
+ * before it proposes it, so that other clients hardly wait. With `data=` they wait until replicas have written it.
+ *
+ * Replicas keep each client's latest reply, up to 128 MiB altogether (`cachedbytes=`). If a client repeats a request
+ * whose reply is larger or was evicted, it gets a ReplyUnavailableError: the request was executed.
+ */
 export interface Service {
   /** Returns the complete state, in bytes that are not modified later. Equal states should produce equal bytes. */
   serialize(): Uint8Array;
   /**
-   * Returns the current state in chunks, whose concatenation `deserialize` can read. Useful for a state that is too
-   * large to serialise in one go. The first chunk is read immediately and the others later, between requests, which
-   * must not affect them. The caller reads all chunks or calls `return`. Several snapshots may be read concurrently.
+   * Returns the current state in chunks, whose concatenation `deserialize` can read. Useful for a state of more than a
+   * few megabytes, which takes long to serialise in one call. The first chunk is read immediately and the others later,
+   * between requests, which must not affect them. The caller reads all chunks or calls `return`. Several snapshots may
+   * be read concurrently. {@link KeyValueService} implements it.
    */
   snapshot?(): Iterator<Uint8Array>;
   /**
@@ -27,33 +37,35 @@ export interface Service {
    */
   handleRequest(request: Uint8Array): Uint8Array;
   /**
-   * Returns true if the request is read-only: `handleRequest` does not change the state. The leader may then answer it
-   * from its own state, without the other replicas executing it. The result must depend only on the request. Without
-   * this method, all replicas execute all requests.
+   * Returns true if the request is read-only: `handleRequest` does not change the state. If the client declares that
+   * too, with `submit(request, { reads: true })`, the leader alone answers it, and the reply is as up to date as any
+   * other. The result must depend only on the request. Without this method, all replicas execute all requests.
    */
   reads?(request: Uint8Array): boolean;
-  /**
-   * The bytes of the `limitedTo` budget in use, and the number of requests rejected so far for exceeding it. Servers
-   * report both to operators, and warn when the state is nearly full.
-   */
+  /** The bytes of the `limitedTo` budget in use. Servers report it, and warn when the state is nearly full. */
   readonly usedBytes?: number;
+  /** The number of requests rejected so far for exceeding the budget. Servers report it to operators. */
   readonly requestsRefused?: number;
 }
 
 /** The default budget of a state, where there is enough memory. */
 export const DEFAULT_STATE_BYTES = 256 * 2 ** 20;
 
-/** Creates and restores the instances of a service. */
+/**
+ * Creates and restores the instances of a service. In a class, these are the static members. See the example of
+ * {@link defineServer}.
+ */
 export interface ServiceClass<S extends Service = Service> {
-  /** The service type is `IronRSL` followed by this name. */
+  /** The service type is `IronRSL` followed by this name. It may have letters, digits, dots, `_` and `-`. */
   readonly serviceName: string;
   /**
    * The version of the set of supported requests. Defaults to 1; increment it in each release that adds requests.
    * Servers with different versions reject each other, since only some of them would execute a new request. Clients
-   * specify the version that a new request needs; see `SubmitOptions`. Existing requests must keep their behaviour,
+   * specify the version that a new request needs; see {@link SubmitOptions}. Existing requests must keep their behaviour,
    * because a restarted server replays its log.
    */
   readonly requestsVersion?: number;
+  /** Returns the service in its initial state. */
   initialize(): S;
   /**
    * Restores a service from its serialised state. Throws if the state is malformed. `state` may be a view into a
@@ -77,7 +89,8 @@ export interface ServiceClass<S extends Service = Service> {
    * cannot depend on free memory.
    *
    * Without this method, clients can exhaust the memory of all replicas. These then crash within seconds of each other,
-   * and the state is lost.
+   * and the state is lost. Without a budget, also keep the state below 384 MiB, or a replica that falls behind cannot
+   * catch up.
    */
   limitedTo?(stateBytes: number): ServiceClass<S>;
 }

@@ -21,11 +21,12 @@ export interface ConnectionOptions {
   readonly identity?: Credentials | undefined;
   /** Receives a line for each server that is unreachable or whose connection breaks. */
   readonly log?: ((line: string) => void) | undefined;
+  /** Replaces the real clock and timers, for tests. */
   readonly timers?: Timers | undefined;
 }
 
 export interface SubmitOptions {
-  /** How long to wait for the reply, in milliseconds. */
+  /** How long to wait for the reply, in milliseconds. Default: the client's `timeout`. */
   readonly timeout?: number | undefined;
   /** Stops waiting. The request may still be executed, unless it was not sent yet. */
   readonly signal?: AbortSignal | undefined;
@@ -37,12 +38,15 @@ export interface Settlement {
   readonly reject: (error: RequestError) => void;
 }
 
+/** The options for connecting as an administrator. See the example of {@link RslAdministrator}. */
 export interface AdministratorOptions {
   /** The administrator's key, if the service has administrators. */
   readonly key?: Credentials | undefined;
   /** Timeout for reaching the first server, and for each reply, in milliseconds. Default: 10,000. */
   readonly timeout?: number | undefined;
+  /** Aborts the connection attempt. */
   readonly signal?: AbortSignal | undefined;
+  /** Receives a line for each server that is unreachable or whose connection breaks. */
   readonly log?: ((line: string) => void) | undefined;
 }
 

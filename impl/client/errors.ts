@@ -6,6 +6,21 @@
  * Otherwise its fate is unknown: it may have been executed, or may be executed later.
  */
 
+/**
+ * Whether a failed request may have been executed. After `never sent` and `not executed` it is safe to retry. After
+ * `unknown` the request may have been executed, or may be executed later.
+ *
+ * @example
+ * const counter = await CounterClient.connect('My.IronRSLCounter.service.txt');
+ * try {
+ *   await counter.increment();
+ * } catch (error) {
+ *   if (!(error instanceof RequestError) || error.fate === 'unknown') throw error;
+ *   await counter.increment();
+ * } finally {
+ *   counter.close();
+ * }
+ */
 export type Fate = 'never sent' | 'not executed' | 'unknown';
 
 /**

@@ -36,17 +36,25 @@ import { privateFileText, serviceFileText } from './identityText.ts';
 
 /** The clock, output callbacks and key size for {@link createCerts}. */
 export interface CreateCertsContext {
+  /** The current time, from which the certificates' validity is counted. */
   readonly now: Date;
   /** Called with each line of output. */
   readonly print: (line: string) => void;
   /** Called with the number of keys generated so far, from 0 to `total`. */
   readonly progress?: (created: number, total: number) => void;
+  /** The size of the RSA keys. Default: 4096. */
   readonly keyBits?: number;
 }
 
 /**
- * Creates the files that the `key=value` arguments describe. Throws a {@link UsageError}, without writing any file, if
- * the arguments are invalid or the files cannot be written.
+ * Creates a service file and its private keys, from the `key=value` arguments of `ironfleet create-certs`. Throws a
+ * {@link UsageError}, without writing any file, if the arguments are invalid or the files cannot be written.
+ *
+ * @example
+ * await createCerts(
+ *   ['name=My', 'type=IronRSLStore', 'outputdir=certs', 'addr1=127.0.0.1', 'port1=4001'],
+ *   { now: new Date(), print: console.log },
+ * );
  */
 export async function createCerts(
   args: readonly string[],

@@ -23,14 +23,17 @@ import {
   unreadableError,
 } from './identityFile.ts';
 
-/** A server's public identity, as listed in the service file. */
+/** A server's public identity, as listed in the service file. See the example of {@link readServiceIdentity}. */
 export interface ServerIdentity {
+  /** The server's name, such as `My.IronRSLStore.server1`. */
   readonly friendlyName: string;
   /** DER of the PKCS#1 `RSAPublicKey`. */
   readonly publicKey: Uint8Array;
   /** The address that peers connect to. */
   readonly host: string;
+  /** The port that peers connect to. */
   readonly port: number;
+  /** The hash of its public key, which identifies it in messages. */
   readonly endPoint: EndPoint;
   /** Its index among all servers that the service has ever had. Defaults to its index in the list. */
   readonly number?: number | undefined;
@@ -54,11 +57,16 @@ export interface ServiceChange {
   readonly founders: number;
 }
 
-/** The contents of a service file. The order of the servers may be significant. */
+/**
+ * The contents of a service file. The order of the servers may be significant. See the example of
+ * {@link readServiceIdentity}.
+ */
 export interface ServiceIdentity {
+  /** The name of the service, from `name=` of `create-certs`. */
   readonly friendlyName: string;
+  /** What the servers run, such as `IronRSLStore`. */
   readonly serviceType: string;
-  /** At least one, no two with the same key. */
+  /** The servers: at least one, and no two with the same key. */
   readonly servers: readonly ServerIdentity[];
   /** True for mutual TLS. Otherwise peers use plain TCP without authentication. */
   readonly useSsl: boolean;
@@ -66,24 +74,33 @@ export interface ServiceIdentity {
   readonly administrators?: readonly AdministratorIdentity[] | undefined;
   /** A store's initial users. If present, only users and administrators are served. */
   readonly clients?: readonly AdministratorIdentity[] | undefined;
-  /** Missing in the first service file. */
+  /** The membership change after which this file was written. Missing in the first service file. */
   readonly change?: ServiceChange | undefined;
 }
 
-/** The contents of a server's private key file. */
+/** The contents of a server's private key file. See the example of {@link readPrivateIdentity}. */
 export interface PrivateIdentity {
+  /** The name of the key's owner, as in the service file. */
   readonly friendlyName: string;
   /** The private key and its certificate, as PKCS#12 with the empty password. */
   readonly pkcs12: Uint8Array;
   /** The address to listen on. */
   readonly host: string;
+  /** The port to listen on. */
   readonly port: number;
   /** DER of the PKCS#1 `RSAPublicKey` in the certificate. */
   readonly publicKey: Uint8Array;
+  /** The hash of the public key, which identifies its owner in messages. */
   readonly endPoint: EndPoint;
 }
 
-/** Reads a service file. Throws a {@link UsageError} if it is missing or invalid. */
+/**
+ * Reads a service file. Throws a {@link UsageError} if it is missing or invalid.
+ *
+ * @example
+ * const { servers } = readServiceIdentity('My.IronRSLStore.service.txt');
+ * for (const { friendlyName, host, port } of servers) console.log(friendlyName, host, port);
+ */
 export const readServiceIdentity = (path: string): ServiceIdentity =>
   serviceOf(readIdentityFile('service file', path, serviceFile));
 
@@ -151,14 +168,28 @@ export function fingerprint(service: ServiceIdentity): string {
   return hash('sha256', JSON.stringify(content)).slice(0, 16);
 }
 
-/** Reads a private key file. Throws a {@link UsageError} if it is missing or invalid. */
+/**
+ * Reads a private key file. Throws a {@link UsageError} if it is missing or invalid.
+ *
+ * @example
+ * const { host, port } = readPrivateIdentity('My.IronRSLStore.server1.private.txt');
+ * console.log(`The server listens on ${host}:${port}`);
+ */
 export function readPrivateIdentity(path: string): PrivateIdentity {
   const file = readIdentityFile('private key file', path, privateFile);
   const credentials = parseCredentials(file, path);
   return { ...credentials, host: file.HostNameOrAddress, port: file.Port };
 }
 
-/** Like {@link readPrivateIdentity}, but the file does not need an address. */
+/**
+ * Reads the private key file of a user or an administrator. Like {@link readPrivateIdentity}, but the file does not
+ * need an address.
+ *
+ * @example
+ * const key = readCredentials('Shop.IronRSLStore.monitor.private.txt');
+ * const store = await StoreClient.connect('Shop.IronRSLStore.service.txt', { key });
+ * store.close();
+ */
 export const readCredentials = (path: string): Omit<PrivateIdentity, 'host' | 'port'> =>
   parseCredentials(readIdentityFile('private key file', path, credentialsFile), path);
 

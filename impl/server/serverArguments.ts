@@ -4,11 +4,13 @@ import { serverLogStyle } from './errorLines.ts';
 import { readExternalOptions } from './optionSources.ts';
 import { type RawOptionValue, resolveOptionValue } from './optionValues.ts';
 
-/** The arguments common to all server programs. */
+/** The arguments common to all server programs. See the example of {@link runRslServer}. */
 export interface ServerArguments {
+  /** The path of the service file. */
   readonly serviceFile: string;
+  /** The path of this server's private key file. */
   readonly privateKeyFile: string;
-  /** Each has the form `key=value`. */
+  /** The server's options as on the command line, each of the form `key=value`. */
   readonly options: readonly string[];
   /**
    * The literal value of `data=`, if it differs from the one in `options`. The data may be at that path, on a disk that

@@ -1,11 +1,4 @@
-/**
- * # The users of a store, for its administrators
- *
- *     const store = await StoreClient.connect(service, { key: 'My.IronRSLStore.admin1.private.txt' });
- *     await new StoreUsers(store.client).grant('shop', 'orders/', 'write');
- *
- * `spec/apps/storeUsers.ts` defines the meaning of rights.
- */
+/** # The users of a store, for its administrators */
 import { randomBytes, scrypt, timingSafeEqual } from 'node:crypto';
 import {
   decodeManagementReply,
@@ -23,12 +16,15 @@ import type { RslClient, SubmitOptions } from '../rsl/client/client.ts';
 
 export type Access = Right['type'];
 
+/** A user of a store. See the example of {@link StoreUsers}. */
 export interface StoreUser {
+  /** The name that identifies the user in commands and in logins of Redis clients. */
   readonly name: string;
   /** The hash of its public key. */
   readonly key: EndPoint;
   /** Whether Redis clients can log in as this user. */
   readonly hasPassword: boolean;
+  /** The user's access for each prefix. The longest prefix of a key decides. */
   readonly rights: readonly { readonly prefix: Buffer; readonly access: Access }[];
 }
 
@@ -41,16 +37,33 @@ const REJECTIONS: Partial<Record<ManagementReply['type'], string>> = {
 
 const latin1 = (text: Text): string => Buffer.from(text).toString('latin1');
 
-/** If the store rejects a request, the method throws a {@link RequestRefusedError} with the reason. */
+/**
+ * Manages the users of a store and their rights. If the store rejects a request, the method throws a
+ * {@link RequestRefusedError} with the reason. There are at most 500 users, with 50 rights each and prefixes of 256
+ * bytes.
+ *
+ * `spec/apps/storeUsers.ts` defines the meaning of rights.
+ *
+ * @example
+ * const store = await StoreClient.connect('Shop.IronRSLStore.service.txt', {
+ *   key: 'Shop.IronRSLStore.admin1.private.txt',
+ * });
+ * const users = new StoreUsers(store.client);
+ * await users.grant('monitor', 'orders/', 'read');
+ * for (const { name, rights } of await users.list()) console.log(name, rights);
+ * store.close();
+ */
 export class StoreUsers {
   readonly #client: RslClient;
   readonly #options: SubmitOptions | undefined;
 
+  /** Wraps a client that is connected with an administrator's key. `options` apply to every request. */
   constructor(client: RslClient, options?: SubmitOptions) {
     this.#client = client;
     this.#options = options;
   }
 
+  /** Returns all users with their rights. */
   async list(): Promise<readonly StoreUser[]> {
     return (await this.#find('')).map(({ name, key, password, rights }) => ({
       name: Buffer.from(name, 'latin1').toString(),
@@ -74,7 +87,10 @@ export class StoreUsers {
     await this.#submit({ type: 'removeUser', name: latin1(name) });
   }
 
-  /** Grants a right, replacing any that the user has for the same prefix. A `*` in the prefix is literal. */
+  /**
+   * Grants a right, replacing any that the user has for the same prefix. A `*` in the prefix is literal. `access` is
+   * `read`, `write` (which includes `read`) or `none`.
+   */
   async grant(name: string, prefix: Text, access: Access): Promise<void> {
     await this.#submit({
       type: 'grant',

@@ -1,5 +1,6 @@
 /** # The pages that `npm run reference` generates */
 import { PAGES } from '../../testing/pages.ts';
+import { apiPages } from './api/apiPages.ts';
 import { commandPages } from './commands/pages.ts';
 import { errorPages } from './errors.ts';
 import { formatPages } from './formats.ts';
@@ -17,6 +18,7 @@ const GENERATORS: readonly Generator[] = [
   messagePages,
   metricPages,
   formatPages,
+  apiPages,
   counterexamplePages,
   invariantsPage,
 ];

@@ -19,7 +19,20 @@ export const DATABASES: Readonly<Record<DatabaseKind, { title: string; port: num
   mariadb: { title: 'MariaDB', port: 3306 },
 };
 
-/** A file of SQL or Redis commands, a folder of such files, a module, or a shell command. */
+/**
+ * A step is a file, a folder, a module or a shell command.
+ *
+ * | step | how it runs |
+ * | --- | --- |
+ * | `'./schema.sql'` | with `psql` or `mariadb`, up to the first error |
+ * | `'./keys.redis'`, `'./keys.txt'` | as Redis commands, one on each line |
+ * | `'./prisma/migrations'` | all such files below the folder, by name (2 before 10), without down migrations |
+ * | `'./seed.ts'` | with Node, in the project's folder. It must close its connections |
+ * | `{ command, env, cwd }` | with the shell, in the project's folder, with `node_modules/.bin` on the PATH |
+ *
+ * `cwd` chooses another folder, relative to the description's. Steps receive `DATABASE_URL` with `PGHOST`, `PGUSER`… or
+ * `MYSQL_HOST`…, or `REDIS_URL`. A step is stopped after 120 s (`IRONFLEET_PREPARE_SECONDS`).
+ */
 export type PrepareStep =
   | string
   | {
@@ -29,24 +42,56 @@ export type PrepareStep =
       readonly cwd?: string;
     };
 
+/**
+ * {@link postgres}, {@link redis} and {@link mariadb} take these options. Other programs start when all servers listen,
+ * and reach a server by its name, or at `localhost` with its port. A server that exits is restarted.
+ */
 interface ServerOptions {
-  /** Runs once, outside the simulation. Every behaviour starts with the resulting data. */
+  /**
+   * One step or a list of steps that create the data with which every behaviour starts. They run once for each command,
+   * outside the simulation, against a private server. See {@link PrepareStep}.
+   * @example prepare: [{ command: 'prisma migrate deploy' }, './seed.ts']
+   */
   readonly prepare?: PrepareStep | readonly PrepareStep[];
-  /** As in the server's configuration file. */
+  /**
+   * Settings as in the server's configuration file. Installed extensions work, also in `shared_preload_libraries`.
+   * Settings that name files outside of the data folder, choose the listener, run commands, or set up replication or a
+   * cluster are rejected. Buffers are small by default, and Redis saves nothing without `appendonly` or `save`.
+   * @example settings: { synchronous_commit: false }
+   */
   readonly settings?: Readonly<Record<string, string | number | boolean>>;
-  /** The folder of the server's binaries. By default it is detected. */
+  /**
+   * The folder of the server's binaries, to choose a version. By default it is detected.
+   * @example bin: '/usr/lib/postgresql/17/bin'
+   */
   readonly bin?: string;
+  /**
+   * The port in the simulated world. Default: 5432 for PostgreSQL, 6379 for Redis, and 3306 for MariaDB.
+   * @example port: 5433
+   */
   readonly port?: number;
 }
 
 interface SqlOptions {
-  /** The database that is created, and its owner. Programs may log in with any password. */
+  /**
+   * The database that is created. Default: `postgres`, or `app` for MariaDB. Not for Redis.
+   * @example database: 'shop'
+   */
   readonly database?: string;
+  /**
+   * The user that is created to own the database. Programs may log in with any password. Default: `postgres`, or `root`
+   * for MariaDB. Not for Redis.
+   * @example user: 'shop'
+   */
   readonly user?: string;
 }
 
 interface ReplicaOptions {
-  /** Name of the primary. The replica starts with its data, follows it, and takes over at a `failover`. */
+  /**
+   * For PostgreSQL and Redis, the name of the primary. The replica starts with its data and settings, follows it, and
+   * takes over at a `failover`. It cannot have its own `prepare`.
+   * @example replicaOf: 'db'
+   */
   readonly replicaOf?: string;
 }
 
@@ -90,16 +135,51 @@ function programOf(
   };
 }
 
-/** The installed PostgreSQL, at `postgres://postgres@NAME/postgres`. */
+/**
+ * Runs the installed PostgreSQL in the simulated world, at `postgres://postgres@NAME/postgres`. See
+ * {@link ServerOptions}.
+ *
+ * @example
+ * export default definePrograms({
+ *   name: 'shop',
+ *   programs: {
+ *     db: postgres({ prepare: './schema.sql', crashes: true }),
+ *     replica: postgres({ replicaOf: 'db' }),
+ *     api: { run: './api.mjs', env: { DATABASE_URL: 'postgres://postgres@db/postgres' } },
+ *   },
+ * });
+ */
 export const postgres = (
   options: ServerOptions & SqlOptions & ReplicaOptions & Supervision = {},
 ): DatabaseProgram => programOf('postgres', options);
 
-/** The installed Redis or Valkey, at `redis://NAME`. */
+/**
+ * Runs the installed Redis or Valkey in the simulated world, at `redis://NAME`. See {@link ServerOptions}.
+ *
+ * @example
+ * export default definePrograms({
+ *   name: 'shop',
+ *   programs: {
+ *     cache: redis({ settings: { appendonly: 'yes' }, crashes: true }),
+ *     api: { run: './api.mjs', env: { REDIS_URL: 'redis://cache' } },
+ *   },
+ * });
+ */
 export const redis = (
   options: ServerOptions & ReplicaOptions & Supervision = {},
 ): DatabaseProgram => programOf('redis', options);
 
-/** The installed MariaDB, at `mysql://root@NAME/app`. */
+/**
+ * Runs the installed MariaDB in the simulated world, at `mysql://root@NAME/app`. See {@link ServerOptions}.
+ *
+ * @example
+ * export default definePrograms({
+ *   name: 'shop',
+ *   programs: {
+ *     db: mariadb({ prepare: './schema.sql' }),
+ *     api: { run: './api.mjs', env: { DATABASE_URL: 'mysql://root@db/app' } },
+ *   },
+ * });
+ */
 export const mariadb = (options: ServerOptions & SqlOptions & Supervision = {}): DatabaseProgram =>
   programOf('mariadb', options);

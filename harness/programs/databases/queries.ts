@@ -9,7 +9,24 @@ import { UsageError } from '../../../impl/commandLine/usageError.ts';
 import { DATABASES, type Database, type DatabaseKind } from './definitions.ts';
 import type { Query } from './wire/wire.ts';
 
-/** SQL or a Redis command. `on` names the server, and is needed only if several could match. */
+/**
+ * A query is one `SELECT`, `WITH`, `VALUES`, `TABLE` or `SHOW`, or a read-only command of Redis, such as
+ * `['GET', 'stock']` or `EVAL_RO`. If several servers could be meant, write `{ on: 'db', query }`. It is evaluated on
+ * the committed data when the server first listens, and after each commit.
+ *
+ * @example
+ * export default definePrograms({
+ *   name: 'orders',
+ *   programs: { db: postgres({ prepare: './schema.sql' }), api: './api.mjs' },
+ *   spec: {
+ *     view: "select id from orders where status = 'shipped'",
+ *     next: {
+ *       'a shipped order stays shipped': (before, after) =>
+ *         before.every(({ id }) => after.some((row) => row.id === id)),
+ *     },
+ *   },
+ * });
+ */
 export type DescribedQuery = Query | { readonly on: string; readonly query: Query };
 
 /** One query, or several by name. */

@@ -18,33 +18,77 @@ export type Compare = 'status' | 'body' | ((response: ReceivedResponse) => unkno
 export interface RequestOptions {
   /** By default GET, or POST if there is a body. */
   readonly method?: string | undefined;
+  /** The path, with the query string. */
   readonly path: string;
   /** A string is sent as it is, and anything else as JSON. */
   readonly body?: unknown;
+  /** The request's headers, by name. */
   readonly headers?: Readonly<Record<string, string>> | undefined;
+  /** Overrides `compare` for this request. */
   readonly compare?: Compare | undefined;
 }
 
-/** Such as `'GET /balance'` or `'POST /signup {"name":"ann"}'`. A function receives the responses to `setup` so far. */
+/**
+ * A request is a string such as `'GET /balance'` or `'POST /signup {"name":"ann"}'`, an object, or a function that
+ * returns either from the responses to `setup` so far.
+ *
+ * Redirects are not followed. Requests must not depend on `process.env`, which is empty where clients load them. A
+ * failure file names requests by their index, so add further ones at the end.
+ */
 export type DescribedRequest =
   | string
   | RequestOptions
   | ((setup: readonly ReceivedResponse[]) => string | RequestOptions);
 
+/**
+ * Concurrent HTTP requests are compared with their serial orders, which are runs of your own programs. For the forms of
+ * a request, see {@link DescribedRequest}.
+ */
 export interface RequestsDescription {
-  /** Such as `http://api:3000`, where `api` is a program. Requests are spread over its copies. */
+  /**
+   * The server's URL, whose host is a program. Clients start when it listens. `concurrent` is spread over its copies.
+   * @example to: 'http://api:3000'
+   */
   readonly to: string;
-  /** Sent first, in sequence. Cookies set by their responses are sent with all later requests. */
+  /**
+   * Sent first, in sequence, and not compared. Cookies set by their responses are sent with all later requests.
+   * @example setup: ['POST /login {"name":"ann"}']
+   */
   readonly setup?: readonly DescribedRequest[];
-  /** A behaviour sends two to four of these at nearly the same time, and may send one several times. */
+  /**
+   * A behaviour sends two to four of these at nearly the same time, and may send one several times.
+   *
+   * @example
+   * concurrent: [
+   *   'POST /deposit',
+   *   { path: '/withdraw', body: { amount: 10 } },
+   *   ([login]) => ({ method: 'POST', path: '/pay', headers: { authorization: login?.body.token } }),
+   * ]
+   */
   readonly concurrent: readonly DescribedRequest[];
-  /** Sent last, in sequence, to read the state. */
+  /**
+   * Sent last, in sequence, to read the state. Their responses are compared too.
+   * @example after: ['GET /balance']
+   */
   readonly after?: readonly DescribedRequest[];
-  /** By default `'status'` for `concurrent`, and `'body'` for `after`. */
+  /**
+   * What is compared of a response: `'status'`, `'body'` (status and body), or the result of a function of
+   * `{ status, headers, body }`. A JSON body is parsed. By default `'status'` for `concurrent`, and `'body'` for
+   * `after`.
+   * @example compare: ({ status, body }) => [status, body.balance]
+   */
   readonly compare?: Compare;
-  /** Statuses that mean "nothing was done, try again". Such a request is left out of the serial orders. */
+  /**
+   * Statuses that mean "nothing was done, try again", as with optimistic locking. Such a request is left out of the
+   * serial orders, so it must have no effect.
+   * @example retryable: [409]
+   */
   readonly retryable?: readonly number[];
-  /** For how many milliseconds work may continue after a response; 1,000 by default. */
+  /**
+   * For how many milliseconds work may continue after a response; 1,000 by default. Serial runs pause that long between
+   * requests.
+   * @example settle: 3000
+   */
   readonly settle?: number;
 }
 

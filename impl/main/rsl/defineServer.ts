@@ -2,9 +2,6 @@
  * # Replicating a user-defined service
  *
  * Turns a service class into a server program. Each process that runs the program is one replica.
- *
- *     class MyService implements Service { … }
- *     await defineServer(MyService);
  */
 import { basename } from 'node:path';
 import type { ServiceClass } from '../../apps/service.ts';
@@ -29,6 +26,29 @@ export const COLLECTOR = Symbol.for('ironfleet.defineServer');
  * code: 0 for a clean stop, 1 for a failure, 2 for a usage error.
  *
  * @throws TypeError if `serviceClass` is not a valid service class.
+ *
+ * @example
+ * // Keeps the latest request, and replies with the one before.
+ * class Swap implements Service {
+ *   static readonly serviceName = 'Swap';
+ *   static initialize = () => new Swap(new Uint8Array());
+ *   static deserialize = (state: Uint8Array) => new Swap(state);
+ *   #value: Uint8Array;
+ *
+ *   constructor(value: Uint8Array) {
+ *     this.#value = new Uint8Array(value);
+ *   }
+ *   serialize(): Uint8Array {
+ *     return this.#value;
+ *   }
+ *   handleRequest(request: Uint8Array): Uint8Array {
+ *     const previous = this.#value;
+ *     this.#value = new Uint8Array(request);
+ *     return previous;
+ *   }
+ * }
+ *
+ * await defineServer(Swap);
  */
 export async function defineServer(
   serviceClass: ServiceClass,

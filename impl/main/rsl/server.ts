@@ -40,7 +40,10 @@ import { storeExtension } from './storeExtension.ts';
 
 export type { ServerArguments as RslServerArguments } from '../../server/serverArguments.ts';
 
-/** The service type that the service file must declare for this class. */
+/**
+ * The service type that the service file must declare for this class.
+ * @example console.log(serviceTypeOf(CounterService)); // IronRSLCounter
+ */
 export const serviceTypeOf = ({ serviceName }: ServiceClass): string => `IronRSL${serviceName}`;
 
 /** A request of 128 MiB, plus its header. */
@@ -48,7 +51,26 @@ const MAX_CLIENT_MESSAGE_BYTES = MAX_REQUEST_BYTES + 24;
 
 /**
  * Runs one replica of a service until it is stopped, and returns the exit code. Throws a {@link UsageError} if the
- * arguments or files are invalid, or if the server cannot listen or record.
+ * arguments or files are invalid, or if the server cannot listen or record. Unlike {@link defineServer}, it leaves
+ * signals and the exit code to your program.
+ *
+ * @example
+ * const stop = new AbortController();
+ * process.once('SIGTERM', () => stop.abort());
+ * process.exitCode = await runRslServer(
+ *   StoreService,
+ *   {
+ *     serviceFile: 'Solo.IronRSLStore.service.txt',
+ *     privateKeyFile: 'Solo.IronRSLStore.server1.private.txt',
+ *     options: ['data=solo-data'],
+ *   },
+ *   {
+ *     stdout: process.stdout,
+ *     stderr: process.stderr,
+ *     signal: stop.signal,
+ *     onReady: () => stop.abort(), // Without this line, it keeps serving.
+ *   },
+ * );
  */
 export async function runRslServer(
   serviceClass: ServiceClass,

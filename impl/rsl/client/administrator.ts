@@ -1,14 +1,4 @@
-/**
- * # An administrator of a replicated service
- *
- *     const key = readCredentials('MyKV.IronRSLKV.admin1.private.txt');
- *     const administrator = await RslAdministrator.connect('MyKV.IronRSLKV.service.txt', { key });
- *     await administrator.change({ leaving: 0 });
- *     administrator.close();
- *
- * Shows the service's members, and changes them while it runs. If the program exits during a change, requesting the
- * same change again resumes it.
- */
+/** # An administrator of a replicated service */
 import { type AdministratorOptions, requireAdministrator } from '../../client/caller.ts';
 import { UsageError } from '../../commandLine/usageError.ts';
 import { parse, u64 } from '../../framework/marshal.ts';
@@ -31,6 +21,24 @@ import { ImpossibleMembersError } from './memberSteps.ts';
 
 const TIMEOUT_MS = 10_000;
 
+/**
+ * Adds, removes and replaces the servers of a replicated service.
+ *
+ * Shows the service's members, and changes them while it runs. If the program exits during a change, requesting the
+ * same change again resumes it.
+ *
+ * @example
+ * const serviceFile = 'Shop.IronRSLStore.service.txt';
+ * const key = readCredentials('Shop.IronRSLStore.admin1.private.txt');
+ * const administrator = await RslAdministrator.connect(serviceFile, { key });
+ * const { members } = await administrator.change(
+ *   { leaving: 2 }, // server3
+ *   { timeout: 60_000, progress: ({ words }) => console.log(words) },
+ * );
+ * console.log(members?.voters);
+ * await administrator.saveService(serviceFile);
+ * administrator.close();
+ */
 export class RslAdministrator {
   /** The administrator's credentials. */
   readonly key: Credentials | undefined;
@@ -131,10 +139,12 @@ export class RslAdministrator {
     await this.#links.ask(encodeCommand(command), this.timeout);
   }
 
+  /** Reads the clock that times a change, in milliseconds. */
   now(): number {
     return systemTimers.now();
   }
 
+  /** Waits for this many milliseconds. */
   pause(ms: number): Promise<void> {
     return new Promise((resolve) => void systemTimers.after(ms, resolve));
   }

@@ -27,11 +27,11 @@ export interface MemberAdmin {
   pause(ms: number): Promise<void>;
 }
 
-/** The server that joins, and the one that leaves. */
+/** The server that joins, and the one that leaves. See the example of {@link RslAdministrator}. */
 export interface MemberChange {
   /** The server to add. Its `number` is its index. */
   readonly joining?: ServerIdentity | undefined;
-  /** The index of the server to remove. */
+  /** The index of the server to remove, counted from 0. */
   readonly leaving?: number | undefined;
 }
 
@@ -43,12 +43,15 @@ export interface ChangeProgress {
   readonly survey: MemberSurvey;
 }
 
+/** The options of {@link RslAdministrator.change}. See the example of {@link RslAdministrator}. */
 export interface ChangeOptions {
+  /** Called while the change waits, with the reason as a sentence (`words`) and the latest status poll (`survey`). */
   readonly progress?: ((progress: ChangeProgress) => void) | undefined;
   /** How long to wait without progress before giving up, in milliseconds. Default: 600,000. */
   readonly patience?: number | undefined;
   /** How long to wait for an up-to-date majority, in milliseconds. Default: 10,000. */
   readonly timeout?: number | undefined;
+  /** Stops waiting. Requesting the same change again resumes it. */
   readonly signal?: AbortSignal | undefined;
 }
 

@@ -1,10 +1,6 @@
 /**
  * # A client of a replicated counter
  *
- *     const counter = await CounterClient.connect('MyCounter.IronRSLCounter.service.txt');
- *     const count = await counter.increment();
- *     counter.close();
- *
  * Follows src/IronRSLCounterClient of IronFleet.
  */
 
@@ -20,14 +16,24 @@ export const INCREMENT = new Uint8Array(8);
 export const readCount = (reply: Uint8Array): bigint | undefined =>
   reply.length === 8 ? u64Exact.read({ bytes: reply, at: 0 }) : undefined;
 
+/**
+ * A client of the replicated counter, the service type `IronRSLCounter`.
+ *
+ * @example
+ * const counter = await CounterClient.connect('My.IronRSLCounter.service.txt');
+ * console.log(await counter.increment());
+ * counter.close();
+ */
 export class CounterClient {
+  /** The underlying connection, which has the counters and knows the leader. */
   readonly client: RslClient;
 
+  /** Wraps a connected client. */
   constructor(client: RslClient) {
     this.client = client;
   }
 
-  /** As {@link RslClient.connect}. */
+  /** Connects as {@link RslClient.connect} does. */
   static async connect(
     service: Parameters<typeof RslClient.connect>[0],
     options?: ConnectOptions,
@@ -45,6 +51,7 @@ export class CounterClient {
     );
   }
 
+  /** Closes all connections. Pending requests fail. */
   close(): void {
     this.client.close();
   }

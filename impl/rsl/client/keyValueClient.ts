@@ -1,14 +1,4 @@
-/**
- * # A client of a replicated key-value store
- *
- *     const store = await KvClient.connect('MyKV.IronRSLKV.service.txt');
- *     await store.set('colour', 'blue');
- *     const colour = await store.get('colour');
- *     store.close();
- *
- * Keys and values are text, passed as strings or as UTF-8 bytes. See `impl/client/errors.ts` for the errors that any
- * request may throw.
- */
+/** # A client of a replicated key-value store */
 import type { Text } from '../../apps/messages.ts';
 import {
   FateUnknownError,
@@ -25,14 +15,28 @@ import {
   setRequest,
 } from './keyValueMessages.ts';
 
+/**
+ * A client of IronFleet's original key-value service, the service type `IronRSLKV`. Prefer {@link StoreClient} unless
+ * you need that type.
+ *
+ * Keys and values are text, passed as strings or as UTF-8 bytes. Any request may throw a {@link RequestError}.
+ *
+ * @example
+ * const store = await KvClient.connect('My.IronRSLKV.service.txt');
+ * await store.set('colour', 'blue');
+ * console.log(await store.get('colour'));
+ * store.close();
+ */
 export class KvClient {
+  /** The underlying connection, which has the counters and knows the leader. */
   readonly client: RslClient;
 
+  /** Wraps a connected client. */
   constructor(client: RslClient) {
     this.client = client;
   }
 
-  /** As {@link RslClient.connect}. */
+  /** Connects as {@link RslClient.connect} does. */
   static async connect(
     service: Parameters<typeof RslClient.connect>[0],
     options?: ConnectOptions,
@@ -78,6 +82,7 @@ export class KvClient {
     throw unexpected('delete', reply);
   }
 
+  /** Closes all connections. Pending requests fail. */
   close(): void {
     this.client.close();
   }

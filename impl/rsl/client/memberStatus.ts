@@ -49,11 +49,11 @@ export interface ServerReport {
   readonly lagMs: number;
 }
 
-/** The result of a status poll. */
+/** The result of a status poll. See the example of {@link RslAdministrator}. */
 export interface MemberSurvey {
   /** The newest service file. */
   readonly service: ServiceIdentity;
-  /** The latest configuration, if any server reported one. */
+  /** The latest configuration, if any server reported one. Its `voters` and `learners` are indices of servers. */
   readonly members: ReportedConfiguration | undefined;
   /** The options that must be equal on all servers, if any server reported them. */
   readonly parameters: NamedParameters | undefined;

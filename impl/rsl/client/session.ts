@@ -48,15 +48,19 @@ interface Link {
 
 /** Totals since the session started. */
 export interface SessionCounters {
+  /** Replies that answered a request in flight. */
   replies: number;
   /** Replies to requests that were already answered or abandoned. */
   repeatedReplies: number;
+  /** Messages from servers that could not be decoded. */
   malformedReplies: number;
   /** How often requests were resent to all servers because no reply had arrived. */
   retries: number;
   /** Transmissions of a request after its first. */
   resent: number;
+  /** Requests that failed with a timeout. */
   timeouts: number;
+  /** Requests that failed because a later one was answered and their own reply did not arrive. */
   overtaken: number;
   /** Connections that broke, or were replaced because all servers were silent. */
   connectionsLost: number;

@@ -1,21 +1,4 @@
-/**
- * # An administrator of a sharded hash table
- *
- *     const administrator = await ShtAdministrator.connect('MyTable.IronSHT.service.txt');
- *     const { segments } = await administrator.survey();
- *     await administrator.arrange([{ range: { low: 0n, high: 1000n }, recipient: 2 }]);
- *     administrator.close();
- *
- * Finds out where keys are, and moves them. It sends a shard command to each host that owns some of the keys, then
- * polls until they have arrived. The program may exit early, because hosts finish their commands by themselves.
- * Repeating a move is safe, however far it got.
- *
- * An administrator's key persists, and so do the sequence numbers that hosts keep for it. A session with such a key
- * therefore starts by fetching them. Two programs must not use the same key concurrently.
- *
- * Hosts in compatible mode do not report their keys, so they can be neither polled nor rebalanced. Use
- * {@link ShtAdministrator.moveAsOriginal} to move their keys.
- */
+/** # An administrator of a sharded hash table */
 import { type AdministratorOptions, requireAdministrator } from '../../client/caller.ts';
 import { nonce } from '../../framework/nonce.ts';
 import {
@@ -60,7 +43,29 @@ const POLL_INTERVAL_MS = 50;
 /** After this many inconsistent status polls, a move in progress is no longer a plausible cause. */
 const MAX_POLL_ATTEMPTS = 40;
 
+/**
+ * An administrator of the sharded hash table.
+ *
+ * Finds out where keys are, and moves them. It sends a shard command to each host that owns some of the keys, then
+ * polls until they have arrived. The program may exit early, because hosts finish their commands by themselves.
+ * Repeating a move is safe, however far it got.
+ *
+ * An administrator's key persists, and so do the sequence numbers that hosts keep for it. A session with such a key
+ * therefore starts by fetching them. Two programs must not use the same key concurrently.
+ *
+ * Hosts in compatible mode do not report their keys, so they can be neither polled nor rebalanced. Use
+ * {@link ShtAdministrator.moveAsOriginal} to move their keys.
+ *
+ * @example
+ * const administrator = await ShtAdministrator.connect('My.IronSHT.service.txt');
+ * await administrator.arrange([{ range: { low: 0n, high: 1000n }, recipient: 1 }], {
+ *   progress: ({ keysLeft }) => console.log(`${keysLeft} keys left`),
+ * });
+ * console.log((await administrator.survey()).segments);
+ * administrator.close();
+ */
 export class ShtAdministrator {
+  /** The contents of the service file. */
   readonly service: ServiceIdentity;
   readonly #hosts: ShtHosts;
   readonly #timeout: number;
@@ -212,14 +217,17 @@ export class ShtAdministrator {
     throw new TypeError(`The recipient must be the number of a host, from 0 to ${last}`);
   }
 
+  /** Returns the name of the host with this index, for messages. */
   nameOf(host: number): string {
     return this.service.servers[host]?.friendlyName ?? `${host}`;
   }
 
+  /** Reads the clock that times a move, in milliseconds. */
   now(): number {
     return this.#hosts.timers.now();
   }
 
+  /** Waits for this many milliseconds. */
   pause(ms: number): Promise<void> {
     return new Promise((resolve) => void this.#hosts.timers.after(ms, resolve));
   }

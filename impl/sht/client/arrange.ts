@@ -26,20 +26,25 @@ export interface MoveProgress {
   readonly keysToMove: number;
 }
 
+/** The options for moving keys between hosts. See the example of {@link ShtAdministrator}. */
 export interface ArrangeOptions {
+  /** Called after each round, with the estimates `keysLeft` and `keysToMove`. */
   readonly progress?: ((progress: MoveProgress) => void) | undefined;
   /** How long to wait without progress before failing, in milliseconds. Default: 30,000. */
   readonly patience?: number | undefined;
+  /** Stops waiting. Hosts still finish the commands that they have accepted. */
   readonly signal?: AbortSignal | undefined;
 }
 
 /** The result of {@link arrange}. */
 export interface Arrangement {
+  /** The ranges, each with the host that it was assigned to. */
   readonly targets: readonly MoveTarget[];
   /** The final owners of all keys. */
   readonly survey: KeyLayout;
   /** The estimated number of keys moved. */
   readonly moved: number;
+  /** How long the move took. */
   readonly tookMs: number;
   /** True if no key needed to move. */
   readonly wasNothing: boolean;

@@ -60,17 +60,21 @@ type Stage = 'numbers' | 'nonce' | 'open';
 
 /** All counters are totals since the client started. */
 export const zeroCounters = () => ({
+  /** Answers received from hosts, without duplicates. */
   answers: 0,
   /** Answers that matched no request. Included in `answers`. */
   strays: 0,
+  /** Answers that had already arrived. */
   repeatedAnswers: 0,
   /** Answers that arrived out of order. */
   gaps: 0,
+  /** Messages and answers that were invalid. */
   malformed: 0,
   /** Retries after a timeout or a missing answer. */
   retries: 0,
   /** Retransmitted requests. */
   resent: 0,
+  /** Connections that broke. */
   connectionsLost: 0,
 });
 

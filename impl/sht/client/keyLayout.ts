@@ -27,9 +27,14 @@ export interface Segment extends KeyRange {
   readonly owner: number | undefined;
 }
 
+/** Which host owns which keys. */
 export interface KeyLayout {
+  /** The report of each host, with its number of `keys` and the ranges that are its `own`. */
   readonly hosts: readonly HostReport[];
-  /** All keys, in order, without gaps. Neighbours have different owners. */
+  /**
+   * All keys, in order, without gaps. Neighbours have different owners. Each segment has `low`, `high` and the index of
+   * its `owner`, which is `undefined` in transit.
+   */
   readonly segments: readonly Segment[];
 }
 
@@ -113,6 +118,7 @@ export function intersection(a: KeyRange, b: KeyRange): KeyRange | undefined {
 
 /** A range and the host that should own it. */
 export interface MoveTarget {
+  /** The keys from `low` up to, but not including, `high`. */
   readonly range: KeyRange;
   /** The host's index. */
   readonly recipient: number;

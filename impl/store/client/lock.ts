@@ -23,6 +23,7 @@ import type { SubmitOptions } from '../../rsl/client/client.ts';
 import { errorOf, type StoreRequests } from './storeRequests.ts';
 import type { Watches } from './storeWatch.ts';
 
+/** The options of {@link StoreClient.lock} and {@link StoreClient.tryLock}. See the example of {@link StoreLock}. */
 export interface LockOptions {
   /** How long the lock outlives a crashed or partitioned holder, in milliseconds. Default: 10,000. Minimum: 100. */
   readonly ttl?: number | undefined;
@@ -60,6 +61,22 @@ export const holderValue = (value: Buffer): Buffer => value.subarray(ID_LENGTH);
 /** A reading of both clocks, because the monotonic one stops while the machine is suspended. */
 type Timestamp = readonly [monotonic: number, wall: number];
 
+/**
+ * A distributed lock with a fencing token, as {@link StoreClient.lock} returns it. It is renewed until it is released
+ * or lost. The holder relies on 90 % of the time to live since its last renewal, which allows for clocks whose speeds
+ * differ by 10 %.
+ *
+ * @example
+ * const store = await StoreClient.connect('My.IronRSLStore.service.txt');
+ * const lock = await store.lock('report', { ttl: 30_000, value: 'worker1' });
+ * try {
+ *   lock.signal.throwIfAborted();
+ *   console.log(`Writing the report with the fencing token ${lock.token}`);
+ * } finally {
+ *   await lock.release();
+ * }
+ * store.close();
+ */
 export class StoreLock {
   #token = 0;
   readonly #requests: StoreRequests;
@@ -77,7 +94,9 @@ export class StoreLock {
     this.#ttl = ttl;
   }
 
-  /** Acquires a lock. If it is held, waits using `watches`, or returns `undefined` if `watches` is omitted. */
+  /**
+   * @internal Acquires a lock. If it is held, waits using `watches`, or returns `undefined` if `watches` is omitted.
+   */
   static async take(
     requests: StoreRequests,
     key: Text,
@@ -104,7 +123,10 @@ export class StoreLock {
     return lock;
   }
 
-  /** The fencing token. Pass it to each protected resource, which must reject a token lower than one it has seen. */
+  /**
+   * The fencing token. Pass it to each protected resource, which must reject a token lower than one it has seen. Every
+   * holder has a higher token than those before. Store it in 64 bits.
+   */
   get token(): number {
     return this.#token;
   }
@@ -116,7 +138,7 @@ export class StoreLock {
     return this.#lost.signal;
   }
 
-  /** Reads the clocks, so it is correct even just after the process was paused. */
+  /** Whether the lock is still held. Reads the clocks, so it is correct even just after the process was paused. */
   get isHeld(): boolean {
     return !this.signal.aborted;
   }

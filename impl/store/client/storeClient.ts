@@ -1,16 +1,4 @@
-/**
- * # A client of a replicated store
- *
- *     const store = await StoreClient.connect('My.IronRSLStore.service.txt');
- *     await store.set('colour', 'blue');
- *     const colour = await store.get('colour');
- *     const isChanged = await store.compareAndSet('colour', colour, 'red');
- *     for await (const [key, value] of store.list({ prefix: 'col' })) console.log(`${key}: ${value}`);
- *     store.close();
- *
- * Keys and values are bytes; strings are encoded as UTF-8. They are returned as Buffers that are views of the reply.
- * See `impl/client/errors.ts` for the errors that any request may throw.
- */
+/** # A client of a replicated store */
 import { MAX_TTL } from '../../../spec/apps/storeMessages.ts';
 import type { Text } from '../../apps/messages.ts';
 import {
@@ -31,8 +19,12 @@ import { type StoreChange, Watches, type WatchOptions } from './storeWatch.ts';
 
 export { OperationFailedError } from './storeRequests.ts';
 
+/** The options of a request that sets a key. */
 export interface SetOptions extends SubmitOptions {
-  /** The key expires after this many milliseconds. If omitted, any existing time to live is removed. */
+  /**
+   * The key expires after this many milliseconds, from 1 ms to a hundred years. If omitted, any existing time to live
+   * is removed.
+   */
   readonly ttl?: number | undefined;
 }
 
@@ -53,8 +45,11 @@ export type TransactionOutcome<
 
 /** Selects the keys that start with `prefix` and satisfy `from ≤ key < to`. */
 export interface ListOptions {
+  /** The prefix of the keys. Default: all keys. */
   readonly prefix?: Text | undefined;
+  /** The lower bound, which is included. */
   readonly from?: Text | undefined;
+  /** The upper bound, which is excluded. */
   readonly to?: Text | undefined;
   /** Leaves the values empty. */
   readonly keysOnly?: boolean | undefined;
@@ -62,19 +57,36 @@ export interface ListOptions {
   readonly limit?: number | undefined;
 }
 
+/**
+ * A client of the replicated key-value store, the service type `IronRSLStore`. Reads and writes are linearizable.
+ *
+ * Keys and values are bytes; strings are encoded as UTF-8. They are returned as Buffers that are views of the reply.
+ * Any request may throw a {@link RequestError}.
+ *
+ * @example
+ * const store = await StoreClient.connect('My.IronRSLStore.service.txt');
+ * await store.set('colour', 'blue');
+ * await store.set('session/7', 'open', { ttl: 30_000 });
+ * await store.compareAndSet('colour', await store.get('colour'), 'red');
+ * for await (const [key, value] of store.list({ prefix: 'col' })) {
+ *   console.log(`${key}: ${value}`);
+ * }
+ * store.close();
+ */
 export class StoreClient {
+  /** The underlying connection, which has the counters and knows the leader. */
   readonly client: RslClient;
   readonly #requests: StoreRequests;
   readonly #watches: Watches;
 
-  /** `user` is for servers only: requests then have the rights of the user with that key. */
+  /** Wraps a connected client. `user` is for servers only: requests then have the rights of the user with that key. */
   constructor(client: RslClient, user?: Text) {
     this.client = client;
     this.#requests = new StoreRequests(client, user);
     this.#watches = new Watches(this.#requests);
   }
 
-  /** As {@link RslClient.connect}. Also throws a UsageError if the service is not a store. */
+  /** Connects as {@link RslClient.connect} does. Also throws a UsageError if the service is not a store. */
   static async connect(
     service: Parameters<typeof RslClient.connect>[0],
     options?: ConnectOptions,
@@ -114,7 +126,7 @@ export class StoreClient {
     return this.#setIf([], key, value, options).then(() => undefined);
   }
 
-  /** Sets a key's time to live, in milliseconds. Returns true if the key exists. */
+  /** Sets a key's time to live, in milliseconds from this request on. Returns true if the key exists. */
   async expire(key: Text, ttl: number, options?: SubmitOptions): Promise<boolean> {
     return this.execute({ type: 'expire', key, ttl: checkedTtl(ttl) }, options);
   }
@@ -175,7 +187,19 @@ export class StoreClient {
 
   /**
    * Atomically executes `operations` if all conditions hold, and `otherwise` if not. If an operation fails, none takes
-   * effect, and an {@link OperationFailedError} is thrown.
+   * effect, and an {@link OperationFailedError} is thrown. `conditions` is a list of {@link Condition}.
+   *
+   * @example
+   * const store = await StoreClient.connect('My.IronRSLStore.service.txt');
+   * const outcome = await store.transaction({
+   *   conditions: [{ type: 'missing', key: 'order/7' }],
+   *   operations: [
+   *     { type: 'add', key: 'orders', amount: 1n },
+   *     { type: 'set', key: 'order/7', value: 'tea' },
+   *   ],
+   * });
+   * if (outcome.holds) console.log(`${outcome.results[0]} orders`);
+   * store.close();
    */
   async transaction<
     const Operations extends readonly StoreOperation[],
@@ -232,13 +256,18 @@ export class StoreClient {
 
   /**
    * Yields each change once and in order, despite server and connection failures. Throws a ChangesForgottenError if the
-   * reader has fallen so far behind that the store has discarded the next change, or if the store was restored.
+   * reader has fallen so far behind that the store has discarded the next change, or if the store was restored. The
+   * watch ends with `break`, with its `signal`, or when the client is closed.
    */
   watch(options: WatchOptions = {}): AsyncGenerator<StoreChange, void> {
     return this.#watches.watch(options);
   }
 
-  /** Waits for the lock whose key is `name`, and acquires it. The lock is renewed until it is released or lost. */
+  /**
+   * Waits for the lock whose key is `name`, and acquires it. The lock is renewed until it is released or lost. Waiting
+   * clients get it in no particular order. The user needs the right to write that one key, and nothing else should
+   * write to it.
+   */
   async lock(name: Text, options: LockOptions = {}): Promise<StoreLock> {
     return (await StoreLock.take(
       this.#requests,
@@ -259,7 +288,10 @@ export class StoreClient {
     return value && holderValue(value);
   }
 
-  /** Also ends all watches. Unreleased locks expire after their time to live. */
+  /**
+   * Closes all connections, which lets the program exit, and ends all watches. Unreleased locks expire after their time
+   * to live.
+   */
   close(): void {
     this.client.close();
   }

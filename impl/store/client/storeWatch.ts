@@ -19,8 +19,21 @@ import type { SubmitOptions } from '../../rsl/client/client.ts';
 import { POLL_MS } from '../../rsl/pollFrames.ts';
 import { errorOf, type StoreRequests } from './storeRequests.ts';
 
+/**
+ * The options of {@link StoreClient.watch}.
+ *
+ * @example
+ * const store = await StoreClient.connect('My.IronRSLStore.service.txt');
+ * const since = await store.revision();
+ * await store.set('config/mode', 'fast');
+ * for await (const change of store.watch({ prefix: 'config/', since })) {
+ *   console.log(change.revision, change.type, `${change.key}`, `${change.value}`);
+ *   break;
+ * }
+ * store.close();
+ */
 export interface WatchOptions {
-  /** Watches only the keys with this prefix. */
+  /** Watches only the keys with this prefix. The user needs the right to read all of them. */
   readonly prefix?: Text | undefined;
   /** Yields the changes after this revision. Default: the revision at the time of the call. */
   readonly since?: number | undefined;
@@ -28,11 +41,18 @@ export interface WatchOptions {
   readonly signal?: AbortSignal | undefined;
 }
 
+/**
+ * A change of one key, as a watch yields it. A transaction is several changes, and setting a time to live is none. See
+ * the example of {@link WatchOptions}.
+ */
 export interface StoreChange {
+  /** What happened to the key. */
   readonly type: 'set' | 'deleted' | 'expired';
+  /** One more than the revision of the store's previous change. Pass it as `since` to continue after this one. */
   readonly revision: number;
+  /** The key that changed. */
   readonly key: Buffer;
-  /** The value that was set, unless it is longer than 256 KiB. */
+  /** The value that was set. One of more than 256 KiB is omitted; read it with `get`. */
   readonly value?: Buffer;
 }
 

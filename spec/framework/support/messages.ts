@@ -12,8 +12,21 @@
 export type KeyField = 'number' | 'boolean' | 'string' | readonly [string, ...string[]];
 
 /**
- * The kind of a value. A list of words means one of these words. An object with the one key `list`, `set` or `map` is
- * a collection, of at most `max` elements; any other object is a record.
+ * Each field of a message declares its kind. An object with the one key `list`, `set` or `map` is a collection, and may
+ * also have `max`, which limits its size. Any other object is a record.
+ *
+ * | kind | example | value |
+ * | --- | --- | --- |
+ * | number, string, boolean | `term: 'number'` | `number`, `string`, `boolean` |
+ * | bytes | `command: 'bytes'` | `Uint8Array` |
+ * | enum | `outcome: ['commit', 'abort']` | one of these strings |
+ * | record | `last: { term: 'number', index: 'number' }` | an object with these fields |
+ * | list | `entries: { list: { term: 'number' }, max: 100 }` | an array |
+ * | set | `voters: { set: 'string' }` | `Set` |
+ * | map | `match: { map: ['string', 'number'] }` | `Map` |
+ * | optional field | `leader: { optional: 'string' }` | `undefined` if absent |
+ *
+ * The elements of a set and the keys of a map are numbers, strings, booleans or enums.
  */
 export type Field =
   | KeyField
@@ -68,7 +81,7 @@ type RecordOf<F> = { readonly [Name in Exclude<keyof F, OptionalKeys<F>>]: Field
     | undefined;
 };
 
-/** A message: an object with its `type` and its fields. */
+/** A message: an object with its `type` and its fields. See the example of {@link defineMessages}. */
 export type MessageOf<M, Type extends keyof M = keyof M> = {
   [T in Type]: { readonly type: T } & RecordOf<M[T]>;
 }[Type];

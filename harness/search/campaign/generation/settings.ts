@@ -63,14 +63,24 @@ export const flagOf = (name: string): string =>
 
 /** Values that a user can fix instead of having them generated. */
 export interface CampaignOptions<ServiceSettings = CampaignSettings> {
-  /** The number of hosts. */
+  /**
+   * The number of hosts.
+   * @example hosts: 5
+   */
   readonly hosts?: number | undefined;
   /** Restricts hosts to the behaviour of the original IronFleet. */
   readonly compatible?: boolean | undefined;
-  /** The maximum number of steps in a behaviour's fault phase. */
+  /**
+   * The maximum number of steps in a behaviour's fault phase. Default for a described system: 1,000.
+   * @example steps: 200
+   */
   readonly steps?: number | undefined;
   /** Also checks altered steps, to find invariants that detect none of them. */
   readonly wrongSteps?: boolean | undefined;
+  /**
+   * Fixes the values of these settings.
+   * @example settings: { quorum: 'all' }
+   */
   readonly settings?: ServiceSettings | undefined;
 }
 
