@@ -9,14 +9,18 @@ const linksOf = (path: string): readonly string[] => linksIn(path, PAGES.get(pat
 
 test('the README, the pages and the maps of folders stay short', () => {
   const maxWords = (path: string) => (path === 'README.md' ? 900 : isInManual(path) ? 1_200 : 160);
-  const long = [...WRITTEN_PAGES].filter(([path, text]) => text.split(/\s+/).length > maxWords(path));
+  const long = [...WRITTEN_PAGES].filter(
+    ([path, text]) => text.split(/\s+/).length > maxWords(path),
+  );
   expect(long.map(([path]) => path)).toEqual([]);
 });
 
 test('every written page is within two links of the README', () => {
   const first = linksOf('README.md');
   const near = new Set([...first, ...first.flatMap(linksOf)]);
-  expect([...WRITTEN_PAGES.keys()].filter((path) => isInManual(path) && !near.has(path))).toEqual([]);
+  expect([...WRITTEN_PAGES.keys()].filter((path) => isInManual(path) && !near.has(path))).toEqual(
+    [],
+  );
 });
 
 test('every code block is checked, or says why not', () => {

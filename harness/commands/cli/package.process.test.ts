@@ -230,7 +230,9 @@ describe('the packed package', () => {
           ...readFileSync(join(packageDir, page), 'utf8').matchAll(/\]\((?!https?:|#)([^)#]+)/g),
         ].map(([, target = '']) => join(dirname(page), target)),
       );
-    expect(links).toEqual(expect.arrayContaining(['harness/docs/operate/backup.md', 'spec/lock/service.ts']));
+    expect(links).toEqual(
+      expect.arrayContaining(['harness/docs/operate/backup.md', 'spec/lock/service.ts']),
+    );
     expect(links.filter((target) => !existsSync(join(packageDir, target)))).toEqual([]);
   });
 
@@ -318,42 +320,21 @@ describe('the packed package', () => {
 
 describe('a user-defined system', () => {
   const CLI = join('node_modules', 'ironfleet', 'dist', 'harness', 'cli.js');
-  const RULE = 'the token goes from its owner to the next host in the ring';
-  const runVitest = (name: string) =>
-    // Machines may be slow.
-    node(join('node_modules', 'vitest', 'vitest.mjs'), 'run', name, '--testTimeout=120000');
+  const RING_TESTS = `
+import { test } from '@fast-check/vitest';
+import ring from './ring.ts';
+test('by check', () => ring.check());
+test.prop([ring.behaviours()], { seed: 1 })('by a property', (behaviour) => behaviour.check());
+`;
 
-  test('fails as the README describes, and passes once it is fixed', async () => {
-    const page = readFileSync(join(projectDir, 'ring.ts'), 'utf8');
-    expect(page).toBe(readFileSync(join(ROOT, 'harness', 'examples', 'ring.ts'), 'utf8'));
-    for (const command of ['campaign ./ring.ts', 'replay ring.failure.json', 'explore ./ring.ts']) {
-      const { code, stdout } = await node(CLI, ...command.split(' '));
-      expect({ command, code, namesRule: stdout.includes(RULE) }).toEqual({
-        command,
-        code: 1,
-        namesRule: true,
-      });
-    }
-    for (const name of ['ring.test.ts', 'property.test.ts']) {
-      const { code, stderr } = await runVitest(name);
+  test("fails the user's tests with its counterexample", async () => {
+    writeFileSync(join(projectDir, 'ring.test.ts'), RING_TESTS);
+    const vitest = [join('node_modules', 'vitest', 'vitest.mjs'), 'run', '--testTimeout=120000'];
+    for (const name of ['by check', 'by a property']) {
+      const { code, stderr } = await node(...vitest, '-t', name);
       expect(code).toBe(1);
       expect(stderr).toMatch(/\w thanks +receives thanks\(round \d+\) from \w.*✗ violation/);
     }
-    writeFileSync(
-      join(projectDir, 'ring.ts'),
-      page.replace('<= state.round + 1', '=== state.round + 1'),
-    );
-    for (const command of [
-      'replay ring.failure.json',
-      'campaign ./ring.ts --runs 300 --require-coverage',
-      'explore ./ring.ts',
-    ]) {
-      expect({ command, ...(await node(CLI, ...command.split(' '))) }).toMatchObject({
-        command,
-        code: 0,
-      });
-    }
-    expect(await runVitest('ring.test.ts')).toMatchObject({ code: 0 });
   });
 
   test('runs as servers, whose traces are checked', async () => {

@@ -46,4 +46,6 @@ test.each([
   ['needs a reason', ['sh skip\nfalse']],
   ['Unknown attribute', ['sh exti=1\ntrue']],
   ['has no command', ['console\nGREEN']],
-])('reports a block with "%s"', (message, blocks) => expect(run(...blocks)).rejects.toThrow(message));
+])('reports a block with "%s"', (message, blocks) =>
+  expect(run(...blocks)).rejects.toThrow(message),
+);
