@@ -6,7 +6,7 @@
 import { join } from 'node:path';
 import { ROOT } from './sources.ts';
 
-const STEP_FOLDER = join(ROOT, 'harness', 'docs', 'step');
+const STEP_FOLDER = join(ROOT, 'harness', 'docs', 'site', 'step');
 
 export const browserShims = () => ({
   name: 'ironfleet-in-browser',

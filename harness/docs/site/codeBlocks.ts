@@ -1,17 +1,5 @@
 /** # Renders the manual's code blocks, whose attributes are meant for the test that runs them */
-
-/** The part of markdown-it that the site uses. */
-export interface Markdown {
-  render(text: string, page: object): string;
-  readonly utils: { escapeHtml(text: string): string };
-  readonly renderer: { readonly rules: Record<string, RenderRule> };
-}
-
-type RenderRule = (
-  tokens: readonly { info: string; readonly content: string }[],
-  index: number,
-  ...rest: unknown[]
-) => string;
+import type { Markdown } from './markdownIt.ts';
 
 export function codeBlocks({ renderer: { rules }, utils }: Markdown): void {
   const { fence } = rules;

@@ -4,7 +4,9 @@ import { anchorOf } from './anchors.ts';
 import { browserShims } from './browserShims.ts';
 import { codeBlocks } from './codeBlocks.ts';
 import { type CodeLinks, colours, linkTransformer } from './highlighting.ts';
+import type { Markdown } from './markdownIt.ts';
 import { search } from './search.ts';
+import { stackedTables } from './tables.ts';
 
 /** The part of the configuration that is derived from the pages. */
 export interface SiteData {
@@ -29,6 +31,8 @@ export const siteConfig = ({ base, sidebar, code }: SiteData) => ({
   head: [['link', { rel: 'icon', href: 'data:,' }]],
   srcDir: 'pages',
   outDir: 'site',
+  // Otherwise every page would embed the sidebar's data.
+  metaChunk: true,
   // No theme switch: the stylesheet follows the system's colour scheme.
   appearance: false,
   vue: {
@@ -39,7 +43,10 @@ export const siteConfig = ({ base, sidebar, code }: SiteData) => ({
   markdown: {
     theme: colours,
     codeTransformers: [linkTransformer(code)],
-    config: codeBlocks,
+    config: (markdown: Markdown) => {
+      codeBlocks(markdown);
+      stackedTables(markdown);
+    },
     anchor: { slugify: anchorOf },
   },
   // The search index is one large chunk, but it is loaded on demand.

@@ -3,7 +3,7 @@
  *
  * VitePress sends the functions under `miniSearch` to the browser as text, so they cannot use other definitions.
  */
-import type { Markdown } from './codeBlocks.ts';
+import type { Markdown } from './markdownIt.ts';
 
 const miniSearch = {
   options: {

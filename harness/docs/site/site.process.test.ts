@@ -109,7 +109,7 @@ test('code lines are not clipped, and the menu works without scripts', async () 
   const plain = await open('protocol/rsl/proposer.html', { ...PHONE, javaScriptEnabled: false });
   await plain.getByRole('link', { name: 'Menu' }).click();
   const { y = -1 } =
-    (await plain.getByRole('link', { name: 'The lock service' }).boundingBox()) ?? {};
+    (await plain.getByRole('link', { name: 'Your first model' }).boundingBox()) ?? {};
   expect(y).toBeGreaterThan(0);
   expect(y).toBeLessThan(1_500);
 });
@@ -121,6 +121,29 @@ test('the lock can be stepped, and the search finds definitions', async () => {
   await page.getByRole('searchbox').fill('quorumCheckpoint');
   await page.getByRole('option', { name: 'quorumCheckpoint' }).first().click();
   await page.waitForURL(/protocol\/rsl\/acceptor\.html#quorumCheckpoint$/);
+});
+
+test('the home page leads to a tutorial, whose commands are copied without their output', async () => {
+  const page = await open('', { permissions: ['clipboard-read', 'clipboard-write'] });
+  await page.getByLabel('Tutorials').getByText('Your first model').click();
+  expect(await page.locator('.file-name').first().textContent()).toMatch(/^\w+\.ts$/);
+  await page.getByTitle('Copy the commands').first().click();
+  const [, command] = /^\$ (.+)/m.exec(read('harness/docs/start/first-model.md')) ?? [];
+  expect(await page.evaluate(() => navigator.clipboard.readText())).toBe(command);
+});
+
+test('the best search result for an option, an error or a line of output is in the manual', async () => {
+  const page = await open('', PHONE);
+  await page.getByRole('button', { name: 'Search' }).click();
+  const best = page.locator('.result').first();
+  for (const query of [
+    ...['--require-coverage', 'storebytes', 'ChangesForgottenError', 'data='],
+    ...['Another process uses the data folder', 'server1 is killed'],
+  ]) {
+    await page.getByRole('searchbox').fill(query);
+    const link = await best.filter({ hasText: query }).getAttribute('href');
+    expect(link, query).toMatch(/^\/(?:start|check|operate|develop|reference)\//);
+  }
 });
 
 test('a port in use is reported, and Ctrl-C stops the server', async () => {
