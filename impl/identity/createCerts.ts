@@ -53,7 +53,7 @@ export interface CreateCertsContext {
  * @example
  * await createCerts(
  *   ['name=My', 'type=IronRSLStore', 'outputdir=certs', 'addr1=127.0.0.1', 'port1=4001'],
- *   { now: new Date(), print: console.log },
+ *   { now: new Date(), print: console.log, keyBits: 2048 },
  * );
  */
 export async function createCerts(

@@ -1,5 +1,6 @@
 import { expect, test } from 'vitest';
-import { currentExports, ENTRY_POINTS } from '../../../testing/packageExports.ts';
+import { exportedNames } from '../../../released/exportedNames.ts';
+import { ENTRY_POINTS } from '../../../testing/packageExports.ts';
 import type { Member } from './members.ts';
 import { type Api, type Entry, readApi, readSource } from './readApi.ts';
 
@@ -38,10 +39,11 @@ test('every export, public member and part of a description is documented', () =
 });
 
 test('the reference has the exports of the built package', () => {
-  const [{ entries }, built] = [readApi(), currentExports()];
-  for (const path of ENTRY_POINTS.keys()) {
+  const { entries } = readApi();
+  for (const [path, file] of ENTRY_POINTS) {
+    const built = exportedNames(file.replace(/js$/, 'd.ts'));
     const documented = entries.filter(({ importPaths }) => importPaths.includes(path));
-    expect(new Set(documented.map(({ name }) => name))).toEqual(new Set(built.get(path)?.keys()));
+    expect(new Set(documented.map(({ name }) => name))).toEqual(new Set(built.keys()));
   }
 });
 
@@ -66,7 +68,7 @@ test.each([
   ],
   [
     'impl/store/client/lock.ts',
-    /@example/,
+    /@example(?=\s+\* const store)/,
     '',
     ['StoreLock has no @example', 'LockOptions has no @example'],
   ],

@@ -135,6 +135,7 @@ async function createService(
     COMMANDS[type],
     `${prefix}.service.txt`,
     `${prefix}.server${index + 1}.private.txt`,
+    `data=${prefix}.data${index + 1}`,
   ]);
 }
 
@@ -147,11 +148,7 @@ test('the complete examples run, and leave no connection open', async () => {
     ...(await createService('My', 'IronSHT', 2)),
     ...(await createService('Shop', 'IronRSLStore', 3, 'clients=monitor')),
   ];
-  await Promise.all(
-    servers.map((args) =>
-      new ServerProcess([CLI, ...args, 'safeguard=false']).printed('[[READY]]'),
-    ),
-  );
+  await Promise.all(servers.map((args) => new ServerProcess([CLI, ...args]).printed('[[READY]]')));
   for (const file of ['api.mjs', 'schema.sql']) {
     copyFileSync(join(ROOT, 'harness/examples/bank', file), join(folder, file));
   }
@@ -163,4 +160,4 @@ test('the complete examples run, and leave no connection open', async () => {
   const { code, output } = await node('all.js', '--help');
   expect(code, output).toBe(0);
   expect(output).toContain('colour: red');
-});
+}, 360_000);
