@@ -3,14 +3,14 @@ import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import { NAMED_SYSTEMS } from '../../registry/registry.ts';
-import { PAGES, ROOT } from '../../testing/pages.ts';
+import { ROOT, WRITTEN_PAGES } from '../../testing/pages.ts';
 import { ironfleet as asProcess } from '../../testing/serverProcess.ts';
 import { ironfleet } from '../../testing/servers/commandLine.ts';
 
 const GROUPS = ['data', 'kv', 'rsl-admin', 'sht', 'sht-admin'];
 
 /** The words after `ironfleet` on a line or in inline code. A backslash continues a line. */
-const documented = [...PAGES].flatMap(([page, text]) =>
+const documented = [...WRITTEN_PAGES].flatMap(([page, text]) =>
   [...text.replace(/\\\n\s*/g, '').matchAll(/(?:^ *|`|npx |\/)ironfleet ([a-z][^`\n#]*)/gm)].map(
     ([, command = '']) => ({ page, words: command.trim().split(/\s+/) }),
   ),
