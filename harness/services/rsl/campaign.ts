@@ -1,4 +1,14 @@
-/** # Campaigns on the replicated service: settings and generated configurations */
+/**
+ * # Campaigns on the replicated service: settings and generated configurations
+ *
+ * Some behaviours have administrators that change the membership, chunked responses, or replicas that lag. In some,
+ * clients use the real client library over connections that break. Over a new connection the library must send
+ * immediately, in order, and only what that server's release accepts.
+ *
+ * A leader that is shutting down must hand over leadership, and a leader has one operation of a client in flight at a
+ * time. Before a snapshot replaces the records of a durable host, a new host recovers from them. Before each behaviour
+ * the application is checked alone, with long keys and values that differ in one byte, and reads from restored copies.
+ */
 import fc from 'fast-check';
 import { DEFAULT_STATE_BYTES } from '../../../impl/apps/service.ts';
 import {
