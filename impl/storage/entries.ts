@@ -19,6 +19,8 @@
  * Numbers are unsigned and little-endian. The first line is `ironfleet store ID, format 1, NAME`, with the `id` from
  * the manifest and the file's name. In a snapshot, `flushed` is the last batch that it covers. The bytes of a record
  * are defined by the service.
+ *
+ * A log may be padded with zeros after its last entry.
  */
 import { crc32 } from 'node:zlib';
 import { LONG_BYTES } from '../framework/allocate.ts';
