@@ -29,8 +29,10 @@ case $1 in
       case $name in
         -*) ;;
         *.tgz)
-          mkdir node_modules/ironfleet
-          tar -xzf "$name" --strip-components=1 -C node_modules/ironfleet
+          [ -f "$name" ] || { echo "There is no file $name"; exit 1; }
+          # Unpacking thousands of files is slow, so take them from the previous page.
+          mv ../project-*/node_modules/ironfleet node_modules 2> /dev/null ||
+            { tar -xzf "$name" -C node_modules && mv node_modules/{package,ironfleet}; }
           ln -s ../ironfleet/dist/harness/cli.js node_modules/.bin/ironfleet
           npm install $DEPENDENCIES ;;
         *) link "$name" ;;
@@ -52,6 +54,7 @@ cd source
 npm pkg delete scripts workspaces
 PATH=\${PATH#*:} npm pack --loglevel=error --pack-destination=../ironfleet
 cd ../ironfleet
+rm -r ../source
 tar -xzf ironfleet-*.tgz --strip-components=1
 npm ci`;
 
