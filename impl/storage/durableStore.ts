@@ -4,6 +4,9 @@
  * Implements a host's {@link Storage} on a disk: write-ahead logs, and periodic snapshots that replace the records
  * before them. It is opened at each start, and `recover` restores the host's state.
  *
+ * A snapshot is due when the logs are longer than both `longLogBytes` and the last snapshot. The logs that it replaces
+ * are deleted, so a folder does not grow while clients overwrite the same data.
+ *
  * Any disk error is fatal. The store stops writing and reports the error once, through `onFailure` or as an exception
  * from `write`.
  */

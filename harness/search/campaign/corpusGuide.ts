@@ -4,6 +4,7 @@
  * For each cell of the coverage map, records a behaviour that reached it and the number of batches that did. The
  * behaviours from earlier campaigns are divided among the first batches, which rerun them. Later batches vary them,
  * using the same configuration and faults with another seed. This reaches more new states than fresh behaviours alone.
+ * It finds bugs no sooner, though, and variations that keep a prefix of the schedule find them later.
  */
 import { Random } from '../../simulation/random.ts';
 import type { TestCase } from './services.ts';

@@ -22,19 +22,8 @@ export interface AnomalyTrialResult {
   readonly fatalGaps: string;
 }
 
-/** `onFound` is called before shrinking begins. */
-export function runTrial(
-  system: AnomalySystem,
-  seed: number,
-  runs: number,
-  onFound?: () => void,
-): AnomalyTrialResult {
-  let isFound = false;
-  const onShrink = (): void => {
-    if (!isFound) onFound?.();
-    isFound = true;
-  };
-  const { tally, failure } = runBatch(campaignAt(system), { options: {}, seed, runs, onShrink });
+export function runTrial(system: AnomalySystem, seed: number, runs: number): AnomalyTrialResult {
+  const { tally, failure } = runBatch(campaignAt(system), { options: {}, seed, runs });
   const fatalGaps = formatGaps(gapsIn(tally.exercised).filter(({ isFatal }) => isFatal));
   return { behaviours: tally.behaviours, failure, fatalGaps };
 }

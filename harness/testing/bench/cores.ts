@@ -1,31 +1,13 @@
-/**
- * # Scaling with more cores
- *
- * Estimates a service's throughput if each server had its own core. The estimate also works on fewer cores: it is the
- * inverse of the busiest server's CPU time per request. Clients are not counted, because they would run elsewhere.
- *
- * Requests to the replicated store go to the leader only; to all servers equally, which relay them to the leader; or to
- * all but the leader, to show what a relayed request costs it. The hash table has all keys on one host, or a third on
- * each of three, with the same number of requests in flight per host.
- */
+/** # Scaling with more cores */
 import { showCount } from '../../../impl/commandLine/counts.ts';
+import { type Benchmark, type BenchOptions, ratio, type Table } from './benchmark.ts';
 import { startService } from './services.ts';
-import {
-  alternate,
-  type Benchmark,
-  formatStats,
-  type ReportTable,
-  ratio,
-  type Stats,
-  type Throughput,
-} from './stats.ts';
+import { alternate, type Stats, type Throughput } from './stats.ts';
 import { type BenchTarget, SETS, startLoad } from './storeLoad.ts';
 
 const CLIENTS = 200;
 const SERVERS = 3;
 const KEYS = 10_000;
-const RUNS = 5;
-const WARM_UP_MS = 5000;
 
 /**
  * Starts a load of small sets. In its results, `rate` is the busiest server's capacity, and `shares` each server's CPU
@@ -33,11 +15,12 @@ const WARM_UP_MS = 5000;
  */
 async function startCapacityLoad(
   target: BenchTarget,
+  { times: loadTimes, warmUp }: BenchOptions,
   inFlight = 1,
 ): Promise<() => Promise<Throughput>> {
-  const workload = { ...SETS, clients: CLIENTS, inFlight, warmUpMs: 300, measuredMs: 2000 };
+  const workload = { ...SETS, clients: CLIENTS, inFlight, ...loadTimes };
   const measure = await startLoad(target, workload, KEYS);
-  await measure({ warmUpMs: WARM_UP_MS, measuredMs: 100 });
+  await measure(warmUp);
   return async () => {
     const { rate, shares } = await measure();
     const times = shares.slice(0, target.pids.length).map((share) => share / rate);
@@ -45,43 +28,64 @@ async function startCapacityLoad(
   };
 }
 
-const COLUMNS = ['requests go to', 'µs of each server for a request', 'requests a second', 'ratio'];
+const COLUMNS = [
+  'requests go to',
+  'µs per request, by server',
+  'estimated requests per second',
+  'ratio',
+];
 
-const linesOf = (baseline: Stats, variants: Readonly<Record<string, Stats>>) =>
+const rowsOf = (baseline: Stats, variants: Readonly<Record<string, Stats>>) =>
   Object.entries(variants).map(([variant, figure]) => {
     const times = figure.shares.map((time) => (1e6 * time).toFixed(1)).join(', ');
-    return [variant, times, formatStats(figure), ratio(figure, baseline)];
+    return [variant, times, figure, ratio(figure, baseline)];
   });
 
-async function benchStore(): Promise<ReportTable> {
+async function benchStore(options: BenchOptions): Promise<Table> {
   const { target } = await startService('IronRSLKV');
   const variants = await alternate(
     {
-      'the leader': await startCapacityLoad(target),
-      'all servers, which relay': await startCapacityLoad({ ...target, relayedBy: 'all' }),
-      'the others, which relay': await startCapacityLoad({ ...target, relayedBy: 'others' }),
+      'the leader': await startCapacityLoad(target, options),
+      'all servers, which relay': await startCapacityLoad({ ...target, relayedBy: 'all' }, options),
+      'the others, which relay': await startCapacityLoad(
+        { ...target, relayedBy: 'others' },
+        options,
+      ),
     },
-    RUNS,
+    options.runs,
   );
   return {
-    title: `Key-value store, a core for each of ${SERVERS} servers, ${CLIENTS} clients; the leader first:`,
+    caption: 'The key-value store, with the leader first, and the ratio to the first row',
     columns: COLUMNS,
-    lines: linesOf(variants['the leader'], variants),
+    rows: rowsOf(variants['the leader'], variants),
   };
 }
 
-async function benchTable(): Promise<ReportTable> {
+async function benchTable(options: BenchOptions): Promise<Table> {
   const start = async (count: number) =>
-    startCapacityLoad((await startService('IronSHT', { count })).target, count);
+    startCapacityLoad((await startService('IronSHT', { count })).target, options, count);
   const variants = await alternate(
     { 'one host': await start(1), 'three hosts': await start(SERVERS) },
-    RUNS,
+    options.runs,
   );
   return {
-    title: `Hash table, a core for each host, ${showCount(KEYS)} keys, ${CLIENTS} clients; target 2.5:`,
+    caption: `The hash table with ${showCount(KEYS)} keys`,
     columns: COLUMNS,
-    lines: linesOf(variants['one host'], variants),
+    rows: rowsOf(variants['one host'], variants),
   };
 }
 
-export const benchCores: Benchmark = async () => [await benchStore(), await benchTable()];
+export const CORES: Benchmark = {
+  name: 'cores',
+  title: 'Estimated throughput with a core for each server',
+  method: `
+    These figures estimate what a service could serve if each server had a core of its own. They are the inverse of
+    the busiest server's processor time per request, while ${CLIENTS} clients set values in memory over plain TCP. The
+    clients' time is not counted, because they would run elsewhere. Each host of the hash table has the same number of
+    requests in flight.
+
+    Clients with \`relay\` send to any server, which passes requests to the leader in batches. That relieves the
+    leader, but all servers together do more work, so it helps only if they do not share cores. With many servers the
+    leader is the limit again.`,
+  measure: async (options) => [await benchStore(options), await benchTable(options)],
+};

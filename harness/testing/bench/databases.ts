@@ -1,38 +1,29 @@
-/**
- * # Real database servers
- *
- * Compares start-up cost with PGlite's, checks that two processes produce the same behaviours, and looks for leaks in a
- * long campaign. `databases=20,500` compares 20 seeds for each server, and monitors 500 behaviours.
- */
+/** # Real database servers */
 import { execFile, execFileSync } from 'node:child_process';
 import { readdirSync } from 'node:fs';
 import { setImmediate as nextTurn } from 'node:timers/promises';
 import { promisify } from 'node:util';
-import { showCount } from '../../../impl/commandLine/counts.ts';
 import { run } from '../../programs/behaviour.ts';
-import { DATABASE_KINDS, DATABASES, postgres } from '../../programs/databases/definitions.ts';
+import {
+  DATABASE_KINDS,
+  DATABASES,
+  type DatabaseKind,
+  postgres,
+} from '../../programs/databases/definitions.ts';
 import { Deployment } from '../../programs/deployment.ts';
 import type { AnyProgramsDescription } from '../../programs/description.ts';
 import { Random } from '../../simulation/random.ts';
 import { FOLDER } from '../durability/systems.ts';
 import { ROOT } from '../pages.ts';
+import { type Benchmark, beside, type Row } from './benchmark.ts';
 import { processTree, treeCpuSeconds, treeResidentBytes } from './processTree.ts';
-import {
-  alternate,
-  type BenchOptions,
-  formatComparison,
-  formatStats,
-  type ReportRow,
-  type ReportTable,
-  row,
-} from './stats.ts';
-
-const [SEEDS, BEHAVIOURS] = [100, 10_000];
-/** CPU time has a resolution of 10 ms, so each measurement covers several starts. */
-const [RUNS, STARTS] = [5, 10];
+import { alternate } from './stats.ts';
 
 /** Returns a function that measures the CPU milliseconds of a behaviour in which the server only starts and listens. */
-function startupBenchmark(db: AnyProgramsDescription['programs'][string]): () => number {
+function startupBenchmark(
+  db: AnyProgramsDescription['programs'][string],
+  starts: number,
+): () => number {
   const description = { name: 'start', programs: { db } };
   const deployment = new Deployment(description, `${ROOT}/harness/examples/jobs/jobs.ts`);
   const scenario = {
@@ -46,75 +37,83 @@ function startupBenchmark(db: AnyProgramsDescription['programs'][string]): () =>
   start(0);
   return () => {
     const startedAt = treeCpuSeconds();
-    for (let seed = 1; seed <= STARTS; seed++) start(seed);
-    return (1_000 * (treeCpuSeconds() - startedAt)) / STARTS;
+    for (let seed = 1; seed <= starts; seed++) start(seed);
+    return (1_000 * (treeCpuSeconds() - startedAt)) / starts;
   };
 }
 
-export async function benchDatabaseStarts(): Promise<readonly ReportRow[]> {
-  const pglite = startupBenchmark({ run: './postgres.ts', prepare: './schema.ts' });
-  const rows: ReportRow[] = [];
-  for (const kind of DATABASE_KINDS) {
-    const { ours, other } = await alternate(
-      { ours: startupBenchmark({ database: { kind } }), other: pglite },
-      RUNS,
-    );
-    const label = `${DATABASES[kind].title}: ms of processor time a start`;
-    rows.push(row(label, formatStats(ours), formatComparison('PGlite', ours, other)));
-  }
-  return rows;
-}
-
-/**
- * Runs two processes concurrently, each with its own `prepare`. One runs the seeds in reverse, to expose leaked state.
- */
-export async function benchSameBehaviours({
-  quick,
-  numbers,
-}: BenchOptions): Promise<readonly ReportRow[]> {
-  const [count = quick ? 5 : SEEDS] = numbers;
+/** Counts the seeds that give the same behaviour in two processes. One runs them in reverse, to expose leaked state. */
+async function countReproducible(kind: DatabaseKind, count: number): Promise<number> {
   const seeds = Array.from({ length: count }, (_, index) => index + 1);
   const module = JSON.stringify(new URL('../durability/digests.js', import.meta.url));
-  const rows: ReportRow[] = [];
-  for (const kind of DATABASE_KINDS) {
-    const digestsOf = async (seedList: readonly number[]): Promise<readonly string[]> => {
-      const source = `import(${module}).then(({ digestsOf }) => console.log(digestsOf('${kind}', [${seedList}]).join()))`;
-      return (await promisify(execFile)(process.execPath, ['-e', source])).stdout.trim().split(',');
-    };
-    const [one, other] = await Promise.all([digestsOf(seeds), digestsOf(seeds.toReversed())]);
-    const same = one.filter((digest, index) => digest === other.at(-1 - index)).length;
-    const label = `${DATABASES[kind].title}: seeds with the same behaviour in two processes`;
-    rows.push(row(label, `${same} of ${count}`));
-  }
-  return rows;
+  const digestsOf = async (seedList: readonly number[]): Promise<readonly string[]> => {
+    const source = `import(${module}).then(({ digestsOf }) => console.log(digestsOf('${kind}', [${seedList}]).join()))`;
+    return (await promisify(execFile)(process.execPath, ['-e', source])).stdout.trim().split(',');
+  };
+  const [one, other] = await Promise.all([digestsOf(seeds), digestsOf(seeds.toReversed())]);
+  return one.filter((digest, index) => digest === other.at(-1 - index)).length;
 }
 
-/** Short behaviours of one writer, in which the server crashes, stops and loses power. */
-export async function benchDatabaseGrowth({
-  quick,
-  numbers,
-}: BenchOptions): Promise<readonly ReportTable[]> {
-  const [, count = quick ? 100 : BEHAVIOURS] = numbers;
-  const programs = {
-    db: postgres({ prepare: './schema.sql', crashes: true }),
-    writer: { run: './writer.js', env: { KIND: 'postgres' } },
-  };
-  const description = { name: 'growth', programs, duration: 250, within: 50 };
-  const deployment = new Deployment(description, `${FOLDER}/systems.ts`);
-  const lines: string[][] = [];
-  for (let seed = 1; seed <= count; seed++) {
-    const scenario = deployment.generateScenario(new Random(seed), undefined);
-    const { worldConfig: setup, violation } = run(deployment, scenario, seed, undefined);
-    if (violation) throw violation;
-    await nextTurn();
-    if (seed % Math.ceil(count / 10) !== 0) continue;
-    const folder = setup.machines[0]?.database?.temporary ?? '';
-    const kilobytes = Number.parseInt(`${execFileSync('du', ['-sk', folder])}`, 10);
-    const used = [processTree().length, readdirSync('/proc/self/fd').length];
-    lines.push(
-      [seed, treeResidentBytes() / 1e6, ...used, kilobytes / 1e3].map((each) => showCount(each)),
+export const DATABASE_STARTS: Benchmark = {
+  name: 'databases',
+  parameters: 'SEEDS',
+  title: 'Starting a database server',
+  method: `
+    Each behaviour starts the installed server in the simulator, from the files that \`prepare\` has left. The peer is
+    PGlite, PostgreSQL compiled to WebAssembly, in the same simulator. The time includes the server's processes, but
+    not \`prepare\`. Lower is better. To check determinism, two processes run the same seeds with all faults, in
+    opposite orders, and compare every step.`,
+  peers: ['PostgreSQL', 'Redis', 'MariaDB', 'cc'],
+  async measure({ quick, runs, numbers: [seeds = quick ? 1 : 3] }) {
+    // Processor time has a resolution of 10 ms, so a measurement of a fast server covers several starts.
+    const native = (kind: DatabaseKind) => startupBenchmark({ database: { kind } }, quick ? 1 : 10);
+    const starts = await alternate(
+      {
+        pglite: startupBenchmark({ run: './postgres.ts', prepare: './schema.ts' }, quick ? 1 : 2),
+        postgres: native('postgres'),
+        redis: native('redis'),
+        mariadb: native('mariadb'),
+      },
+      runs,
     );
-  }
-  const columns = ['behaviours', 'MB resident', 'processes', 'file descriptors', 'MB on disk'];
-  return [{ title: 'PostgreSQL in a long campaign, servers included', columns, lines }];
-}
+    const rows: Row[] = [];
+    for (const kind of DATABASE_KINDS) {
+      const same = `${await countReproducible(kind, seeds)} of ${seeds}`;
+      rows.push([DATABASES[kind].title, ...beside(starts[kind], starts.pglite), same]);
+    }
+    const columns = ['server', 'start', 'PGlite', 'ratio', 'seeds reproduced'];
+    return [{ caption: 'Milliseconds of processor time', columns, rows }];
+  },
+};
+
+export const DATABASE_GROWTH: Benchmark = {
+  name: 'database-growth',
+  parameters: 'BEHAVIOURS',
+  title: 'Leaks in a long campaign with PostgreSQL',
+  method: `
+    One program writes to PostgreSQL in many short behaviours, in which the server crashes, stops and loses power. No
+    column of resources should grow.`,
+  peers: ['PostgreSQL', 'cc'],
+  async measure({ quick, numbers: [count = quick ? 3 : 10_000] }) {
+    const programs = {
+      db: postgres({ prepare: './schema.sql', crashes: true }),
+      writer: { run: './writer.js', env: { KIND: 'postgres' } },
+    };
+    const description = { name: 'growth', programs, duration: 250, within: 50 };
+    const deployment = new Deployment(description, `${FOLDER}/systems.ts`);
+    const rows: Row[] = [];
+    for (let seed = 1; seed <= count; seed++) {
+      const scenario = deployment.generateScenario(new Random(seed), undefined);
+      const { worldConfig: setup, violation } = run(deployment, scenario, seed, undefined);
+      if (violation) throw violation;
+      await nextTurn();
+      if (seed % Math.ceil(count / 10) !== 0) continue;
+      const folder = setup.machines[0]?.database?.temporary ?? '';
+      const kilobytes = Number.parseInt(`${execFileSync('du', ['-sk', folder])}`, 10);
+      const used = [processTree().length, readdirSync('/proc/self/fd').length];
+      rows.push([seed, treeResidentBytes() / 1e6, ...used, kilobytes / 1e3]);
+    }
+    const columns = ['behaviours', 'MB resident', 'processes', 'file descriptors', 'MB on disk'];
+    return [{ caption: 'Resources in use, servers included', columns, rows }];
+  },
+};

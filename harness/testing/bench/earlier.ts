@@ -1,27 +1,15 @@
-/**
- * # The overhead of TTLs and watches on other requests
- *
- * Compares sets and gets, in alternating runs, with the last commit without these features, which is built from this
- * repository. Each variant has its own servers and client library. A third store has one key with a TTL, so its leader
- * submits ticks. The argument is the number of runs.
- */
+/** # The overhead of TTLs and watches on other requests */
 import { execSync } from 'node:child_process';
 import { symlinkSync } from 'node:fs';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { StoreClient } from '../../../impl/store/client/storeClient.ts';
 import { freePorts } from '../serverProcess.ts';
+import { type Benchmark, beside, type Row } from './benchmark.ts';
 import { newFolder } from './machine.ts';
-import { benchmarkRedis, hasRedis } from './redis.ts';
+import { benchmarkRedis } from './redis.ts';
 import { startService } from './services.ts';
-import {
-  alternate,
-  type Benchmark,
-  formatStats,
-  ratio,
-  type Stats,
-  type Throughput,
-} from './stats.ts';
+import { alternate, type Throughput } from './stats.ts';
 import { cpuMicrosecondsPerRequest, startClients } from './storeClients.ts';
 import { SETS } from './storeLoad.ts';
 
@@ -29,7 +17,7 @@ const BASELINE_COMMIT = '515b9264';
 const ROOT = fileURLToPath(new URL('../../../..', import.meta.url));
 const CLIENTS = 50;
 const MEASURED_MS = 1500;
-const REDIS = { ...SETS, clients: CLIENTS, keys: 1000, requests: 50_000 };
+const REDIS = { ...SETS, clients: CLIENTS, keys: 1000, requests: 20_000 };
 
 function buildBaseline(): string {
   const folder = newFolder();
@@ -58,28 +46,45 @@ async function startVariant(build: string, ttl?: number) {
   };
 }
 
-export const benchEarlier: Benchmark = async ({ numbers: [times = 7] }) => {
-  const variants = [
-    await startVariant(buildBaseline()),
-    await startVariant(join(ROOT, 'dist')),
-    await startVariant(join(ROOT, 'dist'), 3_600_000),
-  ] as const;
-  const lines: string[][] = [];
-  for (const api of hasRedis() ? (['library', 'Redis port'] as const) : (['library'] as const)) {
-    for (const operation of ['set', 'get'] as const) {
-      const measureVariant = (variant: 0 | 1 | 2) => () => variants[variant](api, operation);
-      const measures = {
-        before: measureVariant(0),
-        now: measureVariant(1),
-        ticking: measureVariant(2),
-      };
-      await alternate(measures, 2);
-      const { before, now, ticking } = await alternate(measures, times);
-      const cell = (each: Stats): string =>
-        `${formatStats(each)}, ${each.shares[0]?.toFixed(1)} µs; ${ratio(each, before)}`;
-      lines.push([`${operation}, ${api}`, ...[before, now, ticking].map(cell)]);
+export const EARLIER: Benchmark = {
+  name: 'earlier',
+  parameters: 'RUNS',
+  title: 'Sets and gets compared with a commit without expiry and watches',
+  method: `
+    The baseline is built from commit ${BASELINE_COMMIT} of this repository, and uses its own client library. A store
+    with a time to live has a leader that submits ticks. Retaining changes for watchers is cheap, but their buffer
+    makes V8 collect the whole heap when it grows. After such a collection under load, a replica's short-lived objects
+    keep reaching the old generation.`,
+  peers: ['redis-benchmark'],
+  async measure({ quick, numbers: [times = quick ? 1 : 7] }) {
+    const variants = [
+      await startVariant(buildBaseline()),
+      await startVariant(join(ROOT, 'dist')),
+      await startVariant(join(ROOT, 'dist'), 3_600_000),
+    ] as const;
+    const rows: Row[] = [];
+    for (const api of ['library', 'Redis port'] as const) {
+      for (const operation of ['set', 'get'] as const) {
+        const measureVariant = (variant: 0 | 1 | 2) => () => variants[variant](api, operation);
+        const measures = {
+          before: measureVariant(0),
+          'no time to live': measureVariant(1),
+          'a key with a time to live': measureVariant(2),
+        };
+        if (!quick) await alternate(measures, 2);
+        const { before, ...current } = await alternate(measures, times);
+        for (const [name, rate] of Object.entries(current))
+          rows.push([
+            `${operation}, ${api}, ${name}`,
+            ...beside(rate, before),
+            ...rate.shares,
+            ...before.shares,
+          ]);
+      }
     }
-  }
-  const title = `Requests a second of ${CLIENTS} clients, processor time of the servers for each, and the ratio; target 1`;
-  return [{ title, columns: ['', BASELINE_COMMIT, 'now', 'with a key that expires'], lines }];
+    const caption = `Requests per second of ${CLIENTS} clients, and the servers' processor time for each`;
+    return [
+      { caption, columns: ['request', 'store', 'baseline', 'ratio', 'µs', 'baseline, µs'], rows },
+    ];
+  },
 };

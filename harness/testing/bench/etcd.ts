@@ -10,26 +10,25 @@ import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { promisify } from 'node:util';
 import { freePorts } from '../serverProcess.ts';
+import type { LoadTimes } from './benchmark.ts';
 import { field, grpcMessage } from './etcdClient.ts';
-import { isInstalled } from './machine.ts';
 
 const MEMBERS = 3;
 const ELECTION_TIMEOUT_MS = 20_000;
 
-/** Runs puts or linearizable gets for `seconds`. Returns the requests per second. */
+/** Runs puts or linearizable gets. Returns the requests per second. */
 export type EtcdLoad = (
   clients: number,
-  seconds: number,
+  times: LoadTimes,
   operation?: 'put' | 'get',
 ) => Promise<number>;
 
-/** Starts a cluster with its data in `folder` and waits for a leader. Returns `undefined` if etcd is not installed. */
+/** Starts a cluster with its data in `folder` and waits for a leader. */
 export async function startEtcdCluster(folder: string) {
-  if (!isInstalled('etcd')) return undefined;
   const ports = await freePorts(2 * MEMBERS);
   const urls = ports.map((port) => `http://127.0.0.1:${port}`);
   const [clientUrls, peerUrls] = [urls.slice(0, MEMBERS), urls.slice(MEMBERS)];
-  const pids = clientUrls.map((url, index) => {
+  const members = clientUrls.map((url, index) => {
     const peer = peerUrls[index];
     const options = {
       name: `m${index}`,
@@ -43,36 +42,33 @@ export async function startEtcdCluster(folder: string) {
       'log-level': 'error',
     };
     const args = Object.entries(options).map(([key, value]) => `--${key}=${value}`);
-    return spawn('etcd', args, { stdio: 'ignore' }).pid ?? 0;
+    return { url, child: spawn('etcd', args, { stdio: 'ignore' }) };
   });
-  return { leader: await waitForLeader(clientUrls), pids };
+  const pids = members.map(({ child }) => child.pid ?? 0);
+  return { target: { leader: await waitForLeader(clientUrls), pids }, members };
 }
 
-/**
- * Starts a cluster, and returns a function that runs `h2load` against it. Returns `undefined` if either program is
- * missing; the Debian packages are `etcd-server` and `nghttp2-client`.
- */
-export async function startEtcd(folder: string, valueBytes: number): Promise<EtcdLoad | undefined> {
-  const cluster = isInstalled('h2load') ? await startEtcdCluster(folder) : undefined;
-  if (cluster === undefined) return undefined;
+/** Starts a cluster, and returns a function that runs `h2load` against it. */
+export async function startEtcd(folder: string, valueBytes: number): Promise<EtcdLoad> {
+  const { target } = await startEtcdCluster(folder);
   const key = field(1, Buffer.from('aaa'));
   const requests = {
     put: { method: 'Put', content: [key, field(2, Buffer.alloc(valueBytes, 'a'))] },
     get: { method: 'Range', content: [key] },
   };
-  return async (clients, seconds, operation = 'put') => {
+  return async (clients, { warmUpMs, measuredMs }, operation = 'put') => {
     const { method, content } = requests[operation];
     const data = join(folder, operation);
     writeFileSync(data, grpcMessage(content));
     const { stdout } = await promisify(execFile)('h2load', [
       `--clients=${clients}`,
       '--max-concurrent-streams=1',
-      `--duration=${seconds}`,
-      '--warm-up-time=1',
+      `--duration=${measuredMs}ms`,
+      `--warm-up-time=${warmUpMs}ms`,
       `--data=${data}`,
       '--header=content-type: application/grpc',
       '--header=te: trailers',
-      `${cluster.leader}/etcdserverpb.KV/${method}`,
+      `${target.leader}/etcdserverpb.KV/${method}`,
     ]);
     const failed = /status codes: .* (\d+) 5xx/.exec(stdout)?.[1];
     const rate = /finished in .*, ([\d.]+) req\/s/.exec(stdout)?.[1];

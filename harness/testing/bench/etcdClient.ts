@@ -25,7 +25,7 @@ export function grpcMessage(fields: readonly Buffer[]): Buffer {
   return Buffer.concat([header, content]);
 }
 
-export async function connectToEtcd(url: string): Promise<BenchClient> {
+export async function connectToEtcd(url: string): Promise<BenchClient & { close(): void }> {
   const session = connect(url);
   await once(session, 'connect');
   const open = (method: string): ClientHttp2Stream =>
@@ -41,6 +41,7 @@ export async function connectToEtcd(url: string): Promise<BenchClient> {
     if (trailers['grpc-status'] !== '0') throw new Error(`etcd: ${trailers['grpc-message']}`);
   };
   return {
+    close: () => session.destroy(),
     get: (key) => call('KV/Range', key),
     set: (key, value) => call('KV/Put', key, field(2, value)),
     watch(prefix, onChange, signal) {

@@ -1,64 +1,119 @@
-/**
- * # Client latency when the leader is lost
- *
- * Clients send requests continuously while the leader of three replicas is stopped gracefully or killed. The result is
- * the maximum latency of any request.
- */
+/** # Client latency when the leader is lost */
 import { setTimeout as sleep } from 'node:timers/promises';
 import { KvClient } from '../../../impl/rsl/client/keyValueClient.ts';
+import { type Benchmark, beside, type Row } from './benchmark.ts';
+import { startEtcdCluster } from './etcd.ts';
+import { connectToEtcd } from './etcdClient.ts';
+import { newFolder } from './machine.ts';
 import { startService } from './services.ts';
-import { alternate, type BenchOptions, formatStats, type ReportRow, row } from './stats.ts';
+import { alternate } from './stats.ts';
 
 const CLIENTS = 20;
-const RUNS = 5;
-/** How long the load runs before and after the leader is lost. */
-const BEFORE_MS = 1500;
-const AFTER_MS = 2500;
+/** How long clients start requests, both before and after the signal. */
+const LOAD_MS = 1_000;
+const ETCD_RETRY_MS = 50;
 
-/** Returns the maximum latency of one run, in milliseconds. */
-async function maxLatency(isDurable: boolean, signal: 'SIGTERM' | 'SIGKILL'): Promise<number> {
-  const { service, servers, stop } = await startService('IronRSLKV', { isDurable });
+const SIGNALS = {
+  'shuts down gracefully': 'SIGTERM',
+  'is killed': 'SIGKILL',
+  'falls silent': 'SIGSTOP',
+} as const;
+
+/** Returns the maximum latency, in milliseconds, of the requests that end after the leader gets the signal. */
+async function maxLatency(
+  clients: readonly (() => Promise<unknown>)[],
+  leaderPid: () => number | undefined,
+  signal: NodeJS.Signals,
+): Promise<number> {
+  let [longest, isDone] = [0, false];
+  await Promise.all(clients.map((set) => set()));
+  const running = clients.map(async (set) => {
+    while (!isDone) {
+      const startedAt = performance.now();
+      await set();
+      longest = Math.max(longest, performance.now() - startedAt);
+    }
+  });
+  await sleep(LOAD_MS);
+  let pid = leaderPid();
+  for (; pid === undefined; pid = leaderPid()) await sleep(10);
+  longest = 0;
+  process.kill(pid, signal);
+  await sleep(LOAD_MS);
+  isDone = true;
+  await Promise.all(running);
+  return longest;
+}
+
+async function storeFailover(signal: NodeJS.Signals): Promise<number> {
+  const { service, servers, stop } = await startService('IronRSLKV', { isDurable: true });
   const stores = await Promise.all(
     Array.from({ length: CLIENTS }, () => KvClient.connect(service.serviceFile)),
   );
-  let [longest, isDone] = [0, false];
-  const runClient = async (store: KvClient, index: number): Promise<void> => {
-    while (!isDone) {
-      const startedAt = performance.now();
-      await store.set(`key ${index}`, `${startedAt}`);
-      longest = Math.max(longest, performance.now() - startedAt);
-    }
-  };
-  const running = Promise.all(stores.map(runClient));
-  await sleep(BEFORE_MS);
-  longest = 0;
-  await servers[stores[0]?.client.leader ?? 0]?.stop(signal);
-  await sleep(AFTER_MS);
-  isDone = true;
-  await running;
+  const longest = await maxLatency(
+    stores.map((store, index) => () => store.set(`key ${index}`, 'value')),
+    () => servers[stores[0]?.client.leader ?? -1]?.pid,
+    signal,
+  );
   for (const store of stores) store.close();
   await stop('SIGKILL');
   return longest;
 }
 
-/** The argument is the number of runs of each scenario. */
-export async function benchLeaderLoss({
-  numbers: [runs = RUNS],
-}: BenchOptions): Promise<readonly ReportRow[]> {
-  const measured = await alternate(
-    {
-      'stops gracefully': () => maxLatency(false, 'SIGTERM'),
-      'is killed': () => maxLatency(false, 'SIGKILL'),
-      'stops gracefully, data on disk': () => maxLatency(true, 'SIGTERM'),
-      'is killed, data on disk': () => maxLatency(true, 'SIGKILL'),
-    },
-    runs,
-  );
-  return Object.entries(measured).map(([scenario, stats]) =>
-    row(
-      `longest wait of ${CLIENTS} clients when the leader of 3 replicas ${scenario}`,
-      `${formatStats(stats)} ms`,
-      `target ${scenario.includes('stop') ? '200' : '1,000'} ms`,
+/** Repeats a request until any attempt has succeeded. */
+const withRetries = (request: () => Promise<unknown>): Promise<unknown> => {
+  let timer: NodeJS.Timeout;
+  return new Promise((resolve) => {
+    const attempt = (): void => void request().then(resolve, () => {});
+    timer = setInterval(attempt, ETCD_RETRY_MS);
+    attempt();
+  }).finally(() => clearInterval(timer));
+};
+
+async function etcdFailover(signal: NodeJS.Signals): Promise<number> {
+  const { target, members } = await startEtcdCluster(newFolder());
+  const followers = members.filter(({ url }) => url !== target.leader);
+  const clients = await Promise.all(
+    followers.flatMap(({ url }) =>
+      Array.from({ length: CLIENTS / followers.length }, () => connectToEtcd(url)),
     ),
   );
+  const longest = await maxLatency(
+    clients.map(
+      (client, index) => () => withRetries(() => client.set(`key ${index}`, Buffer.from('value'))),
+    ),
+    () => members.find(({ url }) => url === target.leader)?.child.pid,
+    signal,
+  );
+  for (const client of clients) client.close();
+  for (const { child } of members) child.kill('SIGKILL');
+  return longest;
 }
+
+export const FAILOVER: Benchmark = {
+  name: 'leader-loss',
+  parameters: 'RUNS',
+  title: 'Clients while the leader is lost',
+  method: `
+    ${CLIENTS} clients write continuously to a fresh cluster of three servers, with data on disk and default timeouts,
+    while the leader gets a signal. A leader that shuts down hands over first. When it is killed, the kernel closes
+    its connections, which the store's other replicas notice at once. A silent leader keeps its connections open, as
+    when its machine loses power or its network, so the others have to wait for a timeout (\`viewtimeout=\`).
+
+    The store's clients use the client library. Those of etcd are connected to the followers and repeat an unanswered
+    request every ${ETCD_RETRY_MS} ms, so they need not find another server. Lower is better.`,
+  peers: ['etcd'],
+  async measure(options) {
+    const [runs = options.runs] = options.numbers;
+    const rows: Row[] = [];
+    for (const [label, signal] of Object.entries(SIGNALS)) {
+      const { store, etcd } = await alternate(
+        { store: () => storeFailover(signal), etcd: () => etcdFailover(signal) },
+        runs,
+      );
+      rows.push([`${label} (${signal})`, ...beside(store, etcd)]);
+    }
+    const columns = ['the leader', 'store', 'etcd', 'ratio'];
+    return [{ caption: 'The longest wait of any client, in milliseconds', columns, rows }];
+  },
+};

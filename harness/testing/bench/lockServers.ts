@@ -1,71 +1,25 @@
-/**
- * # How fast real servers pass the lock
- *
- * Three local server processes each pass the lock on immediately. The baseline is a bare Node echo in the same run. A
- * pass takes one message, and an echo round trip takes two in sequence, so a pass is compared with half a round trip.
- */
-import { closeSync, fstatSync, openSync, readSync } from 'node:fs';
+/** # How fast real servers pass the lock */
+import { closeSync, fstatSync, openSync, readSync, rmSync } from 'node:fs';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { showCount } from '../../../impl/commandLine/counts.ts';
 import { TestService } from '../servers/testService.ts';
+import { type Benchmark, beside, type LoadTimes } from './benchmark.ts';
 import { startEcho } from './echo.ts';
 import { newFolder } from './machine.ts';
-import { alternate, formatStats, type ReportRow, ratio, row, type Stats } from './stats.ts';
+import { alternate } from './stats.ts';
 import { SETS, startLoad } from './storeLoad.ts';
 
-const RUNS = 3;
-const TIMES = { warmUpMs: 1000, measuredMs: 2000 };
 /** The size of a frame with one lock message. */
 const FRAME_BYTES = 24;
 
-export async function benchLockServers(): Promise<readonly ReportRow[]> {
-  const start = async (useSsl: boolean) => {
-    const service = await TestService.create('IronLock', newFolder(), { useSsl });
-    const target = await startEcho(useSsl, FRAME_BYTES);
-    return { service, echo: await startLoad(target, { ...SETS, clients: 1, ...TIMES }) };
-  };
-  const [tls, plain] = [await start(true), await start(false)];
-  const measured = await alternate(
-    {
-      tls: () => passesPerSecond(tls.service),
-      tlsTraced: () => passesPerSecond(tls.service, true),
-      tlsEcho: tls.echo,
-      plain: () => passesPerSecond(plain.service),
-      plainEcho: plain.echo,
-    },
-    RUNS,
-  );
-  return [
-    row(
-      'lock passes a second, 3 servers, mutual TLS',
-      formatStats(measured.tls),
-      compareWithEcho(measured.tls, measured.tlsEcho),
-    ),
-    row(
-      'lock passes a second, 3 servers, plain TCP',
-      formatStats(measured.plain),
-      compareWithEcho(measured.plain, measured.plainEcho),
-    ),
-    row(
-      'the same over TLS while a trace is recorded',
-      formatStats(measured.tlsTraced),
-      `ratio ${ratio(measured.tlsTraced, measured.tls)} to that without`,
-    ),
-  ];
-}
-
-function compareWithEcho(passes: Stats, echo: Stats): string {
-  const messages = 2 * echo.median;
-  return (
-    `bare Node echo of ${FRAME_BYTES}-byte frames, two processes: ${formatStats(echo)} round trips, so `
-    + `${showCount(messages)} messages one after the other; ratio ${(passes.median / messages).toFixed(2)}`
-  );
-}
-
 /** Runs all servers with their output redirected to files. Returns the lock passes per second. */
-async function passesPerSecond(service: TestService, isTraced = false): Promise<number> {
+async function passesPerSecond(
+  service: TestService,
+  times: LoadTimes,
+  isTraced: boolean,
+): Promise<number> {
   const servers = service.traceFiles.map((trace, index) => {
     const outputFile = `${trace}.out`;
+    rmSync(outputFile, { force: true });
     const options = isTraced ? [`trace=${trace}`, 'overwrite=true'] : [];
     const prefix = ['sh', '-c', 'exec "$@" > "$0"', outputFile];
     return { outputFile, process: service.start(index + 1, options, { prefix }) };
@@ -73,9 +27,9 @@ async function passesPerSecond(service: TestService, isTraced = false): Promise<
   const latestEpoch = (): number =>
     Math.max(...servers.map(({ outputFile }) => lastEpoch(outputFile)));
   while (latestEpoch() < 2 * service.count) await sleep(50);
-  await sleep(TIMES.warmUpMs);
+  await sleep(times.warmUpMs);
   const [startedAt, before] = [performance.now(), latestEpoch()];
-  await sleep(TIMES.measuredMs);
+  await sleep(times.measuredMs);
   const rate = ((latestEpoch() - before) * 1000) / (performance.now() - startedAt);
   await Promise.all(servers.map((server) => server.process.stop()));
   return rate;
@@ -91,3 +45,52 @@ function lastEpoch(path: string): number {
   const grants = [...tail.toString('utf8', 0, length).matchAll(/^I grant the lock (\d+)\n/gm)];
   return Number(grants.at(-1)?.[1] ?? 0);
 }
+
+export const LOCK: Benchmark = {
+  name: 'lock',
+  title: 'Passing the lock between servers',
+  method: `
+    Three servers each pass the lock on as soon as they have it. A pass has one message on its critical path, so the
+    limit is half a round trip of a bare Node echo between two processes. Both depend on whether a message has to wake
+    a sleeping core, which takes longer than the message itself.`,
+  async measure({ runs, times }) {
+    // Each repetition starts fresh servers, which need a longer warm-up.
+    const fresh = { ...times, warmUpMs: times.measuredMs };
+    const start = async (useSsl: boolean) => {
+      const service = await TestService.create('IronLock', newFolder(), { useSsl });
+      const echo = await startLoad(await startEcho(useSsl, FRAME_BYTES), {
+        ...SETS,
+        clients: 1,
+        ...times,
+      });
+      await echo();
+      return {
+        passes: (isTraced = false) => passesPerSecond(service, fresh, isTraced),
+        messages: async () => 2 * (await echo()).rate,
+      };
+    };
+    const [tls, plain] = [await start(true), await start(false)];
+    const rates = await alternate(
+      {
+        plain: plain.passes,
+        plainEcho: plain.messages,
+        tls: tls.passes,
+        traced: () => tls.passes(true),
+        tlsEcho: tls.messages,
+      },
+      runs,
+    );
+    const rows = [
+      ['plain TCP', ...beside(rates.plain, rates.plainEcho)],
+      ['mutual TLS', ...beside(rates.tls, rates.tlsEcho)],
+      ['mutual TLS, recording a trace', ...beside(rates.traced, rates.tlsEcho)],
+    ];
+    return [
+      {
+        caption: 'Passes and messages per second',
+        columns: ['connection', 'lock', 'bare echo', 'ratio'],
+        rows,
+      },
+    ];
+  },
+};

@@ -1,26 +1,14 @@
-/**
- * # Setting large values
- *
- * One client sets 60 MiB values in the replicated key-value store while others set small ones. Measures its throughput,
- * compared with a plain socket-to-socket transfer, and the latency of the other clients.
- */
+/** # Setting large values */
 import { once } from 'node:events';
 import { type AddressInfo, connect, createServer } from 'node:net';
+import { setTimeout as sleep } from 'node:timers/promises';
 import { KvClient } from '../../../impl/rsl/client/keyValueClient.ts';
-import { formatPercents, watchProcessors } from './processors.ts';
-import { readLoadSummary, startService } from './services.ts';
-import {
-  alternate,
-  type Benchmark,
-  formatComparison,
-  formatStats,
-  type ReportRow,
-  row,
-} from './stats.ts';
+import { type Benchmark, beside, type Row, type Table } from './benchmark.ts';
+import { disturbanceTable, loadDuring, startService } from './services.ts';
+import { alternate } from './stats.ts';
 
 const MEBIBYTES = 60;
 const CLIENTS = 20;
-const RUNS = 3;
 
 const SMALL_VALUE_LOAD = [
   'setfraction=1',
@@ -30,36 +18,30 @@ const SMALL_VALUE_LOAD = [
   'sleep=0',
 ];
 
-export const benchLongValues: Benchmark = async () => [await setLong(false), await setLong(true)];
-
-async function setLong(isDurable: boolean): Promise<ReportRow> {
-  const { service, target, clients, stop } = await startService('IronRSLKV', { isDurable });
-  const before = await readLoadSummary(clients(...SMALL_VALUE_LOAD, 'duration=3'));
+async function setLong(isDurable: boolean, runs: number): Promise<readonly Table[]> {
+  const { service, endlessLoad, stop } = await startService('IronRSLKV', { isDurable });
+  const before = await loadDuring(endlessLoad(SMALL_VALUE_LOAD), () => sleep(3_000));
   const client = await KvClient.connect(service.serviceFile);
   const value = 'x'.repeat(MEBIBYTES * 2 ** 20);
   await client.set('long', 'short'); // Lets the client discover the leader.
-  const load = clients(...SMALL_VALUE_LOAD, 'duration=0');
-  await load.printed('[[READY]]');
-  const stopWatching = watchProcessors(target.pids);
-  const { sets, link } = await alternate(
-    {
-      sets: () => mebibytesPerSecond(() => client.set('long', value)),
-      link: () => mebibytesPerSecond(sendOnce),
-    },
-    RUNS,
-  );
-  const { shares } = stopWatching();
-  void load.stop('SIGINT');
-  const during = await readLoadSummary(load);
+  const rows: Row[] = [];
+  const during = await loadDuring(endlessLoad(SMALL_VALUE_LOAD), async () => {
+    const { sets, link } = await alternate(
+      {
+        sets: () => mebibytesPerSecond(() => client.set('long', value)),
+        link: () => mebibytesPerSecond(sendOnce),
+      },
+      runs,
+    );
+    rows.push(beside(sets, link));
+  });
   client.close();
   await stop();
-  return row(
-    `key-value store${isDurable ? ' with data on disk' : ''}, values of ${MEBIBYTES} MiB, MiB a second`,
-    formatStats(sets),
-    `${formatComparison('from socket to socket', sets, link)}; ${CLIENTS} other clients: `
-      + `${during.text}; before: ${before.text}; CPU usage of the replicas: `
-      + formatPercents(shares).join(', '),
-  );
+  const caption = `MiB per second, ${isDurable ? 'on disk' : 'in memory'}`;
+  return [
+    { caption, columns: ['store', 'socket to socket', 'ratio'], rows },
+    disturbanceTable(`${CLIENTS} other clients`, [during], [before]),
+  ];
 }
 
 /** Times `send`, which must transfer one large value. */
@@ -78,3 +60,13 @@ async function sendOnce(): Promise<void> {
   await once(socket.resume(), 'close');
   server.close();
 }
+
+export const LONG_VALUES: Benchmark = {
+  name: 'long-values',
+  title: 'Very long values in the store',
+  method: `
+    One client sets values of ${MEBIBYTES} MiB while others set short ones. The limit is one transfer between two
+    sockets, but a value makes three: to the leader, and from there to two replicas. On disk, three replicas write it
+    to the same disk, and later writes wait for its flush.`,
+  measure: async ({ runs }) => [...(await setLong(false, runs)), ...(await setLong(true, runs))],
+};

@@ -1,8 +1,17 @@
-/** # Installed programs, temporary folders and clean-up for benchmarks */
+/** # The machine's description, installed programs and temporary folders */
 import { spawnSync } from 'node:child_process';
-import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { mkdtempSync, readdirSync, rmSync } from 'node:fs';
+import { availableParallelism, cpus, release, tmpdir, totalmem, type } from 'node:os';
 import { join } from 'node:path';
+import { plural } from '../../../impl/commandLine/counts.ts';
+
+export const describeMachine = (): string =>
+  [
+    `${plural(availableParallelism(), 'core')} (${cpus()[0]?.model ?? 'unknown processor'})`,
+    `${Math.round(totalmem() / 2 ** 30)} GiB of memory`,
+    `${type()} ${release().split('.', 2).join('.')}`,
+    `Node ${process.versions.node}`,
+  ].join(', ');
 
 export const isInstalled = (program: string): boolean =>
   spawnSync(program, ['--version']).error === undefined;
@@ -10,23 +19,17 @@ export const isInstalled = (program: string): boolean =>
 /** A RAM-backed file system. */
 export const IN_MEMORY = '/dev/shm';
 
-const folders: string[] = [];
+const prefixOf = (pid: number): string => `ironfleet-bench-${pid}-`;
 
 /** An empty folder, which is deleted when the benchmark ends. */
-export function newFolder(parent = tmpdir()): string {
-  const folder = mkdtempSync(join(parent, 'ironfleet-bench-'));
-  folders.push(folder);
-  return folder;
-}
+export const newFolder = (parent?: typeof IN_MEMORY): string =>
+  mkdtempSync(join(parent ?? tmpdir(), prefixOf(process.pid)));
 
-export function deleteFolders(): void {
-  for (const folder of folders.splice(0)) rmSync(folder, { recursive: true, force: true });
-}
-
-/** Kills all child processes, and returns their number. */
-export function killChildren(): number {
-  const list = readFileSync(`/proc/self/task/${process.pid}/children`, 'utf8');
-  const children = list.split(' ').filter(Boolean);
-  for (const child of children) process.kill(Number(child), 'SIGKILL');
-  return children.length;
+/** Deletes the folders that a process has made. Retries, because a server that is being killed may still write. */
+export function deleteFoldersOf(pid: number): void {
+  for (const parent of [tmpdir(), IN_MEMORY]) {
+    for (const name of readdirSync(parent).filter((each) => each.startsWith(prefixOf(pid)))) {
+      rmSync(join(parent, name), { recursive: true, force: true, maxRetries: 5 });
+    }
+  }
 }

@@ -1,167 +1,140 @@
-/**
- * # `npm run bench`
- *
- * Measures the project's performance claims. Each result is shown with a baseline or an upper bound from the same run,
- * because absolute numbers are not comparable between machines.
- *
- *     npm run bench -- sht                  one benchmark
- *     npm run bench -- memory=600           for 600 seconds; each module documents its arguments
- */
-import { availableParallelism, cpus, release } from 'node:os';
-import { setTimeout as sleep } from 'node:timers/promises';
+/** # `npm run bench` */
+import { existsSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs';
+import { dirname, join } from 'node:path';
 import { parseArgs } from 'node:util';
-import { exitCodeOf, type StopSignal } from '../../../impl/server/stopSignals.ts';
-import { benchAnomalies } from './anomalies.ts';
-import { benchCampaigns, benchDescribed } from './campaigns.ts';
-import { benchCores } from './cores.ts';
-import { benchDatabaseGrowth, benchDatabaseStarts, benchSameBehaviours } from './databases.ts';
-import { benchEarlier } from './earlier.ts';
-import { benchExpiry } from './expiry.ts';
-import { benchDescribedExplorer, benchExplorer } from './explorers.ts';
-import { benchLeaderLoss } from './leaderLoss.ts';
-import { benchLockServers } from './lockServers.ts';
-import { benchLongValues } from './longValues.ts';
-import { deleteFolders, killChildren } from './machine.ts';
-import { benchMemory } from './memory.ts';
-import { benchMetrics } from './metrics.ts';
-import { benchMutants } from './mutants.ts';
-import { benchJoining, benchReplacing } from './newReplicas.ts';
-import { benchPrograms, benchServerPrograms } from './programs.ts';
-import { benchQueue } from './queue.ts';
-import { benchResp } from './resp.ts';
-import { benchRsl, benchRslData, benchRslReads } from './rsl.ts';
-import { benchRslDisk } from './rslDisk.ts';
-import { benchSearch } from './search.ts';
-import { benchSht } from './sht.ts';
-import { benchShtMove } from './shtMove.ts';
-import type { Benchmark, ReportRow, ReportTable } from './stats.ts';
-import { benchTraces } from './traces.ts';
-import { benchWatching } from './watching.ts';
+import { UsageError } from '../../../impl/commandLine/usageError.ts';
+import { exitCodeOf } from '../../../impl/server/stopSignals.ts';
+import { ROOT } from '../pages.ts';
+import { type Benchmark, type BenchRun, FULL, QUICK } from './benchmark.ts';
+import { BENCHMARKS, ON_PAGES, RESULT_PAGES } from './catalogue.ts';
+import { measureIsolated } from './isolated.ts';
+import { describeMachine } from './machine.ts';
+import { findPeers, formatMissing } from './peers.ts';
+import { renderPage, renderResults } from './render.ts';
 
-const BENCHMARKS: Readonly<Record<string, readonly Benchmark[]>> = {
-  anomalies: [benchAnomalies],
-  campaign: [benchCampaigns],
-  cores: [benchCores],
-  databases: [benchDatabaseStarts, benchSameBehaviours, benchDatabaseGrowth],
-  described: [benchDescribed, benchDescribedExplorer],
-  earlier: [benchEarlier],
-  expiry: [benchExpiry],
-  explorer: [benchExplorer],
-  joining: [benchJoining],
-  'leader-loss': [benchLeaderLoss],
-  lock: [benchLockServers],
-  'long-values': [benchLongValues],
-  memory: [benchMemory],
-  metrics: [benchMetrics],
-  mutants: [benchMutants],
-  programs: [benchPrograms],
-  queue: [benchQueue],
-  replacing: [benchReplacing],
-  resp: [benchResp],
-  rsl: [false, true].map((useTls) => () => benchRsl(useTls)),
-  'rsl-data': [benchRslData],
-  'rsl-disk': [benchRslDisk],
-  'rsl-reads': [benchRslReads],
-  'server-programs': [benchServerPrograms],
-  search: [benchSearch],
-  sht: [false, true].map((useTls) => (options) => benchSht(useTls, options)),
-  'sht-move': [benchShtMove],
-  traces: [benchTraces],
-  watching: [benchWatching],
-};
+const SAVED_RUN = 'dist/harness/testing/bench/run.json';
+/** For each benchmark of the pages. One that is selected by name has no limit. */
+const TIMEOUT_MS = 300_000;
 
-/** Describes the environment, which affects the results. */
-const describeMachine = (): string =>
-  [
-    new Date().toISOString().slice(0, 10),
-    `Node ${process.versions.node}`,
-    `${availableParallelism()} cores`,
-    cpus()[0]?.model ?? 'unknown processor',
-    `kernel ${release()}`,
-  ].join(', ');
+const listOf = (benchmarks: readonly Benchmark[]): string =>
+  benchmarks
+    .map(
+      ({ name, parameters, title }) =>
+        `  ${(parameters ? `${name}[=${parameters}]` : name).padEnd(38)}${title}`,
+    )
+    .join('\n');
+
+const HELP = `Usage: npm run bench -- [OPTIONS] [NAME[=NUMBER,…] …]
+
+Without a name, measures for up to 20 minutes and writes ${RESULT_PAGES.map(({ file }) => file).join(' and\n')}. With names, only prints the results. Use an idle Linux machine.
+The exit code is 1 if a benchmark could not be measured.
+
+  --quick   only try that the benchmarks work, and write no file
+  --json    print the raw figures
+  --render  write the pages from the saved run, ${SAVED_RUN}
+  --resume  measure what the saved run lacks, and write the pages
+
+On the pages:
+${listOf(ON_PAGES)}
+
+Only by name:
+${listOf(BENCHMARKS.filter((each) => !ON_PAGES.includes(each)))}
+`;
+
+const log = (line: string) => process.stderr.write(`${line}\n`);
+
+function write(file: string, text: string): void {
+  mkdirSync(dirname(join(ROOT, file)), { recursive: true });
+  writeFileSync(join(ROOT, file), text);
+}
+
+function parseSelection(text: string): readonly [Benchmark, readonly number[]] {
+  const [name, list] = text.split('=');
+  const benchmark = BENCHMARKS.find((each) => each.name === name);
+  if (benchmark === undefined) throw new UsageError(`there is no benchmark "${name}"`);
+  const numbers = list?.split(',').map(Number) ?? [];
+  if (!numbers.every((each) => each > 0))
+    throw new UsageError(`${text}: expected positive numbers`);
+  return [benchmark, numbers];
+}
+
+function readSavedRun(): BenchRun {
+  const path = join(ROOT, SAVED_RUN);
+  if (!existsSync(path)) throw new UsageError(`there is no saved run in ${SAVED_RUN}`);
+  return JSON.parse(readFileSync(path, 'utf8'));
+}
+
+const FLAG = { type: 'boolean', default: false } as const;
+const OPTIONS = { help: FLAG, json: FLAG, quick: FLAG, render: FLAG, resume: FLAG };
 
 async function main(): Promise<number> {
-  const { values, positionals } = parseArgs({
-    options: {
-      json: { type: 'boolean', default: false },
-      quick: { type: 'boolean', default: false },
-    },
-    allowPositionals: true,
-  });
-  const selected = new Map(
-    positionals.map((text) => {
-      const [name = '', numbers] = text.split('=');
-      return [name, numbers === undefined ? [] : numbers.split(',').map(Number)] as const;
-    }),
+  const { values, positionals } = parseArgs({ options: OPTIONS, allowPositionals: true });
+  const { help, json, quick, render, resume } = values;
+  if (help) {
+    process.stdout.write(HELP);
+    return 0;
+  }
+  const named = new Map(positionals.map(parseSelection));
+  const selected = named.size > 0 ? [...named.keys()] : ON_PAGES;
+  const writesPages = named.size === 0 && !quick;
+  if ((render || resume) && !writesPages) {
+    throw new UsageError('--render and --resume take neither a name nor --quick');
+  }
+  const { versions, missing } = await findPeers(
+    render ? [] : selected.flatMap(({ peers = [] }) => peers),
   );
-  const unknown = [...selected.keys()].find((name) => !Object.hasOwn(BENCHMARKS, name));
-  if (unknown !== undefined) {
-    const known = Object.keys(BENCHMARKS).join(', ');
-    process.stderr.write(`ERROR - there is no benchmark "${unknown}"; choose among: ${known}\n`);
-    return 2;
+  if (missing.length > 0) log(`WARNING - ${formatMissing(missing)}`);
+  const date = new Date().toISOString().slice(0, 10);
+  const run: BenchRun =
+    render || resume
+      ? { ...readSavedRun(), ...(!render && { versions }) }
+      : { date, machine: describeMachine(), versions, quick, outcomes: {} };
+  const unmeasured = () => selected.filter(({ name }) => !('tables' in (run.outcomes[name] ?? {})));
+  const report = (): string =>
+    json
+      ? `${JSON.stringify(run)}\n`
+      : renderResults(
+          selected.filter(({ name }) => name in run.outcomes),
+          run,
+        );
+  for (const signal of ['SIGINT', 'SIGTERM'] as const) {
+    process.on(signal, () => {
+      log('Interrupted: printing the results so far');
+      process.stdout.write(report(), () => process.exit(exitCodeOf(signal)));
+    });
   }
-  const rows: ReportRow[] = [];
-  const tables: ReportTable[] = [];
-  const report = (): string => {
-    const result = { machine: describeMachine(), command: 'npm run bench', rows, tables };
-    return values.json ? `${JSON.stringify(result)}\n` : formatMarkdown(result);
-  };
-  const onInterrupt = (signal: StopSignal): void => {
-    process.stderr.write('Interrupted: printing the results so far\n');
-    process.stdout.write(report(), () => process.exit(exitCodeOf(signal)));
-  };
-  process.once('exit', () => {
-    killChildren();
-    deleteFolders();
-  });
-  for (const [name, parts] of Object.entries(BENCHMARKS)) {
-    if (selected.size > 0 && !selected.has(name)) continue;
-    process.stderr.write(`measuring ${name} …\n`);
-    for (const bench of parts) {
-      // Some benchmarks block this thread. Handlers are installed afterwards, so that a signal can still kill those.
-      const measured = bench({ quick: values.quick, numbers: selected.get(name) ?? [] });
-      for (const signal of ['SIGINT', 'SIGTERM'] as const) process.on(signal, onInterrupt);
-      for (const result of await measured) {
-        if ('what' in result) rows.push(result);
-        else tables.push(result);
-      }
-      process.removeAllListeners('SIGINT').removeAllListeners('SIGTERM');
-      while (killChildren() > 0) await sleep(10);
-      deleteFolders();
-    }
+  const pending = render ? [] : unmeasured();
+  for (const [index, benchmark] of pending.entries()) {
+    const { name, peers = [] } = benchmark;
+    log(`[${index + 1}/${pending.length}, ${Math.round(process.uptime())} s] measuring ${name} …`);
+    const absent = peers.filter((peer) => missing.includes(peer));
+    const options = { ...(run.quick ? QUICK : FULL), numbers: named.get(benchmark) ?? [] };
+    const outcome =
+      absent.length > 0
+        ? { failure: formatMissing(absent) }
+        : await measureIsolated(name, options, named.size > 0 ? undefined : TIMEOUT_MS);
+    if ('failure' in outcome) log(`ERROR - ${name}: ${outcome.failure}`);
+    run.outcomes[name] = outcome;
+    if (writesPages) write(SAVED_RUN, JSON.stringify(run, undefined, 2));
   }
-  process.stdout.write(report());
-  return 0;
+  if (json || !render) process.stdout.write(report());
+  for (const page of writesPages ? RESULT_PAGES : []) {
+    write(page.file, renderPage(page, run));
+    log(`Wrote ${page.file}`);
+  }
+  const failed = unmeasured()
+    .map(({ name }) => name)
+    .join(', ');
+  if (failed) log(`ERROR - not measured: ${failed}${writesPages ? '; retry with --resume' : ''}`);
+  return failed ? 1 : 0;
 }
-
-interface Report {
-  readonly machine: string;
-  readonly rows: readonly ReportRow[];
-  readonly tables: readonly ReportTable[];
-}
-function formatMarkdown({ machine, rows, tables }: Report): string {
-  const lines = [`Measured on ${machine}. Medians, with the range of the runs.`, ''];
-  if (rows.length > 0) {
-    const cells = rows.map(({ what, figure, beside }) => [what, figure, beside]);
-    lines.push(...formatTable(['what', 'figure', 'beside'], cells), '');
-  }
-  for (const { title, columns, lines: cells } of tables) {
-    lines.push(title, '', ...formatTable(columns, cells), '');
-  }
-  return lines.join('\n');
-}
-
-const formatTable = (
-  columns: readonly string[],
-  lines: readonly (readonly string[])[],
-): readonly string[] =>
-  [columns, columns.map(() => '---'), ...lines].map((cells) => `| ${cells.join(' | ')} |`);
 
 try {
   process.exitCode = await main();
 } catch (error) {
-  // An unknown or invalid option.
-  if (!`${(error as NodeJS.ErrnoException).code}`.startsWith('ERR_PARSE_ARGS')) throw error;
-  process.stderr.write(`ERROR - ${(error as Error).message}\n`);
+  const isUsage =
+    error instanceof UsageError || `${Object(error).code}`.startsWith('ERR_PARSE_ARGS');
+  if (!isUsage) throw error;
+  log(`ERROR - ${(error as Error).message}; see npm run bench -- --help`);
   process.exitCode = 2;
 }

@@ -9,7 +9,6 @@
  */
 import { readFileSync } from 'node:fs';
 import { availableParallelism } from 'node:os';
-import { showCount } from '../../../impl/commandLine/counts.ts';
 import { isInstalled } from './machine.ts';
 
 export const SERVER_PROCESSOR = 0;
@@ -34,9 +33,6 @@ export function processorTime(): number {
   const { user, system } = process.cpuUsage();
   return (user + system) / 1e6;
 }
-
-export const formatPercents = (shares: readonly number[]): readonly string[] =>
-  shares.map((share) => `${showCount(100 * share)} %`);
 
 /** The kernel counts CPU time in hundredths of a second. */
 const TICKS_PER_SECOND = 100;

@@ -1,10 +1,5 @@
-/**
- * # The cost of simulating complete programs
- *
- * Compares the cost of a simulated event with that of the same program on real sockets, and the start of a simulated
- * program with that of a process.
- */
-import { spawnSync } from 'node:child_process';
+/** # The cost of simulating complete programs */
+import { execFileSync } from 'node:child_process';
 import { symlinkSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { run } from '../../programs/behaviour.ts';
@@ -14,15 +9,18 @@ import { REPLICA_TRACES } from '../../services/rsl/trace.ts';
 import { serverPrograms } from '../../services/servers/campaign.ts';
 import { Random } from '../../simulation/random.ts';
 import { ROOT } from '../pages.ts';
+import { type Benchmark, beside, type Row } from './benchmark.ts';
 import { newFolder } from './machine.ts';
-import { alternate, formatComparison, formatStats, type ReportRow, row } from './stats.ts';
-
-const [RUNS, ROUNDS] = [5, 3_000];
+import { processorTime } from './processors.ts';
+import { alternate, summarise } from './stats.ts';
 
 /** Returns a program that prints the CPU microseconds that its rounds took. A round is two events. */
-const timedProgram = (setUp: string, round: string): string => `${setUp}
+const timedProgram =
+  (setUp: string, round: string) =>
+  (rounds: number): string =>
+    `${setUp}
   const began = process.cpuUsage();
-  for (let left = ${ROUNDS}; left > 0; left--) { ${round} }
+  for (let left = ${rounds}; left > 0; left--) { ${round} }
   console.log(Object.values(process.cpuUsage(began)).reduce((a, b) => a + b));
   process.exit();`;
 
@@ -40,98 +38,101 @@ const EXCHANGES = {
   ),
 };
 
-export async function benchPrograms(): Promise<readonly ReportRow[]> {
+/** Returns functions that run a program in the simulator, and as a process. */
+function deploy(name: string, source: string) {
   const folder = newFolder();
   symlinkSync(join(ROOT, 'node_modules'), join(folder, 'node_modules'));
-  const measure = (name: string, source: string) => {
-    const file = join(folder, `${name.replaceAll(' ', '')}.mjs`);
-    writeFileSync(file, source);
-    const deployment = new Deployment({ name, programs: { a: { run: file, exit: 'done' } } }, file);
-    const scenario = {
-      counts: {},
-      leftOut: [],
-      latency: 1,
-      healsAt: 0,
-      endsAt: 2_000,
-      faults: [],
-      calls: [],
-    };
-    return {
-      simulated: () => run(deployment, scenario, 1, undefined),
-      real: () => spawnSync(process.execPath, [file], { encoding: 'utf8', env: {} }).stdout,
-    };
+  const file = join(folder, `${name.replaceAll(' ', '')}.mjs`);
+  writeFileSync(file, source);
+  const deployment = new Deployment({ name, programs: { a: { run: file, exit: 'done' } } }, file);
+  const scenario = {
+    counts: {},
+    leftOut: [],
+    latency: 1,
+    healsAt: 0,
+    endsAt: 2_000,
+    faults: [],
+    calls: [],
   };
-  const rows: ReportRow[] = [];
-  for (const [name, source] of Object.entries(EXCHANGES)) {
-    const { simulated, real } = measure(name, source);
-    const perEvent = (): number => {
-      const startedAt = process.cpuUsage();
-      simulated();
-      const { user, system } = process.cpuUsage(startedAt);
-      return (user + system) / (2 * ROUNDS);
-    };
-    const { ours, other } = await alternate(
-      { ours: perEvent, other: () => Number(real()) / (2 * ROUNDS) },
-      // The first few runs include the warm-up of the world's thread.
-      3 * RUNS,
-    );
-    rows.push(
-      row(
-        `programs, ${name}: µs of processor time an event`,
-        formatStats(ours),
-        formatComparison('real sockets', ours, other),
-      ),
-    );
-  }
-  const { simulated, real } = measure(
-    'start',
-    "import express from 'express'; express().listen(0).unref();",
-  );
-  const durationOf = (work: () => unknown) => (): number => {
-    const startedAt = performance.now();
-    work();
-    return performance.now() - startedAt;
+  return {
+    simulated(): void {
+      const { violation } = run(deployment, scenario, 1, undefined);
+      if (violation) throw violation;
+    },
+    real: () => execFileSync(process.execPath, [file], { encoding: 'utf8', env: {} }),
   };
-  const { ours, other } = await alternate(
-    { ours: durationOf(simulated), other: durationOf(real) },
-    2 * RUNS,
-  );
-  return [
-    ...rows,
-    row(
-      'programs: ms to start Express again',
-      formatStats(ours),
-      formatComparison('a process', ours, other),
-    ),
-  ];
 }
 
-/** The target ratio of virtual time to CPU time in server campaigns. */
-const TARGET = 10;
-
-/** Runs random ten-minute behaviours with three servers and ten clients, with all checks. */
-export async function benchServerPrograms(): Promise<readonly ReportRow[]> {
-  const programs = serverPrograms('store', { traces: REPLICA_TRACES, stores: REPLICA_STORES });
-  const options = { hosts: 3, settings: { duration: 600_000 } };
-  let seed = 0;
-  const speed = (): number => {
-    const startedAt = process.cpuUsage();
-    const { checker, violation } = run(
-      programs,
-      programs.generateScenario(new Random(++seed), undefined, options),
-      seed,
-      undefined,
-    );
-    if (violation) throw violation;
-    const { user, system } = process.cpuUsage(startedAt);
-    return (1_000 * (checker.steps.at(-1)?.time ?? 0)) / (user + system);
-  };
-  const { ours, other } = await alternate({ ours: speed, other: () => TARGET }, RUNS);
-  return [
-    row(
-      'servers of the store: virtual time for processor time',
-      formatStats(ours),
-      formatComparison('target', ours, other),
-    ),
-  ];
+function durationOf(work: () => unknown, clock = () => performance.now()): number {
+  const startedAt = clock();
+  work();
+  return clock() - startedAt;
 }
+
+export const PROGRAMS: Benchmark = {
+  name: 'programs',
+  title: 'Node programs in the simulator',
+  method: `
+    The same program runs in the simulator, and as a process with real sockets. An event is the arrival of a packet,
+    and its processor time includes the work of the program and of Node. The simulator is warm, as in a campaign,
+    whereas each real process starts afresh. A restart is measured in elapsed time. Lower is better.`,
+  async measure({ quick, runs }) {
+    const rounds = quick ? 50 : 2_000;
+    const rows: Row[] = [];
+    const compare = async (label: string, simulated: () => number, real: () => number) => {
+      simulated(); // Warms up the world's thread.
+      const measured = await alternate({ simulated, real }, runs);
+      rows.push([label, ...beside(measured.simulated, measured.real)]);
+    };
+    for (const [name, source] of Object.entries(EXCHANGES)) {
+      const { simulated, real } = deploy(name, source(rounds));
+      await compare(
+        `${name}, µs per event`,
+        () => (1e6 * durationOf(simulated, processorTime)) / (2 * rounds),
+        () => Number(real()) / (2 * rounds),
+      );
+    }
+    const { simulated, real } = deploy(
+      'start',
+      "import express from 'express'; express().listen(0).unref();",
+    );
+    await compare(
+      'restarting Express, ms',
+      () => durationOf(simulated),
+      () => durationOf(real),
+    );
+    return [{ caption: 'Time taken', columns: ['work', 'simulated', 'real', 'ratio'], rows }];
+  },
+};
+
+export const SERVER_PROGRAMS: Benchmark = {
+  name: 'server-programs',
+  parameters: 'SECONDS',
+  title: "The store's servers in the simulator",
+  method: `
+    Three servers of the store and their clients run as whole programs, with faults and all checks, from another seed
+    each time. The time goes mainly to TLS handshakes, the replicas and the check of their traces. The ratio says how
+    much faster than real time the simulation runs; a longer behaviour spreads the cost of starting over more virtual
+    time.`,
+  async measure({ quick, runs, numbers: [seconds = quick ? 5 : 60] }) {
+    const programs = serverPrograms('store', { traces: REPLICA_TRACES, stores: REPLICA_STORES });
+    const options = { hosts: 3, settings: { duration: 1_000 * seconds } };
+    const [virtual, processor]: [number[], number[]] = [[], []];
+    for (let seed = 1; seed <= runs; seed++) {
+      const startedAt = processorTime();
+      const scenario = programs.generateScenario(new Random(seed), undefined, options);
+      const { checker, violation } = run(programs, scenario, seed, undefined);
+      if (violation) throw violation;
+      processor.push(processorTime() - startedAt);
+      virtual.push((checker.steps.at(-1)?.time ?? 0) / 1_000);
+    }
+    const rows = [beside(summarise(virtual), summarise(processor))];
+    return [
+      {
+        caption: 'Seconds for one behaviour',
+        columns: ['virtual time', 'processor time', 'ratio'],
+        rows,
+      },
+    ];
+  },
+};

@@ -10,13 +10,10 @@ import { promisify } from 'node:util';
 import { freePorts } from '../serverProcess.ts';
 import { selfSignedFile } from '../servers/selfSigned.ts';
 import type { RequestSpec } from './loadCodecs.ts';
-import { isInstalled, newFolder } from './machine.ts';
+import { newFolder } from './machine.ts';
 import { LOAD_PROCESSOR, pinPrefix, SERVER_PROCESSOR, watchProcessors } from './processors.ts';
 import type { Throughput } from './stats.ts';
 import type { BenchTarget } from './storeLoad.ts';
-
-/** True if both programs are installed. The Debian packages are `redis-server` and `redis-tools`. */
-export const hasRedis = (): boolean => ['redis-server', 'redis-benchmark'].every(isInstalled);
 
 interface RedisOptions {
   readonly useTls?: boolean;
@@ -26,12 +23,11 @@ interface RedisOptions {
 
 type RedisTarget = Extract<BenchTarget, { readonly type: 'redis' }>;
 
-/** Starts a server and waits until it listens. Returns `undefined` if Redis is not installed. */
+/** Starts a server and waits until it listens. */
 export async function startRedis({
   useTls = false,
   isDurable = false,
-}: RedisOptions): Promise<RedisTarget | undefined> {
-  if (!hasRedis()) return undefined;
+}: RedisOptions): Promise<RedisTarget> {
   const directory = newFolder();
   const [port = 0] = await freePorts(1);
   const options = {

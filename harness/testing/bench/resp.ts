@@ -1,50 +1,39 @@
-/**
- * # Throughput of Redis clients
- *
- * `redis-benchmark` sets values in a replicated store through the leader's `resp=` port. In alternating runs on the
- * same servers, the same number of clients use the service's native protocol.
- */
-import { plural } from '../../../impl/commandLine/counts.ts';
 import { freePorts } from '../serverProcess.ts';
-import { formatPercents } from './processors.ts';
-import { benchmarkRedis, hasRedis } from './redis.ts';
+import { type Benchmark, beside, type Row } from './benchmark.ts';
+import { benchmarkRedis } from './redis.ts';
 import { startService } from './services.ts';
-import { alternate, formatComparison, formatStats, type ReportRow, row } from './stats.ts';
-import { SETS, startLoad } from './storeLoad.ts';
+import { alternate } from './stats.ts';
+import { SETS, startSets } from './storeLoad.ts';
 
 const CLIENTS = 50;
-const RUNS = 5;
-const TIMES = { warmUpMs: 500, measuredMs: 2000 };
-/** Roughly the number of requests answered in that time. */
-const REQUESTS = 50_000;
 
-export async function benchResp(): Promise<readonly ReportRow[]> {
-  if (!hasRedis()) return [];
-  const ports = await freePorts(3);
-  const { target } = await startService('IronRSLStore', {
-    optionsOf: (number) => [`resp=${ports[number - 1]}`],
-  });
-  const [port = 0] = ports;
-  const redis = { type: 'redis', port, useTls: false, pids: target.pids } as const;
-  const workload = { ...SETS, clients: CLIENTS };
-  const measure = await startLoad(target, { ...workload, ...TIMES });
-  const rows: ReportRow[] = [];
-  for (const inFlight of [1, 16]) {
-    const requests = REQUESTS * Math.min(inFlight, 4);
-    const resp = () => benchmarkRedis(redis, { ...workload, inFlight, keys: 1, requests });
-    await resp(); // Warm-up. The native load has its own.
-    const { viaResp, native } = await alternate(
-      { viaResp: resp, native: () => measure({ inFlight }) },
-      RUNS,
-    );
-    rows.push(
-      row(
-        `Redis clients, sets a second, ${plural(CLIENTS, 'client')} with ${plural(inFlight, 'request')} in flight`,
-        formatStats(viaResp),
-        `${formatComparison("in the service's own protocol", viaResp, native)}, target 0.80; the leader had `
-          + `${formatPercents(viaResp.shares)[0]} of a processor, and ${formatPercents(native.shares)[0]}`,
-      ),
-    );
-  }
-  return rows;
-}
+export const REDIS_PORT: Benchmark = {
+  name: 'resp',
+  title: 'Redis port',
+  method: `
+    \`redis-benchmark\` sets values through the \`resp=\` port of the leader of three replicas in memory. The same
+    servers then get the same load in the store's own protocol. Concurrent Redis commands are batched into one request
+    to the service, so additional ones cost little.`,
+  peers: ['redis-benchmark'],
+  async measure(options) {
+    const ports = await freePorts(3);
+    const { target } = await startService('IronRSLStore', {
+      optionsOf: (number) => [`resp=${ports[number - 1]}`],
+    });
+    const [port = 0] = ports;
+    const redis = { type: 'redis', port, useTls: false, pids: target.pids } as const;
+
+    const load = await startSets(target, CLIENTS, options);
+    const rows: Row[] = [];
+    for (const inFlight of [1, 16]) {
+      const requests = (options.quick ? 1_000 : 40_000) * Math.min(inFlight, 4);
+      const resp = () =>
+        benchmarkRedis(redis, { ...SETS, clients: CLIENTS, inFlight, keys: 1, requests });
+      await resp(); // Warm-up.
+      const measured = await alternate({ resp, native: () => load({ inFlight }) }, options.runs);
+      rows.push([inFlight, ...beside(measured.resp, measured.native)]);
+    }
+    const columns = ['in flight per client', 'Redis port', 'own protocol', 'ratio'];
+    return [{ caption: `Sets per second of ${CLIENTS} clients`, columns, rows }];
+  },
+};

@@ -6,8 +6,10 @@
 import { join } from 'node:path';
 import { CLI, ServerProcess } from '../serverProcess.ts';
 import { type ServiceType, TestService } from '../servers/testService.ts';
+import { beside, type Table } from './benchmark.ts';
 import { newFolder } from './machine.ts';
 import { pinPrefix, serverProcessor } from './processors.ts';
+import { summariseField } from './stats.ts';
 
 export interface ServiceSettings extends NonNullable<Parameters<typeof TestService.create>[2]> {
   /** The number of servers to start now. Defaults to all. */
@@ -46,22 +48,66 @@ export async function startService(type: ServiceType, settings: ServiceSettings 
     start,
     /** The target to pass to `startLoad`. */
     target: { type: type === 'IronSHT' ? 'sht' : 'kv', serviceFile, pids } as const,
-    /** Starts the load program with these options; `duration=0` runs until it is stopped. */
+    /** Starts the load program with these options. */
     clients: (...options: readonly string[]): ServerProcess =>
       new ServerProcess([CLI, program, serviceFile, 'quiet=true', ...options]),
+    /** Starts a load for `loadDuring`. It prints each reply, because only that shows when its clients have begun. */
+    endlessLoad: (options: readonly string[]): ServerProcess =>
+      new ServerProcess([CLI, program, serviceFile, 'duration=0', ...options]),
     stop: (signal?: 'SIGKILL') => Promise.all(servers.map((server) => server.stop(signal))),
   };
 }
 
-/** Waits for the load program to exit. Returns its requests per second and a one-line summary. */
-export async function readLoadSummary(
-  clients: ServerProcess,
-): Promise<{ readonly rate: number; readonly text: string }> {
-  const { code, stdout, stderr } = await clients.ended;
+const SUMMARY_LABELS = {
+  rate: 'requests per second',
+  p99: 'p99 latency, ms',
+  silence: 'longest time without a reply, ms',
+};
+
+export type LoadSummary = Readonly<Record<keyof typeof SUMMARY_LABELS, number>>;
+
+const MILLISECONDS: Readonly<Record<string, number>> = { µs: 0.001, ms: 1, s: 1_000 };
+
+/** Waits for the load program to exit, and parses its summary. */
+export async function readLoadSummary(clients: ServerProcess): Promise<LoadSummary> {
+  const { code, stderr } = await clients.ended;
+  const stdout = clients.stdout.replace(/^#req .*\n/gm, '');
   if (code !== 0) throw new Error(`the clients exited with ${code}: ${stderr}${stdout}`);
-  const [, rate = ''] = /answered +[\d,]+, ([\d,]+) a second/.exec(stdout) ?? [];
-  const [, p99] = /\bp99 ([^,]+)/.exec(stdout) ?? [];
-  const [, silence] = /longest silence +(.+?) without/.exec(stdout) ?? [];
-  const text = `${rate} requests a second, p99 ${p99}, longest silence ${silence}`;
-  return { rate: Number(rate.replaceAll(',', '')), text };
+  const read = (pattern: RegExp): number => {
+    const [, digits, unit = ''] = pattern.exec(stdout) ?? [];
+    if (digits === undefined) throw new Error(`the clients' summary lacks ${pattern}:\n${stdout}`);
+    return Number(digits.replaceAll(',', '')) * (MILLISECONDS[unit] ?? 1);
+  };
+  return {
+    rate: read(/answered +[\d,]+, ([\d,]+) a second/),
+    p99: read(/\bp99 ([\d.]+) (µs|ms|s)/),
+    silence: read(/longest silence +([\d.]+) (µs|ms|s)/),
+  };
 }
+
+/** Does some work while an endless load runs, and then stops it. */
+export async function loadDuring(clients: ServerProcess, work: () => Promise<unknown>) {
+  await clients.printed('#req');
+  const startedAt = performance.now();
+  await work();
+  const seconds = (performance.now() - startedAt) / 1_000;
+  void clients.stop('SIGINT');
+  return { ...(await readLoadSummary(clients)), seconds };
+}
+
+/** Compares what clients saw during a disturbance with what they saw before. */
+export const disturbanceTable = (
+  caption: string,
+  during: readonly (LoadSummary & { readonly seconds: number })[],
+  before: readonly LoadSummary[],
+): Table => ({
+  caption,
+  columns: ['figure', 'meanwhile', 'before', 'ratio'],
+  rows: [
+    ...(['rate', 'p99', 'silence'] as const).map((name) => [
+      SUMMARY_LABELS[name],
+      ...beside(summariseField(during, name), summariseField(before, name)),
+    ]),
+    ['duration, s', summariseField(during, 'seconds')],
+  ],
+});

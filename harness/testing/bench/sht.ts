@@ -1,140 +1,99 @@
-/**
- * # Throughput of the hash table
- *
- * Measures one in-memory host, and three that share the keys, in alternating runs with Redis and with a bare echo. One
- * lean load generator speaks all three protocols; Redis is also measured with `redis-benchmark`. The load generator has
- * its own core and the servers share the rest. On a two-core machine three hosts therefore have no more CPU than one,
- * and their result shows the cost of sharding.
- *
- * The two Redis loads differ in cost (C and JavaScript) and in pipelining: `redis-benchmark` waits for all replies
- * before it sends the next batch, while the lean load sends a new request for each reply. Both sample from the same
- * keys, whose values all have the requested size.
- *
- * The hash table's messages are longer than Redis's: they carry sequence numbers, and values include their keys. The
- * echo's messages are as long as the hash table's with a single request.
- */
+/** # Throughput of the hash table */
 import { showCount } from '../../../impl/commandLine/counts.ts';
+import {
+  type Benchmark,
+  type BenchOptions,
+  beside,
+  type LoadTimes,
+  type Row,
+  type Table,
+} from './benchmark.ts';
 import { startEcho } from './echo.ts';
 import { LOAD_PROCESSOR, pinPrefix, SERVER_PROCESSOR } from './processors.ts';
-import { benchmarkRedis, startRedis } from './redis.ts';
+import { startRedis } from './redis.ts';
 import { startService } from './services.ts';
-import {
-  alternate,
-  type BenchOptions,
-  type ReportTable,
-  ratio,
-  type Stats,
-  type Throughput,
-} from './stats.ts';
+import { alternate } from './stats.ts';
 import { type BenchTarget, type BenchWorkload, SETS, startLoad } from './storeLoad.ts';
 
 const KEYS = 10_000;
 const HOSTS = 3;
 
-const PLAIN = {
-  values: [100, 1_000],
-  clients: [1, 10, 50, 200],
-  inFlight: [1, 16],
-  times: { warmUpMs: 200, measuredMs: 600 },
-};
-const TLS = { ...PLAIN, values: [100], clients: [1, 50, 200] };
-const QUICK = { values: [100], clients: [1, 50], times: { warmUpMs: 100, measuredMs: 250 } };
-const RUNS = 3;
+const CLIENTS = 50;
 
-export async function benchSht(
+type Workload = Omit<BenchWorkload, keyof LoadTimes>;
+
+const workloadsOf = (operation: 'get' | 'set', valueBytes: number): readonly Workload[] => [
+  { operation, valueBytes, clients: 1, inFlight: 1 },
+  { operation, valueBytes, clients: CLIENTS, inFlight: 1 },
+  { operation, valueBytes, clients: CLIENTS, inFlight: 16 },
+];
+
+async function measureTable(
   useTls: boolean,
-  { quick }: BenchOptions,
-): Promise<readonly ReportTable[]> {
-  const plan = { ...(useTls ? TLS : PLAIN), ...(quick && QUICK) };
-  const { times } = plan;
-  const defaults = { ...SETS, ...times, clients: Math.max(...plan.clients) };
-  const load = (target: BenchTarget) =>
-    startLoad(target, defaults, KEYS, pinPrefix(LOAD_PROCESSOR));
-  const loadTable = async (count: number) =>
-    load((await startService('IronSHT', { count, useSsl: useTls, isPinned: true })).target);
-  const [one, three] = [await loadTable(1), await loadTable(HOSTS)];
-  const echo = await load(await startEcho(useTls, undefined, pinPrefix(SERVER_PROCESSOR)));
-  const redis = await startRedis({ useTls });
-  const redisLoad = redis && (await load(redis));
-  /** Redis's latest throughput, used to size the `redis-benchmark` run. */
-  let latestRate = 10_000;
-
-  const compare = (workload: Omit<BenchWorkload, keyof typeof times>) => {
-    const loadRedis = async (measure: typeof one): Promise<Throughput> => {
-      const result = await measure(workload);
-      latestRate = result.rate;
-      return result;
-    };
-    const requests = () => Math.ceil((latestRate * (times.warmUpMs + times.measuredMs)) / 1000);
-    return alternate(
-      {
-        one: () => one(workload),
-        three: () => three(workload),
-        echo: () => echo(workload),
-        redis: redisLoad && (() => loadRedis(redisLoad)),
-        benchmark:
-          redis && (() => benchmarkRedis(redis, { ...workload, keys: KEYS, requests: requests() })),
-      },
-      RUNS,
+  { runs, times, numbers: [valueBytes = SETS.valueBytes] }: BenchOptions,
+): Promise<readonly Table[]> {
+  const halved = { warmUpMs: times.warmUpMs / 2, measuredMs: times.measuredMs / 2 };
+  const start = async (target: BenchTarget) => {
+    const load = await startLoad(
+      target,
+      { ...SETS, ...halved, valueBytes, clients: CLIENTS },
+      KEYS,
+      pinPrefix(LOAD_PROCESSOR),
     );
+    for (const operation of ['set', 'get'] as const) await load({ ...times, operation });
+    return load;
   };
-
-  const lines: (readonly string[])[] = [];
-  for (const valueBytes of plan.values) {
-    for (const operation of ['get', 'set'] as const) {
-      for (const inFlight of plan.inFlight) {
-        for (const clients of plan.clients) {
-          const measured = await compare({ operation, valueBytes, clients, inFlight });
-          const labels = [`${operation}, ${showCount(valueBytes)} B`, `${clients}`, `${inFlight}`];
-          lines.push([...labels, ...cellsOf(measured)]);
-        }
-      }
-    }
+  const startHosts = async (count: number) =>
+    start((await startService('IronSHT', { count, useSsl: useTls, isPinned: true })).target);
+  const [one, three] = [await startHosts(1), await startHosts(HOSTS)];
+  const echo = await start(await startEcho(useTls, undefined, pinPrefix(SERVER_PROCESSOR)));
+  const redis = await start(await startRedis({ useTls }));
+  const [single, sharded]: [Row[], Row[]] = [[], []];
+  for (const each of [...workloadsOf('get', valueBytes), ...workloadsOf('set', valueBytes)]) {
+    const rates = await alternate(
+      {
+        one: () => one(each),
+        three: () => three(each),
+        redis: () => redis(each),
+        echo: () => echo(each),
+      },
+      runs,
+    );
+    const label = `${each.operation}, ${each.clients} × ${each.inFlight}`;
+    single.push([label, ...beside(rates.one, rates.redis, rates.echo)]);
+    sharded.push([label, ...beside(rates.three, rates.one)]);
   }
-  const title =
-    `Hash table: requests a second over ${useTls ? 'TLS' : 'plain TCP'}, ${showCount(KEYS)} keys; `
-    + `medians of ${RUNS} alternating runs of ${times.measuredMs / 1000} s. In brackets the shares of a `
-    + 'processor that server (or servers together) and load had.'
-    + (redis ? '' : ' Redis is not installed here (Debian: redis-server, redis-tools).');
-  return [{ title, columns: COLUMNS, lines }];
+  const workload = 'request, clients × in flight';
+  return [
+    {
+      caption: `Requests per second with values of ${showCount(valueBytes)} bytes, over ${useTls ? 'TLS' : 'plain TCP'}`,
+      columns: [workload, 'one host', 'Redis', 'ratio', 'bare echo', 'ratio'],
+      rows: single,
+    },
+    {
+      caption: 'The same with the keys spread over three hosts',
+      columns: [workload, 'three hosts', 'one host', 'ratio'],
+      rows: sharded,
+    },
+  ];
 }
 
-const COLUMNS = [
-  'request',
-  'clients',
-  'in flight each',
-  'one host',
-  'three hosts',
-  'Redis',
-  'ratio, one host',
-  'ratio, three hosts',
-  'redis-benchmark',
-  'bare echo',
-  'ratio, one host',
-];
+export const HASH_TABLE: Benchmark = {
+  name: 'sht',
+  parameters: 'BYTES',
+  title: 'Throughput of the hash table',
+  method: `
+    The sharded hash table (SHT) and Redis each hold ${showCount(KEYS)} keys in memory. One load generator, on a core
+    of its own, speaks to both and to a bare Node echo server. The echo's messages are as long as the hash table's,
+    which are longer than those of Redis because they carry sequence numbers and keys. The servers share the remaining
+    cores. So on two cores, the figures for three hosts show what sharding costs, not what three machines would do.`,
+  peers: ['Redis'],
+  measure: (options) => measureTable(false, options),
+};
 
-interface Results {
-  readonly one: Stats;
-  readonly three: Stats;
-  readonly echo: Stats;
-  readonly redis: Stats | undefined;
-  readonly benchmark: Stats | undefined;
-}
-
-const cellsOf = ({ one, three, redis, echo, benchmark }: Results): readonly string[] => [
-  formatCell(one),
-  formatCell(three),
-  formatCell(redis),
-  redis ? ratio(one, redis) : '',
-  redis ? ratio(three, redis) : '',
-  formatCell(benchmark),
-  formatCell(echo),
-  ratio(one, echo),
-];
-
-function formatCell(stats: Stats | undefined): string {
-  if (stats === undefined) return 'missing';
-  const servers = stats.shares.slice(0, -1).reduce((sum, share) => sum + share, 0);
-  const shares = [servers, stats.shares.at(-1) ?? 0].map((share) => showCount(share * 100));
-  return `${showCount(stats.median)} (${shares.join(', ')} %)`;
-}
+export const HASH_TABLE_TLS: Benchmark = {
+  ...HASH_TABLE,
+  name: 'sht-tls',
+  title: 'Throughput of the hash table over TLS',
+  measure: (options) => measureTable(true, options),
+};

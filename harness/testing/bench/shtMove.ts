@@ -1,74 +1,57 @@
-/**
- * # How fast keys move
- *
- * A host delegates all of its million keys to another while clients read and write them. Measures the duration of the
- * move and the clients' latency. The baselines have no moves: all keys on one host, and half on each of two, which then
- * both need a processor. Finally the keys are rebalanced over all hosts.
- */
+/** # How fast keys move */
+import { setTimeout as sleep } from 'node:timers/promises';
 import { showCount } from '../../../impl/commandLine/counts.ts';
 import { ShtAdministrator } from '../../../impl/sht/client/administrator.ts';
 import { KEY_INF } from '../../../impl/sht/client/messages.ts';
-import type { ServerProcess } from '../serverProcess.ts';
-import { formatPercents, watchProcessors } from './processors.ts';
-import { readLoadSummary, startService } from './services.ts';
-import { type BenchOptions, type ReportRow, row } from './stats.ts';
+import type { Benchmark } from './benchmark.ts';
+import { disturbanceTable, loadDuring, readLoadSummary, startService } from './services.ts';
+import { alternate } from './stats.ts';
 
 const HOSTS = 3;
 const KEYS = 1_000_000;
-const QUICK_KEYS = 200_000;
+const QUICK_KEYS = 20_000;
 const VALUE_BYTES = 100;
 const CLIENTS = 10;
-const RUNS = 3;
 
 const MIXED = ['workload=m', 'setfraction=0.5', 'setup=false', `nthreads=${CLIENTS}`];
 
-export async function benchShtMove({ quick }: BenchOptions): Promise<readonly ReportRow[]> {
-  const keys = quick ? QUICK_KEYS : KEYS;
-  const hosts = await startService('IronSHT', { count: HOSTS });
-  const { serviceFile, pids } = hosts.target;
-  const clients = (...options: readonly string[]): ServerProcess =>
-    hosts.clients(`numkeys=${keys}`, `valuesize=${VALUE_BYTES}`, ...options);
-  await readLoadSummary(clients('workload=g', 'duration=1', 'inflight=64'));
-  const measureBaseline = async () => (await readLoadSummary(clients(...MIXED, 'duration=3'))).text;
-  const onOne = await measureBaseline();
-  const administrator = await ShtAdministrator.connect(serviceFile);
-  const half = { low: 0n, high: BigInt(keys / 2) };
-  await administrator.arrange([{ range: half, recipient: 1 }]);
-  const onTwo = await measureBaseline();
-  await administrator.arrange([{ range: half, recipient: 0 }]);
-  const rows = [
-    row(
-      `hash table: ${CLIENTS} clients get and set, no keys move`,
-      onOne,
-      `on two hosts: ${onTwo}`,
-    ),
-  ];
-  /** Measures one move, optionally under client load. */
-  const move = async (label: string, arrange: () => Promise<unknown>, load?: ServerProcess) => {
-    await load?.printed('[[READY]]');
-    const stopWatching = watchProcessors(pids);
-    await arrange();
-    const { seconds, shares } = stopWatching();
-    void load?.stop('SIGINT');
-    const loadSummary = load && `clients during the move: ${(await readLoadSummary(load)).text}; `;
-    rows.push(
-      row(
-        `hash table: moving ${showCount(keys)} keys of ${VALUE_BYTES} B ${label}`,
-        `${seconds.toFixed(2)} s, ${showCount(keys / seconds)} keys a second`,
-        `${loadSummary ?? ''}CPU usage of the hosts: ${formatPercents(shares).join(', ')}`,
-      ),
+export const MOVING_KEYS: Benchmark = {
+  name: 'sht-move',
+  title: 'Moving keys between hosts of the hash table',
+  method: `
+    A host delegates all its keys to another while clients get and set them. Each chunk of keys leaves time for
+    requests, so a move takes longer under load. Before, the keys are spread over two hosts, because a move also keeps
+    two hosts busy.`,
+  async measure({ quick, runs }) {
+    const keys = quick ? QUICK_KEYS : KEYS;
+    const hosts = await startService('IronSHT', { count: HOSTS });
+    const { serviceFile } = hosts.target;
+    const size = [`numkeys=${keys}`, `valuesize=${VALUE_BYTES}`];
+    const load = (work: () => Promise<unknown>) =>
+      loadDuring(hosts.endlessLoad([...size, ...MIXED]), work);
+    await readLoadSummary(hosts.clients(...size, 'workload=g', 'duration=1', 'inflight=64'));
+
+    const administrator = await ShtAdministrator.connect(serviceFile);
+    await administrator.arrange([{ range: { low: 0n, high: BigInt(keys / 2) }, recipient: 1 }]);
+    const before = [];
+    while (before.length < runs) before.push(await load(() => sleep(3_000)));
+    let moves = 0;
+    const move = async (): Promise<number> => {
+      const startedAt = performance.now();
+      await administrator.arrange([
+        { range: { low: 0n, high: KEY_INF }, recipient: moves++ % HOSTS },
+      ]);
+      return (performance.now() - startedAt) / 1_000;
+    };
+    await move();
+    const { idle } = await alternate({ idle: move }, runs);
+    const during = [];
+    while (during.length < runs) during.push(await load(move));
+    const table = disturbanceTable(
+      `${CLIENTS} clients while ${showCount(keys)} keys of ${VALUE_BYTES} bytes move`,
+      during,
+      before,
     );
-  };
-  const allTo = (recipient: number) => () =>
-    administrator.arrange([{ range: { low: 0n, high: KEY_INF }, recipient }]);
-  await move('to another host, without clients', allTo(1));
-  const loadLabel = `, ${CLIENTS} clients get and set`;
-  for (let run = 1; run <= RUNS; run++) {
-    const load = clients(...MIXED, 'duration=0');
-    await move(`to another host, run ${run}${loadLabel}`, allTo((run + 1) % HOSTS), load);
-  }
-  const last = clients(...MIXED, 'duration=0');
-  await move(`evenly over all hosts${loadLabel}`, () => administrator.rebalance(), last);
-  administrator.close();
-  return rows;
-}
+    return [{ ...table, rows: [...table.rows, ['duration without clients, s', idle]] }];
+  },
+};

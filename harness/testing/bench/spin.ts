@@ -2,19 +2,15 @@
 import { execFileSync } from 'node:child_process';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
-import { isInstalled, newFolder } from './machine.ts';
+import { newFolder } from './machine.ts';
 
 const MODEL = fileURLToPath(new URL('../../../../harness/testing/bench/lock.pml', import.meta.url));
 
 /** Disables partial-order reduction, and checks only assertions. */
 const OPTIONS = ['-O2', '-DSAFETY', '-DNOREDUCE', '-w'];
 
-/**
- * Compiles the verifier. Returns a function that measures its states per second, or a message naming a missing program.
- */
-export function spinVerifier(hosts: number, epochs: number): (() => number) | string {
-  const missing = ['spin', 'cc'].find((program) => !isInstalled(program));
-  if (missing !== undefined) return `${missing} is not installed`;
+/** Compiles the verifier. Returns a function that measures its states per second. */
+export function spinVerifier(hosts: number, epochs: number): () => number {
   const folder = newFolder();
   const run = (program: string, ...args: readonly string[]): string =>
     execFileSync(program, args, { cwd: folder, encoding: 'utf8', stdio: 'pipe' });

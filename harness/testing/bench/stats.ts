@@ -4,7 +4,6 @@
  * A result is the median and range of several runs, because a single run on a shared machine is unreliable. The speed
  * of such a machine also varies over time, so alternatives are measured in alternating runs.
  */
-import { showCount } from '../../../impl/commandLine/counts.ts';
 
 /** Requests per second, and each process's CPU usage as a share of one core. */
 export interface Throughput {
@@ -43,67 +42,26 @@ export function summarise(runs: readonly (number | Throughput)[]): Stats {
 
 type Measure = () => number | Throughput | Promise<number | Throughput>;
 
-/** A skipped measurement, such as of a baseline that is not installed, is `undefined`. */
-type StatsByName<M> = {
-  readonly [Name in keyof M]: undefined extends M[Name] ? Stats | undefined : Stats;
-};
-
 /** Runs the measurements round-robin, `times` times each. */
-export async function alternate<M extends Readonly<Record<string, Measure | undefined>>>(
-  measurements: M,
+export async function alternate<Name extends string>(
+  measurements: Readonly<Record<Name, Measure>>,
   times: number,
-): Promise<StatsByName<M>> {
-  const measured = Object.entries(measurements).flatMap(([name, measure]) => {
+): Promise<Record<Name, Stats>> {
+  const measured = Object.entries<Measure>(measurements).map(([name, measure]) => {
     const runs: (number | Throughput)[] = [];
-    return measure ? { name, runs, measure } : [];
+    return { name, runs, measure };
   });
   for (let run = 0; run < times; run++) {
     for (const { runs, measure } of measured) runs.push(await measure());
   }
-  return Object.fromEntries(
-    measured.map(({ name, runs }) => [name, summarise(runs)]),
-  ) as StatsByName<M>;
+  return Object.fromEntries(measured.map(({ name, runs }) => [name, summarise(runs)])) as Record<
+    Name,
+    Stats
+  >;
 }
 
-/** Formats a result as `median (min–max)`. */
-export const formatStats = ({ median, min, max }: Stats): string =>
-  `${showCount(median)} (${showCount(min)}–${showCount(max)})`;
-
-/** Formats the ratio of two medians. */
-export const ratio = (one: Stats, other: Stats): string => (one.median / other.median).toFixed(2);
-
-/** Formats a named baseline and our ratio to it. */
-export const formatComparison = (name: string, ours: Stats, other: Stats): string =>
-  `${name}: ${formatStats(other)}; ratio ${ratio(ours, other)}`;
-
-/** One row of the report: a label (`what`), the result (`figure`), and a baseline or target (`beside`). */
-export interface ReportRow {
-  readonly what: string;
-  readonly figure: string;
-  readonly beside: string;
-}
-
-export const row = (what: string, value: string, beside = ''): ReportRow => ({
-  what,
-  figure: value,
-  beside,
-});
-
-/** Results that need their own columns. */
-export interface ReportTable {
-  readonly title: string;
-  readonly columns: readonly string[];
-  readonly lines: readonly (readonly string[])[];
-}
-
-export interface BenchOptions {
-  /** Runs a shorter version, if the benchmark has one. */
-  readonly quick: boolean;
-  /** The benchmark's arguments, from `name=1,2` on the command line. */
-  readonly numbers: readonly number[];
-}
-
-/** After a benchmark, the runner kills its remaining processes and deletes its folders. */
-export type Benchmark = (
-  options: BenchOptions,
-) => readonly (ReportRow | ReportTable)[] | Promise<readonly (ReportRow | ReportTable)[]>;
+/** Summarises one field of several runs. */
+export const summariseField = <Name extends string>(
+  runs: readonly Readonly<Record<NoInfer<Name>, number>>[],
+  name: Name,
+): Stats => summarise(runs.map((run) => run[name]));

@@ -13,6 +13,7 @@
 import { fork } from 'node:child_process';
 import { once } from 'node:events';
 import { fileURLToPath } from 'node:url';
+import type { BenchOptions } from './benchmark.ts';
 import type { RequestSpec } from './loadCodecs.ts';
 import type { Throughput } from './stats.ts';
 
@@ -80,3 +81,14 @@ export async function startLoad(
 
 /** A workload of sequential set requests. */
 export const SETS = { operation: 'set', valueBytes: 100, inFlight: 1 } as const;
+
+/** Starts a load of sets, and warms up both the servers and the load generator. */
+export async function startSets(
+  target: BenchTarget,
+  clients: number,
+  { times, warmUp }: BenchOptions,
+) {
+  const load = await startLoad(target, { ...SETS, ...times, clients });
+  await load(warmUp);
+  return load;
+}

@@ -1,27 +1,21 @@
-/**
- * # Watch performance
- *
- * Measures how soon a change reaches many watchers, and how much they slow down writes, in alternating runs with etcd.
- * The watchers use the leader. They all run in one process, which shares the cores with the servers and the writers.
- * The arguments are the number of watcher connections and the number of runs.
- */
+/** # Watch performance */
 import { setTimeout as sleep } from 'node:timers/promises';
 import { showCount } from '../../../impl/commandLine/counts.ts';
 import { DEFAULT_LIMITS } from '../../../impl/network/transportLimits.ts';
 import type { ClientTarget } from './benchClient.ts';
+import { type Benchmark, type BenchOptions, beside } from './benchmark.ts';
 import { startEtcdCluster } from './etcd.ts';
 import { IN_MEMORY, newFolder } from './machine.ts';
 import { startService } from './services.ts';
-import { type Benchmark, formatStats, ratio, summarise } from './stats.ts';
-import { cpuMicrosecondsPerRequest, startClients } from './storeClients.ts';
+import { summarise, summariseField } from './stats.ts';
+import { startClients } from './storeClients.ts';
 
 const WATCHERS = 1000;
 const WRITERS = 50;
 /** Together with the writers, this is a store server's client limit. */
 const CONNECTIONS = DEFAULT_LIMITS.clients - WRITERS;
-const MEASURED_MS = 2000;
 /** How long servers get to become idle. */
-const SETTLE_MS = 700;
+const SETTLE_MS = 250;
 
 /** The watched prefix in each case; `#` is the watcher's number. */
 const PREFIXES = {
@@ -31,7 +25,7 @@ const PREFIXES = {
   'all keys': 'key/',
 };
 
-async function startVariant(name: string, servers: ClientTarget, count: number) {
+async function startVariant(servers: ClientTarget, count: number, { times, warmUp }: BenchOptions) {
   const [writers, watchers] = [
     await startClients(servers, WRITERS),
     await startClients(servers, count),
@@ -42,15 +36,17 @@ async function startVariant(name: string, servers: ClientTarget, count: number) 
   ) => {
     if (prefix !== undefined) await watchers.command('watch', prefix, WATCHERS);
     await sleep(SETTLE_MS);
+    const startedAt = performance.now();
     const result = await measure();
     const changes = prefix === undefined ? 0 : await watchers.command('stopWatching');
+    const delivered = (1000 * changes) / (performance.now() - startedAt);
     await sleep(SETTLE_MS);
-    return { ...result, changes };
+    return { ...result, delivered };
   };
   const notify = () => withWatchers('news', () => watchers.command('notify', 'news', WATCHERS));
-  const write = (prefix?: string) => withWatchers(prefix, () => writers.load('set', MEASURED_MS));
-  await notify();
-  await write(PREFIXES['one of the 1,000 keys']);
+  const write = (prefix?: string, { measuredMs } = times) =>
+    withWatchers(prefix, () => writers.load('set', measuredMs));
+  await write(PREFIXES['one of the 1,000 keys'], warmUp);
   const delays: Awaited<ReturnType<typeof notify>>[] = [];
   const cases = Object.entries(PREFIXES).map(([label, prefix]) => {
     return { label, prefix, runs: [] as Awaited<ReturnType<typeof write>>[] };
@@ -59,39 +55,61 @@ async function startVariant(name: string, servers: ClientTarget, count: number) 
     delays.push(await notify());
     for (const { prefix, runs } of cases) runs.push(await write(prefix));
   };
-  return { name, delays, cases, run };
+  const runsOf = (label: string) => cases.find((each) => each.label === label)?.runs ?? [];
+  return {
+    run,
+    delay: (name: 'median' | 'last') => summariseField(delays, name),
+    sets: (label: string) => summarise(runsOf(label)),
+    delivered: (label: string) => summariseField(runsOf(label), 'delivered'),
+  };
 }
 
-export const benchWatching: Benchmark = async ({ numbers: [count = CONNECTIONS, times = 5] }) => {
-  const etcd = await startEtcdCluster(newFolder(IN_MEMORY));
-  const variants = [
-    await startVariant('store', (await startService('IronRSLStore')).target, count),
-  ];
-  if (etcd !== undefined) variants.push(await startVariant('etcd', etcd, count));
-  for (let round = 0; round < times; round++) for (const { run } of variants) await run();
-  return [
-    {
-      title: `Milliseconds from a set until ${showCount(WATCHERS)} watchers on ${count} connections have the change; target: as etcd`,
-      columns: ['', 'half of them', 'all'],
-      lines: variants.map(({ name, delays }) => [
-        name,
-        formatStats(summarise(delays.map(({ median }) => median))),
-        formatStats(summarise(delays.map(({ last }) => last))),
-      ]),
-    },
-    {
-      title: `Sets of ${WRITERS} clients beside these watchers; target 0.90`,
-      columns: ['', 'each watches', 'sets a second', 'ratio', 'µs of the servers', 'delivered'],
-      lines: variants.flatMap(({ name, cases }) =>
-        cases.map(({ label, runs }) => [
-          name,
-          label,
-          formatStats(summarise(runs)),
-          ratio(summarise(runs), summarise(cases[0]?.runs ?? runs)),
-          formatStats(summarise(runs.map((run) => cpuMicrosecondsPerRequest(run, 3)))),
-          formatStats(summarise(runs.map(({ changes }) => (1000 * changes) / MEASURED_MS))),
-        ]),
-      ),
-    },
-  ];
+export const WATCHES: Benchmark = {
+  name: 'watching',
+  parameters: 'CONNECTIONS,RUNS',
+  title: 'Watches',
+  method: `
+    ${showCount(WATCHERS)} watchers use the leader of three replicas in memory, while ${WRITERS} clients set random
+    keys. Some watchers share a connection, because a server admits ${showCount(DEFAULT_LIMITS.clients)} clients. All
+    run in one process, on the same cores as the servers. The store's clients use the library; etcd's use Node's
+    HTTP/2, and only count events.
+
+    A change that is delivered alone costs the store about as much as the set, because the server writes a response
+    and reads the next poll. Watchers of all keys fall behind if they receive fewer than ${showCount(WATCHERS)}
+    changes for each set.`,
+  peers: ['etcd'],
+  async measure(options) {
+    const [count = options.quick ? 50 : CONNECTIONS, runs = options.runs] = options.numbers;
+    const store = await startVariant((await startService('IronRSLStore')).target, count, options);
+    const etcd = await startVariant(
+      (await startEtcdCluster(newFolder(IN_MEMORY))).target,
+      count,
+      options,
+    );
+    for (let round = 0; round < runs; round++) for (const { run } of [store, etcd]) await run();
+    const compared = ['store', 'etcd', 'ratio'];
+    const labels = Object.keys(PREFIXES);
+    return [
+      {
+        caption: `Milliseconds from a single set until watchers on ${count} connections have the change (lower is better)`,
+        columns: ['watchers', ...compared],
+        rows: [
+          ['half of them', ...beside(store.delay('median'), etcd.delay('median'))],
+          ['all', ...beside(store.delay('last'), etcd.delay('last'))],
+        ],
+      },
+      {
+        caption: 'Sets per second',
+        columns: ['each watches', ...compared],
+        rows: labels.map((label) => [label, ...beside(store.sets(label), etcd.sets(label))]),
+      },
+      {
+        caption: 'Changes delivered per second, to all watchers together',
+        columns: ['each watches', ...compared],
+        rows: labels
+          .slice(-2)
+          .map((label) => [label, ...beside(store.delivered(label), etcd.delivered(label))]),
+      },
+    ];
+  },
 };

@@ -1,0 +1,95 @@
+/** # What a benchmark is, and the data that it returns */
+import type { Peer } from './peers.ts';
+import type { Stats } from './stats.ts';
+
+/** A label, a single figure, the median and range of several, or a ratio. */
+export type Cell = string | number | Stats | { readonly ratio: number };
+export type Row = readonly Cell[];
+
+export interface Table {
+  /** What the figures are, with their unit. */
+  readonly caption: string;
+  readonly columns: readonly string[];
+  readonly rows: readonly Row[];
+}
+
+export const ratio = (ours: Stats, peer: Stats): Cell => ({ ratio: ours.median / peer.median });
+
+/** Returns the cells of a figure, followed by each peer and the ratio to it. */
+export const beside = (ours: Stats, ...peers: readonly Stats[]): Row => [
+  ours,
+  ...peers.flatMap((peer) => [peer, ratio(ours, peer)]),
+];
+
+export interface LoadTimes {
+  readonly warmUpMs: number;
+  readonly measuredMs: number;
+}
+
+interface Effort {
+  /** Whether to do only enough to show that the benchmark works. */
+  readonly quick: boolean;
+  /** How often to repeat each measurement. */
+  readonly runs: number;
+  /** The length of one repetition under load. */
+  readonly times: LoadTimes;
+  /** The load that a process gets before the first repetition, so that V8 has compiled its code. */
+  readonly warmUp: LoadTimes;
+}
+
+export const FULL: Effort = {
+  quick: false,
+  runs: 3,
+  times: { warmUpMs: 200, measuredMs: 1_000 },
+  warmUp: { warmUpMs: 0, measuredMs: 3_000 },
+};
+
+export const QUICK: Effort = {
+  quick: true,
+  runs: 1,
+  times: { warmUpMs: 100, measuredMs: 300 },
+  warmUp: { warmUpMs: 0, measuredMs: 200 },
+};
+
+export interface BenchOptions extends Effort {
+  /** The benchmark's arguments, from `name=1,2` on the command line. */
+  readonly numbers: readonly number[];
+}
+
+export interface Benchmark {
+  readonly name: string;
+  /** The names of its optional arguments, such as `KEYS,RUNS`. */
+  readonly parameters?: string;
+  /** What it measures, in a few words. */
+  readonly title: string;
+  /** Paragraphs of markdown, which the renderer wraps. They contain no measured figure. */
+  readonly method: string;
+  /** Markdown that follows the tables. */
+  readonly notes?: string;
+  readonly peers?: readonly Peer[];
+  /** Runs in a process of its own. Afterwards the runner kills its child processes and deletes its folders. */
+  measure(options: BenchOptions): Promise<readonly Table[]>;
+}
+
+export type Outcome = { readonly tables: readonly Table[] } | { readonly failure: string };
+
+/** The raw results of `npm run bench`. */
+export interface BenchRun {
+  readonly date: string;
+  readonly machine: string;
+  readonly versions: readonly string[];
+  readonly quick: boolean;
+  /** By the name of the benchmark. */
+  readonly outcomes: Record<string, Outcome>;
+}
+
+/** A generated page of the manual. */
+export interface Page {
+  readonly file: string;
+  readonly title: string;
+  readonly introduction: string;
+  /** By heading. */
+  readonly sections: Readonly<Record<string, readonly Benchmark[]>>;
+  /** Benchmarks that the page only lists. */
+  readonly others: readonly Benchmark[];
+}

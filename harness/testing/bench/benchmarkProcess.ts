@@ -1,0 +1,17 @@
+/** # The process of one benchmark; see `isolated.ts` */
+import type { Outcome } from './benchmark.ts';
+import { BENCHMARKS } from './catalogue.ts';
+
+const report = (outcome: Outcome) => process.send?.(outcome);
+
+// If the runner is killed, nothing else would end the servers in this process group.
+process.once('disconnect', () => process.kill(-process.pid, 'SIGKILL'));
+process.on('uncaughtException', (error) => {
+  console.error(error);
+  report({ failure: `${error}`.split('\n', 1).join('') });
+});
+
+const [name, options = ''] = process.argv.slice(2);
+const benchmark = BENCHMARKS.find((each) => each.name === name);
+if (benchmark === undefined) throw new Error(`there is no benchmark ${name}`);
+report({ tables: await benchmark.measure(JSON.parse(options)) });

@@ -1,0 +1,94 @@
+/** # All benchmarks, and the pages that show them */
+import { CLIENT_RACES, RACES } from './anomalies.ts';
+import { type Benchmark, FULL, type Page } from './benchmark.ts';
+import { CAMPAIGNS } from './campaigns.ts';
+import { CORES } from './cores.ts';
+import { DATABASE_GROWTH, DATABASE_STARTS } from './databases.ts';
+import { DESCRIBED } from './described.ts';
+import { EARLIER } from './earlier.ts';
+import { EXPIRY } from './expiry.ts';
+import { EXPLORER, EXPLORER_CORES } from './explorers.ts';
+import { INDUCTION, SUPPORTING_INVARIANTS } from './induction.ts';
+import { FAILOVER } from './leaderLoss.ts';
+import { LOCK } from './lockServers.ts';
+import { LONG_VALUES } from './longValues.ts';
+import { MEMORY } from './memory.ts';
+import { METRICS } from './metrics.ts';
+import { MUTANTS } from './mutants.ts';
+import { JOINING, REPLACING } from './newReplicas.ts';
+import { PROGRAMS, SERVER_PROGRAMS } from './programs.ts';
+import { QUEUE } from './queue.ts';
+import { REDIS_PORT } from './resp.ts';
+import { READS, WRITES_IN_MEMORY, WRITES_ON_DISK } from './rsl.ts';
+import { DISK_SPACE } from './rslDisk.ts';
+import { GUIDED_SEARCH } from './search.ts';
+import { HASH_TABLE, HASH_TABLE_TLS } from './sht.ts';
+import { MOVING_KEYS } from './shtMove.ts';
+import { TRACES } from './traces.ts';
+import { WATCHES } from './watching.ts';
+
+export const RESULT_PAGES: readonly Page[] = [
+  {
+    file: 'harness/docs/reference/benchmarks.md',
+    title: 'Benchmarks',
+    introduction: `
+      This page shows how fast the checks and the services are, beside a peer or a limit that was measured in the same
+      run of \`npm run bench\`. Servers and load share one machine and talk over loopback. Absolute numbers do not carry
+      over to other machines, so compare the ratios.
+
+      A figure is the median of at least ${FULL.runs} repetitions, with their range in brackets. A ratio is the project's
+      median divided by that of the peer to its left. Repetitions alternate with those of the peer, because a machine's
+      speed varies. They are short, mostly ${FULL.times.measuredMs / 1_000} s of load after a warm-up, so they do not
+      show sustained throughput, and a difference within the ranges means little.`,
+    sections: {
+      Campaigns: [CAMPAIGNS],
+      'Whole programs': [PROGRAMS, SERVER_PROGRAMS],
+      'Real databases': [DATABASE_STARTS, RACES],
+      Explorer: [EXPLORER],
+      'Described systems': [DESCRIBED],
+      'Key-value store': [WRITES_IN_MEMORY, WRITES_ON_DISK, READS, REDIS_PORT, TRACES],
+      'Watches and expiry': [WATCHES, EXPIRY],
+      'Leader failover': [FAILOVER],
+      'Replacing a replica': [REPLACING],
+      'Hash table': [HASH_TABLE],
+      'More cores': [CORES],
+      Lock: [LOCK],
+    },
+    others: [
+      MUTANTS,
+      GUIDED_SEARCH,
+      QUEUE,
+      EXPLORER_CORES,
+      CLIENT_RACES,
+      DATABASE_GROWTH,
+      MEMORY,
+      DISK_SPACE,
+      METRICS,
+      LONG_VALUES,
+      JOINING,
+      HASH_TABLE_TLS,
+      MOVING_KEYS,
+    ],
+  },
+  {
+    file: 'harness/docs/reference/induction.md',
+    title: 'Are the invariants inductive?',
+    introduction: `
+      Invariants are inductive if no step leads from a state in which they hold to one in which they do not. This page
+      has the results of the [induction check](../check/induction.md) for the [invariants](../invariants.md) of the
+      replicated service (R1, R2, …) and of the sharded hash table (S1, S2, …).`,
+    sections: {
+      'All invariants together': [INDUCTION],
+      'What each invariant needs': [SUPPORTING_INVARIANTS],
+    },
+    others: [],
+  },
+];
+
+export const ON_PAGES = RESULT_PAGES.flatMap(({ sections }) => Object.values(sections).flat());
+
+export const BENCHMARKS: readonly Benchmark[] = [
+  ...ON_PAGES,
+  ...RESULT_PAGES.flatMap(({ others }) => others),
+  EARLIER,
+];

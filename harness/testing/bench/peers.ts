@@ -1,0 +1,42 @@
+/** # The installed programs that benchmarks compare with or depend on */
+import { execFile } from 'node:child_process';
+import { promisify } from 'node:util';
+import type { DatabaseKind } from '../../programs/databases/definitions.ts';
+import { findServer } from '../../programs/databases/preparation/installation.ts';
+
+const program = (apt: string, file: string, flag = '--version') => ({
+  apt,
+  version: async () => /\d+(?:\.\d+)+/.exec((await promisify(execFile)(file, [flag])).stdout)?.[0],
+});
+
+const database = (apt: string, kind: DatabaseKind) => ({
+  apt,
+  version: async () => (await findServer(kind)).version,
+});
+
+const PEERS = {
+  etcd: program('etcd-server', 'etcd'),
+  h2load: program('nghttp2-client', 'h2load'),
+  Redis: program('redis-server', 'redis-server'),
+  'redis-benchmark': program('redis-tools', 'redis-benchmark'),
+  PostgreSQL: database('postgresql', 'postgres'),
+  MariaDB: database('mariadb-server', 'mariadb'),
+  Spin: program('spin', 'spin', '-V'),
+  cc: program('gcc libc6-dev', 'cc'),
+};
+
+export type Peer = keyof typeof PEERS;
+
+/** Returns the names and versions of the installed peers, and the peers that are missing. */
+export async function findPeers(peers: readonly Peer[]) {
+  const [versions, missing]: [string[], Peer[]] = [[], []];
+  for (const peer of new Set(peers)) {
+    const version = await PEERS[peer].version().catch(() => undefined);
+    if (version === undefined) missing.push(peer);
+    else versions.push(`${peer} ${version}`);
+  }
+  return { versions, missing };
+}
+
+export const formatMissing = (peers: readonly Peer[]): string =>
+  `cannot find ${peers.join(', ')}; run: sudo apt-get install ${peers.map((peer) => PEERS[peer].apt).join(' ')}`;
