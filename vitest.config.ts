@@ -7,14 +7,15 @@ import { defineConfig, type Plugin } from 'vitest/config';
 /**
  * The suffix of a test file determines its kind, and when it runs:
  *
- * | name                | what it is                                | `npm test` | `npm run test:long` |
- * | ------------------- | ----------------------------------------- | ---------- | ------------------- |
- * | `x.test.ts`         | pure, and takes a few seconds at most     | yes        |                     |
- * | `x.smoke.test.ts`   | a short run of real servers               | yes        |                     |
- * | `x.long.test.ts`    | pure, and takes longer                    |            | yes                 |
- * | `x.process.test.ts` | starts servers, processes, or connections |            | yes                 |
+ * | name                 | what it is                                | `npm test` | `npm run test:long` |
+ * | -------------------- | ----------------------------------------- | ---------- | ------------------- |
+ * | `x.test.ts`          | pure, and takes a few seconds at most     | yes        |                     |
+ * | `x.smoke.test.ts`    | a short run of real servers               | yes        |                     |
+ * | `x.long.test.ts`     | pure, and takes longer                    |            | yes                 |
+ * | `x.examples.test.ts` | runs the examples of the manual           |            | yes                 |
+ * | `x.process.test.ts`  | starts servers, processes, or connections |            | yes                 |
  */
-const KINDS = { smoke: '*.smoke.test.ts', long: '*.long.test.ts', process: '*.process.test.ts' };
+const KINDS = { smoke: '*.smoke.test.ts', long: '*.long.test.ts', examples: '*.examples.test.ts', process: '*.process.test.ts' };
 
 const files = (pattern: string): string => `{spec,protocol,impl,refinement,harness}/**/${pattern}`;
 
@@ -64,6 +65,8 @@ const PROJECTS = [
     exclude: Object.values(KINDS).map(files),
   },
   { ...pure, name: 'long', include: [files(KINDS.long)] },
+  // These run beside the long tests, because their clusters would slow down process tests that wait for timeouts.
+  { ...common, name: 'examples', include: [files(KINDS.examples)] },
   { ...common, name: 'smoke', include: [files(KINDS.smoke)] },
   {
     ...common,

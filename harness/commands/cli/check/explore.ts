@@ -11,7 +11,7 @@ const DEFAULT_MEMORY = 2 ** 30;
 const HELP = `
 Visits every state that a few hosts and a network can reach, breadth first, and
 checks all invariants and the boundaries B3 and B4 in every state and step. A
-violation is shown with a shortest counterexample. There are no clocks, so a timed
+violation is shown with a shortest counterexample. Without \`clocks\`, a timed
 action may happen at any time. If a system has the option --wrong, it shows what
 happens without one of its rules. The last line lists what was not checked.
 
