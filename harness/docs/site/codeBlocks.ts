@@ -7,7 +7,7 @@ export function codeBlocks({ renderer: { rules }, utils }: Markdown): void {
     const token = tokens[index];
     if (token === undefined || fence === undefined) return '';
     const [language = '', ...attributes] = token.info.replace(/ skip="[^"]*"/, '').split(' ');
-    if (language === 'console') {
+    if (language === 'console' || token.content.startsWith('$ ')) {
       return renderSession(utils.escapeHtml(token.content), attributes.includes('input'));
     }
     const name = / (?:file|from)=(\S+)/.exec(token.info)?.[1];
@@ -15,9 +15,12 @@ export function codeBlocks({ renderer: { rules }, utils }: Markdown): void {
     token.info = [language, ...attributes.filter((each) => each.startsWith('at='))].join(' ');
     return caption + fence(tokens, index, ...rest);
   };
-  // Without `v-pre`, Vue would evaluate double braces.
-  rules['code_inline'] = (tokens, index) =>
-    `<code v-pre>${utils.escapeHtml(tokens[index]?.content ?? '')}</code>`;
+  rules['code_inline'] = (tokens, index) => {
+    const code = tokens[index]?.content ?? '';
+    const isOption = /^--[\w-]+$/.test(code);
+    // Without `v-pre`, Vue would evaluate double braces.
+    return `<code v-pre${isOption ? ' class="option"' : ''}>${utils.escapeHtml(code)}</code>`;
+  };
 }
 
 /** Renders commands and their output. The copy button skips the elements of the class `vp-copy-ignore`. */

@@ -18,9 +18,12 @@ const miniSearch = {
       query.match(/--\w[\w-]*|\w+=|[\p{L}\p{N}]+/gu) ?? [],
     prefix: (_: string, index: number, terms: readonly string[]) => index === terms.length - 1,
     fuzzy: (term: string) => (/^\p{L}{6,}$/u.test(term) ? 1 : false),
-    // The manual ranks above the sources.
-    boostDocument: (page: string) =>
-      /\/(?:spec|protocol|refinement|impl|harness)\//.test(page) ? 0.1 : 1,
+    boost: { title: 3, text: 2, titles: 0.5 },
+    // The manual ranks above the sources, and an option's definition above its uses.
+    boostDocument: (page: string, term: string) => {
+      if (/\/(?:spec|protocol|refinement|impl|harness)\//.test(page)) return 0.1;
+      return /^--|=$/.test(term) && /\/commands\/.*#.*options/.test(page) ? 3 : 1;
+    },
   },
 };
 
