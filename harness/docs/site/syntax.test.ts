@@ -2,7 +2,7 @@ import { expect, test } from 'vitest';
 import { parseModule } from './syntax.ts';
 
 const TEXT = `/** # Votes */
-import { clause as check, type Verdict } from '../../framework/verdict.ts';
+import { clause as check, type Verdict } from '../framework/verdict.ts';
 import { join } from 'node:path';
 
 /** Votes once. */
