@@ -7,8 +7,9 @@ import { FAILURES } from '../../../impl/apps/storeMessages.ts';
 import * as api from '../../../impl/index.ts';
 import * as harness from '../../index.ts';
 import { blocks, code, fence, list, table } from './markdown.ts';
-import { commentMarkdown, type SourceFile, sourcesMatching } from './source/definitions.ts';
+import { commentMarkdown } from './source/comments.ts';
 import { messagesIn, readable } from './source/messages.ts';
+import { type SourceModule, sourcesMatching } from './source/modules.ts';
 
 /** Instances of the classes that compose their own messages. Other messages are read where they are thrown. */
 const SAMPLES: readonly Error[] = [
@@ -61,11 +62,13 @@ export function errorClassSections(): readonly string[] {
   );
 }
 
-function classSection(name: string, base: string, files: readonly SourceFile[]): string {
+function classSection(name: string, base: string, files: readonly SourceModule[]): string {
   const file = files.find((each) => each.text.includes(`class ${name} `));
   if (file === undefined) throw new Error(`No module of impl declares ${name}`);
   const definition = file.definition(name);
-  const [summary = '', ...tags] = definition.doc.split(/\n+@/);
+  const { prose, example } = definition.doc;
+  if (example === '') throw new Error(`${file.path}: ${name} needs the tag @example`);
+  const [summary = '', ...tags] = prose.split(/\n+@/);
   const tag = (tagName: string): string => {
     const text = tags.find((each) => each.startsWith(tagName));
     if (text === undefined) throw new Error(`${file.path}: ${name} needs the tag @${tagName}`);
@@ -82,11 +85,11 @@ function classSection(name: string, base: string, files: readonly SourceFile[]):
       `**What to do:** ${commentMarkdown(file.path, tag('remedy'))}`,
       ...fields.map((field) => `${code(field.name)}: ${file.describe(field)}`),
     ]),
-    fence('ts', tag('example')),
+    fence('ts', example),
   );
 }
 
-function quotedMessages(name: string, files: readonly SourceFile[]): string {
+function quotedMessages(name: string, files: readonly SourceModule[]): string {
   const samples = SAMPLES.filter((error) => error.constructor.name === name);
   const messages = readable(
     samples.length > 0

@@ -2,7 +2,7 @@
 import { read } from '../site/sources.ts';
 import { errorClassSections } from './errorClasses.ts';
 import { blocks, code, section, table } from './markdown.ts';
-import { headerOf, SourceFile } from './source/definitions.ts';
+import { headerOf, loadModule } from './source/modules.ts';
 
 /** Each verdict, a module of the harness that prints it, and its meaning. */
 const VERDICTS = [
@@ -84,7 +84,7 @@ where \`store\` is a \`StoreClient\` and \`table\` is an \`ShtClient\`. Names an
 
 /** A declaration's doc comment, without its first paragraph. */
 function detailsOf(path: string, name: string): string {
-  const file = new SourceFile(path);
+  const file = loadModule(path);
   return blocks(...file.describe(file.definition(name)).split('\n\n').slice(1));
 }
 

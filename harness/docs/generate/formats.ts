@@ -1,13 +1,14 @@
 /** # The reference of file formats, from their schemas and the headers of their modules */
 import { LATEST_FORMAT } from '../../../impl/storage/manifest.ts';
 import { blocks, code, table } from './markdown.ts';
+import { sourceLink } from './source/comments.ts';
 import {
   childOf,
   type Definition,
   headerOf,
-  SourceFile,
-  sourceLink,
-} from './source/definitions.ts';
+  loadModule,
+  type SourceModule,
+} from './source/modules.ts';
 
 const IDENTITY = 'impl/identity/identityFile.ts';
 const TRACE = 'impl/trace/traceFormat.ts';
@@ -29,7 +30,7 @@ const JSON_TYPES = [
   [/^(?:z\.)?unknown/, 'any'],
 ] as const;
 
-function jsonType(file: SourceFile, source: string): string {
+function jsonType(file: SourceModule, source: string): string {
   const text = source.replace(/\s/g, '').replace(/^:|^\(.*?\)=>/, '');
   const resolve = (name: string) => file.textOf(file.resolve(name));
   const literals = text.match(/(?<=^z\.literal\()[^)]+|(?<=(?:^|\|)typeof)[A-Z]\w+/g);
@@ -42,7 +43,7 @@ function jsonType(file: SourceFile, source: string): string {
 }
 
 function fieldRows(
-  file: SourceFile,
+  file: SourceModule,
   field: Definition,
   prefix = '',
 ): readonly (readonly string[])[] {
@@ -57,14 +58,14 @@ function fieldRows(
     ],
     ...file
       .fieldsOf(field)
-      .filter(({ doc }) => doc !== '')
+      .filter(({ doc }) => doc.prose !== '')
       .flatMap((inner) => fieldRows(file, inner, `${prefix}${name}.`)),
   ];
 }
 
 /** A table of the fields of these schemas or interfaces. A later one overrides the fields of an earlier one. */
 function fieldTable(path: string, ...names: readonly string[]): string {
-  const file = new SourceFile(path);
+  const file = loadModule(path);
   const fields = names.flatMap((name) => file.fieldsOf(file.definition(name)));
   const distinct = new Map(fields.map((field) => [field.name, field]));
   return table(

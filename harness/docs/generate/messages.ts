@@ -1,7 +1,7 @@
 /** # The list of error messages, so that a search for one finds it */
 import { blocks, list, section } from './markdown.ts';
-import { childOf, SourceFile, sourcesMatching } from './source/definitions.ts';
 import { messagesIn, readable, textsOf } from './source/messages.ts';
+import { childOf, loadModule, sourcesMatching } from './source/modules.ts';
 
 /** Each area's heading, its page in the manual, and its modules. A module belongs to the first area that matches. */
 const AREAS = [
@@ -42,7 +42,7 @@ function usageSections(): readonly string[] {
 }
 
 function redisReplies(): readonly string[] {
-  const keyspace = new SourceFile('impl/resp/keyspace.ts');
+  const keyspace = loadModule('impl/resp/keyspace.ts');
   return [
     ...sourcesMatching('impl/resp', /new ErrorReply/).flatMap((file) =>
       messagesIn(file, /^ErrorReply$/),

@@ -2,7 +2,7 @@
 import { newCounters } from '../../../impl/network/transportLimits.ts';
 import { GAUGE_HELP, Metrics, snakeCase } from '../../../impl/server/metrics.ts';
 import { blocks, code, escapeText, section, table } from './markdown.ts';
-import { childOf, descendants, SourceFile } from './source/definitions.ts';
+import { childOf, descendants, loadModule } from './source/modules.ts';
 
 const HOSTS = { RSL: 'impl/rsl/replica.ts', SHT: 'impl/sht/host.ts' };
 const TRANSPORT = 'impl/network/transportLimits.ts';
@@ -35,7 +35,7 @@ function scrape(): Promise<string> {
 
 /** The names of the gauges that a host reports. */
 function gaugesOf(path: string): readonly string[] {
-  const file = new SourceFile(path);
+  const file = loadModule(path);
   return descendants(file.definition('amounts').node)
     .filter(({ type }) => type === 'ReturnStatement')
     .flatMap((node) => descendants(node).filter(({ type }) => type === 'Property'))
@@ -70,7 +70,7 @@ function metricTable(text: string, type: string): string {
 
 /** The values of a label, from the fields of a declaration. `labelOf` returns '' for a field that is not one. */
 function labelTable(path: string, name: string, labelOf = (field: string) => field): string {
-  const file = new SourceFile(path);
+  const file = loadModule(path);
   const fields = file.fieldsOf(file.definition(name)).filter((field) => labelOf(field.name) !== '');
   return table(
     ['Value', 'Meaning'],

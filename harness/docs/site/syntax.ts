@@ -5,7 +5,7 @@
  * variables that shadow them.
  */
 import { dirname, posix } from 'node:path';
-import { parseSync } from 'vite';
+import { type ESTree, parseSync } from 'vite';
 
 /** A range of offsets in a text. */
 export interface Span {
@@ -58,11 +58,17 @@ const isNode = (value: unknown): value is AstNode =>
 export const nodesIn = (value: unknown): readonly AstNode[] =>
   (Array.isArray(value) ? value : [value]).filter(isNode);
 
-export function parseModule(path: string, text: string): ParsedModule {
+/** Returns a module's syntax tree and its doc comments. Throws on a syntax error. */
+export function parse(path: string, text: string): { program: ESTree.Program; blocks: Span[] } {
   const { program, comments, errors } = parseSync(path, text);
   const [error] = errors;
   if (error !== undefined) throw new Error(`${path}: ${error.message}`);
   const blocks = comments.filter(({ type, value }) => type === 'Block' && value.startsWith('*'));
+  return { program, blocks };
+}
+
+export function parseModule(path: string, text: string): ParsedModule {
+  const { program, blocks } = parse(path, text);
   // The header is never the doc comment of the first declaration, even if that follows immediately.
   const [header, docs] =
     blocks[0]?.start === 0 ? [blocks[0], blocks.slice(1)] : [undefined, blocks];

@@ -1,10 +1,10 @@
 /** # The pages about the package's exports, and about the parts of descriptions */
 import { blocks, code, fence, list, oneLine, section, table } from '../markdown.ts';
+import type { Doc } from '../source/modules.ts';
 import { DESCRIPTIONS, TOPICS, type Topic } from './contents.ts';
 import { withImports } from './imports.ts';
 import { Links } from './links.ts';
 import type { Member } from './members.ts';
-import type { Doc } from './modules.ts';
 import { type Entry, readApi, type Section } from './readApi.ts';
 import { signatureOf } from './signatures.ts';
 

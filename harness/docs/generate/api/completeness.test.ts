@@ -1,8 +1,10 @@
 import { expect, test } from 'vitest';
 import { exportedNames } from '../../../released/exportedNames.ts';
 import { ENTRY_POINTS } from '../../../testing/packageExports.ts';
+import { read } from '../../site/sources.ts';
+import { moduleLoader } from '../source/modules.ts';
 import type { Member } from './members.ts';
-import { type Api, type Entry, readApi, readSource } from './readApi.ts';
+import { type Api, type Entry, readApi } from './readApi.ts';
 
 type Documented = Pick<Member, 'doc' | 'members'>;
 
@@ -79,7 +81,7 @@ test.each([
     ['Program options.extra.nested has no sentence', 'extra has no @example'],
   ],
 ])('a gap in %s is found', (changed, pattern, replacement, gaps) => {
-  const read = (path: string) =>
-    path === changed ? readSource(path).replace(pattern, replacement) : readSource(path);
-  expect(gapsIn(readApi(read))).toEqual(gaps);
+  const readChanged = (path: string) =>
+    path === changed ? read(path).replace(pattern, replacement) : read(path);
+  expect(gapsIn(readApi(moduleLoader(readChanged)))).toEqual(gaps);
 });

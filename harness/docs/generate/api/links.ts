@@ -2,7 +2,7 @@
 import { posix } from 'node:path';
 import { anchorOf } from '../../site/anchors.ts';
 import { code } from '../markdown.ts';
-import type { Declared, SourceModule } from './modules.ts';
+import type { Declared, SourceModule } from '../source/modules.ts';
 import type { Api, Entry } from './readApi.ts';
 
 export class Links {

@@ -1,6 +1,6 @@
 /** # The public members of a class, an interface or an object type, including inherited ones */
 import type { ESTree } from 'vite';
-import type { Declared, Doc, SourceModule } from './modules.ts';
+import type { Declared, Doc, SourceModule } from '../source/modules.ts';
 import { callSignature } from './signatures.ts';
 
 export interface Member {

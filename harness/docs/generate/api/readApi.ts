@@ -1,11 +1,10 @@
 /** # The package's API, as its sources declare and document it */
-import { readFileSync } from 'node:fs';
 import { join, relative } from 'node:path';
 import { ENTRY_POINTS } from '../../../testing/packageExports.ts';
 import { ROOT } from '../../../testing/pages.ts';
+import { type Declared, loadModule } from '../source/modules.ts';
 import { DESCRIPTIONS, type SectionPlan, TOPICS } from './contents.ts';
 import { type Member, membersOf } from './members.ts';
-import { type Declared, moduleLoader } from './modules.ts';
 
 export interface Entry extends Declared {
   readonly name: string;
@@ -28,10 +27,7 @@ export interface Api {
   readonly sections: readonly Section[];
 }
 
-export const readSource = (path: string): string => readFileSync(join(ROOT, path), 'utf8');
-
-export function readApi(read = readSource): Api {
-  const load = moduleLoader(read);
+export function readApi(load = loadModule): Api {
   const entryPoints = [...ENTRY_POINTS]
     .map(([path, built]) => {
       const module = load(relative(join(ROOT, 'dist'), built).replace(/js$/, 'ts'));

@@ -1,6 +1,6 @@
 /** # Signatures as a caller sees them: without bodies and destructuring */
 import type { ESTree } from 'vite';
-import type { Declared, SourceModule } from './modules.ts';
+import type { Declared, SourceModule } from '../source/modules.ts';
 
 const MAX_COLUMNS = 90;
 

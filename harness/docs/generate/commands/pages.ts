@@ -5,7 +5,7 @@ import { optionsFor, systemCommands } from '../../../commands/cli/check/systemCo
 import { newProgram } from '../../../commands/cli/runCommand.ts';
 import { NAMED_SYSTEMS } from '../../../registry/registry.ts';
 import { blocks, code, fence, section, table } from '../markdown.ts';
-import { headerOf } from '../source/definitions.ts';
+import { headerOf } from '../source/modules.ts';
 import { blockMarkdown, helpProse, rowOf, rowTable } from './helpMarkdown.ts';
 import { addedHelp, type HelpBlock, type HelpRow, parseHelp } from './helpText.ts';
 

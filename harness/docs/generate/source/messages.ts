@@ -1,7 +1,7 @@
 /** # The texts of error messages, with placeholders for the parts that vary */
 import { type AstNode, nodesIn } from '../../site/syntax.ts';
 import { escapeText, oneLine } from '../markdown.ts';
-import { childOf, descendants, type SourceFile } from './definitions.ts';
+import { childOf, descendants, type SourceModule } from './modules.ts';
 
 const PLACEHOLDER = '…';
 
@@ -12,7 +12,11 @@ const MAX_VARIANTS = 2;
 const MAX_DEPTH = 4;
 
 /** Returns the texts that an expression may have: one for each branch of its conditions. */
-export function textsOf(file: SourceFile, node: AstNode | undefined, depth = 0): readonly string[] {
+export function textsOf(
+  file: SourceModule,
+  node: AstNode | undefined,
+  depth = 0,
+): readonly string[] {
   const of = (field: string) => textsOf(file, childOf(node, field), depth);
   switch (node?.type) {
     case 'Literal':
@@ -50,14 +54,14 @@ export function textsOf(file: SourceFile, node: AstNode | undefined, depth = 0):
   }
 }
 
-function textsOfName(file: SourceFile, node: AstNode, depth: number): readonly string[] {
+function textsOfName(file: SourceModule, node: AstNode, depth: number): readonly string[] {
   const name = file.textOf(node).replace(/^this\./, '');
   const value = file.resolve(name, node.start);
   // A field's initial value says nothing about its later ones.
   if (node.type === 'MemberExpression' && value?.type !== 'FunctionExpression')
     return [PLACEHOLDER];
   const exporter =
-    value === undefined && /^[A-Z_]+$/.test(name) ? file.exporterOf(name) : undefined;
+    value === undefined && /^[A-Z_]+$/.test(name) ? file.find(name)?.module : undefined;
   return textsOf(exporter ?? file, value ?? exporter?.resolve(name), depth);
 }
 
@@ -72,7 +76,7 @@ const concatenate = (starts: readonly string[], ends: readonly string[]): readon
   starts.flatMap((start) => ends.map((end) => start + end));
 
 /** The messages that a module passes to the constructors whose names match. */
-export const messagesIn = (file: SourceFile, classes: RegExp): readonly string[] =>
+export const messagesIn = (file: SourceModule, classes: RegExp): readonly string[] =>
   file.nodes
     .filter(
       (node) => node.type === 'NewExpression' && classes.test(file.textOf(childOf(node, 'callee'))),
