@@ -8,6 +8,8 @@
  * This module loads no server code, and no tool that writes key files or service files, such as `RslAdministrator`.
  * `ironfleet` exports those too, along with the same classes as this module.
  */
+export type { Text } from './apps/messages.ts';
+export type { Condition, StoreEntry, StoreOperation } from './apps/storeMessages.ts';
 export {
   ClientClosedError,
   ClientRefusedError,
@@ -64,7 +66,13 @@ export {
   UnknownOwnerError,
 } from './sht/client/errors.ts';
 export { LockLostError, type LockOptions, type StoreLock } from './store/client/lock.ts';
-export { OperationFailedError, StoreClient } from './store/client/storeClient.ts';
+export {
+  type ListOptions,
+  OperationFailedError,
+  type SetOptions,
+  StoreClient,
+  type TransactionOutcome,
+} from './store/client/storeClient.ts';
 export {
   ChangesForgottenError,
   type StoreChange,

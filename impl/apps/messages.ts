@@ -61,7 +61,7 @@ export const field = <Written extends string | Uint8Array, Read>(
   read,
 });
 
-/** Bytes, or a string to be encoded as UTF-8. */
+/** Bytes, or a string to be encoded as UTF-8. See the example of {@link StoreClient}. */
 export type Text = string | Uint8Array;
 
 /** A field of {@link Text} supplied by a client, which is validated before it is encoded. */

@@ -19,7 +19,7 @@ import { type StoreChange, Watches, type WatchOptions } from './storeWatch.ts';
 
 export { OperationFailedError } from './storeRequests.ts';
 
-/** The options of a request that sets a key. */
+/** The options of a request that sets a key. See the example of {@link StoreClient}. */
 export interface SetOptions extends SubmitOptions {
   /**
    * The key expires after this many milliseconds, from 1 ms to a hundred years. If omitted, any existing time to live
@@ -35,7 +35,10 @@ type ResultsOf<Operations extends readonly StoreOperation[]> = {
   readonly [Index in keyof Operations]: OperationResults[Operations[Index]['type']];
 };
 
-/** Whether all conditions held, and the results of the operations that were executed. */
+/**
+ * Whether all conditions held, and the results of the operations that were executed.
+ * See the example of {@link StoreClient.transaction}.
+ */
 export type TransactionOutcome<
   Operations extends readonly StoreOperation[],
   Otherwise extends readonly StoreOperation[],
@@ -43,7 +46,7 @@ export type TransactionOutcome<
   | { readonly holds: true; readonly results: ResultsOf<Operations> }
   | { readonly holds: false; readonly results: ResultsOf<Otherwise> };
 
-/** Selects the keys that start with `prefix` and satisfy `from ≤ key < to`. */
+/** Selects the keys that start with `prefix` and satisfy `from ≤ key < to`. See the example of {@link StoreClient}. */
 export interface ListOptions {
   /** The prefix of the keys. Default: all keys. */
   readonly prefix?: Text | undefined;

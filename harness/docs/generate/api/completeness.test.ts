@@ -13,10 +13,12 @@ const withoutSentence = (name: string, { doc, members }: Documented): readonly s
   ...members.flatMap((member) => withoutSentence(`${name}.${member.name}`, member)),
 ];
 
-/** A type may instead refer to the example of another export. */
+/** A type may instead refer to the example of another export, or of one of its members. */
 function hasExample({ entries }: Api, { kind, doc }: Entry): boolean {
-  const [, other] = /example\s+of\s+\{@link\s+(\w+)\}/.exec(doc.prose) ?? [];
-  const borrowed = kind === 'type' && entries.find(({ name }) => name === other)?.doc.example;
+  const [, other, member] = /example\s+of\s+\{@link\s+(\w+)(?:\.(\w+))?\}/.exec(doc.prose) ?? [];
+  const entry = entries.find(({ name }) => name === other);
+  const lender = member ? entry?.members.find(({ name }) => name === member) : entry;
+  const borrowed = kind === 'type' && lender?.doc.example;
   return Boolean(doc.example || borrowed);
 }
 

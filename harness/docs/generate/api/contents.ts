@@ -19,10 +19,8 @@ export const TOPICS: readonly Topic[] = [
     page: 'store',
     title: 'Store client',
     names: [
-      'StoreClient',
-      ...inModule('impl/store/client/storeClient', 'SetOptions', 'ListOptions', 'Text'),
-      ...inModule('impl/apps/storeMessages', 'StoreEntry', 'StoreOperation', 'Condition'),
-      ...inModule('impl/store/client/storeClient', 'TransactionOutcome'),
+      ...['StoreClient', 'SetOptions', 'ListOptions', 'Text', 'StoreEntry'],
+      ...['StoreOperation', 'Condition', 'TransactionOutcome'],
     ],
   },
   {
