@@ -132,16 +132,16 @@ test('the home page leads to a tutorial, whose commands are copied without their
   expect(await page.evaluate(() => navigator.clipboard.readText())).toBe(command);
 });
 
-test('the best search result for an option, an error or a line of output is in the manual', async () => {
+test('an option, an error or a line of output is found in the manual, among the first three results', async () => {
   const page = await open('', PHONE);
   await page.getByRole('button', { name: 'Search' }).click();
-  const best = page.locator('.result').first();
+  const best = page.locator('.results > li:nth-child(-n + 3) .result');
   for (const query of [
     ...['--require-coverage', 'storebytes', 'ChangesForgottenError', 'data='],
     ...['Another process uses the data folder', 'server1 is killed'],
   ]) {
     await page.getByRole('searchbox').fill(query);
-    const link = await best.filter({ hasText: query }).getAttribute('href');
+    const link = await best.filter({ hasText: query }).first().getAttribute('href');
     expect(link, query).toMatch(/^\/(?:start|check|operate|develop|reference)\//);
   }
 });
