@@ -15,7 +15,12 @@ import { defineConfig, type Plugin } from 'vitest/config';
  * | `x.examples.test.ts` | runs the examples of the manual           |            | yes                 |
  * | `x.process.test.ts`  | starts servers, processes, or connections |            | yes                 |
  */
-const KINDS = { smoke: '*.smoke.test.ts', long: '*.long.test.ts', examples: '*.examples.test.ts', process: '*.process.test.ts' };
+const KINDS = {
+  smoke: '*.smoke.test.ts',
+  long: '*.long.test.ts',
+  examples: '*.examples.test.ts',
+  process: '*.process.test.ts',
+};
 
 const files = (pattern: string): string => `{spec,protocol,impl,refinement,harness}/**/${pattern}`;
 

@@ -116,7 +116,7 @@ export class ClientClosedError extends RequestError {
  * reply was lost, or it never took effect. Occurs only with several requests in flight, and only when servers fail.
  *
  * @executed Possibly.
- * @remedy Repeat the request only if it is idempotent. Otherwise read the state to find out what happened. The option
+ * @remedy Repeat the request only if it is idempotent. A read cannot show that it failed for good. The option
  * `inFlight: 1` avoids this error, at the cost of throughput.
  * @example
  * if (error instanceof FateUnknownError) console.log('The value is', await store.get('colour'));
@@ -186,7 +186,7 @@ export class ServersOutdatedError extends RequestError {
 }
 
 /**
- * The request is longer than any server accepts.
+ * The request is longer than any server accepts: a replicated service accepts 128 MiB.
  *
  * @executed No.
  * @remedy Split the value or the transaction into smaller ones.

@@ -44,11 +44,11 @@ Example, three replicas on one machine, each in a terminal of its own:
   $ ironfleet create-certs name=My type=${type} addr1=127.0.0.1 port1=4001 \\
       addr2=127.0.0.1 port2=4002 addr3=127.0.0.1 port3=4003
   $ ${command} My.${type}.service.txt \\
-      My.${type}.server1.private.txt
+      My.${type}.server1.private.txt data=data1
   $ ${command} My.${type}.service.txt \\
-      My.${type}.server2.private.txt
+      My.${type}.server2.private.txt data=data2
   $ ${command} My.${type}.service.txt \\
-      My.${type}.server3.private.txt
+      My.${type}.server3.private.txt data=data3
 
 The exit code is 0 after Control-C, 1 if the server had to stop because of a failure, and 2 for
 wrong usage, such as, after startwait=, a missing file or a port in use.`;
