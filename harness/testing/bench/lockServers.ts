@@ -53,9 +53,9 @@ export const LOCK: Benchmark = {
     Three servers each pass the lock on as soon as they have it. A pass has one message on its critical path, so the
     limit is half a round trip of a bare Node echo between two processes. Both depend on whether a message has to wake
     a sleeping core, which takes longer than the message itself.`,
-  async measure({ runs, times }) {
+  async measure({ runs, times, warmUp }) {
     // Each repetition starts fresh servers, which need a longer warm-up.
-    const fresh = { ...times, warmUpMs: times.measuredMs };
+    const fresh = { ...times, warmUpMs: 2 * warmUp.measuredMs };
     const start = async (useSsl: boolean) => {
       const service = await TestService.create('IronLock', newFolder(), { useSsl });
       const echo = await startLoad(await startEcho(useSsl, FRAME_BYTES), {

@@ -26,7 +26,7 @@ const listOf = (benchmarks: readonly Benchmark[]): string =>
 
 const HELP = `Usage: npm run bench -- [OPTIONS] [NAME[=NUMBER,…] …]
 
-Without a name, measures for up to 20 minutes and writes ${RESULT_PAGES.map(({ file }) => file).join(' and\n')}. With names, only prints the results. Use an idle Linux machine.
+Without a name, measures for about 20 minutes and writes ${RESULT_PAGES.map(({ file }) => file).join(' and\n')}. With names, only prints the results. Use an idle Linux machine.
 The exit code is 1 if a benchmark could not be measured.
 
   --quick   only try that the benchmarks work, and write no file
