@@ -10,7 +10,7 @@ export interface ProgramCopy {
   readonly names: readonly string[];
 }
 
-/** These options say how one Node program is started, and what may happen to it. */
+/** These options specify how one Node program is started, and what may happen to it. */
 export interface ProgramDescription {
   /**
    * The main module, relative to the description's folder: TypeScript, an ES module or CommonJS.

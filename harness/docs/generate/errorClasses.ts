@@ -38,7 +38,7 @@ const SAMPLES: readonly Error[] = [
   new api.UnknownOwnerError('server1', 7n),
 ];
 
-/** What stands in place of a list of messages. */
+/** The substitute for a list of messages. */
 const OTHER_MESSAGES: Readonly<Record<string, string>> = {
   RequestError: '',
   UsageError: 'Its messages are listed in [Error messages](messages.md).',

@@ -14,12 +14,7 @@ const MAX_CORPUS_BYTES = 1e12;
 
 const HELP = `
 Without a system, runs all built-in systems for one minute in total. For your
-own system, it first explores all short behaviours, up to 50,000 states. A
-system of real programs also has --faults, as the system store does.
-
-Examples:
-  $ ironfleet campaign ./ring.ts --seed 1 --report reports
-  $ ironfleet campaign rsl --time 10m
+own system, it first explores all short behaviours, up to 50,000 states.
 
 The exit code is 0 if every step was allowed, 1 if there was a violation or too
 little was checked, 2 for wrong usage.`;

@@ -11,7 +11,7 @@ export interface Member {
   readonly parameters: readonly string[] | undefined;
   readonly isOptional: boolean;
   readonly doc: Doc;
-  /** The members of a property whose object type is written in place. */
+  /** The members of a property whose object type is written inline. */
   readonly members: readonly Member[];
 }
 
