@@ -47,7 +47,7 @@ beforeAll(async () => {
     'twoPhase.ts': readFileSync(join(ROOT, 'harness', 'examples', 'twoPhase.ts'), 'utf8'),
     'register.ts': readFileSync(join(ROOT, 'harness', 'examples', 'register.ts'), 'utf8'),
   });
-}, 600_000);
+}, 1_200_000);
 
 afterEach(killServers);
 

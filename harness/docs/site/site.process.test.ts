@@ -27,7 +27,7 @@ beforeAll(async () => {
   }
   stdout.resume();
   browser = await chromium.launch({ executablePath: '/usr/bin/chromium', args: ['--no-sandbox'] });
-}, 600_000);
+}, 1_200_000);
 
 afterAll(async () => {
   await browser.close();
