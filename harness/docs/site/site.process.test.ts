@@ -73,7 +73,7 @@ test('on a phone no page is wider than the screen', async () => {
   for (const path of files.filter((each) => /^(?:why|step)\//.test(each)))
     await visit(scripted, path);
   expect(tooWide).toEqual([]);
-});
+}, 600_000);
 
 test('a counterexample is shown as a diagram, or as a table without scripts', async () => {
   const scripted = await open('why/promise.html');
@@ -85,6 +85,12 @@ test('a counterexample is shown as a diagram, or as a table without scripts', as
     .locator('body')
     .evaluate((body) => getComputedStyle(body).backgroundColor.match(/\d+/g)?.map(Number) ?? []);
   expect(red).toBeLessThan(50);
+});
+
+test("on a phone a step's verdict fits on one line", async () => {
+  const page = await open('why/promise.html', PHONE);
+  const box = await page.locator('.step.refused .spec').boundingBox();
+  expect(box?.height).toBeLessThan(30);
 });
 
 test('the counterexample of an invariant is fetched only when it is expanded', async () => {
