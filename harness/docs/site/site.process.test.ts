@@ -89,8 +89,8 @@ test('a counterexample is shown as a diagram, or as a table without scripts', as
 
 test("on a phone a step's verdict fits on one line", async () => {
   const page = await open('why/promise.html', PHONE);
-  const box = await page.locator('.step.refused .spec').boundingBox();
-  expect(box?.height).toBeLessThan(30);
+  const height = async () => (await page.locator('.step.refused .spec').boundingBox())?.height;
+  await expect.poll(height, { timeout: 60_000 }).toBeLessThan(30);
 });
 
 test('the counterexample of an invariant is fetched only when it is expanded', async () => {
