@@ -13,8 +13,8 @@ const LEVELS = ['impl', 'protocol', 'program'] as const satisfies readonly Level
 const MAX_CORPUS_BYTES = 1e12;
 
 const HELP = `
-Without a system, runs all built-in systems for one minute in total. For your
-own system, it first explores all short behaviours, up to 50,000 states.
+Without a system, runs all built-in systems for one minute in total. Your own
+model is first explored up to 50,000 states. Real programs also take --faults.
 
 The exit code is 0 if every step was allowed, 1 if there was a violation or too
 little was checked, 2 for wrong usage.`;
