@@ -42,6 +42,7 @@ const PROGRAMS = {
     const { bsize, blocks, bavail } = fs.statfsSync('.');
     console.log(bsize > 0, bavail > 0, bavail <= blocks);
     const signalled = once(process, 'SIGTERM');
+    for (const name of ['CHLD', 'CONT', 'PIPE', 'URG', 'WINCH', 'XFSZ']) process.kill(process.pid, 'SIG' + name);
     process.kill(process.pid);
     console.log('sent');
     await sleep(50);
@@ -221,4 +222,17 @@ test.for(Object.entries(PROGRAMS))('as in a real process: %s', async ([, source]
   });
   expect(violation?.message).toBeUndefined();
   expect(lines.map((line) => line.slice('a: '.length))).toEqual(stdout.trimEnd().split('\n'));
+});
+
+test('as in a real process, a fatal signal to itself ends a program at once', async () => {
+  const folder = projectWith({
+    'main.js':
+      "console.log('before'); process.kill(process.pid); console.log('after'); process.exit(3);",
+  });
+  const { lines, violation } = simulate(folder, { programs: { a: { run: 'main.js' } } });
+  expect(lines).toEqual(['a: before']);
+  expect(violation?.message).toContain('is ended by SIGTERM');
+  await expect(
+    promisify(execFile)(process.execPath, ['main.js'], { cwd: folder }),
+  ).rejects.toMatchObject({ signal: 'SIGTERM', stdout: 'before\n' });
 });

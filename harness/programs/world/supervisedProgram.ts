@@ -27,6 +27,21 @@ import { unsupportedMessage } from './tracing/packageFrames.ts';
 /** Thrown to unwind the stack of a program that has terminated. */
 const PROGRAM_ENDED = new Error('the program has ended');
 
+/** The signals that a Node process survives without a listener. */
+const HARMLESS_SIGNALS = [
+  'SIGCHLD',
+  'SIGCONT',
+  'SIGPIPE',
+  'SIGURG',
+  'SIGUSR1',
+  'SIGWINCH',
+  'SIGXFSZ',
+];
+
+/** True if the signal terminates the running program. */
+const isFatal = (signal: NodeJS.Signals): boolean =>
+  process.listenerCount(signal) === 0 && !HARMLESS_SIGNALS.includes(signal);
+
 /** Time zero of every behaviour. */
 const EPOCH = Date.UTC(2030, 0, 1);
 
@@ -104,8 +119,17 @@ export class SupervisedProgram implements SimProgram {
     this.world.schedule(this, 0, 'signal', () => {
       this.handles.delete(pending);
       this.addOutput({ type: 'note', text: `gets ${signal}` });
-      if (!process.emit(signal, signal)) this.terminateBySignal(signal);
+      if (isFatal(signal)) this.terminateBySignal(signal);
+      else process.emit(signal, signal);
     });
+  }
+
+  raise(signal: NodeJS.Signals): void {
+    if (isFatal(signal)) {
+      this.terminateBySignal(signal);
+      throw PROGRAM_ENDED;
+    }
+    this.signal(signal);
   }
 
   terminateBySignal(signal: NodeJS.Signals): void {

@@ -51,6 +51,8 @@ export interface SimProgram extends Caller {
   print(descriptor: number, line: string): void;
   /** Delivers a signal in a separate step. An unhandled signal terminates the program. */
   signal(signal: NodeJS.Signals): void;
+  /** Sends a signal from the program to itself. If the signal is fatal, the call does not return. */
+  raise(signal: NodeJS.Signals): void;
   terminateBySignal(signal: NodeJS.Signals): void;
   /** Calls `run` in a later step, in the current asynchronous context. */
   runLater(delay: number, action: string, run: () => void): void;

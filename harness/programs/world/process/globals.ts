@@ -131,7 +131,7 @@ function simulateExit(): void {
     const signals = Object.keys(constants.signals) as NodeJS.Signals[];
     const signal = signals.find((name) => constants.signals[name] === number);
     if (signal === undefined) return errno('EINVAL');
-    program.signal(signal);
+    program.raise(signal);
     return 0;
   });
   replace(
