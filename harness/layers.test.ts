@@ -95,3 +95,20 @@ test('no specification imports the support code', () => {
   const isSpec = (path: string) => path.startsWith('spec/') && !isSupport(path);
   expect(IMPORTS.filter(([from, to]) => isSpec(from) && isSupport(to))).toEqual([]);
 });
+
+test("the implementation shares only constants and formats with the applications' specifications", () => {
+  const shared = [...new Set(IMPORTS.map(([from]) => from))]
+    .filter((path) => path.startsWith('impl/'))
+    .flatMap((path) => [
+      ...readFileSync(ROOT + path, 'utf8').matchAll(
+        /^import (?!type )([^;]*) from '[./]*spec\/apps\//gm,
+      ),
+    ])
+    .flatMap(([, names]) => names.split(/[{},]/).map((name) => name.trim()))
+    .filter((name) => !/^(?:type .*|[A-Z_]*)$/.test(name));
+  // These only translate between messages and bytes. A shared rule would be compared with itself.
+  expect([...new Set(shared)].sort()).toEqual([
+    ...['decodeManagement', 'decodeManagementReply', 'decodeRecord'],
+    ...['encodeManagement', 'encodeManagementReply', 'markedRecord'],
+  ]);
+});

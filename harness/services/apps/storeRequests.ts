@@ -25,6 +25,8 @@ export interface Vocabulary {
   readonly lengths: readonly number[];
   /** The allowed types of requests and conditions. Default: all. */
   readonly types?: readonly string[];
+  /** How often these types occur, instead of their default weights. */
+  readonly weights?: Readonly<Record<string, number>>;
 }
 
 /** Field kinds that hold a list of messages. The kinds in `NESTED` hold a single message. */
@@ -97,6 +99,7 @@ export function storeRequests(
   random: Random,
 ): (state: StoreState) => Bytes {
   const { keys, values, lengths, types } = vocabulary;
+  const weights = { ...WEIGHTS, ...vocabulary.weights };
   const pools = { ...NUMBERS, key: keys, value: values, yesOrNo: [false, true] };
   const weighted = new Map<tables.MessageTable, readonly (readonly [string, Row])[]>();
 
@@ -105,7 +108,7 @@ export function storeRequests(
       weighted.get(table)
       ?? Object.entries(table)
         .filter(([type]) => types?.includes(type) ?? true)
-        .flatMap((row) => Array.from({ length: WEIGHTS[row[0]] ?? weightOf(row[1]) }, () => row));
+        .flatMap((row) => Array.from({ length: weights[row[0]] ?? weightOf(row[1]) }, () => row));
     weighted.set(table, rows);
     const [type, { fields }] = random.pick(rows);
     const result: Record<string, unknown> & { type: string } = { type };

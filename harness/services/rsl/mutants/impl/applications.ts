@@ -196,9 +196,17 @@ export const store: readonly ServiceMutant[] = [
       'decodeRequest(bytes)',
     ],
     'store: does not check the rights in the second branch': [
-      '!isAllowed(user, request.request)',
-      '!isAllowed(user, { ...request.request, otherwise: [] })',
+      'isAllowed(request.user, request.request)',
+      'isAllowed(request.user, { ...request.request, otherwise: [] })',
     ],
+  }),
+  ...bugsIn('impl/apps/storeUsers.ts', killedBy([REPLY, STATE], {}, ALONE), {
+    'store: checks only the first key of a range': ['while (key < to)', 'while (false)'],
+    'store: lets the shortest prefix win': [
+      'right.prefix.length > longest.prefix.length',
+      'right.prefix.length < longest.prefix.length',
+    ],
+    'store: admits the key of a removed user': ['this.#byKey.delete(key);', ''],
   }),
   ...bugsIn(STORE, killedBy([REPLY, STATE, SNAPSHOT], {}, ALONE), {
     'store: forgets timers in a snapshot': [
