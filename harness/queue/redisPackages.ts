@@ -2,7 +2,7 @@
  * # BullMQ and ioredis
  *
  * Both are optional peer dependencies, and a project may use any version of them for its own purposes. npm fails if a
- * peer is out of range, so package.json allows every version. The versions are checked here, and only for `--queue`.
+ * peer is out of range, so package.json allows every version. The versions are checked here, when they are loaded.
  */
 import { createRequire } from 'node:module';
 import { UsageError } from '../../impl/commandLine/usageError.ts';
@@ -50,6 +50,16 @@ export function loadRedisPackages(parent: string = import.meta.url): RedisPackag
     Redis: require(ioredis.file).default,
     warnings: [bullmq, ioredis].flatMap(warningsFor),
   };
+}
+
+/** Loads ioredis without BullMQ. If it is missing or too old, throws a UsageError with the install command. */
+export function loadIoredis(): RedisPackages['Redis'] {
+  const ioredis = findPackage('ioredis', import.meta.url);
+  if (ioredis === undefined || isTooOld(ioredis))
+    throw new UsageError(
+      `Reading from Redis needs ioredis ${MIN_MAJOR} or newer: npm install ioredis@6`,
+    );
+  return createRequire(import.meta.url)(ioredis.file).default;
 }
 
 interface InstalledPackage {

@@ -16,6 +16,7 @@ const HISTORY = 'harness/evidence/history/writer.ts';
 const FAILURE = 'harness/search/campaign/behaviour/failure.ts';
 const SCHEDULE = 'harness/search/campaign/behaviour/schedule.ts';
 const BACKUP = 'impl/storage/backup.ts';
+const EXPORT = 'harness/commands/transfer/jsonLines.ts';
 const MANIFEST = 'impl/storage/manifest.ts';
 
 /** The JSON type for the start of a Zod schema or a TypeScript type. Anything else is an object. */
@@ -122,6 +123,15 @@ const evidenceFiles = (): string =>
 
 const dataFiles = (): string =>
   blocks(
+    '## Exports',
+    `${command('kv')} writes them with \`export\`, and reads them with \`import\`. ${definedIn(EXPORT)}`,
+    headerOf(EXPORT),
+    'An entry has these fields:',
+    fieldTable(EXPORT, 'entrySchema'),
+    'The header has these:',
+    fieldTable(EXPORT, 'headerSchema'),
+    'The trailer has these:',
+    fieldTable(EXPORT, 'trailerSchema'),
     '## Backups',
     `${command('backup')} writes them, and servers read them with \`restore=FILE\`. ${definedIn(BACKUP)}`,
     headerOf(BACKUP),

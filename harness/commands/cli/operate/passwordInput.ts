@@ -4,6 +4,7 @@ import { Writable } from 'node:stream';
 import { passwordWarning, stripBomAndNewline } from '../../../../impl/commandLine/typedPassword.ts';
 import { printWarning, type Warn } from '../../../../impl/commandLine/typedPath.ts';
 import { UsageError } from '../../../../impl/commandLine/usageError.ts';
+import { utf16EncodingOf } from '../../../../impl/commandLine/userFile.ts';
 
 const MAX_BYTES = 1024 * 1024;
 
@@ -50,12 +51,9 @@ async function readFirstLine(input: AsyncIterable<Buffer>): Promise<string> {
   return decode(bytes);
 }
 
-/** Detects UTF-16 by its byte-order mark, or by the zero byte of a leading Latin-1 character. */
 function decode(bytes: Buffer): string {
-  const [first, second] = bytes;
-  const isLittleEndian = (first === 0xff && second === 0xfe) || (second === 0 && bytes.length > 3);
-  const isBigEndian = (first === 0xfe && second === 0xff) || (first === 0 && bytes.length > 3);
-  if (!isLittleEndian && !isBigEndian) return bytes.toString();
+  const encoding = utf16EncodingOf(bytes);
+  if (encoding === undefined) return bytes.toString();
   const pairs = Buffer.from(bytes.subarray(0, bytes.length - (bytes.length % 2)));
-  return (isBigEndian ? pairs.swap16() : pairs).toString('utf16le');
+  return (encoding === 'utf-16be' ? pairs.swap16() : pairs).toString('utf16le');
 }

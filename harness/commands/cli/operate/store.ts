@@ -3,6 +3,8 @@ import { milliseconds, seconds } from '../../../../impl/commandLine/quantity.ts'
 import { MAX_TTL } from '../../../../spec/apps/storeMessages.ts';
 import { optionValue, wholeNumber } from '../keyValueArguments.ts';
 import type { KeyRequest, ServiceTarget, SetCondition } from './storeCommand.ts';
+import type { ExportFlags } from './storeExportCommand.ts';
+import type { ImportFlags } from './storeImportCommand.ts';
 
 const EXIT_CODES = `
 The exit code is 0, or 1 if the service was unreachable, rejected the request or did not answer; the
@@ -20,7 +22,7 @@ Examples:
 const STORES = [
   {
     store: 'kv',
-    description: 'get, set, delete, list and watch values of a replicated key-value store',
+    description: 'read, write, watch, export and import keys of a replicated store',
     help: `${helpOf('kv', 'My.IronRSLStore.service.txt', ['colour', 'blue'])}
   $ ironfleet kv set My.IronRSLStore.service.txt colour red --if-value blue
   $ ironfleet kv set My.IronRSLStore.service.txt session/7 open --ttl 30s
@@ -93,6 +95,8 @@ export function register(program: Command): void {
       registerList(group);
       registerTtl(group);
       registerWatch(group);
+      registerExport(group);
+      registerImport(group);
       for (const subcommand of group.commands)
         subcommand.option('--key <file>', "a user's private key file, if the service has users");
     }
@@ -187,6 +191,73 @@ function registerWatch(group: Command): void {
         process.exitCode = await watch(targetOf(service, flags), { prefix, since }, json);
       },
     );
+}
+
+const EXPORT_HELP = `
+The export has the keys and values of one revision, even while clients write. Each time to live is
+what remained when it was read, during the export. The command holds all exported keys in memory.
+Users and their rights are not exported.
+
+The last line marks the export as complete. The file is replaced only after that line is on disk.
+
+Example:
+  $ ironfleet kv export My.IronRSLStore.service.txt config.jsonl --prefix config/`;
+
+function registerExport(group: Command): void {
+  addServiceArguments(
+    group.command('export').description('write keys, values and times to live as JSON lines'),
+  )
+    .argument('[file]', 'standard output if omitted or -')
+    .option('--prefix <prefix>', 'only keys with this prefix')
+    .option('--overwrite', 'replace the file if it exists')
+    .option('--quiet', 'print no progress and no summary')
+    .addHelpText('after', EXPORT_HELP)
+    .action(async (service: string, file: string | undefined, flags: Flags & ExportFlags) => {
+      const { exportKeys } = await import('./storeExportCommand.ts');
+      process.exitCode = await exportKeys(targetOf(service, flags), file ?? '-', flags);
+    });
+}
+
+const IMPORT_HELP = `
+The input is an export, lines such as {"key":"colour","value":"blue","ttlMs":30000}, or the output of
+etcdctl get -w json. Existing keys get the new value and time to live; no key is deleted. Times to
+live count from the import.
+
+An import is not atomic, but it is safe to repeat. A file is checked first, so an invalid one changes
+nothing. A pipe is imported up to its first error. The exit code is 1 if the import is incomplete.
+
+Redis needs the package ioredis, and a URL such as redis://USER:PASSWORD@HOST:PORT/DATABASE. The
+password may be in REDISCLI_AUTH instead. For TLS, write rediss://, and append ?cert=FILE&key=FILE for
+a client certificate. Redis is not read at one instant, so stop its writers first. Keys that are not
+strings are counted by type, and ten of each type are named.
+
+Examples:
+  $ ironfleet kv import My.IronRSLStore.service.txt config.jsonl
+  $ ironfleet kv import My.IronRSLStore.service.txt etcd.json --unknown-ttl 60s
+  $ ironfleet kv import My.IronRSLStore.service.txt redis://localhost:6379/0`;
+
+const parseUnknownTtl = (text: string): ImportFlags['unknownTtl'] =>
+  text === 'skip' ? text : text === 'never' ? Number.POSITIVE_INFINITY : parseTtl(text);
+
+function registerImport(group: Command): void {
+  addServiceArguments(
+    group.command('import').description('set keys from JSON lines, etcd or Redis'),
+  )
+    .argument('[source]', 'a file or a URL of Redis; standard input if omitted or -')
+    .option('--prefix <prefix>', 'only keys with this prefix')
+    .option('--if-missing', 'leave existing keys unchanged')
+    .option(
+      '--unknown-ttl <time>',
+      "when keys expire whose time to live is unknown, as with etcd's leases: a time such as 60s, never, or skip to omit them",
+      parseUnknownTtl,
+    )
+    .option('--strings-only', 'succeed even if Redis has keys of other types')
+    .option('--quiet', 'print no progress and no summary')
+    .addHelpText('after', IMPORT_HELP)
+    .action(async (service: string, source: string | undefined, flags: Flags & ImportFlags) => {
+      const { importKeys } = await import('./storeImportCommand.ts');
+      process.exitCode = await importKeys(targetOf(service, flags), source, flags);
+    });
 }
 
 export const addServiceArguments = (command: Command): Command =>

@@ -134,7 +134,7 @@ export function list(
   });
 }
 
-function warnOfPattern({ prefix = '' }: Pick<ListOptions, 'prefix'>): void {
+export function warnOfPattern({ prefix = '' }: Pick<ListOptions, 'prefix'>): void {
   const warning = patternWarning(`${prefix}`);
   if (warning !== undefined) printWarning(warning);
 }
@@ -181,7 +181,7 @@ export const watch = (
   });
 
 /** Waits until stdout has drained. If the reader closes the pipe, the process exits; see harness/cli.ts. */
-async function waitForDrain(): Promise<void> {
+export async function waitForDrain(): Promise<void> {
   const { stdout } = process;
   if (stdout.writableNeedDrain) await new Promise<void>((done) => stdout.once('drain', done));
 }

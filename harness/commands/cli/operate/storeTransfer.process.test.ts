@@ -1,0 +1,182 @@
+import { spawnSync } from 'node:child_process';
+import { readdirSync, readFileSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { beforeAll, beforeEach, expect, onTestFinished, test } from 'vitest';
+import { CLI } from '../../../testing/serverProcess.ts';
+import { ironfleet } from '../../../testing/servers/commandLine.ts';
+import { RedisServer } from '../../../testing/servers/redisServer.ts';
+import { TestService } from '../../../testing/servers/testService.ts';
+import { testFolder } from '../../../testing/testFolder.ts';
+
+const directory = testFolder();
+const DAY = 86_400_000;
+const ABOUT_A_DAY = expect.closeTo(DAY, -7);
+let open: TestService;
+let withUsers: TestService;
+/** Only the tests of rights use a key, because it is slow to load. */
+let target: readonly string[];
+
+beforeAll(async () => {
+  open = await TestService.create('IronRSLStore', join(directory, 'open'), {
+    count: 1,
+    useSsl: false,
+  });
+  withUsers = await TestService.create('IronRSLStore', join(directory, 'users'), {
+    count: 1,
+    administrators: 1,
+    users: ['ann'],
+  });
+  await Promise.all([open.startAll(), withUsers.startAll(['storebytes=1MiB'])]);
+  const right = ['ann', 'none', 'secret/', '--key', withUsers.administratorFile(1)];
+  expect(await ironfleet('users', 'grant', withUsers.serviceFile, ...right)).toMatchObject({
+    code: 0,
+  });
+});
+
+beforeEach(() => {
+  target = [open.serviceFile];
+});
+
+function logIn(): void {
+  target = [withUsers.serviceFile, '--key', withUsers.userFile('ann')];
+}
+
+const kvArguments = (command: string, ...args: readonly string[]) => [
+  'kv',
+  command,
+  ...target,
+  ...args,
+];
+const kv = (command: string, ...args: readonly string[]) =>
+  ironfleet(...kvArguments(command, ...args));
+const toLines = (lines: readonly object[]) =>
+  lines.map((line) => `${JSON.stringify(line)}\n`).join('');
+
+function importLines(lines: readonly object[], ...args: readonly string[]) {
+  const file = join(directory, 'input.jsonl');
+  writeFileSync(file, toLines(lines));
+  return kv('import', file, ...args);
+}
+
+async function exported(prefix: string): Promise<readonly object[]> {
+  const { code, stdout } = await kv('export', '--prefix', prefix);
+  expect(code).toBe(0);
+  return stdout
+    .split('\n')
+    .slice(1, -2)
+    .map((line) => JSON.parse(line));
+}
+
+const failure = (pattern: RegExp) => ({ code: 1, stderr: expect.stringMatching(pattern) });
+
+test('copies bytes and times to live, and replaces or keeps existing keys', async () => {
+  const binary = { keyBase64: 'YS//', base64: '/wA=' };
+  const lines = [{ key: 'a/1', value: 'é', ttlMs: DAY }, binary, { key: 'other', value: '' }];
+  expect((await importLines(lines, '--prefix', 'a/')).stdout).toBe(
+    'Imported 2 keys; skipped 1 without the prefix\n',
+  );
+  const file = join(directory, 'a.jsonl');
+  await kv('export', file, '--prefix', 'a/');
+  await kv('set', 'a/1', 'newer');
+  expect((await kv('import', file, '--if-missing')).stdout).toBe(
+    'Imported 0 keys; kept 2 existing keys\n',
+  );
+  expect(await exported('a/')).toEqual([{ key: 'a/1', value: 'newer' }, binary]);
+  expect((await kv('import', file)).stdout).toBe('Imported 2 keys, of which 2 existed\n');
+  expect(await exported('a/')).toEqual([{ key: 'a/1', value: 'é', ttlMs: ABOUT_A_DAY }, binary]);
+});
+
+test('a cut-off file changes nothing, and a cut-off pipe reports what it changed', async () => {
+  const lines = [
+    { format: 'ironfleet-export', version: 1, revision: 1, prefix: '' },
+    { key: 'b/1', value: '' },
+  ];
+  expect(await importLines(lines)).toMatchObject(failure(/line 3: .*cut off.*\nImported 0 keys/));
+  expect(await exported('b/')).toEqual([]);
+  const { status, stderr } = spawnSync(process.execPath, [CLI, ...kvArguments('import')], {
+    input: toLines(lines),
+  });
+  expect({ code: status, stderr: `${stderr}` }).toEqual(failure(/cut off.*\nImported 1 key/));
+  expect(await exported('b/')).toHaveLength(1);
+});
+
+test('a failed export leaves the earlier file', async () => {
+  logIn();
+  const file = join(directory, 'good.jsonl');
+  writeFileSync(file, 'good');
+  expect((await kv('export', file, '--prefix', 'c/')).code).toBe(2);
+  expect(await kv('export', file, '--overwrite')).toMatchObject(failure(/may not read/));
+  await kv('set', 'c/1', 'x'.repeat(10_000));
+  const command = [
+    process.execPath,
+    CLI,
+    ...kvArguments('export', file, '--overwrite', '--prefix', 'c/'),
+  ];
+  const { status, stderr } = spawnSync('sh', ['-c', 'ulimit -f 1; exec "$@"', 'sh', ...command], {
+    env: { PATH: process.env['PATH'] },
+  });
+  expect({ code: status, stderr: `${stderr}` }).toEqual(failure(/EFBIG/));
+  expect(readFileSync(file, 'utf8')).toBe('good');
+  expect(readdirSync(directory).join()).not.toContain('unfinished');
+});
+
+test('names the first line that is denied or does not fit', async () => {
+  logIn();
+  const lines = ['d/1', 'd/2', 'd/3', 'secret/1', 'd/4'].map((key) => ({ key, value: '' }));
+  expect(await importLines(lines)).toMatchObject(
+    failure(/line 4, key 'secret\/1': .*may not write.*\nImported 3 keys\n/),
+  );
+  const large = [
+    { key: 'd/5', value: '' },
+    { key: 'd/6', value: 'x'.repeat(1 << 20) },
+  ];
+  expect(await importLines(large)).toMatchObject(
+    failure(/line 2, .*limit of 1.0 MiB.*\nImported 1 key\n/),
+  );
+  expect(await exported('d/')).toHaveLength(4);
+});
+
+test('a lease of etcd needs a decision', async () => {
+  const reply = [{ header: {}, kvs: [{ key: btoa('e/1'), value: btoa('v'), lease: 7 }], count: 1 }];
+  expect(await importLines(reply)).toMatchObject(failure(/entry 1, key 'e\/1': .*--unknown-ttl/));
+  expect((await importLines(reply, '--unknown-ttl', 'skip')).stdout).toContain('skipped 1');
+  expect(await exported('e/')).toEqual([]);
+  await importLines(reply, '--unknown-ttl', '1d');
+  expect(await exported('e/')).toEqual([{ key: 'e/1', value: 'v', ttlMs: ABOUT_A_DAY }]);
+  await importLines(reply, '--unknown-ttl', 'never');
+  expect(await exported('e/')).toEqual([{ key: 'e/1', value: 'v' }]);
+});
+
+test('imports the strings of Redis, names its other keys, and never prints its password', async () => {
+  const redis = await RedisServer.start();
+  onTestFinished(() => redis.stop());
+  const { client } = redis;
+  await client.select(2);
+  await client.mset(Array.from({ length: 1_500 }, (_, index) => [`r[x]/${index}`, 'v']).flat());
+  await client.set('r[x]/timed', Buffer.of(255), 'PX', DAY);
+  await client.lpush('r[x]/queue', 'job');
+  await client.config('SET', 'requirepass', '1/hunter');
+  const from = async (password: string, database: number, ...args: readonly string[]) => {
+    const result = await kv(
+      'import',
+      `${redis.url.replace('//', `//default:${password}@`)}/${database}`,
+      ...args,
+    );
+    expect(JSON.stringify(result)).not.toContain('hunter');
+    return result;
+  };
+  expect(await from('hunter', 2)).toMatchObject(failure(/different user or password/));
+  expect((await kv('export', `${redis.url.replace('//', '//:hunter@')}/0`)).stderr).toContain(
+    'takes no URL',
+  );
+  expect((await from('x/hunter', 2)).code).toBe(2);
+  expect(await from('1%2Fhunter', 99)).toMatchObject(failure(/out of range/));
+  expect((await from('1%2Fhunter', 0)).stderr).toContain('Database 2 has keys too');
+  expect(await from('1%2Fhunter', 2, '--prefix', 'r[x]')).toMatchObject(
+    failure(/1 of type list: 'r\[x\]\/queue'/),
+  );
+  const entries = await exported('r');
+  expect(entries).toHaveLength(1_501);
+  expect(entries.at(-1)).toEqual({ key: 'r[x]/timed', base64: '/w==', ttlMs: ABOUT_A_DAY });
+  expect((await from('1%2Fhunter', 2, '--strings-only')).code).toBe(0);
+});

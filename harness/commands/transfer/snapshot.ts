@@ -1,0 +1,190 @@
+/**
+ * # Reading a store at one revision
+ *
+ * The store keeps no old values, and may change between two pages. So the reader keeps a copy in memory, and applies
+ * the store's changes to it after each page. After the last page, the copy equals the store at one revision.
+ *
+ * Changes lack times to live and long values, so these are read afterwards. That fails if the key has changed again.
+ * The reader then advances to a later revision, and reads such keys in the same batch as that revision.
+ */
+import type { ChangeMessage, StoreReply, UserRequest } from '../../../impl/apps/storeMessages.ts';
+import type { SubmitOptions } from '../../../impl/client/caller.ts';
+import { prefixEnd } from '../../../impl/store/client/storeClient.ts';
+import { errorOf, type StoreRequests } from '../../../impl/store/client/storeRequests.ts';
+import { MAX_LIST_LENGTH } from '../../../spec/apps/storeMessages.ts';
+import { type Entry, inBatches, showKey, TransferError } from './entry.ts';
+
+export interface Snapshot {
+  readonly revision: number;
+  /** In byte order of their keys. */
+  readonly entries: readonly Entry[];
+}
+
+interface Draft {
+  readonly key: Buffer;
+  value: Buffer | undefined;
+  ttl: Entry['ttl'];
+}
+
+/** How many later revisions the reader tries after the last page. */
+const MAX_ROUNDS = 20;
+
+const TRY_LATER = 'export when there are fewer writes, or use `ironfleet backup`';
+const STATUS = { type: 'status' } as const;
+
+const nameOf = (key: Buffer): string => key.toString('latin1');
+const keyBytes = ({ key }: Draft): number => key.length;
+
+export class SnapshotReader {
+  readonly #ask: (request: UserRequest) => Promise<StoreReply>;
+  readonly #prefix: string;
+  readonly #drafts = new Map<string, Draft>();
+  /** The drafts that lack their value or time to live. */
+  readonly #incomplete = new Set<Draft>();
+  #revision = 0;
+
+  constructor(requests: Pick<StoreRequests, 'ask'>, prefix: string, options?: SubmitOptions) {
+    this.#ask = (request) => requests.ask(request, options);
+    this.#prefix = prefix;
+  }
+
+  /** `onPage` receives the number of keys read so far, and the number in the whole store. */
+  async read(onPage: (keys: number, total: number) => void): Promise<Snapshot> {
+    const { revision, keys: total } = await this.#expect('status', STATUS);
+    this.#revision = revision;
+    const range = {
+      type: 'range',
+      to: prefixEnd(this.#prefix),
+      limit: MAX_LIST_LENGTH,
+      keysOnly: false,
+    } as const;
+    let from = Buffer.from(this.#prefix);
+    for (;;) {
+      const { entries, more } = await this.#expect('entries', { ...range, from });
+      for (const [key, value] of entries) this.#set(key, value);
+      await this.#advance([]);
+      onPage(this.#drafts.size, total);
+      const last = entries.at(-1);
+      if (!more || last === undefined) break;
+      from = Buffer.concat([last[0], Buffer.of(0)]);
+    }
+    const contended = new Map<string, Draft>();
+    for (let round = 0; round < MAX_ROUNDS && this.#incomplete.size > 0; round++) {
+      for (const draft of this.#incomplete) contended.set(nameOf(draft.key), { ...draft });
+      const [batch = []] = inBatches(contended.values(), keyBytes);
+      await this.#advance(batch);
+    }
+    const entries = [...this.#drafts.keys()].sort().map((name) => {
+      const { key, value, ttl } = this.#drafts.get(name) as Draft;
+      if (value !== undefined) return { key, value, ttl };
+      throw new TransferError(`the long value of ${showKey(key)} changes too often; ${TRY_LATER}`);
+    });
+    return { revision: this.#revision, entries };
+  }
+
+  /** Advances the copy to the store's current revision. The `contended` keys are read at exactly that revision. */
+  async #advance(contended: readonly Draft[]): Promise<void> {
+    const reads = [
+      ...contended.map(({ key }) => ({ type: 'ttl', key }) as const),
+      ...contended.flatMap(({ key, value }) => (value ? [] : [{ type: 'get', key } as const])),
+    ];
+    const request = { type: 'batch', watched: [], requests: [STATUS, ...reads] } as const;
+    const reply = await this.#expect('batched', request);
+    const [status, ...replies] = reply.replies;
+    if (status?.type !== 'status') throw errorOf(request, reply);
+    await this.#applyChanges(status.revision);
+    for (const [index, { key }] of reads.entries()) {
+      const draft = this.#drafts.get(nameOf(key));
+      if (draft) fill(draft, replies[index]);
+    }
+    if (status.expiring === 0)
+      for (const draft of this.#incomplete) draft.ttl = Number.POSITIVE_INFINITY;
+    await this.#completeDrafts();
+  }
+
+  async #applyChanges(target: number): Promise<void> {
+    while (this.#revision < target) {
+      const { revision, changes } = await this.#expect('changed', {
+        type: 'changes',
+        prefix: this.#prefix,
+        since: this.#revision,
+      });
+      for (const change of changes) if (change.revision <= target) this.#apply(change);
+      if (revision === this.#revision) throw rollbackError();
+      this.#revision = Math.min(revision, target);
+    }
+    if (this.#revision > target) throw rollbackError();
+  }
+
+  #apply(change: ChangeMessage): void {
+    // A view would keep its whole reply in memory.
+    const key = Buffer.from(change.key);
+    if (change.type === 'set') this.#set(key, Buffer.from(change.value));
+    else if (change.type === 'setLong') this.#set(key, undefined);
+    else this.#delete(nameOf(key));
+  }
+
+  async #completeDrafts(): Promise<void> {
+    // The newest keys are the most likely to disappear.
+    const withoutTtl = [...this.#incomplete].filter(({ ttl }) => ttl === 'unknown').reverse();
+    for (const batch of inBatches(withoutTtl, keyBytes)) {
+      const requests = batch.map(({ key }) => ({ type: 'ttl', key }) as const);
+      const { replies } = await this.#expect('batched', { type: 'batch', watched: [], requests });
+      for (const [index, draft] of batch.entries()) fill(draft, replies[index]);
+    }
+    for (const draft of this.#incomplete) {
+      const { key } = draft;
+      if (draft.value === undefined) {
+        const watched = [{ type: 'unchanged', key, since: this.#revision }] as const;
+        const { replies } = await this.#expect('batched', {
+          type: 'batch',
+          watched,
+          requests: [{ type: 'get', key }],
+        });
+        fill(draft, replies[0]);
+      }
+      if (draft.value !== undefined && draft.ttl !== 'unknown') this.#incomplete.delete(draft);
+    }
+  }
+
+  #set(key: Buffer, value: Buffer | undefined): void {
+    const name = nameOf(key);
+    const draft: Draft = { key, value, ttl: 'unknown' };
+    this.#delete(name);
+    this.#drafts.set(name, draft);
+    this.#incomplete.add(draft);
+  }
+
+  #delete(name: string): void {
+    const draft = this.#drafts.get(name);
+    if (draft) this.#incomplete.delete(draft);
+    this.#drafts.delete(name);
+  }
+
+  async #expect<Type extends StoreReply['type']>(
+    type: Type,
+    request: UserRequest,
+  ): Promise<StoreReply & { readonly type: Type }> {
+    const reply = await this.#ask(request);
+    if (reply.type === 'forgotten')
+      throw new TransferError(
+        `the store discards its changes faster than they can be read; ${TRY_LATER}`,
+      );
+    if (reply.type === 'denied')
+      throw new TransferError(
+        'the user may not read all these keys; narrow them with --prefix, or see `ironfleet users grant`',
+      );
+    if (reply.type !== type) throw errorOf(request, reply);
+    return reply as StoreReply & { readonly type: Type };
+  }
+}
+
+export const rollbackError = (): TransferError =>
+  new TransferError('the servers were rolled back to earlier data; export again');
+
+/** Records the reply to a `get` or a `ttl`, if that succeeded. */
+function fill(draft: Draft, reply: StoreReply | undefined): void {
+  if (reply?.type === 'found') draft.value = reply.value;
+  if (reply?.type === 'number')
+    draft.ttl = reply.number < 0 ? Number.POSITIVE_INFINITY : Math.max(1, Number(reply.number));
+}
