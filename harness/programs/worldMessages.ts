@@ -17,6 +17,9 @@ export interface SavedFiles {
 /** The programs' home folder, and a folder that is exempt from faults, as if it were on another machine. */
 export const [HOME, RECORDS] = ['/home/node', '/mnt/records'];
 
+/** This file changes with each power cut. */
+export const BOOT_ID = '/proc/sys/kernel/random/boot_id';
+
 /** A program that has not exited this long after SIGTERM is killed. */
 export const GRACE_MS = 10_000;
 
@@ -67,6 +70,8 @@ export interface MachineConfig {
   readonly exit?: 'done' | 'restart' | undefined;
   readonly saved?: SavedFiles | undefined;
   readonly reportsRequests?: boolean;
+  /** True if a power cut may hit the machine although no fault of the scenario names it. */
+  readonly mayLosePower?: boolean;
   /** Set for a real database server, which runs instead of a module. */
   readonly database?: DatabaseConfig | undefined;
   /** Set for a client: the name of the description in `file`, and the calls to make, each after a delay. */
@@ -83,6 +88,23 @@ export interface MachineConfig {
   };
   /** Set for a script: the argument passed to its `main` function, along with a shell. */
   readonly script?: unknown;
+}
+
+/** Replaces the first match of a regular expression in each module whose path ends with `file`. */
+export interface SourceEdit {
+  readonly file: string;
+  readonly pattern: string;
+  readonly replacement: string;
+}
+
+/** Edited modules get `import.meta.probes`: the result of `createProbes(argument, shell)`, which `module` exports. */
+export interface Instrumentation {
+  readonly module: string;
+  readonly argument: unknown;
+  /** Must be the same in all behaviours, because compiled modules are cached. */
+  readonly edits: readonly SourceEdit[];
+  /** A main module whose programs are not edited. */
+  readonly except?: string | undefined;
 }
 
 export interface WorldConfig {
@@ -102,6 +124,7 @@ export interface WorldConfig {
    * loaded once for all behaviours.
    */
   readonly shared?: readonly string[];
+  readonly instrumentation?: Instrumentation | undefined;
   /** Set for a setup run, as opposed to a behaviour: the program whose files it prepares. */
   readonly prepares?: string;
   /** Turns on function coverage for the rest of the thread's life. */

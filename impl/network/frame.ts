@@ -70,7 +70,8 @@ export function joinFramesIn(
 ): Uint8Array | undefined {
   let size = 0;
   for (const { length } of payloads) size += HEADER_BYTES + length;
-  if (size === 0 || size > memory.length) return undefined;
+  // `packFrames` leaves out long payloads.
+  if (size === 0 || size > Math.min(memory.length, MAX_COPIED_BYTES)) return undefined;
   return packFrames(payloads, 0, payloads.length, memory.subarray(0, size));
 }
 

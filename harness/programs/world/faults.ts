@@ -6,9 +6,14 @@
 
 import { Random } from '../../simulation/random.ts';
 import type { Fault, FaultKind } from '../scenario.ts';
+import type { ProgramStep } from '../worldMessages.ts';
 import { hashOf } from './core/hash.ts';
 import type { ProgramWorld, SimProgram, WorldFaults, WorldMachine } from './core/simProgram.ts';
 import type { Tcp } from './io/tcp.ts';
+import { eventsOf, Trigger } from './triggers.ts';
+
+/** The magnitude of a power cut that no unflushed change survives. */
+const LOSES_ALL = 1;
 
 export class ScenarioFaults implements WorldFaults {
   readonly encountered = new Set<FaultKind>();
@@ -16,6 +21,9 @@ export class ScenarioFaults implements WorldFaults {
   #injected: Fault[] = [];
   /** Faults that trigger when their program sends or writes, each with the number of writes so far. */
   readonly #armed = new Map<Fault, number>();
+  readonly #triggers = new Set<Trigger>();
+  /** The events that the current step has marked. */
+  readonly #marks: string[] = [];
 
   /** How many steps have observed something. */
   #observations = 0;
@@ -23,6 +31,10 @@ export class ScenarioFaults implements WorldFaults {
   constructor(world: ProgramWorld) {
     this.#world = world;
     for (const fault of world.config.faults) {
+      if (fault.after) {
+        this.#triggers.add(new Trigger(fault, fault.after));
+        continue;
+      }
       const hasTrigger = fault.afterSending || fault.atWrite !== undefined;
       const writes = fault.fromStart ? Number.NEGATIVE_INFINITY : 0;
       world.runAfter(fault.at, () => {
@@ -57,6 +69,36 @@ export class ScenarioFaults implements WorldFaults {
     for (const [fault] of this.#armedOn(machine)) if (fault.fromStart) this.#armed.set(fault, 0);
   }
 
+  mark({ config }: WorldMachine, event: string): void {
+    if (this.#triggers.size > 0) this.#marks.push(`${config.name} ${event}`);
+  }
+
+  afterStep(step: ProgramStep): void {
+    if (this.#world.time > this.#world.config.healsAt) this.#triggers.clear();
+    if (this.#triggers.size === 0) return;
+    const events = [
+      ...this.#marks.splice(0),
+      ...eventsOf(step).map((each) => `${step.program} ${each}`),
+    ];
+    for (const trigger of this.#triggers) {
+      if (!trigger.observe(step, events)) continue;
+      this.#triggers.delete(trigger);
+      if (trigger.delay === 0) this.#inject(trigger.fault);
+      else this.#world.runAfter(trigger.delay, () => this.#inject(trigger.fault));
+    }
+  }
+
+  cutPower({ config }: WorldMachine, duration: number): void {
+    const fault = {
+      kind: 'powerCut',
+      program: config.name,
+      at: 0,
+      for: duration,
+      by: LOSES_ALL,
+    } as const;
+    this.#inject(fault, Number.POSITIVE_INFINITY);
+  }
+
   afterObserving(): void {
     const [{ config, time }, count] = [this.#world, ++this.#observations];
     for (const fault of config.faults)
@@ -81,10 +123,10 @@ export class ScenarioFaults implements WorldFaults {
     }
   }
 
-  #inject(planned: Fault): void {
+  #inject(planned: Fault, healsAt = this.#world.config.healsAt): void {
     const world = this.#world;
-    const { time, config, machines } = world;
-    const fault = { ...planned, at: time, for: Math.min(planned.for, config.healsAt - time) };
+    const { time, machines } = world;
+    const fault = { ...planned, at: time, for: Math.min(planned.for, healsAt - time) };
     const machine = machines.find((each) => each.config.name === fault.program);
     const needsProgram = fault.kind === 'crash' || fault.kind === 'stop';
     if (machine === undefined || fault.for < 0) return;
@@ -127,8 +169,10 @@ export class ScenarioFaults implements WorldFaults {
     if (kind !== 'powerCut') return;
     for (const each of running) each.kill(false);
     const random = new Random(hashOf(`${config.name} ${at}`, world.config.seed));
-    for (const text of (machine.database?.disk ?? disk).cutPower(random))
-      world.addOutput({ type: 'note', text });
+    const losses =
+      machine.database?.disk.cutPower(random)
+      ?? disk.cutPower(by === LOSES_ALL ? undefined : random);
+    for (const text of losses) world.addOutput({ type: 'note', text });
     world.boot(machine);
   }
 }

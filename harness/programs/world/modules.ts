@@ -8,7 +8,7 @@ import vm from 'node:vm';
 import { mariadb, postgres, redis } from '../databases/definitions.ts';
 import type { AnyProgramsDescription } from '../description.ts';
 import { observe } from '../observe.ts';
-import type { StartupOptions } from '../worldMessages.ts';
+import type { SourceEdit, StartupOptions } from '../worldMessages.ts';
 import { asSimulator, computeOnce } from './core/caller.ts';
 import { builtIn, NativePromise, perProgram, replace, running } from './core/seams.ts';
 import type { ProgramModules, SimProgram } from './core/simProgram.ts';
@@ -24,6 +24,7 @@ import { HARNESS, ImportHooks, urlOf } from './loading/importHooks.ts';
 import { markIfEmbedded } from './native/embedded.ts';
 import { loadNative } from './native/native.ts';
 import { loadShared } from './process/sharedObjects.ts';
+import { Shell } from './shell.ts';
 
 /** Marks the file of a package that programs share. */
 const SHARED_PREFIX = 'shared:';
@@ -50,17 +51,32 @@ const importedFile = (specifier: string, parent: string): string =>
   running.program?.modules.hooks?.resolvedId(specifier, parent)
   ?? resolveSpecifier(specifier, parent, 'import');
 
+function editsOf(file: string): readonly SourceEdit[] {
+  const { program } = running;
+  const instrumentation = program?.world.config.instrumentation;
+  if (!instrumentation || program?.command.file === instrumentation.except) return [];
+  return computeOnce(`edits ${file}`, () =>
+    instrumentation.edits.filter((edit) => file.endsWith(edit.file)),
+  );
+}
+
+const applyEdit = (source: string, { pattern, replacement }: SourceEdit): string =>
+  source.replace(new RegExp(pattern), replacement);
+
 const compileCached = (
   file: string,
   source = running.program?.modules.hooks?.sources.get(file),
-): CompiledModule =>
-  computeOnce(source === undefined ? file : `${file} ${source}`, () =>
+): CompiledModule => {
+  const edits = editsOf(file);
+  const key = edits.length > 0 ? `edited ${file}` : file;
+  return computeOnce(source === undefined ? key : `${key} ${source}`, () =>
     compile(
       file,
       (specifier) => (running.program as SimProgram).modules.dynamicImport(specifier, file),
-      source,
+      edits.length > 0 ? edits.reduce(applyEdit, javaScriptOf(file, source)) : source,
     ),
   );
+};
 
 function importsOf(file: string): readonly string[] {
   if (!isCode(file)) return [];
@@ -113,6 +129,7 @@ export class Modules implements ProgramModules {
   readonly #unhooked: readonly unknown[];
   readonly #namespaces = new Map<unknown, Exports>();
   readonly #loading = new Map<string, Promise<void>>();
+  #probes: unknown;
 
   constructor(program: SimProgram) {
     this.#program = program;
@@ -276,6 +293,7 @@ export class Modules implements ProgramModules {
         dirname: dirname(filename),
         main: filename === main,
       },
+      ...(editsOf(filename).length > 0 && { probes: this.#loadProbes() }),
       resolve: (specifier: string) => asSimulator(() => import.meta.resolve(specifier, meta.url)),
     };
     const topLevel = (body: () => Promise<Exports>): void => {
@@ -292,6 +310,16 @@ export class Modules implements ProgramModules {
         : this.#import(importedFile(specifier, filename), false);
     const [localRequire, name, folder] = isLoose ? [require, filename, meta.dirname] : [];
     run(undefined, localRequire, module, name, folder, load, meta, topLevel);
+  }
+
+  #loadProbes(): unknown {
+    const { module = '', argument } = this.#program.world.config.instrumentation ?? {};
+    const create = this.#load(module)['createProbes'] as (
+      argument: unknown,
+      shell: Shell,
+    ) => unknown;
+    this.#probes ??= create(argument, new Shell(this.#program));
+    return this.#probes;
   }
 
   /** In a CommonJS package, `import` is compiled to `require` in production, so `require` hooks must see it. */

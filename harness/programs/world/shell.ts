@@ -1,5 +1,6 @@
 /** # A script's access to the machines, like an operator's ssh and scp */
 
+import { dirname, join } from 'node:path';
 import type { ProgramCommand, StepOutput } from '../worldMessages.ts';
 import type { ProgramResult, SimProgram, WorldMachine } from './core/simProgram.ts';
 
@@ -65,6 +66,35 @@ export class Shell {
     });
   }
 
+  /** Reports an event for which a fault may be waiting. */
+  mark(event: string): void {
+    const { world, machine, isTerminated } = this.#program;
+    if (!isTerminated) world.faults.mark(machine, event);
+  }
+
+  /** Cuts the power of machines, which lose all that they have not flushed. On its own machine, the script survives. */
+  cutPower(names: readonly string[], duration: number): Promise<void> {
+    const { world } = this.#program;
+    return this.#waitFor((done) =>
+      world.runAfter(0, () => {
+        for (const name of names) {
+          if (name === this.name) this.#machine(name).disk.cutPower();
+          else world.faults.cutPower(this.#machine(name), duration);
+        }
+        done();
+      }),
+    );
+  }
+
+  /** Returns the paths of the files in a folder, without its subfolders. */
+  list(name: string, folder: string): readonly string[] {
+    const { disk } = this.#machine(name);
+    const inode = disk.find(folder);
+    return (inode ? disk.list(inode) : []).flatMap(([file, { entries }]) =>
+      entries ? [] : join(folder, file),
+    );
+  }
+
   read(name: string, path: string): Buffer | undefined {
     const file = this.#machine(name).disk.find(path);
     return file && Buffer.from(file.bytes);
@@ -72,7 +102,9 @@ export class Shell {
 
   /** Writes a file durably, regardless of faults. */
   write(name: string, path: string, bytes: Uint8Array): void {
-    this.#machine(name).disk.put(path, Uint8Array.from(bytes));
+    const { disk } = this.#machine(name);
+    disk.putFolder(dirname(path));
+    disk.put(path, Uint8Array.from(bytes));
   }
 
   #machine(name: string): WorldMachine {

@@ -18,7 +18,15 @@ export type ClientOperation = (typeof OPERATIONS)[number];
 export const COORDINATION = ['watch', 'lock', 'tick'] as const;
 
 /** Tasks that the operator performs while clients are running. */
-export const TASKS = ['replace', 'restore', 'move', 'upgrade'] as const;
+export const TASKS = [
+  'replace',
+  'restore',
+  'move',
+  'upgrade',
+  'restart',
+  'backups',
+  'certs',
+] as const;
 export type OperatorTask = (typeof TASKS)[number];
 
 /** How a client reaches the service. A monitor polls the `http=` port, and a stranger sends malformed input. */
@@ -54,7 +62,7 @@ const KEY_VALUE = {
   // A change of members takes as many round trips as the window is long.
   options: ['window=8', 'window=8', 'window=32', 'window=256'],
   clientKinds: ['library', 'relay', 'redis', 'shell', 'monitor', 'stranger'],
-  tasks: ['replace', 'restore'],
+  tasks: ['replace', 'restore', 'restart', 'backups', 'certs'],
 } as const;
 
 export const DEPLOYMENTS = {

@@ -16,6 +16,7 @@ import {
 } from '../../../spec/apps/storeMessages.ts';
 import type { ClientCall, EncodedCall, EncodedHistory } from '../../programs/history.ts';
 import { KEYS, type ServiceDeployment } from './deployments.ts';
+import type { SmallLimits } from './limits.ts';
 import type { ScriptReply, ScriptRequest } from './scripts/script.ts';
 
 const STATUS = encodeRequest({ type: 'status' });
@@ -29,6 +30,7 @@ export function histories(
   { type, operations }: ServiceDeployment,
   allCalls: readonly ClientCall[],
   fastest: number,
+  { changedValueBytes }: SmallLimits = {},
 ): readonly EncodedHistory[] {
   if (operations.length === 0) return [];
   const isSht = type === 'IronSHT';
@@ -50,7 +52,7 @@ export function histories(
     (calls) => ({
       newModel: () =>
         type === 'IronRSLStore'
-          ? new StoreCalls(1 / fastest)
+          ? new StoreCalls(1 / fastest, changedValueBytes)
           : new (isSht ? HashTableCalls : KeyValueCalls)(),
       calls: calls.flatMap(isSht ? encodeShtCall : encodeStoreCall),
     }),

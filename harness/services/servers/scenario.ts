@@ -37,6 +37,12 @@ const setup = z.strictObject({
   option: z.string(),
   /** The main module of an earlier release, with which the servers begin. */
   earlier: z.string().optional(),
+  /** The limits that are lowered. Without this field, programs are not instrumented. */
+  limits: z.record(z.string(), z.int().min(0)).optional(),
+  /** Whether the operator cuts the power after commands. */
+  cutsPower: z.boolean().optional(),
+  /** True if there is no fault, so that pauses are bounded. */
+  calm: z.boolean().optional(),
 });
 
 export const scenario = z.strictObject({
@@ -75,13 +81,18 @@ const PIPELINE_DEPTH = 3;
 /** More than a connection accepts in one write. */
 const LONG_VALUE_BYTES = 300_000;
 
+/** These tasks take long and vary little. */
+const RARE_TASKS: readonly OperatorTask[] = ['restart', 'certs'];
+
 export function randomScenario(
   random: Random,
   served: ServiceDeployment,
   options: ServerScenarioOptions,
 ): ServerScenario {
   const { duration, earlier } = options;
-  const tasks = options.tasks ?? served.tasks.filter(() => random.happens(0.3));
+  const tasks =
+    options.tasks
+    ?? served.tasks.filter((task) => random.happens(RARE_TASKS.includes(task) ? 0.15 : 0.3));
   const tls = tasks.includes('replace') || random.happens(0.4);
   const servers = options.servers ?? random.pick([3, 3, 3, 3, 4, 5]);
   const trace = served.operations.length === 0 || random.happens(0.8);
@@ -128,7 +139,8 @@ export function randomScenario(
     for (let i = 0; i < times; i++) {
       const at = random.below(0.7 * duration);
       generator.push({ client: OPERATOR, at, op });
-      if (op !== 'move') faults.push(...randomStartupCrashes(random, names, kinds, at));
+      if (op === 'replace' || op === 'restore' || op === 'upgrade')
+        faults.push(...randomStartupCrashes(random, names, kinds, at));
     }
   }
   const calls = generator.all.sort((a, b) => a.at - b.at);

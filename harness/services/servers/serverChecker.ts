@@ -30,10 +30,17 @@ import {
   type ServiceDeployment,
   type ServiceDirectory,
 } from './deployments.ts';
-import { checkData, checkTraces, type Evidence, type FileCheckers } from './evidence.ts';
+import {
+  checkData,
+  checkTraces,
+  type Evidence,
+  type FileCheckers,
+  withLimits,
+} from './evidence.ts';
 import { ExpiryCheck } from './expiryCheck.ts';
 import { goalsOf } from './goals.ts';
 import { histories } from './histories.ts';
+import { CALM_FROM_MS, pauseBound } from './pauseCheck.ts';
 import type { ServerScenario } from './scenario.ts';
 import type { ScriptRequest } from './scripts/script.ts';
 import { clockRates } from './timeScenario.ts';
@@ -80,6 +87,7 @@ export class ServerChecker extends ProgramChecker {
   override checkStep(step: ProgramStep): void {
     const { fault, time, action, program } = step;
     if (fault) this.#faults.push(fault);
+    if (fault?.after) this.#goals.evaluate(`judge sees a fault after ${fault.after.name}`);
     if (action === 'start' && program in CLIENTS) this.#clients.add(program);
     if (fault || (action.endsWith('start') && program.startsWith('server')))
       this.#disruptedUntil = Math.max(this.#disruptedUntil, time + (fault?.for ?? 0));
@@ -97,6 +105,11 @@ export class ServerChecker extends ProgramChecker {
         throw this.runtimeViolation('a server records every step', []);
       this.#isTraced = false;
     }
+    if (
+      /cannot watch: .*it keeps only/.test(text)
+      && !this.#scenario.setup.limits?.['changesBytes']
+    )
+      throw this.runtimeViolation('a watch goes on until its client is closed', [text]);
     if (text.endsWith(LAST_UPGRADE)) this.#hasOldMember = false;
     if (this.#hasOldMember && text.includes(' watches from revision '))
       throw this.#prematureRequestViolation();
@@ -106,6 +119,7 @@ export class ServerChecker extends ProgramChecker {
     const [call, pending] = [this.calls.get(name), this.#pending.get(name)];
     if (output.type === 'call' && call) this.#pending.set(name, call);
     else this.#pending.delete(name);
+    if (pending) this.#checkPause(pending, time);
     const { op, ttl } = Object(pending?.request);
     const isNew = ttl !== undefined || op === 'persist' || op === 'ttl';
     if (this.#hasOldMember && isNew && output.type === 'reply')
@@ -119,6 +133,18 @@ export class ServerChecker extends ProgramChecker {
     if (isNew && this.#scenario.setup.earlier) return;
     if (pending && this.#timeOf(pending) > this.#disruptedUntil + RECOVERY_MS)
       throw this.#livenessViolation('a call succeeds while nothing is wrong', pending, output.text);
+  }
+
+  #checkPause(call: ClientCall, now: number): void {
+    const calledAt = this.#timeOf(call);
+    const bound = pauseBound(this.#scenario, call, calledAt);
+    if (bound === undefined) return;
+    if (now - calledAt > bound)
+      throw this.#livenessViolation(
+        `a planned change of servers delays a call by at most ${showCount(bound)} ms`,
+        call,
+      );
+    if (this.#disruptedUntil > CALM_FROM_MS) this.#goals.evaluate('judge sees a short pause');
   }
 
   #prematureRequestViolation(): Error {
@@ -225,13 +251,18 @@ export class ServerChecker extends ProgramChecker {
       served: this.#served,
       steps: this.steps,
       filesOf,
-      ...this.#checkers,
+      ...withLimits(this.#checkers, this.#scenario.setup.limits),
     };
     if (this.#isTraced) this.#checked = checkTraces(evidence);
     // Shrinking ends behaviours early.
     if (!this.#isOver) return;
     const { fastest } = clockRates(this.#faults);
-    for (const history of histories(this.#served, [...this.calls.values()], fastest)) {
+    for (const history of histories(
+      this.#served,
+      [...this.calls.values()],
+      fastest,
+      this.#scenario.setup.limits,
+    )) {
       const { calls: count, undecided } = this.checkHistory(history);
       const before = this.#historyStats ?? { calls: 0, undecided: 0 };
       this.#historyStats = { calls: before.calls + count, undecided: before.undecided + undecided };

@@ -70,6 +70,12 @@ export class RevisionChecker {
   /** The revision at which a watcher saw each effect last. */
   readonly #watched = new Map<Effect, number>();
   #violation: CallConflict | undefined;
+  /** Changes omit longer values. */
+  readonly #valueBytes: number;
+
+  constructor(valueBytes: number = DEFAULT_LIMITS.changedValueBytes) {
+    this.#valueBytes = valueBytes;
+  }
 
   add(call: TimedCall, parts: readonly CallPart[]): void {
     const writes: Write[] = [];
@@ -77,7 +83,7 @@ export class RevisionChecker {
     for (const part of parts) {
       const { request, reply } = part;
       for (const [operation, operationReply] of operationsOf(part)) {
-        const effect = effectOf(operation, operationReply);
+        const effect = effectOf(operation, operationReply, this.#valueBytes);
         if (effect !== undefined) writes.push({ call, key: operation.key, effect });
       }
       if (reply?.type === 'status') before = reply.revision - writes.length;
@@ -108,7 +114,7 @@ export class RevisionChecker {
     if (prefix === '' && changes.length !== until - since) this.#reportViolation(NO_GAPS, call);
     for (const change of changes) {
       const { key, revision } = change;
-      const effect = effectIn(change);
+      const effect = effectIn(change, this.#valueBytes);
       this.#recordChange({ call, key, revision, effect });
       this.#watched.set(effect, revision);
     }
@@ -170,7 +176,8 @@ export class RevisionChecker {
 
   /** The possible tokens of a call that acquired a lock, according to watchers and to the calls before and after it. */
   tokenRange({ invoked, completed }: TimedCall, { key, written }: LockCall): TokenRange {
-    const watched = written === undefined ? undefined : this.#watched.get(setTo(key, written));
+    const watched =
+      written === undefined ? undefined : this.#watched.get(setTo(key, written, this.#valueBytes));
     if (watched !== undefined) return { min: watched, max: watched };
     const timeline = new RevisionTimeline(this.#bounds);
     const min = (timeline.lowerBoundAt(invoked)?.after ?? 0) + Number(written !== undefined);
@@ -314,27 +321,28 @@ function mergeSpans(spans: readonly Span[]): readonly Span[] {
 /** The effect of a write whose value cannot be inferred from its call. */
 const anyValue = (key: Bytes): Effect => `any ${key}`;
 
-const setTo = (key: Bytes, value: Bytes): Effect =>
-  value.length > DEFAULT_LIMITS.changedValueBytes
-    ? `setLong ${key}`
-    : `set ${key.length} ${key}${value}`;
+const setTo = (key: Bytes, value: Bytes, valueBytes: number): Effect =>
+  value.length > valueBytes ? `setLong ${key}` : `set ${key.length} ${key}${value}`;
 
-const effectIn = (change: ChangeMessage): Effect =>
-  change.type === 'set' ? setTo(change.key, change.value) : `${change.type} ${change.key}`;
+const effectIn = (change: ChangeMessage, valueBytes: number): Effect =>
+  change.type === 'set'
+    ? setTo(change.key, change.value, valueBytes)
+    : `${change.type} ${change.key}`;
 
 function effectOf(
   operation: StoreOperation,
   reply: OperationReply | undefined,
+  valueBytes: number,
 ): Effect | undefined {
   const { key } = operation;
   switch (operation.type) {
     case 'set':
     case 'replace':
-      return setTo(key, operation.value);
+      return setTo(key, operation.value, valueBytes);
     case 'delete':
       return reply?.type === 'notDeleted' ? undefined : `deleted ${key}`;
     case 'add':
-      return reply?.type === 'number' ? setTo(key, `${reply.number}`) : anyValue(key);
+      return reply?.type === 'number' ? setTo(key, `${reply.number}`, valueBytes) : anyValue(key);
     default:
       return operation.type === 'append' ? anyValue(key) : undefined;
   }

@@ -66,6 +66,11 @@ export class MemoryDisk {
     folder.setEntry(name, new Inode(++this.#inodeCount, mode, bytes));
   }
 
+  /** Creates a folder that is durable immediately, unless it exists. */
+  putFolder(path: string): void {
+    if (this.find(path) === undefined) this.put(path, undefined, FOLDER | 0o755);
+  }
+
   write(file: Inode, bytes: Uint8Array, position: number): void {
     if (!file.isRecord) this.#undoLog?.recordWrite(file, position, position + bytes.length);
     file.write(bytes, position);
@@ -91,8 +96,8 @@ export class MemoryDisk {
     return this.#undoLog?.beginFlush(inode) ?? (() => {});
   }
 
-  /** Simulates a power cut. Returns a description of what was lost. */
-  cutPower(random: Random): readonly string[] {
+  /** Simulates a power cut; without `random`, the worst one. Returns a description of what was lost. */
+  cutPower(random?: Random): readonly string[] {
     const paths = new Map(this.#writtenFiles().map(([path, inode]) => [inode, path]));
     const { files = [], names = [] } = this.#undoLog?.cutPower(random) ?? {};
     const baseNameOf = (inode: Inode): string[] => paths.get(inode)?.split(sep).slice(-1) ?? [];

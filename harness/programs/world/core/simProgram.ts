@@ -275,6 +275,10 @@ export interface WorldFaults {
   ): Fault | undefined;
   /** Called before each change to the disk. If that triggers a fault, the program's step ends here. */
   beforeWrite(program: SimProgram): void;
+  /** Reports an event of the current step, for which a fault may be waiting. */
+  mark(machine: WorldMachine, event: string): void;
+  /** Injects a power cut that loses all unflushed changes. Call it between steps. */
+  cutPower(machine: WorldMachine, duration: number): void;
 }
 
 /** `thread` is work in the thread pool, which runs no JavaScript. */

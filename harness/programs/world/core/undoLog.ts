@@ -121,11 +121,11 @@ export class UndoLog<File extends LoggedFile = Inode> {
   }
 
   /** Simulates a power cut. Returns the files that lost data, and the entries that were reverted. */
-  cutPower(random: Random): {
+  cutPower(random?: Random): {
     readonly files: readonly File[];
     readonly names: readonly FolderEntry[];
   } {
-    const losesAll = random.happens(0.4);
+    const losesAll = random === undefined || random.happens(0.4);
     const samplePersisted = (count: number): number => (losesAll ? 0 : random.below(count + 1));
     const files = [...this.#writes].flatMap(([file, writes]) => {
       const latest = file.bytes;

@@ -18,6 +18,9 @@ const POLL_MS = 100;
 
 const INVALID = encodeReply({ type: 'invalid' });
 
+/** A store with a small budget for changes has forgotten some. The checker refuses this under other limits. */
+const isForgotten = (error: unknown): boolean => /it keeps only those after/.test(`${error}`);
+
 const latin1 = (bytes: Uint8Array): string => Buffer.from(bytes).toString('latin1');
 
 export class Coordination {
@@ -65,7 +68,7 @@ export class Coordination {
           this.#log(`sees ${key} ${type} at revision ${revision}`);
         }
       } catch (error) {
-        if (!(closed.aborted || error instanceof ServersOutdatedError)) {
+        if (!(closed.aborted || error instanceof ServersOutdatedError || isForgotten(error))) {
           const [clause, detail] = ['a watch goes on until its client is closed', [`${error}`]];
           this.#shell.addOutput({ type: 'refused', clause, detail });
         }

@@ -1,0 +1,156 @@
+/**
+ * # Faults that are aimed at events
+ *
+ * A request, an answer or a change of role lasts milliseconds, and a fault at a random time seldom falls there. These
+ * faults wait for the event. Times are in milliseconds.
+ */
+import { FAULTS, type Fault, type FaultKind } from '../../programs/scenario.ts';
+import type { Random } from '../../simulation/random.ts';
+import { CLIENTS, type ServiceDeployment, serverNames } from './deployments.ts';
+import type { ServerScenario } from './scenario.ts';
+import type { ScheduledCall } from './scheduledCall.ts';
+
+const SERVER = '^server\\d+';
+
+type Events = Readonly<Record<string, string>>;
+
+const REPLICA_EVENTS: Events = {
+  'a change of view': 'takes changeView',
+  'the start of an election': 'takes startPhase1',
+  'a promise': 'takes promise',
+  'the start of a leader': 'takes startPhase2',
+  'a handover': 'takes handOver',
+  'a state transfer': 'takes adoptState',
+};
+
+const SERVER_EVENTS: Readonly<Record<string, Events>> = {
+  IronRSLKV: REPLICA_EVENTS,
+  IronRSLStore: REPLICA_EVENTS,
+  IronLock: { 'the arrival of the lock': '.*I hold the lock' },
+  IronSHT: { 'the arrival of keys': 'takes adopt' },
+};
+
+const serverEventsOf = ({ type }: ServiceDeployment): Events => ({
+  ...SERVER_EVENTS[type],
+  'the start of a snapshot': 'begins a snapshot',
+  'the start of a server': '\\[\\[READY',
+});
+
+/** The events of a call. A poll frame is a poll at the client, and its answer at the server. */
+const callEventsOf = ({ type, operations }: ServiceDeployment, client: string): Events => ({
+  ...(operations.length > 0 && {
+    'a request': `^${client} (?:call|sends to)`,
+    'the sending of an answer': `${SERVER} sends to ${client}$`,
+    'the arrival of an answer': `^${client} reply`,
+  }),
+  ...(type === 'IronRSLStore' && { 'a poll': `^(?:${client}|server\\d+) writes a poll frame` }),
+});
+
+/** The names of the events at which faults are aimed. */
+export const aimsOf = (served: ServiceDeployment): readonly string[] =>
+  Object.keys({ ...serverEventsOf(served), ...callEventsOf(served, '') });
+
+/** A power cut is rare, because the server then waits for its lease until the episode is over. */
+const SERVER_FAULTS: readonly FaultKind[] = [
+  ...(['crash', 'crash', 'crash', 'stop', 'stop', 'stop', 'powerCut'] as const),
+  ...(['pause', 'pause', 'partition', 'partition', 'cut', 'reset'] as const),
+];
+const CLIENT_FAULTS: readonly FaultKind[] = ['reset', 'reset', 'partition', 'pause'];
+
+export const canAim = (kinds: readonly FaultKind[]): boolean =>
+  SERVER_FAULTS.some((kind) => kinds.includes(kind));
+
+/** Returns about `count` faults for the calls before `until` and for the servers' changes of role. */
+export function randomAimedFaults(
+  random: Random,
+  served: ServiceDeployment,
+  { setup, calls, latency }: ServerScenario,
+  {
+    kinds,
+    from,
+    until,
+    count,
+  }: { readonly kinds: readonly FaultKind[] } & Readonly<
+    Record<'from' | 'until' | 'count', number>
+  >,
+): readonly Fault[] {
+  const servers = serverNames(setup.servers);
+  const groups = byKind(calls.filter(({ at }) => from <= at && at < until));
+  const randomFault = (
+    choices: readonly FaultKind[],
+    program: string,
+    at: number,
+    after: Fault['after'],
+  ): Fault[] => {
+    const possible = choices.filter(
+      (kind) => kinds.includes(kind) && (setup.data || !FAULTS[kind].mayKill),
+    );
+    if (possible.length === 0) return [];
+    const kind = random.pick(possible);
+    return [
+      {
+        kind,
+        program,
+        at,
+        by: 0,
+        for: FAULTS[kind].isInstant ? 0 : random.pick([30, 300, 1_200]),
+        after,
+      },
+    ];
+  };
+  const randomDelay = (): number => (random.happens(0.5) ? 0 : random.below(3 * latency + 1));
+
+  const aimAtServer = (): Fault[] => {
+    const [name, text] = random.pick(Object.entries(serverEventsOf(served)));
+    const event = `${SERVER} ${text}`;
+    const after = {
+      name,
+      event,
+      count: 1,
+      delay: randomDelay(),
+      ...(random.happens(0.75) && { victim: event }),
+    };
+    return randomFault(
+      SERVER_FAULTS,
+      random.pick(servers),
+      from + random.pick([0, 300, random.below(until - from)]),
+      after,
+    );
+  };
+
+  const aimAtCall = (): Fault[] => {
+    const { client, at, op } = random.pick(random.pick(groups));
+    const [name, event] = random.pick(Object.entries(callEventsOf(served, client)));
+    // A lock, a watch, a scan or a transaction is a sequence of different requests.
+    const isSingle = op !== 'scan' && served.operations.some((each) => each === op);
+    const after = {
+      name,
+      event,
+      count: 1 + random.below(isSingle ? 1 : random.pick([2, 4, 10])),
+      delay: randomDelay(),
+    };
+    if (random.happens(0.4)) return randomFault(CLIENT_FAULTS, client, at, after);
+    if (name === 'the arrival of an answer' && random.happens(0.3))
+      return randomFault(['crash', 'powerCut'], '', at, after).flatMap((fault) =>
+        servers.map((program) => ({ ...fault, program })),
+      );
+    const victim = `${SERVER} ${random.pick([`sends to ${client}$`, 'takes startPhase2'])}`;
+    return randomFault(SERVER_FAULTS, random.pick(servers), at, { ...after, victim });
+  };
+
+  return Array.from({ length: count }, () =>
+    groups.length > 0 && random.happens(0.6) ? aimAtCall() : aimAtServer(),
+  ).flat();
+}
+
+/** Groups calls by protocol and operation, so that a rare kind is hit as often as a frequent one. */
+function byKind(calls: readonly ScheduledCall[]): readonly (readonly ScheduledCall[])[] {
+  const groups = new Map<string, ScheduledCall[]>();
+  for (const call of calls) {
+    const protocol = CLIENTS[call.client];
+    if (protocol === undefined || call.op === 'probe') continue;
+    const kind = `${protocol} ${call.op}`;
+    groups.set(kind, [...(groups.get(kind) ?? []), call]);
+  }
+  return [...groups.values()];
+}

@@ -1,0 +1,42 @@
+/**
+ * # The edits that connect simulated programs to `scripts/probes.ts`
+ *
+ * The world applies them when it loads a module, so real servers pay nothing for them. An edit whose pattern does not
+ * match is skipped, and its coverage goal stays unmet.
+ */
+import { posix } from 'node:path';
+import type { SourceEdit } from '../../programs/worldMessages.ts';
+import { isOption, LIMITS, type Limit } from './limits.ts';
+
+const PROBES = 'import.meta.probes';
+
+const edit = (module: string, pattern: string, replacement: string): SourceEdit => ({
+  file: posix.join('/impl', `${module}.js`),
+  pattern,
+  replacement,
+});
+
+const literal = (code: string): string => code.replace(/[.+*?()[\]]/g, '\\$&');
+
+/** Evaluates `call` just before the variable with which `code` ends. That cannot change the precedence of operators. */
+function probe(module: string, code: string, call: string): SourceEdit {
+  const start = code.search(/[\w.#]+$/);
+  const [before, variable] = [literal(code.slice(0, start)), literal(code.slice(start))];
+  return edit(module, `(?<=${before})${variable}(?![\\w.(])`, `(${PROBES}.${call}, $&)`);
+}
+
+function editsOf([name, limit]: readonly [string, Limit]): readonly SourceEdit[] {
+  const { module, constant, code, condition = code, declaredIn = module } = limit;
+  const goal = probe(module, code, `reach('${name}', ${condition})`);
+  if (isOption(limit)) return [goal];
+  const declaration = `(?:const ${constant} =|\\b${constant}:) (?=[1-9A-Z]|0x)`;
+  return [edit(declaredIn, declaration, `$&${PROBES}.limits.${name} ?? `), goal];
+}
+
+export const EDITS: readonly SourceEdit[] = [
+  ...Object.entries(LIMITS).flatMap(editsOf),
+  probe('framework/hostRunner', 'if (action', "mark('takes ' + action)"),
+  probe('rsl/pollFrames', 'writeUInt32BE(id', "mark('writes a poll frame')"),
+  probe('storage/durableStore', 'new SnapshotWriter(this.#disk', "mark('begins a snapshot')"),
+  edit('rsl/executor', literal('app.handleRequest('), `${PROBES}.execute(r.service, app, `),
+];

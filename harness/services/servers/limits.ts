@@ -1,0 +1,222 @@
+/**
+ * # Budgets and thresholds that are small in some behaviours
+ *
+ * A behaviour has a few hundred requests, which reach no limit of a real server. So a scenario lowers some limits. The
+ * operator passes those that are options, and `instrumentation.ts` replaces those that are constants.
+ */
+import type { Random } from '../../simulation/random.ts';
+import type { ServiceDeployment } from './deployments.ts';
+
+/** The lowered limits of a behaviour, by their names in `LIMITS`. */
+export type SmallLimits = Readonly<Record<string, number>>;
+
+export interface Limit {
+  /** The coverage goal: what happens when the limit is reached. */
+  readonly goal: string;
+  /** The module that applies the limit, relative to `impl`. */
+  readonly module: string;
+  /** A constant, a field of one, or an `option=`. */
+  readonly constant: string;
+  readonly values: readonly number[];
+  /** Code of `module` that ends with a variable. The limit is reached if `condition` holds there. */
+  readonly code: string;
+  /** By default, `code` itself. */
+  readonly condition?: string;
+  /** The module with the constant, if it is another one. */
+  readonly declaredIn?: string;
+}
+
+const limit = (
+  goal: string,
+  location: `${string} ${string}`,
+  values: readonly number[],
+  code: string,
+  rest: Pick<Limit, 'condition' | 'declaredIn'> = {},
+): Limit => {
+  const [module = '', constant = ''] = location.split(' ');
+  return { goal, module, constant, values, code, ...rest };
+};
+
+const IN_TRANSPORT = { declaredIn: 'network/transportLimits' };
+const IN_SPEC = { declaredIn: '../spec/apps/store' };
+const IN_STORE = { declaredIn: 'apps/store' };
+
+// biome-ignore format: a table
+const STORAGE = {
+  longLogBytes: limit('a long log is replaced by a snapshot',
+    'storage/durableStore longLogBytes', [200, 2_000, 8_000], 'this.#bytesBefore + this.#current.bytes >= this.#snapshotThresholdBytes'),
+  logs: limit('the logs of many starts are replaced by a snapshot',
+    'storage/durableStore MAX_LOGS', [2, 3], 'this.#manifest.logs.length > MAX_LOGS'),
+  flushBytes: limit('a snapshot is flushed in parts',
+    'storage/durableStore FLUSH_BYTES', [20, 2_000], 'this.#unflushed < FLUSH_BYTES', { condition: 'this.#unflushed >= FLUSH_BYTES' }),
+  snapshotWriteBytes: limit('a snapshot is written between steps',
+    'storage/durableStore SNAPSHOT_WRITE_BYTES', [20, 500, 2_000], 'this.bytes < end', { condition: 'this.bytes >= end && !this.#isWritten', declaredIn: 'storage/durableNetwork' }),
+  readBytes: limit('an entry is longer than one read of its file',
+    'storage/entries WINDOW_BYTES', [16, 300], 'Math.max(length, WINDOW_BYTES', { condition: 'length > WINDOW_BYTES' }),
+  preallocationBytes: limit('a log grows by its largest step',
+    'storage/nodeDisk MAX_PREALLOCATION_BYTES', [64, 1_024], 'Math.min(end, MAX_PREALLOCATION_BYTES', { condition: 'end > MAX_PREALLOCATION_BYTES' }),
+};
+
+// biome-ignore format: a table
+const NETWORK = {
+  heldPackets: limit('the write-ahead queue is full',
+    'storage/writeAhead MAX_HELD', [1, 3], 'this.#held.length >= MAX_HELD'),
+  longRecordBytes: limit('a record is written in parts',
+    'storage/writeAhead LONG_BYTES', [400, 2_000], 'length < this.#longBytes', { condition: 'length >= this.#longBytes' }),
+  packetsPerTurn: limit('a host leaves packets for its next turn',
+    'framework/hostRunner MAX_PACKETS', [1, 3], 'count < MAX_PACKETS', { condition: 'count >= MAX_PACKETS && this.#network.waiting > 0' }),
+  pooledBytes: limit('a message is too long for the pool',
+    'framework/allocate MAX_POOLED_BYTES', [100], 'length > MAX_POOLED_BYTES'),
+  copiedBytes: limit('a payload is sent without a copy',
+    'network/frame MAX_COPIED_BYTES', [40, 500], 'payload.length > MAX_COPIED_BYTES'),
+  frameBatchBytes: limit('frames are sent in several buffers',
+    'network/frame BATCH_BYTES', [50, 500], 'size < BATCH_BYTES', { condition: 'size >= BATCH_BYTES' }),
+  sliceBytes: limit('a socket is written in slices',
+    'network/socketWriter MIN_SLICE_BYTES', [200, 1_000], 'size > MIN_SLICE_BYTES'),
+  inboxBytes: limit('an inbox is full',
+    'network/inboxes inboxBytes', [100, 1_000], 'inbox.cost >= this.#limits.inboxBytes', IN_TRANSPORT),
+  highWaterMark: limit('the outbox of a client library is full',
+    'client/serverLink HIGH_WATER_MARK', [100, 1_000], 'backlog < HIGH_WATER_MARK', { condition: 'this.#outboxBytes + connection.writer.backlog >= HIGH_WATER_MARK' }),
+  respInFlight: limit('a Redis client has too many commands in flight',
+    'resp/connection MAX_IN_FLIGHT', [1, 2], 'inFlight >= MAX_IN_FLIGHT'),
+  respInFlightBytes: limit('a Redis client has too many bytes in flight',
+    'resp/connection MAX_IN_FLIGHT_BYTES', [300], 'this.#inFlightBytes >= MAX_IN_FLIGHT_BYTES'),
+  respExpectedBytes: limit('a Redis client expects too many bytes',
+    'resp/connection MAX_EXPECTED_BYTES', [16, 160], 'inFlight * this.#replyBytes >= MAX_EXPECTED_BYTES'),
+  respFlushBytes: limit('Redis replies are sent in parts',
+    'resp/replies FLUSH_BYTES', [4, 40], 'this.#text.length >= FLUSH_BYTES'),
+  respCopiedBytes: limit('a Redis value is sent without a copy',
+    'resp/replies MAX_COPY_BYTES', [2, 100], 'bytes.length < MAX_COPY_BYTES', { condition: 'bytes.length >= MAX_COPY_BYTES' }),
+};
+
+// biome-ignore format: a table
+const REPLICA = {
+  longBytes: limit('a long message is sent in chunks',
+    'framework/allocate LONG_BYTES', [600, 2_000], 'length >= LONG_BYTES'),
+  chunkBytes: limit('a long message has several chunks',
+    'network/longMessage FRAME_PAYLOAD_BYTES', [300, 1_000], 'this.#offset + FRAME_PAYLOAD_BYTES', { condition: 'this.#offset > 0' }),
+  confirmBytes: limit('a part of a long message is confirmed',
+    'network/longMessage CONFIRM_INTERVAL_BYTES', [200], '< CONFIRM_INTERVAL_BYTES', { condition: 'this.#offset - this.#confirmedOffset >= CONFIRM_INTERVAL_BYTES' }),
+  outboxBytes: limit('the outbox for a server is full',
+    'network/peer outboxBytes', [3_000, 10_000], 'this.queued >= this.#limit', { ...IN_TRANSPORT, condition: 'this.queued >= this.#limit && this.#limit === this.#context.limits.outboxBytes' }),
+  clientOutboxBytes: limit('a relay holds back a client',
+    'network/relay clientOutboxBytes', [300, 2_000], 'outbox.cost + leader.queued >= limits.clientOutboxBytes', IN_TRANSPORT),
+  relayFrameBytes: limit('a relay frame is full',
+    'network/relay FRAME_BYTES', [100, 500], 'cost >= FRAME_BYTES'),
+  delayedBytes: limit('too many bytes wait to delay a write',
+    'network/transport MAX_DELAYED_BYTES', [100], 'peer.queued < MAX_DELAYED_BYTES', { condition: 'peer.queued >= MAX_DELAYED_BYTES' }),
+  batch: limit('a batch has all the requests that it may have',
+    'rsl/requestQueue batch=', [1, 2], 'this.#batchSize < this.#maxSize', { condition: 'this.#batchSize >= this.#maxSize' }),
+  batchBytes: limit('a batch has all the bytes that it may have',
+    'rsl/requestQueue batchbytes=', [30, 500], 'bytes > this.#maxBytes'),
+  cachedBytes: limit('a cached reply is reduced to its length',
+    'rsl/replyCache cachedbytes=', [40, 400], 'this.#bytes <= maxBytes', { condition: 'this.#bytes > maxBytes' }),
+  logBytes: limit('a leader waits because its log is full',
+    'rsl/proposer MAX_LOG_BYTES', [3_000, 10_000], 'acceptor.voteBytes + proposer.proposedBytes > MAX_LOG_BYTES'),
+  shortLogBytes: limit('a log is truncated early because of its size',
+    'rsl/replica SHORT_LOG_BYTES', [100, 1_000], 'voteBytes > SHORT_LOG_BYTES'),
+  load: limit('a replica holds back all clients',
+    'rsl/pendingRequests MAX_LOAD', [2_000, 6_000], 'this.#total > MAX_LOAD'),
+  clientLoad: limit('a replica holds back one client',
+    'rsl/pendingRequests requests', [2, 4], 'load.requests >= MAX_CLIENT_LOAD.requests'),
+  compaction: limit('the queue of requests is compacted',
+    'rsl/requestQueue COMPACTION_THRESHOLD', [0], 'this.#head > this.length'),
+  replyChunkBytes: limit('a snapshot has several chunks of replies',
+    'rsl/snapshot CHUNK_BYTES', [20], 'inGroups(replies, CHUNK_BYTES', { condition: 'replies.length > 1' }),
+  entryChunkBytes: limit('a snapshot has several chunks of entries',
+    'apps/entryMap CHUNK_BYTES', [1, 200], 'bytes < pieceBytes', { condition: 'bytes >= pieceBytes' }),
+  mapPartSize: limit('a map has several parts',
+    'apps/snapshotMap MAX_PART_SIZE', [2, 5], 'part.size < this.#maxPartSize', { condition: 'part.size >= this.#maxPartSize' }),
+  movesPerWrite: limit('the layers of a map are merged by several writes',
+    'apps/snapshotMap MOVES_PER_WRITE', [1], 'count < MOVES_PER_WRITE', { condition: 'count >= MOVES_PER_WRITE' }),
+  inFlight: limit('a client library has too many requests in flight',
+    'rsl/client/requestWindow inFlight', [1, 2], 'count >= this.#limits.inFlight', { declaredIn: 'rsl/client/client' }),
+  inFlightBytes: limit('a client library has too many bytes in flight',
+    'rsl/client/requestWindow inFlightBytes', [50, 500], 'bytes > this.#limits.inFlightBytes', { declaredIn: 'rsl/client/client' }),
+  longRequestBytes: limit('a client library sends a long request',
+    'rsl/client/session LONG_MESSAGE_BYTES', [200], 'request.message.length > LONG_MESSAGE_BYTES'),
+};
+
+/** These determine replies, so the checkers need them too. They have the names of `StoreLimits`. */
+// biome-ignore format: a table
+const STORE_STATE = {
+  changesBytes: limit('the store forgets a change',
+    'apps/storeChanges changesBytes', [400, 1_500, 4_000], 'this.#bytes > this.#limits.changesBytes', IN_SPEC),
+  changedValueBytes: limit('a change omits a long value',
+    'apps/storeChanges changedValueBytes', [200, 600], 'value.length > this.#limits.changedValueBytes', IN_SPEC),
+  expiredAtOnce: limit('a tick expires all the keys that it may',
+    'apps/store expiredAtOnce', [1], 'count < this.#limits.expiredAtOnce', { ...IN_SPEC, condition: 'count >= this.#limits.expiredAtOnce' }),
+  rangeEntries: limit('a page of changes has all the entries that it may have',
+    'apps/storeChanges rangeEntries', [1, 3], 'changes.length >= rangeEntries', IN_STORE),
+  rangeBytes: limit('a page of changes has all the bytes that it may have',
+    'apps/storeChanges rangeBytes', [20, 300], 'bytes > rangeBytes', IN_STORE),
+};
+
+// biome-ignore format: a table
+const STORE = {
+  blockSize: limit('a block of ordered keys is split',
+    'apps/orderedKeys MAX_BLOCK_SIZE', [2, 4], 'block.length <= maxBlockSize', { condition: 'block.length > maxBlockSize' }),
+  keysPerStep: limit('keys are indexed in several steps',
+    'apps/store KEYS_PER_STEP', [2], '% KEYS_PER_STEP', { condition: 'added > KEYS_PER_STEP' }),
+  forgottenKeyBytes: limit('the key of a forgotten change is truncated',
+    'apps/storeChanges MAX_FORGOTTEN_KEY_BYTES', [1, 2], 'start, MAX_FORGOTTEN_KEY_BYTES', { condition: 'readKey(buffer, start).length > MAX_FORGOTTEN_KEY_BYTES' }),
+  polls: limit('a server holds all the polls that it may',
+    'store/watchers total', [1, 3], 'this.#count < LIMITS.total', { condition: 'this.#count >= LIMITS.total' }),
+  pollTurnMs: limit('polls are answered in several turns',
+    'store/watchers turnMs', [0], '>= LIMITS.turnMs', { condition: 'true' }),
+  groupOperations: limit('a group of Redis commands is full',
+    'resp/storeKeyspace MAX_GROUP_OPERATIONS', [1, 2], 'last.operations >= MAX_GROUP_OPERATIONS', { declaredIn: 'resp/storeConnection' }),
+  mergedValueBytes: limit('a Redis command is too long to be merged',
+    'resp/storeConnection MAX_MERGED_VALUE_BYTES', [2, 100], '<= MAX_MERGED_VALUE_BYTES', { condition: 'operation.value.length > MAX_MERGED_VALUE_BYTES' }),
+};
+
+// biome-ignore format: a table
+const HASH_TABLE = {
+  tableBlockSize: limit('a block of the table is split',
+    'sht/table BLOCK_CAPACITY', [4], 'block.values.length < BLOCK_CAPACITY', { condition: 'block.values.length >= BLOCK_CAPACITY' }),
+  tableChunkBytes: limit('a snapshot has a chunk for each peer',
+    'sht/snapshot CHUNK_BYTES', [1], 'inGroups(peers, CHUNK_BYTES', { condition: 'true' }),
+};
+
+export const LIMITS: Readonly<Record<string, Limit>> = {
+  ...{ ...STORAGE, ...NETWORK, ...REPLICA },
+  ...{ ...STORE_STATE, ...STORE, ...HASH_TABLE },
+};
+
+const BY_TYPE: Readonly<Record<string, typeof LIMITS>> = {
+  IronRSLKV: { ...NETWORK, ...REPLICA },
+  IronRSLStore: { ...NETWORK, ...REPLICA, ...STORE_STATE, ...STORE },
+  IronSHT: { ...NETWORK, ...HASH_TABLE },
+};
+
+/** The limits that a scenario may lower. An earlier release keeps its own, so only those of the disk may differ then. */
+export const limitsOf = (
+  { type }: ServiceDeployment,
+  earlier: string | undefined,
+): typeof LIMITS => ({
+  ...STORAGE,
+  ...(earlier === undefined && BY_TYPE[type]),
+});
+
+/** Other limits take effect only when these are reached. */
+const PREREQUISITES = ['longLogBytes', 'longBytes', 'changesBytes'];
+
+/** Lowers a random subset, because one small limit may keep another from being reached. */
+export function randomLimits(random: Random, limits: typeof LIMITS): SmallLimits {
+  const share = random.pick([0.3, 0.6]);
+  return Object.fromEntries(
+    Object.entries(limits)
+      .filter(([name]) => random.happens(PREREQUISITES.includes(name) ? 0.75 : share))
+      .map(([name, { values }]) => [name, random.pick(values)]),
+  );
+}
+
+export const isOption = ({ constant }: Limit): boolean => constant.endsWith('=');
+
+export const limitOptions = (small: SmallLimits = {}): readonly string[] =>
+  Object.entries(LIMITS).flatMap(([name, each]) =>
+    isOption(each) && name in small ? `${each.constant}${small[name]}` : [],
+  );
+
+export const storeLimitsIn = (small: SmallLimits = {}): SmallLimits =>
+  Object.fromEntries(Object.entries(small).filter(([name]) => name in STORE_STATE));
