@@ -125,6 +125,8 @@ export interface WorldConfig {
    */
   readonly shared?: readonly string[];
   readonly instrumentation?: Instrumentation | undefined;
+  /** Extends `shared` to all modules. They must have no state of a program, monkey patch, `export let` or top-level `await`. */
+  readonly sharesModules?: boolean;
   /** Set for a setup run, as opposed to a behaviour: the program whose files it prepares. */
   readonly prepares?: string;
   /** Turns on function coverage for the rest of the thread's life. */

@@ -36,6 +36,10 @@ export const NAMED_SYSTEMS: Readonly<Record<string, RegistryEntry>> = {
   ...SYSTEMS,
   kv: storeEntry('kv', 'the servers of rsl with the original store'),
   store: storeEntry('store', 'the servers of rsl with the ordered store'),
+  coordination: {
+    about: "the store's locks, watches, expiry and users, without TLS",
+    load: () => import('../services/coordination/campaign.ts'),
+  },
 };
 
 /** Loads all systems in {@link SYSTEMS}. */

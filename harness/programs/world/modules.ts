@@ -29,6 +29,9 @@ import { Shell } from './shell.ts';
 /** Marks the file of a package that programs share. */
 const SHARED_PREFIX = 'shared:';
 
+/** The modules of all worlds with `sharesModules`, by file. */
+const sharedExports = new Map<string, Exports>();
+
 function resolveSpecifier(specifier: string, parent: string, mode: 'import' | 'require'): string {
   if (specifier === HARNESS) return HARNESS;
   const replacements = running.program?.command.replace;
@@ -211,7 +214,8 @@ export class Modules implements ProgramModules {
       ? await this.hooks.link(specifier, parent)
       : resolveSpecifier(specifier, parent, 'import');
     // Node reads a new module in its thread pool, so other callbacks run meanwhile.
-    if (isCode(file) && !(file in this.#Module._cache))
+    const { sharesModules } = this.#program.world.config;
+    if (isCode(file) && !sharesModules && !(file in this.#Module._cache))
       await new NativePromise<void>((done) => this.#program.pool.submit('import', () => {}, done));
     await this.#evaluate(file, []);
     const exports = this.#import(file, false);
@@ -254,7 +258,11 @@ export class Modules implements ProgramModules {
     if (file.startsWith(SHARED_PREFIX))
       return computeOnce(file, () => loadShared<Exports>(file.slice(SHARED_PREFIX.length)));
     if (file.endsWith('.node')) return loadNative(this.#program, file);
-    return (this.#Module._cache[file] ?? this.#run(file, parent)).exports;
+    if (!this.#program.world.config.sharesModules)
+      return (this.#Module._cache[file] ?? this.#run(file, parent)).exports;
+    // The copy has values instead of getters, which makes calls between modules faster.
+    if (!sharedExports.has(file)) sharedExports.set(file, { ...this.#run(file, parent).exports });
+    return sharedExports.get(file) as Exports;
   }
 
   #run(file: string, parent: CommonJsModule | null | undefined): CommonJsModule {

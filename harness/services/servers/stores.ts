@@ -7,5 +7,6 @@ import { serverCampaign } from './campaign.ts';
 export const storeSystem = (name: 'kv' | 'store'): System => ({
   name,
   about: 'servers of a replicated store',
+  ...(name === 'store' && { checkedFirst: 'coordination' }),
   campaigns: [serverCampaign(name, { traces: REPLICA_TRACES, stores: REPLICA_STORES })],
 });

@@ -16,7 +16,7 @@ import { MEMORY } from './memory.ts';
 import { METRICS } from './metrics.ts';
 import { MUTANTS } from './mutants.ts';
 import { JOINING, REPLACING } from './newReplicas.ts';
-import { PROGRAMS, SERVER_PROGRAMS } from './programs.ts';
+import { COORDINATION, PROGRAMS, SERVER_PROGRAMS } from './programs.ts';
 import { QUEUE } from './queue.ts';
 import { REDIS_PORT } from './resp.ts';
 import { READS, WRITES_IN_MEMORY, WRITES_ON_DISK } from './rsl.ts';
@@ -42,7 +42,7 @@ export const RESULT_PAGES: readonly Page[] = [
       show sustained throughput, and a difference within the ranges means little.`,
     sections: {
       Campaigns: [CAMPAIGNS],
-      'Whole programs': [PROGRAMS, SERVER_PROGRAMS],
+      'Whole programs': [PROGRAMS, SERVER_PROGRAMS, COORDINATION],
       'Real databases': [DATABASE_STARTS, RACES],
       Explorer: [EXPLORER],
       'Described systems': [DESCRIBED],

@@ -4,6 +4,9 @@ import { symlinkSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { run } from '../../programs/behaviour.ts';
 import { Deployment } from '../../programs/deployment.ts';
+import type { ProgramSystem } from '../../programs/programSystem.ts';
+import type { AnyScenario } from '../../programs/scenario.ts';
+import { coordinationPrograms } from '../../services/coordination/campaign.ts';
 import { REPLICA_STORES } from '../../services/rsl/stores.ts';
 import { REPLICA_TRACES } from '../../services/rsl/trace.ts';
 import { serverPrograms } from '../../services/servers/campaign.ts';
@@ -134,5 +137,42 @@ export const SERVER_PROGRAMS: Benchmark = {
         rows,
       },
     ];
+  },
+};
+
+/** Returns a function that runs the next `count` default behaviours, and returns their number per processor minute. */
+function behaviourRate<Scenario extends AnyScenario>(
+  programs: ProgramSystem<Scenario>,
+  count: number,
+): () => number {
+  let seed = 0;
+  const runNext = (): void => {
+    for (const last = seed + count; seed < last; seed++) {
+      const scenario = programs.generateScenario(new Random(seed), undefined, {});
+      const { violation } = run(programs, scenario, seed, undefined);
+      if (violation) throw violation;
+    }
+  };
+  return () => (60 * count) / durationOf(runNext, processorTime);
+}
+
+export const COORDINATION: Benchmark = {
+  name: 'coordination',
+  title: "The store's two campaigns",
+  method: `
+    Both campaigns run default behaviours with all their checks, after a warm-up. A behaviour of coordination is
+    shorter. It has no TLS, traces, Redis clients or operator, and its programs load their modules only once.`,
+  async measure({ quick, runs }) {
+    const rates = {
+      coordination: behaviourRate(coordinationPrograms(), quick ? 5 : 100),
+      store: behaviourRate(
+        serverPrograms('store', { traces: REPLICA_TRACES, stores: REPLICA_STORES }),
+        1,
+      ),
+    };
+    if (!quick) for (const warmUp of Object.values(rates)) warmUp();
+    const { coordination, store } = await alternate(rates, runs);
+    const [columns, rows] = [['coordination', 'store', 'ratio'], [beside(coordination, store)]];
+    return [{ caption: 'Behaviours per minute of processor time', columns, rows }];
   },
 };

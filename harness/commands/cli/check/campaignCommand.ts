@@ -1,7 +1,7 @@
 /** # The command `ironfleet campaign` */
 import { randomInt } from 'node:crypto';
 import { parse, resolve } from 'node:path';
-import { showCount } from '../../../../impl/commandLine/counts.ts';
+import { plural, showCount } from '../../../../impl/commandLine/counts.ts';
 import { terminalText } from '../../../../impl/commandLine/terminalText.ts';
 import { UsageError } from '../../../../impl/commandLine/usageError.ts';
 import { exitCodeOf, stopSignal } from '../../../../impl/server/stopSignals.ts';
@@ -97,6 +97,9 @@ const EMPTY_RESULT: CampaignResult = {
   jobs: 0,
 };
 
+/** The share of `--time` for the campaign that runs first. */
+const FIRST_TIME_SHARE = 0.2;
+
 /** Runs a campaign and reports its result. Returns the exit code. */
 export async function campaignCommand(
   nameOrPath: string,
@@ -104,6 +107,43 @@ export async function campaignCommand(
   printResult = reportPrinter(options),
 ): Promise<number> {
   const system = await loadSystem(nameOrPath);
+  const { checkedFirst } = system;
+  if (checkedFirst === undefined || selectsBehaviours(system, options))
+    return runAndReport(system, nameOrPath, options, printResult);
+  const { time, seed = randomInt(2 ** 31) } = options;
+  const withShare = (share: number) => ({ ...options, seed, ...(time && { time: share * time }) });
+  const first = await loadSystem(checkedFirst);
+  const code = await runAndReport(
+    first,
+    nameOrPath,
+    withShare(FIRST_TIME_SHARE),
+    printResult,
+    true,
+  );
+  return code || runAndReport(system, nameOrPath, withShare(1 - FIRST_TIME_SHARE), printResult);
+}
+
+/** True if the options say which behaviours to run, or tie the campaign to a corpus or to workers. */
+function selectsBehaviours(system: System, options: CampaignCommandOptions): boolean {
+  const { hosts, settings = {} } = requestFor(
+    campaignOf(system, options.level),
+    undefined,
+    options,
+  ).options;
+  const { runs, corpus, queue } = options;
+  return [hosts, runs, corpus, queue, ...Object.values(settings)].some(
+    (each) => each !== undefined,
+  );
+}
+
+/** With `isFirst`, another campaign follows, so only a violation or an interruption is reported in full. */
+async function runAndReport(
+  system: System,
+  nameOrPath: string,
+  options: CampaignCommandOptions,
+  printResult: ResultPrinter,
+  isFirst = false,
+): Promise<number> {
   const service = campaignOf(system, options.level);
   const module = isModule(nameOrPath) ? resolve(nameOrPath) : undefined;
   rejectOptionsOfOtherLevels(system, service, options);
@@ -128,6 +168,10 @@ export async function campaignCommand(
         { service, queue, corpus, ...earlySaveCallbacks(path, module, corpus) },
       );
   queue?.requireWork(runResult);
+  if (isFirst && runResult.failure === undefined && !stopSignal().aborted) {
+    printNotes(formatFirstResult(system, runResult));
+    return 0;
+  }
   // The explorer finds violations at the protocol level, whichever level the campaign runs.
   const serviceOf = ({ level }: CampaignFailure): AnyCampaignService => campaignOf(system, level);
   const newFailures = await confirmFailures(failuresIn(runResult), serviceOf);
@@ -172,6 +216,9 @@ export async function campaignCommand(
     () => queue?.requireRedis(),
   );
 }
+
+const formatFirstResult = ({ name }: System, { tally }: CampaignResult): string =>
+  `campaign ${name} ran first: no violation in ${plural(tally.behaviours, 'behaviour')}`;
 
 function printNotes(...notes: readonly (string | undefined)[]): void {
   for (const note of notes) {

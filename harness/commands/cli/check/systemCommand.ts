@@ -60,7 +60,7 @@ export function addSystemCommand(program: Command, definition: SystemCommand): C
 
 const RSL_CAMPAIGN_ROW = [
   'rsl, kv, store',
-  'Multi-Paxos, and the servers of its stores as whole programs',
+  'Multi-Paxos, and whole servers; store includes coordination',
 ] as const;
 
 function listOfSystems({ name: command, settings }: SystemCommand): string {

@@ -31,7 +31,7 @@ export function switchTo(next: SimProgram | undefined): void {
     process.exitCode = next?.exitCode;
   }
   running.program = undefined;
-  switchPatches(next);
+  switchPatches(next?.world.config.sharesModules ? undefined : next);
   running.program = next;
 }
 

@@ -1,0 +1,45 @@
+import { fileURLToPath } from 'node:url';
+import { expect, test } from 'vitest';
+import { PatchedBuild } from '../../../dist/harness/testing/mutants/patchedBuild.js';
+import { behavioursOf, run } from '../../programs/behaviour.ts';
+import { Random } from '../../simulation/random.ts';
+import { STORE_BUGS } from '../../testing/serverBugs.ts';
+import { coordinationPrograms } from './campaign.ts';
+import { randomScenario } from './scenario.ts';
+
+test('a behaviour does not depend on those that used its modules before', () => {
+  const programs = coordinationPrograms();
+  const digestOf = (seed) => {
+    const scenario = randomScenario(new Random(seed));
+    Object.assign(scenario.coordination, seed === 2 && { hasUsers: true, hasData: true });
+    const { refusal, digest } = behavioursOf(programs, scenario).run({ seed }, { digest: true });
+    expect(refusal).toBeUndefined();
+    return digest;
+  };
+  const seeds = [1, 2, 3, 4];
+  expect(seeds.map(digestOf)).toEqual(seeds.toReversed().map(digestOf).reverse());
+});
+
+const SERVER = new PatchedBuild('harness/services/coordination/scripts/server.js');
+
+test.for([
+  ['time is taken from a client', /the gate rejects a client's privileged request/],
+  ['the leader ticks only once a second', /promptly/],
+])('random behaviours detect the bug: %s', ([name, expected]) =>
+  SERVER.with([STORE_BUGS[name]], async (url) => {
+    const programs = coordinationPrograms({ server: fileURLToPath(url) });
+    let violation: Error | undefined;
+    for (let seed = 0; seed < 200 && !violation; seed++)
+      ({ violation } = run(programs, randomScenario(new Random(seed)), seed, undefined));
+    expect(violation?.message).toMatch(expected);
+  }),
+);
+
+test('options that the campaign cannot honour are rejected', () => {
+  expect(
+    coordinationPrograms().validateOptions({ hosts: 5, settings: { faults: 'crash,fullDisk' } }),
+  ).toEqual([
+    expect.stringContaining('has 3 servers'),
+    expect.stringContaining('no fault "fullDisk"'),
+  ]);
+});

@@ -1,0 +1,163 @@
+/**
+ * # The checks of a coordination campaign
+ *
+ * Every call and every program ends soon after the last fault. The calls have the properties of `properties.ts`, and
+ * their requests are linearizable.
+ */
+import { showCount } from '../../../impl/commandLine/counts.ts';
+import { LEADER_LINE } from '../../../impl/main/rsl/server.ts';
+import {
+  type BoundaryViolation,
+  LivenessViolation,
+  RuntimeViolation,
+} from '../../../refinement/framework/violation.ts';
+import { StoreCalls } from '../../../refinement/rsl/histories/store.ts';
+import { type CheckSummary, ProgramChecker } from '../../programs/programChecker.ts';
+import type { ProgramStep, StepOutput } from '../../programs/worldMessages.ts';
+import type { HistoryCheckStats } from '../../simulation/clients/historyRecorder.ts';
+import { clockRates } from '../servers/timeScenario.ts';
+import { ADMIN, CLIENTS, type LibraryCall } from './deployment.ts';
+import { GOALS } from './goals.ts';
+import { SAFETY, TIMELINESS } from './properties.ts';
+import type { CoordinationScenario } from './scenario.ts';
+import { type ObservedCall, Timeline } from './timeline.ts';
+
+/** The time for recovery after the last fault. It covers the back-off of elections and connections. */
+const RECOVERY_MS = 30_000;
+/** Many times the steps of the longest correct behaviour. */
+const MAX_STEPS = 50_000;
+
+export class CoordinationChecker extends ProgramChecker {
+  readonly #timeline: Timeline;
+  /** Keyed like `calls`. */
+  readonly #pending = new Map<string, ObservedCall>();
+  readonly #running = new Set<string>();
+  #printed = '';
+  #isOver = false;
+  #historyStats: HistoryCheckStats | undefined;
+
+  constructor(scenario: CoordinationScenario) {
+    super();
+    this.#timeline = new Timeline(scenario);
+  }
+
+  override checkStep(step: ProgramStep): void {
+    const { fault, time, program, action } = step;
+    this.#timeline.now = time;
+    if (fault) this.#timeline.faults.push(fault);
+    if (action === 'start' && CLIENTS.includes(program)) this.#running.add(program);
+    super.checkStep(step);
+    if (this.steps.length > MAX_STEPS)
+      throw this.runtimeViolation('programs do not exchange messages in a busy loop', []);
+  }
+
+  protected onOutput({ program, time }: ProgramStep, output: StepOutput): void {
+    if (output.type === 'line') {
+      this.#printed += `${output.text}\n`;
+      // The hand-over at the end, when the servers are stopped, does not count.
+      if (output.text === LEADER_LINE && this.#running.size > 0)
+        this.#timeline.elections.push(time);
+    }
+    if (output.type === 'exit') {
+      if (output.code !== 0 && output.signal !== 'SIGTERM')
+        throw this.runtimeViolation('after SIGTERM a server ends with exit code 0', output.detail);
+      this.#running.delete(program);
+      this.#isOver ||= program === ADMIN;
+    }
+    if (!('call' in output)) return;
+    const [name, step] = [`${program} ${output.call}`, this.steps.length - 1];
+    if (output.type === 'call') {
+      const request = output.value as LibraryCall;
+      if (request.op === 'message') return;
+      this.calls.delete(name);
+      const times = { start: time, end: Number.POSITIVE_INFINITY, steps: [step] };
+      const call = {
+        ...request,
+        ...times,
+        client: program,
+        text: output.text ?? '',
+        isAnswered: false,
+      };
+      this.#timeline.calls.push(call);
+      this.#pending.set(name, call);
+      return;
+    }
+    if (output.type === 'failure' && output.hadNoEffect) this.calls.delete(name);
+    const call = this.#pending.get(name);
+    if (call === undefined) return;
+    this.#pending.delete(name);
+    call.steps.push(step);
+    Object.assign(
+      call,
+      { end: time, text: output.text },
+      'value' in output && { isAnswered: true, reply: output.value },
+    );
+  }
+
+  advanceTo(time: number): number | undefined {
+    if (this.#isOver) return undefined;
+    if (time < this.#timeline.scenario.healsAt + RECOVERY_MS) return Number.POSITIVE_INFINITY;
+    this.#checkProperties();
+    const stuck = [...this.#pending.values()].filter(
+      ({ client }) => client === ADMIN || this.#running.has(client),
+    );
+    if (stuck.length > 0)
+      throw this.#violation(LivenessViolation, 'every call ends once the network works', stuck);
+    const [host = ADMIN] = this.#running;
+    const failed = 'a program ends when it has closed its client';
+    throw new LivenessViolation({ host, step: this.steps.length, action: 'wait' }, { failed });
+  }
+
+  finish(): void {
+    this.#checkProperties();
+    // Shrinking ends behaviours early.
+    if (!this.#isOver) return;
+    const { fastest } = clockRates(this.#timeline.faults);
+    this.#historyStats = this.checkHistory({
+      newModel: () => new StoreCalls(1 / fastest),
+      calls: [...this.calls.values()].map((original) => ({
+        original,
+        request: (original.request as LibraryCall).value ?? '',
+        reply: original.reply as string | undefined,
+      })),
+    });
+  }
+
+  #checkProperties(): void {
+    for (const [clause, counterexamples] of Object.entries(SAFETY))
+      for (const calls of counterexamples(this.#timeline))
+        throw this.#violation(RuntimeViolation, clause, calls);
+    for (const [clause, counterexamples] of Object.entries(TIMELINESS))
+      for (const calls of counterexamples(this.#timeline))
+        throw this.#violation(LivenessViolation, `${clause} while nothing is wrong`, calls);
+  }
+
+  #violation(
+    Violation: typeof RuntimeViolation | typeof LivenessViolation,
+    failed: string,
+    calls: readonly ObservedCall[],
+  ): BoundaryViolation {
+    this.causes = calls.flatMap(({ steps }) => steps);
+    const violation = new Violation(this.locationOf(this.causes.at(-1) ?? 0), { failed });
+    const showTime = (time: number) =>
+      Number.isFinite(time) ? `${showCount(Math.round(time))} ms` : 'the end';
+    violation.story = calls.map(
+      ({ client, text, start, end }) =>
+        `    ${client}, from ${showTime(start)} to ${showTime(end)}: ${text}`,
+    );
+    return violation;
+  }
+
+  summary(): CheckSummary {
+    const goals = Object.entries(GOALS).map(([name, { isMet }]) => [
+      name,
+      isMet(this.#timeline, this.#printed),
+    ]);
+    return {
+      checked: {},
+      sometimes: Object.fromEntries(goals),
+      promise: 'kept',
+      testimony: this.#historyStats,
+    };
+  }
+}

@@ -1,0 +1,184 @@
+/**
+ * # What programs can rely on, beyond a linearizable history
+ *
+ * Each property is stated on calls of the library, and shares no code with the store. It yields the calls of each
+ * counterexample, with the offending one last.
+ */
+import type { Access } from '../../../impl/store/users.ts';
+import { AREAS, DENIED, FORGOTTEN, GAVE_UP, IDLE_PREFIX, READS, WRITES } from './deployment.ts';
+import { CHANGES_BYTES, DRIFT_PERCENT } from './scenario.ts';
+import type { ObservedCall, Timeline } from './timeline.ts';
+
+type Properties = Readonly<
+  Record<string, (timeline: Timeline) => Iterable<readonly ObservedCall[]>>
+>;
+
+const SLOWEST = 1 / (1 - DRIFT_PERCENT / 100);
+
+const hasSucceeded = ({ isAnswered, reply }: ObservedCall): boolean =>
+  isAnswered && reply !== DENIED && reply !== GAVE_UP;
+
+const hasWritten = (call: ObservedCall): boolean => hasSucceeded(call) && call.reply !== false;
+
+export const isAcquired = ({ reply }: ObservedCall): boolean => typeof reply === 'number';
+
+const locksOf = (timeline: Timeline, name: string) =>
+  timeline.callsOf('lock', 'tryLock').filter(({ key }) => key === name);
+
+const writeOf = (timeline: Timeline, key: string, value: unknown) =>
+  timeline
+    .callsOf('set', 'create', 'move')
+    .find((each) => each.key === key && each.value === value);
+
+/** The changes of a client's rights that concern a key or a prefix, and began by `end`. */
+const grantsFor = (timeline: Timeline, { client, key, end }: ObservedCall) =>
+  timeline
+    .callsOf('grant')
+    .filter(
+      (grant) =>
+        grant.user === client && grant.start <= end && (key === '' || key.startsWith(grant.key)),
+    );
+
+/** Every access that the client may have had to the key during the call. Initially it may write. */
+function accessesDuring(timeline: Timeline, call: ObservedCall): readonly Access[] {
+  if (call.key === '') return AREAS.flatMap((key) => accessesDuring(timeline, { ...call, key }));
+  const grants = grantsFor(timeline, call);
+  const settled = grants.findLastIndex(({ isAnswered, end }) => isAnswered && end < call.start);
+  return [undefined, ...grants].slice(settled + 1).map((grant) => grant?.access ?? 'write');
+}
+
+const permits = ({ op }: ObservedCall, access: Access): boolean =>
+  access === 'write' || (access === 'read' && [...READS, 'watch', 'see'].includes(op));
+
+/** True if neither a fault nor a change of rights has affected the call by `time`. */
+const isUndisturbed = (timeline: Timeline, call: ObservedCall, time: number): boolean =>
+  timeline.isCalm(call.client, time) && grantsFor(timeline, { ...call, end: time }).length === 0;
+
+/** The time after which a lock call no longer holds up others. */
+function blocksUntil(timeline: Timeline, lock: ObservedCall): number {
+  const { promptMs, faults, now } = timeline;
+  const release = timeline.callsOf('release').find(({ id }) => id === lock.id);
+  const end = isAcquired(lock) ? (release?.end ?? Number.POSITIVE_INFINITY) : lock.end;
+  if (isUndisturbed(timeline, lock, Math.min(now, end + promptMs))) return end;
+  const own = faults.filter(({ program, kind }) => program === lock.client && kind !== 'drift');
+  // A request that the network has delayed may renew the lock at any later time.
+  if (own.some(({ kind }) => kind !== 'crash')) return Number.POSITIVE_INFINITY;
+  return (own[0]?.at ?? end) + SLOWEST * (lock.ttl ?? 0) + promptMs;
+}
+
+export const SAFETY: Properties = {
+  *'a lock has one holder at a time, and each has a higher token'(timeline) {
+    for (const check of timeline.callsOf('isHeld').filter(({ reply }) => reply)) {
+      const locks = locksOf(timeline, check.key).filter(isAcquired);
+      const own = locks.find(({ id }) => id === check.id) as ObservedCall;
+      for (const other of locks)
+        if (other !== own && other.end < check.start && Number(other.reply) >= Number(own.reply))
+          yield [own, other, check];
+    }
+  },
+  *'holder() returns the value of the holder'(timeline) {
+    for (const read of timeline.callsOf('holder').filter(hasSucceeded)) {
+      const locks = locksOf(timeline, read.key);
+      const checks = timeline
+        .callsOf('isHeld')
+        .filter(({ reply, start }) => reply && start > read.end);
+      const holder = locks.find(
+        ({ id, end }) => end < read.start && checks.some((each) => each.id === id),
+      );
+      if (holder && holder.value !== read.reply) yield [holder, read];
+      if (read.reply !== undefined && !locks.some(({ value }) => value === read.reply))
+        yield [read];
+    }
+  },
+  *'a call succeeds only if its user has the right'(timeline) {
+    for (const call of timeline
+      .callsOf(...WRITES, ...READS, 'lock', 'tryLock')
+      .filter(hasSucceeded))
+      if (!accessesDuring(timeline, call).some((access) => permits(call, access)))
+        yield [...grantsFor(timeline, call), call];
+  },
+  *'a call is denied only if its user lacks the right'(timeline) {
+    for (const call of timeline.calls.filter(({ reply }) => reply === DENIED))
+      if (accessesDuring(timeline, call).every((access) => permits(call, access)))
+        yield [...grantsFor(timeline, call), call];
+  },
+  *'a watcher sees no value that was written after its user lost the right to read it'(timeline) {
+    for (const seen of timeline.callsOf('see')) {
+      const write = writeOf(timeline, seen.key, seen.value);
+      if (
+        write
+        && !accessesDuring(timeline, { ...seen, start: write.start }).some((access) =>
+          permits(seen, access),
+        )
+      )
+        yield [...grantsFor(timeline, seen), write, seen];
+    }
+  },
+  *'a watch fails only if the store has forgotten changes that it needs'(timeline) {
+    const { changesBytes } = timeline.scenario.coordination;
+    for (const watch of timeline.callsOf('watch').filter(({ reply }) => reply === FORGOTTEN)) {
+      const isIdle =
+        watch.key === IDLE_PREFIX
+        && timeline.isCalm(watch.client, watch.end)
+        && !timeline
+          .callsOf('set')
+          .some(({ key, start }) => key.startsWith(IDLE_PREFIX) && start < watch.end);
+      if (changesBytes >= (isIdle ? CHANGES_BYTES.small : CHANGES_BYTES.ample)) yield [watch];
+    }
+  },
+};
+
+/** These apply while the servers and the client concerned have had no fault. */
+export const TIMELINESS: Properties = {
+  *'a request is answered promptly'(timeline) {
+    for (const call of timeline.callsOf(...WRITES, ...READS, 'tryLock', 'release', 'grant')) {
+      const due = call.start + timeline.promptMs;
+      if (timeline.isCalm(call.client, due) && !(call.isAnswered && call.end <= due)) yield [call];
+    }
+  },
+  *'a watcher sees a write promptly'(timeline) {
+    const { promptMs } = timeline;
+    for (const watch of timeline.callsOf('watch').filter(({ holdMs }) => !holdMs)) {
+      const seen = timeline.callsOf('see').filter(({ id }) => id === watch.id);
+      for (const write of timeline.callsOf('set', 'create', 'move').filter(hasWritten)) {
+        const due = write.end + timeline.notificationMs(watch.client);
+        const isWatched =
+          write.key.startsWith(watch.key)
+          && watch.start + promptMs < write.start
+          && due < watch.end;
+        const isSeen = seen.some(({ value, start }) => value === write.value && start <= due);
+        if (isWatched && !isSeen && isUndisturbed(timeline, watch, due)) yield [watch, write];
+      }
+    }
+  },
+  *'a key expires promptly'(timeline) {
+    for (const read of timeline.callsOf('get')) {
+      const write = writeOf(timeline, read.key, read.reply);
+      if (write?.ttl === undefined || !hasWritten(write)) continue;
+      const isExtended = timeline.callsOf('expire', 'persist').some(({ key }) => key === read.key);
+      const due = write.end + SLOWEST * write.ttl + timeline.promptMs;
+      if (!isExtended && read.start > due && timeline.isCalm(read.client, due)) yield [write, read];
+    }
+  },
+  *'a holder keeps its lock'(timeline) {
+    for (const check of timeline.callsOf('isHeld'))
+      if (check.reply === false && isUndisturbed(timeline, check, check.end)) yield [check];
+  },
+  *'a waiter gets the lock promptly after it is released, given up or expired'(timeline) {
+    for (const waiter of timeline.callsOf('lock')) {
+      const others = locksOf(timeline, waiter.key).filter((other) => other !== waiter);
+      const ahead = others.filter(
+        ({ start, end }) => start < waiter.start + timeline.promptMs || end < waiter.end,
+      );
+      // Of two waiters that arrive together, only one can be ahead.
+      const isBehind = (other: ObservedCall) =>
+        other.end > waiter.end && isUndisturbed(timeline, other, waiter.end);
+      const blockers = ahead.filter((other) => !isBehind(other));
+      const due =
+        Math.max(waiter.start, ...blockers.map((other) => blocksUntil(timeline, other)))
+        + timeline.notificationMs(waiter.client);
+      if (waiter.end > due && isAcquired(waiter) && isUndisturbed(timeline, waiter, waiter.end))
+        yield [...blockers, waiter];
+    }
+  },
+};

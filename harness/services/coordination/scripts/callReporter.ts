@@ -1,0 +1,70 @@
+/** # Reports the calls of one client to the checker */
+import { RequestError } from '../../../../impl/client/errors.ts';
+import { OperationFailedError } from '../../../../impl/store/client/storeClient.ts';
+import { ChangesForgottenError } from '../../../../impl/store/client/storeWatch.ts';
+import type { Shell } from '../../../programs/world/shell.ts';
+import { DENIED, FORGOTTEN, GAVE_UP, type LibraryCall } from '../deployment.ts';
+
+const MAX_SHOWN_LENGTH = 24;
+
+const formatCall = ({ op, user, access, key, value, ttl }: LibraryCall): string =>
+  [
+    op,
+    user,
+    access,
+    key,
+    op !== 'message' && value?.slice(0, MAX_SHOWN_LENGTH),
+    ttl && `for ${ttl} ms`,
+  ]
+    .filter(Boolean)
+    .join(' ');
+
+export class CallReporter {
+  readonly #shell: Shell;
+  #count = 0;
+
+  constructor(shell: Shell) {
+    this.#shell = shell;
+  }
+
+  /** Reports a call and its outcome, and passes the outcome on. */
+  async record<Reply>(request: LibraryCall, execute: () => Reply | Promise<Reply>): Promise<Reply> {
+    const [call, text] = [++this.#count, formatCall(request)];
+    this.#shell.addOutput({ type: 'call', call, value: request, text });
+    try {
+      const value = await execute();
+      const isShown = value !== undefined && request.op !== 'message';
+      const result = isShown ? `returns ${`${value}`.slice(0, MAX_SHOWN_LENGTH)}` : 'is done';
+      this.#shell.addOutput({ type: 'reply', call, value, text: `${text} ${result}` });
+      return value;
+    } catch (error) {
+      const hadNoEffect = error instanceof RequestError && error.fate.startsWith('n');
+      this.#shell.addOutput({ type: 'failure', call, text: `${text}: ${error}`, hadNoEffect });
+      throw error;
+    }
+  }
+
+  /** Like `record`, but leaves documented errors to the checker. Any other error crashes the client. */
+  async attempt(
+    request: LibraryCall,
+    execute: () => Promise<unknown>,
+    signal?: AbortSignal,
+  ): Promise<unknown> {
+    const replyFor = (error: unknown): string => {
+      if (error instanceof OperationFailedError && error.failure === 'denied') return DENIED;
+      if (error instanceof ChangesForgottenError) return FORGOTTEN;
+      if (signal?.aborted && (error instanceof RequestError || error === signal.reason))
+        return GAVE_UP;
+      throw error;
+    };
+    return this.record(request, () => execute().catch(replyFor)).catch((error) => {
+      if (error instanceof RequestError) return error;
+      throw error;
+    });
+  }
+
+  /** Reports a violation of `clause` unless it holds. */
+  require(holds: boolean, clause: string, ...detail: readonly string[]): void {
+    if (!holds) this.#shell.addOutput({ type: 'refused', clause, detail });
+  }
+}

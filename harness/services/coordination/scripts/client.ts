@@ -1,0 +1,223 @@
+/** # The client script: starts each call at its time, without waiting for earlier ones. The administrator does wait. */
+import { existsSync, writeFileSync } from 'node:fs';
+import { setTimeout as sleep } from 'node:timers/promises';
+import { transientIdentity } from '../../../../impl/identity/transientIdentity.ts';
+import { LockLostError, type StoreLock } from '../../../../impl/store/client/lock.ts';
+import { StoreClient } from '../../../../impl/store/client/storeClient.ts';
+import { StoreUsers } from '../../../../impl/store/users.ts';
+import { lockCallOf, showLockRequest } from '../../../../refinement/rsl/histories/storeLocks.ts';
+import {
+  decodeReply,
+  decodeRequest,
+  encodeManagement,
+  encodeRequest,
+} from '../../../../spec/apps/storeMessages.ts';
+import type { Shell } from '../../../programs/world/shell.ts';
+import { RecordedStore } from '../../rsl/recordedStore.ts';
+import { ADMIN, FORGOTTEN, keyFile, SERVERS, serviceFile } from '../deployment.ts';
+import type { CoordinationScenario, PlannedCall } from '../scenario.ts';
+import { promptMs } from '../timeline.ts';
+import { CallReporter } from './callReporter.ts';
+
+const STARTED_FILE = 'started';
+const [CONNECT_AT_MS, RETRY_MS, HOLDER_CHECK_MS] = [100, 250, 50];
+/** A client reads a key before and after a time to live of at most this. */
+const MAX_AWAITED_TTL_MS = 600;
+
+const FORGED: Readonly<Record<string, string>> = {
+  tick: encodeManagement({ type: 'tick', from: 0, to: 60_000, seen: 0 }),
+  users: encodeManagement({ type: 'users', name: '' }),
+  as: encodeRequest({ type: 'as', user: 'another', request: { type: 'status' } }),
+};
+
+const latin1 = (bytes: Uint8Array): string => Buffer.from(bytes).toString('latin1');
+const sleepUntil = (time: number): Promise<void> => sleep(Math.max(0, time - performance.now()));
+
+export async function main(scenario: CoordinationScenario, shell: Shell): Promise<void> {
+  // A client that was killed stays dead.
+  if (existsSync(STARTED_FILE)) return;
+  writeFileSync(STARTED_FILE, '');
+  const { name } = shell;
+  const calls = scenario.calls.filter(({ client }) => client === name);
+  await sleepUntil(CONNECT_AT_MS);
+  if (calls.length > 0) {
+    const { hasUsers, relayed } = scenario.coordination;
+    const store = await StoreClient.connect(serviceFile(hasUsers), {
+      ...{ timeout: Number.POSITIVE_INFINITY, retry: RETRY_MS, relay: relayed.includes(name) },
+      ...(hasUsers && { key: keyFile(name), identity: await transientIdentity({ useSsl: false }) }),
+    });
+    const client = new Client(store, scenario, shell);
+    const started: Promise<unknown>[] = [];
+    for (const call of calls) {
+      if (call.at > performance.now()) await sleepUntil(call.at);
+      started.push(client.perform(call));
+      if (name === ADMIN) await started.at(-1);
+    }
+    await Promise.all(started);
+    // A lock call that gave up is still cleaning up.
+    await sleep(promptMs(scenario));
+    store.close();
+  }
+  if (name !== ADMIN) return;
+  await sleepUntil(scenario.healsAt + 1);
+  for (const { client } of scenario.calls) if (client !== ADMIN) await shell.waitForExit(client);
+  await Promise.all(SERVERS.map((server) => shell.stop(server)));
+}
+
+class Client {
+  readonly #unrecorded: StoreClient;
+  readonly #store: RecordedStore;
+  readonly #scenario: CoordinationScenario;
+  readonly #reporter: CallReporter;
+
+  constructor(store: StoreClient, scenario: CoordinationScenario, shell: Shell) {
+    [this.#unrecorded, this.#scenario, this.#reporter] = [store, scenario, new CallReporter(shell)];
+    const record: ConstructorParameters<typeof RecordedStore>[1]['record'] = async (
+      _,
+      bytes,
+      submit,
+    ) => {
+      const value = latin1(bytes);
+      const request = decodeRequest(value);
+      const lock = request && lockCallOf(request);
+      const call = {
+        op: 'message',
+        key: lock ? showLockRequest(lock) : `${request?.type}`,
+        value,
+      } as const;
+      return Buffer.from(
+        await this.#reporter.record<string>(call, () => submit(bytes).then(latin1)),
+        'latin1',
+      );
+    };
+    this.#store = new RecordedStore(store, { record }, shell.name);
+  }
+
+  async perform(call: PlannedCall): Promise<unknown> {
+    const { op, key, id, ttl, timeout, bytes = 0 } = call;
+    const signal = timeout === undefined ? undefined : AbortSignal.timeout(timeout);
+    if (op === 'lock' || op === 'tryLock') return this.#lock(call, signal);
+    if (op === 'watch') return this.#watch(call, signal);
+    const value = ['set', 'create', 'move'].includes(op) ? `v${id}`.padEnd(bytes, '.') : undefined;
+    const startedAt = performance.now();
+    const execute = () => this.#execute(call, value ?? '', signal);
+    const reply = await this.#reporter.attempt({ ...call, value }, execute, signal);
+    if (op !== 'set' || ttl === undefined || ttl > MAX_AWAITED_TTL_MS) return reply;
+    for (const at of [
+      startedAt + 0.9 * ttl,
+      performance.now() + 1.1 * (ttl + promptMs(this.#scenario)),
+    ]) {
+      await sleepUntil(at);
+      await this.perform({ client: call.client, at, op: 'get', key, id });
+    }
+    return reply;
+  }
+
+  async #execute(call: PlannedCall, value: string, signal?: AbortSignal): Promise<unknown> {
+    const { op, key, ttl, user = '', access } = call;
+    const [store, options] = [this.#store, { signal, ttl }];
+    switch (op) {
+      case 'get':
+      case 'holder':
+        return (await store[op](key, options))?.toString();
+      case 'delete':
+      case 'persist':
+      case 'ttl':
+        return store[op](key, options);
+      case 'set':
+        return store.set(key, value, options);
+      case 'create':
+        return store.compareAndSet(key, undefined, value, options);
+      case 'expire':
+        return store.expire(key, ttl ?? 1, options);
+      case 'move': {
+        const operations = [
+          { type: 'delete', key: `${key}0` },
+          { type: 'set', key, value },
+        ] as const;
+        return (await store.transaction({ operations }, options)).holds;
+      }
+      case 'list': {
+        const keys: string[] = [];
+        for await (const [each] of store.list({ prefix: key }, options)) keys.push(`${each}`);
+        const isWithin = keys.every((each) => each.startsWith(key));
+        this.#reporter.require(
+          isWithin,
+          'a listing has only keys with its prefix',
+          `${key}: ${keys}`,
+        );
+        return keys;
+      }
+      case 'grant': {
+        const users = new StoreUsers(this.#unrecorded.client);
+        return access ? users.grant(user, key, access) : users.revoke(user, key);
+      }
+      default: {
+        const reply = await this.#unrecorded.client.submit(
+          Buffer.from(FORGED[key] ?? '', 'latin1'),
+        );
+        const isRejected = decodeReply(latin1(reply))?.type === 'invalid';
+        return this.#reporter.require(
+          isRejected,
+          "the gate rejects a client's privileged request",
+          `The store executed "${key}".`,
+        );
+      }
+    }
+  }
+
+  async #lock(call: PlannedCall, signal?: AbortSignal): Promise<void> {
+    const { op, key, id, ttl, holdMs = 0 } = call;
+    const value = `v${id}`;
+    let acquired: StoreLock | undefined;
+    const acquire = async () => {
+      acquired = await this.#store[op === 'lock' ? op : 'tryLock'](key, { ttl, value, signal });
+      return acquired?.token;
+    };
+    await this.#reporter.attempt({ ...call, value }, acquire, signal);
+    const lock = acquired;
+    if (lock === undefined) return;
+    const [until, lost] = [performance.now() + holdMs, lock.signal];
+    const isHeld = () => this.#reporter.record({ op: 'isHeld', key, id }, () => lock.isHeld);
+    while ((await isHeld()) && performance.now() < until)
+      await sleep(Math.min(holdMs, HOLDER_CHECK_MS));
+    // Releasing a lost lock must not affect its next holder.
+    await this.#reporter.attempt({ op: 'release', key, id }, () => lock.release());
+    this.#reporter.require(
+      lost.reason instanceof LockLostError,
+      'the signal of a released lock is aborted',
+    );
+  }
+
+  /** Watches until `signal` aborts or, without one, until it has seen a write that it makes after the last fault. */
+  async #watch(call: PlannedCall, signal?: AbortSignal): Promise<void> {
+    const { client, key: prefix, id, holdMs } = call;
+    const { healsAt } = this.#scenario;
+    const [lastKey, stop] = [`${prefix}end${id}`, new AbortController()];
+    const options = { prefix, signal: signal ?? stop.signal };
+    let lastWrite: Promise<void> | undefined;
+    let isEnding = false;
+    const writeLast = async (): Promise<void> => {
+      await sleepUntil(healsAt);
+      isEnding = true;
+      const failure = await this.perform({ client, at: healsAt, op: 'set', key: lastKey, id });
+      if (failure !== undefined) stop.abort();
+    };
+    const watch = async (): Promise<void> => {
+      const since = await this.#store.revision();
+      if (isEnding) return;
+      if (signal === undefined) lastWrite ??= writeLast();
+      for await (const { type, key, value } of this.#store.watch({ ...options, since })) {
+        await this.#reporter.record(
+          { op: 'see', key: `${key}`, value: value?.toString(), id },
+          () => type,
+        );
+        if (`${key}` === lastKey) return;
+        if (holdMs) await sleep(holdMs);
+      }
+      this.#reporter.require(options.signal.aborted, 'a watch goes on until it is stopped');
+    };
+    while ((await this.#reporter.attempt(call, watch)) === FORGOTTEN);
+    await lastWrite;
+  }
+}
