@@ -114,6 +114,7 @@ describe('store messages', () => {
         + 'tick enrol users addUser removeUser setPassword grant revoke',
     );
     expect(addedIn(3)).toBe('bumpRevision');
+    expect(addedIn(4)).toBe('enqueue dequeue turn');
   });
 
   test('can be decoded from their version on, but not earlier', () => {

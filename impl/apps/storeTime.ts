@@ -15,10 +15,8 @@ type StartingTimer = Timer & { readonly type: 'starting' };
 /** A running timer is stored as its deadline. */
 export type StoredTimer = StartingTimer | number;
 
-export class StoreTime {
-  now = 0;
-  /** The number of the timer that was set last. */
-  timersSet = 0;
+/** Timers by name. */
+class TimerTable {
   readonly #starting = new Map<ByteString, StartingTimer>();
   readonly #deadlines = new SnapshotMap<ByteString, number>();
   /** Each element is a deadline followed by a key. */
@@ -43,17 +41,6 @@ export class StoreTime {
     return this.size === 0 ? undefined : (this.#starting.get(key) ?? this.#deadlines.get(key));
   }
 
-  /** Returns a key's remaining time to live, if it has one. */
-  left(key: ByteString): number | undefined {
-    const timer = this.get(key);
-    return typeof timer === 'number' ? Math.max(0, timer - this.now) : timer?.ttl;
-  }
-
-  /** Creates a timer that has not started yet. */
-  next(ttl: number): StartingTimer {
-    return { type: 'starting', ttl, number: ++this.timersSet };
-  }
-
   set(key: ByteString, timer: StoredTimer | undefined): void {
     const deadline = this.#deadlines.get(key);
     if (deadline === undefined) this.#starting.delete(key);
@@ -68,20 +55,15 @@ export class StoreTime {
     }
   }
 
-  /** Applies a tick. Returns false if it is stale or invalid. */
-  tick({ from, to, seen }: Tick): boolean {
-    if (from !== this.now || to <= from || to > MAX_TIME || seen > this.timersSet) return false;
-    this.now = to;
+  /** Starts the timers that a tick has seen. */
+  start(to: number, seen: number): void {
     for (const [key, { ttl, number }] of this.#starting)
       if (number <= seen) this.set(key, to + ttl);
-    return true;
   }
 
-  /** The expired key with the earliest deadline, if any. */
-  get due(): ByteString | undefined {
-    return this.firstDeadline < this.now
-      ? this.#byDeadline.first?.slice(DEADLINE_BYTES)
-      : undefined;
+  /** The name of the timer with the earliest deadline, if that is before `now`. */
+  dueAt(now: number): ByteString | undefined {
+    return this.firstDeadline < now ? this.#byDeadline.first?.slice(DEADLINE_BYTES) : undefined;
   }
 
   /** Returns the current timers in any order. The caller must exhaust the iterator or call `return`. */
@@ -99,6 +81,40 @@ export class StoreTime {
         return { done: true, value: undefined };
       },
     };
+  }
+}
+
+/** The store's time, and the timers of its keys. */
+export class StoreTime extends TimerTable {
+  now = 0;
+  /** The number of the timer that was set last. */
+  timersSet = 0;
+  /** The timers of the waiters for locks. */
+  readonly waiters = new TimerTable();
+
+  /** Returns a key's remaining time to live, if it has one. */
+  left(key: ByteString): number | undefined {
+    const timer = this.get(key);
+    return typeof timer === 'number' ? Math.max(0, timer - this.now) : timer?.ttl;
+  }
+
+  /** Creates a timer that has not started yet. */
+  next(ttl: number): StartingTimer {
+    return { type: 'starting', ttl, number: ++this.timersSet };
+  }
+
+  /** Applies a tick. Returns false if it is stale or invalid. */
+  tick({ from, to, seen }: Tick): boolean {
+    if (from !== this.now || to <= from || to > MAX_TIME || seen > this.timersSet) return false;
+    this.now = to;
+    this.start(to, seen);
+    this.waiters.start(to, seen);
+    return true;
+  }
+
+  /** The expired key with the earliest deadline, if any. */
+  get due(): ByteString | undefined {
+    return this.dueAt(this.now);
   }
 }
 

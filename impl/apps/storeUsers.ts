@@ -108,6 +108,7 @@ function permits(rights: readonly Right[], request: UserRequest): boolean {
     case 'get':
     case 'length':
     case 'ttl':
+    case 'turn':
       return isReadable(rightFor(rights, request.key));
     case 'range':
       return isRangeReadable(rights, request.from, request.to || END);

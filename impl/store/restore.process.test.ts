@@ -183,7 +183,7 @@ describe('a backup without users', () => {
     expect((await store.watch({ since }).next()).value.revision).toBe(since + 1);
     expect(await store.revision()).toBe(since + 2);
     const manifestOf = (number) => readFileSync(join(dataOf(service, number), 'manifest'), 'utf8');
-    for (const number of [1, 2, 3]) expect(manifestOf(number)).toContain('"requestsVersion":3');
+    for (const number of [1, 2, 3]) expect(manifestOf(number)).toContain('"requestsVersion":4');
   });
 
   test('keeps its revisions if an earlier release restored it, and rejects a server that would bump them', async () => {
@@ -197,7 +197,7 @@ describe('a backup without users', () => {
     await until(() => first.stderr.includes(`runs with restored=${id}.bump`));
     expect(await (await connect(service)).revision()).toBe(1);
     expect(readFileSync(join(dataOf(service), 'manifest'), 'utf8')).toContain(
-      '"requestsVersion":2',
+      '"requestsVersion":4',
     );
   });
 });

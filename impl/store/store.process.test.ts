@@ -2,7 +2,7 @@ import { once } from 'node:events';
 import { existsSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { Redis } from 'ioredis';
-import { afterAll, beforeAll, describe, expect, test } from 'vitest';
+import { afterAll, beforeAll, describe, expect, test, vi } from 'vitest';
 import { freePorts } from '../../harness/testing/serverProcess.ts';
 import { ironfleet } from '../../harness/testing/servers/commandLine.ts';
 import { testCredentials } from '../../harness/testing/servers/testKeys.ts';
@@ -47,7 +47,7 @@ describe('a store without users', () => {
 
   test('records in its manifest that earlier releases must not open it', () => {
     const [manifest] = readFileSync(join(directory, 'data', 'manifest'), 'utf8').split('\n');
-    expect(JSON.parse(manifest)).toMatchObject({ format: 4, requestsVersion: 2 });
+    expect(JSON.parse(manifest)).toMatchObject({ format: 4, requestsVersion: 4 });
   });
 
   test('rejects ticks, impersonation and user management from a client', async () => {
@@ -127,6 +127,39 @@ describe('a store without users', () => {
     expect(second.token).toBeGreaterThan(first.token);
   });
 
+  test('hands a lock over in order of arrival, with two writes for each waiter', async () => {
+    const [client, stop, ttl] = [await connect(service), new AbortController(), 3_600_000];
+    const first = await client.lock('queue', { ttl });
+    const submit = vi.spyOn(client.client, 'submit');
+    const impatient = client.lock('queue', { ttl, signal: stop.signal });
+    const turns = Array.from({ length: 20 }, async () => {
+      const lock = await client.lock('queue', { ttl });
+      await lock.release();
+      return lock.token;
+    });
+    await client.revision();
+    stop.abort();
+    await expect(impatient).rejects.toThrow(/abort/i);
+    const [, overtaking] = await Promise.all([first.release(), client.tryLock('queue')]);
+    const tokens = await Promise.all(turns);
+    expect([overtaking, tokens]).toEqual([undefined, tokens.toSorted((a, b) => a - b)]);
+    expect(submit.mock.calls.filter(([, { reads }]) => !reads)).toHaveLength(2 * 20 + 4);
+  });
+
+  test('passes over waiters that have vanished, also for a name too long for polls', async () => {
+    const [vanishing, name] = [await connect(service), 'n'.repeat(2_000)];
+    const first = await store.lock(name, { ttl: 3_600_000 });
+    const waiters = Promise.allSettled([1, 2, 3].map(() => vanishing.lock(name, { ttl: 200 })));
+    await vanishing.revision();
+    vanishing.close();
+    const [last] = await Promise.all([
+      store.lock(name, { ttl: 3_600_000 }),
+      first.release(),
+      waiters,
+    ]);
+    expect(last.isHeld).toBe(true);
+  });
+
   test('reports a lost lock immediately after its holder was paused', async () => {
     const lock = await store.lock('brief', { ttl: 200 });
     Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, 200);
@@ -149,7 +182,7 @@ test('newer request types are rejected until all servers have been seen', async 
     fate: 'not executed',
     message: expect.stringMatching(/start, upgrade or replace Test.IronRSLStore.server3/),
   });
-  await service.start(3).printed('All servers know the requests of version 2');
+  await service.start(3).printed('All servers know the requests of version 4');
   await store.set('new', '', { ttl: 60_000 });
 });
 

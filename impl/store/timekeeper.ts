@@ -57,7 +57,7 @@ export class Timekeeper {
   /** Call whenever the state or the leader may have changed. */
   check(): void {
     const time = this.#context.store()?.time;
-    const isNeeded = time !== undefined && time.size > 0;
+    const isNeeded = time !== undefined && time.size + time.waiters.size > 0;
     const leads = isNeeded && this.#context.leads();
     if (!leads) this.#clock = undefined;
     if (leads || !isNeeded) this.#observed = undefined;
@@ -109,7 +109,10 @@ export class Timekeeper {
 }
 
 /** The store's time at which the next tick is due. */
-function nextTick({ now, isStarting, firstDeadline }: StoreStateMachine['time']): number {
+function nextTick(time: StoreStateMachine['time']): number {
+  const { now, waiters } = time;
+  const isStarting = time.isStarting || waiters.isStarting;
+  const firstDeadline = Math.min(time.firstDeadline, waiters.firstDeadline);
   // More keys have expired than one tick removes.
   if (firstDeadline < now) return now + 1;
   return Math.max(

@@ -11,7 +11,7 @@
  * A store upgrades only as far as its clients and its {@link StoreSetup} need, to keep downgrades possible. The leader
  * then sends the setup's requests.
  */
-import { CLIENT_VERSION, LATEST_VERSION } from '../../spec/apps/storeMessages.ts';
+import { CLIENT_VERSION, LATEST_VERSION, REQUESTS } from '../../spec/apps/storeMessages.ts';
 import type { StoreStateMachine } from '../apps/store.ts';
 import { UsageError } from '../commandLine/usageError.ts';
 import { type Hello, REQUESTS_VERSION } from '../network/hello.ts';
@@ -22,6 +22,10 @@ import type { StoreSetup } from './setup.ts';
 
 /** How often a server checks the other servers' hellos, until the upgrade is done. */
 const POLL_INTERVAL_MS = 50;
+
+/** The latest version up to `known` that added requests for clients. */
+const clientVersionUpTo = (known: number): number =>
+  Math.max(...Object.values(REQUESTS).map(({ since }) => (since <= known ? since : 1)));
 
 const requiredBy = (hello: Hello | undefined): number =>
   Number(hello?.parameters?.[REQUESTS_VERSION] ?? 1);
@@ -113,12 +117,12 @@ export class Upgrade {
     };
   }
 
-  /** The latest version that all members know, or that one of them requires. */
+  /** The latest version for clients that all members know, or that one of them requires. */
   #commonVersion(): number {
     const { others } = this.#transport;
     const known = others.map(({ hello, isReached }) => (isReached && hello?.knowsRequests) || 1);
     const required = others.map(({ hello }) => requiredBy(hello));
-    return Math.max(this.#setup.version, Math.min(...known), ...required);
+    return Math.max(this.#setup.version, clientVersionUpTo(Math.min(...known)), ...required);
   }
 
   #requiredByAll(): number {

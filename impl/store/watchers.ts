@@ -5,6 +5,8 @@
  * to that read. A watcher polls again only after its reader has consumed the changes, so nothing accumulates for a slow
  * reader.
  *
+ * A waiter for a lock polls for its turn. A change of the lock's key wakes it only if it has left the queue.
+ *
  * A poll can skip forgotten changes of other keys. An ordinary read cannot, because replicas would answer it
  * differently.
  */
@@ -48,6 +50,8 @@ interface Poll {
   readonly prefix: ByteString;
   /** Whether it is a {@link keyPoll}; then `prefix` is the key. */
   readonly isForKey: boolean;
+  /** Set if the poll waits for its turn in the queue of the key `prefix`. It reads no changes, so `since` is infinite. */
+  readonly ticket?: number;
   /** The poll's share of `LIMITS.excessBytes`. If non-zero, the poll is answered without waiting. */
   readonly excessBytes: number;
   /** Advances past revisions that have no change with the prefix. */
@@ -112,18 +116,29 @@ export class Watchers {
     const changes = this.#store()?.changes;
     if (changes === undefined || changes.revision === this.#seenRevision) return false;
     if (this.#seenRevision < changes.forgotten) this.#wakeIf(() => true);
+    const stillQueued = new Set<readonly Poll[]>();
     for (const key of this.#waiting.size > 0 ? changes.keysAfter(this.#seenRevision) : []) {
       for (const [length, byPrefix] of this.#waiting) {
         const prefix = key.slice(0, length);
         const polls = byPrefix.get(prefix);
-        if (polls === undefined) continue;
-        byPrefix.delete(prefix);
+        if (polls === undefined || stillQueued.has(polls)) continue;
+        const queued: Poll[] = [];
+        for (const poll of polls) {
+          if (this.#isQueued(poll)) queued.push(poll);
+          else this.#makeDue(poll);
+        }
+        stillQueued.add(queued);
+        if (queued.length > 0) byPrefix.set(prefix, queued);
+        else byPrefix.delete(prefix);
         if (byPrefix.size === 0) this.#waiting.delete(length);
-        for (const poll of polls) this.#makeDue(poll);
       }
     }
     this.#seenRevision = changes.revision;
     return this.#due.length > 0;
+  }
+
+  #isQueued({ prefix, ticket }: Poll): boolean {
+    return ticket !== undefined && this.#store()?.queues.isWaiting(prefix, ticket) === true;
   }
 
   #wakeIf(isDue: (poll: Poll) => boolean): void {
@@ -185,14 +200,20 @@ export class Watchers {
   }
 
   /** `replies` caches the store's replies for its current state. */
-  #replyTo({ user, prefix, isForKey, since }: Poll, replies: Map<string, Uint8Array>): Uint8Array {
-    const cacheKey = `${isForKey} ${since} ${user?.length} ${user}${prefix}`;
+  #replyTo(
+    { user, prefix, isForKey, ticket, since }: Poll,
+    replies: Map<string, Uint8Array>,
+  ): Uint8Array {
+    const cacheKey = `${ticket ?? isForKey} ${since} ${user?.length} ${user}${prefix}`;
     let reply = replies.get(cacheKey);
     if (reply === undefined) {
       const key = Buffer.from(prefix, 'latin1');
-      const request = isForKey
-        ? keyPoll(key, since)
-        : ({ type: 'changes', prefix: key, since } as const);
+      const request =
+        ticket !== undefined
+          ? ({ type: 'turn', key, ticket } as const)
+          : isForKey
+            ? keyPoll(key, since)
+            : ({ type: 'changes', prefix: key, since } as const);
       const bytes = encodeRequest(user === undefined ? request : { type: 'as', user, request });
       reply = this.#store()?.handleRequest(bytes) ?? POLL_REJECTED;
       replies.set(cacheKey, reply);
@@ -213,7 +234,7 @@ export class Watchers {
 function parseWatch(
   message: Uint8Array,
   clientUser: ByteString | undefined,
-): Pick<Poll, 'user' | 'prefix' | 'isForKey' | 'since'> | undefined {
+): Pick<Poll, 'user' | 'prefix' | 'isForKey' | 'ticket' | 'since'> | undefined {
   const request = decodeRequest(message);
   const [user, read] =
     request?.type === 'as' && clientUser === undefined
@@ -221,11 +242,16 @@ function parseWatch(
       : [clientUser, request];
   if (read?.type === 'changes')
     return { user, prefix: read.prefix, isForKey: false, since: read.since };
+  if (read?.type === 'turn') {
+    const { key: prefix, ticket } = read;
+    return { user, prefix, isForKey: false, ticket, since: Number.POSITIVE_INFINITY };
+  }
   const [watched] = read?.type === 'batch' ? read.watched : [];
   return watched && { user, prefix: watched.key, isForKey: true, since: watched.since };
 }
 
-function isUnchanged({ isForKey }: Poll, bytes: Uint8Array): boolean {
+function isUnchanged({ isForKey, ticket }: Poll, bytes: Uint8Array): boolean {
+  if (ticket !== undefined) return decodeReply(bytes)?.type === 'ticket';
   if (!isForKey) return bytes.length === NO_CHANGES.length;
   const reply = decodeReply(bytes);
   return reply?.type === 'batched' && reply.holds;

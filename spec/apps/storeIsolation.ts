@@ -7,8 +7,8 @@
  * - **Confidentiality** (noninterference): a reply does not depend on a key that the user may not read.
  * - **Integrity**: a request does not change a key that the user may not write.
  *
- * The store's totals are public: its revision, its number of keys and of times to live, whether it is full, and which
- * revisions it has forgotten.
+ * The store's totals are public: its revision, its number of keys and of times to live, how many timers it has set,
+ * whether it is full, and which revisions it has forgotten.
  */
 import type { Bytes } from '../framework/bytes.ts';
 import { equal } from '../framework/equal.ts';
@@ -48,9 +48,10 @@ function isGranted(rights: readonly Right[], type: Right['type'], key: Bytes): b
   );
 }
 
-const stateOfKey = ({ entries, time }: StoreState, key: Bytes) => [
+const stateOfKey = ({ entries, time, waiters }: StoreState, key: Bytes) => [
   entries.get(key),
   time.timers.get(key),
+  waiters.filter((waiter) => waiter.key === key),
 ];
 
 /** Another key with the same rights, which no request can name, because its last character is not a byte. */
@@ -74,6 +75,7 @@ function renamed(s: StoreState, rename: (key: Bytes) => string): StoreState {
     ...s,
     entries: renameKeys(s.entries),
     time: { ...s.time, timers: renameKeys(s.time.timers) },
+    waiters: s.waiters.map((waiter) => ({ ...waiter, key: rename(waiter.key) })),
     changes: { ...s.changes, kept },
   };
 }

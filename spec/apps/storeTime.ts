@@ -55,13 +55,19 @@ export function timeLeft({ now, timers }: StoreTime, key: Bytes): number | undef
   return timer?.type === 'running' ? Math.max(0, timer.deadline - now) : timer?.ttl;
 }
 
+/** Starts a timer if the tick has seen it. */
+export const startedBy = ({ to, seen }: Tick, timer: Timer): Timer =>
+  timer.type === 'running' || timer.number > seen
+    ? timer
+    : { type: 'running', deadline: to + timer.ttl };
+
 /** Applies a tick. Returns `undefined` if the tick is stale. */
-export function afterTick(time: StoreTime, { from, to, seen }: Tick): StoreTime | undefined {
+export function afterTick(time: StoreTime, tick: Tick): StoreTime | undefined {
+  const { from, to, seen } = tick;
   if (from !== time.now || to <= from || to > MAX_TIME || seen > time.timersSet) return undefined;
   let { timers } = time;
   for (const [key, timer] of time.timers) {
-    if (timer.type === 'running' || timer.number > seen) continue;
-    timers = withEntry<Timer>(timers, key, { type: 'running', deadline: to + timer.ttl });
+    if (timer.type === 'starting') timers = withEntry(timers, key, startedBy(tick, timer));
   }
   return { ...time, now: to, timers };
 }

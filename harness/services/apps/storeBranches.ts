@@ -46,6 +46,8 @@ const restoredReadBranch = (type: string): string => `${type} reads a restored s
 const changeBranch = (type: string): string => `changes lists one of the type ${type}`;
 const executionBranch = (type: string): string => `${type} is executed`;
 const EXPIRED = 'a key expires';
+const WAITER_EXPIRED = 'a waiter expires';
+const handoverBranch = (cause: string): string => `a key is handed over after ${cause}`;
 
 export const STORE_BRANCHES: readonly string[] = [
   ...Object.values(CONTEXTS).flatMap(([context, table]) =>
@@ -66,12 +68,31 @@ export const STORE_BRANCHES: readonly string[] = [
   ...['as', ...Object.keys(tables.MANAGEMENT)].map(executionBranch),
   replyBranch('as', '', 'denied'),
   EXPIRED,
+  WAITER_EXPIRED,
+  ...['tick', 'delete', 'batch'].map(handoverBranch),
 ];
 
 /** The reply types of successful management requests. */
 const SUCCESS_REPLIES: readonly string[] = ['stored', 'deleted', 'users'];
 
-export function storeBranches(exchange: HandledRequest, isRestored: boolean): readonly string[] {
+export const storeBranches = (exchange: HandledRequest, isRestored: boolean): readonly string[] => [
+  ...replyBranches(exchange, isRestored),
+  ...queueBranches(exchange),
+];
+
+/** No reply reports a handover or the expiry of a waiter. */
+function queueBranches({ before, request, after }: HandledRequest): readonly string[] {
+  const { waiters, entries } = after.state as StoreState;
+  return (before as StoreState).waiters
+    .filter(({ ticket }) => !waiters.some((waiter) => waiter.ticket === ticket))
+    .flatMap(({ key, value }) => {
+      const { type = '' } = tables.decodeRequest(request) ?? tables.decodeManagement(request) ?? {};
+      if (entries.get(key) === value) return handoverBranch(type);
+      return type === 'tick' ? WAITER_EXPIRED : [];
+    });
+}
+
+function replyBranches(exchange: HandledRequest, isRestored: boolean): readonly string[] {
   const { request: bytes, after } = exchange;
   const { entries } = exchange.before as StoreState;
   const [request, reply] = [tables.decodeRequest(bytes), tables.decodeReply(after.reply)];

@@ -55,8 +55,15 @@ const RELEVANT_VALUES: Readonly<
     (state: StoreState, key: Bytes) => readonly (Bytes | number | bigint | undefined)[]
   >
 > = {
-  'value value': ({ entries }, key) => [entries.get(key)],
-  'key key': ({ time }) => [...time.timers.keys(), undefined],
+  'value value': ({ entries, waiters }, key) => [
+    entries.get(key),
+    ...waiters.filter((waiter) => waiter.key === key).map(({ value }) => value),
+  ],
+  'key key': ({ time, waiters }) => [
+    ...time.timers.keys(),
+    ...waiters.map(({ key }) => key),
+    undefined,
+  ],
   'key user': ({ users }) => [...users.byKey.keys()],
   'key name': ({ users }) => [...users.byKey.values()].map(({ name }) => name),
   'key prefix': () => [''],
@@ -73,6 +80,7 @@ const RELEVANT_VALUES: Readonly<
     [1, ...[...time.timers.keys()].map((key) => timeLeft(time, key) ?? 0)].map(
       (left) => time.now + left + 1,
     ),
+  'natural ticket': ({ time, waiters }) => [time.timersSet, ...waiters.map(({ ticket }) => ticket)],
   'natural seen': ({ time }) => [time.timersSet],
 };
 

@@ -5,6 +5,8 @@ export interface BenchClient {
   set(key: string, value: Buffer): Promise<unknown>;
   /** Resolves once the watch is established. */
   watch(prefix: string, onChange: () => void, signal: AbortSignal): Promise<unknown>;
+  /** Returns a function that acquires and releases the lock once, and returns the number of its requests. */
+  prepareLock(name: string): Promise<() => Promise<number>>;
 }
 
 /**

@@ -2,6 +2,7 @@
 import { CLIENT_RACES, RACES } from './anomalies.ts';
 import { type Benchmark, FULL, type Page } from './benchmark.ts';
 import { CAMPAIGNS } from './campaigns.ts';
+import { CONTENDED_LOCK } from './contendedLock.ts';
 import { CORES } from './cores.ts';
 import { DATABASE_GROWTH, DATABASE_STARTS } from './databases.ts';
 import { DESCRIBED } from './described.ts';
@@ -47,7 +48,7 @@ export const RESULT_PAGES: readonly Page[] = [
       Explorer: [EXPLORER],
       'Described systems': [DESCRIBED],
       'Key-value store': [WRITES_IN_MEMORY, WRITES_ON_DISK, READS, REDIS_PORT, TRACES],
-      'Watches and expiry': [WATCHES, EXPIRY],
+      'Watches and expiry': [WATCHES, EXPIRY, CONTENDED_LOCK],
       'Leader failover': [FAILOVER],
       'Replacing a replica': [REPLACING],
       'Hash table': [HASH_TABLE],

@@ -16,6 +16,16 @@ import type { BenchClient } from './benchClient.ts';
 export const field = (number: number, content: Uint8Array): Buffer =>
   Buffer.concat([Buffer.of((number << 3) | 2, content.length), content]);
 
+const varintBytes = (value: number): readonly number[] =>
+  value < 128 ? [value] : [128 + (value % 128), ...varintBytes(value >>> 7)];
+
+const integerField = (number: number, value: number): Buffer =>
+  Buffer.of(number << 3, ...varintBytes(value));
+
+/** Long enough that no lease expires during a benchmark. */
+const LEASE_SECONDS = 3_600;
+let lastLease = 0;
+
 const HEADER_BYTES = 5;
 
 export function grpcMessage(fields: readonly Buffer[]): Buffer {
@@ -31,19 +41,31 @@ export async function connectToEtcd(url: string): Promise<BenchClient & { close(
   const open = (method: string): ClientHttp2Stream =>
     session.request({
       ':method': 'POST',
-      ':path': `/etcdserverpb.${method}`,
+      ':path': `/${method.startsWith('Lock/') ? 'v3lockpb' : 'etcdserverpb'}.${method}`,
       'content-type': 'application/grpc',
       te: 'trailers',
     });
-  const call = async (method: string, key: string, ...fields: readonly Buffer[]): Promise<void> => {
-    const stream = open(method).end(grpcMessage([field(1, Buffer.from(key)), ...fields]));
+  const send = async (method: string, ...fields: readonly Buffer[]): Promise<void> => {
+    const stream = open(method).end(grpcMessage(fields));
     const [trailers] = await once(stream.resume(), 'trailers');
     if (trailers['grpc-status'] !== '0') throw new Error(`etcd: ${trailers['grpc-message']}`);
   };
+  const call = (method: string, key: string, ...fields: readonly Buffer[]) =>
+    send(method, field(1, Buffer.from(key)), ...fields);
   return {
     close: () => session.destroy(),
     get: (key) => call('KV/Range', key),
     set: (key, value) => call('KV/Put', key, field(2, value)),
+    async prepareLock(name) {
+      const lease = ++lastLease;
+      await send('Lease/LeaseGrant', integerField(1, LEASE_SECONDS), integerField(2, lease));
+      return async () => {
+        await call('Lock/Lock', name, integerField(2, lease));
+        // etcd names a holder's key after its lease.
+        await call('Lock/Unlock', `${name}/${lease.toString(16)}`);
+        return 2;
+      };
+    },
     watch(prefix, onChange, signal) {
       const stream = open('Watch/Watch');
       const range = Buffer.concat([field(1, Buffer.from(prefix)), field(2, prefixEnd(prefix))]);

@@ -2,30 +2,35 @@
  * # Locks in a store
  *
  * A lock is a key with a time to live. Its value is the holder's unique id, a space, and a value that the holder
- * publishes. The holder keeps renewing the key, so it expires when the holder dies. Waiters watch the key, and retry
- * when it is gone.
+ * publishes. The holder keeps renewing the key, so it expires when the holder dies. Waiters join the key's queue and
+ * renew their entries in the same way; see `spec/apps/storeQueues.ts`. If the store has no queues yet, or is too full for
+ * another waiter, they watch the key and retry when it changes.
  *
  * The key lives for at least its time to live after a renewal was *sent*. So the holder counts from then. It considers
- * the lock lost slightly earlier, because its clock may be slower than the leader's.
+ * the lock lost slightly earlier, because its clock may be slower than the leader's. A key that is handed over keeps
+ * the waiter's timer, so the new holder counts from its last renewal in the queue.
  *
  * A holder may be paused between checking the lock and using it. The fencing token covers that case: it is the store's
  * revision at acquisition, so every later holder has a higher one.
  */
 import { randomUUID } from 'node:crypto';
 import type { Text } from '../../apps/messages.ts';
-import type { StoreOperation, Transaction } from '../../apps/storeMessages.ts';
+import type { BatchedRequest, StoreOperation, Transaction } from '../../apps/storeMessages.ts';
 import {
   FateUnknownError,
   ReplyUnavailableError,
   RequestTimeoutError,
 } from '../../client/errors.ts';
 import type { SubmitOptions } from '../../rsl/client/client.ts';
+import { LockTurn } from './lockTurn.ts';
 import { errorOf, type StoreRequests } from './storeRequests.ts';
 import type { Watches } from './storeWatch.ts';
 
 /** The options of {@link StoreClient.lock} and {@link StoreClient.tryLock}. See the example of {@link StoreLock}. */
 export interface LockOptions {
-  /** How long the lock outlives a crashed or partitioned holder, in milliseconds. Default: 10,000. Minimum: 100. */
+  /**
+   * How long a crashed or partitioned holder or waiter blocks the lock, in milliseconds. Default: 10,000. Minimum: 100.
+   */
   readonly ttl?: number | undefined;
   /** Information about the holder that others can read, such as its address. */
   readonly value?: Text | undefined;
@@ -57,6 +62,12 @@ const ID_LENGTH = 37;
 
 /** Extracts the holder's published value from the value of a lock's key. */
 export const holderValue = (value: Buffer): Buffer => value.subarray(ID_LENGTH);
+
+/** A claim renews a held lock. `acquire` also takes a free lock, and `enqueue` also waits for another holder. */
+type ClaimMode = 'renew' | 'acquire' | 'enqueue';
+
+const batchOf = (...requests: readonly BatchedRequest[]) =>
+  ({ type: 'batch', watched: [], requests }) as const;
 
 /** A reading of both clocks, because the monotonic one stops while the machine is suspended. */
 type Timestamp = readonly [monotonic: number, wall: number];
@@ -105,9 +116,18 @@ export class StoreLock {
   ): Promise<StoreLock | undefined> {
     const lock = new StoreLock(requests, key, ttl, value);
     const options = { signal, ...(watches && { timeout: Number.POSITIVE_INFINITY }) };
+    const turn = new LockTurn(requests, key, signal);
     try {
       for (;;) {
-        const { holds, revision } = await lock.#claim(true, options);
+        let { holds, revision, ticket } = await lock.#claim(
+          watches ? 'enqueue' : 'acquire',
+          options,
+        );
+        if (ticket !== undefined) {
+          const holder = await turn.wait(ticket, lock.#untilRenewalMs);
+          if (!holder?.value.equals(lock.#value)) continue;
+          [holds, revision] = [true, holder.revision];
+        }
         lock.#token = revision;
         // The reply may arrive so late that the lock can no longer be relied on.
         if (holds && lock.#remainingMs > 0) break;
@@ -116,7 +136,7 @@ export class StoreLock {
       }
     } catch (error) {
       // The request may have been executed.
-      lock.release().catch(() => {});
+      (watches ? lock.#withdraw() : lock.release()).catch(() => {});
       throw error;
     }
     void lock.#keepAlive();
@@ -153,6 +173,13 @@ export class StoreLock {
     );
   }
 
+  /** Leaves the queue, and releases the lock in case it was handed over already. */
+  async #withdraw(): Promise<void> {
+    const [key, value] = [this.#key, this.#value];
+    const batch = batchOf({ type: 'dequeue', key, value }, this.#ifHeld({ type: 'delete', key }));
+    if ((await this.#requests.askIfSupported(batch)) === undefined) await this.release();
+  }
+
   #markLost(reason: string): void {
     if (this.#lost.signal.aborted) return;
     this.#lost.abort(
@@ -170,16 +197,21 @@ export class StoreLock {
     return SAFE_FRACTION * this.#ttl - Math.max(monotonic - renewedAt[0], wall - renewedAt[1]);
   }
 
+  get #untilRenewalMs(): number {
+    return this.#remainingMs - (SAFE_FRACTION - RENEWAL_FRACTION) * this.#ttl;
+  }
+
   #ifHeld(operation: StoreOperation): Transaction {
     const conditions = [{ type: 'is', key: this.#key, value: this.#value }] as const;
     return { type: 'transaction', conditions, operations: [operation], otherwise: [] };
   }
 
-  /** Renews the lock. With `mayAcquire`, first acquires it if it is free. The request is safe to repeat. */
+  /** Returns a ticket if the client is now in the queue. The request is safe to repeat. */
   async #claim(
-    mayAcquire: boolean,
+    mode: ClaimMode,
     options: SubmitOptions,
-  ): Promise<{ holds: boolean; revision: number }> {
+  ): Promise<{ holds: boolean; revision: number; ticket: number | undefined }> {
+    const mayAcquire = mode !== 'renew';
     const [key, value, sentAt] = [this.#key, this.#value, this.#now];
     const expire = { type: 'expire', key, ttl: this.#ttl } as const;
     const take: Transaction = {
@@ -191,20 +223,27 @@ export class StoreLock {
       this.#ifHeld(expire),
       { type: 'status' } as const,
     ];
-    const batch = { type: 'batch', watched: [], requests } as const;
+    const batch = batchOf(...requests);
+    const queuing = batchOf({ type: 'enqueue', key, value, ttl: this.#ttl }, ...requests);
     try {
-      const { replies } = await this.#requests.expect('batched', batch, options);
+      const reply =
+        (mode === 'enqueue' ? await this.#requests.askIfSupported(queuing, options) : undefined)
+        ?? (await this.#requests.ask(batch, options));
+      if (reply.type !== 'batched') throw errorOf(batch, reply);
+      const { replies } = reply;
+      const ticket = replies[0]?.type === 'ticket' ? replies[0].ticket : undefined;
       const [renewal, status] = replies.slice(-2);
       const failed = replies.find(({ type }) => type === 'aborted');
       if (failed || renewal?.type !== 'committed' || status?.type !== 'status') {
         throw errorOf(batch, failed ?? { type: 'invalid' });
       }
       // A lock that has run out meanwhile stays lost.
-      if (renewal.holds && (mayAcquire || this.isHeld)) this.#renewedAt = sentAt;
-      return { holds: renewal.holds, revision: status.revision };
+      if (ticket !== undefined || (renewal.holds && (mayAcquire || this.isHeld)))
+        this.#renewedAt = sentAt;
+      return { holds: renewal.holds, revision: status.revision, ticket };
     } catch (error) {
       if (error instanceof FateUnknownError || error instanceof ReplyUnavailableError)
-        return this.#claim(mayAcquire, options);
+        return this.#claim(mode, options);
       throw error;
     }
   }
@@ -212,13 +251,10 @@ export class StoreLock {
   async #keepAlive(): Promise<void> {
     const { signal } = this.#lost;
     while (this.isHeld) {
-      await this.#requests.sleep(
-        this.#remainingMs - (SAFE_FRACTION - RENEWAL_FRACTION) * this.#ttl,
-        signal,
-      );
+      await this.#requests.sleep(this.#untilRenewalMs, signal);
       if (!this.isHeld) return;
       try {
-        const { holds } = await this.#claim(false, { timeout: this.#remainingMs, signal });
+        const { holds } = await this.#claim('renew', { timeout: this.#remainingMs, signal });
         if (!holds) this.#markLost('its key is gone, or has another value');
       } catch (error) {
         if (!(error instanceof RequestTimeoutError)) this.#markLost((error as Error).message);

@@ -268,7 +268,7 @@ export class StoreClient {
 
   /**
    * Waits for the lock whose key is `name`, and acquires it. The lock is renewed until it is released or lost. Waiting
-   * clients get it in no particular order. The user needs the right to write that one key, and nothing else should
+   * clients get it in order of arrival. The user needs the right to write that one key, and nothing else should
    * write to it.
    */
   async lock(name: Text, options: LockOptions = {}): Promise<StoreLock> {

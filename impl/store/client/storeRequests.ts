@@ -4,7 +4,6 @@
  * The request logic that all store clients share. It retries reads, and waits briefly for servers that do not accept
  * newer request types yet.
  */
-import { CLIENT_VERSION } from '../../../spec/apps/storeMessages.ts';
 import type { Text } from '../../apps/messages.ts';
 import {
   decodeReply,
@@ -62,6 +61,9 @@ export function errorOf({ type }: StoreRequest, reply: StoreReply): Error {
 const UPGRADE_TIMEOUT_MS = 3_000;
 const POLL_INTERVAL_MS = 100;
 
+/** How long the client assumes that a store still lacks a version that it has rejected. */
+const UNSUPPORTED_MS = 1_000;
+
 const STATUS = { type: 'status' } as const;
 
 export class StoreRequests {
@@ -72,6 +74,7 @@ export class StoreRequests {
   #isReady = false;
   /** The number of write requests submitted so far. */
   #writes = 0;
+  #unsupported: { readonly version: number; readonly until: number } | undefined;
 
   /** With `user`, requests have the rights of the user with that key. Only servers may do this. */
   constructor(client: RslClient, user?: Text) {
@@ -90,6 +93,22 @@ export class StoreRequests {
     // A retried write must not take effect after a later write.
     if (writes !== this.#writes && !isReadOnly(request)) throw this.#outdatedError();
     return this.#submit(request, options);
+  }
+
+  /** Submits a write for which the caller has a fallback. Returns `undefined` if the store lacks its version. */
+  async askIfSupported(
+    request: UserRequest,
+    options?: SubmitOptions,
+  ): Promise<StoreReply | undefined> {
+    const [{ timers }, version, wasReady] = [this.client, versionOf(request), this.#isReady];
+    if (this.#unsupported?.version === version && timers.now() < this.#unsupported.until)
+      return undefined;
+    this.#writes++;
+    const reply = await this.#submit(this.#withUser(request), options);
+    if (reply.type !== 'invalid') return reply;
+    if (wasReady) this.#unsupported = { version, until: timers.now() + UNSUPPORTED_MS };
+    else await this.ready(options);
+    return wasReady ? undefined : this.askIfSupported(request, options);
   }
 
   /** Submits a request, and throws unless the reply has this type. */
@@ -139,7 +158,7 @@ export class StoreRequests {
   }
 
   #outdatedError(): Error {
-    return new ServersOutdatedError('refused', this.client.lacking(CLIENT_VERSION));
+    return new ServersOutdatedError('refused', this.client.lacking(versionOf(STATUS)));
   }
 
   async #submit(request: StoreRequest, options: SubmitOptions | undefined): Promise<StoreReply> {

@@ -1,7 +1,7 @@
 /**
  * # Locks in the history of a store
  *
- * The store knows nothing of locks, so they appear in a history as ordinary messages. This module recognises them, so
+ * Locks are built from keys and queues, so they appear in a history as ordinary messages. This module recognises them, so
  * that a violation refers to the calls that the program made, and to their fencing tokens.
  *
  * | call | in the history |
@@ -15,20 +15,17 @@ import type { Bytes } from '../../../spec/framework/bytes.ts';
 import { show } from '../../../spec/framework/difference.ts';
 import { firstIndex } from '../../framework/firstIndex.ts';
 import type { CallConflict, TimedCall } from '../../framework/linearizability.ts';
+import {
+  checkArrivalOrder,
+  checkOneHolder,
+  type LockCall,
+  type TimedLockCall,
+} from './storeLockOrder.ts';
+
+export type { LockCall };
 
 /** Only servers send requests on behalf of a user, so no other call in a history has this prefix. */
 export const LOCK_USER_PREFIX = 'lock ';
-
-export interface LockCall {
-  readonly type: 'lock' | 'isHeld' | 'attempt' | 'renewal';
-  readonly key: Bytes;
-  /** Whether the client holds the lock; absent without a reply. */
-  readonly holds?: boolean | undefined;
-  /** The token that the call returns or relies on. */
-  readonly token?: number | undefined;
-  /** The value that an attempt has written, if it found the lock free. */
-  readonly written?: Bytes | undefined;
-}
 
 /** Recognises a lock call. Returns `undefined` for other calls. */
 export function lockCallOf(request: StoreRequest, reply?: StoreReply): LockCall | undefined {
@@ -46,25 +43,33 @@ export function lockCallOf(request: StoreRequest, reply?: StoreReply): LockCall 
   return { type: 'isHeld', key: watch.key, holds: reply?.holds, token: watch.since };
 }
 
-/** The library sets the key if it is missing, renews it if it has the client's value, and reads the revision. */
+/**
+ * The library joins the queue if it may wait, sets the key if it is missing, renews it if it has the client's value, and
+ * reads the revision.
+ */
 function parseAttemptOrRenewal(
   requests: readonly BatchedRequest[],
   replies: readonly StoreReply[] | undefined,
 ): LockCall | undefined {
-  const [status, renew, acquire, ...rest] = requests.toReversed();
+  const [status, renew, acquire, enqueue, ...rest] = requests.toReversed();
+  if (enqueue !== undefined && enqueue.type !== 'enqueue') return undefined;
   if (status?.type !== 'status' || renew?.type !== 'transaction' || rest.length > 0)
     return undefined;
   const [condition] = renew.conditions;
   if (condition?.type !== 'is' || renew.operations[0]?.type !== 'expire') return undefined;
   const { key, value } = condition;
   const type = acquire === undefined ? 'renewal' : 'attempt';
-  if (replies === undefined) return { type, key };
-  const [revision, renewed, acquired] = replies.toReversed();
+  if (replies === undefined) return { type, key, value };
+  const [revision, renewed, acquired, enqueued] = replies.toReversed();
   if (revision?.type !== 'status' || renewed?.type !== 'committed') return undefined;
   const { holds } = renewed;
   const token = holds && type === 'attempt' ? revision.revision : undefined;
   const written = acquired?.type === 'committed' && acquired.holds ? value : undefined;
-  return { type, key, holds, token, written };
+  const queued =
+    enqueued?.type === 'ticket'
+      ? { ticket: enqueued.ticket, revision: revision.revision }
+      : undefined;
+  return { type, key, holds, token, written, value, queued };
 }
 
 const MAX_SHOWN_KEY_LENGTH = 60;
@@ -75,7 +80,8 @@ export function showLockRequest({ type, key, token }: LockCall): string {
   return { lock, attempt: `attempt to acquire ${lock}`, renewal: `renewal of ${lock}` }[type];
 }
 
-export function showLockReply({ type, holds, token }: LockCall): string {
+export function showLockReply({ type, holds, token, queued }: LockCall): string {
+  if (queued) return `waiting with ticket ${queued.ticket} at revision ${queued.revision}`;
   if (type === 'isHeld') return String(holds);
   if (type === 'renewal') return holds ? 'renewed' : 'lost';
   return holds ? `acquired with token ${token}` : 'not acquired';
@@ -91,11 +97,16 @@ const TOKEN_CLAUSE = 'the fencing token of a lock is the revision at which it wa
 
 export class LockChecker {
   readonly #calls = new Map<TimedCall, LockCall>();
-  /** The successful attempts, by client and key. */
+  /** The attempts that acquired the lock or joined its queue, by client and key. */
   readonly #attempts = new Map<string, TimedCall[]>();
+  readonly #byKey = new Map<Bytes, TimedLockCall[]>();
 
   add(call: TimedCall, lock: LockCall | undefined): void {
-    if (!lock?.holds || lock.token === undefined) return;
+    if (lock === undefined) return;
+    const ofKey = this.#byKey.get(lock.key) ?? [];
+    ofKey.push({ ...lock, call });
+    this.#byKey.set(lock.key, ofKey);
+    if (!lock.queued && (!lock.holds || lock.token === undefined)) return;
     this.#calls.set(call, lock);
     if (lock.type !== 'attempt') return;
     const name = nameOf(call, lock);
@@ -104,7 +115,10 @@ export class LockChecker {
     else attempts.push(call);
   }
 
-  /** Checks that each lock call returned the token that the store issued to one of the attempts during that call. */
+  /**
+   * Checks that each lock call returned a token that the store issued to one of the attempts during that call, and that
+   * no call overtook a waiter.
+   */
   check(): CallConflict | undefined {
     for (const attempts of this.#attempts.values())
       attempts.sort((a, b) => a.completed - b.completed);
@@ -116,6 +130,19 @@ export class LockChecker {
         lock,
       );
       if (violation !== undefined) return violation;
+    }
+    return this.#checkEachLock(checkArrivalOrder);
+  }
+
+  /** Checks that holders do not overlap. The revisions explain an overlap better, so check them first. */
+  checkExclusion(): CallConflict | undefined {
+    return this.#checkEachLock(checkOneHolder);
+  }
+
+  #checkEachLock(check: typeof checkArrivalOrder): CallConflict | undefined {
+    for (const [key, calls] of this.#byKey) {
+      const conflict = check(calls);
+      if (conflict) return { ...conflict, about: `the lock ${show(key, MAX_SHOWN_KEY_LENGTH)}` };
     }
     return undefined;
   }
@@ -159,17 +186,24 @@ export class LockChecker {
     );
   }
 
-  /** Returns a conflict unless one of the attempts returned the call's token, or the history has no attempts. */
+  /** Returns a conflict unless an attempt returned the call's token or queued before it, or there are no attempts. */
   #checkTokenIssued(
     attempts: readonly TimedCall[],
     call: TimedCall,
     lock: LockCall,
   ): CallConflict | undefined {
     const tokenOf = (attempt: TimedCall) => this.#calls.get(attempt)?.token;
+    const queuedAt = (attempt: TimedCall) =>
+      this.#calls.get(attempt)?.queued?.revision ?? Number.POSITIVE_INFINITY;
+    const explainsToken = (attempt: TimedCall) =>
+      tokenOf(attempt) === lock.token || queuedAt(attempt) < (lock.token ?? 0);
     const latest = attempts.at(-1);
-    if (latest === undefined || attempts.some((each) => tokenOf(each) === lock.token))
-      return undefined;
-    const details = tokenDetails(call, lock, tokenOf(latest));
+    if (latest === undefined || attempts.some(explainsToken)) return undefined;
+    const details = tokenDetails(
+      call,
+      lock,
+      tokenOf(latest) ?? `${queuedAt(latest) + 1} or higher`,
+    );
     return {
       law: TOKEN_CLAUSE,
       about: `the lock ${show(lock.key, MAX_SHOWN_KEY_LENGTH)}`,

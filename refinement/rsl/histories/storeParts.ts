@@ -43,12 +43,17 @@ export function partsOf(
   return [{ request, reply }, ...parts];
 }
 
+/** Requests to queues are no operations; see `storeHandovers.ts`. */
+const isOperation = (request: UserRequest): request is StoreOperation => request.type in OPERATIONS;
+
 /** The keys that a part accesses. For a range, this is its start key, whether or not that exists. */
 export function keysOf({ request }: CallPart): readonly Bytes[] {
   if (request.type === 'range') return [request.from];
-  if (request.type !== 'transaction') return 'key' in request ? [request.key] : [];
+  if (request.type !== 'transaction') return isOperation(request) ? [request.key] : [];
   const { conditions, operations, otherwise } = request;
-  return [...conditions, ...operations, ...otherwise].map(({ key }) => key);
+  const keys = [...conditions, ...operations, ...otherwise].map(({ key }) => key);
+  // An empty transaction needs a partition too, or its reply would go unchecked.
+  return keys.length > 0 ? keys : [''];
 }
 
 type ExecutedOperation = readonly [operation: StoreOperation, reply: OperationReply | undefined];
@@ -57,7 +62,7 @@ type ExecutedOperation = readonly [operation: StoreOperation, reply: OperationRe
 export function operationsOf({ request, reply }: CallPart): readonly ExecutedOperation[] {
   if (reply !== undefined && isFailure(reply)) return [];
   if (request.type !== 'transaction')
-    return 'key' in request ? [[request, reply as OperationReply | undefined]] : [];
+    return isOperation(request) ? [[request, reply as OperationReply | undefined]] : [];
   const { operations, otherwise } = request;
   if (reply === undefined) return [...operations, ...otherwise].map((each) => [each, undefined]);
   if (reply.type !== 'committed') return [];

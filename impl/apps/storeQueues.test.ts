@@ -1,0 +1,112 @@
+import { expect, test } from 'vitest';
+import { checkedService } from '../../refinement/apps/checkedService.ts';
+import { ofBytes, toBytes } from '../../refinement/framework/byteStrings.ts';
+import { LIMITS, storeWithLimits } from '../../spec/apps/store.ts';
+import * as messages from '../../spec/apps/storeMessages.ts';
+import { storeServiceWithLimits } from './store.ts';
+
+const key = 'k';
+
+/** The implementation, compared with the specification, while `holder` has the lock. */
+function lockedStore(changedLimits = {}, version = 4) {
+  const limits = { ...LIMITS, ...changedLimits };
+  const [implementation, specification] = [storeServiceWithLimits(limits), storeWithLimits(limits)];
+  const service = checkedService(implementation, specification, { every: 1_000 }).initialize();
+  const handle = (bytes) => toBytes(service.handleRequest(ofBytes(bytes)));
+  const ask = (type, fields = {}) =>
+    messages.decodeReply(handle(messages.encodeRequest({ type, key, ...fields })));
+  handle(messages.encodeManagement({ type: 'upgrade', version }));
+  ask('set', { value: 'holder' });
+  return {
+    ...{ ask, service, implementation, specification },
+    enqueue: (value, ttl = 10) => ask('enqueue', { value, ttl }),
+    tick: (from, to, seen) => handle(messages.encodeManagement({ type: 'tick', from, to, seen })),
+    release: () => ask('delete') && ask('get').value,
+  };
+}
+
+test('waiters get the key in order of arrival, and a renewal keeps the position', () => {
+  const { ask, enqueue, release } = lockedStore();
+  expect([...'cabcd'].map((value) => enqueue(value).ticket)).toEqual([1, 2, 3, 1, 5]);
+  expect([1, 2].map(() => ask('dequeue', { value: 'b' }).type)).toEqual(['ticket', 'notFound']);
+  expect([release(), enqueue('c').type]).toEqual(['c', 'notFound']);
+  expect([release(), release(), release()]).toEqual(['a', 'd', undefined]);
+});
+
+test('only the first ticket has its turn, and one that is not issued yet waits', () => {
+  const { ask, enqueue, release } = lockedStore();
+  for (const value of 'ab') enqueue(value);
+  release();
+  expect([1, 2, 3].map((ticket) => ask('turn', { ticket }))).toEqual([
+    { type: 'holder', revision: 3, value: 'a' },
+    { type: 'ticket', ticket: 2 },
+    { type: 'ticket', ticket: 3 },
+  ]);
+});
+
+test('scans, watchers and the status do not show waiters', () => {
+  const { ask, enqueue } = lockedStore();
+  const all = { from: '', to: '', limit: 9, keysOnly: false, prefix: '', since: 0 };
+  const overview = () => ['range', 'changes', 'status'].map((type) => ask(type, all));
+  const before = overview();
+  enqueue('a');
+  expect(overview()).toEqual(before);
+});
+
+test('a thousand dead waiters are gone after one time to live, and not before', () => {
+  const { ask, enqueue, tick, release } = lockedStore();
+  for (let index = 0; index < 1_000; index++) enqueue(`${index}`);
+  const { ticket } = enqueue('alive', 100);
+  tick(0, 1, ticket);
+  tick(1, 11, ticket);
+  expect(release()).toBe('0');
+  for (const now of [11, 12]) tick(now, now + 1, ticket);
+  expect([ask('get').value, ask('ttl').number]).toEqual(['alive', 88n]);
+});
+
+test.for([{ waiters: 1 }, { stateBytes: 310 }])(
+  'a store at the limit %o renews and hands over',
+  (limits) => {
+    const { enqueue, release } = lockedStore(limits);
+    expect([...'aba'].map((value) => enqueue(value).type)).toEqual(['ticket', 'full', 'ticket']);
+    expect(release()).toBe('a');
+  },
+);
+
+test('a handover does not exceed the maximum number of keys', () => {
+  const { ask, enqueue } = lockedStore({ keys: 1 });
+  for (const value of 'ab') enqueue(value);
+  ask('batch', {
+    watched: [],
+    requests: [
+      { type: 'delete', key },
+      { type: 'set', key: 'other', value: '' },
+    ],
+  });
+  expect(ask('turn', { ticket: 2 })).toMatchObject({ type: 'holder', value: '' });
+});
+
+test('queues need version 4', () => {
+  expect(lockedStore({}, 3).enqueue('a').type).toBe('invalid');
+});
+
+test.for([
+  [true, {}],
+  [false, {}, { waiters: 1 }],
+  [false, {}, { stateBytes: 512 }],
+  [false, { value: 'too long' }, { valueBytes: 7 }],
+  [false, { key: 'missing' }],
+  [false, { value: 'a' }],
+  [false, { ticket: 1 }],
+  [false, { ticket: 3 }],
+  [false, { timer: { type: 'starting', ttl: messages.MAX_TTL + 1, number: 2 } }],
+])('a snapshot is valid (%s) with a second waiter %o', ([isValid, fields, limits]) => {
+  const { enqueue, service, implementation, specification } = lockedStore(limits);
+  for (const value of 'aa') enqueue(value);
+  const waiter = { key, value: 'b', ticket: 2, timer: { type: 'running', deadline: 5 }, ...fields };
+  const bytes = toBytes(service.serialize()) + messages.markedRecord({ type: 'waiter', ...waiter });
+  const restored = () => toBytes(implementation.deserialize(ofBytes(bytes)).serialize());
+  expect(specification.deserialize(bytes) !== undefined).toBe(isValid);
+  if (isValid) expect(restored()).toBe(bytes);
+  else expect(restored).toThrow();
+});

@@ -1,0 +1,51 @@
+/**
+ * # Handovers in the history of a store
+ *
+ * The store writes a waiter's value when it hands a key over, and no call reports that write. So each waiter adds an
+ * unanswered call to the history, which sets the key if it is missing. The search then needs no queues, whose possible
+ * orders would be too many. `storeLockOrder.ts` checks the order.
+ */
+import { encodeRequest, type StoreRequest } from '../../../spec/apps/storeMessages.ts';
+import type { HistoryCall, TimedCall } from '../../framework/linearizability.ts';
+import type { CallPart } from './storeParts.ts';
+
+type Times = Pick<TimedCall, 'client' | 'invoked' | 'completed'>;
+
+export class Handovers {
+  readonly #enqueues: (Times & {
+    readonly request: StoreRequest & { readonly type: 'enqueue' };
+    readonly waiter: string | undefined;
+  })[] = [];
+  /** For each waiter, a time before which it was not handed the key. */
+  readonly #notBefore = new Map<string | undefined, number>();
+
+  add(call: Times, parts: readonly CallPart[]): void {
+    for (const { request, reply } of parts) {
+      if (request.type !== 'enqueue' && request.type !== 'dequeue') continue;
+      if (reply !== undefined && reply.type !== 'ticket') continue;
+      const waiter = reply && `${reply.ticket} ${request.value}`;
+      if (request.type === 'enqueue') this.#enqueues.push({ ...call, request, waiter });
+      const time = request.type === 'enqueue' ? call.invoked : Number.POSITIVE_INFINITY;
+      if (waiter !== undefined)
+        this.#notBefore.set(waiter, Math.max(time, this.#notBefore.get(waiter) ?? time));
+    }
+  }
+
+  /** The possible handovers. The key gets the timer of the waiter's last renewal, so earlier renewals add none. */
+  calls(): readonly HistoryCall[] {
+    return this.#enqueues
+      .filter(({ waiter, completed }) => completed >= (this.#notBefore.get(waiter) ?? completed))
+      .map(({ client, invoked, request: { key, value, ttl } }) => ({
+        ...{ client, invoked, completed: undefined, reply: undefined },
+        request: encodeRequest({
+          type: 'transaction',
+          conditions: [{ type: 'missing', key }],
+          operations: [
+            { type: 'set', key, value },
+            { type: 'expire', key, ttl },
+          ],
+          otherwise: [],
+        }),
+      }));
+  }
+}
