@@ -114,3 +114,27 @@ export const STORE_BUGS = {
     replace: 'lock.#token++;',
   },
 } as const satisfies Readonly<Record<string, Patch>>;
+
+/** Bugs that need a small limit, an aimed fault, a power cut after a command, or a rebuilt service. */
+export const RARE_BUGS = {
+  'a snapshot that is written in parts loses a byte': {
+    file: 'impl/storage/durableStore.ts',
+    find: 'first.subarray(maxBytes)',
+    replace: 'first.subarray(maxBytes + 1)',
+  },
+  'a restored store does not index its keys': {
+    file: 'impl/apps/store.ts',
+    find: 'for (const key of this.#entries.keys())',
+    replace: 'for (const key of [])',
+  },
+  'backup does not flush its folder': {
+    file: 'harness/commands/cli/operate/backupCommand.ts',
+    find: 'flushDirectory(dirname(file));',
+    replace: '',
+  },
+  'backup --keep deletes the backups of other servers': {
+    file: 'harness/commands/data/backupSeries.ts',
+    find: 'series !== id',
+    replace: 'series === undefined',
+  },
+} as const satisfies Readonly<Record<string, Patch>>;

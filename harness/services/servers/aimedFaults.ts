@@ -57,6 +57,14 @@ const SERVER_FAULTS: readonly FaultKind[] = [
 ];
 const CLIENT_FAULTS: readonly FaultKind[] = ['reset', 'reset', 'partition', 'pause'];
 
+const AT_LEADER = {
+  name: 'a step of a server',
+  event: SERVER,
+  count: 1,
+  delay: 0,
+  victim: `${SERVER} takes startPhase2`,
+};
+
 export const canAim = (kinds: readonly FaultKind[]): boolean =>
   SERVER_FAULTS.some((kind) => kinds.includes(kind));
 
@@ -110,12 +118,12 @@ export function randomAimedFaults(
       delay: randomDelay(),
       ...(random.happens(0.75) && { victim: event }),
     };
-    return randomFault(
-      SERVER_FAULTS,
-      random.pick(servers),
-      from + random.pick([0, 300, random.below(until - from)]),
-      after,
-    );
+    const at = from + random.below(0.8 * (until - from));
+    const aimed = randomFault(SERVER_FAULTS, random.pick(servers), at, after);
+    if (!(name in REPLICA_EVENTS)) return aimed;
+    // Roles change only when the leader goes.
+    const causes = name === 'a handover' ? (['stop'] as const) : (['stop', 'crash'] as const);
+    return [...randomFault(causes, random.pick(servers), at, AT_LEADER), ...aimed];
   };
 
   const aimAtCall = (): Fault[] => {

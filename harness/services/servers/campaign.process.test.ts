@@ -2,11 +2,12 @@ import { fileURLToPath } from 'node:url';
 import { expect, test } from 'vitest';
 import { PatchedBuild } from '../../../dist/harness/testing/mutants/patchedBuild.js';
 import { run } from '../../programs/behaviour.ts';
-import { SERVER_BUGS, STORE_BUGS } from '../../testing/serverBugs.ts';
+import { RARE_BUGS, SERVER_BUGS, STORE_BUGS } from '../../testing/serverBugs.ts';
 import { ironfleet } from '../../testing/servers/commandLine.ts';
 import { REPLICA_STORES } from '../rsl/stores.ts';
 import { REPLICA_TRACES } from '../rsl/trace.ts';
 import { serverPrograms } from './campaign.ts';
+import { KEYS } from './deployments.ts';
 import { scenario } from './scenario.ts';
 
 const CHECKERS = { traces: REPLICA_TRACES, stores: REPLICA_STORES };
@@ -90,7 +91,7 @@ function violationOf(
   const { tls = false, trace = true, option = 'window=8' } = options;
   const config = scenario.parse({
     ...{ latency: 1, healsAt, faults, calls: calls.map((each, id) => ({ ...each, id })) },
-    setup: { servers: 3, tls, data: true, trace, option },
+    setup: { servers: 3, tls, data: true, trace, option, ...options.setup },
   });
   return run(serverPrograms('store', CHECKERS, mainModules), config, seed, undefined).violation
     ?.message;
@@ -162,6 +163,55 @@ test('times to live, a watch and a lock survive a leader change without a violat
 
 test.for(Object.entries(STORE_BUGS))('detects the bug: %s', async ([name, patch]) => {
   expect(await violationWithPatch(patch, TIMED)).toMatch(EXPECTED_VIOLATIONS[name]);
+});
+
+/** The leader is killed at its first answer, and recovers from a snapshot. Then the operator makes backups. */
+const SMALL = {
+  healsAt: 1_000,
+  setup: {
+    ...{ servers: 1, cutsPower: true },
+    limits: { longLogBytes: 200, snapshotWriteBytes: 20, changesBytes: 400, rangeEntries: 1 },
+  },
+  calls: [
+    ...KEYS.flatMap((key) => [call('library1', 100, 'set', key), call('library1', 100, 'scan')]),
+    call('redis1', 700, 'set', '1'),
+    call('operator', 900, 'backups'),
+  ],
+  faults: [
+    {
+      ...fault('crash', 'server2', 0, 30),
+      after: {
+        name: 'an answer',
+        event: '^redis1 reply',
+        count: 1,
+        delay: 0,
+        victim: 'sends to redis1',
+      },
+    },
+  ],
+};
+
+test('small limits, an aimed fault and a series of backups cause no violation', () => {
+  expect(violationOf(SMALL)).toBeUndefined();
+});
+
+test.for([
+  ['a snapshot that is written in parts loses a byte', /does not end by itself[\s\S]*damaged/],
+  ['a restored store does not index its keys', /rebuilt from its snapshot[\s\S]*The replies to/],
+  ['backup does not flush its folder', /survive a power cut[\s\S]*its folder was not flushed/],
+  ['backup --keep deletes the backups of other servers', /backup --keep deletes exactly/],
+])('detects the bug: %s', async ([name, expected]) => {
+  expect(await violationWithPatch(RARE_BUGS[name], SMALL)).toMatch(expected);
+});
+
+test('a calm behaviour bounds the pause of a client', () => {
+  expect(
+    violationOf({
+      setup: { servers: 1, calm: true },
+      calls: [call('library2', 1_100, 'set', '1')],
+      faults: [fault('pause', 'server1', 1_000, 1_000)],
+    }),
+  ).toMatch(/a planned change of servers delays a call by at most 520 ms/);
 });
 
 test('the traces are valid when a server that was down receives a 1a from a new member', () => {

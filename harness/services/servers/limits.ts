@@ -73,6 +73,10 @@ const NETWORK = {
     'network/frame BATCH_BYTES', [50, 500], 'size < BATCH_BYTES', { condition: 'size >= BATCH_BYTES' }),
   sliceBytes: limit('a socket is written in slices',
     'network/socketWriter MIN_SLICE_BYTES', [200, 1_000], 'size > MIN_SLICE_BYTES'),
+  slabBytes: limit('the pool of messages needs another slab',
+    'framework/allocate SLAB_BYTES', [16_384], 'used + length > SLAB_BYTES'),
+  framesPerTurn: limit('an inbox gets a short turn',
+    'network/inboxes FRAMES_PER_TURN', [1, 2], '= FRAMES_PER_TURN', { condition: 'true' }),
   inboxBytes: limit('an inbox is full',
     'network/inboxes inboxBytes', [100, 1_000], 'inbox.cost >= this.#limits.inboxBytes', IN_TRANSPORT),
   highWaterMark: limit('the outbox of a client library is full',
@@ -105,6 +109,12 @@ const REPLICA = {
     'network/relay FRAME_BYTES', [100, 500], 'cost >= FRAME_BYTES'),
   delayedBytes: limit('too many bytes wait to delay a write',
     'network/transport MAX_DELAYED_BYTES', [100], 'peer.queued < MAX_DELAYED_BYTES', { condition: 'peer.queued >= MAX_DELAYED_BYTES' }),
+  transferFrameBytes: limit('a state is transferred in several frames',
+    'framework/chunkedTransfer FRAME_PAYLOAD_BYTES', [100, 1_000], 'next.length > freeBytes'),
+  earlyVoteBytes: limit('too many votes wait for their proposals',
+    'rsl/earlyVotes MAX_BYTES', [100, 500], 'this.#bytes <= this.#maxBytes', { condition: 'this.#bytes > this.#maxBytes' }),
+  storeBytes: limit('a value does not fit into the store',
+    'rsl/executor storebytes=', [20_000], 'app.requestsRefused !== rejectedBefore'),
   batch: limit('a batch has all the requests that it may have',
     'rsl/requestQueue batch=', [1, 2], 'this.#batchSize < this.#maxSize', { condition: 'this.#batchSize >= this.#maxSize' }),
   batchBytes: limit('a batch has all the bytes that it may have',
@@ -131,6 +141,8 @@ const REPLICA = {
     'apps/snapshotMap MOVES_PER_WRITE', [1], 'count < MOVES_PER_WRITE', { condition: 'count >= MOVES_PER_WRITE' }),
   inFlight: limit('a client library has too many requests in flight',
     'rsl/client/requestWindow inFlight', [1, 2], 'count >= this.#limits.inFlight', { declaredIn: 'rsl/client/client' }),
+  respLibraryInFlight: limit('a server has too many requests of Redis clients in flight',
+    'rsl/client/requestWindow MAX_IN_FLIGHT', [1, 2], 'count = this.#inFlight', { declaredIn: 'resp/serveRedisClients', condition: 'this.#inFlight >= this.#limits.inFlight && process.argv.some((arg) => arg.startsWith("resp="))' }),
   inFlightBytes: limit('a client library has too many bytes in flight',
     'rsl/client/requestWindow inFlightBytes', [50, 500], 'bytes > this.#limits.inFlightBytes', { declaredIn: 'rsl/client/client' }),
   longRequestBytes: limit('a client library sends a long request',
@@ -165,7 +177,9 @@ const STORE = {
   pollTurnMs: limit('polls are answered in several turns',
     'store/watchers turnMs', [0], '>= LIMITS.turnMs', { condition: 'true' }),
   groupOperations: limit('a group of Redis commands is full',
-    'resp/storeKeyspace MAX_GROUP_OPERATIONS', [1, 2], 'last.operations >= MAX_GROUP_OPERATIONS', { declaredIn: 'resp/storeConnection' }),
+    'resp/storeKeyspace MAX_GROUP_OPERATIONS', [1, 1, 2], 'last.operations >= MAX_GROUP_OPERATIONS', { declaredIn: 'resp/storeConnection' }),
+  mergedOperations: limit('a Redis command has too many operations to be merged',
+    'resp/storeConnection MAX_MERGED_OPERATIONS', [1], '<= MAX_MERGED_OPERATIONS', { condition: 'operations.length > MAX_MERGED_OPERATIONS' }),
   mergedValueBytes: limit('a Redis command is too long to be merged',
     'resp/storeConnection MAX_MERGED_VALUE_BYTES', [2, 100], '<= MAX_MERGED_VALUE_BYTES', { condition: 'operation.value.length > MAX_MERGED_VALUE_BYTES' }),
 };
@@ -174,6 +188,10 @@ const STORE = {
 const HASH_TABLE = {
   tableBlockSize: limit('a block of the table is split',
     'sht/table BLOCK_CAPACITY', [4], 'block.values.length < BLOCK_CAPACITY', { condition: 'block.values.length >= BLOCK_CAPACITY' }),
+  delegationBytes: limit('a move is cut off by its bytes',
+    'sht/table delegationbytes=', [1, 300], 'bytes > maxBytes'),
+  delegations: limit('a move waits for an acknowledgement',
+    'sht/moving underway=', [1], 'inFlight < maxDelegationsUnderWay', { condition: 'inFlight >= maxDelegationsUnderWay' }),
   tableChunkBytes: limit('a snapshot has a chunk for each peer',
     'sht/snapshot CHUNK_BYTES', [1], 'inGroups(peers, CHUNK_BYTES', { condition: 'true' }),
 };
@@ -199,7 +217,7 @@ export const limitsOf = (
 });
 
 /** Other limits take effect only when these are reached. */
-const PREREQUISITES = ['longLogBytes', 'longBytes', 'changesBytes'];
+const PREREQUISITES = ['longLogBytes', 'snapshotWriteBytes', 'longBytes', 'changesBytes'];
 
 /** Lowers a random subset, because one small limit may keep another from being reached. */
 export function randomLimits(random: Random, limits: typeof LIMITS): SmallLimits {

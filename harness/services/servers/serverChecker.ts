@@ -54,6 +54,8 @@ const RECOVERY_MS = 30_000;
 /** Earlier releases exit with this line if their own name does not resolve at startup. This release waits. */
 const NO_SUCH_HOST = /^ERROR - Cannot listen on server\d+: no such host/;
 
+const STORE_FULL = /\bOOM\b|store is full/;
+
 export class ServerChecker extends ProgramChecker {
   readonly #served: ServiceDeployment;
   readonly #scenario: ServerScenario;
@@ -126,6 +128,9 @@ export class ServerChecker extends ProgramChecker {
       throw this.#prematureRequestViolation();
     if (output.type === 'reply' && call) this.#checkExpiry(call as ClientCall<ScriptRequest>);
     if (output.type !== 'failure') return;
+    const { storeBytes = Number.POSITIVE_INFINITY } = this.#scenario.setup.limits ?? {};
+    if (STORE_FULL.test(output.text) && `${Object(pending?.request).value}`.length < storeBytes)
+      throw this.runtimeViolation('a store rejects only writes that do not fit', [output.text]);
     if (output.hadNoEffect) this.calls.delete(name);
     // These may fail without a fault: a lock aborts its own requests, and its client times out waiting.
     if (op === 'message' || op === 'lock') return;

@@ -2,8 +2,8 @@
 import type { Random } from '../../simulation/random.ts';
 import { randomAimedFaults } from './aimedFaults.ts';
 import { KEYS, OPERATOR, type ServiceDeployment } from './deployments.ts';
-import { limitsOf, randomLimits } from './limits.ts';
-import { CALM_FROM_MS } from './pauseCheck.ts';
+import { limitsOf, randomLimits, type SmallLimits } from './limits.ts';
+import { BUSY_CLIENTS, CALM_FROM_MS } from './pauseCheck.ts';
 import {
   EPISODE_MS,
   randomScenario,
@@ -14,12 +14,13 @@ import type { ScheduledCall } from './scheduledCall.ts';
 
 /** Lengths on both sides of the small limits. */
 const VALUE_BYTES = [100, 200, 201, 600, 601, 1_000, 3_000];
+const MAX_FITTING_BYTES = 601;
 
 /** Aimed faults come in one episode of each such period, so that the service has to recover in between. */
 const AIM_INTERVAL_MS = 90_000;
 
-/** In a calm scenario, each of these clients writes at this interval, so that no pause goes unnoticed. */
-const [STEADY_CLIENTS, STEADY_GAP_MS] = [['library2', 'relayed2', 'redis3'], 250];
+/** In a calm scenario, each busy client writes at this interval, so that no pause goes unnoticed. */
+const STEADY_GAP_MS = 250;
 
 /** The changes that must not interrupt the service, among the tasks that the options allow. */
 export const plannedTasks = (
@@ -47,21 +48,29 @@ export function randomVariant(
   );
   for (let from = 0; from < duration; from += AIM_INTERVAL_MS) {
     const until = Math.min(duration, from + EPISODE_MS);
-    const count = Math.ceil((until - from) / (isOnlyAimed ? 600 : 2_000));
+    const count = Math.ceil((until - from) / (isOnlyAimed ? 750 : 2_000));
     faults.push(...randomAimedFaults(random, served, base, { kinds, from, until, count }));
   }
-  const withLongValue = (call: ScheduledCall): ScheduledCall =>
-    call.bytes !== undefined || (call.op === 'set' && random.happens(0.4))
-      ? { ...call, bytes: random.pick(VALUE_BYTES) }
-      : call;
+  const limits = isSmall ? randomLimits(random, limitsOf(served, earlier)) : {};
   return {
-    ...{ ...base, faults, calls: isSmall ? base.calls.map(withLongValue) : base.calls },
-    setup: {
-      ...base.setup,
-      limits: isSmall ? randomLimits(random, limitsOf(served, earlier)) : {},
-      cutsPower: kinds.includes('powerCut'),
-    },
+    ...{ ...base, faults },
+    calls: isSmall ? base.calls.map((call) => withLongValue(random, call, limits)) : base.calls,
+    setup: { ...base.setup, limits, cutsPower: kinds.includes('powerCut') },
   };
+}
+
+/** A value either fits into a small store beside all others, or never. So the checker knows which writes may fail. */
+function withLongValue(
+  random: Random,
+  call: ScheduledCall,
+  { storeBytes }: SmallLimits,
+): ScheduledCall {
+  if (call.bytes === undefined && !(call.op === 'set' && random.happens(0.4))) return call;
+  const bytes = random.pick(VALUE_BYTES);
+  if (storeBytes === undefined || bytes <= MAX_FITTING_BYTES) return { ...call, bytes };
+  const mayFail =
+    call.op === 'set' && call.client !== 'shell' && call.at < EPISODE_MS && random.happens(0.5);
+  return { ...call, bytes: mayFail ? storeBytes : MAX_FITTING_BYTES };
 }
 
 /** A scenario with one planned change and no fault. */
@@ -72,13 +81,14 @@ function randomCalmScenario(
 ): ServerScenario {
   const tasks = [random.pick(plannedTasks(served, options))];
   const base = randomScenario(random, served, { ...options, tasks, kinds: [] });
-  const calls = base.calls.map((call) =>
+  // A long value takes many round trips.
+  const calls = base.calls.map(({ bytes: _, ...call }) =>
     call.client === OPERATOR ? { ...call, at: CALM_FROM_MS + random.below(STEADY_GAP_MS) } : call,
   );
   let id = calls.reduce((max, call) => Math.max(max, call.id), 0);
   const watchers = [...new Set(calls.flatMap(({ op, client }) => (op === 'watch' ? client : [])))];
   for (let at = 0; at < Math.min(options.duration, EPISODE_MS); at += STEADY_GAP_MS) {
-    for (const client of STEADY_CLIENTS)
+    for (const client of Object.keys(BUSY_CLIENTS))
       calls.push({ client, at, op: 'set', key: random.pick(KEYS), id: ++id });
     if (watchers.length > 0)
       calls.push({ client: random.pick(watchers), at, op: 'watch', id: ++id });

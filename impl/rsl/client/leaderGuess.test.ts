@@ -28,6 +28,14 @@ describe('the guess', () => {
     expect(guess.confirmed).toBe(0);
   });
 
+  test('may be a server that was ruled out before a connection broke', () => {
+    const { guess, answered } = setUp();
+    guess.onTimeout();
+    guess.onDisconnect();
+    answered(0, ALL_SERVERS);
+    expect(guess.target).toBe(0);
+  });
+
   test('is not confirmed by a request sent only to another server', () => {
     const { guess, answered } = setUp();
     guess.forget();

@@ -176,6 +176,7 @@ export class RslSession implements NetworkListener {
     const link = this.#links[server] as Link;
     this.counters.connectionsLost++;
     Object.assign(link, { connected: false, isTarget: false });
+    this.guess.onDisconnect();
     if (this.guess.reliesOn(server)) {
       this.guess.forget();
       this.#progressAt = this.#timers.now();
