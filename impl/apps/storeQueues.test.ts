@@ -86,6 +86,20 @@ test('a handover does not exceed the maximum number of keys', () => {
   expect(ask('turn', { ticket: 2 })).toMatchObject({ type: 'holder', value: '' });
 });
 
+test('logs and snapshots keep their encoding of queues', () => {
+  const hex = (bytes) => Buffer.from(bytes, 'latin1').toString('hex');
+  const [fields, k, v] = [{ key, value: 'v', ttl: 9, ticket: 9 }, '000000016b', '0000000176'];
+  const [one, nine] = ['1', '9'].map((digit) => digit.padStart(16, '0'));
+  expect(
+    ['enqueue', 'dequeue', 'turn'].map((type) => hex(messages.encodeRequest({ type, ...fields }))),
+  ).toEqual([`00000010${k}${v}${nine}`, `00000011${k}${v}`, `00000012${k}${nine}`]);
+  const { enqueue, tick, service } = lockedStore();
+  enqueue('v', 1);
+  expect(hex(service.serialize())).toContain(`00000007${k}${v}${one}00000002${one}${one}`);
+  tick(0, 8, 1);
+  expect(hex(service.serialize())).toContain(`00000007${k}${v}${one}00000001${nine}`);
+});
+
 test('queues need version 4', () => {
   expect(lockedStore({}, 3).enqueue('a').type).toBe('invalid');
 });

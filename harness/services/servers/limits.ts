@@ -158,6 +158,8 @@ const STORE_STATE = {
     'apps/storeChanges changedValueBytes', [200, 600], 'value.length > this.#limits.changedValueBytes', IN_SPEC),
   expiredAtOnce: limit('a tick expires all the keys that it may',
     'apps/store expiredAtOnce', [1], 'count < this.#limits.expiredAtOnce', { ...IN_SPEC, condition: 'count >= this.#limits.expiredAtOnce' }),
+  waiters: limit('a lock has all the waiters that it may have',
+    'apps/store waiters', [0, 1], 'queues.size >= waiters', IN_SPEC),
   rangeEntries: limit('a page of changes has all the entries that it may have',
     'apps/storeChanges rangeEntries', [1, 3], 'changes.length >= rangeEntries', IN_STORE),
   rangeBytes: limit('a page of changes has all the bytes that it may have',

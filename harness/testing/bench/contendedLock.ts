@@ -26,6 +26,7 @@ export const CONTENDED_LOCK: Benchmark = {
       etcd: (await etcd.command('contend')).milliseconds,
     });
     // Warms up the servers and the clients.
+    for (const { load } of [store, etcd]) await load('set', options.warmUp.measuredMs);
     await run();
     const results: Awaited<ReturnType<typeof run>>[] = [];
     while (results.length < runs) results.push(await run());

@@ -256,8 +256,34 @@ export const store: readonly ServiceMutant[] = [
   }),
   ...bugsIn(TIME, killedBy([REPLY, STATE, RESTORED], {}, ALONE), {
     'store: counts a stale tick': ['from !== this.now || ', ''],
-    'store: starts a timer at the time before the tick': ['to + ttl', 'from + ttl'],
+    'store: starts a timer at the time before the tick': [
+      'this.start(to, seen)',
+      'this.start(from, seen)',
+    ],
     'store: starts timers that a tick has not seen': ['if (number <= seen) ', ''],
+    'store queue: never expires a waiter': ['this.waiters.start(to, seen);', ''],
+  }),
+  ...bugsIn('impl/apps/storeQueues.ts', killedBy([REPLY, STATE, SNAPSHOT, RESTORED], {}, ALONE), {
+    'store queue: serves the last waiter first': [
+      'this.#byKey.get(key)?.values().next().value',
+      '[...(this.#byKey.get(key)?.values() ?? [])].pop()',
+    ],
+    'store queue: moves a renewed waiter to the end': [
+      'this.#byKey.set(waiter.key, ',
+      'queue.delete(waiter.value);\n    this.#byKey.set(waiter.key, ',
+    ],
+    'store queue: reports the turn of a future ticket': [' || ticket > this.#time.timersSet', ''],
+  }),
+  ...bugsIn(STORE, killedBy([REPLY, STATE, SNAPSHOT, RESTORED], {}, ALONE), {
+    'store queue: is missing from snapshots': ['yield* waiters;', ''],
+    'store queue: hands over a key without a timer': [
+      '=== STORED) this.#restoreTimer(key, timer)',
+      '=== STORED) continue',
+    ],
+    'store queue: hands over keys in order of deletion': [
+      '.sort((a, b) => a.ticket - b.ticket)',
+      '',
+    ],
   }),
 ].map((mutant) => ({ refusedBy: 'B6', ...mutant }));
 
