@@ -179,7 +179,7 @@ const STORE = {
   pollTurnMs: limit('polls are answered in several turns',
     'store/watchers turnMs', [0], '>= LIMITS.turnMs', { condition: 'true' }),
   groupOperations: limit('a group of Redis commands is full',
-    'resp/storeKeyspace MAX_GROUP_OPERATIONS', [1, 1, 2], 'last.operations >= MAX_GROUP_OPERATIONS', { declaredIn: 'resp/storeConnection' }),
+    'resp/storeConnection MAX_GROUP_OPERATIONS', [1, 2], ': MAX_GROUP_OPERATIONS', { condition: 'waiting.length > MAX_GROUP_OPERATIONS' }),
   mergedOperations: limit('a Redis command has too many operations to be merged',
     'resp/storeConnection MAX_MERGED_OPERATIONS', [1], '<= MAX_MERGED_OPERATIONS', { condition: 'operations.length > MAX_MERGED_OPERATIONS' }),
   mergedValueBytes: limit('a Redis command is too long to be merged',

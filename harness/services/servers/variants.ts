@@ -16,6 +16,8 @@ import type { ScheduledCall } from './scheduledCall.ts';
 const VALUE_BYTES = [100, 200, 201, 600, 601, 1_000, 3_000];
 const MAX_FITTING_BYTES = 601;
 
+const [BURST_CLIENTS, BURST_DEPTH] = [['library2', 'relayed2', 'redis1', 'redis2', 'redis3'], 4];
+
 /** Aimed faults come in one episode of each such period, so that the service has to recover in between. */
 const AIM_INTERVAL_MS = 90_000;
 
@@ -54,10 +56,32 @@ export function randomVariant(
   const limits = isSmall ? randomLimits(random, limitsOf(served, earlier)) : {};
   return {
     ...{ ...base, faults },
-    calls: isSmall ? base.calls.map((call) => withLongValue(random, call, limits)) : base.calls,
+    calls: isSmall
+      ? withBurst(random, served, base).map((call) => withLongValue(random, call, limits))
+      : base.calls,
     setup: { ...base.setup, limits, cutsPower: kinds.includes('powerCut') },
   };
 }
+
+/** Buffers fill only when several clients send pipelines at the same moment. */
+function withBurst(
+  random: Random,
+  { operations }: ServiceDeployment,
+  { calls, healsAt }: ServerScenario,
+): readonly ScheduledCall[] {
+  const at = random.below(Math.min(healsAt, EPISODE_MS));
+  let id = lastId(calls);
+  const burst = (operations.length > 0 ? BURST_CLIENTS : []).flatMap((client) =>
+    Array.from({ length: BURST_DEPTH }, (_, index) => {
+      const op = random.pick(['set', 'set', 'get', 'delete'] as const);
+      return { client, at, op, key: random.pick(KEYS), id: ++id, together: index > 0 };
+    }),
+  );
+  return [...calls, ...burst].sort((a, b) => a.at - b.at);
+}
+
+const lastId = (calls: readonly ScheduledCall[]): number =>
+  calls.reduce((max, { id }) => Math.max(max, id), 0);
 
 /** A value either fits into a small store beside all others, or never. So the checker knows which writes may fail. */
 function withLongValue(
@@ -85,7 +109,7 @@ function randomCalmScenario(
   const calls = base.calls.map(({ bytes: _, ...call }) =>
     call.client === OPERATOR ? { ...call, at: CALM_FROM_MS + random.below(STEADY_GAP_MS) } : call,
   );
-  let id = calls.reduce((max, call) => Math.max(max, call.id), 0);
+  let id = lastId(calls);
   const watchers = [...new Set(calls.flatMap(({ op, client }) => (op === 'watch' ? client : [])))];
   for (let at = 0; at < Math.min(options.duration, EPISODE_MS); at += STEADY_GAP_MS) {
     for (const client of Object.keys(BUSY_CLIENTS))
