@@ -18,7 +18,7 @@ import type { HistoryCheckStats } from '../../simulation/clients/historyRecorder
 import { clockRates } from '../servers/timeScenario.ts';
 import { ADMIN, CLIENTS, type LibraryCall } from './deployment.ts';
 import { GOALS } from './goals.ts';
-import { SAFETY, TIMELINESS } from './properties.ts';
+import { RESILIENCE, SAFETY, TIMELINESS } from './properties.ts';
 import type { CoordinationScenario } from './scenario.ts';
 import { type ObservedCall, Timeline } from './timeline.ts';
 
@@ -44,6 +44,8 @@ export class CoordinationChecker extends ProgramChecker {
   override checkStep(step: ProgramStep): void {
     const { fault, time, program, action } = step;
     this.#timeline.now = time;
+    const { packets } = this.#timeline;
+    packets.set(program, (packets.get(program) ?? 0) + step.sent.length);
     if (fault) this.#timeline.faults.push(fault);
     if (action === 'start' && CLIENTS.includes(program)) this.#running.add(program);
     super.checkStep(step);
@@ -130,6 +132,9 @@ export class CoordinationChecker extends ProgramChecker {
     for (const [clause, counterexamples] of Object.entries(TIMELINESS))
       for (const calls of counterexamples(this.#timeline))
         throw this.#violation(LivenessViolation, `${clause} while nothing is wrong`, calls);
+    for (const [clause, counterexamples] of Object.entries(RESILIENCE))
+      for (const calls of counterexamples(this.#timeline))
+        throw this.#violation(LivenessViolation, clause, calls);
   }
 
   #violation(

@@ -43,6 +43,8 @@ export interface LibraryCall {
   readonly id?: number | undefined;
   /** For a watch: how long its reader takes for each change. */
   readonly holdMs?: number | undefined;
+  /** Its signal is aborted after this time. */
+  readonly timeout?: number | undefined;
   readonly user?: string | undefined;
   readonly access?: Access | undefined;
 }

@@ -2,6 +2,7 @@
 import type { FaultKind } from '../../programs/scenario.ts';
 import { DENIED, FORGOTTEN, GAVE_UP, type LibraryCall } from './deployment.ts';
 import { isAcquired } from './properties.ts';
+import { OUTAGE_MS } from './scenario.ts';
 import type { ObservedCall, Timeline } from './timeline.ts';
 
 interface Goal {
@@ -55,6 +56,10 @@ export const GOALS: Readonly<Record<string, Goal>> = {
   'a watch ends because changes are forgotten': returns('watch', FORGOTTEN),
   'a watch is denied': returns('watch', DENIED),
   'the connections of a watcher are reset': strikes('reset', 'watch'),
+  'a server is cut off for a long time': {
+    needs: ['partition'],
+    isMet: ({ faults }) => faults.some((fault) => fault.for === OUTAGE_MS),
+  },
   'a write is denied': returns('set', DENIED),
   'a privileged request is rejected': returns('forge', undefined),
   'a server relays requests': {

@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
 import { DENIED, FORGOTTEN } from './deployment.ts';
-import { SAFETY, TIMELINESS } from './properties.ts';
-import { CHANGES_BYTES } from './scenario.ts';
+import { RESILIENCE, SAFETY, TIMELINESS } from './properties.ts';
+import { CHANGES_BYTES, OUTAGE_MS } from './scenario.ts';
 import { Timeline } from './timeline.ts';
 
 const call = (op, key, start, rest = {}) => ({
@@ -37,6 +37,14 @@ const EXAMPLES = {
     see(bad ? 300 : 110),
   ],
   'expires promptly': (bad) => [SET, call('get', 'a/1', bad ? 300 : 160, { reply: 'v' })],
+  decreases: (bad) => [{ ...SET, ttl: 900 }, call('ttl', 'a/1', 600, { reply: bad ? 800 : 400 })],
+  'order of arrival': (bad) => [
+    lock(1, 0, { end: 300, reply: undefined }),
+    lock(2, bad ? 200 : 20),
+  ],
+  'few packets': (bad) => [call('watch', 'a/', 0, { client: bad ? 'busy' : 'client1' })],
+  'signal is aborted': (bad) => [call('watch', 'a/', 0, { timeout: 30, end: bad ? 300 : 30 })],
+  'one server is cut off': (bad) => [call('get', 'a/1', 2_000, { end: bad ? 12_000 : 4_000 })],
   'keeps its lock': (bad) => [lock(1, 0), isHeld(10, !bad)],
   'gets the lock promptly': (bad) => [
     lock(1, 0),
@@ -45,11 +53,19 @@ const EXAMPLES = {
   ],
 };
 
-const PROPERTIES = { ...SAFETY, ...TIMELINESS };
+const PROPERTIES = { ...SAFETY, ...TIMELINESS, ...RESILIENCE };
 
-function violatedBy(calls, faults = []) {
+function violatedBy(
+  calls,
+  faults = [{ kind: 'partition', program: 'server1', at: 1_000, for: OUTAGE_MS }],
+) {
   const scenario = { latency: 1, coordination: { relayed: [], changesBytes: CHANGES_BYTES.small } };
-  const timeline = Object.assign(new Timeline(scenario), { calls, faults, now: 1_000 });
+  const timeline = Object.assign(new Timeline(scenario), {
+    calls,
+    faults,
+    now: Math.max(900, ...calls.map(({ end }) => end)),
+    packets: new Map([['busy', 500]]),
+  });
   return Object.keys(PROPERTIES).filter((name) => [...PROPERTIES[name](timeline)].length > 0);
 }
 

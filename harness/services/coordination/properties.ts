@@ -6,7 +6,7 @@
  */
 import type { Access } from '../../../impl/store/users.ts';
 import { AREAS, DENIED, FORGOTTEN, GAVE_UP, IDLE_PREFIX, READS, WRITES } from './deployment.ts';
-import { CHANGES_BYTES, DRIFT_PERCENT } from './scenario.ts';
+import { CHANGES_BYTES, DRIFT_PERCENT, OUTAGE_MS } from './scenario.ts';
 import type { ObservedCall, Timeline } from './timeline.ts';
 
 type Properties = Readonly<
@@ -14,6 +14,9 @@ type Properties = Readonly<
 >;
 
 const SLOWEST = 1 / (1 - DRIFT_PERCENT / 100);
+
+/** Generous for handshakes, requests and renewals, but too few for polling in a loop. */
+const PACKETS = { atStart: 40, perCall: 4, perMs: 0.03 };
 
 const hasSucceeded = ({ isAnswered, reply }: ObservedCall): boolean =>
   isAnswered && reply !== DENIED && reply !== GAVE_UP;
@@ -64,6 +67,24 @@ function blocksUntil(timeline: Timeline, lock: ObservedCall): number {
   // A request that the network has delayed may renew the lock at any later time.
   if (own.some(({ kind }) => kind !== 'crash')) return Number.POSITIVE_INFINITY;
   return (own[0]?.at ?? end) + SLOWEST * (lock.ttl ?? 0) + promptMs;
+}
+
+/** Yields each write that a fast reader had not seen when it was due, with the watch and that time. */
+function* unseenWrites(timeline: Timeline, allowedMs: (client: string) => number) {
+  for (const watch of timeline.callsOf('watch').filter(({ holdMs }) => !holdMs)) {
+    const seen = timeline.callsOf('see').filter(({ id }) => id === watch.id);
+    const since = watch.start + timeline.promptMs;
+    if (!timeline.isCalm(watch.client, since)) continue;
+    for (const write of timeline.callsOf('set', 'create', 'move').filter(hasWritten)) {
+      const due = write.end + allowedMs(watch.client);
+      const isWatched =
+        write.key.startsWith(watch.key)
+        && since < write.start
+        && due < Math.min(watch.end, timeline.now);
+      if (isWatched && !seen.some(({ value, start }) => value === write.value && start <= due))
+        yield [watch, write, due] as const;
+    }
+  }
 }
 
 export const SAFETY: Properties = {
@@ -137,19 +158,32 @@ export const TIMELINESS: Properties = {
     }
   },
   *'a watcher sees a write promptly'(timeline) {
-    const { promptMs } = timeline;
-    for (const watch of timeline.callsOf('watch').filter(({ holdMs }) => !holdMs)) {
-      const seen = timeline.callsOf('see').filter(({ id }) => id === watch.id);
-      for (const write of timeline.callsOf('set', 'create', 'move').filter(hasWritten)) {
-        const due = write.end + timeline.notificationMs(watch.client);
-        const isWatched =
-          write.key.startsWith(watch.key)
-          && watch.start + promptMs < write.start
-          && due < watch.end;
-        const isSeen = seen.some(({ value, start }) => value === write.value && start <= due);
-        if (isWatched && !isSeen && isUndisturbed(timeline, watch, due)) yield [watch, write];
-      }
+    for (const [watch, write, due] of unseenWrites(timeline, (client) =>
+      timeline.notificationMs(client),
+    ))
+      if (isUndisturbed(timeline, watch, due)) yield [watch, write];
+  },
+  *'the remaining time to live of a key decreases'(timeline) {
+    for (const read of timeline.callsOf('ttl').filter(({ reply }) => typeof reply === 'number')) {
+      const writes = timeline
+        .callsOf(...WRITES)
+        .filter(({ key, start }) => key === read.key && start <= read.end);
+      const mayRemain = ({ ttl = Number.POSITIVE_INFINITY, end }: ObservedCall): boolean =>
+        Number(read.reply) <= ttl - (read.start - end) / SLOWEST + timeline.promptMs;
+      if (
+        writes.every(hasSucceeded)
+        && !writes.some(mayRemain)
+        && timeline.isCalm(read.client, read.end)
+      )
+        yield [...writes, read];
     }
+  },
+  *'waiters get a lock in order of arrival'(timeline) {
+    for (const first of timeline.callsOf('lock'))
+      for (const later of locksOf(timeline, first.key).filter(isAcquired)) {
+        const isOvertaken = first.start + timeline.promptMs < later.start && later.end < first.end;
+        if (isOvertaken && isUndisturbed(timeline, first, later.end)) yield [first, later];
+      }
   },
   *'a key expires promptly'(timeline) {
     for (const read of timeline.callsOf('get')) {
@@ -158,6 +192,19 @@ export const TIMELINESS: Properties = {
       const isExtended = timeline.callsOf('expire', 'persist').some(({ key }) => key === read.key);
       const due = write.end + SLOWEST * write.ttl + timeline.promptMs;
       if (!isExtended && read.start > due && timeline.isCalm(read.client, due)) yield [write, read];
+    }
+  },
+  *'a client that waits sends few packets'(timeline) {
+    for (const [client, packets] of timeline.packets) {
+      const waits = timeline.callsOf('lock', 'watch').filter((call) => call.client === client);
+      const waitedMs = waits.reduce(
+        (sum, { start, end }) => sum + Math.min(end, timeline.now) - start,
+        0,
+      );
+      const allowed =
+        PACKETS.atStart + PACKETS.perCall * timeline.calls.length + PACKETS.perMs * waitedMs;
+      if (waits.length > 0 && packets > allowed && timeline.isCalm(client, timeline.now))
+        yield waits;
     }
   },
   *'a holder keeps its lock'(timeline) {
@@ -180,5 +227,30 @@ export const TIMELINESS: Properties = {
       if (waiter.end > due && isAcquired(waiter) && isUndisturbed(timeline, waiter, waiter.end))
         yield [...blockers, waiter];
     }
+  },
+};
+
+/** Clients leave a failed server within this time. It allows for several polls that time out. */
+const FAILOVER_MS = (3 / 4) * OUTAGE_MS;
+
+/** These apply despite faults. */
+export const RESILIENCE: Properties = {
+  *'a call ends when its signal is aborted'({ calls, faults, now, promptMs }) {
+    for (const call of calls) {
+      const { client, start, timeout = Number.POSITIVE_INFINITY, holdMs = 0 } = call;
+      const isStopped = faults.some(
+        ({ program, kind }) => program === client && ['pause', 'crash'].includes(kind),
+      );
+      const due = start + SLOWEST * (timeout + (call.op === 'watch' ? holdMs : 0)) + promptMs;
+      if (!isStopped && Math.min(call.end, now) > due) yield [call];
+    }
+  },
+  *'requests and watches go on while one server is cut off'(timeline) {
+    const { faults, now } = timeline;
+    if (!faults.every((fault) => fault.for === OUTAGE_MS)) return;
+    for (const call of timeline.callsOf(...WRITES, ...READS, 'release'))
+      if (Math.min(call.end, now) > call.start + FAILOVER_MS) yield [call];
+    for (const [watch, write] of unseenWrites(timeline, () => FAILOVER_MS))
+      if (grantsFor(timeline, watch).length === 0) yield [watch, write];
   },
 };

@@ -67,6 +67,9 @@ export const CHANGES_BYTES = { tiny: 400, small: 4_000, ample: 1_000_000 };
 /** A holder tolerates 10 % between its clock and the leader's. */
 export const DRIFT_PERCENT = 4;
 
+/** The length of a fault that clients must work around instead of waiting for its end. */
+export const OUTAGE_MS = 12_000;
+
 const LINK_FAULTS = ['cut', 'partition', 'delay', 'split', 'reset', 'halfOpen'] as const;
 const CLIENT_FAULTS = [
   ...LINK_FAULTS,
@@ -123,7 +126,10 @@ export function randomScenario(random: Random, kinds = USED_FAULTS): Coordinatio
     })),
   ];
   const calls = drafts.sort((a, b) => a.at - b.at).map((draft, id) => ({ ...draft, id }));
-  const faults = randomFaults(random, kinds, { calls, latency, coordination });
+  const faults =
+    kinds.includes('partition') && random.happens(0.04)
+      ? randomOutage(random, span)
+      : randomFaults(random, kinds, { calls, latency, coordination });
   // A few behaviours outlast the timeouts of polls and ticks.
   const endsAt = START_MS + span + (random.happens(0.08) ? 3_000 : 50);
   const healsAt = Math.max(endsAt, ...faults.map((fault) => fault.at + fault.for));
@@ -170,6 +176,14 @@ const randomWatch = (random: Random, prefixes: readonly string[]) => ({
   ...(random.happens(0.2) && { holdMs: random.pick([20, 100]) }),
   ...(random.happens(0.15) && { timeout: random.pick([1, 30, 150]) }),
 });
+
+/** Cuts a server off from the other servers, and sometimes from the clients too. */
+function randomOutage(random: Random, span: number): Fault[] {
+  const [program, at] = [random.pick(SERVERS.slice(0, 2)), START_MS + 150 + random.below(span / 5)];
+  const fault = { kind: 'partition', program, at, for: OUTAGE_MS, by: 0 } as const;
+  if (random.happens(0.3)) return [fault];
+  return SERVERS.filter((peer) => peer !== program).map((peer) => ({ ...fault, peer }));
+}
 
 function randomFaults(
   random: Random,

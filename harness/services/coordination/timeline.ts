@@ -27,6 +27,8 @@ export class Timeline {
   readonly faults: Fault[] = [];
   /** When a server became the leader. */
   readonly elections: number[] = [];
+  /** How many packets each machine has sent. */
+  readonly packets = new Map<string, number>();
   now = 0;
 
   constructor(scenario: CoordinationScenario) {

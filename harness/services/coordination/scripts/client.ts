@@ -204,7 +204,7 @@ class Client {
       if (failure !== undefined) stop.abort();
     };
     const watch = async (): Promise<void> => {
-      const since = await this.#store.revision();
+      const since = await this.#store.revision({ signal });
       if (isEnding) return;
       if (signal === undefined) lastWrite ??= writeLast();
       for await (const { type, key, value } of this.#store.watch({ ...options, since })) {
@@ -217,7 +217,7 @@ class Client {
       }
       this.#reporter.require(options.signal.aborted, 'a watch goes on until it is stopped');
     };
-    while ((await this.#reporter.attempt(call, watch)) === FORGOTTEN);
+    while ((await this.#reporter.attempt(call, watch, signal)) === FORGOTTEN);
     await lastWrite;
   }
 }
