@@ -1,0 +1,44 @@
+import { afterEach, beforeEach, expect, test, vi } from 'vitest';
+import { systemTimers } from '../framework/timers.ts';
+import { InProcessLink } from './inProcessLink.ts';
+
+beforeEach(() => void vi.useFakeTimers());
+afterEach(() => void vi.useRealTimers());
+
+function fixture() {
+  const events = [];
+  const noting = (...names) =>
+    Object.fromEntries(names.map((name) => [name, () => events.push(name) < 0]));
+  const transport = { terms: {}, join: vi.fn(() => noting('send', 'close')) };
+  const listener = noting('greeted', 'connected', 'disconnected', 'received', 'drained');
+  const link = new InProcessLink(transport, 'me', 0, systemTimers, listener);
+  const after = (ms) => vi.advanceTimersByTime(ms) && events.splice(0).join(' ');
+  return { link, after, server: transport.join.mock.calls[0][1] };
+}
+
+test.for([
+  ['overdrawn', 0],
+  ['refused', 5_000],
+])('when %s, the link drops messages and reconnects after %d ms', ([event, ms]) => {
+  const { link, after, server } = fixture();
+  expect([link.hasFailed, after(0), link.greeting]).toEqual([false, 'greeted connected', {}]);
+  server[event]('why');
+  server[event]('again');
+  server.received();
+  expect([link.send(), link.greet(), link.hasFailed]).toEqual([true, false, true]);
+  expect(after(ms)).toBe('disconnected greeted connected');
+  server.received();
+  server.drained();
+  expect([link.send(), link.greet(), link.hasFailed, after(0)]).toEqual([
+    false,
+    true,
+    false,
+    'received drained send',
+  ]);
+});
+
+test('a closed link does not connect', () => {
+  const { link, after } = fixture();
+  link.close();
+  expect([after(10), link.trouble]).toEqual(['close', 'the client is closed']);
+});

@@ -1,0 +1,68 @@
+import { afterEach, beforeEach, expect, test, vi } from 'vitest';
+import { CLIENT_VERSION, LATEST_VERSION } from '../../spec/apps/storeMessages.ts';
+import { REQUESTS_VERSION } from '../network/hello.ts';
+import { Upgrade } from './upgrade.ts';
+
+beforeEach(() => void vi.useFakeTimers());
+afterEach(() => void vi.useRealTimers());
+
+const KNOWS = { knowsRequests: LATEST_VERSION };
+const REQUIRES = { ...KNOWS, parameters: { [REQUESTS_VERSION]: CLIENT_VERSION } };
+
+function server({ hello, isReached = true, leads = true, isBusy = false, canWrite = true }) {
+  const [transport, store, print] = [{ others: [{ hello, isReached }] }, { version: 1 }, vi.fn()];
+  const requests = { isBusy, submit: vi.fn() };
+  const upgrade = new Upgrade(
+    transport,
+    requests,
+    { store: () => store, leads: () => leads },
+    { version: 1, isDone: () => true },
+  );
+  expect(transport.versions).toEqual({ known: LATEST_VERSION, required: 1 });
+  upgrade.opened({ requestsVersion: 1, requireRequests: () => canWrite });
+  upgrade.check();
+  upgrade.begin(print);
+  return { upgrade, transport, store, print, submitted: requests.submit.mock.calls };
+}
+
+test.for([
+  [{ hello: {} }, false, false],
+  [{ hello: KNOWS, isReached: false }, false, false],
+  [{ hello: REQUIRES, canWrite: false }, false, false],
+  [{ hello: KNOWS }, true, false],
+  [{ hello: REQUIRES, leads: false }, true, false],
+  [{ hello: REQUIRES, isBusy: true }, true, false],
+  [{ hello: REQUIRES, isReached: false }, true, true],
+])(
+  'with %j, a server requires the new version: %s; and enables it: %s',
+  ([state, requires, enables]) => {
+    const { transport, print, submitted } = server(state);
+    expect([transport.versions.required, submitted.length]).toEqual([
+      requires ? CLIENT_VERSION : 1,
+      +enables,
+    ]);
+    vi.advanceTimersByTime(200);
+    expect([print.mock.calls.length, vi.getTimerCount()]).toEqual([+requires, 1]);
+  },
+);
+
+test('a server notices a later hello, and stops checking when the store is upgraded', () => {
+  const { upgrade, transport, store, submitted } = server({});
+  transport.others[0].hello = REQUIRES;
+  vi.advanceTimersToNextTimer();
+  const [[request, done]] = submitted;
+  expect(request).toEqual({ type: 'upgrade', version: CLIENT_VERSION });
+  store.version = CLIENT_VERSION;
+  done();
+  upgrade.check();
+  expect([submitted.length, vi.getTimerCount()]).toEqual([1, 0]);
+});
+
+test('a server requires the version of its data, and rejects data of a later release', () => {
+  const { upgrade, transport } = server({});
+  upgrade.opened({ requestsVersion: LATEST_VERSION });
+  expect(transport.versions.required).toBe(LATEST_VERSION);
+  expect(() => upgrade.opened({ requestsVersion: LATEST_VERSION + 1 })).toThrow(
+    'the release that wrote it',
+  );
+});
