@@ -1,22 +1,54 @@
 /**
  * # The active generated mutant
  *
- * Instrumented modules call this one at every mutation point; see `generatedMutants.ts`.
+ * Instrumented modules call this one at every mutation point; see `generatedMutants.ts`. Simulated programs run in
+ * another thread, so the state is in shared memory. Tests and their servers get it from the environment.
  */
-/** `undefined` while a run only records which mutants it reaches. */
-let activeId: number | undefined;
-const reached = new Set<number>();
+import { appendFileSync } from 'node:fs';
+import { getEnvironmentData, setEnvironmentData } from 'node:worker_threads';
+
+/** Environment variables: the id of the active mutant, and a file for the ids of those that are reached. */
+export const [ACTIVE_VARIABLE, REACHED_VARIABLE] = ['ACTIVE_MUTANT', 'REACHED_MUTANTS'];
+
+const STATE_KEY = 'the state of generated mutants';
+const MAX_MUTANTS = 100_000;
+/** Indexes into the state. From `REACHED` on, it has a flag for each mutant. */
+const [ACTIVE, CALLS, REACHED] = [0, 1, 2];
+/** The active id while a run only records which mutants it reaches. */
+const NONE = -1;
+
+const { [ACTIVE_VARIABLE]: activeInTest, [REACHED_VARIABLE]: reachedFile } = process.env;
+
+const state =
+  (Reflect.get(process, Symbol.for(STATE_KEY)) as Int32Array | undefined)
+  ?? (getEnvironmentData(STATE_KEY) as Int32Array | undefined)
+  ?? new Int32Array(new SharedArrayBuffer(4 * (REACHED + MAX_MUTANTS))).fill(
+    Number(activeInTest ?? NONE),
+    ACTIVE,
+    ACTIVE + 1,
+  );
+
+// A simulated program has its own environment data. It finds the state here if its thread has loaded this module.
+Reflect.set(process, Symbol.for(STATE_KEY), state);
+
+/** Makes the threads that this one starts use its state. */
+export const shareActiveMutant = (): void => setEnvironmentData(STATE_KEY, state);
 
 /** Detects infinite loops: far more calls than any terminating behaviour makes. */
 const MAX_CALLS = 20_000_000;
-let calls = 0;
 
 /** True if mutant `id` is active. `matters` is false if the mutation would not change the result here. */
 export function isActive(id: number, matters = true): boolean {
-  if (activeId === undefined) {
-    if (matters) reached.add(id);
-  } else if (calls++ > MAX_CALLS) throw new Error('the mutant does not terminate');
-  return id === activeId;
+  if (state[ACTIVE] !== NONE) {
+    const calls = state[CALLS] ?? 0;
+    state[CALLS] = calls + 1;
+    if (reachedFile === undefined && calls > MAX_CALLS)
+      throw new Error('the mutant does not terminate');
+  } else if (matters && state[REACHED + id] === 0) {
+    state[REACHED + id] = 1;
+    if (reachedFile !== undefined) appendFileSync(reachedFile, `${id}\n`);
+  }
+  return id === state[ACTIVE];
 }
 
 /** Returns `forced` if mutant `id` is active, and otherwise the condition's real value. */
@@ -25,18 +57,20 @@ export const forceCondition = (id: number, forced: boolean, value: unknown): unk
 
 /** Calls `run` with mutant `id` active. */
 export function withMutant<Result>(id: number, run: () => Result): Result {
-  activeId = id;
-  calls = 0;
+  state[ACTIVE] = id;
+  state[CALLS] = 0;
   try {
     return run();
   } finally {
-    activeId = undefined;
+    state[ACTIVE] = NONE;
   }
 }
 
 /** Calls `run` with no mutant active. Returns the mutants that would have made a difference. */
 export function mutantsReachedBy(run: () => void): readonly number[] {
-  reached.clear();
+  const flags = state.subarray(REACHED).fill(0);
   run();
-  return [...reached];
+  const ids: number[] = [];
+  for (let id = flags.indexOf(1); id >= 0; id = flags.indexOf(1, id + 1)) ids.push(id);
+  return ids;
 }

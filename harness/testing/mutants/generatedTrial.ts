@@ -5,12 +5,12 @@
  * first run unmutated, and each mutant then runs only in those that reach it.
  */
 import fc from 'fast-check';
+import { loadSystem } from '../../registry/load.ts';
 import type { BehaviourOutcome } from '../../search/campaign/behaviour/behaviourRun.ts';
 import type { TestCase } from '../../search/campaign/services.ts';
 import type { Level } from '../../simulation/simulatedLevel.ts';
 import { campaignAt } from '../../system/system.ts';
-import { mutantsReachedBy, withMutant } from './activeMutant.ts';
-import { systemNamed } from './list.ts';
+import { mutantsReachedBy, shareActiveMutant, withMutant } from './activeMutant.ts';
 
 /** The first `count` behaviours that a campaign generates from a seed. */
 export interface BehaviourSample {
@@ -18,6 +18,8 @@ export interface BehaviourSample {
   readonly level: Level;
   readonly seed: number;
   readonly count: number;
+  /** The step budget for one mutant. */
+  readonly maxSteps: number;
 }
 
 export interface GeneratedMutantJob {
@@ -33,14 +35,11 @@ export interface GeneratedMutantJob {
 }
 
 export interface MutantCoverage {
-  /** The behaviours that reach each mutant, shortest first. */
+  /** The behaviours that reach each mutant, in the order in which to try them. */
   readonly byMutant: ReadonlyMap<number, readonly number[]>;
   /** The shortest of all behaviours. */
   readonly shortest: number;
 }
-
-/** The step budget for one mutant at one level. */
-const MAX_STEPS = 10_000;
 
 /** Cached across jobs, because generating test cases takes longer than a typical trial. */
 const testCaseCache = new Map<string, readonly TestCase<unknown>[]>();
@@ -50,19 +49,23 @@ export async function runJob({
   sample,
   trial,
 }: GeneratedMutantJob): Promise<string | undefined | MutantCoverage> {
-  const { system } = await systemNamed(sample.service);
-  const service = campaignAt(system, sample.level);
+  shareActiveMutant();
+  const service = campaignAt(await loadSystem(sample.service), sample.level);
   const key = JSON.stringify(sample);
+  const isFirstJob = !testCaseCache.has(key);
   const testCases =
     testCaseCache.get(key)
     ?? fc.sample(service.shapes({}), { seed: sample.seed, numRuns: sample.count });
   testCaseCache.set(key, testCases);
   const run: Run = (index) => {
     const { config, plan } = testCases[index] as TestCase<unknown>;
-    return service.behaviours(config).run(plan);
+    // A digest bypasses the cache of programs' failing runs, which does not know of mutants.
+    return service.behaviours(config).run(plan, { digest: sample.level === 'program' });
   };
-  if (trial === undefined) return measureCoverage(run, testCases.length);
-  const violation = tryToKill(run, trial.mutant, trial.behaviours);
+  if (trial === undefined) return measureCoverage(run, testCases.length, sample.level);
+  // Programs may share their modules, which must not be loaded with a mutant active.
+  if (isFirstJob && sample.level === 'program') run(trial.control);
+  const violation = tryToKill(run, trial.mutant, trial.behaviours, sample.maxSteps);
   // Corrupt shared state would make all later mutants appear killed. Throwing makes them run in a new thread.
   if (run(trial.control).refusal !== undefined) {
     throw new Error('the mutant has changed a value that all behaviours share');
@@ -73,30 +76,39 @@ export async function runJob({
 /** Runs one of the sampled behaviours. */
 type Run = (index: number) => BehaviourOutcome;
 
-function measureCoverage(run: Run, count: number): MutantCoverage {
+function measureCoverage(run: Run, count: number, level: Level): MutantCoverage {
   const runs = Array.from({ length: count }, (_, index) => {
     let steps = 0;
     const mutants = mutantsReachedBy(() => {
-      steps = run(index).seen.steps;
+      const { seen, refusal: violation } = run(index);
+      if (violation) throw new Error(`a behaviour fails without a mutant: ${violation.message}`);
+      steps = seen.steps;
     });
     return { index, steps, mutants };
-  }).sort((a, b) => a.steps - b.steps);
+  });
+  const byLength = runs.toSorted((a, b) => a.steps - b.steps);
   const byMutant = new Map<number, number[]>();
-  for (const { index, mutants } of runs) {
+  // The shortest behaviours of programs have no faults.
+  for (const { index, mutants } of level === 'program' ? runs : byLength) {
     for (const mutant of mutants) {
       const indices = byMutant.get(mutant);
       if (indices === undefined) byMutant.set(mutant, [index]);
       else indices.push(index);
     }
   }
-  return { byMutant, shortest: runs[0]?.index ?? 0 };
+  return { byMutant, shortest: byLength[0]?.index ?? 0 };
 }
 
-function tryToKill(run: Run, mutant: number, behaviours: readonly number[]): string | undefined {
+function tryToKill(
+  run: Run,
+  mutant: number,
+  behaviours: readonly number[],
+  maxSteps: number,
+): string | undefined {
   try {
     let steps = 0;
     for (const index of behaviours) {
-      if (steps >= MAX_STEPS) break;
+      if (steps >= maxSteps) break;
       const { refusal: violation, seen } = withMutant(mutant, () => run(index));
       if (violation !== undefined) return `${violation.boundary}, ${violation.clause}`;
       steps += seen.steps;

@@ -53,7 +53,9 @@ const HELP = `Runs every mutant until a boundary check kills it.
 Or generates mutants with mutation operators, such as < to <=, and runs campaign behaviours on them.
 
   --ordinary PATH mutate a folder or a module of impl/ or protocol/, such as protocol/rsl; with --service,
-                  --level, --every, --seed and --json as above; client/ folders are skipped unless named
+                  --level, --every, --seed and --json as above; client/ folders are skipped unless named.
+                  All of impl/store, impl/resp, impl/client and impl/rsl/client runs in the campaigns
+                  coordination and store, and in the tests near it
   --keep          try known survivors too, and update their list; only new survivors fail the command
   --survivors     regenerate the whole list, survivors.txt; the same as npm run survivors
 `;

@@ -5,7 +5,16 @@
  * afresh. They import all other modules from `dist`, so a thread that runs several mutants loads those only once. The
  * project itself is never modified.
  */
-import { mkdirSync, mkdtempSync, readFileSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
+import {
+  cpSync,
+  mkdirSync,
+  mkdtempSync,
+  readdirSync,
+  readFileSync,
+  rmSync,
+  symlinkSync,
+  writeFileSync,
+} from 'node:fs';
 import { rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
@@ -87,6 +96,24 @@ export class PatchedBuild {
       return await run(pathToFileURL(join(folder, this.#main)));
     } finally {
       await rm(folder, { recursive: true, force: true });
+    }
+  }
+
+  /** Like `withSources`, but copies the whole project, for tests and programs that load modules by their paths. */
+  async withProject<T>(
+    sources: ReadonlyMap<string, string>,
+    run: (main: URL, project: string) => Promise<T>,
+  ): Promise<T> {
+    const project = join(this.#folder, String(this.#count++));
+    try {
+      for (const name of readdirSync(ROOT).filter((each) => !/^(?:\.|node_modules$)/.test(each)))
+        cpSync(join(ROOT, name), join(project, name), { recursive: true });
+      symlinkSync(join(ROOT, 'node_modules'), join(project, 'node_modules'));
+      for (const [file, source] of sources)
+        writeFileSync(join(project, 'dist', compiledPath(file)), await compile(file, source));
+      return await run(pathToFileURL(join(project, 'dist', this.#main)), project);
+    } finally {
+      await rm(project, { recursive: true, force: true });
     }
   }
 

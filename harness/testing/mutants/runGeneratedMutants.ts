@@ -12,6 +12,7 @@ import { SYSTEMS } from '../../registry/registry.ts';
 import { type GeneratedMutant, instrument } from './generatedMutants.ts';
 import type { BehaviourSample, GeneratedMutantJob, MutantCoverage } from './generatedTrial.ts';
 import { systemNamed } from './list.ts';
+import { killWithTests, measureTests } from './nearbyTests.ts';
 import { PatchedBuild } from './patchedBuild.ts';
 import { formatMutant, isKnown, withSurvivors } from './survivors.ts';
 import { MutantThread } from './thread.ts';
@@ -41,7 +42,24 @@ const writeSurvivors = (lines: readonly string[]): void =>
 /** Default campaigns cover little of a client library, so it is mutated only if named explicitly. */
 const CLIENT = /\/client(?:\/|$)/;
 
-const BEHAVIOURS_PER_LEVEL = 60;
+/** The main module of the thread in which programs run. */
+const WORLD = 'harness/programs/world/main.ts';
+
+const HOST_SAMPLE = { count: 60, maxSteps: 10_000 };
+
+/** The code that only campaigns of programs run in full, and the folders of the tests that count for it as well. */
+const PROGRAM_CODE: Readonly<Record<string, readonly string[]>> = {
+  'impl/store': ['impl/store'],
+  'impl/resp': ['impl/resp'],
+  'impl/client': ['impl/client', 'impl/rsl/client', 'impl/sht/client'],
+  'impl/rsl/client': ['impl/rsl/client'],
+};
+
+/** The campaigns for that code. The first runs before the tests, and the slow one after them. */
+const PROGRAM_SAMPLES = [
+  { service: 'coordination', level: 'program', count: 100, maxSteps: 30_000 },
+  { service: 'store', level: 'program', count: 6, maxSteps: 10_000 },
+] as const;
 
 /** Far longer than these behaviours take, even on a busy machine. */
 const TIMEOUT_SECONDS = 300;
@@ -96,24 +114,23 @@ export async function regenerateSurvivors(
 export async function runGeneratedMutants(request: GeneratedMutantOptions): Promise<void> {
   const build = new PatchedBuild('harness/testing/mutants/generatedTrial.js');
   const path = relative(ROOT, resolve(request.path));
-  const inPath = /^(impl|protocol)\b/.test(path) ? build.filesIn(path) : [];
-  const files = inPath.filter((file) => CLIENT.test(path) || !CLIENT.test(file));
+  const [, testFolders = []] =
+    Object.entries(PROGRAM_CODE).find(([folder]) => `${path}/`.startsWith(`${folder}/`)) ?? [];
+  const inPrograms = testFolders.length > 0 && programSamples(request).length > 0;
+  const reachable = inPrograms ? new PatchedBuild('harness/cli.js') : build;
+  const inPath = /^(impl|protocol)\b/.test(path) ? reachable.filesIn(path) : [];
+  const files = inPath.filter((file) => inPrograms || CLIENT.test(path) || !CLIENT.test(file));
   if (files.length === 0) {
     throw new RangeError(
       `"${request.path}" is not a part of impl/ or protocol/ that campaigns run`,
     );
   }
-  const all: GeneratedMutant[] = [];
-  const sources = new Map<string, string>();
-  for (const file of files) {
-    const instrumented = instrument(file, readFileSync(join(ROOT, file), 'utf8'), all.length);
-    const switchModule = relative(dirname(file), 'harness/testing/mutants/activeMutant.ts');
+  const { all, sources } = instrumentAll(files);
+  if (inPrograms)
     sources.set(
-      file,
-      `import { forceCondition, isActive } from '${switchModule}'; ${instrumented.source}`,
+      WORLD,
+      `import '../../testing/mutants/activeMutant.ts'; ${readFileSync(join(ROOT, WORLD), 'utf8')}`,
     );
-    all.push(...instrumented.mutants);
-  }
   const known = readSurvivors();
 
   const isSurvivor = (mutant: GeneratedMutant, result: Result | undefined): boolean =>
@@ -127,37 +144,63 @@ export async function runGeneratedMutants(request: GeneratedMutantOptions): Prom
     return request.json ? JSON.stringify(results) : formatResults(results);
   };
 
-  await build.withSources(sources, async (main) => {
-    const behaviours = await sampleBehaviours(main, path, request);
-    const mutants = all.filter((_, index) => index % request.every === 0);
-    const createRunner = () => {
-      const thread = new MutantThread();
-      const run = async (mutant: GeneratedMutant): Promise<Result> => {
-        const isReached = behaviours.some(([, { byMutant }]) => byMutant.has(mutant.id));
-        const isTried = request.keep || !isKnown(known, mutant);
-        const refusedBy = isTried ? await tryToKill(thread, main, mutant, behaviours) : undefined;
-        const isNew = refusedBy === undefined && !isKnown(known, mutant);
-        return { ...mutant, refusedBy, isReached, complaint: isNew ? 'survives' : undefined };
+  const samples = inPrograms ? programSamples(request) : await hostSamples(path, request);
+  await build[inPrograms ? 'withProject' : 'withSources'](
+    sources,
+    async (main: URL, project?: string) => {
+      const behaviours = await measureSamples(main, samples);
+      const tests = project === undefined ? [] : await measureTests(project, testFolders);
+      const slow = behaviours.filter(([{ service }]) => service === 'store');
+      const fast = behaviours.filter((each) => !slow.includes(each));
+      const mutants = all.filter((_, index) => index % request.every === 0);
+      const createRunner = () => {
+        const thread = new MutantThread();
+        const run = async (mutant: GeneratedMutant): Promise<Result> => {
+          const isReached =
+            behaviours.some(([, { byMutant }]) => byMutant.has(mutant.id))
+            || tests.some(({ reached }) => reached.has(mutant.id));
+          const isTried = request.keep || !isKnown(known, mutant);
+          const refusedBy = isTried
+            ? ((await tryToKill(thread, main, mutant, fast))
+              ?? (await killWithTests(tests, mutant.id))
+              ?? (await tryToKill(thread, main, mutant, slow)))
+            : undefined;
+          const isNew = refusedBy === undefined && !isKnown(known, mutant);
+          return { ...mutant, refusedBy, isReached, complaint: isNew ? 'survives' : undefined };
+        };
+        return { run, close: () => thread.terminate() };
       };
-      return { run, close: () => thread.terminate() };
-    };
-    await tryAll(mutants, createRunner, print);
-  });
+      await tryAll(mutants, createRunner, print);
+    },
+  );
+}
+
+function instrumentAll(files: readonly string[]) {
+  const all: GeneratedMutant[] = [];
+  const sources = new Map<string, string>();
+  for (const file of files) {
+    const instrumented = instrument(file, readFileSync(join(ROOT, file), 'utf8'), all.length);
+    const switchModule = relative(dirname(file), 'harness/testing/mutants/activeMutant.ts');
+    sources.set(
+      file,
+      `import { forceCondition, isActive } from '${switchModule}'; ${instrumented.source}`,
+    );
+    all.push(...instrumented.mutants);
+  }
+  return { all, sources };
 }
 
 /** For each selected service and level, a sample of behaviours and the mutants that they reach. */
 type SampledBehaviours = readonly (readonly [BehaviourSample, MutantCoverage])[];
 
-async function sampleBehaviours(
-  main: URL,
+async function hostSamples(
   path: string,
   { service, level, seed }: GeneratedMutantOptions,
-): Promise<SampledBehaviours> {
+): Promise<readonly BehaviourSample[]> {
   const all = Object.keys(SYSTEMS);
   const services =
     service === '' ? all.filter((name) => path.split('/').includes(name)) : [service];
-  const thread = new MutantThread();
-  const samples: [BehaviourSample, MutantCoverage][] = [];
+  const samples: BehaviourSample[] = [];
   for (const name of services.length > 0 ? services : all) {
     const { system } = await systemNamed(name);
     for (const campaign of system.campaigns) {
@@ -166,14 +209,34 @@ async function sampleBehaviours(
       // Protocol-level campaigns run no code from `impl/`.
       if (path.startsWith('impl') && campaign.level === 'protocol') continue;
       if (level !== '' && campaign.level !== level) continue;
-      const sample = { service: name, level: campaign.level, seed, count: BEHAVIOURS_PER_LEVEL };
-      const job: GeneratedMutantJob = { sample };
-      samples.push([sample, await thread.run<MutantCoverage>(main, job, TIMEOUT_SECONDS)]);
+      samples.push({ service: name, level: campaign.level, seed, ...HOST_SAMPLE });
     }
   }
-  await thread.terminate();
   if (samples.length === 0) throw new RangeError(`nothing of ${path} runs at the level "${level}"`);
   return samples;
+}
+
+const programSamples = ({
+  service,
+  level,
+  seed,
+}: GeneratedMutantOptions): readonly BehaviourSample[] =>
+  PROGRAM_SAMPLES.filter(
+    (each) => ['', each.service].includes(service) && ['', each.level].includes(level),
+  ).map((each) => ({ ...each, seed }));
+
+async function measureSamples(
+  main: URL,
+  samples: readonly BehaviourSample[],
+): Promise<SampledBehaviours> {
+  const thread = new MutantThread();
+  const measured: [BehaviourSample, MutantCoverage][] = [];
+  for (const sample of samples) {
+    const job: GeneratedMutantJob = { sample };
+    measured.push([sample, await thread.run<MutantCoverage>(main, job, TIMEOUT_SECONDS)]);
+  }
+  await thread.terminate();
+  return measured;
 }
 
 async function tryToKill(
