@@ -36,7 +36,7 @@ function connect(version: number, limits = {}) {
 
 test.for([
   ['has no queues', 2, {}],
-  ['has no room for a waiter', 4, { waiters: 0 }],
+  ['is too full for a waiter', 4, { waiters: 0 }],
 ])('a client waits for a lock in a store that %s', async ([, version, limits]) => {
   const { lock, answerPolls } = connect(version, limits);
   const [first, second] = [await lock(), lock()];

@@ -1,6 +1,6 @@
 /** # Watches and locks of a library client. Their calls are recorded in the same way as in a real program. */
 import { setTimeout as sleep } from 'node:timers/promises';
-import { ServersOutdatedError } from '../../../../impl/client/errors.ts';
+import { ReplyUnavailableError, ServersOutdatedError } from '../../../../impl/client/errors.ts';
 import type { StoreClient } from '../../../../impl/store/client/storeClient.ts';
 import { lockCallOf, showLockRequest } from '../../../../refinement/rsl/histories/storeLocks.ts';
 import {
@@ -60,7 +60,11 @@ export class Coordination {
     const { closed } = this.#store.client;
     while (!closed.aborted) {
       try {
-        const since = await this.#store.revision();
+        // A single request may lose its reply, unlike a watch.
+        const since = await this.#store.revision().catch((error) => {
+          if (!(error instanceof ReplyUnavailableError)) throw error;
+        });
+        if (since === undefined) continue;
         this.#lastRevision = since;
         this.#log(`watches from revision ${since}`);
         for await (const { type, key, revision } of this.#store.watch({ prefix: PREFIX, since })) {
