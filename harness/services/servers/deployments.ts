@@ -1,4 +1,5 @@
 /** # Deployments of the built-in services: their commands, files, ports and clients */
+import { SESSION_CLIENTS } from './sessions/history.ts';
 
 export const OPERATIONS = [
   'get',
@@ -30,12 +31,20 @@ export const TASKS = [
 export type OperatorTask = (typeof TASKS)[number];
 
 /** How a client reaches the service. A monitor polls the `http=` port, and a stranger sends malformed input. */
-export type ClientKind = 'library' | 'relay' | 'redis' | 'shell' | 'monitor' | 'stranger';
+export type ClientKind =
+  | 'library'
+  | 'relay'
+  | 'redis'
+  | 'shell'
+  | 'monitor'
+  | 'stranger'
+  | 'session';
 
 export const CLIENTS: Readonly<Record<string, ClientKind>> = {
   ...{ library1: 'library', library2: 'library', relayed1: 'relay', relayed2: 'relay' },
   ...{ redis1: 'redis', redis2: 'redis', redis3: 'redis' },
   ...{ shell: 'shell', monitor: 'monitor', stranger: 'stranger' },
+  ...Object.fromEntries(SESSION_CLIENTS.map((name) => [name, 'session'])),
 };
 
 export const OPERATOR = 'operator';

@@ -26,6 +26,7 @@ import {
   serverNames,
 } from './deployments.ts';
 import { type ScheduledCall, scheduledCall } from './scheduledCall.ts';
+import { sessionSetup } from './sessions/actions.ts';
 import { lastCalls, randomTimedCalls } from './timeScenario.ts';
 
 const setup = z.strictObject({
@@ -43,6 +44,10 @@ const setup = z.strictObject({
   cutsPower: z.boolean().optional(),
   /** True if there is no fault, so that pauses are bounded. */
   calm: z.boolean().optional(),
+  /** Further server options, which the operator puts into a file. */
+  tuning: z.array(z.string()).optional(),
+  /** Present if the clients are those of `sessionScenario.ts`. */
+  sessions: sessionSetup.optional(),
 });
 
 export const scenario = z.strictObject({
@@ -68,7 +73,7 @@ const EPISODE_INTERVALS_MS = [10_000, 40_000, 60_000, 90_000];
 
 /** The mean time between two calls of a client. It is long for the shell, where each command starts a process. */
 const MEAN_GAP_MS: Readonly<Record<ClientKind, number>> = {
-  ...{ library: 1_500, relay: 1_500, redis: 1_500 },
+  ...{ library: 1_500, relay: 1_500, redis: 1_500, session: 1_500 },
   ...{ shell: 15_000, monitor: 5_000, stranger: 3_000 },
 };
 

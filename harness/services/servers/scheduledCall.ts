@@ -1,11 +1,14 @@
 /** A client's call or an operator's task in a scenario of servers. Times are in milliseconds. */
 import { z } from 'zod';
 import { COORDINATION, OPERATIONS, TASKS } from './deployments.ts';
+import { sessionAction } from './sessions/actions.ts';
 
 export const scheduledCall = z.strictObject({
   client: z.string(),
   at: z.number().min(0).max(1e9),
-  op: z.enum([...OPERATIONS, ...COORDINATION, ...TASKS, 'probe']),
+  op: z.enum([...OPERATIONS, ...COORDINATION, ...TASKS, 'probe', 'session']),
+  /** What a `session` call does. */
+  action: sessionAction.optional(),
   key: z.string().max(100).optional(),
   /** Makes the value that it writes unique. */
   id: z.int().min(0),

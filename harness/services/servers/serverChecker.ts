@@ -9,6 +9,7 @@
 import { existsSync, realpathSync } from 'node:fs';
 import { join } from 'node:path';
 import { showCount } from '../../../impl/commandLine/counts.ts';
+import { HistoryViolation } from '../../../refinement/framework/linearizability.ts';
 import { LivenessViolation } from '../../../refinement/framework/violation.ts';
 import type { ClientCall } from '../../programs/history.ts';
 import { type CheckSummary, ProgramChecker } from '../../programs/programChecker.ts';
@@ -43,6 +44,9 @@ import { histories } from './histories.ts';
 import { CALM_FROM_MS, pauseBound } from './pauseCheck.ts';
 import type { ServerScenario } from './scenario.ts';
 import type { ScriptRequest } from './scripts/script.ts';
+import type { SessionSetup } from './sessions/actions.ts';
+import { checkSessions } from './sessions/check.ts';
+import { SessionFault, sessionHistoryOf } from './sessions/history.ts';
 import { clockRates } from './timeScenario.ts';
 
 /**
@@ -134,6 +138,8 @@ export class ServerChecker extends ProgramChecker {
     if (output.hadNoEffect) this.calls.delete(name);
     // These may fail without a fault: a lock aborts its own requests, and its client times out waiting.
     if (op === 'message' || op === 'lock') return;
+    // A server disconnects a subscriber that is removed or would miss a change.
+    if (op === 'redis') return;
     // The operator checks that the new request types are served after an upgrade.
     if (isNew && this.#scenario.setup.earlier) return;
     if (pending && this.#timeOf(pending) > this.#disruptedUntil + RECOVERY_MS)
@@ -272,6 +278,7 @@ export class ServerChecker extends ProgramChecker {
       const before = this.#historyStats ?? { calls: 0, undecided: 0 };
       this.#historyStats = { calls: before.calls + count, undecided: before.undecided + undecided };
     }
+    if (this.#scenario.setup.sessions) this.#checkSessions(this.#scenario.setup.sessions);
     if (!this.#scenario.setup.data) return;
     // The operator's tasks during faults are possible causes of invalid data.
     this.causes = [...this.calls.values()]
@@ -283,6 +290,23 @@ export class ServerChecker extends ProgramChecker {
       evidence,
       JSON.parse(Buffer.from(bytes.subarray(start, end)).toString()) as ServiceDirectory,
     );
+  }
+
+  #checkSessions({ login }: SessionSetup): void {
+    const { limits = {} } = this.#scenario.setup;
+    const history = { login, limits, ...sessionHistoryOf(this.steps, [...this.calls.values()]) };
+    try {
+      const isDecided = checkSessions(history, (goal) => this.#goals.evaluate(`judge ${goal}`));
+      this.#historyStats = { calls: history.calls.length, undecided: Number(!isDecided) };
+    } catch (error) {
+      if (!(error instanceof SessionFault)) throw error;
+      this.causes = error.steps;
+      throw new HistoryViolation(
+        this.locationOf(error.steps[0] ?? 0),
+        { failed: error.message },
+        error.detail.map((line) => `    ${line}`),
+      );
+    }
   }
 
   summary(): CheckSummary {

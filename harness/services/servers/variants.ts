@@ -11,6 +11,8 @@ import {
   type ServerScenarioOptions,
 } from './scenario.ts';
 import type { ScheduledCall } from './scheduledCall.ts';
+import { randomTuning } from './serverOptions.ts';
+import { canHaveSessions, randomSessionScenario } from './sessionScenario.ts';
 
 /** Lengths on both sides of the small limits. */
 const VALUE_BYTES = [100, 200, 201, 600, 601, 1_000, 3_000];
@@ -39,7 +41,8 @@ export function randomVariant(
   options: ServerScenarioOptions,
 ): ServerScenario {
   const { kinds, duration, earlier } = options;
-  const base = randomScenario(random, served, options);
+  const hasSessions = canHaveSessions(served, options) && random.happens(0.4);
+  const base = (hasSessions ? randomSessionScenario : randomScenario)(random, served, options);
   if (plannedTasks(served, options).length > 0 && random.happens(0.15))
     return randomCalmScenario(random, served, options);
   const isSmall = random.happens(0.7);
@@ -53,13 +56,22 @@ export function randomVariant(
     const count = Math.ceil((until - from) / (isOnlyAimed ? 750 : 2_000));
     faults.push(...randomAimedFaults(random, served, base, { kinds, from, until, count }));
   }
-  const limits = isSmall ? randomLimits(random, limitsOf(served, earlier)) : {};
+  const limits = isSmall ? { ...randomLimits(random, limitsOf(served, earlier)) } : {};
+  // The model of sessions has no budget.
+  if (hasSessions) delete limits['storeBytes'];
+  const tuning = earlier === undefined && random.happens(0.3) && randomTuning(random, served);
   return {
     ...{ ...base, faults },
-    calls: isSmall
-      ? withBurst(random, served, base).map((call) => withLongValue(random, call, limits))
-      : base.calls,
-    setup: { ...base.setup, limits, cutsPower: kinds.includes('powerCut') },
+    calls:
+      isSmall && !hasSessions
+        ? withBurst(random, served, base).map((call) => withLongValue(random, call, limits))
+        : base.calls,
+    setup: {
+      ...base.setup,
+      limits,
+      cutsPower: kinds.includes('powerCut'),
+      ...(tuning && { tuning }),
+    },
   };
 }
 

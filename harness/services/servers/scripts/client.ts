@@ -1,25 +1,25 @@
 /** # The client script: performs the scheduled calls of one client, through the interface of its kind */
-import { readFileSync } from 'node:fs';
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { Shell } from '../../../programs/world/shell.ts';
 import {
   CLIENTS,
   type ClientKind,
   type ClientOperation,
-  DIRECTORY_FILE,
   KEYS,
   PREFIX,
   SERVICES,
-  type ServiceDirectory,
   serviceFile,
 } from '../deployments.ts';
 import type { ScheduledCall } from '../scheduledCall.ts';
 import type { Coordination } from './coordination.ts';
 import type { ScriptConnection } from './library.ts';
 import {
+  awaitDeployment,
   checkExitCode,
   commandOf,
+  directory,
   httpGet,
+  isLate,
   NotExecutedError,
   pick,
   recordCall,
@@ -29,9 +29,6 @@ import {
   sleepUntil,
 } from './script.ts';
 
-/** A call is skipped if the client is this far behind schedule. */
-const MAX_CALL_DELAY_MS = 2_000;
-
 /** Without faults, a key expires within this delay, plus the latency of the packets that ticks need. */
 const [MAX_EXPIRY_DELAY_MS, TICK_PACKETS] = [100, 6];
 
@@ -39,17 +36,13 @@ const [MAX_EXPIRY_DELAY_MS, TICK_PACKETS] = [100, 6];
 const MAX_AWAITED_TTL_MS = 1_000;
 
 export async function main(script: ScriptConfig, shell: Shell): Promise<void> {
-  await new Promise((done) => {
-    process.once('SIGHUP', done);
-    setTimeout(done, script.healsAt);
-  });
+  await awaitDeployment(script);
   const client = new ScriptedClient(script, shell, CLIENTS[shell.name] ?? 'library');
   process.on('SIGHUP', () => client.readDirectory());
   let pending: Promise<unknown> = Promise.resolve();
   for (const call of script.calls) {
     if (!call.together) await Promise.all([pending, sleepUntil(call.at)]);
-    const isLate = performance.now() > call.at + MAX_CALL_DELAY_MS && call.at < script.healsAt;
-    if (!isLate) pending = Promise.all([pending, client.perform(call)]);
+    if (!isLate(call.at, script)) pending = Promise.all([pending, client.perform(call)]);
   }
   await pending;
   await Promise.all(client.background);
@@ -234,5 +227,3 @@ export class ScriptedClient {
 
 /** The exit code of a `get` that finds no value. */
 const NO_VALUE = 4;
-
-const directory = (): ServiceDirectory => JSON.parse(readFileSync(DIRECTORY_FILE, 'utf8'));

@@ -4,8 +4,10 @@
  * The files match those of `create-certs`, but use client keys, which are shorter and faster to load. The spare server
  * gets a key too: `rsl-admin replace` reuses an existing one.
  */
+
+import { generateKeyPairSync, X509Certificate } from 'node:crypto';
 import { writeFileSync } from 'node:fs';
-import { createClientCredentials } from '../../../../impl/identity/certificate.ts';
+import { createClientCredentials, selfSign } from '../../../../impl/identity/certificate.ts';
 import { privateFileText, serviceFileText } from '../../../../impl/identity/identityText.ts';
 import {
   type DeployedServiceName,
@@ -16,13 +18,16 @@ import {
   serviceFile,
 } from '../deployments.ts';
 import type { ServerSetup } from '../scenario.ts';
+import { RESP_FILES, USERS } from '../sessions/history.ts';
 
 export interface KeysScript {
   readonly served: ServiceDeployment;
   readonly setup: Pick<ServerSetup, 'servers' | 'tls'>;
+  readonly hasUsers?: boolean;
+  readonly hasRespTls?: boolean;
 }
 
-export async function main({ served, setup }: KeysScript): Promise<void> {
+export async function main({ served, setup, hasUsers, hasRespTls }: KeysScript): Promise<void> {
   for (const service of Object.keys(SERVICES) as DeployedServiceName[]) {
     const createIdentity = async (host: string) => {
       const friendlyName = `${service}.${served.type}.${host}`;
@@ -36,7 +41,14 @@ export async function main({ served, setup }: KeysScript): Promise<void> {
       ...{ friendlyName: service, serviceType: served.type, useSsl: setup.tls },
       servers: servers.slice(0, -1),
       ...(served.tasks.length > 0 && { administrators: [await createIdentity('admin1')] }),
+      ...(hasUsers
+        && service === 'Main' && { clients: await Promise.all(USERS.map(createIdentity)) }),
     });
     writeFileSync(serviceFile(served, service), text);
   }
+  if (!hasRespTls) return;
+  const keys = generateKeyPairSync('rsa', { modulusLength: 2048 });
+  const certificate = selfSign('resp', keys, new Date(0), new Date(2 * Date.now()));
+  writeFileSync(RESP_FILES.cert, new X509Certificate(certificate).toString());
+  writeFileSync(RESP_FILES.key, keys.privateKey.export({ type: 'pkcs8', format: 'pem' }));
 }

@@ -1,14 +1,22 @@
 /** # Types and helpers for the client and operator scripts, which run in the simulated world */
 
 import { randomInt } from 'node:crypto';
+import { readFileSync } from 'node:fs';
 import { get } from 'node:http';
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { ProgramResult } from '../../../programs/world/core/simProgram.ts';
 import type { Shell } from '../../../programs/world/shell.ts';
 import { HOME, type ProgramCommand } from '../../../programs/worldMessages.ts';
-import type { ClientOperation, DeployedServiceName, ServiceDeployment } from '../deployments.ts';
+import {
+  type ClientOperation,
+  type DeployedServiceName,
+  DIRECTORY_FILE,
+  type ServiceDeployment,
+  type ServiceDirectory,
+} from '../deployments.ts';
 import type { ServerSetup } from '../scenario.ts';
 import type { ScheduledCall } from '../scheduledCall.ts';
+import type { SessionEvent } from '../sessions/history.ts';
 
 export interface ScriptConfig {
   readonly served: ServiceDeployment;
@@ -88,6 +96,24 @@ const isBug = (error: unknown): boolean =>
 export const sleepUntil = (time: number): Promise<void> =>
   sleep(Math.max(0, time - performance.now()));
 
+/** A call is skipped if the client is this far behind schedule. */
+const MAX_CALL_DELAY_MS = 2_000;
+
+export const isLate = (at: number, { healsAt }: ScriptConfig): boolean =>
+  performance.now() > at + MAX_CALL_DELAY_MS && at < healsAt;
+
+/** Waits for the operator's first signal. */
+export const awaitDeployment = ({ healsAt }: ScriptConfig): Promise<unknown> =>
+  new Promise((done) => {
+    process.once('SIGHUP', done);
+    setTimeout(done, healsAt);
+  });
+
+export const directory = (): ServiceDirectory => JSON.parse(readFileSync(DIRECTORY_FILE, 'utf8'));
+
+export const observe = (shell: Shell, value: SessionEvent): void =>
+  shell.addOutput({ type: 'observed', name: value.type, value });
+
 const MAX_SHOWN_LENGTH = 24;
 const abbreviate = (value: unknown): string => {
   const text = Array.isArray(value) ? value.join(' ') : String(value ?? 'nothing');
@@ -104,6 +130,7 @@ export async function recordCall(
   words: readonly unknown[],
   request: ScriptRequest | { readonly op: string },
   execute: () => Promise<unknown>,
+  formatReply = abbreviate,
 ): Promise<boolean> {
   const [call, text] = [++callCount, words.filter(Boolean).map(abbreviate).join(' ')];
   shell.addOutput({ type: 'call', call, value: request, text });
@@ -112,7 +139,7 @@ export async function recordCall(
     const result =
       (value === undefined && request.op !== 'get') || request.op === 'message'
         ? 'is done'
-        : `returns ${abbreviate(value)}`;
+        : `returns ${formatReply(value)}`;
     shell.addOutput({ type: 'reply', call, value, text: `${text} ${result}` });
     return true;
   } catch (error) {

@@ -1,0 +1,116 @@
+/** # A user with several Redis connections. It records every command, reply and notification. */
+import type { Shell } from '../../../programs/world/shell.ts';
+import { SERVICES } from '../deployments.ts';
+import type { RedisAction, SessionAction } from '../sessions/actions.ts';
+import { format, isError, LAST_KEY, type Reply, TRANSIENT } from '../sessions/history.ts';
+import { RespClient, type RespReply } from './respClient.ts';
+import { directory, observe, recordCall, type ScriptConfig } from './script.ts';
+
+const LAST_CHANNEL = `__keyspace@0__:${LAST_KEY}`;
+
+interface Connection {
+  readonly name: string;
+  readonly server: string;
+  readonly client: RespClient;
+  isLoggedIn: boolean;
+  hasCaughtUp: boolean;
+}
+
+export class RedisUser {
+  readonly #script: ScriptConfig;
+  readonly #shell: Shell;
+  readonly #connections = new Map<number, Connection>();
+  #connectionCount = 0;
+  #latest: RedisAction | undefined;
+
+  constructor(script: ScriptConfig, shell: Shell) {
+    [this.#script, this.#shell] = [script, shell];
+  }
+
+  /** Returns the reply to the last command, if there is one. */
+  async perform(action: SessionAction): Promise<Reply | undefined> {
+    if (action.type !== 'redis') throw new TypeError('a Redis client has no library');
+    this.#latest = action;
+    const connection = await this.#connected(action);
+    if (connection === undefined) return undefined;
+    if (!connection.isLoggedIn) {
+      const reply = await this.#send(connection, action.login);
+      if (!connection.isLoggedIn) return reply;
+    }
+    const replies = [];
+    for (const words of action.commands) {
+      replies.push(this.#send(connection, words));
+      if (!action.isPipelined) await replies.at(-1);
+    }
+    return (await Promise.all(replies)).at(-1);
+  }
+
+  async probe(action: SessionAction): Promise<void> {
+    await this.#require(action, 1, ['DBSIZE']);
+  }
+
+  /** Throws until the subscriber is notified of a new write. It gives up if it is disconnected or may not write. */
+  async catchUp(): Promise<void> {
+    const [subscriber, action] = [this.#connections.get(0), this.#latest];
+    if (!action || !subscriber || subscriber.client.isLost || subscriber.hasCaughtUp) return;
+    if (isError(await this.#require(action, 0, ['SUBSCRIBE', LAST_CHANNEL]))) return;
+    if (isError(await this.#require(action, 1, ['INCR', LAST_KEY]))) return;
+    throw new Error('the subscriber lags');
+  }
+
+  close(): void {
+    for (const { client } of this.#connections.values()) client.close();
+  }
+
+  async #require(action: SessionAction, slot: number, words: string[]): Promise<Reply> {
+    const reply = await this.perform({ ...(action as RedisAction), slot, commands: [words] });
+    if (reply === undefined || (isError(reply) && TRANSIENT.test(reply.error)))
+      throw new Error('no reply');
+    return reply;
+  }
+
+  async #connected({ slot, server: index }: RedisAction): Promise<Connection | undefined> {
+    const old = this.#connections.get(slot);
+    if (old?.client.isLost === false) return old;
+    old?.client.close();
+    const [{ resp }, tls] = [directory(), this.#script.setup.sessions?.respTls];
+    for (const offset of resp.keys()) {
+      const server = resp[(index + offset) % resp.length] ?? '';
+      const client = await RespClient.connect(server, SERVICES.Main.resp, tls).catch(() => {});
+      if (!client) continue;
+      const name = `${this.#shell.name}#${++this.#connectionCount}`;
+      const connection = { name, server, client, isLoggedIn: false, hasCaughtUp: false };
+      client.onMessage = (words) => {
+        connection.hasCaughtUp ||= words[1] === LAST_CHANNEL;
+        observe(this.#shell, { type: 'message', connection: name, words });
+      };
+      this.#connections.set(slot, connection);
+      return connection;
+    }
+    return undefined;
+  }
+
+  /** All pages of a scan are one call. */
+  async #send(connection: Connection, words: readonly string[]): Promise<Reply | undefined> {
+    const [{ name, server, client }, [command]] = [connection, words];
+    if (client.isLost) return undefined;
+    let reply: Reply | undefined;
+    const execute = async (): Promise<Reply> => {
+      reply = toReply(
+        await (command === 'SCAN' ? client.scan(words.slice(2)) : client.send(words)),
+      );
+      return reply;
+    };
+    const request = { op: 'redis', connection: name, words, now: Date.now() };
+    await recordCall(this.#shell, [...words, 'on', name, 'at', server], request, execute, format);
+    if (words.includes('AUTH') && !isError(reply)) connection.isLoggedIn = true;
+    if (command === 'RESET') connection.isLoggedIn = false;
+    if (command === 'QUIT') client.close();
+    return reply;
+  }
+}
+
+export function toReply(reply: RespReply): Reply {
+  if (reply instanceof Error) return { error: reply.message };
+  return Array.isArray(reply) ? reply.map(toReply) : (reply ?? null);
+}

@@ -1,0 +1,136 @@
+/**
+ * # A minimal Redis client
+ *
+ * Redis libraries resend a command whose reply was lost, which may execute it twice. This client never resends, so any
+ * duplicate execution is the server's fault. Like a pooled connection, it stays open until its next use.
+ */
+import { once } from 'node:events';
+import { connect, type Socket } from 'node:net';
+import { connect as connectTls } from 'node:tls';
+import { NotExecutedError, UnexpectedError } from './script.ts';
+
+export type RespReply = string | number | undefined | Error | RespReply[];
+
+const KEEP_ALIVE_MS = 5_000;
+
+interface PendingCommand {
+  readonly words: readonly string[];
+  /** A command about subscriptions has one reply for each name. */
+  readonly confirmations: RespReply[];
+  resolve(reply: RespReply): void;
+  reject(error: Error): void;
+}
+
+export class RespClient {
+  onMessage = (words: readonly string[]): void => {
+    throw new UnexpectedError(`a message arrived without a subscription: ${words}`);
+  };
+  readonly #socket: Socket;
+  readonly #pending: PendingCommand[] = [];
+  readonly #channels = new Set<RespReply>();
+  readonly #patterns = new Set<RespReply>();
+
+  /** The certificate of a simulated server is self-signed. */
+  static async connect(host: string, port: number, tls = false): Promise<RespClient> {
+    const options = { host, port, allowHalfOpen: !tls, rejectUnauthorized: false };
+    const socket: Socket = tls ? connectTls(options) : connect(options);
+    socket.setKeepAlive(true, KEEP_ALIVE_MS).setEncoding('latin1');
+    await once(socket, tls ? 'secureConnect' : 'connect');
+    return new RespClient(socket);
+  }
+
+  private constructor(socket: Socket) {
+    this.#socket = socket;
+    let unread = '';
+    socket.on('data', (text: string) => {
+      unread += text;
+      for (let next = parse(unread, 0); next !== undefined; next = parse(unread, 0)) {
+        unread = unread.slice(next.end);
+        this.#receive(next.reply);
+      }
+    });
+    socket.on('error', () => {});
+    for (const event of ['end', 'close']) {
+      socket.on(event, () => {
+        for (const { reject } of this.#pending.splice(0))
+          reject(new Error('the connection is lost'));
+      });
+    }
+  }
+
+  get isLost(): boolean {
+    return !this.#socket.readable;
+  }
+
+  close(): void {
+    this.#socket.destroy();
+  }
+
+  /** Returns the reply, even if it is an error. Rejects if the connection is lost. */
+  async send(words: readonly string[]): Promise<RespReply> {
+    if (this.isLost) throw new NotExecutedError('the connection was already closed');
+    this.#socket.write(
+      `*${words.length}\r\n${words.map((word) => `$${word.length}\r\n${word}\r\n`).join('')}`,
+    );
+    return new Promise((resolve, reject) =>
+      this.#pending.push({ words, confirmations: [], resolve, reject }),
+    );
+  }
+
+  /** Returns the keys of all pages, or the first reply that is not a page. */
+  async scan(options: readonly string[]): Promise<RespReply> {
+    const keys: string[] = [];
+    let cursor = '0';
+    do {
+      const page = await this.send(['SCAN', cursor, ...options]);
+      if (!Array.isArray(page)) return page;
+      cursor = `${page[0]}`;
+      keys.push(...(page[1] as string[]));
+    } while (cursor !== '0');
+    return keys;
+  }
+
+  #receive(reply: RespReply): void {
+    const [[command], [kind = '', name]] = [this.#pending, Array.isArray(reply) ? reply : []];
+    if (kind === 'message' || kind === 'pmessage') this.onMessage(reply as string[]);
+    else if (command === undefined)
+      throw new UnexpectedError(`a reply arrived with no command pending: ${reply}`);
+    else if (`${kind}`.endsWith('subscribe')) {
+      const names = `${kind}`.startsWith('p') ? this.#patterns : this.#channels;
+      names[`${kind}`.includes('un') ? 'delete' : 'add'](name);
+      const [count, wanted] = [command.confirmations.push(reply), command.words.length - 1];
+      if (wanted > 0 ? count === wanted : names.size === 0)
+        this.#pending.shift()?.resolve(command.confirmations);
+    } else {
+      if (reply === 'RESET') for (const names of [this.#channels, this.#patterns]) names.clear();
+      this.#pending.shift()?.resolve(reply);
+    }
+  }
+}
+
+/** Parses the RESP reply at `start`. Returns `undefined` if it is incomplete. A map becomes a flat array. */
+function parse(text: string, start: number): { reply: RespReply; end: number } | undefined {
+  let end = text.indexOf('\r\n', start) + 2;
+  if (end === 1) return undefined;
+  const [type, line] = [text[start], text.slice(start + 1, end - 2)];
+  const count = Number(line);
+  if (type === '+' || type === ':') return { reply: type === '+' ? line : count, end };
+  if (type === '-')
+    return { reply: new (/not (?:be )?executed/.test(line) ? NotExecutedError : Error)(line), end };
+  if (type === '_') return { reply: undefined, end };
+  if (!/[$*%>]/.test(type ?? ''))
+    throw new UnexpectedError(`${type}${line} is not a valid RESP reply`);
+  if (count < 0) return { reply: undefined, end };
+  if (type === '$')
+    return text.length < end + count + 2
+      ? undefined
+      : { reply: text.slice(end, end + count), end: end + count + 2 };
+  const reply: RespReply[] = [];
+  while (reply.length < (type === '%' ? 2 * count : count)) {
+    const next = parse(text, end);
+    if (next === undefined) return undefined;
+    reply.push(next.reply);
+    ({ end } = next);
+  }
+  return { reply, end };
+}

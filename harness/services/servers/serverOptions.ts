@@ -1,0 +1,48 @@
+/** # The options with which the operator starts servers. `limits.ts` has those that lower a budget. */
+import { RECORDS } from '../../programs/worldMessages.ts';
+import type { Random } from '../../simulation/random.ts';
+import {
+  type DeployedServiceName,
+  dataFolder,
+  SERVICES,
+  type ServiceDeployment,
+} from './deployments.ts';
+import type { ServerSetup } from './scenario.ts';
+import { RESP_FILES, SERVER_PASSWORD } from './sessions/history.ts';
+
+export const CONFIG_FILE = 'server.conf';
+
+/** No check depends on these options. `|` separates the values of one. */
+const COMMON = ['verbose=true', 'log=text|json', 'startwait=2h'];
+const REPLICA = [
+  ...['profile=true', 'progress=true', 'safeguard=false', 'cachedreplies=512'],
+  ...['batchdelay=1|5', 'viewtimeout=700', 'heartbeat=50', 'retry=50'],
+];
+const TUNING: Readonly<Record<string, readonly string[]>> = {
+  IronLock: ['retry=100|400'],
+  IronRSLKV: REPLICA,
+  IronRSLStore: REPLICA,
+  IronSHT: [
+    ...['profile=true', 'valuebytes=500000', 'orders=16', 'ranges=1000'],
+    ...['unacked=256', 'unackedbytes=4M', 'resend=300', 'resent=8', 'storebytes=32M'],
+  ],
+};
+
+export const randomTuning = (random: Random, { type }: ServiceDeployment): string[] =>
+  [...COMMON, ...(TUNING[type] ?? [])]
+    .filter(() => random.happens(0.3))
+    .map((option) => option.replace(/(?<==).*/, (values) => random.pick(values.split('|'))));
+
+/** The options that every start of a server has. `setup.tuning` is the content of `CONFIG_FILE`. */
+export const localOptions = (
+  { data, trace, tuning, sessions }: ServerSetup,
+  service: DeployedServiceName,
+  ports: readonly ('resp' | 'http')[],
+): readonly string[] => [
+  ...(data ? [`data=${dataFolder(service)}`] : []),
+  ...ports.map((option) => `${option}=0.0.0.0:${SERVICES[service][option]}`),
+  ...(trace && service === 'Main' ? [`trace=${RECORDS}/trace`] : []),
+  ...(tuning ? [`config=${CONFIG_FILE}`, 'addr=0.0.0.0', `port=${SERVICES[service].port}`] : []),
+  ...(sessions?.login === 'password' ? [`resppassword=${SERVER_PASSWORD}`] : []),
+  ...(sessions?.respTls ? [`respcert=${RESP_FILES.cert}`, `respkey=${RESP_FILES.key}`] : []),
+];

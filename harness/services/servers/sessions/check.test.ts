@@ -1,0 +1,103 @@
+import { readdirSync, readFileSync } from 'node:fs';
+import { expect, test } from 'vitest';
+import { checkSessions } from './check.ts';
+import { DENIED } from './history.ts';
+
+const library = (client, action, reply) => ({ client, request: { op: 'library', action }, reply });
+const redis = (text, reply) => ({
+  ...{ client: 'bob2', reply },
+  request: { op: 'redis', connection: 'c', words: text.split(' '), now: 0 },
+});
+const writing = (call, ...keys) => ({ ...call, keys });
+const set = (key, value = '1') => writing(library('admin', { type: 'set', key, value }, null), key);
+const grant = (prefix, access) =>
+  library('admin', { type: 'grant', name: 'bob', prefix, access }, null);
+const get = (key, reply) => library('bob1', { type: 'get', key }, reply);
+const slow = (call) => ({ ...call, length: 25 });
+
+const CHANNEL = '__keyevent@0__:set';
+const SUBSCRIBE = redis(`SUBSCRIBE ${CHANNEL}`, [['subscribe', CHANNEL, 1]]);
+const told = (key) => ({ type: 'message', connection: 'c', words: ['message', CHANNEL, key] });
+const WATCH = { type: 'watching', client: 'bob1', watch: 'w', prefix: '', since: 0 };
+const sees = (revision, key, value = '1') => ({
+  type: 'change',
+  watch: 'w',
+  change: { revision, type: 'set', key, value },
+});
+const MULTI = [redis('MULTI', 'OK'), redis('INCR b', 'QUEUED')];
+
+/** Checks calls and events that start one after the other. */
+function verdictOf(items) {
+  const history = { login: 'users', limits: {}, calls: [], events: [] };
+  const login = [
+    library('admin', { type: 'setPassword', name: 'bob', password: 'p' }, null),
+    redis('AUTH bob p', 'OK'),
+  ];
+  let revision = 0;
+  for (const [index, { keys = [], length = 5, ...item }] of [...login, ...items].entries()) {
+    const step = 10 * index;
+    if (item.request)
+      history.calls.push({
+        ...item,
+        startStep: step,
+        ...(item.reply !== undefined && { endStep: step + length }),
+      });
+    else history.events.push({ ...item, step });
+    for (const key of keys)
+      history.events.push({
+        type: 'executed',
+        step: step + 1,
+        change: { revision: ++revision, type: 'set', key },
+      });
+  }
+  try {
+    return checkSessions(history, () => {}) ? 'allowed' : 'undecided';
+  } catch (error) {
+    return error.message;
+  }
+}
+
+const [ALLOWED, LEAK, DENIAL] = [/^allowed$/, /without the right/, /denied nothing/];
+
+// biome-ignore format: a table
+test.for([
+  ['a read after a revocation', LEAK, [grant('a', 'none'), get('a/s', null)]],
+  ['a read during a revocation', ALLOWED, [slow(grant('a', 'none')), get('a', null), get('a', DENIED)]],
+  ['a right that comes back', /get takes effect/, [slow(grant('a', 'none')), get('a', DENIED), get('a', null)]],
+  ['a denial despite a longer prefix', DENIAL, [grant('a', 'none'), grant('a/', 'read'), get('a/s', DENIED)]],
+  ['a listing over a hidden prefix', LEAK, [grant('a/s', 'none'), redis('KEYS a*', [])]],
+  ['a listing that ends before one', DENIAL, [grant('b', 'none'), redis('KEYS a*', DENIED)]],
+  ['a listing without a key', /a listing/, [set('a'), set('b'), redis('KEYS *', ['b'])]],
+  ['a denied write with an effect', /get takes effect/, [grant('a', 'read'), writing(redis('SET a 1', DENIED), 'a'), get('a', '1')]],
+  ['a login with a wrong password', /AUTH/, [redis('AUTH bob q', 'OK')]],
+  ['a user that manages users', /only an administrator/, [{ ...grant('', 'write'), client: 'bob1' }]],
+  ['an unanswered write that happens late', ALLOWED, [writing(redis('INCR a'), 'a'), get('a', null), get('a', '1')]],
+  ['an unanswered write that happens twice', /get takes effect/, [writing(redis('INCR a'), 'a', 'a'), get('a', '2')]],
+  ['EXEC that fails after a change', ALLOWED, [redis('WATCH a', 'OK'), set('a'), ...MULTI, redis('EXEC', null)]],
+  ['EXEC that ignores a change', /^EXEC/, [redis('WATCH a', 'OK'), set('a'), ...MULTI, writing(redis('EXEC', [1]), 'b')]],
+  ['EXEC that fails without a change', /^EXEC/, [redis('WATCH a', 'OK'), set('a/s'), ...MULTI, redis('EXEC', null)]],
+  ['EXEC that reveals a hidden change', LEAK, [grant('a', 'none'), redis('WATCH a', 'OK'), set('a'), ...MULTI, redis('EXEC', null)]],
+  ['half of a transaction', /get takes effect/, [...MULTI, redis('INCR b', 'QUEUED'), slow(writing(redis('EXEC', [1, 2]), 'b', 'b')), get('b', '1')]],
+  ['notifications of readable keys', ALLOWED, [SUBSCRIBE, set('a'), told('a'), grant('a', 'none'), set('a'), set('b'), told('b')]],
+  ['a lost notification', /misses no/, [SUBSCRIBE, set('a'), set('b'), told('b')]],
+  ['a repeated notification', /twice/, [SUBSCRIBE, set('a'), told('a'), told('a')]],
+  ['a notification without a change', /told only/, [SUBSCRIBE, told('a'), set('a')]],
+  ['a notification of a hidden key', LEAK, [SUBSCRIBE, grant('a', 'none'), set('a'), told('a')]],
+  ['a watch that ends with its right', ALLOWED, [WATCH, set('a'), grant('b', 'none'), sees(1, 'a'), { type: 'denied', watch: 'w' }]],
+  ['a watch that outlives its right', LEAK, [WATCH, grant('a', 'none'), set('a'), sees(1, 'a')]],
+  ['a watch that is denied', DENIAL, [WATCH, { type: 'denied', watch: 'w' }]],
+  ['a watch that skips a change', /each change/, [WATCH, set('a'), set('b'), sees(2, 'b')]],
+  ['a watch with a wrong value', /set takes effect/, [WATCH, set('a'), sees(1, 'a', '2')]],
+])('%s: %s', ([, verdict, items]) => {
+  expect(verdictOf(items)).toMatch(verdict);
+});
+
+test('the checks share no code with the servers or their specification', () => {
+  const sources = readdirSync(import.meta.dirname).filter((file) => !file.includes('.test.'));
+  const sharing = sources.filter((file) =>
+    /from '[./]+(?:impl|spec|refinement)\//.test(
+      readFileSync(`${import.meta.dirname}/${file}`, 'utf8'),
+    ),
+  );
+  expect(sharing).toEqual([]);
+});

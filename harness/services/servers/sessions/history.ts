@@ -1,0 +1,113 @@
+/** # The history of a session scenario. Times are step numbers. */
+import type { ClientCall } from '../../../programs/history.ts';
+import type { ProgramStep } from '../../../programs/worldMessages.ts';
+import type { LibraryAction, SessionSetup } from './actions.ts';
+
+export const USERS = ['alice', 'bob', 'carol'];
+export const ADMIN = 'admin';
+
+/** Clients are named after their users. Those numbered 1 use the library, and those numbered 2 send Redis commands. */
+export const SESSION_CLIENTS = [ADMIN, ...USERS.flatMap((user) => [`${user}1`, `${user}2`])];
+export const userOf = (client: string): string => client.replace(/\d$/, '');
+export const isRedisClient = (client: string): boolean => client.endsWith('2');
+
+export const SERVER_PASSWORD = 'sesame';
+export const RESP_FILES = { cert: 'resp.crt', key: 'resp.key' };
+
+/** Rights apply to these prefixes. `b` is also the first key after the prefix `a`. */
+export const PREFIXES = ['', 'a', 'a/', 'a/s', 'b', 'b/n'];
+export const SESSION_KEYS = ['a', 'a/n', 'a/s', 'a/s1', 'b', 'b/n'];
+
+/** At the end, a subscriber waits for a notification of this key. Every user may write it. */
+export const LAST_KEY = 'last';
+
+export type Reply = string | number | boolean | null | ErrorReply | readonly Reply[];
+export interface ErrorReply {
+  readonly error: string;
+}
+
+export const isError = (reply: unknown): reply is ErrorReply => Object(reply).error !== undefined;
+
+/** Library clients record a denial with the error code of Redis. */
+export const DENIED = { error: 'NOPERM' };
+export const isDenied = (reply: unknown): boolean =>
+  isError(reply) && reply.error.startsWith(DENIED.error);
+
+/** A fault may cause these Redis errors. They say whether the command was executed. */
+export const TRANSIENT = /^LOADING|^ERR .*(?:executed|was not sent)/;
+export const NOT_EXECUTED = /^LOADING|not (?:be )?executed|was not sent/;
+
+/** All servers reject the key of a library client. */
+export const REJECTED = { error: 'rejected' };
+
+export interface RedisRequest {
+  readonly op: 'redis';
+  readonly connection: string;
+  readonly words: readonly string[];
+  /** The client's wall clock. */
+  readonly now: number;
+}
+
+export interface LibraryRequest {
+  readonly op: 'library';
+  readonly action: LibraryAction;
+}
+
+export interface Change {
+  readonly revision: number;
+  readonly type: 'set' | 'deleted' | 'expired';
+  readonly key: string;
+  /** `null` if a watcher was told that the value is too long, and absent if no watcher has seen it. */
+  readonly value?: string | null | undefined;
+}
+
+/** What programs observe outside calls. */
+export type SessionEvent =
+  | { readonly type: 'executed'; readonly change: Change }
+  | { readonly type: 'message'; readonly connection: string; readonly words: readonly string[] }
+  | ({ readonly watch: string } & (
+      | { readonly type: 'watching'; readonly prefix: string; readonly since: number }
+      | { readonly type: 'change'; readonly change: Change }
+      | { readonly type: 'denied' | 'forgotten' }
+    ));
+
+export interface SessionHistory {
+  readonly login: SessionSetup['login'];
+  readonly limits: Readonly<Record<string, number>>;
+  readonly calls: readonly ClientCall<RedisRequest | LibraryRequest>[];
+  readonly events: readonly (SessionEvent & { readonly client: string; readonly step: number })[];
+}
+
+export const sessionHistoryOf = (
+  steps: readonly ProgramStep[],
+  calls: readonly ClientCall[],
+): Pick<SessionHistory, 'calls' | 'events'> => ({
+  calls: (calls as SessionHistory['calls']).filter(
+    ({ request: { op } }) => op === 'redis' || op === 'library',
+  ),
+  events: steps.flatMap(({ program: client, output }, step) =>
+    output.flatMap((each) =>
+      each.type === 'observed' ? { ...(each.value as SessionEvent), client, step } : [],
+    ),
+  ),
+});
+
+/** A property that a history violates. */
+export class SessionFault extends Error {
+  readonly steps: readonly number[];
+  readonly detail: readonly string[];
+
+  /** `steps` are the step of the violation, and then its causes. */
+  constructor(clause: string, steps: readonly (number | undefined)[], detail: readonly string[]) {
+    super(clause);
+    this.steps = steps.filter((step) => step !== undefined);
+    this.detail = detail;
+  }
+}
+
+/** Formats a request or a reply on one line, and shortens the padding of long values. */
+export const format = (value: unknown): string =>
+  `${JSON.stringify(value, (_, each) => (each instanceof RegExp ? `${each}` : each))}`.replace(
+    /\.{4,}/g,
+    '…',
+  );

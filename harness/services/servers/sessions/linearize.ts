@@ -1,0 +1,162 @@
+/**
+ * # The search for one order of all calls
+ *
+ * Rights and transactions join all keys into one partition, which is too large for a blind search. So the replicas
+ * report the key of each revision, and the search tries only orders that make these changes. A wrong report cannot hide
+ * a violation: the model computes every reply by itself.
+ */
+import { type Change, DENIED, format, isError, SessionFault } from './history.ts';
+import { type Atom, Execution, matches, type State, TOLERANCE_MS } from './model.ts';
+import { INITIAL_ACCOUNTS, objectionTo } from './rights.ts';
+
+const MAX_NODES = 30_000;
+
+interface Node {
+  readonly state: State;
+  /** The atoms that have not taken effect, in the order of their calls. */
+  readonly rest: readonly Atom[];
+}
+
+const endOf = ({ reply, call }: Atom): number =>
+  reply === undefined ? Number.POSITIVE_INFINITY : (call.endStep ?? 0);
+
+/** The order within a connection. Pipelined reads may overtake each other when one is sent again. */
+const precedes = (earlier: Atom, later: Atom): boolean =>
+  earlier.call !== later.call
+  && earlier.reply !== undefined
+  && (endOf(earlier) <= later.call.startStep
+    || [earlier, later].some(({ needs }) => needs?.writes !== undefined))
+  // A login does not wait for earlier commands.
+  && (later.needs !== undefined || endOf(earlier) <= later.call.startStep);
+
+/** The atoms that may take effect next, the most urgent first. */
+function enabledIn({ rest }: Node): readonly Atom[] {
+  const [enabled, started]: [Atom[], Record<string, Atom[]>] = [[], {}];
+  let deadline = Number.POSITIVE_INFINITY;
+  for (const atom of rest) {
+    if (atom.call.startStep > deadline) break;
+    deadline = Math.min(deadline, endOf(atom));
+    const earlier = started[atom.connection] ?? [];
+    if (!earlier.some((other) => precedes(other, atom))) enabled.push(atom);
+    earlier.push(atom);
+    started[atom.connection] = earlier;
+  }
+  return enabled.sort((a, b) => endOf(a) - endOf(b) || 0);
+}
+
+/** Executes an atom once for each sequence of choices. */
+function outcomesOf(atom: Atom, state: State): readonly Outcome[] {
+  if (atom.needs && objectionTo(state.accounts, atom.user, atom.needs))
+    return [{ reply: DENIED, state, changes: [] }];
+  const [outcomes, sequences]: [Outcome[], boolean[][]] = [[], [[]]];
+  for (const choices of sequences) {
+    let count = 0;
+    const store = new Execution(state, () => {
+      if (count === choices.length) {
+        sequences.push([...choices, true]);
+        choices.push(false);
+      }
+      return choices[count++] === true;
+    });
+    outcomes.push({ reply: atom.run(store), state: store.state, changes: store.changes });
+  }
+  return outcomes;
+}
+
+type Outcome = Pick<Execution, 'state' | 'changes'> & { readonly reply: ReturnType<Atom['run']> };
+
+export class Linearizer {
+  readonly #log: readonly Change[];
+  readonly #maxValueBytes: number;
+
+  /** Changes omit values that are longer than `maxValueBytes`. */
+  constructor(log: readonly Change[], maxValueBytes = Number.POSITIVE_INFINITY) {
+    [this.#log, this.#maxValueBytes] = [log, maxValueBytes];
+  }
+
+  /** Throws a {@link SessionFault} if there is no order. Returns false if the search is too long. */
+  check(all: readonly Atom[]): boolean {
+    const rest = all.filter(
+      ({ reply, needs, user }) =>
+        reply !== undefined || (needs ? needs.writes?.length : user === undefined),
+    );
+    const numbers = new Map(rest.map((atom, index) => [atom, index]));
+    const state = { revision: 0, entries: {}, accounts: INITIAL_ACCOUNTS, watches: {} };
+    const [stack, seen] = [[{ state, rest }] as Node[], new Set<string>()];
+    let furthest: { node: Node; atom: Atom } | undefined;
+    for (let top = stack.pop(); top !== undefined; top = stack.pop()) {
+      const node = this.#afterReads(top);
+      const enabled = enabledIn(node);
+      const [atom] = enabled;
+      if (atom?.reply === undefined) return true;
+      const { revision, entries, watches } = node.state;
+      const key = JSON.stringify([
+        ...[revision, Object.entries(entries).sort(), Object.entries(watches).sort()],
+        ...[node.rest.length, enabled.map((each) => numbers.get(each))],
+      ]);
+      if (seen.has(key)) continue;
+      if (seen.add(key).size > MAX_NODES) return false;
+      if (!furthest || endOf(atom) > endOf(furthest.atom)) furthest = { node, atom };
+      const next = enabled.flatMap((each) =>
+        this.#statesAfter(each, node.state)
+          .filter((after) => each.reply !== undefined || after !== node.state)
+          .map((after) => ({ state: after, rest: node.rest.filter((other) => other !== each) })),
+      );
+      stack.push(...[...next, ...this.#afterExpiry(node)].reverse());
+    }
+    throw furthest && this.#faultOf(furthest.atom, furthest.node);
+  }
+
+  #statesAfter(atom: Atom, state: State): readonly State[] {
+    return outcomesOf(atom, state)
+      .filter(({ reply }) => atom.reply === undefined || matches(reply, atom.reply))
+      .filter(({ changes }) => changes.every((change) => this.#isLogged(change)))
+      .map((outcome) => outcome.state);
+  }
+
+  #isLogged({ revision, type, key, value }: Change): boolean {
+    const logged = this.#log[revision - 1];
+    const told = value && value.length > this.#maxValueBytes ? null : value;
+    return logged?.type === type && logged.key === key && [undefined, told].includes(logged.value);
+  }
+
+  /** An atom that changes no state can take effect as soon as its reply is right, without losing an order. */
+  #afterReads({ state, rest }: Node): Node {
+    const reads = enabledIn({ state, rest }).filter(
+      (atom) =>
+        atom.reply !== undefined
+        && (!atom.needs?.writes?.length || isError(atom.reply))
+        && this.#statesAfter(atom, state).includes(state),
+    );
+    if (reads.length === 0) return { state, rest };
+    return this.#afterReads({ state, rest: rest.filter((atom) => !reads.includes(atom)) });
+  }
+
+  #afterExpiry({ state, rest }: Node): readonly Node[] {
+    const [next, store] = [this.#log[state.revision], new Execution(state, () => false)];
+    if (next?.type !== 'expired' || store.ttl(next.key) > TOLERANCE_MS) return [];
+    store.delete(next.key, next.type);
+    return [{ state: store.state, rest }];
+  }
+
+  #faultOf(atom: Atom, node: Node): SessionFault {
+    const [{ call }, { state }] = [atom, node];
+    const [{ reply, changes = [] } = {}] = outcomesOf(atom, state);
+    const show = (list: readonly Change[]): string =>
+      format(list.map(({ type, key, value }) => `${type} ${key} ${value ?? ''}`.trim()));
+    const logged = this.#log.slice(state.revision, state.revision + changes.length + 1);
+    const others = enabledIn(node).filter((each) => each !== atom && each.needs?.writes?.length);
+    return new SessionFault(
+      atom.clause,
+      [call.endStep, call.startStep],
+      [
+        `call      ${atom.text}`,
+        `actual    ${format(atom.reply)}`,
+        `expected  ${format(reply)}, with the changes ${show(changes)}`,
+        `state     ${format(state.entries).replaceAll(',"ttl":null', '')} at revision ${state.revision}`,
+        `next      the replicas made the changes ${show(logged)}`,
+        ...others.slice(0, 4).map((each) => `pending   ${each.call.client}: ${each.text}`),
+      ],
+    );
+  }
+}

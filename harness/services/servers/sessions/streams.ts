@@ -1,0 +1,172 @@
+/**
+ * # Checks of watches and subscriptions
+ *
+ * Both must deliver the store's changes once and in order. Rights apply at some time between a change and its
+ * delivery. The clients themselves check that the end of a stream is not lost: they wait for it.
+ */
+import { type Change, format, SessionFault, type SessionHistory } from './history.ts';
+import { matchesGlob, type RedisSession, type Subscription } from './redisSession.ts';
+import { type Accounts, formatRights, objectionTo, type Timeline } from './rights.ts';
+
+/** The changes by revision − 1, each with the step at which a replica first executed that revision. */
+export type ChangeLog = (Change & { readonly step: number })[];
+
+export interface StreamContext {
+  readonly history: SessionHistory;
+  readonly log: ChangeLog;
+  readonly accounts: Timeline<Accounts>;
+  reach(goal: StreamGoal): void;
+}
+
+export const STREAM_GOALS = [
+  'a watch ends because a right is revoked',
+  'a subscriber is not told of a key that it may not read',
+  'a subscriber is told that a key has expired',
+] as const;
+type StreamGoal = (typeof STREAM_GOALS)[number];
+
+export const NO_LEAK = 'a user neither reads nor writes a key without the right';
+export const NO_WRONG_DENIAL = 'a user is denied nothing that its rights allow';
+
+type Event = SessionHistory['events'][number];
+
+/** Checks the watch that an event starts, and adds the values that it saw to the log. */
+export function checkWatch(
+  { history, log, accounts, reach }: StreamContext,
+  start: Event & { readonly type: 'watching' },
+  user: string | undefined,
+): void {
+  const { prefix, watch } = start;
+  let { since, step: latestStep } = start;
+  for (const event of history.events.filter((each) => 'watch' in each && each.watch === watch)) {
+    const next = log.slice(since).find(({ key }) => key.startsWith(prefix));
+    const from = event.type === 'change' ? Math.min(next?.step ?? 0, event.step) : start.step;
+    const versions = accounts.during(from, event.step);
+    const objections = versions.map((each) => objectionTo(each, user, { range: { prefix } }));
+    const fault = (clause: string, ...detail: readonly string[]) =>
+      new SessionFault(
+        clause,
+        [event.step, latestStep],
+        [`watch     of "${prefix}", after revision ${since}`, ...detail],
+      );
+    if (event.type === 'forgotten' && !('changesBytes' in history.limits))
+      throw fault('a watch goes on while the store has its changes');
+    if (event.type === 'denied' && !objections.some(Boolean))
+      throw fault(NO_WRONG_DENIAL, formatRights(versions, user));
+    if (event.type === 'denied' && since > start.since) reach(STREAM_GOALS[0]);
+    if (event.type !== 'change') continue;
+    const { revision, type, key, value } = event.change;
+    const actual = `actual    ${format(event.change)}`;
+    if (objections.every(Boolean)) throw fault(NO_LEAK, actual, `but       ${objections[0]}`);
+    const isNext = next?.revision === revision && next.type === type && next.key === key;
+    if (!isNext || ![undefined, value].includes(next.value))
+      throw fault(
+        'a watcher gets each change of its keys once, and in order',
+        actual,
+        `expected  ${format(next ?? 'no change')}`,
+      );
+    log[revision - 1] = { ...next, value };
+    [since, latestStep] = [revision, event.step];
+  }
+}
+
+interface Notification {
+  readonly text: string;
+  readonly change: ChangeLog[number];
+  readonly subscription: Subscription;
+}
+
+/** The highest revision that a client had read before a step. */
+const revisionBefore = ({ calls }: SessionHistory, step: number): number =>
+  calls.reduce((max, { request, reply, endStep = step }) => {
+    const isStatus = request.op === 'library' && request.action.type === 'status';
+    return isStatus && endStep < step && typeof reply === 'number' ? Math.max(max, reply) : max;
+  }, 0);
+
+/** All notifications that a connection may get, in order. */
+function notificationsFor({ history, log }: StreamContext, session: RedisSession): Notification[] {
+  const subscriptions = session.subscriptions
+    .map((each) => [each, revisionBefore(history, each.start.startStep)] as const)
+    .sort(([a], [b]) => Number(a.isPattern) - Number(b.isPattern));
+  return log.flatMap((change) => {
+    const event = change.type === 'deleted' ? 'del' : change.type;
+    return [
+      [`__keyspace@0__:${change.key}`, event],
+      [`__keyevent@0__:${event}`, change.key],
+    ].flatMap(([channel = '', payload]) =>
+      subscriptions.flatMap(([subscription, since]) => {
+        const { name, isPattern } = subscription;
+        const text = `${isPattern ? `pmessage ${name}` : 'message'} ${channel} ${payload}`;
+        const isMatch = change.revision > since && matchesGlob(name, channel);
+        return isMatch ? [{ text, change, subscription }] : [];
+      }),
+    );
+  });
+}
+
+/** Messages have no revisions, so this keeps all positions among the notifications that the subscriber may be at. */
+export function checkSubscriber(
+  context: StreamContext,
+  connection: string,
+  session: RedisSession,
+): void {
+  const all = notificationsFor(context, session);
+  let positions = [0];
+  for (const event of context.history.events) {
+    if (event.type !== 'message' || event.connection !== connection) continue;
+    const [{ step }, text] = [event, event.words.join(' ')];
+    const objectionsTo = ({ change }: Notification) =>
+      session.user
+        .during(change.step, step)
+        // A connection has no subscription before its first login.
+        .filter((user) => user !== undefined || context.history.login !== 'users')
+        .flatMap((user) =>
+          context.accounts
+            .during(change.step, step)
+            .map((accounts) => objectionTo(accounts, user, { reads: [change.key] })),
+        );
+    const isSubscribed = ({ change, subscription: { start, end } }: Notification): boolean =>
+      change.step > (start.endStep ?? 0) && (end === undefined || end.startStep > step);
+    const isDue = (each: Notification) => isSubscribed(each) && !objectionsTo(each).some(Boolean);
+    const fits = ({ subscription: { start, end }, ...each }: Notification): boolean =>
+      each.text === text
+      && Math.max(each.change.step, start.endStep ?? 0) <= step
+      && step <= (end?.endStep ?? step);
+    const next: number[] = [];
+    let [isReachable, missed, hidden]: [boolean, Notification?, Notification?] = [false];
+    for (const [index, each] of all.entries()) {
+      isReachable ||= positions.includes(index);
+      if (!isReachable || each.change.step > step) continue;
+      const isHidden = objectionsTo(each).every(Boolean);
+      if (isHidden && isSubscribed(each)) context.reach(STREAM_GOALS[1]);
+      if (fits(each) && isHidden) hidden = each;
+      else if (fits(each)) next.push(index + 1);
+      if (isDue(each)) [isReachable, missed] = [false, each];
+    }
+    if (text.includes('expired')) context.reach(STREAM_GOALS[2]);
+    if (next.length === 0) {
+      const actual = `actual    ${text}`;
+      if (hidden)
+        throw new SessionFault(
+          NO_LEAK,
+          [step, hidden.change.step],
+          [actual, `but       ${objectionsTo(hidden)[0]}`],
+        );
+      const expected = missed && `${missed.text}, for revision ${missed.change.revision}`;
+      throw new SessionFault(
+        clauseFor(all.findLastIndex(fits), Math.max(...positions)),
+        [step, missed?.change.step],
+        [actual, `expected  ${expected ?? 'no message'}`],
+      );
+    }
+    positions = next;
+  }
+}
+
+/** `index` is that of the last notification that is like the unexpected message. */
+function clauseFor(index: number, position: number): string {
+  if (index < 0) return 'a subscriber is told only of changes that it has subscribed to';
+  return index < position
+    ? 'a subscriber gets no notification twice, or after a later one'
+    : 'a subscriber misses no notification, and gets each once and in order';
+}
