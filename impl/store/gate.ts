@@ -77,7 +77,7 @@ export class StoreGate implements Gate {
   /** A server whose user list may be stale treats any key as a user's. */
   #roleOfKey(key: EndPoint): Role | undefined {
     if (this.#administrators.has(key)) return 'administrator';
-    if (this.#transport.service.servers.some(({ endPoint }) => endPoint === key)) return 'server';
+    if (this.#isServerKey(key)) return 'server';
     return this.#currentStore()?.users.byKey.has(key) === false ? undefined : { user: key };
   }
 
@@ -107,7 +107,13 @@ export class StoreGate implements Gate {
 
   #roleOf(client: EndPoint): Role | undefined {
     if (!this.#hasUsers) return 'anonymous';
-    return this.#administrators.has(client) ? 'administrator' : this.#roles.get(client);
+    const role = this.#administrators.has(client) ? 'administrator' : this.#roles.get(client);
+    // The clients of a new server may have connected before this server knew that member.
+    return typeof role === 'object' && this.#isServerKey(role.user) ? 'server' : role;
+  }
+
+  #isServerKey(key: EndPoint): boolean {
+    return this.#transport.service.servers.some(({ endPoint }) => endPoint === key);
   }
 
   noteRelayed(message: Uint8Array): void {

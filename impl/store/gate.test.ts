@@ -1,0 +1,26 @@
+import { expect, test } from 'vitest';
+import { encodeRequest } from '../apps/storeMessages.ts';
+import { createClientCredentials } from '../identity/certificate.ts';
+import { createProof } from '../identity/proof.ts';
+import { requestMessage } from '../rsl/client/messages.ts';
+import { StoreGate } from './gate.ts';
+
+test('a client of a new server gets its role when a lagging server learns of that member', async () => {
+  const server = await createClientCredentials(new Date());
+  const service = { friendlyName: 'My', serviceType: 'IronRSLStore', servers: [], clients: [] };
+  const transport = { service };
+  const gate = new StoreGate(
+    transport,
+    () => undefined,
+    {},
+    () => {},
+  );
+  const proof = await createProof(server, 'client', service);
+  expect(gate.objectionTo('client', { proof })).toBeUndefined();
+  const messages = [
+    requestMessage(encodeRequest({ type: 'as', user: 'bob', request: { type: 'status' } })),
+  ];
+  expect(gate.pass('client', messages, false)).not.toEqual(messages);
+  transport.service = { ...service, servers: [server] };
+  expect(gate.pass('client', messages, false)).toEqual(messages);
+});
