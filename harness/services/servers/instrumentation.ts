@@ -35,6 +35,13 @@ function editsOf([name, limit]: readonly [string, Limit]): readonly SourceEdit[]
 
 export const EDITS: readonly SourceEdit[] = [
   ...Object.entries(LIMITS).flatMap(editsOf),
+  // A full outbox waits for 'drain', which a socket emits only above its own high-water mark.
+  edit(
+    'client/serverLink',
+    literal('writer.write(messages);'),
+    `$& const { socket } = this.#connection ?? {}; if (${PROBES}.limits.highWaterMark && socket?.writable) `
+      + `socket.write('', () => socket.emit('drain'));`,
+  ),
   probe('framework/hostRunner', 'if (action', "mark('takes ' + action)"),
   probe('rsl/pollFrames', 'writeUInt32BE(id', "mark('writes a poll frame')"),
   probe('storage/durableStore', 'new SnapshotWriter(this.#disk', "mark('begins a snapshot')"),
