@@ -45,5 +45,7 @@ export const EDITS: readonly SourceEdit[] = [
   probe('framework/hostRunner', 'if (action', "mark('takes ' + action)"),
   probe('rsl/pollFrames', 'writeUInt32BE(id', "mark('writes a poll frame')"),
   probe('storage/durableStore', 'new SnapshotWriter(this.#disk', "mark('begins a snapshot')"),
+  // The search for longer primes takes seconds.
+  edit('identity/certificate', 'keyBits = 4096', 'keyBits = 2048'),
   edit('rsl/executor', literal('app.handleRequest('), `${PROBES}.execute(r.service, app, `),
 ];

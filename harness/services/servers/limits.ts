@@ -231,6 +231,14 @@ export function randomLimits(random: Random, limits: typeof LIMITS): SmallLimits
   );
 }
 
+/** True if a tick may have to queue, or expires only some of the due keys. */
+export const mayDelayExpiry = (small: SmallLimits = {}): boolean =>
+  Object.keys(small).some((name) => !(name in STORAGE));
+
+/** True if a reply may be lost without a fault. */
+export const mayLoseReplies = (small: SmallLimits = {}): boolean =>
+  ['cachedBytes', 'outboxBytes', 'clientOutboxBytes'].some((name) => name in small);
+
 export const isOption = ({ constant }: Limit): boolean => constant.endsWith('=');
 
 export const limitOptions = (small: SmallLimits = {}): readonly string[] =>

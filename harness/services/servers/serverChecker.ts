@@ -41,6 +41,7 @@ import {
 import { ExpiryCheck } from './expiryCheck.ts';
 import { goalsOf } from './goals.ts';
 import { histories } from './histories.ts';
+import { mayDelayExpiry, mayLoseReplies } from './limits.ts';
 import { CALM_FROM_MS, pauseBound } from './pauseCheck.ts';
 import type { ServerScenario } from './scenario.ts';
 import type { ScriptRequest } from './scripts/script.ts';
@@ -142,6 +143,7 @@ export class ServerChecker extends ProgramChecker {
     if (op === 'redis') return;
     // The operator checks that the new request types are served after an upgrade.
     if (isNew && this.#scenario.setup.earlier) return;
+    if (mayLoseReplies(this.#scenario.setup.limits)) return;
     if (pending && this.#timeOf(pending) > this.#disruptedUntil + RECOVERY_MS)
       throw this.#livenessViolation('a call succeeds while nothing is wrong', pending, output.text);
   }
@@ -166,7 +168,7 @@ export class ServerChecker extends ProgramChecker {
     const calls = this.calls as ReadonlyMap<string, ClientCall<ScriptRequest>>;
     const isInTime = this.#expiry.isInTime(read, calls, (call) => this.#timeOf(call));
     if (isInTime) this.#goals.evaluate('judge sees that a key is gone in time');
-    if (isInTime !== false) return;
+    if (isInTime !== false || mayDelayExpiry(this.#scenario.setup.limits)) return;
     throw this.#livenessViolation(
       'a key is gone within 100 ms of its time while nothing is wrong',
       read,
