@@ -1,32 +1,56 @@
 /**
- * # Long polls
+ * # Long polls and streams
  *
  * A poll is a read of changes that a server answers from its local state, as soon as there is a change. It shares the
  * connection with the replica's messages. A poll and its reply are one frame each:
  *
  *     magic (8 bytes), the client's poll id (4), a request or a reply of the store
+ *
+ * A *stream* saves the client's next polls. Its frames have other magic bytes. In a poll they allow a stream, and in a
+ * reply they mean that the server holds the next poll already: from the reply's revision, with the next id. So a client
+ * that misses a reply accepts no later one.
  */
 
 /** How long a server holds a poll while there is no change. */
 export const POLL_MS = 2_000;
 
-const MAGIC = Buffer.from('Watching');
-const HEADER_BYTES = MAGIC.length + 4;
+/** The maximum number of replies in a stream. The client reserves as many ids. */
+export const STREAM_LENGTH = 16;
 
-export function pollFrame(id: number, message: Uint8Array): Uint8Array {
+/** Servers that know this version of the store's requests also serve streams. */
+export const STREAM_VERSION = 4;
+
+const [POLL_MAGIC, STREAM_MAGIC] = [Buffer.from('Watching'), Buffer.from('WatchOn.')];
+const HEADER_BYTES = POLL_MAGIC.length + 4;
+
+export interface PollFrame {
+  readonly id: number;
+  readonly message: Buffer;
+  readonly isStream: boolean;
+}
+
+export function pollFrame(id: number, message: Uint8Array, isStream = false): Uint8Array {
   const frame = Buffer.allocUnsafe(HEADER_BYTES + message.length);
-  frame.set(MAGIC);
-  frame.writeUInt32BE(id, MAGIC.length);
+  frame.set(isStream ? STREAM_MAGIC : POLL_MAGIC);
+  frame.writeUInt32BE(id >>> 0, POLL_MAGIC.length);
   frame.set(message, HEADER_BYTES);
   return frame;
 }
 
 /** Parses a poll frame. Returns `undefined` for a replica message, which never starts with the magic bytes. */
-export function readPoll(
-  frame: Uint8Array,
-): { readonly id: number; readonly message: Buffer } | undefined {
-  if (frame[0] !== MAGIC[0] || frame.length < HEADER_BYTES) return undefined;
+export function readPoll(frame: Uint8Array): PollFrame | undefined {
+  const isStream = startsWith(frame, STREAM_MAGIC);
+  if (frame.length < HEADER_BYTES || !(isStream || startsWith(frame, POLL_MAGIC))) return undefined;
   const bytes = Buffer.from(frame.buffer, frame.byteOffset, frame.length);
-  if (MAGIC.compare(bytes, 0, MAGIC.length) !== 0) return undefined;
-  return { id: bytes.readUInt32BE(MAGIC.length), message: bytes.subarray(HEADER_BYTES) };
+  return {
+    id: bytes.readUInt32BE(POLL_MAGIC.length),
+    message: bytes.subarray(HEADER_BYTES),
+    isStream,
+  };
+}
+
+function startsWith(frame: Uint8Array, magic: Uint8Array): boolean {
+  for (let index = 0; index < magic.length; index++)
+    if (frame[index] !== magic[index]) return false;
+  return true;
 }

@@ -96,7 +96,7 @@ export class StoreGate implements Gate {
       const poll = readPoll(message);
       if (poll !== undefined) {
         const user = typeof role === 'object' ? role.user : undefined;
-        this.#watchers.add(client, poll.id, poll.message, user);
+        this.#watchers.add(client, poll.id, poll.message, user, poll.isStream);
         continue;
       }
       this.noteRelayed(message);

@@ -2,8 +2,8 @@
  * # Watchers
  *
  * A server holds a poll until its store has a matching change, or the poll times out. It then sends the store's reply
- * to that read. A watcher polls again only after its reader has consumed the changes, so nothing accumulates for a slow
- * reader.
+ * to that read. If the poll allows a stream and the reply is short, the server holds the next poll at once. After a
+ * stream, a watcher polls again only when its reader has consumed the changes, so little accumulates for a slow reader.
  *
  * A waiter for a lock polls for its turn. A change of the lock's key wakes it only if it has left the queue.
  *
@@ -22,7 +22,7 @@ import {
 } from '../apps/storeMessages.ts';
 import { Fifo } from '../framework/fifo.ts';
 import type { Transport } from '../network/transport.ts';
-import { POLL_MS, pollFrame } from '../rsl/pollFrames.ts';
+import { POLL_MS, pollFrame, STREAM_LENGTH } from '../rsl/pollFrames.ts';
 
 const LIMITS = {
   /** Maximum number of held polls. */
@@ -32,6 +32,8 @@ const LIMITS = {
   bytes: 1_024,
   /** Budget for polls over these limits, which are queued only to skip forgotten changes. */
   excessBytes: 16 * 1024 * 1024,
+  /** A longer reply ends a stream. */
+  streamedBytes: 1_024,
   /** How long to answer polls before yielding to the replica. */
   turnMs: 2,
 };
@@ -44,7 +46,9 @@ const NO_CHANGES = encodeReply({ type: 'changed', revision: 0, changes: [] });
 
 interface Poll {
   readonly client: EndPoint;
-  readonly id: number;
+  id: number;
+  /** The id of the stream's last reply; equal to `id` for a single poll. */
+  readonly lastId: number;
   /** The key of the user whose rights apply. */
   readonly user: ByteString | undefined;
   readonly prefix: ByteString;
@@ -56,7 +60,7 @@ interface Poll {
   readonly excessBytes: number;
   /** Advances past revisions that have no change with the prefix. */
   since: number;
-  readonly deadline: number;
+  deadline: number;
 }
 
 type Network = Pick<Transport, 'send' | 'flush' | 'hasCapacityFor'>;
@@ -81,7 +85,13 @@ export class Watchers {
   }
 
   /** `user` is the key of the client's user. Without one, the poll may name any user. */
-  add(client: EndPoint, id: number, message: Uint8Array, user: ByteString | undefined): void {
+  add(
+    client: EndPoint,
+    id: number,
+    message: Uint8Array,
+    user: ByteString | undefined,
+    isStream = false,
+  ): void {
     const count = this.#counts.get(client) ?? 0;
     const mayWait =
       message.length <= LIMITS.bytes && count < LIMITS.perClient && this.#count < LIMITS.total;
@@ -96,7 +106,8 @@ export class Watchers {
       this.#count++;
       this.#excessBytes += excessBytes;
       const deadline = mayWait ? performance.now() + POLL_MS : 0;
-      this.#due.push({ client, id, ...watched, excessBytes, deadline });
+      const lastId = isStream && mayWait ? id + STREAM_LENGTH - 1 : id;
+      this.#due.push({ client, id, lastId, ...watched, excessBytes, deadline });
     }
     this.#answerSoon();
   }
@@ -182,21 +193,36 @@ export class Watchers {
     const startedAt = performance.now();
     const replies = new Map<string, Uint8Array>();
     for (let poll = this.#due.shift(); poll !== undefined; poll = this.#due.shift()) {
-      const { client, id, deadline, prefix, since } = poll;
+      const { client, deadline, prefix, since } = poll;
       poll.since = this.#store()?.changes.skipForgotten(prefix, since) ?? since;
       // A client that does not read its answers gets no more.
       const reply = this.#network.hasCapacityFor(client) ? this.#replyTo(poll, replies) : undefined;
       // Report a skip immediately, because the next server that the client polls may not know the forgotten keys.
       const mayWait = startedAt < deadline && poll.since === since;
-      if (mayWait && reply !== undefined && isUnchanged(poll, reply)) this.#park(poll);
-      else {
-        if (reply !== undefined) this.#network.send(client, pollFrame(id, reply));
-        this.#release(poll);
-      }
+      if (reply === undefined) this.#release(poll);
+      else if (mayWait && isUnchanged(poll, reply)) this.#park(poll);
+      else this.#send(poll, reply, startedAt);
       if (performance.now() - startedAt >= LIMITS.turnMs) break;
     }
     this.#network.flush();
     if (this.#due.length > 0) this.#answerSoon();
+  }
+
+  /** A stream continues only after a short reply that has changes, up to the latest one. */
+  #send(poll: Poll, bytes: Uint8Array, now: number): void {
+    const mayContinue = poll.id < poll.lastId && bytes.length <= LIMITS.streamedBytes;
+    const reply = mayContinue ? decodeReply(bytes) : undefined;
+    const continues =
+      reply?.type === 'changed'
+      && reply.changes.length > 0
+      && reply.revision === this.#seenRevision;
+    this.#network.send(poll.client, pollFrame(poll.id, bytes, continues));
+    if (continues) {
+      poll.id++;
+      poll.since = reply.revision;
+      poll.deadline = now + POLL_MS;
+      this.#park(poll);
+    } else this.#release(poll);
   }
 
   /** `replies` caches the store's replies for its current state. */

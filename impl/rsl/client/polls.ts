@@ -10,11 +10,16 @@ import { type Abortable, AbortListeners } from '../../client/abortListeners.ts';
 import type { ServerConnections } from '../../client/network.ts';
 import { Alarm } from '../../client/retry.ts';
 import type { Timers } from '../../framework/timers.ts';
-import { POLL_MS, pollFrame, readPoll } from '../pollFrames.ts';
+import { POLL_MS, type PollFrame, pollFrame, readPoll, STREAM_LENGTH } from '../pollFrames.ts';
+
+/** The next reply and, if the server continues, the rest of the stream. `undefined` on timeout or abort. */
+export type PollStream = Promise<
+  { readonly message: Uint8Array; readonly next: PollStream | undefined } | undefined
+>;
 
 interface PendingPoll extends Abortable {
   readonly server: number;
-  settle(reply?: Uint8Array): void;
+  settle(frame?: PollFrame): void;
 }
 
 export class Polls {
@@ -22,7 +27,7 @@ export class Polls {
   readonly #timers: Timers;
   readonly #aborts = new AbortListeners();
   readonly #pending = new Map<number, PendingPoll>();
-  /** Requests that have yet to be sent, by poll id. */
+  /** Frames that have yet to be sent, by poll id. */
   readonly #unsent = new Map<number, Uint8Array>();
   readonly #alarm: Alarm;
   #lastId = 0;
@@ -35,28 +40,43 @@ export class Polls {
 
   /** Returns the reply, or `undefined` on timeout or abort. */
   send(server: number, request: Uint8Array, signal?: AbortSignal): Promise<Uint8Array | undefined> {
-    this.#lastId = (this.#lastId + 1) >>> 0;
+    return this.stream(server, request, signal).then((reply) => reply?.message);
+  }
+
+  /** With `shouldFollow`, allows the server a stream, and follows it as long as that function returns true. */
+  stream(
+    server: number,
+    request: Uint8Array,
+    signal?: AbortSignal,
+    shouldFollow?: () => boolean,
+  ): PollStream {
+    this.#lastId = (this.#lastId + STREAM_LENGTH) >>> 0;
     const id = this.#lastId;
-    return new Promise((resolve) => {
-      const settle = (reply?: Uint8Array): void => {
-        cancel();
-        this.#pending.delete(id);
-        if (signal) this.#aborts.remove(signal, pending);
-        resolve(reply);
-      };
-      const pending = { server, settle, abort: () => settle() };
-      const cancel = this.#timers.after(2 * POLL_MS, pending.abort);
-      this.#pending.set(id, pending);
-      if (signal) this.#aborts.add(signal, pending);
-      this.#unsent.set(id, request);
-      this.#alarm.set(this.#timers.now());
-    });
+    this.#unsent.set(id, pollFrame(id, request, shouldFollow !== undefined));
+    this.#alarm.set(this.#timers.now());
+    const expect = (index: number): PollStream =>
+      new Promise((resolve) => {
+        const settle = (frame?: PollFrame): void => {
+          cancel();
+          this.#pending.delete(id + index);
+          const continues = frame?.isStream && index + 1 < STREAM_LENGTH && shouldFollow?.();
+          const next = continues ? expect(index + 1) : undefined;
+          if (signal) this.#aborts.remove(signal, pending);
+          // Copy, because the frame is a view of a larger receive buffer.
+          resolve(frame && { message: Buffer.from(frame.message), next });
+        };
+        const pending = { server, settle, abort: () => settle() };
+        const cancel = this.#timers.after(2 * POLL_MS, pending.abort);
+        this.#pending.set(id + index, pending);
+        if (signal) this.#aborts.add(signal, pending);
+      });
+    return expect(0);
   }
 
   #flush(): void {
-    for (const [id, request] of this.#unsent) {
+    for (const [id, frame] of this.#unsent) {
       const poll = this.#pending.get(id);
-      if (poll !== undefined) this.#network.send(poll.server, pollFrame(id, request));
+      if (poll !== undefined) this.#network.send(poll.server, frame);
     }
     this.#unsent.clear();
   }
@@ -64,8 +84,7 @@ export class Polls {
   /** Consumes the frame and returns true if it is a reply to a poll. */
   handleFrame(frame: Uint8Array): boolean {
     const poll = readPoll(frame);
-    // Copy, because the frame is a view of a larger receive buffer.
-    if (poll !== undefined) this.#pending.get(poll.id)?.settle(Buffer.from(poll.message));
+    if (poll !== undefined) this.#pending.get(poll.id)?.settle(poll);
     return poll !== undefined;
   }
 

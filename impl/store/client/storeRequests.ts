@@ -25,6 +25,7 @@ import {
   UnexpectedReplyError,
 } from '../../client/errors.ts';
 import type { RslClient, SubmitOptions } from '../../rsl/client/client.ts';
+import type { PollStream } from '../../rsl/client/polls.ts';
 
 /**
  * The store could not execute an operation.
@@ -126,6 +127,10 @@ export class StoreRequests {
   async poll(request: UserRequest, signal?: AbortSignal): Promise<StoreReply | undefined> {
     const reply = await this.client.poll(encodeRequest(this.#withUser(request)), signal);
     return reply && decodeReply(reply);
+  }
+
+  stream(request: UserRequest, signal?: AbortSignal): PollStream {
+    return this.client.stream(encodeRequest(this.#withUser(request)), signal);
   }
 
   async ready(options?: SubmitOptions): Promise<void> {

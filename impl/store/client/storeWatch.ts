@@ -2,20 +2,22 @@
  * # Watching a store
  *
  * A watcher repeatedly reads the changes after its revision; see `spec/apps/storeChanges.ts`. Normally it long-polls
- * one server, which answers when there is a change. If a poll fails, the watcher falls back to an ordinary read, which
- * also finds the leader.
+ * one server, which answers when there is a change, and then streams further ones. If a poll fails, the watcher falls
+ * back to an ordinary read, which also finds the leader.
  *
  * A rollback invalidates revisions, so each revision is paired with the rollback count at which it was seen.
  */
 import type { Text } from '../../apps/messages.ts';
 import {
   type ChangeMessage,
+  decodeReply,
   keyPoll,
   type StoreReply,
   type UserRequest,
 } from '../../apps/storeMessages.ts';
 import { ReplyUnavailableError } from '../../client/errors.ts';
 import type { SubmitOptions } from '../../rsl/client/client.ts';
+import type { PollStream } from '../../rsl/client/polls.ts';
 import { POLL_MS } from '../../rsl/pollFrames.ts';
 import { errorOf, type StoreRequests } from './storeRequests.ts';
 
@@ -178,8 +180,18 @@ export class Watches {
       let since = requested ?? revision;
       if (since > revision)
         throw new ChangesForgottenError(since, `its latest revision is ${revision}`);
+      let stream: PollStream | undefined;
       while (!isStopped()) {
-        const reply = await this.#next(prefix, since, signal);
+        const request = { type: 'changes', prefix, since } as const;
+        // Many watches end at their first change, and would leave a stream behind.
+        if (delivered !== undefined) stream ??= this.#requests.stream(request, signal);
+        const streamed = await stream;
+        const polled = stream
+          ? streamed && decodeReply(streamed.message)
+          : await this.#requests.poll(request, signal);
+        stream = streamed?.next;
+        const reply =
+          polled?.type === 'changed' ? polled : await this.#readChanges(request, polled, signal);
         if (rollbacks !== this.#rollbacks) throw new ChangesForgottenError(since, ROLLED_BACK);
         if (reply.changes.length === 0) this.#checkLeader(since);
         for (const change of reply.changes) {
@@ -196,14 +208,13 @@ export class Watches {
     }
   }
 
-  async #next(
-    prefix: Text,
-    since: number,
+  /** Falls back to an ordinary read after a poll has failed with the reply `polled`. */
+  async #readChanges(
+    request: UserRequest & { readonly type: 'changes' },
+    polled: StoreReply | undefined,
     signal: AbortSignal | undefined,
   ): Promise<StoreReply & { readonly type: 'changed' }> {
-    const [requests, request] = [this.#requests, { type: 'changes', prefix, since } as const];
-    const polled = await requests.poll(request, signal);
-    if (polled?.type === 'changed') return polled;
+    const [requests, { since }] = [this.#requests, request];
     const unchanged = { type: 'changed', revision: since, changes: [] } as const;
     const reply = (await this.#read(request, signal)) ?? unchanged;
     if (reply.type === 'forgotten') {
