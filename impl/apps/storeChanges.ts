@@ -70,26 +70,43 @@ export class StoreChanges {
   keep(change: ChangeMessage): void {
     const { type, key } = change;
     const value = type === 'set' ? change.value : '';
-    const length = HEADER_BYTES + key.length + value.length;
+    const offset = this.#beginChange(type, key.length, value.length);
+    writeBytes(key, this.#buffer, offset);
+    writeBytes(value, this.#buffer, offset + key.length);
+    this.#endChange(change.revision);
+  }
+
+  /** Allocates the next change and writes its header. Returns the offset of its key. */
+  #beginChange(type: ChangeMessage['type'], keyLength: number, valueLength: number): number {
+    const length = HEADER_BYTES + keyLength + valueLength;
     if (this.#start(this.#end) + length > this.#buffer.length) this.#ensureCapacity(length);
-    const [buffer, start] = [this.#buffer, this.#start(this.#end)];
-    buffer[start] = TYPES.indexOf(type);
-    buffer.writeUInt32BE(key.length, start + 1);
-    buffer.write(key, start + HEADER_BYTES, 'latin1');
-    buffer.write(value, start + HEADER_BYTES + key.length, 'latin1');
+    const start = this.#start(this.#end);
+    this.#buffer[start] = TYPES.indexOf(type);
+    this.#buffer.writeUInt32BE(keyLength, start + 1);
     this.#starts.push(start + length);
-    this.revision = change.revision;
+    return start + HEADER_BYTES;
+  }
+
+  #endChange(revision: number): void {
+    this.revision = revision;
     this.#bytes += this.#bytesOf(this.#end - 1);
     while (this.#bytes > this.#limits.changesBytes) this.#forgetOldest();
   }
 
+  /** Once the budget is used, this runs for every write. So it copies the key without making a string of it. */
   #forgetOldest(): void {
     if (this.#keepsForgottenKeys) {
-      const [buffer, start, { forgotten }] = [this.#buffer, this.#start(this.#first), this];
-      const keys = this.#forgottenKeysAfter(forgotten) ?? new StoreChanges(this.#limits, false);
+      const buffer = this.#buffer;
+      const start = this.#start(this.#first);
+      const keys =
+        this.#forgottenKeysAfter(this.forgotten) ?? new StoreChanges(this.#limits, false);
       const type = readType(buffer, start);
-      const key = readKey(buffer, start, MAX_FORGOTTEN_KEY_BYTES);
-      keys.keep({ type: type === 'set' ? 'setLong' : type, revision: forgotten + 1, key });
+      const keyLength = buffer.readUInt32BE(start + 1);
+      const length = Math.min(keyLength, MAX_FORGOTTEN_KEY_BYTES);
+      const offset = keys.#beginChange(type === 'set' ? 'setLong' : type, length, 0);
+      for (let index = 0; index < length; index++)
+        keys.#buffer[offset + index] = buffer[start + HEADER_BYTES + index] as number;
+      keys.#endChange(this.forgotten + 1);
       this.#forgottenKeys = keys;
     }
     this.#bytes -= this.#bytesOf(this.#first++);
@@ -197,11 +214,21 @@ export class StoreChanges {
   }
 }
 
+/** Up to this length, a loop is faster than a call into Node. */
+const SHORT_BYTES = 32;
+
+function writeBytes(bytes: ByteString, buffer: Buffer, offset: number): void {
+  if (bytes.length > SHORT_BYTES) buffer.write(bytes, offset, 'latin1');
+  else
+    for (let index = 0; index < bytes.length; index++)
+      buffer[offset + index] = bytes.charCodeAt(index);
+}
+
 const readType = (buffer: Buffer, start: number) =>
   TYPES[buffer.readUInt8(start)] as ChangeMessage['type'];
 
-function readKey(buffer: Buffer, start: number, maxBytes = buffer.length): ByteString {
-  const length = Math.min(buffer.readUInt32BE(start + 1), maxBytes);
+function readKey(buffer: Buffer, start: number): ByteString {
+  const length = buffer.readUInt32BE(start + 1);
   return buffer.toString('latin1', start + HEADER_BYTES, start + HEADER_BYTES + length);
 }
 

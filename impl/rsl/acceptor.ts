@@ -17,7 +17,7 @@ import type { RoleContext } from './roleContext.ts';
 
 export class Acceptor {
   maxBallot: Ballot = NO_BALLOT;
-  readonly votes = new Map<number, Vote>();
+  votes = new Map<number, Vote>();
   readonly lastCheckpointed: number[];
   logTruncationPoint = 0;
   /** The highest operation ever voted for. If it has been truncated, the log is empty. */

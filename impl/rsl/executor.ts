@@ -6,11 +6,13 @@
  *
  * Follows Impl/RSL/ExecutorModel.i.dfy of IronFleet.
  */
+
 import { MAX_REPLY_BYTES } from '../../spec/apps/application.ts';
 import type { EndPoint } from '../../spec/framework/environment.ts';
 import type { Service, ServiceClass } from '../apps/service.ts';
 import type { FlowControl, Io } from '../framework/io.ts';
 import { marshal, u64 } from '../framework/marshal.ts';
+import { youngCopy } from '../framework/youngCopy.ts';
 import { isBelow, isSame, NO_BALLOT } from './ballot.ts';
 import type { Batch } from './batch.ts';
 import type { MemberConfiguration } from './configuration.ts';
@@ -59,9 +61,9 @@ export interface ExecutorContext extends LearnerContext {
 /** In compatible mode, replaces a reply that is too long to send. */
 const EMPTY_REPLY = new Uint8Array(0);
 
-/** Deciding also uses the replica's own votes. */
+/** Deciding and executing also use the replica's own votes. */
 interface DecisionContext extends ExecutorContext {
-  readonly acceptor: { readonly votes: ReadonlyMap<number, Vote> };
+  readonly acceptor: { votes: Map<number, Vote> };
 }
 
 /** True if the next operation is chosen and not yet decided here. */
@@ -102,7 +104,7 @@ export function decide(r: DecisionContext): string {
 export const mayExecute = ({ constants, executor: e }: ExecutorContext): boolean =>
   e.decided !== undefined && e.operationsComplete < constants.parameters.maxInteger;
 
-export function execute(r: ExecutorContext, io: Io): string {
+export function execute(r: DecisionContext, io: Io): string {
   const { executor: e, constants } = r;
   if (e.decided === undefined) return 'idle';
   const { batch, ballot } = e.decided;
@@ -121,7 +123,19 @@ export function execute(r: ExecutorContext, io: Io): string {
   r.earlyVotes.deliver(e.operationsComplete, e.operationsComplete + voteLookahead(r));
   r.election.removeExecuted(batch);
   r.proposer.onExecuted(operation, batch);
+  if (e.operationsComplete % RENEWAL_OPERATIONS === 0) renewMaps(r);
   return 'execute';
+}
+
+const RENEWAL_OPERATIONS = 128;
+
+/** Copies the maps that change with every request; `impl/framework/youngCopy.ts` explains why. */
+function renewMaps({ executor, acceptor, learner, proposer, election }: DecisionContext): void {
+  executor.replyCache = executor.replyCache.youngCopy();
+  acceptor.votes = youngCopy(acceptor.votes);
+  learner.tallies = youngCopy(learner.tallies);
+  proposer.renewMaps();
+  election.waiting.renewMaps();
 }
 
 /** Re-executes a batch during recovery. */

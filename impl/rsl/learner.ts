@@ -23,7 +23,7 @@ type CastVote = Omit<Message & { type: '2b' }, 'type'>;
 export class Learner {
   maxBallotSeen: Ballot = NO_BALLOT;
   /** Tallies of the operations that are not executed yet. */
-  readonly tallies = new Map<number, Tally>();
+  tallies = new Map<number, Tally>();
   /** The leader's latest announcement: its proposals in `ballot` are chosen for all operations below `before`. */
   chosen: { readonly ballot: Ballot; readonly before: number } = { ballot: NO_BALLOT, before: 0 };
 

@@ -7,8 +7,10 @@
  *
  * Follows the request lists and their caches in Impl/RSL/ElectionState.i.dfy of IronFleet.
  */
+
 import type { EndPoint } from '../../spec/framework/environment.ts';
 import type { FlowControl } from '../framework/io.ts';
+import { youngCopy } from '../framework/youngCopy.ts';
 import type { Request } from './batch.ts';
 import type { RequestList } from './replicaState.ts';
 
@@ -32,7 +34,7 @@ interface ClientQueue extends ClientLoad {
 export class PendingRequests {
   readonly #max: number;
   readonly #backPressure: BackPressure;
-  readonly #clients = new Map<EndPoint, ClientQueue>();
+  #clients = new Map<EndPoint, ClientQueue>();
   #first: Entry | undefined;
   #last: Entry | undefined;
   /** The first entry of the current epoch. */
@@ -116,6 +118,10 @@ export class PendingRequests {
     for (const client of this.#clients.keys()) visit(client);
   }
 
+  renewMaps(): void {
+    this.#clients = youngCopy(this.#clients);
+  }
+
   #newClient(entry: Entry): ClientQueue {
     const client = { requests: 0, cost: 0, lowest: entry, highest: entry };
     this.#clients.set(entry.request.client, client);
@@ -132,6 +138,9 @@ export class PendingRequests {
     if (entry.epoch === this.#epoch) this.#newCount--;
     else this.#earlierCount--;
     this.#removeFromClient(request.client, entry);
+    // An entry in the old generation would keep all later ones alive until a full collection.
+    entry.next = undefined;
+    entry.higher = undefined;
   }
 
   #removeFromClient(id: EndPoint, { request, lower, higher }: Entry): void {

@@ -8,8 +8,10 @@
  *
  * Follows Impl/RSL/ProposerModel.i.dfy of IronFleet.
  */
+
 import type { EndPoint } from '../../spec/framework/environment.ts';
 import type { FlowControl, Io } from '../framework/io.ts';
+import { youngCopy } from '../framework/youngCopy.ts';
 import { type AcceptorContext, truncateLog, voteFor } from './acceptor.ts';
 import { isBelow, isSame } from './ballot.ts';
 import { type Batch, batchOf, EMPTY_BATCH, type Request } from './batch.ts';
@@ -29,9 +31,9 @@ export class Proposer {
   readonly received1bs = new Map<EndPoint, Promise1b>();
   /** Indices of the senders of `received1bs`. */
   readonly promisers = new Set<number>();
-  readonly highestRequested = new Map<EndPoint, number>();
+  highestRequested = new Map<EndPoint, number>();
   batchDeadline: number | undefined;
-  readonly proposed = new Map<number, Batch>();
+  proposed = new Map<number, Batch>();
   /** True if votes for the latest proposal go only to this leader, instead of to all members. */
   usesDirectVotes = false;
   /** This leader has announced that its proposals before this operation are chosen. */
@@ -115,6 +117,12 @@ export class Proposer {
     this.proposed.set(operation, batch);
     this.requestsInFlight += batch.requests.length;
     this.proposedBytes += batch.bytes.length;
+  }
+
+  renewMaps(): void {
+    this.highestRequested = youngCopy(this.highestRequested);
+    this.proposed = youngCopy(this.proposed);
+    this.inFlight.renewMaps();
   }
 
   #forgetProposed(operation: number): void {

@@ -6,7 +6,9 @@
  *
  * Follows the reply cache of Impl/RSL/ExecutorModel.i.dfy of IronFleet.
  */
+
 import type { EndPoint } from '../../spec/framework/environment.ts';
+import { MAX_COPIED_ENTRIES } from '../framework/youngCopy.ts';
 import { type CachedReply, marshalReply, type ReplyOrLength, replyIn } from './messages.ts';
 import type { Parameters } from './parameters.ts';
 
@@ -52,6 +54,13 @@ export class ReplyCache extends Map<EndPoint, EncodedReply> {
   override delete(client: EndPoint): boolean {
     this.#untrack(client);
     return super.delete(client);
+  }
+
+  youngCopy(): ReplyCache {
+    if (this.size > MAX_COPIED_ENTRIES) return this;
+    const copy = new ReplyCache();
+    for (const [client, latest] of this) copy.set(client, latest);
+    return copy;
   }
 
   /** Keeps only the length of a client's reply. */

@@ -6,6 +6,7 @@
  */
 
 import type { EndPoint } from '../../spec/framework/environment.ts';
+import { youngCopy } from '../framework/youngCopy.ts';
 import type { Batch, Request } from './batch.ts';
 import type { Parameters } from './parameters.ts';
 import type { RequestList } from './replicaState.ts';
@@ -102,7 +103,7 @@ export class RequestQueue implements RequestList {
  */
 export class InFlightClients {
   /** For each client, the latest operation that contains one of its requests. */
-  readonly #operations = new Map<EndPoint, number>();
+  #operations = new Map<EndPoint, number>();
   /** Length of the queue's prefix whose clients are known to have nothing in flight. */
   #unblockedCount = 0;
   /** The operation that blocks the first request after that prefix. */
@@ -131,6 +132,10 @@ export class InFlightClients {
     for (const [client, latest] of this.#operations) {
       if (latest < operation) this.#operations.delete(client);
     }
+  }
+
+  renewMaps(): void {
+    this.#operations = youngCopy(this.#operations);
   }
 
   clear(): void {
