@@ -251,7 +251,7 @@ export class PeerConnection implements InboxOwner {
       this.#hellosInWindow = 0;
     }
     if (++this.#hellosInWindow > MAX_HELLOS) {
-      this.#fail('it sends too many hellos');
+      this.#fail(`it sends too many hellos: over ${MAX_HELLOS} in ${HELLO_WINDOW_MS} ms`);
       return false;
     }
     this.#helloCount++;

@@ -193,7 +193,7 @@ describe('a client', () => {
     const { socket, hellos } = await connectWithHello(server, 'two');
     await untilClosed(socket);
     expect(hellos).toEqual([
-      expect.objectContaining({ refusal: 'the limit of 1 clients is reached' }),
+      expect.objectContaining({ refusal: 'the limit of 1 clients is reached (maxclients=)' }),
     ]);
     const silent = await bench.dialAs(Buffer.from('three'), server);
     const withoutHello = await bench.dialAs(Buffer.from('four'), server);

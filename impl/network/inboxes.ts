@@ -84,6 +84,7 @@ export class Inboxes implements FlowControl {
    * `onShared` once they have it.
    */
   share: (packet: ReceivedPacket, onShared: () => void) => boolean = () => false;
+  onLimit: ((text: string) => void) | undefined;
   readonly #limits: TransportLimits;
   readonly #counters: TransportCounters;
   readonly #readyQueue = new Fifo<Sender>();
@@ -283,6 +284,9 @@ export class Inboxes implements FlowControl {
   }
 
   #evictUntilWithinLimit(): void {
+    this.onLimit?.(
+      `Received messages exceed the limit of ${this.#limits.heldBytes} bytes: the largest senders are disconnected`,
+    );
     const holders = [...this.#peers.values()].filter(({ held }) => held > 0);
     const rank = ({ standing }: Sender) => (standing === 'client' ? 0 : 1);
     holders.sort((a, b) => rank(a) - rank(b) || b.held - a.held);

@@ -164,7 +164,10 @@ export class TcpListener {
   #accept(socket: Socket): void {
     const [oldest] = this.#handshakes;
     if (oldest && this.#handshakes.size >= this.#limits.openings) {
-      oldest.fail('crowdedOut', 'too many handshakes are pending');
+      oldest.fail(
+        'crowdedOut',
+        `the limit of ${this.#limits.openings} pending handshakes is reached`,
+      );
     }
     const handshake = this.#owner.accept(socket, {
       opened: (connection: IdentifiedSocket) => {

@@ -224,7 +224,11 @@ describe('a peer that has sent a hello', () => {
       await until(() => hellos.length === 1);
       refusals.push(hellos[0]?.refusal);
     }
-    expect(refusals).toEqual([undefined, 'the limit of 1 clients is reached', undefined]);
+    expect(refusals).toEqual([
+      undefined,
+      'the limit of 1 clients is reached (maxclients=)',
+      undefined,
+    ]);
   });
 
   test('receives the host status for each hello if it is an administrator', async () => {

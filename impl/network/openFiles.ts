@@ -52,12 +52,14 @@ export function lowLimitWarning(clients: number, limit = openFileLimit()): strin
 
 /** Warns when no more files can be opened. Returns a function that stops polling. */
 export function watchOpenFiles(warn: (line: string) => void): () => void {
+  // Reading the limit needs a file descriptor itself.
+  const limit = openFileLimit() ?? 'unknown';
   let warnedAt = Number.NEGATIVE_INFINITY;
   const poll = (): void => {
     if (performance.now() - warnedAt < WARNING_INTERVAL_MS || canOpenMore()) return;
     warnedAt = performance.now();
     warn(
-      'WARNING - This process has as many files open as it may, and connections fail; '
+      `WARNING - This process has as many files open as it may (limit at its start: ${limit}), and connections fail; `
         + raiseLimitAdvice(),
     );
   };

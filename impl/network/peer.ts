@@ -29,7 +29,12 @@ import { LongReceiver, LongSender } from './longMessage.ts';
 import type { HandshakeFailure, IdentifiedSocket } from './pendingConnection.ts';
 import type { Relay } from './relay.ts';
 import { isRelayFrame } from './relayFrames.ts';
-import { FRAME_OVERHEAD, type TransportCounters, type TransportLimits } from './transportLimits.ts';
+import {
+  FRAME_OVERHEAD,
+  perClient,
+  type TransportCounters,
+  type TransportLimits,
+} from './transportLimits.ts';
 
 /** State and callbacks shared by all peers of a transport. */
 export interface PeerContext {
@@ -114,7 +119,9 @@ export class TransportPeer implements ConnectionListener, DiallerOwner {
     this.endPoint = endPoint;
     this.server = server;
     this.#context = context;
-    this.#limit = server ? context.limits.outboxBytes : context.limits.clientOutboxBytes;
+    this.#limit = server
+      ? context.limits.outboxBytes
+      : perClient(context.limits.clientOutboxBytes, context.limits);
     this.#eager = eager;
     this.#dialler = server && new Dialler(server, context, this);
     this.#failureDetector = new FailureDetector(context.silenceTimes);

@@ -48,6 +48,7 @@ export class PeerTable implements PeerContext, ListenerOwner {
   gate: Gate | undefined;
   /** Called when {@link reached} or the servers themselves may have changed. */
   onReachChanged: () => void = () => {};
+  onLimit: ((text: string) => void) | undefined;
   readonly #rejectedConnections: RejectedConnections;
   readonly #me: EndPoint;
   readonly #known: KnownService;
@@ -56,6 +57,8 @@ export class PeerTable implements PeerContext, ListenerOwner {
   readonly #eager: boolean;
   readonly #log: RateLimitedLog;
   readonly #peers = new Map<EndPoint, TransportPeer>();
+  /** The servers among the peers, so that finding them does not scan the clients. */
+  readonly #servers = new Map<EndPoint, TransportPeer>();
   /** Total bytes queued for clients. Computed on demand. */
   #queuedForClients: number | undefined;
   #announceTimer: NodeJS.Timeout | undefined;
@@ -101,7 +104,12 @@ export class PeerTable implements PeerContext, ListenerOwner {
 
   takeSpareRoom(bytes: number): boolean {
     this.#queuedForClients ??= this.#sumForClients();
-    if (this.#queuedForClients >= this.limits.clientsOutboxBytes) return false;
+    if (this.#queuedForClients >= this.limits.clientsOutboxBytes) {
+      this.onLimit?.(
+        `Unread replies exceed the limit of ${this.limits.clientsOutboxBytes} bytes: replies to slow clients are dropped`,
+      );
+      return false;
+    }
     this.#queuedForClients += bytes;
     return true;
   }
@@ -213,6 +221,8 @@ export class PeerTable implements PeerContext, ListenerOwner {
   failed({ reason, detail, address }: HandshakeFailure): void {
     if (reason === 'unreachable') return;
     this.counters.refused[reason]++;
+    if (reason === 'crowdedOut')
+      this.onLimit?.(`This server closes the oldest unidentified connections: ${detail}`);
     this.#log.line(`Refused ${address}: ${detail}`);
   }
 
@@ -243,15 +253,18 @@ export class PeerTable implements PeerContext, ListenerOwner {
     if (!this.#acceptClients) {
       return { reason: 'unknownKey', detail: 'its key is none of those in the service file' };
     }
-    const clients = [...this.#peers.values()].filter(({ server }) => server === undefined).length;
+    const clients = this.#peers.size - this.#servers.size;
     // Administrators are exempt: they are few, and a full service still needs them.
     if (clients < this.limits.clients || this.#known.isAdministrator(client)) return undefined;
-    return { reason: 'tooManyClients', detail: `the limit of ${clients} clients is reached` };
+    return {
+      reason: 'tooManyClients',
+      detail: `the limit of ${this.limits.clients} clients is reached (maxclients=)`,
+    };
   }
 
   /** Returns the other servers, including joining ones. */
   others(): TransportPeer[] {
-    return [...this.#peers.values()].filter(
+    return [...this.#servers.values()].filter(
       ({ isMember, endPoint }) => isMember && endPoint !== this.#me,
     );
   }
@@ -260,12 +273,15 @@ export class PeerTable implements PeerContext, ListenerOwner {
     const eager = this.#eager && server.endPoint !== this.#me;
     const peer = new TransportPeer(server.endPoint, server, this, eager);
     this.#peers.set(server.endPoint, peer);
+    this.#servers.set(server.endPoint, peer);
     return peer;
   }
 
   /** Removes a peer, unless it has already been replaced. */
   #remove(peer: TransportPeer): void {
-    if (this.#peers.get(peer.endPoint) === peer) this.#peers.delete(peer.endPoint);
+    if (this.#peers.get(peer.endPoint) !== peer) return;
+    this.#peers.delete(peer.endPoint);
+    this.#servers.delete(peer.endPoint);
   }
 
   /** The service file has been replaced by a newer one. */

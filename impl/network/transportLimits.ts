@@ -99,8 +99,13 @@ export function limitsWith(overrides: Partial<TransportLimits> = {}): TransportL
   const limits = { ...DEFAULT_LIMITS, ...overrides };
   const maxPayload = Math.max(limits.payloadBytes, limits.clientPayloadBytes, MAX_PAYLOAD);
   const heldBytes = DEFAULT_LIMITS.heldBytes + maxPayload - MAX_PAYLOAD;
-  return { ...limits, heldBytes: overrides.heldBytes ?? heldBytes };
+  const { inboxBytes = perClient(limits.inboxBytes, limits) } = overrides;
+  return { ...limits, inboxBytes, heldBytes: overrides.heldBytes ?? heldBytes };
 }
+
+/** Reduces a quota if there may be more clients than by default, so that its total stays the same. */
+export const perClient = (bytes: number, { clients }: TransportLimits): number =>
+  Math.ceil(bytes * Math.min(1, DEFAULT_LIMITS.clients / clients));
 
 /** How many peers were rejected, by reason. */
 interface PeerRejections {

@@ -26,6 +26,8 @@ export interface RespSettings {
   readonly address: PortAddress;
   readonly password: string | undefined;
   readonly tls: CertificateFiles | undefined;
+  /** The value of `maxclients=`. */
+  readonly maxClients?: number;
 }
 
 /** Returns `undefined` without `resp=`. Throws a {@link UsageError} if the options are inconsistent. */

@@ -6,7 +6,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { connect as connectTls } from 'node:tls';
-import { afterEach, describe, expect, test } from 'vitest';
+import { afterEach, describe, expect, test, vi } from 'vitest';
 import { freePorts } from '../../harness/testing/serverProcess.ts';
 import { selfSignedFile } from '../../harness/testing/servers/selfSigned.ts';
 import { until } from '../../harness/testing/servers/transports.ts';
@@ -42,6 +42,7 @@ const warnings: string[] = [];
 afterEach(() => {
   for (const each of resources.splice(0)) each.close();
   warnings.length = 0;
+  vi.restoreAllMocks();
 });
 
 async function serve(settings: Partial<RespSettings> = {}, lookMs?: number) {
@@ -209,14 +210,20 @@ describe('a client', () => {
     expect(keys.held).toEqual([]);
   });
 
-  test('is rejected beyond the limit of 1,000', async () => {
-    const { server, port } = await serve();
-    const clients = await fillWithClients(server, port);
+  test('is rejected beyond maxclients=, until a silent connection is overdue', async () => {
+    const clock = vi.spyOn(performance, 'now').mockReturnValue(0);
+    const { port } = await serve({ maxClients: 2 });
+    const clients = [await dial(port), await dial(port)];
     const last = await dial(port);
     await until(() => last.socket.readableEnded);
-    expect(last.received()).toBe('-ERR max number of clients reached\r\n');
+    expect(last.received()).toBe('-ERR max number of clients reached (maxclients=2)\r\n');
+    expect(warnings).toEqual([expect.stringContaining('maxclients=2')]);
     clients[0]?.socket.write('PING\r\n');
     await until(() => clients[0]?.received() === '+PONG\r\n');
+    clock.mockReturnValue(10_000);
+    const next = await dial(port);
+    next.socket.write('PING\r\n');
+    await until(() => next.received() === '+PONG\r\n' && clients[1]?.socket.readableEnded === true);
   });
 });
 

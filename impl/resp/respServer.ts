@@ -9,6 +9,8 @@ import { createServer as createTlsServer } from 'node:tls';
 import { UsageError } from '../commandLine/usageError.ts';
 import { VERSION } from '../commandLine/version.ts';
 import { listenAt } from '../network/extraPort.ts';
+import { limitWarner } from '../network/limitWarner.ts';
+import { DEFAULT_LIMITS } from '../network/transportLimits.ts';
 import {
   CERTIFICATE_POLL_MS,
   type Certificate,
@@ -29,8 +31,10 @@ import { ScanCursors } from './scanCursors.ts';
 import type { ClientState, InfoSections } from './session.ts';
 
 const LIMITS = {
-  /** Connected clients. */
-  clients: 1000,
+  /** Connections beyond the limit of clients: in their handshake, or being refused. */
+  openings: 1000,
+  /** After this time, a connection without a command gives way to a new one; in milliseconds. */
+  firstCommandMs: 10_000,
   /** How long a handshake may take, in milliseconds. */
   handshakeMs: 10_000,
   /** The idle time before TCP keep-alive probes start, in milliseconds. */
@@ -43,8 +47,6 @@ const LIMITS = {
 
 const LOADING = new ErrorReply('LOADING Redis is loading the dataset in memory');
 
-const FULL = '-ERR max number of clients reached\r\n';
-
 export class RespServer implements ConnectionOwner {
   readonly password: Password | undefined;
   readonly store: StoreFeatures | undefined;
@@ -54,6 +56,9 @@ export class RespServer implements ConnectionOwner {
   readonly counters = { connections: 0, commands: 0 };
   /** Cleared by {@link startServing}. */
   unready: ErrorReply | undefined = LOADING;
+  readonly maxClients: number;
+  readonly maxBufferedBytes = LIMITS.heldBytes;
+  readonly onLimit: (text: string) => void;
   readonly #settings: RespSettings;
   readonly #keys: KeyspaceOwner;
   readonly #server: Server;
@@ -71,6 +76,8 @@ export class RespServer implements ConnectionOwner {
         'resppassword= cannot be used, because this service has users. Remove it: Redis clients log in with AUTH USER PASSWORD',
       );
     }
+    this.maxClients = settings.maxClients ?? DEFAULT_LIMITS.clients;
+    this.onLimit = limitWarner(renewals.warn);
     this.store = store;
     this.logins = store?.login && new Logins(store.login);
     this.notifications = store && new Notifications(store);
@@ -79,7 +86,12 @@ export class RespServer implements ConnectionOwner {
     this.password = password === undefined ? undefined : new Password(password);
     this.#server = createListener(tls, renewals, (socket) => this.#accept(socket));
     // This limit also counts connections whose handshake is unfinished.
-    this.#server.maxConnections = 2 * LIMITS.clients;
+    this.#server.maxConnections = this.maxClients + LIMITS.openings;
+    this.#server.on('drop', () =>
+      this.onLimit(
+        `resp= drops connections: ${LIMITS.openings} more than maxclients=${this.maxClients} are open`,
+      ),
+    );
     this.#server.on('connection', (socket: Socket) => {
       this.#sockets.add(socket);
       socket.once('close', () => this.#sockets.delete(socket));
@@ -143,7 +155,7 @@ export class RespServer implements ConnectionOwner {
         tcp_port: this.#settings.address.port,
         uptime_in_seconds: Math.floor(process.uptime()),
       },
-      Clients: { connected_clients: this.connected, maxclients: LIMITS.clients },
+      Clients: { connected_clients: this.connected, maxclients: this.maxClients },
       Memory: { used_memory: process.memoryUsage.rss(), maxmemory_policy: 'noeviction' },
       Persistence: { loading: this.unready === undefined ? 0 : 1 },
       Stats: {
@@ -170,9 +182,13 @@ export class RespServer implements ConnectionOwner {
   }
 
   #accept(socket: Socket): void {
-    if (this.connected >= LIMITS.clients && !this.#evictUnauthenticated()) {
+    if (this.connected >= this.maxClients && !this.#evictUnused()) {
+      const limit = `maxclients=${this.maxClients}`;
+      this.onLimit(
+        `resp= rejects clients because it has reached ${limit}: close idle clients, or raise it`,
+      );
       socket.on('error', () => {});
-      socket.end(FULL, () => socket.destroy());
+      socket.end(`-ERR max number of clients reached (${limit})\r\n`, () => socket.destroy());
       return;
     }
     const connection = new RespConnection(
@@ -185,10 +201,12 @@ export class RespServer implements ConnectionOwner {
     socket.once('close', () => this.#connections.delete(socket));
   }
 
-  /** Closes the oldest unauthenticated connection. Returns false if there is none. */
-  #evictUnauthenticated(): boolean {
-    for (const [socket, { session }] of this.#connections) {
-      if (session.isAuthenticated) continue;
+  /** Closes the oldest connection that is unauthenticated, or overdue with its first command. Returns false if there is none. */
+  #evictUnused(): boolean {
+    const overdueBefore = performance.now() - LIMITS.firstCommandMs;
+    for (const [socket, { session, hasSentCommand, peer }] of this.#connections) {
+      if (session.isAuthenticated && (hasSentCommand || peer.connectedAtMs > overdueBefore))
+        continue;
       this.#connections.delete(socket);
       socket.destroy();
       return true;
@@ -212,6 +230,8 @@ function createListener(
   const initial = readCertificate(files);
   const { handshakeMs: handshakeTimeout } = LIMITS;
   const server = createTlsServer({ ...options, ...initial, handshakeTimeout }, accept);
+  // Node reports a handshake that times out, but leaves its socket open.
+  server.on('tlsClientError', (_, socket) => socket.destroy());
   const onRenewed = (certificate: Certificate): void => server.setSecureContext(certificate);
   server.once('close', watchCertificate(files, initial, onRenewed, renewals));
   return server;

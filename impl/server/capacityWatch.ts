@@ -5,6 +5,7 @@
  * exhausted, and when it has rejected something as a result. Each warning is repeated only after usage has dropped.
  */
 import { showBytes } from '../commandLine/counts.ts';
+import { DEFAULT_LIMITS } from '../network/transportLimits.ts';
 import type { Health } from './health.ts';
 
 const MEBIBYTE = 2 ** 20;
@@ -44,6 +45,7 @@ function resourcesOf(
     diskFreeBytes = Number.POSITIVE_INFINITY,
   }: Health,
   clientsRejected: number,
+  maxClients: number,
 ): Readonly<Record<string, Resource>> {
   const usage = `it has ${showBytes(storeBytes)} of its ${showBytes(storeBudgetBytes)} (storebytes=)`;
   const advice = 'have clients delete data, or move it to a service with more';
@@ -69,8 +71,7 @@ function resourcesOf(
       threshold: 1,
       rejected: clientsRejected,
       nearlyFullMessage: '',
-      fullMessage:
-        'This server rejects clients because it has reached its connection limit: close idle clients',
+      fullMessage: `This server rejects clients because it has reached its limit of ${maxClients}: close idle clients, or raise maxclients=`,
     },
   };
 }
@@ -87,21 +88,28 @@ export class CapacityWarner {
   readonly #rejected = new Map<string, number>();
 
   /** The warnings that are due at this time. */
-  warnings(health: Health, clientsRejected: number, now: number): readonly string[] {
-    return Object.entries(resourcesOf(health, clientsRejected)).flatMap(([name, resource]) => {
-      const { used, threshold, rejected, nearlyFullMessage, fullMessage } = resource;
-      const level = rejected > (this.#rejected.get(name) ?? 0) ? 2 : used > threshold ? 1 : 0;
-      this.#rejected.set(name, rejected);
-      const state = this.#states.get(name) ?? { level: 0, warnedAt: [NEVER, NEVER, NEVER] };
-      this.#states.set(name, state);
-      if (level === 0 && used < RESET_FRACTION * threshold) state.level = 0;
-      // A recent "full" warning also suppresses "nearly full".
-      const last = Math.max(...state.warnedAt.slice(level));
-      if (level <= state.level || now - last < QUIET_MS) return [];
-      state.level = level;
-      state.warnedAt[level] = now;
-      return [`WARNING - ${level === 1 ? nearlyFullMessage : fullMessage}`];
-    });
+  warnings(
+    health: Health,
+    clientsRejected: number,
+    now: number,
+    maxClients = DEFAULT_LIMITS.clients,
+  ): readonly string[] {
+    return Object.entries(resourcesOf(health, clientsRejected, maxClients)).flatMap(
+      ([name, resource]) => {
+        const { used, threshold, rejected, nearlyFullMessage, fullMessage } = resource;
+        const level = rejected > (this.#rejected.get(name) ?? 0) ? 2 : used > threshold ? 1 : 0;
+        this.#rejected.set(name, rejected);
+        const state = this.#states.get(name) ?? { level: 0, warnedAt: [NEVER, NEVER, NEVER] };
+        this.#states.set(name, state);
+        if (level === 0 && used < RESET_FRACTION * threshold) state.level = 0;
+        // A recent "full" warning also suppresses "nearly full".
+        const last = Math.max(...state.warnedAt.slice(level));
+        if (level <= state.level || now - last < QUIET_MS) return [];
+        state.level = level;
+        state.warnedAt[level] = now;
+        return [`WARNING - ${level === 1 ? nearlyFullMessage : fullMessage}`];
+      },
+    );
   }
 }
 
@@ -110,10 +118,11 @@ export function watchCapacity(
   health: () => Health,
   rejected: { readonly tooManyClients: number },
   warn: (line: string) => void,
+  maxClients?: number,
 ): () => void {
   const warner = new CapacityWarner();
   const poll = (): void =>
-    warner.warnings(health(), rejected.tooManyClients, performance.now()).forEach(warn);
+    warner.warnings(health(), rejected.tooManyClients, performance.now(), maxClients).forEach(warn);
   poll();
   const timer = setInterval(poll, POLL_MS).unref();
   return () => clearInterval(timer);

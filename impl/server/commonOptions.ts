@@ -3,7 +3,7 @@
  *
  * This module has few imports, so that help is printed quickly.
  */
-import { flag, type OptionValues, port, text } from '../commandLine/keyValue.ts';
+import { flag, type OptionValues, port, text, wholeNumber } from '../commandLine/keyValue.ts';
 import { logStyle } from '../commandLine/logLine.ts';
 import { option } from '../commandLine/optionHelp.ts';
 import { milliseconds } from '../commandLine/quantity.ts';
@@ -42,6 +42,7 @@ export const COMMON_OPTIONS = {
     '[ADDR:]PORT',
     'serve /metrics, /readyz, /livez and /status, without authentication',
   ),
+  maxclients: option(wholeNumber(1, 1_000_000), 'N', 'clients admitted at each port (1000)'),
   startwait: option(
     milliseconds(0),
     'MS',

@@ -6,10 +6,12 @@
 
 import { fingerprint } from '../identity/identity.ts';
 import { REQUESTS_VERSION } from '../network/hello.ts';
+import { limitWarner } from '../network/limitWarner.ts';
 import { lowLimitWarning } from '../network/openFiles.ts';
 import { Transport } from '../network/transport.ts';
 import { DEFAULT_LIMITS } from '../network/transportLimits.ts';
 import type { RespServer } from '../resp/respServer.ts';
+import { clientLimit } from './clientLimit.ts';
 import { ServerMonitor } from './serverMonitor.ts';
 import type { ServerExtension, ServerSettings } from './serverSettings.ts';
 import { retryUntilAvailable, type StartWait } from './startWait.ts';
@@ -30,6 +32,8 @@ export async function openPorts(settings: ServerSettings, wait: StartWait): Prom
   const { signal, log } = wait;
   const { service, me, addr: host, port, acceptClients, longestMessage } = settings;
   const { longestRequest = longestMessage, heartbeatMs, requestsVersion = 1 } = settings;
+  const { maxclients = DEFAULT_LIMITS.clients } = settings;
+  const clients = clientLimit(maxclients, settings.sharedOptions, log);
   const terms = settings.sharedOptions && {
     parameters: {
       ...settings.sharedOptions,
@@ -44,7 +48,8 @@ export async function openPorts(settings: ServerSettings, wait: StartWait): Prom
   const { transport, listen } = Transport.prepare({
     ...{ service, me, host, port, acceptClients, terms, heartbeatMs },
     log: settings.verbose ? log : undefined,
-    limits: { payloadBytes: longestMessage, clientPayloadBytes: longestRequest },
+    limits: { payloadBytes: longestMessage, clientPayloadBytes: longestRequest, clients },
+    onLimit: limitWarner(log),
   });
   const extension = settings.createExtension?.(transport);
   let monitor: ServerMonitor | undefined;
@@ -64,13 +69,21 @@ export async function openPorts(settings: ServerSettings, wait: StartWait): Prom
       // Loaded lazily, since it is needed only with `resp=`.
       const { serveRedisClients } = await import('../resp/serveRedisClients.ts');
       redis = await retryUntilAvailable(
-        () => serveRedisClients(resp, transport, me, log, extension?.forgottenEvents),
+        () =>
+          serveRedisClients(
+            { ...resp, maxClients: maxclients },
+            transport,
+            me,
+            log,
+            extension?.forgottenEvents,
+          ),
         wait,
       );
       monitor?.metrics.addRedisClients(redis);
     }
     await retryUntilAvailable(listen, wait);
-    const shortage = acceptClients ? lowLimitWarning(DEFAULT_LIMITS.clients) : undefined;
+    const allClients = clients + (resp === undefined ? 0 : maxclients);
+    const shortage = acceptClients ? lowLimitWarning(allClients) : undefined;
     if (shortage !== undefined) log(shortage);
     return { transport, monitor, redis, extension, close };
   } catch (error) {
