@@ -176,3 +176,38 @@ test('a lock that does not fit into the store fails', async () => {
     { failure: 'full' },
   );
 });
+
+/** The version before queues, whose waiters watch the key. */
+const WITHOUT_QUEUES = 2;
+
+test.for([WITHOUT_QUEUES, LATEST_VERSION])(
+  'in version %d, a waiter whose polls are rejected reads ten times a second',
+  async (version) => {
+    const { store, submit } = fixture(version);
+    store.client.poll = async () => encodeReply({ type: 'full' });
+    const [holder, acquired] = [await store.lock('lock'), vi.fn()];
+    store.lock('lock').then(acquired);
+    await vi.advanceTimersByTimeAsync(50);
+    submit.mockClear().mockRejectedValueOnce(new ReplyUnavailableError(1, 2));
+    await vi.advanceTimersByTimeAsync(1_000);
+    expect([submit.mock.calls.length, acquired.mock.calls.length]).toEqual([10, 0]);
+    await holder.release();
+    await vi.advanceTimersByTimeAsync(100);
+    expect(acquired.mock.calls[0][0].token).toBeGreaterThan(holder.token);
+  },
+);
+
+test.for([WITHOUT_QUEUES, LATEST_VERSION])(
+  'in version %d, a lock call that fails gives back what it acquired',
+  async (version) => {
+    const { store, machine, submit } = fixture(version);
+    await (await store.lock('lock')).release();
+    submit.mockImplementationOnce(async (request) => {
+      machine.handleRequest(request);
+      throw new Error('broken');
+    });
+    await expect(store.lock('lock')).rejects.toThrow('broken');
+    await vi.advanceTimersByTimeAsync(0);
+    expect(await store.holder('lock')).toBeUndefined();
+  },
+);
