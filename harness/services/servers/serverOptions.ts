@@ -13,7 +13,7 @@ import { RESP_FILES, SERVER_PASSWORD } from './sessions/history.ts';
 export const CONFIG_FILE = 'server.conf';
 
 /** No check depends on these options. `|` separates the values of one. */
-const COMMON = ['verbose=true', 'log=text|json', 'startwait=2h'];
+const COMMON = ['verbose=true', 'log=text|json', 'startwait=2h', 'maxclients=500'];
 const REPLICA = [
   ...['profile=true', 'progress=true', 'safeguard=false', 'cachedreplies=512'],
   ...['batchdelay=1|5', 'viewtimeout=700', 'heartbeat=50', 'retry=50'],

@@ -26,7 +26,7 @@ const ROUND_MS = 200;
 const MAX_LATER_ROUNDS = 40;
 
 /** Rounds after the last fault. Without them, a service that was down for the whole episode would answer nothing. */
-const CALM_ROUNDS = 8;
+const CALM_ROUNDS = 18;
 
 /** The checker follows one sequence of revisions, which servers of an earlier release do not report. */
 export const canHaveSessions = (
@@ -126,19 +126,20 @@ class Rounds {
   add(at: number): void {
     const random = this.#random;
     const [seed, isSame] = [random.below(2 ** 30), random.happens(0.7)];
-    const generator = () =>
-      new ActionGenerator(isSame ? new Random(seed) : random, () => ++this.#values);
+    const generator = (isShared = isSame) =>
+      new ActionGenerator(isShared ? new Random(seed) : random, () => ++this.#values);
     // Faults and revocations end streams, so new ones start regularly.
     const startsStreams = this.#rounds++ % 6 === 1;
-    const listens = startsStreams || random.happens(0.2);
     for (const user of USERS) {
       this.#push(`${user}1`, at, startsStreams ? generator().watch() : generator().request());
       for (const slot of random.happens(0.3) ? [1, 2] : [1])
         this.#send(user, at, slot, generator().commands('work'));
-      if (listens)
-        this.#send(user, at, 0, generator().commands(startsStreams ? 'subscribe' : 'listen'));
+      if (startsStreams) this.#send(user, at, 0, generator().commands('subscribe'));
+      else if (random.happens(0.2)) this.#send(user, at, 0, generator(false).commands('listen'));
     }
     if (this.#login === 'users') this.#changeRights(at + random.pick([0, 2, 10, 50]));
+    // Streams get a change right after the rights have changed.
+    this.#push(ADMIN, at + ROUND_MS / 4, generator(false).writes());
     const audit = random.pick<SessionAction>([
       { type: 'status' },
       { type: 'status' },

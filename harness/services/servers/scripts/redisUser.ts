@@ -42,7 +42,10 @@ export class RedisUser {
       replies.push(this.#send(connection, words));
       if (!action.isPipelined) await replies.at(-1);
     }
-    return (await Promise.all(replies)).at(-1);
+    const last = (await Promise.all(replies)).at(-1);
+    // The next action returns to the client's own user. A subscriber may be unable to log in.
+    if (action.slot > 0 && action.commands.flat().includes('AUTH')) connection.isLoggedIn = false;
+    return last;
   }
 
   async probe(action: SessionAction): Promise<void> {

@@ -52,21 +52,22 @@ const GRAMMAR: Readonly<Record<string, string>> = {
   watch:
     '|||WATCH $keys|WATCH $key;$read|WATCH $keys;$write|WATCH $key;$write;WATCH $keys|WATCH $key;$write;UNWATCH',
   transaction: '$watch;MULTI;$body;$end',
-  user: `${USERS.join('|')}|default`,
-  password: `one|one|two|${SERVER_PASSWORD}`,
+  user: [...USERS, ...USERS, 'default'].join('|'),
+  password: `one|one|one|one|two|${SERVER_PASSWORD}`,
   login: 'AUTH $user $password|HELLO 3 AUTH $user $password',
+  switch: '$transaction;$write;$transaction;$read;$login;$read;$write',
   session:
-    '$commands;$login;$commands|$commands;$login;$commands|WATCH $key;$login;MULTI;$command;EXEC|HELLO 2|HELLO 3'
+    '$commands;$login;$commands|WATCH $key;$login;MULTI;$command;EXEC|HELLO 2|HELLO 3'
     + '|RESET;$command|$watch;MULTI;$write;RESET;$login;EXEC|SELECT 1;DEL $key;MULTI;$write;EXEC;SELECT 0|$write;QUIT'
     + '|CLIENT GETNAME;CLIENT SETNAME $value;CLIENT GETNAME|CLIENT LIST|CLIENT INFO|INFO server|$odd',
-  work: '$transaction|$transaction|$transaction|$transaction|$commands|$commands|$write|$read|$list|$list|$session',
+  work: '$transaction|$transaction|$transaction|$transaction|$commands|$commands|$write|$read|$list|$list|$session|$switch',
   channel: '__keyspace@0__:$key|__keyspace@0__:$key|__keyevent@0__:$event',
   event: 'set|set|del|expired',
   pattern: '__keyspace@0__:*|__keyspace@0__:a*|__keyevent@0__:*|__key*',
   subscribe: 'SUBSCRIBE $channel $channel|PSUBSCRIBE $pattern|PSUBSCRIBE $pattern',
   unsubscribe: 'UNSUBSCRIBE|PUNSUBSCRIBE|UNSUBSCRIBE $channel|PUNSUBSCRIBE $pattern',
   listen:
-    '$subscribe|$subscribe|$subscribe|$unsubscribe|$unsubscribe;$subscribe|UNSUBSCRIBE;PUNSUBSCRIBE;$subscribe'
+    '$subscribe|$subscribe|$subscribe|$unsubscribe|UNSUBSCRIBE;PUNSUBSCRIBE|QUIT|$unsubscribe;$subscribe|UNSUBSCRIBE;PUNSUBSCRIBE;$subscribe'
     + '|PING;$command|$login|RESET;$login;$subscribe',
 };
 
@@ -138,6 +139,16 @@ export class ActionGenerator {
       ...(hasKeys && { ...(from && { from }), ...(to && { to }) }),
       ...(random.happens(0.3) && { limit: 1 + random.below(4) }),
     };
+  }
+
+  /** Writes that cannot fail. Several long values make a store with a small budget forget changes at once. */
+  writes(): LibraryAction {
+    const [count, bytes] = this.#random.happens(0.2) ? [1 + this.#random.below(4), 600] : [1, 0];
+    const operations = Array.from(
+      { length: count },
+      () => ({ type: 'set', key: this.#key(), value: this.#value().padEnd(bytes, '.') }) as const,
+    );
+    return { type: 'transaction', conditions: [], operations, otherwise: [] };
   }
 
   watch(): LibraryAction {
