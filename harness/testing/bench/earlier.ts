@@ -52,9 +52,7 @@ export const EARLIER: Benchmark = {
   title: 'Sets and gets compared with a commit without expiry and watches',
   method: `
     The baseline is built from commit ${BASELINE_COMMIT} of this repository, and uses its own client library. A store
-    with a time to live has a leader that submits ticks. Retaining changes for watchers is cheap, but their buffer
-    makes V8 collect the whole heap when it grows. After such a collection under load, a replica's short-lived objects
-    keep reaching the old generation.`,
+    with a time to live has a leader that submits ticks.`,
   peers: ['redis-benchmark'],
   async measure({ quick, numbers: [times = quick ? 1 : 7] }) {
     const variants = [

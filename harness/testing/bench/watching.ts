@@ -70,12 +70,12 @@ export const WATCHES: Benchmark = {
   title: 'Watches',
   method: `
     ${showCount(WATCHERS)} watchers use the leader of three replicas in memory, while ${WRITERS} clients set random
-    keys. Some watchers share a connection, because a server admits ${showCount(DEFAULT_LIMITS.clients)} clients. All
+    keys. Some watchers share a connection, because a server by default admits ${showCount(DEFAULT_LIMITS.clients)} clients. All
     run in one process, on the same cores as the servers. The store's clients use the library; etcd's use Node's
     HTTP/2, and only count events.
 
-    A change that is delivered alone costs the store about as much as the set, because the server writes a response
-    and reads the next poll. Watchers of all keys fall behind if they receive fewer than ${showCount(WATCHERS)}
+    A change that is delivered alone costs a write to a socket, which is the largest cost of a set, too.
+    Watchers of all keys fall behind if they receive fewer than ${showCount(WATCHERS)}
     changes for each set.`,
   peers: ['etcd'],
   async measure(options) {
