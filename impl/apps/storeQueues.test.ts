@@ -13,31 +13,31 @@ function lockedStore(changedLimits = {}, version = 4) {
   const [implementation, specification] = [storeServiceWithLimits(limits), storeWithLimits(limits)];
   const service = checkedService(implementation, specification, { every: 1_000 }).initialize();
   const handle = (bytes) => toBytes(service.handleRequest(ofBytes(bytes)));
-  const ask = (type, fields = {}) =>
+  const request = (type, fields = {}) =>
     messages.decodeReply(handle(messages.encodeRequest({ type, key, ...fields })));
   handle(messages.encodeManagement({ type: 'upgrade', version }));
-  ask('set', { value: 'holder' });
+  request('set', { value: 'holder' });
   return {
-    ...{ ask, service, implementation, specification },
-    enqueue: (value, ttl = 10) => ask('enqueue', { value, ttl }),
+    ...{ request, service, implementation, specification },
+    enqueue: (value, ttl = 10) => request('enqueue', { value, ttl }),
     tick: (from, to, seen) => handle(messages.encodeManagement({ type: 'tick', from, to, seen })),
-    release: () => ask('delete') && ask('get').value,
+    release: () => request('delete') && request('get').value,
   };
 }
 
 test('waiters get the key in order of arrival, and a renewal keeps the position', () => {
-  const { ask, enqueue, release } = lockedStore();
+  const { request, enqueue, release } = lockedStore();
   expect([...'cabcd'].map((value) => enqueue(value).ticket)).toEqual([1, 2, 3, 1, 5]);
-  expect([1, 2].map(() => ask('dequeue', { value: 'b' }).type)).toEqual(['ticket', 'notFound']);
+  expect([1, 2].map(() => request('dequeue', { value: 'b' }).type)).toEqual(['ticket', 'notFound']);
   expect([release(), enqueue('c').type]).toEqual(['c', 'notFound']);
   expect([release(), release(), release()]).toEqual(['a', 'd', undefined]);
 });
 
 test('only the first ticket has its turn, and one that is not issued yet waits', () => {
-  const { ask, enqueue, release } = lockedStore();
+  const { request, enqueue, release } = lockedStore();
   for (const value of 'ab') enqueue(value);
   release();
-  expect([1, 2, 3].map((ticket) => ask('turn', { ticket }))).toEqual([
+  expect([1, 2, 3].map((ticket) => request('turn', { ticket }))).toEqual([
     { type: 'holder', revision: 3, value: 'a' },
     { type: 'ticket', ticket: 2 },
     { type: 'ticket', ticket: 3 },
@@ -45,23 +45,23 @@ test('only the first ticket has its turn, and one that is not issued yet waits',
 });
 
 test('scans, watchers and the status do not show waiters', () => {
-  const { ask, enqueue } = lockedStore();
+  const { request, enqueue } = lockedStore();
   const all = { from: '', to: '', limit: 9, keysOnly: false, prefix: '', since: 0 };
-  const overview = () => ['range', 'changes', 'status'].map((type) => ask(type, all));
+  const overview = () => ['range', 'changes', 'status'].map((type) => request(type, all));
   const before = overview();
   enqueue('a');
   expect(overview()).toEqual(before);
 });
 
 test('a thousand dead waiters are gone after one time to live, and not before', () => {
-  const { ask, enqueue, tick, release } = lockedStore();
+  const { request, enqueue, tick, release } = lockedStore();
   for (let index = 0; index < 1_000; index++) enqueue(`${index}`);
   const { ticket } = enqueue('alive', 100);
   tick(0, 1, ticket);
   tick(1, 11, ticket);
   expect(release()).toBe('0');
   for (const now of [11, 12]) tick(now, now + 1, ticket);
-  expect([ask('get').value, ask('ttl').number]).toEqual(['alive', 88n]);
+  expect([request('get').value, request('ttl').number]).toEqual(['alive', 88n]);
 });
 
 test.for([{ waiters: 1 }, { stateBytes: 310 }])(
@@ -74,16 +74,16 @@ test.for([{ waiters: 1 }, { stateBytes: 310 }])(
 );
 
 test('a handover does not exceed the maximum number of keys', () => {
-  const { ask, enqueue } = lockedStore({ keys: 1 });
+  const { request, enqueue } = lockedStore({ keys: 1 });
   for (const value of 'ab') enqueue(value);
-  ask('batch', {
+  request('batch', {
     watched: [],
     requests: [
       { type: 'delete', key },
       { type: 'set', key: 'other', value: '' },
     ],
   });
-  expect(ask('turn', { ticket: 2 })).toMatchObject({ type: 'holder', value: '' });
+  expect(request('turn', { ticket: 2 })).toMatchObject({ type: 'holder', value: '' });
 });
 
 test('logs and snapshots keep their encoding of queues', () => {

@@ -177,7 +177,7 @@ export class StoreLock {
   async #withdraw(): Promise<void> {
     const [key, value] = [this.#key, this.#value];
     const batch = batchOf({ type: 'dequeue', key, value }, this.#ifHeld({ type: 'delete', key }));
-    if ((await this.#requests.askIfSupported(batch)) === undefined) await this.release();
+    if ((await this.#requests.submitIfSupported(batch)) === undefined) await this.release();
   }
 
   #markLost(reason: string): void {
@@ -227,7 +227,7 @@ export class StoreLock {
     const queuing = batchOf({ type: 'enqueue', key, value, ttl: this.#ttl }, ...requests);
     try {
       const reply =
-        (mode === 'enqueue' ? await this.#requests.askIfSupported(queuing, options) : undefined)
+        (mode === 'enqueue' ? await this.#requests.submitIfSupported(queuing, options) : undefined)
         ?? (await this.#requests.ask(batch, options));
       if (reply.type !== 'batched') throw errorOf(batch, reply);
       const { replies } = reply;

@@ -97,7 +97,7 @@ export class StoreRequests {
   }
 
   /** Submits a write for which the caller has a fallback. Returns `undefined` if the store lacks its version. */
-  async askIfSupported(
+  async submitIfSupported(
     request: UserRequest,
     options?: SubmitOptions,
   ): Promise<StoreReply | undefined> {
@@ -109,7 +109,7 @@ export class StoreRequests {
     if (reply.type !== 'invalid') return reply;
     if (wasReady) this.#unsupported = { version, until: timers.now() + UNSUPPORTED_MS };
     else await this.ready(options);
-    return wasReady ? undefined : this.askIfSupported(request, options);
+    return wasReady ? undefined : this.submitIfSupported(request, options);
   }
 
   /** Submits a request, and throws unless the reply has this type. */
