@@ -68,6 +68,8 @@ export function randomVariant(
         : base.calls,
     setup: {
       ...base.setup,
+      // Small limits slow each of the round trips that a change of members takes, one for each operation of the window.
+      ...(isSmall && base.setup.option === 'window=256' && { option: 'window=32' }),
       limits,
       cutsPower: kinds.includes('powerCut'),
       ...(tuning && { tuning }),
