@@ -17,7 +17,7 @@ const slow = (call) => ({ ...call, length: 25 });
 
 const CHANNEL = '__keyevent@0__:set';
 const SUBSCRIBE = redis(`SUBSCRIBE ${CHANNEL}`, [['subscribe', CHANNEL, 1]]);
-const told = (key) => ({ type: 'message', connection: 'c', words: ['message', CHANNEL, key] });
+const notified = (key) => ({ type: 'message', connection: 'c', words: ['message', CHANNEL, key] });
 const WATCH = { type: 'watching', client: 'bob1', watch: 'w', prefix: '', since: 0 };
 const sees = (revision, key, value = '1') => ({
   type: 'change',
@@ -78,11 +78,11 @@ test.for([
   ['EXEC that fails without a change', /^EXEC/, [redis('WATCH a', 'OK'), set('a/s'), ...MULTI, redis('EXEC', null)]],
   ['EXEC that reveals a hidden change', LEAK, [grant('a', 'none'), redis('WATCH a', 'OK'), set('a'), ...MULTI, redis('EXEC', null)]],
   ['half of a transaction', /get takes effect/, [...MULTI, redis('INCR b', 'QUEUED'), slow(writing(redis('EXEC', [1, 2]), 'b', 'b')), get('b', '1')]],
-  ['notifications of readable keys', ALLOWED, [SUBSCRIBE, set('a'), told('a'), grant('a', 'none'), set('a'), set('b'), told('b')]],
-  ['a lost notification', /misses no/, [SUBSCRIBE, set('a'), set('b'), told('b')]],
-  ['a repeated notification', /twice/, [SUBSCRIBE, set('a'), told('a'), told('a')]],
-  ['a notification without a change', /told only/, [SUBSCRIBE, told('a'), set('a')]],
-  ['a notification of a hidden key', LEAK, [SUBSCRIBE, grant('a', 'none'), set('a'), told('a')]],
+  ['notifications of readable keys', ALLOWED, [SUBSCRIBE, set('a'), notified('a'), grant('a', 'none'), set('a'), set('b'), notified('b')]],
+  ['a lost notification', /misses no/, [SUBSCRIBE, set('a'), set('b'), notified('b')]],
+  ['a repeated notification', /twice/, [SUBSCRIBE, set('a'), notified('a'), notified('a')]],
+  ['a notification without a change', /notified only/, [SUBSCRIBE, notified('a'), set('a')]],
+  ['a notification of a hidden key', LEAK, [SUBSCRIBE, grant('a', 'none'), set('a'), notified('a')]],
   ['a watch that ends with its right', ALLOWED, [WATCH, set('a'), grant('b', 'none'), sees(1, 'a'), { type: 'denied', watch: 'w' }]],
   ['a watch that outlives its right', LEAK, [WATCH, grant('a', 'none'), set('a'), sees(1, 'a')]],
   ['a watch that is denied', DENIAL, [WATCH, { type: 'denied', watch: 'w' }]],

@@ -22,9 +22,9 @@ import { RedisSession } from './redisSession.ts';
 import {
   type Accounts,
   afterChange,
+  denialReason,
   formatRights,
   INITIAL_ACCOUNTS,
-  objectionTo,
   Timeline,
 } from './rights.ts';
 import {
@@ -82,7 +82,7 @@ export function checkSessions(history: SessionHistory, reach: (goal: string) => 
   );
 }
 
-/** A replica may lose a change that it has told no client of, so the latest report of a revision counts. */
+/** A replica may lose a change that it has reported to no client, so the latest report of a revision counts. */
 function logOf({ events }: SessionHistory): ChangeLog {
   const log: ChangeLog = [];
   for (const event of events) {
@@ -105,15 +105,15 @@ function checkRights(
   const needed = isRejected ? {} : needs;
   if (reply === undefined || needed === undefined) return;
   const versions = accounts.during(isRejected ? 0 : startStep, endStep);
-  const objections = versions.flatMap((each) => objectionTo(each, user, needed) ?? []);
+  const reasons = versions.flatMap((each) => denialReason(each, user, needed) ?? []);
   const fault = (clause: string, reason: string) =>
     new SessionFault(
       clause,
       [endStep, startStep],
       [`call      ${text}`, `actual    ${format(reply)}`, reason],
     );
-  if (objections.length === 0) {
+  if (reasons.length === 0) {
     if (isRejected || isDenied(reply)) throw fault(NO_WRONG_DENIAL, formatRights(versions, user));
-  } else if (objections.length < versions.length) reach(CONCURRENT_CHANGE);
-  else if (!isError(reply)) throw fault(NO_LEAK, `but       ${objections[0]}`);
+  } else if (reasons.length < versions.length) reach(CONCURRENT_CHANGE);
+  else if (!isError(reply)) throw fault(NO_LEAK, `but       ${reasons[0]}`);
 }

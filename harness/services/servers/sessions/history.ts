@@ -57,7 +57,7 @@ export interface Change {
   readonly revision: number;
   readonly type: 'set' | 'deleted' | 'expired';
   readonly key: string;
-  /** `null` if a watcher was told that the value is too long, and absent if no watcher has seen it. */
+  /** `null` if a watcher got the change without its long value, and absent if no watcher has seen it. */
   readonly value?: string | null | undefined;
 }
 

@@ -7,7 +7,7 @@
  */
 import { type Change, DENIED, format, isError, SessionFault } from './history.ts';
 import { type Atom, Execution, matches, type State, TOLERANCE_MS } from './model.ts';
-import { INITIAL_ACCOUNTS, objectionTo } from './rights.ts';
+import { denialReason, INITIAL_ACCOUNTS } from './rights.ts';
 
 const MAX_NODES = 30_000;
 
@@ -46,7 +46,7 @@ function enabledIn({ rest }: Node): readonly Atom[] {
 
 /** Executes an atom once for each sequence of choices. */
 function outcomesOf(atom: Atom, state: State): readonly Outcome[] {
-  if (atom.needs && objectionTo(state.accounts, atom.user, atom.needs))
+  if (atom.needs && denialReason(state.accounts, atom.user, atom.needs))
     return [{ reply: DENIED, state, changes: [] }];
   const [outcomes, sequences]: [Outcome[], boolean[][]] = [[], [[]]];
   for (const choices of sequences) {
@@ -116,8 +116,10 @@ export class Linearizer {
 
   #isLogged({ revision, type, key, value }: Change): boolean {
     const logged = this.#log[revision - 1];
-    const told = value && value.length > this.#maxValueBytes ? null : value;
-    return logged?.type === type && logged.key === key && [undefined, told].includes(logged.value);
+    const reported = value && value.length > this.#maxValueBytes ? null : value;
+    return (
+      logged?.type === type && logged.key === key && [undefined, reported].includes(logged.value)
+    );
   }
 
   /** An atom that changes no state can take effect as soon as its reply is right, without losing an order. */

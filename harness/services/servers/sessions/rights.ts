@@ -50,7 +50,7 @@ const accessTo = (account: Account, key: string): Access =>
   account.rights[key] ?? (key === '' ? 'none' : accessTo(account, key.slice(0, -1)));
 
 /** Returns why a request is denied, or `undefined` if it is allowed. Without a user, everything is allowed. */
-export function objectionTo(
+export function denialReason(
   accounts: Accounts,
   user: string | undefined,
   { reads = [], writes = [], range }: Needs,

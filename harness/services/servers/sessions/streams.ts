@@ -6,7 +6,7 @@
  */
 import { type Change, format, SessionFault, type SessionHistory } from './history.ts';
 import { matchesGlob, type RedisSession, type Subscription } from './redisSession.ts';
-import { type Accounts, formatRights, objectionTo, type Timeline } from './rights.ts';
+import { type Accounts, denialReason, formatRights, type Timeline } from './rights.ts';
 
 /** The changes by revision − 1, each with the step at which a replica first executed that revision. */
 export type ChangeLog = (Change & { readonly step: number })[];
@@ -20,8 +20,8 @@ export interface StreamContext {
 
 export const STREAM_GOALS = [
   'a watch ends because a right is revoked',
-  'a subscriber is not told of a key that it may not read',
-  'a subscriber is told that a key has expired',
+  'a subscriber is not notified of a key that it may not read',
+  'a subscriber is notified that a key has expired',
 ] as const;
 type StreamGoal = (typeof STREAM_GOALS)[number];
 
@@ -42,7 +42,7 @@ export function checkWatch(
     const next = log.slice(since).find(({ key }) => key.startsWith(prefix));
     const from = event.type === 'change' ? Math.min(next?.step ?? 0, event.step) : start.step;
     const versions = accounts.during(from, event.step);
-    const objections = versions.map((each) => objectionTo(each, user, { range: { prefix } }));
+    const reasons = versions.map((each) => denialReason(each, user, { range: { prefix } }));
     const fault = (clause: string, ...detail: readonly string[]) =>
       new SessionFault(
         clause,
@@ -51,13 +51,13 @@ export function checkWatch(
       );
     if (event.type === 'forgotten' && !('changesBytes' in history.limits))
       throw fault('a watch goes on while the store has its changes');
-    if (event.type === 'denied' && !objections.some(Boolean))
+    if (event.type === 'denied' && !reasons.some(Boolean))
       throw fault(NO_WRONG_DENIAL, formatRights(versions, user));
     if (event.type === 'denied' && since > start.since) reach(STREAM_GOALS[0]);
     if (event.type !== 'change') continue;
     const { revision, type, key, value } = event.change;
     const actual = `actual    ${format(event.change)}`;
-    if (objections.every(Boolean)) throw fault(NO_LEAK, actual, `but       ${objections[0]}`);
+    if (reasons.every(Boolean)) throw fault(NO_LEAK, actual, `but       ${reasons[0]}`);
     const isNext = next?.revision === revision && next.type === type && next.key === key;
     if (!isNext || ![undefined, value].includes(next.value))
       throw fault(
@@ -115,7 +115,7 @@ export function checkSubscriber(
   for (const event of context.history.events) {
     if (event.type !== 'message' || event.connection !== connection) continue;
     const [{ step }, text] = [event, event.words.join(' ')];
-    const objectionsTo = ({ change }: Notification) =>
+    const denialReasons = ({ change }: Notification) =>
       session.user
         .during(change.step, step)
         // A connection has no subscription before its first login.
@@ -123,11 +123,11 @@ export function checkSubscriber(
         .flatMap((user) =>
           context.accounts
             .during(change.step, step)
-            .map((accounts) => objectionTo(accounts, user, { reads: [change.key] })),
+            .map((accounts) => denialReason(accounts, user, { reads: [change.key] })),
         );
     const isSubscribed = ({ change, subscription: { start, end } }: Notification): boolean =>
       change.step > (start.endStep ?? 0) && (end === undefined || end.startStep > step);
-    const isDue = (each: Notification) => isSubscribed(each) && !objectionsTo(each).some(Boolean);
+    const isDue = (each: Notification) => isSubscribed(each) && !denialReasons(each).some(Boolean);
     const fits = ({ subscription: { start, end }, ...each }: Notification): boolean =>
       each.text === text
       && Math.max(each.change.step, start.endStep ?? 0) <= step
@@ -137,7 +137,7 @@ export function checkSubscriber(
     for (const [index, each] of all.entries()) {
       isReachable ||= positions.includes(index);
       if (!isReachable || each.change.step > step) continue;
-      const isHidden = objectionsTo(each).every(Boolean);
+      const isHidden = denialReasons(each).every(Boolean);
       if (isHidden && isSubscribed(each)) context.reach(STREAM_GOALS[1]);
       if (fits(each) && isHidden) hidden = each;
       else if (fits(each)) next.push(index + 1);
@@ -150,7 +150,7 @@ export function checkSubscriber(
         throw new SessionFault(
           NO_LEAK,
           [step, hidden.change.step],
-          [actual, `but       ${objectionsTo(hidden)[0]}`],
+          [actual, `but       ${denialReasons(hidden)[0]}`],
         );
       const expected = missed && `${missed.text}, for revision ${missed.change.revision}`;
       throw new SessionFault(
@@ -165,7 +165,7 @@ export function checkSubscriber(
 
 /** `index` is that of the last notification that is like the unexpected message. */
 function clauseFor(index: number, position: number): string {
-  if (index < 0) return 'a subscriber is told only of changes that it has subscribed to';
+  if (index < 0) return 'a subscriber is notified only of changes that it has subscribed to';
   return index < position
     ? 'a subscriber gets no notification twice, or after a later one'
     : 'a subscriber misses no notification, and gets each once and in order';
