@@ -12,6 +12,8 @@ export interface Entry {
 export interface SourceEntry extends Entry {
   /** Where the source has the entry, such as `line 7`. */
   readonly position: string;
+  /** The value is empty, perhaps only because the source omits values. */
+  readonly mayLackValue?: boolean;
 }
 
 /** Yields entries in groups, as they arrive. */

@@ -3,6 +3,8 @@
  *
  * It is one JSON object on one line, of any length, so it is parsed as a stream. etcdctl omits empty fields. It prints
  * the id of a key's lease, but not the lease's time to live.
+ *
+ * With `--keys-only`, all values look empty. So the parser holds entries back until one has a value.
  */
 import { JSONParser } from '@streamparser/json';
 import { z } from 'zod';
@@ -25,6 +27,9 @@ const keyValueSchema = z.object({
 /** Bounds the parser's memory between two entries. An entry has 26 tokens. */
 const MAX_TOKENS = 1_000;
 
+/** After this much input without a value, the parser suspects `--keys-only`. */
+const MAX_HELD_BYTES = 16 * 1024 * 1024;
+
 const NOT_ETCD = 'the input is not what one `etcdctl get -w json` prints';
 
 export class EtcdJsonParser implements EntryParser {
@@ -35,6 +40,9 @@ export class EtcdJsonParser implements EntryParser {
     numberBufferSize: 0x1_0000,
   });
   readonly #warn: Warn;
+  readonly #emit: (entry: SourceEntry) => void;
+  readonly #held: SourceEntry[] = [];
+  #bytes = 0;
   #keys = 0;
   /** The number of keys in the requested range, even if `--limit` omitted some. */
   #count: number | undefined;
@@ -43,16 +51,19 @@ export class EtcdJsonParser implements EntryParser {
 
   constructor(emit: (entry: SourceEntry) => void, warn: Warn) {
     this.#warn = warn;
+    this.#emit = emit;
     this.#parser.onToken = () => {
       if (++this.#sinceEntry.tokens > MAX_TOKENS) throw this.#error(NOT_ETCD);
     };
     this.#parser.onValue = ({ value, stack }) => {
       if (stack.length === 1) this.#count = Number(value);
-      else emit(this.#entryOf(value));
+      else this.#held.push(this.#entryOf(value));
+      if (this.#hasValues || this.#bytes > MAX_HELD_BYTES) this.#release();
     };
   }
 
   write(chunk: Buffer): void {
+    this.#bytes += chunk.length;
     this.#sinceEntry.bytes += chunk.length;
     if (this.#sinceEntry.bytes > MAX_JSON_BYTES)
       throw this.#error(`it is longer than the limit of ${showBytes(MAX_JSON_BYTES)}`);
@@ -74,6 +85,12 @@ export class EtcdJsonParser implements EntryParser {
       this.#warn('etcdctl printed no keys. For all keys, run: etcdctl get "" --prefix -w json');
     else if (!this.#hasValues)
       this.#warn('All values are empty. If etcdctl had --keys-only, run it again without');
+    this.#release();
+  }
+
+  #release(): void {
+    for (const entry of this.#held.splice(0))
+      this.#emit(this.#hasValues ? entry : { ...entry, mayLackValue: true });
   }
 
   #entryOf(content: unknown): SourceEntry {

@@ -63,6 +63,12 @@ export class Importer {
     if (!key.subarray(0, this.#prefix.length).equals(this.#prefix)) return 'outsidePrefix';
     const ttl = entry.ttl === 'unknown' ? this.#rules.unknownTtl : entry.ttl;
     if (ttl === 'skip') return 'unknownTtl';
+    if (entry.mayLackValue && !this.#rules.ifMissing) {
+      throw entryError(
+        entry,
+        'the input seems to have no values; run etcdctl without --keys-only, or add --if-missing to keep existing values',
+      );
+    }
     if (ttl === undefined) {
       throw entryError(
         entry,

@@ -1,6 +1,6 @@
 import fc from 'fast-check';
 import { expect, test } from 'vitest';
-import { storeServiceWithLimits } from '../../../impl/apps/store.ts';
+import { StoreStateMachine } from '../../../impl/apps/store.ts';
 import {
   decodeReply,
   encodeRequest,
@@ -14,7 +14,8 @@ import { SnapshotReader } from './snapshot.ts';
 /** Without a value, it deletes the key. */
 type Write = readonly [key: string, value?: string | undefined];
 
-const ttlOf = (key: string): number => (key.includes('lease') ? 500 : Number.POSITIVE_INFINITY);
+const ttlOf = (key: string, value = ''): number =>
+  key.includes('lease') || value.length % 2 === 0 ? 500 + value.length : Number.POSITIVE_INFINITY;
 
 /** Reads the prefix `p/` in small pages while `next` writes before each request, and compares it with the history. */
 async function readWhileWriting(
@@ -22,12 +23,15 @@ async function readWhileWriting(
   next: (step: number) => readonly Write[],
   limits?: Partial<StoreLimits>,
 ) {
-  const store = storeServiceWithLimits({
-    ...LIMITS,
-    rangeEntries: 3,
-    changedValueBytes: 4,
-    ...limits,
-  }).initialize();
+  const store = new StoreStateMachine(
+    {
+      ...LIMITS,
+      rangeEntries: 3,
+      changedValueBytes: 4,
+      ...limits,
+    },
+    0x1_0000,
+  );
   store.handleRequest(Buffer.from(encodeManagement({ type: 'upgrade', version: 2 }), 'latin1'));
   const execute = (request: UserRequest) =>
     decodeReply(store.handleRequest(encodeRequest(request))) as StoreReply;
@@ -36,7 +40,8 @@ async function readWhileWriting(
     const { type } = execute(
       value === undefined ? { type: 'delete', key } : { type: 'set', key, value },
     );
-    if (Number.isFinite(ttlOf(key))) execute({ type: 'expire', key, ttl: ttlOf(key) });
+    if (Number.isFinite(ttlOf(key, value)))
+      execute({ type: 'expire', key, ttl: ttlOf(key, value) });
     if (type !== 'notDeleted') history.push([key, value]);
   };
   initial.forEach(write);
@@ -45,7 +50,11 @@ async function readWhileWriting(
     next(step++).forEach(write);
     return execute(request);
   };
-  const { revision, entries } = await new SnapshotReader({ ask }, 'p/').read(() => {});
+  const poll = async (request: UserRequest) =>
+    request.type === 'changes'
+      ? execute({ ...request, since: store.changes.skipForgotten('p/', request.since) })
+      : undefined;
+  const { revision, entries } = await new SnapshotReader({ ask, poll }, 'p/').read(() => {});
   const expected = [...new Map(history.slice(0, revision).map(([key, value]) => [key, value]))];
   expect(entries.map(({ key, value }) => [`${key}`, `${value}`])).toEqual(
     expected.filter(([key, value]) => key.startsWith('p/') && value !== undefined).sort(),
@@ -65,14 +74,14 @@ test('a snapshot equals the store at its revision, whatever clients write', asyn
       keys.map((key) => [key, 'old']),
       (step) => writes[step] ?? [],
     );
-    for (const { key, ttl } of entries) expect(ttl).toBe(ttlOf(`${key}`));
+    for (const { key, value, ttl } of entries) expect(ttl).toBe(ttlOf(`${key}`, `${value}`));
   });
   await fc.assert(property, { seed: 1, numRuns: 200 });
 });
 
 test('reads a long value that changes between any two requests', async () => {
-  expect(await readWhileWriting([], (step) => [['p/lease', `long value ${step}`]])).toMatchObject([
-    { ttl: 500 },
+  expect(await readWhileWriting([], (step) => [['p/lease', `${step}`.padEnd(10)]])).toMatchObject([
+    { ttl: 510 },
   ]);
 });
 
@@ -88,4 +97,12 @@ test('fails if the store has discarded changes', async () => {
   await expect(readWhileWriting([], () => [['p/1', 'v']], { changesBytes: 1 })).rejects.toThrow(
     'discards its changes',
   );
+});
+
+test('skips discarded changes outside the prefix', async () => {
+  const entries = await readWhileWriting([['p/lease', 'v']], () => [['q', 'v'.repeat(4_000)]], {
+    changedValueBytes: 4_000,
+    changesBytes: 2_000,
+  });
+  expect(entries).toMatchObject([{ ttl: 501 }]);
 });

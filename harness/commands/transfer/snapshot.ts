@@ -11,6 +11,7 @@ import type { ChangeMessage, StoreReply, UserRequest } from '../../../impl/apps/
 import type { SubmitOptions } from '../../../impl/client/caller.ts';
 import { prefixEnd } from '../../../impl/store/client/storeClient.ts';
 import { errorOf, type StoreRequests } from '../../../impl/store/client/storeRequests.ts';
+import { pollPastForgotten } from '../../../impl/store/client/storeWatch.ts';
 import { MAX_LIST_LENGTH } from '../../../spec/apps/storeMessages.ts';
 import { type Entry, inBatches, showKey, TransferError } from './entry.ts';
 
@@ -26,6 +27,9 @@ interface Draft {
   ttl: Entry['ttl'];
 }
 
+type Requests = Pick<StoreRequests, 'ask' | 'poll'>;
+type Read = { readonly type: 'ttl' | 'get'; readonly key: Buffer };
+
 /** How many later revisions the reader tries after the last page. */
 const MAX_ROUNDS = 20;
 
@@ -36,15 +40,17 @@ const nameOf = (key: Buffer): string => key.toString('latin1');
 const keyBytes = ({ key }: Draft): number => key.length;
 
 export class SnapshotReader {
-  readonly #ask: (request: UserRequest) => Promise<StoreReply>;
+  readonly #requests: Requests;
+  readonly #options: SubmitOptions | undefined;
   readonly #prefix: string;
   readonly #drafts = new Map<string, Draft>();
   /** The drafts that lack their value or time to live. */
   readonly #incomplete = new Set<Draft>();
   #revision = 0;
 
-  constructor(requests: Pick<StoreRequests, 'ask'>, prefix: string, options?: SubmitOptions) {
-    this.#ask = (request) => requests.ask(request, options);
+  constructor(requests: Requests, prefix: string, options?: SubmitOptions) {
+    this.#requests = requests;
+    this.#options = options;
     this.#prefix = prefix;
   }
 
@@ -88,11 +94,9 @@ export class SnapshotReader {
       ...contended.map(({ key }) => ({ type: 'ttl', key }) as const),
       ...contended.flatMap(({ key, value }) => (value ? [] : [{ type: 'get', key } as const])),
     ];
-    const request = { type: 'batch', watched: [], requests: [STATUS, ...reads] } as const;
-    const reply = await this.#expect('batched', request);
-    const [status, ...replies] = reply.replies;
-    if (status?.type !== 'status') throw errorOf(request, reply);
-    await this.#applyChanges(status.revision);
+    const { status, replies } = await this.#readWithStatus(reads);
+    await this.#forEachChange(this.#revision, status.revision, (change) => this.#apply(change));
+    this.#revision = status.revision;
     for (const [index, { key }] of reads.entries()) {
       const draft = this.#drafts.get(nameOf(key));
       if (draft) fill(draft, replies[index]);
@@ -102,18 +106,30 @@ export class SnapshotReader {
     await this.#completeDrafts();
   }
 
-  async #applyChanges(target: number): Promise<void> {
-    while (this.#revision < target) {
+  async #readWithStatus(reads: readonly Read[]) {
+    const request = { type: 'batch', watched: [], requests: [STATUS, ...reads] } as const;
+    const reply = await this.#expect('batched', request);
+    const [status, ...replies] = reply.replies;
+    if (status?.type !== 'status') throw errorOf(request, reply);
+    return { status, replies };
+  }
+
+  async #forEachChange(
+    after: number,
+    target: number,
+    visit: (change: ChangeMessage) => void,
+  ): Promise<void> {
+    if (after > target) throw rollbackError();
+    for (let since = after; since < target; ) {
       const { revision, changes } = await this.#expect('changed', {
         type: 'changes',
         prefix: this.#prefix,
-        since: this.#revision,
+        since,
       });
-      for (const change of changes) if (change.revision <= target) this.#apply(change);
-      if (revision === this.#revision) throw rollbackError();
-      this.#revision = Math.min(revision, target);
+      for (const change of changes) if (change.revision <= target) visit(change);
+      if (revision <= since) throw rollbackError();
+      since = revision;
     }
-    if (this.#revision > target) throw rollbackError();
   }
 
   #apply(change: ChangeMessage): void {
@@ -124,14 +140,25 @@ export class SnapshotReader {
     else this.#delete(nameOf(key));
   }
 
-  async #completeDrafts(): Promise<void> {
+  /** Skips keys that have changed since the copy's revision, because their times to live belong to later values. */
+  async #readTtls(): Promise<void> {
     // The newest keys are the most likely to disappear.
     const withoutTtl = [...this.#incomplete].filter(({ ttl }) => ttl === 'unknown').reverse();
+    const changed = new Set<string>();
+    let checked = this.#revision;
     for (const batch of inBatches(withoutTtl, keyBytes)) {
-      const requests = batch.map(({ key }) => ({ type: 'ttl', key }) as const);
-      const { replies } = await this.#expect('batched', { type: 'batch', watched: [], requests });
-      for (const [index, draft] of batch.entries()) fill(draft, replies[index]);
+      const { status, replies } = await this.#readWithStatus(
+        batch.map(({ key }) => ({ type: 'ttl', key })),
+      );
+      await this.#forEachChange(checked, status.revision, ({ key }) => changed.add(nameOf(key)));
+      checked = status.revision;
+      for (const [index, draft] of batch.entries())
+        if (!changed.has(nameOf(draft.key))) fill(draft, replies[index]);
     }
+  }
+
+  async #completeDrafts(): Promise<void> {
+    await this.#readTtls();
     for (const draft of this.#incomplete) {
       const { key } = draft;
       if (draft.value === undefined) {
@@ -159,6 +186,14 @@ export class SnapshotReader {
     const draft = this.#drafts.get(name);
     if (draft) this.#incomplete.delete(draft);
     this.#drafts.delete(name);
+  }
+
+  async #ask(request: UserRequest): Promise<StoreReply> {
+    const reply = await this.#requests.ask(request, this.#options);
+    if (reply.type !== 'forgotten' || request.type !== 'changes') return reply;
+    const polled = await pollPastForgotten(this.#requests, request, this.#options?.signal);
+    // A poll may reach a server that is behind, which is no rollback.
+    return polled && polled.revision > request.since ? polled : reply;
   }
 
   async #expect<Type extends StoreReply['type']>(

@@ -218,12 +218,8 @@ export class Watches {
     const unchanged = { type: 'changed', revision: since, changes: [] } as const;
     const reply = (await this.#read(request, signal)) ?? unchanged;
     if (reply.type === 'forgotten') {
-      // Only a poll skips the forgotten changes of other keys. The read has found the leader for it.
-      for (let count = 0; count < MAX_UNANSWERED_POLLS; count++) {
-        const retried = await requests.poll(request, signal);
-        if (retried?.type === 'changed') return retried;
-        if (retried !== undefined) break;
-      }
+      const retried = await pollPastForgotten(requests, request, signal);
+      if (retried) return retried;
       throw new ChangesForgottenError(
         since,
         `it keeps only those after revision ${reply.revision}`,
@@ -253,6 +249,22 @@ export class Watches {
       () => {},
     );
   }
+}
+
+/**
+ * Repeats a read that returned `forgotten` as a poll, because only a poll skips the forgotten changes of other keys.
+ * The read has found the leader for it. Returns `undefined` if the poll fails too.
+ */
+export async function pollPastForgotten(
+  requests: Pick<StoreRequests, 'poll'>,
+  request: UserRequest & { readonly type: 'changes' },
+  signal: AbortSignal | undefined,
+): Promise<(StoreReply & { readonly type: 'changed' }) | undefined> {
+  for (let count = 0; count < MAX_UNANSWERED_POLLS; count++) {
+    const reply = await requests.poll(request, signal);
+    if (reply !== undefined) return reply.type === 'changed' ? reply : undefined;
+  }
+  return undefined;
 }
 
 const toStoreChange = (change: ChangeMessage): StoreChange =>

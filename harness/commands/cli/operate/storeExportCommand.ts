@@ -77,7 +77,7 @@ export function exportKeys(
       const unknown = entries.filter(({ ttl }) => ttl === 'unknown').length;
       if (unknown > 0)
         printWarning(
-          `${showCount(unknown)} of the keys disappeared before their times to live could be read; an import needs --unknown-ttl`,
+          `${showCount(unknown)} of the keys changed before their times to live could be read; an import needs --unknown-ttl`,
         );
       if (!quiet)
         process.stderr.write(`Exported ${plural(entries.length, 'key')} at revision ${revision}\n`);

@@ -147,6 +147,18 @@ test('a lease of etcd needs a decision', async () => {
   expect(await exported('e/')).toEqual([{ key: 'e/1', value: 'v' }]);
 });
 
+test('the output of etcdctl with --keys-only replaces no value', async () => {
+  await kv('set', 'f/1', 'v');
+  const kvs = [{ key: btoa('f/1') }, { key: btoa('f/2') }];
+  expect(await importLines([{ kvs }])).toMatchObject(failure(/--if-missing.*\nImported 0 keys/));
+  const input = toLines([{ kvs }]);
+  expect(spawnSync(process.execPath, [CLI, ...kvArguments('import')], { input }).status).toBe(1);
+  expect((await importLines([{ kvs }], '--if-missing')).code).toBe(0);
+  expect(await exported('f/')).toMatchObject([{ value: 'v' }, { value: '' }]);
+  await importLines([{ kvs: [...kvs, { key: btoa('f/3'), value: btoa('w') }] }]);
+  expect(await exported('f/')).toMatchObject([{ value: '' }, { value: '' }, { value: 'w' }]);
+});
+
 test('imports the strings of Redis, names its other keys, and never prints its password', async () => {
   const redis = await RedisServer.start();
   onTestFinished(() => redis.stop());
