@@ -58,12 +58,13 @@ const BATCH = { items: 1_000, bytes: 1024 * 1024 };
 export function* inBatches<Item>(
   items: Iterable<Item>,
   bytesOf: (item: Item) => number,
+  maxItems = BATCH.items,
 ): Generator<readonly Item[]> {
   let batch: Item[] = [];
   let bytes = 0;
   for (const item of items) {
     const size = bytesOf(item);
-    if (batch.length === BATCH.items || (batch.length > 0 && bytes + size > BATCH.bytes)) {
+    if (batch.length === maxItems || (batch.length > 0 && bytes + size > BATCH.bytes)) {
       yield batch;
       [batch, bytes] = [[], 0];
     }

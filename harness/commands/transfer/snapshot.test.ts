@@ -106,3 +106,11 @@ test('skips discarded changes outside the prefix', async () => {
   });
   expect(entries).toMatchObject([{ ttl: 501 }]);
 });
+
+test('reads all times to live although different keys are contended in each round', async () => {
+  const writes = Array.from({ length: 300 }, (_, index) => [`p/lease${index}`, 'v'] as const);
+  const entries = await readWhileWriting(writes, (step) => writes.slice(step, step + 4), {
+    rangeEntries: 1_000,
+  });
+  expect(entries.filter(({ ttl }) => ttl !== 501)).toEqual([]);
+});

@@ -32,6 +32,8 @@ type Read = { readonly type: 'ttl' | 'get'; readonly key: Buffer };
 
 /** How many later revisions the reader tries after the last page. */
 const MAX_ROUNDS = 20;
+/** The last rounds also read the most recently changed keys, in a batch that delays other clients more. */
+const WIDE_ROUNDS = { count: 5, keys: (MAX_LIST_LENGTH - 1) >> 1 };
 
 const TRY_LATER = 'export when there are fewer writes, or use `ironfleet backup`';
 const STATUS = { type: 'status' } as const;
@@ -77,7 +79,10 @@ export class SnapshotReader {
     const contended = new Map<string, Draft>();
     for (let round = 0; round < MAX_ROUNDS && this.#incomplete.size > 0; round++) {
       for (const draft of this.#incomplete) contended.set(nameOf(draft.key), { ...draft });
-      const [batch = []] = inBatches(contended.values(), keyBytes);
+      const [batch = []] =
+        round < MAX_ROUNDS - WIDE_ROUNDS.count
+          ? inBatches(contended.values(), keyBytes)
+          : inBatches(this.#withRecent(contended), keyBytes, WIDE_ROUNDS.keys);
       await this.#advance(batch);
     }
     const entries = [...this.#drafts.keys()].sort().map((name) => {
@@ -86,6 +91,11 @@ export class SnapshotReader {
       throw new TransferError(`the long value of ${showKey(key)} changes too often; ${TRY_LATER}`);
     });
     return { revision: this.#revision, entries };
+  }
+
+  *#withRecent(contended: ReadonlyMap<string, Draft>): Generator<Draft> {
+    yield* contended.values();
+    for (const [name, draft] of [...this.#drafts].reverse()) if (!contended.has(name)) yield draft;
   }
 
   /** Advances the copy to the store's current revision. The `contended` keys are read at exactly that revision. */
