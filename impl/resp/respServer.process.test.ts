@@ -1,7 +1,7 @@
 import { X509Certificate } from 'node:crypto';
 import { once } from 'node:events';
 import { mkdirSync, mkdtempSync, readFileSync, renameSync, rmSync, symlinkSync } from 'node:fs';
-import { connect, type Socket } from 'node:net';
+import { connect, Socket } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
@@ -57,8 +57,9 @@ async function serve(settings: Partial<RespSettings> = {}, lookMs?: number) {
 }
 
 /** Connects a client that records everything it receives. */
-async function dial(port: number): Promise<{ socket: Socket; received(): string }> {
-  const socket = connect({ port, host: '127.0.0.1', allowHalfOpen: true });
+async function dial(port: number, isTls = false): Promise<{ socket: Socket; received(): string }> {
+  const options = { port, host: '127.0.0.1', allowHalfOpen: true };
+  const socket = isTls ? connectTls({ ...options, rejectUnauthorized: false }) : connect(options);
   socket.on('error', () => {});
   resources.push({ close: () => socket.destroy() });
   let text = '';
@@ -69,15 +70,31 @@ async function dial(port: number): Promise<{ socket: Socket; received(): string 
   return { socket, received: () => text };
 }
 
-/** Connects 1,000 clients in batches, because the kernel drops connections when the accept backlog is full. */
-async function fillWithClients(server: RespServer, port: number) {
-  const clients = [];
-  while (clients.length < 1000) {
-    clients.push(...(await Promise.all(Array.from({ length: 100 }, () => dial(port)))));
-    await until(() => server.connected === clients.length);
-  }
-  return clients;
+/** Connects a client, and waits for the reply to its PING. */
+async function ping(port: number, isTls = false) {
+  const client = await dial(port, isTls);
+  client.socket.write('PING\r\n');
+  await until(() => client.received() !== '');
+  return client;
 }
+
+async function certificateFiles() {
+  const folder = mkdtempSync(join(tmpdir(), 'ironfleet-'));
+  resources.push({ close: () => rmSync(folder, { recursive: true }) });
+  const file = await selfSignedFile(folder);
+  return { cert: file, key: file };
+}
+
+/** Replaces the duration of every socket timeout, such as that of a TLS handshake. Zero disables them. */
+function replaceSocketTimeouts(ms: number): void {
+  const { setTimeout } = Socket.prototype;
+  vi.spyOn(Socket.prototype, 'setTimeout').mockImplementation(function (this: Socket, _, callback) {
+    return setTimeout.call(this, ms, callback);
+  });
+}
+
+const PONG = '+PONG\r\n';
+const FULL = '-ERR max number of clients reached (maxclients=2)\r\n';
 
 describe('a client', () => {
   test('gets its replies in request order, even after half-closing', async () => {
@@ -209,21 +226,81 @@ describe('a client', () => {
     expect(received()).toMatch(/^-ERR unknown command 'PUT'.*\r\n-ERR unknown command 'Host:'/);
     expect(keys.held).toEqual([]);
   });
+});
 
-  test('is rejected beyond maxclients=, until a silent connection is overdue', async () => {
+describe('a server at its limits', () => {
+  test.each([false, true])('admits clients among silent connections (TLS: %s)', async (isTls) => {
+    replaceSocketTimeouts(0);
+    const { port } = await serve({
+      maxClients: 2,
+      tls: isTls ? await certificateFiles() : undefined,
+    });
+    const first = await ping(port, isTls);
+    const silent: Socket[] = [];
+    while (silent.length < 1050) silent.push((await dial(port)).socket);
+    const second = await ping(port, isTls);
+    expect(second.received()).toBe(PONG);
+    await until(() => silent.filter(({ readableEnded }) => !readableEnded).length === 1000);
+    expect((await ping(port, isTls)).received()).toBe(FULL);
+    first.socket.write('PING\r\n');
+    await until(() => first.received() === PONG + PONG);
+    expect(warnings).toEqual([
+      expect.stringContaining('1000 more than maxclients=2'),
+      expect.stringContaining('has reached maxclients=2'),
+    ]);
+  });
+
+  test('executes nothing for a client that speaks too late, and reuses a free slot', async () => {
+    const { server, port } = await serve({ maxClients: 2 });
+    const [late, first] = [await dial(port), await ping(port), await ping(port)];
+    const extra = await dial(port);
+    late.socket.write('SET a b\r\n');
+    await until(() => late.socket.readableEnded && extra.socket.readableEnded);
+    expect([late.received(), extra.received(), keys.held]).toEqual([FULL, FULL, []]);
+    for (const { socket } of [late, extra, first]) socket.destroy();
+    await until(() => server.connected === 1);
+    expect((await ping(port)).received()).toBe(PONG);
+  });
+
+  test('evicts a client whose first command is overdue', async () => {
     const clock = vi.spyOn(performance, 'now').mockReturnValue(0);
-    const { port } = await serve({ maxClients: 2 });
-    const clients = [await dial(port), await dial(port)];
-    const last = await dial(port);
-    await until(() => last.socket.readableEnded);
-    expect(last.received()).toBe('-ERR max number of clients reached (maxclients=2)\r\n');
-    expect(warnings).toEqual([expect.stringContaining('maxclients=2')]);
-    clients[0]?.socket.write('PING\r\n');
-    await until(() => clients[0]?.received() === '+PONG\r\n');
+    const { server, port } = await serve({ maxClients: 2 });
+    await ping(port);
+    const slow = await dial(port);
+    slow.socket.write('PI');
+    await until(() => server.bufferedBytes > 0);
+    expect((await ping(port)).received()).toBe(FULL);
     clock.mockReturnValue(10_000);
-    const next = await dial(port);
-    next.socket.write('PING\r\n');
-    await until(() => next.received() === '+PONG\r\n' && clients[1]?.socket.readableEnded === true);
+    expect((await ping(port)).received()).toBe(PONG);
+    await until(() => slow.received() === FULL);
+  });
+
+  test('does not scan its clients for each rejection', async () => {
+    const { server, port } = await serve({ maxClients: 2 });
+    for (const reply of [PONG, PONG, FULL]) expect((await ping(port)).received()).toBe(reply);
+    const reads = server.clients.slice(0, 2).map((client) => vi.spyOn(client, 'session', 'get'));
+    expect((await ping(port)).received()).toBe(FULL);
+    expect(reads.map(({ mock }) => mock.calls.length)).toEqual([0, 0]);
+  });
+
+  test('applies the total budget to small buffers, but spares those within their share', async () => {
+    const { server, port } = await serve({ maxClients: 10 });
+    Object.assign(server, { maxBufferedBytes: 1000 });
+    const [first, modest, last] = [await dial(port), await dial(port), await dial(port)];
+    first.socket.write('x'.repeat(1000));
+    await until(() => server.bufferedBytes === 1000);
+    modest.socket.write('x'.repeat(100));
+    last.socket.write('x'.repeat(101));
+    await until(() => last.socket.readableEnded && server.bufferedBytes === 1100);
+    expect(last.received()).toContain('memory limit of the server (1000 bytes)');
+    expect([first.received(), modest.received()]).toEqual(['', '']);
+  });
+
+  test('closes a connection whose TLS handshake times out', async () => {
+    replaceSocketTimeouts(1);
+    const { port } = await serve({ tls: await certificateFiles() });
+    const { socket } = await dial(port);
+    await until(() => socket.readableEnded);
   });
 });
 
@@ -273,13 +350,12 @@ describe('a server with a password', () => {
   });
 
   test('evicts unauthenticated clients when it is full', async () => {
-    const { server, port } = await serve({ password: 'secret' });
-    const strangers = await fillWithClients(server, port);
+    const { port } = await serve({ password: 'secret', maxClients: 2 });
+    const [oldest] = [await ping(port), await ping(port)];
     const { socket, received } = await dial(port);
     socket.write('AUTH secret\r\n');
     await until(() => received() === '+OK\r\n');
-    expect(server.connected).toBe(1000);
-    await until(() => strangers.some((stranger) => stranger.socket.readableEnded));
+    await until(() => oldest.socket.readableEnded && oldest.received().endsWith(FULL));
   });
 });
 

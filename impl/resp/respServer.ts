@@ -11,6 +11,7 @@ import { VERSION } from '../commandLine/version.ts';
 import { listenAt } from '../network/extraPort.ts';
 import { limitWarner } from '../network/limitWarner.ts';
 import { DEFAULT_LIMITS } from '../network/transportLimits.ts';
+import { RespAdmission } from './admission.ts';
 import {
   CERTIFICATE_POLL_MS,
   type Certificate,
@@ -31,10 +32,6 @@ import { ScanCursors } from './scanCursors.ts';
 import type { ClientState, InfoSections } from './session.ts';
 
 const LIMITS = {
-  /** Connections beyond the limit of clients: in their handshake, or being refused. */
-  openings: 1000,
-  /** After this time, a connection without a command gives way to a new one; in milliseconds. */
-  firstCommandMs: 10_000,
   /** How long a handshake may take, in milliseconds. */
   handshakeMs: 10_000,
   /** The idle time before TCP keep-alive probes start, in milliseconds. */
@@ -62,6 +59,7 @@ export class RespServer implements ConnectionOwner {
   readonly #settings: RespSettings;
   readonly #keys: KeyspaceOwner;
   readonly #server: Server;
+  readonly #admission: RespAdmission;
   /** Oldest first. */
   readonly #connections = new Map<Socket, RespConnection>();
   /** Includes sockets whose handshake is unfinished. */
@@ -78,6 +76,7 @@ export class RespServer implements ConnectionOwner {
     }
     this.maxClients = settings.maxClients ?? DEFAULT_LIMITS.clients;
     this.onLimit = limitWarner(renewals.warn);
+    this.#admission = new RespAdmission(this.maxClients, this.onLimit);
     this.store = store;
     this.logins = store?.login && new Logins(store.login);
     this.notifications = store && new Notifications(store);
@@ -85,14 +84,8 @@ export class RespServer implements ConnectionOwner {
     this.#keys = keys;
     this.password = password === undefined ? undefined : new Password(password);
     this.#server = createListener(tls, renewals, (socket) => this.#accept(socket));
-    // This limit also counts connections whose handshake is unfinished.
-    this.#server.maxConnections = this.maxClients + LIMITS.openings;
-    this.#server.on('drop', () =>
-      this.onLimit(
-        `resp= drops connections: ${LIMITS.openings} more than maxclients=${this.maxClients} are open`,
-      ),
-    );
     this.#server.on('connection', (socket: Socket) => {
+      if (tls !== undefined) this.#admission.addHandshake(socket);
       this.#sockets.add(socket);
       socket.once('close', () => this.#sockets.delete(socket));
     });
@@ -142,7 +135,7 @@ export class RespServer implements ConnectionOwner {
 
   charge(bytes: number): boolean {
     this.#bufferedBytes += bytes;
-    return this.#bufferedBytes <= LIMITS.heldBytes;
+    return this.#bufferedBytes <= this.maxBufferedBytes;
   }
 
   info(): InfoSections {
@@ -182,15 +175,6 @@ export class RespServer implements ConnectionOwner {
   }
 
   #accept(socket: Socket): void {
-    if (this.connected >= this.maxClients && !this.#evictUnused()) {
-      const limit = `maxclients=${this.maxClients}`;
-      this.onLimit(
-        `resp= rejects clients because it has reached ${limit}: close idle clients, or raise it`,
-      );
-      socket.on('error', () => {});
-      socket.end(`-ERR max number of clients reached (${limit})\r\n`, () => socket.destroy());
-      return;
-    }
     const connection = new RespConnection(
       socket,
       ++this.counters.connections,
@@ -199,19 +183,7 @@ export class RespServer implements ConnectionOwner {
     );
     this.#connections.set(socket, connection);
     socket.once('close', () => this.#connections.delete(socket));
-  }
-
-  /** Closes the oldest connection that is unauthenticated, or overdue with its first command. Returns false if there is none. */
-  #evictUnused(): boolean {
-    const overdueBefore = performance.now() - LIMITS.firstCommandMs;
-    for (const [socket, { session, hasSentCommand, peer }] of this.#connections) {
-      if (session.isAuthenticated && (hasSentCommand || peer.connectedAtMs > overdueBefore))
-        continue;
-      this.#connections.delete(socket);
-      socket.destroy();
-      return true;
-    }
-    return false;
+    this.#admission.add(socket, connection);
   }
 }
 
