@@ -185,7 +185,9 @@ export class PeerConnection implements InboxOwner {
   }
 
   overdrawn(): void {
-    this.#fail('all connections together hold too much, and this peer was evicted');
+    this.#fail(
+      `all connections together hold too much (the limit is ${this.#inboxes.maxBytes} bytes), and this peer was evicted`,
+    );
   }
 
   /**

@@ -107,6 +107,11 @@ export class Inboxes implements FlowControl {
     this.#counters = counters;
   }
 
+  /** The limit on the bytes in all inboxes. */
+  get maxBytes(): number {
+    return this.#limits.heldBytes;
+  }
+
   /** Number of queued frames, excluding those of held peers. */
   get waiting(): number {
     return this.#waiting;

@@ -15,6 +15,7 @@ import { endPointOf, type PrivateIdentity } from '../identity/identity.ts';
 import { encodeFrame } from './frame.ts';
 import type { Routes } from './listenAddresses.ts';
 import { type ListenOptions, TcpListener } from './listener.ts';
+import { TransportPeer } from './peer.ts';
 import { type HandshakeListener, PendingConnection } from './pendingConnection.ts';
 import { DEFAULT_LIMITS } from './transportLimits.ts';
 
@@ -235,7 +236,34 @@ describe('clients', () => {
     await untilClosed(large);
     small.write(new Uint8Array(108));
     expect((await nextPacket(server)).bytes).toHaveLength(1000);
-    expect(bench.log.join()).toMatch(/all connections together hold too much/);
+    expect(bench.log.join()).toMatch(
+      /all connections together hold too much \(the limit is 1000000 bytes/,
+    );
+  });
+
+  test('that are evicted are reported to the operator', async () => {
+    const limits = { heldBytes: 1000 };
+    bench = new TransportFixture(identities, false);
+    const onLimit = vi.fn();
+    const socket = await bench.dialAs(key('a'), await bench.start(0, { limits, onLimit }));
+    socket.write(encodeFrame(new Uint8Array(2000)));
+    await untilClosed(socket);
+    expect(onLimit).toHaveBeenCalledWith(expect.stringContaining('limit of 1000 bytes'));
+  });
+
+  test('are admitted and removed without a scan of the other clients', async () => {
+    bench = new TransportFixture(identities, false);
+    const server = await bench.start(0);
+    const attach = vi.spyOn(TransportPeer.prototype, 'attach');
+    await bench.dialAs(key('a'), server);
+    await until(() => attach.mock.contexts.length === 1);
+    const first = attach.mock.contexts[0] as TransportPeer;
+    attach.mockRestore();
+    const reads = [vi.spyOn(first, 'server', 'get'), vi.spyOn(first, 'isMember', 'get')];
+    (await bench.dialAs(key('b'), server)).end();
+    await until(() => server.counters.connectionsClosed === 1);
+    expect(server.reached.size).toBe(0);
+    expect(reads.map(({ mock }) => mock.calls.length)).toEqual([0, 0]);
   });
 
   test('that disconnect in mid-frame are counted', async () => {

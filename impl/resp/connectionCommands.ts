@@ -259,7 +259,9 @@ const MAX_NAME_LENGTH = 1024;
 
 function parseClientName(word: Buffer): string | ErrorReply {
   const name = word.toString('latin1');
-  return /^[!-~]*$/.test(name) && name.length <= MAX_NAME_LENGTH
+  if (name.length > MAX_NAME_LENGTH)
+    return new ErrorReply(`ERR Client names cannot contain more than ${MAX_NAME_LENGTH} bytes.`);
+  return /^[!-~]*$/.test(name)
     ? name
     : new ErrorReply('ERR Client names cannot contain spaces, newlines or special characters.');
 }

@@ -31,5 +31,5 @@ test.each([
 test('matching time is bounded', () => {
   const pattern = `${'*a'.repeat(10)}${'a'.repeat(200)}b`;
   expect(matches(pattern, 'a'.repeat(1000))).toBe(false);
-  expect(() => matches(pattern, 'a'.repeat(1_000_000))).toThrow('takes too long');
+  expect(() => matches(pattern, 'a'.repeat(1_000_000))).toThrow(/too long.*5000000 comparisons/);
 });

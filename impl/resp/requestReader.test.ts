@@ -58,20 +58,23 @@ describe('requests', () => {
   });
 
   test.each([
-    ['*21\r\n', 'invalid multibulk length'],
+    ['*21\r\n', 'invalid multibulk length (the limit is 20 words)'],
     ['*x\r\n', 'invalid multibulk length'],
     ['*\r\n', 'invalid multibulk length'],
-    ['*99999999999999999999\r\n', 'invalid multibulk length'],
-    ['*1\r\n$2001\r\n', 'invalid bulk length'],
+    ['*99999999999999999999\r\n', 'invalid multibulk length (the limit is 20 words)'],
+    ['*1\r\n$2001\r\n', 'invalid bulk length (the limit is 2000 bytes)'],
     ['*1\r\n$-1\r\n', 'invalid bulk length'],
     ['*1\r\n:1\r\n', "expected '$', got ':'"],
     ['*1\r\n$1\r\nabc', 'a string is longer than its declared length'],
-    ['PING '.repeat(21).concat('\n'), 'too many words in a line'],
+    ['PING '.repeat(21).concat('\n'), 'too many words in a line (the limit is 20 words)'],
     ['GET "a\r\n', 'unbalanced quotes in request'],
     ['GET "a"b\r\n', 'unbalanced quotes in request'],
-    [`*20\r\n${`$2000\r\n${'x'.repeat(2000)}\r\n`.repeat(20)}`, 'too big request'],
-    ['x'.repeat(70_000), 'too big inline request'],
-    [`*1\r\n${'$'.repeat(70_000)}`, 'too big bulk count string'],
+    [
+      `*20\r\n${`$2000\r\n${'x'.repeat(2000)}\r\n`.repeat(20)}`,
+      'too big request (the limit is 20000 bytes)',
+    ],
+    ['x'.repeat(70_000), 'too big inline request (the limit is 65536 bytes)'],
+    [`*1\r\n${'$'.repeat(70_000)}`, 'too big bulk count string (the limit is 65536 bytes)'],
   ])('are rejected if malformed: %j', (text, message) => {
     const stream = Buffer.from(text);
     for (const ends of [[], [1, 2, 3, 4, 5], [3, stream.length - 1]]) {

@@ -25,6 +25,10 @@ export class ProtocolError extends Error {
   override readonly name = 'ProtocolError';
 }
 
+/** The message begins like that of Redis, because clients may match it. */
+const overLimit = (problem: string, limit: number, unit: string): ProtocolError =>
+  new ProtocolError(`${problem} (the limit is ${limit} ${unit})`);
+
 /** The overhead charged per word, in bytes. It bounds the number of short words. */
 export const WORD_COST = 128;
 
@@ -108,7 +112,8 @@ export class RequestReader {
       const length = this.#parseLength(line, this.limits.wordBytes, 'bulk');
       if (length < 0) throw new ProtocolError('invalid bulk length');
       this.#cost += length + WORD_COST;
-      if (this.#cost > this.limits.requestBytes) throw new ProtocolError('too big request');
+      if (this.#cost > this.limits.requestBytes)
+        throw overLimit('too big request', this.limits.requestBytes, 'bytes');
       this.#length = length;
     }
     const word = this.#readBytes(this.#length + 2);
@@ -122,7 +127,7 @@ export class RequestReader {
   }
 
   /** Parses the number after the first character of a line. */
-  #parseLength(line: Buffer, max: number, kind: string): number {
+  #parseLength(line: Buffer, max: number, kind: 'bulk' | 'multibulk'): number {
     let number = 0;
     const isNegative = line[1] === MINUS;
     const start = isNegative ? 2 : 1;
@@ -130,6 +135,8 @@ export class RequestReader {
       const digit = (line[offset] as number) - ZERO;
       number = digit >= 0 && digit <= 9 ? 10 * number + digit : Number.NaN;
     }
+    if (number > max && !isNegative)
+      throw overLimit(`invalid ${kind} length`, max, kind === 'bulk' ? 'bytes' : 'words');
     if (line.length === start || !(number <= max)) {
       throw new ProtocolError(`invalid ${kind} length`);
     }
@@ -143,9 +150,8 @@ export class RequestReader {
     const chunk = this.#chunk;
     while (end < chunk.length && chunk[end] !== LF) end++;
     if (this.#filled + end - start > MAX_LINE_BYTES) {
-      throw new ProtocolError(
-        this.#missing > 0 ? 'too big bulk count string' : 'too big inline request',
-      );
+      const problem = this.#missing > 0 ? 'too big bulk count string' : 'too big inline request';
+      throw overLimit(problem, MAX_LINE_BYTES, 'bytes');
     }
     if (end === chunk.length) {
       this.#buffer(end, Number.POSITIVE_INFINITY);
@@ -207,7 +213,7 @@ function parseInline(line: Buffer, max: number): Words {
     WHITESPACE.lastIndex = offset;
     WHITESPACE.test(text);
     if (WHITESPACE.lastIndex === text.length) return words;
-    if (words.length === max) throw new ProtocolError('too many words in a line');
+    if (words.length === max) throw overLimit('too many words in a line', max, 'words');
     WORD.lastIndex = WHITESPACE.lastIndex;
     const match = WORD.exec(text);
     if (match === null) throw new ProtocolError('unbalanced quotes in request');

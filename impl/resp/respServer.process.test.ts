@@ -237,7 +237,11 @@ describe('a server at its limits', () => {
     });
     const first = await ping(port, isTls);
     const silent: Socket[] = [];
-    while (silent.length < 1050) silent.push((await dial(port)).socket);
+    // Batches stay below the accept backlog.
+    while (silent.length < 1050) {
+      const batch = await Promise.all(Array.from({ length: 50 }, () => dial(port)));
+      silent.push(...batch.map(({ socket }) => socket));
+    }
     const second = await ping(port, isTls);
     expect(second.received()).toBe(PONG);
     await until(() => silent.filter(({ readableEnded }) => !readableEnded).length === 1000);
@@ -294,6 +298,18 @@ describe('a server at its limits', () => {
     await until(() => last.socket.readableEnded && server.bufferedBytes === 1100);
     expect(last.received()).toContain('memory limit of the server (1000 bytes)');
     expect([first.received(), modest.received()]).toEqual(['', '']);
+  });
+
+  test.each([
+    ['256 bytes', `KEYS ${'x'.repeat(257)}`],
+    ['256 bytes', `PSUBSCRIBE ${'x'.repeat(257)}`],
+    ['4194304 bytes', `PSUBSCRIBE${` ${'x'.repeat(256)}`.repeat(64)}`],
+    ['1024 bytes', `CLIENT SETNAME ${'x'.repeat(1025)}`],
+  ])('names the limit of %s', async (limit, command) => {
+    const { socket, received } = await dial((await serve()).port);
+    socket.end(`${command}\r\n`);
+    await until(() => socket.readableEnded);
+    expect(received()).toContain(limit);
   });
 
   test('closes a connection whose TLS handshake times out', async () => {

@@ -4,11 +4,11 @@
  * `SUBSCRIBE` and `UNSUBSCRIBE` for channels, and `PSUBSCRIBE` and `PUNSUBSCRIBE` for patterns.
  */
 
-import { MAX_PATTERN_BYTES } from './glob.ts';
+import { LONG_PATTERN, MAX_PATTERN_BYTES } from './glob.ts';
 import { ErrorReply, PushMessages, type RespReply } from './replies.ts';
 import { expectStatus, STATUS } from './requestPlan.ts';
 import type { ClientState, ConnectionCommand } from './session.ts';
-import type { SubscriptionKind } from './subscriptions.ts';
+import { type SubscriptionKind, TOO_MANY_SUBSCRIPTIONS } from './subscriptions.ts';
 
 const commandsFor = (
   kind: SubscriptionKind,
@@ -35,11 +35,13 @@ export const SUBSCRIPTION_COMMANDS: Readonly<Record<string, ConnectionCommand>> 
 };
 
 /** Each returns the reason to reject a subscription, or false. */
-const VALIDATORS: Readonly<Record<SubscriptionKind, (name: Buffer) => string | false>> = {
+const VALIDATORS: Readonly<Record<SubscriptionKind, (name: Buffer) => ErrorReply | false>> = {
   channels: (name) =>
     !/^__key(?:space|event)@0__:/.test(name.toString('latin1', 0, 32))
-    && 'this server has no channels but __keyspace@0__:KEY and __keyevent@0__:EVENT',
-  patterns: ({ length }) => length > MAX_PATTERN_BYTES && 'the pattern is too long',
+    && new ErrorReply(
+      'ERR this server has no channels but __keyspace@0__:KEY and __keyevent@0__:EVENT',
+    ),
+  patterns: ({ length }) => length > MAX_PATTERN_BYTES && LONG_PATTERN,
 };
 
 async function subscribe(
@@ -50,10 +52,8 @@ async function subscribe(
 ): Promise<RespReply> {
   const { subscriptions } = state.session;
   const problem = names.map(VALIDATORS[kind]).find(Boolean);
-  if (problem) return new ErrorReply(`ERR ${problem}`);
-  if (!subscriptions.hasCapacityFor(kind, names)) {
-    return new ErrorReply('ERR this connection would have too many subscriptions');
-  }
+  if (problem) return problem;
+  if (!subscriptions.hasCapacityFor(kind, names)) return TOO_MANY_SUBSCRIPTIONS;
   const { revision } = expectStatus(await state.execute(STATUS));
   if (!state.isClosed) state.server.notifications?.add(state, revision);
   return new PushMessages(

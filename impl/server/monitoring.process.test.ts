@@ -1,6 +1,8 @@
 import { request } from 'node:http';
+import { connect } from 'node:net';
 import { afterEach, describe, expect, test } from 'vitest';
 import { freePorts } from '../../harness/testing/serverProcess.ts';
+import { until } from '../../harness/testing/servers/transports.ts';
 import { portAddress } from '../network/extraPort.ts';
 import { type MonitoringSource, openMonitoring } from './serverMonitor.ts';
 
@@ -47,6 +49,17 @@ describe('the monitoring server', () => {
         .end();
     });
   }
+
+  test('names its limit of connections', async () => {
+    const limits: string[] = [];
+    const port = await startServer({ onLimit: (text) => void limits.push(text) });
+    for (let count = 0; count < 33; count++) {
+      const socket = connect(port, '127.0.0.1').on('error', () => {});
+      open.push({ close: () => socket.destroy() });
+    }
+    await until(() => limits.length > 0);
+    expect(limits).toEqual([expect.stringMatching(/^http= .* limit of 32/)]);
+  });
 
   test('serves each endpoint', async () => {
     const port = await startServer();

@@ -66,6 +66,7 @@ export class ServerMonitor {
       waitsFor: () => monitor.#notReadyReason(),
       status: () => monitor.#status(),
       metrics: () => metrics.text(),
+      onLimit: (text) => transport.reportLimit(text),
     });
     monitor.#close = close;
     return monitor;
@@ -130,6 +131,8 @@ export interface MonitoringSource {
   waitsFor(): string | undefined;
   status(): object;
   metrics(): Promise<string>;
+  /** Reports a limit that drops a connection. */
+  onLimit?(text: string): void;
 }
 
 export const STARTING = 'This server is starting';
@@ -165,6 +168,11 @@ export async function openMonitoring(
     },
   );
   server.maxConnections = LIMITS.connections;
+  server.on('drop', () =>
+    source.onLimit?.(
+      `http= drops connections because it has reached its limit of ${LIMITS.connections}: close idle ones`,
+    ),
+  );
   await listenAt(server, address, { option: 'http', what: 'HTTP' });
   return {
     close() {

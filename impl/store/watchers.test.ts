@@ -67,3 +67,17 @@ test('a client accepts nothing after a lost reply', async () => {
 test('a client leaves the stream of a server that it no longer prefers', async () => {
   expect((await repliesTo('abc', () => false)).replies).toEqual([[1]]);
 });
+
+test.each([
+  ['1024 bytes each', 1, 1, 'k'.repeat(1024)],
+  ['10000 per client', 10_001, 1, 'k'],
+  ['100000 per server', 100_001, 20, 'k'],
+])('the limit of %s is reported', (limit, polls, clients, prefix) => {
+  const reportLimit = vi.fn();
+  const network = { send: () => true, flush() {}, hasCapacityFor: () => true, reportLimit };
+  const watchers = new Watchers(network, () => undefined);
+  const request = encodeRequest({ type: 'changes', prefix, since: 0 });
+  for (let id = 0; id < polls; id++) watchers.add(`${id % clients}`, id, request, undefined);
+  watchers.close();
+  expect(reportLimit.mock.calls).toEqual([[expect.stringContaining(limit)]]);
+});

@@ -63,7 +63,8 @@ interface Poll {
   deadline: number;
 }
 
-type Network = Pick<Transport, 'send' | 'flush' | 'hasCapacityFor'>;
+type Network = Pick<Transport, 'send' | 'flush' | 'hasCapacityFor'> &
+  Partial<Pick<Transport, 'reportLimit'>>;
 
 export class Watchers {
   readonly #network: Network;
@@ -95,6 +96,7 @@ export class Watchers {
     const count = this.#counts.get(client) ?? 0;
     const mayWait =
       message.length <= LIMITS.bytes && count < LIMITS.perClient && this.#count < LIMITS.total;
+    if (!mayWait) this.#network.reportLimit?.(limitWarning(message.length, count));
     const excessBytes = mayWait ? 0 : message.length + POLL_OVERHEAD;
     const isWithinBudget = this.#excessBytes + excessBytes <= LIMITS.excessBytes;
     const watched = isWithinBudget ? parseWatch(message, user) : undefined;
@@ -254,6 +256,14 @@ export class Watchers {
     this.#count--;
     this.#excessBytes -= excessBytes;
   }
+}
+
+/** Names the limit that keeps a poll from being held. */
+function limitWarning(bytes: number, heldForClient: number): string {
+  let limit = `${LIMITS.total} per server`;
+  if (heldForClient >= LIMITS.perClient) limit = `${LIMITS.perClient} per client`;
+  if (bytes > LIMITS.bytes) limit = `${LIMITS.bytes} bytes each`;
+  return `Watches exceed the limit of ${limit}: their clients fall back to periodic reads`;
 }
 
 /** Returns the prefix or key that a poll watches, or `undefined` if the message is not a valid poll. */
