@@ -44,6 +44,13 @@ const receive = (count: number): string[] =>
   });
 
 describe('inboxes', () => {
+  test('shrink with a higher limit of clients, except those of servers', () => {
+    inboxes = new Inboxes({ ...LIMITS, clients: 10 * LIMITS.clients }, counters);
+    const both = [open('a'), open('b', 'server')];
+    for (const inbox of both) inboxes.put(inbox, frames(1), 0);
+    expect(both.map((inbox) => inboxes.isFull(inbox))).toEqual([true, false]);
+  });
+
   test('serve peers round-robin, each in FIFO order', () => {
     const [a, b] = [open('a'), open('b')];
     inboxes.put(a, frames(1, 2, 3), 0);

@@ -15,7 +15,12 @@ import type { EndPoint } from '../../spec/framework/environment.ts';
 import { isLong } from '../framework/allocate.ts';
 import { Fifo } from '../framework/fifo.ts';
 import type { FlowControl, ReceivedPacket } from '../framework/io.ts';
-import { FRAME_OVERHEAD, type TransportCounters, type TransportLimits } from './transportLimits.ts';
+import {
+  FRAME_OVERHEAD,
+  perClient,
+  type TransportCounters,
+  type TransportLimits,
+} from './transportLimits.ts';
 
 /** The connection that fills an inbox. */
 export interface InboxOwner {
@@ -174,7 +179,10 @@ export class Inboxes implements FlowControl {
   }
 
   isFull(inbox: Inbox): boolean {
-    return inbox.cost >= this.#limits.inboxBytes;
+    const { inboxBytes } = this.#limits;
+    const maxBytes =
+      inbox.sender.standing === 'client' ? perClient(inboxBytes, this.#limits) : inboxBytes;
+    return inbox.cost >= maxBytes;
   }
 
   /** Queues `frames`, and records the bytes buffered for the connection's incomplete frame. */

@@ -99,8 +99,7 @@ export function limitsWith(overrides: Partial<TransportLimits> = {}): TransportL
   const limits = { ...DEFAULT_LIMITS, ...overrides };
   const maxPayload = Math.max(limits.payloadBytes, limits.clientPayloadBytes, MAX_PAYLOAD);
   const heldBytes = DEFAULT_LIMITS.heldBytes + maxPayload - MAX_PAYLOAD;
-  const { inboxBytes = perClient(limits.inboxBytes, limits) } = overrides;
-  return { ...limits, inboxBytes, heldBytes: overrides.heldBytes ?? heldBytes };
+  return { ...limits, heldBytes: overrides.heldBytes ?? heldBytes };
 }
 
 /** Reduces a quota if there may be more clients than by default, so that its total stays the same. */

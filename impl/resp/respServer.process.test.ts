@@ -287,7 +287,7 @@ describe('a server at its limits', () => {
     expect(reads.map(({ mock }) => mock.calls.length)).toEqual([0, 0]);
   });
 
-  test('applies the total budget to small buffers, but spares those within their share', async () => {
+  test('applies the total budget to small buffers, and evicts the largest even if it is idle', async () => {
     const { server, port } = await serve({ maxClients: 10 });
     Object.assign(server, { maxBufferedBytes: 1000 });
     const [first, modest, last] = [await dial(port), await dial(port), await dial(port)];
@@ -295,9 +295,9 @@ describe('a server at its limits', () => {
     await until(() => server.bufferedBytes === 1000);
     modest.socket.write('x'.repeat(100));
     last.socket.write('x'.repeat(101));
-    await until(() => last.socket.readableEnded && server.bufferedBytes === 1100);
-    expect(last.received()).toContain('memory limit of the server (1000 bytes)');
-    expect([first.received(), modest.received()]).toEqual(['', '']);
+    await until(() => first.socket.readableEnded && server.bufferedBytes === 201);
+    expect(first.received()).toContain('memory limit of the server (1000 bytes)');
+    expect([last.received(), modest.received()]).toEqual(['', '']);
   });
 
   test.each([

@@ -133,9 +133,22 @@ export class RespServer implements ConnectionOwner {
     return this.#bufferedBytes;
   }
 
-  charge(bytes: number): boolean {
+  charge(bytes: number): void {
     this.#bufferedBytes += bytes;
-    return this.#bufferedBytes <= this.maxBufferedBytes;
+    if (bytes > 0 && this.#bufferedBytes > this.maxBufferedBytes) this.#evictLargest();
+  }
+
+  /** Frees a tenth of the budget, so that the connections are not sorted for every request. */
+  #evictLargest(): void {
+    const limit = this.maxBufferedBytes;
+    this.onLimit(
+      `resp= disconnects clients because their buffers exceed the limit of ${limit} bytes`,
+    );
+    const error = new ErrorReply(
+      `ERR client buffers exceed the memory limit of the server (${limit} bytes), and this client uses a large share`,
+    );
+    const bySize = [...this.#connections.values()].sort((a, b) => b.chargedBytes - a.chargedBytes);
+    for (const connection of bySize) if (this.#bufferedBytes > 0.9 * limit) connection.evict(error);
   }
 
   info(): InfoSections {

@@ -78,7 +78,7 @@ const NETWORK = {
   framesPerTurn: limit('an inbox gets a short turn',
     'network/inboxes FRAMES_PER_TURN', [1, 2], '= FRAMES_PER_TURN', { condition: 'true' }),
   inboxBytes: limit('an inbox is full',
-    'network/inboxes inboxBytes', [100, 1_000], 'inbox.cost >= this.#limits.inboxBytes', IN_TRANSPORT),
+    'network/inboxes inboxBytes', [100, 1_000], 'inbox.cost >= maxBytes', IN_TRANSPORT),
   highWaterMark: limit('the outbox of a client library is full',
     'client/serverLink HIGH_WATER_MARK', [100, 1_000], 'backlog < HIGH_WATER_MARK', { condition: 'this.#outboxBytes + connection.writer.backlog >= HIGH_WATER_MARK' }),
   respInFlight: limit('a Redis client has too many commands in flight',
