@@ -2,7 +2,7 @@
  * # The checks of a coordination campaign
  *
  * Every call and every program ends soon after the last fault. The calls have the properties of `properties.ts`, and
- * their requests are linearizable.
+ * their requests are linearizable. Some behaviours begin by comparing the state machine with its specification.
  */
 import { showCount } from '../../../impl/commandLine/counts.ts';
 import { LEADER_LINE } from '../../../impl/main/rsl/server.ts';
@@ -15,6 +15,8 @@ import { StoreCalls } from '../../../refinement/rsl/histories/store.ts';
 import { type CheckSummary, ProgramChecker } from '../../programs/programChecker.ts';
 import type { ProgramStep, StepOutput } from '../../programs/worldMessages.ts';
 import type { HistoryCheckStats } from '../../simulation/clients/historyRecorder.ts';
+import { Random } from '../../simulation/random.ts';
+import { checkApplication } from '../apps/guidedTrials.ts';
 import { clockRates } from '../servers/timeScenario.ts';
 import { ADMIN, CLIENTS, type LibraryCall } from './deployment.ts';
 import { GOALS } from './goals.ts';
@@ -49,6 +51,9 @@ export class CoordinationChecker extends ProgramChecker {
     if (fault) this.#timeline.faults.push(fault);
     if (action === 'start' && CLIENTS.includes(program)) this.#running.add(program);
     super.checkStep(step);
+    const { applicationSeed } = this.#timeline.scenario;
+    if (this.steps.length === 1 && applicationSeed !== undefined)
+      checkApplication('store', new Random(applicationSeed));
     if (this.steps.length > MAX_STEPS)
       throw this.runtimeViolation('programs do not exchange messages in a busy loop', []);
   }

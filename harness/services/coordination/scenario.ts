@@ -52,6 +52,8 @@ export const scenario = z.strictObject({
     /** The budget for retained changes. */
     changesBytes: z.int().min(1),
   }),
+  /** The seed of a request sequence with which the state machine is also checked alone (B6). */
+  applicationSeed: z.int().optional(),
 });
 
 export type PlannedCall = Readonly<z.infer<typeof plannedCall>>;
@@ -133,7 +135,8 @@ export function randomScenario(random: Random, kinds = USED_FAULTS): Coordinatio
   // A few behaviours outlast the timeouts of polls and ticks.
   const endsAt = START_MS + span + (random.happens(0.08) ? 3_000 : 50);
   const healsAt = Math.max(endsAt, ...faults.map((fault) => fault.at + fault.for));
-  return { latency, healsAt, faults, calls, coordination };
+  const application = random.happens(0.3) && { applicationSeed: random.below(2 ** 31) };
+  return { latency, healsAt, faults, calls, coordination, ...application };
 }
 
 function randomLockCall(random: Random) {
