@@ -255,7 +255,8 @@ export class Endpoint {
   setKeepAlive(options: KeepAlive | undefined): void {
     // A new object, so that the timer of the previous setting stops.
     this.#keepAlive = options && { ...options };
-    const canFail = this.#world.config.faults.length > 0 && this.peerMachine !== this.#machine;
+    const hasFaults = this.#world.config.faults.length > 0 || this.peerMachine?.config.mayLosePower;
+    const canFail = hasFaults && this.peerMachine !== this.#machine;
     if (this.#keepAlive && this.#peer && canFail) this.#probeAfter(0, this.#keepAlive, 0);
   }
 
@@ -272,7 +273,9 @@ export class Endpoint {
       else if (unanswered >= options.probes) this.abort('ETIMEDOUT');
       else if (isDown) this.#probeAfter(options.intervalMs, options, unanswered + 1);
       else if (peer.#isLost) this.#send('probe');
-      else if (world.time <= world.config.healsAt) this.#probeAfter(options.idleMs, options, 0);
+      // A script may cut the power after the last planned fault.
+      else if (world.time <= world.config.healsAt || peer.#machine.config.mayLosePower)
+        this.#probeAfter(options.idleMs, options, 0);
     });
   }
 
