@@ -97,7 +97,10 @@ export interface SourceEdit {
   readonly replacement: string;
 }
 
-/** Edited modules get `import.meta.probes`: the result of `createProbes(argument, shell)`, which `module` exports. */
+/**
+ * Edited modules get `import.meta.probes`: the result of `createProbes(argument, shell)`, which `module` exports.
+ * `import.meta.configure(callback)` calls back at once or, with `sharesModules`, in each program after loading.
+ */
 export interface Instrumentation {
   readonly module: string;
   readonly argument: unknown;

@@ -1,8 +1,8 @@
 import { expect, test } from 'vitest';
-import { encodeRequest } from '../apps/storeMessages.ts';
+import { decodeRequest, encodeRequest } from '../apps/storeMessages.ts';
 import { createClientCredentials } from '../identity/certificate.ts';
 import { createProof } from '../identity/proof.ts';
-import { requestMessage } from '../rsl/client/messages.ts';
+import { HEADER_BYTES, requestMessage } from '../rsl/client/messages.ts';
 import { StoreGate } from './gate.ts';
 
 test('a client of a new server gets its role when a lagging server learns of that member', async () => {
@@ -20,7 +20,10 @@ test('a client of a new server gets its role when a lagging server learns of tha
   const messages = [
     requestMessage(encodeRequest({ type: 'as', user: 'bob', request: { type: 'status' } })),
   ];
-  expect(gate.pass('client', messages, false)).not.toEqual(messages);
+  // Until then, its requests are malformed. If they were denied, its Redis clients would be told NOPERM.
+  const [wrapped] = gate.pass('client', messages, false);
+  expect(decodeRequest(messages[0].subarray(HEADER_BYTES))).toBeDefined();
+  expect(decodeRequest(wrapped.subarray(HEADER_BYTES))).toBeUndefined();
   transport.service = { ...service, servers: [server] };
   expect(gate.pass('client', messages, false)).toEqual(messages);
 });

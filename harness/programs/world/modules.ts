@@ -31,6 +31,8 @@ const SHARED_PREFIX = 'shared:';
 
 /** The modules of all worlds with `sharesModules`, by file. */
 const sharedExports = new Map<string, Exports>();
+/** What these modules have passed to `import.meta.configure`. */
+const sharedConfigurators: (() => void)[] = [];
 
 function resolveSpecifier(specifier: string, parent: string, mode: 'import' | 'require'): string {
   if (specifier === HARNESS) return HARNESS;
@@ -133,6 +135,7 @@ export class Modules implements ProgramModules {
   readonly #namespaces = new Map<unknown, Exports>();
   readonly #loading = new Map<string, Promise<void>>();
   #probes: unknown;
+  #configured = 0;
 
   constructor(program: SimProgram) {
     this.#program = program;
@@ -159,6 +162,7 @@ export class Modules implements ProgramModules {
     }
     const id = this.hooks ? await this.hooks.link(urlOf(file), undefined) : file;
     await this.#evaluate(id, []);
+    this.#configureShared();
     this.isLoading = false;
     return this.#load(id);
   }
@@ -218,6 +222,7 @@ export class Modules implements ProgramModules {
     if (isCode(file) && !sharesModules && !(file in this.#Module._cache))
       await new NativePromise<void>((done) => this.#program.pool.submit('import', () => {}, done));
     await this.#evaluate(file, []);
+    this.#configureShared();
     const exports = this.#import(file, false);
     const names = Object.keys(exports);
     const module = new vm.SyntheticModule(names, () => {
@@ -301,9 +306,9 @@ export class Modules implements ProgramModules {
         dirname: dirname(filename),
         main: filename === main,
       },
-      ...(editsOf(filename).length > 0 && { probes: this.#loadProbes() }),
       resolve: (specifier: string) => asSimulator(() => import.meta.resolve(specifier, meta.url)),
     };
+    if (editsOf(filename).length > 0) this.#instrument(meta, module);
     const topLevel = (body: () => Promise<Exports>): void => {
       module.done = body().then(
         (bindings) =>
@@ -320,7 +325,33 @@ export class Modules implements ProgramModules {
     run(undefined, localRequire, module, name, folder, load, meta, topLevel);
   }
 
+  #instrument(meta: object, module: CommonJsModule): void {
+    if (!this.#program.world.config.sharesModules) {
+      Object.assign(meta, {
+        probes: this.#loadProbes(),
+        configure: (apply: () => void) => apply(),
+      });
+      return;
+    }
+    const configure = (apply: () => void) =>
+      sharedConfigurators.push(() => {
+        apply();
+        Object.assign(sharedExports.get(module.filename) ?? {}, module.exports);
+      });
+    Object.defineProperties(meta, {
+      probes: { get: () => ((running.program?.modules ?? this) as Modules).#loadProbes() },
+      configure: { value: configure },
+    });
+  }
+
+  #configureShared(): void {
+    if (!this.#program.world.config.sharesModules) return;
+    while (this.#configured < sharedConfigurators.length)
+      sharedConfigurators[this.#configured++]?.();
+  }
+
   #loadProbes(): unknown {
+    if (this.#probes) return this.#probes;
     const { module = '', argument } = this.#program.world.config.instrumentation ?? {};
     const create = this.#load(module)['createProbes'] as (
       argument: unknown,

@@ -6,12 +6,13 @@ import { Random } from '../../simulation/random.ts';
 import { STORE_BUGS } from '../../testing/serverBugs.ts';
 import { coordinationPrograms } from './campaign.ts';
 import { randomScenario } from './scenario.ts';
+import { randomSessionScenario } from './sessionScenario.ts';
 
 test('a behaviour does not depend on those that used its modules before', () => {
   const programs = coordinationPrograms();
   const digestOf = (seed) => {
-    const scenario = randomScenario(new Random(seed));
-    Object.assign(scenario.coordination, seed === 2 && { hasUsers: true, hasData: true });
+    const scenario = (seed > 2 ? randomSessionScenario : randomScenario)(new Random(seed));
+    if (seed === 2) Object.assign(scenario.coordination, { hasUsers: true, hasData: true });
     const { refusal, digest } = behavioursOf(programs, scenario).run({ seed }, { digest: true });
     expect(refusal).toBeUndefined();
     return digest;
@@ -34,6 +35,24 @@ test.for([
     expect(violation?.message).toMatch(expected);
   }),
 );
+
+test('sessions detect a slow subscriber that stays connected and misses notifications', () => {
+  const patch = {
+    file: 'impl/resp/connection.ts',
+    find: '> MAX_BACKLOG) {',
+    replace: '> MAX_BACKLOG) { return;',
+  };
+  return SERVER.with([patch], async (url) => {
+    const programs = coordinationPrograms({ server: fileURLToPath(url) });
+    let violation: Error | undefined;
+    for (let seed = 0; seed < 500 && !violation; seed++) {
+      const scenario = randomSessionScenario(new Random(seed), [], 1);
+      if (scenario.setup.limits.backlog > 1_000)
+        ({ violation } = run(programs, scenario, seed, undefined));
+    }
+    expect(violation?.message).toMatch(/a subscriber misses no notification/);
+  });
+});
 
 test('options that the campaign cannot honour are rejected', () => {
   expect(

@@ -19,7 +19,7 @@ import { Random } from '../../simulation/random.ts';
 import { checkApplication } from '../apps/guidedTrials.ts';
 import { clockRates } from '../servers/timeScenario.ts';
 import { ADMIN, CLIENTS, type LibraryCall } from './deployment.ts';
-import { GOALS } from './goals.ts';
+import { GOALS, limitGoalsMetIn, UNMET_GOALS } from './goals.ts';
 import { RESILIENCE, SAFETY, TIMELINESS } from './properties.ts';
 import type { CoordinationScenario } from './scenario.ts';
 import { type ObservedCall, Timeline } from './timeline.ts';
@@ -120,8 +120,9 @@ export class CoordinationChecker extends ProgramChecker {
     // Shrinking ends behaviours early.
     if (!this.#isOver) return;
     const { fastest } = clockRates(this.#timeline.faults);
+    const { changedValueBytes } = this.#timeline.scenario.coordination.limits;
     this.#historyStats = this.checkHistory({
-      newModel: () => new StoreCalls(1 / fastest),
+      newModel: () => new StoreCalls(1 / fastest, changedValueBytes),
       calls: [...this.calls.values()].map((original) => ({
         original,
         request: (original.request as LibraryCall).value ?? '',
@@ -165,7 +166,7 @@ export class CoordinationChecker extends ProgramChecker {
     ]);
     return {
       checked: {},
-      sometimes: Object.fromEntries(goals),
+      sometimes: { ...UNMET_GOALS, ...Object.fromEntries(goals), ...limitGoalsMetIn(this.steps) },
       promise: 'kept',
       testimony: this.#historyStats,
     };

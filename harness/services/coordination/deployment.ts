@@ -7,6 +7,8 @@ export const CLIENTS = ['client1', 'client2', 'client3', 'client4'];
 export const ADMIN = 'admin';
 
 export const HEARTBEAT_MS = 150;
+/** The servers listen by this time. */
+export const CONNECT_AT_MS = 100;
 
 export const serviceFile = (hasUsers: boolean): string =>
   `${hasUsers ? 'Users' : 'Open'}.service.txt`;

@@ -1,8 +1,12 @@
 /** # Coverage goals of coordination campaigns */
 import type { FaultKind } from '../../programs/scenario.ts';
+import type { ProgramStep } from '../../programs/worldMessages.ts';
+import { LIMITS, SESSION_LIMITS } from '../servers/limits.ts';
+import { SESSION_GOALS } from '../servers/sessions/check.ts';
+import { limitsReachedIn } from '../servers/sessions/history.ts';
 import { DENIED, FORGOTTEN, GAVE_UP, type LibraryCall } from './deployment.ts';
 import { isAcquired } from './properties.ts';
-import { OUTAGE_MS } from './scenario.ts';
+import { COMMON_LIMITS, OUTAGE_MS, USED_FAULTS } from './scenario.ts';
 import type { ObservedCall, Timeline } from './timeline.ts';
 
 interface Goal {
@@ -70,3 +74,21 @@ export const GOALS: Readonly<Record<string, Goal>> = {
     needs: ['pause', 'partition', 'cut', 'crash', 'stop'],
   },
 };
+
+const LIMIT_GOALS = Object.values({ ...COMMON_LIMITS, ...SESSION_LIMITS }).map(({ goal }) => goal);
+
+/** Each behaviour reports the goals of both kinds of scenario. */
+export const UNMET_GOALS: Readonly<Record<string, boolean>> = Object.fromEntries(
+  [...Object.keys({ ...GOALS, ...SESSION_GOALS }), ...LIMIT_GOALS].map((goal) => [goal, false]),
+);
+
+export const limitGoalsMetIn = (steps: readonly ProgramStep[]): Readonly<Record<string, boolean>> =>
+  Object.fromEntries(steps.flatMap(limitsReachedIn).map((name) => [LIMITS[name]?.goal, true]));
+
+/** Buffers fill and requests time out only with faults. */
+export const unreachableGoals = (kinds = USED_FAULTS): readonly string[] => [
+  ...Object.keys(GOALS).filter((name) =>
+    GOALS[name]?.needs?.every((kind) => !kinds.includes(kind)),
+  ),
+  ...(USED_FAULTS.every((kind) => kinds.includes(kind)) ? [] : LIMIT_GOALS),
+];

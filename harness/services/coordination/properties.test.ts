@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
 import { DENIED, FORGOTTEN } from './deployment.ts';
 import { RESILIENCE, SAFETY, TIMELINESS } from './properties.ts';
-import { CHANGES_BYTES, OUTAGE_MS } from './scenario.ts';
+import { OUTAGE_MS, SMALL_CHANGES_BYTES } from './scenario.ts';
 import { Timeline } from './timeline.ts';
 
 const call = (op, key, start, rest = {}) => ({
@@ -59,7 +59,10 @@ function violatedBy(
   calls,
   faults = [{ kind: 'partition', program: 'server1', at: 1_000, for: OUTAGE_MS }],
 ) {
-  const scenario = { latency: 1, coordination: { relayed: [], changesBytes: CHANGES_BYTES.small } };
+  const scenario = {
+    latency: 1,
+    coordination: { relayed: [], limits: { changesBytes: SMALL_CHANGES_BYTES } },
+  };
   const timeline = Object.assign(new Timeline(scenario), {
     calls,
     faults,

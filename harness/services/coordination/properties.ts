@@ -6,7 +6,7 @@
  */
 import type { Access } from '../../../impl/store/users.ts';
 import { AREAS, DENIED, FORGOTTEN, GAVE_UP, IDLE_PREFIX, READS, WRITES } from './deployment.ts';
-import { CHANGES_BYTES, DRIFT_PERCENT, OUTAGE_MS } from './scenario.ts';
+import { DRIFT_PERCENT, OUTAGE_MS, SMALL_CHANGES_BYTES } from './scenario.ts';
 import type { ObservedCall, Timeline } from './timeline.ts';
 
 type Properties = Readonly<
@@ -136,7 +136,7 @@ export const SAFETY: Properties = {
     }
   },
   *'a watch fails only if the store has forgotten changes that it needs'(timeline) {
-    const { changesBytes } = timeline.scenario.coordination;
+    const { changesBytes } = timeline.scenario.coordination.limits;
     for (const watch of timeline.callsOf('watch').filter(({ reply }) => reply === FORGOTTEN)) {
       const isIdle =
         watch.key === IDLE_PREFIX
@@ -144,7 +144,8 @@ export const SAFETY: Properties = {
         && !timeline
           .callsOf('set')
           .some(({ key, start }) => key.startsWith(IDLE_PREFIX) && start < watch.end);
-      if (changesBytes >= (isIdle ? CHANGES_BYTES.small : CHANGES_BYTES.ample)) yield [watch];
+      if (changesBytes === undefined || (isIdle && changesBytes >= SMALL_CHANGES_BYTES))
+        yield [watch];
     }
   },
 };

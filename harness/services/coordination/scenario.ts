@@ -8,6 +8,8 @@
 import { z } from 'zod';
 import { ANY_SCENARIO, FAULTS, type Fault, type FaultKind } from '../../programs/scenario.ts';
 import type { Random } from '../../simulation/random.ts';
+import { DEPLOYMENTS } from '../servers/deployments.ts';
+import { limitsOf, randomLimits, type SmallLimits } from '../servers/limits.ts';
 import {
   ADMIN,
   AREAS,
@@ -49,8 +51,8 @@ export const scenario = z.strictObject({
     hasData: z.boolean(),
     /** The clients that connect with `relay`. */
     relayed: z.array(z.string()),
-    /** The budget for retained changes. */
-    changesBytes: z.int().min(1),
+    /** The limits that are lowered, by their names in `../servers/limits.ts`. */
+    limits: z.record(z.string(), z.int().min(0)),
   }),
   /** The seed of a request sequence with which the state machine is also checked alone (B6). */
   applicationSeed: z.int().optional(),
@@ -61,10 +63,20 @@ export type CoordinationScenario = Readonly<z.infer<typeof scenario>>;
 type Draft = Omit<PlannedCall, 'id'>;
 
 /** By this time, the servers have a leader and have enabled all request types. */
-const START_MS = 300;
+export const START_MS = 300;
 
-/** Budgets for changes: room for a few, for the keys of all changes in flight, and for a whole behaviour. */
-export const CHANGES_BYTES = { tiny: 400, small: 4_000, ample: 1_000_000 };
+/** This budget for changes has room for the keys of all changes in flight. */
+export const SMALL_CHANGES_BYTES = 4_000;
+
+/** No checker here allows for a full store. The others are read when modules are loaded, which happens only once. */
+const FIXED_LIMITS = ['storeBytes', 'slabBytes', 'entryChunkBytes'];
+
+/** The limits that all scenarios may lower. */
+export const COMMON_LIMITS = Object.fromEntries(
+  Object.entries(limitsOf(DEPLOYMENTS.store, undefined)).filter(
+    ([name]) => !FIXED_LIMITS.includes(name),
+  ),
+);
 
 /** A holder tolerates 10 % between its clock and the leader's. */
 export const DRIFT_PERCENT = 4;
@@ -92,7 +104,14 @@ export function randomScenario(random: Random, kinds = USED_FAULTS): Coordinatio
     hasUsers: random.happens(0.4),
     hasData: random.happens(0.1),
     relayed: clients.filter(() => random.happens(0.4)),
-    changesBytes: random.pick(Object.values(CHANGES_BYTES)),
+    // Deadlines are checked only if no limit slows the servers.
+    limits: random.happens(0.25)
+      ? randomLimits(random, COMMON_LIMITS)
+      : random.pick<SmallLimits>([
+          {},
+          { changesBytes: 400 },
+          { changesBytes: SMALL_CHANGES_BYTES },
+        ]),
   };
   const some = (
     min: number,
@@ -117,7 +136,7 @@ export function randomScenario(random: Random, kinds = USED_FAULTS): Coordinatio
     ...(focus === 'keys' ? [] : some(4, 7, () => randomLockCall(random))),
     ...(focus === 'locks' ? [] : some(6, 14, () => randomKeyCall(random, keys))),
     ...(focus === 'locks' ? [] : some(2, 4, () => randomWatch(random, prefixes))),
-    ...some(0, 2, () => ({ op: 'set', key: 'bulk', bytes: CHANGES_BYTES.small })),
+    ...some(0, 2, () => ({ op: 'set', key: 'bulk', bytes: SMALL_CHANGES_BYTES })),
     ...some(0, 1, () => ({ op: 'forge', key: random.pick(['tick', 'as', 'users']) })),
     ...some(0, coordination.hasUsers ? 7 : 0, () => ({
       ...{ client: ADMIN, op: 'grant', user: random.pick(clients) },

@@ -45,7 +45,7 @@ export class Timeline {
     return this.promptMs + (this.scenario.coordination.relayed.includes(client) ? HEARTBEAT_MS : 0);
   }
 
-  /** True if neither the servers nor the client have had a fault by `time`. Drift and servers' wall clocks must not matter. */
+  /** True if neither the servers nor the client have had a fault by `time`, and no limit slows them. Drift and servers' wall clocks must not matter. */
   isCalm(client: string, time: number): boolean {
     const disturbs = ({ kind, program, at }: Fault): boolean => {
       if (at > time || kind === 'drift') return false;
@@ -56,6 +56,9 @@ export class Timeline {
         || this.elections.some((each) => at < each && each < time + this.promptMs)
       );
     };
-    return time <= this.now && !this.faults.some(disturbs);
+    const isSlowed = Object.keys(this.scenario.coordination.limits).some(
+      (name) => name !== 'changesBytes',
+    );
+    return !isSlowed && time <= this.now && !this.faults.some(disturbs);
   }
 }

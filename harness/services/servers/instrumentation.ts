@@ -29,8 +29,20 @@ function editsOf([name, limit]: readonly [string, Limit]): readonly SourceEdit[]
   const { module, constant, code, condition = code, declaredIn = module } = limit;
   const goal = probe(module, code, `reach('${name}', ${condition})`);
   if (isOption(limit)) return [goal];
-  const declaration = `(?:const ${constant} =|\\b${constant}:) (?=[1-9A-Z]|0x)`;
-  return [edit(declaredIn, declaration, `$&${PROBES}.limits.${name} ?? `), goal];
+  const value = `${PROBES}.limits.${name} ?? $1`;
+  // Modules that behaviours share must follow the limits of the current one.
+  const lower = /^[A-Z]/.test(constant)
+    ? edit(
+        declaredIn,
+        `const ${constant} = ([^;]+);`,
+        `let ${constant} = $1; import.meta.configure(() => { ${constant} = ${value}; });`,
+      )
+    : edit(
+        declaredIn,
+        `\\b${constant}: ((?:[1-9A-Z]|0x)[\\w *]*)`,
+        `get ${constant}() { return ${value}; }`,
+      );
+  return [lower, goal];
 }
 
 export const EDITS: readonly SourceEdit[] = [
@@ -47,5 +59,7 @@ export const EDITS: readonly SourceEdit[] = [
   probe('storage/durableStore', 'new SnapshotWriter(this.#disk', "mark('begins a snapshot')"),
   // The search for longer primes takes seconds.
   edit('identity/certificate', 'keyBits = 4096', 'keyBits = 2048'),
+  // Hashing a password takes as long as hundreds of requests.
+  edit('store/users', 'N: 16_384', 'N: 2'),
   edit('rsl/executor', literal('app.handleRequest('), `${PROBES}.execute(r.service, app, `),
 ];

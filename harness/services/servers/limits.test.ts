@@ -22,11 +22,9 @@ const NOT_LOWERED = {
     storage/backup:MAX_HEADER_BYTES storage/folderLock:MAX_SOCKET_PATH_BYTES storage/peerStores:MAX_ID_LENGTH
     storage/recovery:MAX_FIRST_LINE store/client/storeClient:MAX_LIST_LIMIT store/setup:MAX_TIME`,
   'rejects or disconnects a client, whose calls must succeed in a campaign': `
-    network/connection:MAX_HELLOS resp/certificate:MAX_FILE_BYTES resp/connection:MAX_BACKLOG
-    resp/connectionCommands:MAX_NAME_LENGTH resp/glob:MAX_PATTERN_BYTES resp/glob:MAX_COMPARISONS resp/listing:MAX_KEYS
-    resp/listing:MAX_KEY_BYTES resp/logins:MAX_PENDING resp/requestReader:MAX_LINE_BYTES resp/scanCursors:MAX_COST
-    resp/scripts:MAX_TRIES resp/serverCommands:MAX_PARAMETERS resp/session:MAX_TRANSACTION_BYTES
-    resp/subscriptions:MAX_BYTES`,
+    network/connection:MAX_HELLOS resp/certificate:MAX_FILE_BYTES
+    resp/connectionCommands:MAX_NAME_LENGTH resp/glob:MAX_PATTERN_BYTES resp/glob:MAX_COMPARISONS
+    resp/requestReader:MAX_LINE_BYTES resp/scripts:MAX_TRIES resp/serverCommands:MAX_PARAMETERS`,
   'a guarantee ends there': `
     storage/durableStore:MAX_STARTS store/client/storeWatch:MAX_TRACKED_REVISIONS cachedreplies=`,
   'small already, or chosen by the scenario': `
@@ -34,8 +32,8 @@ const NOT_LOWERED = {
     network/frame:MAX_LOOP_COPY_BYTES resp/listing:MAX_COUNT resp/logins:MAX_RUNNING resp/storeConnection:MAX_TRIES
     rsl/client/leaderGuess:MAX_TIMEOUT_FACTOR rsl/client/leaderGuess:MAX_DOUBLINGS rsl/proposer:MAX_EMPTY_POLLS
     rsl/retry:MAX_DOUBLINGS rsl/retry:MAX_MISSED_HEARTBEATS store/client/storeWatch:MAX_UNANSWERED_POLLS window=`,
-  'needs a slow link or a slow reader': `
-    network/inboxes:LONG_BYTES network/socketWriter:MAX_SLICE_BYTES resp/connection:MAX_UNSENT_BYTES`,
+  'needs a slow link': `
+    network/inboxes:LONG_BYTES network/socketWriter:MAX_SLICE_BYTES`,
   'shortens a text or a sample': `
     resp/replies:MAX_ECHOED_BYTES rsl/client/memberLinks:MAX_SAMPLES storage/backup:MAX_ERROR_LENGTH`,
 };

@@ -42,7 +42,7 @@ const IN_SPEC = { declaredIn: '../spec/apps/store' };
 const IN_STORE = { declaredIn: 'apps/store' };
 
 // biome-ignore format: a table
-const STORAGE = {
+export const STORAGE = {
   longLogBytes: limit('a long log is replaced by a snapshot',
     'storage/durableStore longLogBytes', [200, 2_000, 8_000], 'this.#bytesBefore + this.#current.bytes >= this.#snapshotThresholdBytes'),
   logs: limit('the logs of many starts are replaced by a snapshot',
@@ -192,6 +192,43 @@ const STORE = {
     'resp/storeConnection MAX_MERGED_VALUE_BYTES', [2, 100], '<= MAX_MERGED_VALUE_BYTES', { condition: 'operation.value.length > MAX_MERGED_VALUE_BYTES' }),
 };
 
+/** These reject commands, disconnect clients or end a wait. Only the model of `sessions` knows when that is allowed. */
+// biome-ignore format: a table
+export const SESSION_LIMITS = {
+  backlog: limit('a slow subscriber is disconnected',
+    'resp/connection MAX_BACKLOG', [600, 100_000], 'this.#inFlightBytes + this.#socket.writableLength > MAX_BACKLOG'),
+  unsentBytes: limit('a Redis client has too many unread replies',
+    'resp/connection MAX_UNSENT_BYTES', [1_000], 'this.#socket.writableLength > MAX_UNSENT_BYTES'),
+  respHeldBytes: limit('the Redis client with the largest buffers is disconnected',
+    'resp/respServer heldBytes', [30_000, 700_000], 'this.#bufferedBytes > this.maxBufferedBytes'),
+  transactionBytes: limit('a Redis transaction is too large',
+    'resp/session MAX_TRANSACTION_BYTES', [300, 900, 1_500], 'this.bytes + cost > MAX_TRANSACTION_BYTES'),
+  subscriptionBytes: limit('a Redis client has too many subscriptions',
+    'resp/subscriptions MAX_BYTES', [3_000, 6_000], '<= MAX_BYTES', { condition: 'this.bytes + costOf(kind, names[0]) > MAX_BYTES' }),
+  listedKeys: limit('KEYS reads too many keys',
+    'resp/listing MAX_KEYS', [0, 1, 3], 'count > MAX_KEYS'),
+  listedKeyBytes: limit('KEYS reads too many bytes',
+    'resp/listing MAX_KEY_BYTES', [3, 8], 'bytes > MAX_KEY_BYTES'),
+  cursorBytes: limit('a server forgets the cursor of a scan',
+    'resp/scanCursors MAX_COST', [100, 200, 300], 'this.#cost <= this.#maxCost', { condition: 'this.#cost > this.#maxCost' }),
+  logins: limit('too many logins are pending',
+    'resp/logins MAX_PENDING', [3], 'this.#pending >= MAX_PENDING'),
+  slowRequests: limit('the commands of a connection are merged again after an abort',
+    'resp/storeConnection SLOW_REQUESTS', [1, 3], '? SLOW_REQUESTS', { condition: 'true' }),
+  clientPolls: limit('a server holds all the polls that one client may have',
+    'store/watchers perClient', [1], 'count < LIMITS.perClient', { condition: 'count >= LIMITS.perClient' }),
+  pollBytes: limit('a poll is too long to be held',
+    'store/watchers bytes', [18], 'message.length <= LIMITS.bytes', { condition: 'message.length > LIMITS.bytes' }),
+  excessPollBytes: limit('a server queues no more polls beyond its limits',
+    'store/watchers excessBytes', [1, 300], '<= LIMITS.excessBytes', { condition: 'this.#excessBytes + excessBytes > LIMITS.excessBytes' }),
+  pollMs: limit('a poll times out',
+    'store/watchers POLL_MS', [200, 400], 'deadline <= now', { declaredIn: 'rsl/pollFrames' }),
+  requestMs: limit('the request of a Redis command times out',
+    'rsl/client/session timeout', [150], "if (reason", { declaredIn: 'rsl/client/client', condition: "reason === 'timeout'" }),
+  catchUpMs: limit('a server gives up waiting for the keys of forgotten changes',
+    'resp/serveRedisClients CATCH_UP_MS', [0, 50], 'waited < CATCH_UP_MS', { condition: 'waited >= CATCH_UP_MS' }),
+};
+
 // biome-ignore format: a table
 const HASH_TABLE = {
   tableBlockSize: limit('a block of the table is split',
@@ -206,7 +243,7 @@ const HASH_TABLE = {
 
 export const LIMITS: Readonly<Record<string, Limit>> = {
   ...{ ...STORAGE, ...NETWORK, ...REPLICA },
-  ...{ ...STORE_STATE, ...STORE, ...HASH_TABLE },
+  ...{ ...STORE_STATE, ...STORE, ...SESSION_LIMITS, ...HASH_TABLE },
 };
 
 const BY_TYPE: Readonly<Record<string, typeof LIMITS>> = {
@@ -228,14 +265,40 @@ export const limitsOf = (
 const PREREQUISITES = ['longLogBytes', 'snapshotWriteBytes', 'longBytes', 'changesBytes'];
 
 /** Lowers a random subset, because one small limit may keep another from being reached. */
-export function randomLimits(random: Random, limits: typeof LIMITS): SmallLimits {
-  const share = random.pick([0.3, 0.6]);
+export function randomLimits(
+  random: Random,
+  limits: typeof LIMITS,
+  share = random.pick([0.3, 0.6]),
+): SmallLimits {
   return Object.fromEntries(
     Object.entries(limits)
       .filter(([name]) => random.happens(PREREQUISITES.includes(name) ? 0.75 : share))
       .map(([name, { values }]) => [name, random.pick(values)]),
   );
 }
+
+/** Tries to do without all small limits, then without each of some parts of them. `stillFails` runs a behaviour. */
+export function shrinkLimits(
+  small: SmallLimits,
+  stillFails: (fewer: SmallLimits) => boolean,
+  partCounts = [1, 4],
+): void {
+  let kept = Object.entries(small);
+  for (const count of partCounts) {
+    const before = kept;
+    for (let part = 0; part < count; part++) {
+      const fewer = kept.filter(
+        (each) => Math.floor((count * before.indexOf(each)) / before.length) !== part,
+      );
+      if (fewer.length < kept.length && stillFails(Object.fromEntries(fewer))) kept = fewer;
+    }
+  }
+}
+
+export const formatLimits = (small: SmallLimits = {}): string =>
+  Object.entries(small)
+    .map(([name, value]) => `, ${name} ${value}`)
+    .join('');
 
 /** True if a tick may have to queue, or expires only some of the due keys. */
 export const mayDelayExpiry = (small: SmallLimits = {}): boolean =>

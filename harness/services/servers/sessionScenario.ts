@@ -17,10 +17,10 @@ import {
 import type { ScheduledCall } from './scheduledCall.ts';
 import type { SessionAction, SessionSetup, UserChange } from './sessions/actions.ts';
 import { ADMIN, LAST_KEY, PREFIXES, SERVER_PASSWORD, USERS } from './sessions/history.ts';
-import { ActionGenerator } from './sessions/randomActions.ts';
+import { ActionGenerator, FOCUSES, type Focus } from './sessions/randomActions.ts';
 import { afterChange, INITIAL_ACCOUNTS } from './sessions/rights.ts';
 
-const ROUND_MS = 200;
+export const ROUND_MS = 200;
 
 /** After the first episode, rounds take place at up to this many faults. */
 const MAX_LATER_ROUNDS = 40;
@@ -72,19 +72,30 @@ export function randomSessionScenario(
   };
 }
 
-class Rounds {
+export class Rounds {
   readonly calls: ScheduledCall[] = [];
   /** The index of the server that most Redis connections use. */
   readonly server: number;
   readonly #random: Random;
   readonly #login: SessionSetup['login'];
+  readonly #focus: Focus;
+  readonly #hasSlowReaders: boolean;
   #accounts = INITIAL_ACCOUNTS;
   #rounds = 0;
   #values = 0;
 
-  constructor(random: Random, login: SessionSetup['login'], servers: number) {
+  constructor(
+    random: Random,
+    login: SessionSetup['login'],
+    servers: number,
+    hasSlowReaders = false,
+  ) {
     [this.#random, this.#login, this.server] = [random, login, random.below(servers)];
-    for (const name of login === 'users' ? USERS : []) this.#setUp(0, name);
+    [this.#focus, this.#hasSlowReaders] = [random.pick(FOCUSES), hasSlowReaders];
+    for (const name of login === 'users' ? USERS : []) {
+      this.#setUp(0, name);
+      if (random.happens(0.4)) this.#grant(0, name);
+    }
   }
 
   #push(client: string, at: number, action: SessionAction): void {
@@ -117,10 +128,12 @@ class Rounds {
       this.#change(at, { type: 'grant', name, prefix: '', access: 'write' });
     else if (random.happens(0.3 * granted.length))
       this.#change(at, { type: 'revoke', name, prefix: random.pick(granted) });
-    else {
-      const access = random.pick(['none', 'none', 'read', 'write'] as const);
-      this.#change(at, { type: 'grant', name, prefix: random.pick(PREFIXES), access });
-    }
+    else this.#grant(at, name);
+  }
+
+  #grant(at: number, name: string): void {
+    const access = this.#random.pick(['none', 'none', 'read', 'write'] as const);
+    this.#change(at, { type: 'grant', name, prefix: this.#random.pick(PREFIXES), access });
   }
 
   add(at: number): void {
@@ -129,13 +142,16 @@ class Rounds {
     const generator = (isShared = isSame) =>
       new ActionGenerator(isShared ? new Random(seed) : random, () => ++this.#values);
     // Faults and revocations end streams, so new ones start regularly.
-    const startsStreams = this.#rounds++ % 6 === 1;
+    const startsStreams = this.#rounds++ % 6 === 0;
+    const listens = this.#focus === 'listen';
+    const rule = listens || random.happens(0.4) ? 'work' : this.#focus;
     for (const user of USERS) {
       this.#push(`${user}1`, at, startsStreams ? generator().watch() : generator().request());
       for (const slot of random.happens(0.3) ? [1, 2] : [1])
-        this.#send(user, at, slot, generator().commands('work'));
+        this.#send(user, at, slot, generator().commands(rule));
       if (startsStreams) this.#send(user, at, 0, generator().commands('subscribe'));
-      else if (random.happens(0.2)) this.#send(user, at, 0, generator(false).commands('listen'));
+      else if (random.happens(listens ? 0.8 : 0.2))
+        this.#send(user, at, 0, generator(false).commands('listen'));
     }
     if (this.#login === 'users') this.#changeRights(at + random.pick([0, 2, 10, 50]));
     // Streams get a change right after the rights have changed.
@@ -157,6 +173,7 @@ class Rounds {
         : ['default', SERVER_PASSWORD];
     this.#push(`${user}2`, at, {
       ...{ type: 'redis', slot, commands, isPipelined: random.happens(0.7) },
+      ...(this.#hasSlowReaders && random.happens(slot === 0 ? 0.2 : 0.03) && { stallMs: ROUND_MS }),
       server: this.server + Number(random.happens(0.15)),
       login: [...random.pick([['AUTH'], ['HELLO', '3', 'AUTH']]), ...credentials],
     });

@@ -1,7 +1,6 @@
 /** # The client script: starts each call at its time, without waiting for earlier ones. The administrator does wait. */
 import { existsSync, writeFileSync } from 'node:fs';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { transientIdentity } from '../../../../impl/identity/transientIdentity.ts';
 import { LockLostError, type StoreLock } from '../../../../impl/store/client/lock.ts';
 import { StoreClient } from '../../../../impl/store/client/storeClient.ts';
 import { StoreUsers } from '../../../../impl/store/users.ts';
@@ -14,13 +13,13 @@ import {
 } from '../../../../spec/apps/storeMessages.ts';
 import type { Shell } from '../../../programs/world/shell.ts';
 import { RecordedStore } from '../../rsl/recordedStore.ts';
-import { ADMIN, FORGOTTEN, keyFile, SERVERS, serviceFile } from '../deployment.ts';
+import { ADMIN, CONNECT_AT_MS, FORGOTTEN, keyFile, SERVERS, serviceFile } from '../deployment.ts';
 import type { CoordinationScenario, PlannedCall } from '../scenario.ts';
 import { promptMs } from '../timeline.ts';
 import { CallReporter } from './callReporter.ts';
 
 const STARTED_FILE = 'started';
-const [CONNECT_AT_MS, RETRY_MS, HOLDER_CHECK_MS] = [100, 250, 50];
+const [RETRY_MS, HOLDER_CHECK_MS] = [250, 50];
 /** A client reads a key before and after a time to live of at most this. */
 const MAX_AWAITED_TTL_MS = 600;
 
@@ -44,7 +43,7 @@ export async function main(scenario: CoordinationScenario, shell: Shell): Promis
     const { hasUsers, relayed } = scenario.coordination;
     const store = await StoreClient.connect(serviceFile(hasUsers), {
       ...{ timeout: Number.POSITIVE_INFINITY, retry: RETRY_MS, relay: relayed.includes(name) },
-      ...(hasUsers && { key: keyFile(name), identity: await transientIdentity({ useSsl: false }) }),
+      ...(hasUsers && { key: keyFile(name) }),
     });
     const client = new Client(store, scenario, shell);
     const started: Promise<unknown>[] = [];

@@ -6,10 +6,14 @@
  */
 import type { KeyObject } from 'node:crypto';
 import * as signing from '../../../../impl/identity/signService.ts';
+import * as transient from '../../../../impl/identity/transientIdentity.ts';
 import * as handshake from '../../../../impl/network/handshake.ts';
 
 export const createHandshake: typeof handshake.createHandshake = (_, ...rest) =>
   handshake.createHandshake({ useSsl: false }, ...rest);
+
+export const transientIdentity: typeof transient.transientIdentity = () =>
+  transient.transientIdentity({ useSsl: false });
 
 const privateKeys = new Map<string, KeyObject>();
 

@@ -8,6 +8,9 @@ import { directory, observe, recordCall, type ScriptConfig } from './script.ts';
 
 const LAST_CHANNEL = `__keyspace@0__:${LAST_KEY}`;
 
+/** More than the buffers of a connection hold. */
+const STALL_BYTES = 520_000;
+
 interface Connection {
   readonly name: string;
   readonly server: string;
@@ -38,6 +41,10 @@ export class RedisUser {
       if (!connection.isLoggedIn) return reply;
     }
     const replies = [];
+    if (action.stallMs) {
+      connection.client.stopReading(action.stallMs);
+      replies.push(this.#send(connection, ['PING', '.'.repeat(STALL_BYTES)]));
+    }
     for (const words of action.commands) {
       replies.push(this.#send(connection, words));
       if (!action.isPipelined) await replies.at(-1);
@@ -66,7 +73,8 @@ export class RedisUser {
   }
 
   async #require(action: SessionAction, slot: number, words: string[]): Promise<Reply> {
-    const reply = await this.perform({ ...(action as RedisAction), slot, commands: [words] });
+    const { stallMs: _, ...rest } = action as RedisAction;
+    const reply = await this.perform({ ...rest, slot, commands: [words] });
     if (reply === undefined || (isError(reply) && TRANSIENT.test(reply.error)))
       throw new Error('no reply');
     return reply;
@@ -87,6 +95,7 @@ export class RedisUser {
         connection.hasCaughtUp ||= words[1] === LAST_CHANNEL;
         observe(this.#shell, { type: 'message', connection: name, words });
       };
+      client.onLost = () => observe(this.#shell, { type: 'disconnected', connection: name });
       this.#connections.set(slot, connection);
       return connection;
     }

@@ -13,6 +13,9 @@ export type RespReply = string | number | undefined | Error | RespReply[];
 
 const KEEP_ALIVE_MS = 5_000;
 
+/** A server sends this error before it closes a connection. It answers no command. */
+const EVICTED = /^ERR client buffers exceed/;
+
 interface PendingCommand {
   readonly words: readonly string[];
   /** A command about subscriptions has one reply for each name. */
@@ -25,6 +28,7 @@ export class RespClient {
   onMessage = (words: readonly string[]): void => {
     throw new UnexpectedError(`a message arrived without a subscription: ${words}`);
   };
+  onLost = (): void => {};
   readonly #socket: Socket;
   readonly #pending: PendingCommand[] = [];
   readonly #channels = new Set<RespReply>();
@@ -52,6 +56,7 @@ export class RespClient {
     socket.on('error', () => {});
     for (const event of ['end', 'close']) {
       socket.on(event, () => {
+        this.onLost();
         for (const { reject } of this.#pending.splice(0))
           reject(new Error('the connection is lost'));
       });
@@ -62,7 +67,13 @@ export class RespClient {
     return !this.#socket.readable;
   }
 
+  stopReading(durationMs: number): void {
+    this.#socket.pause();
+    setTimeout(() => this.#socket.resume(), durationMs);
+  }
+
   close(): void {
+    this.onLost = () => {};
     this.#socket.destroy();
   }
 
@@ -93,6 +104,7 @@ export class RespClient {
   #receive(reply: RespReply): void {
     const [[command], [kind = '', name]] = [this.#pending, Array.isArray(reply) ? reply : []];
     if (kind === 'message' || kind === 'pmessage') this.onMessage(reply as string[]);
+    else if (reply instanceof Error && EVICTED.test(reply.message)) this.#socket.destroy();
     else if (command === undefined)
       throw new UnexpectedError(`a reply arrived with no command pending: ${reply}`);
     else if (`${kind}`.endsWith('subscribe')) {

@@ -122,7 +122,8 @@ const abbreviate = (value: unknown): string => {
     : text;
 };
 
-let callCount = 0;
+/** By script, because programs may share this module. */
+const callCounts = new WeakMap<Shell, number>();
 
 /** Executes a call, and reports its start and outcome to the checker. Returns whether it was answered. */
 export async function recordCall(
@@ -132,7 +133,9 @@ export async function recordCall(
   execute: () => Promise<unknown>,
   formatReply = abbreviate,
 ): Promise<boolean> {
-  const [call, text] = [++callCount, words.filter(Boolean).map(abbreviate).join(' ')];
+  const call = (callCounts.get(shell) ?? 0) + 1;
+  callCounts.set(shell, call);
+  const text = words.filter(Boolean).map(abbreviate).join(' ');
   shell.addOutput({ type: 'call', call, value: request, text });
   try {
     const value = await execute();

@@ -59,6 +59,8 @@ const redisAction = z.strictObject({
   login: z.array(text),
   commands: z.array(z.array(text)),
   isPipelined: z.boolean(),
+  /** Before the commands, the client requests a long reply and stops reading for this time. */
+  stallMs: z.int().min(1).max(10_000).optional(),
 });
 
 export const sessionAction = z.union([libraryAction, redisAction]);

@@ -27,8 +27,16 @@ const sees = (revision, key, value = '1') => ({
 const MULTI = [redis('MULTI', 'OK'), redis('INCR b', 'QUEUED')];
 
 /** Checks calls and events that start one after the other. */
-function verdictOf(items) {
-  const history = { login: 'users', limits: {}, calls: [], events: [] };
+function verdictOf(items, context = {}) {
+  const history = {
+    login: 'users',
+    limits: {},
+    reached: new Map(),
+    calmUntil: 1_000,
+    calls: [],
+    events: [],
+    ...context,
+  };
   const login = [
     library('admin', { type: 'setPassword', name: 'bob', password: 'p' }, null),
     redis('AUTH bob p', 'OK'),
@@ -90,6 +98,22 @@ test.for([
   ['a watch with a wrong value', /set takes effect/, [WATCH, set('a'), sees(1, 'a', '2')]],
 ])('%s: %s', ([, verdict, items]) => {
   expect(verdictOf(items)).toMatch(verdict);
+});
+
+const CLOSED = { type: 'disconnected', connection: 'c' };
+const reached = (limit) => ({ reached: new Map([[limit, 0]]) });
+
+// biome-ignore format: a table
+test.for([
+  ['a disconnection', /closes a Redis/, [CLOSED], { calmUntil: 0 }],
+  ['a disconnected subscriber', /closes a Redis/, [SUBSCRIBE, CLOSED], reached('backlog')],
+  ['a rejected listing', /a listing/, [redis('KEYS *', { error: 'ERR KEYS reads at most' })], reached('listedKeys')],
+  ['a rejected login', /^AUTH/, [slow(redis('AUTH bob p', 'OK')), redis('AUTH bob p', { error: 'ERR too many logins' })], { limits: { logins: 1 } }],
+  ['a rejected command', /^INCR/, [...MULTI, redis('INCR b', { error: 'ERR a transaction has at most' })], { limits: { transactionBytes: 300 } }],
+  ['a rejected subscription', /^SUBSCRIBE/, [{ ...SUBSCRIBE, reply: { error: 'ERR this connection would have too many subscriptions' } }], { limits: { subscriptionBytes: 1 } }],
+])('%s needs a fault or a limit', ([, verdict, items, context]) => {
+  expect(verdictOf(items)).toMatch(verdict);
+  expect(verdictOf(items, context)).toMatch(ALLOWED);
 });
 
 test('the checks share no code with the servers or their specification', () => {

@@ -19,6 +19,7 @@ import { libraryAtoms } from './libraryModel.ts';
 import { Linearizer } from './linearize.ts';
 import { type Atom, matches } from './model.ts';
 import { RedisSession } from './redisSession.ts';
+import { checkDisconnections } from './rejections.ts';
 import {
   type Accounts,
   afterChange,
@@ -77,6 +78,7 @@ export function checkSessions(history: SessionHistory, reach: (goal: string) => 
   for (const event of history.events)
     if (event.type === 'watching') checkWatch(context, event, libraryUser(event.client));
   for (const [connection, session] of sessions) checkSubscriber(context, connection, session);
+  checkDisconnections(history, accounts);
   return new Linearizer(log, history.limits['changedValueBytes']).check(
     atoms.filter(({ reply }) => !matches(REJECTED, reply)),
   );

@@ -65,6 +65,7 @@ export interface Change {
 export type SessionEvent =
   | { readonly type: 'executed'; readonly change: Change }
   | { readonly type: 'message'; readonly connection: string; readonly words: readonly string[] }
+  | { readonly type: 'disconnected'; readonly connection: string }
   | ({ readonly watch: string } & (
       | { readonly type: 'watching'; readonly prefix: string; readonly since: number }
       | { readonly type: 'change'; readonly change: Change }
@@ -74,14 +75,37 @@ export type SessionEvent =
 export interface SessionHistory {
   readonly login: SessionSetup['login'];
   readonly limits: Readonly<Record<string, number>>;
+  /** The step at which each limit was first reached. */
+  readonly reached: ReadonlyMap<string, number>;
+  /** The step of the first fault, or of the first task or signal of the operator. */
+  readonly calmUntil: number;
   readonly calls: readonly ClientCall<RedisRequest | LibraryRequest>[];
   readonly events: readonly (SessionEvent & { readonly client: string; readonly step: number })[];
 }
 
+export const limitsReachedIn = ({ output }: ProgramStep): readonly string[] =>
+  output.flatMap(
+    (each) => (each.type === 'note' && /^reaches the limit (\w+)/.exec(each.text)?.[1]) || [],
+  );
+
+const isDisruption = ({ fault, program, action, output }: ProgramStep): boolean =>
+  fault !== undefined
+  || (program.startsWith('server') && action === 'signal')
+  || (program === 'operator' && output.some(({ type }) => type === 'call'));
+
+export const hasReached = ({ reached }: SessionHistory, limit: string, step: number): boolean =>
+  (reached.get(limit) ?? Number.POSITIVE_INFINITY) <= step;
+
 export const sessionHistoryOf = (
   steps: readonly ProgramStep[],
   calls: readonly ClientCall[],
-): Pick<SessionHistory, 'calls' | 'events'> => ({
+): Omit<SessionHistory, 'login' | 'limits'> => ({
+  reached: new Map(
+    steps
+      .flatMap((step, index) => limitsReachedIn(step).map((name) => [name, index] as const))
+      .reverse(),
+  ),
+  calmUntil: [...steps.map(isDisruption), true].indexOf(true),
   calls: (calls as SessionHistory['calls']).filter(
     ({ request: { op } }) => op === 'redis' || op === 'library',
   ),

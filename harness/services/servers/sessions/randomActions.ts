@@ -46,7 +46,9 @@ const GRAMMAR: Readonly<Record<string, string>> = {
   list: 'KEYS $glob|SCAN 0 COUNT 1 MATCH $glob|SCAN 0 COUNT 2 MATCH $glob',
   odd: `${MALFORMED.join('|')}|MULTI;DISCARD|EXEC|DISCARD|WATCH $key|KEYS $glob|INFO server|CLIENT LIST`,
   command: '$read|$read|$read|$write|$write|$write|$write|$timer|$timer;PTTL $key|$local|$local',
-  commands: '$command|$command;$command|$command;$command;$command;$command',
+  commands:
+    '$command|$command;$command|$command;$command;$command;$command|$command;$failing;$command',
+  failing: 'INCR $key|SET $key token;INCR $key|APPEND $key x;DECR $key;GET $key',
   body: '$commands|$commands|$commands|$commands|$commands;$odd;$command|$local|$read;$read|',
   end: 'EXEC|EXEC|EXEC|EXEC|EXEC|EXEC|DISCARD|DISCARD;MULTI;$command;EXEC|EXEC;MULTI;$command;EXEC',
   watch:
@@ -55,12 +57,20 @@ const GRAMMAR: Readonly<Record<string, string>> = {
   user: [...USERS, ...USERS, 'default'].join('|'),
   password: `one|one|one|one|two|${SERVER_PASSWORD}`,
   login: 'AUTH $user $password|HELLO 3 AUTH $user $password',
-  switch: '$transaction;$write;$transaction;$read;$login;$read;$write',
+  // A server sends these one after the other, so some still wait when a later login is done.
+  backlog: 'SETNX $key $value;$read;DBSIZE;$write;MULTI;$command;EXEC;GET $key;DBSIZE',
+  switch:
+    '$transaction;$write;$transaction;$read;$login;$read;$write|$backlog;$commands;$login;$commands'
+    + '|$backlog;$backlog;GET $key;$login;GET $key;SET $key $value',
+  guard:
+    'WATCH $key|WATCH $keys|WATCH $keys|$write|$write|$timer|$read|UNWATCH|$odd|MULTI;$end|MULTI;$odd;$end',
+  guarded:
+    'WATCH $keys;$guard;$guard;MULTI;$body;$end|$guard;$guard;$guard;$guard;MULTI;$command;EXEC',
   session:
     '$commands;$login;$commands|WATCH $key;$login;MULTI;$command;EXEC|HELLO 2|HELLO 3'
     + '|RESET;$command|$watch;MULTI;$write;RESET;$login;EXEC|SELECT 1;DEL $key;MULTI;$write;EXEC;SELECT 0|$write;QUIT'
     + '|CLIENT GETNAME;CLIENT SETNAME $value;CLIENT GETNAME|CLIENT LIST|CLIENT INFO|INFO server|$odd',
-  work: '$transaction|$transaction|$transaction|$transaction|$commands|$commands|$write|$read|$list|$list|$session|$switch',
+  work: '$transaction|$transaction|$transaction|$transaction|$commands|$commands|$write|$read|$list|$list|$session|$switch|$guarded',
   channel: '__keyspace@0__:$key|__keyspace@0__:$key|__keyevent@0__:$event',
   event: 'set|set|del|expired',
   pattern: '__keyspace@0__:*|__keyspace@0__:a*|__keyevent@0__:*|__key*',
@@ -68,8 +78,22 @@ const GRAMMAR: Readonly<Record<string, string>> = {
   unsubscribe: 'UNSUBSCRIBE|PUNSUBSCRIBE|UNSUBSCRIBE $channel|PUNSUBSCRIBE $pattern',
   listen:
     '$subscribe|$subscribe|$subscribe|$unsubscribe|UNSUBSCRIBE;PUNSUBSCRIBE|QUIT|$unsubscribe;$subscribe|UNSUBSCRIBE;PUNSUBSCRIBE;$subscribe'
-    + '|PING;$command|$login|RESET;$login;$subscribe',
+    + '|PING;$command|$login|RESET;$login;$subscribe|$subscribe;$subscribe;$unsubscribe|$subscribe;$unsubscribe',
 };
+
+/** The rules on which a scenario may concentrate. */
+export const FOCUSES = [
+  'work',
+  'transaction',
+  'guarded',
+  'switch',
+  'session',
+  'commands',
+  'list',
+  'listen',
+  'listen',
+] as const;
+export type Focus = (typeof FOCUSES)[number];
 
 /** Generators with equal seeds make the same requests, apart from the values that they write. */
 export class ActionGenerator {
@@ -99,7 +123,7 @@ export class ActionGenerator {
     return choice.replace(/\$(\w+)/g, (_, name) => this.#expand(name));
   }
 
-  commands(rule: 'work' | 'listen' | 'subscribe'): string[][] {
+  commands(rule: Focus | 'subscribe'): string[][] {
     return this.#expand(rule)
       .split(';')
       .filter(Boolean)

@@ -18,6 +18,7 @@ import {
 } from './history.ts';
 import { type Atom, constant, type Effect, type Expected, listingAtoms } from './model.ts';
 import { QUEUED_COMMANDS } from './redisCommands.ts';
+import { bytesOfSubscriptions, bytesOfWords, isRejectedByLimit } from './rejections.ts';
 import { Timeline } from './rights.ts';
 
 type Call = ClientCall<RedisRequest>;
@@ -34,6 +35,8 @@ export const MALFORMED = ['GET', 'LPUSH a 1', 'SET a'];
 
 const OK = constant('OK');
 const failure = (error: string): Effect => constant({ error });
+const TOO_LARGE_ERROR = 'ERR a transaction has at most';
+const TOO_LARGE = failure(TOO_LARGE_ERROR);
 
 export const matchesGlob = (pattern: string, text: string): boolean =>
   new RegExp(`^${pattern.replaceAll('?', '.').replaceAll('*', '.*')}$`).test(text);
@@ -41,6 +44,9 @@ export const matchesGlob = (pattern: string, text: string): boolean =>
 class Transaction {
   queue: { readonly text: string; readonly effect: Effect }[] | undefined;
   readonly watches: { readonly id: string; readonly keys: readonly string[] }[] = [];
+  /** The keys that count against its budget, and the bytes of these and of its commands. */
+  readonly keys = new Set<string>();
+  bytes = 0;
   isAborted = false;
   /** The revision of a `WATCH` matters only if an `EXEC` reports a result. */
   isDecided = false;
@@ -93,7 +99,7 @@ export class RedisSession {
     };
     this.#commands++;
     const effect = this.#reject(words) ?? this.#enqueue(call) ?? this.#execute(call);
-    if (NOT_EXECUTED.test(error)) return [];
+    if (NOT_EXECUTED.test(error) || isRejectedByLimit(this.#history, call)) return [];
     if (effect.needs && this.#settings.database !== '0')
       return [{ ...base, ...failure('ERR this server has only database 0') }];
     if (effect.needs?.range === undefined) return [{ ...base, ...effect }];
@@ -119,9 +125,19 @@ export class RedisSession {
     if (queue === undefined || /^(?:EXEC|DISCARD|RESET|QUIT)$/.test(name)) return undefined;
     if (name === 'MULTI' || name === 'WATCH') return failure(`ERR ${name}`);
     const effect = QUEUED_COMMANDS[name]?.(args, now);
+    if (effect && !this.#charge(words)) return TOO_LARGE;
     if (effect) queue.push({ text: words.join(' '), effect });
     else this.#transaction.isAborted = true;
     return effect ? constant('QUEUED') : failure('ERR Command not allowed inside a transaction');
+  }
+
+  /** Aborts the transaction and returns false if the words exceed its budget. */
+  #charge(words: readonly string[]): boolean {
+    const bytes = this.#transaction.bytes + bytesOfWords(words);
+    const fits = bytes <= (this.#history.limits['transactionBytes'] ?? bytes);
+    if (fits) this.#transaction.bytes = bytes;
+    else this.#transaction.isAborted = true;
+    return fits;
   }
 
   #execute(call: Call): Effect {
@@ -173,6 +189,11 @@ export class RedisSession {
     const [transaction, id] = [this.#transaction, `${request.connection} ${this.#commands}`];
     if (isError(reply)) transaction.isAborted = true;
     else transaction.watches.push({ id, keys });
+    const hasRevision = !isError(reply) || reply.error.startsWith(TOO_LARGE_ERROR);
+    for (const key of hasRevision ? keys : []) {
+      if (!transaction.keys.has(key) && !this.#charge([key])) return { ...TOO_LARGE, needs: {} };
+      transaction.keys.add(key);
+    }
     return {
       needs: {},
       run(store) {
@@ -248,6 +269,12 @@ export class RedisSession {
 
   #subscribe(call: Call, command: string, args: readonly string[]): Effect {
     const [isPattern, isEnd] = [command.startsWith('P'), command.includes('UN')];
+    const bytes = bytesOfSubscriptions([
+      ...this.#active,
+      ...args.map((name) => ({ name, isPattern })),
+    ]);
+    if (!isEnd && bytes > (this.#history.limits['subscriptionBytes'] ?? bytes))
+      return failure('ERR this connection would have too many subscriptions');
     const ofKind = () => this.#active.filter((each) => each.isPattern === isPattern);
     const confirm = (name: string | null) => [command.toLowerCase(), name, this.#active.length];
     const replies = (args.length > 0 ? args : ofKind().map(({ name }) => name)).map((name) => {

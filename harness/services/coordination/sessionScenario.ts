@@ -1,0 +1,61 @@
+/** # Short scenarios of users, Redis transactions and subscriptions, with the clients and the checker of `campaign store` */
+import type { Random } from '../../simulation/random.ts';
+import { randomAimedFaults } from '../servers/aimedFaults.ts';
+import { DEPLOYMENTS } from '../servers/deployments.ts';
+import { randomLimits, SESSION_LIMITS, STORAGE } from '../servers/limits.ts';
+import type { ServerScenario } from '../servers/scenario.ts';
+import { ROUND_MS, Rounds } from '../servers/sessionScenario.ts';
+import { SERVERS } from './deployment.ts';
+import { COMMON_LIMITS, START_MS, USED_FAULTS } from './scenario.ts';
+
+const ROUNDS = 6;
+
+export function randomSessionScenario(
+  random: Random,
+  kinds = USED_FAULTS,
+  hosts?: number,
+): ServerScenario {
+  // Most of the Redis port is the same with one server, which takes far less time.
+  const servers = hosts ?? random.pick([1, 1, SERVERS.length]);
+  const login = random.happens(0.7) ? 'users' : random.pick(['password', 'none'] as const);
+  const data = random.happens(0.2);
+  const limits = random.happens(0.75)
+    ? {
+        ...randomLimits(random, COMMON_LIMITS, random.pick([0.1, 0.3])),
+        ...randomLimits(random, SESSION_LIMITS, 0.3),
+        ...(data && randomLimits(random, STORAGE, 0.6)),
+      }
+    : {};
+  const rounds = new Rounds(random, login, servers, 'backlog' in limits || 'unsentBytes' in limits);
+  const until = START_MS + ROUNDS * ROUND_MS;
+  for (let at = START_MS; at < until; at += ROUND_MS) rounds.add(at);
+  const calm: ServerScenario = {
+    ...{ latency: random.pick([1, 2, 5]), healsAt: until, faults: [] },
+    calls: rounds.calls.sort((a, b) => a.at - b.at),
+    setup: {
+      ...{ servers, tls: login === 'users', data, trace: false, option: '' },
+      ...{ limits, sessions: { login, respTls: false } },
+    },
+  };
+  const count = random.pick(servers > 1 ? [0, 1, 2, 3] : [0, 0, 0, 2]);
+  const faults = randomAimedFaults(random, DEPLOYMENTS.store, calm, {
+    kinds,
+    from: START_MS,
+    until,
+    count,
+  });
+  const restarts = Array.from(
+    { length: data && kinds.includes('crash') ? random.below(4) : 0 },
+    () => ({
+      ...({ kind: 'crash', program: 'server1', for: 30, by: 0 } as const),
+      at: START_MS + random.below(until - START_MS - ROUND_MS),
+    }),
+  );
+  // A follower that falls behind still has its Redis clients, and then needs the state of another.
+  const lags = servers > 1 && kinds.includes('cut') && random.happens(0.3);
+  const cuts = (lags ? SERVERS.slice(0, -1) : []).map((program) => ({
+    ...({ kind: 'cut', program, peer: 'server3', by: 0 } as const),
+    ...{ at: START_MS + ROUND_MS / 2, for: random.pick([1, 2, 4]) * ROUND_MS },
+  }));
+  return { ...calm, faults: [...faults, ...restarts, ...cuts] };
+}
