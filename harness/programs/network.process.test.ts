@@ -2,7 +2,10 @@ import { expect, test } from 'vitest';
 import { projectWith, simulate } from '../testing/programs.ts';
 import { run } from './behaviour.ts';
 import { Deployment } from './deployment.ts';
+import { projectOf } from './files.ts';
 import type { Fault } from './scenario.ts';
+import { HOME } from './worldMessages.ts';
+import { beginBehaviour, callWorld, runBlocking } from './worldThread.ts';
 
 const PRELUDE = `
   import dns from 'node:dns'; import fs from 'node:fs'; import http from 'node:http'; import http2 from 'node:http2';
@@ -92,6 +95,25 @@ test.for([
   ['connect', `await sleep(1000); ${CONNECT}`, 200_000, ['ETIMEDOUT 128']],
 ] as const)('a partition ends in a timeout: %s', ([, client, duration, expected]) => {
   expect(linesOf(serve(''), client, { at: 500, for: duration })).toEqual(expected);
+});
+
+test('keep-alive notices a power cut that a script causes after the last planned fault', () => {
+  const folder = projectWith({
+    'server.js': PRELUDE + serve(''),
+    'client.js': `${PRELUDE} export async function main(_, shell) {
+      await sleep(1000); ${CONNECT} socket.setKeepAlive(true, 1000);
+      await sleep(5000); await shell.cutPower(['server'], 60_000);
+    }`,
+  });
+  const machines = ['server', 'client'].map((name) => ({
+    ...{ name, group: name, script: {}, mayLosePower: true },
+    command: { file: `${folder}/${name}.js`, args: [], env: {}, folder: HOME },
+  }));
+  const project = projectOf([`${folder}/server.js`]);
+  const world = { ...project, seed: 1, latency: 1, healsAt: 0, faults: [], machines };
+  runBlocking(beginBehaviour(world, undefined));
+  const { steps } = runBlocking(callWorld({ until: 30_000 }, world, undefined));
+  expect(steps.flatMap(({ output }) => output.map(({ text }) => text))).toContain('ETIMEDOUT 16');
 });
 
 test('after a long partition, data arrives within two seconds but not immediately', () => {
