@@ -136,7 +136,7 @@ function selectsBehaviours(system: System, options: CampaignCommandOptions): boo
   );
 }
 
-/** With `isFirst`, another campaign follows, so only a violation or an interruption is reported in full. */
+/** With `isFirst`, another campaign follows, so the result is reported in full only if it ends the command. */
 async function runAndReport(
   system: System,
   nameOrPath: string,
@@ -168,7 +168,7 @@ async function runAndReport(
         { service, queue, corpus, ...earlySaveCallbacks(path, module, corpus) },
       );
   queue?.requireWork(runResult);
-  if (isFirst && runResult.failure === undefined && !stopSignal().aborted) {
+  if (isFirst && allowsNextCampaign(request, runResult)) {
     printNotes(formatFirstResult(system, runResult));
     return 0;
   }
@@ -217,8 +217,15 @@ async function runAndReport(
   );
 }
 
-const formatFirstResult = ({ name }: System, { tally }: CampaignResult): string =>
-  `campaign ${name} ran first: no violation in ${plural(tally.behaviours, 'behaviour')}`;
+const allowsNextCampaign = (request: CampaignRequest, result: CampaignResult): boolean =>
+  !stopSignal().aborted
+  && (request.requireCoverage
+    ? verdictOf(request, result) === 'green'
+    : result.failure === undefined);
+
+const formatFirstResult = ({ name }: System, { tally, never }: CampaignResult): string =>
+  `campaign ${name} ran first: no violation in ${plural(tally.behaviours, 'behaviour')}`
+  + (never.length > 0 ? `, but ${plural(never.length, 'coverage goal')} not met` : '');
 
 function printNotes(...notes: readonly (string | undefined)[]): void {
   for (const note of notes) {
