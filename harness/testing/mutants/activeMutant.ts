@@ -51,9 +51,16 @@ export function isActive(id: number, matters = true): boolean {
   return id === state[ACTIVE];
 }
 
-/** Returns `forced` if mutant `id` is active, and otherwise the condition's real value. */
-export const forceCondition = (id: number, forced: boolean, value: unknown): unknown =>
-  isActive(id, Boolean(value) !== forced) ? forced : value;
+/**
+ * Returns `forced` if mutant `id` is active, and otherwise the condition's real value. With `isResult`, the value itself
+ * may be used, like the last operand of `reply && decode(reply)`.
+ */
+export const forceCondition = (
+  id: number,
+  forced: boolean,
+  value: unknown,
+  isResult = false,
+): unknown => (isActive(id, (isResult ? value : Boolean(value)) !== forced) ? forced : value);
 
 /** Calls `run` with mutant `id` active. */
 export function withMutant<Result>(id: number, run: () => Result): Result {

@@ -56,6 +56,7 @@ describe('generated mutants', () => {
     ['a ?? b', ['a']],
     ['a && { b }', ['{ b }']],
     // A call may have side effects, so it is not evaluated a second time to check.
+    ['a && b', ['b']],
     ['Math.abs(a) < c', ['Math.abs(a) < c']],
   ])('of %s are reached only where they make a difference', (code, expected) => {
     const { f, mutants } = instrumentedFunction(code);

@@ -131,10 +131,10 @@ const replaceExpression = (target: Node, is: string, matters = 'true'): Edit => 
   wrap: (id) => [`(${isActive.name}(${id},${matters})?(${is}):(`, '))'],
 });
 
-const forceTo = (target: Node, value: boolean): Edit => ({
+const forceTo = (target: Node, value: boolean, isResult = false): Edit => ({
   target,
   is: `${value}`,
-  wrap: (id) => [`${forceCondition.name}(${id},${value},(`, '))'],
+  wrap: (id) => [`${forceCondition.name}(${id},${value},(`, `),${isResult})`],
 });
 
 /** Yields the mutations of a node or its operands. */
@@ -154,7 +154,7 @@ function* mutationsAt(node: Node, textOf: (node: Node) => string): Generator<Edi
       const isValue = operator === '??' || /^(?:Object|New)Expression/.test(part.type);
       const edit = isValue
         ? replaceExpression(part, 'undefined')
-        : forceTo(part, operator === '&&');
+        : forceTo(part, operator === '&&', part === right);
       yield { ...edit, is: '' };
     }
   } else if (type === 'BinaryExpression' && left && right) {
