@@ -5,6 +5,7 @@ import {
   ReplyUnavailableError,
   RequestTimeoutError,
   ServersOutdatedError,
+  ServiceUnreachableError,
 } from './errors.ts';
 
 test.for([
@@ -18,6 +19,7 @@ test.for([
     /could be contacted: it was not sent/,
     { fate: 'never sent' },
   ],
+  [new ServiceUnreachableError('My', 5, ['a']), /within 5 ms: a/, { servers: ['a'] }],
   [new FateUnknownError(), /may have been executed/, { fate: 'unknown' }],
   [new ReplyUnavailableError(9, 9), /no longer keep it/, { length: 9 }],
   [new ReplyUnavailableError(10, 9), /only 9 can be sent/, { length: 10 }],

@@ -41,3 +41,9 @@ test('a numbered queue matches an array model, including numbers beyond 2^32', (
     }),
   );
 });
+
+test('numbers outside a full ring have no items', () => {
+  const queue = new NumberedQueue<number>(1);
+  for (let number = 1; number <= 16; number++) queue.push(number);
+  expect([0, 1, 16, 17].map((number) => queue.at(number))).toEqual([undefined, 1, 16, undefined]);
+});

@@ -213,3 +213,56 @@ test.for([
     'its key is not the one in the service file',
   ]);
 });
+
+test.for([
+  [SERVER.endPoint, 'greeted connected'],
+  ['another', 'failed'],
+])('the hello of %s may have several frames', async ([peer, expected]) => {
+  const { open, after } = fixture();
+  const socket = open(undefined, peer);
+  for (const frame of encodeHello({ members: 'file' }, 20)) socket.emit('data', encodeFrame(frame));
+  expect(await after()).toBe(`file ${expected}`);
+});
+
+test('a server that sent another key is redialled, even if its hello came with the handshake', async () => {
+  const { open, after } = fixture();
+  open({}, 'another');
+  expect(await after(MAX_REDIAL_MS)).toBe('failed dial');
+});
+
+test('a connection is reported once, and delivers nothing after a rejection', async () => {
+  const { open, after } = fixture();
+  const socket = open();
+  expect(await after(249)).toBe('');
+  const message = encodeFrame(Buffer.of(1));
+  socket.emit(
+    'data',
+    Buffer.concat([helloBytes({}), message, helloBytes({ refusal: 'no' }), message]),
+  );
+  expect(await after()).toBe('greeted connected received disconnected greeted failed');
+});
+
+test.for([
+  [{}, 8],
+  [undefined, 1],
+])(
+  'with the hello %j, %d bytes of a frame are progress, and need no acknowledgement',
+  async ([hello, bytes]) => {
+    const { link, open, after } = fixture();
+    const socket = open(hello);
+    await after(250);
+    socket.sent();
+    socket.emit('data', encodeFrame(Buffer.of(1)).subarray(0, bytes));
+    expect([socket.sent().length, link.movement.at]).toEqual([0, performance.now()]);
+  },
+);
+
+test('backpressure lasts while the socket holds the bytes', async () => {
+  const { link, open, after } = fixture();
+  const socket = open({});
+  socket.cork();
+  link.send(Buffer.alloc(2 ** 21));
+  await after();
+  socket.emit('drain');
+  expect([link.send(Buffer.of(1)), await after()]).toEqual([false, '']);
+});

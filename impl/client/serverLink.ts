@@ -393,7 +393,8 @@ export class UnexpectedServer {
       read();
     });
     for (const frame of encodeHello({})) socket.write(encodeFrame(frame));
-    read(); // Frames may have arrived with the handshake.
+    // Frames may have arrived with the handshake. The caller must hold this object before `failed` is called.
+    queueMicrotask(read);
   }
 
   fail(reason: HandshakeFailure['reason'], detail: string): void {

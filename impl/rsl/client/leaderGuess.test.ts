@@ -221,3 +221,26 @@ describe('a preferred server', () => {
     expect(guess.target).toBe(undefined);
   });
 });
+
+test('only another confirmed server counts as a change, and a relay needs its own confirmation', () => {
+  const { guess, answered } = setUp();
+  const changes = [0, 0, 1].map((leader) => {
+    guess.forget();
+    answered(leader, ALL_SERVERS);
+    answered(leader, [leader]);
+    return guess.changes;
+  });
+  guess.prefer(2);
+  expect([changes, guess.confirmed]).toEqual([[0, 0, 1], undefined]);
+});
+
+test.for([
+  [499, [0], 0],
+  [500, [0], undefined],
+  [500, ALL_SERVERS, 0],
+])('a reply after %d ms to a request for %j leaves the target %s', ([tookMs, sentTo, target]) => {
+  const { guess, answered } = setUp();
+  answered(0, [0], { tookMs: 100 });
+  answered(0, sentTo, { tookMs });
+  expect([guess.target, guess.trialMs]).toEqual([target, 4 * (100 + (tookMs - 100) / 8)]);
+});

@@ -42,3 +42,35 @@ test('reads go through the log if no leader accepts them', () => {
   requests.admit(false);
   expect(format(all)).toBe('WWW');
 });
+
+test('each request fails once: at its deadline, or a grace period after it was first overtaken', () => {
+  const requests = new RequestWindow({ inFlight: 9, inFlightBytes: 999 });
+  const all = [99, 99, 99, 30, 40].map((deadline) =>
+    requests.add(Buffer.of(), deadline, NOOP_HANDLER),
+  );
+  expect([requests.admit(false), requests.admit(false)]).toEqual([true, false]);
+  for (const _ of [1, 2]) requests.remove(all[1]);
+  requests.overtake(1, 0);
+  requests.overtake(3, 5);
+  const failures = [];
+  for (let now = 5; now < 100; now++)
+    for (const [{ number }, reason] of requests.expire(now, 10))
+      failures.push(`${number} ${reason} at ${now}`);
+  expect(failures).toEqual([
+    '0 overtaken at 10',
+    '2 overtaken at 15',
+    '3 timeout at 30',
+    '4 timeout at 40',
+  ]);
+  expect(requests).toMatchObject({ inFlight: 0, bytesInFlight: 0, oldest: 5 });
+});
+
+test('a cleared window is empty', () => {
+  const requests = new RequestWindow({ inFlight: 1, inFlightBytes: 999 });
+  add(requests, 'RR');
+  requests.admit(true);
+  requests.clear();
+  expect(requests).toMatchObject({ waiting: 0, inFlight: 0, bytesInFlight: 0 });
+  add(requests, 'W');
+  expect(requests.admit(true)).toBe(true);
+});

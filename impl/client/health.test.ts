@@ -1,0 +1,30 @@
+import { afterEach, beforeEach, expect, test, vi } from 'vitest';
+import { memoryServers, SERVICE } from '../../harness/testing/servers/memoryServers.ts';
+import { HealthWatch } from './health.ts';
+
+beforeEach(() => void vi.useFakeTimers());
+afterEach(() => void vi.useRealTimers());
+
+test('a poll waits for a new hello from each connected member, until its timeout', async () => {
+  const [first, original, third] = memoryServers();
+  [first.hello, original.hello, third.isDown] = [{ version: 'a' }, undefined, true];
+  const watch = await HealthWatch.connect({ ...SERVICE, useSsl: false });
+  const poll = async () => {
+    const startedAt = performance.now();
+    const result = watch
+      .poll(500)
+      .then((all) => [
+        performance.now() - startedAt,
+        ...all.map(({ trouble, told }) => trouble ?? told?.version),
+      ]);
+    await vi.advanceTimersByTimeAsync(1_000);
+    return result;
+  };
+  expect(await poll()).toEqual([250, 'a', undefined, 'down']);
+  first.hello = { version: 'b' };
+  expect(await poll()).toEqual([10, 'b', undefined, 'down']);
+  first.hello = undefined;
+  expect(await poll()).toEqual([500, 'b', undefined, 'down']);
+  watch.close();
+  expect(first.socket.destroyed).toBe(true);
+});
