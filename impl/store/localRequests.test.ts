@@ -9,13 +9,14 @@ afterEach(() => void vi.useRealTimers());
 test.for(['stored', 'invalid'])(
   'after a timeout, only the reply to the latest request counts: %s',
   (type) => {
-    const join = vi.fn(() => ({ send() {} }));
+    const join = vi.fn(() => ({ send: vi.fn() }));
     const [requests, results] = [new LocalRequests({ join }), []];
     const { received } = join.mock.calls[0][1];
     const reply = Buffer.from(encodeManagementReply({ type }), 'latin1');
     requests.submit(NO_OP, (result) => results.push(result));
     vi.advanceTimersByTime(2_000);
     requests.submit(NO_OP, (result) => results.push(result));
+    expect(join.mock.results[0].value.send).toHaveBeenCalledTimes(2);
     received(Buffer.of(1));
     received(marshal({ type: 'reply', seqno: 0, reply }));
     received(marshal({ type: 'reply', seqno: 1, reply: reply.length }));

@@ -76,3 +76,12 @@ test.for([
   });
   expect(counts).toEqual([0, count, count]);
 });
+
+test.for([true, false])(
+  'before its replica starts, a server serves unless it needs a setup: %s',
+  (isNeeded) => {
+    const readiness = new Readiness({ deferNewClients() {} }, {}, { isNeeded }, () => undefined);
+    readiness.check();
+    expect([readiness.isServing, readiness.isCurrent]).toEqual([!isNeeded, false]);
+  },
+);

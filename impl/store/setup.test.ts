@@ -1,5 +1,7 @@
-import { expect, test } from 'vitest';
-import { bumpedRevision } from './setup.ts';
+import { expect, onTestFinished, test, vi } from 'vitest';
+import { encodeManagement } from '../../spec/apps/storeMessages.ts';
+import { StoreService } from '../apps/store.ts';
+import { bumpedRevision, StoreSetup } from './setup.ts';
 
 const NOW = Date.UTC(2030, 0);
 const DAY = 86_400_000;
@@ -23,4 +25,39 @@ test('a backup that is ahead of the clock gets a higher revision at its second r
 
 test('a clock in the far future still allows 10^15 changes', () => {
   expect(Number.isSafeInteger(bumpedRevision(0, Date.UTC(9999, 0)) + 1e15)).toBe(true);
+});
+
+const SERVICE = { friendlyName: 'My', serviceType: 'IronRSLStore', servers: [] };
+const USERS = [{ friendlyName: 'My.IronRSLStore.ann', endPoint: 'key', publicKey: Buffer.of(1) }];
+
+test.for([
+  [undefined, undefined, 1, []],
+  ['backup', undefined, 1, []],
+  [undefined, USERS, 2, ['enrol']],
+  ['backup.bump', undefined, 3, ['bumpRevision']],
+  ['backup.bump', USERS, 3, ['bumpRevision', 'enrol']],
+])(
+  'the setup uses the lowest version that has its requests: %#',
+  ([restored, clients, version, types]) => {
+    const setup = new StoreSetup({ ...SERVICE, clients }, restored);
+    const store = Object.assign(StoreService.initialize(), { version });
+    expect([setup.version, setup.isNeeded]).toEqual([version, types.length > 0]);
+    for (const type of types) {
+      const request = setup.nextRequest(store);
+      expect([setup.isDone(store), request.type]).toEqual([false, type]);
+      store.handleRequest(Buffer.from(encodeManagement(request), 'latin1'));
+    }
+    expect([setup.isDone(store), store.users.byKey.has('key')]).toEqual([true, clients === USERS]);
+  },
+);
+
+test.for([
+  [NOW, 0],
+  [0, 1],
+])('a restore at the time %d warns %d times about the clock', ([now, count]) => {
+  vi.useFakeTimers({ now });
+  onTestFinished(() => void vi.useRealTimers());
+  const setup = Object.assign(new StoreSetup(SERVICE, 'backup.bump'), { warn: vi.fn() });
+  for (const _ of [1, 2]) setup.nextRequest(StoreService.initialize());
+  expect(setup.warn).toHaveBeenCalledTimes(count);
 });

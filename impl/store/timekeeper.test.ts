@@ -109,3 +109,53 @@ test('a follower sends a no-op when ticks stop, or immediately when the leader h
   vi.advanceTimersByTime(2_000);
   expect([follower.noOps, follower.ticks]).toEqual([2, 0]);
 });
+
+test('writes cause at most one tick in 20 ms, and none at a follower', () => {
+  const state = server();
+  state.expire('k', 5_000);
+  const writeFor = (ms) => {
+    for (let time = 0; time < ms; time++) {
+      for (const _ of [1, 2]) state.keeper.beforeWrite();
+      vi.advanceTimersByTime(1);
+    }
+  };
+  writeFor(90);
+  vi.advanceTimersByTime(500);
+  state.leads = false;
+  state.keeper.check();
+  writeFor(90);
+  state.keeper.close();
+  expect([state.ticks, vi.getTimerCount()]).toEqual([4, 0]);
+});
+
+test('keys that one tick leaves over expire without a pause', () => {
+  const leader = server();
+  const [due] = [...'abc'].map((key) => leader.expire(key, 100));
+  vi.advanceTimersByTime(1_000);
+  // The timers start after 20 ms, a key outlives its deadline, and each tick takes a millisecond.
+  expect(leader.expiredAt - due).toBe(20 + 1 + 3);
+});
+
+test('the timer of a waiter starts as soon as that of a key', () => {
+  const { time, keeper } = server();
+  time.waiters.set('waiter', time.next(5_000));
+  keeper.check();
+  vi.advanceTimersByTime(21);
+  expect(time.waiters.isStarting).toBe(false);
+});
+
+test.for([
+  ['leading', (state) => Object.assign(state, { leads: true })],
+  ['a time without timers', ({ time }) => time.set('k', undefined)],
+])('after %s, a follower sleeps for the full timeout', ([, interrupt]) => {
+  const state = Object.assign(server(), { leads: false });
+  state.expire('k', 1_000);
+  vi.advanceTimersByTime(1_900);
+  interrupt(state);
+  state.keeper.check();
+  state.leads = false;
+  state.expire('k', 1_000);
+  const check = vi.spyOn(state.keeper, 'check');
+  vi.advanceTimersByTime(1_999);
+  expect([state.noOps, check.mock.calls.length]).toEqual([0, 1]);
+});

@@ -66,3 +66,20 @@ test('a server requires the version of its data, and rejects data of a later rel
     'the release that wrote it',
   );
 });
+
+test('a leader without a data folder upgrades, and then completes the setup', () => {
+  const [store, submit] = [{ version: 1 }, vi.fn()];
+  const setup = { version: 2, isDone: () => false, nextRequest: () => ({ type: 'enrol' }) };
+  const upgrade = new Upgrade(
+    { others: [] },
+    { submit },
+    { store: () => store, leads: () => true },
+    setup,
+  );
+  upgrade.begin(() => {});
+  store.version = CLIENT_VERSION;
+  upgrade.check();
+  upgrade.close();
+  upgrade.check();
+  expect(submit.mock.calls.map(([{ type }]) => type)).toEqual(['upgrade', 'enrol']);
+});

@@ -30,6 +30,7 @@ test('a login needs the name and the current password, whose hash keeps its stor
   const [, salt, hash] = store.users.byKey.get('key').password.split(':');
   expect([salt.length, hash]).toEqual([32, scryptSync('secret', salt, 32).toString('hex')]);
   expect(await users.login('é', '\ufeffsecret')).toBe('key');
+  expect(await users.login('é', 'wrong')).toBeUndefined();
   expect(await users.login('', 'secret')).toBeUndefined();
   await users.setPassword('é', undefined);
   expect(await users.login('é', '')).toBeUndefined();

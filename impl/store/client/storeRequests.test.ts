@@ -1,0 +1,104 @@
+import { afterEach, beforeEach, expect, test, vi } from 'vitest';
+import {
+  ADMINISTRATOR,
+  memoryServers,
+  SERVICE,
+} from '../../../harness/testing/servers/memoryServers.ts';
+import { scriptedStore } from '../../../harness/testing/servers/scriptedStore.ts';
+import { MAX_TTL } from '../../../spec/apps/storeMessages.ts';
+import { OperationFailedError, prefixEnd, StoreClient } from './storeClient.ts';
+import { StoreRequests } from './storeRequests.ts';
+
+beforeEach(() => void vi.useFakeTimers());
+afterEach(() => void vi.useRealTimers());
+
+const [INVALID, STORED, DENIED] = [{ type: 'invalid' }, { type: 'stored' }, { type: 'denied' }];
+const STATUS = { type: 'status', revision: 0, keys: 0, expiring: 0 };
+const DEQUEUE = { type: 'dequeue', key: 'k', value: '' };
+
+test.for([
+  ['an old request', (store) => store.set('k', ''), [INVALID], 'set'],
+  [
+    'a new request, after the upgrade',
+    (store) => store.ready().then(() => store.ttl('k')),
+    [STATUS, INVALID],
+    'status ttl',
+  ],
+  [
+    'a new request, before the enrolment',
+    (store) => store.ttl('k'),
+    [INVALID, DENIED, STATUS, INVALID],
+    'ttl status status@100 ttl@100',
+  ],
+])(
+  'only an upgrade is a reason to repeat an invalid request: %s',
+  async ([, act, script, expected]) => {
+    const { client, sent } = scriptedStore(script);
+    const error = act(new StoreClient(client)).catch((error) => error);
+    await vi.advanceTimersByTimeAsync(100);
+    expect([await error, sent.join(' ')]).toEqual([new OperationFailedError('invalid'), expected]);
+  },
+);
+
+test.for([
+  ['status', 'fulfilled'],
+  ['persist', 'rejected'],
+])('a %s that waits for the upgrade and is overtaken by a write is %s', async ([type, status]) => {
+  const { client } = scriptedStore([INVALID, STORED, STATUS, STATUS]);
+  const requests = new StoreRequests({ ...client, lacking: () => [] });
+  const [first] = await Promise.allSettled([
+    requests.ask({ type, key: 'k' }),
+    requests.submitIfSupported(DEQUEUE),
+  ]);
+  expect(first.status).toBe(status);
+});
+
+test('an unsupported version is tried once a second', async () => {
+  const { client, sent } = scriptedStore([STATUS, INVALID, STORED]);
+  const requests = new StoreRequests(client);
+  await requests.ready();
+  for (const ms of [0, 999, 1]) {
+    vi.advanceTimersByTime(ms);
+    await requests.submitIfSupported(DEQUEUE);
+  }
+  expect(sent).toEqual(['status', 'dequeue', 'dequeue@1000']);
+});
+
+test('a closed client does not sleep', () => {
+  const { client } = scriptedStore([]);
+  client.close();
+  void new StoreRequests(client).sleep(1);
+  expect(vi.getTimerCount()).toBe(0);
+});
+
+test('a time to live is checked before it is sent', async () => {
+  const store = new StoreClient(scriptedStore([STORED]).client);
+  for (const ttl of [0.9, MAX_TTL + 1, '5'])
+    await expect(store.expire('k', ttl)).rejects.toThrow(RangeError);
+  expect(await store.expire('k', 1)).toBe(true);
+});
+
+test('the end of a prefix carries over bytes of 255', () => {
+  expect([[1, 254], [1, 255], [255]].map((bytes) => [...prefixEnd(Buffer.from(bytes))])).toEqual([
+    [1, 255],
+    [2],
+    [],
+  ]);
+});
+
+test('connecting needs a store, and one with users must answer', async () => {
+  const [server] = memoryServers();
+  await expect(StoreClient.connect('no such file')).rejects.toThrow('no such file');
+  await expect(StoreClient.connect({ ...SERVICE, serviceType: 'IronRSLKV' })).rejects.toThrow(
+    'IronRSLStore',
+  );
+  const outcome = StoreClient.connect(
+    { ...SERVICE, clients: [] },
+    { identity: ADMINISTRATOR, timeout: 9 },
+  ).catch(String);
+  await vi.advanceTimersByTimeAsync(9);
+  expect([await outcome, server.socket.destroyed]).toEqual([
+    expect.stringContaining('No reply'),
+    true,
+  ]);
+});

@@ -1,0 +1,91 @@
+import { expect, test, vi } from 'vitest';
+import { testCredentials } from '../../harness/testing/servers/testKeys.ts';
+import { encodeManagement } from '../../spec/apps/storeMessages.ts';
+import { encodeRequest } from '../apps/storeMessages.ts';
+import { createProof } from '../identity/proof.ts';
+import { HEADER_BYTES, requestMessage, toReadMessage } from '../rsl/client/messages.ts';
+import { pollFrame } from '../rsl/pollFrames.ts';
+import { StoreGate } from './gate.ts';
+import { NO_OP } from './localRequests.ts';
+
+const keys = {};
+for (const name of ['server', 'administrator', 'user', 'stranger'])
+  keys[name] = await testCredentials(name);
+const SERVICE = {
+  friendlyName: 'My',
+  serviceType: 'IronRSLStore',
+  servers: [keys.server],
+  administrators: [keys.administrator],
+};
+const GET = { type: 'get', key: 'k' };
+const managing = (request) => Buffer.from(encodeManagement(request), 'latin1');
+const REQUESTS = {
+  get: encodeRequest(GET),
+  as: encodeRequest({ type: 'as', user: keys.user.endPoint, request: GET }),
+  users: managing({ type: 'users', name: '' }),
+  tick: managing(NO_OP),
+};
+
+async function connect(name, { hasUsers = true, provedFor = 'client' } = {}) {
+  const service = { ...SERVICE, clients: hasUsers ? [] : undefined };
+  const [refuse, add, beforeWrite] = [vi.fn(), vi.fn(), vi.fn()];
+  const users = { byKey: new Set([keys.user.endPoint]) };
+  const gate = new StoreGate({ service, refuse }, () => ({ users }), { add }, beforeWrite);
+  const proof = keys[name] && (await createProof(keys[name], provedFor, service));
+  return {
+    gate,
+    refuse,
+    add,
+    beforeWrite,
+    users,
+    proof,
+    objection: gate.objectionTo('client', { proof }),
+  };
+}
+
+/** Names the request in a message; `-` is any other. */
+const nameOf = (message) =>
+  Object.keys(REQUESTS).find(
+    (name) => Buffer.compare(REQUESTS[name], message.subarray(HEADER_BYTES)) === 0,
+  ) ?? '-';
+
+test.for([
+  ['server', {}, 'get as users tick'],
+  ['administrator', {}, 'get - users -'],
+  ['user', {}, 'as - - -'],
+  ['stranger', { hasUsers: false }, 'get - - -'],
+  ['nobody', { isInProcess: true }, 'get as users tick'],
+  ['nobody', { client: keys.administrator.endPoint }, 'get - users -'],
+  ['nobody', {}, ''],
+])('the key of %s with %j submits: %s', async ([name, options, expected]) => {
+  const { gate, objection, refuse } = await connect(name, options);
+  const passed = gate.pass(
+    options.client ?? 'client',
+    Object.values(REQUESTS).map(requestMessage),
+    options.isInProcess,
+  );
+  expect([objection, passed.map(nameOf).join(' ')]).toEqual([undefined, expected]);
+  expect(refuse).toHaveBeenCalledTimes(expected === '' ? 1 : 0);
+});
+
+test('a new connection needs its own proof of a current key', async () => {
+  expect((await connect('stranger')).objection).toContain('no user');
+  expect((await connect('user', { provedFor: 'another' })).objection).toContain('no user');
+  const { gate, users, proof } = await connect('user');
+  users.byKey.clear();
+  expect(gate.objectionTo('client', { proof })).toBeUndefined();
+  gate.noteGone('client');
+  expect(gate.objectionTo('client', { proof })).toContain('no user');
+});
+
+test('a poll has the rights of its user, and only a write refreshes the time', async () => {
+  const { gate, add, beforeWrite } = await connect('user');
+  const write = new Uint8Array(requestMessage(REQUESTS.get));
+  expect(
+    gate.pass('client', [pollFrame(7, Buffer.of(1), true), toReadMessage(write)], false),
+  ).toHaveLength(1);
+  expect(add.mock.calls).toEqual([['client', 7, Buffer.of(1), keys.user.endPoint, true]]);
+  expect(beforeWrite).not.toHaveBeenCalled();
+  gate.pass('client', [write], false);
+  expect(beforeWrite).toHaveBeenCalledOnce();
+});
