@@ -1,6 +1,6 @@
 import fc from 'fast-check';
 import { expect, test } from 'vitest';
-import { compileGlob } from './glob.ts';
+import { compileGlob, literalPrefix } from './glob.ts';
 
 const matches = (pattern: string, key: string): boolean =>
   compileGlob(Buffer.from(pattern, 'latin1'))(Buffer.from(key, 'latin1'));
@@ -32,4 +32,8 @@ test('matching time is bounded', () => {
   const pattern = `${'*a'.repeat(10)}${'a'.repeat(200)}b`;
   expect(matches(pattern, 'a'.repeat(1000))).toBe(false);
   expect(() => matches(pattern, 'a'.repeat(1_000_000))).toThrow(/too long.*5000000 comparisons/);
+});
+
+test.each(['ab', 'ab*c', 'ab?', 'ab[c]', 'ab\\c'])('all matches of %s start with ab', (pattern) => {
+  expect(`${literalPrefix(Buffer.from(pattern))}`).toBe('ab');
 });

@@ -32,3 +32,21 @@ test.each<readonly [RespReply, string, string?]>([
   expect(encode(reply, 2)).toBe(text);
   expect(encode(reply, 3)).toBe(inProtocol3);
 });
+
+test('short replies are buffered up to 64 KiB', () => {
+  const chunks = [];
+  const writer = new ReplyWriter({ write: ({ length }) => chunks.push(length) });
+  writer.flush();
+  for (let count = 0; count <= 2 ** 13; count++) writer.write('ab');
+  writer.write(undefined);
+  expect([chunks, writer.written]).toEqual([[2 ** 16], 2 ** 16 + '$2\r\nab\r\n$-1\r\n'.length]);
+});
+
+test.each([
+  [2 ** 16, true],
+  [2 ** 16 + 1, false],
+])('a value of 16 KiB keeps its buffer of %d bytes: %s', (bytes, isShared) => {
+  const [chunks, value] = [[], Buffer.alloc(bytes).subarray(0, 2 ** 14)];
+  new ReplyWriter({ write: (chunk) => chunks.push(chunk) }).write(value);
+  expect(chunks[1].buffer === value.buffer).toBe(isShared);
+});

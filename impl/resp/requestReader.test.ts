@@ -59,6 +59,10 @@ describe('requests', () => {
 
   test.each([
     ['*21\r\n', 'invalid multibulk length (the limit is 20 words)'],
+    ['*:\r\n', 'invalid multibulk length'],
+    ['*-21\r\n', 'invalid multibulk length'],
+    ['*1\r\n$1\r\na\rb', 'a string is longer than its declared length'],
+    ['*1\r\n$1\r\nab\n', 'a string is longer than its declared length'],
     ['*x\r\n', 'invalid multibulk length'],
     ['*\r\n', 'invalid multibulk length'],
     ['*99999999999999999999\r\n', 'invalid multibulk length (the limit is 20 words)'],
@@ -81,4 +85,24 @@ describe('requests', () => {
       expect(() => read(stream, ends)).toThrow(new ProtocolError(message));
     }
   });
+});
+
+test('an incomplete request is charged for its words so far, and for a buffer that doubles', () => {
+  const reader = new RequestReader(LIMITS);
+  const charged = ['*2\r\n', '$1\r\na\r\n', '$9\r\n123', '4', '56', '7', '89\r\n'].map((chunk) => {
+    reader.feed(Buffer.from(chunk));
+    reader.next();
+    return reader.bufferedBytes;
+  });
+  expect(charged).toEqual([
+    0,
+    WORD_COST + 1,
+    ...[3, 6, 6, 11].map((capacity) => 2 * WORD_COST + 1 + capacity),
+    0,
+  ]);
+});
+
+test('a request and a line may be as long as their limits', () => {
+  const stream = Buffer.from(`*1\r\n$1\r\na\r\n${'x'.repeat(2 ** 16)}\n`);
+  expect(read(stream, [], { ...LIMITS, requestBytes: WORD_COST + 1 })).toHaveLength(2);
 });

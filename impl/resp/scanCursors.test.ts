@@ -29,3 +29,12 @@ test('abandoned scans use bounded memory', () => {
   expect(scans.find(first)).toBeUndefined();
   expect(smallCursorTable().find(slow)).toBeUndefined();
 });
+
+test.each([
+  [8, 8],
+  [9, 4],
+])('a table for 8 positions evicts down to half: of %d, it keeps %d', (count, kept) => {
+  const scans = new ScanCursors(8 * (POSITION_COST + 1));
+  const cursors = Array.from({ length: count }, (_, key) => scans.save(Buffer.of(key)));
+  expect(cursors.filter((cursor) => scans.find(cursor))).toEqual(cursors.slice(-kept));
+});

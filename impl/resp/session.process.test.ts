@@ -2,6 +2,7 @@ import { connect } from 'node:net';
 import fc from 'fast-check';
 import { afterAll, expect, test } from 'vitest';
 import { LocalStore } from '../../harness/testing/servers/localStore.ts';
+import { flatten, readTranscript } from '../../harness/testing/servers/memoryRedisPort.ts';
 import { RedisServer } from '../../harness/testing/servers/redisServer.ts';
 
 const redis = await RedisServer.start();
@@ -119,4 +120,12 @@ test('times to live and transactions have the replies and errors of Redis', asyn
     }),
     { numRuns: 150 },
   );
+});
+
+test('the recorded replies are those of Redis', async () => {
+  for (const [commands, replies] of readTranscript(new URL('redisReplies.txt', import.meta.url))) {
+    await redis.client.flushall();
+    const actual = await send(Number(new URL(redis.url).port), commands.split('; '));
+    expect(flatten(actual), commands).toBe(replies);
+  }
 });

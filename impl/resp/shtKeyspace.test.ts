@@ -1,3 +1,4 @@
+import { setImmediate as turn } from 'node:timers/promises';
 import { expect, test } from 'vitest';
 import { VirtualTimers } from '../../harness/simulation/clients/virtualTimers.ts';
 import { HOST_NAMES, RunningShtHosts } from '../../harness/testing/sht/runningShtHosts.ts';
@@ -23,4 +24,29 @@ test('concurrent commands are batched into one message to the host', () => {
   expect(new Set(replies.map((reply) => (reply as { type: string }).type))).toEqual(
     new Set(['stored', 'notFound']),
   );
+});
+
+test('requests for one key take effect in order, and only numeric keys are accepted', async () => {
+  const timers = new VirtualTimers();
+  const hosts = new RunningShtHosts(timers);
+  const keys = new ShtKeyspace(ShtClient.over(HOST_NAMES, hosts.network('01'), timers));
+  const connection = keys.connect();
+  const execute = async (types, key = `${2n ** 64n - 1n}`) => {
+    const replies = [];
+    for (const type of types.split(' '))
+      connection.execute({ type, key, value: Buffer.from('ab') }, (reply) =>
+        replies.push(Object.values(reply).join('=')),
+      );
+    for (let step = 0; step < 12; step++) await turn(timers.pass(30));
+    return replies.join(' ');
+  };
+  expect(await execute('delete set length delete get set')).toBe(
+    'notDeleted stored number=2 deleted notFound stored',
+  );
+  expect(await execute('get')).toBe('found=ab');
+  expect(await execute('append')).toContain('can only get, set and delete');
+  for (const key of ['a', '01', `${2n ** 64n}`])
+    expect(await execute('get', key)).toContain('whole numbers');
+  keys.close();
+  expect(await execute('get')).toContain('stopping: the request was not executed');
 });

@@ -9,12 +9,7 @@ import {
   type UserRequest,
 } from '../../../impl/apps/storeMessages.ts';
 import { ServersOutdatedError } from '../../../impl/client/errors.ts';
-import type {
-  KeyEvent,
-  Keyspace,
-  KeyspaceOwner,
-  StoreFeatures,
-} from '../../../impl/resp/keyspace.ts';
+import type { KeyEvent, KeyspaceOwner, StoreFeatures } from '../../../impl/resp/keyspace.ts';
 import { RespServer } from '../../../impl/resp/respServer.ts';
 import { encodeManagement, type ManagementRequest } from '../../../spec/apps/storeMessages.ts';
 import { freePorts } from '../serverProcess.ts';
@@ -27,7 +22,20 @@ export class LocalStore implements StoreFeatures {
   readonly #store = StoreService.initialize() as StoreStateMachine;
   readonly #executed = new EventEmitter();
 
-  private constructor(login: StoreFeatures['login']) {
+  readonly keys: KeyspaceOwner = {
+    store: this,
+    connect: () => ({
+      execute: (request, done, user) =>
+        done(
+          this.#execute(
+            user === undefined ? request : { type: 'as', user, request: request as UserRequest },
+          ),
+        ),
+    }),
+    close() {},
+  };
+
+  constructor(login?: StoreFeatures['login']) {
     this.login = login;
   }
 
@@ -35,15 +43,8 @@ export class LocalStore implements StoreFeatures {
   static async serve(login?: StoreFeatures['login'], password?: string): Promise<LocalStore> {
     const store = new LocalStore(login);
     [store.port = 0] = await freePorts(1);
-    const execute: Keyspace['execute'] = (request, done, user) =>
-      done(
-        store.#execute(
-          user === undefined ? request : { type: 'as', user, request: request as UserRequest },
-        ),
-      );
-    const keys: KeyspaceOwner = { store, connect: () => ({ execute }), close() {} };
     const settings = { address: { host: '127.0.0.1', port: store.port }, password, tls: undefined };
-    store.#server = await RespServer.open(settings, keys, () => {});
+    store.#server = await RespServer.open(settings, store.keys, () => {});
     store.#server.startServing();
     return store;
   }

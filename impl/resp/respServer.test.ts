@@ -1,0 +1,237 @@
+import { afterEach, beforeEach, expect, test, vi } from 'vitest';
+import { memoryRedisPort } from '../../harness/testing/servers/memoryRedisPort.ts';
+import { ClientClosedError } from '../client/errors.ts';
+import { errorFromException } from './keyspace.ts';
+import { respSettings } from './options.ts';
+import { WORD_COST } from './requestReader.ts';
+
+beforeEach(() => void vi.useFakeTimers());
+afterEach(() => void vi.useRealTimers());
+
+const MIB = 2 ** 20;
+const FULL = /^-ERR max number of clients/;
+const repeat = (count, command) => Array(count).fill(command).join('; ');
+const found = (bytes) => ({ type: 'found', value: Buffer.alloc(bytes, 'x') });
+
+/** The service holds each request until `answer` is called. */
+async function serve(settings) {
+  const held = [];
+  const answer = (reply = { type: 'notFound' }) => {
+    for (const done of held.splice(0)) done(reply);
+    return vi.advanceTimersByTimeAsync(0);
+  };
+  const close = vi.fn(() => {
+    for (const done of held.splice(0)) done(errorFromException(new ClientClosedError(true)));
+  });
+  const port = await memoryRedisPort(
+    { connect: () => ({ execute: (_, done) => held.push(done) }), close },
+    settings,
+  );
+  return { ...port, held, answer, close, client: port.dial() };
+}
+
+test('replies keep their order and share a write, also after the client has half-closed', async () => {
+  const { client, held, answer } = await serve();
+  const write = vi.spyOn(client, 'write');
+  await client.send('GET a; PING; GET b');
+  client.push(null);
+  held.pop()(found(1));
+  expect(await client.send()).toBe('');
+  await answer();
+  expect([await client.send(), write.mock.calls.length]).toEqual(['$-1 +PONG $1 x', 1]);
+  expect(client).toMatchObject({ destroyed: true, hasDelay: false });
+});
+
+test('the window of a pipeline starts small, and follows the size of the replies', async () => {
+  const { client, held, answer } = await serve();
+  await client.send(repeat(1_100, 'GET a'));
+  await client.send('PING');
+  expect(held).toHaveLength(16);
+  await answer(found(100_000));
+  expect(held).toHaveLength(Math.ceil((16 * MIB) / 100_000));
+  await answer();
+  await client.send(repeat(200, 'GET a'));
+  // The PING is in the window too.
+  expect(held).toHaveLength(1_024 - 1);
+  await answer();
+  expect(await client.send()).toContain('+PONG');
+});
+
+test('a mebibyte of requests in flight, or of unread replies, pauses a client', async () => {
+  const { client, held, answer, server } = await serve();
+  const length = MIB / 2 - 'GET'.length - 2 * WORD_COST;
+  await client.send(repeat(3, `*2; $3; GET; $${length}; ${'k'.repeat(length)}`));
+  expect([held.length, server.bufferedBytes]).toEqual([2, MIB]);
+  client.cork();
+  await answer(found(MIB / 2));
+  expect([held.length, server.bufferedBytes]).toEqual([0, client.writableLength]);
+  client.uncork();
+  await client.send();
+  expect(held).toHaveLength(1);
+  client.destroy(new Error('reset'));
+  await answer();
+  expect([server.connected, server.bufferedBytes]).toEqual([0, 0]);
+});
+
+test('a transaction counts against the memory budget until it is answered', async () => {
+  const { client, answer, server } = await serve();
+  await client.send('WATCH abc; MULTI; GET a');
+  await answer({ type: 'status', revision: 1 });
+  const bytes = WORD_COST + 'abc'.length + 'GET a'.length;
+  expect(server.bufferedBytes).toBe(bytes);
+  await client.send('EXEC');
+  expect(server.bufferedBytes).toBeGreaterThanOrEqual(bytes);
+  await answer({ type: 'batched', holds: false });
+  expect(server.bufferedBytes).toBe(0);
+});
+
+test.for(['GET a', 'STRLEN a', 'DBSIZE', 'MGET a b', 'SCAN 0', 'KEYS *', 'MULTI; GET a; EXEC'])(
+  '%s reports a reply of the wrong type, and a full store',
+  async (commands) => {
+    const { client, answer } = await serve();
+    await client.send(repeat(2, commands));
+    await answer({ type: 'stored' });
+    await answer({ type: 'stored' });
+    expect(await client.send(commands)).toContain('-ERR The service answered with stored');
+    await answer({ type: 'aborted', reply: { type: 'full' } });
+    expect(await client.send()).toMatch(/^-OOM/);
+  },
+);
+
+test('the largest buffers are evicted until a tenth of the budget is free', async () => {
+  const { dial, server, warnings, client } = await serve();
+  server.maxBufferedBytes = 100;
+  const clients = [];
+  for (const bytes of [20, 40, 31, 9, 35]) {
+    expect(warnings).toEqual([]);
+    clients.push(dial());
+    clients.at(-1).push('x'.repeat(bytes));
+    await client.send();
+  }
+  expect(clients.map(({ destroyed }) => destroyed)).toEqual([false, true, false, false, true]);
+  expect([server.bufferedBytes, warnings.length]).toEqual([60, 1]);
+  expect(await clients[1].send()).toContain('memory limit');
+});
+
+test('a subscriber is disconnected above 32 MiB of unread messages', async () => {
+  const { client, server, warnings } = await serve();
+  const states = [32 * MIB, 1, 1].map((cost) => {
+    server.clients[0].notify(Buffer.of(), [], cost);
+    return client.destroyed;
+  });
+  expect([states, warnings.length]).toEqual([[false, false, true], 1]);
+});
+
+test('a full server rejects new and late clients, until one leaves', async () => {
+  const { client, dial, warnings, held } = await serve({ maxClients: 1 });
+  const late = dial();
+  await client.send('PING');
+  await vi.advanceTimersByTimeAsync(10_000);
+  expect(await dial().send()).toMatch(FULL);
+  expect(await late.send('GET a')).toMatch(FULL);
+  expect([held.length, warnings.length, late.writableEnded]).toEqual([0, 1, true]);
+  await client.destroy().send();
+  expect(await dial().send('PING')).toBe('+PONG');
+});
+
+test.for([
+  ['a login', 'secret', 0],
+  ['a first command', undefined, 10_000],
+])('a client without %s gives way to a new one', async ([, password, ms]) => {
+  const { client, dial, warnings } = await serve({ maxClients: 1, password });
+  await client.send('*1');
+  if (ms > 0) expect(await dial().send('PING')).toMatch(FULL);
+  await vi.advanceTimersByTimeAsync(ms);
+  expect(await dial().send('AUTH default secret')).toBe('+OK');
+  expect([await client.send(), warnings.length]).toEqual([expect.stringMatching(FULL), 1]);
+  expect(await dial().send('PING')).toMatch(FULL);
+});
+
+test('beyond 1,000 spare connections, the oldest silent ones are closed', async () => {
+  const { client, dial, warnings } = await serve({ maxClients: 2 });
+  await client.send('PING');
+  const oldest = dial();
+  await dial().destroy().send();
+  const others = Array.from({ length: 1_000 }, dial);
+  expect(warnings).toEqual([]);
+  dial();
+  expect([client, oldest, others[0]].map(({ destroyed }) => destroyed)).toEqual([
+    false,
+    true,
+    false,
+  ]);
+  expect(warnings).toHaveLength(1);
+});
+
+test('a stopping server fails requests after a second, and drops connections after two', async () => {
+  const { client, server, held, close } = await serve();
+  await client.send('GET a');
+  client.setTimeout = () => {};
+  const closed = server.close();
+  await client.send('GET b');
+  expect(held).toHaveLength(1);
+  await vi.advanceTimersByTimeAsync(1_000);
+  expect(await client.send()).toMatch(/stopping: the request may have been executed$/);
+  await vi.advanceTimersByTimeAsync(1_000);
+  await closed;
+  expect([client.destroyed, close.mock.calls.length]).toEqual([true, 2]);
+});
+
+test('an idle server stops at once', async () => {
+  const { client, server } = await serve();
+  await client.send('PING');
+  client.push(null);
+  await client.send();
+  await server.close();
+  expect(vi.getTimerCount()).toBe(0);
+});
+
+test.for([
+  ['0.0.0.0', undefined, 1],
+  ['0.0.0.0', 'secret', 0],
+  ['::1', undefined, 0],
+])('at %s with the password %s, there are %d warnings', async ([host, password, count]) => {
+  expect((await serve({ address: { host, port: 1 }, password })).warnings).toHaveLength(count);
+});
+
+test('a password for a service with users is an error, and closes the clients of the service', async () => {
+  const keys = { store: { login() {} }, close: vi.fn() };
+  await expect(memoryRedisPort(keys, { password: 'a' })).rejects.toThrow('has users');
+  expect(keys.close).toHaveBeenCalled();
+});
+
+test('TLS needs both a certificate and a key', () => {
+  const resp = { port: 1 };
+  expect([respSettings({}), respSettings({ resp })]).toEqual([undefined, { address: resp }]);
+  expect(respSettings({ resp, respcert: 'a', respkey: 'b' }).tls).toEqual({ cert: 'a', key: 'b' });
+  for (const option of ['respcert', 'respkey'])
+    expect(() => respSettings({ resp, [option]: 'a' })).toThrow('together');
+});
+
+test('denied notifications share one check of the user, and a closing connection gets no more', async () => {
+  const { server, held, answer, client } = await serve();
+  const [connection] = server.clients;
+  connection.session.user = { key: 'ann' };
+  for (const _ of [1, 2]) connection.notify(Buffer.of(), [['hidden']], 1);
+  await answer({ type: 'denied' });
+  expect(held).toHaveLength(1);
+  connection.close();
+  connection.notify(Buffer.of(), [['late']], 1);
+  expect([held.length, await client.send()]).toEqual([1, '']);
+});
+
+test('requests that were waiting are not executed after the connection breaks', async () => {
+  const { client, held, answer } = await serve();
+  await client.send('WATCH a; SET a 1');
+  client.destroy();
+  await answer({ type: 'status', revision: 1 });
+  expect(held).toEqual([]);
+});
+
+test('a paused connection that closes reads on, so that the client gets its last replies', async () => {
+  const { client, answer } = await serve();
+  await client.send('WATCH a; QUIT');
+  expect(client.isPaused()).toBe(true);
+  await answer({ type: 'status', revision: 1 });
+  expect([await client.send(), client.isPaused()]).toEqual(['+OK +OK', false]);
+});

@@ -1,0 +1,105 @@
+import { afterEach, beforeEach, expect, test, vi } from 'vitest';
+import { withoutNetwork } from '../../harness/testing/servers/memoryRedisPort.ts';
+import {
+  ADMINISTRATOR,
+  memoryServers,
+  SERVERS,
+  SERVICE,
+} from '../../harness/testing/servers/memoryServers.ts';
+import { LIMITS } from '../../spec/apps/store.ts';
+import { LATEST_VERSION } from '../../spec/apps/storeMessages.ts';
+import { storeServiceWithLimits } from '../apps/store.ts';
+import { marshal, parse } from '../rsl/messages.ts';
+import { pollFrame, readPoll } from '../rsl/pollFrames.ts';
+import { serveRedisClients } from './serveRedisClients.ts';
+
+beforeEach(() => void vi.useFakeTimers());
+afterEach(() => void vi.useRealTimers());
+
+/** The first server, whose store answers at once and keeps few changes. */
+async function serve(service = {}, forgottenEvents = undefined) {
+  const [, peer] = memoryServers();
+  const store = storeServiceWithLimits({ ...LIMITS, changesBytes: 1_000 }).initialize();
+  store.version = LATEST_VERSION;
+  const answer = (frame) => {
+    const poll = readPoll(frame);
+    if (poll) return pollFrame(poll.id, store.handleRequest(poll.message));
+    const { seqno, request } = parse(frame, false);
+    return marshal({ type: 'reply', seqno, reply: store.handleRequest(request) });
+  };
+  const transport = {
+    service: { ...SERVICE, servers: SERVERS.slice(0, 2), useSsl: false, ...service },
+    join: (_, { received }) => ({
+      send: (frame) => Promise.resolve(answer(frame)).then(received),
+      close() {},
+    }),
+  };
+  const me = { ...ADMINISTRATOR, endPoint: SERVERS[0].endPoint };
+  const settings = { address: { host: '127.0.0.1', port: 1 } };
+  const { server, dial } = await withoutNetwork(() =>
+    serveRedisClients(settings, transport, me, () => {}, forgottenEvents),
+  );
+  const client = dial();
+  const send = async (commands, ms = 10) => {
+    const replies = await client.send(commands);
+    await vi.advanceTimersByTimeAsync(ms);
+    return replies + (await client.send());
+  };
+  expect(await send('GET a; INFO persistence')).toMatch(/^-LOADING.*loading:1|^-NOAUTH/);
+  server.startServing();
+  return { server, store, peer, client, send };
+}
+
+test.for(['SETEX a 9 v', 'SET a v KEEPTTL'])(
+  'after a failed wait for the upgrade, %s notices it',
+  async (command) => {
+    const { server, store, send } = await serve();
+    store.version = 1;
+    expect([await send('TTL a', 3_100), server.store.isReady]).toEqual([
+      expect.stringContaining('request is new'),
+      false,
+    ]);
+    store.version = LATEST_VERSION;
+    expect([await send(command), server.store.isReady]).toEqual(['+OK', true]);
+  },
+);
+
+test('in a service with users, clients log in, and the server proves its key to its peers', async () => {
+  const { server, peer } = await serve({ clients: [] });
+  expect([server.logins, peer.clientHello.proof]).not.toContain(undefined);
+});
+
+test('the key-value service supports commands of one operation, and a counter supports none', async () => {
+  const { send } = await serve({ serviceType: 'IronRSLKV' });
+  expect(await send('SET a 1 KEEPTTL; MGET a; DEL a')).toBe('+OK *1 $1 1 :1');
+  await expect(serve({ serviceType: 'IronRSLCounter' })).rejects.toThrow('resp= cannot be used');
+});
+
+test.for([
+  ['knows their keys', 0, true, 'a b c d'],
+  ['learns their keys late', 1, true, 'a b c d'],
+  ['does not know their keys', 0, false, 'a ChangesForgottenError'],
+])(
+  'notifications continue over forgotten changes only with their keys: the replica %s',
+  async ([, lag, knows, expected]) => {
+    const forgottenEvents = vi.fn((since) => {
+      if (forgottenEvents.mock.calls.length <= lag) return undefined;
+      return knows ? store.changes.forgottenEvents(since) : [];
+    });
+    const { server, store, send } = await serve({}, forgottenEvents);
+    const [events, keys] = [server.store.watch(0, new AbortController().signal), []];
+    const next = async () => {
+      const result = events.next().then(
+        ({ value }) => value?.key,
+        ({ name }) => name,
+      );
+      await send();
+      keys.push(await result);
+    };
+    await send('SET a 1');
+    await next();
+    await send(`MSET b 1 c ${'x'.repeat(1_000)} d 1`);
+    for (const _ of 'bcd') await next();
+    expect([keys.join(' ').trim(), forgottenEvents.mock.calls.length]).toEqual([expected, lag + 1]);
+  },
+);
