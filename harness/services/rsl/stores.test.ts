@@ -55,6 +55,21 @@ describe('replicaStores', () => {
     ]);
   });
 
+  test('compares replicas that stopped at different operations', () => {
+    const replay =
+      (...counts) =>
+      (replica) => {
+        for (const count of counts) {
+          execute(count, replica.executor.operationsComplete + 1)(replica);
+          replica.noteProgress();
+        }
+      };
+    expect(problemsOf(replay(1, 1, 1), replay(1), replay(1, 1))).toEqual([]);
+    expect(problemsOf(replay(1, 1, 1), replay(1), replay(1, 2))).toEqual([
+      'server1 and server3 differ in their state after operation 2',
+    ]);
+  });
+
   test('describes the progress and the promise of a replica', () => {
     const store = { name: 'server1', endPoint: 'a', hosts: HOSTS, parameters: { window: 256 } };
     const setUp = (host: unknown): void => {
