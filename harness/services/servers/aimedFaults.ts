@@ -95,16 +95,8 @@ export function randomAimedFaults(
     );
     if (possible.length === 0) return [];
     const kind = random.pick(possible);
-    return [
-      {
-        kind,
-        program,
-        at,
-        by: 0,
-        for: FAULTS[kind].isInstant ? 0 : random.pick([30, 300, 1_200]),
-        after,
-      },
-    ];
+    const duration = FAULTS[kind].isInstant ? 0 : random.pick([30, 300, 1_200]);
+    return [{ kind, program, at, by: 0, for: duration, after }];
   };
   const randomDelay = (): number => (random.happens(0.5) ? 0 : random.below(3 * latency + 1));
 
@@ -146,9 +138,20 @@ export function randomAimedFaults(
     return randomFault(SERVER_FAULTS, random.pick(servers), at, { ...after, victim });
   };
 
-  return Array.from({ length: count }, () =>
-    groups.length > 0 && random.happens(0.6) ? aimAtCall() : aimAtServer(),
-  ).flat();
+  const aimAtTransfer = ({ op, at }: ScheduledCall): Fault[] => {
+    if (op !== 'transfer' || at < from || at >= until) return [];
+    return randomFault(SERVER_FAULTS, random.pick(servers), at, {
+      ...{ ...AT_LEADER, name: 'a page of an export or import', event: 'transfers keys' },
+      ...{ count: 1 + random.below(8), delay: randomDelay() },
+    });
+  };
+
+  return [
+    ...Array.from({ length: count }, () =>
+      groups.length > 0 && random.happens(0.6) ? aimAtCall() : aimAtServer(),
+    ),
+    ...calls.map(aimAtTransfer),
+  ].flat();
 }
 
 /** Groups calls by protocol and operation, so that a rare kind is hit as often as a frequent one. */

@@ -31,6 +31,7 @@ const REPRODUCTIONS = {
     expected: /B4.*receiveRequest[\s\S]*received only after it was sent/,
   },
   'a replica that is started again does without its backup': {
+    ...{ trace: false, healsAt: 1_500, setup: { limits: {} } },
     calls: [call('redis1', 100, 'set', '1'), call('operator', 200, 'restore')],
     // Crash after the server writes its first manifest and before its first snapshot.
     faults: ALL_SERVERS.map((server, index) => ({
@@ -38,7 +39,7 @@ const REPRODUCTIONS = {
       atWrite: 40 + 3 * index,
       fromStart: true,
     })),
-    expected: /differ in their state|B7/,
+    expected: /replicas differ in the state of the service[\s\S]*from its data or a backup/,
   },
   'a restored store goes on from the revision of its backup': {
     ...{ trace: false, healsAt: 3_000 },
@@ -202,6 +203,38 @@ test.for([
   ['backup --keep deletes the backups of other servers', /backup --keep deletes exactly/],
 ])('detects the bug: %s', async ([name, expected]) => {
   expect(await violationWithPatch(RARE_BUGS[name], SMALL)).toMatch(expected);
+});
+
+const TRANSFER = {
+  ...{ trace: false, healsAt: 200, setup: { servers: 1, cutsPower: true, limits: {} } },
+  calls: [call('library1', 50, 'set', '1'), call('operator', 200, 'transfer')],
+};
+
+test('an export and an import cause no violation', () => {
+  expect(violationOf(TRANSFER)).toBeUndefined();
+});
+
+test.for([
+  {
+    bug: 'an export does not flush its folder',
+    file: 'harness/commands/cli/operate/storeExportCommand.ts',
+    ...{ find: 'flushDirectory(dirname(path));', replace: '' },
+    expected: /After `ironfleet kv export` and a power cut/,
+  },
+  {
+    bug: 'an import writes wrong values',
+    file: 'harness/commands/transfer/importer.ts',
+    ...{ find: "'set', key, value }", replace: "'set', key, value: key }" },
+    expected: /`kv import.*` stores the keys[\s\S]*it should have/,
+  },
+  {
+    bug: 'a snapshot reads the reply cache late',
+    file: 'impl/rsl/snapshot.ts',
+    ...{ find: 'inGroups(replies,', replace: 'inGroups([...executor.replyCache],' },
+    expected: /a host that is rebuilt[\s\S]*differ in the reply cache/,
+  },
+])('detects the bug: $bug', async ({ expected, ...patch }) => {
+  expect(await violationWithPatch(patch, TRANSFER)).toMatch(expected);
 });
 
 test('a calm behaviour bounds the pause of a client', () => {

@@ -27,6 +27,7 @@ export const TASKS = [
   'restart',
   'backups',
   'certs',
+  'transfer',
 ] as const;
 export type OperatorTask = (typeof TASKS)[number];
 
@@ -83,6 +84,7 @@ export const DEPLOYMENTS = {
   store: {
     ...{ ...KEY_VALUE, type: 'IronRSLStore' },
     operations: [...READS_AND_WRITES, 'increment', 'increment', 'create', 'scan'],
+    tasks: [...KEY_VALUE.tasks, 'transfer'],
   },
   sht: {
     ...{ ...KEY_VALUE, type: 'IronSHT', server: 'sht-server', shell: 'sht' },

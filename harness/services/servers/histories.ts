@@ -15,9 +15,12 @@ import {
   type StoreRequest,
 } from '../../../spec/apps/storeMessages.ts';
 import type { ClientCall, EncodedCall, EncodedHistory } from '../../programs/history.ts';
-import { KEYS, type ServiceDeployment } from './deployments.ts';
+import { COUNTERS, KEYS, type ServiceDeployment, TTL_KEYS } from './deployments.ts';
 import type { SmallLimits } from './limits.ts';
 import type { ScriptReply, ScriptRequest } from './scripts/script.ts';
+
+/** The entries of an export. Each is a read at some time during the command. */
+export type ExportReply = readonly (readonly [key: string, value: string])[];
 
 const STATUS = encodeRequest({ type: 'status' });
 
@@ -43,7 +46,10 @@ export function histories(
   const { startStep: from = 0, endStep: to = 0 } = backup ?? {};
   const backedUp = main
     .filter(({ startStep }) => startStep <= to)
-    .map(({ endStep = to, ...rest }) => (endStep < from ? { ...rest, ended: endStep } : rest));
+    .map(
+      ({ endStep = to, ...rest }): ClientCall<ScriptRequest> =>
+        endStep < from ? { ...rest, endStep } : rest,
+    );
   const lost = main.filter(
     ({ startStep, request }) =>
       startStep > to && request.op === 'message' && request.value === STATUS,
@@ -90,8 +96,8 @@ const encodeStoreCall = (call: ClientCall<ScriptRequest>): readonly EncodedCall[
       }));
 
 function messagesOf(
-  { op, key, value, ttl }: ScriptRequest,
-  reply: ScriptReply,
+  { op, key, value, ttl }: Omit<ScriptRequest, 'service'>,
+  reply: ScriptReply | ExportReply,
 ): (readonly [StoreRequest, StoreReply])[] {
   const set = { type: 'set', key, value } as const;
   const expire = { type: 'expire', key, ttl: ttl ?? 0 } as const;
@@ -125,6 +131,12 @@ function messagesOf(
       ];
     case 'message':
       return [];
+    case 'export': {
+      const found = new Map(reply as ExportReply | undefined);
+      return [...KEYS, ...COUNTERS, ...TTL_KEYS].flatMap((each) =>
+        messagesOf({ op: 'get', key: each, value }, found.get(each)),
+      );
+    }
     case 'persist':
     case 'delete':
       return [[{ type: op, key }, { type: holds ? 'deleted' : 'notDeleted' }]];

@@ -8,15 +8,15 @@ import { posix } from 'node:path';
 import type { SourceEdit } from '../../programs/worldMessages.ts';
 import { isOption, LIMITS, type Limit } from './limits.ts';
 
-const PROBES = 'import.meta.probes';
+export const PROBES = 'import.meta.probes';
 
-const edit = (module: string, pattern: string, replacement: string): SourceEdit => ({
+export const edit = (module: string, pattern: string, replacement: string): SourceEdit => ({
   file: posix.join('/impl', `${module}.js`),
   pattern,
   replacement,
 });
 
-const literal = (code: string): string => code.replace(/[.+*?()[\]]/g, '\\$&');
+export const literal = (code: string): string => code.replace(/[.+*?()[\]]/g, '\\$&');
 
 /** Evaluates `call` just before the variable with which `code` ends. That cannot change the precedence of operators. */
 function probe(module: string, code: string, call: string): SourceEdit {

@@ -1,13 +1,13 @@
 import { readdirSync, readFileSync } from 'node:fs';
 import { expect, test } from 'vitest';
 import { PARAMETERS } from '../../../impl/rsl/parameters.ts';
-import { EDITS } from './instrumentation.ts';
 import { LIMITS } from './limits.ts';
+import { SERVER_EDITS } from './serverEdits.ts';
 
 const pathOf = (file: string): URL => new URL(`../../../${file}`, import.meta.url);
 
 test('each edit finds its code; if not, update its row in limits.ts or instrumentation.ts', () => {
-  const stale = EDITS.filter(
+  const stale = SERVER_EDITS.filter(
     ({ file, pattern }) => !new RegExp(pattern).test(readFileSync(pathOf(`dist${file}`), 'utf8')),
   );
   expect(stale).toEqual([]);

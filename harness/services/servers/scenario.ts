@@ -86,8 +86,12 @@ const PIPELINE_DEPTH = 3;
 /** More than a connection accepts in one write. */
 const LONG_VALUE_BYTES = 300_000;
 
-/** These tasks take long and vary little. */
-const RARE_TASKS: readonly OperatorTask[] = ['restart', 'certs'];
+/** The share of behaviours with a task. It is low for those that take long and vary little. */
+const TASK_SHARES: Partial<Record<OperatorTask, number>> = {
+  restart: 0.15,
+  certs: 0.15,
+  transfer: 0.6,
+};
 
 export function randomScenario(
   random: Random,
@@ -96,8 +100,7 @@ export function randomScenario(
 ): ServerScenario {
   const { duration, earlier } = options;
   const tasks =
-    options.tasks
-    ?? served.tasks.filter((task) => random.happens(RARE_TASKS.includes(task) ? 0.15 : 0.3));
+    options.tasks ?? served.tasks.filter((task) => random.happens(TASK_SHARES[task] ?? 0.3));
   const tls = tasks.includes('replace') || random.happens(0.4);
   const servers = options.servers ?? random.pick([3, 3, 3, 3, 4, 5]);
   const trace = served.operations.length === 0 || random.happens(0.8);

@@ -49,6 +49,7 @@ import type { SessionSetup } from './sessions/actions.ts';
 import { checkSessions } from './sessions/check.ts';
 import { SessionFault, sessionHistoryOf } from './sessions/history.ts';
 import { clockRates } from './timeScenario.ts';
+import { AgreementCheck } from './twins/agreement.ts';
 
 /**
  * The time that a service has to recover after the last fault. After a power cut a server waits 10 s for its own lease,
@@ -68,6 +69,7 @@ export class ServerChecker extends ProgramChecker {
   readonly #pending = new Map<string, ClientCall>();
   readonly #faults: Fault[] = [];
   readonly #expiry = new ExpiryCheck();
+  readonly #agreement = new AgreementCheck();
   /** The end of the latest fault, or the latest start or exit of a server. */
   #disruptedUntil = 0;
   /** When a call last started or completed, and the clients that are still running. */
@@ -106,6 +108,12 @@ export class ServerChecker extends ProgramChecker {
     const { program, time } = step;
     const text = 'text' in output ? `${program} ${output.text}` : '';
     this.#goals.evaluate(text);
+    const conflict = this.#agreement.conflictOf(program, output);
+    if (conflict)
+      throw this.runtimeViolation(
+        'replicas have the same state after the same operation',
+        conflict,
+      );
     if (output.type === 'exit') this.#checkExit(step, output);
     if (output.type === 'line' && text.includes('goes on without recording')) {
       if (this.#isTraced && !text.includes('is of an earlier release'))
@@ -143,6 +151,8 @@ export class ServerChecker extends ProgramChecker {
     if (op === 'redis') return;
     // The operator checks that the new request types are served after an upgrade.
     if (isNew && this.#scenario.setup.earlier) return;
+    // An export gives up if the store forgets its changes too soon.
+    if (op === 'export' && this.#scenario.setup.limits?.['changesBytes']) return;
     if (mayLoseReplies(this.#scenario.setup.limits)) return;
     if (pending && this.#timeOf(pending) > this.#disruptedUntil + RECOVERY_MS)
       throw this.#livenessViolation('a call succeeds while nothing is wrong', pending, output.text);

@@ -13,7 +13,7 @@ import { localOptions } from './serverOptions.ts';
 import { randomVariant } from './variants.ts';
 
 const scenariosOf = (name) =>
-  Array.from({ length: 120 }, (_, seed) =>
+  Array.from({ length: 240 }, (_, seed) =>
     randomVariant(new Random(seed), DEPLOYMENTS[name], {
       kinds: FAULT_KINDS,
       duration: EPISODE_MS,

@@ -3,6 +3,7 @@ import type { Random } from '../../simulation/random.ts';
 import { randomAimedFaults } from './aimedFaults.ts';
 import { KEYS, OPERATOR, type ServiceDeployment } from './deployments.ts';
 import { limitsOf, randomLimits, type SmallLimits } from './limits.ts';
+import { canLoseReplies, withLostReplies } from './lostReplies.ts';
 import { BUSY_CLIENTS, CALM_FROM_MS } from './pauseCheck.ts';
 import {
   EPISODE_MS,
@@ -60,7 +61,7 @@ export function randomVariant(
   // The model of sessions has no budget.
   if (hasSessions) delete limits['storeBytes'];
   const tuning = earlier === undefined && random.happens(0.3) && randomTuning(random, served);
-  return {
+  const variant = {
     ...{ ...base, faults },
     calls:
       isSmall && !hasSessions
@@ -75,6 +76,8 @@ export function randomVariant(
       ...(tuning && { tuning }),
     },
   };
+  const losesReplies = isSmall && !hasSessions && canLoseReplies(served, options);
+  return losesReplies && random.happens(0.4) ? withLostReplies(random, variant) : variant;
 }
 
 /** Buffers fill only when several clients send pipelines at the same moment. */

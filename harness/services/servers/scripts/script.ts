@@ -36,7 +36,7 @@ export interface ScriptConfig {
 
 /** A data request, as recorded in histories. */
 export interface ScriptRequest {
-  readonly op: ClientOperation | 'message';
+  readonly op: ClientOperation | 'message' | 'export';
   readonly key: string;
   /** The value to write, the bytes of a `message`, or for a `get` the value that should have expired. */
   readonly value: string;

@@ -13,6 +13,7 @@ import {
   snapshotOf,
 } from '../../../../impl/apps/snapshots.ts';
 import type { StepOutput } from '../../../programs/worldMessages.ts';
+import { printable } from './hostTwin.ts';
 
 const REQUESTS_PER_ROUND = 12;
 const SHOWN_BYTES = 60;
@@ -97,6 +98,4 @@ function compare(subject: string, original: Uint8Array, copy: Uint8Array): reado
 }
 
 const show = (bytes: Uint8Array): string =>
-  Buffer.from(bytes.subarray(0, SHOWN_BYTES))
-    .toString('latin1')
-    .replace(/[^ -~]/g, (byte) => `<${byte.charCodeAt(0)}>`);
+  printable(Buffer.from(bytes.subarray(0, SHOWN_BYTES)).toString('latin1'));

@@ -1,0 +1,55 @@
+/**
+ * # Pipelines whose replies are lost for good
+ *
+ * A server may then repeat a read of a Redis client, but never a write. The reply must be too long for the reply cache,
+ * and its connection must break while it is in flight.
+ */
+import type { Random } from '../../simulation/random.ts';
+import { COUNTERS, KEYS, type ServiceDeployment } from './deployments.ts';
+import type { ServerScenario, ServerScenarioOptions } from './scenario.ts';
+
+/** A replica marks this event. */
+export const UNCACHED_REPLY = 'sends a reply that it does not cache';
+
+const AFTER_REPLY = {
+  ...{ name: 'a reply that is not cached', event: UNCACHED_REPLY, victim: UNCACHED_REPLY },
+  ...{ count: 1, delay: 0 },
+};
+
+const CLIENTS = ['redis1', 'redis2', 'redis3'];
+const [ROUNDS, CACHED_BYTES] = [3, 400];
+
+/** These limits would split a pipeline into single commands. */
+const SPLITTING_LIMITS = /^(?:resp(?:InFlight|Expected)|group|merged)/;
+
+export const canLoseReplies = (
+  { operations }: ServiceDeployment,
+  { kinds, earlier }: ServerScenarioOptions,
+): boolean => earlier === undefined && kinds.includes('reset') && operations.includes('increment');
+
+export function withLostReplies(random: Random, scenario: ServerScenario): ServerScenario {
+  const [calls, faults] = [[...scenario.calls], [...scenario.faults]];
+  let id = calls.reduce((max, call) => Math.max(max, call.id), 0);
+  for (let round = 0; round < ROUNDS; round++) {
+    const at = Math.floor((round * scenario.healsAt + random.below(scenario.healsAt)) / ROUNDS);
+    for (const client of CLIENTS) {
+      const key = random.pick(KEYS);
+      calls.push(
+        { client, at, id: ++id, op: 'set', key, bytes: CACHED_BYTES },
+        { client, at, id: ++id, op: 'increment', key: random.pick(COUNTERS), together: true },
+        { client, at, id: ++id, op: 'get', key, together: true },
+      );
+    }
+    faults.push({ kind: 'reset', program: 'server1', at, for: 0, by: 0, after: AFTER_REPLY });
+  }
+  const kept = Object.entries(scenario.setup.limits ?? {}).filter(
+    ([name]) => !SPLITTING_LIMITS.test(name),
+  );
+  const limits = { ...Object.fromEntries(kept), cachedBytes: CACHED_BYTES };
+  return {
+    ...scenario,
+    faults,
+    calls: calls.sort((a, b) => a.at - b.at),
+    setup: { ...scenario.setup, limits },
+  };
+}

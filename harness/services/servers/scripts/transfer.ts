@@ -1,0 +1,292 @@
+/**
+ * # The operator exports a store, and imports the export
+ *
+ * The operator has keys of its own, which it changes while the export reads its pages. So it knows their exact state at
+ * the export's revision. The clients' keys in the export enter the history, as reads. Then the operator damages its
+ * keys, and repairs them by an import. Either command may be interrupted first.
+ */
+import { setTimeout as sleep } from 'node:timers/promises';
+import { StoreClient } from '../../../../impl/store/client/storeClient.ts';
+import type { Shell } from '../../../programs/world/shell.ts';
+import { HOME } from '../../../programs/worldMessages.ts';
+import { type DeployedServiceName, serviceFile } from '../deployments.ts';
+import type { ExportReply } from '../histories.ts';
+import { printable } from '../twins/hostTwin.ts';
+import {
+  checkExitCode,
+  commandOf,
+  pick,
+  randomBelow,
+  recordCall,
+  retryUntilSuccess,
+  type ScriptConfig,
+} from './script.ts';
+import { PAGE_SIGNAL, type TransferPlan, transferEnvironment } from './transferProbes.ts';
+
+export interface TransferOperator {
+  task(text: string, work: () => Promise<unknown>): Promise<void>;
+  checkDurable(command: string): Promise<void>;
+  maybeCutPower(): Promise<void>;
+}
+
+/** Keys and values have one character for each byte. */
+interface Entry {
+  readonly value: string;
+  /** The time to live, rounded up to days; `Infinity` if there is none. */
+  readonly days: number | 'unknown';
+}
+
+type Entries = ReadonlyMap<string, Entry>;
+
+/** The operator's keys after a write, whose revision is above `after` and at most `by`. */
+interface Version {
+  readonly entries: Entries;
+  readonly after: number;
+  readonly by: number;
+}
+
+const FILE = 'keys.jsonl';
+const OLD_FILE = Buffer.from('{"key":"an earlier","value":"export"}\n');
+const DAY_MS = 86_400_000;
+
+/** Keys are prefixes of others, and keys and values are UTF-8, binary, in need of escapes, or long. */
+const KEY_ENDINGS = ['', 'a', 'a\0', 'a"\n', '\xc3\xa9', '\xff'];
+const VALUE_ENDINGS = ['', ' \\"\r\n ', '\xe2\x82\xac', '\0\xff\xfe', '.'.repeat(601)];
+
+/** The writes during an export end, so that it completes in a store that keeps few changes. */
+const MAX_CONCURRENT_WRITES = 10;
+
+const bytesOf = (text: string): Buffer => Buffer.from(text, 'latin1');
+const daysOf = (ttl = Number.POSITIVE_INFINITY): number => Math.ceil(ttl / DAY_MS);
+
+export class Transfer {
+  readonly #script: ScriptConfig;
+  readonly #shell: Shell;
+  readonly #operator: TransferOperator;
+  readonly #service: DeployedServiceName;
+  readonly #store: StoreClient;
+  /** Unique, because a request of an interrupted import may be executed at any later time. */
+  readonly #prefix = `own${Math.floor(performance.now())}/`;
+  readonly #keys = KEY_ENDINGS.map((ending) => this.#prefix + ending);
+  readonly #entries = new Map<string, Entry>();
+  readonly #versions: Version[] = [];
+  #writes = 0;
+
+  static async run(
+    script: ScriptConfig,
+    shell: Shell,
+    operator: TransferOperator,
+    service: DeployedServiceName,
+  ): Promise<void> {
+    const options = { timeout: Number.POSITIVE_INFINITY };
+    const store = await StoreClient.connect(serviceFile(script.served, service), options);
+    const transfer = new Transfer(script, shell, operator, service, store);
+    await transfer.#import(await transfer.#export());
+    store.close();
+  }
+
+  private constructor(
+    script: ScriptConfig,
+    shell: Shell,
+    operator: TransferOperator,
+    service: DeployedServiceName,
+    store: StoreClient,
+  ) {
+    [this.#script, this.#shell, this.#operator] = [script, shell, operator];
+    [this.#service, this.#store] = [service, store];
+  }
+
+  /** Returns the operator's entries in the export. */
+  async #export(): Promise<Entries> {
+    const [shell, operator] = [this.#shell, this.#operator];
+    await operator.task('write keys to export', () => this.#change(this.#keys, 0));
+    if (randomBelow(3) === 0) {
+      shell.write(shell.name, `${HOME}/${FILE}`, OLD_FILE);
+      await this.#interrupt('export', ['--overwrite', '--prefix', this.#prefix]);
+      const file = this.#readFile();
+      if (!file.equals(OLD_FILE) && parseExport(file) === undefined)
+        this.#require('an interrupted export leaves the earlier file or a complete one', [
+          `${FILE} has ${file.length} bytes, and is neither.`,
+        ]);
+      // The temporary file of a killed export need not survive a later power cut.
+      if (this.#script.setup.cutsPower) await shell.cutPower([shell.name], 0);
+    }
+    let exported: Entries | undefined;
+    await this.#whileWriting(async () => {
+      // A store that keeps few changes may fail an export of busy keys.
+      await recordCall(
+        shell,
+        ['export all keys'],
+        { op: 'export', key: '', value: '', service: this.#service },
+        async (): Promise<ExportReply> => {
+          checkExitCode(await this.#run('export', ['--overwrite']));
+          exported = parseExport(this.#readFile())?.entries;
+          return Array.from(exported ?? [], ([key, { value }]) => [key, value]);
+        },
+        () => `${exported?.size} keys`,
+      );
+      if (exported) return;
+      await operator.task('export own keys', async () =>
+        checkExitCode(await this.#run('export', ['--overwrite', '--prefix', this.#prefix])),
+      );
+    });
+    await operator.checkDurable('kv export');
+    return this.#checkExport();
+  }
+
+  /** Changes a key whenever the export is about to read a page. */
+  async #whileWriting(run: () => Promise<void>): Promise<void> {
+    let [pending, count, isOver] = [Promise.resolve(), 0, false];
+    const write = async (): Promise<void> => {
+      await sleep(randomBelow(4 * this.#script.latency));
+      if (isOver || count++ >= MAX_CONCURRENT_WRITES) return;
+      await this.#operator.task('change a key', () => this.#change([pick(this.#keys) ?? ''], 1));
+    };
+    const onPage = (): void => {
+      pending = pending.then(write);
+    };
+    process.on(PAGE_SIGNAL, onPage);
+    await run();
+    isOver = true;
+    await pending;
+  }
+
+  #checkExport(): Entries {
+    const file = parseExport(this.#readFile());
+    if (file === undefined) {
+      const clause = 'an export has a header, each key once and in order, and a trailer';
+      this.#require(clause, [printable(`${this.#readFile()}`.slice(0, 400))]);
+      return new Map();
+    }
+    const { revision } = file;
+    const own = new Map([...file.entries].filter(([key]) => key.startsWith(this.#prefix)));
+    const first = this.#versions.findLastIndex(({ by }) => by <= revision);
+    const [closest = ['The revision is older than the command.']] = this.#versions
+      .filter(
+        ({ after }, index) =>
+          first >= 0 && (index === first || (index > first && after < revision)),
+      )
+      .map(({ entries }) => differences(entries, own, `the export of revision ${revision}`))
+      .sort((a, b) => a.length - b.length);
+    this.#require('an export has the keys, values and times to live of its revision', closest);
+    if (first > 0) this.#note('finds a concurrent write in its export');
+    return own;
+  }
+
+  async #import(exported: Entries): Promise<void> {
+    const operator = this.#operator;
+    await operator.task('damage the keys', () => this.#change(this.#keys, 2));
+    const [before, ifMissing] = [new Map(this.#entries), randomBelow(3) === 0];
+    const expected = new Map(ifMissing ? [...exported, ...before] : [...before, ...exported]);
+    const args = ['--prefix', this.#prefix];
+    if (ifMissing) args.push('--if-missing');
+    if (randomBelow(3) > 0) await this.#interrupt('import', args);
+    await operator.task('import the keys', async () =>
+      checkExitCode(await this.#run('import', args)),
+    );
+    await operator.maybeCutPower();
+    await operator.task('read the imported keys', async () =>
+      this.#require(
+        `\`kv import${ifMissing ? ' --if-missing' : ''}\` stores the keys, values and times to live of its file`,
+        differences(expected, await this.#readStore(), 'the store'),
+      ),
+    );
+  }
+
+  /** Sets or deletes keys. `quartersDeleted` is the probability of a deletion. */
+  async #change(keys: readonly string[], quartersDeleted: number): Promise<void> {
+    const store = this.#store;
+    const change = (key: string): Promise<unknown> => {
+      if (randomBelow(4) < quartersDeleted) {
+        this.#entries.delete(key);
+        return retryUntilSuccess(() => store.delete(bytesOf(key)));
+      }
+      const value = randomBelow(8) === 0 ? '' : `w${++this.#writes}${pick(VALUE_ENDINGS)}`;
+      const isTimed = this.#script.isTimed && randomBelow(2) === 0;
+      const ttl = isTimed ? (2 + randomBelow(20)) * DAY_MS : undefined;
+      this.#entries.set(key, { value, days: daysOf(ttl) });
+      return retryUntilSuccess(() => store.set(bytesOf(key), bytesOf(value), { ttl }));
+    };
+    await Promise.all(keys.map(change));
+    const by = await retryUntilSuccess(() => store.revision());
+    const after = this.#versions.at(-1)?.by ?? 0;
+    this.#versions.push({ entries: new Map(this.#entries), after, by });
+  }
+
+  async #readStore(): Promise<Entries> {
+    const entries = new Map<string, Entry>();
+    for await (const [key, value] of this.#store.list({ prefix: this.#prefix })) {
+      const days = daysOf(await this.#store.ttl(key));
+      entries.set(key.toString('latin1'), { value: value.toString('latin1'), days });
+    }
+    return entries;
+  }
+
+  #interrupt(verb: string, args: readonly string[]): Promise<void> {
+    const signal = pick(['SIGINT', 'SIGTERM', 'SIGKILL'] as const) ?? 'SIGKILL';
+    return this.#operator.task(`interrupt an ${verb} by ${signal}`, () =>
+      this.#run(verb, args, { signal, batch: 1 + randomBelow(2) }).then(() => {}),
+    );
+  }
+
+  #run(verb: string, args: readonly string[], interruption?: TransferPlan['interruption']) {
+    const { cli, served } = this.#script;
+    const plan = { pageKeys: 2 + randomBelow(5), batchKeys: 1 + randomBelow(4), interruption };
+    return this.#shell.run(this.#shell.name, {
+      ...commandOf(cli, ['kv', verb, serviceFile(served, this.#service), FILE, ...args]),
+      env: transferEnvironment(plan),
+    });
+  }
+
+  #readFile(): Buffer {
+    return this.#shell.read(this.#shell.name, `${HOME}/${FILE}`) ?? Buffer.of();
+  }
+
+  #require(clause: string, problems: readonly string[]): void {
+    if (problems.length > 0) this.#shell.addOutput({ type: 'refused', clause, detail: problems });
+  }
+
+  #note(text: string): void {
+    this.#shell.addOutput({ type: 'note', text });
+  }
+}
+
+/** Shares no code with the commands. Returns `undefined` unless the file is a complete export. */
+function parseExport(file: Buffer): { revision: number; entries: Entries } | undefined {
+  const decode = (text: string | undefined, base64: string): string =>
+    (text === undefined ? Buffer.from(base64, 'base64') : Buffer.from(text)).toString('latin1');
+  try {
+    const [{ revision }, ...lines] = `${file}`
+      .split('\n')
+      .slice(0, -1)
+      .map((line) => JSON.parse(line));
+    const trailer = lines.pop();
+    const entries = lines.map((line): [string, Entry] => [
+      decode(line.key, line.keyBase64),
+      {
+        value: decode(line.value, line.base64),
+        days: line.ttlUnknown ? 'unknown' : daysOf(line.ttlMs),
+      },
+    ]);
+    const isOrdered = entries.every(([key], index) => (entries[index - 1]?.[0] ?? '') < key);
+    const isComplete = Number.isInteger(revision) && trailer.end && trailer.keys === lines.length;
+    return isOrdered && isComplete ? { revision, entries: new Map(entries) } : undefined;
+  } catch {
+    return undefined;
+  }
+}
+
+function differences(expected: Entries, actual: Entries, where: string): readonly string[] {
+  return [...new Set([...expected.keys(), ...actual.keys()])].flatMap((key) => {
+    const [wanted, found] = [expected.get(key), actual.get(key)];
+    if (wanted?.value === found?.value && wanted?.days === found?.days) return [];
+    return printable(`In ${where}, '${key}' has ${show(found)}; it should have ${show(wanted)}.`);
+  });
+}
+
+function show(entry: Entry | undefined): string {
+  if (entry === undefined) return 'no value';
+  const { value, days } = entry;
+  const ttl = days === Number.POSITIVE_INFINITY ? 'no time to live' : `${days} days to live`;
+  return `'${value.slice(0, 16)}' (${value.length} bytes, ${ttl})`;
+}

@@ -1,0 +1,100 @@
+/**
+ * # The durable part of a replica
+ *
+ * It is the acceptor, the executor with its reply cache and members, and the highest ballot started. The other roles
+ * are volatile, so the copy is given their decisions: which batch to execute, and where to truncate the log.
+ */
+import type { ServiceClass } from '../../../../impl/apps/service.ts';
+import { NO_STORAGE } from '../../../../impl/framework/durable.ts';
+import { NO_FLOW_CONTROL } from '../../../../impl/framework/io.ts';
+import type { execute } from '../../../../impl/rsl/executor.ts';
+import type { Message, marshal, parse } from '../../../../impl/rsl/messages.ts';
+import type { Replica } from '../../../../impl/rsl/replica.ts';
+import type { createSnapshot } from '../../../../impl/rsl/snapshot.ts';
+import { type DurablePart, type Facts, offlineIo, type Replay } from './hostTwin.ts';
+
+/** The server's own code, which may have been patched. */
+export interface ReplicaCode {
+  readonly Replica: typeof Replica;
+  readonly createSnapshot: typeof createSnapshot;
+  readonly execute: typeof execute;
+  readonly marshal: typeof marshal;
+  readonly parse: typeof parse;
+}
+
+/** The actions that a packet and the durable state determine. */
+const DURABLE_ACTIONS = new Set([
+  ...['promise', 'repeatPromise', 'vote', 'repeatVotes'],
+  ...['answerFromCache', 'adoptState'],
+]);
+
+/** The state that is the same on all replicas after the same operation. */
+export const replicatedFacts = ({ executor }: Replica): Facts => ({
+  'the state of the service': executor.app.serialize(),
+  'the reply cache': Array.from(executor.replyCache, ([client, { message }]) => [client, message]),
+  'the members': executor.configurations,
+});
+
+export function replicaPart(
+  code: ReplicaCode,
+  original: Replica,
+  [me, replicas, parameters, service, options]: ConstructorParameters<typeof Replica>,
+): DurablePart<Replica> {
+  const { acceptor, executor, proposer, membership } = original;
+  // The initial state may come from a backup, which a restart does not read again.
+  const withoutBackup: ServiceClass = Object.create(service, {
+    initialize: { value: () => service.deserialize(new Uint8Array(0)) },
+  });
+  const meet = () => new Map(Array.from(membership.indices, ([id, index]) => [index, id]));
+  return {
+    createEmpty: () =>
+      new code.Replica(me, replicas, parameters, withoutBackup, {
+        flow: { ...NO_FLOW_CONTROL, meet },
+        storage: NO_STORAGE,
+        members: options?.members,
+      }),
+    snapshot: () => code.createSnapshot(original),
+    factsOf: (replica) => factsOf(code, replica),
+    parse: (bytes) => code.parse(bytes, false),
+    beginStep() {
+      const [{ decided }, { logTruncationPoint: logStart }] = [executor, acceptor];
+      return (action): Replay<Replica> | undefined => {
+        if (DURABLE_ACTIONS.has(action)) return (copy, io) => copy.step(io, 'packet');
+        if (action === 'execute')
+          return (copy, io) => {
+            copy.executor.decided = decided;
+            return code.execute(copy, io);
+          };
+        const [{ maxBallotSent1a }, { logTruncationPoint }] = [proposer, acceptor];
+        if (action !== 'startPhase1' && logTruncationPoint === logStart) return undefined;
+        return (copy) => {
+          copy.proposer.maxBallotSent1a = maxBallotSent1a;
+          copy.acceptor.truncateLog(logTruncationPoint);
+          return undefined;
+        };
+      };
+    },
+  };
+}
+
+function factsOf(code: ReplicaCode, replica: Replica): Facts {
+  const { acceptor, executor, proposer, membership } = replica;
+  const [src = ''] = membership.sources.keys();
+  const io = offlineIo({ src, bytes: code.marshal(VOTE_REQUEST) });
+  // This request changes nothing. The method of the prototype bypasses the twin.
+  code.Replica.prototype.step.call(replica, io, 'packet');
+  return {
+    'the promised ballot': acceptor.maxBallot,
+    'the highest ballot started': proposer.maxBallotSent1a,
+    'the log truncation point': acceptor.logTruncationPoint,
+    'the number of operations executed': executor.operationsComplete,
+    'the highest ballot executed': executor.maxBallotReflected,
+    ...replicatedFacts(replica),
+    'the recipients of a broadcast': membership.recipients,
+    'the replicas whose messages count': membership.sources,
+    'the votes sent to a lagging replica': io.sent.map(([, bytes]) => bytes),
+    'the size of the log': acceptor.voteBytes,
+  };
+}
+
+const VOTE_REQUEST: Message = { type: 'voteRequest', operation: 0 };
