@@ -46,6 +46,8 @@ export interface Service {
   readonly usedBytes?: number;
   /** The number of requests rejected so far for exceeding the budget. Servers report it to operators. */
   readonly requestsRefused?: number;
+  /** Overrides a smaller `cachedreplies=`. It must depend only on the state, and never decrease. */
+  readonly minCachedReplies?: number;
 }
 
 /** The default budget of a state, where there is enough memory. */

@@ -31,7 +31,7 @@ import {
   RejectedConnections,
 } from './pendingConnection.ts';
 import { Relay } from './relay.ts';
-import type { TransportCounters, TransportLimits } from './transportLimits.ts';
+import type { ClientLimit, TransportCounters, TransportLimits } from './transportLimits.ts';
 
 /** Minimum interval between announcements of membership changes. */
 const ANNOUNCE_INTERVAL_MS = 100;
@@ -49,6 +49,7 @@ export class PeerTable implements PeerContext, ListenerOwner {
   /** Called when {@link reached} or the servers themselves may have changed. */
   onReachChanged: () => void = () => {};
   onLimit: ((text: string) => void) | undefined;
+  clientLimit = (): ClientLimit => this.limits;
   readonly #rejectedConnections: RejectedConnections;
   readonly #me: EndPoint;
   readonly #known: KnownService;
@@ -254,11 +255,12 @@ export class PeerTable implements PeerContext, ListenerOwner {
       return { reason: 'unknownKey', detail: 'its key is none of those in the service file' };
     }
     const clients = this.#peers.size - this.#servers.size;
+    const { clients: limit, reason = 'maxclients=' } = this.clientLimit();
     // Administrators are exempt: they are few, and a full service still needs them.
-    if (clients < this.limits.clients || this.#known.isAdministrator(client)) return undefined;
+    if (clients < limit || this.#known.isAdministrator(client)) return undefined;
     return {
       reason: 'tooManyClients',
-      detail: `the limit of ${this.limits.clients} clients is reached (maxclients=)`,
+      detail: `the limit of ${limit} clients is reached (${reason})`,
     };
   }
 

@@ -63,6 +63,13 @@ export interface TransportLimits {
   readonly closingMs: number;
 }
 
+/** The number of clients that a server admits at present. */
+export interface ClientLimit {
+  readonly clients: number;
+  /** Why that is less than `maxclients=`, if it is. */
+  readonly reason?: string;
+}
+
 /** Bytes charged per queued frame in addition to its payload. Also bounds the number of empty frames. */
 export const FRAME_OVERHEAD = 64;
 

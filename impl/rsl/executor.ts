@@ -159,7 +159,7 @@ function executeOnce(r: ExecutorContext, { requests }: Batch, io: Io | undefined
           ? applyRequest(r, client, entry.request)
           : marshal(u64, r.membership.applyCommand(command));
       latest = new EncodedReply(seqno, reply);
-      cacheReply(replyCache, client, latest, parameters);
+      cacheReply(replyCache, client, latest, parameters, r.executor.app.minCachedReplies);
     }
     // If a settled request is not the client's latest, the client does not wait for an answer.
     if (io === undefined || latest.seqno !== seqno) continue;

@@ -15,7 +15,7 @@ import type { Parameters } from './parameters.ts';
 /** A reply that is ready to send. It shares no memory with the array it was created from. */
 export class EncodedReply implements CachedReply {
   readonly seqno: number;
-  readonly message: Uint8Array;
+  message: Uint8Array;
   /** The reply's length, even if its body has been dropped. */
   readonly length: number;
   /** False if only the length is kept. */
@@ -34,7 +34,17 @@ export class EncodedReply implements CachedReply {
     this.#reply ??= replyIn(this.message);
     return this.#reply;
   }
+
+  /** Copies the message if it keeps a much larger buffer alive. */
+  unpool(): void {
+    if (this.message.buffer.byteLength <= 2 * this.message.length) return;
+    this.message = new Uint8Array(this.message);
+    this.#reply = undefined;
+  }
 }
+
+/** A short reply keeps a slab of 64 KiB alive. A cache with more entries than this copies new replies out of their slabs. */
+const POOLED_REPLIES = 1024;
 
 export class ReplyCache extends Map<EndPoint, EncodedReply> {
   /** The clients whose replies still have a body, oldest first. */
@@ -43,6 +53,7 @@ export class ReplyCache extends Map<EndPoint, EncodedReply> {
   #bytes = 0;
 
   override set(client: EndPoint, latest: EncodedReply): this {
+    if (this.size > POOLED_REPLIES) latest.unpool();
     this.#untrack(client);
     if (latest.hasBody) {
       this.#withBody.add(client);
@@ -91,10 +102,11 @@ export function cacheReply(
   client: EndPoint,
   latest: EncodedReply,
   { compatible, maxCachedReplies, maxCachedBytes }: Parameters,
+  minCachedReplies = 0,
 ): void {
   cache.delete(client);
   cache.set(client, latest);
-  if (cache.size > maxCachedReplies) evictOldest(cache);
+  if (cache.size > Math.max(maxCachedReplies, minCachedReplies)) evictOldest(cache);
   if (compatible) return;
   // A single reply that exceeds the budget must not evict all others.
   if (latest.length > maxCachedBytes) cache.dropBody(client);

@@ -5,7 +5,7 @@
  * exhausted, and when it has rejected something as a result. Each warning is repeated only after usage has dropped.
  */
 import { showBytes } from '../commandLine/counts.ts';
-import { DEFAULT_LIMITS } from '../network/transportLimits.ts';
+import { type ClientLimit, DEFAULT_LIMITS } from '../network/transportLimits.ts';
 import type { Health } from './health.ts';
 
 const MEBIBYTE = 2 ** 20;
@@ -45,7 +45,7 @@ function resourcesOf(
     diskFreeBytes = Number.POSITIVE_INFINITY,
   }: Health,
   clientsRejected: number,
-  maxClients: number,
+  { clients, reason = 'close idle clients, or raise maxclients=' }: ClientLimit,
 ): Readonly<Record<string, Resource>> {
   const usage = `it has ${showBytes(storeBytes)} of its ${showBytes(storeBudgetBytes)} (storebytes=)`;
   const advice = 'have clients delete data, or move it to a service with more';
@@ -71,7 +71,7 @@ function resourcesOf(
       threshold: 1,
       rejected: clientsRejected,
       nearlyFullMessage: '',
-      fullMessage: `This server rejects clients because it has reached its limit of ${maxClients}: close idle clients, or raise maxclients=`,
+      fullMessage: `This server rejects clients because it has reached its limit of ${clients}: ${reason}`,
     },
   };
 }
@@ -92,9 +92,9 @@ export class CapacityWarner {
     health: Health,
     clientsRejected: number,
     now: number,
-    maxClients = DEFAULT_LIMITS.clients,
+    clientLimit: ClientLimit = DEFAULT_LIMITS,
   ): readonly string[] {
-    return Object.entries(resourcesOf(health, clientsRejected, maxClients)).flatMap(
+    return Object.entries(resourcesOf(health, clientsRejected, clientLimit)).flatMap(
       ([name, resource]) => {
         const { used, threshold, rejected, nearlyFullMessage, fullMessage } = resource;
         const level = rejected > (this.#rejected.get(name) ?? 0) ? 2 : used > threshold ? 1 : 0;
@@ -118,11 +118,13 @@ export function watchCapacity(
   health: () => Health,
   rejected: { readonly tooManyClients: number },
   warn: (line: string) => void,
-  maxClients?: number,
+  clientLimit?: () => ClientLimit,
 ): () => void {
   const warner = new CapacityWarner();
   const poll = (): void =>
-    warner.warnings(health(), rejected.tooManyClients, performance.now(), maxClients).forEach(warn);
+    warner
+      .warnings(health(), rejected.tooManyClients, performance.now(), clientLimit?.())
+      .forEach(warn);
   poll();
   const timer = setInterval(poll, POLL_MS).unref();
   return () => clearInterval(timer);

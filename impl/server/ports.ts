@@ -11,7 +11,7 @@ import { lowLimitWarning } from '../network/openFiles.ts';
 import { Transport } from '../network/transport.ts';
 import { DEFAULT_LIMITS } from '../network/transportLimits.ts';
 import type { RespServer } from '../resp/respServer.ts';
-import { clientLimit } from './clientLimit.ts';
+import { currentClientLimit, finalClientLimit } from './clientLimit.ts';
 import { ServerMonitor } from './serverMonitor.ts';
 import type { ServerExtension, ServerSettings } from './serverSettings.ts';
 import { retryUntilAvailable, type StartWait } from './startWait.ts';
@@ -33,7 +33,7 @@ export async function openPorts(settings: ServerSettings, wait: StartWait): Prom
   const { service, me, addr: host, port, acceptClients, longestMessage } = settings;
   const { longestRequest = longestMessage, heartbeatMs, requestsVersion = 1 } = settings;
   const { maxclients = DEFAULT_LIMITS.clients } = settings;
-  const clients = clientLimit(maxclients, settings.sharedOptions, log);
+  const clients = finalClientLimit(settings, log);
   const terms = settings.sharedOptions && {
     parameters: {
       ...settings.sharedOptions,
@@ -49,9 +49,10 @@ export async function openPorts(settings: ServerSettings, wait: StartWait): Prom
     ...{ service, me, host, port, acceptClients, terms, heartbeatMs },
     log: settings.verbose ? log : undefined,
     limits: { payloadBytes: longestMessage, clientPayloadBytes: longestRequest, clients },
+    clientLimit: () => currentClientLimit(settings, extension?.minCachedReplies?.()),
     onLimit: limitWarner(log),
   });
-  const extension = settings.createExtension?.(transport);
+  const extension: ServerExtension | undefined = settings.createExtension?.(transport);
   let monitor: ServerMonitor | undefined;
   let redis: RespServer | undefined;
   const close = async (): Promise<void> => {

@@ -39,6 +39,8 @@ export interface ServerSettings extends CommonOptions {
   readonly sharedOptions?: NamedParameters;
   /** See {@link ServiceClass.requestsVersion}. */
   readonly requestsVersion?: number | undefined;
+  /** The value that {@link ServerExtension.minCachedReplies} reaches once all servers are upgraded. */
+  readonly minCachedReplies?: number | undefined;
   /** The number of connected servers needed to serve, if the service needs a quorum. */
   readonly quorum?: number;
   /** The longest interval between messages among servers, if they send heartbeats. */
@@ -78,6 +80,8 @@ export interface ServerExtension {
   serves(host: Host, print: (line: string) => void): void;
   /** Called after each batch of steps. */
   afterBatch(): void;
+  /** The current {@link Service.minCachedReplies}; `undefined` until the host runs. */
+  minCachedReplies?(): number | undefined;
   /** For the keyspace notifications of Redis clients. */
   readonly forgottenEvents?: ForgottenEvents;
   close(): void;

@@ -239,7 +239,13 @@ function executeBatch(r: ExecutorContext, application: Application, batch: Batch
       reply = u64(changed.answer);
     }
     sendReply(client, { seqno, reply });
-    cacheReply(replyCache, client, { seqno, reply }, parameters);
+    cacheReply(
+      replyCache,
+      client,
+      { seqno, reply },
+      parameters,
+      application.minCachedReplies?.(app),
+    );
   }
   return { app, replyCache, configurations, replies };
 }

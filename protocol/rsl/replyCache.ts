@@ -8,7 +8,8 @@
  * So they agree on which requests to skip. If there are too many clients, the one that was served longest ago is
  * evicted, and its old requests count as new. Therefore **a request is executed at most once** as long as its
  * client numbers its requests in rising order, and fewer than `maxCachedReplies` other clients have been served
- * since.
+ * since. The application's state may raise that limit. It is replicated too, so all replicas enlarge their caches at
+ * the same request.
  *
  * Replies can be long, so `maxCachedBytes` limits their total length. Beyond it, only the lengths of the oldest
  * replies are kept. Their requests still count as executed: a client that repeats one learns that it was executed,
@@ -55,6 +56,7 @@ export function cacheReply(
   client: EndPoint,
   latest: CachedReply,
   { compatible, maxCachedReplies, maxCachedBytes }: Parameters,
+  minCachedReplies = 0,
 ): void {
   cache.delete(client);
   cache.set(client, latest);
@@ -62,7 +64,7 @@ export function cacheReply(
   if (compatible) return;
   // A reply that alone exceeds the limit does not displace all others.
   if (cachedBytes(latest) > maxCachedBytes) cache.set(client, lengthOnly(latest));
-  if (cache.size > maxCachedReplies) evictOldest(cache);
+  if (cache.size > Math.max(maxCachedReplies, minCachedReplies)) evictOldest(cache);
   trimToBytes(maxCachedBytes, cache);
 }
 

@@ -351,7 +351,7 @@ export function executeBatch(
       row = { client, seqno, request, reply: outcome.reply };
       answers.push(row);
     }
-    if (latest !== undefined) cacheReply(latest, row, execution);
+    if (latest !== undefined) cacheReply(latest, row, app, execution);
   }
   if (rows.length + answers.length === 0) return { fold, rows: EMPTY, answers: EMPTY };
   const membership = configurations && { configurations };
@@ -361,10 +361,11 @@ export function executeBatch(
 function cacheReply(
   latest: Map<EndPoint, LatestReply>,
   { client, seqno, reply }: ExecutedRequest,
-  { sessions = 0, replyBytes }: ExecutionOptions,
+  app: AppState,
+  { application, sessions = 0, replyBytes }: ExecutionOptions,
 ): void {
   latest.delete(client);
-  if (latest.size >= sessions) {
+  if (latest.size >= sessions && latest.size >= (application.minCachedReplies?.(app) ?? 0)) {
     for (const oldest of latest.keys()) {
       latest.delete(oldest);
       break;

@@ -34,6 +34,12 @@ export interface Application<State = AppState> {
    */
   reads?(request: Bytes): boolean;
 
+  /**
+   * The minimum number of clients whose latest reply the replicas cache in this state. No request may lower it. Absent
+   * if the replicas' parameter alone sets that number.
+   */
+  minCachedReplies?(state: State): number;
+
   /** The state as bytes. Equal states have equal bytes. */
   serialize(state: State): Bytes;
 

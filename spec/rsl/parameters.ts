@@ -61,11 +61,15 @@ export const PARAMETERS = {
     originalWords: 'never',
   }),
   maxInteger: count('upper bound of all counters', NO_LIMIT, { isForTests: true }),
-  maxCachedReplies: count('clients whose latest reply is kept', 1_024, {
-    name: 'cachedReplies',
-    most: 1_000_000,
-    original: 255,
-  }),
+  maxCachedReplies: count(
+    'clients whose latest reply is kept; an upgraded\nstore keeps at least 20000',
+    1_024,
+    {
+      name: 'cachedReplies',
+      most: 1_000_000,
+      original: 255,
+    },
+  ),
   /** The maximum total size of cached replies. Beyond it, only their lengths are cached. */
   maxCachedBytes: bytes(
     'bytes of cached replies; after eviction, a retry reports\nonly that the request was executed',

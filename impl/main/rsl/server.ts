@@ -8,6 +8,7 @@
  * it adds, in that it fails with an exit code, and in that invalid arguments do not cause the key to be deleted.
  */
 import { MAX_REQUEST_BYTES } from '../../../spec/apps/application.ts';
+import { REPLY_CACHE } from '../../../spec/apps/store.ts';
 import type { EndPoint } from '../../../spec/framework/environment.ts';
 import type { ServiceClass } from '../../apps/service.ts';
 import { RateLimitedLog } from '../../commandLine/rateLimitedLog.ts';
@@ -116,6 +117,7 @@ export async function runRslServer(
       quorum: Math.floor(service.servers.length / 2) + 1,
       heartbeatMs: parameters.heartbeatPeriod,
       createExtension: extension && ((transport) => extension(transport, restored)),
+      minCachedReplies: extension && REPLY_CACHE.clients,
       beforeReady: (print) => {
         // A replica that is stopped before it has served may keep its key.
         if (surroundings.signal.aborted || data !== undefined) return;
@@ -232,7 +234,7 @@ const DEFAULT_MESSAGE_LIMIT = 512 * MEBIBYTE;
 /** Node 20 limits arrays to 4 GiB. */
 const MAX_MESSAGE_LIMIT = 4095 * MEBIBYTE;
 
-/** Allowance for state that the budget does not count: a store's change log and users. */
+/** Allowance for state that the budget does not count: a store's change log, users and larger reply cache. */
 const UNBUDGETED_BYTES = 32 * MEBIBYTE;
 
 /** Overhead per cached reply, in bytes: the client id and a few numbers. */

@@ -79,6 +79,7 @@ function createExtension(transport: Transport, restored?: string): ServerExtensi
       timekeeper.check();
       watchers.check();
     },
+    minCachedReplies: () => store()?.minCachedReplies,
     forgottenEvents(since) {
       const changes = store()?.changes;
       return changes && since < changes.forgotten ? changes.forgottenEvents(since) : undefined;

@@ -49,11 +49,12 @@ export const bounds: RslInvariants = {
     ),
     everyValue(
       'executor',
-      ({ replyCache }) => replyCache,
-      (replyCache, { setting: { parameters } }) =>
+      (executor) => executor,
+      ({ replyCache, app }, { setting: { parameters, application } }) =>
         clause(
-          'the reply cache has at most maxCachedReplies replies',
-          replyCache.size <= parameters.maxCachedReplies,
+          'the reply cache has at most maxCachedReplies replies, unless the application needs more',
+          replyCache.size <= parameters.maxCachedReplies
+            || replyCache.size <= (application.minCachedReplies?.(app) ?? 0),
         )
         ?? clause(
           'the reply cache has at most maxCachedBytes bytes',
@@ -63,6 +64,7 @@ export const bounds: RslInvariants = {
             ),
           ) <= parameters.maxCachedBytes,
         ),
+      (a, b) => a.replyCache === b.replyCache,
     ),
     every('election', ({ receivedEarlier, receivedThisEpoch }, { setting: { parameters } }) => {
       const waiting = [...receivedEarlier, ...receivedThisEpoch];

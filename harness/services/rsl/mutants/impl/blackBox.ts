@@ -130,7 +130,7 @@ const service: readonly ServiceMutant[] = [
   }),
   ...bugsIn(REPLY_CACHE, killedBy([ONE_ANSWER, LINEARIZABLE], OPTIONS), {
     'unseen: remembers only the client that it has served last': [
-      'cache.size > maxCachedReplies',
+      'cache.size > Math.max(maxCachedReplies, minCachedReplies)',
       'cache.size > 1',
     ],
   }),
