@@ -25,6 +25,7 @@ import type { ShtHost } from '../../../impl/sht/host.ts';
 import { DurableStore } from '../../../impl/storage/durableStore.ts';
 import { makeFolder } from '../../../impl/storage/makeFolder.ts';
 import { StoreClient } from '../../../impl/store/client/storeClient.ts';
+import { StoreRequests } from '../../../impl/store/client/storeRequests.ts';
 import { StoreUsers } from '../../../impl/store/users.ts';
 import { until } from '../servers/transports.ts';
 import {
@@ -95,6 +96,22 @@ const WORKLOADS: Readonly<Record<StoredServiceName, (serviceFile: string) => Pro
     await until(areCheckpointed);
     administrator.close();
     ann.close();
+  },
+  async queues(serviceFile) {
+    const store = await StoreClient.connect(serviceFile);
+    await until(() =>
+      runningHosts<Replica>().every(({ executor }) => executor.app.minCachedReplies),
+    );
+    const requests = new StoreRequests(store.client);
+    const enqueue = (value: string) =>
+      requests.ask({ type: 'enqueue', key: 'lock', value, ttl: 3_600_000 });
+    await store.set('lock', 'holder', { ttl: 3_600_000 });
+    for (const value of ['first', 'gone', 'second']) await enqueue(value);
+    for (let key = 0; key < 20; key++) await store.set(`key${key % 12}`, `value ${key}`);
+    await requests.ask({ type: 'dequeue', key: 'lock', value: 'gone' });
+    await enqueue('last');
+    await until(areCheckpointed);
+    store.close();
   },
   async members(serviceFile) {
     const client = await CounterClient.connect(serviceFile);

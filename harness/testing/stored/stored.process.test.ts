@@ -60,6 +60,16 @@ test('a store recovers its users, TTLs and changes', () =>
     ann.close();
   }));
 
+test('a store recovers the waiters for a lock, in order', () =>
+  withServers('queues', async ({ serviceFile }) => {
+    const store = await StoreClient.connect(serviceFile);
+    for (const holder of ['holder', 'first', 'second', 'last', undefined]) {
+      expect((await store.get('lock'))?.toString()).toBe(holder);
+      await store.delete('lock');
+    }
+    store.close();
+  }));
+
 test('a hash table recovers its values, including those being moved', () =>
   withServers('sht', async ({ serviceFile }) => {
     const client = await ShtClient.connect(serviceFile);
