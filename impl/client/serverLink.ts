@@ -276,6 +276,10 @@ export class ServerLink implements HandshakeListener {
 
   #onHello(hello: Hello | undefined): void {
     if (hello === undefined) return; // The hello is still incomplete.
+    if (hello.closeReason !== undefined) {
+      this.#onConnectionLost(`the server disconnected this client: ${hello.closeReason}`);
+      return;
+    }
     const previousRejection = this.greeting?.refusal;
     const { refusal: rejection } = hello;
     this.greeting = hello;

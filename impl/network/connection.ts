@@ -36,6 +36,8 @@ export interface ConnectionListener {
   hearMessages(connection: PeerConnection, messages: readonly Uint8Array[]): readonly Uint8Array[];
   /** A frame of relayed messages arrived. */
   hearRelayed(frame: Uint8Array): void;
+  /** The peer exceeded a limit. Returns true if the listener has sent it the reason and is closing the connection. */
+  closeWithReason?(connection: PeerConnection, reason: string): boolean;
   /** The socket closed. `reason` is set if the peer exceeded a limit. */
   closed(connection: PeerConnection, reason: string | undefined): void;
 }
@@ -52,7 +54,7 @@ export class PeerConnection implements InboxOwner {
   readonly #listener: ConnectionListener;
   /** The frames from one socket read. Reused, because a read typically contains only one. */
   readonly #frames: Uint8Array[] = [];
-  readonly #helloReader = new HelloReader();
+  readonly #helloReader: HelloReader;
   #helloCount = 0;
   #hellosInWindow = 0;
   #windowStartedAt = 0;
@@ -76,6 +78,7 @@ export class PeerConnection implements InboxOwner {
     this.#socket = opened.socket;
     this.#reader = opened.reader;
     this.#writer = new SocketWriter(opened.socket, () => performance.now());
+    this.#helloReader = new HelloReader(inboxes.onLimit);
     this.#inboxes = inboxes;
     this.#inbox = inboxes.open(opened.peer, listener.standing, this);
     this.#counters = counters;
@@ -230,6 +233,9 @@ export class PeerConnection implements InboxOwner {
     if (this.#isRejected) return;
     if (this.#reader.failure !== undefined) {
       this.#counters.droppedOversized++;
+      this.#inboxes.onLimit?.(
+        `A message exceeds the limit of ${this.#reader.limit} bytes: its sender is disconnected`,
+      );
       this.#fail(this.#reader.failure);
     } else if (this.#inboxes.isFull(this.#inbox)) {
       this.#isPaused = true;
@@ -253,6 +259,9 @@ export class PeerConnection implements InboxOwner {
       this.#hellosInWindow = 0;
     }
     if (++this.#hellosInWindow > MAX_HELLOS) {
+      this.#inboxes.onLimit?.(
+        `Hellos exceed the limit of ${MAX_HELLOS} in ${HELLO_WINDOW_MS} ms: their sender is disconnected`,
+      );
       this.#fail(`it sends too many hellos: over ${MAX_HELLOS} in ${HELLO_WINDOW_MS} ms`);
       return false;
     }
@@ -265,7 +274,10 @@ export class PeerConnection implements InboxOwner {
 
   #fail(reason: string): void {
     this.#closeReason = reason;
-    this.#socket.destroy();
+    if (this.#reader.incomplete > 0) this.#counters.droppedTruncated++;
+    this.#reader.discard();
+    const canExplain = this.hasReceivedHello && this.isOpen && this.backlog === 0;
+    if (!(canExplain && this.#listener.closeWithReason?.(this, reason))) this.#socket.destroy();
   }
 
   #onClose(): void {

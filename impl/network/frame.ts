@@ -213,6 +213,11 @@ export class FrameReader {
 
   #fail(length: number): undefined {
     this.#failure = `a frame claims ${length} bytes, more than the limit of ${this.limit}`;
+    this.discard();
+  }
+
+  /** Frees all buffered input. The reader must not be fed afterwards. */
+  discard(): void {
     this.#chunk = EMPTY;
     this.#offset = 0;
     this.#partial = EMPTY;

@@ -152,3 +152,10 @@ describe('the parameters of two servers', () => {
     expect(parameterMismatch(local, hello)).toBe(expected);
   });
 });
+
+test('an oversized hello is reported with the limit', () => {
+  const warnings: string[] = [];
+  const reader = new HelloReader((text) => warnings.push(text));
+  expect(reader.read(Buffer.from(`Greeting${' '.repeat(65_536)}\n`))).toEqual({});
+  expect(warnings).toEqual([expect.stringContaining('the limit of 65536 bytes')]);
+});

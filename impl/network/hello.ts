@@ -67,6 +67,8 @@ export interface Hello {
   readonly proof?: string | undefined;
   /** If set, the reason why the peer is rejected. The connection then closes. */
   readonly refusal?: string | undefined;
+  /** If set, the limit that the client has exceeded. The connection then closes, and the client may reconnect. */
+  readonly closeReason?: string | undefined;
 }
 
 /** The first eight bytes of each hello frame. */
@@ -114,13 +116,21 @@ export const isReadable = (frames: readonly Uint8Array[]): boolean =>
 export class HelloReader {
   /** The incomplete hello. Copied, so that it does not retain a socket buffer. */
   #text: Uint8Array = EMPTY;
+  readonly #onLimit: ((text: string) => void) | undefined;
+
+  constructor(onLimit?: (text: string) => void) {
+    this.#onLimit = onLimit;
+  }
 
   /** Consumes a frame that satisfies {@link isHello}. Returns the hello once it is complete. */
   read(frame: Uint8Array): Hello | undefined {
     const chunk = frame.subarray(MAGIC.length);
     const isComplete = chunk.at(-1) === NEWLINE;
     const size = this.#text.length + chunk.length;
-    const isMalformed = chunk.length === 0 || size > (isComplete ? MAX_HELLO : MAX_INCOMPLETE);
+    const limit = isComplete ? MAX_HELLO : MAX_INCOMPLETE;
+    if (size > limit)
+      this.#onLimit?.(`A hello exceeds the limit of ${limit} bytes: its content is ignored`);
+    const isMalformed = chunk.length === 0 || size > limit;
     const text = isMalformed ? EMPTY : Buffer.concat([this.#text, chunk]);
     this.#text = isComplete ? EMPTY : text;
     return isComplete || isMalformed ? parseHello(text) : undefined;
@@ -153,6 +163,7 @@ const helloSchema = z.object({
   knowsRequests: z.int().optional().catch(undefined),
   starts: z.array(z.string()).optional().catch(undefined),
   proof: z.string().optional().catch(undefined),
+  closeReason: text.optional().catch(undefined),
   refusal: text.optional().catch(undefined),
 });
 

@@ -219,6 +219,33 @@ describe('a client', () => {
     expect(silent.closed).toBe(false);
   });
 
+  test.each([
+    ['a long message', { clientPayloadBytes: 500 }, encodeFrame(Buffer.alloc(501))],
+    [
+      'more than the server may buffer',
+      { heldBytes: 500 },
+      encodeFrame(Buffer.alloc(9000)).subarray(0, 900),
+    ],
+  ])('that sends %s receives the limit, which the server logs too', async (_, limits, bytes) => {
+    bench = new TransportFixture(identities, false);
+    const warnings: string[] = [];
+    const onLimit = (text: string) => warnings.push(text);
+    const server = await bench.start(0, {
+      limits,
+      onLimit,
+      terms: { parameters: PARAMETERS, warn: onLimit },
+    });
+    const { socket, hellos } = await connectWithHello(server, 'one');
+    await until(() => hellos.length === 1);
+    socket.write(bytes);
+    await untilClosed(socket);
+    expect(hellos[1]).toMatchObject({
+      parameters: PARAMETERS,
+      closeReason: expect.stringMatching(/limit .. 500/),
+    });
+    expect(warnings).toEqual([expect.stringContaining('the limit of 500 bytes')]);
+  });
+
   test('that sends too many hellos is disconnected', async () => {
     bench = new TransportFixture(identities, false);
     const server = await start(0, PARAMETERS);
@@ -227,6 +254,6 @@ describe('a client', () => {
       for (const frame of encodeHello({})) socket.write(encodeFrame(frame));
     }
     await untilClosed(socket);
-    expect(bench.log.join()).toContain('it sends too many hellos');
+    await until(() => bench.log.join().includes('it sends too many hellos'));
   });
 });

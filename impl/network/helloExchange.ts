@@ -132,6 +132,11 @@ export class HelloExchange {
     return this.#toClients;
   }
 
+  /** Returns the last hello for a client. It has the usual fields, because older clients treat it as an update. */
+  closingHello(closeReason: string): readonly Uint8Array[] {
+    return this.#encode({ starts: this.starts, closeReason });
+  }
+
   /** The fields common to all hellos. */
   get terms(): Hello {
     const { clientPayloadBytes } = this.#limits;

@@ -400,6 +400,13 @@ export class TransportPeer implements ConnectionListener, DiallerOwner {
     }
   }
 
+  closeWithReason(connection: PeerConnection, reason: string): boolean {
+    const { greeter: helloExchange, limits } = this.#context;
+    if (this.server !== undefined || helloExchange === undefined) return false;
+    connection.reject(limits, helloExchange.closingHello(reason));
+    return true;
+  }
+
   closed(connection: PeerConnection, reason: string | undefined): void {
     this.#connections.splice(this.#connections.indexOf(connection), 1);
     this.#context.reachChanged();

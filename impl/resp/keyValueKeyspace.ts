@@ -5,9 +5,14 @@
  */
 import { isUtf8 } from 'node:buffer';
 import type { StoreReply, StoreRequest } from '../apps/storeMessages.ts';
+import { LIMITS_TEXT } from '../rsl/client/keyValueMessages.ts';
 import { type Keyspace, rejectUnsupported } from './keyspace.ts';
 import { ErrorReply } from './replies.ts';
 import { StoreKeyspace } from './storeKeyspace.ts';
+
+const TOO_LONG = new ErrorReply(
+  `ERR the store rejected the request: a key or a value is too long (${LIMITS_TEXT})`,
+);
 
 /** A service of type `IronRSLKV`. */
 export class KeyValueKeyspace extends StoreKeyspace {
@@ -16,7 +21,9 @@ export class KeyValueKeyspace extends StoreKeyspace {
   override connect(): Keyspace {
     const store = super.connect();
     return {
-      execute(request, done) {
+      execute(request, onReply) {
+        const done: typeof onReply = (reply) =>
+          onReply(!(reply instanceof ErrorReply) && reply.type === 'invalid' ? TOO_LONG : reply);
         const rejection = rejectUnsupported(request) ?? rejectNonUtf8(request);
         if (rejection !== undefined) done(rejection);
         else if (request.type !== 'length') store.execute(request, done);

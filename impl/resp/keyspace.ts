@@ -4,7 +4,13 @@
  * Each command becomes one atomic request of the replicated store. Other services support a subset of these requests
  * and reject the rest.
  */
-import { FAILURES, isFailure, type StoreReply, type StoreRequest } from '../apps/storeMessages.ts';
+import {
+  FAILURES,
+  isFailure,
+  LIMITS_TEXT,
+  type StoreReply,
+  type StoreRequest,
+} from '../apps/storeMessages.ts';
 import { ClientClosedError } from '../client/errors.ts';
 import { ErrorReply } from './replies.ts';
 
@@ -73,8 +79,7 @@ export const NO_PERMISSION = new ErrorReply(
 /** The Redis error text for each failure of the store. */
 const REDIS_ERRORS: Partial<Record<keyof typeof FAILURES, string>> = {
   full: "OOM command not allowed when used memory > 'maxmemory'.",
-  invalid:
-    'ERR the store rejected the request: a key or a value is too long, or there are too many',
+  invalid: `ERR the store rejected the request: a key or a value is too long, or there are too many (${LIMITS_TEXT})`,
   notNumber: 'ERR value is not an integer or out of range',
   overflow: 'ERR increment or decrement would overflow',
 };

@@ -54,7 +54,7 @@ export interface KeyValueLimits {
 /** The overhead of an entry besides its key and value: roughly the memory that a server needs for it. */
 export const ENTRY_BYTES = 100;
 
-const LIMITS: KeyValueLimits = {
+export const LIMITS: KeyValueLimits = {
   keys: 100_000_000,
   keyLength: 0x10_0000,
   valueLength: 0x800_0000,

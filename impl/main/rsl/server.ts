@@ -93,8 +93,7 @@ export async function runRslServer(
   const { parameters, progress = false, safeguard = true } = parsed;
   const replicas = endPointsByIndex(service);
   const members = membersOf(service, parameters);
-  const index = replicas.indexOf(me.endPoint);
-  const isFounder = index < (members?.founders ?? replicas.length);
+  const isFounder = replicas.indexOf(me.endPoint) < (members?.founders ?? replicas.length);
   const extension = storeExtension(serviceClass, service, parameters);
   const suffix = extension && BUMP_SUFFIX;
   const initial = resolveInitialService(limitedClass, type, parsed, isFounder, suffix);

@@ -97,3 +97,15 @@ test('long requests and replies arrive intact, mixed with short ones', async () 
   );
   expect(replies.map(({ length }) => length)).toEqual([20, 5_000_019, 20, 5_000_019]);
 });
+
+test('an evicted client logs the limit, and reconnects', async () => {
+  servers = await StubServers.start(identities, false, { heldBytes: 5000 });
+  const lines: string[] = [];
+  const client = await connect({ log: (line) => lines.push(line) });
+  const stop = new AbortController();
+  const long = client.submit(Buffer.alloc(6000), { signal: stop.signal });
+  await until(() => lines.join().includes('the limit is 5000 bytes'));
+  stop.abort();
+  await expect(long).rejects.toMatchObject({ name: 'AbortError' });
+  expect(text(await client.submit(Buffer.from('short')))).toContain('processed short');
+});

@@ -11,6 +11,7 @@ import {
   deleteRequest,
   getRequest,
   type KeyValueReply,
+  LIMITS_TEXT,
   readKeyValueReply,
   setRequest,
 } from './keyValueMessages.ts';
@@ -96,7 +97,9 @@ export class KvClient {
       );
     }
     if (reply.type === 'invalidRequest') {
-      throw new RequestRefusedError('The store rejected the request: a key or a value is too long');
+      throw new RequestRefusedError(
+        `The store rejected the request: a key or a value is too long (${LIMITS_TEXT})`,
+      );
     }
     return reply;
   }

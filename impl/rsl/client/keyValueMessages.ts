@@ -7,6 +7,7 @@
  * Follows src/IronRSLKVServer/KVMessages.cs of IronFleet.
  */
 import { isUtf8 } from 'node:buffer';
+import { LIMITS } from '../../../spec/apps/keyValue.ts';
 import {
   decode,
   encode,
@@ -17,6 +18,9 @@ import {
   type Text,
   text,
 } from '../../apps/messages.ts';
+
+/** The limits behind the reply `invalidRequest`. */
+export const LIMITS_TEXT = `the limits are ${LIMITS.keyLength} characters per key and ${LIMITS.valueLength} per value`;
 
 /** As in the original, a byte order mark is a character like any other. */
 const decoder = new TextDecoder('utf-8', { ignoreBOM: true });

@@ -46,7 +46,10 @@ async function readFirstLine(input: AsyncIterable<Buffer>): Promise<string> {
   for await (const chunk of input) {
     bytes = Buffer.concat([bytes, chunk]);
     if (/[\r\n]/.test(decode(bytes))) break;
-    if (bytes.length > MAX_BYTES) throw new UsageError('The input is too long for a password');
+    if (bytes.length > MAX_BYTES)
+      throw new UsageError(
+        `The input is too long for a password (the limit is ${MAX_BYTES} bytes)`,
+      );
   }
   return decode(bytes);
 }
