@@ -47,7 +47,11 @@ export class ServerLinks implements ClientNetwork {
     listener: NetworkListener,
     log: (line: string) => void = () => {},
     makeLink: LinkFactory = () => undefined,
-    { wantsRelay, proof }: Pick<Hello, 'wantsRelay' | 'proof'> = {},
+    {
+      wantsRelay,
+      proof,
+      isServerClient,
+    }: Pick<Hello, 'wantsRelay' | 'proof' | 'isServerClient'> = {},
   ) {
     this.#makeLink = makeLink;
     this.#known = new KnownService(service);
@@ -56,7 +60,12 @@ export class ServerLinks implements ClientNetwork {
       timers,
       listener,
       log: new RateLimitedLog(log, timers.now),
-      greeting: { takesNews: true, ...(wantsRelay && { wantsRelay }), ...(proof && { proof }) },
+      greeting: {
+        takesNews: true,
+        ...(wantsRelay && { wantsRelay }),
+        ...(proof && { proof }),
+        isServerClient,
+      },
       failed: () => {
         if (this.isRefused) listener.refused?.();
       },

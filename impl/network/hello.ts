@@ -65,6 +65,8 @@ export interface Hello {
   readonly starts?: readonly string[] | undefined;
   /** Proof that the client holds a key other than its connection's; see `impl/identity/proof.ts`. */
   readonly proof?: string | undefined;
+  /** True for a client that a server runs for `resp=`; see `serverClients.ts`. */
+  readonly isServerClient?: boolean | undefined;
   /** If set, the reason why the peer is rejected. The connection then closes. */
   readonly refusal?: string | undefined;
   /** If set, the limit that the client has exceeded. The connection then closes, and the client may reconnect. */
@@ -163,6 +165,7 @@ const helloSchema = z.object({
   knowsRequests: z.int().optional().catch(undefined),
   starts: z.array(z.string()).optional().catch(undefined),
   proof: z.string().optional().catch(undefined),
+  isServerClient: z.boolean().optional().catch(undefined),
   closeReason: text.optional().catch(undefined),
   refusal: text.optional().catch(undefined),
 });

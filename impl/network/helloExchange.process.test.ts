@@ -161,14 +161,14 @@ describe('a server', () => {
 
 describe('a client', () => {
   /** Opens a raw connection, sends a hello, and collects the server's hellos. */
-  async function connectWithHello(server: Transport, name: string) {
+  async function connectWithHello(server: Transport, name: string, hello = {}) {
     const socket = await bench.dialAs(Buffer.from(name), server);
     const reader = new HelloReader();
     const hellos: unknown[] = [];
     onFrames(socket, (frames) => {
       for (const frame of frames) hellos.push(reader.read(frame));
     });
-    for (const frame of encodeHello({})) socket.write(encodeFrame(frame));
+    for (const frame of encodeHello(hello)) socket.write(encodeFrame(frame));
     return { socket, hellos };
   }
 
@@ -202,6 +202,25 @@ describe('a client', () => {
     expect(silent.closed).toBe(false);
     await untilClosed(silent);
     expect(server.counters.refused.tooManyClients).toBe(3);
+  });
+
+  test('of another server does not count against the limit, up to a bound', async () => {
+    bench = new TransportFixture(identities, false);
+    const server = await bench.start(0, {
+      limits: { clients: 1, refusals: 200, greetingMs: 60_000 },
+      terms: { parameters: PARAMETERS, warn: () => {} },
+    });
+    async function isAdmitted(name: string, isServerClient: boolean): Promise<boolean> {
+      const { hellos } = await connectWithHello(server, name, { isServerClient });
+      await until(() => hellos.length > 0);
+      return hellos[0].refusal === undefined;
+    }
+    expect(await isAdmitted('early', true)).toBe(true);
+    expect([await isAdmitted('one', false), await isAdmitted('two', false)]).toEqual([true, false]);
+    for (let count = 2; count <= 66; count++) {
+      const attempts = [await isAdmitted(`${count}`, true), await isAdmitted(`${count}`, true)];
+      expect(attempts).toEqual([false, count <= 64]);
+    }
   });
 
   test('that the host rejects receives the reason, if it supports hellos', async () => {

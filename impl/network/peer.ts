@@ -29,6 +29,7 @@ import { LongReceiver, LongSender } from './longMessage.ts';
 import type { HandshakeFailure, IdentifiedSocket } from './pendingConnection.ts';
 import type { Relay } from './relay.ts';
 import { isRelayFrame } from './relayFrames.ts';
+import type { ServerClients } from './serverClients.ts';
 import {
   FRAME_OVERHEAD,
   perClient,
@@ -47,6 +48,7 @@ export interface PeerContext {
   readonly handshake: Handshake;
   /** If absent, no hellos are sent and incoming ones are ignored. */
   readonly greeter: HelloExchange | undefined;
+  readonly serverClients?: ServerClients;
   readonly gate?: Gate | undefined;
   /** True if this server was removed from the service, so silence from the others is expected. */
   readonly isRemoved: boolean;
@@ -372,8 +374,11 @@ export class TransportPeer implements ConnectionListener, DiallerOwner {
     }
     const rejection = this.server && helloExchange.checkHello(this.server, hello);
     connection.sendHello(helloExchange.helloFor(this));
-    if (this.server === undefined && hello.wantsRelay) this.relaying ??= 'wanted';
-    if (this.server === undefined) return;
+    if (this.server === undefined) {
+      if (hello.wantsRelay) this.relaying ??= 'wanted';
+      if (hello.isServerClient) this.#context.serverClients?.add(this.endPoint);
+      return;
+    }
     this.#setRejection(rejection);
     this.#transfers.onHello(hello);
     this.#hello = hello;

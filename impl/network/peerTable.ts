@@ -31,6 +31,7 @@ import {
   RejectedConnections,
 } from './pendingConnection.ts';
 import { Relay } from './relay.ts';
+import { ServerClients } from './serverClients.ts';
 import type { ClientLimit, TransportCounters, TransportLimits } from './transportLimits.ts';
 
 /** Minimum interval between announcements of membership changes. */
@@ -45,6 +46,7 @@ export class PeerTable implements PeerContext, ListenerOwner {
   readonly relay: Relay;
   readonly handshake: Handshake;
   readonly greeter: HelloExchange | undefined;
+  readonly serverClients = new ServerClients((client) => this.#peers.has(client));
   gate: Gate | undefined;
   /** Called when {@link reached} or the servers themselves may have changed. */
   onReachChanged: () => void = () => {};
@@ -210,7 +212,9 @@ export class PeerTable implements PeerContext, ListenerOwner {
     const known = this.#peers.get(connection.peer);
     const rejection = known ? undefined : this.#checkNewClient(connection.peer);
     if (rejection) {
-      this.#rejectedConnections.reject(connection, rejection.detail);
+      this.#rejectedConnections.reject(connection, rejection.detail, ({ isServerClient }) => {
+        if (isServerClient) this.serverClients.add(connection.peer);
+      });
       this.failed({ ...rejection, address: connection.address });
       return;
     }
@@ -254,7 +258,7 @@ export class PeerTable implements PeerContext, ListenerOwner {
     if (!this.#acceptClients) {
       return { reason: 'unknownKey', detail: 'its key is none of those in the service file' };
     }
-    const clients = this.#peers.size - this.#servers.size;
+    const clients = this.#peers.size - this.#servers.size - this.serverClients.allowanceFor(client);
     const { clients: limit, reason = 'maxclients=' } = this.clientLimit();
     // Administrators are exempt: they are few, and a full service still needs them.
     if (clients < limit || this.#known.isAdministrator(client)) return undefined;
@@ -283,6 +287,7 @@ export class PeerTable implements PeerContext, ListenerOwner {
   #remove(peer: TransportPeer): void {
     if (this.#peers.get(peer.endPoint) !== peer) return;
     this.#peers.delete(peer.endPoint);
+    this.serverClients.delete(peer.endPoint);
     this.#servers.delete(peer.endPoint);
   }
 

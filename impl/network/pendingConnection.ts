@@ -13,7 +13,7 @@ import type { Socket } from 'node:net';
 import type { EndPoint } from '../../spec/framework/environment.ts';
 import { FrameReader, joinFrames } from './frame.ts';
 import { closeGracefully } from './gracefulClose.ts';
-import { encodeHello, HelloReader, isHello, MAX_HELLO_FRAME } from './hello.ts';
+import { encodeHello, type Hello, HelloReader, isHello, MAX_HELLO_FRAME } from './hello.ts';
 import { isOutOfDescriptors, raiseLimitAdvice } from './openFiles.ts';
 import type { PeerRejectionReason, TransportLimits } from './transportLimits.ts';
 import { unfinishedHandshakes } from './unfinishedHandshakes.ts';
@@ -194,7 +194,11 @@ export class RejectedConnections {
   }
 
   /** Closes the connection. If the peer sends a hello in time, replies with the reason first. */
-  reject({ socket, reader }: IdentifiedSocket, reason: string): void {
+  reject(
+    { socket, reader }: IdentifiedSocket,
+    reason: string,
+    onHello?: (hello: Hello) => void,
+  ): void {
     socket.on('error', () => {}); // Errors no longer matter.
     if (this.#sockets.size >= this.#limits.refusals) {
       socket.destroy();
@@ -213,7 +217,9 @@ export class RejectedConnections {
           socket.destroy();
           return;
         }
-        if (helloReader.read(frame) === undefined) continue;
+        const hello = helloReader.read(frame);
+        if (hello === undefined) continue;
+        onHello?.(hello);
         socket.off('data', onData);
         for (const buffer of joinFrames(encodeHello({ refusal: reason }))) socket.write(buffer);
         closeGracefully(socket, this.#limits);

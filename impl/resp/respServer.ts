@@ -145,7 +145,7 @@ export class RespServer implements ConnectionOwner {
       `resp= disconnects clients because their buffers exceed the limit of ${limit} bytes`,
     );
     const error = new ErrorReply(
-      `ERR client buffers exceed the memory limit of the server (${limit} bytes), and this client uses a large share`,
+      `ERR client buffers exceed the memory limit of the server (${limit} bytes), and this client uses a large share; its unanswered commands may have been executed`,
     );
     const bySize = [...this.#connections.values()].sort((a, b) => b.chargedBytes - a.chargedBytes);
     for (const connection of bySize) if (this.#bufferedBytes > 0.9 * limit) connection.evict(error);

@@ -162,7 +162,7 @@ async function openKeyspace(
             endPoint === server.endPoint
               ? new InProcessLink(transport, me.endPoint, index, systemTimers, listener)
               : undefined,
-          { proof },
+          { proof, isServerClient: true },
         );
     },
     transport,
