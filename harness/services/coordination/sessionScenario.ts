@@ -2,31 +2,49 @@
 import type { Random } from '../../simulation/random.ts';
 import { randomAimedFaults } from '../servers/aimedFaults.ts';
 import { DEPLOYMENTS } from '../servers/deployments.ts';
-import { randomLimits, SESSION_LIMITS, STORAGE } from '../servers/limits.ts';
+import { LIMITS, randomLimits, SESSION_LIMITS, STORAGE } from '../servers/limits.ts';
 import type { ServerScenario } from '../servers/scenario.ts';
 import { ROUND_MS, Rounds } from '../servers/sessionScenario.ts';
+import { FOCUSES, type Focus } from '../servers/sessions/randomActions.ts';
 import { SERVERS } from './deployment.ts';
 import { COMMON_LIMITS, START_MS, USED_FAULTS } from './scenario.ts';
 
 const ROUNDS = 6;
+
+/** The limits of these modules are lowered more often, because the commands in focus reach them. */
+const MODULES_IN_FOCUS: Partial<Record<Focus, RegExp>> = {
+  transaction: /resp\/session/,
+  commands: /storeConnection|replyCache/,
+  list: /listing|scanCursors/,
+  listen: /resp\/connection|storeChanges|serveRedisClients/,
+};
 
 export function randomSessionScenario(
   random: Random,
   kinds = USED_FAULTS,
   hosts?: number,
 ): ServerScenario {
-  // Most of the Redis port is the same with one server, which takes far less time.
-  const servers = hosts ?? random.pick([1, 1, SERVERS.length]);
-  const login = random.happens(0.7) ? 'users' : random.pick(['password', 'none'] as const);
+  const focus = random.pick(FOCUSES);
+  // One server takes far less time, but answers so soon that no command is still waiting after a login.
+  const servers = hosts ?? (focus === 'switch' || random.happens(0.25) ? SERVERS.length : 1);
+  const login =
+    focus === 'switch' || random.happens(0.65)
+      ? 'users'
+      : random.pick(['password', 'none'] as const);
   const data = random.happens(0.2);
+  const inFocus = Object.entries(LIMITS).filter(([, { module }]) =>
+    MODULES_IN_FOCUS[focus]?.test(module),
+  );
   const limits = random.happens(0.75)
     ? {
         ...randomLimits(random, COMMON_LIMITS, random.pick([0.1, 0.3])),
-        ...randomLimits(random, SESSION_LIMITS, 0.3),
+        ...randomLimits(random, SESSION_LIMITS, 0.25),
+        ...randomLimits(random, Object.fromEntries(inFocus), 0.35),
         ...(data && randomLimits(random, STORAGE, 0.6)),
       }
     : {};
-  const rounds = new Rounds(random, login, servers, 'backlog' in limits || 'unsentBytes' in limits);
+  const hasSlowReaders = 'backlog' in limits || 'unsentBytes' in limits;
+  const rounds = new Rounds(random, login, servers, { focus, hasSlowReaders });
   const until = START_MS + ROUNDS * ROUND_MS;
   for (let at = START_MS; at < until; at += ROUND_MS) rounds.add(at);
   const calm: ServerScenario = {

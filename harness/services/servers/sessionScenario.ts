@@ -16,7 +16,14 @@ import {
 } from './scenario.ts';
 import type { ScheduledCall } from './scheduledCall.ts';
 import type { SessionAction, SessionSetup, UserChange } from './sessions/actions.ts';
-import { ADMIN, LAST_KEY, PREFIXES, SERVER_PASSWORD, USERS } from './sessions/history.ts';
+import {
+  ADMIN,
+  LAST_KEY,
+  PREFIXES,
+  SERVER_PASSWORD,
+  SESSION_KEYS,
+  USERS,
+} from './sessions/history.ts';
 import { ActionGenerator, FOCUSES, type Focus } from './sessions/randomActions.ts';
 import { afterChange, INITIAL_ACCOUNTS } from './sessions/rights.ts';
 
@@ -88,14 +95,16 @@ export class Rounds {
     random: Random,
     login: SessionSetup['login'],
     servers: number,
-    hasSlowReaders = false,
+    { focus = random.pick<Focus>(FOCUSES), hasSlowReaders = false } = {},
   ) {
     [this.#random, this.#login, this.server] = [random, login, random.below(servers)];
-    [this.#focus, this.#hasSlowReaders] = [random.pick(FOCUSES), hasSlowReaders];
+    [this.#focus, this.#hasSlowReaders] = [focus, hasSlowReaders];
     for (const name of login === 'users' ? USERS : []) {
       this.#setUp(0, name);
-      if (random.happens(0.4)) this.#grant(0, name);
+      if (focus === 'switch' || random.happens(0.4)) this.#grant(0, name);
     }
+    for (const key of focus === 'list' ? SESSION_KEYS : [])
+      this.#push(ADMIN, 0, { type: 'set', key, value: '0' });
   }
 
   #push(client: string, at: number, action: SessionAction): void {

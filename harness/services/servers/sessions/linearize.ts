@@ -8,6 +8,7 @@
 import { type Change, DENIED, format, isError, SessionFault } from './history.ts';
 import { type Atom, Execution, matches, type State, TOLERANCE_MS } from './model.ts';
 import { denialReason, INITIAL_ACCOUNTS } from './rights.ts';
+import type { ChangeLog } from './streams.ts';
 
 const MAX_NODES = 30_000;
 
@@ -19,6 +20,16 @@ interface Node {
 
 const endOf = ({ reply, call }: Atom): number =>
   reply === undefined ? Number.POSITIVE_INFINITY : (call.endStep ?? 0);
+
+/** A node, and its most urgent atom. */
+interface DeadEnd {
+  readonly node: Node;
+  readonly atom: Atom;
+}
+
+/** The replies of a pipeline arrive in one step, so the number of remaining atoms decides which one is wrong. */
+const isFurther = (a: DeadEnd, b: DeadEnd): boolean =>
+  (endOf(a.atom) - endOf(b.atom) || b.node.rest.length - a.node.rest.length) > 0;
 
 /** The order within a connection. Pipelined reads may overtake each other when one is sent again. */
 const precedes = (earlier: Atom, later: Atom): boolean =>
@@ -66,11 +77,11 @@ function outcomesOf(atom: Atom, state: State): readonly Outcome[] {
 type Outcome = Pick<Execution, 'state' | 'changes'> & { readonly reply: ReturnType<Atom['run']> };
 
 export class Linearizer {
-  readonly #log: readonly Change[];
+  readonly #log: ChangeLog;
   readonly #maxValueBytes: number;
 
   /** Changes omit values that are longer than `maxValueBytes`. */
-  constructor(log: readonly Change[], maxValueBytes = Number.POSITIVE_INFINITY) {
+  constructor(log: ChangeLog, maxValueBytes = Number.POSITIVE_INFINITY) {
     [this.#log, this.#maxValueBytes] = [log, maxValueBytes];
   }
 
@@ -83,7 +94,7 @@ export class Linearizer {
     const numbers = new Map(rest.map((atom, index) => [atom, index]));
     const state = { revision: 0, entries: {}, accounts: INITIAL_ACCOUNTS, watches: {} };
     const [stack, seen] = [[{ state, rest }] as Node[], new Set<string>()];
-    let furthest: { node: Node; atom: Atom } | undefined;
+    let furthest: DeadEnd | undefined;
     for (let top = stack.pop(); top !== undefined; top = stack.pop()) {
       const node = this.#afterReads(top);
       const enabled = enabledIn(node);
@@ -96,7 +107,7 @@ export class Linearizer {
       ]);
       if (seen.has(key)) continue;
       if (seen.add(key).size > MAX_NODES) return false;
-      if (!furthest || endOf(atom) > endOf(furthest.atom)) furthest = { node, atom };
+      if (!furthest || isFurther({ node, atom }, furthest)) furthest = { node, atom };
       const next = enabled.flatMap((each) =>
         this.#statesAfter(each, node.state)
           .filter((after) => each.reply !== undefined || after !== node.state)
@@ -141,6 +152,18 @@ export class Linearizer {
     return [{ state: store.state, rest }];
   }
 
+  #unexplainedChange({ state, rest }: Node): readonly string[] {
+    const next = this.#log[state.revision];
+    if (next === undefined || next.type === 'expired') return [];
+    return rest.some(
+      ({ call, needs }) => call.startStep <= next.step && needs?.writes?.includes(next.key),
+    )
+      ? []
+      : [
+          `but       no pending call writes "${next.key}": one was executed twice, or despite its error`,
+        ];
+  }
+
   #faultOf(atom: Atom, node: Node): SessionFault {
     const [{ call }, { state }] = [atom, node];
     const [{ reply, changes = [] } = {}] = outcomesOf(atom, state);
@@ -157,6 +180,7 @@ export class Linearizer {
         `expected  ${format(reply)}, with the changes ${show(changes)}`,
         `state     ${format(state.entries).replaceAll(',"ttl":null', '')} at revision ${state.revision}`,
         `next      the replicas made the changes ${show(logged)}`,
+        ...this.#unexplainedChange(node),
         ...others.slice(0, 4).map((each) => `pending   ${each.call.client}: ${each.text}`),
       ],
     );

@@ -61,9 +61,9 @@ const GRAMMAR: Readonly<Record<string, string>> = {
   backlog: 'SETNX $key $value;$read;DBSIZE;$write;MULTI;$command;EXEC;GET $key;DBSIZE',
   switch:
     '$transaction;$write;$transaction;$read;$login;$read;$write|$backlog;$commands;$login;$commands'
-    + '|$backlog;$backlog;GET $key;$login;GET $key;SET $key $value',
+    + '|$backlog;$backlog;$read;AUTH $user one;$read;$write|$backlog;$write;AUTH $user one;MSET $pairs',
   guard:
-    'WATCH $key|WATCH $keys|WATCH $keys|$write|$write|$timer|$read|UNWATCH|$odd|MULTI;$end|MULTI;$odd;$end',
+    'WATCH $key|WATCH $keys|WATCH $keys|$write|$write|$timer|$read|UNWATCH|$odd|MULTI;$end|MULTI;$odd;$end|SELECT 1;WATCH $key;SELECT 0',
   guarded:
     'WATCH $keys;$guard;$guard;MULTI;$body;$end|$guard;$guard;$guard;$guard;MULTI;$command;EXEC',
   session:
@@ -78,7 +78,7 @@ const GRAMMAR: Readonly<Record<string, string>> = {
   unsubscribe: 'UNSUBSCRIBE|PUNSUBSCRIBE|UNSUBSCRIBE $channel|PUNSUBSCRIBE $pattern',
   listen:
     '$subscribe|$subscribe|$subscribe|$unsubscribe|UNSUBSCRIBE;PUNSUBSCRIBE|QUIT|$unsubscribe;$subscribe|UNSUBSCRIBE;PUNSUBSCRIBE;$subscribe'
-    + '|PING;$command|$login|RESET;$login;$subscribe|$subscribe;$subscribe;$unsubscribe|$subscribe;$unsubscribe',
+    + '|PING;$command|$login|RESET;$login;$subscribe|$subscribe;$subscribe;$unsubscribe|$subscribe;$unsubscribe|PSUBSCRIBE $pattern $pattern',
 };
 
 /** The rules on which a scenario may concentrate. */
@@ -167,7 +167,7 @@ export class ActionGenerator {
 
   /** Writes that cannot fail. Several long values make a store with a small budget forget changes at once. */
   writes(): LibraryAction {
-    const [count, bytes] = this.#random.happens(0.2) ? [1 + this.#random.below(4), 600] : [1, 0];
+    const [count, bytes] = this.#random.happens(0.35) ? [1 + this.#random.below(6), 600] : [1, 0];
     const operations = Array.from(
       { length: count },
       () => ({ type: 'set', key: this.#key(), value: this.#value().padEnd(bytes, '.') }) as const,
