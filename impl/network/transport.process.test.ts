@@ -320,7 +320,7 @@ describe('sending', () => {
   });
 
   test('to oneself is bounded, too', async () => {
-    const server = await startOne({ limits: { outboxBytes: 1000 } });
+    const server = await startOne({ limits: { loopbackBytes: 1000 } });
     for (let count = 0; count < 100; count++) server.send(endPoint(0), new Uint8Array(36));
     server.flush();
     expect([server.waiting, server.counters.droppedQueueFull]).toEqual([10, 90]);

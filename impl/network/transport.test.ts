@@ -1,4 +1,6 @@
 import { expect, test, vi } from 'vitest';
+import { MAX_REQUEST_BYTES } from '../../spec/apps/application.ts';
+import { MAX_LOG_BYTES } from '../rsl/proposer.ts';
 import { Inboxes } from './inboxes.ts';
 import { Loopback, shareAhead } from './transport.ts';
 import { DEFAULT_LIMITS, FRAME_OVERHEAD, newCounters } from './transportLimits.ts';
@@ -7,7 +9,7 @@ import { DEFAULT_LIMITS, FRAME_OVERHEAD, newCounters } from './transportLimits.t
 const LIMITS = {
   ...DEFAULT_LIMITS,
   heldBytes: 10 * (10 + FRAME_OVERHEAD),
-  outboxBytes: 3 * (10 + FRAME_OVERHEAD),
+  loopbackBytes: 3 * (10 + FRAME_OVERHEAD),
 };
 
 function setUp() {
@@ -18,6 +20,18 @@ function setUp() {
 
 const messages = (count: number): Uint8Array[] =>
   Array.from({ length: count }, () => new Uint8Array(10));
+
+test("a leader's vote is not dropped behind its proposal of the longest request", () => {
+  const counters = newCounters();
+  const loopback = new Loopback(
+    'me',
+    DEFAULT_LIMITS,
+    counters,
+    new Inboxes(DEFAULT_LIMITS, counters),
+  );
+  for (const length of [MAX_LOG_BYTES, MAX_REQUEST_BYTES, 100]) loopback.send({ length });
+  expect(counters.droppedQueueFull).toBe(0);
+});
 
 test('a flood from clients drops no loopback messages', () => {
   const { counters, inboxes, loopback } = setUp();
@@ -41,15 +55,15 @@ test('a flood from clients drops no loopback messages', () => {
 
 test('a long message is accepted behind a short one, but nothing once the limit is reached', () => {
   const { counters, inboxes, loopback } = setUp();
-  for (const length of [10, LIMITS.outboxBytes, 0]) loopback.send(new Uint8Array(length));
+  for (const length of [10, LIMITS.loopbackBytes, 0]) loopback.send(new Uint8Array(length));
   loopback.flush();
   loopback.send(new Uint8Array(0));
   expect([inboxes.waiting, counters.droppedQueueFull]).toEqual([2, 2]);
   expect([inboxes.receive()?.bytes.length, inboxes.receive()?.bytes.length]).toEqual([
     10,
-    LIMITS.outboxBytes,
+    LIMITS.loopbackBytes,
   ]);
-  loopback.send(new Uint8Array(LIMITS.outboxBytes));
+  loopback.send(new Uint8Array(LIMITS.loopbackBytes));
   expect(counters.droppedQueueFull).toBe(2);
 });
 

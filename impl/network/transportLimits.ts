@@ -22,10 +22,15 @@ export interface TransportLimits {
    */
   readonly heldBytes: number;
   /**
-   * Bytes queued for one server: unflushed, waiting for a connection, or not yet accepted by the kernel. For loopback,
-   * bytes not yet received. Checked before a message is added, so the last one may exceed it.
+   * Bytes queued for one server: unflushed, waiting for a connection, or not yet accepted by the kernel.
+   * Checked before a message is added, so the last one may exceed it.
    */
   readonly outboxBytes: number;
+  /**
+   * The same for a host's unreceived messages to itself. It must hold a full log with the longest batch. Otherwise a
+   * leader's proposals displace its own votes, and do so again in every later view.
+   */
+  readonly loopbackBytes: number;
   /** Bytes that may always be queued for one client, regardless of the others. */
   readonly clientOutboxBytes: number;
   /**
@@ -83,6 +88,7 @@ export const DEFAULT_LIMITS: TransportLimits = {
   inboxBytes: 256 * 1024,
   heldBytes: 384 * 1024 * 1024,
   outboxBytes: 16 * 1024 * 1024,
+  loopbackBytes: 384 * 1024 * 1024,
   clientOutboxBytes: 1024 * 1024,
   clientsOutboxBytes: 256 * 1024 * 1024,
   clients: 1000,
