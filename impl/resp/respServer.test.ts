@@ -113,6 +113,20 @@ test('the largest buffers are evicted until a tenth of the budget is free', asyn
   expect(await clients[1].send()).toContain('memory limit');
 });
 
+test('replies that have been sent do not count against the budget', async () => {
+  const { dial, server, warnings } = await serve();
+  server.maxBufferedBytes = 100;
+  const clients = [dial(), dial(), dial()];
+  for (const client of clients) {
+    // Over TLS, a write completes later.
+    const unsent = vi.spyOn(client, 'writableLength', 'get').mockReturnValue(40);
+    await client.send('PING');
+    unsent.mockReturnValue(0);
+  }
+  expect([clients.filter(({ destroyed }) => destroyed), warnings]).toEqual([[], []]);
+  expect(server.bufferedBytes).toBe(40);
+});
+
 test('a subscriber is disconnected above 32 MiB of unread messages', async () => {
   const { client, server, warnings } = await serve();
   const states = [32 * MIB, 1, 1].map((cost) => {

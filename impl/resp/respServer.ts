@@ -141,6 +141,9 @@ export class RespServer implements ConnectionOwner {
   /** Frees a tenth of the budget, so that the connections are not sorted for every request. */
   #evictLargest(): void {
     const limit = this.maxBufferedBytes;
+    const target = 0.9 * limit;
+    for (const connection of this.#connections.values()) connection.refund();
+    if (this.#bufferedBytes <= target) return;
     this.onLimit(
       `resp= disconnects clients because their buffers exceed the limit of ${limit} bytes`,
     );
@@ -148,7 +151,7 @@ export class RespServer implements ConnectionOwner {
       `ERR client buffers exceed the memory limit of the server (${limit} bytes), and this client uses a large share; its unanswered commands may have been executed`,
     );
     const bySize = [...this.#connections.values()].sort((a, b) => b.chargedBytes - a.chargedBytes);
-    for (const connection of bySize) if (this.#bufferedBytes > 0.9 * limit) connection.evict(error);
+    for (const connection of bySize) if (this.#bufferedBytes > target) connection.evict(error);
   }
 
   info(): InfoSections {
