@@ -26,6 +26,8 @@ test('warns, with advice, if the limit is too low for the clients', () => {
     /^WARNING - .* 1099 files open, .* about 999 clients and not for 1000; .*prlimit --nofile=/,
   );
   expect(lowLimitWarning(1000, 1100)).toBeUndefined();
+  expect(lowLimitWarning(1000, 1599, 500)).toContain('not for 1000 plus 500 silent connections');
+  expect(lowLimitWarning(1000, 1600, 500)).toBeUndefined();
   expect(lowLimitWarning(1000, 10)).toContain('about 0 clients');
   expect(raiseLimitAdvice('darwin')).toContain('ulimit -n');
 });

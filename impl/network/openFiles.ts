@@ -10,7 +10,7 @@
 import { execFileSync } from 'node:child_process';
 import { closeSync, existsSync, openSync, readFileSync } from 'node:fs';
 
-/** Descriptors for everything but clients: servers, handshakes, a trace, and Node itself. */
+/** Descriptors for everything but clients: servers, data, a trace, and Node itself. */
 const RESERVED_FILES = 100;
 
 const POLL_INTERVAL_MS = 2_000;
@@ -40,13 +40,18 @@ export function openFileLimit(path = '/proc/self/limits'): number | undefined {
 /** Only Linux exposes the limit in a file. Elsewhere, query a child shell, which inherits it. */
 const limitFromShell = (): string => execFileSync('sh', ['-c', 'ulimit -n'], { encoding: 'utf8' });
 
-/** A warning if the limit does not allow this number of clients. */
-export function lowLimitWarning(clients: number, limit = openFileLimit()): string | undefined {
-  if (limit === undefined || limit >= clients + RESERVED_FILES) return undefined;
+/** A warning if the limit does not allow this number of clients, and of `pending` connections that are no clients yet. */
+export function lowLimitWarning(
+  clients: number,
+  limit = openFileLimit(),
+  pending = 0,
+): string | undefined {
+  if (limit === undefined || limit >= clients + pending + RESERVED_FILES) return undefined;
   const capacity = Math.max(0, limit - RESERVED_FILES);
+  const others = capacity < clients ? '' : ` plus ${pending} silent connections`;
   return (
     `WARNING - This process may have ${limit} files open, which is enough for about ${capacity} clients `
-    + `and not for ${clients}; ${raiseLimitAdvice()}`
+    + `and not for ${clients}${others}; ${raiseLimitAdvice()}`
   );
 }
 

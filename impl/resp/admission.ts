@@ -9,7 +9,7 @@ import type { RespConnection } from './connection.ts';
 import { ErrorReply } from './replies.ts';
 
 /** Connections beyond the limit of clients: silent, in their handshake, or being rejected. */
-const SPARE_CONNECTIONS = 1000;
+export const SPARE_CONNECTIONS = 1000;
 
 /** After this time, a client with an incomplete first command gives way to a new one. */
 const FIRST_COMMAND_MS = 10_000;

@@ -7,9 +7,10 @@
 import { fingerprint } from '../identity/identity.ts';
 import { REQUESTS_VERSION } from '../network/hello.ts';
 import { limitWarner } from '../network/limitWarner.ts';
-import { lowLimitWarning } from '../network/openFiles.ts';
+import { lowLimitWarning, openFileLimit } from '../network/openFiles.ts';
 import { Transport } from '../network/transport.ts';
 import { DEFAULT_LIMITS } from '../network/transportLimits.ts';
+import { SPARE_CONNECTIONS } from '../resp/admission.ts';
 import type { RespServer } from '../resp/respServer.ts';
 import { currentClientLimit, finalClientLimit } from './clientLimit.ts';
 import { ServerMonitor } from './serverMonitor.ts';
@@ -84,8 +85,9 @@ export async function openPorts(settings: ServerSettings, wait: StartWait): Prom
     }
     await retryUntilAvailable(listen, wait);
     const allClients = clients + (resp === undefined ? 0 : maxclients);
-    const shortage = acceptClients ? lowLimitWarning(allClients) : undefined;
-    if (shortage !== undefined) log(shortage);
+    const pending = DEFAULT_LIMITS.openings + (resp === undefined ? 0 : SPARE_CONNECTIONS);
+    const shortage = acceptClients && lowLimitWarning(allClients, openFileLimit(), pending);
+    if (shortage) log(shortage);
     return { transport, monitor, redis, extension, close };
   } catch (error) {
     await close();
