@@ -13,6 +13,7 @@ test.for([
   ['nothing', 1_000, /Unreachable/],
   ['refuse', 10, /Unreachable/],
   ['abort', 10, /stopped/],
+  ['a+abort', 10, /stopped/],
   ['a abort', 20, /stopped/],
 ])(
   'with the events "%s", 10 ms apart, the wait ends after %d ms and leaves nothing behind',
@@ -35,9 +36,9 @@ test.for([
       .then((outcome) => [outcome, performance.now() - startedAt, vi.getTimerCount()]);
     for (const event of events.split(' ')) {
       await vi.advanceTimersByTimeAsync(10);
-      connected.add(event);
+      connected.add(event.split('+')[0]);
       if (event === 'lose') connected.clear();
-      if (event === 'abort') stop.abort('stopped');
+      if (event.endsWith('abort')) stop.abort('stopped');
       network.isRefused = event === 'refuse';
       first.notifyChange();
     }

@@ -42,3 +42,12 @@ test('a closed link does not connect', () => {
   link.close();
   expect([after(10), link.trouble]).toEqual(['close', 'the client is closed']);
 });
+
+test('the link passes on the backpressure of the inbox', () => {
+  const send = vi.fn(() => false).mockReturnValueOnce(true);
+  const link = new InProcessLink({ join: () => ({ send }) }, 'me', 0, systemTimers, {
+    connected() {},
+  });
+  vi.advanceTimersByTime(0);
+  expect([link.send(), link.send()]).toEqual([true, false]);
+});

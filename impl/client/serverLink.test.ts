@@ -78,6 +78,7 @@ test.for([
   [5_000, 1],
 ])('only a stable connection resets the back-off: %d ms', async ([ms, factor]) => {
   const { link, lines, open, after, expectAfter, fail } = fixture();
+  await after(1_000);
   fail();
   link.dial();
   const socket = open({ members: 'file' });

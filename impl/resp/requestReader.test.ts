@@ -63,6 +63,7 @@ describe('requests', () => {
     ['*-21\r\n', 'invalid multibulk length'],
     ['*1\r\n$1\r\na\rb', 'a string is longer than its declared length'],
     ['*1\r\n$1\r\nab\n', 'a string is longer than its declared length'],
+    ['*1.\r\n', 'invalid multibulk length'],
     ['*x\r\n', 'invalid multibulk length'],
     ['*\r\n', 'invalid multibulk length'],
     ['*99999999999999999999\r\n', 'invalid multibulk length (the limit is 20 words)'],

@@ -1,5 +1,6 @@
 import { afterEach, beforeEach, expect, test, vi } from 'vitest';
 import { memoryRedisPort } from '../../harness/testing/servers/memoryRedisPort.ts';
+import { FAILURES } from '../apps/storeMessages.ts';
 import { ClientClosedError } from '../client/errors.ts';
 import { errorFromException } from './keyspace.ts';
 import { respSettings } from './options.ts';
@@ -248,4 +249,35 @@ test('a paused connection that closes reads on, so that the client gets its last
   expect(client.isPaused()).toBe(true);
   await answer({ type: 'status', revision: 1 });
   expect([await client.send(), client.isPaused()]).toEqual(['+OK +OK', false]);
+});
+
+test.for([
+  [true, 'TTL a', 2],
+  [false, 'GET a', 2],
+  [false, 'TTL a', 1],
+])(
+  'if the upgrade is known (%s), a pipeline of %s has %d in flight',
+  async ([isReady, command, count]) => {
+    const execute = vi.fn();
+    const { dial } = await memoryRedisPort({
+      store: { isReady, ready() {} },
+      connect: () => ({ execute }),
+    });
+    await dial().send(repeat(2, command));
+    expect(execute).toHaveBeenCalledTimes(count);
+  },
+);
+
+test('an idle client that half-closes is disconnected', async () => {
+  const { client } = await serve();
+  client.push(null);
+  await client.send();
+  expect(client.destroyed).toBe(true);
+});
+
+test.for(Object.keys(FAILURES))('the failure %s of the store has a Redis error', async (type) => {
+  const { client, answer } = await serve();
+  await client.send('GET a');
+  await answer({ type });
+  expect(await client.send()).toMatch(/^-(ERR|OOM|NOPERM) \w/);
 });

@@ -3,6 +3,7 @@ import { LocalStore } from '../../harness/testing/servers/localStore.ts';
 import { memoryRedisPort, readTranscript } from '../../harness/testing/servers/memoryRedisPort.ts';
 import { LATEST_VERSION, MAX_TTL } from '../../spec/apps/storeMessages.ts';
 import { ENTRY_BYTES } from '../apps/entryMap.ts';
+import { WORD_COST } from './requestReader.ts';
 
 beforeEach(() => void vi.useFakeTimers());
 afterEach(() => void vi.useRealTimers());
@@ -34,7 +35,7 @@ test.for([
   ['SET ab xyz; MEMORY USAGE ab', `+OK :${5 + ENTRY_BYTES}`],
   ['MEMORY USAGE; MEMORY other a', /'USAGE'. Try USAGE.*'other'. Try USAGE/],
   ['SELECT 1; SET a; SET a 1 other; WATCH a; SELECT 0', /(only database 0.*){2}\+OK$/],
-  ['SELECT 1; MULTI; SET a 1; EXEC; SELECT 0; GET a', /only database 0.*\+OK \$-1$/],
+  ['DBSIZE; SELECT 1; MULTI; SET a 1; EXEC; SELECT 0; GET a', /only database 0.*\+OK \$-1$/],
   ['SELECT 1; WATCH a; SELECT 0; WATCH b; MULTI; EXEC', /EXECABORT/],
   ['MULTI; KEYS *; EXEC', /not allowed inside a transaction -EXECABORT/],
   ['SETEX a 1 v; SET a w KEEPTTL; PEXPIRE a 1 LT; PEXPIRE a 0 GT; PTTL a', '+OK +OK :1 :0 :1'],
@@ -84,6 +85,7 @@ test.for([
 test.for([
   ['SET a 1 KEEPTTL; GET a; MULTI; PING; EXEC', '+OK $1 1 +OK +QUEUED *1 +PONG', { version: 1 }],
   ['HELLO 3 AUTH default a AUTH default b', /^%7/, { password: 'b' }],
+  ['SELECT 1; WATCH a', /only database 0/, { version: 1 }],
   ['SETEX a 1 v; KEYS *', /upgrade or replace a server \*0$/, { version: 1 }],
   ['PING; HELLO; AUTH b; AUTH b a', /^(-NOAUTH[^+]*){2}(-WRONGPASS[^+]*){2}$/, { password: 'a' }],
   [
@@ -156,4 +158,29 @@ test('a user sees only its own keys and connections, and is disconnected once it
   store.manage({ type: 'removeUser', name: 'ann' });
   await root.send('SET a 2');
   expect([await ann.send(), ann.writableEnded]).toEqual(['', true]);
+});
+
+test('a subscriber keeps its last pattern, and executes nothing after QUIT', async () => {
+  const { client, dial } = await serve();
+  await client.send('PSUBSCRIBE a *set; PUNSUBSCRIBE a');
+  await dial().send('SET b 1');
+  expect(await client.send()).toContain('pmessage');
+  await client.send('QUIT');
+  expect(await client.send('PING')).toBe('');
+});
+
+test('a key at its deadline has no time left, but still an expiry time', async () => {
+  const { client, store } = await serve();
+  await client.send('PSETEX a 5 v');
+  store.advance(5);
+  expect(await client.send('PTTL a; PEXPIRETIME a; PEXPIRE a 0 GT; PEXPIRE a -1 LT')).toBe(
+    `:0 :${Date.now()} :0 :1`,
+  );
+});
+
+test('a channel is charged for both copies of its name', async () => {
+  const { client, server } = await serve();
+  const name = '__keyspace@0__:a';
+  await client.send(`SUBSCRIBE ${name}`);
+  expect(server.bufferedBytes).toBe(2 * (WORD_COST + name.length));
 });

@@ -121,3 +121,10 @@ test('only the connection that aborted a transaction stays unmerged, for 100 req
   }
   expect(counts).toEqual([1, 99, 1, 1]);
 });
+
+test('requests are merged again after a lost read has been retried', async () => {
+  const { rounds } = await run([[{ type: 'status' }, SET, SET]], {
+    failure: new FateUnknownError(),
+  });
+  expect(rounds).toBe('r r r r r s2');
+});

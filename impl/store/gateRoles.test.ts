@@ -1,5 +1,6 @@
 import { expect, test, vi } from 'vitest';
 import { testCredentials } from '../../harness/testing/servers/testKeys.ts';
+import { MAX_REQUEST_BYTES } from '../../spec/apps/application.ts';
 import { encodeManagement } from '../../spec/apps/storeMessages.ts';
 import { encodeRequest } from '../apps/storeMessages.ts';
 import { createProof } from '../identity/proof.ts';
@@ -88,4 +89,10 @@ test('a poll has the rights of its user, and only a write refreshes the time', a
   expect(beforeWrite).not.toHaveBeenCalled();
   gate.pass('client', [write], false);
   expect(beforeWrite).toHaveBeenCalledOnce();
+});
+
+test('a request that would exceed the size limit together with its user becomes invalid', async () => {
+  const { gate } = await connect('user');
+  const message = requestMessage(new Uint8Array(MAX_REQUEST_BYTES));
+  expect(gate.pass('client', [message], false).map(({ length }) => length)).toEqual([HEADER_BYTES]);
 });

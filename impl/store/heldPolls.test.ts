@@ -159,3 +159,26 @@ test('a held poll outlasts any number of other changes, which cost no flush', ()
   expect(flush).not.toHaveBeenCalled();
   expect(write(set('a'))).toBe('changed301');
 });
+
+test('waiters that poll at the same time get their own answers', () => {
+  const { store, watchers, write, after } = fixture();
+  write(set('k'));
+  for (const value of 'ab') {
+    const { ticket } = decodeReply(
+      store.handleRequest(encodeRequest({ type: 'enqueue', key: 'k', value, ttl: 9 })),
+    );
+    watchers.add(value, 0, encodeRequest({ type: 'turn', key: 'k', ticket }), undefined);
+  }
+  expect([write({ type: 'delete', key: 'k' }), after(POLL_MS)]).toEqual(['holder3', 'ticket']);
+});
+
+test('once all polls are answered, writes cost the watchers nothing', () => {
+  const { store, network, after } = fixture();
+  const currentStore = vi.fn(() => store);
+  const watchers = new Watchers(network, currentStore);
+  watchers.add('client', 0, encodeRequest(changes('')), undefined);
+  after(POLL_MS);
+  currentStore.mockClear();
+  watchers.check();
+  expect(currentStore).not.toHaveBeenCalled();
+});

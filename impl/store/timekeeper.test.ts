@@ -159,3 +159,8 @@ test.for([
   vi.advanceTimersByTime(1_999);
   expect([state.noOps, check.mock.calls.length]).toEqual([0, 1]);
 });
+
+test('a server without a store yet keeps no time', () => {
+  new Timekeeper({}, { store: () => undefined }, systemTimers).check();
+  expect(vi.getTimerCount()).toBe(0);
+});

@@ -140,6 +140,7 @@ test('without a key, a survey shows only the connections', async () => {
 test.for([
   ['only replicated services', { ...SERVICE, serviceType: 'IronSHT' }, {}],
   ['not one of the administrators', SERVICE, { key: SERVERS[0] }],
+  ['no such file', 'no such file', {}],
   ['aborted', SERVICE, { signal: AbortSignal.abort() }],
   ['accepts this client', SERVICE, {}],
 ])('connecting fails and leaves no timer: %s', async ([message, service, options]) => {

@@ -184,3 +184,19 @@ test('a get of the key-value service is a read, and a set rejects the reply to a
   await expect(store.set('k', 'v')).rejects.toThrow('answered with getUnfound');
   expect(submit.mock.calls.map(([, options]) => options?.reads)).toEqual([true, undefined]);
 });
+
+test('an aborted signal prevents dialling', async () => {
+  const [server] = memoryServers();
+  await expect(RslClient.connect(PLAIN, { signal: AbortSignal.abort() })).rejects.toThrow(
+    'aborted',
+  );
+  expect(server.socket).toBeUndefined();
+});
+
+test('closing with a request in flight leaves no timer', async () => {
+  const { client, submit, sent } = await connect();
+  submit();
+  client.close();
+  await sent();
+  expect(vi.getTimerCount()).toBe(0);
+});

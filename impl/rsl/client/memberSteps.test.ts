@@ -24,6 +24,7 @@ test.for([
   [{ leaving: 2 }, { reports: { 0: DOWN } }, 'wait majority 0,1'],
   [{ leaving: 2 }, { members: undefined }, 'wait majority 0,1,2,3,4'],
   [{ leaving: 2 }, { service: {} }, 'wait force 0,1'],
+  [{ joining: 1 }, { reports: { 0: DOWN } }, 'done'],
   [{ leaving: 4 }, {}, 'done'],
   [{ leaving: 4 }, { reports: { 0: DOWN } }, 'wait hand-over 0,1'],
   [{ leaving: 4 }, { reports: { 0: DOWN, 4: DOWN } }, 'done'],

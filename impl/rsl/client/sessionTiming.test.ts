@@ -168,3 +168,46 @@ test.for([
   submit({ reads: true });
   expect(after()).toBe(expected);
 });
+
+test('a broadcast that also went to a lost server starts no trial', () => {
+  const { listener, submit, reply, after } = fixture();
+  submit();
+  listener.disconnected(0);
+  reply(1, 1);
+  submit();
+  expect(after()).toBe('a1 b1 c1 b2 c2');
+});
+
+test('a server that reconnects during a search gets the open requests again', () => {
+  const { listener, submit, after } = fixture();
+  submit();
+  listener.disconnected(0);
+  listener.connected(0);
+  expect(after()).toBe('a1 b1 c1 a1');
+});
+
+test('even repeated replies show that the connections work', () => {
+  const { network, submit, reply, after } = fixture();
+  submit();
+  for (let count = 0; count < 5; count++) {
+    after(4_000);
+    reply(0);
+  }
+  expect(network.renew).not.toHaveBeenCalled();
+});
+
+test('a server that failed its trial gets another one after a connection breaks', () => {
+  const { listener, submit, reply, after } = fixture();
+  for (const [number, timeoutMs] of [
+    [1, 1_000],
+    [2, 600],
+  ]) {
+    submit();
+    after(timeoutMs);
+    if (number === 2) for (const event of ['disconnected', 'connected']) listener[event](0);
+    reply(number, 1);
+  }
+  after();
+  submit();
+  expect(after()).toBe('b3');
+});

@@ -73,3 +73,26 @@ test('a waiter passes its signal to its poll, and needs no read to learn of anot
   await vi.advanceTimersByTimeAsync(0);
   expect([sent.join(' '), poll.mock.lastCall[1]]).toEqual(['batch poll batch', signal]);
 });
+
+test('a lock stays lost if its renewal is confirmed too late, even if the holder did not look', async () => {
+  const { client, sent } = scriptedStore([HELD, 700, HELD]);
+  const lock = await new StoreClient(client).lock('k', { ttl: 1_000 });
+  await vi.advanceTimersByTimeAsync(950);
+  expect([lock.isHeld, sent]).toEqual([false, ['batch', 'batch@250']]);
+});
+
+test('a released lock is not renewed', async () => {
+  const { client, sent } = scriptedStore([HELD, committed(true)]);
+  await (await new StoreClient(client).lock('k')).release();
+  await vi.advanceTimersByTimeAsync(10_000);
+  expect(sent).toEqual(['batch', 'transaction']);
+});
+
+test('a waiter that drops out of the queue does not hold the lock', async () => {
+  const other = { type: 'holder', revision: 6, value: 'other' };
+  const { client } = scriptedStore([QUEUED, other, batched(committed(false), STATUS)]);
+  const acquired = vi.fn();
+  void new StoreClient(client).lock('k').then(acquired);
+  await vi.advanceTimersByTimeAsync(100);
+  expect(acquired).not.toHaveBeenCalled();
+});

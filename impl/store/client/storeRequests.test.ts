@@ -102,3 +102,9 @@ test('connecting needs a store, and one with users must answer', async () => {
     true,
   ]);
 });
+
+test('the requests of a client for a user have the rights of that user', async () => {
+  const { client, sent } = scriptedStore([STORED]);
+  await new StoreClient(client, 'ann').set('k', '');
+  expect(sent).toEqual(['as']);
+});

@@ -1,5 +1,6 @@
 import { afterEach, beforeEach, expect, test, vi } from 'vitest';
 import { scriptedStore } from '../../../harness/testing/servers/scriptedStore.ts';
+import { encodeReply } from '../../apps/storeMessages.ts';
 import { ReplyUnavailableError } from '../../client/errors.ts';
 import { StoreClient } from './storeClient.ts';
 import { StoreRequests } from './storeRequests.ts';
@@ -130,4 +131,22 @@ test.for([
   );
   await vi.advanceTimersByTimeAsync(1_000);
   expect(sent.join(' ')).toBe(`poll:5 ${expected}`);
+});
+
+test('a watch follows a stream without further requests', async () => {
+  const { client, sent } = scriptedStore([status(5), changed(6, 6)]);
+  const from = async (revision) => ({
+    message: encodeReply(changed(revision, revision)),
+    next: revision < 8 ? from(revision + 1) : undefined,
+  });
+  const changes = new StoreClient({ ...client, stream: () => from(7) }).watch();
+  for (const revision of [6, 7, 8]) expect((await changes.next()).value.revision).toBe(revision);
+  expect(sent).toEqual(['status', 'poll:5']);
+});
+
+test('a rollback before its first revision does not fail a watch', async () => {
+  const { client } = scriptedStore([status(5), changed(6, 6)]);
+  const changes = new StoreClient(client).watch();
+  client.rollbacks.count++;
+  expect((await changes.next()).value.revision).toBe(6);
 });
