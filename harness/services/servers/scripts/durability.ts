@@ -21,7 +21,7 @@ export async function checkDurable(
     const after = shell.read(machine, path);
     if (after && before?.equals(after)) return [];
     const loss = after
-      ? 'has lost its contents: it was not flushed'
+      ? 'has lost its contents: it was not flushed, or its folder was not after a rename'
       : 'is gone: its folder was not flushed';
     return `After \`ironfleet ${command}\` and a power cut of ${machine}, ${path} ${loss}.`;
   });
