@@ -79,6 +79,8 @@ interface Sender {
   inLine: boolean;
   /** Number of active holds. While positive, its frames do not count as waiting. */
   holds: number;
+  /** True while one of its messages is being sent ahead. */
+  isSharing: boolean;
 }
 
 export class Inboxes implements FlowControl {
@@ -246,11 +248,18 @@ export class Inboxes implements FlowControl {
     if (waitingBefore === 0 && this.#waiting > 0) this.onWaiting();
   }
 
+  /**
+   * Shares one message of a sender at a time. A second one would wait for the host to use the first, while holding that
+   * back. A client's retries could then hold it forever.
+   */
   #shareLong(sender: Sender, frames: readonly Uint8Array[]): void {
     for (const bytes of frames) {
-      if (!isLong(bytes)) continue;
-      const isShared = this.share({ src: sender.src, bytes }, () => this.#release(sender));
-      if (isShared) this.#hold(sender);
+      if (!isLong(bytes) || sender.isSharing) continue;
+      sender.isSharing = this.share({ src: sender.src, bytes }, () => {
+        sender.isSharing = false;
+        this.#release(sender);
+      });
+      if (sender.isSharing) this.#hold(sender);
     }
   }
 
@@ -331,4 +340,5 @@ const newSender = (src: EndPoint, standing: PeerRole, holds: number): Sender => 
   held: 0,
   inLine: false,
   holds,
+  isSharing: false,
 });

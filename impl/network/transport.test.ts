@@ -1,5 +1,6 @@
 import { expect, test, vi } from 'vitest';
 import { MAX_REQUEST_BYTES } from '../../spec/apps/application.ts';
+import { LONG_BYTES } from '../framework/allocate.ts';
 import { MAX_LOG_BYTES } from '../rsl/proposer.ts';
 import { Inboxes } from './inboxes.ts';
 import { Loopback, shareAhead } from './transport.ts';
@@ -31,6 +32,20 @@ test("a leader's vote is not dropped behind its proposal of the longest request"
   );
   for (const length of [MAX_LOG_BYTES, MAX_REQUEST_BYTES, 100]) loopback.send({ length });
   expect(counters.droppedQueueFull).toBe(0);
+});
+
+test('copies of a long request do not hold back the one that was sent ahead', () => {
+  const [inboxes, callbacks] = [new Inboxes(DEFAULT_LIMITS, newCounters()), []];
+  inboxes.share = (_, onShared) => callbacks.push(onShared) > 0;
+  const putCopy = () =>
+    inboxes.put(inboxes.open('client', 'client', {}), [new Uint8Array(LONG_BYTES)], 0);
+  putCopy();
+  putCopy();
+  expect(inboxes.waiting).toBe(0);
+  callbacks[0]();
+  expect(inboxes.waiting).toBe(2);
+  putCopy();
+  expect(callbacks).toHaveLength(2);
 });
 
 test('a flood from clients drops no loopback messages', () => {
