@@ -248,7 +248,7 @@ export const RESILIENCE: Properties = {
   },
   *'requests and watches go on while one server is cut off'(timeline) {
     const { faults, now } = timeline;
-    if (!faults.every((fault) => fault.for === OUTAGE_MS)) return;
+    if (!faults.every((fault) => fault.for === OUTAGE_MS && !timeline.isSlowed)) return;
     for (const call of timeline.callsOf(...WRITES, ...READS, 'release'))
       if (Math.min(call.end, now) > call.start + FAILOVER_MS) yield [call];
     for (const [watch, write] of unseenWrites(timeline, () => FAILOVER_MS))

@@ -9,7 +9,7 @@ import { z } from 'zod';
 import { ANY_SCENARIO, FAULTS, type Fault, type FaultKind } from '../../programs/scenario.ts';
 import type { Random } from '../../simulation/random.ts';
 import { DEPLOYMENTS } from '../servers/deployments.ts';
-import { limitsOf, randomLimits, type SmallLimits } from '../servers/limits.ts';
+import { type LIMITS, limitsOf, randomLimits, type SmallLimits } from '../servers/limits.ts';
 import {
   ADMIN,
   AREAS,
@@ -68,15 +68,17 @@ export const START_MS = 300;
 /** This budget for changes has room for the keys of all changes in flight. */
 export const SMALL_CHANGES_BYTES = 4_000;
 
+const without = (limits: typeof LIMITS, names: readonly string[]): typeof LIMITS =>
+  Object.fromEntries(Object.entries(limits).filter(([name]) => !names.includes(name)));
+
 /** No checker here allows for a full store. The others are read when modules are loaded, which happens only once. */
 const FIXED_LIMITS = ['storeBytes', 'slabBytes', 'entryChunkBytes'];
 
 /** The limits that all scenarios may lower. */
-export const COMMON_LIMITS = Object.fromEntries(
-  Object.entries(limitsOf(DEPLOYMENTS.store, undefined)).filter(
-    ([name]) => !FIXED_LIMITS.includes(name),
-  ),
-);
+export const COMMON_LIMITS = without(limitsOf(DEPLOYMENTS.store, undefined), FIXED_LIMITS);
+
+/** The history of a store has the pages of a listing, and its model knows only their default size. */
+const LOCK_LIMITS = without(COMMON_LIMITS, ['rangeEntries', 'rangeBytes']);
 
 /** A holder tolerates 10 % between its clock and the leader's. */
 export const DRIFT_PERCENT = 4;
@@ -106,7 +108,7 @@ export function randomScenario(random: Random, kinds = USED_FAULTS): Coordinatio
     relayed: clients.filter(() => random.happens(0.4)),
     // Deadlines are checked only if no limit slows the servers.
     limits: random.happens(0.25)
-      ? randomLimits(random, COMMON_LIMITS)
+      ? randomLimits(random, LOCK_LIMITS)
       : random.pick<SmallLimits>([
           {},
           { changesBytes: 400 },

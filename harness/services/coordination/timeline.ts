@@ -36,6 +36,11 @@ export class Timeline {
     this.promptMs = promptMs(scenario);
   }
 
+  /** True if a small limit may delay requests. */
+  get isSlowed(): boolean {
+    return Object.keys(this.scenario.coordination.limits).some((name) => name !== 'changesBytes');
+  }
+
   callsOf(...ops: readonly LibraryCall['op'][]): readonly ObservedCall[] {
     return this.calls.filter(({ op }) => ops.includes(op));
   }
@@ -56,9 +61,6 @@ export class Timeline {
         || this.elections.some((each) => at < each && each < time + this.promptMs)
       );
     };
-    const isSlowed = Object.keys(this.scenario.coordination.limits).some(
-      (name) => name !== 'changesBytes',
-    );
-    return !isSlowed && time <= this.now && !this.faults.some(disturbs);
+    return !this.isSlowed && time <= this.now && !this.faults.some(disturbs);
   }
 }

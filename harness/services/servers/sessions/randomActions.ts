@@ -65,12 +65,12 @@ const GRAMMAR: Readonly<Record<string, string>> = {
   guard:
     'WATCH $key|WATCH $keys|WATCH $keys|$write|$write|$timer|$read|UNWATCH|$odd|MULTI;$end|MULTI;$odd;$end|SELECT 1;WATCH $key;SELECT 0',
   guarded:
-    'WATCH $keys;$guard;$guard;MULTI;$body;$end|$guard;$guard;$guard;$guard;MULTI;$command;EXEC',
+    'WATCH $keys;$guard;$guard;MULTI;$body;$end|WATCH $keys;SET $key $value;$guard;MULTI;$command;EXEC|$guard;$guard;$guard;$guard;MULTI;$command;EXEC',
   session:
     '$commands;$login;$commands|WATCH $key;$login;MULTI;$command;EXEC|HELLO 2|HELLO 3'
     + '|RESET;$command|$watch;MULTI;$write;RESET;$login;EXEC|SELECT 1;DEL $key;MULTI;$write;EXEC;SELECT 0|$write;QUIT'
     + '|CLIENT GETNAME;CLIENT SETNAME $value;CLIENT GETNAME|CLIENT LIST|CLIENT INFO|INFO server|$odd',
-  work: '$transaction|$transaction|$transaction|$transaction|$commands|$commands|$write|$read|$list|$list|$session|$switch|$guarded',
+  work: '$transaction|$transaction|$transaction|$transaction|$commands|$commands|$write|$read|$list|$list|$session|$switch|$guarded|$guarded',
   channel: '__keyspace@0__:$key|__keyspace@0__:$key|__keyevent@0__:$event',
   event: 'set|set|del|expired',
   pattern: '__keyspace@0__:*|__keyspace@0__:a*|__keyevent@0__:*|__key*',
