@@ -37,7 +37,7 @@ async function connect({ followsMembers = true, service = SERVICE, hello } = {})
 test('a signed service file adds servers, and ends the redialling of removed ones', async () => {
   const { servers, links, log, membersChanged } = await connect();
   const members = fileWithMembers(1, 2, 3);
-  for (const file of ['unsigned', members, members]) servers[1].greet({ members: file });
+  for (const file of ['unsigned', members, members]) servers[1].sendHello({ members: file });
   await vi.advanceTimersByTimeAsync(0);
   expect([links.file, membersChanged.mock.calls.length]).toEqual([members, 1]);
   expect(log.mock.calls).toEqual([[expect.stringContaining('Ignored a service file')]]);
@@ -57,7 +57,7 @@ test.for([
   [{ service: { ...SERVICE, administrators: undefined } }, false],
 ])('following the members needs a listener and administrators: %#', async ([options, follows]) => {
   const { servers, links, link } = await connect(options);
-  servers[0].greet({ members: fileWithMembers(3) });
+  servers[0].sendHello({ members: fileWithMembers(3) });
   await vi.advanceTimersByTimeAsync(0);
   expect([links.isMember(3), link.hearsStrangers]).toEqual([follows, follows]);
 });
@@ -68,9 +68,9 @@ test.for([
   [['down', 'down'], false],
 ])('members that are %j leave a client rejected: %s', async ([states, isRefused]) => {
   const { servers, links, refused } = await connect();
-  servers[2].greet({ members: fileWithMembers(0, 1) });
+  servers[2].sendHello({ members: fileWithMembers(0, 1) });
   for (const [index, state] of states.entries()) {
-    if (state === 'rejects') servers[index].greet({ refusal: 'full' });
+    if (state === 'rejects') servers[index].sendHello({ refusal: 'full' });
     if (state === 'down') servers[index].stop();
   }
   await vi.advanceTimersByTimeAsync(0);
@@ -85,7 +85,7 @@ test.for([
   [{}, true],
 ])('the parameters %j rule out servers of the original: %s', async ([parameters, expected]) => {
   const { servers, link } = await connect();
-  servers[1].greet({ parameters });
+  servers[1].sendHello({ parameters });
   await vi.advanceTimersByTimeAsync(0);
   expect(link.survivesBrokenHandshakes).toBe(expected);
 });

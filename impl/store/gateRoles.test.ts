@@ -40,7 +40,7 @@ async function connect(name, { hasUsers = true, provedFor = 'client' } = {}) {
     beforeWrite,
     users,
     proof,
-    objection: gate.objectionTo('client', { proof }),
+    rejection: gate.objectionTo('client', { proof }),
   };
 }
 
@@ -55,23 +55,23 @@ test.for([
   ['administrator', {}, 'get - users -'],
   ['user', {}, 'as - - -'],
   ['stranger', { hasUsers: false }, 'get - - -'],
-  ['nobody', { isInProcess: true }, 'get as users tick'],
-  ['nobody', { client: keys.administrator.endPoint }, 'get - users -'],
-  ['nobody', {}, ''],
+  ['no user', { isInProcess: true }, 'get as users tick'],
+  ['no user', { client: keys.administrator.endPoint }, 'get - users -'],
+  ['no user', {}, ''],
 ])('the key of %s with %j submits: %s', async ([name, options, expected]) => {
-  const { gate, objection, refuse } = await connect(name, options);
+  const { gate, rejection, refuse } = await connect(name, options);
   const passed = gate.pass(
     options.client ?? 'client',
     Object.values(REQUESTS).map(requestMessage),
     options.isInProcess,
   );
-  expect([objection, passed.map(nameOf).join(' ')]).toEqual([undefined, expected]);
+  expect([rejection, passed.map(nameOf).join(' ')]).toEqual([undefined, expected]);
   expect(refuse).toHaveBeenCalledTimes(expected === '' ? 1 : 0);
 });
 
 test('a new connection needs its own proof of a current key', async () => {
-  expect((await connect('stranger')).objection).toContain('no user');
-  expect((await connect('user', { provedFor: 'another' })).objection).toContain('no user');
+  expect((await connect('stranger')).rejection).toContain('no user');
+  expect((await connect('user', { provedFor: 'another' })).rejection).toContain('no user');
   const { gate, users, proof } = await connect('user');
   users.byKey.clear();
   expect(gate.objectionTo('client', { proof })).toBeUndefined();

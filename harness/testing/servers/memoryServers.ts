@@ -48,7 +48,7 @@ class MemoryServer {
     for (const frame of frames) this.socket?.push(encodeFrame(frame));
   }
 
-  greet(hello: Hello | undefined): void {
+  sendHello(hello: Hello | undefined): void {
     this.hello = hello;
     if (hello !== undefined) this.send(...encodeHello(hello));
   }
@@ -69,7 +69,7 @@ class MemoryServer {
       for (let frame = reader.next(); frame !== undefined; frame = reader.next()) {
         if (isHello(frame)) {
           this.clientHello = hellos.read(frame);
-          if (this.clientHello) queueMicrotask(() => this.greet(this.hello));
+          if (this.clientHello) queueMicrotask(() => this.sendHello(this.hello));
         } else this.received.push(frame);
       }
       done();

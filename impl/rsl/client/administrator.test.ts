@@ -37,7 +37,7 @@ async function requestsTo(server, ms = 0) {
   return server.received.splice(0).map((message) => parse(message, false));
 }
 
-test('a survey has the newest configuration, and the lag of each server', async () => {
+test('a status poll has the newest configuration, and the lag of each server', async () => {
   const { servers, admin } = await connect();
   await admin.survey();
   await vi.advanceTimersByTimeAsync(300);
@@ -45,9 +45,9 @@ test('a survey has the newest configuration, and the lag of each server', async 
   await vi.advanceTimersByTimeAsync(700);
   servers[1].hello = { ...helloAt(9, 2), parameters: { a: 1 } };
   servers[2].hello = helloAt(4);
-  const survey = await admin.survey();
-  expect(survey).toMatchObject({ operation: 9, members: { number: 2 }, parameters: { a: 1 } });
-  expect([...survey.servers]).toMatchObject(
+  const cluster = await admin.survey();
+  expect(cluster).toMatchObject({ operation: 9, members: { number: 2 }, parameters: { a: 1 } });
+  expect([...cluster.servers]).toMatchObject(
     [700, 0, Infinity].map((lagMs, index) => [index, { lagMs, serves: true, trouble: undefined }]),
   );
   expect(vi.getTimerCount()).toBe(0);
@@ -60,12 +60,12 @@ test.for([
   ['does not report its status', {}, true, 0],
   ['did not answer within 1000 ms', undefined, false, 1_000],
   ['is not connected: full', { refusal: 'full' }, false, 0],
-])('a survey reports a server that %s', async ([trouble, hello, serves, ms]) => {
+])('a status poll reports a server that %s', async ([trouble, hello, serves, ms]) => {
   const { servers, admin } = await connect();
   servers[0].hello = hello;
-  const survey = admin.survey();
+  const cluster = admin.survey();
   await vi.advanceTimersByTimeAsync(ms);
-  expect((await survey).servers.get(0)).toMatchObject({
+  expect((await cluster).servers.get(0)).toMatchObject({
     trouble,
     serves,
     status: undefined,
@@ -106,7 +106,7 @@ test.for(['accepted', 'outdated', 'impossible'])(
 
 test('a probe is an outdated command, which members get until the timeout', async () => {
   const { servers, admin } = await connect();
-  servers[1].greet({ members: fileWithMembers(1, 2) });
+  servers[1].sendHello({ members: fileWithMembers(1, 2) });
   for (const members of [undefined, { number: 0 }]) await admin.probe({ members });
   void admin.probe(await admin.survey());
   const commands = (await requestsTo(servers[1], 5_000)).map(({ request }) =>
@@ -118,14 +118,14 @@ test('a probe is an outdated command, which members get until the timeout', asyn
 
 test('a change connects to the joining server, and gives up if no command is answered', async () => {
   const { servers, admin } = await connect();
-  servers[0].greet({ ...helloAt(5), members: fileWithMembers(0, 1, 2) });
+  servers[0].sendHello({ ...helloAt(5), members: fileWithMembers(0, 1, 2) });
   const outcome = admin.change({ joining: JOINING }, { patience: 2_000 }).catch(String);
   const [{ request }] = await requestsTo(servers[0], 10_000);
   expect(decodeCommand(request).learners).toEqual([3]);
   expect(await outcome).toContain('No progress for 2 s');
 });
 
-test('without a key, a survey shows only the connections', async () => {
+test('without a key, a status poll shows only the connections', async () => {
   memoryServers()[0].hello = helloAt(5);
   const admin = await RslAdministrator.connect({ ...SERVICE, useSsl: false });
   expect((await admin.survey()).servers.get(0)).toMatchObject({
@@ -151,21 +151,21 @@ test.for([
   expect(vi.getTimerCount()).toBe(0);
 });
 
-test('a survey identifies servers by their numbers, and ends when a silent one disconnects', async () => {
+test('a status poll identifies servers by their numbers, and ends when a silent one disconnects', async () => {
   const servers = memoryServers();
   const admin = await RslAdministrator.connect(readSigned(fileWithMembers(1, 3), SERVICE).service, {
     key: ADMINISTRATOR,
   });
   servers[3].hello = undefined;
-  const survey = admin.survey();
+  const cluster = admin.survey();
   await vi.advanceTimersByTimeAsync(0);
   for (const server of servers) server.stop();
-  expect([...(await survey).servers]).toMatchObject(
+  expect([...(await cluster).servers]).toMatchObject(
     [1, 3].map((index) => [index, { serves: false }]),
   );
 });
 
-test('lag is known for the last 100 surveys', async () => {
+test('lag is known for the last 100 status polls', async () => {
   const { servers, admin } = await connect();
   await admin.survey();
   servers[1].hello = helloAt(6);

@@ -52,11 +52,11 @@ test.for([
   'a read bypasses the log once, at a confirmed leader, if all servers allow it: %#',
   async ([hellos, reads, expected]) => {
     const { servers, sent, submit } = await connect(hellos);
-    submit({ reads });
+    void submit({ reads });
     expect(await sent()).toBe('request0');
     servers[0].send(replyMessage(0, ''));
     await sent();
-    submit({ reads });
+    void submit({ reads });
     expect([await sent(999), await sent(1)]).toEqual([expected, 'request0 request1 request2']);
   },
 );
@@ -69,8 +69,8 @@ test.for([
   'a client uses a relay if it wants one and all servers allow it: %#',
   async ([hellos, relay, expected]) => {
     const { client, sent, submit } = await connect(hellos, { relay });
-    submit();
-    client.poll(BYTES);
+    void submit();
+    void client.poll(BYTES);
     expect(await sent()).toBe(expected);
   },
 );
@@ -78,13 +78,13 @@ test.for([
 test('the lowest limit of any server bounds a request', async () => {
   const { client, sent, submit } = await connect([{}, { longestRequest: HEADER_BYTES + 1 }]);
   await expect(client.submit(Buffer.alloc(2))).rejects.toThrow('than the 1 allowed');
-  submit();
+  void submit();
   expect(await sent()).toBe('request0');
 });
 
 test('hellos reveal outdated servers and rollbacks', async () => {
   const { servers, client, sent } = await connect([{ starts: ['a'] }, { knowsRequests: 2 }]);
-  servers[0].greet({ starts: ['b'] });
+  servers[0].sendHello({ starts: ['b'] });
   servers[2].stop();
   await sent();
   expect(
@@ -102,7 +102,7 @@ test('connecting does not wait for removed servers', async () => {
     {},
     SERVICE,
   );
-  submit();
+  void submit();
   expect(await sent()).toBe('request1');
 });
 
@@ -165,7 +165,7 @@ test.for([
     other.socket.destroy();
     await vi.advanceTimersByTimeAsync(POLL_MS);
     const { id } = readPoll(server.received[0]);
-    client.poll(BYTES, stop.signal);
+    void client.poll(BYTES, stop.signal);
     stop.abort();
     expect(await sent()).toBe('stream0');
     for (let index = 0; index <= STREAM_LENGTH; index++)
@@ -195,7 +195,7 @@ test('an aborted signal prevents dialling', async () => {
 
 test('closing with a request in flight leaves no timer', async () => {
   const { client, submit, sent } = await connect();
-  submit();
+  void submit();
   client.close();
   await sent();
   expect(vi.getTimerCount()).toBe(0);

@@ -4,7 +4,7 @@ import { prepareJoiningServer, requireMembers } from './joiningServer.ts';
 const servers = [0, 1, 2, 3].map((port) => ({ friendlyName: `s${port}`, host: 'a', port }));
 const service = { friendlyName: 'My', serviceType: 'IronRSLKV', servers };
 /** Server 0 has been removed. */
-const survey = { service, servers: new Map(), members: { voters: [1, 2], learners: [3] } };
+const cluster = { service, servers: new Map(), members: { voters: [1, 2], learners: [3] } };
 /** Only a new server needs a key, for its files. */
 const NEW = 'give a key';
 
@@ -18,7 +18,7 @@ test.for([
   ['a', 0, 1, NEW],
   ['b', 2, undefined, NEW],
 ])('a server at %s:%d that replaces %s: %s', async ([host, port, leaving, expected]) => {
-  const joining = prepareJoiningServer({ service }, survey, { address: { host, port }, leaving });
+  const joining = prepareJoiningServer({ service }, cluster, { address: { host, port }, leaving });
   expect(await joining.then(({ number }) => `resumes ${number}`, String)).toContain(expected);
 });
 

@@ -4,7 +4,7 @@ import { maySwitchOff } from './memberStatus.ts';
 import { describeLag, nextStep } from './memberSteps.ts';
 
 /** Servers 0 and 1 vote, 2 and 3 learn, and 4 has been removed. `reports` overrides those of single servers. */
-function survey({ reports = {}, from = 5, ...rest } = {}) {
+function cluster({ reports = {}, from = 5, ...rest } = {}) {
   const members = { number: 1, from, voters: [0, 1], learners: [2, 3], next: 5 };
   const report = { server: {}, status: { members, operation: 5, checkpoint: 5 }, lagMs: 1_000 };
   const servers = new Map(
@@ -29,11 +29,11 @@ test.for([
   [{ leaving: 4 }, { reports: { 0: DOWN } }, 'wait hand-over 0,1'],
   [{ leaving: 4 }, { reports: { 0: DOWN, 4: DOWN } }, 'done'],
 ])('the step towards %j with %j is %s', ([goal, state, expected]) => {
-  expect(Object.values(nextStep(survey(state), goal)).join(' ')).toBe(expected);
+  expect(Object.values(nextStep(cluster(state), goal)).join(' ')).toBe(expected);
 });
 
 test('missing reports allow no conclusions', () => {
-  expect([maySwitchOff({}), describeLag(survey(), 9)]).toEqual([false, 'is not known']);
+  expect([maySwitchOff({}), describeLag(cluster(), 9)]).toEqual([false, 'is not known']);
 });
 
 const catchingUp = (now) => ({ reports: { 2: { status: { operation: Math.min(now, 3_000) } } } });
@@ -45,7 +45,7 @@ test.for([
 ])('the timeout counts from the last progress when %s', async ([, stateAt, ms, probes]) => {
   let now = 0;
   const admin = {
-    ...{ order() {}, probe: vi.fn(), now: () => now, survey: () => survey(stateAt(now)) },
+    ...{ order() {}, probe: vi.fn(), now: () => now, survey: () => cluster(stateAt(now)) },
     pause(ms) {
       now += ms;
     },
