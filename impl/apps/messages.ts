@@ -6,8 +6,14 @@
  * Lengths and counts in the input are not trusted: they are checked against the available bytes.
  */
 import { requireBytes } from '../client/caller.ts';
-import { allocatePadded } from '../framework/allocate.ts';
-import { type ByteString, bufferOf, writeField } from './fields.ts';
+import { allocatePadded, LONG_BYTES } from '../framework/allocate.ts';
+import {
+  type ByteString,
+  bufferOf,
+  type StoredValue,
+  toStoredValue,
+  writeField,
+} from './fields.ts';
 
 /** Encodes a value of type `Written` and decodes it as type `Read`. */
 export interface FieldCodec<Written, Read> {
@@ -246,6 +252,11 @@ export class MessageReader {
   string(): ByteString {
     const start = this.#advance(this.i32());
     return start === undefined ? '' : this.#bytes.toString('latin1', start, this.#offset);
+  }
+
+  /** Reads a field as a stored value. A short one needs no view. */
+  storedValue(): StoredValue {
+    return this.#bytes.length < LONG_BYTES ? this.string() : toStoredValue(this.field());
   }
 
   /** Consumes `length` bytes and returns their start offset, or fails if too few remain. */

@@ -31,10 +31,10 @@ export class SnapshotMap<K, V extends {}> {
   #size = 0;
 
   get size(): number {
-    return this.#layers.length === 1 ? this.#base.size : this.#size;
+    return this.#layers.length === 1 ? this.#base().size : this.#size;
   }
 
-  get #base(): Layer<K, V>['entries'] {
+  #base(): Layer<K, V>['entries'] {
     return (this.#layers[0] as Layer<K, V>).entries;
   }
 
@@ -53,7 +53,7 @@ export class SnapshotMap<K, V extends {}> {
 
   set(key: K, value: V): void {
     if (this.#layers.length === 1) {
-      this.#base.set(key, value);
+      this.#base().set(key, value);
       return;
     }
     if (!this.has(key)) this.#size++;
@@ -65,12 +65,12 @@ export class SnapshotMap<K, V extends {}> {
    * value may have been replaced.
    */
   add(key: K, value: V): boolean {
-    return this.#base.add(key, value);
+    return this.#base().add(key, value);
   }
 
   /** Returns true if the key existed. */
   delete(key: K): boolean {
-    if (this.#layers.length === 1) return this.#base.delete(key);
+    if (this.#layers.length === 1) return this.#base().delete(key);
     if (!this.has(key)) return false;
     this.#size--;
     this.#change(key, DELETED);
@@ -78,7 +78,7 @@ export class SnapshotMap<K, V extends {}> {
   }
 
   *keys(): Generator<K> {
-    if (this.#layers.length === 1) yield* this.#base.keys();
+    if (this.#layers.length === 1) yield* this.#base().keys();
     else for (const [key] of this.#entriesFrom(this.#layers.length - 1)) yield key;
   }
 

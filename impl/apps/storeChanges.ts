@@ -42,11 +42,11 @@ export class StoreChanges {
 
   /** The revision of the latest change that is no longer kept. */
   get forgotten(): number {
-    return this.revision - (this.#end - this.#first);
+    return this.revision - (this.#end() - this.#first);
   }
 
-  /** The index of the next change. */
-  get #end(): number {
+  /** The index of the next change. Not a getter, because V8 does not inline private ones. */
+  #end(): number {
     return this.#starts.length - 1;
   }
 
@@ -62,7 +62,7 @@ export class StoreChanges {
   /** Continues at a higher revision, and forgets all changes. */
   skipTo(revision: number): void {
     this.revision = revision;
-    this.#first = this.#end;
+    this.#first = this.#end();
     this.#bytes = 0;
   }
 
@@ -79,8 +79,8 @@ export class StoreChanges {
   /** Allocates the next change and writes its header. Returns the offset of its key. */
   #beginChange(type: ChangeMessage['type'], keyLength: number, valueLength: number): number {
     const length = HEADER_BYTES + keyLength + valueLength;
-    if (this.#start(this.#end) + length > this.#buffer.length) this.#ensureCapacity(length);
-    const start = this.#start(this.#end);
+    if (this.#start(this.#end()) + length > this.#buffer.length) this.#ensureCapacity(length);
+    const start = this.#start(this.#end());
     this.#buffer[start] = TYPES.indexOf(type);
     this.#buffer.writeUInt32BE(keyLength, start + 1);
     this.#starts.push(start + length);
@@ -89,7 +89,7 @@ export class StoreChanges {
 
   #endChange(revision: number): void {
     this.revision = revision;
-    this.#bytes += this.#bytesOf(this.#end - 1);
+    this.#bytes += this.#bytesOf(this.#end() - 1);
     while (this.#bytes > this.#limits.changesBytes) this.#forgetOldest();
   }
 
@@ -123,7 +123,7 @@ export class StoreChanges {
     const keys = since < this.forgotten ? this.#forgottenKeysAfter(since) : undefined;
     if (keys === undefined) return since;
     const truncated = prefix.slice(0, MAX_FORGOTTEN_KEY_BYTES);
-    for (let index = keys.#indexAfter(since); index < keys.#end; index++)
+    for (let index = keys.#indexAfter(since); index < keys.#end(); index++)
       if (hasPrefix(keys.#buffer, keys.#start(index), truncated)) return since;
     return this.forgotten;
   }
@@ -143,7 +143,7 @@ export class StoreChanges {
   /** Moves the kept changes to the front of the buffer, or of a larger one if little would be free. */
   #ensureCapacity(length: number): void {
     const from = this.#start(this.#first);
-    const retained = this.#buffer.subarray(from, this.#start(this.#end));
+    const retained = this.#buffer.subarray(from, this.#start(this.#end()));
     const needed = retained.length + length;
     if (1.5 * needed > this.#buffer.length) this.#buffer = Buffer.alloc(2 * needed);
     retained.copy(this.#buffer);
@@ -155,7 +155,7 @@ export class StoreChanges {
   snapshot(): Iterable<ChangeMessage> {
     const [starts, { forgotten }] = [this.#starts.slice(this.#first), this];
     const from = this.#start(this.#first);
-    const copy = Buffer.from(this.#buffer.subarray(from, this.#start(this.#end)));
+    const copy = Buffer.from(this.#buffer.subarray(from, this.#start(this.#end())));
     return (function* () {
       for (let index = 1; index < starts.length; index++) {
         const [start, end] = [starts[index - 1] as number, starts[index] as number];
@@ -175,9 +175,9 @@ export class StoreChanges {
     const { rangeEntries, rangeBytes } = this.#limits;
     const changes: ChangeMessage[] = [];
     let bytes = 0;
-    for (let index = this.#indexAfter(since); index < this.#end; index++) {
+    for (let index = this.#indexAfter(since); index < this.#end(); index++) {
       if (!hasPrefix(this.#buffer, this.#start(index), prefix)) continue;
-      const revision = this.revision - (this.#end - 1 - index);
+      const revision = this.revision - (this.#end() - 1 - index);
       bytes += this.#bytesOf(index);
       if (changes.length >= rangeEntries || (changes.length > 0 && bytes > rangeBytes)) {
         return { type: 'changed', revision: revision - 1, changes };
@@ -201,7 +201,7 @@ export class StoreChanges {
   }
 
   #indexAfter(since: number): number {
-    return this.#end - (this.revision - since);
+    return this.#end() - (this.revision - since);
   }
 
   #start(index: number): number {

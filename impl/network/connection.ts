@@ -52,8 +52,6 @@ export class PeerConnection implements InboxOwner {
   readonly #inbox: Inbox;
   readonly #counters: TransportCounters;
   readonly #listener: ConnectionListener;
-  /** The frames from one socket read. Reused, because a read typically contains only one. */
-  readonly #frames: Uint8Array[] = [];
   readonly #helloReader: HelloReader;
   #helloCount = 0;
   #hellosInWindow = 0;
@@ -215,7 +213,7 @@ export class PeerConnection implements InboxOwner {
 
   /** Dispatches the complete frames, and queues the messages in the inbox. */
   #deliver(): void {
-    const frames = this.#frames;
+    const frames: Uint8Array[] = [];
     for (let frame = this.#reader.next(); frame; frame = this.#reader.next()) {
       if (isChunkFrame(frame) && this.hasReceivedHello) this.#handleChunk(frame);
       else if (isRelayFrame(frame) && this.#listener.standing === 'server') {
@@ -229,7 +227,6 @@ export class PeerConnection implements InboxOwner {
     }
     const received = frames.length > 0 ? this.#listener.hearMessages(this, frames) : frames;
     this.#inboxes.put(this.#inbox, received, this.#reader.incomplete);
-    frames.length = 0;
     if (this.#isRejected) return;
     if (this.#reader.failure !== undefined) {
       this.#counters.droppedOversized++;

@@ -86,7 +86,7 @@ export class SocketWriter {
 
   /** Writes each message as one frame. */
   write(payloads: readonly Uint8Array[]): void {
-    const frames = this.#expectsSyncWrite ? joinFramesIn(sharedBuffer, payloads) : undefined;
+    const frames = this.#expectsSyncWrite() ? joinFramesIn(sharedBuffer, payloads) : undefined;
     if (frames === undefined) {
       this.#writeBuffers(joinFrames(payloads));
       return;
@@ -96,7 +96,7 @@ export class SocketWriter {
   }
 
   /** True if a write is likely to complete synchronously, which never happens over TLS. */
-  get #expectsSyncWrite(): boolean {
+  #expectsSyncWrite(): boolean {
     return !(this.#isBusy || this.#isTls) && this.#socket.writableLength === 0;
   }
 

@@ -82,6 +82,8 @@ export class ReplyCache extends Map<EndPoint, EncodedReply> {
 
   /** Drops the bodies of the oldest replies until the rest fit in `maxBytes`. */
   trimTo(maxBytes: number): void {
+    // Finding the first element of a Set skips all deleted ones, which may be one for each client.
+    if (this.#bytes <= maxBytes) return;
     for (const client of this.#withBody) {
       if (this.#bytes <= maxBytes) return;
       this.dropBody(client);

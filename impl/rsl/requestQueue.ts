@@ -64,7 +64,8 @@ export class RequestQueue implements RequestList {
   takeBatch(): readonly Request[] {
     const end = this.#head + this.#batchSize;
     const batch = this.#items.slice(this.#head, end) as Request[];
-    this.#items.fill(undefined, this.#head, end); // Allow garbage collection.
+    // Allows garbage collection. `fill` is slow here.
+    for (let index = this.#head; index < end; index++) this.#items[index] = undefined;
     this.#head = end;
     if (this.length === 0 || (this.#head > COMPACTION_THRESHOLD && this.#head > this.length)) {
       this.#items = this.#items.slice(this.#head);
