@@ -11,6 +11,7 @@ import type { ServerScenario } from './scenario.ts';
 import type { ScheduledCall } from './scheduledCall.ts';
 
 const SERVER = '^server\\d+';
+const SERVER_START = 'the start of a server';
 
 type Events = Readonly<Record<string, string>>;
 
@@ -33,7 +34,7 @@ const SERVER_EVENTS: Readonly<Record<string, Events>> = {
 const serverEventsOf = ({ type }: ServiceDeployment): Events => ({
   ...SERVER_EVENTS[type],
   'the start of a snapshot': 'begins a snapshot',
-  'the start of a server': '\\[\\[READY',
+  [SERVER_START]: '\\[\\[READY',
 });
 
 /** The events of a call. A poll frame is a poll at the client, and its answer at the server. */
@@ -112,8 +113,8 @@ export function randomAimedFaults(
     };
     const at = from + random.below(0.8 * (until - from));
     const aimed = randomFault(SERVER_FAULTS, random.pick(servers), at, after);
-    if (!(name in REPLICA_EVENTS)) return aimed;
-    // Roles change only when the leader goes.
+    if (!(name in REPLICA_EVENTS) && name !== SERVER_START) return aimed;
+    // Roles change only when the leader goes, and only a stopped server starts.
     const causes = name === 'a handover' ? (['stop'] as const) : (['stop', 'crash'] as const);
     return [...randomFault(causes, random.pick(servers), at, AT_LEADER), ...aimed];
   };
@@ -148,7 +149,7 @@ export function randomAimedFaults(
 
   return [
     ...Array.from({ length: count }, () =>
-      groups.length > 0 && random.happens(0.6) ? aimAtCall() : aimAtServer(),
+      groups.length > 0 && random.happens(0.5) ? aimAtCall() : aimAtServer(),
     ),
     ...calls.map(aimAtTransfer),
   ].flat();

@@ -187,7 +187,7 @@ const STORE = {
   groupOperations: limit('a group of Redis commands is full',
     'resp/storeConnection MAX_GROUP_OPERATIONS', [1, 2], ': MAX_GROUP_OPERATIONS', { condition: 'waiting.length > MAX_GROUP_OPERATIONS' }),
   mergedOperations: limit('a Redis command has too many operations to be merged',
-    'resp/storeConnection MAX_MERGED_OPERATIONS', [1], '<= MAX_MERGED_OPERATIONS', { condition: 'operations.length > MAX_MERGED_OPERATIONS' }),
+    'resp/storeConnection MAX_MERGED_OPERATIONS', [0, 1], '<= MAX_MERGED_OPERATIONS', { condition: 'operations.length > MAX_MERGED_OPERATIONS' }),
   mergedValueBytes: limit('a Redis command is too long to be merged',
     'resp/storeConnection MAX_MERGED_VALUE_BYTES', [2, 100], '<= MAX_MERGED_VALUE_BYTES', { condition: 'operation.value.length > MAX_MERGED_VALUE_BYTES' }),
 };
@@ -275,6 +275,19 @@ export function randomLimits(
       .filter(([name]) => random.happens(PREREQUISITES.includes(name) ? 0.75 : share))
       .map(([name, { values }]) => [name, random.pick(values)]),
   );
+}
+
+/** These are seldom reached, even when they are small. */
+const SELDOM_REACHED =
+  /^(?:merged|forgottenKey|respInFlight|clientOutbox|relayFrame|confirm|chunk|transferFrame|waiters|expiredAtOnce)/;
+
+/** A server campaign has few behaviours in which to reach each limit. */
+export function randomServerLimits(random: Random, limits: typeof LIMITS): SmallLimits {
+  const seldom = Object.entries(limits).filter(([name]) => SELDOM_REACHED.test(name));
+  return {
+    ...randomLimits(random, limits, random.pick([0.3, 0.7])),
+    ...randomLimits(random, Object.fromEntries(seldom), 0.5),
+  };
 }
 
 /** Tries to do without all small limits, then without each of some parts of them. `stillFails` runs a behaviour. */

@@ -2,7 +2,7 @@
 import type { Random } from '../../simulation/random.ts';
 import { randomAimedFaults } from './aimedFaults.ts';
 import { KEYS, OPERATOR, type ServiceDeployment } from './deployments.ts';
-import { limitsOf, randomLimits, type SmallLimits } from './limits.ts';
+import { limitsOf, randomServerLimits, type SmallLimits } from './limits.ts';
 import { canLoseReplies, withLostReplies } from './lostReplies.ts';
 import { BUSY_CLIENTS, CALM_FROM_MS } from './pauseCheck.ts';
 import {
@@ -46,7 +46,7 @@ export function randomVariant(
   const base = (hasSessions ? randomSessionScenario : randomScenario)(random, served, options);
   if (plannedTasks(served, options).length > 0 && random.happens(0.15))
     return randomCalmScenario(random, served, options);
-  const isSmall = random.happens(0.7);
+  const isSmall = random.happens(0.8);
   // Random faults often stop the service, and then there are few events to aim at.
   const isOnlyAimed = random.happens(0.4);
   const faults = base.faults.filter(
@@ -57,7 +57,7 @@ export function randomVariant(
     const count = Math.ceil((until - from) / (isOnlyAimed ? 750 : 2_000));
     faults.push(...randomAimedFaults(random, served, base, { kinds, from, until, count }));
   }
-  const limits = isSmall ? { ...randomLimits(random, limitsOf(served, earlier)) } : {};
+  const limits = isSmall ? { ...randomServerLimits(random, limitsOf(served, earlier)) } : {};
   // The model of sessions has no budget.
   if (hasSessions) delete limits['storeBytes'];
   const tuning = earlier === undefined && random.happens(0.3) && randomTuning(random, served);
