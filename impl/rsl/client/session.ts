@@ -93,15 +93,14 @@ export class RslSession implements NetworkListener {
   readonly #silenceMs: number;
   readonly #timers: Timers;
   readonly #links: Link[] = [];
-  /**
-   * The start of the retry timeout: the last reply, or the first request after an idle period. It is moved forward
-   * while long messages are in transit.
-   */
+  /** The start of the retry timeout: the last reply, moved forward by idle time and by long messages in transit. */
   #progressAt = 0;
-  /** The time of the last reply from any server, or of the first request after an idle period. */
+  /** The time of the last reply from any server, moved forward by idle time. */
   #lastReceivedAt = 0;
   /** The length of silence at which connections are next replaced. */
   #renewalMs: number;
+  /** The latest time at which a request may have been dropped in flight; −∞ after a reply. */
+  #unansweredAt = Number.NEGATIVE_INFINITY;
   readonly #alarm: Alarm;
 
   constructor(network: ServerConnections, servers: number, limits: SessionLimits, timers: Timers) {
@@ -153,6 +152,7 @@ export class RslSession implements NetworkListener {
 
   /** Drops a request. If it has been sent, its number is not reused. */
   abandon(request: SessionRequest): void {
+    if (this.inFlight > 0) this.#unansweredAt = this.#timers.now();
     this.#requests.remove(request);
     this.#admit();
     this.#setAlarm();
@@ -226,11 +226,21 @@ export class RslSession implements NetworkListener {
   #admit(): void {
     const idle = this.#requests.inFlight === 0;
     if (!this.#requests.admit(this.takesReads && this.guess.confirmed !== undefined)) return;
-    if (idle) {
-      this.#progressAt = this.#timers.now();
-      this.#resetSilenceTimer(this.#progressAt); // Idle time does not count as silence.
-    }
+    if (idle) this.#resumeTimers();
     this.#route();
+  }
+
+  /**
+   * Idle time does not count as silence, but the wait for dropped requests does. Otherwise a caller with short timeouts
+   * would never find a new leader.
+   */
+  #resumeTimers(): void {
+    const now = this.#timers.now();
+    // Once the connections have been replaced, both timers start again, without back-off.
+    if (this.#renewalMs > this.#silenceMs) this.#resetSilenceTimer(now);
+    const idleMs = now - this.#unansweredAt;
+    this.#progressAt = Math.min(now, this.#progressAt + idleMs);
+    this.#lastReceivedAt = Math.min(now, this.#lastReceivedAt + idleMs);
   }
 
   /** Sends requests to the guessed leader, or to all members if there is no guess. */
@@ -279,6 +289,7 @@ export class RslSession implements NetworkListener {
 
   #resetSilenceTimer(now: number): void {
     this.#lastReceivedAt = now;
+    this.#unansweredAt = Number.NEGATIVE_INFINITY;
     this.#renewalMs = this.#silenceMs;
   }
 
@@ -311,6 +322,7 @@ export class RslSession implements NetworkListener {
   /** Handles expired timers. */
   #wake(): void {
     const now = this.#timers.now();
+    if (this.inFlight > 0) this.#unansweredAt = now;
     const failed = this.#requests.expire(now, this.guess.trialMs);
     if (now >= this.guess.suspicionDeadline) {
       this.guess.suspect();

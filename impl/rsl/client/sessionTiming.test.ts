@@ -211,3 +211,17 @@ test('a server that failed its trial gets another one after a connection breaks'
   submit();
   expect(after()).toBe('b3');
 });
+
+test.for(['timeout', 'signal'])('requests with a short %s still find a new leader', (option) => {
+  const { network, submit, after } = fixture();
+  const sent = Array.from({ length: 100 }, () => {
+    const stop = new AbortController();
+    submit(option === 'timeout' ? { timeout: 300 } : { signal: stop.signal });
+    const events = after(299);
+    stop.abort();
+    after(5_000);
+    return events;
+  });
+  expect(sent.slice(0, 5)).toEqual(['a1', 'a2', 'a3', 'a4 a4 b4 c4', 'a5 b5 c5']);
+  expect(network.renew).toHaveBeenCalled();
+});
