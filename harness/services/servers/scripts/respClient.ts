@@ -16,6 +16,10 @@ const KEEP_ALIVE_MS = 5_000;
 /** A server sends this error before it closes a connection. It answers no command. */
 const EVICTED = /^ERR client buffers exceed/;
 
+class RedisProtocolViolation extends UnexpectedError {
+  override readonly name = 'RedisProtocolViolation';
+}
+
 interface PendingCommand {
   readonly words: readonly string[];
   /** A command about subscriptions has one reply for each name. */
@@ -26,7 +30,7 @@ interface PendingCommand {
 
 export class RespClient {
   onMessage = (words: readonly string[]): void => {
-    throw new UnexpectedError(`a message arrived without a subscription: ${words}`);
+    throw new RedisProtocolViolation(`a message arrived without a subscription: ${words}`);
   };
   onLost = (): void => {};
   readonly #socket: Socket;
@@ -106,7 +110,7 @@ export class RespClient {
     if (kind === 'message' || kind === 'pmessage') this.onMessage(reply as string[]);
     else if (reply instanceof Error && EVICTED.test(reply.message)) this.#socket.destroy();
     else if (command === undefined)
-      throw new UnexpectedError(`a reply arrived with no command pending: ${reply}`);
+      throw new RedisProtocolViolation(`a reply arrived with no command pending: ${reply}`);
     else if (`${kind}`.endsWith('subscribe')) {
       const names = `${kind}`.startsWith('p') ? this.#patterns : this.#channels;
       names[`${kind}`.includes('un') ? 'delete' : 'add'](name);
@@ -131,7 +135,9 @@ function parse(text: string, start: number): { reply: RespReply; end: number } |
     return { reply: new (/not (?:be )?executed/.test(line) ? NotExecutedError : Error)(line), end };
   if (type === '_') return { reply: undefined, end };
   if (!/[$*%>]/.test(type ?? ''))
-    throw new UnexpectedError(`${type}${line} is not a valid RESP reply`);
+    throw new RedisProtocolViolation(
+      `the server's reply is not valid RESP: ${type}${line.slice(0, 40)}`,
+    );
   if (count < 0) return { reply: undefined, end };
   if (type === '$')
     return text.length < end + count + 2

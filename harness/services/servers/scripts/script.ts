@@ -52,7 +52,7 @@ export class NotExecutedError extends Error {}
 
 /** The system under test did something that no fault excuses. This ends the behaviour. */
 export class UnexpectedError extends Error {
-  override readonly name = 'Unexpected';
+  override readonly name: string = 'Unexpected';
 }
 
 /** Deterministic: in the simulated world, randomness is derived from the seed. */

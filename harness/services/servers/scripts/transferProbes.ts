@@ -16,7 +16,8 @@ export const transferEnvironment = (plan: TransferPlan) => ({ [VARIABLE]: JSON.s
 
 /** Returns `undefined` unless the operator has given this process a plan. */
 export function createTransferProbes(shell: Shell) {
-  const text = process.env[VARIABLE];
+  // The report of a crash lists the unset variables that its program has read.
+  const text = process.argv.includes('kv') ? process.env[VARIABLE] : undefined;
   if (text === undefined) return undefined;
   const { pageKeys, batchKeys, interruption }: TransferPlan = JSON.parse(text);
   let batches = 0;
