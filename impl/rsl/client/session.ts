@@ -99,7 +99,7 @@ export class RslSession implements NetworkListener {
   #lastReceivedAt = 0;
   /** The length of silence at which connections are next replaced. */
   #renewalMs: number;
-  /** The latest time at which a request may have been dropped in flight; −∞ after a reply. */
+  /** The latest time at which a request may have been dropped in flight; −∞ after a timely reply. */
   #unansweredAt = Number.NEGATIVE_INFINITY;
   readonly #alarm: Alarm;
 
@@ -199,7 +199,8 @@ export class RslSession implements NetworkListener {
       return;
     }
     const now = this.#timers.now();
-    this.#resetSilenceTimer(now);
+    this.#lastReceivedAt = now;
+    this.#renewalMs = this.#silenceMs;
     this.guess.onReply(server);
     if (requests.oldest < parsed.seqno) requests.overtake(parsed.seqno, now);
     if (request === undefined) {
@@ -208,6 +209,7 @@ export class RslSession implements NetworkListener {
       this.counters.replies++;
       requests.remove(request);
       this.#progressAt = now;
+      this.#unansweredAt = Number.NEGATIVE_INFINITY;
       const answer = {
         by: server,
         asked: request.asked,
@@ -237,7 +239,8 @@ export class RslSession implements NetworkListener {
   #resumeTimers(): void {
     const now = this.#timers.now();
     // Once the connections have been replaced, both timers start again, without back-off.
-    if (this.#renewalMs > this.#silenceMs) this.#resetSilenceTimer(now);
+    if (this.#renewalMs > this.#silenceMs) this.#unansweredAt = Number.NEGATIVE_INFINITY;
+    this.#renewalMs = this.#silenceMs;
     const idleMs = now - this.#unansweredAt;
     this.#progressAt = Math.min(now, this.#progressAt + idleMs);
     this.#lastReceivedAt = Math.min(now, this.#lastReceivedAt + idleMs);
@@ -285,12 +288,6 @@ export class RslSession implements NetworkListener {
       if (!link.full) link.next = this.#requests.oldest;
     }
     this.#route();
-  }
-
-  #resetSilenceTimer(now: number): void {
-    this.#lastReceivedAt = now;
-    this.#unansweredAt = Number.NEGATIVE_INFINITY;
-    this.#renewalMs = this.#silenceMs;
   }
 
   /**

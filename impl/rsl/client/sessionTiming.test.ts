@@ -225,3 +225,14 @@ test.for(['timeout', 'signal'])('requests with a short %s still find a new leade
   expect(sent.slice(0, 5)).toEqual(['a1', 'a2', 'a3', 'a4 a4 b4 c4', 'a5 b5 c5']);
   expect(network.renew).toHaveBeenCalled();
 });
+
+test('a follower that forwards each request too late does not remain the target', () => {
+  const { submit, reply, after } = fixture();
+  const sent = [1, 2, 3, 4].map((number) => {
+    submit({ timeout: 300 });
+    const events = after(800);
+    reply(number);
+    return events;
+  });
+  expect(sent.at(-1)).toContain('b4 c4');
+});
