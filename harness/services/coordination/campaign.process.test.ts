@@ -36,6 +36,26 @@ test.for([
   }),
 );
 
+test('an isolated holder is detected if it counts its time from a late reply', () => {
+  const patch = {
+    file: 'impl/store/client/lock.ts',
+    find: 'this.#renewedAt = sentAt;',
+    replace: 'this.#renewedAt = this.#now;',
+  };
+  const client = new PatchedBuild('harness/services/coordination/scripts/client.js');
+  return client.with([patch], async (url) => {
+    const [correct, patched] = [{}, { client: fileURLToPath(url) }].map(coordinationPrograms);
+    let violation: Error | undefined;
+    for (let seed = 0; seed < 200; seed++) {
+      const scenario = randomScenario(new Random(seed));
+      if (!scenario.calls.some(({ holdMs }) => holdMs === 1_000)) continue;
+      expect(run(correct, scenario, seed, undefined).violation).toBeUndefined();
+      violation ??= run(patched, scenario, seed, undefined).violation;
+    }
+    expect(violation?.message).toMatch(/a lock has one holder at a time/);
+  });
+});
+
 test('sessions detect a slow subscriber that stays connected and misses notifications', () => {
   const patch = {
     file: 'impl/resp/connection.ts',

@@ -98,23 +98,21 @@ const CLIENT_FAULTS = [
 ] as const;
 export const USED_FAULTS: readonly FaultKind[] = [...CLIENT_FAULTS, 'partition', 'stop', 'stop'];
 
+const randomSetup = (random: Random, clients: readonly string[]) => ({
+  hasUsers: random.happens(0.4),
+  hasData: random.happens(0.1),
+  relayed: clients.filter(() => random.happens(0.4)),
+  // Deadlines are checked only if no limit slows the servers.
+  limits: random.happens(0.25)
+    ? randomLimits(random, LOCK_LIMITS)
+    : random.pick<SmallLimits>([{}, { changesBytes: 400 }, { changesBytes: SMALL_CHANGES_BYTES }]),
+});
+
 export function randomScenario(random: Random, kinds = USED_FAULTS): CoordinationScenario {
   const span = random.pick([150, 400, 400, 1_000]);
   const latency = random.pick([1, 2, 5]);
   const clients = CLIENTS.slice(0, random.pick([2, 3, 3, 4]));
-  const coordination = {
-    hasUsers: random.happens(0.4),
-    hasData: random.happens(0.1),
-    relayed: clients.filter(() => random.happens(0.4)),
-    // Deadlines are checked only if no limit slows the servers.
-    limits: random.happens(0.25)
-      ? randomLimits(random, LOCK_LIMITS)
-      : random.pick<SmallLimits>([
-          {},
-          { changesBytes: 400 },
-          { changesBytes: SMALL_CHANGES_BYTES },
-        ]),
-  };
+  const coordination = randomSetup(random, clients);
   const some = (
     min: number,
     max: number,
@@ -134,7 +132,9 @@ export function randomScenario(random: Random, kinds = USED_FAULTS): Coordinatio
   const prefixes = keys.map((key) =>
     random.pick(['', key.slice(0, 2), key.slice(0, 2), key, IDLE_PREFIX]),
   );
+  const isolated = randomIsolatedHolder(random, focus === 'keys' ? [] : kinds, clients);
   const drafts = [
+    ...isolated.drafts,
     ...(focus === 'keys' ? [] : some(4, 7, () => randomLockCall(random))),
     ...(focus === 'locks' ? [] : some(6, 14, () => randomKeyCall(random, keys))),
     ...(focus === 'locks' ? [] : some(2, 4, () => randomWatch(random, prefixes))),
@@ -152,7 +152,7 @@ export function randomScenario(random: Random, kinds = USED_FAULTS): Coordinatio
   const faults =
     kinds.includes('partition') && random.happens(0.04)
       ? randomOutage(random, span)
-      : randomFaults(random, kinds, { calls, latency, coordination });
+      : (isolated.faults ?? randomFaults(random, kinds, { calls, latency, coordination }));
   // A few behaviours outlast the timeouts of polls and ticks.
   const endsAt = START_MS + span + (random.happens(0.08) ? 3_000 : 50);
   const healsAt = Math.max(endsAt, ...faults.map((fault) => fault.at + fault.for));
@@ -169,6 +169,28 @@ function randomLockCall(random: Random) {
     ...{ op, key, ttl, holdMs: random.pick([0, 20, 20, 100, 100, 500]) },
     ...(random.happens(0.6) && { at: START_MS + random.below(100) }),
     ...(random.happens(0.25) && { timeout: random.pick([1, 5, 30, 150]) }),
+  };
+}
+
+/** Sometimes a holder receives an answer late, and then no more. It must give up before a waiter gets the lock. */
+function randomIsolatedHolder(
+  random: Random,
+  kinds: readonly FaultKind[],
+  [holder = '', waiter = '']: readonly string[],
+): { readonly drafts: readonly Draft[]; readonly faults?: Fault[] } {
+  if (!kinds.includes('pause') || !kinds.includes('partition') || !random.happens(0.1))
+    return { drafts: [] };
+  const lock = { op: 'lock', key: LOCKS[1] as string, ttl: 400 } as const;
+  const at = START_MS + random.pick([-1, 50, 150]);
+  return {
+    drafts: [
+      { ...lock, client: holder, at: START_MS, holdMs: 1_000 },
+      { ...lock, client: waiter, at: START_MS + 50, holdMs: 100 },
+    ],
+    faults: [
+      { kind: 'pause', program: holder, at, for: 230, by: 0, afterSending: true },
+      { kind: 'partition', program: holder, at: at + 150, for: 800, by: 0 },
+    ],
   };
 }
 

@@ -70,7 +70,8 @@ export function randomSessionScenario(
     }),
   );
   // A follower that falls behind still has its Redis clients, and then needs the state of another.
-  const lags = servers > 1 && kinds.includes('cut') && random.happens(0.3);
+  const lags =
+    servers > 1 && kinds.includes('cut') && random.happens('catchUpMs' in limits ? 0.8 : 0.3);
   const cuts = (lags ? SERVERS.slice(0, -1) : []).map((program) => ({
     ...({ kind: 'cut', program, peer: 'server3', by: 0 } as const),
     ...{ at: START_MS + ROUND_MS / 2, for: random.pick([1, 2, 4]) * ROUND_MS },
