@@ -225,7 +225,9 @@ const allowsNextCampaign = (request: CampaignRequest, result: CampaignResult): b
 
 const formatFirstResult = ({ name }: System, { tally, never }: CampaignResult): string =>
   `campaign ${name} ran first: no violation in ${plural(tally.behaviours, 'behaviour')}`
-  + (never.length > 0 ? `, but ${plural(never.length, 'coverage goal')} not met` : '');
+  + (never.length > 0
+    ? `; ${plural(never.length, 'coverage goal')} not met, such as "${never[0]}"`
+    : '');
 
 function printNotes(...notes: readonly (string | undefined)[]): void {
   for (const note of notes) {
