@@ -19,6 +19,7 @@ const MAX_COMPARED_LENGTH = 10_000;
 function formatEffect(output: StepOutput, isVolatile: boolean): readonly string[] {
   switch (output.type) {
     case 'observed':
+      if (output.isVolatile) return [`observes ${output.name}`];
       return [`observes ${output.name} ${show(output.value, MAX_COMPARED_LENGTH)}`];
     case 'wire':
       return [formatEvent(output.event, isVolatile).slice(0, MAX_COMPARED_LENGTH)];

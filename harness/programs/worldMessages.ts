@@ -246,7 +246,13 @@ export interface Exit {
 
 export type StepOutput =
   | { readonly type: 'line' | 'note' | 'command'; readonly text: string }
-  | { readonly type: 'observed'; readonly name: string; readonly value: unknown }
+  | {
+      readonly type: 'observed';
+      readonly name: string;
+      readonly value: unknown;
+      /** True if the seed does not determine the value, as for the digest of a signature. */
+      readonly isVolatile?: boolean;
+    }
   | { readonly type: 'request'; readonly request: HttpRequest }
   /** The decoded content of the received packet. */
   | { readonly type: 'decrypted'; readonly text: string }

@@ -1,7 +1,7 @@
 import { fileURLToPath } from 'node:url';
 import { expect, test } from 'vitest';
 import { PatchedBuild } from '../../../dist/harness/testing/mutants/patchedBuild.js';
-import { run } from '../../programs/behaviour.ts';
+import { behavioursOf, run } from '../../programs/behaviour.ts';
 import { RARE_BUGS, SERVER_BUGS, STORE_BUGS } from '../../testing/serverBugs.ts';
 import { ironfleet } from '../../testing/servers/commandLine.ts';
 import { REPLICA_STORES } from '../rsl/stores.ts';
@@ -269,4 +269,17 @@ test.for([
     code: 2,
     stderr: expect.stringContaining(message),
   });
+});
+
+test('a behaviour with a new signature and an export is the same in each run', () => {
+  const config = scenario.parse({
+    ...{ latency: 1, healsAt: 500, faults: [] },
+    calls: ['replace', 'transfer'].map((op, id) => ({ ...call('operator', 300, op), id })),
+    setup: { servers: 3, tls: true, data: true, trace: false, option: 'window=8', limits: {} },
+  });
+  const behaviours = behavioursOf(serverPrograms('store', CHECKERS), config);
+  const [first, second] = [1, 2].map(() => behaviours.run({ seed: 1 }, { digest: true }));
+  expect(first.refusal).toBeUndefined();
+  expect(first.sometimes['a server is replaced']).toBeTruthy();
+  expect(second.digest).toBe(first.digest);
 });

@@ -43,7 +43,7 @@ export function reportStates(replica: Replica, service: string, context: TwinCon
       ]),
     );
     const value: StateReport = { type: TYPE, service, operation, origin, digests };
-    context.report({ type: 'observed', name: TYPE, value });
+    context.report({ type: 'observed', isVolatile: true, name: TYPE, value });
   };
   replica.step = (io, wake) => {
     report('started with it, from its data or a backup');
