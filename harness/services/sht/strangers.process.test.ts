@@ -154,7 +154,8 @@ describe.each([
     }
 
     const exits = await Promise.all(hosts.map((host) => host.stop()));
-    expect(exits.map(({ code, stderr }) => [code, stderr])).toEqual(hosts.map(() => [0, '']));
+    const warning = expect.stringMatching(/^WARNING - A message exceeds the limit of \d+ .*\n$/);
+    expect(exits.map(({ code, stderr }) => [code, stderr])).toEqual(hosts.map(() => [0, warning]));
     // Rejected: the shard command and the oversized value. Discarded: the delegations and answers.
     expect(sumOfCounter(exits, 'refuse')).toBe(2 * hosts.length);
     expect(sumOfCounter(exits, 'discard')).toBe(5 * hosts.length);
