@@ -34,6 +34,7 @@ const INVALID_REQUEST = new Uint8Array(0);
 
 const NO_KEY = 'this service has users; connect with the private key file of one';
 const UNKNOWN_KEY = 'its key is that of no user of this service; an administrator can add one';
+const NO_MEMBER = 'its server is not a member of this service';
 
 export class StoreGate implements Gate {
   readonly #transport: Pick<Transport, 'service' | 'refuse'>;
@@ -65,9 +66,11 @@ export class StoreGate implements Gate {
    * Returns the reason to reject a client, if any. A client without a proof may stay connected, to read the server's
    * health from its hello.
    */
-  objectionTo(client: EndPoint, { proof }: Hello): string | undefined {
+  objectionTo(client: EndPoint, { proof, isServerClient }: Hello): string | undefined {
     if (!this.#hasUsers || proof === undefined || this.#roles.has(client)) return undefined;
     const role = this.#roleOfKey(proofSigner(proof));
+    // As a user, a removed server would get replies that mislead its Redis clients.
+    if (isServerClient && role !== 'server') return NO_MEMBER;
     if (role === undefined || !verifyProof(proof, client, this.#transport.service))
       return UNKNOWN_KEY;
     this.#roles.set(client, role);

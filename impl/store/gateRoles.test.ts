@@ -96,3 +96,15 @@ test('a request that would exceed the size limit together with its user becomes 
   const message = requestMessage(new Uint8Array(MAX_REQUEST_BYTES));
   expect(gate.pass('client', [message], false).map(({ length }) => length)).toEqual([HEADER_BYTES]);
 });
+
+test("a removed server's client is rejected even while the users are unknown", async () => {
+  const service = { ...SERVICE, clients: [] };
+  const gate = new StoreGate({ service }, () => undefined);
+  const rejectionOf = async (name) =>
+    gate.objectionTo(name, {
+      proof: await createProof(keys[name], name, service),
+      isServerClient: true,
+    });
+  expect(await rejectionOf('stranger')).toContain('not a member');
+  expect(await rejectionOf('server')).toBeUndefined();
+});
