@@ -38,8 +38,8 @@ export function runningHosts<Impl extends Host, State, Message extends object, G
       }
     },
     ...(expect && {
-      expect: (states: readonly State[], clock: { readonly time: number }) => {
-        const { silent, begin } = expect(states, clock);
+      expect: (...args: Parameters<typeof expect>) => {
+        const { silent, begin } = expect(...args);
         return { silent, begin: (healed) => encodingCheck(begin(healed), codec) };
       },
     }),

@@ -3,6 +3,7 @@ import chain from '../examples/chain.ts';
 import crdt from '../examples/crdt.ts';
 import mutex from '../examples/mutex.ts';
 import paxosCommit from '../examples/paxosCommit.ts';
+import twoPhase from '../examples/twoPhase.ts';
 import { runBatch } from '../search/campaign/batch.ts';
 import { DescribedModel } from '../search/explorer/described/describedModel.ts';
 import { explore } from '../search/explorer/engine/breadthFirst.ts';
@@ -110,6 +111,121 @@ describe('networks', () => {
     };
     const { found } = await exploreSystem(threeMessages('lossy', { packetInvariants }));
     expect(found.counterexample.behaviour.steps).toHaveLength(2);
+  });
+});
+
+describe('pair invariants', () => {
+  const PAIRS = {
+    distinct: (first, second) => first.msg.n !== second.msg.n,
+    ascending: (first, second) => first.msg.n <= second.msg.n,
+    adjacent: (first, second) => second.msg.n - first.msg.n < 2,
+    'received none': (_, __, { roles }) => roles.receiver[0].state.got === '',
+  };
+  test.each([
+    ['lossy', []],
+    ['reliable', ['distinct']],
+    ['in order', ['distinct', 'ascending']],
+    [RELIABLE_IN_ORDER, ['distinct', 'ascending']],
+  ])('on the network %s, pairs are exactly %s', async (network, guaranteed) => {
+    for (const [name, holds] of Object.entries(PAIRS)) {
+      const result = await exploreSystem(threeMessages(network, { pairInvariants: { holds } }));
+      expect(hasCounterexample(result), name).toBe(!guaranteed.includes(name));
+    }
+  });
+
+  test('campaigns say that they do not check them, and induction is not offered', () => {
+    const system = threeMessages('lossy', { packetInvariants: {}, pairInvariants: PAIRS });
+    expect(campaignAt(system, 'protocol').remarks({}).join()).toContain('pairInvariants');
+    expect(system.induction).toBeUndefined();
+  });
+});
+
+describe('ghost state', () => {
+  /** Each host moves between three values, and sends without changing its state. Different pasts end in equal states. */
+  const wanderers = (ghost, overrides) =>
+    defineSystem({
+      name: 'wanderers',
+      hosts: 2,
+      messages: { number: { n: 'number' } },
+      initial: () => ({ n: 0 }),
+      durable: [],
+      actions: {
+        move: ({ choose, update }) => update({ n: choose([1, 2]) }),
+        report({ next, choose, send }) {
+          for (const n of choose([
+            [1, 2],
+            [2, 1],
+          ]))
+            send(next, { type: 'number', n });
+        },
+      },
+      ghost: { initial: () => '', ...ghost },
+      invariants: {},
+      ...overrides,
+    });
+  const never = (text) => ({ invariants: { 'it differs': ({ ghost }) => ghost !== text } });
+  const sent = (ghost, { msg }) => (ghost + msg.n).slice(-4);
+  const changed = (ghost, { before, after }) => (after.n === 0 ? `${before.n}>0` : ghost);
+
+  test.each([
+    ['retransmissions', { sent }, '1212', true],
+    ['the order of packets', { sent }, '1221', true],
+    ['no other packets', { sent }, '1122', false],
+    ['a restart from one state', { changed }, '1>0', true],
+    ['a restart from another', { changed }, '2>0', true],
+    ['no restart that changes nothing', { changed }, '0>0', false],
+  ])('records %s', async (_, ghost, text, isReached) => {
+    expect(await verdicts(wanderers(ghost, never(text)))).toEqual([isReached, isReached]);
+  });
+
+  test('records the change before the packets, and reaches every check', async () => {
+    const system = threeMessages('reliable', {
+      ghost: {
+        initial: ({ roles }) => roles.sender[0],
+        changed: (ghost, { name }) => (name === 'sender' ? `${ghost} ` : ghost),
+        sent: (ghost, { msg }) => ghost + msg.n,
+      },
+      initially: ({ ghost }) => ghost === 'sender',
+      spec: {
+        view: ({ ghost }) => ghost.length,
+        next: { grows: (before, after) => after === before + 2 },
+      },
+      packetInvariants: { recorded: ({ msg }, { ghost }) => ghost.includes(msg.n) },
+      eventually: {
+        complete: (now, then) => now.ghost === 'sender 1 2 3' && now.ghost.startsWith(then.ghost),
+      },
+      exploreWhile: ({ ghost }) => ghost.length > 0,
+    });
+    expect(await verdicts(system)).toEqual([false, false]);
+  });
+
+  test('follows an implementation', () => {
+    const failureWith = (limit) => {
+      const system = defineSystem({
+        ...twoPhase.description,
+        ghost: { initial: () => 0, sent: (count) => count + 1 },
+        invariants: { 'few are sent': ({ ghost }) => ghost < limit },
+        eventually: { 'more are sent': (now, then) => now.ghost > then.ghost },
+      });
+      return runBatch(campaignAt(system, 'impl'), { options: { steps: 50 }, seed: 1, runs: 5 })
+        .failure;
+    };
+    expect(failureWith(4)).toBeDefined();
+    expect(failureWith(Number.POSITIVE_INFINITY)).toBeUndefined();
+  });
+
+  let calls = 0;
+  test.each([
+    [{ sent() {} }, '`ghost.sent`: it returns undefined'],
+    [{ changed: async () => '' }, '`ghost.changed`: it returns a promise'],
+    [{ initial: () => JSON.parse('') }, '`ghost.initial`: it throws SyntaxError'],
+    [{ initial: () => new Set(), sent: (set) => set.add(1) }, '`ghost.sent`: it throws TypeError'],
+    [{ sent: () => calls++ }, '`ghost.sent`'],
+    [{ initial: 0 }, '`ghost` has 0 under "initial"'],
+    [{ send: sent }, 'did you mean `sent`?'],
+    [{ delivered: sent }, '`ghost` has no `delivered`'],
+  ])('reports misuse %#', (ghost, message) => {
+    expect(() => wanderers(ghost).check({ seed: 1, runs: 5 })).toThrow(message);
   });
 });
 

@@ -105,6 +105,8 @@ const PARTS: Record<keyof AnyDescription, FindGaps> = {
   spec: (system, configuration) => gapsOfKeys(SPEC, 'spec.', system.spec, system, configuration),
   invariants: NO_GAPS,
   packetInvariants: NO_GAPS,
+  pairInvariants: NO_GAPS,
+  ghost: NO_GAPS,
   impossible: NO_GAPS,
   sometimes: NO_GAPS,
   // The report names the instances where liveness was not decided.

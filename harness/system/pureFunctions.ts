@@ -27,6 +27,7 @@ const copySnapshot: Protect = (original: AnySnapshot) =>
     original as never,
     original.hosts.map(({ name, state }) => ({ name, state })),
     original.time,
+    original.ghost,
   );
 
 const copyPacket = ({ src, dst, msg }: Packet<unknown>) => ({ src, dst, msg: deepFreeze(msg) });
@@ -36,7 +37,7 @@ const copyPackets: Protect = (list: readonly Packet<unknown>[]) => list.slice();
 
 /** Without `purity`, arguments are protected and no call is repeated. */
 export function withPureFunctions(system: AnyDescription, purity?: PurityCheck): AnyDescription {
-  const { spec, clients } = system;
+  const { spec, clients, ghost } = system;
   const wrap = <Part>(name: string, part: Part, ...protect: readonly Protect[]): Part =>
     checkedFunction(purity, `\`${name}\``, part, protect);
   /** Wraps a table of functions, or a single function. */
@@ -58,6 +59,18 @@ export function withPureFunctions(system: AnyDescription, purity?: PurityCheck):
       copyPacket,
       copySnapshot,
     ),
+    pairInvariants: wrapAll(
+      'pairInvariants',
+      system.pairInvariants,
+      copyPacket,
+      copyPacket,
+      copySnapshot,
+    ),
+    ghost: ghost && {
+      initial: wrap('ghost.initial', ghost.initial),
+      changed: wrap('ghost.changed', ghost.changed),
+      sent: wrap('ghost.sent', ghost.sent, freeze, copyPacket),
+    },
     sometimes: wrapAll('sometimes', system.sometimes, copySnapshot),
     eventually: wrapAll('eventually', system.eventually, copySnapshot, copySnapshot),
     exploreWhile: wrap('exploreWhile', system.exploreWhile, copySnapshot, copyPackets),

@@ -47,6 +47,7 @@ export function validateDescription(description: AnyDescription): AnyDescription
   throwIf(
     checkParts(system)
       ?? checkNestedKeys(system)
+      ?? checkGhost(system)
       ?? checkMessages(system.messages)
       ?? checkNames(system)
       ?? (roles && checkHostNames(system))
@@ -143,6 +144,7 @@ const PARTS: Readonly<Record<Exclude<keyof AnyDescription, 'counts'>, Form>> = {
   network: 'other',
   roles: 'other',
   initial: 'function',
+  ghost: 'functions',
   initially: 'function',
   timers: 'functions',
   actions: 'functions',
@@ -152,6 +154,7 @@ const PARTS: Readonly<Record<Exclude<keyof AnyDescription, 'counts'>, Form>> = {
   spec: 'record',
   invariants: 'functions',
   packetInvariants: 'functions',
+  pairInvariants: 'functions',
   impossible: 'function',
   sometimes: 'functions',
   eventually: 'functions',
@@ -193,8 +196,8 @@ function checkParts(system: AnyDescription): string | undefined {
   }
   const problem = checkNumbers(system) ?? checkSettings(system);
   if (problem !== undefined) return problem;
-  const { spec, invariants, packetInvariants, eventually, clients } = system;
-  return spec || invariants || packetInvariants || eventually || clients
+  const { spec, invariants, packetInvariants, pairInvariants, eventually, clients } = system;
+  return spec || invariants || packetInvariants || pairInvariants || eventually || clients
     ? undefined
     : 'there is no property to check; add `spec`, `invariants` or `clients`';
 }
@@ -203,6 +206,7 @@ function checkParts(system: AnyDescription): string | undefined {
 const NESTED_KEYS: Readonly<
   Record<string, readonly [required: readonly string[], optional: readonly string[]]>
 > = {
+  ghost: [['initial'], ['sent', 'changed']],
   spec: [['view'], ['next', 'initial', 'packets', 'show']],
   clients: [
     ['request', 'answers', 'machine'],
@@ -224,6 +228,13 @@ function checkNestedKeys(system: AnyDescription): string | undefined {
     system.clients
     && checkKeys('clients.machine', Object(system.clients.machine), ['handle'], ['initial']);
   return machine ?? checkActions(system, '');
+}
+
+/** An unknown function would never be called, and invariants about what it records would hold vacuously. */
+function checkGhost({ ghost }: AnyDescription): Problem {
+  const known = NESTED_KEYS['ghost']?.flat() ?? [];
+  const unknown = Object.keys(ghost ?? {}).find((name) => !known.includes(name));
+  return unknown && `\`ghost\` has no \`${unknown}\`; it has ${known.join(', ')}`;
 }
 
 function checkActions({ actions = {} }: AnyHostProgram, prefix: string): Problem {

@@ -78,6 +78,10 @@ export interface SystemRefinement<State, Message, Ghost, Spec> {
   readonly packetInvariants: NamedInvariants<
     [packet: Packet<Message>, globalState: GlobalState<State, Ghost>]
   >;
+  /** For any two packets of hosts that may both still arrive. The monitor does not know those, and ignores this. */
+  readonly pairInvariants?: NamedInvariants<
+    [first: Packet<Message>, second: Packet<Message>, globalState: GlobalState<State, Ghost>]
+  >;
   /**
    * For the host that took the step; for every host if the state of the specification has changed.
    */

@@ -54,8 +54,8 @@ export async function inductionCommand(
   const { name, induction } = await loadSystem(nameOrPath);
   if (induction === undefined) {
     throw new UsageError(
-      `${name} has no \`packetInvariants\`, or keeps ghost state, so no invariants can be inductive; `
-        + `try all states of a few hosts: ironfleet explore ${nameOrPath}`,
+      `${name} has no \`packetInvariants\`, or has ghost state or \`pairInvariants\`, which \`induction\` does not support; `
+        + `use \`prove\`, or try all states of a few hosts: ironfleet explore ${nameOrPath}`,
     );
   }
   // Reading the signal starts hang detection, so a function that never returns is noticed from here on.

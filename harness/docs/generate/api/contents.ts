@@ -134,6 +134,7 @@ const SYSTEM_SECTIONS: readonly SectionPlan[] = [
   { title: 'Clock bounds', types: inModule(HANDLERS, 'ClockBounds') },
   { title: 'The global state', types: inModule(SYSTEM, 'SystemSnapshot', 'HostsByRole') },
   { title: 'Parts of a specification', types: inModule(SYSTEM, 'ViewSpec') },
+  { title: 'Parts of ghost state', types: inModule(SYSTEM, 'HistoryVariable') },
   { title: 'Parts of clients', types: inModule(SYSTEM, 'Clients') },
   { title: 'Parts of an implementation', types: inModule(SYSTEM, 'Implementation') },
   { title: 'Methods of a host', types: inModule(SYSTEM, 'RunningHost') },

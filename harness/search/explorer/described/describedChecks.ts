@@ -1,8 +1,9 @@
 /**
  * # Checks of a described system in the explorer
  *
- * Checks see each host's `state` and the checker's memory: the view, the clients' calls, and the time. They see neither
- * timers nor packets in flight, so many system states look the same to them. Recent results are therefore cached.
+ * Checks see each host's `state` and the checker's memory: the view, the description's `ghost`, the clients' calls, and
+ * the time. They see neither timers nor packets in flight, so many system states look the same to them.
+ * Recent results are therefore cached.
  */
 import type { HandlerHostState } from '../../../../protocol/framework/described/handlerRunner.ts';
 import type { Configuration } from '../../../../protocol/framework/described/handlers.ts';
@@ -16,7 +17,7 @@ import type { Fingerprint } from '../../../../spec/framework/support/fingerprint
 import type { AnyMessage } from '../../../../spec/framework/support/messages.ts';
 import { forAll, type Verdict } from '../../../../spec/framework/verdict.ts';
 import { GoalTracker } from '../../../simulation/goals/goalTracker.ts';
-import { atBoundary, B4, checkInvariants, checkSpecStep } from '../hosts/boundaryChecks.ts';
+import { atBoundary, B3, B4, checkInvariants, checkSpecStep } from '../hosts/boundaryChecks.ts';
 import { OUTSIDE } from '../hosts/hostSteps.ts';
 import type {
   DescribedMove,
@@ -37,6 +38,8 @@ export type DescribedGlobalState = GlobalState<HandlerHostState, ViewGhost>;
 /** The ghost state, without the snapshot of the hosts. */
 export interface CheckerMemory extends Fingerprint {
   readonly value: Omit<ViewGhost, 'snapshot'>;
+  /** The description's `ghost`, if it has one. */
+  readonly history?: unknown;
   /** The requests that clients may send; computed lazily. */
   requests: readonly DescribedMove[] | undefined;
 }
@@ -85,6 +88,7 @@ export class DescribedChecks {
   readonly #hostInvariants;
   readonly #packetInvariants;
   readonly #hasPacketInvariants: boolean;
+  readonly #pairInvariants;
   readonly #systemInvariants;
   readonly #memories = new FingerprintMap<CheckerMemory>();
   readonly #nextMemories = new FingerprintCache<CheckerMemory>();
@@ -105,21 +109,31 @@ export class DescribedChecks {
     this.#hostInvariants = invariantCheck(refinement.hostInvariants);
     this.#packetInvariants = invariantCheck(refinement.packetInvariants);
     this.#systemInvariants = invariantCheck(refinement.systemInvariants);
+    const { pairInvariants = {} } = refinement;
+    this.#pairInvariants =
+      Object.keys(pairInvariants).length > 0 ? invariantCheck(pairInvariants) : undefined;
     this.goals = new GoalTracker(sometimes);
     this.#hasPacketInvariants = Object.keys(refinement.packetInvariants).length > 0;
     this.checksPackets = refinement.correspondsAgain === true || this.#hasPacketInvariants;
   }
 
-  internMemory({ view, calls, world, error, callsError }: ViewGhost): CheckerMemory {
+  internMemory({
+    snapshot: { ghost: history },
+    view,
+    calls,
+    world,
+    error,
+    callsError,
+  }: ViewGhost): CheckerMemory {
     const { prints } = this.#moves;
     if (calls !== undefined && calls.explanations === undefined) this.gaps.add(TOO_MANY_HISTORIES);
     const order = this.#moves.orderOf('view', [
       view,
       calls?.explanations?.map(({ state }) => state),
     ]);
-    const cached = this.#memories.get(
-      prints.ofOrdered([view, calls, world, error, callsError], order),
-    );
+    const parts = [view, calls, world, error, callsError];
+    if (history !== undefined) parts.push(history, this.#moves.orderOf('ghost', history));
+    const cached = this.#memories.get(prints.ofOrdered(parts, order));
     if (cached !== undefined) return cached;
     if (this.#memories.size >= CACHE_SIZE) this.#memories.clear();
     const { hi, lo } = prints;
@@ -131,7 +145,7 @@ export class DescribedChecks {
       ...(callsError && { callsError }),
     };
     prints.remember(value);
-    return this.#memories.add({ hi, lo, value, requests: undefined });
+    return this.#memories.add({ hi, lo, value, history, requests: undefined });
   }
 
   globalStateOf(s: CheckedState): DescribedGlobalState {
@@ -142,9 +156,9 @@ export class DescribedChecks {
     return this.#globalState as DescribedGlobalState;
   }
 
-  #buildGlobalState({ hosts, memory: { value } }: CheckedState): DescribedGlobalState {
+  #buildGlobalState({ hosts, memory: { value, history } }: CheckedState): DescribedGlobalState {
     const seen = hosts.map((host) => host.seen);
-    const snapshot = snapshotOf(this.#configuration, seen, value.world.time);
+    const snapshot = snapshotOf(this.#configuration, seen, value.world.time, history);
     const { view, calls, world, error, callsError } = value;
     const ghost = { snapshot, view, calls, world, error, callsError } as ViewGhost;
     return { states: hosts.map((host) => host.value), ghost };
@@ -156,12 +170,23 @@ export class DescribedChecks {
     const { hosts, memory } = s;
     this.violation = undefined;
     const looksSame = before.seenLo === after.seenLo && before.seenHi === after.seenHi;
-    if (looksSame && (observedHi | observedLo) === 0) return memory;
+    const hasHistory = memory.history !== undefined && before.place !== OUTSIDE;
+    const isObserved = (observedHi | observedLo) !== 0 || (hasHistory && move.sends.length > 0);
+    if (looksSame && !isObserved) return memory;
     let hi = (mix(memory.hi) + observedHi) | 0;
     let lo = (mix(memory.lo) + observedLo + Number(looksSame)) | 0;
     for (const host of hosts) {
       hi = (hi + (host === before ? after : host).seenHi) | 0;
       lo = (lo + (host === before ? after : host).seenLo) | 0;
+    }
+    if (hasHistory) {
+      // The description's `ghost` also depends on the host's previous state, and on the packets in their order.
+      hi = (mix(hi) + before.seenHi) | 0;
+      lo = (mix(lo) + before.seenLo) | 0;
+      for (const packet of move.sends) {
+        hi = (mix(hi) + packet.hi) | 0;
+        lo = (mix(lo) + packet.lo) | 0;
+      }
     }
     const cached = this.#nextMemories.get(hi, lo);
     if (cached !== undefined) return cached;
@@ -185,6 +210,7 @@ export class DescribedChecks {
     this.violation = checkSpecStep(refinement, refinement.spec(ghost), refinement.spec(next));
     const isSame =
       next.view === ghost.view
+      && next.snapshot.ghost === ghost.snapshot.ghost
       && next.calls === ghost.calls
       && next.world === ghost.world
       && next.error === undefined
@@ -194,6 +220,8 @@ export class DescribedChecks {
 
   /** Checks the packets that a step into `s` sends or resends. */
   checkPackets(s: CheckedState, packets: readonly InternedPacket[]): Verdict {
+    // The packets would be judged by an outdated memory. `checkState` reports the error.
+    if (s.memory.value.error !== undefined) return undefined;
     const globalState = this.#buildGlobalState(s);
     return forAll(
       packets,
@@ -210,6 +238,28 @@ export class DescribedChecks {
     return forAll(packets, ({ value }) =>
       checkInvariants(this.#packetInvariants, value, globalState),
     );
+  }
+
+  /** Checks the pair invariants. The packets of each channel must be in the order in which they were sent. */
+  checkPairs(s: CheckedState, packets: readonly InternedPacket[]): Verdict {
+    const invariants = this.#pairInvariants;
+    if (invariants === undefined) return undefined;
+    const { hosts, describe } = this.#refinement.protocol;
+    const globalState = this.#buildGlobalState(s);
+    const sent = packets.filter(({ value }) => hosts.includes(value.src));
+    for (const [i, first] of sent.entries()) {
+      for (const [j, second] of sent.entries()) {
+        const isPair = i === j ? first.stays : i < j || first.channel !== second.channel;
+        const violation = isPair && invariants(first.value, second.value, globalState);
+        if (!violation) continue;
+        const pair = [first, second].map(
+          ({ value: { src, dst, msg } }) => `${src}>${dst}:${describe(msg)}`,
+        );
+        const because = violation.because ?? [{ failed: pair.join(' and ') }];
+        return atBoundary(B3, { ...violation, because });
+      }
+    }
+    return undefined;
   }
 
   checkState(s: CheckedState): Verdict {

@@ -359,7 +359,11 @@ export class DescribedModel
       const violation = atBoundary(B3, init(spec(this.wholeOf(s).ghost)));
       if (violation !== undefined) return violation;
     }
-    return this.#checks.checkState(s) ?? this.#checks.checkInFlight(s, s.inFlight.all);
+    return (
+      this.#checks.checkState(s)
+      ?? this.#checks.checkInFlight(s, s.inFlight.all)
+      ?? this.#checks.checkPairs(s, s.inFlight.all)
+    );
   }
 
   get unmet(): readonly string[] {

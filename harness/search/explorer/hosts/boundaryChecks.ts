@@ -49,15 +49,16 @@ export const invariantNames = (
   invariants: Pick<
     SystemRefinement<never, never, never, never>,
     | 'packetInvariants'
+    | 'pairInvariants'
     | 'hostInvariants'
     | 'stepInvariants'
     | 'systemInvariants'
     | 'sampledInvariants'
   >,
 ): string[] => {
-  const { packetInvariants, hostInvariants, stepInvariants } = invariants;
+  const { packetInvariants, pairInvariants = {}, hostInvariants, stepInvariants } = invariants;
   const { systemInvariants, sampledInvariants } = invariants;
-  const local = [packetInvariants, hostInvariants, stepInvariants];
+  const local = [packetInvariants, pairInvariants, hostInvariants, stepInvariants];
   const systemWide = [systemInvariants, sampledInvariants];
   return [...new Set([...local, ...systemWide].flatMap(Object.keys))].sort((a, b) =>
     a.localeCompare(b, 'en', { numeric: true }),
