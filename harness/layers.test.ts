@@ -19,7 +19,16 @@ const CHECKER = [
 
 /** A folder may import only those before it. */
 const LAYERS = {
-  harness: [...CHECKER, 'examples', 'services', 'registry', 'commands', 'docs', 'released'],
+  harness: [
+    ...CHECKER,
+    'examples',
+    'services',
+    'registry',
+    'prover',
+    'commands',
+    'docs',
+    'released',
+  ],
   impl: [
     ...['commandLine', 'framework', 'storage', 'identity', 'network', 'client', 'apps', 'trace'],
     ...['lock', 'primaryBackup', 'rsl', 'sht', 'store', 'resp', 'server', 'main'],
@@ -73,6 +82,12 @@ test.each(Object.entries(LAYERS))('a folder of %s imports only those below it', 
 test('the checker imports no built-in service', () => {
   const isChecker = (path: string) => CHECKER.some((name) => path.startsWith(`harness/${name}/`));
   expect(IMPORTS.filter(([from, to]) => isChecker(from) && BUILT_IN_SERVICE.test(to))).toEqual([]);
+});
+
+test('only its command imports the prover', () => {
+  const isProver = (path: string) => path.startsWith('harness/prover/');
+  const importers = IMPORTS.filter(([from, to]) => isProver(to) && !isProver(from));
+  expect(importers.filter(([from]) => !from.endsWith('/check/proveCommand.ts'))).toEqual([]);
 });
 
 test('sibling folders form no cycle, at any depth', () => {

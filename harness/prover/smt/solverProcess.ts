@@ -1,0 +1,92 @@
+/**
+ * # The child process that runs Z3
+ *
+ * Receives SMT-LIB scripts, one at a time, and replies with Z3's output. Z3 runs in a thread or in a process of its
+ * own. So the main thread notices at once when the channel closes, however the parent has ended.
+ */
+import { type ChildProcess, execFile } from 'node:child_process';
+import { createRequire } from 'node:module';
+import { setFlagsFromString } from 'node:v8';
+import { isMainThread, parentPort, Worker, workerData } from 'node:worker_threads';
+
+export interface SolverSetup {
+  /** The main file of the package, or an executable. */
+  readonly path: string;
+  readonly isPackage: boolean;
+  readonly memoryMb: number;
+}
+
+export interface SolverReply {
+  readonly output: string;
+  /** Completes a sentence about the solver, such as "crashed (SIGSEGV)". */
+  readonly failure?: string;
+}
+
+const MAX_OUTPUT_BYTES = 2 ** 26;
+
+/** By default, V8 spends more time on optimizing Z3 than a proof gains from it. */
+const WASM_FLAGS = ['--wasm-tiering-budget=100000000', '--wasm-lazy-validation'];
+
+const reply = (message: SolverReply): void => void process.send?.(message);
+
+function serveProgram({ path, memoryMb }: SolverSetup): void {
+  let z3: ChildProcess | undefined;
+  process.on('exit', () => z3?.kill('SIGKILL'));
+  process.on('SIGTERM', () => process.exit(1));
+  process.on('message', (script: string) => {
+    const options = { maxBuffer: MAX_OUTPUT_BYTES };
+    z3 = execFile(path, ['-in', `-memory:${memoryMb}`], options, (error, stdout, stderr) => {
+      // Z3 exits with 1 after any `(error`, even if that only says that `unsat` has no model.
+      if (error === null || (error.code === 1 && stdout.includes('(error')))
+        return reply({ output: stdout });
+      const cause = error.signal ?? `exit code ${error.code}`;
+      reply({ output: stdout + stderr, failure: `crashed (${cause})` });
+    });
+    // If the pipe breaks, the callback reports why.
+    z3.stdin?.on('error', () => {}).end(script);
+  });
+}
+
+function servePackage(setup: SolverSetup): void {
+  for (const flag of WASM_FLAGS) setFlagsFromString(flag);
+  const thread = new Worker(new URL(import.meta.url), {
+    workerData: setup,
+    resourceLimits: { stackSizeMb: 64 },
+  });
+  thread.on('message', (output: string) => reply({ output }));
+  thread.on('error', (error) => reply({ output: `${error.message ?? error}`, failure: 'crashed' }));
+  thread.on('exit', (code) => reply({ output: '', failure: `crashed (exit code ${code})` }));
+  process.on('message', (script: string) => thread.postMessage(script));
+}
+
+async function runPackage({ path, memoryMb }: SolverSetup): Promise<void> {
+  const { init }: typeof import('z3-solver') = createRequire(import.meta.url)(path);
+  const { Z3, em } = await init();
+  Z3.global_param_set('memory_max_size', `${memoryMb}`);
+  const config = Z3.mk_config();
+  parentPort?.on('message', (script: string) => {
+    // The package's own `eval_smtlib2_string` copies the script to the stack, and starts a thread for each call.
+    const bytes = Buffer.from(`${script}\0`);
+    const address = em._malloc(bytes.length);
+    em.HEAPU8.set(bytes, address);
+    const context = Z3.mk_context(config);
+    const output: string = em.ccall(
+      'Z3_eval_smtlib2_string',
+      'string',
+      ['number', 'number'],
+      [context, address],
+    );
+    Z3.del_context(context);
+    em._free(address);
+    parentPort?.postMessage(output);
+  });
+}
+
+if (isMainThread) {
+  const setup: SolverSetup = JSON.parse(process.argv[2] ?? '');
+  process.on('disconnect', () => process.exit());
+  if (!process.connected) process.exit();
+  (setup.isPackage ? servePackage : serveProgram)(setup);
+} else {
+  await runPackage(workerData);
+}
