@@ -75,11 +75,16 @@ export const GOALS: Readonly<Record<string, Goal>> = {
   },
 };
 
+export const EARLY_WRITE = 'a key is written before the store has revisions';
+
 const LIMIT_GOALS = Object.values({ ...COMMON_LIMITS, ...SESSION_LIMITS }).map(({ goal }) => goal);
 
 /** Each behaviour reports the goals of both kinds of scenario. */
 export const UNMET_GOALS: Readonly<Record<string, boolean>> = Object.fromEntries(
-  [...Object.keys({ ...GOALS, ...SESSION_GOALS }), ...LIMIT_GOALS].map((goal) => [goal, false]),
+  [...Object.keys({ ...GOALS, ...SESSION_GOALS }), EARLY_WRITE, ...LIMIT_GOALS].map((goal) => [
+    goal,
+    false,
+  ]),
 );
 
 export const limitGoalsMetIn = (steps: readonly ProgramStep[]): Readonly<Record<string, boolean>> =>
@@ -90,5 +95,6 @@ export const unreachableGoals = (kinds = USED_FAULTS): readonly string[] => [
   ...Object.keys(GOALS).filter((name) =>
     GOALS[name]?.needs?.every((kind) => !kinds.includes(kind)),
   ),
+  ...(kinds.includes('partition') ? [] : [EARLY_WRITE]),
   ...(USED_FAULTS.every((kind) => kinds.includes(kind)) ? [] : LIMIT_GOALS),
 ];

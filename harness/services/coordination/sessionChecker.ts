@@ -5,7 +5,8 @@ import { REPLICA_TRACES } from '../rsl/trace.ts';
 import { DEPLOYMENTS } from '../servers/deployments.ts';
 import type { ServerScenario } from '../servers/scenario.ts';
 import { ServerChecker } from '../servers/serverChecker.ts';
-import { limitGoalsMetIn, UNMET_GOALS } from './goals.ts';
+import { sessionHistoryOf } from '../servers/sessions/history.ts';
+import { EARLY_WRITE, limitGoalsMetIn, UNMET_GOALS } from './goals.ts';
 
 export class SessionChecker extends ServerChecker {
   constructor(scenario: ServerScenario) {
@@ -18,9 +19,14 @@ export class SessionChecker extends ServerChecker {
       goal,
       summary.sometimes?.[goal] === true,
     ]);
+    const { events } = sessionHistoryOf(this.steps, []);
     return {
       ...summary,
-      sometimes: { ...Object.fromEntries(goals), ...limitGoalsMetIn(this.steps) },
+      sometimes: {
+        ...Object.fromEntries(goals),
+        ...limitGoalsMetIn(this.steps),
+        [EARLY_WRITE]: events.some(({ type }) => type === 'unnumbered'),
+      },
     };
   }
 }

@@ -76,5 +76,12 @@ export function randomSessionScenario(
     ...({ kind: 'cut', program, peer: 'server3', by: 0 } as const),
     ...{ at: START_MS + ROUND_MS / 2, for: random.pick([1, 2, 4]) * ROUND_MS },
   }));
-  return { ...calm, faults: [...faults, ...restarts, ...cuts] };
+  // Until all servers have been connected, a store without users serves only the requests of version 1.
+  const isLate =
+    servers > 1 && login !== 'users' && kinds.includes('partition') && random.happens(0.6);
+  const absences = (isLate ? ['server3'] : []).map((program) => ({
+    ...({ kind: 'partition', program, at: 0, by: 0 } as const),
+    for: START_MS + random.pick([1, 2, 4]) * ROUND_MS,
+  }));
+  return { ...calm, faults: [...faults, ...restarts, ...cuts, ...absences] };
 }

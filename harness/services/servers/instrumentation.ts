@@ -57,6 +57,7 @@ export const EDITS: readonly SourceEdit[] = [
   probe('framework/hostRunner', 'if (action', "mark('takes ' + action)"),
   probe('rsl/pollFrames', 'writeUInt32BE(id', "mark('writes a poll frame')"),
   probe('storage/durableStore', 'new SnapshotWriter(this.#disk', "mark('begins a snapshot')"),
+  probe('apps/store', 'else if (this.version', 'onWrite?.(this.version, key, value)'),
   // The search for longer primes takes seconds.
   edit('identity/certificate', 'keyBits = 4096', 'keyBits = 2048'),
   // Hashing a password takes as long as hundreds of requests.

@@ -42,7 +42,10 @@ function verdictOf(items, context = {}) {
     redis('AUTH bob p', 'OK'),
   ];
   let revision = 0;
-  for (const [index, { keys = [], length = 5, ...item }] of [...login, ...items].entries()) {
+  for (const [index, { keys = [], length = 5, ...item }] of [
+    ...(history.login === 'users' ? login : []),
+    ...items,
+  ].entries()) {
     const step = 10 * index;
     if (item.request)
       history.calls.push({
@@ -115,6 +118,25 @@ test.for([
 ])('%s needs a fault or a limit', ([, verdict, items, context]) => {
   expect(verdictOf(items)).toMatch(verdict);
   expect(verdictOf(items, context)).toMatch(ALLOWED);
+});
+
+const EARLY_SET = [
+  { ...set('a'), keys: [] },
+  { type: 'unnumbered', key: 'a', value: '1' },
+];
+const status = (revision) => library('admin', { type: 'status' }, revision);
+
+// biome-ignore format: a table
+test.for([
+  ['before the first revision', ALLOWED, [...EARLY_SET, status(0), set('b'), status(1), get('a', '1')]],
+  ['that is lost', /^get/, [...EARLY_SET, status(0), get('a', null)]],
+  ['after a revision was read', /^set/, [status(0), ...EARLY_SET]],
+  ['after a write with one', /^set/, [set('b'), ...EARLY_SET]],
+  ['after WATCH', /^set/, [redis('WATCH a', 'OK'), ...EARLY_SET]],
+  ['after SUBSCRIBE', /^set/, [SUBSCRIBE, ...EARLY_SET]],
+])('a write without a revision %s: %s', ([, verdict, items]) => {
+  expect(verdictOf(items, { login: 'none' })).toMatch(verdict);
+  expect(verdictOf(items)).toMatch(/^set/);
 });
 
 test('the checks share no code with the servers or their specification', () => {

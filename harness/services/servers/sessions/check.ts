@@ -79,7 +79,9 @@ export function checkSessions(history: SessionHistory, reach: (goal: string) => 
     if (event.type === 'watching') checkWatch(context, event, libraryUser(event.client));
   for (const [connection, session] of sessions) checkSubscriber(context, connection, session);
   checkDisconnections(history, accounts);
-  return new Linearizer(log, history.limits['changedValueBytes']).check(
+  // A store with users serves no client before it has revisions.
+  const unnumbered = hasUsers ? [] : history.events.filter((event) => event.type === 'unnumbered');
+  return new Linearizer(log, unnumbered, history.limits['changedValueBytes']).check(
     atoms.filter(({ reply }) => !matches(REJECTED, reply)),
   );
 }

@@ -61,9 +61,13 @@ export interface Change {
   readonly value?: string | null | undefined;
 }
 
+/** A store numbers its changes only after all its servers have been connected once. */
+export type UnnumberedChange = Pick<Change, 'key' | 'value'>;
+
 /** What programs observe outside calls. */
 export type SessionEvent =
   | { readonly type: 'executed'; readonly change: Change }
+  | ({ readonly type: 'unnumbered' } & UnnumberedChange)
   | { readonly type: 'message'; readonly connection: string; readonly words: readonly string[] }
   | { readonly type: 'disconnected'; readonly connection: string }
   | ({ readonly watch: string } & (

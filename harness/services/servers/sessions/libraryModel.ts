@@ -112,6 +112,7 @@ export function libraryAtoms(
     case 'status':
       return atom('the revision counts the changes', {
         needs: {},
+        readsRevision: true,
         run: ({ state }) => state.revision,
       });
     default:

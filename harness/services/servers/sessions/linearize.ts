@@ -3,9 +3,17 @@
  *
  * Rights and transactions join all keys into one partition, which is too large for a blind search. So the replicas
  * report the key of each revision, and the search tries only orders that make these changes. A wrong report cannot hide
- * a violation: the model computes every reply by itself.
+ * a violation: the model computes every reply by itself. Changes without a revision must precede every call that reads
+ * a revision.
  */
-import { type Change, DENIED, format, isError, SessionFault } from './history.ts';
+import {
+  type Change,
+  DENIED,
+  format,
+  isError,
+  SessionFault,
+  type UnnumberedChange,
+} from './history.ts';
 import { type Atom, Execution, matches, type State, TOLERANCE_MS } from './model.ts';
 import { denialReason, INITIAL_ACCOUNTS } from './rights.ts';
 import type { ChangeLog } from './streams.ts';
@@ -78,11 +86,16 @@ type Outcome = Pick<Execution, 'state' | 'changes'> & { readonly reply: ReturnTy
 
 export class Linearizer {
   readonly #log: ChangeLog;
+  readonly #unnumbered: readonly UnnumberedChange[];
   readonly #maxValueBytes: number;
 
   /** Changes omit values that are longer than `maxValueBytes`. */
-  constructor(log: ChangeLog, maxValueBytes = Number.POSITIVE_INFINITY) {
-    [this.#log, this.#maxValueBytes] = [log, maxValueBytes];
+  constructor(
+    log: ChangeLog,
+    unnumbered: readonly UnnumberedChange[],
+    maxValueBytes = Number.POSITIVE_INFINITY,
+  ) {
+    [this.#log, this.#unnumbered, this.#maxValueBytes] = [log, unnumbered, maxValueBytes];
   }
 
   /** Throws a {@link SessionFault} if there is no order. Returns false if the search is too long. */
@@ -92,7 +105,13 @@ export class Linearizer {
         reply !== undefined || (needs ? needs.writes?.length : user === undefined),
     );
     const numbers = new Map(rest.map((atom, index) => [atom, index]));
-    const state = { revision: 0, entries: {}, accounts: INITIAL_ACCOUNTS, watches: {} };
+    const state = {
+      hasRevisions: this.#unnumbered.length === 0,
+      revision: 0,
+      entries: {},
+      accounts: INITIAL_ACCOUNTS,
+      watches: {},
+    };
     const [stack, seen] = [[{ state, rest }] as Node[], new Set<string>()];
     let furthest: DeadEnd | undefined;
     for (let top = stack.pop(); top !== undefined; top = stack.pop()) {
@@ -100,25 +119,32 @@ export class Linearizer {
       const enabled = enabledIn(node);
       const [atom] = enabled;
       if (atom?.reply === undefined) return true;
-      const { revision, entries, watches } = node.state;
+      const { hasRevisions, revision, entries, watches } = node.state;
+      // A call cannot follow a change that the replicas made only after its reply.
+      if ((this.#log[revision - 1]?.step ?? 0) > endOf(atom)) continue;
       const key = JSON.stringify([
         ...[revision, Object.entries(entries).sort(), Object.entries(watches).sort()],
-        ...[node.rest.length, enabled.map((each) => numbers.get(each))],
+        ...[hasRevisions, node.rest.length, enabled.map((each) => numbers.get(each))],
       ]);
       if (seen.has(key)) continue;
       if (seen.add(key).size > MAX_NODES) return false;
-      if (!furthest || isFurther({ node, atom }, furthest)) furthest = { node, atom };
+      if (hasRevisions && (!furthest || isFurther({ node, atom }, furthest)))
+        furthest = { node, atom };
       const next = enabled.flatMap((each) =>
         this.#statesAfter(each, node.state)
           .filter((after) => each.reply !== undefined || after !== node.state)
           .map((after) => ({ state: after, rest: node.rest.filter((other) => other !== each) })),
       );
-      stack.push(...[...next, ...this.#afterExpiry(node)].reverse());
+      const internal = hasRevisions
+        ? this.#afterExpiry(node)
+        : [{ ...node, state: { ...node.state, hasRevisions: true } }];
+      stack.push(...[...next, ...internal].reverse());
     }
     throw furthest && this.#faultOf(furthest.atom, furthest.node);
   }
 
   #statesAfter(atom: Atom, state: State): readonly State[] {
+    if (atom.readsRevision && !state.hasRevisions) return [];
     return outcomesOf(atom, state)
       .filter(({ reply }) => atom.reply === undefined || matches(reply, atom.reply))
       .filter(({ changes }) => changes.every((change) => this.#isLogged(change)))
@@ -126,6 +152,8 @@ export class Linearizer {
   }
 
   #isLogged({ revision, type, key, value }: Change): boolean {
+    if (revision === 0)
+      return this.#unnumbered.some((each) => each.key === key && each.value === value);
     const logged = this.#log[revision - 1];
     const reported = value && value.length > this.#maxValueBytes ? null : value;
     return (

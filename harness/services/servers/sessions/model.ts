@@ -31,6 +31,8 @@ export function matches(expected: Expected | undefined, actual: unknown): boolea
 }
 
 export interface State {
+  /** False until the store numbers its changes. */
+  readonly hasRevisions: boolean;
   readonly revision: number;
   readonly entries: Readonly<Record<string, { readonly value: string; readonly ttl: number }>>;
   readonly accounts: Accounts;
@@ -107,7 +109,7 @@ export class Execution {
   }
 
   #change(entries: State['entries'], change: Omit<Change, 'revision'>): void {
-    const revision = this.state.revision + 1;
+    const revision = this.state.revision + Number(this.state.hasRevisions);
     this.state = { ...this.state, entries, revision };
     this.changes = [...this.changes, { ...change, revision }];
   }
@@ -116,6 +118,8 @@ export class Execution {
 /** The meaning of a request. Without `needs`, no rights apply. */
 export interface Effect {
   readonly needs?: Needs | undefined;
+  /** True if every later change must have a revision. */
+  readonly readsRevision?: boolean;
   run(store: Execution): Expected;
 }
 

@@ -196,6 +196,7 @@ export class RedisSession {
     }
     return {
       needs: {},
+      readsRevision: true,
       run(store) {
         const { watches, revision } = store.state;
         if (transaction.isDecided)
@@ -287,6 +288,7 @@ export class RedisSession {
     return {
       ...constant(replies.length > 0 ? replies : [confirm(null)]),
       needs: isEnd ? undefined : {},
+      readsRevision: !isEnd,
     };
   }
 }
