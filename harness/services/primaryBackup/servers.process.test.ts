@@ -1,5 +1,5 @@
 import { execFile, execFileSync } from 'node:child_process';
-import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
+import { existsSync, mkdtempSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
@@ -15,7 +15,14 @@ afterEach(() => {
   rmSync(folder, { recursive: true, force: true });
 });
 
-/** Starts two counter servers, each recording a trace. */
+/** Stops a server's clock until SIGUSR2, so that a slow machine causes no failover. */
+const STOPPED_CLOCK = `--import=data:text/javascript,${encodeURIComponent(`
+  performance.now = () => 0;
+  process.once('SIGUSR2', () => delete performance.now);
+`)}`;
+const startClock = (server) => process.kill(server.pid, 'SIGUSR2');
+
+/** Starts two counter servers with stopped clocks, each recording a trace. */
 async function startServers(...options) {
   const ports = await freePorts(2);
   const addresses = ports.flatMap((port, n) => [`addr${n + 1}=127.0.0.1`, `port${n + 1}=${port}`]);
@@ -26,7 +33,10 @@ async function startServers(...options) {
       pathOf(`My.PrimaryBackup.${name}.txt`),
     );
     const trace = `trace=${pathOf(`${number}.trace`)}`;
-    return new ServerProcess([CLI, 'serve', 'primary-backup', ...files, trace, ...options], {});
+    return new ServerProcess(
+      [STOPPED_CLOCK, CLI, 'serve', 'primary-backup', ...files, trace, ...options],
+      {},
+    );
   });
   await Promise.all(servers.map((each) => each.printed('Connected to 1 of 1')));
   return servers;
@@ -38,9 +48,9 @@ const run = (...args) =>
       resolve({ code: child.exitCode, stdout }),
     );
   });
-const clientArgs = (history, duration = 0) => [
+const clientArgs = (history) => [
   ...['clients', 'primary-backup', pathOf('My.PrimaryBackup.service.txt')],
-  ...[`duration=${duration}`, 'rate=100', `history=${pathOf(history)}`],
+  ...['duration=0', 'rate=100', `history=${pathOf(history)}`],
 ];
 
 /** Runs clients until `body` resolves. */
@@ -49,6 +59,9 @@ async function withClients(history, body) {
   await body();
   expect(await clients.stop('SIGINT')).toMatchObject({ code: 0 });
 }
+
+const hasReply = (history) =>
+  existsSync(pathOf(history)) && readFileSync(pathOf(history)).includes('"reply"');
 
 /** Counts the steps of an action in a server's trace, from the first occurrence of `after`. */
 function countSteps(server, action, after = '') {
@@ -71,20 +84,23 @@ test('the history is linearizable until failover causes a split brain', async ()
     await waitForSteps(1, 'copied', 20);
     // The backup mistakes the paused primary for dead and takes over.
     primary.pause();
+    startClock(backup);
     await waitForSteps(2, 'request', 100, '"goOnAlone"');
   });
   expect(await run('check-history', pathOf('first'))).toMatchObject({ code: 0 });
   expect(await run(...clientArgs('first'))).toMatchObject({ code: 2 }); // The file exists.
   // The primary resumes, gets no response from the backup, and also serves requests alone.
   primary.resume();
-  // Clients stay with the server that answers, so the primary must be alone before the next ones start.
-  await run(...clientArgs('between', 1));
-  await waitForSteps(1, 'goOnAlone', 1);
-  const requests = () => countSteps(1, 'request') + countSteps(2, 'request');
-  const target = requests() + 200;
-  await withClients('second', () => vi.waitUntil(() => requests() >= target, 60_000));
+  startClock(primary);
+  // Clients stay with the server that answers, which must be the primary now.
+  backup.pause();
+  await withClients('second', async () => {
+    await vi.waitUntil(() => hasReply('second'), 60_000);
+    await waitForSteps(1, 'request', countSteps(1, 'request') + 50);
+  });
+  backup.resume();
   const violation = { code: 1, stdout: expect.stringContaining('REFUSED') };
-  const histories = ['first', 'between', 'second'].map(pathOf);
+  const histories = ['first', 'second'].map(pathOf);
   expect(await run('check-history', ...histories)).toMatchObject(violation);
   await Promise.all([primary, backup].map((each) => each.stop('SIGTERM')));
   expect(await run('check-trace', pathOf('1.trace'), pathOf('2.trace'))).toMatchObject(violation);
