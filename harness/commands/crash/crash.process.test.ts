@@ -55,6 +55,17 @@ describe('ironfleet crash', () => {
     expect(JSON.parse(stdout).calls).toBeGreaterThan(0);
   });
 
+  test('fails if the load never connects, although the final reads would', async () => {
+    const module = join(home, 'idle.mjs');
+    writeFileSync(module, `if (process.argv.includes('duration=0')) process.exit(1);${DIARY}`);
+    const args = ['--cycles', '1', '--servers', '1', '--data', join(home, 'idle')];
+    const { code, stdout } = await ironfleet('crash', module, ...args);
+    expect([code, stdout]).toEqual([
+      1,
+      expect.stringMatching(/^REFUSED: The clients got no answer/),
+    ]);
+  });
+
   test('reports a server that exits unexpectedly, and keeps all files', async () => {
     const module = join(home, 'mortal.mjs');
     writeFileSync(module, MORTAL);

@@ -14,8 +14,13 @@ import { CLI, type LoadCommand, type LocalService } from '../local/services.ts';
 
 const OUTPUT_POLL_MS = 20;
 
-/** How long a server may take to start. */
+/** How long a server may take to start, and the load to get its first reply. */
 const START_TIMEOUT_MS = 60_000;
+
+/** On a slow machine, a client may give up on its first connection. */
+const MAX_LOAD_STARTS = 3;
+
+const NO_ANSWER = 'The clients got no answer, although all servers were running';
 
 /** How long clients read after the last cycle. Each further attempt is made only if none had a reply yet. */
 const FINAL_READ_SECONDS = [2, 8, 30];
@@ -90,9 +95,8 @@ export class CrashRound {
     const load = this.#createClient('load', ({ options }) => [...options, 'duration=0']);
     try {
       await this.#start(this.#servers);
+      if (load !== undefined) await this.#startLoad(load);
       for (let cycle = 0; cycle < cycles && !signal.aborted && !this.#failure; cycle++) {
-        // Also restarts a client that gave up on its first connection while the servers were down.
-        if (!existsSync(this.#historyPath('load'))) load?.start();
         const crash = nextCrash(random, this.#servers.length);
         this.#startAdminCommand(random);
         await this.#crash(crash);
@@ -108,6 +112,18 @@ export class CrashRound {
       clearInterval(pollTimer);
     }
     if (this.#failure !== undefined) throw this.#failure;
+  }
+
+  /** Waits for the first reply, because a service that has acknowledged nothing can lose nothing. */
+  async #startLoad(load: GuardedProcess): Promise<void> {
+    const [history, deadline] = [this.#historyPath('load'), performance.now() + START_TIMEOUT_MS];
+    for (let starts = 0; !hasReply(history) && !this.#options.signal.aborted; ) {
+      if (this.#failure !== undefined) throw this.#failure;
+      if (performance.now() > deadline || (!load.isRunning && starts++ === MAX_LOAD_STARTS))
+        throw new ProcessFailure(NO_ANSWER, load.lastLines);
+      if (!load.isRunning) load.start();
+      await pause(OUTPUT_POLL_MS);
+    }
   }
 
   /** Starts an admin command, unless one is running. It may fail, because servers may be killed before it completes. */
@@ -162,10 +178,7 @@ export class CrashRound {
       if (hasReply(this.#historyPath(name))) return;
       lastLines = reads.lastLines;
     }
-    this.#failure ??= new ProcessFailure(
-      'The clients got no answer, although all servers were running',
-      lastLines,
-    );
+    this.#failure ??= new ProcessFailure(NO_ANSWER, lastLines);
   }
 
   #createClient(

@@ -64,6 +64,7 @@ export class HistoryWriter {
   #buffer = '';
   #calls = 0;
   #hasWritten = false;
+  #hasReply = false;
   readonly #pending = new Set<PendingCall>();
   #closed = false;
 
@@ -177,6 +178,10 @@ export class HistoryWriter {
         ? ''
         : `,"completed":${formatNs(answer.completed)},"reply":"${hex(answer.reply)}"`;
     this.#appendLine(`${linePrefix}${suffix}}`);
+    if (this.#hasReply || suffix === '') return;
+    // `ironfleet crash` waits until the file has a reply.
+    this.#hasReply = true;
+    this.flush();
   }
 
   #appendLine(line: string): void {
