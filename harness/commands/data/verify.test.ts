@@ -108,6 +108,9 @@ describe('the data of a stopped server', () => {
     const report = await verifyData([lock], [serverData(1, true), serverData(2, false)]);
     expect(report).toMatchObject({ problems: [], isCompared: true });
     expect(describeVerified(report)).toMatch(/^SOUND: every checksum is right, and the stores are/);
+    expect(describeVerified({ ...report, unchecked: ['a state'] })).toMatch(
+      /only in part\n {2}Not checked: a state\n/,
+    );
   });
 
   test('fails verification if two hosts hold the lock', async () => {

@@ -32,7 +32,10 @@ export interface StoredService {
   readonly progress?: string;
   /**
    * Returns one line per inconsistency. `stores` may cover only some hosts; returns `undefined` if they cannot be
-   * compared without the others.
+   * compared without the others. Calls `onUnchecked` with a line for each comparison that the data does not allow.
    */
-  compare(stores: readonly StoredHost[]): readonly string[] | undefined;
+  compare(
+    stores: readonly StoredHost[],
+    onUnchecked?: (line: string) => void,
+  ): readonly string[] | undefined;
 }

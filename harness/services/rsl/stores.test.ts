@@ -8,7 +8,7 @@ const HOSTS = ['a', 'b', 'c'];
 const { compare, describe: contentsOf } = replicaStores(CounterService);
 
 /** Compares the stores of replicas, each prepared by one of the functions. */
-const problemsOf = (...setups: readonly ((replica: Replica) => void)[]): readonly string[] =>
+const compareAll = (setups: readonly ((replica: Replica) => void)[], onUnchecked?) =>
   compare(
     setups.map((setUp, index) => ({
       name: `server${index + 1}`,
@@ -17,7 +17,15 @@ const problemsOf = (...setups: readonly ((replica: Replica) => void)[]): readonl
       parameters: { window: DEFAULT.maxLogLength },
       recover: (host) => setUp(host as Replica),
     })),
+    onUnchecked,
   );
+const problemsOf = (...setups) => compareAll(setups);
+
+function uncheckedOf(...setups) {
+  const lines = [];
+  compareAll(setups, (line) => lines.push(line));
+  return lines;
+}
 
 const vote = (ballot: number, value: number) => (replica: Replica) =>
   replica.acceptor.recordVote(7, { seqno: ballot, proposer: 0 }, {
@@ -64,9 +72,19 @@ describe('replicaStores', () => {
           replica.noteProgress();
         }
       };
+    expect(uncheckedOf(replay(1, 1, 1), replay(1), replay(1))).toEqual([]);
     expect(problemsOf(replay(1, 1, 1), replay(1), replay(1, 1))).toEqual([]);
     expect(problemsOf(replay(1, 1, 1), replay(1), replay(1, 2))).toEqual([
       'server1 and server3 differ in their state after operation 2',
+    ]);
+  });
+
+  test('names the states that it cannot compare', () => {
+    expect(uncheckedOf(execute(3, 3), execute(9, 2))).toEqual([
+      'the state of server2 against that of server1: server2 stopped after operation 2, which a snapshot of server1 has replaced',
+    ]);
+    expect(uncheckedOf(execute(0, 0), execute(2, 2))).toEqual([
+      expect.stringContaining('server1 has executed nothing'),
     ]);
   });
 
