@@ -248,6 +248,10 @@ export class ServiceUnreachableError extends Error {
   }
 }
 
+/** The end of the error of a full store. */
+export const formatStoreLimit = (storeBytes: number | undefined): string =>
+  storeBytes === undefined ? '' : ` (storebytes=${storeBytes})`;
+
 /**
  * The store rejected the request: a key or a value is too long, the store is full, or a change of users is not allowed.
  *

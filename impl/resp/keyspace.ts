@@ -11,8 +11,8 @@ import {
   type StoreReply,
   type StoreRequest,
 } from '../apps/storeMessages.ts';
-import { ClientClosedError } from '../client/errors.ts';
-import { ErrorReply } from './replies.ts';
+import { ClientClosedError, formatStoreLimit } from '../client/errors.ts';
+import { ErrorReply, type RespReply } from './replies.ts';
 
 /** One connection's view of a service. Requests for the same key take effect in the order of submission. */
 export interface Keyspace {
@@ -76,9 +76,19 @@ export const NO_PERMISSION = new ErrorReply(
   'NOPERM this user has no permissions to access one of the keys used as arguments, or has been removed',
 );
 
+const STORE_FULL = new ErrorReply("OOM command not allowed when used memory > 'maxmemory'.");
+
+/** Adds the limit to the errors of a full store, also among the results of `EXEC`. The store's reply lacks it. */
+export function withStoreLimit(reply: RespReply, storeBytes: number | undefined): RespReply {
+  if (reply === STORE_FULL)
+    return new ErrorReply(`${STORE_FULL.text}${formatStoreLimit(storeBytes)}`);
+  return Array.isArray(reply) && reply.includes(STORE_FULL)
+    ? reply.map((each) => withStoreLimit(each, storeBytes))
+    : reply;
+}
+
 /** The Redis error text for each failure of the store. */
 const REDIS_ERRORS: Partial<Record<keyof typeof FAILURES, string>> = {
-  full: "OOM command not allowed when used memory > 'maxmemory'.",
   invalid: `ERR the store rejected the request: a key or a value is too long, or there are too many (${LIMITS_TEXT})`,
   notNumber: 'ERR value is not an integer or out of range',
   overflow: 'ERR increment or decrement would overflow',
@@ -88,6 +98,7 @@ const REDIS_ERRORS: Partial<Record<keyof typeof FAILURES, string>> = {
 export function errorFromReply(reply: StoreReply): ErrorReply | undefined {
   const { type } = reply.type === 'aborted' ? reply.reply : reply;
   if (type === 'denied') return NO_PERMISSION;
+  if (type === 'full') return STORE_FULL;
   return isFailure(type)
     ? new ErrorReply(REDIS_ERRORS[type] ?? `ERR ${FAILURES[type].text}`)
     : undefined;

@@ -28,6 +28,8 @@ export interface RespSettings {
   readonly tls: CertificateFiles | undefined;
   /** The value of `maxclients=`. */
   readonly maxClients?: number;
+  /** The value of `storebytes=`, if the service has that limit. */
+  readonly storeBytes?: number | undefined;
 }
 
 /** Returns `undefined` without `resp=`. Throws a {@link UsageError} if the options are inconsistent. */

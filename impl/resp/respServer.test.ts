@@ -89,15 +89,24 @@ test('a transaction counts against the memory budget until it is answered', asyn
 test.for(['GET a', 'STRLEN a', 'DBSIZE', 'MGET a b', 'SCAN 0', 'KEYS *', 'MULTI; GET a; EXEC'])(
   '%s reports a reply of the wrong type, and a full store',
   async (commands) => {
-    const { client, answer } = await serve();
+    const { client, answer, server } = await serve();
+    server.storeBytes = 4096;
     await client.send(repeat(2, commands));
     await answer({ type: 'stored' });
     await answer({ type: 'stored' });
     expect(await client.send(commands)).toContain('-ERR The service answered with stored');
     await answer({ type: 'aborted', reply: { type: 'full' } });
-    expect(await client.send()).toMatch(/^-OOM/);
+    expect(await client.send()).toMatch(/^-OOM .*storebytes=4096/);
   },
 );
+
+test('a command inside EXEC names the limit of a full store', async () => {
+  const { client, answer, server } = await serve();
+  server.storeBytes = 4096;
+  await client.send('MULTI; SET a 1; EXEC');
+  await answer({ type: 'batched', holds: true, replies: [{ type: 'full' }] });
+  expect(await client.send()).toMatch(/-OOM .*storebytes=4096/);
+});
 
 test('the largest buffers are evicted until a tenth of the budget is free', async () => {
   const { dial, server, warnings, client } = await serve();

@@ -54,6 +54,7 @@ export class RespServer implements ConnectionOwner {
   /** Cleared by {@link startServing}. */
   unready: ErrorReply | undefined = LOADING;
   readonly maxClients: number;
+  readonly storeBytes: number | undefined;
   readonly maxBufferedBytes = LIMITS.heldBytes;
   readonly onLimit: (text: string) => void;
   readonly #settings: RespSettings;
@@ -75,6 +76,7 @@ export class RespServer implements ConnectionOwner {
       );
     }
     this.maxClients = settings.maxClients ?? DEFAULT_LIMITS.clients;
+    this.storeBytes = settings.storeBytes;
     this.onLimit = limitWarner(renewals.warn);
     this.#admission = new RespAdmission(this.maxClients, this.onLimit);
     this.store = store;

@@ -15,21 +15,25 @@ export function healthOf(
   const diskBytes = folder?.bytes;
   const diskFreeBytes = data && tryRead(() => freeBytes(data.folder));
   const memoryBytes = tryRead(() => process.memoryUsage.rss());
-  // All servers of a service have the same budget, so it is among the options that they share.
-  const { storebytes } = sharedOptions ?? {};
-  const hasBudget = typeof storebytes === 'number' && storebytes < Number.MAX_SAFE_INTEGER;
+  const storeBudgetBytes = storeBudgetIn(sharedOptions);
   return {
     uptimeSeconds: Math.floor(process.uptime()),
     ...(memoryBytes !== undefined && { memoryBytes }),
     ...(diskBytes !== undefined && { diskBytes }),
     ...(diskFreeBytes !== undefined && { diskFreeBytes }),
-    ...(hasBudget && {
-      storeBudgetBytes: storebytes,
+    ...(storeBudgetBytes !== undefined && {
+      storeBudgetBytes,
       writesRefused: host?.counters?.['writesRefused'] ?? 0,
     }),
     ...host?.amounts,
   };
 }
+
+/** All servers of a service have the same budget, so it is among the options that they share. */
+export const storeBudgetIn = ({
+  storebytes,
+}: ServerSettings['sharedOptions'] = {}): number | undefined =>
+  typeof storebytes === 'number' && storebytes < Number.MAX_SAFE_INTEGER ? storebytes : undefined;
 
 /** Returns the free space on a folder's disk. */
 function freeBytes(folder: string): number {

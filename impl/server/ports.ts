@@ -13,6 +13,7 @@ import { DEFAULT_LIMITS } from '../network/transportLimits.ts';
 import { SPARE_CONNECTIONS } from '../resp/admission.ts';
 import type { RespServer } from '../resp/respServer.ts';
 import { currentClientLimit, finalClientLimit } from './clientLimit.ts';
+import { storeBudgetIn } from './health.ts';
 import { ServerMonitor } from './serverMonitor.ts';
 import type { ServerExtension, ServerSettings } from './serverSettings.ts';
 import { retryUntilAvailable, type StartWait } from './startWait.ts';
@@ -73,7 +74,7 @@ export async function openPorts(settings: ServerSettings, wait: StartWait): Prom
       redis = await retryUntilAvailable(
         () =>
           serveRedisClients(
-            { ...resp, maxClients: maxclients },
+            { ...resp, maxClients: maxclients, storeBytes: storeBudgetIn(settings.sharedOptions) },
             transport,
             me,
             log,

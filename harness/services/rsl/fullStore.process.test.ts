@@ -53,7 +53,9 @@ test('a full store rejects writes, keeps serving, and is transferred to a late r
   await expect(fill()).rejects.toThrow(RequestRefusedError);
   expect(count).toBe(Math.floor((16 * 2 ** 20) / (VALUE.length + 100 + 'key 10'.length)));
 
-  await expect(store.set('key 0', `${VALUE}${VALUE}`)).rejects.toThrow('The store is full');
+  await expect(store.set('key 0', `${VALUE}${VALUE}`)).rejects.toThrow(
+    /^The store is full.*storebytes=16777216/,
+  );
   expect(await store.get('key 0')).toBe(VALUE);
   expect(await store.delete('key 1')).toBe(true);
   await store.set('another', VALUE);

@@ -2,6 +2,7 @@
 import type { Text } from '../../apps/messages.ts';
 import {
   FateUnknownError,
+  formatStoreLimit,
   RequestRefusedError,
   UnexpectedReplyError,
 } from '../../client/errors.ts';
@@ -69,7 +70,7 @@ export class KvClient {
     const reply = await this.#submit(setRequest(key, value), options);
     if (reply.type === 'setFailure') {
       throw new RequestRefusedError(
-        'The store is full: the value was not set; delete keys to free space',
+        `The store is full: the value was not set; delete keys to free space${formatStoreLimit(this.client.storeBytes)}`,
       );
     }
     if (reply.type !== 'setSuccess') throw unexpected('set', reply);

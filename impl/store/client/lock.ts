@@ -235,7 +235,7 @@ export class StoreLock {
       const [renewal, status] = replies.slice(-2);
       const failed = replies.find(({ type }) => type === 'aborted');
       if (failed || renewal?.type !== 'committed' || status?.type !== 'status') {
-        throw errorOf(batch, failed ?? { type: 'invalid' });
+        throw errorOf(batch, failed ?? { type: 'invalid' }, this.#requests.client);
       }
       // A lock that has run out meanwhile stays lost.
       if (ticket !== undefined || (renewal.holds && (mayAcquire || this.isHeld)))

@@ -185,7 +185,7 @@ export class StoreClient {
     options?: SubmitOptions,
   ): Promise<OperationResults[Type]> {
     const reply = await this.#requests.ask(operation, options);
-    return resultOf(operation, reply) as OperationResults[Type];
+    return resultOf(operation, reply, this.client) as OperationResults[Type];
   }
 
   /**
@@ -225,7 +225,7 @@ export class StoreClient {
     const executed = reply.holds ? operations : branches.otherwise;
     if (executed.length !== reply.replies.length) throw errorOf(request, reply);
     const results = executed.map((each, index) =>
-      resultOf(each, reply.replies[index] as OperationReply),
+      resultOf(each, reply.replies[index] as OperationReply, this.client),
     );
     return { holds: reply.holds, results } as unknown as TransactionOutcome<Operations, Otherwise>;
   }
@@ -326,10 +326,10 @@ export function prefixEnd(prefix: Text): Uint8Array {
   return bytes.subarray(0, length);
 }
 
-function resultOf(operation: StoreOperation, reply: StoreReply): unknown {
+function resultOf(operation: StoreOperation, reply: StoreReply, client: RslClient): unknown {
   const results: Readonly<Record<string, (reply: never) => unknown>> =
     OPERATIONS[operation.type].results;
   const result = results[reply.type];
-  if (result === undefined) throw errorOf(operation, reply);
+  if (result === undefined) throw errorOf(operation, reply, client);
   return result(reply as never);
 }

@@ -64,6 +64,15 @@ test('an unsupported version is tried once a second', async () => {
   expect(sent).toEqual(['status', 'dequeue', 'dequeue@1000']);
 });
 
+test.for([undefined, 1_000])(
+  'a full store names its limit, for a set with the ttl %s',
+  async (ttl) => {
+    const { client } = scriptedStore([{ type: 'full' }]);
+    const store = new StoreClient({ ...client, storeBytes: 4096 });
+    await expect(store.set('k', 'v', { ttl })).rejects.toThrow('(storebytes=4096)');
+  },
+);
+
 test('a closed client does not sleep', () => {
   const { client } = scriptedStore([]);
   client.close();

@@ -20,6 +20,7 @@ import {
 import { AbortListeners } from '../../client/abortListeners.ts';
 import {
   FateUnknownError,
+  formatStoreLimit,
   RequestRefusedError,
   ServersOutdatedError,
   UnexpectedReplyError,
@@ -42,19 +43,21 @@ export class OperationFailedError extends RequestRefusedError {
   /** The operation's index in its transaction. */
   readonly index: number;
 
-  constructor(failure: StoreFailure, index = 0) {
-    super(`${FAILURES[failure].text}: nothing was changed`);
+  constructor(failure: StoreFailure, index = 0, storeBytes?: number) {
+    super(
+      `${FAILURES[failure].text}: nothing was changed${failure === 'full' ? formatStoreLimit(storeBytes) : ''}`,
+    );
     this.failure = failure;
     this.index = index;
   }
 }
 
-/** Returns the error for a failed or unexpected reply. */
-export function errorOf({ type }: StoreRequest, reply: StoreReply): Error {
+/** Returns the error for a failed or unexpected reply. The client knows the limit of a full store. */
+export function errorOf({ type }: StoreRequest, reply: StoreReply, client?: RslClient): Error {
   const [{ type: failure }, index] =
     reply.type === 'aborted' ? [reply.reply, reply.index] : [reply, 0];
   return isFailure(failure)
-    ? new OperationFailedError(failure, index)
+    ? new OperationFailedError(failure, index, client?.storeBytes)
     : new UnexpectedReplyError(`A ${type} was answered with ${failure}; is it another service?`);
 }
 
@@ -119,7 +122,7 @@ export class StoreRequests {
     options?: SubmitOptions,
   ): Promise<StoreReply & { readonly type: Type }> {
     const reply = await this.ask(request, options);
-    if (reply.type !== type) throw errorOf(request, reply);
+    if (reply.type !== type) throw errorOf(request, reply, this.client);
     return reply as StoreReply & { readonly type: Type };
   }
 
