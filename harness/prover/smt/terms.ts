@@ -1,0 +1,323 @@
+/**
+ * # Terms
+ *
+ * First-order formulas over booleans, integers and strings. A constant is the JavaScript value itself, and every
+ * constructor folds constants. Equal terms are the same object. Strings can only be compared for equality.
+ */
+export type Sort = 'boolean' | 'number' | 'string';
+export type Constant = boolean | number | string;
+export type Expression = Term | Constant;
+export type Bool = Term | boolean;
+export type Int = Term | number;
+
+type Operator = 'not' | 'and' | 'or' | 'ite' | '=' | '<=' | '+' | '*' | 'div' | 'mod';
+
+/** The first integer from `from` towards `to` at which `stops` holds, or else `to`. */
+export interface Search {
+  readonly variable: Term;
+  readonly from: Int;
+  readonly to: Int;
+  readonly step: 1 | -1;
+  readonly stops: Bool;
+}
+
+/** An uninterpreted constant or function. Its name is only a label. */
+export interface Unknown {
+  readonly name: string;
+  readonly sort: Sort;
+  readonly isNatural?: boolean;
+  readonly search?: Search;
+  /** Its value, given the concrete values that symbolic inputs stand for. */
+  read?(inputs: ReadonlyMap<string, unknown>, args: readonly Constant[]): unknown;
+}
+
+let nextId = 0;
+
+/** Arithmetic on a choice among at most this many constants is done case by case, which solvers find much easier. */
+const MAX_CASES = 40;
+
+export class Term {
+  readonly id = nextId++;
+  /** The arguments of `forall` are its variable and its body. */
+  readonly operator: Operator | 'variable' | 'apply' | 'forall';
+  readonly sort: Sort;
+  readonly args: readonly Expression[];
+  readonly unknown: Unknown | undefined;
+  readonly free: readonly Term[];
+  /** The nesting depth of quantifiers. */
+  readonly depth: number;
+  /** The possible values, if the term only chooses among constants. */
+  readonly cases: readonly Constant[] | undefined;
+  readonly isNatural: boolean;
+
+  constructor(
+    operator: Term['operator'],
+    sort: Sort,
+    args: readonly Expression[],
+    unknown?: Unknown,
+  ) {
+    this.operator = operator;
+    this.sort = sort;
+    this.args = args;
+    this.unknown = unknown;
+    let free: readonly Term[] = operator === 'variable' ? [this] : [];
+    let depth = 0;
+    for (const arg of args) {
+      if (!isTerm(arg)) continue;
+      for (const each of arg.free) if (!free.includes(each)) free = [...free, each];
+      depth = Math.max(depth, arg.depth);
+    }
+    this.free = operator === 'forall' ? free.filter((each) => each !== args[0]) : free;
+    this.depth = operator === 'forall' ? depth + 1 : depth;
+    const operands = operator === 'ite' ? args.slice(1) : args;
+    const [left, right] = operator === 'ite' ? operands.map(casesOf) : [];
+    const cases = left && right && [...new Set([...left, ...right])];
+    this.cases = cases && cases.length <= MAX_CASES ? cases : undefined;
+    this.isNatural = unknown
+      ? unknown.isNatural === true
+      : sort === 'number' && operator !== 'variable' && operands.every(isNatural);
+  }
+}
+
+export const isTerm = (value: unknown): value is Term => value instanceof Term;
+export const sortOf = (x: Expression): Sort => (isTerm(x) ? x.sort : (typeof x as Sort));
+export const depthOf = (x: Expression): number => (isTerm(x) ? x.depth : 0);
+export const freeIn = (x: Expression): readonly Term[] => (isTerm(x) ? x.free : []);
+export const casesOf = (x: Expression): Term['cases'] => (isTerm(x) ? x.cases : [x]);
+const isNatural = (x: Expression): boolean => (isTerm(x) ? x.isNatural : (x as number) >= 0);
+
+export function cached<Key, Result>(
+  cache: Map<Key, Result>,
+  key: Key,
+  compute: () => Result,
+): Result {
+  let result = cache.get(key);
+  if (result === undefined) {
+    result = compute();
+    cache.set(key, result);
+  }
+  return result;
+}
+
+/** About a gigabyte of memory. */
+const MAX_TERMS = 2_000_000;
+export class TooLarge extends Error {}
+
+const table = new Map<string, Term>();
+const unknownIds = new Map<Unknown, number>();
+
+/** Frees all terms. None of them may be used afterwards. */
+export function clearTerms(): void {
+  table.clear();
+  unknownIds.clear();
+}
+
+function keyOf(head: string, args: readonly Expression[]): string {
+  let key = head;
+  for (const arg of args) key += isTerm(arg) ? `#${arg.id}` : ` ${JSON.stringify(arg)}`;
+  return key;
+}
+
+function make(
+  operator: Term['operator'],
+  sort: Sort,
+  args: readonly Expression[],
+  unknown?: Unknown,
+): Term {
+  if (table.size > MAX_TERMS) throw new TooLarge();
+  const head = unknown ? `${cached(unknownIds, unknown, () => nextId++)}` : operator;
+  return cached(table, keyOf(head, args), () => new Term(operator, sort, args, unknown));
+}
+
+export const apply = (unknown: Unknown, args: readonly Expression[] = []): Term =>
+  make('apply', unknown.sort, args, unknown);
+export const variable = (sort: Sort): Term => new Term('variable', sort, []);
+
+export function not(a: Bool): Bool {
+  if (!isTerm(a)) return !a;
+  return a.operator === 'not' ? (a.args[0] as Bool) : make('not', 'boolean', [a]);
+}
+
+function junction(operator: 'and' | 'or', operands: readonly Bool[]): Bool {
+  const unit = operator === 'and';
+  const distinct = new Set<Term>();
+  for (const operand of operands) {
+    if (operand === !unit) return !unit;
+    if (isTerm(operand)) distinct.add(operand);
+  }
+  for (const each of distinct)
+    if (each.operator === 'not' && distinct.has(each.args[0] as Term)) return !unit;
+  const args = [...distinct];
+  return args.length > 1 ? make(operator, 'boolean', args) : (args[0] ?? unit);
+}
+export const and = (...operands: readonly Bool[]): Bool => junction('and', operands);
+export const or = (...operands: readonly Bool[]): Bool => junction('or', operands);
+export const implies = (a: Bool, b: Bool): Bool => or(not(a), b);
+
+/** If-then-else, of two expressions of the same sort. */
+export function ite<T extends Expression>(condition: Bool, a: T, b: T): T | Term {
+  if (!isTerm(condition)) return condition ? a : b;
+  if (a === b) return a;
+  if (condition.operator === 'not') return ite(not(condition), b, a);
+  if (isTerm(a) && a.operator === 'ite' && a.args[0] === condition)
+    return ite(condition, a.args[1] as T, b);
+  if (isTerm(b) && b.operator === 'ite' && b.args[0] === condition)
+    return ite(condition, a, b.args[2] as T);
+  if (typeof a === 'boolean')
+    return (a ? or(condition, b as Bool) : and(not(condition), b as Bool)) as T;
+  if (typeof b === 'boolean')
+    return (b ? implies(condition, a as Bool) : and(condition, a as Bool)) as T;
+  return make('ite', sortOf(a), [condition, a, b]);
+}
+
+function mapCases<T extends Expression>(
+  root: Expression,
+  map: (value: never) => T | Term,
+): T | Term {
+  if (!isTerm(root)) return map(root as never);
+  const results = new Map<Expression, T | Term>();
+  const visit = (x: Expression): T | Term =>
+    cached(results, x, () => {
+      if (!isTerm(x)) return map(x as never);
+      const [condition, a, b] = x.args as [Bool, Expression, Expression];
+      return ite(condition, visit(a), visit(b));
+    });
+  return visit(root);
+}
+
+const fold = <T extends Constant>(
+  a: Expression,
+  b: Expression,
+  operate: (x: number, y: number) => T,
+) => casesOf(a) && casesOf(b) && mapCases<T>(a, (x) => mapCases<T>(b, (y) => operate(x, y)));
+
+/** Equality of two expressions of the same sort. */
+export function eq(a: Expression, b: Expression): Bool {
+  if (a === b) return true;
+  if (sortOf(a) === 'boolean') return ite(a as Bool, b as Bool, not(b as Bool));
+  return fold(a, b, (x, y) => x === y) ?? make('=', 'boolean', isTerm(a) ? [a, b] : [b, a]);
+}
+
+export function le(a: Int, b: Int): Bool {
+  if (a === b || (!isTerm(a) && a <= 0 && isNatural(b))) return true;
+  return fold(a, b, (x, y) => x <= y) ?? make('<=', 'boolean', [a, b]);
+}
+export const lt = (a: Int, b: Int): Bool => not(le(b, a));
+export const isBelow = (index: Int, length: Int): Bool => and(le(0, index), lt(index, length));
+export const max = (a: Int, b: Int): Int => ite(le(a, b), b, a);
+export const min = (a: Int, b: Int): Int => ite(le(a, b), a, b);
+
+/** Splits `x + 3` into `x` and 3. */
+function splitOffset(x: Int): readonly [Int, number] {
+  if (!isTerm(x)) return [0, x];
+  return x.operator === '+' && !isTerm(x.args[1]) ? (x.args as [Int, number]) : [x, 0];
+}
+
+export function add(a: Int, b: Int): Int {
+  const folded = fold(a, b, (x, y) => x + y);
+  if (folded !== undefined) return folded;
+  const sum = (x: Int, y: Int): Int => (x === 0 ? y : y === 0 ? x : make('+', 'number', [x, y]));
+  const [[x, m], [y, n]] = [splitOffset(a), splitOffset(b)];
+  return sum(sum(x, y), m + n);
+}
+
+export function subtract(a: Int, b: Int): Int {
+  const [[x, m], [y, n]] = [splitOffset(a), splitOffset(b)];
+  return x === y ? m - n : add(a, multiply(b, -1));
+}
+
+export const multiply = (a: Int, factor: number): Int =>
+  fold(a, factor, (x, y) => x * y + 0) ?? make('*', 'number', [a, factor]);
+/** Rounds down. The divisor is positive. */
+export const divide = (a: Int, divisor: number): Int =>
+  fold(a, divisor, (x, y) => Math.floor(x / y)) ?? make('div', 'number', [a, divisor]);
+/** Never negative. The divisor is positive. */
+export const modulo = (a: Int, divisor: number): Int =>
+  fold(a, divisor, (x, y) => (x % y) + (x % y < 0 ? y : 0)) ?? make('mod', 'number', [a, divisor]);
+
+/** Bound variables are named by the depth of their body, so that formulas that differ only in them are one term. */
+const boundVariable = (sort: Sort, body: Bool): Term =>
+  cached(table, `bound ${sort} ${depthOf(body)}`, () => variable(sort));
+
+export const forall = (variables: readonly Term[], formula: Bool): Bool =>
+  variables.reduceRight((body: Bool, each) => {
+    if (!freeIn(body).includes(each)) return body;
+    const bound = boundVariable(each.sort, body);
+    return make('forall', 'boolean', [bound, substitution([each], [bound])(body)]);
+  }, formula);
+export const exists = (variables: readonly Term[], body: Bool): Bool =>
+  not(forall(variables, not(body)));
+
+/** The body of a `forall`, for one value of its variable. */
+export const instanceOf = ({ args: [bound, body] }: Term, value: Expression): Bool =>
+  substitution([bound as Term], [value])(body as Bool);
+
+/** The result of a search that has no free variables, and whose `to` is not behind its `from`. */
+export function searchResult(search: Search): Term {
+  const { variable: index, from, to, step, stops } = search;
+  const canonical = substitution([index], [boundVariable('number', stops)])(stops);
+  return cached(table, keyOf('search', [from, to, step, canonical]), () =>
+    apply({ name: 'found', sort: 'number', search }),
+  );
+}
+
+const CONSTRUCTORS = {
+  not,
+  and,
+  or,
+  ite,
+  '=': eq,
+  '<=': le,
+  '+': add,
+  '*': multiply,
+  div: divide,
+  mod: modulo,
+};
+
+/** Applies the operator of a term that is neither a variable nor a quantifier to other arguments. */
+export const withArgs = ({ operator, unknown }: Term, args: readonly Expression[]): Expression =>
+  unknown
+    ? apply(unknown, args)
+    : Reflect.apply(CONSTRUCTORS[operator as Operator], undefined, args);
+
+export type Substitution = <T extends Expression>(x: T) => T;
+
+export function substitution(
+  variables: readonly Term[],
+  values: readonly Expression[],
+): Substitution {
+  const results = new Map<Term, Expression>();
+  const rewrite = (term: Term): Expression => {
+    if (term.operator === 'variable') return values[variables.indexOf(term)] as Expression;
+    if (term.operator !== 'forall') return withArgs(term, term.args.map(visit));
+    const [bound, body] = term.args as [Term, Bool];
+    const fresh = variable(bound.sort);
+    return forall([fresh], substitution([bound, ...variables], [fresh, ...values])(body));
+  };
+  const visit: Substitution = (x) =>
+    isTerm(x) && x.free.some((each) => variables.includes(each))
+      ? (cached(results, x, () => rewrite(x)) as typeof x)
+      : x;
+  return visit;
+}
+
+/** The distinct subterms for which `includes` holds all the way down from the root. */
+export function subterms(root: Expression, includes = (_: Term): boolean => true): readonly Term[] {
+  const found = new Set(isTerm(root) && includes(root) ? [root] : []);
+  for (const { args } of found)
+    for (const arg of args) if (isTerm(arg) && includes(arg)) found.add(arg);
+  return [...found];
+}
+
+/** Flattens nested conjunctions and negated disjunctions. */
+export function conjuncts(formula: Bool): readonly Bool[] {
+  const all = new Set([formula]);
+  const leaves: Bool[] = [];
+  for (const each of all) {
+    const negated = isTerm(each) && each.operator === 'not' ? (each.args[0] as Term) : undefined;
+    if (isTerm(each) && each.operator === 'and') for (const arg of each.args) all.add(arg as Bool);
+    else if (negated?.operator === 'or') for (const arg of negated.args) all.add(not(arg as Bool));
+    else if (each !== true) leaves.push(each);
+  }
+  return leaves;
+}
