@@ -1,0 +1,371 @@
+/** # The methods of arrays */
+import {
+  add,
+  and,
+  type Bool,
+  eq,
+  exists,
+  type Int,
+  implies,
+  isBelow,
+  ite,
+  le,
+  lt,
+  max,
+  min,
+  not,
+  or,
+  subtract,
+} from '../smt/terms.ts';
+import { context, inRegion, reject, relaxFailures } from './context.ts';
+import {
+  asBool,
+  branch,
+  call,
+  IteratorValue,
+  itemsOf,
+  mapItems,
+  mutate,
+  project,
+  reading,
+  search,
+  split,
+  throws,
+  under,
+  unexpected,
+  unsupported,
+  withInteger,
+} from './control.ts';
+import {
+  countOf,
+  countTrue,
+  elementAt,
+  type Items,
+  isBounded,
+  isSingle,
+  lengthOf,
+  ordered,
+  precedes,
+  rejectUnbounded,
+  tabulate,
+  withElement,
+} from './items.ts';
+import { binary, isTruthy, strictEquals } from './operators.ts';
+import {
+  Collection,
+  FunctionValue,
+  type Item,
+  isString,
+  itemOf,
+  merge,
+  NO_VALUE,
+  newArray,
+  Opaque,
+  regroup,
+  renamed,
+  restrict,
+  tuple,
+  type Value,
+} from './values.ts';
+
+export type Methods = Readonly<Record<string, (self: Collection, ...args: Value[]) => Value>>;
+type Visit = (item: Item) => Value;
+
+/** The items in order, with their indices as keys. */
+function indexed(items: Items): Items {
+  let start: Int = 0;
+  return ordered(items).map((item) => {
+    const key = add(start, item.count === undefined ? 0 : (item.variables[0] ?? 0));
+    start = add(start, countOf(item));
+    return { ...item, key };
+  });
+}
+
+const bounded = (items: Items, method: string): Items =>
+  isBounded(items) ? items : rejectUnbounded(`\`${method}\``);
+
+export const withFunction = (
+  self: Collection,
+  callback: Value,
+  run: (single: FunctionValue) => Value,
+): Value =>
+  reading(self, () =>
+    split(callback, (single) =>
+      single instanceof FunctionValue ? run(single) : unexpected(single, 'a function'),
+    ),
+  );
+
+/** A method with a callback. Indices are computed only if the callback can observe them. */
+const iterating =
+  (run: (items: Items, visit: Visit) => Value) =>
+  (self: Collection, callback: Value): Value =>
+    withFunction(self, callback, ({ call: invoke, arity }) =>
+      run(arity > 1 ? indexed(self.items) : self.items, ({ value, key }) =>
+        invoke(value, key, self),
+      ),
+    );
+
+/** Whether an element has this truth value. As in JavaScript, later elements are then skipped. */
+export function hasElement(items: Items, truth: boolean, visit: Visit): Bool {
+  const found: Bool[] = [];
+  const isOrdered = items.every((item) => isSingle(item) && !item.order);
+  const { failures, path } = context;
+  const start = failures.length;
+  const decides = (item: Item): Bool => {
+    const own = failures.length;
+    const holds = isTruthy(visit(item));
+    const exceptions = isOrdered ? [] : failures.slice(own).filter(({ kind }) => kind === 'throws');
+    return eq(and(holds, ...exceptions.map(({ condition }) => not(condition))), truth);
+  };
+  for (const item of items.map(renamed)) {
+    const run = (): Bool =>
+      exists(item.variables, and(item.guard, asBool(under(item.guard, () => decides(item)))));
+    const isFound = isOrdered ? run() : inRegion(item.variables, false, run);
+    found.push(isFound);
+    if (isOrdered) context.path = context.path.and(not(isFound));
+  }
+  context.path = path;
+  if (!isOrdered) relaxFailures(start, 'mayThrow');
+  return or(...found);
+}
+
+/** Finds the first or last matching element, and returns it or its index. */
+function find(items: Items, visit: Visit, step: 1 | -1, part: 'key' | 'value'): Value {
+  const missing = part === 'key' ? -1 : undefined;
+  if (!isBounded(items)) {
+    const length = lengthOf(items);
+    const [from, to] = step > 0 ? [0, length] : [subtract(length, 1), -1];
+    const itemAt = (key: Int): Item => ({ ...itemOf(elementAt(items, key, NO_VALUE)), key });
+    const index = search(from, to, step, (each) => isTruthy(visit(itemAt(each))));
+    return merge(eq(index, to), missing, itemAt(index)[part]);
+  }
+  const scan = ([item, ...rest]: Items): Value =>
+    item === undefined
+      ? missing
+      : branch(
+          and(item.guard, isTruthy(under(item.guard, () => visit(item)))),
+          () => item[part],
+          () => scan(rest),
+        );
+  return scan(step > 0 ? indexed(items) : indexed(items).toReversed());
+}
+
+export function forEach(items: Items, visit: Visit): undefined {
+  for (const item of ordered(items).map(renamed)) {
+    const run = (): Value => under(item.guard, () => visit(item));
+    if (isSingle(item)) run();
+    else inRegion(item.variables, true, run);
+  }
+}
+
+function filter(items: Items, visit: Visit): Value {
+  const kept: Item[] = [];
+  mapItems(items, (item) =>
+    kept.push({
+      ...item,
+      key: undefined,
+      count: undefined,
+      guard: and(item.guard, isTruthy(visit(item))),
+    }),
+  );
+  return newArray(kept);
+}
+
+function flatMap(items: Items, visit: Visit): Value {
+  const arrays = mapItems(items, (item) =>
+    split(visit(item), (result) => {
+      if (result instanceof Opaque) return unexpected(result, 'an array');
+      return result instanceof Collection && result.kind === 'array'
+        ? new Collection('array', result.items)
+        : tuple(result);
+    }),
+  );
+  return newArray(
+    arrays.flatMap(({ guard, variables, value, order }): Items => {
+      const inner = itemsOf(value).map((item) => restrict(guard, renamed(item)));
+      if (variables.length > 0)
+        return inner.map((item) => ({
+          ...item,
+          variables: [...variables, ...item.variables],
+          count: undefined,
+          order,
+        }));
+      return order ? ordered(inner).map((item) => ({ ...item, order })) : regroup(inner);
+    }),
+  );
+}
+
+const reduce = (self: Collection, callback: Value, ...initial: Value[]): Value =>
+  withFunction(self, callback, ({ call: invoke }) => {
+    let hasResult: Bool = initial.length > 0;
+    let result = hasResult ? initial[0] : NO_VALUE;
+    for (const { guard, key, value } of indexed(bounded(self.items, 'reduce'))) {
+      const next = (): Value =>
+        branch(
+          hasResult,
+          () => invoke(result, value, key, self),
+          () => value,
+        );
+      result = branch(guard, next, () => result);
+      hasResult = or(hasResult, guard);
+    }
+    throws('`reduce` of an empty array', not(hasResult));
+    return result;
+  });
+
+const COMPARATOR_HINT = 'Sort by a number: `(a, b) => a.ballot - b.ballot`.';
+const MAX_SORTED = 24;
+
+/** A stable sort. Its result is only defined if the comparator is consistent, so that must be proved. */
+function sorted(self: Collection, comparator: Value): Items {
+  const items = bounded(self.items, 'sort');
+  if (items.length > MAX_SORTED)
+    reject(
+      `sorting more than ${MAX_SORTED} elements`,
+      'Find the minimum or maximum with `reduce`.',
+    );
+  const start = context.failures.length;
+  const compare = (a: Value, b: Value): Value => {
+    if (comparator !== undefined)
+      return withInteger(call(comparator, a, b), (difference) => difference);
+    return ite<Int>(isTruthy(binary('<', a, b)), -1, ite(strictEquals(a, b), 0, 1));
+  };
+  mapItems(items, ({ value }) =>
+    split(
+      value,
+      (single) =>
+        (comparator === undefined
+          ? isString(single)
+          : single !== undefined && !(single instanceof Opaque))
+        || unsupported('sorting these values', COMPARATOR_HINT),
+    ),
+  );
+  if (comparator !== undefined) withFunction(self, comparator, () => undefined);
+  const differences = inRegion([], false, () =>
+    items.map((a, i) =>
+      items.map((b, j) =>
+        i === j ? 0 : under(and(a.guard, b.guard), () => compare(a.value, b.value)),
+      ),
+    ),
+  );
+  relaxFailures(start, 'unsupported');
+  const difference = (i: number, j: number): Int =>
+    differences[i]?.[j] === NO_VALUE ? 0 : (differences[i]?.[j] as Int);
+  const atMost = (i: number, j: number): Bool => le(difference(i, j), 0);
+  const forAll = (holds: (index: number) => Bool): Bool =>
+    and(...items.map(({ guard }, index) => implies(guard, holds(index))));
+  const isConsistent = forAll((i) =>
+    forAll((j) =>
+      and(
+        eq(atMost(i, j), le(0, difference(j, i))),
+        forAll((k) => implies(and(atMost(i, j), atMost(j, k)), atMost(i, k))),
+      ),
+    ),
+  );
+  unsupported('a comparator that is not a consistent order', COMPARATOR_HINT, not(isConsistent));
+  const isBefore = (i: number, j: number): Bool =>
+    ite(precedes(items, i, j), atMost(i, j), not(atMost(j, i)));
+  const group = {};
+  return items.map((item, j) => ({
+    ...item,
+    order: { group, rank: countTrue(items.map(({ guard }, i) => and(guard, isBefore(i, j)))) },
+  }));
+}
+
+/** A negative index counts from the end. */
+const absolute = (items: Items, index: Int): Int =>
+  ite(lt(index, 0), add(index, lengthOf(items)), index);
+
+function slice({ items }: Collection, from?: Value, to?: Value): Value {
+  const length = lengthOf(items);
+  const withBound = (bound: Value, otherwise: Int, run: (index: Int) => Value): Value =>
+    split(bound, (single) =>
+      single === undefined
+        ? run(otherwise)
+        : withInteger(single, (index) => run(min(max(0, absolute(items, index)), length))),
+    );
+  return withBound(from, 0, (start) =>
+    withBound(to, length, (end) =>
+      newArray(
+        tabulate(items, max(0, subtract(end, start)), (index) =>
+          elementAt(items, add(start, index), NO_VALUE),
+        ),
+      ),
+    ),
+  );
+}
+
+const reversed = ({ items }: Collection): Items => ordered(bounded(items, 'reverse')).toReversed();
+const fixed = (values: readonly Value[]): Items => values.map((value) => itemOf(value));
+const isValue =
+  (wanted: Value): Visit =>
+  ({ value }) =>
+    strictEquals(value, wanted);
+const withoutStart = (start: readonly Value[], result: Value): Value =>
+  start.length === 0 ? result : reject('a search with a start index', 'Use `slice` first.');
+
+function remove(self: Collection, index: 0 | -1): Value {
+  const removed = elementAt(self.items, absolute(self.items, index));
+  mutate(self, itemsOf(index === 0 ? slice(self, 1) : slice(self, 0, -1)));
+  return removed;
+}
+
+/** `array[index] = value` */
+export const assignElement = (self: Collection, position: Value, value: Value): Value =>
+  withInteger(position, (index) => {
+    unsupported(
+      'assigning outside of an array',
+      'Use `push`.',
+      not(isBelow(index, lengthOf(self.items))),
+    );
+    mutate(self, withElement(self.items, index, value));
+    return undefined;
+  });
+
+export const ARRAY_METHODS: Methods = {
+  at: ({ items }, position) =>
+    withInteger(position, (index) => elementAt(items, absolute(items, index))),
+  some: iterating((items, visit) => hasElement(items, true, visit)),
+  every: iterating((items, visit) => not(hasElement(items, false, visit))),
+  includes: ({ items }, wanted, ...start) =>
+    withoutStart(start, hasElement(items, true, isValue(wanted))),
+  indexOf: ({ items }, wanted, ...start) =>
+    withoutStart(start, find(items, isValue(wanted), 1, 'key')),
+  lastIndexOf: ({ items }, wanted, ...start) =>
+    withoutStart(start, find(items, isValue(wanted), -1, 'key')),
+  find: iterating((items, visit) => find(items, visit, 1, 'value')),
+  findIndex: iterating((items, visit) => find(items, visit, 1, 'key')),
+  findLast: iterating((items, visit) => find(items, visit, -1, 'value')),
+  findLastIndex: iterating((items, visit) => find(items, visit, -1, 'key')),
+  map: iterating((items, visit) => newArray(project(mapItems(items, visit), ({ value }) => value))),
+  filter: iterating(filter),
+  flatMap: iterating(flatMap),
+  forEach: iterating(forEach),
+  reduce,
+  slice,
+  concat: (self, ...others) => flatMap(fixed([self, ...others]), ({ value }) => value),
+  with: ({ items }, position, value) =>
+    withInteger(position, (index) => {
+      throws('`with` outside of the array', not(isBelow(absolute(items, index), lengthOf(items))));
+      return newArray(withElement(items, absolute(items, index), value));
+    }),
+  keys: (self) =>
+    new IteratorValue(
+      self,
+      project(indexed(self.items), ({ key }) => key),
+    ),
+  values: (self) => new IteratorValue(self, self.items),
+  entries: (self) =>
+    new IteratorValue(
+      self,
+      project(indexed(self.items), ({ key, value }) => tuple(key, value)),
+    ),
+  toSorted: (self, comparator) => newArray(sorted(self, comparator)),
+  toReversed: (self) => newArray(reversed(self)),
+  sort: (self, comparator) => mutate(self, sorted(self, comparator)),
+  reverse: (self) => mutate(self, reversed(self)),
+  push: (self, ...values) => lengthOf(mutate(self, [...self.items, ...fixed(values)]).items),
+  unshift: (self, ...values) => lengthOf(mutate(self, [...fixed(values), ...self.items]).items),
+  pop: (self) => remove(self, -1),
+  shift: (self) => remove(self, 0),
+};

@@ -1,0 +1,158 @@
+/**
+ * # The state of the interpreter
+ *
+ * Both sides of a branch are executed, each under its path condition. Code that throws or leaves the subset on one path
+ * does not stop the interpreter: it records a failure, and the proof must show that the path is infeasible.
+ */
+import { and, type Bool, conjuncts, exists, not, type Term } from '../smt/terms.ts';
+
+/** A conjunction of branch conditions. */
+export class Path {
+  readonly #parent: Path | undefined;
+  readonly #length: number;
+  readonly #condition: Bool;
+  readonly #facts: readonly Bool[];
+
+  constructor(parent?: Path, condition: Bool = true) {
+    this.#parent = parent;
+    this.#length = parent ? parent.#length + 1 : 0;
+    this.#condition = condition;
+    this.#facts = [condition, ...conjuncts(condition)];
+  }
+
+  get isDead(): boolean {
+    return this.#condition === false;
+  }
+
+  and(condition: Bool): Path {
+    if (condition === true || this.isDead) return this;
+    const negation = not(condition);
+    for (let path: Path | undefined = this; path; path = path.#parent) {
+      if (path.#facts.includes(negation)) return new Path(this, false);
+    }
+    return new Path(this, condition);
+  }
+
+  /** The condition of this path, given that `earlier` was taken. */
+  since(earlier?: Path): Bool {
+    const conditions: Bool[] = [];
+    let other = earlier;
+    for (let path: Path | undefined = this; path; path = path.#parent) {
+      while (other && other.#length > path.#length) other = other.#parent;
+      if (path === other) break;
+      conditions.push(path.#condition);
+    }
+    return and(...conditions.reverse());
+  }
+}
+
+/** Code that runs out of order, or once for all values of `variables`. It may change only what it has created. */
+export interface Region {
+  readonly variables: readonly Term[];
+  readonly maySend: boolean;
+}
+
+/** Where a variable or a mutable collection was created. */
+export interface Owner {
+  readonly path: Path;
+  readonly region: Region;
+}
+
+export type Locate = () => string | undefined;
+
+export interface Failure {
+  /**
+   * After `throws` the real code certainly throws. After `mayThrow` it throws or has the computed result. After
+   * `unsupported` nothing is known.
+   */
+  readonly kind: 'throws' | 'mayThrow' | 'unsupported';
+  readonly condition: Bool;
+  readonly what: string;
+  readonly hint: string;
+  readonly locate: Locate;
+}
+
+const initialContext = () => ({
+  path: new Path(),
+  region: { variables: [], maySend: true } as Region,
+  failures: [] as Failure[],
+  locate: (() => undefined) as Locate,
+  /** The number of calls and loop iterations so far. */
+  work: 0,
+  callDepth: 0,
+});
+
+export const context = initialContext();
+
+/** Code is outside the subset, whatever its path. */
+export class Unsupported extends Error {
+  readonly hint: string;
+  readonly location = context.locate();
+
+  constructor(what: string, hint: string) {
+    super(what);
+    this.hint = hint;
+  }
+}
+
+export function reject(what: string, hint: string): never {
+  throw new Unsupported(what, hint);
+}
+
+export function recordFailure(kind: Failure['kind'], when: Bool, what: string, hint: string): void {
+  const condition = context.path.and(when).since();
+  if (condition !== false)
+    context.failures.push({ kind, condition, what, hint, locate: context.locate });
+}
+
+/** Changes the kind of the exceptions since `start`, in code that a real execution might skip. */
+export function relaxFailures(start: number, kind: Failure['kind']): void {
+  for (const failure of context.failures.splice(start)) {
+    context.failures.push(failure.kind === 'unsupported' ? failure : { ...failure, kind });
+  }
+}
+
+export const currentOwner = (): Owner => ({ path: context.path, region: context.region });
+
+/** The condition under which a change to a variable or collection of this owner takes effect. */
+export function changeCondition({ path, region }: Owner): Bool {
+  if (region === context.region) return context.path.since(path);
+  return reject(
+    'a side effect in a loop or callback over a collection of unknown size or order',
+    'Compute the result with `filter`, `map`, `some` or `every`.',
+  );
+}
+
+export function inRegion<Result>(
+  variables: readonly Term[],
+  maySend: boolean,
+  run: () => Result,
+): Result {
+  const { region, failures } = context;
+  const start = failures.length;
+  context.region = {
+    variables: [...region.variables, ...variables],
+    maySend: maySend && region.maySend,
+  };
+  const result = run();
+  context.region = region;
+  for (const failure of failures.splice(start))
+    failures.push({ ...failure, condition: exists(variables, failure.condition) });
+  return result;
+}
+
+export interface Execution<Result> {
+  readonly result: Result;
+  readonly failures: readonly Failure[];
+}
+
+/** Runs interpreted code in a context of its own. */
+export function execute<Result>(run: () => Result): Execution<Result> {
+  const saved = { ...context };
+  Object.assign(context, initialContext());
+  try {
+    return { result: run(), failures: context.failures };
+  } finally {
+    Object.assign(context, saved);
+  }
+}

@@ -1,0 +1,258 @@
+/** # Executing code for each branch, each kind of a value, and each element of a collection */
+import {
+  type Bool,
+  casesOf,
+  eq,
+  freeIn,
+  type Int,
+  isBelow,
+  isTerm,
+  multiply,
+  not,
+  searchResult,
+  subtract,
+  type Term,
+  variable,
+} from '../smt/terms.ts';
+import {
+  changeCondition,
+  context,
+  inRegion,
+  recordFailure,
+  reject,
+  relaxFailures,
+} from './context.ts';
+import { type Items, isSingle, shuffled } from './items.ts';
+import {
+  Collection,
+  FunctionValue,
+  type Item,
+  isInteger,
+  isPrimitive,
+  merge,
+  mergeItems,
+  NO_VALUE,
+  Opaque,
+  RecordValue,
+  regroup,
+  renamed,
+  type Single,
+  select,
+  tuple,
+  Union,
+  type Value,
+} from './values.ts';
+
+/** The real code throws here. */
+export function throws(what: string, when: Bool = true): Value {
+  recordFailure('throws', when, what, 'Rule this case out first, for example with `?.`.');
+  return NO_VALUE;
+}
+
+/** The code leaves the subset on this path. */
+export function unsupported(what: string, hint: string, when: Bool = true): Value {
+  recordFailure('unsupported', when, what, hint);
+  return NO_VALUE;
+}
+
+export const INTEGER_HINT =
+  'Use integers. Divide as in `Math.floor(n / 2)`, or multiply the other side.';
+
+export function unexpected(value: Single, expected: string): Value {
+  if (value instanceof Opaque) return unsupported(value.what, value.hint);
+  if (typeof value === 'number' && !isInteger(value))
+    return unsupported(`the floating-point number ${value}`, INTEGER_HINT);
+  return unsupported(
+    `${value === undefined ? '`undefined`' : 'another type'} in place of ${expected}`,
+    'Rule this case out first, or give a default with `??`.',
+  );
+}
+
+export function under(condition: Bool, run: () => Value): Value {
+  const { path } = context;
+  context.path = path.and(condition);
+  const result = context.path.isDead ? NO_VALUE : run();
+  context.path = path;
+  return result;
+}
+
+export const branch = (condition: Bool, then: () => Value, otherwise: () => Value): Value =>
+  merge(condition, under(condition, then), under(not(condition), otherwise));
+
+/** Runs once for each kind that a value may have. */
+export const split = (value: Value, run: (single: Single) => Value): Value =>
+  value instanceof Union
+    ? select(
+        value.alternatives.map(({ guard, value: single }) => ({
+          guard,
+          value: under(guard, () => run(single)),
+        })),
+        NO_VALUE,
+      )
+    : run(value);
+
+/** As `split`, but a term that chooses among constants is also replaced by each of them. */
+export const splitCases = (value: Value, run: (single: Single) => Value): Value =>
+  split(value, (single) => {
+    const cases = isTerm(single) && (single.sort === 'boolean' ? [true, false] : casesOf(single));
+    return cases
+      ? split(
+          new Union(cases.map((each) => ({ guard: eq(single as Term, each), value: each }))),
+          run,
+        )
+      : run(single);
+  });
+
+/** The result of a failure is arbitrary. */
+export const asBool = (value: Value): Bool => value !== NO_VALUE && (value as Bool);
+
+/** Evaluates a predicate that is defined for all kinds of values except opaque ones. */
+export const test = (value: Value, holds: (single: Single) => Bool): Bool =>
+  asBool(
+    split(value, (single) =>
+      single instanceof Opaque ? unexpected(single, 'data') : holds(single),
+    ),
+  );
+
+export const withInteger = (value: Value, run: (integer: Int) => Value): Value =>
+  split(value, (single) => (isInteger(single) ? run(single) : unexpected(single, 'an integer')));
+
+export const asKey = (value: Value): Value =>
+  split(value, (single) => {
+    if (isPrimitive(single)) return single;
+    return single instanceof Opaque
+      ? unexpected(single, 'a key')
+      : unsupported('an object as a key of a Map or Set', 'Use a number or a string.');
+  });
+
+export const call = (callee: Value, ...args: Value[]): Value =>
+  split(callee, (single) => {
+    if (single instanceof FunctionValue) return single.call(...args);
+    return single instanceof Opaque
+      ? unexpected(single, 'a function')
+      : throws('calling a value that is no function');
+  });
+
+/** Replaces the values of items. The callback runs once for each item, even if that stands for many elements. */
+export const mapItems = (items: Items, transform: (item: Item) => Value): Items =>
+  items.map(renamed).map((item) => {
+    const run = (): Value => under(item.guard, () => transform(item));
+    return {
+      ...item,
+      value: isSingle(item) && !item.order ? run() : inRegion(item.variables, false, run),
+    };
+  });
+
+/** The result of `keys()`, `values()` or `entries()`. */
+export class IteratorValue extends Opaque {
+  readonly source: Collection;
+  readonly #original: Items;
+  readonly #region = context.region;
+  #items: Items | undefined;
+
+  constructor(source: Collection, items: Items) {
+    super('this use of an iterator', 'Spread it into an array at once: `[...map.values()]`.');
+    this.source = source;
+    this.#original = source.items;
+    this.#items = items;
+  }
+
+  consume(): Items {
+    const items = this.#items;
+    this.#items = undefined;
+    return items && this.source.items === this.#original && this.#region === context.region
+      ? items
+      : reject(this.what, this.hint);
+  }
+}
+
+export const project = (items: Items, toValue: (item: Item) => Value): Items =>
+  items.map((item) => ({ ...item, key: undefined, value: toValue(item) }));
+
+/** The items of an array, or none after a failure. */
+export const itemsOf = (array: Value): Items => (array instanceof Collection ? array.items : []);
+
+/** The elements that `...` and `for … of` see. */
+export function iterate(iterable: Value): Items {
+  const array = split(iterable, (single) => {
+    if (single instanceof IteratorValue) return new Collection('array', single.consume());
+    if (single === undefined || single === null) return throws(`iterating over \`${single}\``);
+    if (!(single instanceof Collection)) return unexpected(single, 'a collection');
+    return new Collection(
+      'array',
+      project(single.items, ({ key, value }) =>
+        single.kind === 'map' ? tuple(key, value) : value,
+      ),
+    );
+  });
+  return regroup(itemsOf(array));
+}
+
+/** Forbids changes of a collection while a loop runs over it. */
+export function reading<Result>(iterable: Value, run: () => Result): Result {
+  const sources = (
+    iterable instanceof Union ? iterable.alternatives.map(({ value }) => value) : [iterable]
+  )
+    .map((each) => (each instanceof IteratorValue ? each.source : each))
+    .filter((each) => each instanceof Collection);
+  for (const source of sources) source.readers++;
+  const result = run();
+  for (const source of sources) source.readers--;
+  return result;
+}
+
+/** Changes a collection in place, on the current path. */
+export function mutate(collection: Collection, items: Items): Collection {
+  const { owner, readers } = collection;
+  if (owner === undefined || readers > 0) {
+    reject(
+      readers > 0
+        ? 'changing a collection during a loop over it'
+        : 'changing a collection that may be shared',
+      'Change a fresh copy, such as `new Map(old)` or `[...old]`.',
+    );
+  }
+  collection.items = mergeItems(changeCondition(owner), items, collection.items).filter(
+    ({ guard }) => guard !== false,
+  );
+  return collection;
+}
+
+/** The first integer from `from` towards `to` at which `stops` holds, or else `to`, which must not be behind `from`. */
+export function search(from: Int, to: Int, step: 1 | -1, stops: (index: Int) => Bool): Int {
+  const index = variable('number');
+  const start = context.failures.length;
+  const isInRange = isBelow(
+    multiply(subtract(index, from), step),
+    multiply(subtract(to, from), step),
+  );
+  const body = asBool(inRegion([index], false, () => under(isInRange, () => stops(index))));
+  relaxFailures(start, 'mayThrow');
+  if ([from, to, body].flatMap(freeIn).some((each) => each !== index)) {
+    reject(
+      'a search inside a loop over an unbounded collection',
+      'Use `some` or `every`, whose callbacks also get the index.',
+    );
+  }
+  return searchResult({ variable: index, from, to, step, stops: body });
+}
+
+/**
+ * A value that the framework keeps. It must be data, and is frozen. The framework may keep an equal value instead, so
+ * records lose their identity and key order, and with `forgetsOrder` Maps and Sets lose their order.
+ */
+export const stored = (value: Value, forgetsOrder = false): Value =>
+  split(value, (single) => {
+    if (single instanceof RecordValue) return single.map((field) => stored(field, forgetsOrder));
+    if (single instanceof Collection) {
+      single.owner = undefined;
+      const items = mapItems(single.items, (item) => stored(item.value, forgetsOrder));
+      return new Collection(
+        single.kind,
+        forgetsOrder && single.isKeyed ? shuffled(items, context.region.variables) : items,
+      );
+    }
+    return isPrimitive(single) && (isInteger(single) || !Number.isFinite(single))
+      ? single
+      : unexpected(single, 'data');
+  });

@@ -1,0 +1,206 @@
+/** # Real values as symbolic ones, and back */
+import { types } from 'node:util';
+import type { AnyNode } from 'acorn';
+import { Log } from '../../../spec/framework/log.ts';
+import type { Model } from '../smt/model.ts';
+import { isTerm, Term } from '../smt/terms.ts';
+import { reject } from './context.ts';
+import { call } from './control.ts';
+import { ordered } from './items.ts';
+import { MODELS, NAMESPACES, unmodelled } from './library.ts';
+import { PROTOTYPES } from './members.ts';
+import { CLASS_HINT, type Closure, Reflection } from './reflection.ts';
+import { rejectReassigned, Scope } from './scope.ts';
+import { createFunction } from './statements.ts';
+import { childrenOf, findNode } from './syntax.ts';
+import {
+  Collection,
+  FunctionValue,
+  isPrimitive,
+  itemOf,
+  NON_INTEGER,
+  newIdentity,
+  Opaque,
+  RecordValue,
+  Union,
+  type Value,
+} from './values.ts';
+
+let reflection: Reflection | undefined;
+let lifted = new WeakMap<object, Value>();
+
+/** Forgets all real objects, which may change before the next proof. */
+export function clearHeap(): void {
+  reflection?.close();
+  reflection = undefined;
+  lifted = new WeakMap();
+}
+
+const SYMBOLIC = [Term, RecordValue, Collection, FunctionValue, Opaque, Union];
+const NOT_DATA = new Opaque('an object of a class, or with getters, symbols or cycles', CLASS_HINT);
+
+/** Symbolic values within the real one stay as they are. */
+export function lift(real: unknown): Value {
+  if (typeof real === 'bigint' || typeof real === 'symbol')
+    return new Opaque(`a ${typeof real}`, 'Use plain numbers and strings.');
+  if (Number.isNaN(real) || (Number.isInteger(real) && !Number.isSafeInteger(real)))
+    return new Opaque(`the number ${real}`, 'Use integers below 2^53.');
+  if (real === null || (typeof real !== 'object' && typeof real !== 'function'))
+    return real as Value;
+  if (types.isProxy(real)) return NOT_DATA;
+  if (SYMBOLIC.some((kind) => real instanceof kind)) return real as Value;
+  if (!lifted.has(real)) {
+    lifted.set(real, NOT_DATA);
+    lifted.set(real, typeof real === 'function' ? liftFunction(real) : liftObject(real));
+  }
+  return lifted.get(real);
+}
+
+/** Interprets a call of a real function. */
+export const interpret = (callee: unknown, ...args: readonly unknown[]): Value =>
+  call(lift(callee), ...args.map(lift));
+
+/** Reads a member of a module or a built-in. Test runners and bundlers export through getters, which are interpreted. */
+const memberOf =
+  (holder: object) =>
+  (name: string): Value => {
+    const { get, value } =
+      Object.getOwnPropertyDescriptor(holder, name)
+      ?? reject(`the missing member \`${name}\``, 'Check its spelling.');
+    if (get === undefined) return lift(value);
+    const closure = closureOf(get);
+    const [, variable] =
+      /^\(\)\s*=>\s*(?:\{\s*try\s*\{\s*return )?([\w$]+)[;\s]*(?:\}\s*catch\s*\{\}\s*\})?$/.exec(
+        `${get}`,
+      ) ?? [];
+    return closure && variable ? captured(closure, variable) : interpret(get);
+  };
+
+function liftObject(real: object): Value {
+  if (
+    NAMESPACES.has(real)
+    || Reflect.get(real, Symbol.toStringTag) === 'Module'
+    || Object.hasOwn(real, '__esModule')
+  ) {
+    return Object.assign(new Opaque('a module as a value', 'Use its members.'), {
+      get: memberOf(real),
+    });
+  }
+  const [prototype, keys] = [Object.getPrototypeOf(real), Reflect.ownKeys(real)];
+  const isField = (key: string | symbol): boolean => {
+    const descriptor = Object.getOwnPropertyDescriptor(real, key);
+    return typeof key === 'string' && descriptor?.enumerable === true && 'value' in descriptor;
+  };
+  const listOf = (kind: 'array' | 'log') =>
+    new Collection(
+      kind,
+      Array.from(real as unknown[], (value) => itemOf(lift(value))),
+    );
+  if (prototype === PROTOTYPES.array && Array.isArray(real)) {
+    return keys.length === real.length + 1
+      && keys.at(-1) === 'length'
+      && keys.slice(0, -1).every(isField)
+      ? listOf('array')
+      : NOT_DATA;
+  }
+  if (prototype === PROTOTYPES.log && keys.length === 1) return listOf('log');
+  // Freezing a Map or Set overrides the methods that change it.
+  if (
+    (prototype === PROTOTYPES.map || prototype === PROTOTYPES.set)
+    && keys.every((key) => /^(?:set|add|delete|clear)$/.test(String(key)))
+  ) {
+    const items = Array.from((real as Set<unknown>).entries(), ([key, value]) => ({
+      ...itemOf(lift(value)),
+      key: lift(key),
+    }));
+    if (items.every(({ key }) => isPrimitive(key)))
+      return new Collection(prototype === PROTOTYPES.map ? 'map' : 'set', items);
+  }
+  if (prototype !== Object.prototype || !keys.every(isField)) return NOT_DATA;
+  return new RecordValue(real as RecordValue['fields']).map(lift, {
+    identity: newIdentity(),
+    isOrdered: true,
+  });
+}
+
+function closureOf(real: object): Closure | undefined {
+  reflection ??= new Reflection();
+  return reflection.closureOf(real);
+}
+
+function captured({ source, node, scopes }: Closure, name: string): Value {
+  const scope = name === 'arguments' ? undefined : scopes.find((each) => Object.hasOwn(each, name));
+  const descriptor = scope && Object.getOwnPropertyDescriptor(scope, name);
+  if (descriptor === undefined || !('value' in descriptor) || name === 'console')
+    return reject(`\`${name}\``, 'Use only parameters and constants.');
+  return source.isReassigned(name, node) ? rejectReassigned(name) : lift(descriptor.value);
+}
+
+/** Whether a node declares a name that may be visible outside its block, even if it is never executed. */
+const isHoisting = (node: AnyNode): boolean =>
+  (node.type === 'VariableDeclaration' && node.kind !== 'const' && node.kind !== 'let')
+  || (!('params' in node)
+    && childrenOf(node).some((child) =>
+      child.type === 'BlockStatement'
+        ? child.body.some(({ type }) => type === 'FunctionDeclaration')
+        : child.type === 'FunctionDeclaration' && node.type !== 'BlockStatement',
+    ));
+
+function interpreted(real: { readonly name: string }): FunctionValue {
+  const closure = closureOf(real);
+  if (closure === undefined) return unmodelled(real.name);
+  const scope = new Scope({
+    source: closure.source,
+    captured: (name) => captured(closure, name),
+    createFunction,
+  });
+  const hoisting = findNode(closure.node as AnyNode, isHoisting);
+  if (hoisting === undefined) return createFunction(closure.node, scope);
+  scope.mark(hoisting);
+  return reject('`var`, or a function declaration in a nested block', 'Use `const` or `let`.');
+}
+
+/** A function is only inspected when it is used. */
+function liftFunction(real: { readonly name: string }): FunctionValue {
+  let inspected: FunctionValue | undefined;
+  const inspect = (): FunctionValue => {
+    inspected ??= interpreted(real);
+    return inspected;
+  };
+  const result =
+    MODELS.get(real)
+    ?? Object.defineProperty(new FunctionValue((...args) => inspect().call(...args)), 'arity', {
+      get: () => inspect().arity,
+    });
+  if (NAMESPACES.has(real)) result.get = memberOf(real);
+  return result;
+}
+
+/** The real value that symbolic data has in a model. An unbounded collection has the order of the model's domain. */
+export function lower(value: Value, model: Model): unknown {
+  if (isTerm(value)) return model.evaluate(value);
+  if (value instanceof Union)
+    return lower(value.alternatives.find(({ guard }) => model.holds(guard))?.value, model);
+  if (value instanceof RecordValue)
+    return Object.fromEntries(
+      Object.entries(value.fields).map(([name, field]) => [name, lower(field, model)]),
+    );
+  if (value instanceof Opaque) return value === NON_INTEGER ? 0.5 : new Uint8Array();
+  if (!(value instanceof Collection)) return value;
+  const items = value.items.map((item) => ({
+    ...item,
+    order: item.order && { ...item.order, rank: model.evaluate(item.order.rank) as number },
+  }));
+  const entries = (
+    items.some(({ order, variables }) => order && variables.length > 0) ? items : ordered(items)
+  ).flatMap((item) =>
+    model
+      .assignments(item.variables)
+      .filter((each) => each.holds(item.guard))
+      .map((each) => [lower(item.key, each), lower(item.value, each)] as const),
+  );
+  if (value.kind === 'map') return new Map(entries);
+  const elements = entries.map(([, element]) => element);
+  if (value.kind === 'set') return new Set(elements);
+  return value.kind === 'log' ? Log.from(elements) : elements;
+}

@@ -1,0 +1,220 @@
+/**
+ * # An arbitrary value of a type
+ *
+ * Every model of its unknowns is a value of the type, and every value of the type is such a model.
+ */
+import { Log } from '../../../spec/framework/log.ts';
+import { contentsOf } from '../../simulation/mutation/contents.ts';
+import { Model } from '../smt/model.ts';
+import {
+  and,
+  apply,
+  type Constant,
+  isBelow,
+  lt,
+  not,
+  type Sort,
+  type Term,
+  type Unknown,
+  variable,
+} from '../smt/terms.ts';
+import { reject } from './context.ts';
+import { lift } from './heap.ts';
+import { hasKey, type Items } from './items.ts';
+import { type CollectionType, hasType, isEmpty, type Type } from './types.ts';
+import {
+  Collection,
+  type Item,
+  itemOf,
+  NO_VALUE,
+  RecordValue,
+  select,
+  tuple,
+  type Value,
+} from './values.ts';
+
+/** A part of an input. Within unbounded collections it is a function of their keys and indices. */
+interface Position {
+  readonly name: string;
+  readonly variables: readonly Term[];
+  readonly read: NonNullable<Unknown['read']>;
+  readonly maxSize: number | undefined;
+}
+
+// biome-ignore lint/suspicious/noExplicitAny: the real value has the type that is being traversed
+type Getter = (real: any, key: Constant) => unknown;
+
+const partOf = (
+  position: Position,
+  name: unknown,
+  get: Getter,
+  ...variables: Term[]
+): Position => ({
+  ...position,
+  name: `${position.name}.${name}`,
+  variables: [...position.variables, ...variables],
+  read: (inputs, args) =>
+    get(position.read(inputs, args), args[position.variables.length] as Constant),
+});
+
+const unknownAt = ({ name, variables, read }: Position, sort: Sort, isNatural = false): Term =>
+  apply({ name, sort, isNatural, read }, variables);
+
+/** With `maxSize`, unbounded collections have at most that many elements, so formulas need no quantifiers. */
+export const arbitrary = (type: Type, name: string, maxSize?: number): Value =>
+  valueAt({ name, variables: [], read: (inputs) => inputs.get(name), maxSize }, type);
+
+function valueAt(position: Position, type: Type): Value {
+  const field = (key: string | number, part: Type): Value =>
+    valueAt(
+      partOf(position, key, (real) => real?.[key]),
+      part,
+    );
+  switch (type.kind) {
+    case 'constant':
+      return type.value;
+    case 'boolean':
+    case 'string':
+      return unknownAt(position, type.kind);
+    case 'integer':
+    case 'natural':
+      return unknownAt(position, 'number', type.kind === 'natural');
+    case 'union':
+      return select(
+        type.parts.map((part, index) => {
+          const matches = (real: unknown): boolean => hasType(lift(real), part) === true;
+          const value = valueAt(
+            partOf(position, index, (real) => (matches(real) ? real : undefined)),
+            part,
+          );
+          return itemOf(value, unknownAt(partOf(position, `is${index}`, matches), 'boolean'));
+        }),
+        NO_VALUE,
+      );
+    case 'record':
+      return new RecordValue(
+        Object.fromEntries(type.fields.map(([name, part]) => [name, field(name, part)])),
+      );
+    case 'tuple':
+      return tuple(...type.parts.map((part, index) => field(index, part)));
+    default:
+      if (isEmpty(type.element)) return new Collection(type.kind, []);
+      return new Collection(
+        type.kind,
+        type.key ? entriesAt(position, type, type.key) : elementsAt(position, type),
+      );
+  }
+}
+
+function elementsAt(position: Position, { element }: CollectionType): Items {
+  const count = unknownAt(
+    partOf(position, 'length', (real) => real?.length),
+    'number',
+    true,
+  );
+  if (position.maxSize !== undefined) {
+    return Array.from({ length: position.maxSize }, (_, index) =>
+      itemOf(
+        valueAt(
+          partOf(position, index, (real) => real?.at(index)),
+          element,
+        ),
+        lt(index, count),
+      ),
+    );
+  }
+  const index = variable('number');
+  return [
+    {
+      variables: [index],
+      guard: isBelow(index, count),
+      count,
+      value: valueAt(
+        partOf(position, 'at', (real, key) => real?.at(key), index),
+        element,
+      ),
+    },
+  ];
+}
+
+/** The values of a finite type of keys. */
+function enumerate(type: Type): readonly Value[] | undefined {
+  if (type.kind === 'constant') return [type.value];
+  if (type.kind === 'boolean') return [false, true];
+  const parts = type.kind === 'union' ? type.parts.map(enumerate) : [undefined];
+  return parts.includes(undefined) ? undefined : parts.flat();
+}
+
+function entriesAt(position: Position, { kind, element }: CollectionType, keyType: Type): Items {
+  const entry = (name: unknown, key: Value, realKey: Getter, ...variables: Term[]): Item => ({
+    variables,
+    key,
+    guard: unknownAt(
+      partOf(position, `has.${name}`, (real, arg) => real?.has(realKey(real, arg)), ...variables),
+      'boolean',
+    ),
+    value:
+      kind === 'set'
+        ? key
+        : valueAt(
+            partOf(position, name, (real, arg) => real?.get(realKey(real, arg)), ...variables),
+            element,
+          ),
+  });
+  const keysOf = (real?: Set<unknown>): readonly unknown[] => [...(real?.keys() ?? [])];
+  const group = {};
+  const finite = enumerate(keyType)?.map((key) => {
+    const rank = unknownAt(
+      partOf(position, `rank.${key}`, (real) => keysOf(real).indexOf(key)),
+      'number',
+    );
+    return { ...entry(key, key, () => key), order: { group, rank } };
+  });
+  if (finite) return finite;
+  if (!['integer', 'natural', 'string'].includes(keyType.kind)) {
+    reject(
+      `the type of the keys of \`${position.name}\``,
+      'Use only integers or only strings as keys, and nest Maps for pairs.',
+    );
+  }
+  if (position.maxSize === undefined) {
+    const key = variable(keyType.kind === 'string' ? 'string' : 'number');
+    const item = entry('key', key, (_, arg) => arg, key);
+    return [{ ...item, guard: and(item.guard, hasType(key, keyType)) }];
+  }
+  const items: Item[] = [];
+  for (let index = 0; index < position.maxSize; index++) {
+    const realKey: Getter = (real) => keysOf(real)[index];
+    const item = entry(index, valueAt(partOf(position, `key${index}`, realKey), keyType), realKey);
+    items.push({
+      ...item,
+      guard: and(item.guard, items.at(-1)?.guard ?? true, not(hasKey(items, item.key))),
+    });
+  }
+  return items;
+}
+
+/** The model in which the inputs with these names have these real values. Its domain also covers `results`. */
+export function modelOf(inputs: ReadonlyMap<string, unknown>, results?: unknown): Model {
+  const values = new Set([...inputs.values(), results, 0]);
+  for (const value of values) {
+    const isList = Array.isArray(value) || value instanceof Log;
+    if (isList)
+      for (const [index, element] of [...value].entries())
+        values
+          .add(element)
+          .add(index + 1)
+          .add(value.length + index + 1);
+    else
+      for (const [key, part] of contentsOf(value)?.entries ?? [])
+        values.add(part).add(value instanceof Map ? key : 0);
+  }
+  const numbers = [...values]
+    .filter((value) => typeof value === 'number')
+    .filter(Number.isSafeInteger)
+    .sort((a, b) => a - b);
+  return new Model(
+    (unknown, args) => unknown.read?.(inputs, args),
+    [...numbers, ...[...values].filter((value) => typeof value === 'string')],
+  );
+}

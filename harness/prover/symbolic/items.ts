@@ -1,0 +1,325 @@
+/** # Pure operations on the items of collections: order, indices, keys and equality */
+import {
+  add,
+  and,
+  apply,
+  type Bool,
+  eq,
+  exists,
+  forall,
+  type Int,
+  implies,
+  isBelow,
+  isTerm,
+  ite,
+  le,
+  lt,
+  not,
+  or,
+  subtract,
+  type Term,
+  variable,
+} from '../smt/terms.ts';
+import { reject } from './context.ts';
+import {
+  alternativesOf,
+  Collection,
+  continuesGroup,
+  haveSameVariables,
+  type Item,
+  instantiate,
+  isExpression,
+  isPrimitive,
+  itemOf,
+  kindOf,
+  merge,
+  mergeItem,
+  NO_VALUE,
+  Opaque,
+  RecordValue,
+  regroup,
+  renamed,
+  type Single,
+  select,
+  Union,
+  type Value,
+} from './values.ts';
+
+export type Items = readonly Item[];
+
+export const isSingle = ({ variables }: Item): boolean => variables.length === 0;
+export const isBounded = (items: Items): boolean => items.every(isSingle);
+export const hasLength = (items: Items): boolean =>
+  items.every((item) => isSingle(item) || item.count !== undefined);
+/** Whether the items are simply the elements. */
+export const isFixed = (items: Items): boolean =>
+  items.every((item) => isSingle(item) && item.guard === true && !item.order);
+
+export const UNBOUNDED_HINT =
+  'Use `some`, `every` or `has`, count over the hosts instead, or keep the result in a field of the state.';
+export const rejectUnbounded = (what: string): never =>
+  reject(`${what} of an unbounded collection`, UNBOUNDED_HINT);
+
+export const all = (items: Items, holds: (item: Item) => Bool): Bool =>
+  and(
+    ...items.map(renamed).map((item) => forall(item.variables, implies(item.guard, holds(item)))),
+  );
+
+export const countTrue = (conditions: readonly Bool[]): Int =>
+  conditions.reduce<Int>((sum, each) => add(sum, ite(each, 1, 0)), 0);
+
+export const countOf = (item: Item): Int =>
+  isSingle(item) ? ite(item.guard, 1, 0) : (item.count ?? rejectUnbounded('the size or order'));
+export const lengthOf = (items: Items): Int =>
+  items.reduce<Int>((sum, item) => add(sum, countOf(item)), 0);
+
+/** Whether the item at index `i` really comes before that at `j`. */
+export function precedes(items: Items, i: number, j: number): Bool {
+  const [a, b] = [items[i]?.order, items[j]?.order];
+  if (a === undefined || a.group !== b?.group) return i < j;
+  return i < j ? le(a.rank, b.rank) : lt(a.rank, b.rank);
+}
+
+function groupsOf(items: Items): readonly Items[] {
+  const groups: Item[][] = [];
+  for (const [index, item] of items.entries()) {
+    if (continuesGroup(items, index)) groups.at(-1)?.push(item);
+    else groups.push([item]);
+  }
+  return groups;
+}
+
+/** Lists the items in their real order. Formulas grow by that, so only operations that observe the order do it. */
+export const ordered = (items: Items): Items =>
+  groupsOf(items).flatMap((group) => {
+    if (group.length > 1 && !isBounded(group)) rejectUnbounded('the order');
+    const positions = group.map((_, j) =>
+      countTrue(group.map((_other, i) => precedes(group, i, j))),
+    );
+    return group.map((_, position) => ({
+      ...group.reduceRight((rest, item, index) =>
+        mergeItem(eq(positions[index] as Int, position), item, rest),
+      ),
+      order: undefined,
+    }));
+  });
+
+/** The items in any order, which may depend on the variables. */
+export function shuffled(items: Items, variables: readonly Term[]): Items {
+  const group = {};
+  return items.map((item) => ({
+    ...item,
+    order: { group, rank: apply({ name: 'rank', sort: 'number' }, variables) },
+  }));
+}
+
+/** `outside` is the result for an index that is out of range. */
+export function elementAt(items: Items, index: Int, outside?: Value): Value {
+  if (!isTerm(index) && isFixed(items)) return index in items ? items[index]?.value : outside;
+  let start: Int = 0;
+  const cases = ordered(items).map((item) => {
+    const first = start;
+    start = add(start, countOf(item));
+    if (isSingle(item)) return itemOf(item.value, and(item.guard, eq(index, first)));
+    return instantiate(item, [subtract(index, first)]);
+  });
+  return select(cases, outside);
+}
+
+/** An array of a given length, which is not negative and at most that of `source`. */
+export function tabulate(source: Items, length: Int, element: (index: Int) => Value): Items {
+  if (isBounded(source)) {
+    return source.flatMap((_, index) =>
+      lt(index, length) === false ? [] : [itemOf(element(index), lt(index, length))],
+    );
+  }
+  const index = variable('number');
+  return [
+    { variables: [index], guard: isBelow(index, length), value: element(index), count: length },
+  ];
+}
+
+/** Whether a relation holds for the alternatives that two values really have. */
+const relate = (a: Value, b: Value, holds: (x: Single, y: Single) => Bool): Bool =>
+  or(
+    ...alternativesOf(a).flatMap((x) =>
+      alternativesOf(b).map((y) => and(x.guard, y.guard, holds(x.value, y.value))),
+    ),
+  );
+
+/** `===`, where at least one side is a primitive. */
+export const samePrimitive = (a: Value, b: Value): Bool =>
+  relate(a, b, (x, y) => kindOf(x) === kindOf(y) && (!isExpression(x) || eq(x, y as typeof x)));
+
+const isKeyedByVariable = ({ variables, key }: Item): boolean =>
+  variables.length === 1 && key === variables[0];
+
+/** The elements of an item that have this key. */
+function entriesAt(item: Item, key: Value): Items {
+  if (!isKeyedByVariable(item)) {
+    const entry = renamed(item);
+    return [{ ...entry, guard: and(entry.guard, samePrimitive(entry.key, key)) }];
+  }
+  return alternativesOf(key).flatMap(({ guard, value }) => {
+    if (!isExpression(value) || kindOf(value) !== kindOf(item.key as Term)) return [];
+    const entry = instantiate(item, [value]);
+    return [{ ...entry, guard: and(guard, entry.guard) }];
+  });
+}
+
+export const hasKey = (items: Items, key: Value): Bool =>
+  or(
+    ...items
+      .flatMap((item) => entriesAt(item, key))
+      .map(({ variables, guard }) => exists(variables, guard)),
+  );
+
+/** Looks up a key in a Map. */
+export const valueAt = (items: Items, key: Value, otherwise?: Value): Value =>
+  select(
+    items.flatMap((item) => entriesAt(item, key)),
+    otherwise,
+  );
+
+export const withoutKey = (items: Items, key: Value): Items =>
+  items
+    .map(renamed)
+    .map((item) => ({ ...item, guard: and(item.guard, not(samePrimitive(item.key, key))) }));
+
+function withEntry(kind: 'map' | 'set', items: Items, entry: Item): Items {
+  if (!isSingle(entry) && kind === 'set') return [...items, entry];
+  if (!isSingle(entry) && !isKeyedByVariable(entry)) {
+    reject(
+      'a Map that is built from an unbounded collection with other keys',
+      'Keep the keys, or use `set` for one entry.',
+    );
+  }
+  const updated =
+    kind === 'set'
+      ? items
+      : items
+          .map(renamed)
+          .map((item) => ({ ...item, value: valueAt([entry], item.key, item.value) }));
+  const [only] = updated;
+  if (
+    only
+    && updated.length === 1
+    && !only.order
+    && isKeyedByVariable(only)
+    && isExpression(entry.key)
+    && kindOf(entry.key) === kindOf(only.key as Term)
+  ) {
+    // The order is unknown anyway, and one item needs fewer quantifiers than two.
+    const item = renamed(only);
+    return [{ ...item, guard: or(item.guard, hasKey([entry], item.key)) }];
+  }
+  const added = renamed(entry);
+  const guard = and(
+    added.guard,
+    not(hasKey(kind === 'set' ? items.filter(isSingle) : items, added.key)),
+  );
+  return guard === false ? updated : [...updated, { ...added, guard }];
+}
+
+/** Inserts entries into a Map or Set. An existing key keeps its position. */
+export function withEntries(kind: 'map' | 'set', items: Items, entries: Items): Items {
+  const commutes = (group: Items): boolean =>
+    isBounded(group)
+      ? group.every((a, index) =>
+          group.slice(0, index).every((b) => samePrimitive(a.key, b.key) === false),
+        )
+      : kind === 'set' && !group.some(isSingle);
+  return groupsOf(regroup(entries))
+    .flatMap((group) => (commutes(group) ? group : ordered(group)))
+    .reduce((result, entry) => withEntry(kind, result, { ...entry, count: undefined }), items);
+}
+
+/** Whether a Map or Set has at least this many keys besides `others`. */
+export const hasAtLeast = (items: Items, count: number, others: readonly Value[] = []): Bool =>
+  count <= 0
+  || not(
+    all(items, ({ key }) =>
+      or(
+        ...others.map((other) => samePrimitive(key, other)),
+        not(hasAtLeast(items, count - 1, [...others, key])),
+      ),
+    ),
+  );
+
+export function isPrefix(a: Items, b: Items, same: (x: Value, y: Value) => Bool): Bool {
+  const agree = tabulate(isBounded(b) ? b : a, lengthOf(a), (index) =>
+    same(elementAt(a, index, NO_VALUE), elementAt(b, index, NO_VALUE)),
+  );
+  return and(
+    le(lengthOf(a), lengthOf(b)),
+    all(agree, ({ value }) => value as Bool),
+  );
+}
+
+/** Structural equality, as `equal` in spec/framework/equal.ts. */
+export function equalValues(a: Value, b: Value): Bool {
+  if (isIdentical(a, b)) return true;
+  return relate(a, b, (x, y) => {
+    for (const each of [x, y]) {
+      if (each instanceof Opaque) reject(each.what, each.hint);
+      if (!(isPrimitive(each) || each instanceof RecordValue || each instanceof Collection))
+        reject('comparing functions', 'Compare data.');
+    }
+    if (kindOf(x) !== kindOf(y)) return false;
+    if (x instanceof RecordValue && y instanceof RecordValue) {
+      return and(
+        ...Object.keys(x.fields).map((name) => equalValues(x.fields[name], y.fields[name])),
+      );
+    }
+    if (!(x instanceof Collection && y instanceof Collection)) return samePrimitive(x, y);
+    if (!x.isKeyed)
+      return and(eq(lengthOf(x.items), lengthOf(y.items)), isPrefix(x.items, y.items, equalValues));
+    return and(
+      all(x.items, ({ key, value }) =>
+        and(
+          hasKey(y.items, key),
+          x.kind === 'set' || equalValues(value, valueAt(y.items, key, NO_VALUE)),
+        ),
+      ),
+      all(y.items, ({ key }) => hasKey(x.items, key)),
+    );
+  });
+}
+
+/** A syntactic test that implies equality. */
+function isIdentical(a: Value, b: Value): boolean {
+  const pairwise = <T>(
+    xs: readonly T[],
+    ys: readonly T[],
+    same: (x: T, y: T) => boolean,
+  ): boolean => xs.length === ys.length && xs.every((x, index) => same(x, ys[index] as T));
+  if (a instanceof Union && b instanceof Union) {
+    return pairwise(
+      a.alternatives,
+      b.alternatives,
+      (x, y) => x.guard === y.guard && isIdentical(x.value, y.value),
+    );
+  }
+  if (a instanceof RecordValue && b instanceof RecordValue) {
+    return (
+      kindOf(a) === kindOf(b)
+      && Object.keys(a.fields).every((name) => isIdentical(a.fields[name], b.fields[name]))
+    );
+  }
+  if (!(a instanceof Collection && b instanceof Collection)) return a === b && isPrimitive(a);
+  const hasOrder = ({ items }: Collection): boolean =>
+    hasLength(items) && items.every(({ order }) => !order);
+  return (
+    a.kind === b.kind
+    && (a.isKeyed || (hasOrder(a) && hasOrder(b)))
+    && pairwise(a.items.map(renamed), b.items, (x, other) => {
+      const y = haveSameVariables(x, other) && instantiate(other, x.variables);
+      return y && x.guard === y.guard && isIdentical(x.key, y.key) && isIdentical(x.value, y.value);
+    })
+  );
+}
+
+export const withElement = (items: Items, index: Int, value: Value): Items =>
+  tabulate(items, lengthOf(items), (each) =>
+    merge(eq(each, index), value, elementAt(items, each, NO_VALUE)),
+  );

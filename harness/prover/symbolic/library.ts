@@ -1,0 +1,273 @@
+/** # Models of built-in functions, and of the few functions of the framework that are not interpreted */
+import { equal } from '../../../spec/framework/equal.ts';
+import { Log } from '../../../spec/framework/log.ts';
+import { clause } from '../../../spec/framework/verdict.ts';
+import { type Bool, divide, type Int, ite, le, max } from '../smt/terms.ts';
+import { context, currentOwner, reject } from './context.ts';
+import {
+  asKey,
+  branch,
+  iterate,
+  mapItems,
+  reading,
+  split,
+  splitCases,
+  stored,
+  test,
+  unsupported,
+  withInteger,
+} from './control.ts';
+import {
+  equalValues,
+  type Items,
+  isBounded,
+  rejectUnbounded,
+  shuffled,
+  withEntries,
+} from './items.ts';
+import {
+  callMethod,
+  getProperty,
+  hasProperty,
+  isBuiltIn,
+  withProperty,
+  withRecord,
+} from './members.ts';
+import { binary, checked, isTruthy, negate, Quotient, roundUp, strictEquals } from './operators.ts';
+import {
+  Collection,
+  FunctionValue,
+  type Item,
+  isInteger,
+  isString,
+  itemOf,
+  kindOf,
+  merge,
+  NON_INTEGER,
+  newArray,
+  newRecord,
+  Opaque,
+  RecordValue,
+  tuple,
+  type Value,
+} from './values.ts';
+
+type Model = FunctionValue['call'];
+
+const modelOf = (model: Model): FunctionValue => new FunctionValue(model, model.length);
+
+const withNumber = (value: Value, run: (number: Int) => Value): Value =>
+  split(value, (single) => (typeof single === 'number' ? run(single) : withInteger(single, run)));
+
+function extremum(operator: '<' | '>', none: number): FunctionValue {
+  const spread = (items: Items): Value =>
+    (isBounded(items) ? items : rejectUnbounded('the minimum or maximum')).reduce<Value>(
+      (best, { guard, value }) =>
+        branch(
+          guard,
+          () =>
+            withNumber(value, (number) =>
+              split(best, (other) =>
+                merge(isTruthy(binary(operator, number, other)), number, other),
+              ),
+            ),
+          () => best,
+        ),
+      none,
+    );
+  return Object.assign(new FunctionValue((...args) => spread(tuple(...args).items)), { spread });
+}
+
+const rounding =
+  (round: (x: number) => number, quotient: (dividend: Int, divisor: number) => Int): Model =>
+  (value) =>
+    split(value, (single) => {
+      if (single instanceof Quotient) return quotient(single.dividend, single.divisor);
+      return withNumber(single, (number) =>
+        typeof number === 'number' ? checked(round(number)) : number,
+      );
+    });
+
+const fieldsAs =
+  (toValue: (name: string, value: Value) => Value): Model =>
+  (object) =>
+    withRecord(object, ({ fields, traits }) => {
+      const items = Object.entries(fields).map(([name, value]) => itemOf(toValue(name, value)));
+      return newArray(traits.isOrdered ? items : shuffled(items, context.region.variables));
+    });
+
+function fromEntries(entries: Value): Value {
+  const items = keyedItems('map', entries, true);
+  if (!isBounded(items)) rejectUnbounded('`Object.fromEntries`');
+  return items.reduce<Value>(
+    (record, { guard, key, value }) =>
+      branch(
+        guard,
+        () => withProperty(record, key, value),
+        () => record,
+      ),
+    newRecord(
+      {},
+      items.every(({ order }) => !order),
+    ),
+  );
+}
+
+/** With `isText`, keys become names of properties. */
+function keyedItems(kind: 'map' | 'set', iterable: Value, isText = false): Items {
+  const entries: Item[] = [];
+  mapItems(iterate(iterable), (item) => {
+    const key = asKey(kind === 'set' ? item.value : getProperty(item.value, 0));
+    return entries.push({
+      ...item,
+      key: isText ? binary('+', '', key) : key,
+      value: kind === 'set' ? key : getProperty(item.value, 1),
+    });
+  });
+  return withEntries(kind, [], entries);
+}
+
+const collectionClass = (kind: 'map' | 'set'): FunctionValue =>
+  Object.assign(unmodelled(kind), {
+    construct(iterable: Value): Value {
+      const source = split(iterable, (single) =>
+        single instanceof Collection
+          ? new Collection(single.kind, single.items)
+          : (single ?? tuple()),
+      );
+      const items =
+        source instanceof Collection && source.kind === kind
+          ? source.items
+          : keyedItems(kind, source);
+      return new Collection(kind, items, currentOwner());
+    },
+  });
+
+const MAX_LENGTH = 1_000;
+
+const arrayFrom: Model = (source, transform) =>
+  reading(source, () => {
+    const array =
+      source instanceof RecordValue && `${Object.keys(source.fields)}` === 'length'
+        ? splitCases(source.fields['length'], (length) =>
+            typeof length === 'number' && length <= MAX_LENGTH
+              ? newArray(Array.from({ length }, () => itemOf(undefined)))
+              : reject('`Array.from` with this length', 'Use a small constant.'),
+          )
+        : newArray(iterate(source));
+    if (transform === undefined) return array;
+    if (!(transform instanceof FunctionValue))
+      return reject('this callback of `Array.from`', 'Pass one function.');
+    return callMethod(
+      array,
+      'map',
+      new FunctionValue((value, index) => transform.call(value, index), transform.arity),
+    );
+  });
+
+/** Compilers that keep the names of functions define them like this. */
+const defineName: Model = (target, name, descriptor) =>
+  target instanceof FunctionValue
+  && name === 'name'
+  && descriptor instanceof RecordValue
+  && `${Object.keys(descriptor.fields)}` === 'value,configurable'
+  && descriptor.fields['configurable'] === true
+    ? target
+    : unmodelled('defineProperty').call();
+
+export const unmodelled = (name: string): FunctionValue =>
+  new FunctionValue(() =>
+    reject(
+      `the built-in function \`${name}\``,
+      'Use `choose` for random values and actions for timeouts. Write other functions out.',
+    ),
+  );
+
+const BUILT_INS: readonly (readonly [object, Readonly<Record<string, Model | FunctionValue>>])[] = [
+  [
+    Math,
+    {
+      max: extremum('>', Number.NEGATIVE_INFINITY),
+      min: extremum('<', Number.POSITIVE_INFINITY),
+      abs: (value) => withInteger(value, (number) => max(number, negate(number))),
+      floor: rounding(Math.floor, divide),
+      ceil: rounding(Math.ceil, roundUp),
+      trunc: rounding(Math.trunc, (a, divisor) =>
+        ite(le(0, a), divide(a, divisor), roundUp(a, divisor)),
+      ),
+    },
+  ],
+  [
+    Object,
+    {
+      keys: fieldsAs((name) => name),
+      values: fieldsAs((_, value) => value),
+      entries: fieldsAs(tuple),
+      fromEntries,
+      hasOwn: hasProperty,
+      defineProperty: defineName,
+    },
+  ],
+  [
+    Array,
+    { from: arrayFrom, isArray: (value) => test(value, (single) => kindOf(single) === 'array') },
+  ],
+  [
+    Number,
+    {
+      isInteger: (value) => test(value, isInteger),
+      isSafeInteger: (value) =>
+        split(value, (single) => single !== NON_INTEGER && test(single, isInteger)),
+    },
+  ],
+  [
+    globalThis,
+    {
+      Map: collectionClass('map'),
+      Set: collectionClass('set'),
+      Boolean: isTruthy,
+      Number: (value) =>
+        split(value, (single) =>
+          kindOf(single) === 'boolean'
+            ? ite(single as Bool, 1, 0)
+            : withInteger(single, (number) => number),
+        ),
+    },
+  ],
+];
+
+const DETAIL = new Opaque('the details of a violation', 'Compare the verdict with `undefined`.');
+
+/** The models, by the real functions. */
+export const MODELS = new Map<unknown, FunctionValue>([
+  ...BUILT_INS.flatMap(([holder, models]) =>
+    Object.entries(models)
+      .filter(([name]) => isBuiltIn(Reflect.get(holder, name), name))
+      .map(
+        ([name, model]) =>
+          [
+            Reflect.get(holder, name),
+            typeof model === 'function' ? modelOf(model) : model,
+          ] as const,
+      ),
+  ),
+  [Log, unmodelled('Log')],
+  [Log.of, new FunctionValue((...values) => new Collection('log', tuple(...values).items))],
+  [equal, modelOf((a, b) => equalValues(stored(a), stored(b)))],
+  [
+    clause,
+    modelOf((name, holds) =>
+      branch(
+        strictEquals(holds, true),
+        () => undefined,
+        () =>
+          isString(name)
+            ? new RecordValue({ failed: name, because: DETAIL, details: DETAIL })
+            : unsupported('a clause without a name', 'Name it by a sentence.'),
+      ),
+    ),
+  ],
+]);
+
+/** The objects whose static members can be read. */
+export const NAMESPACES: ReadonlySet<unknown> = new Set([Math, Object, Array, Number, Log]);

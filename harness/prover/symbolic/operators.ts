@@ -1,0 +1,263 @@
+/** # JavaScript's operators. Implicit conversions are outside the subset, and -0 is 0. */
+import {
+  add,
+  and,
+  type Bool,
+  casesOf,
+  divide,
+  eq,
+  type Int,
+  isTerm,
+  ite,
+  le,
+  modulo,
+  multiply,
+  not,
+  subtract,
+} from '../smt/terms.ts';
+import { reject } from './context.ts';
+import {
+  asBool,
+  INTEGER_HINT,
+  split,
+  splitCases,
+  test,
+  unexpected,
+  unsupported,
+} from './control.ts';
+import {
+  all,
+  hasAtLeast,
+  hasLength,
+  lengthOf,
+  rejectUnbounded,
+  samePrimitive,
+  UNBOUNDED_HINT,
+} from './items.ts';
+import {
+  Collection,
+  FunctionValue,
+  isInteger,
+  isPrimitive,
+  isString,
+  Opaque,
+  RecordValue,
+  type Single,
+  type Value,
+} from './values.ts';
+
+/** An unknown integer divided by a positive constant. It can be rounded and compared. */
+export class Quotient extends Opaque {
+  readonly dividend: Int;
+  readonly divisor: number;
+
+  constructor(dividend: Int, divisor: number) {
+    super('a floating-point division', INTEGER_HINT);
+    this.dividend = dividend;
+    this.divisor = divisor;
+  }
+}
+
+/** Each element that is counted needs a nested quantifier. */
+const MAX_COUNTED = 3;
+
+/** The size of an unbounded collection. It can be compared with small constants. */
+class Size extends Opaque {
+  readonly #collection: Collection;
+
+  constructor({ kind, items }: Collection) {
+    super('the size of an unbounded collection', UNBOUNDED_HINT);
+    this.#collection = new Collection(kind, items);
+  }
+
+  isAtLeast(count: number): Bool {
+    const { isKeyed, items } = this.#collection;
+    if (count <= 1) return count <= 0 || not(all(items, () => false));
+    return isKeyed && count <= MAX_COUNTED ? hasAtLeast(items, count) : rejectUnbounded('the size');
+  }
+}
+
+export const sizeOf = (collection: Collection): Value =>
+  hasLength(collection.items) ? lengthOf(collection.items) : new Size(collection);
+
+export const isTruthy = (value: Value): Bool =>
+  test(value, (single) => {
+    if (!isTerm(single)) return Boolean(single);
+    return single.sort === 'boolean' ? single : not(eq(single, single.sort === 'number' ? 0 : ''));
+  });
+
+export const isNullish = (value: Value): Bool =>
+  test(value, (single) => single === undefined || single === null);
+
+export const typeOf = (value: Value): Value =>
+  split(value, (single) => {
+    if (single instanceof Opaque) return unexpected(single, 'data');
+    if (single instanceof FunctionValue) return 'function';
+    return isTerm(single) ? single.sort : typeof single;
+  });
+
+const splitBoth = (a: Value, b: Value, run: (x: Single, y: Single) => Value, by = split): Value =>
+  by(a, (x) => by(b, (y) => run(x, y)));
+
+const isNumeric = (x: Single): boolean =>
+  isInteger(x) || typeof x === 'number' || x instanceof Quotient || x instanceof Size;
+
+export const strictEquals = (a: Value, b: Value): Bool =>
+  asBool(
+    splitBoth(a, b, (x, y) => {
+      if (x instanceof Opaque || y instanceof Opaque) {
+        if (isNumeric(x) && isNumeric(y)) return and(asBool(atMost(x, y)), asBool(atMost(y, x)));
+        return unexpected(x instanceof Opaque ? x : y, 'data');
+      }
+      if (isPrimitive(x) || isPrimitive(y)) return samePrimitive(x, y);
+      const [left, right] = [x, y].map((each) =>
+        each instanceof RecordValue ? each.traits.identity : undefined,
+      );
+      return left && right
+        ? eq(left, right)
+        : unsupported('comparing the identity of objects', 'Compare their fields.');
+    }),
+  );
+
+/** `a <= b`, of numbers or of strings. */
+function atMost(a: Single, b: Single): Value {
+  if (isInteger(a) && isInteger(b)) return le(a, b);
+  if (typeof a === 'number' && typeof b === 'number') return a <= b;
+  if (isString(a) && isString(b)) return withConstants(a, b, (x, y) => x <= y);
+  if (isInteger(a) && typeof b === 'number')
+    return Number.isSafeInteger(Math.floor(b)) ? le(a, Math.floor(b)) : b > 0;
+  if (typeof a === 'number' && isInteger(b))
+    return Number.isSafeInteger(Math.ceil(a)) ? le(Math.ceil(a), b) : a < 0;
+  if (a instanceof Quotient && isInteger(b)) return le(a.dividend, multiply(b, a.divisor));
+  if (isInteger(a) && b instanceof Quotient) return le(multiply(a, b.divisor), b.dividend);
+  if (a instanceof Size && typeof b === 'number') return not(a.isAtLeast(Math.floor(b) + 1));
+  if (typeof a === 'number' && b instanceof Size) return b.isAtLeast(Math.ceil(a));
+  return unexpected(isInteger(a) ? b : a, 'an integer');
+}
+
+const compare = (a: Value, b: Value, isStrict: boolean): Value =>
+  splitBoth(a, b, (x, y) => {
+    if ((x === undefined && isPrimitive(y)) || (y === undefined && isPrimitive(x))) return false;
+    return isStrict ? not(asBool(atMost(y, x))) : atMost(x, y);
+  });
+
+const MAX_STRING_LENGTH = 10_000;
+
+/** Rules out the results of constant operations that the prover cannot represent. */
+export function checked(result: Single): Value {
+  if (typeof result === 'string' && result.length > MAX_STRING_LENGTH)
+    reject('a string this long', 'Use numbers.');
+  if (typeof result !== 'number') return result;
+  const isInexact =
+    Number.isNaN(result) || (Number.isInteger(result) && !Number.isSafeInteger(result));
+  return isInexact ? unsupported(`the number ${result}`, 'Use integers below 2^53.') : result + 0;
+}
+
+/** Applies a JavaScript operator to each pair of constants that the operands may be. */
+const withConstants = (a: Single, b: Single, operate: (x: number, y: number) => Single): Value =>
+  splitBoth(
+    a,
+    b,
+    (x, y) => {
+      if (!isPrimitive(x) || !isPrimitive(y))
+        return unexpected(isPrimitive(x) ? y : x, 'a number or a string');
+      if (!isTerm(x) && !isTerm(y)) return checked(operate(x as number, y as number));
+      if (isString(x) || isString(y))
+        return unsupported(
+          'building or ordering strings from unbounded values',
+          'Use numbers, or a record of the parts.',
+        );
+      if (!isInteger(x) || !isInteger(y)) return unexpected(isInteger(x) ? y : x, 'an integer');
+      return unsupported(
+        'non-linear or bitwise arithmetic',
+        'Add and subtract, multiply by constants, and divide by positive constants.',
+      );
+    },
+    splitCases,
+  );
+
+/** The proof assumes that no number overflows, which larger constants in sums and products would make unrealistic. */
+const MAX_OPERAND = 2 ** 32;
+
+type Linear = (a: Int, b: Int) => Value;
+
+/** `linear` returns `undefined` if it does not apply. */
+const arithmetic =
+  (operate: (x: number, y: number) => number, linear?: Linear) =>
+  (a: Value, b: Value): Value =>
+    splitBoth(a, b, (x, y) => {
+      if (!isInteger(x) || !isInteger(y) || !(isTerm(x) || isTerm(y)))
+        return withConstants(x, y, operate);
+      if (
+        [x, y].some((each) =>
+          casesOf(each)?.some((constant) => Math.abs(constant as number) > MAX_OPERAND),
+        )
+      ) {
+        return unsupported(
+          'arithmetic with a constant above 2^32',
+          'Use smaller constants, so that no result reaches 2^53.',
+        );
+      }
+      return linear?.(x, y) ?? withConstants(x, y, operate);
+    });
+
+const product: Linear = (a, b) => {
+  const [other, factor] = casesOf(b) ? [a, b] : [b, a];
+  return casesOf(factor) && splitCases(factor, (constant) => multiply(other, constant as number));
+};
+
+const byPositive =
+  (operate: (a: Int, divisor: number) => Value): Linear =>
+  (a, b) =>
+    casesOf(b)
+    && splitCases(b, (divisor) =>
+      (divisor as number) > 0
+        ? operate(a, divisor as number)
+        : unsupported('a divisor that is not positive', 'Rule this case out first.'),
+    );
+
+export const negate = (a: Int): Int => multiply(a, -1);
+export const roundUp = (a: Int, divisor: number): Int => negate(divide(negate(a), divisor));
+
+const isAbsent = (value: Value): boolean => value === null || value === undefined;
+const looseEquals = (a: Value, b: Value): Bool =>
+  isAbsent(a) || isAbsent(b)
+    ? isNullish(isAbsent(a) ? b : a)
+    : reject('`==` and `!=`, except with `null`', 'Use `===` and `!==`.');
+
+const BINARY: Readonly<Record<string, (a: Value, b: Value) => Value>> = {
+  '===': strictEquals,
+  '!==': (a, b) => not(strictEquals(a, b)),
+  '==': looseEquals,
+  '!=': (a, b) => not(looseEquals(a, b)),
+  '<': (a, b) => compare(a, b, true),
+  '<=': (a, b) => compare(a, b, false),
+  '>': (a, b) => compare(b, a, true),
+  '>=': (a, b) => compare(b, a, false),
+  '+': arithmetic((x, y) => x + y, add),
+  '-': arithmetic((x, y) => x - y, subtract),
+  '*': arithmetic((x, y) => x * y, product),
+  // Dividing by zero would reveal its sign.
+  '/': arithmetic(
+    (x, y) => x / (Number(y) || Number.NaN),
+    byPositive((a, divisor) => new Quotient(a, divisor)),
+  ),
+  // The remainder has the sign of the dividend.
+  '%': arithmetic(
+    (x, y) => x % y,
+    byPositive((a, divisor) =>
+      ite(le(0, a), modulo(a, divisor), negate(modulo(negate(a), divisor))),
+    ),
+  ),
+  '**': arithmetic((x, y) => (y < 0 ? Number.NaN : x ** y)),
+  '&': arithmetic((x, y) => x & y),
+  '|': arithmetic((x, y) => x | y),
+  '<<': arithmetic((x, y) => x << y),
+  '>>': arithmetic((x, y) => x >> y),
+};
+
+export const binary = (operator: string, a: Value, b: Value): Value =>
+  (
+    BINARY[operator]
+    ?? reject(`the operator \`${operator}\``, 'Use comparisons and integer arithmetic.')
+  )(a, b);

@@ -1,0 +1,175 @@
+/**
+ * # The source and the closure of a live function
+ *
+ * The prover interprets the very functions that campaigns call, as V8's inspector shows them. So it does not matter how
+ * a module was compiled, or what it did while it was loaded.
+ */
+import { existsSync, readFileSync } from 'node:fs';
+import { type Debugger, type Runtime, Session } from 'node:inspector';
+import { SourceMap, type SourceMapping } from 'node:module';
+import { isAbsolute } from 'node:path';
+import { fileURLToPath, pathToFileURL } from 'node:url';
+import { type AnyNode, type Function as FunctionNode, getLineInfo, type Node, parse } from 'acorn';
+import { cached } from '../smt/terms.ts';
+import { reject } from './context.ts';
+import { assignedBy, childrenOf, declaredBy } from './syntax.ts';
+
+/** A loaded file. */
+export class Source {
+  readonly #text: string;
+  readonly #script: Debugger.ScriptParsedEventDataType;
+  readonly #parents = new Map<AnyNode, AnyNode | undefined>();
+  readonly #assignments = new Map<string, AnyNode[]>();
+
+  constructor(text: string, script: Debugger.ScriptParsedEventDataType) {
+    this.#text = text;
+    this.#script = script;
+    const sourceType = script.isModule ? 'module' : 'script';
+    this.#parents.set(
+      parse(text, { ecmaVersion: 'latest', sourceType, allowReturnOutsideFunction: true }),
+      undefined,
+    );
+    for (const node of this.#parents.keys()) {
+      for (const child of childrenOf(node)) this.#parents.set(child, node);
+      for (const name of assignedBy(node)) cached(this.#assignments, name, () => []).push(node);
+    }
+  }
+
+  /** The function with this text at a position. */
+  functionAt(
+    { lineNumber, columnNumber = 0 }: Debugger.Location,
+    text: string,
+  ): FunctionNode | undefined {
+    const line = lineNumber - this.#script.startLine;
+    const lineBreak = [...this.#text.matchAll(/\r\n|[\n\r\u2028\u2029]/g)][line - 1];
+    const offset =
+      columnNumber
+      + (lineBreak ? lineBreak.index + lineBreak[0].length : -this.#script.startColumn);
+    const start = this.#text.lastIndexOf(text, offset);
+    for (const node of this.#parents.keys()) {
+      if (start >= 0 && 'params' in node && node.start >= start && node.end === start + text.length)
+        return node;
+    }
+    return undefined;
+  }
+
+  /** Whether any code in the file assigns to the variable that a function captures under this name. */
+  isReassigned(name: string, user: Node): boolean {
+    const scopeOf = (node: AnyNode | undefined): AnyNode | undefined =>
+      node === undefined || declaredBy(node).includes(name)
+        ? node
+        : scopeOf(this.#parents.get(node));
+    return (
+      this.#assignments.get(name)?.some((node) => scopeOf(node) === scopeOf(user as AnyNode))
+      ?? false
+    );
+  }
+
+  /** `file:line` in the original source. */
+  locate({ start }: Node): string | undefined {
+    const { url, sourceMapURL } = this.#script;
+    const base = isAbsolute(url) ? pathToFileURL(url).href : url;
+    if (!base.startsWith('file:')) return undefined;
+    const { line, column } = getLineInfo(this.#text, start);
+    const map = sourceMapURL ? readSourceMap(new URL(sourceMapURL, base)) : undefined;
+    const entry: Partial<SourceMapping> = map?.findEntry(line - 1, column) ?? {};
+    const { originalSource = '', originalLine = line - 1 } = entry;
+    const file = new URL(originalSource, base);
+    return `${file.protocol === 'file:' ? fileURLToPath(file) : file}:${originalLine + 1}`;
+  }
+}
+
+function readSourceMap(url: URL): SourceMap | undefined {
+  const [, inline] = url.href.split(';base64,');
+  if (inline !== undefined)
+    return new SourceMap(JSON.parse(Buffer.from(inline, 'base64').toString()));
+  return existsSync(url) ? new SourceMap(JSON.parse(readFileSync(url, 'utf8'))) : undefined;
+}
+
+export interface Closure {
+  readonly source: Source;
+  readonly node: FunctionNode;
+  /** The captured variables, from the innermost scope to the global object. */
+  readonly scopes: readonly Readonly<Record<string, unknown>>[];
+}
+
+/** The inspector exchanges objects through a global variable. */
+const EXCHANGE = 'ironfleet.reflection';
+const EXCHANGE_CODE = `globalThis[Symbol.for('${EXCHANGE}')]`;
+
+export class Reflection {
+  readonly #session = new Session();
+  readonly #scripts = new Map<string, Debugger.ScriptParsedEventDataType>();
+  readonly #sources = new Map<string, Source>();
+
+  constructor() {
+    this.#session.connect();
+    this.#session.on('Debugger.scriptParsed', ({ params }) =>
+      this.#scripts.set(params.scriptId, params),
+    );
+    this.#post('Debugger.enable');
+    this.#post('Debugger.setSkipAllPauses', { skip: true });
+  }
+
+  close(): void {
+    this.#session.disconnect();
+  }
+
+  /** Returns `undefined` for a built-in or bound function. */
+  closureOf(target: object): Closure | undefined {
+    const exchange = {
+      target,
+      scopes: [] as { description: string; object: Record<string, unknown> }[],
+    };
+    Reflect.set(globalThis, Symbol.for(EXCHANGE), exchange);
+    const { objectId } = this.#post<Runtime.EvaluateReturnType>('Runtime.evaluate', {
+      expression: `${EXCHANGE_CODE}.target`,
+    }).result;
+    const { internalProperties = [] } = this.#post<Runtime.GetPropertiesReturnType>(
+      'Runtime.getProperties',
+      { objectId, ownProperties: true },
+    );
+    const [location, scopes] = ['[[FunctionLocation]]', '[[Scopes]]'].map(
+      (wanted) => internalProperties.find(({ name }) => name === wanted)?.value,
+    );
+    const functionDeclaration = `function () { ${EXCHANGE_CODE}.scopes = Array.from(this); }`;
+    if (scopes)
+      this.#post('Runtime.callFunctionOn', { objectId: scopes.objectId, functionDeclaration });
+    Reflect.deleteProperty(globalThis, Symbol.for(EXCHANGE));
+    const script = this.#scripts.get(location?.value.scriptId);
+    if (script === undefined || script.url.startsWith('node:')) return undefined;
+    const { scriptId } = script;
+    const source = cached(
+      this.#sources,
+      scriptId,
+      () =>
+        new Source(
+          this.#post<Debugger.GetScriptSourceReturnType>('Debugger.getScriptSource', { scriptId })
+            .scriptSource,
+          script,
+        ),
+    );
+    const node =
+      source.functionAt(location?.value, Function.prototype.toString.call(target))
+      ?? reject('a class', CLASS_HINT);
+    if (
+      exchange.scopes.at(-1)?.object['Array'] !== Array
+      || exchange.scopes.some(({ description }) => description.startsWith('With'))
+    ) {
+      reject('a function from another realm or a `with` block', 'Define it in an ordinary module.');
+    }
+    return { source, node, scopes: exchange.scopes.map(({ object }) => object) };
+  }
+
+  /** A session with its own thread responds synchronously. */
+  #post<Result>(method: string, parameters: object = {}): Result {
+    let [failure, response]: unknown[] = [];
+    this.#session.post(method, parameters, (error, result) => {
+      [failure, response] = [error, result];
+    });
+    if (failure) throw failure;
+    return response as Result;
+  }
+}
+
+export const CLASS_HINT = 'Use plain objects, arrays, Maps and Sets, and functions on them.';

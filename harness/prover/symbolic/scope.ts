@@ -1,0 +1,98 @@
+/** # The variables of interpreted code */
+import type { AnyNode, Function as FunctionNode, Node } from 'acorn';
+import { not } from '../smt/terms.ts';
+import { changeCondition, context, currentOwner, type Owner, reject } from './context.ts';
+import { throws } from './control.ts';
+import type { Source } from './reflection.ts';
+import { declaredBy } from './syntax.ts';
+import { merge, type Value } from './values.ts';
+
+/** What the code of one live function needs from outside. */
+export interface Environment {
+  readonly source: Source;
+  captured(name: string): Value;
+  createFunction(node: FunctionNode, scope: Scope): Value;
+}
+
+interface Variable {
+  value: Value;
+  readonly owner: Owner;
+  readonly isConstant: boolean;
+}
+
+export const rejectReassigned = (name: string): never =>
+  reject(
+    `a closure over \`${name}\`, which changes`,
+    'Make it a `const`, a setting, or a field of the state.',
+  );
+
+export class Scope {
+  readonly environment: Environment;
+  readonly #parent: Scope | undefined;
+  readonly #path = context.path;
+  /** `undefined` until the declaration has been executed. */
+  readonly #variables = new Map<string, Variable | undefined>();
+
+  constructor(environment: Environment, parent?: Scope) {
+    this.environment = environment;
+    this.#parent = parent;
+  }
+
+  /** A scope for the variables that a node declares. */
+  enter(node?: Node): Scope {
+    const scope = new Scope(this.environment, this);
+    if (node) for (const name of declaredBy(node as AnyNode)) scope.#variables.set(name, undefined);
+    return scope;
+  }
+
+  /** Each iteration of a `for` loop has its own variables. */
+  copy(): Scope {
+    const scope = new Scope(this.environment, this.#parent);
+    for (const [name, variable] of this.#variables)
+      if (variable) scope.declare(name, variable.value, variable.isConstant);
+    return scope;
+  }
+
+  /** Sets the location that failures report. */
+  mark(node: Node): void {
+    context.locate = () => this.environment.source.locate(node);
+  }
+
+  declare(name: string, value: Value, isConstant = false): void {
+    this.#variables.set(name, { value, owner: currentOwner(), isConstant });
+  }
+
+  get(name: string): Value {
+    const variable = this.#find(name);
+    return variable ? variable.value : this.environment.captured(name);
+  }
+
+  set(name: string, value: Value): void {
+    const variable = this.#find(name) ?? rejectReassigned(name);
+    if (variable.isConstant)
+      reject(`assigning to the constant \`${name}\``, 'Declare it with `let`.');
+    variable.value = merge(changeCondition(variable.owner), value, variable.value);
+  }
+
+  /** Runs code without side effects as if a variable had another value. */
+  assuming<Result>(name: string, value: Value, run: () => Result): Result {
+    const variable = this.#find(name) ?? rejectReassigned(name);
+    const actual = variable.value;
+    variable.value = value;
+    const result = run();
+    variable.value = actual;
+    return result;
+  }
+
+  #find(name: string): Variable | undefined {
+    if (!this.#variables.has(name)) return this.#parent ? this.#parent.#find(name) : undefined;
+    const variable = this.#variables.get(name);
+    if (variable === undefined)
+      return reject(`using \`${name}\` before its declaration`, 'Declare it first.');
+    // A `case`, or a `return` of a closure, may have skipped the declaration.
+    const { path } = variable.owner;
+    if (path !== this.#path)
+      throws(`using \`${name}\` before its declaration`, not(path.since(context.path)));
+    return variable;
+  }
+}

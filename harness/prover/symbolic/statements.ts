@@ -1,0 +1,348 @@
+/** # Executing statements and functions */
+import type * as Ast from 'acorn';
+import { add, and, type Bool, casesOf, isTerm, max, min, not, or } from '../smt/terms.ts';
+import { context, inRegion, type Path, reject } from './context.ts';
+import {
+  branch,
+  iterate,
+  reading,
+  search,
+  split,
+  test,
+  throws,
+  under,
+  unsupported,
+} from './control.ts';
+import { evaluate, keyOf, rejectSyntax, type Visitors } from './expressions.ts';
+import { elementAt, isSingle, ordered } from './items.ts';
+import { callMethod, getProperty, withRecord } from './members.ts';
+import { isNullish, isTruthy, strictEquals } from './operators.ts';
+import type { Scope } from './scope.ts';
+import { findNode } from './syntax.ts';
+import {
+  FunctionValue,
+  isInteger,
+  itemOf,
+  NO_VALUE,
+  newArray,
+  newRecord,
+  Opaque,
+  renamed,
+  select,
+  tuple,
+  type Value,
+} from './values.ts';
+
+/** A loop whose end is unknown is unrolled this often. The proof must show that it has ended by then. */
+const MAX_UNROLLED = 12;
+const MAX_ITERATIONS = 1_000;
+const MAX_CALL_DEPTH = 40;
+const MAX_WORK = 200_000;
+const LOOP_HINT = 'Loop over the hosts, or use `some`, `every`, `filter` or `map`.';
+
+/** A path that has left its statement. A `throw` counts as a `return` without a value. */
+interface Jump {
+  readonly kind: 'return' | 'break' | 'continue';
+  readonly path: Path;
+  readonly value: Value;
+}
+
+function jump(jumps: Jump[], kind: Jump['kind'], value?: Value, when: Bool = true): void {
+  const path = context.path.and(when);
+  if (path.isDead) return;
+  jumps.push({ kind, path, value });
+  context.path = context.path.and(not(when));
+}
+
+type Branch = readonly [condition: Bool, run: () => void];
+
+/** Executes exhaustive branches, and continues on the paths that reach their end or make a jump of the `caught` kind. */
+function join(jumps: Jump[], branches: readonly Branch[], caught?: Jump['kind']): void {
+  const [start, count] = [context.path, jumps.length];
+  let continues = false;
+  for (const [condition, run] of branches) {
+    context.path = start.and(condition);
+    if (!context.path.isDead) run();
+    continues ||= !context.path.isDead;
+  }
+  const made = jumps.splice(count);
+  const pending = made.filter(({ kind }) => kind !== caught);
+  jumps.push(...pending);
+  context.path = start.and(
+    (continues || pending.length < made.length)
+      && not(or(...pending.map(({ path }) => path.since(start)))),
+  );
+}
+
+const executeIf = (jumps: Jump[], condition: Bool, run: () => void, caught?: Jump['kind']): void =>
+  join(
+    jumps,
+    [
+      [condition, run],
+      [not(condition), () => {}],
+    ],
+    caught,
+  );
+
+function countWork(): void {
+  if (++context.work > MAX_WORK) reject('a computation this long', LOOP_HINT);
+}
+
+function bind(pattern: Ast.Pattern, value: Value, scope: Scope, isConstant: boolean): void {
+  const bindPart = (part: Ast.Pattern, content: Value): void =>
+    bind(part, content, scope, isConstant);
+  scope.mark(pattern);
+  if (pattern.type === 'Identifier') scope.declare(pattern.name, value, isConstant);
+  else if (pattern.type === 'RestElement') bindPart(pattern.argument, value);
+  else if (pattern.type === 'AssignmentPattern') {
+    const given = (): Value => split(value, (single) => (single === undefined ? NO_VALUE : single));
+    bindPart(
+      pattern.left,
+      branch(
+        test(value, (single) => single === undefined),
+        () => evaluate(pattern.right, scope),
+        given,
+      ),
+    );
+  } else if (pattern.type === 'ArrayPattern') {
+    const items = iterate(value);
+    reading(value, () => {
+      for (const [index, part] of pattern.elements.entries()) {
+        if (part)
+          bindPart(
+            part,
+            part.type === 'RestElement'
+              ? callMethod(newArray(items), 'slice', index)
+              : elementAt(items, index),
+          );
+      }
+    });
+  } else if (pattern.type === 'ObjectPattern') {
+    if (!(value instanceof Opaque && value.get))
+      throws('destructuring `undefined`', isNullish(value));
+    const keys: Value[] = [];
+    for (const part of pattern.properties) {
+      if (part.type === 'RestElement') bindPart(part, withoutFields(value, keys));
+      else {
+        keys.push(keyOf(part.key, part.computed, scope));
+        bindPart(part.value, getProperty(value, keys.at(-1)));
+      }
+    }
+  } else rejectSyntax(pattern);
+}
+
+const withoutFields = (object: Value, names: readonly Value[]): Value =>
+  withRecord(object, ({ fields, traits }) => {
+    if (names.some((name) => typeof name !== 'string'))
+      reject('`...` after a computed key', 'Use a Map, and `delete`.');
+    return newRecord(
+      Object.fromEntries(Object.entries(fields).filter(([name]) => !names.includes(name))),
+      traits.isOrdered,
+    );
+  });
+
+/**
+ * Executes `while (i > bound && …) i--`, or the same upwards, as a search that needs no unrolling. Returns false for
+ * other loops.
+ */
+function executeSearch({ test: condition, body }: Ast.WhileStatement, scope: Scope): boolean {
+  const statement = body.type === 'BlockStatement' && body.body.length === 1 ? body.body[0] : body;
+  const update = statement?.type === 'ExpressionStatement' ? statement.expression : undefined;
+  if (update?.type !== 'UpdateExpression' || update.argument.type !== 'Identifier') return false;
+  const [{ name }, step] = [update.argument, update.operator === '++' ? 1 : -1] as const;
+  const isCounter = (node: Ast.AnyNode): boolean =>
+    node.type === 'Identifier' && node.name === name;
+  let limit = condition;
+  while (limit.type === 'LogicalExpression' && limit.operator === '&&') limit = limit.left;
+  if (
+    limit.type !== 'BinaryExpression'
+    || !isCounter(limit.left)
+    || !(step > 0 ? /^<=?$/ : /^>=?$/).test(limit.operator)
+  )
+    return false;
+  if (
+    findNode(
+      limit.right,
+      (node) =>
+        isCounter(node)
+        || !/^(?:Identifier|Literal|(?:Member|Binary|Unary)Expression)$/.test(node.type),
+    )
+  )
+    return false;
+  const [from, bound] = [scope.get(name), evaluate(limit.right, scope)];
+  if (!isInteger(from) || !isInteger(bound) || (casesOf(from) && casesOf(bound))) return false;
+  const to = (step > 0 ? max : min)(from, add(bound, limit.operator.endsWith('=') ? step : 0));
+  scope.set(
+    name,
+    search(from, to, step, (index) =>
+      scope.assuming(name, index, () => not(isTruthy(evaluate(condition, scope)))),
+    ),
+  );
+  return true;
+}
+
+function executeLoop(
+  node: Ast.ForStatement | Ast.WhileStatement,
+  outer: Scope,
+  jumps: Jump[],
+): void {
+  const { init, test: condition, update, body } = node as Ast.ForStatement;
+  let scope = outer.enter(node);
+  if (init?.type === 'VariableDeclaration') executeStatement(init, scope, jumps);
+  else if (init) evaluate(init, scope);
+  const iterate = (): void => {
+    for (let iterations = 0, unrolled = 0; !context.path.isDead; iterations++) {
+      countWork();
+      scope = scope.copy();
+      if (update && iterations > 0) evaluate(update, scope);
+      const continues = condition ? isTruthy(evaluate(condition, scope)) : true;
+      jump(jumps, 'break', undefined, not(continues));
+      if (isTerm(continues) || !condition || condition.type === 'Literal') unrolled++;
+      if (unrolled > MAX_UNROLLED || iterations > MAX_ITERATIONS) {
+        scope.mark(node);
+        jump(
+          jumps,
+          'return',
+          unsupported(
+            `a loop without a bound, or of more than ${iterations} iterations`,
+            LOOP_HINT,
+          ),
+        );
+      }
+      executeIf(jumps, true, () => executeStatement(body, scope, jumps), 'continue');
+    }
+  };
+  executeIf(jumps, true, iterate, 'break');
+}
+
+function executeForOf(node: Ast.ForOfStatement, outer: Scope, jumps: Jump[]): void {
+  const { left, right, body } = node;
+  if (left.type !== 'VariableDeclaration')
+    reject('a loop that declares no variable', 'Declare it with `const`.');
+  const iterable = evaluate(right, outer.enter(node));
+  const loop = (): void => {
+    for (const item of ordered(iterate(iterable)).map(renamed)) {
+      const run = (): void => {
+        countWork();
+        const scope = outer.enter(node);
+        bind(left.declarations[0]?.id as Ast.Pattern, item.value, scope, left.kind === 'const');
+        executeStatement(body, scope, jumps);
+      };
+      const count = jumps.length;
+      const iteration = (): void => executeIf(jumps, item.guard, run, 'continue');
+      if (isSingle(item)) iteration();
+      else inRegion(item.variables, true, iteration);
+      if (!isSingle(item) && jumps.length > count)
+        reject('leaving a loop over an unbounded collection', 'Use `some` or `every`.');
+    }
+  };
+  reading(iterable, () => executeIf(jumps, true, loop, 'break'));
+}
+
+function executeSwitch(node: Ast.SwitchStatement, outer: Scope, jumps: Jump[]): void {
+  const [value, scope] = [evaluate(node.discriminant, outer), outer.enter(node)];
+  let isUnmatched: Bool = true;
+  const matches = node.cases.map(({ test: label }) => {
+    if (!label) return undefined;
+    const isMatch = and(
+      isUnmatched,
+      isTruthy(under(isUnmatched, () => strictEquals(value, evaluate(label, scope)))),
+    );
+    isUnmatched = and(isUnmatched, not(isMatch));
+    return isMatch;
+  });
+  const branches = [...matches, ...(matches.includes(undefined) ? [] : [undefined])].map(
+    (isMatch, index): Branch => [
+      isMatch ?? isUnmatched,
+      () =>
+        executeAll(
+          node.cases.slice(index).flatMap(({ consequent }) => consequent),
+          outer.enter(node),
+          jumps,
+        ),
+    ],
+  );
+  join(jumps, branches, 'break');
+}
+
+function executeAll(statements: readonly Ast.Statement[], scope: Scope, jumps: Jump[]): void {
+  for (const node of statements)
+    if (node.type === 'FunctionDeclaration')
+      scope.declare(node.id.name, createFunction(node, scope));
+  for (const node of statements) executeStatement(node, scope, jumps);
+}
+
+const STATEMENTS: Visitors<[Scope, Jump[]], unknown> = {
+  EmptyStatement() {},
+  FunctionDeclaration() {},
+  ExpressionStatement: ({ expression }, scope) => evaluate(expression, scope),
+  BlockStatement: (node, scope, jumps) => executeAll(node.body, scope.enter(node), jumps),
+  VariableDeclaration({ kind, declarations }, scope) {
+    for (const { id, init } of declarations)
+      bind(id, init ? evaluate(init, scope) : undefined, scope, kind === 'const');
+  },
+  ReturnStatement: ({ argument }, scope, jumps) =>
+    jump(jumps, 'return', argument ? evaluate(argument, scope) : undefined),
+  ThrowStatement: (_node, _scope, jumps) => jump(jumps, 'return', throws('`throw`')),
+  BreakStatement: (_node, _scope, jumps) => jump(jumps, 'break'),
+  ContinueStatement: (_node, _scope, jumps) => jump(jumps, 'continue'),
+  IfStatement({ test: node, consequent, alternate }, scope, jumps) {
+    const condition = isTruthy(evaluate(node, scope));
+    join(jumps, [
+      [condition, () => executeStatement(consequent, scope, jumps)],
+      [not(condition), () => alternate && executeStatement(alternate, scope, jumps)],
+    ]);
+  },
+  WhileStatement: (node, scope, jumps) =>
+    executeSearch(node, scope) || executeLoop(node, scope, jumps),
+  ForStatement: executeLoop,
+  ForOfStatement: executeForOf,
+  SwitchStatement: executeSwitch,
+};
+
+function executeStatement(node: Ast.AnyNode, scope: Scope, jumps: Jump[]): void {
+  if (context.path.isDead) return;
+  scope.mark(node);
+  (STATEMENTS[node.type] ?? rejectSyntax(node))(node as never, scope, jumps);
+}
+
+function invoke(node: Ast.Function, outer: Scope, args: readonly Value[]): Value {
+  const { path, locate, callDepth } = context;
+  countWork();
+  if (callDepth > MAX_CALL_DEPTH) return unsupported('a recursion without a bound', LOOP_HINT);
+  outer.mark(node);
+  if (node.async || node.generator)
+    reject('an async function or a generator', 'Use a plain function that returns an array.');
+  context.callDepth++;
+  const scope = outer.enter(node);
+  for (const [index, pattern] of node.params.entries()) {
+    bind(
+      pattern,
+      pattern.type === 'RestElement' ? newArray(tuple(...args.slice(index)).items) : args[index],
+      scope,
+      false,
+    );
+  }
+  const jumps: Jump[] = [];
+  if (node.body.type === 'BlockStatement') executeStatement(node.body, scope, jumps);
+  jump(
+    jumps,
+    'return',
+    node.body.type === 'BlockStatement' ? undefined : evaluate(node.body, scope),
+  );
+  Object.assign(context, { path, callDepth });
+  // The location of a function that the framework calls also stands for its result.
+  if (callDepth > 0) context.locate = locate;
+  return select(
+    jumps.map((each) => itemOf(each.value, each.path.since(path))),
+    NO_VALUE,
+  );
+}
+
+export function createFunction(node: Ast.Function, outer: Scope): FunctionValue {
+  const scope = outer.enter();
+  const arity = node.params.at(-1)?.type === 'RestElement' ? undefined : node.params.length;
+  const result = new FunctionValue((...args) => invoke(node, scope, args), arity);
+  if (node.type === 'FunctionExpression' && node.id) scope.declare(node.id.name, result, true);
+  return result;
+}

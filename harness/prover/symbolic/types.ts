@@ -1,0 +1,217 @@
+/**
+ * # Types of states and messages
+ *
+ * Types are inferred from the values of random behaviours. They are not trusted: that every step keeps them is proved
+ * like an invariant, and a type that turns out too narrow is widened.
+ */
+import { kindOf as realKindOf } from '../../../spec/framework/kind.ts';
+import { FOREIGN_STRING } from '../smt/script.ts';
+import { and, type Bool, cached, eq, isTerm, le, or } from '../smt/terms.ts';
+import { reject } from './context.ts';
+import { INTEGER_HINT } from './control.ts';
+import { all, elementAt, hasLength, lengthOf, samePrimitive } from './items.ts';
+import { CLASS_HINT } from './reflection.ts';
+import {
+  alternativesOf,
+  Collection,
+  isInteger,
+  kindOf,
+  NO_VALUE,
+  RecordValue,
+  type Single,
+  type Value,
+} from './values.ts';
+
+export type Type =
+  | { readonly kind: 'constant'; readonly value: Single }
+  | { readonly kind: 'boolean' | 'integer' | 'natural' | 'string' }
+  | { readonly kind: 'union' | 'tuple'; readonly parts: readonly Type[] }
+  | { readonly kind: 'record'; readonly fields: readonly (readonly [string, Type])[] }
+  | CollectionType;
+
+/** The `element` of a Set is its `key`. */
+export interface CollectionType {
+  readonly kind: Collection['kind'];
+  readonly key?: Type;
+  readonly element: Type;
+  readonly max?: number | undefined;
+}
+
+export const constant = (value: Single): Type => ({ kind: 'constant', value });
+export const union = (parts: readonly Type[]): Type =>
+  parts.length === 1 ? (parts[0] as Type) : { kind: 'union', parts };
+export const isEmpty = (type: Type): boolean => type.kind === 'union' && type.parts.length === 0;
+
+/** A field that had more different strings than this may be any string. */
+const MAX_STRINGS = 32;
+
+function groupOf(value: unknown): unknown {
+  if (
+    value === null
+    || value === undefined
+    || (typeof value === 'number' && Math.abs(value) === Number.POSITIVE_INFINITY)
+  )
+    return value;
+  if (typeof value !== 'object') return typeof value;
+  return realKindOf(value) === 'record'
+    ? JSON.stringify(Object.keys(value).sort())
+    : (realKindOf(value) ?? 'object');
+}
+
+/** The narrowest type of the samples, except that the name of a host stands for all hosts of its role. */
+export function inferType(
+  samples: Iterable<unknown>,
+  roles: readonly (readonly string[])[],
+  path: string,
+): Type {
+  const groups = new Map<unknown, unknown[]>();
+  for (const sample of new Set(samples)) cached(groups, groupOf(sample), () => []).push(sample);
+  const infer = (values: readonly unknown[], suffix: string): Type =>
+    inferType(values, roles, path + suffix);
+  return union(
+    [...groups].flatMap(([group, values]): Type | readonly Type[] => {
+      if (typeof group !== 'string') return constant(group as Single);
+      if (group === 'boolean') return { kind: group };
+      if (group === 'number') {
+        const other = values.find((value) => !Number.isSafeInteger(value));
+        if (other !== undefined)
+          reject(`the floating-point number ${other} in \`${path}\``, INTEGER_HINT);
+        return { kind: values.every((value) => (value as number) >= 0) ? 'natural' : 'integer' };
+      }
+      if (group !== 'string')
+        return (
+          inferContainer(group, values, infer)
+          ?? reject(`the ${group} in \`${path}\`, which is not plain data`, CLASS_HINT)
+        );
+      const strings = [
+        ...new Set(
+          (values as string[]).flatMap(
+            (text) => roles.find((names) => names.includes(text)) ?? text,
+          ),
+        ),
+      ];
+      return strings.length > MAX_STRINGS || strings.some((text) => text.startsWith(FOREIGN_STRING))
+        ? { kind: group }
+        : strings.sort().map(constant);
+    }),
+  );
+}
+
+function inferContainer(
+  kind: string,
+  values: readonly unknown[],
+  infer: (values: readonly unknown[], suffix: string) => Type,
+): Type | undefined {
+  const first = Object(values[0]);
+  const column = (key: string): Type =>
+    infer(
+      values.map((value) => Object(value)[key]),
+      `.${key}`,
+    );
+  if (kind.startsWith('['))
+    return { kind: 'record', fields: Object.keys(first).map((name) => [name, column(name)]) };
+  if (kind === 'array' && values.every((value) => Object(value).length === first.length))
+    return { kind: 'tuple', parts: Object.keys(first).map(column) };
+  const collections = values as readonly Set<unknown>[];
+  if (kind === 'array' || kind === 'log')
+    return {
+      kind,
+      element: infer(
+        collections.flatMap((each) => [...each]),
+        '[]',
+      ),
+    };
+  if (kind !== 'map' && kind !== 'set') return undefined;
+  return {
+    kind,
+    key: infer(
+      collections.flatMap((each) => [...each.keys()]),
+      '.keys()',
+    ),
+    element: infer(
+      collections.flatMap((each) => [...each.values()]),
+      '[]',
+    ),
+  };
+}
+
+/** A condition that implies that the value has the type. */
+export const hasType = (value: Value, type: Type): Bool => {
+  const results = alternativesOf(value).map((each) => ({
+    guard: each.guard,
+    holds: singleHasType(each.value, type),
+  }));
+  return (
+    results.every(({ holds }) => holds === true)
+    || or(...results.map(({ guard, holds }) => and(guard, holds)))
+  );
+};
+
+function singleHasType(value: Single, type: Type): Bool {
+  switch (type.kind) {
+    case 'constant':
+      return samePrimitive(value, type.value);
+    case 'boolean':
+    case 'string':
+      return kindOf(value) === type.kind;
+    case 'integer':
+    case 'natural':
+      return isInteger(value) && (type.kind === 'integer' || le(0, value));
+    case 'union':
+      if (isTerm(value) && value.cases?.every((each) => singleHasType(each, type) === true))
+        return true;
+      return or(...type.parts.map((part) => singleHasType(value, part)));
+    case 'record':
+      return (
+        value instanceof RecordValue
+        && Object.keys(value.fields).length === type.fields.length
+        && and(
+          ...type.fields.map(
+            ([name, field]) => name in value.fields && hasType(value.fields[name], field),
+          ),
+        )
+      );
+    case 'tuple':
+      return (
+        value instanceof Collection
+        && value.kind === 'array'
+        && hasLength(value.items)
+        && and(
+          eq(lengthOf(value.items), type.parts.length),
+          ...type.parts.map((part, index) =>
+            hasType(elementAt(value.items, index, NO_VALUE), part),
+          ),
+        )
+      );
+    default:
+      return (
+        value instanceof Collection
+        && value.kind === type.kind
+        && and(
+          type.max === undefined || le(lengthOf(value.items), type.max),
+          all(value.items, (item) =>
+            and(!type.key || hasType(item.key, type.key), hasType(item.value, type.element)),
+          ),
+        )
+      );
+  }
+}
+
+export function formatType(type: Type): string {
+  switch (type.kind) {
+    case 'constant':
+      return typeof type.value === 'string' ? JSON.stringify(type.value) : String(type.value);
+    case 'union':
+      return type.parts.map(formatType).join(' | ') || 'never';
+    case 'tuple':
+      return `[${type.parts.map(formatType).join(', ')}]`;
+    case 'record':
+      return `{ ${type.fields.map(([name, field]) => `${name}: ${formatType(field)}`).join(', ')} }`;
+    case 'map':
+      return `Map<${formatType(type.key as Type)}, ${formatType(type.element)}>`;
+    default:
+      return 'element' in type
+        ? `${{ array: 'Array', log: 'Log', set: 'Set' }[type.kind]}<${formatType(type.element)}>`
+        : type.kind;
+  }
+}

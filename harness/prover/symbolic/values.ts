@@ -1,0 +1,353 @@
+/**
+ * # Symbolic values
+ *
+ * A symbolic value stands for one JavaScript value in each model of its terms. Where paths join, values are merged.
+ */
+import {
+  and,
+  type Bool,
+  type Expression,
+  type Int,
+  isTerm,
+  ite,
+  not,
+  type Substitution,
+  sortOf,
+  substitution,
+  type Term,
+  variable,
+} from '../smt/terms.ts';
+import { context, currentOwner, type Owner, reject } from './context.ts';
+
+/** A value of a known kind. */
+export type Single =
+  | Expression
+  | null
+  | undefined
+  | RecordValue
+  | Collection
+  | FunctionValue
+  | Opaque;
+export type Value = Single | Union;
+
+interface RecordTraits {
+  /** For `===`. Unknown for the records of states and messages. */
+  readonly identity?: Int | undefined;
+  /** Whether `fields` has the order of the real keys. */
+  readonly isOrdered?: boolean | undefined;
+  /** Properties that are not enumerable, and cannot be read. */
+  readonly hidden?: readonly string[] | undefined;
+}
+
+/** A plain object. It is immutable. */
+export class RecordValue {
+  readonly fields: Readonly<Record<string, Value>>;
+  readonly traits: RecordTraits;
+
+  constructor(fields: Readonly<Record<string, Value>>, traits: RecordTraits = {}) {
+    this.fields = Object.assign(Object.create(null), fields);
+    this.traits = traits;
+  }
+
+  map(transform: (value: Value, name: string) => Value, traits?: RecordTraits): RecordValue {
+    const entries = Object.entries(this.fields).map(([name, value]) => [
+      name,
+      transform(value, name),
+    ]);
+    return new RecordValue(Object.fromEntries(entries), traits);
+  }
+}
+
+let identities = 0;
+export const newIdentity = (): number => ++identities;
+
+/** A record that interpreted code creates. Under a quantifier it stands for many objects, so it has no identity. */
+export const newRecord = (
+  fields: RecordValue['fields'],
+  isOrdered: boolean | undefined,
+): RecordValue =>
+  new RecordValue(fields, {
+    isOrdered,
+    identity: context.region.variables.length === 0 ? newIdentity() : undefined,
+  });
+
+/** An element that is present if `guard` holds or, with `variables`, one element for each assignment that satisfies it. */
+export interface Item {
+  readonly guard: Bool;
+  readonly value: Value;
+  /** In a Map or Set. If an item of a Map has a variable, that is its key. */
+  readonly key?: Value;
+  readonly variables: readonly Term[];
+  /** If set, the only variable is an index below this. Otherwise an item with variables has an unknown size and order. */
+  readonly count?: Int | undefined;
+  /** Adjacent items of one group are ordered by their ranks, and then as they are listed. */
+  readonly order?: { readonly group: object; readonly rank: Int } | undefined;
+}
+
+export const itemOf = (value: Value, guard: Bool = true): Item => ({ guard, value, variables: [] });
+
+/** An array, a Log, a Map or a Set. Keys are distinct, except that in a Set an item with variables may repeat them. */
+export class Collection {
+  readonly kind: 'array' | 'log' | 'map' | 'set';
+  items: readonly Item[];
+  /** Set while the collection may be changed. Copying it ends that, since the copy would miss the change. */
+  owner: Owner | undefined;
+  /** The number of running loops over it. */
+  readers = 0;
+
+  constructor(kind: Collection['kind'], items: readonly Item[], owner?: Owner) {
+    this.kind = kind;
+    this.items = items.filter(({ guard }) => guard !== false);
+    this.owner = owner;
+  }
+
+  get isKeyed(): boolean {
+    return this.kind === 'map' || this.kind === 'set';
+  }
+}
+
+export const newArray = (items: readonly Item[]): Collection =>
+  new Collection('array', items, currentOwner());
+export const tuple = (...values: readonly Value[]): Collection =>
+  new Collection(
+    'array',
+    values.map((value) => itemOf(value)),
+  );
+
+export class FunctionValue {
+  readonly call: (...args: Value[]) => Value;
+  /** The number of arguments that it can observe. */
+  readonly arity: number;
+  /** For built-in functions: `new`, a static member, and a call with a varying number of arguments. */
+  construct?: (...args: Value[]) => Value;
+  get?: (name: string) => Value;
+  spread?: (args: readonly Item[]) => Value;
+
+  constructor(call: FunctionValue['call'], arity = Number.POSITIVE_INFINITY) {
+    this.call = call;
+    this.arity = arity;
+  }
+}
+
+/** A value that can be passed around. Any other use is outside the subset, unless a subclass defines it. */
+export class Opaque {
+  readonly what: string;
+  readonly hint: string;
+  get?: (name: string) => Value;
+
+  constructor(what: string, hint: string) {
+    this.what = what;
+    this.hint = hint;
+  }
+}
+
+/** A number from a stranger that is no safe integer. */
+export const NON_INTEGER = new Opaque(
+  'a number from a stranger, which may be a fraction',
+  'Check the sender first, or check the number with `Number.isSafeInteger`.',
+);
+
+export interface Alternative {
+  readonly guard: Bool;
+  readonly value: Single;
+}
+
+/** Values of different kinds. On the current path exactly one guard holds. */
+export class Union {
+  readonly alternatives: readonly Alternative[];
+
+  constructor(alternatives: readonly Alternative[]) {
+    this.alternatives = alternatives;
+  }
+}
+
+/** The result of code that has failed or is unreachable. */
+export const NO_VALUE = new Union([]);
+
+export const alternativesOf = (value: Value): readonly Alternative[] =>
+  value instanceof Union ? value.alternatives : [{ guard: true, value }];
+
+export function unionOf(alternatives: readonly Alternative[]): Value {
+  const possible = alternatives.filter(({ guard }) => guard !== false);
+  if (possible.length === 0) return NO_VALUE;
+  return possible.length === 1 ? possible[0]?.value : new Union(possible);
+}
+
+export const isInteger = (value: Value): value is Int =>
+  isTerm(value) ? value.sort === 'number' : Number.isSafeInteger(value);
+export const isExpression = (value: Value): value is Expression =>
+  isTerm(value) || isInteger(value) || typeof value === 'string' || typeof value === 'boolean';
+export const isString = (value: Value): value is Term | string =>
+  isExpression(value) && sortOf(value) === 'string';
+export const isPrimitive = (value: Value): boolean =>
+  isTerm(value) || value === null || typeof value !== 'object';
+
+/** Values of the same kind can be merged into one. */
+export function kindOf(value: Single): unknown {
+  if (value instanceof RecordValue) return JSON.stringify(Object.keys(value.fields).sort());
+  if (value instanceof Collection) return value.kind;
+  return isExpression(value) ? sortOf(value) : value;
+}
+
+/** `a` if the condition holds, and otherwise `b`. */
+export function merge(condition: Bool, a: Value, b: Value): Value {
+  if (condition === true || a === b) return a;
+  if (condition === false || a === NO_VALUE) return b;
+  if (b === NO_VALUE) return a;
+  if (isExpression(a) && isExpression(b) && sortOf(a) === sortOf(b)) return ite(condition, a, b);
+  const rest = new Map(alternativesOf(b).map((each) => [kindOf(each.value), each]));
+  const merged = alternativesOf(a).map(({ guard, value }) => {
+    const kind = kindOf(value);
+    const other = rest.get(kind);
+    rest.delete(kind);
+    return {
+      guard: ite(condition, guard, other?.guard ?? false),
+      value: other ? mergeSameKind(condition, value, other.value) : value,
+    };
+  });
+  for (const { guard, value } of rest.values())
+    merged.push({ guard: and(not(condition), guard), value });
+  return unionOf(merged);
+}
+
+/** The value of the first case whose guard holds. */
+export const select = (cases: readonly Pick<Item, 'guard' | 'value'>[], otherwise: Value): Value =>
+  cases.reduceRight((rest, { guard, value }) => merge(guard, value, rest), otherwise);
+
+function mergeSameKind(condition: Bool, a: Single, b: Single): Single {
+  if (a === b) return a;
+  if (a instanceof RecordValue && b instanceof RecordValue) {
+    const [x, y, names] = [a.traits, b.traits, Object.keys(b.fields)];
+    return a.map((value, name) => merge(condition, value, b.fields[name]), {
+      identity: x.identity && y.identity && ite(condition, x.identity, y.identity),
+      isOrdered:
+        x.isOrdered
+        && y.isOrdered
+        && Object.keys(a.fields).every((name, index) => name === names[index]),
+      hidden: x.hidden ?? y.hidden,
+    });
+  }
+  if (!(a instanceof Collection && b instanceof Collection))
+    return ite(condition, a as Expression, b as Expression);
+  a.owner = undefined;
+  b.owner = undefined;
+  return new Collection(a.kind, mergeItems(condition, a.items, b.items));
+}
+
+/** Whether the item at `index` is in one group with its predecessor. */
+export const continuesGroup = (items: readonly Item[], index: number): boolean =>
+  items[index]?.order !== undefined && items[index].order.group === items[index - 1]?.order?.group;
+
+/** Gives the items groups of their own, so that they can be concatenated with any others. */
+export function regroup(items: readonly Item[]): readonly Item[] {
+  let group = {};
+  return items.map((item, index) => {
+    if (!continuesGroup(items, index)) group = {};
+    return item.order ? { ...item, order: { group, rank: item.order.rank } } : item;
+  });
+}
+
+export const haveSameVariables = (a: Item, b: Item): boolean =>
+  `${a.variables.map(sortOf)}` === `${b.variables.map(sortOf)}`;
+
+/** Merges the items pairwise as far as they have the same structure. */
+export function mergeItems(
+  condition: Bool,
+  a: readonly Item[],
+  b: readonly Item[],
+): readonly Item[] {
+  if (!isTerm(condition)) return condition ? a : b;
+  const isAligned = (index: number): boolean => {
+    const [x, y] = [a[index], b[index]];
+    return (
+      x !== undefined
+      && y !== undefined
+      && haveSameVariables(x, y)
+      && x.order?.rank === y.order?.rank
+      && continuesGroup(a, index) === continuesGroup(b, index)
+    );
+  };
+  let length = 0;
+  while (isAligned(length)) length++;
+  while (continuesGroup(a, length) || continuesGroup(b, length)) length--;
+  return [
+    ...a.slice(0, length).map((item, index) => mergeItem(condition, item, b[index] as Item)),
+    ...regroup(a.slice(length)).map((item) => restrict(condition, item)),
+    ...regroup(b.slice(length)).map((item) => restrict(not(condition), item)),
+  ];
+}
+
+export function mergeItem(condition: Bool, a: Item, b: Item): Item {
+  if (a === b) return a;
+  const x = renamed(a);
+  const y = instantiate(b, x.variables);
+  return {
+    ...x,
+    guard: ite(condition, x.guard, y.guard),
+    key: merge(condition, x.key, y.key),
+    value: merge(condition, x.value, y.value),
+    count:
+      x.count === undefined || y.count === undefined ? undefined : ite(condition, x.count, y.count),
+  };
+}
+
+/** The item if a condition holds that does not depend on its variables, and otherwise nothing. */
+export const restrict = (condition: Bool, item: Item): Item => ({
+  ...item,
+  guard: and(condition, item.guard),
+  count: item.count && ite(condition, item.count, 0),
+});
+
+/** The element that an item has for these values of its variables. */
+export const instantiate = (item: Item, values: readonly Expression[]): Item =>
+  values.length === 0
+    ? item
+    : { ...substituteItem(item, substitution(item.variables, values)), variables: [] };
+
+/** The item with fresh variables, so that loops over one collection can be nested. */
+export function renamed(item: Item): Item {
+  const variables = item.variables.map(({ sort }) => variable(sort));
+  return variables.length === 0 ? item : { ...instantiate(item, variables), variables };
+}
+
+const substituteItem = (
+  { guard, key, value, variables, count, order }: Item,
+  replace: Substitution,
+): Item => ({
+  guard: replace(guard),
+  key: substitute(key, replace),
+  value: substitute(value, replace),
+  variables,
+  count: count && replace(count),
+  order: order && { group: order.group, rank: replace(order.rank) },
+});
+
+function substitute(value: Value, replace: Substitution): Value {
+  if (value instanceof RecordValue) {
+    const { identity } = value.traits;
+    return value.map((field) => substitute(field, replace), {
+      ...value.traits,
+      identity: identity && replace(identity),
+    });
+  }
+  if (value instanceof Collection) {
+    value.owner = undefined;
+    return new Collection(
+      value.kind,
+      value.items.map((item) => substituteItem(item, replace)),
+    );
+  }
+  if (value instanceof Union) {
+    return unionOf(
+      value.alternatives.map((each) => ({
+        guard: replace(each.guard),
+        value: substitute(each.value, replace) as Single,
+      })),
+    );
+  }
+  if (value instanceof FunctionValue)
+    reject('a function in an unbounded collection', 'Store data in it.');
+  // A subclass has terms.
+  if (value instanceof Opaque && value.constructor !== Opaque) reject(value.what, value.hint);
+  return isTerm(value) ? replace(value) : value;
+}
