@@ -34,7 +34,7 @@ const { everyHost, everyMessage, everyStep, allHosts, allSenders } = quantifiers
   Ghost
 >();
 
-const lockInvariants: Invariants<Host, Message, Ghost> = {
+export const lockInvariants: Invariants<Host, Message, Ghost> = {
   /** A transfer goes to the holder of its epoch. */
   L1: everyMessage(
     'transfer',

@@ -1,0 +1,223 @@
+/**
+ * # The proof by induction
+ *
+ * 1. Infer types from random behaviours, and widen them until every step keeps them.
+ * 2. Prove each obligation, or find a counterexample that the real code confirms.
+ * 3. Compare the formulas with the real code.
+ */
+import { type Solver, SolverError } from '../smt/solver.ts';
+import { clearTerms, depthOf, TooLarge } from '../smt/terms.ts';
+import { Unsupported } from '../symbolic/context.ts';
+import { clearHeap } from '../symbolic/heap.ts';
+import { type ConcreteState, FORGE, type Subject } from '../systems/subject.ts';
+import { initialViolations, realSteps, unlessHanging } from './concrete.ts';
+import {
+  type Candidate,
+  confirm,
+  findCandidate,
+  mismatch,
+  outsideSubset,
+} from './counterexample.ts';
+import { type Goal, Hypothesis, type Obligation, WELL_TYPED } from './obligations.ts';
+import type { Counterexample, Outcome, Undecided } from './outcome.ts';
+import { negationOf, Queries } from './queries.ts';
+import { formatTypes, inferTypes, initialStates, type Sample, sampleSteps } from './samples.ts';
+import { validate } from './validation.ts';
+
+interface ProofOptions {
+  readonly solver: Solver;
+  /** A factor for the solver's resource limit. */
+  readonly effort?: number | undefined;
+  onProgress?(done: number, total: number): void;
+}
+
+const MAX_WIDENINGS = 60;
+/** The search for a counterexample goes on after an undecided goal, but not after this many. */
+const MAX_UNDECIDED = 3;
+
+const solverLimit = (message: string, hint: string): Undecided => ({
+  verdict: 'undecided',
+  cause: 'solver',
+  message,
+  hint,
+});
+
+/** Returns `undefined` if the goal holds. Cheap attempts at a proof and at a counterexample come before expensive ones. */
+async function decide(
+  queries: Queries,
+  obligation: Obligation,
+  goal: Goal,
+): Promise<Candidate | Undecided | undefined> {
+  const { facts, label } = obligation;
+  const negation = negationOf(facts, [goal]);
+  for (const [attempts, sizes] of [
+    [2, [1, 2]],
+    [undefined, [3, 6]],
+  ] as const) {
+    if (await queries.refutes(`${label}: ${goal.name}`, facts, negation, attempts))
+      return undefined;
+    const candidate = await findCandidate(queries, obligation, goal.name, sizes);
+    if (candidate) return candidate;
+  }
+  const failure = goal.failures.find(({ kind }) => kind === 'unsupported');
+  if (failure && !(await queries.refutes(label, facts, failure.condition, 2, 'counterexample')))
+    return outsideSubset(failure.what, failure.hint, failure.locate());
+  return solverLimit(
+    `The solver found neither a proof nor a small counterexample for "${goal.name}" and ${label}.`,
+    'Replace a `some` inside an `every` by a lookup with `get` or `has`, or raise --effort.',
+  );
+}
+
+/** Returns a hypothesis whose types are inductive, relative to the invariants. */
+export async function establishTypes(
+  subject: Subject,
+  samples: readonly Sample[],
+  queries: Queries,
+): Promise<Hypothesis | Undecided> {
+  const states: ConcreteState[] = [
+    ...initialStates(subject),
+    ...samples.flatMap(({ step }) => (step.hasThrown ? [] : step.after)),
+  ];
+  let previous = '';
+  for (let round = 0; round < MAX_WIDENINGS; round++) {
+    const hypothesis = new Hypothesis(subject, inferTypes(subject, states));
+    const text = formatTypes(subject, hypothesis.types).join();
+    if (text === previous)
+      return mismatch(
+        `The formulas violate "${WELL_TYPED}", but the real code does not confirm that.`,
+      );
+    previous = text;
+    let isInductive = true;
+    for (const transition of [undefined, ...subject.transitions]) {
+      const obligation = hypothesis.obligation(transition);
+      const result = await decide(queries, obligation, obligation.typeGoal);
+      if (result === undefined) continue;
+      if ('verdict' in result) return result;
+      isInductive = false;
+      for (const step of unlessHanging(() => realSteps(subject, result.situation)) ?? [])
+        if (!step.hasThrown) states.push(step.after);
+    }
+    if (isInductive) return hypothesis;
+  }
+  return outsideSubset(
+    'a state whose structure keeps growing',
+    'Use an array or a Map instead of nested objects or computed names.',
+    undefined,
+  );
+}
+
+async function discharge(
+  queries: Queries,
+  obligation: Obligation,
+  isCancelled: () => boolean,
+): Promise<Counterexample | Undecided | undefined> {
+  const { facts, goals, label } = obligation;
+  const simple = goals.filter(({ conclusion }) => depthOf(conclusion) === 0);
+  const areSimpleProved = await queries.refutes(label, facts, negationOf(facts, simple), 1);
+  for (const goal of goals) {
+    if (isCancelled()) return solverLimit('The proof was cancelled.', 'Run it again.');
+    if (areSimpleProved && simple.includes(goal)) continue;
+    const result = await decide(queries, obligation, goal);
+    if (result) return 'verdict' in result ? result : confirm(obligation, goal.name, result);
+  }
+  return undefined;
+}
+
+/** Obligations run concurrently, but their results are taken in order, so the outcome does not depend on timing. */
+async function dischargeAll(
+  queries: Queries,
+  obligations: readonly Obligation[],
+  { solver, onProgress }: ProofOptions,
+): Promise<Counterexample | Undecided | undefined> {
+  const started: ReturnType<typeof discharge>[] = [];
+  const undecided: Undecided[] = [];
+  let isFinished = false;
+  try {
+    for (const index of obligations.keys()) {
+      onProgress?.(index, obligations.length);
+      for (const obligation of obligations.slice(started.length, index + 4 * solver.jobs - 3)) {
+        started.push(discharge(queries, obligation, () => isFinished));
+        started.at(-1)?.catch(() => {});
+      }
+      const result = await started[index];
+      if (result?.verdict === 'counterexample' || result?.cause === 'unsupported') return result;
+      if (result && undecided.push(result) >= MAX_UNDECIDED) break;
+    }
+    return undecided[0];
+  } finally {
+    isFinished = true;
+    await Promise.allSettled(started);
+  }
+}
+
+async function prove(subject: Subject, options: ProofOptions): Promise<Outcome> {
+  const queries = new Queries(options.solver, options.effort);
+  for (const initial of subject.concrete.initial) {
+    const [violated] = initialViolations(initial);
+    if (violated)
+      return {
+        verdict: 'counterexample',
+        ...violated,
+        state: { ...subject.concrete.project(initial), packets: [] },
+      };
+  }
+  const samples = sampleSteps(subject);
+  const hypothesis = await establishTypes(subject, samples, queries);
+  if ('verdict' in hypothesis) return hypothesis;
+  const obligations = [undefined, ...subject.transitions].map((transition) =>
+    hypothesis.obligation(transition),
+  );
+  const failure = await dischargeAll(queries, obligations, options);
+  if (failure) return failure;
+  const conditions = [
+    ...new Set(obligations.flatMap(({ goals }) => goals.map(({ name }) => name))),
+  ];
+  const validation = await validate(hypothesis, samples, conditions, queries);
+  if ('verdict' in validation) return validation;
+  const taken = new Set([FORGE, ...samples.map(({ transition }) => transition.action)]);
+  const neverTaken = [...new Set(subject.transitions.map(({ action }) => action))].filter(
+    (action) => !taken.has(action),
+  );
+  return {
+    verdict: 'proved',
+    conditions,
+    types: formatTypes(subject, hypothesis.types),
+    neverTaken,
+    validation,
+  };
+}
+
+let queue: Promise<unknown> = Promise.resolve();
+
+/** Runs work that creates terms. They are shared and freed afterwards, so only one such task runs at a time. */
+export function withTerms<Result>(task: () => Promise<Result>): Promise<Result | Undecided> {
+  const result = queue.then(async () => {
+    try {
+      return await task();
+    } catch (error) {
+      if (error instanceof Unsupported)
+        return outsideSubset(error.message, error.hint, error.location);
+      if (error instanceof SolverError)
+        return solverLimit(error.message, 'Try fewer hosts, or another solver with --solver.');
+      if (
+        !(
+          error instanceof TooLarge
+          || (error instanceof RangeError && error.message.includes('call stack'))
+        )
+      )
+        throw error;
+      return solverLimit(
+        'The formulas or their numbers are too large.',
+        'Try fewer hosts, or simpler loops.',
+      );
+    } finally {
+      clearTerms();
+      clearHeap();
+    }
+  });
+  queue = result.catch(() => {});
+  return result;
+}
+
+export const proveSubject = (subject: () => Subject, options: ProofOptions): Promise<Outcome> =>
+  withTerms(() => prove(subject(), options));

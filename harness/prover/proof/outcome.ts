@@ -1,0 +1,42 @@
+/** # The outcome of a proof for one number of hosts and one choice of settings */
+import type { Violation } from '../../../spec/framework/verdict.ts';
+import type { ConcreteState, ConcreteStep } from '../systems/subject.ts';
+
+export type Outcome = Proved | Counterexample | Undecided;
+
+export interface Proved {
+  readonly verdict: 'proved';
+  /** The names of the conditions that hold. */
+  readonly conditions: readonly string[];
+  /** The inferred types of states and messages. They were proved together with the invariants. */
+  readonly types: readonly string[];
+  /** The actions that no random behaviour took. */
+  readonly neverTaken: readonly string[];
+  /** The comparison of the formulas with the real code. */
+  readonly validation: {
+    readonly steps: number;
+    /** The conditions that were true in all of these steps. */
+    readonly neverFalse: readonly string[];
+  };
+}
+
+/** The real code has confirmed it. */
+export interface Counterexample {
+  readonly verdict: 'counterexample';
+  readonly condition: string;
+  readonly violation: Violation;
+  /** With a step, it satisfies all invariants and may be unreachable. Without one, it is an initial state. */
+  readonly state: ConcreteState;
+  readonly step?: ConcreteStep;
+}
+
+export interface Undecided {
+  readonly verdict: 'undecided';
+  /** `mismatch` means that the formulas disagree with the real code. */
+  readonly cause: 'unsupported' | 'solver' | 'mismatch';
+  readonly message: string;
+  /** What to do instead. */
+  readonly hint: string;
+  /** `file:line`, with an absolute path. */
+  readonly location?: string | undefined;
+}

@@ -1,0 +1,69 @@
+/** # Queries to the solver */
+import { createHash } from 'node:crypto';
+import { Model } from '../smt/model.ts';
+import { approximations, simplifyGoal, withDefinitions } from '../smt/quantifiers.ts';
+import { Script } from '../smt/script.ts';
+import type { Answer, Query, Solver } from '../smt/solver.ts';
+import { and, type Bool, cached, conjuncts, not, or } from '../smt/terms.ts';
+import type { Goal } from './obligations.ts';
+
+/** The solver's resource limit for one query: about a minute. */
+const RESOURCE_LIMIT = 30_000_000;
+
+/** Satisfiable with the facts if one of the goals does not follow from them. */
+export const negationOf = (facts: Bool, goals: readonly Goal[]): Bool =>
+  or(
+    ...goals.map(({ premise, conclusion }) =>
+      and(premise, not(simplifyGoal(conclusion, new Set(conjuncts(and(facts, premise)))))),
+    ),
+  );
+
+export class Queries {
+  readonly #solver: Solver;
+  readonly #effort: number;
+  readonly #answers = new Map<string, Promise<Answer>>();
+
+  constructor(solver: Solver, effort = 1) {
+    this.#solver = solver;
+    this.#effort = Math.ceil(effort * RESOURCE_LIMIT);
+  }
+
+  /** Whether `facts ∧ negation` is found unsatisfiable, in at most so many attempts. */
+  async refutes(
+    label: string,
+    facts: Bool,
+    negation: Bool,
+    attempts = Number.POSITIVE_INFINITY,
+    purpose: Query['purpose'] = 'proof',
+  ): Promise<boolean> {
+    if (and(facts, negation) === false) return true;
+    let count = 0;
+    for (const formula of approximations(facts, negation)) {
+      if ((await this.#check(label, new Script(formula), purpose)).status === 'unsat') return true;
+      if (++count >= attempts) break;
+    }
+    return false;
+  }
+
+  /** Returns a model of a formula about bounded collections, if the solver finds one. */
+  async solve(label: string, formula: Bool): Promise<Model | undefined> {
+    if (formula === false) return undefined;
+    const script = new Script(withDefinitions(formula));
+    const answer = await this.#check(label, script, 'counterexample');
+    if (answer.status !== 'sat') return undefined;
+    const values = script.decode(answer.values);
+    return new Model((unknown) => values.get(unknown));
+  }
+
+  #check(
+    label: string,
+    { text: script, constants }: Script,
+    purpose: Query['purpose'],
+  ): Promise<Answer> {
+    const symbols = purpose === 'counterexample' ? [...constants.values()] : [];
+    const key = createHash('sha256').update(purpose).update(script).digest('hex');
+    return cached(this.#answers, key, () =>
+      this.#solver.check({ label, script, symbols, purpose, effort: this.#effort }),
+    );
+  }
+}

@@ -1,0 +1,296 @@
+/**
+ * # Comparing the formulas of a proof with the real code
+ *
+ * The formulas are evaluated on real steps. They must allow each step, compute its result, assume only what is true, and
+ * have a false goal for each real violation. In reachable states every condition is true, and so is a wrong translation
+ * to `true`. So states are disturbed until each condition has been false, and then the solver must fail to prove it.
+ */
+import { equal } from '../../../spec/framework/equal.ts';
+import { mapParts } from '../../simulation/mutation/contents.ts';
+import { ValueMutator } from '../../simulation/mutation/valueMutator.ts';
+import { Random } from '../../simulation/random.ts';
+import type { Model } from '../smt/model.ts';
+import { and, cached, eq, subterms } from '../smt/terms.ts';
+import { lift, lower } from '../symbolic/heap.ts';
+import { modelOf } from '../symbolic/inputs.ts';
+import { isBounded } from '../symbolic/items.ts';
+import { getProperty } from '../symbolic/members.ts';
+import { Collection, itemOf, tuple } from '../symbolic/values.ts';
+import { type AnyPacket, FORGE, NO_EXCEPTION } from '../systems/subject.ts';
+import {
+  packetViolations,
+  realSteps,
+  remainingPackets,
+  type Situation,
+  stateViolations,
+  unlessHanging,
+  type Violated,
+} from './concrete.ts';
+import { mismatch, outsideSubset } from './counterexample.ts';
+import {
+  anyFailure,
+  type Goal,
+  type Hypothesis,
+  necessary,
+  type Obligation,
+} from './obligations.ts';
+import type { Proved, Undecided } from './outcome.ts';
+import { negationOf, type Queries } from './queries.ts';
+import { haveTypes, pickOne, type Sample } from './samples.ts';
+
+/** After this many steps, only those are compared that falsify another condition. */
+const COMPARED_STEPS = 200;
+const MAX_TRIED_STEPS = 2_000;
+const TRAINING_STEPS = 100;
+const OTHER_PACKETS = 2;
+
+const withoutNegativeZero = (value: unknown): unknown =>
+  value === 0 ? 0 : mapParts(value, withoutNegativeZero);
+const isSame = (a: unknown, b: unknown): boolean =>
+  equal(a, b) || equal(withoutNegativeZero(a), withoutNegativeZero(b));
+const namesOf = (violations: readonly Violated[]): readonly string[] =>
+  violations.map(({ condition }) => condition);
+
+/** The real values of an obligation's inputs. */
+function inputsOf(
+  { step: { choices }, hypothesis }: Obligation,
+  { state, packet, now, step }: Sample,
+): Map<string, unknown> {
+  const inputs = new Map(Object.entries({ ghost: state.ghost, received: packet, now }));
+  for (const [host, fields] of state.hosts.entries()) inputs.set(`host${host}`, fields);
+  const [picks, used] = [[...step.picks], [...step.used]];
+  for (const { input, guard, quorum } of choices) {
+    if (picks.length === 0 || !modelOf(inputs, step).holds(guard)) continue;
+    const [pick] = picks.splice(0, quorum?.length ?? 1);
+    inputs.set(input, quorum ? true : pick);
+    for (const [index, { from, message }] of used.splice(0, quorum?.length ?? 0).entries()) {
+      inputs.set(`${input}.${index}`, {
+        src: from,
+        dst: hypothesis.subject.hosts[step.host],
+        msg: message,
+      });
+    }
+  }
+  return inputs;
+}
+
+class Validation {
+  steps = 0;
+  /** For each condition, a model in which one of its goals is false. */
+  readonly falsified = new Map<
+    string,
+    { readonly obligation: Obligation; readonly goal: Goal; readonly model: Model }
+  >();
+  readonly #hypothesis: Hypothesis;
+  readonly #random = new Random(1);
+  readonly #mutator = new ValueMutator({ negative: true });
+  readonly #byAction: readonly (readonly Sample[])[];
+
+  constructor(hypothesis: Hypothesis, samples: readonly Sample[]) {
+    this.#hypothesis = hypothesis;
+    const byAction = new Map<string, Sample[]>();
+    for (const sample of samples) cached(byAction, sample.transition.action, () => []).push(sample);
+    this.#byAction = [...byAction.values()];
+    for (let count = 0; count < TRAINING_STEPS && samples.length > 0; count++)
+      this.#mutator.learn(this.#pick().state);
+  }
+
+  /** Tries one step, and describes a difference if it finds one. */
+  tryStep(isDisturbed: boolean): string | undefined {
+    const situation = isDisturbed ? this.#disturb(this.#pick()) : this.#pick();
+    const [step] = realSteps(this.#hypothesis.subject, situation, pickOne(this.#random));
+    if (step === undefined) return undefined;
+    const violated = step.hasThrown ? [NO_EXCEPTION] : namesOf(step.violations());
+    if (!isDisturbed && violated.length > 0)
+      return `A random behaviour violates "${violated[0]}", although the formulas rule that out.`;
+    if (this.steps >= COMPARED_STEPS && violated.every((name) => this.falsified.has(name)))
+      return undefined;
+    const obligation = this.#hypothesis.obligation(situation.transition);
+    const difference = this.#compare(obligation, { ...situation, step }, violated);
+    return difference && `The formulas for ${obligation.label} ${difference}.`;
+  }
+
+  /** A reachable situation, with only a few of its packets. */
+  #pick(): Situation {
+    const { step, ...situation } = this.#random.pick(this.#random.pick(this.#byAction));
+    const { packets } = situation.state;
+    const isUsed = (packet: AnyPacket): boolean =>
+      packet === situation.packet || step.used.some(({ message }) => message === packet.msg);
+    return {
+      ...situation,
+      state: {
+        ...situation.state,
+        packets: packets.filter(
+          (each) => isUsed(each) || this.#random.happens(OTHER_PACKETS / packets.length),
+        ),
+      },
+    };
+  }
+
+  #disturb(situation: Situation): Situation {
+    const [random, { types }] = [this.#random, this.#hypothesis];
+    let { state } = situation;
+    const position = state.packets.indexOf(situation.packet as AnyPacket);
+    for (let changes = random.pick([1, 3, 8]); changes > 0; changes--) {
+      const [other, host] = [this.#pick().state, random.below(state.hosts.length)];
+      const next = random.happens(0.7)
+        ? this.#mutator.alter(state, random)
+        : {
+            ...state,
+            ...random.pick([
+              { ghost: other.ghost },
+              { hosts: state.hosts.with(host, other.hosts[host] ?? {}) },
+            ]),
+          };
+      const [before, after] = [state, next].map(({ packets }) => packets[position]);
+      const isWellTyped =
+        next.hosts.length === state.hosts.length
+        && haveTypes(
+          types,
+          { hosts: next.hosts.map(lift), ghost: lift(next.ghost) },
+          next.packets.map((each) => itemOf(lift(each))),
+        );
+      if (isWellTyped && after?.dst === before?.dst && after?.msg.type === before?.msg.type)
+        state = next;
+    }
+    const packets = state.packets.map((packet) => ({ ...packet }));
+    return {
+      ...situation,
+      state: { ...state, packets },
+      packet: packets[position] ?? situation.packet,
+    };
+  }
+
+  #compare(
+    obligation: Obligation,
+    sample: Sample,
+    violated: readonly string[],
+  ): string | undefined {
+    const { subject } = this.#hypothesis;
+    const inputs = inputsOf(obligation, sample);
+    const model = modelOf(inputs, sample.step);
+    const global = subject.concrete.embed(sample.state);
+    const ofPackets = namesOf(packetViolations(subject, global, sample.state.packets));
+    const wasViolated = [...namesOf(stateViolations(global)), ...ofPackets];
+    const assumed = obligation.assumptions.find(
+      (each) => !wasViolated.includes(each.name) && !model.holds(necessary(each)),
+    );
+    if (assumed) return `assume more than "${assumed.name}"`;
+    if (
+      wasViolated.includes(NO_EXCEPTION)
+      || model.holds(anyFailure(obligation.step.failures, 'unsupported'))
+    )
+      return undefined;
+    this.steps++;
+    const { isEnabled, after, sends } = obligation.step;
+    if (!sample.step.hasThrown) {
+      if (!model.holds(isEnabled)) return 'do not allow a real step';
+      if (
+        !isSame(lower(tuple(after.ghost, ...after.hosts), model), [
+          sample.step.after.ghost,
+          ...sample.step.after.hosts,
+        ])
+      )
+        return 'compute another state than the real code';
+      const packets = lower(new Collection('array', sends), model) as readonly AnyPacket[];
+      const areSent = isBounded(sends)
+        ? isSame(packets, sample.step.sends)
+        : sample.step.sends.every((real) => packets.some((each) => isSame(each, real)));
+      if (!areSent) return 'send other packets than the real code';
+    }
+    // A goal says nothing about what the step leaves alone, unless that was valid before.
+    const isOwed = (name: string): boolean =>
+      sample.transition.action === FORGE
+        ? !wasViolated.includes(name)
+        : ofPackets.length === 0
+          || !obligation.goals.some((goal) => goal.name === name && goal.others.length > 0);
+    const missed = violated.find(
+      (name) => !this.#falsify(obligation, name, sample, inputs) && isOwed(name),
+    );
+    return missed && `miss a violation of "${missed}"`;
+  }
+
+  /** Whether a goal of this name is false, for some of the packets that stay in flight. */
+  #falsify(
+    obligation: Obligation,
+    name: string,
+    sample: Sample,
+    inputs: ReadonlyMap<string, unknown>,
+  ): boolean {
+    const remaining = remainingPackets(this.#hypothesis.subject, sample);
+    const selections = [
+      [[]],
+      remaining.map((packet) => [packet]),
+      remaining.flatMap((first, index) =>
+        remaining.slice(index + 1).map((second) => [first, second]),
+      ),
+    ];
+    for (const goal of obligation.goals.filter((each) => each.name === name)) {
+      for (const others of selections[goal.others.length] ?? []) {
+        if (
+          others.some(
+            ({ msg }, index) =>
+              getProperty(getProperty(goal.others[index], 'msg'), 'type') !== msg.type,
+          )
+        )
+          continue;
+        const model = modelOf(
+          new Map([...inputs, ['first', others[0]], ['second', others[1]]]),
+          sample.step,
+        );
+        if (!model.holds(goal.premise) || model.holds(goal.conclusion)) continue;
+        cached(this.falsified, name, () => ({ obligation, goal, model }));
+        return true;
+      }
+    }
+    return false;
+  }
+}
+
+export async function validate(
+  hypothesis: Hypothesis,
+  samples: readonly Sample[],
+  conditions: readonly string[],
+  queries: Queries,
+): Promise<Proved['validation'] | Undecided> {
+  const validation = new Validation(hypothesis, samples);
+  const neverFalse = () =>
+    conditions.filter((name) => name !== NO_EXCEPTION && !validation.falsified.has(name));
+  for (
+    let tries = 0;
+    samples.length > 0
+    && tries < MAX_TRIED_STEPS
+    && (validation.steps < COMPARED_STEPS || neverFalse().length > 0);
+    tries++
+  ) {
+    const difference = unlessHanging(() => validation.tryStep(tries % 4 > 0) ?? '');
+    if (difference === undefined)
+      return outsideSubset(
+        'a loop that never ends if an invariant is false',
+        'Give it a bound.',
+        undefined,
+      );
+    if (difference) return mismatch(difference);
+  }
+  for (const { obligation, goal, model } of validation.falsified.values()) {
+    const facts = and(...obligation.assumptions.map(necessary).filter((each) => model.holds(each)));
+    const inputs = subterms(and(facts, goal.premise, goal.conclusion)).filter(
+      ({ unknown, free }) => unknown?.read && free.length === 0,
+    );
+    const pinned = and(facts, ...inputs.map((input) => eq(input, model.evaluate(input))));
+    if (
+      await queries.refutes(
+        `${obligation.label}: ${goal.name}`,
+        pinned,
+        negationOf(facts, [goal]),
+        1,
+        'validation',
+      )
+    ) {
+      return mismatch(
+        `The solver proves "${goal.name}" for a step of ${obligation.label} that violates it.`,
+      );
+    }
+  }
+  return { steps: validation.steps, neverFalse: neverFalse() };
+}

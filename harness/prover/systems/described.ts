@@ -1,0 +1,219 @@
+/** # A described system as the subject of a proof */
+import { handlerProtocol } from '../../../protocol/framework/described/handlerProtocol.ts';
+import {
+  formatThrown,
+  type HandlerHostState,
+  hostContextOf,
+} from '../../../protocol/framework/described/handlerRunner.ts';
+import type { SettingValue } from '../../../protocol/framework/described/handlers.ts';
+import { formatChannels } from '../../../protocol/framework/described/network.ts';
+import { RESTART } from '../../../refinement/framework/systemRefinement.ts';
+import {
+  type Requirements,
+  snapshotOf,
+  type ViewGhost,
+  viewRefinement,
+} from '../../../refinement/framework/viewRefinement.ts';
+import { INITIAL_TIME } from '../../../refinement/framework/worldTime.ts';
+import { deepFreeze } from '../../../spec/framework/support/deepFreeze.ts';
+import { channelsIn } from '../../system/describedProtocol.ts';
+import type { AnyDescription } from '../../system/description.ts';
+import { InitialStates } from '../../system/initialStates.ts';
+import {
+  type AnyConfiguration,
+  configurationOf,
+  hostNames,
+  programOf,
+} from '../../system/roles.ts';
+import { validateDescription } from '../../system/validateDescription.ts';
+import { reject } from '../symbolic/context.ts';
+import { constant, union } from '../symbolic/types.ts';
+import { NON_INTEGER } from '../symbolic/values.ts';
+import { messageTypes } from './messageTypes.ts';
+import {
+  type ConcreteSystem,
+  FORGE,
+  LOSSY_SCOPE,
+  restartScope,
+  STRANGER_SCOPE,
+  type Subject,
+  type Transition,
+  withStrangers,
+} from './subject.ts';
+import { SymbolicDescription } from './symbolicDescription.ts';
+
+/** The parts of a description that the proof covers, and those that have no effect on safety. All others are rejected. */
+const UNDERSTOOD: readonly string[] = [
+  ...[
+    'hosts',
+    'roles',
+    'counts',
+    'settings',
+    'messages',
+    'network',
+    'strangers',
+    'initial',
+    'initially',
+    'actions',
+    'timers',
+    'on',
+    'collects',
+    'durable',
+  ],
+  ...['ghost', 'spec', 'invariants', 'packetInvariants', 'pairInvariants'],
+  ...[
+    'name',
+    'about',
+    'onlyIfAsked',
+    'impossible',
+    'sometimes',
+    'eventually',
+    'within',
+    'exploreWhile',
+    'implementation',
+  ],
+];
+
+const HINTS: Readonly<Record<string, string>> = {
+  clocks: 'Model a timeout as an action that may happen at any time.',
+  clients: 'Make the clients a role, and state their guarantees in `spec`.',
+};
+
+function requireUnderstood(system: AnyDescription, isLossy: boolean): void {
+  for (const [part, value] of Object.entries(system)) {
+    if (value !== undefined && !UNDERSTOOD.includes(part))
+      reject(`a description with \`${part}\``, HINTS[part] ?? 'Leave it out.');
+  }
+  const { strangers, collects = [], pairInvariants, spec } = system;
+  if (strangers && collects.length > 0)
+    reject(
+      '`collects` together with `strangers`',
+      'Keep the senders in a Set of the state, after checking `from`.',
+    );
+  if (pairInvariants && !isLossy && (strangers || collects.length > 0)) {
+    reject(
+      '`pairInvariants` with `collects` or `strangers` on a network that is not lossy',
+      'Keep received messages in the state, and make strangers a role.',
+    );
+  }
+  const checks = [
+    system.invariants,
+    system.packetInvariants,
+    pairInvariants,
+    spec?.initial,
+    spec?.next,
+    spec?.packets,
+  ];
+  if (!checks.some((each) => typeof each === 'function' || Object.keys(each ?? {}).length > 0)) {
+    reject('a description without anything to prove', 'Add `invariants` or a `spec`.');
+  }
+}
+
+function transitionsOf(
+  system: AnyDescription,
+  configuration: AnyConfiguration,
+): readonly Transition[] {
+  return configuration.hosts.flatMap((me, host) => {
+    const {
+      actions,
+      timers,
+      on = {},
+      durable,
+    } = programOf(system, hostContextOf(configuration, me));
+    const reserved = [RESTART, FORGE].find((name) => name in { ...actions, ...timers, ...on });
+    if (reserved) reject(`an action named \`${reserved}\``, 'Rename it.');
+    return [
+      ...Object.keys({ ...actions, ...timers }).map((action) => ({ host, action })),
+      ...Object.keys(on).map((type) => ({ host, action: type, type })),
+      ...(durable ? [{ host, action: RESTART }] : []),
+    ];
+  });
+}
+
+function concreteSystem(system: AnyDescription, configuration: AnyConfiguration): ConcreteSystem {
+  const protocol = handlerProtocol(system.name, system, configuration, {
+    timed: false,
+    consumes: true,
+    senders: system.strangers || [],
+  });
+  const refinement = viewRefinement(protocol, system as Requirements, configuration);
+  const timers = Object.fromEntries(
+    Object.keys(system.timers ?? {}).map((name) => [name, { at: 0, runs: 0 }]),
+  );
+  const named = (states: readonly HandlerHostState[]) =>
+    states.map(({ me, state }) => ({ name: me, state }));
+  const initials = new InitialStates(system, configuration).all();
+  return {
+    initial: initials.map(({ choices }) => {
+      const states = configuration.hosts.map((me, host) => protocol.start(me, choices[host] ?? []));
+      return { refinement, states, ghost: refinement.beginWith(named(states)) };
+    }),
+    embed({ hosts, ghost, packets }) {
+      const states = configuration.hosts.map((me, host) => {
+        const collected = packets.filter(
+          ({ dst, msg }) => dst === me && system.collects?.includes(msg.type),
+        );
+        return {
+          me,
+          state: deepFreeze(hosts[host] ?? {}),
+          since: 0,
+          timers,
+          collected: new Set(collected.map(({ src, msg }) => ({ from: src, message: msg }))),
+        };
+      });
+      const known = {
+        snapshot: snapshotOf(configuration, named(states), 0, deepFreeze(ghost)),
+        world: INITIAL_TIME,
+      };
+      try {
+        return {
+          refinement,
+          states,
+          ghost: { ...known, view: system.spec?.view(known.snapshot as never, undefined) },
+        };
+      } catch (thrown) {
+        return { refinement, states, ghost: { ...known, error: formatThrown(thrown) } };
+      }
+    },
+    project: ({ states, ghost }) => ({
+      hosts: states.map(({ state }) => state),
+      ghost: (ghost as ViewGhost).snapshot.ghost,
+    }),
+    restarts: ({ states }, host) =>
+      [...new Set(initials.map(({ choices }) => choices[host] ?? []))].map((choice) => ({
+        choice,
+        state: protocol.restart?.({ ...states[host], began: choice }),
+      })),
+  };
+}
+
+export function describedSubject(
+  description: AnyDescription,
+  size: number,
+  settings: Readonly<Record<string, SettingValue>>,
+): Subject {
+  const system = validateDescription(description);
+  const configuration = configurationOf(system, hostNames(system, size), settings);
+  const { hosts, roles = { hosts } } = configuration;
+  const { messages, strangers, collects = [], timers = {}, durable } = system;
+  const channels = channelsIn(system, configuration);
+  requireUnderstood(system, channels === undefined);
+  const transitions = transitionsOf(system, configuration);
+  return {
+    hosts,
+    scope: [
+      channels ? formatChannels(channels) : LOSSY_SCOPE,
+      restartScope(durable !== undefined),
+      ...(Object.keys(timers).length > 0 ? ['Timers may fire at any time.'] : []),
+      ...(strangers ? [STRANGER_SCOPE] : []),
+    ],
+    roles: Object.values(roles),
+    messages,
+    forgeable: messageTypes(messages, union([{ kind: 'integer' }, constant(NON_INTEGER)])),
+    channels,
+    collects: collects.map(String),
+    transitions: strangers ? withStrangers(transitions, hosts, messages) : transitions,
+    concrete: concreteSystem(system, configuration),
+    symbolic: new SymbolicDescription(system, configuration),
+  };
+}

@@ -1,0 +1,265 @@
+/** # A description on symbolic values. It mirrors refinement/framework/viewRefinement.ts. */
+import { hostContextOf } from '../../../protocol/framework/described/handlerRunner.ts';
+import { durableFields } from '../../../protocol/framework/described/handlers.ts';
+import { RESTART } from '../../../refinement/framework/systemRefinement.ts';
+import { snapshotOf } from '../../../refinement/framework/viewRefinement.ts';
+import type { AnyDescription } from '../../system/description.ts';
+import { type AnyConfiguration, programOf } from '../../system/roles.ts';
+import { and, type Bool, not, or } from '../smt/terms.ts';
+import { context, type Execution, execute, reject } from '../symbolic/context.ts';
+import { asBool, branch, split, stored, throws, under } from '../symbolic/control.ts';
+import { interpret, lift } from '../symbolic/heap.ts';
+import { equalValues, type Items, isBounded } from '../symbolic/items.ts';
+import { isTruthy, strictEquals } from '../symbolic/operators.ts';
+import { Opaque, RecordValue, type Value } from '../symbolic/values.ts';
+import { messageTypes } from './messageTypes.ts';
+import {
+  CORRESPONDS,
+  type Condition,
+  condition,
+  NO_EXCEPTION,
+  REFINES,
+  type SymbolicInput,
+  type SymbolicState,
+  type SymbolicStep,
+  type SymbolicSystem,
+  type Transition,
+} from './subject.ts';
+import { Turn } from './turn.ts';
+
+const PREVIOUS_VIEW = new Opaque(
+  'the second argument of `spec.view`',
+  'Record the past in `ghost`, and compute the view from that.',
+);
+
+const evaluateAll = (checks: object = {}, ...args: readonly unknown[]): readonly Condition[] =>
+  Object.entries(checks).map(([name, holds]) =>
+    condition(name, () => strictEquals(interpret(holds, ...args), true)),
+  );
+
+/** The clauses of a relation. */
+function clausesOf(relation: object = {}): readonly ((...args: readonly unknown[]) => Bool)[] {
+  if (typeof relation === 'function')
+    return [(...args) => strictEquals(interpret(relation, ...args), undefined)];
+  const checks: unknown[] = [];
+  for (const name in relation) checks.push(Reflect.get(relation, name));
+  return checks.map(
+    (holds) =>
+      (...args) =>
+        strictEquals(interpret(holds, ...args), true),
+  );
+}
+
+export class SymbolicDescription implements SymbolicSystem {
+  readonly pairInvariants?: NonNullable<SymbolicSystem['pairInvariants']>;
+  readonly #system: AnyDescription;
+  readonly #configuration: AnyConfiguration;
+  readonly #views = new WeakMap<SymbolicState, Execution<Value>>();
+
+  constructor(system: AnyDescription, configuration: AnyConfiguration) {
+    this.#system = system;
+    this.#configuration = configuration;
+    if (system.pairInvariants)
+      this.pairInvariants = (first, second, state) =>
+        evaluateAll(system.pairInvariants, first, second, this.#snapshot(state));
+  }
+
+  initial(): SymbolicStep {
+    const { ghost, initially, spec } = this.#system;
+    const { result, failures } = execute(() => {
+      const after = {
+        hosts: this.#configuration.hosts.map((_, host) => this.#start(host, this.#turn(host))),
+        ghost: ghost && this.#callGhost(ghost.initial),
+      };
+      return {
+        after,
+        isEnabled: !initially || isTruthy(interpret(initially, this.#snapshot(after))),
+      };
+    });
+    const conditions = () =>
+      clausesOf(spec?.initial).map((holds) =>
+        condition(REFINES, () => holds(this.#view(result.after), this.#configuration)),
+      );
+    return { ...result, failures, sends: [], choices: [], conditions };
+  }
+
+  step(state: SymbolicState, transition: Transition, input: SymbolicInput): SymbolicStep {
+    const run = (given: SymbolicInput) =>
+      execute(() => {
+        const turn = this.#turn(transition.host);
+        const hosts = state.hosts.with(transition.host, this.#act(state, transition, turn, given));
+        return {
+          turn,
+          after: { hosts, ghost: this.#ghostAfter(state, hosts, transition.host, turn.sends) },
+        };
+      });
+    const {
+      result: { turn, after },
+      failures,
+    } = run(input);
+    // A handler also runs if it finds no quorum, and must have no hidden effects then.
+    if (turn.choices.some(({ quorum }) => quorum)) run({ ...input, anyPacket: () => undefined });
+    const conditions = () =>
+      clausesOf(this.#system.spec?.next).map((holds) =>
+        condition(REFINES, () => {
+          const [before, next] = [this.#view(state), this.#view(after)];
+          const isStutter = equalValues(before, next);
+          return or(
+            isStutter,
+            asBool(under(not(isStutter), () => holds(before, next, this.#configuration))),
+          );
+        }),
+      );
+    return {
+      isEnabled: turn.isEnabled,
+      after,
+      sends: turn.sends,
+      choices: turn.choices,
+      failures: turn.effective(failures),
+      conditions,
+    };
+  }
+
+  invariants(state: SymbolicState): readonly Condition[] {
+    return [
+      { name: NO_EXCEPTION, result: true, failures: this.#executeView(state).failures },
+      ...evaluateAll(this.#system.invariants, this.#snapshot(state)),
+    ];
+  }
+
+  packetInvariants(packet: Value, state: SymbolicState): readonly Condition[] {
+    return evaluateAll(this.#system.packetInvariants, packet, this.#snapshot(state));
+  }
+
+  correspondence(packet: Value, state: SymbolicState): readonly Condition[] {
+    return clausesOf(this.#system.spec?.packets).map((holds) =>
+      condition(CORRESPONDS, () =>
+        holds(packet, this.#view(state), { ...this.#configuration, time: 0 }),
+      ),
+    );
+  }
+
+  #place(host: number) {
+    return hostContextOf(this.#configuration, this.#configuration.hosts[host] as string);
+  }
+
+  #turn(host: number): Turn {
+    const { messages, collects = [], strangers } = this.#system;
+    const place = this.#place(host);
+    return new Turn({
+      place,
+      messages: messageTypes(messages, { kind: 'integer' }),
+      timers: Object.keys(programOf(this.#system, place).timers ?? {}),
+      collects: collects.map(String),
+      hasStrangers: Boolean(strangers),
+    });
+  }
+
+  #start(host: number, turn: Turn): RecordValue {
+    const state = stored(
+      interpret(programOf(this.#system, this.#place(host)).initial, turn.startArgument()),
+    );
+    if (state instanceof RecordValue) return state;
+    const { what, hint } = context.failures[0] ?? {
+      what: 'an initial state whose fields vary',
+      hint: 'Return one plain object.',
+    };
+    return reject(what, hint);
+  }
+
+  /** Returns the next state of the host. */
+  #act(
+    { hosts }: SymbolicState,
+    { host, action, type }: Transition,
+    turn: Turn,
+    input: SymbolicInput,
+  ): RecordValue {
+    const [before, place] = [hosts[host] as RecordValue, this.#place(host)];
+    const program = programOf(this.#system, place);
+    if (action === RESTART) {
+      const durable = durableFields(program, place).map((name) => [name, before.fields[name]]);
+      if (typeof program.durable === 'function') interpret(program.durable, place);
+      return new RecordValue({ ...this.#start(host, turn).fields, ...Object.fromEntries(durable) });
+    }
+    const handler = (type === undefined ? { ...program.actions, ...program.timers } : program.on)?.[
+      action
+    ];
+    const result = interpret(
+      typeof handler === 'object' ? handler.do : handler,
+      turn.handlerArgument(before, input),
+    );
+    throws('returning a value from a handler', not(strictEquals(result, undefined)));
+    return turn.state;
+  }
+
+  #callGhost(update: unknown, ...args: readonly unknown[]): Value {
+    return split(stored(interpret(update, ...args, this.#configuration)), (ghost) =>
+      ghost === undefined ? throws('returning no ghost state') : ghost,
+    );
+  }
+
+  #ghostAfter(
+    state: SymbolicState,
+    hosts: SymbolicState['hosts'],
+    host: number,
+    sends: Items,
+  ): Value {
+    const { changed, sent } = this.#system.ghost ?? {};
+    const change = { name: this.#place(host).me, before: state.hosts[host], after: hosts[host] };
+    const record = (ghost: Value, when: Bool, update: unknown, event: unknown): Value =>
+      branch(
+        when,
+        () => this.#callGhost(update, ghost, event),
+        () => ghost,
+      );
+    const isSame = (before: Value, name: string): Bool =>
+      before === change.after?.fields[name] || equalValues(before, change.after?.fields[name]);
+    const isChanged =
+      changed !== undefined
+      && not(
+        and(
+          ...Object.entries(change.before?.fields ?? {}).map(([name, value]) =>
+            isSame(value, name),
+          ),
+        ),
+      );
+    if (sent && !isBounded(sends))
+      reject(
+        '`ghost.sent` with an unbounded number of packets in one step',
+        'Send one packet in each step, or use `ghost.changed`.',
+      );
+    return (sent ? sends : []).reduce(
+      (ghost, { guard, value }) => record(ghost, guard, sent, value),
+      record(state.ghost, isChanged, changed, change),
+    );
+  }
+
+  #snapshot({ hosts, ghost }: SymbolicState): Value {
+    return lift(
+      snapshotOf(
+        this.#configuration,
+        this.#configuration.hosts.map((name, index) => ({ name, state: hosts[index] as never })),
+        0,
+        ghost,
+      ),
+    );
+  }
+
+  #executeView(state: SymbolicState): Execution<Value> {
+    const { spec } = this.#system;
+    const view =
+      this.#views.get(state)
+      ?? execute(
+        () => spec && stored(interpret(spec.view, this.#snapshot(state), PREVIOUS_VIEW), true),
+      );
+    this.#views.set(state, view);
+    return view;
+  }
+
+  /** That the view does not throw is an invariant of its own. */
+  #view(state: SymbolicState): Value {
+    const { result, failures } = this.#executeView(state);
+    context.failures.push(...failures.filter(({ kind }) => kind === 'unsupported'));
+    return result;
+  }
+}

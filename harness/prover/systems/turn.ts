@@ -1,0 +1,271 @@
+/** # The argument of a handler, on symbolic values. It mirrors protocol/framework/described/handlerRunner.ts. */
+import { and, type Bool, eq, type Int, implies, ite, lt, not, or } from '../smt/terms.ts';
+import { forEach } from '../symbolic/arrays.ts';
+import {
+  changeCondition,
+  context,
+  currentOwner,
+  type Failure,
+  recordFailure,
+  reject,
+} from '../symbolic/context.ts';
+import {
+  iterate,
+  mapItems,
+  split,
+  splitCases,
+  stored,
+  throws,
+  unexpected,
+  unsupported,
+} from '../symbolic/control.ts';
+import { lift } from '../symbolic/heap.ts';
+import { arbitrary } from '../symbolic/inputs.ts';
+import { elementAt, equalValues, lengthOf, samePrimitive } from '../symbolic/items.ts';
+import { getProperty, spreadRecord, withRecord } from '../symbolic/members.ts';
+import { binary, isTruthy, strictEquals, typeOf } from '../symbolic/operators.ts';
+import { hasType, type Type, union } from '../symbolic/types.ts';
+import {
+  Collection,
+  FunctionValue,
+  type Item,
+  isString,
+  itemOf,
+  merge,
+  NO_VALUE,
+  newArray,
+  RecordValue,
+  type Value,
+} from '../symbolic/values.ts';
+import type { Choice, SymbolicInput } from './subject.ts';
+
+export interface HostRules {
+  readonly place: { readonly me: string; readonly hosts: readonly string[] };
+  readonly messages: ReadonlyMap<string, Type>;
+  readonly timers: readonly string[];
+  readonly collects: readonly string[];
+  readonly hasStrangers: boolean;
+}
+
+export const isOneOf = (value: Value, names: readonly string[]): Bool =>
+  or(...names.map((name) => samePrimitive(value, name)));
+
+/** Records what a handler, or `initial`, does. */
+export class Turn {
+  readonly sends: Item[] = [];
+  readonly choices: Choice[] = [];
+  readonly #rules: HostRules;
+  readonly #owner = currentOwner();
+  readonly #fields: Record<string, Value> = Object.create(null);
+  /** What the step needs to be enabled, each with the number of failures before it. */
+  readonly #requirements: { readonly holds: Bool; readonly failures: number }[] = [];
+
+  constructor(rules: HostRules) {
+    this.#rules = rules;
+  }
+
+  get state(): RecordValue {
+    return new RecordValue(this.#fields);
+  }
+
+  get isEnabled(): Bool {
+    return and(...this.#requirements.map(({ holds }) => holds));
+  }
+
+  /** A failure does not count if the step was disabled before it. */
+  effective(failures: readonly Failure[]): readonly Failure[] {
+    return failures.map((failure, index) => ({
+      ...failure,
+      condition: and(
+        failure.condition,
+        ...this.#requirements.map((each) => each.failures > index || each.holds),
+      ),
+    }));
+  }
+
+  startArgument(): RecordValue {
+    return new RecordValue({
+      ...(lift(this.#rules.place) as RecordValue).fields,
+      set: new FunctionValue((timer, after) => this.#set(timer, after)),
+      cancel: new FunctionValue((timer) => this.#set(timer, 0)),
+      choose: new FunctionValue((options) => this.#choose(options)),
+    });
+  }
+
+  handlerArgument(state: RecordValue, { packet, anyPacket }: SymbolicInput): RecordValue {
+    Object.assign(this.#fields, state.fields);
+    const fields = {
+      ...this.startArgument().fields,
+      state,
+      message: packet?.fields['msg'],
+      from: packet?.fields['src'],
+      update: new FunctionValue((change) => this.#update(change)),
+      send: new FunctionValue((to, message) =>
+        this.#withMessage(message, (msg) => this.#send(to, msg)),
+      ),
+      quorum: new FunctionValue((size, pattern) =>
+        withRecord(stored(pattern), (record) => this.#quorum(size, record, anyPacket)),
+      ),
+      defer: new FunctionValue(() => this.#require(false)),
+    };
+    return new RecordValue(fields, { hidden: ['now', 'wallClock'] });
+  }
+
+  #require(holds: Bool): undefined {
+    this.#requirements.push({
+      holds: implies(changeCondition(this.#owner), holds),
+      failures: context.failures.length,
+    });
+  }
+
+  #update(change: Value): Value {
+    return withRecord(spreadRecord(new RecordValue({}), change), ({ fields }) => {
+      for (const [name, value] of Object.entries(fields)) {
+        if (name in this.#fields)
+          this.#fields[name] = merge(
+            changeCondition(this.#owner),
+            stored(value),
+            this.#fields[name],
+          );
+        else throws(`updating \`${name}\`, which \`initial\` does not define`);
+      }
+      return undefined;
+    });
+  }
+
+  /** Runs for each type that a message may have, with the message in normal form. */
+  #withMessage(message: Value, run: (normal: Value) => Value): Value {
+    return withRecord(stored(message), ({ fields }) =>
+      splitCases(fields['type'], (type) => {
+        const declared = this.#rules.messages.get(type as string) ?? union([]);
+        const normal = stored(normalized(new RecordValue({ ...fields, type }), declared));
+        recordFailure(
+          'mayThrow',
+          not(hasType(normal, declared)),
+          'sending this message',
+          'Send what `messages` declares, with integers as numbers.',
+        );
+        return run(normal);
+      }),
+    );
+  }
+
+  #send(to: Value, msg: Value): Value {
+    const { place, hasStrangers } = this.#rules;
+    if (!context.region.maySend) changeCondition(this.#owner);
+    return split(to, (single) =>
+      forEach(isString(single) ? [itemOf(single)] : iterate(single), ({ value: dst }) => {
+        if (hasStrangers)
+          unsupported(
+            'a destination that is no string',
+            'Send to a name.',
+            not(hasType(dst, { kind: 'string' })),
+          );
+        else throws('sending to an unknown host', not(isOneOf(dst, place.hosts)));
+        return this.sends.push({
+          guard: context.path.since(),
+          variables: context.region.variables,
+          value: new RecordValue({ src: place.me, dst, msg }),
+        });
+      }),
+    );
+  }
+
+  /** Timers may fire at any time, so only the arguments are checked. */
+  #set(timer: Value, after: Value): Value {
+    unsupported(
+      'a timer that the host does not handle',
+      'Add it to `timers`.',
+      not(isOneOf(timer, this.#rules.timers)),
+    );
+    return split(after, (range) => {
+      const [min, max] = [0, 1].map((index) =>
+        range instanceof Collection && range.kind === 'array' ? getProperty(range, index) : range,
+      );
+      const checks = [
+        strictEquals(typeOf(min), 'number'),
+        binary('>=', min, 0),
+        binary('>=', max, min),
+        binary('<', max, Number.POSITIVE_INFINITY),
+      ];
+      throws('an invalid duration', not(and(...checks.map(isTruthy))));
+      return undefined;
+    });
+  }
+
+  #nextChoice(): Choice {
+    return {
+      input: `${this.#rules.place.me}.choice${this.choices.length}`,
+      guard: changeCondition(this.#owner),
+    };
+  }
+
+  #choose(options: Value): Value {
+    return split(options, (array) => {
+      if (!(array instanceof Collection && array.kind === 'array'))
+        return unexpected(array, 'an array');
+      const choice = this.#nextChoice();
+      this.choices.push(choice);
+      const [index, length] = [
+        arbitrary({ kind: 'natural' }, choice.input) as Int,
+        lengthOf(array.items),
+      ];
+      throws('choosing from no options', eq(length, 0));
+      return elementAt(array.items, ite(lt(index, length), index, 0), NO_VALUE);
+    });
+  }
+
+  #quorum(size: Value, pattern: RecordValue, anyPacket: SymbolicInput['anyPacket']): Value {
+    const { place, collects } = this.#rules;
+    const { type } = pattern.fields;
+    if (typeof size !== 'number' || typeof type !== 'string')
+      reject('a quorum whose size or type depends on the state', 'Use constants.');
+    if (!Number.isInteger(size) || size <= 0 || !collects.includes(type))
+      return throws('an invalid quorum');
+    const choice = this.#nextChoice();
+    const packets = place.hosts
+      .slice(0, size)
+      .flatMap((_, index) => anyPacket(type, `${choice.input}.${index}`) ?? []);
+    if (packets.length < size) return this.#require(false) ?? newArray([]);
+    // The packets satisfy the invariants only if they exist, which an earlier failure must not assume.
+    const isFound = arbitrary({ kind: 'boolean' }, choice.input) as Bool;
+    this.choices.push({ ...choice, quorum: packets.map((packet) => itemOf(packet, isFound)) });
+    const matches = packets.flatMap(({ fields: { src, dst, msg } }, index) => [
+      samePrimitive(dst, place.me),
+      index === 0 || isTruthy(binary('<', packets[index - 1]?.fields['src'], src)),
+      ...Object.entries(pattern.fields).map(([name, value]) =>
+        equalValues(getProperty(msg, name), value),
+      ),
+    ]);
+    this.#require(and(isFound, ...matches));
+    return newArray(
+      packets.map(({ fields: { src: from, msg: message } }) =>
+        itemOf(new RecordValue({ from, message })),
+      ),
+    );
+  }
+}
+
+/** Removes the declared fields that are `undefined`. */
+function normalized(value: Value, type: Type | undefined): Value {
+  return split(value, (single) => {
+    if (single instanceof Collection && type && 'element' in type)
+      return new Collection(
+        single.kind,
+        mapItems(single.items, (item) => normalized(item.value, type.element)),
+      );
+    if (!(single instanceof RecordValue)) return single;
+    // The first variant of a record has all optional fields.
+    const fullest = type?.kind === 'union' ? type.parts[0] : type;
+    const declared = new Map(fullest?.kind === 'record' ? fullest.fields : []);
+    return Object.entries(single.fields).reduce<Value>(
+      (record, [name, field]) =>
+        split(normalized(field, declared.get(name)), (part) =>
+          part === undefined && declared.has(name)
+            ? record
+            : spreadRecord(record, new RecordValue({ [name]: part })),
+        ),
+      new RecordValue({}),
+    );
+  });
+}
