@@ -2,9 +2,10 @@
  * The token ring of ring.ts, repaired, with invariants that are inductive: no step leads from a state in
  * which all of them hold to one in which one does not. So they hold for ever, however long the ring runs.
  *
- *     npx ironfleet induction ./inductiveRing.ts
+ *     npx ironfleet prove ./inductiveRing.ts        proves that
+ *     npx ironfleet induction ./inductiveRing.ts    tests it, without a solver
  *
- * Leave one of them out, and the command shows a step that only it rules out.
+ * Leave one of them out, and either command shows a step that only it rules out.
  */
 import { defineSystem } from 'ironfleet/harness';
 import ring from './ring.ts';
@@ -24,10 +25,17 @@ const current = ({ hosts }: Hosts) => Math.max(...hosts.map(({ state }) => state
 
 export default defineSystem({
   ...ring.description,
+  settings: {
+    wrong: {
+      none: 'the right rules',
+      'late-thanks': 'thanks for an earlier round end the current one, as in ring.ts',
+    },
+  },
+  onlyIfAsked: ['wrong'],
   on: {
     ...ring.description.on,
-    thanks({ state, message, update }) {
-      if (message.round === state.round + 1) update({ passing: false });
+    thanks({ settings: { wrong }, state, message, update }) {
+      if (message.round === state.round + 1 || wrong === 'late-thanks') update({ passing: false });
     },
   },
   invariants: {

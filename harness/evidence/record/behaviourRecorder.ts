@@ -17,6 +17,7 @@ import type { RecoveryReport } from '../../simulation/hosts/machine.ts';
 import type { Level } from '../../simulation/simulatedLevel.ts';
 import type { SimWorld, StepReport, WorldListener } from '../../simulation/world.ts';
 import type { FaultEvent, SimPacket, WorldEvent } from '../../simulation/worldEvent.ts';
+import { ghostRecorder } from './describedStates.ts';
 import { findLostStep, SNAPSHOT_STARTED } from './findLostStep.ts';
 import type { BehaviourRecord, Participant, RecordedSpec } from './record.ts';
 import {
@@ -71,6 +72,7 @@ export class BehaviourRecorder<Payload, P extends SimPacket<Payload>>
   implements WorldListener<Payload, P>
 {
   readonly #world: SimWorld<Payload, P>;
+  readonly #recordGhost: (step: DraftStep) => void;
   #builder: RecordBuilder;
   #spec: RecordedSpec;
   /** The untruncated text of the specification's state. */
@@ -93,6 +95,7 @@ export class BehaviourRecorder<Payload, P extends SimPacket<Payload>>
 
   constructor(world: SimWorld<Payload, P>) {
     this.#world = world;
+    this.#recordGhost = ghostRecorder(world.monitor);
     this.#specText = world.showSpec();
     this.#spec = { state: world.spec, text: changedText('', this.#specText) };
     this.#builder = this.#newBuilder();
@@ -202,6 +205,7 @@ export class BehaviourRecorder<Payload, P extends SimPacket<Payload>>
     const step = this.#builder.steps.at(-1);
     if (step === undefined) return;
     step.spec = this.#spec;
+    this.#recordGhost(step);
     if (chose !== undefined) step.chose = chose;
     if (step.before === undefined) return;
     step.after = this.#world.stateOf(this.#world.names.indexOf(step.participant));
@@ -335,6 +339,7 @@ export class BehaviourRecorder<Payload, P extends SimPacket<Payload>>
       actualState === step.before ? undefined : actualState,
     );
     step.after = allowed?.state;
+    this.#recordGhost(step);
     if (allowed?.chose !== undefined) step.chose = allowed.chose;
   }
 

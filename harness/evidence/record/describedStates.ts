@@ -63,6 +63,23 @@ export function changedFields(record: BehaviourRecord, step: RecordedStep): stri
   if (record.initial.text !== '' && step.sent.length > 0) return undefined;
   const { step: violatingStep = -1, boundary = '' } = record.refusal ?? {};
   if (record.steps[violatingStep] === step && /^B[01256]$/.test(boundary)) return undefined;
+  return truncatedChanges(before, after);
+}
+
+/** Returns a function that adds to each step what it has changed in the `ghost` of a description, if there is one. */
+export function ghostRecorder(monitor: {
+  readonly ghost: unknown;
+}): (step: { ghost?: string | undefined }) => void {
+  const read = (): unknown => Object(monitor.ghost).snapshot?.ghost;
+  let previous = read();
+  return (step) => {
+    const ghost = read();
+    if (ghost !== previous) step.ghost = truncatedChanges({ ghost: previous }, { ghost });
+    previous = ghost;
+  };
+}
+
+function truncatedChanges(before: unknown, after: unknown): string | undefined {
   const text = formatChanges(before, after);
   if (text === '') return undefined;
   return text.length > MAX_CHANGES_CHARS ? `${text.slice(0, MAX_CHANGES_CHARS - 1)}…` : text;

@@ -78,8 +78,9 @@ export function effectsOf(
   record: BehaviourRecord,
   step: RecordedStep,
 ): Pick<TranscriptStep, 'chose' | 'changed'> {
-  const [chose, changed] = [chosenValues(step), changedFields(record, step)];
-  return { ...(chose !== undefined && { chose }), ...(changed !== undefined && { changed }) };
+  const chose = chosenValues(step);
+  const changed = [changedFields(record, step), step.ghost].filter(Boolean).join(', ');
+  return { ...(chose !== undefined && { chose }), ...(changed !== '' && { changed }) };
 }
 
 export const formatEffects = ({

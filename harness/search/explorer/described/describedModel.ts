@@ -372,7 +372,7 @@ export class DescribedModel
 
   /**
    * Shows the view, if there is one. Without a view, or for a single host, shows the fields that the step changed, or
-   * all fields of an initial state. Also shows the hosts' initial choices.
+   * all fields of an initial state. Also shows the hosts' initial choices, and the description's `ghost`.
    */
   showState(s: DescribedState, move?: DescribedMove): string {
     const { showSpec = show } = this.#options;
@@ -384,13 +384,15 @@ export class DescribedModel
       ({ path, to }) => `${path.slice(1)} ${show(to, MAX_SHOWN)}`,
     );
     const isSingleHost = s.hosts.length === 1;
-    if (view !== '' && !isSingleHost) return [...chosen, view].join('; ');
+    const { history } = s.memory;
+    const ghost = history === undefined ? [] : [`ghost ${show(history, MAX_STATE_SHOWN)}`];
+    if (view !== '' && !isSingleHost) return [...chosen, view, ...ghost].join('; ');
     const states = s.hosts.map(
       ({ seen: { name, state } }) =>
         `${isSingleHost ? '' : `${name} `}${show(state, MAX_STATE_SHOWN)}`,
     );
     const fields = move === undefined ? states : changed;
-    return [...chosen, ...fields, ...(view === '' ? [] : [`view ${view}`])].join('; ');
+    return [...chosen, ...fields, ...(view === '' ? [] : [`view ${view}`]), ...ghost].join('; ');
   }
 
   showLabel(move: DescribedMove): string {
