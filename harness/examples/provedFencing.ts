@@ -48,7 +48,7 @@ export default defineSystem({
         acquire({ roles, state: { revision, isLocked }, from, send, set, update }) {
           if (isLocked || !roles.worker.includes(from)) return;
           update({ revision: revision + 1, isLocked: true });
-          set('expire', 100);
+          set('expire', 500);
           send(from, { type: 'granted', token: revision + 1 });
         },
       },

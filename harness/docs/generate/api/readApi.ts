@@ -77,6 +77,7 @@ function readSection(
   const members = types
     .flatMap((type) => membersOf(resolve(type)))
     .filter(({ name }) => !omitted.includes(name))
+    .filter(({ name }, index, all) => all.findIndex((each) => each.name === name) === index)
     .sort((a, b) => rank(a) - rank(b));
   return { ...plan, ...resolve(types[0] ?? ''), members };
 }
