@@ -16,7 +16,13 @@ import {
   stateViolations,
   unlessHanging,
 } from './concrete.ts';
-import { anyFailure, type Goal, type Obligation, WELL_TYPED } from './obligations.ts';
+import {
+  anyFailure,
+  type Goal,
+  type Hypothesis,
+  type Obligation,
+  WELL_TYPED,
+} from './obligations.ts';
 import type { Counterexample, Undecided } from './outcome.ts';
 import type { Queries } from './queries.ts';
 
@@ -122,6 +128,26 @@ export async function findCandidate(
       if (staysInSubset && transition)
         return { situation: situationIn(model, obligation, transition, goal), failure };
       if (failure) return outsideSubset(failure.what, failure.hint, failure.locate());
+    }
+  }
+  return undefined;
+}
+
+/** Looks for a step that falsifies a condition, from a state in which the invariants need not hold. */
+export async function findFalsifying(
+  queries: Queries,
+  hypothesis: Hypothesis,
+  name: string,
+): Promise<Situation | undefined> {
+  const isOpen = (goal: Goal): boolean => goal.name === name && goal.conclusion !== true;
+  for (const transition of hypothesis.subject.transitions) {
+    if (transition.isFromStranger || !hypothesis.obligation(transition).goals.some(isOpen))
+      continue;
+    const obligation = hypothesis.bounded(2).obligation(transition);
+    for (const goal of obligation.goals.filter(isOpen)) {
+      const violation = and(goal.premise, not(goal.conclusion), not(anyFailure(goal.failures)));
+      const model = await queries.solve(`${obligation.label}: ${name}`, violation);
+      if (model) return situationIn(model, obligation, transition, goal);
     }
   }
   return undefined;

@@ -33,7 +33,7 @@ export const anyFailure = (failures: readonly Failure[], kind?: Failure['kind'])
   );
 
 /** Implies that the real predicate returns true. */
-const sufficient = ({ result, failures }: Condition): Bool =>
+export const sufficient = ({ result, failures }: Condition): Bool =>
   and(not(anyFailure(failures)), result);
 
 /** Follows if the real predicate returns true. Code outside the subset might return anything. */

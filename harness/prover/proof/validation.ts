@@ -11,12 +11,19 @@ import { ValueMutator } from '../../simulation/mutation/valueMutator.ts';
 import { Random } from '../../simulation/random.ts';
 import type { Model } from '../smt/model.ts';
 import { and, cached, eq, subterms } from '../smt/terms.ts';
+import { reject } from '../symbolic/context.ts';
 import { lift, lower } from '../symbolic/heap.ts';
 import { modelOf } from '../symbolic/inputs.ts';
 import { isBounded } from '../symbolic/items.ts';
 import { getProperty } from '../symbolic/members.ts';
 import { Collection, itemOf, tuple } from '../symbolic/values.ts';
-import { type AnyPacket, FORGE, NO_EXCEPTION } from '../systems/subject.ts';
+import {
+  type AnyPacket,
+  type Condition,
+  FORGE,
+  NO_EXCEPTION,
+  type Subject,
+} from '../systems/subject.ts';
 import {
   packetViolations,
   realSteps,
@@ -26,13 +33,14 @@ import {
   unlessHanging,
   type Violated,
 } from './concrete.ts';
-import { mismatch, outsideSubset } from './counterexample.ts';
+import { findFalsifying, mismatch } from './counterexample.ts';
 import {
   anyFailure,
   type Goal,
   type Hypothesis,
   necessary,
   type Obligation,
+  sufficient,
 } from './obligations.ts';
 import type { Proved, Undecided } from './outcome.ts';
 import { negationOf, type Queries } from './queries.ts';
@@ -40,7 +48,9 @@ import { haveTypes, pickOne, type Sample } from './samples.ts';
 
 /** After this many steps, only those are compared that falsify another condition. */
 const COMPARED_STEPS = 200;
-const MAX_TRIED_STEPS = 2_000;
+const MAX_TRIED_STEPS = 600;
+/** Watching for a hang costs a thread, so real steps run in batches. */
+const BATCH_SIZE = 20;
 const TRAINING_STEPS = 100;
 const OTHER_PACKETS = 2;
 
@@ -74,6 +84,46 @@ function inputsOf(
   return inputs;
 }
 
+/** The claims that any packets satisfy their invariants in any state. A step may be unable to falsify these invariants. */
+function packetGoals(hypothesis: Hypothesis): readonly Goal[] {
+  const { types, state, anyPacket } = hypothesis;
+  const anyPackets = (input: string) =>
+    Array.from(types.packets.keys(), (type) => anyPacket(type, input));
+  const goalsOf = (conditions: readonly Condition[], ...others: Goal['others']): readonly Goal[] =>
+    conditions.map((each) => ({ ...each, premise: true, conclusion: sufficient(each), others }));
+  return anyPackets('first').flatMap((first) => [
+    ...goalsOf(hypothesis.ofPacket(first, state), first),
+    ...anyPackets('second').flatMap((second) =>
+      goalsOf(hypothesis.ofPair(first, second, state), first, second),
+    ),
+  ]);
+}
+
+/** A real step, with the names of the conditions that are false before and after it. */
+interface Trial extends Sample {
+  readonly isReachable: boolean;
+  readonly ofState: readonly string[];
+  readonly ofPackets: readonly string[];
+  readonly violated: readonly string[];
+}
+
+function trialsOf(
+  subject: Subject,
+  situation: Situation,
+  isReachable: boolean,
+  random?: Random,
+): readonly Trial[] {
+  return realSteps(subject, situation, random && pickOne(random)).map((step) => {
+    const global = subject.concrete.embed(situation.state);
+    return {
+      ...{ ...situation, step, isReachable },
+      ofState: namesOf(stateViolations(global)),
+      ofPackets: namesOf(packetViolations(subject, global, situation.state.packets)),
+      violated: step.hasThrown ? [NO_EXCEPTION] : namesOf(step.violations()),
+    };
+  });
+}
+
 class Validation {
   steps = 0;
   /** For each condition, a model in which one of its goals is false. */
@@ -82,12 +132,14 @@ class Validation {
     { readonly obligation: Obligation; readonly goal: Goal; readonly model: Model }
   >();
   readonly #hypothesis: Hypothesis;
+  readonly #packetGoals: readonly Goal[];
   readonly #random = new Random(1);
   readonly #mutator = new ValueMutator({ negative: true });
   readonly #byAction: readonly (readonly Sample[])[];
 
   constructor(hypothesis: Hypothesis, samples: readonly Sample[]) {
     this.#hypothesis = hypothesis;
+    this.#packetGoals = packetGoals(hypothesis);
     const byAction = new Map<string, Sample[]>();
     for (const sample of samples) cached(byAction, sample.transition.action, () => []).push(sample);
     this.#byAction = [...byAction.values()];
@@ -95,19 +147,40 @@ class Validation {
       this.#mutator.learn(this.#pick().state);
   }
 
-  /** Tries one step, and describes a difference if it finds one. */
-  tryStep(isDisturbed: boolean): string | undefined {
-    const situation = isDisturbed ? this.#disturb(this.#pick()) : this.#pick();
-    const [step] = realSteps(this.#hypothesis.subject, situation, pickOne(this.#random));
-    if (step === undefined) return undefined;
-    const violated = step.hasThrown ? [NO_EXCEPTION] : namesOf(step.violations());
-    if (!isDisturbed && violated.length > 0)
-      return `A random behaviour violates "${violated[0]}", although the formulas rule that out.`;
-    if (this.steps >= COMPARED_STEPS && violated.every((name) => this.falsified.has(name)))
-      return undefined;
-    const obligation = this.#hypothesis.obligation(situation.transition);
-    const difference = this.#compare(obligation, { ...situation, step }, violated);
-    return difference && `The formulas for ${obligation.label} ${difference}.`;
+  /** Takes random steps, most of them from disturbed states. */
+  draw(): readonly Trial[] {
+    return Array.from({ length: BATCH_SIZE }, (_, index) => index % 4 === 0).flatMap(
+      (isReachable) =>
+        trialsOf(
+          this.#hypothesis.subject,
+          isReachable ? this.#pick() : this.#disturb(this.#pick()),
+          isReachable,
+          this.#random,
+        ),
+    );
+  }
+
+  /** Runs the real code, and returns its first difference from the formulas. */
+  check(run: () => readonly Trial[]): Undecided | undefined {
+    const trials =
+      unlessHanging(run)
+      ?? reject('a loop that never ends if an invariant is false', 'Give it a bound.');
+    for (const trial of trials) {
+      const { isReachable, violated, ofPackets, transition } = trial;
+      if (isReachable && violated.length > 0)
+        return mismatch(
+          `A random behaviour violates "${violated[0]}", although the formulas rule that out.`,
+        );
+      if (
+        this.steps >= COMPARED_STEPS
+        && [...violated, ...ofPackets].every((name) => this.falsified.has(name))
+      )
+        continue;
+      const obligation = this.#hypothesis.obligation(transition);
+      const difference = this.#compare(obligation, trial);
+      if (difference) return mismatch(`The formulas for ${obligation.label} ${difference}.`);
+    }
+    return undefined;
   }
 
   /** A reachable situation, with only a few of its packets. */
@@ -161,17 +234,11 @@ class Validation {
     };
   }
 
-  #compare(
-    obligation: Obligation,
-    sample: Sample,
-    violated: readonly string[],
-  ): string | undefined {
-    const { subject } = this.#hypothesis;
+  #compare(obligation: Obligation, sample: Trial): string | undefined {
+    const { ofState, ofPackets, violated } = sample;
     const inputs = inputsOf(obligation, sample);
     const model = modelOf(inputs, sample.step);
-    const global = subject.concrete.embed(sample.state);
-    const ofPackets = namesOf(packetViolations(subject, global, sample.state.packets));
-    const wasViolated = [...namesOf(stateViolations(global)), ...ofPackets];
+    const wasViolated = [...ofState, ...ofPackets];
     const assumed = obligation.assumptions.find(
       (each) => !wasViolated.includes(each.name) && !model.holds(necessary(each)),
     );
@@ -198,50 +265,54 @@ class Validation {
         : sample.step.sends.every((real) => packets.some((each) => isSame(each, real)));
       if (!areSent) return 'send other packets than the real code';
     }
-    // A goal says nothing about what the step leaves alone, unless that was valid before.
-    const isOwed = (name: string): boolean =>
+    const falsifies = (
+      goals: readonly Goal[],
+      packets: readonly AnyPacket[],
+      name: string,
+    ): boolean =>
+      goals.some(
+        (goal) => goal.name === name && this.#falsify(obligation, goal, packets, inputs, sample),
+      );
+    // The goals leave out what was false before and is not touched by the step.
+    const isRequired = (name: string): boolean =>
       sample.transition.action === FORGE
         ? !wasViolated.includes(name)
-        : ofPackets.length === 0
-          || !obligation.goals.some((goal) => goal.name === name && goal.others.length > 0);
-    const missed = violated.find(
-      (name) => !this.#falsify(obligation, name, sample, inputs) && isOwed(name),
-    );
+        : ofPackets.length === 0 || !this.#packetGoals.some((goal) => goal.name === name);
+    const remaining = remainingPackets(this.#hypothesis.subject, sample);
+    const missed =
+      violated.find((name) => !falsifies(obligation.goals, remaining, name) && isRequired(name))
+      ?? ofPackets.find((name) => !falsifies(this.#packetGoals, sample.state.packets, name));
     return missed && `miss a violation of "${missed}"`;
   }
 
-  /** Whether a goal of this name is false, for some of the packets that stay in flight. */
+  /** Whether the goal is false for some of the packets. */
   #falsify(
     obligation: Obligation,
-    name: string,
-    sample: Sample,
+    goal: Goal,
+    packets: readonly AnyPacket[],
     inputs: ReadonlyMap<string, unknown>,
+    { step }: Sample,
   ): boolean {
-    const remaining = remainingPackets(this.#hypothesis.subject, sample);
     const selections = [
       [[]],
-      remaining.map((packet) => [packet]),
-      remaining.flatMap((first, index) =>
-        remaining.slice(index + 1).map((second) => [first, second]),
-      ),
+      packets.map((packet) => [packet]),
+      packets.flatMap((first, index) => packets.slice(index + 1).map((second) => [first, second])),
     ];
-    for (const goal of obligation.goals.filter((each) => each.name === name)) {
-      for (const others of selections[goal.others.length] ?? []) {
-        if (
-          others.some(
-            ({ msg }, index) =>
-              getProperty(getProperty(goal.others[index], 'msg'), 'type') !== msg.type,
-          )
+    for (const others of selections[goal.others.length] ?? []) {
+      if (
+        others.some(
+          ({ msg }, index) =>
+            getProperty(getProperty(goal.others[index], 'msg'), 'type') !== msg.type,
         )
-          continue;
-        const model = modelOf(
-          new Map([...inputs, ['first', others[0]], ['second', others[1]]]),
-          sample.step,
-        );
-        if (!model.holds(goal.premise) || model.holds(goal.conclusion)) continue;
-        cached(this.falsified, name, () => ({ obligation, goal, model }));
-        return true;
-      }
+      )
+        continue;
+      const model = modelOf(
+        new Map([...inputs, ['first', others[0]], ['second', others[1]]]),
+        step,
+      );
+      if (!model.holds(goal.premise) || model.holds(goal.conclusion)) continue;
+      cached(this.falsified, goal.name, () => ({ obligation, goal, model }));
+      return true;
     }
     return false;
   }
@@ -261,16 +332,16 @@ export async function validate(
     samples.length > 0
     && tries < MAX_TRIED_STEPS
     && (validation.steps < COMPARED_STEPS || neverFalse().length > 0);
-    tries++
+    tries += BATCH_SIZE
   ) {
-    const difference = unlessHanging(() => validation.tryStep(tries % 4 > 0) ?? '');
-    if (difference === undefined)
-      return outsideSubset(
-        'a loop that never ends if an invariant is false',
-        'Give it a bound.',
-        undefined,
-      );
-    if (difference) return mismatch(difference);
+    const difference = validation.check(() => validation.draw());
+    if (difference) return difference;
+  }
+  for (const name of neverFalse()) {
+    const situation = await findFalsifying(queries, hypothesis, name);
+    const difference =
+      situation && validation.check(() => trialsOf(hypothesis.subject, situation, false));
+    if (difference) return difference;
   }
   for (const { obligation, goal, model } of validation.falsified.values()) {
     const facts = and(...obligation.assumptions.map(necessary).filter((each) => model.holds(each)));
