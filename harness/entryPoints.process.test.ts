@@ -10,6 +10,7 @@ const BUDGETS = {
   'ironfleet/client': 190,
   'ironfleet/harness': 385,
   'ironfleet/observe': 1,
+  'ironfleet/prove': 385,
 };
 
 const LOGGING_HOOK = `import { writeSync } from 'node:fs';

@@ -244,6 +244,22 @@ describe('the packed package', () => {
     expect(peerDependencies).not.toHaveProperty('fast-check');
   });
 
+  test('does not bring the solver, and says how to install it', () => {
+    const packageDir = join(projectDir, 'node_modules', 'ironfleet');
+    const manifest = JSON.parse(readFileSync(join(packageDir, 'package.json'), 'utf8'));
+    expect({ ...manifest.dependencies, ...manifest.optionalDependencies }).not.toHaveProperty(
+      'z3-solver',
+    );
+    expect(manifest.peerDependencies['z3-solver']).toBe('*');
+    expect(manifest.peerDependenciesMeta['z3-solver']).toEqual({ optional: true });
+    const args = [join(packageDir, manifest.bin.ironfleet), 'prove', 'lock'];
+    expect(() =>
+      execFileSync(process.execPath, args, { cwd: projectDir, env: {}, stdio: 'pipe' }),
+    ).toThrow(
+      `npm install --save-dev --save-exact z3-solver@${manifest.devDependencies['z3-solver']}`,
+    );
+  });
+
   test('has declaration maps that point to its sources', () => {
     const map = join(projectDir, 'node_modules', 'ironfleet', 'dist', 'impl', 'index.d.ts.map');
     const { sources } = JSON.parse(readFileSync(map, 'utf8'));

@@ -18,6 +18,7 @@ import { register as crash } from './check/crash.ts';
 import { register as explore } from './check/explore.ts';
 import { register as induction } from './check/induction.ts';
 import { register as init } from './check/init.ts';
+import { register as prove } from './check/prove.ts';
 import { register as worker } from './check/worker.ts';
 import { fitHelp, HELP_WIDTH } from './fitHelp.ts';
 import { register as backup } from './operate/backup.ts';
@@ -48,7 +49,7 @@ const COMMANDS = {
   'Check systems:': {
     'describe a Node backend, to look for races': [init],
     'simulate random behaviours, check each step': [campaign, worker],
-    'model-check; test invariants for induction': [explore, induction],
+    'model-check; test and prove invariants': [explore, induction, prove],
     'kill real servers, check for lost writes': [crash],
   },
   'Look at results:': {
@@ -138,7 +139,7 @@ function overview(program: Command): string {
  * | --- | --- |
  * | 0 | The command succeeded, or the server was stopped cleanly. |
  * | 1 | A check found a violation or checked too little, a request failed, or a server had to stop. |
- * | 2 | The usage or the environment is wrong: an unknown option, a missing file, a port in use. |
+ * | 2 | The usage or the environment is wrong: an unknown option, a missing file, a port in use. Or `prove` is undecided. |
  * | 3 | An unexpected exception, printed as `INTERNAL ERROR` with a stack trace. Report it as a bug. |
  * | 4 | `kv` and `sht`: the key has no value. |
  * | 5 | `kv`: the condition of a write does not hold. |

@@ -47,6 +47,16 @@ const VERDICTS = [
     'search/induction/report.ts',
     'A step breaks an invariant, perhaps from an unreachable state. Fix the protocol, or strengthen the invariants.',
   ],
+  [
+    'PROVED',
+    'prover/verdict/report.ts',
+    '`prove` proved the listed conditions, under the listed assumptions.',
+  ],
+  [
+    'COUNTEREXAMPLE',
+    'prover/verdict/counterexample.ts',
+    '`prove` found a reachable violation. Fix the protocol, or the violated condition.',
+  ],
   ['LEGAL', 'evidence/trace/report.ts', 'Every step in the traces is allowed.'],
   [
     'LINEARIZABLE',
@@ -56,7 +66,7 @@ const VERDICTS = [
   [
     'UNDECIDED',
     'evidence/history/report.ts',
-    '`check-history` gave up its search. Raise `--time`, or record fewer concurrent calls to each key.',
+    '`check-history` gave up its search. Raise `--time`, or record fewer concurrent calls to each key. From `prove`: nothing is proved, and the next lines say why.',
   ],
   [
     'SOUND',

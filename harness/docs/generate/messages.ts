@@ -8,6 +8,7 @@ const AREAS = [
   ['Backups', 'operate/backup.md', /backup|restore/i],
   ['Data folders', 'operate/troubleshoot.md', /\/(?:storage|data)\b/],
   ['Service files, keys and users', 'operate/secure.md', /\/identity\/|users|password|prefixes/],
+  ['Proofs', 'reference/commands/prove.md', /\/prove/],
   ['Traces', 'check/traces.md', /\/trace|checkTrace|\/monitor/],
   ['Histories', 'check/histories.md', /history/i],
   ['Local services', 'start/first-cluster.md', /\/(?:local|crash)\b/],

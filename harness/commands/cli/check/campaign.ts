@@ -76,7 +76,7 @@ export function register(program: Command): void {
     });
 }
 
-const COMPATIBLE_SETTING: SettingDefinitions = {
+export const COMPATIBLE_SETTING: SettingDefinitions = {
   compatible: {
     takes: 'nothing',
     about: 'hosts behave as in the original IronFleet',

@@ -27,6 +27,8 @@ export interface SystemCommand {
   readonly inThread: boolean;
   /** True if the system is optional. Without it, the command runs all built-in systems. */
   readonly forAll?: boolean;
+  /** The only built-in system that the help lists. */
+  readonly onlyBuiltIn?: string;
   /** Flags that a system's setting replaces, because an earlier release allowed settings of these names. */
   readonly overridableFlags?: readonly string[];
 }
@@ -63,9 +65,10 @@ const RSL_CAMPAIGN_ROW = [
   'Multi-Paxos, and whole servers; store includes coordination',
 ] as const;
 
-function listOfSystems({ name: command, settings }: SystemCommand): string {
+function listOfSystems({ name: command, settings, onlyBuiltIn }: SystemCommand): string {
+  const listed = Object.entries(SYSTEMS).filter(([name]) => name === (onlyBuiltIn ?? name));
   const rows = [
-    ...Object.entries(SYSTEMS).map(([name, { about }]) =>
+    ...listed.map(([name, { about }]) =>
       command === 'campaign' && name === 'rsl' ? RSL_CAMPAIGN_ROW : ([name, about] as const),
     ),
     ['./ring.ts', 'your own: a module that exports a system'] as const,
@@ -74,7 +77,9 @@ function listOfSystems({ name: command, settings }: SystemCommand): string {
   return [
     'Systems:',
     ...rows.map(([name, about]) => `  ${name.padEnd(width)}  ${about}`),
-    ...(settings ? [`For a system's own options: ironfleet ${command} rsl --help`] : []),
+    ...(settings
+      ? [`For a system's own options: ironfleet ${command} ${onlyBuiltIn ?? 'rsl'} --help`]
+      : []),
   ].join('\n');
 }
 

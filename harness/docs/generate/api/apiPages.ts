@@ -19,13 +19,14 @@ export async function apiPages(): Promise<ReadonlyMap<string, string>> {
   ]);
 }
 
-const INTRODUCTION = `The package has four entry points:
+const INTRODUCTION = `The package has five entry points:
 
 - \`ironfleet/client\` has the clients, with their errors and types. It loads no server code.
 - \`ironfleet\` has all of those, and adds servers, key generation and membership changes.
 - \`ironfleet/harness\` describes and checks systems. The parts of [\`defineSystem\`](define-system.md) and
   [\`definePrograms\`](define-programs.md) have pages of their own.
 - \`ironfleet/observe\` lets a program under test report events. It loads nothing else.
+- \`ironfleet/prove\` proves a described system in a test.
 
 In names, \`Rsl\` stands for the replicated state machine library, which runs Multi-Paxos, and \`Sht\` for the sharded hash
 table. Examples that connect need a running service and its files; see [your first cluster](../start/first-cluster.md).`;

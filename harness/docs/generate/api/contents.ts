@@ -83,6 +83,7 @@ export const TOPICS: readonly Topic[] = [
     names: [
       ...['defineSystem', 'defineMessages', 'MessageOf', 'encode', 'decode'],
       ...['RunningHost', 'World', 'Place', 'System'],
+      ...['prove', 'ProveOptions'],
     ],
   },
   {

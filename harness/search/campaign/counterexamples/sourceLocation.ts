@@ -53,7 +53,8 @@ export function formatSourceLocations(
   );
 }
 
-const formatLocation = ({ source, line }: SourceLine): string => `${source.path}:${line + 1}`;
+export const formatLocation = ({ source, line }: SourceLine): string =>
+  `${source.path}:${line + 1}`;
 
 const quoted = (text: string): string => `(['"\`])${escaped(text)}\\1`;
 

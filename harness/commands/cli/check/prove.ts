@@ -1,0 +1,81 @@
+import { availableParallelism } from 'node:os';
+import { type Command, Option } from 'commander';
+import type { SettingDefinitions } from '../../../search/campaign/generation/settings.ts';
+import { campaignAt, type System } from '../../../system/system.ts';
+import { wholeNumber } from '../keyValueArguments.ts';
+import { inThread, type StopRequest } from '../thread.ts';
+import { COMPATIBLE_SETTING } from './campaign.ts';
+import type { ProveFlags } from './proveCommand.ts';
+import { addSystemCommand } from './systemCommand.ts';
+
+/** Each solver process needs a few hundred megabytes. */
+const MAX_DEFAULT_JOBS = 4;
+
+const HEARTBEAT_MS = 500;
+
+const HELP = `
+Proves that the invariants hold at first, that every step and restart keeps them,
+that no handler throws, and that B3 and B4 hold. It covers each listed number of
+hosts (3 for the lock) with each combination of settings, and stops at the first
+that fails. It needs the package z3-solver, or --solver.
+
+Examples:
+  $ ironfleet prove lock --hosts 2,3 --durable
+  $ ironfleet prove ./inductiveRing.ts --smt conditions
+
+The exit code is 0 for a proof, 1 for a counterexample, and 2 if the proof is
+undecided or the usage is wrong.`;
+
+function settingsOf(system: System): SettingDefinitions {
+  const isProvable = system.exploration && ('description' in system || system.name === 'lock');
+  if (!isProvable) return {};
+  return {
+    ...campaignAt(system, 'protocol').settings,
+    ...(system.hasOriginal && COMPATIBLE_SETTING),
+  };
+}
+
+const hostCounts = (text: string, earlier: readonly number[] = []): readonly number[] => [
+  ...earlier,
+  ...text.split(',').map((count) => wholeNumber(1)(count)),
+];
+
+export function register(program: Command): void {
+  addSystemCommand(program, {
+    name: 'prove',
+    description: 'prove the invariants and the specification, for behaviours of any length',
+    settings: settingsOf,
+    onlyBuiltIn: 'lock',
+    inThread: true,
+  })
+    .option('--hosts <counts>', 'numbers of hosts, such as 3 or 2,3,5', hostCounts)
+    .option('--effort <factor>', "multiply the solver's limit of steps", wholeNumber(1, 1_000), 1)
+    .option('--solver <path>', 'a Z3 executable, such as z3, instead of z3-solver')
+    .addOption(
+      new Option('--jobs <count>', 'solver processes')
+        .argParser(wholeNumber(1, 64))
+        .default(
+          Math.min(availableParallelism(), MAX_DEFAULT_JOBS),
+          `cores, at most ${MAX_DEFAULT_JOBS}`,
+        ),
+    )
+    .option('--show-types', 'list the inferred types of a proved system')
+    .option(
+      '--smt <folder>',
+      'write the conditions as SMT-LIB, replacing earlier ones; *.unsat.smt2 are the proof',
+    )
+    .option('--report <folder>', 'write an HTML report of the counterexample')
+    .option('--failure-file <path>', 'where to write a reachable counterexample')
+    .option('--json', 'print the result as one line of JSON')
+    .addHelpText('after', HELP)
+    .action(async (system: string, flags: ProveFlags) => {
+      const prove = async (stop: StopRequest): Promise<number> => {
+        const { proveCommand } = await import('./proveCommand.ts');
+        // Hang detection names a user's function that blocks this timer.
+        const heartbeat = setInterval(() => stop.aborted, HEARTBEAT_MS);
+        stop.aborted;
+        return proveCommand(system, flags, settingsOf).finally(() => clearInterval(heartbeat));
+      };
+      process.exitCode = await inThread(prove, { asks: true });
+    });
+}

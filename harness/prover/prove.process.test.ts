@@ -1,0 +1,82 @@
+import { expect, test } from 'vitest';
+import { defineSystem } from '../system/defineSystem.ts';
+import { prove } from './prove.ts';
+import { claimOf } from './verdict/claim.ts';
+
+const counter = (parts: object = {}) =>
+  defineSystem({
+    name: 'counter',
+    hosts: 1,
+    messages: {},
+    initial: () => ({ count: 0 }),
+    actions: { add: ({ state, update }) => update({ count: state.count + 2 }) },
+    invariants: { even: ({ hosts }) => hosts.every(({ state }) => state.count % 2 === 0) },
+    ...parts,
+  });
+
+const never = (count: number) => ({
+  invariants: { avoided: ({ hosts }) => hosts.every(({ state }) => state.count !== count) },
+});
+
+const Z3 = { solver: 'z3' };
+
+test('a system that is defined in a test is proved with the package', async () => {
+  const verdict = await prove(counter({ eventually: { impossible: () => false } }));
+  expect(verdict).toMatch(/hold in every behaviour.*even.*2\^53.*z3-solver 5/s);
+  expect(verdict).toMatch(
+    /Not proved: `eventually`, other numbers of hosts.\n\nPROVED: counter, 1 host.$/,
+  );
+});
+
+test('an initial state is reachable', async () => {
+  await expect(prove(counter(never(0)), Z3)).rejects.toThrow(
+    /COUNTEREXAMPLE: .*The system is wrong/s,
+  );
+});
+
+test('a campaign finds the violation with a number of hosts that the explorer rejects', async () => {
+  await expect(prove(counter(never(4)), { ...Z3, hosts: 2 })).rejects.toThrow(
+    '2 hosts: this violation is reachable',
+  );
+});
+
+test('a liveness violation does not make a state reachable, and a timer is pointed out', async () => {
+  const add = ({ state, update }) => update({ count: (state.count + 2) % 6 });
+  const system = counter({
+    ...never(3),
+    actions: { add: { after: 100, do: add } },
+    eventually: { impossible: () => false },
+  });
+  await expect(prove(system, Z3)).rejects.toThrow(/may be unreachable.*timers fire at any time/s);
+});
+
+test('a claim has every size and every combination, beyond those that the explorer takes', async () => {
+  const values = Array.from({ length: 11 }, (_, index) => index);
+  const system = counter({
+    hosts: [3, 2],
+    settings: { x: values, y: values, z: values },
+    onlyIfAsked: ['z'],
+  });
+  const { configurations, notProved } = await claimOf(system, {});
+  expect(new Set(configurations.map(({ name }) => name)).size).toBe(2 * 11 * 11);
+  expect(notProved).toEqual(['other numbers of hosts', 'other values of z']);
+  const fixed = await claimOf(system, { hosts: 4, settings: { x: 1, y: 2, z: 3 } });
+  expect(fixed.configurations.map(({ name }) => name)).toEqual(['4 hosts, x 1, y 2, z 3']);
+  await expect(prove(counter({ settings: system.description.settings }))).rejects.toThrow(
+    '1,331 configurations',
+  );
+});
+
+test.each([
+  [{ hosts: [] }, 'at least one number'],
+  [{ hosts: 0 }, 'hosts'],
+  [{ host: 5 }, 'no option host'],
+  [{ settings: { sise: 1 } }, 'no setting sise; it has size'],
+  [{ settings: { size: 3 } }, 'size must be one of 1, 2'],
+  [{ jobs: 0 }, 'jobs must be'],
+  [{ effort: Number.NaN }, 'effort must be'],
+])('the options %j are rejected', async (options, message) => {
+  await expect(prove(counter({ settings: { size: [1, 2] } }), options as never)).rejects.toThrow(
+    message,
+  );
+});

@@ -1,0 +1,44 @@
+/** # The entry point `ironfleet/prove`: proofs in a test suite */
+import { UsageError } from '../../impl/commandLine/usageError.ts';
+import type { System } from '../system/system.ts';
+import { claimOf, type ProofSelection } from './verdict/claim.ts';
+import { type ProofSolverOptions, proveClaim } from './verdict/proveClaim.ts';
+import { formatVerdict } from './verdict/report.ts';
+
+/** The configurations to prove, and the solver to use. See the example of {@link prove}. */
+export interface ProveOptions extends ProofSelection, ProofSolverOptions {}
+
+const OPTIONS: readonly string[] = [
+  'hosts',
+  'settings',
+  'solver',
+  'jobs',
+  'effort',
+  'smt',
+] satisfies (keyof ProveOptions)[];
+
+/**
+ * Proves that the invariants of a described system are inductive, that no handler throws, and that the system refines
+ * its specification. Resolves to the verdict, as `ironfleet prove` prints it. Otherwise rejects with an Error that shows
+ * the counterexample, or why the proof is undecided. It needs the package `z3-solver`, and often a longer test timeout.
+ *
+ * @example
+ * const system = defineSystem({
+ *   name: 'counter',
+ *   messages: {},
+ *   initial: () => ({ count: 0 }),
+ *   actions: { add: ({ state, update }) => update({ count: state.count + 2 }) },
+ *   invariants: { 'counts are even': ({ hosts }) => hosts.every(({ state }) => state.count % 2 === 0) },
+ * });
+ *
+ * await prove(system, { hosts: 2 });
+ */
+export async function prove(system: System, options: ProveOptions = {}): Promise<string> {
+  const unknown = Object.keys(options).find((name) => !OPTIONS.includes(name));
+  if (unknown !== undefined)
+    throw new UsageError(`prove has no option ${unknown}; it has ${OPTIONS.join(', ')}`);
+  const result = await proveClaim(await claimOf(system, options), options);
+  const report = formatVerdict(result);
+  if (result.unproved !== undefined) throw new Error(report);
+  return report;
+}

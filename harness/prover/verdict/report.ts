@@ -1,0 +1,113 @@
+/** # The verdict of a proof: its exact claim, its assumptions, and what it leaves out */
+import { relative } from 'node:path';
+import { plural } from '../../../impl/commandLine/counts.ts';
+import type { Proved, Undecided } from '../proof/outcome.ts';
+import type { ClaimResult, ConfigurationResult } from './proveClaim.ts';
+
+const assumptionsOf = ({ solver }: ClaimResult): readonly string[] => [
+  'the hosts compute with integers below 2^53 in magnitude, clock readings included; -0 counts as 0',
+  'nothing else changes the values that the functions capture',
+  `${solver} and the prover's interpreter are correct`,
+];
+
+const section = (heading: string, items: readonly string[]): readonly string[] =>
+  items.length === 0 ? [] : [heading, ...items.map((item) => `  ${item}`)];
+
+/** The word PROVED appears only if every configuration is proved. */
+export function formatVerdict(result: ClaimResult, showsTypes = false): string {
+  const { claim, results, unproved } = result;
+  if (unproved === undefined) return formatProved(result, showsTypes).join('\n');
+  const { configuration, outcome, counterexample } = unproved;
+  const untried = claim.configurations.length - results.length;
+  return [
+    ...results.slice(0, -1).map((each) => `The conditions hold with ${each.configuration.name}.`),
+    outcome.verdict === 'undecided'
+      ? formatUndecided(`${claim.system.name}, ${configuration.name}`, outcome)
+      : counterexample?.text,
+    ...(untried > 0 ? [`Not tried: ${plural(untried, 'more configuration')}.`] : []),
+  ].join('\n');
+}
+
+function formatProved(result: ClaimResult, showsTypes: boolean): readonly string[] {
+  const { claim, results } = result;
+  const proofs = results.flatMap(({ configuration: { name }, scope, outcome }) =>
+    outcome.verdict === 'proved' ? { name, scope, ...outcome } : [],
+  );
+  /** An item that is missing in some configurations names those that have it, by their numbers. */
+  const merge = (
+    itemsOf: (proof: Proved & Pick<ConfigurationResult, 'scope'>) => readonly string[],
+  ) =>
+    [...new Set(proofs.flatMap(itemsOf))].map((item) => {
+      const numbers = proofs.flatMap((proof, index) =>
+        itemsOf(proof).includes(item) ? index + 1 : [],
+      );
+      return numbers.length === proofs.length ? item : `${item} [${numbers.join(', ')}]`;
+    });
+  const steps = proofs.reduce((sum, { validation }) => sum + validation.steps, 0);
+  const extent = proofs.length > 1 ? plural(proofs.length, 'configuration') : proofs[0]?.name;
+  return [
+    ...section(
+      'Configurations:',
+      proofs.length > 1 ? proofs.map(({ name }, index) => `[${index + 1}] ${name}`) : [],
+    ),
+    ...section(
+      'These conditions hold in every behaviour, of any length:',
+      merge(({ conditions }) => conditions),
+    ),
+    ...section('So do the inferred types:', showsTypes ? merge(({ types }) => types) : []),
+    ...section(
+      'Scope:',
+      merge(({ scope }) => scope),
+    ),
+    ...section('Assumptions:', assumptionsOf(result)),
+    `The formulas agreed with the real code in ${plural(steps, 'step')}.`,
+    ...section(
+      'Never false in these steps, so compared less well:',
+      merge(({ validation }) => validation.neverFalse),
+    ),
+    ...section(
+      'No random behaviour took these actions; check that they can happen:',
+      merge(({ neverTaken }) => neverTaken),
+    ),
+    `Not proved: ${claim.notProved.join(', ')}.`,
+    '',
+    `PROVED: ${claim.system.name}, ${extent}.`,
+  ];
+}
+
+const CAUSES: Readonly<Record<Undecided['cause'], string>> = {
+  unsupported: 'the prover does not support this code',
+  solver: 'the solver gave no result',
+  mismatch: 'the formulas disagree with the real code',
+};
+
+const formatUndecided = (title: string, { cause, message, hint, location }: Undecided): string =>
+  section(`UNDECIDED: ${title}: ${CAUSES[cause]}.`, [
+    location === undefined ? message : `${relative('.', location)}: ${message}`,
+    hint,
+  ]).join('\n');
+
+export const verdictJson = (result: ClaimResult) => ({
+  system: result.claim.system.name,
+  verdict: result.unproved?.outcome.verdict ?? 'proved',
+  solver: result.solver,
+  configurations: result.claim.configurations.map(({ hosts, settings }, index) => ({
+    ...{ hosts, settings },
+    ...configurationJson(result.results[index]),
+  })),
+  assumptions: assumptionsOf(result),
+  notProved: result.claim.notProved,
+});
+
+function configurationJson(result: ConfigurationResult | undefined): object {
+  if (result === undefined) return { verdict: 'not tried' };
+  const { outcome, scope, counterexample } = result;
+  if (outcome.verdict !== 'counterexample') return { ...outcome, scope };
+  return {
+    verdict: outcome.verdict,
+    condition: counterexample?.failure?.refusal.clause ?? outcome.condition,
+    reachability: counterexample?.isReachable ? 'reachable' : 'unknown',
+    counterexample: counterexample?.text.split('\n'),
+    scope,
+  };
+}
