@@ -8,13 +8,17 @@ const HOSTS = ['a', 'b', 'c'];
 const { compare, describe: contentsOf } = replicaStores(CounterService);
 
 /** Compares the stores of replicas, each prepared by one of the functions. */
-const compareAll = (setups: readonly ((replica: Replica) => void)[], onUnchecked?) =>
+const compareAll = (
+  setups: readonly ((replica: Replica) => void)[],
+  onUnchecked?,
+  parameters = {},
+) =>
   compare(
     setups.map((setUp, index) => ({
       name: `server${index + 1}`,
       endPoint: HOSTS[index] ?? '',
       hosts: HOSTS,
-      parameters: { window: DEFAULT.maxLogLength },
+      parameters: { window: DEFAULT.maxLogLength, ...parameters },
       recover: (host) => setUp(host as Replica),
     })),
     onUnchecked,
@@ -86,6 +90,19 @@ describe('replicaStores', () => {
     expect(uncheckedOf(execute(0, 0), execute(2, 2))).toEqual([
       expect.stringContaining('server1 has executed nothing'),
     ]);
+  });
+
+  test('compares a restored replica only from its first snapshot on', () => {
+    const fromSnapshot = (count) => (replica) => {
+      replica.executor.app = CounterService.initialize();
+      execute(count, 3)(replica);
+    };
+    const lines = [];
+    const setups = [execute(3, 3), fromSnapshot(8), fromSnapshot(9)];
+    expect(compareAll(setups, (line) => lines.push(line), { restored: 'id' })).toEqual([
+      'server2 and server3 differ in their state after operation 3',
+    ]);
+    expect(lines).toEqual([expect.stringMatching(/server1: .* needs its backup/)]);
   });
 
   test('describes the progress and the promise of a replica', () => {
