@@ -120,6 +120,13 @@ test.for(Object.entries(SERVER_BUGS))(
   },
 );
 
+test('the operator waits for a store that is unreachable for longer than a client tries to connect', () => {
+  const faults = [fault('crash', 'server1', 100, 11_000)];
+  const calls = [call('operator', 200, 'transfer')];
+  const setup = { servers: 1, limits: {} };
+  expect(violationOf({ trace: false, healsAt: 11_100, faults, calls, setup })).toBeUndefined();
+});
+
 /** A single behaviour that reproduces all bugs in expiry, watches and locks. */
 const TIMED = {
   ...{ trace: false, healsAt: 1_500 },

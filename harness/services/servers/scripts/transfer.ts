@@ -79,7 +79,11 @@ export class Transfer {
     service: DeployedServiceName,
   ): Promise<void> {
     const options = { timeout: Number.POSITIVE_INFINITY };
-    const store = await StoreClient.connect(serviceFile(script.served, service), options);
+    let store: StoreClient | undefined;
+    await operator.task('connect to the store', async () => {
+      store = await StoreClient.connect(serviceFile(script.served, service), options);
+    });
+    if (store === undefined) return;
     const transfer = new Transfer(script, shell, operator, service, store);
     await transfer.#import(await transfer.#export());
     store.close();
