@@ -7,8 +7,9 @@
  */
 import { type Solver, SolverError } from '../smt/solver.ts';
 import { clearTerms, depthOf, TooLarge } from '../smt/terms.ts';
-import { Unsupported } from '../symbolic/context.ts';
+import { type Failure, Unsupported } from '../symbolic/context.ts';
 import { clearHeap } from '../symbolic/heap.ts';
+import { modelOf } from '../symbolic/inputs.ts';
 import { type ConcreteState, FORGE, type Subject } from '../systems/subject.ts';
 import { initialViolations, realSteps, unlessHanging } from './concrete.ts';
 import {
@@ -22,7 +23,7 @@ import { type Goal, Hypothesis, type Obligation, WELL_TYPED } from './obligation
 import type { Counterexample, Outcome, Undecided } from './outcome.ts';
 import { negationOf, Queries } from './queries.ts';
 import { formatTypes, inferTypes, initialStates, type Sample, sampleSteps } from './samples.ts';
-import { validate } from './validation.ts';
+import { inputsOf, validate } from './validation.ts';
 
 interface ProofOptions {
   readonly solver: Solver;
@@ -68,16 +69,47 @@ async function decide(
   );
 }
 
+const statesOf = (subject: Subject, samples: readonly Sample[]): ConcreteState[] => [
+  ...initialStates(subject),
+  ...samples.map(({ step }) => step.after),
+];
+
+/** If a state has no type, because it holds a fraction for example, finds the line that has put it there. */
+function findUnsupportedData(subject: Subject, samples: readonly Sample[]): Undecided | undefined {
+  const areTyped = (states: readonly ConcreteState[]): boolean => {
+    try {
+      return Boolean(inferTypes(subject, states));
+    } catch (error) {
+      if (error instanceof Unsupported) return false;
+      throw error;
+    }
+  };
+  if (areTyped(statesOf(subject, samples))) return undefined;
+  const isUnsupported = ({ kind }: Failure): boolean => kind === 'unsupported';
+  const index = samples.findIndex(({ step }) => !areTyped([step.after]));
+  let failure = subject.symbolic.initial().failures.find(isUnsupported);
+  const sample = samples[index];
+  if (sample && !failure) {
+    const types = inferTypes(subject, statesOf(subject, samples.slice(0, index)));
+    const obligation = new Hypothesis(subject, types).obligation(sample.transition);
+    const model = modelOf(inputsOf(obligation, sample));
+    failure = obligation.step.failures.find(
+      (each) => isUnsupported(each) && model.holds(each.condition),
+    );
+  }
+  return failure && outsideSubset(failure.what, failure.hint, failure.locate());
+}
+
 /** Returns a hypothesis whose types are inductive, relative to the invariants. */
 export async function establishTypes(
   subject: Subject,
   samples: readonly Sample[],
   queries: Queries,
 ): Promise<Hypothesis | Undecided> {
-  const states: ConcreteState[] = [
-    ...initialStates(subject),
-    ...samples.flatMap(({ step }) => (step.hasThrown ? [] : step.after)),
-  ];
+  const reached = samples.filter(({ step }) => !step.hasThrown);
+  const unsupported = findUnsupportedData(subject, reached);
+  if (unsupported) return unsupported;
+  const states = statesOf(subject, reached);
   let previous = '';
   for (let round = 0; round < MAX_WIDENINGS; round++) {
     const hypothesis = new Hypothesis(subject, inferTypes(subject, states));

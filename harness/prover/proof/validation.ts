@@ -62,7 +62,7 @@ const namesOf = (violations: readonly Violated[]): readonly string[] =>
   violations.map(({ condition }) => condition);
 
 /** The real values of an obligation's inputs. */
-function inputsOf(
+export function inputsOf(
   { step: { choices }, hypothesis }: Obligation,
   { state, packet, now, step }: Sample,
 ): Map<string, unknown> {
