@@ -188,7 +188,8 @@ function flatMap(items: Items, visit: Visit): Value {
           ...item,
           variables: [...variables, ...item.variables],
           count: undefined,
-          order,
+          // The inner ranks may depend on the variables. The group remains, so that the order cannot be observed.
+          order: order ?? (item.order && { ...item.order, rank: 0 }),
         }));
       return order ? ordered(inner).map((item) => ({ ...item, order })) : regroup(inner);
     }),

@@ -146,7 +146,7 @@ function referenceTo(target: Ast.AnyNode, scope: Scope): Reference {
   };
 }
 
-const UNARY: Readonly<Record<string, (value: Value) => Value>> = {
+export const UNARY: Readonly<Record<string, (value: Value) => Value>> = {
   '!': (value) => not(isTruthy(value)),
   '-': (value) => binary('-', 0, value),
   '+': (value) => binary('-', value, 0),
@@ -154,7 +154,7 @@ const UNARY: Readonly<Record<string, (value: Value) => Value>> = {
   void: () => undefined,
 };
 
-const EXPRESSIONS: Visitors<[Scope], Value> = {
+export const EXPRESSIONS: Visitors<[Scope], Value> = {
   Literal: ({ value, regex, bigint }) =>
     regex || bigint
       ? reject(regex ? 'a regular expression' : 'a BigInt', 'Use plain numbers and strings.')

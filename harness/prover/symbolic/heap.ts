@@ -3,7 +3,7 @@ import { types } from 'node:util';
 import type { AnyNode } from 'acorn';
 import { Log } from '../../../spec/framework/log.ts';
 import type { Model } from '../smt/model.ts';
-import { isTerm, Term } from '../smt/terms.ts';
+import { cached, isTerm, Term } from '../smt/terms.ts';
 import { reject } from './context.ts';
 import { call } from './control.ts';
 import { ordered } from './items.ts';
@@ -18,7 +18,6 @@ import {
   FunctionValue,
   isPrimitive,
   itemOf,
-  NON_INTEGER,
   newIdentity,
   Opaque,
   RecordValue,
@@ -60,21 +59,34 @@ export function lift(real: unknown): Value {
 export const interpret = (callee: unknown, ...args: readonly unknown[]): Value =>
   call(lift(callee), ...args.map(lift));
 
-/** Reads a member of a module or a built-in. Test runners and bundlers export through getters, which are interpreted. */
-const memberOf =
-  (holder: object) =>
-  (name: string): Value => {
-    const { get, value } =
-      Object.getOwnPropertyDescriptor(holder, name)
-      ?? reject(`the missing member \`${name}\``, 'Check its spelling.');
-    if (get === undefined) return lift(value);
-    const closure = closureOf(get);
-    const [, variable] =
-      /^\(\)\s*=>\s*(?:\{\s*try\s*\{\s*return )?([\w$]+)[;\s]*(?:\}\s*catch\s*\{\}\s*\})?$/.exec(
-        `${get}`,
-      ) ?? [];
-    return closure && variable ? captured(closure, variable) : interpret(get);
-  };
+/** Test runners and bundlers export through getters that return `variable`, `variable.member` or `variable[key]`. */
+const EXPORT_GETTER =
+  /^(?:\(\)\s*=>|(?:\(\)\s*=>|(?:get|function)\s*\(\))\s*\{\s*(?:try\s*\{\s*)?return )\s*([\w$]+)(?:\.([\w$]+)|\[([\w$]+)\])?[;\s}]*(?:catch\s*\{[\s}]*)?$/;
+
+/** Reads a member of a module or a built-in. */
+function readMember(holder: unknown, name: string): unknown {
+  if (types.isProxy(holder)) return NOT_DATA;
+  const { get, value } =
+    Object.getOwnPropertyDescriptor(Object(holder), name)
+    ?? reject(`the missing member \`${name}\``, 'Check its spelling.');
+  if (types.isModuleNamespaceObject(holder) && reflect().isExportReassigned(name))
+    rejectReassigned(name);
+  if (get === undefined) return value;
+  const [, variable, member, key] = EXPORT_GETTER.exec(Function.prototype.toString.call(get)) ?? [];
+  const closure = reflect().closureOf(get);
+  if (!closure || !variable) return reject(`the getter \`${name}\``, 'Export a constant.');
+  const target = captured(closure, variable);
+  const inner = key ? String(captured(closure, key)) : member;
+  return inner === undefined ? target : readMember(target, inner);
+}
+
+/** Lifts the real value of each name once. */
+function lifting(read: (name: string) => unknown): (name: string) => Value {
+  const values = new Map<string, Value>();
+  return (name) => cached(values, name, () => lift(read(name)));
+}
+
+const memberOf = (holder: object) => lifting((name) => readMember(holder, name));
 
 function liftObject(real: object): Value {
   if (
@@ -123,17 +135,33 @@ function liftObject(real: object): Value {
   });
 }
 
-function closureOf(real: object): Closure | undefined {
+function reflect(): Reflection {
   reflection ??= new Reflection();
-  return reflection.closureOf(real);
+  return reflection;
 }
 
-function captured({ source, node, scopes }: Closure, name: string): Value {
-  const scope = name === 'arguments' ? undefined : scopes.find((each) => Object.hasOwn(each, name));
+function captured({ source: { bindings }, node, scopes }: Closure, name: string): unknown {
+  const user = node as AnyNode;
+  // The inspector may omit such a variable, and show an outer one of the same name.
+  if (bindings.namesExpression(name, user))
+    reject(`a closure over the named expression \`${name}\``, 'Declare it with `const`.');
+  const scope = scopes.find((each) => Object.hasOwn(each, name));
   const descriptor = scope && Object.getOwnPropertyDescriptor(scope, name);
-  if (descriptor === undefined || !('value' in descriptor) || name === 'console')
+  if (descriptor?.value === undefined && bindings.mayBeUninitialized(name, user))
+    reject(
+      `\`${name}\`, whose declaration may have been skipped`,
+      'Declare it before any `return`.',
+    );
+  // The language's own global variables are not enumerable.
+  const isGlobal = scope === scopes.at(-1) && (descriptor?.enumerable || name === 'console');
+  if (descriptor === undefined || !('value' in descriptor) || isGlobal)
     return reject(`\`${name}\``, 'Use only parameters and constants.');
-  return source.isReassigned(name, node) ? rejectReassigned(name) : lift(descriptor.value);
+  const imported = bindings.importedAs(name, user);
+  const changes =
+    imported === undefined
+      ? bindings.isReassigned(name, user)
+      : reflect().isExportReassigned(imported);
+  return changes ? rejectReassigned(name) : descriptor.value;
 }
 
 /** Whether a node declares a name that may be visible outside its block, even if it is never executed. */
@@ -147,11 +175,11 @@ const isHoisting = (node: AnyNode): boolean =>
     ));
 
 function interpreted(real: { readonly name: string }): FunctionValue {
-  const closure = closureOf(real);
+  const closure = reflect().closureOf(real);
   if (closure === undefined) return unmodelled(real.name);
   const scope = new Scope({
     source: closure.source,
-    captured: (name) => captured(closure, name),
+    captured: lifting((name) => captured(closure, name)),
     createFunction,
   });
   const hoisting = findNode(closure.node as AnyNode, isHoisting);
@@ -185,7 +213,7 @@ export function lower(value: Value, model: Model): unknown {
     return Object.fromEntries(
       Object.entries(value.fields).map(([name, field]) => [name, lower(field, model)]),
     );
-  if (value instanceof Opaque) return value === NON_INTEGER ? 0.5 : new Uint8Array();
+  if (value instanceof Opaque) return value.example ?? new Uint8Array();
   if (!(value instanceof Collection)) return value;
   const items = value.items.map((item) => ({
     ...item,

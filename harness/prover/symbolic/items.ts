@@ -141,11 +141,13 @@ export function tabulate(source: Items, length: Int, element: (index: Int) => Va
 
 /** Whether a relation holds for the alternatives that two values really have. */
 const relate = (a: Value, b: Value, holds: (x: Single, y: Single) => Bool): Bool =>
-  or(
-    ...alternativesOf(a).flatMap((x) =>
-      alternativesOf(b).map((y) => and(x.guard, y.guard, holds(x.value, y.value))),
-    ),
-  );
+  !(a instanceof Union || b instanceof Union)
+    ? holds(a, b)
+    : or(
+        ...alternativesOf(a).flatMap((x) =>
+          alternativesOf(b).map((y) => and(x.guard, y.guard, holds(x.value, y.value))),
+        ),
+      );
 
 /** `===`, where at least one side is a primitive. */
 export const samePrimitive = (a: Value, b: Value): Bool =>

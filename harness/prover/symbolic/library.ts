@@ -1,12 +1,14 @@
 /** # Models of built-in functions, and of the few functions of the framework that are not interpreted */
 import { equal } from '../../../spec/framework/equal.ts';
 import { Log } from '../../../spec/framework/log.ts';
-import { clause } from '../../../spec/framework/verdict.ts';
+import { clause, exists } from '../../../spec/framework/verdict.ts';
 import { type Bool, divide, type Int, ite, le, max } from '../smt/terms.ts';
+import { hasElement } from './arrays.ts';
 import { context, currentOwner, reject } from './context.ts';
 import {
   asKey,
   branch,
+  call,
   iterate,
   mapItems,
   reading,
@@ -36,6 +38,7 @@ import {
 import { binary, checked, isTruthy, negate, Quotient, roundUp, strictEquals } from './operators.ts';
 import {
   Collection,
+  DETAIL,
   FunctionValue,
   type Item,
   isInteger,
@@ -46,7 +49,6 @@ import {
   NON_INTEGER,
   newArray,
   newRecord,
-  Opaque,
   RecordValue,
   tuple,
   type Value,
@@ -236,8 +238,6 @@ const BUILT_INS: readonly (readonly [object, Readonly<Record<string, Model | Fun
   ],
 ];
 
-const DETAIL = new Opaque('the details of a violation', 'Compare the verdict with `undefined`.');
-
 /** The models, by the real functions. */
 export const MODELS = new Map<unknown, FunctionValue>([
   ...BUILT_INS.flatMap(([holder, models]) =>
@@ -254,6 +254,14 @@ export const MODELS = new Map<unknown, FunctionValue>([
   [Log, unmodelled('Log')],
   [Log.of, new FunctionValue((...values) => new Collection('log', tuple(...values).items))],
   [equal, modelOf((a, b) => equalValues(stored(a), stored(b)))],
+  [
+    exists,
+    modelOf((items, holds) =>
+      reading(items, () =>
+        hasElement(iterate(items), true, ({ value }) => strictEquals(call(holds, value), true)),
+      ),
+    ),
+  ],
   [
     clause,
     modelOf((name, holds) =>

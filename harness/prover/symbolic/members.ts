@@ -30,6 +30,7 @@ import { checked, sizeOf } from './operators.ts';
 import {
   alternativesOf,
   Collection,
+  DETAIL,
   FunctionValue,
   isInteger,
   isPrimitive,
@@ -71,7 +72,7 @@ const KEYED_METHODS: Methods = {
   },
 };
 
-const METHODS: Readonly<Record<Collection['kind'], Methods>> = {
+export const METHODS: Readonly<Record<Collection['kind'], Methods>> = {
   array: ARRAY_METHODS,
   map: {
     ...KEYED_METHODS,
@@ -124,9 +125,10 @@ export const withName = (key: Value, run: (name: string) => Value): Value =>
   });
 
 export const withRecord = (value: Value, run: (record: RecordValue) => Value): Value =>
-  split(value, (single) =>
-    single instanceof RecordValue ? run(single) : unexpected(single, 'a plain object'),
-  );
+  split(value, (single) => {
+    if (!(single instanceof RecordValue)) return unexpected(single, 'a plain object');
+    return Object.values(single.fields).includes(DETAIL) ? unexpected(DETAIL, 'data') : run(single);
+  });
 
 const withField = (record: RecordValue, key: Value, run: (name: string) => Value): Value =>
   withName(key, (name) =>

@@ -225,7 +225,7 @@ const looseEquals = (a: Value, b: Value): Bool =>
     ? isNullish(isAbsent(a) ? b : a)
     : reject('`==` and `!=`, except with `null`', 'Use `===` and `!==`.');
 
-const BINARY: Readonly<Record<string, (a: Value, b: Value) => Value>> = {
+export const BINARY: Readonly<Record<string, (a: Value, b: Value) => Value>> = {
   '===': strictEquals,
   '!==': (a, b) => not(strictEquals(a, b)),
   '==': looseEquals,

@@ -9,30 +9,39 @@ import { type Debugger, type Runtime, Session } from 'node:inspector';
 import { SourceMap, type SourceMapping } from 'node:module';
 import { isAbsolute } from 'node:path';
 import { fileURLToPath, pathToFileURL } from 'node:url';
-import { type AnyNode, type Function as FunctionNode, getLineInfo, type Node, parse } from 'acorn';
+import { type Function as FunctionNode, getLineInfo, type Node, parse } from 'acorn';
 import { cached } from '../smt/terms.ts';
+import { Bindings } from './bindings.ts';
 import { reject } from './context.ts';
-import { assignedBy, childrenOf, declaredBy } from './syntax.ts';
 
 /** A loaded file. */
 export class Source {
   readonly #text: string;
   readonly #script: Debugger.ScriptParsedEventDataType;
-  readonly #parents = new Map<AnyNode, AnyNode | undefined>();
-  readonly #assignments = new Map<string, AnyNode[]>();
+  /** A superset of the exported names that are not declared by `export const`. It saves parsing most files. */
+  readonly #variableExports: ReadonlySet<string>;
+  #bindings: Bindings | undefined;
 
   constructor(text: string, script: Debugger.ScriptParsedEventDataType) {
     this.#text = text;
     this.#script = script;
-    const sourceType = script.isModule ? 'module' : 'script';
-    this.#parents.set(
-      parse(text, { ecmaVersion: 'latest', sourceType, allowReturnOutsideFunction: true }),
-      undefined,
+    const exports = text.match(
+      /\bexport\s*(?:\{[^}]*|default function|function\s+\S+|(?:let|var)\b.*)/gs,
     );
-    for (const node of this.#parents.keys()) {
-      for (const child of childrenOf(node)) this.#parents.set(child, node);
-      for (const name of assignedBy(node)) cached(this.#assignments, name, () => []).push(node);
-    }
+    this.#variableExports = new Set(exports?.join(' ').match(/[$\p{ID_Continue}]+/gu));
+  }
+
+  get bindings(): Bindings {
+    const sourceType = this.#script.isModule ? 'module' : 'script';
+    this.#bindings ??= new Bindings(
+      parse(this.#text, { ecmaVersion: 'latest', sourceType, allowReturnOutsideFunction: true }),
+    );
+    return this.#bindings;
+  }
+
+  /** The variable that is exported under a name. Constants may be left out. */
+  exportedAs(name: string): string | undefined {
+    return this.#variableExports.has(name) ? this.bindings.exports.get(name) : undefined;
   }
 
   /** The function with this text at a position. */
@@ -46,23 +55,11 @@ export class Source {
       columnNumber
       + (lineBreak ? lineBreak.index + lineBreak[0].length : -this.#script.startColumn);
     const start = this.#text.lastIndexOf(text, offset);
-    for (const node of this.#parents.keys()) {
+    for (const node of this.bindings.nodes) {
       if (start >= 0 && 'params' in node && node.start >= start && node.end === start + text.length)
         return node;
     }
     return undefined;
-  }
-
-  /** Whether any code in the file assigns to the variable that a function captures under this name. */
-  isReassigned(name: string, user: Node): boolean {
-    const scopeOf = (node: AnyNode | undefined): AnyNode | undefined =>
-      node === undefined || declaredBy(node).includes(name)
-        ? node
-        : scopeOf(this.#parents.get(node));
-    return (
-      this.#assignments.get(name)?.some((node) => scopeOf(node) === scopeOf(user as AnyNode))
-      ?? false
-    );
   }
 
   /** `file:line` in the original source. */
@@ -138,17 +135,7 @@ export class Reflection {
     Reflect.deleteProperty(globalThis, Symbol.for(EXCHANGE));
     const script = this.#scripts.get(location?.value.scriptId);
     if (script === undefined || script.url.startsWith('node:')) return undefined;
-    const { scriptId } = script;
-    const source = cached(
-      this.#sources,
-      scriptId,
-      () =>
-        new Source(
-          this.#post<Debugger.GetScriptSourceReturnType>('Debugger.getScriptSource', { scriptId })
-            .scriptSource,
-          script,
-        ),
-    );
+    const source = this.#sourceOf(script);
     const node =
       source.functionAt(location?.value, Function.prototype.toString.call(target))
       ?? reject('a class', CLASS_HINT);
@@ -159,6 +146,34 @@ export class Reflection {
       reject('a function from another realm or a `with` block', 'Define it in an ordinary module.');
     }
     return { source, node, scopes: exchange.scopes.map(({ object }) => object) };
+  }
+
+  /** The inspector does not show where an import comes from, so this considers every module that exports the name. */
+  isExportReassigned(exported: string): boolean {
+    const modules = [...this.#scripts.values()]
+      .filter(({ isModule }) => isModule)
+      .map((script) => this.#sourceOf(script));
+    const names = new Set([exported]);
+    for (const name of names) {
+      for (const source of modules) {
+        const variable = source.exportedAs(name);
+        if (variable === undefined) continue;
+        if (source.bindings.isReassigned(variable)) return true;
+        names.add(source.bindings.importedAs(variable) ?? name);
+      }
+    }
+    return false;
+  }
+
+  #sourceOf(script: Debugger.ScriptParsedEventDataType): Source {
+    const { scriptId } = script;
+    return cached(this.#sources, scriptId, () => {
+      const { scriptSource } = this.#post<Debugger.GetScriptSourceReturnType>(
+        'Debugger.getScriptSource',
+        { scriptId },
+      );
+      return new Source(scriptSource, script);
+    });
   }
 
   /** A session with its own thread responds synchronously. */

@@ -63,6 +63,7 @@ export class Scope {
   }
 
   get(name: string): Value {
+    if (name === 'arguments') reject('`arguments`', 'Use a rest parameter.');
     const variable = this.#find(name);
     return variable ? variable.value : this.environment.captured(name);
   }

@@ -272,7 +272,7 @@ function executeAll(statements: readonly Ast.Statement[], scope: Scope, jumps: J
   for (const node of statements) executeStatement(node, scope, jumps);
 }
 
-const STATEMENTS: Visitors<[Scope, Jump[]], unknown> = {
+export const STATEMENTS: Visitors<[Scope, Jump[]], unknown> = {
   EmptyStatement() {},
   FunctionDeclaration() {},
   ExpressionStatement: ({ expression }, scope) => evaluate(expression, scope),

@@ -1,13 +1,16 @@
 /** # Queries on syntax trees */
 import type { AnyNode } from 'acorn';
 
-export const childrenOf = (node: AnyNode): readonly AnyNode[] =>
-  Object.values(node)
-    .flat()
-    .filter((child) => typeof child?.type === 'string');
+export function childrenOf(node: AnyNode): readonly AnyNode[] {
+  const children: AnyNode[] = [];
+  for (const field of Object.values(node))
+    for (const child of Array.isArray(field) ? field : [field])
+      if (typeof child?.type === 'string') children.push(child);
+  return children;
+}
 
-/** The variables of a pattern or a declaration, except `var`. */
-function namesIn(node: AnyNode | null | undefined): readonly string[] {
+/** The variables of a pattern or a declaration. */
+export function namesIn(node: AnyNode | null | undefined): readonly string[] {
   switch (node?.type) {
     case 'Identifier':
       return [node.name];
@@ -20,7 +23,7 @@ function namesIn(node: AnyNode | null | undefined): readonly string[] {
     case 'AssignmentPattern':
       return namesIn(node.left);
     case 'VariableDeclaration':
-      return node.kind === 'var' ? [] : node.declarations.flatMap(({ id }) => namesIn(id));
+      return node.declarations.flatMap(({ id }) => namesIn(id));
     case 'FunctionDeclaration':
     case 'ClassDeclaration':
       return namesIn(node.id);
@@ -28,6 +31,9 @@ function namesIn(node: AnyNode | null | undefined): readonly string[] {
       return [];
   }
 }
+
+const isLexical = (node: AnyNode): boolean =>
+  node.type.endsWith('Declaration') && !('kind' in node && node.kind === 'var');
 
 const declarations = new WeakMap<AnyNode, readonly string[]>();
 
@@ -41,9 +47,7 @@ export function declaredBy(node: AnyNode): readonly string[] {
         : /^(?:Block|For)/.test(node.type)
           ? childrenOf(node)
           : [];
-    names = (
-      'params' in node ? node.params : children.filter(({ type }) => type.endsWith('Declaration'))
-    ).flatMap(namesIn);
+    names = ('params' in node ? node.params : children.filter(isLexical)).flatMap(namesIn);
     declarations.set(node, names);
   }
   return names;

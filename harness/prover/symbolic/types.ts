@@ -12,13 +12,13 @@ import { INTEGER_HINT } from './control.ts';
 import { all, elementAt, hasLength, lengthOf, samePrimitive } from './items.ts';
 import { CLASS_HINT } from './reflection.ts';
 import {
-  alternativesOf,
   Collection,
   isInteger,
   kindOf,
   NO_VALUE,
   RecordValue,
   type Single,
+  Union,
   type Value,
 } from './values.ts';
 
@@ -137,7 +137,8 @@ function inferContainer(
 
 /** A condition that implies that the value has the type. */
 export const hasType = (value: Value, type: Type): Bool => {
-  const results = alternativesOf(value).map((each) => ({
+  if (!(value instanceof Union)) return singleHasType(value, type);
+  const results = value.alternatives.map((each) => ({
     guard: each.guard,
     holds: singleHasType(each.value, type),
   }));

@@ -133,9 +133,12 @@ export class FunctionValue {
 export class Opaque {
   readonly what: string;
   readonly hint: string;
+  /** A real value that it may stand for. */
+  readonly example: unknown;
   get?: (name: string) => Value;
 
-  constructor(what: string, hint: string) {
+  constructor(what: string, hint: string, example?: unknown) {
+    this.example = example;
     this.what = what;
     this.hint = hint;
   }
@@ -145,6 +148,13 @@ export class Opaque {
 export const NON_INTEGER = new Opaque(
   'a number from a stranger, which may be a fraction',
   'Check the sender first, or check the number with `Number.isSafeInteger`.',
+  0.5,
+);
+
+/** A field that a violation may or may not have. */
+export const DETAIL = new Opaque(
+  'the details of a violation',
+  'Compare the verdict with `undefined`.',
 );
 
 export interface Alternative {
