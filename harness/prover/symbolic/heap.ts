@@ -140,13 +140,22 @@ function reflect(): Reflection {
   return reflection;
 }
 
+/** An uninitialized variable throws from Node 22 on, and looks like `undefined` before that. */
+function variableIn(scope: object, name: string): PropertyDescriptor | undefined {
+  try {
+    return Object.getOwnPropertyDescriptor(scope, name);
+  } catch {
+    return undefined;
+  }
+}
+
 function captured({ source: { bindings }, node, scopes }: Closure, name: string): unknown {
   const user = node as AnyNode;
   // The inspector may omit such a variable, and show an outer one of the same name.
   if (bindings.namesExpression(name, user))
     reject(`a closure over the named expression \`${name}\``, 'Declare it with `const`.');
   const scope = scopes.find((each) => Object.hasOwn(each, name));
-  const descriptor = scope && Object.getOwnPropertyDescriptor(scope, name);
+  const descriptor = scope && variableIn(scope, name);
   if (descriptor?.value === undefined && bindings.mayBeUninitialized(name, user))
     reject(
       `\`${name}\`, whose declaration may have been skipped`,

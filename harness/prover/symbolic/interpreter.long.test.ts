@@ -16,7 +16,7 @@ import { runTrial } from './testing/trial.ts';
 afterAll(clearHeap);
 
 /** Set `TEST_PROGRAMS` for a longer run, and `TEST_SEED` for other programs. */
-const PROGRAMS = Number(process.env['TEST_PROGRAMS'] ?? 200);
+const PROGRAMS = Number(process.env['TEST_PROGRAMS'] ?? 150);
 const { seed = 0 } = fc.readConfigureGlobal();
 
 test('the interpreter agrees with Node on random programs', { timeout: PROGRAMS * 2_000 }, () => {

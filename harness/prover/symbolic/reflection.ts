@@ -26,7 +26,7 @@ export class Source {
     this.#text = text;
     this.#script = script;
     const exports = text.match(
-      /\bexport\s*(?:\{[^}]*|default function|function\s+\S+|(?:let|var)\b.*)/gs,
+      /export(?<=(?:^|[;})]|\*\/)\s*export)\s*(?:\{[^}]*|default function|function\s+\S+|(?:let|var)\b.*)/gms,
     );
     this.#variableExports = new Set(exports?.join(' ').match(/[$\p{ID_Continue}]+/gu));
   }
