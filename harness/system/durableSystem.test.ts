@@ -6,6 +6,7 @@ import { emptyMachineGoals, PACKET_KEPT } from '../simulation/hosts/machine.ts';
 import { namesOf } from '../simulation/names.ts';
 import { election, Voter } from '../testing/checkers/election.ts';
 import { SystemInstance } from './instance.ts';
+import { storesOf } from './stores.ts';
 
 const FAULTS = { ...NO_FAULTS, loss: 0.1, latency: 20, restart: 0.3 };
 
@@ -26,6 +27,19 @@ test('hosts remember their votes after a power cut', () => {
   expect([...Object.keys(emptyMachineGoals())].filter((goal) => !reachedGoals.has(goal))).toEqual([
     PACKET_KEPT,
   ]);
+});
+
+test('stores are not compared by invariants that read ghost state', () => {
+  const { compare } = storesOf({
+    ...election().description,
+    ghost: { initial: () => 0 },
+    invariants: { past: ({ ghost }) => ghost === 0, present: () => false },
+  });
+  const hosts = namesOf(3);
+  const stores = hosts.map((endPoint) => ({ endPoint, hosts, parameters: {}, recover() {} }));
+  const unchecked: string[] = [];
+  expect(compare(stores, (line) => unchecked.push(line))).toEqual(['this does not hold: present']);
+  expect(unchecked).toEqual([expect.stringContaining('past')]);
 });
 
 describe('a violation is reported for', () => {

@@ -18,6 +18,7 @@ import { METRICS } from './metrics.ts';
 import { MUTANTS } from './mutants.ts';
 import { JOINING, REPLACING } from './newReplicas.ts';
 import { COORDINATION, PROGRAMS, SERVER_PROGRAMS } from './programs.ts';
+import { PROOFS } from './proofs.ts';
 import { QUEUE } from './queue.ts';
 import { REDIS_PORT } from './resp.ts';
 import { READS, WRITES_IN_MEMORY, WRITES_ON_DISK } from './rsl.ts';
@@ -60,6 +61,7 @@ export const RESULT_PAGES: readonly Page[] = [
       GUIDED_SEARCH,
       QUEUE,
       EXPLORER_CORES,
+      PROOFS,
       CLIENT_RACES,
       DATABASE_GROWTH,
       MEMORY,

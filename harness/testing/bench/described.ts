@@ -5,7 +5,7 @@ import { warmCampaign } from './campaigns.ts';
 import { exploreBesideLock } from './explorers.ts';
 import { alternate } from './stats.ts';
 
-const example = (name: string): string =>
+export const example = (name: string): string =>
   fileURLToPath(new URL(`../../examples/${name}.js`, import.meta.url));
 
 const EXPLORED = [

@@ -1,0 +1,70 @@
+import { afterAll, describe, expect, test } from 'vitest';
+import ring from '../examples/inductiveRing.ts';
+import alternatingBit from '../examples/provedAlternatingBit.ts';
+import fencing from '../examples/provedFencing.ts';
+import hashTable from '../examples/provedHashTable.ts';
+import paxos from '../examples/provedPaxos.ts';
+import twoPhase from '../examples/provedTwoPhase.ts';
+import { runBatch } from '../search/campaign/batch.ts';
+import { campaignAt } from '../system/system.ts';
+import { proveSubject } from './proof/induction.ts';
+import { openSolver } from './smt/solver.ts';
+import { describedSubject } from './systems/described.ts';
+import { lockSubject } from './systems/lock.ts';
+
+const solver = await openSolver({ jobs: 1 });
+afterAll(() => solver.close());
+
+const SLOW = { timeout: 600_000 };
+
+describe('the lock', SLOW, () => {
+  test.each([
+    ...[2, 3, 4, 5].map((hosts) => [hosts, { durable: true, compatible: false }]),
+    [3, { durable: false, compatible: false }],
+    [3, { durable: false, compatible: true }],
+  ])('is proved with %i hosts and %o', async (hosts, mode) => {
+    const { verdict, message, condition } = await proveSubject(() => lockSubject(hosts, mode), {
+      solver,
+    });
+    expect(verdict, message ?? condition).toBe('proved');
+  });
+});
+
+for (const [system, hosts] of [
+  [ring, 3],
+  [twoPhase, 3],
+  [paxos, 3],
+  [fencing, 4],
+  [hashTable, 3],
+  [alternatingBit, 2],
+]) {
+  const { name, description } = system;
+  const proveWith = (wrong) =>
+    proveSubject(() => describedSubject(description, hosts, { wrong }), { solver });
+
+  describe(name, SLOW, () => {
+    test('is proved, and takes all of its actions', async () => {
+      const { verdict, message, condition, neverTaken } = await proveWith('none');
+      expect(verdict, message ?? condition).toBe('proved');
+      expect(neverTaken).toEqual([]);
+    });
+
+    test.each(Object.keys(description.settings.wrong).slice(1))(
+      'has a counterexample with %s',
+      async (wrong) => {
+        const { verdict, message } = await proveWith(wrong);
+        expect(verdict, message).toBe('counterexample');
+      },
+    );
+
+    test('meets its coverage goals in a campaign', () => {
+      const { failure, tally } = runBatch(campaignAt(system), {
+        options: { steps: 300 },
+        seed: 1,
+        runs: 8,
+      });
+      expect(failure).toBeUndefined();
+      expect(Object.values(tally.sometimes)).not.toContain(0);
+    });
+  });
+}
