@@ -78,6 +78,7 @@ export default defineSystem({
       },
       on: {
         granted({ roles, settings: { wrong }, message: { token }, from, update }) {
+          if (!Number.isSafeInteger(token)) return;
           if (roles.store.includes(from) || wrong === 'any-sender') update({ token });
         },
       },
