@@ -35,7 +35,7 @@ case $1 in
             { tar -xzf "$name" -C node_modules && mv node_modules/{package,ironfleet}; }
           ln -s ../ironfleet/dist/harness/cli.js node_modules/.bin/ironfleet
           npm install $DEPENDENCIES ;;
-        *) link "$name" ;;
+        *) link "\${name%@[0-9]*}" ;;
       esac
     done ;;
   *) PATH=\${PATH#*:} exec npm "$@" ;;
