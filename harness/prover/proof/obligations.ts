@@ -269,7 +269,11 @@ export class Obligation {
 
   /** The conditions on the step, the next state, and the packets that are sent. */
   #ownConditions(): readonly Condition[] {
-    const { symbolic } = this.hypothesis.subject;
+    const {
+      subject: { symbolic },
+      state,
+      invariants,
+    } = this.hypothesis;
     const { after, sends, conditions } = this.step;
     if (this.transition?.action === FORGE)
       return [
@@ -282,7 +286,7 @@ export class Obligation {
         'Send one packet in each step.',
       );
     return [
-      ...symbolic.invariants(after),
+      ...(after === state ? invariants : symbolic.invariants(after)),
       ...conditions(),
       ...sends
         .map(renamed)

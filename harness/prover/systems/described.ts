@@ -5,7 +5,7 @@ import {
   type HandlerHostState,
   hostContextOf,
 } from '../../../protocol/framework/described/handlerRunner.ts';
-import type { SettingValue } from '../../../protocol/framework/described/handlers.ts';
+import type { SettingValue, TimedAction } from '../../../protocol/framework/described/handlers.ts';
 import { formatChannels } from '../../../protocol/framework/described/network.ts';
 import { RESTART } from '../../../refinement/framework/systemRefinement.ts';
 import {
@@ -18,7 +18,7 @@ import { INITIAL_TIME } from '../../../refinement/framework/worldTime.ts';
 import { deepFreeze } from '../../../spec/framework/support/deepFreeze.ts';
 import { channelsIn } from '../../system/describedProtocol.ts';
 import type { AnyDescription } from '../../system/description.ts';
-import { InitialStates } from '../../system/initialStates.ts';
+import { type InitialState, InitialStates } from '../../system/initialStates.ts';
 import {
   type AnyConfiguration,
   configurationOf,
@@ -30,6 +30,7 @@ import { reject } from '../symbolic/context.ts';
 import { constant, union } from '../symbolic/types.ts';
 import { NON_INTEGER } from '../symbolic/values.ts';
 import { messageTypes } from './messageTypes.ts';
+import { covered, irrelevant, type PartTable, requireListed } from './parts.ts';
 import {
   type ConcreteSystem,
   FORGE,
@@ -40,50 +41,33 @@ import {
   type Transition,
   withStrangers,
 } from './subject.ts';
-import { SymbolicDescription } from './symbolicDescription.ts';
+import { type InitialChoicesByHost, SymbolicDescription } from './symbolicDescription.ts';
 
-/** The parts of a description that the proof covers, and those that have no effect on safety. All others are rejected. */
-const UNDERSTOOD: readonly string[] = [
-  ...[
-    'hosts',
-    'roles',
-    'counts',
-    'settings',
-    'messages',
-    'network',
-    'strangers',
-    'initial',
-    'initially',
-    'actions',
-    'timers',
-    'on',
-    'collects',
-    'durable',
-  ],
-  ...['ghost', 'spec', 'invariants', 'packetInvariants', 'pairInvariants'],
-  ...[
-    'name',
-    'about',
-    'onlyIfAsked',
-    'impossible',
-    'sometimes',
-    'eventually',
-    'within',
-    'exploreWhile',
-    'implementation',
-  ],
-];
-
-const HINTS: Readonly<Record<string, string>> = {
+const DESCRIPTION_PARTS: PartTable<AnyDescription> = {
+  ...covered('hosts', 'roles', 'counts', 'settings', 'messages', 'network', 'strangers'),
+  ...covered('initial', 'initially', 'actions', 'timers', 'on', 'collects', 'durable'),
+  ...covered('ghost', 'spec', 'invariants', 'packetInvariants', 'pairInvariants'),
+  ...irrelevant('name', 'about', 'onlyIfAsked', 'impossible', 'sometimes', 'exploreWhile'),
+  ...irrelevant('eventually', 'within', 'implementation'),
   clocks: 'Model a timeout as an action that may happen at any time.',
   clients: 'Make the clients a role, and state their guarantees in `spec`.',
 };
+const SPEC_PARTS: PartTable<AnyDescription['spec']> = {
+  ...covered('view', 'initial', 'next', 'packets'),
+  ...irrelevant('show'),
+};
+const GHOST_PARTS: PartTable<AnyDescription['ghost']> = covered('initial', 'changed', 'sent');
+const ACTION_PARTS: PartTable<Extract<TimedAction<never, never, never>, { after: number }>> = {
+  ...covered('do'),
+  ...irrelevant('after'),
+};
 
 function requireUnderstood(system: AnyDescription, isLossy: boolean): void {
-  for (const [part, value] of Object.entries(system)) {
-    if (value !== undefined && !UNDERSTOOD.includes(part))
-      reject(`a description with \`${part}\``, HINTS[part] ?? 'Leave it out.');
-  }
+  requireListed('a description', system, DESCRIPTION_PARTS);
+  requireListed('a `spec`', system.spec, SPEC_PARTS);
+  requireListed('a `ghost`', system.ghost, GHOST_PARTS);
+  for (const { actions = {} } of Object.values(system.roles ?? { system }))
+    for (const action of Object.values(actions)) requireListed('an action', action, ACTION_PARTS);
   const { strangers, collects = [], pairInvariants, spec } = system;
   if (strangers && collects.length > 0)
     reject(
@@ -130,7 +114,12 @@ function transitionsOf(
   });
 }
 
-function concreteSystem(system: AnyDescription, configuration: AnyConfiguration): ConcreteSystem {
+function concreteSystem(
+  system: AnyDescription,
+  configuration: AnyConfiguration,
+  initials: readonly InitialState[],
+  choicesByHost: InitialChoicesByHost,
+): ConcreteSystem {
   const protocol = handlerProtocol(system.name, system, configuration, {
     timed: false,
     consumes: true,
@@ -142,7 +131,6 @@ function concreteSystem(system: AnyDescription, configuration: AnyConfiguration)
   );
   const named = (states: readonly HandlerHostState[]) =>
     states.map(({ me, state }) => ({ name: me, state }));
-  const initials = new InitialStates(system, configuration).all();
   return {
     initial: initials.map(({ choices }) => {
       const states = configuration.hosts.map((me, host) => protocol.start(me, choices[host] ?? []));
@@ -180,7 +168,7 @@ function concreteSystem(system: AnyDescription, configuration: AnyConfiguration)
       ghost: (ghost as ViewGhost).snapshot.ghost,
     }),
     restarts: ({ states }, host) =>
-      [...new Set(initials.map(({ choices }) => choices[host] ?? []))].map((choice) => ({
+      (choicesByHost[host] ?? []).map((choice) => ({
         choice,
         state: protocol.restart?.({ ...states[host], began: choice }),
       })),
@@ -199,11 +187,16 @@ export function describedSubject(
   const channels = channelsIn(system, configuration);
   requireUnderstood(system, channels === undefined);
   const transitions = transitionsOf(system, configuration);
+  const initials = new InitialStates(system, configuration).all();
+  const choicesByHost = hosts.map((_, host) => [
+    ...new Set(initials.map(({ choices }) => choices[host] ?? [])),
+  ]);
   return {
     hosts,
     scope: [
       channels ? formatChannels(channels) : LOSSY_SCOPE,
       restartScope(durable !== undefined),
+      ...(durable && initials.length > 1 ? ['A restart may choose anew in `initial`.'] : []),
       ...(Object.keys(timers).length > 0 ? ['Timers may fire at any time.'] : []),
       ...(strangers ? [STRANGER_SCOPE] : []),
     ],
@@ -213,7 +206,7 @@ export function describedSubject(
     channels,
     collects: collects.map(String),
     transitions: strangers ? withStrangers(transitions, hosts, messages) : transitions,
-    concrete: concreteSystem(system, configuration),
-    symbolic: new SymbolicDescription(system, configuration),
+    concrete: concreteSystem(system, configuration, initials, choicesByHost),
+    symbolic: new SymbolicDescription(system, configuration, choicesByHost),
   };
 }

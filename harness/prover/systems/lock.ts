@@ -10,7 +10,7 @@ import { lockInvariants } from '../../../refinement/lock/invariants.ts';
 import { lockSystem } from '../../../refinement/lock/service.ts';
 import type { Messages } from '../../../spec/framework/support/messages.ts';
 import { namesOf } from '../../simulation/names.ts';
-import { and, type Bool, not } from '../smt/terms.ts';
+import { and, type Bool, cached, not } from '../smt/terms.ts';
 import { execute, reject } from '../symbolic/context.ts';
 import { asBool, branch, call, iterate, stored, under, unsupported } from '../symbolic/control.ts';
 import { interpret, lift } from '../symbolic/heap.ts';
@@ -20,11 +20,13 @@ import { callMethod, getProperty } from '../symbolic/members.ts';
 import { strictEquals } from '../symbolic/operators.ts';
 import { newArray, newRecord, RecordValue, tuple, type Value } from '../symbolic/values.ts';
 import { messageTypes } from './messageTypes.ts';
+import { covered, irrelevant, type PartTable, requireListed } from './parts.ts';
 import {
   CORRESPONDS,
   type ConcreteSystem,
   type Condition,
   condition,
+  FORGE,
   LOSSY_SCOPE,
   REFINES,
   restartScope,
@@ -74,9 +76,18 @@ const stepInvariants = (before: Value, after: Value): readonly Condition[] =>
       ),
   );
 
+/** The refinement and a state of it, as `Embedded` but symbolic. */
+interface Instance {
+  readonly system: RecordValue['fields'];
+  readonly limits: Value;
+  readonly states: readonly Value[];
+  readonly ghost: Value;
+}
+
 class SymbolicLock implements SymbolicSystem {
   readonly #ring: readonly string[];
   readonly #mode: Mode;
+  readonly #byLimits = new Map<Value, Instance>();
 
   constructor(ring: readonly string[], mode: Mode) {
     this.#ring = ring;
@@ -84,7 +95,7 @@ class SymbolicLock implements SymbolicSystem {
   }
 
   /** Interprets `lockSystem`, and its initial state. */
-  #instantiate(limits: Value) {
+  #instantiate(limits: Value): Instance {
     const system = fieldsOf(
       interpret(lockSystem, this.#ring, { ...fieldsOf(limits), ...this.#mode }),
     );
@@ -92,9 +103,14 @@ class SymbolicLock implements SymbolicSystem {
     return { system, limits, states, ghost: call(system['begin']) };
   }
 
-  #embed({ hosts, ghost }: SymbolicState) {
+  #embed({ hosts, ghost }: SymbolicState): Instance {
     const { limits, ...service } = fieldsOf(ghost);
-    const first = this.#instantiate(limits);
+    // The obligation of the initial state rules out its failures, for all limits.
+    const first = cached(
+      this.#byLimits,
+      limits,
+      () => execute(() => this.#instantiate(limits)).result,
+    );
     const states = hosts.map(({ fields }, host) =>
       newRecord({ ...fields, constants: getProperty(first.states[host], 'constants') }, false),
     );
@@ -113,7 +129,7 @@ class SymbolicLock implements SymbolicSystem {
         .map(
           ({ constants: _constants, ...fields }) => stored(new RecordValue(fields)) as RecordValue,
         ),
-      ghost: stored(new RecordValue({ ...service, limits })),
+      ghost: new RecordValue({ ...fieldsOf(stored(new RecordValue(service))), limits }),
     };
   }
 
@@ -170,11 +186,8 @@ class SymbolicLock implements SymbolicSystem {
           ),
         );
       };
-      const after = this.#project(
-        [...states.slice(0, host), next, ...states.slice(host + 1)],
-        nextGhost,
-        limits,
-      );
+      const isStutter = next === before && nextGhost === ghost;
+      const after = isStutter ? state : this.#project(states.with(host, next), nextGhost, limits);
       return {
         isEnabled,
         after,
@@ -258,18 +271,50 @@ function concreteLock(ring: readonly string[], mode: Mode): ConcreteSystem {
   };
 }
 
+type LockSystem = ReturnType<typeof lockSystem>;
+
+const UNCOVERED = 'Extend harness/prover/systems/lock.ts.';
+const REFINEMENT_PARTS: PartTable<LockSystem> = {
+  ...covered('protocol', 'begin', 'act', 'spec', 'init', 'next', 'correspondence'),
+  ...covered('packetInvariants', 'hostInvariants', 'stepInvariants', 'systemInvariants'),
+  // The lock has no clients, so `hear` has nothing to record.
+  ...irrelevant('copy', 'hear', 'correspondsAgain', 'promised'),
+  forget: UNCOVERED,
+  pairInvariants: UNCOVERED,
+  restartInvariants: UNCOVERED,
+  sampledInvariants: UNCOVERED,
+};
+const PROTOCOL_PARTS: PartTable<LockSystem['protocol']> = {
+  ...covered('hosts', 'actions', 'init', 'restart'),
+  ...irrelevant('name', 'describe', 'mayRestart'),
+};
+const ACTION_PARTS: PartTable<LockSystem['protocol']['actions'][number]> = {
+  ...covered('name', 'takes', 'guard', 'step'),
+  ...irrelevant('readsClock', 'persists', 'mayWait', 'optional'),
+  choices: UNCOVERED,
+};
+
+export function requireUnderstood(system: LockSystem): void {
+  const { protocol } = system;
+  // An empty table of invariants needs no proof.
+  const parts = Object.entries(system).filter(
+    ([, part]) => typeof part !== 'object' || Object.keys(part).length > 0,
+  );
+  requireListed('a refinement of the lock', Object.fromEntries(parts), REFINEMENT_PARTS);
+  requireListed('a lock protocol', protocol, PROTOCOL_PARTS);
+  const names = new Set([RESTART, FORGE]);
+  for (const action of protocol.actions) {
+    requireListed('an action of the lock', action, ACTION_PARTS);
+    if (names.has(action.name)) reject(`a second action named \`${action.name}\``, 'Rename it.');
+    names.add(action.name);
+  }
+}
+
 export function lockSubject(size: number, mode: Mode): Subject {
   const hosts = namesOf(size);
-  const { actions, restart } = lockSystem(hosts, { ...USUAL_LIMITS, ...mode }).protocol;
-  if (
-    actions.some(({ choices }) => choices)
-    || new Set([RESTART, ...actions.map(({ name }) => name)]).size <= actions.length
-  ) {
-    reject(
-      'an action of the lock with `choices`, or without a name of its own',
-      'Split or rename it.',
-    );
-  }
+  const system = lockSystem(hosts, { ...USUAL_LIMITS, ...mode });
+  requireUnderstood(system);
+  const { actions, restart } = system.protocol;
   const transitions = hosts.flatMap((_, host) => [
     ...actions.flatMap(({ name: action, takes }): Transition[] =>
       takes === 'packet'

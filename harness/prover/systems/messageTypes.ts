@@ -10,6 +10,17 @@ import { Opaque } from '../symbolic/values.ts';
 
 const BYTES = new Opaque('a field of bytes', 'Model the payload as a number or a string.');
 
+const INTEGER: Type = { kind: 'integer' };
+
+const fractionalKeys = (kind: 'set' | 'map'): Opaque =>
+  Object.assign(
+    new Opaque(
+      "a stranger's Set or Map, whose keys may be fractions",
+      'Check `from` before you read it.',
+    ),
+    { example: kind === 'set' ? new Set() : new Map() },
+  );
+
 /** The messages in normal form, by type. `number` is the type of numeric fields. */
 export function messageTypes(messages: Messages, number: Type): ReadonlyMap<string, Type> {
   const recordOf = (fields: readonly NamedField[]): Type =>
@@ -38,13 +49,14 @@ export function messageTypes(messages: Messages, number: Type): ReadonlyMap<stri
       case 'list':
         return { kind: 'array', element: typeOf(declared.of), max: declared.max };
       case 'set':
-      case 'map':
-        return {
-          kind: declared.kind,
-          key: typeOf('key' in declared ? declared.key : declared.of),
-          element: typeOf(declared.of),
-          max: declared.max,
-        };
+      case 'map': {
+        const { kind, of, max } = declared;
+        const key = 'key' in declared ? declared.key : of;
+        const collection = { kind, key: typeOf(key), element: typeOf(of), max };
+        if (key !== 'number' || number.kind !== 'union') return collection;
+        const element = kind === 'set' ? INTEGER : collection.element;
+        return union([{ ...collection, key: INTEGER, element }, constant(fractionalKeys(kind))]);
+      }
       default:
         return { kind: declared.kind };
     }

@@ -1,5 +1,8 @@
 /** # A description on symbolic values. It mirrors refinement/framework/viewRefinement.ts. */
-import { hostContextOf } from '../../../protocol/framework/described/handlerRunner.ts';
+import {
+  type ChoiceIndices,
+  hostContextOf,
+} from '../../../protocol/framework/described/handlerRunner.ts';
 import { durableFields } from '../../../protocol/framework/described/handlers.ts';
 import { RESTART } from '../../../refinement/framework/systemRefinement.ts';
 import { snapshotOf } from '../../../refinement/framework/viewRefinement.ts';
@@ -50,13 +53,22 @@ function clausesOf(relation: object = {}): readonly ((...args: readonly unknown[
   );
 }
 
+/** For each host, the choices that it makes in the initial states that `initially` allows. */
+export type InitialChoicesByHost = readonly (readonly ChoiceIndices[])[];
+
 export class SymbolicDescription implements SymbolicSystem {
   readonly pairInvariants?: NonNullable<SymbolicSystem['pairInvariants']>;
   readonly #system: AnyDescription;
   readonly #configuration: AnyConfiguration;
+  readonly #initialChoices: InitialChoicesByHost;
   readonly #views = new WeakMap<SymbolicState, Execution<Value>>();
 
-  constructor(system: AnyDescription, configuration: AnyConfiguration) {
+  constructor(
+    system: AnyDescription,
+    configuration: AnyConfiguration,
+    initialChoices: InitialChoicesByHost,
+  ) {
+    this.#initialChoices = initialChoices;
     this.#system = system;
     this.#configuration = configuration;
     if (system.pairInvariants)
@@ -179,7 +191,9 @@ export class SymbolicDescription implements SymbolicSystem {
     if (action === RESTART) {
       const durable = durableFields(program, place).map((name) => [name, before.fields[name]]);
       if (typeof program.durable === 'function') interpret(program.durable, place);
-      return new RecordValue({ ...this.#start(host, turn).fields, ...Object.fromEntries(durable) });
+      const { fields } = this.#start(host, turn);
+      if (this.#system.initially) turn.requireChoices(this.#initialChoices[host] ?? []);
+      return new RecordValue({ ...fields, ...Object.fromEntries(durable) });
     }
     const handler = (type === undefined ? { ...program.actions, ...program.timers } : program.on)?.[
       action

@@ -54,6 +54,8 @@ export const isOneOf = (value: Value, names: readonly string[]): Bool =>
 export class Turn {
   readonly sends: Item[] = [];
   readonly choices: Choice[] = [];
+  /** The indices that `choose` has picked. */
+  readonly #picks: Item[] = [];
   readonly #rules: HostRules;
   readonly #owner = currentOwner();
   readonly #fields: Record<string, Value> = Object.create(null);
@@ -109,6 +111,12 @@ export class Turn {
       defer: new FunctionValue(() => this.#require(false)),
     };
     return new RecordValue(fields, { hidden: ['now', 'wallClock'] });
+  }
+
+  /** Disables the step unless its calls of `choose` have picked one of these sequences of indices. */
+  requireChoices(allowed: readonly (readonly number[])[]): void {
+    const picks = new Collection('array', this.#picks);
+    this.#require(or(...allowed.map((each) => equalValues(picks, lift(each)))));
   }
 
   #require(holds: Bool): undefined {
@@ -211,7 +219,9 @@ export class Turn {
         lengthOf(array.items),
       ];
       throws('choosing from no options', eq(length, 0));
-      return elementAt(array.items, ite(lt(index, length), index, 0), NO_VALUE);
+      const pick = ite(lt(index, length), index, 0);
+      this.#picks.push(itemOf(pick, choice.guard));
+      return elementAt(array.items, pick, NO_VALUE);
     });
   }
 

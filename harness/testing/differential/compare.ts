@@ -47,7 +47,7 @@ export async function compareCheckers(seed: number): Promise<CheckerComparison> 
 }
 
 /** Compiles a fresh copy of the description. `snapshots` collects the states passed to its invariants. */
-function load({ source }: GeneratedDescription) {
+export function load({ source }: GeneratedDescription) {
   const snapshots = new Set<string>();
   const observe = ({ hosts, time }: Untyped): boolean => {
     snapshots.add(serialise({ hosts, time }));

@@ -45,10 +45,11 @@ export interface GeneratedDescription {
   readonly features: ReadonlySet<Feature>;
 }
 
-export function generate(seed: number): GeneratedDescription {
+export function generate(seed: number, without: readonly Feature[] = []): GeneratedDescription {
   const random = new Random(seed);
   const names = Object.keys(FEATURES) as Feature[];
   const features = new Set(names.filter((name) => random.happens(FEATURES[name])));
+  for (const name of without) features.delete(name);
   if (features.has('watchdog')) features.add('timers').add('eventually');
   if (!features.has('clocks')) features.delete('wallClock');
   if (features.has('silent')) {

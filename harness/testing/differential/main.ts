@@ -2,13 +2,16 @@
 import { Command } from 'commander';
 import { showCount } from '../../../impl/commandLine/counts.ts';
 import { wholeNumber } from '../../commands/cli/keyValueArguments.ts';
+import { openSolver } from '../../prover/smt/solver.ts';
 import { compareCheckers } from './compare.ts';
+import { compareProver, UNPROVABLE } from './compareProver.ts';
 import { generate } from './generate.ts';
 
 const {
   seed: first,
   count,
   print,
+  prover,
 } = new Command('npm run differential --')
   .description(
     'compare the explorer with a naive search and with campaigns, on random descriptions',
@@ -16,24 +19,29 @@ const {
   .option('--seed <number>', 'the seed of the first description', wholeNumber(0), 0)
   .option('--count <number>', 'how many descriptions', wholeNumber(1), 2_000)
   .option('--print', 'print the first description as a module and exit')
+  .option('--prover', 'compare the prover with the explorer instead')
   .parse()
-  .opts<{ seed: number; count: number; print?: true }>();
+  .opts<{ seed: number; count: number; print?: true; prover?: true }>();
 
 if (print) {
   const head = "import { defineSystem } from 'ironfleet/harness';\nconst observe = () => true;";
   process.stdout.write(
-    `${head}\nexport default defineSystem((() => {\n${generate(first).source}\n})());\n`,
+    `${head}\nexport default defineSystem((() => {\n${generate(first, prover && UNPROVABLE).source}\n})());\n`,
   );
 } else {
+  const solver = prover && (await openSolver());
   const counts = new Map<string, number>();
   for (let seed = first; seed < first + count; seed++) {
-    const { outcomes, disagreement } = await compareCheckers(seed);
+    const { outcomes, disagreement } = await (solver
+      ? compareProver(seed, solver)
+      : compareCheckers(seed));
     const kind = disagreement && `DISAGREEMENT: ${disagreement.split(':')[0]}`;
     for (const name of kind ? [kind] : outcomes) counts.set(name, (counts.get(name) ?? 0) + 1);
     if (disagreement === undefined) continue;
     process.stdout.write(`seed ${seed}: ${disagreement}\n`);
     process.exitCode = 1;
   }
+  solver?.close();
   for (const name of [...counts.keys()].sort()) {
     process.stdout.write(`${showCount(counts.get(name) ?? 0).padStart(8)}  ${name}\n`);
   }

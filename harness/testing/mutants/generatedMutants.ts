@@ -163,7 +163,8 @@ function* mutationsAt(node: Node, textOf: (node: Node) => string): Generator<Edi
     const joinsText = operator === '+' && /^['"`]/.test(a + b);
     if (other === undefined || joinsText) return;
     const isBound = /^[<>]/.test(other) && !HAS_EFFECT.test(`${a} ${b}`);
-    yield replaceExpression(node, `(${a}) ${other} (${b})`, isBound ? `(${a})==(${b})` : 'true');
+    const is = `(${a}) ${other} (${b})`;
+    yield replaceExpression(node, is, isBound ? `(${is})!==(${textOf(node)})` : 'true');
   } else if (type === 'UnaryExpression' && argument && operator === '!') {
     yield replaceExpression(node, textOf(argument));
   } else if (type === 'Literal' && typeof value !== 'string') {

@@ -9,6 +9,7 @@ import { KillCache } from './killCache.ts';
 import { allMutants } from './list.ts';
 import { type Mutant, withDefaultCampaign } from './mutant.ts';
 import { type MutantResult, MutantRunner } from './mutantRunner.ts';
+import { proveGeneratedMutants } from './proveGeneratedMutants.ts';
 import {
   formatCauses,
   formatLengths,
@@ -32,6 +33,7 @@ const OPTIONS = {
   again: { type: 'boolean', default: false },
   led: { type: 'boolean', default: false },
   ordinary: { type: 'string', default: '' },
+  prove: { type: 'string' },
   keep: { type: 'boolean', default: false },
   survivors: { type: 'boolean', default: false },
   json: { type: 'boolean', default: false },
@@ -57,6 +59,8 @@ Or generates mutants with mutation operators, such as < to <=, and runs campaign
                   All of impl/store, impl/resp, impl/client and impl/rsl/client runs in the campaigns
                   coordination and store, and in the tests near it
   --keep          try known survivors too, and update their list; only new survivors fail the command
+  --prove harmful|all   with --ordinary protocol/lock: run the prover on the mutants that violate safety in a
+                  campaign, or on all; the command fails if it proves a harmful one
   --survivors     regenerate the whole list, survivors.txt; the same as npm run survivors
 `;
 
@@ -90,6 +94,11 @@ async function main(): Promise<void> {
   const every = Math.max(1, Math.floor(numberOf('every')));
   if (values.survivors) {
     await regenerateSurvivors({ seed: numberOf('seed'), every });
+    return;
+  }
+  if (values.prove !== undefined) {
+    const { ordinary: path, prove, json } = values;
+    await proveGeneratedMutants({ path, prove, json, seed: numberOf('seed'), every });
     return;
   }
   if (values.ordinary !== '') {

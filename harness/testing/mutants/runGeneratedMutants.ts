@@ -18,7 +18,7 @@ import { formatMutant, isKnown, withSurvivors } from './survivors.ts';
 import { MutantThread } from './thread.ts';
 import { tryAll } from './tryAll.ts';
 
-const ROOT = fileURLToPath(new URL('../../../../', import.meta.url));
+export const ROOT = fileURLToPath(new URL('../../../../', import.meta.url));
 const SURVIVORS = join(ROOT, 'harness/testing/mutants/survivors.txt');
 
 /** The folders whose survivors are listed. */
@@ -175,16 +175,15 @@ export async function runGeneratedMutants(request: GeneratedMutantOptions): Prom
   );
 }
 
-function instrumentAll(files: readonly string[]) {
+/** Without a `switches` declaration, the instrumented modules import them. */
+export function instrumentAll(files: readonly string[], switches?: string) {
   const all: GeneratedMutant[] = [];
   const sources = new Map<string, string>();
   for (const file of files) {
     const instrumented = instrument(file, readFileSync(join(ROOT, file), 'utf8'), all.length);
     const switchModule = relative(dirname(file), 'harness/testing/mutants/activeMutant.ts');
-    sources.set(
-      file,
-      `import { forceCondition, isActive } from '${switchModule}'; ${instrumented.source}`,
-    );
+    const head = switches ?? `import { forceCondition, isActive } from '${switchModule}';`;
+    sources.set(file, `${head} ${instrumented.source}`);
     all.push(...instrumented.mutants);
   }
   return { all, sources };

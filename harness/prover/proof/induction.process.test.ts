@@ -1,0 +1,158 @@
+import { readFileSync } from 'node:fs';
+import { afterAll, describe, expect, test } from 'vitest';
+import {
+  always,
+  counter,
+  type Parts,
+  proveDescription,
+  ZERO,
+} from '../../testing/prover/counter.ts';
+import { PAIRS } from '../../testing/prover/pairs.ts';
+import { openSolver, type Solver, SolverError } from '../smt/solver.ts';
+import { REFINES } from '../systems/subject.ts';
+
+const solver = await openSolver();
+afterAll(() => solver.close());
+
+const prove = (parts: Parts) => proveDescription(counter(parts), solver);
+
+describe.each(Object.entries(PAIRS))('%s', (_, { right, wrong, condition, action }) => {
+  test('the right system is proved', async () => {
+    const outcome = await proveDescription(right, solver);
+    expect(outcome, JSON.stringify(outcome)).toMatchObject({
+      verdict: 'proved',
+      conditions: expect.arrayContaining([condition]),
+    });
+  });
+
+  test('the wrong system has a counterexample', async () => {
+    const outcome = await proveDescription(wrong, solver);
+    expect(outcome, JSON.stringify(outcome)).toMatchObject({ condition, step: { action } });
+  });
+});
+
+test.each<[string, string, Parts]>([
+  [
+    'contradictory invariants',
+    'odd',
+    {
+      invariants: {
+        even: ({ hosts }) => hosts[0].state.n % 2 === 0,
+        odd: ({ hosts }) => hosts[0].state.n % 2 === 1,
+      },
+    },
+  ],
+  ['one of its choices', 'safe', { initial: ({ choose }) => ({ ...ZERO, seen: choose([0, 1]) }) }],
+  [
+    '`spec.initial`',
+    REFINES,
+    { spec: { view: () => 0, initial: { one: (n) => n === 1 }, next: {} } },
+  ],
+])('the initial state is a counterexample for %s', async (_, condition, parts) => {
+  const outcome = await prove(parts);
+  expect(outcome).toMatchObject({ verdict: 'counterexample', condition });
+  expect(outcome).not.toHaveProperty('step');
+});
+
+test('a contradictory packet invariant proves nothing', async () => {
+  const outcome = await prove({
+    actions: { announce: ({ me, send }) => send(me, { type: 'value', n: 0 }) },
+    packetInvariants: { never: () => false },
+  });
+  expect(outcome).toMatchObject({ verdict: 'counterexample', condition: 'never' });
+});
+
+describe('code outside the subset is named with its file and line', () => {
+  /** Only the formulas reach `compute`. */
+  const far = (compute: (n: number) => number): Parts => ({
+    actions: { copy: ({ state: { n }, update }) => update({ seen: n < 1_000 ? 0 : compute(n) }) },
+  });
+  class Box {
+    readonly n = 0;
+  }
+  let calls = 0;
+  const shared = { n: 0 };
+  function collatz(start: number): number {
+    let n = start;
+    while (n > 1) n = n % 2 === 0 ? Math.floor(n / 2) : 3 * n + 1;
+    return n;
+  }
+  const announce = ({ me, send }) => send(me, { type: 'value', n: 0 });
+
+  test.each<[string, RegExp, string, Parts]>([
+    ['a loop without a bound', /loop/, 'while (n > 1)', far(collatz)],
+    ['floating point', /floating/, 'n * 0.5', far((n) => n * 0.5)],
+    ['a class', /class/, 'new Box()', far(() => new Box().n)],
+    ['a variable that changes', /`calls`/, 'calls++', far(() => calls++)],
+    ['a random number', /random/, 'Math.random()', far(() => Math.floor(Math.random()))],
+    ['an invariant', /floating/, 'n * 0.25', always(({ n }) => n < 1_000 || n * 0.25 < 900)],
+    [
+      'floating point in a state',
+      /floating/,
+      'state.n * 0.75',
+      { actions: { copy: ({ state, update }) => update({ seen: state.n * 0.75 }) } },
+    ],
+    [
+      'a class in a state',
+      /class/,
+      'new Box()',
+      { actions: { copy: ({ update }) => update({ word: new Box() as never }) } },
+    ],
+    [
+      'a side effect after defer',
+      /./,
+      'shared.n = 1',
+      {
+        actions: { announce },
+        on: {
+          value({ defer }) {
+            defer();
+            shared.n = 1;
+          },
+        },
+      },
+    ],
+    [
+      'a side effect without a quorum',
+      /./,
+      'shared.n = 2',
+      {
+        collects: ['value'],
+        actions: {
+          announce,
+          agree({ quorum }) {
+            if (quorum(1, { type: 'value' }).length === 0) shared.n = 2;
+          },
+        },
+      },
+    ],
+  ])('%s', async (_, message, code, parts) => {
+    const outcome = await prove(parts);
+    expect(outcome, JSON.stringify(outcome)).toMatchObject({
+      cause: 'unsupported',
+      message: expect.stringMatching(message),
+      location: expect.stringContaining('induction.process.test.ts:'),
+    });
+    const [file, line] = Object(outcome).location.split(':');
+    expect(readFileSync(file, 'utf8').split('\n')[line - 1]).toContain(code);
+  });
+
+  test('unless the invariants make it unreachable', async () => {
+    const outcome = await prove({
+      actions: {
+        copy: ({ state: { n, seen }, update }) => update({ seen: seen > n ? n * 0.5 : n }),
+      },
+    });
+    expect(outcome).toMatchObject({ verdict: 'proved' });
+  });
+});
+
+test.each<[string, string, Solver['check']]>([
+  ['crashes', 'solver', () => Promise.reject(new SolverError('z3 crashed (SIGSEGV)'))],
+  ['gives up', 'solver', async () => ({ status: 'unknown' })],
+  ['proves everything', 'mismatch', async () => ({ status: 'unsat' })],
+])('nothing is proved with a solver that %s', async (_, cause, check) => {
+  const faulty = { name: 'faulty', jobs: 1, check, close() {} };
+  const outcome = await proveDescription(PAIRS['an invariant'].wrong, faulty);
+  expect(outcome).toMatchObject({ verdict: 'undecided', cause });
+});

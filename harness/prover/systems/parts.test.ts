@@ -1,0 +1,90 @@
+import { expect, test } from 'vitest';
+import { lockSystem } from '../../../refinement/lock/service.ts';
+import { counter, ZERO } from '../../testing/prover/counter.ts';
+import { realSteps } from '../proof/concrete.ts';
+import { RecordValue } from '../symbolic/values.ts';
+import { describedSubject } from './described.ts';
+import { requireUnderstood } from './lock.ts';
+import { Turn } from './turn.ts';
+
+const holds = () => true;
+
+test.each([
+  ['a description with `lemmas`', { lemmas: { holds } }],
+  ['a description with `clocks`', { clocks: {} }],
+  [
+    'a description with `clients`',
+    { clients: { request: holds, answers: holds, machine: { handle: holds } } },
+  ],
+  ['a `spec` with `guarantees`', { spec: { view: holds, guarantees: { holds } } }],
+  ['`received`', { ghost: { initial: holds, received: holds } }],
+  [
+    'an action with `precondition`',
+    { actions: { go: { after: 1, do() {}, precondition: holds } } },
+  ],
+  ['an action named `restart`', { actions: { restart() {} } }],
+  ['`collects` together with `strangers`', { collects: ['value'], strangers: true }],
+  ['not lossy', { collects: ['value'], network: 'reliable', pairInvariants: { holds } }],
+  ['without anything to prove', { invariants: {} }],
+])('a description is rejected: %s', (message, parts) => {
+  expect(() => describedSubject(counter(parts as never), 1, {})).toThrow(message);
+});
+
+const lock = lockSystem(['a', 'b'], {
+  maxEpoch: 9,
+  retryPeriod: 1,
+  compatible: false,
+  durable: true,
+});
+const [grant] = lock.protocol.actions;
+
+test('the prover lists all parts of the lock, and a packet of a stranger leaves its ghost state alone', () => {
+  expect(() => requireUnderstood(lock)).not.toThrow();
+  const ghost = lock.begin();
+  expect(lock.hear(ghost, { src: 'x', dst: 'a', msg: { type: 'transfer', epoch: 2 } })).toBe(ghost);
+});
+
+test.each([
+  ...['sampledInvariants', 'restartInvariants', 'pairInvariants', 'lemmas'].map(
+    (part) => [part, { [part]: { holds } }] as const,
+  ),
+  ['upgrade', { protocol: { ...lock.protocol, upgrade: holds } }],
+  ['choices', { protocol: { ...lock.protocol, actions: [{ ...grant, choices: holds }] } }],
+  ['grant', { protocol: { ...lock.protocol, actions: [grant, grant] } }],
+])('a lock that gains `%s` is rejected', (name, parts) => {
+  expect(() => requireUnderstood({ ...lock, ...parts } as never)).toThrow(`\`${name}\``);
+});
+
+test('the symbolic arguments of `initial` and of handlers have the fields of the real ones', () => {
+  const real = { start: [] as string[], turn: [] as string[] };
+  const record = (kind: keyof typeof real, argument: object): undefined => {
+    real[kind] = Object.getOwnPropertyNames(argument).sort();
+  };
+  const description = counter({
+    initial: (start) => record('start', start) ?? ZERO,
+    actions: { tick: (argument) => record('turn', argument) },
+  });
+  realSteps(describedSubject(description, 1, {}), {
+    state: { hosts: [{ ...ZERO }], ghost: undefined, packets: [] },
+    transition: { host: 0, action: 'tick' },
+    packet: undefined,
+    now: 0,
+  });
+  const place = { me: 'a', hosts: ['a'], others: [], next: 'a', settings: {} };
+  const turn = new Turn({
+    place,
+    messages: new Map(),
+    timers: [],
+    collects: [],
+    hasStrangers: false,
+  });
+  const { fields } = turn.handlerArgument(new RecordValue({}), {
+    packet: undefined,
+    now: 0,
+    anyPacket: () => undefined,
+  });
+  expect(real).toEqual({
+    start: Object.keys(turn.startArgument().fields).sort(),
+    turn: [...Object.keys(fields), 'now', 'wallClock'].sort(),
+  });
+});

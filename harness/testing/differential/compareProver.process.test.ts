@@ -1,0 +1,19 @@
+import { expect, onTestFinished, test } from 'vitest';
+import { openSolver } from '../../prover/smt/solver.ts';
+import { compareProver } from './compareProver.ts';
+
+test('the explorer finds no violation of what is proved of random descriptions', async () => {
+  const solver = await openSolver();
+  onTestFinished(() => solver.close());
+  const seen: string[] = [];
+  for (let seed = 5; seed < 10; seed++) {
+    const { outcomes, disagreement } = await compareProver(seed, solver);
+    expect(
+      disagreement,
+      `npm run differential -- --prover --seed ${seed} --count 1`,
+    ).toBeUndefined();
+    seen.push(...outcomes);
+  }
+  for (const outcome of ['proved', 'counterexample', 'violated at first'])
+    expect(seen.filter((each) => each === outcome).length, outcome).toBeGreaterThanOrEqual(3);
+}, 900_000);
