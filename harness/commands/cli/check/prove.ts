@@ -59,6 +59,7 @@ export function register(program: Command): void {
           `cores, at most ${MAX_DEFAULT_JOBS}`,
         ),
     )
+    .option('--suggest', 'after a failed proof, search for the missing invariants')
     .option('--show-types', 'list the inferred types of a proved system')
     .option(
       '--smt <folder>',

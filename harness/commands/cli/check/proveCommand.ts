@@ -2,6 +2,7 @@
 import { parse, resolve } from 'node:path';
 import { terminalLine } from '../../../../impl/commandLine/terminalText.ts';
 import { prepareFile } from '../../../../impl/storage/outputFile.ts';
+import { formatSuggestion, proveOrSuggest } from '../../../prover/suggest/report.ts';
 import { claimOf } from '../../../prover/verdict/claim.ts';
 import { type ProofSolverOptions, proveClaim } from '../../../prover/verdict/proveClaim.ts';
 import { formatVerdict, verdictJson } from '../../../prover/verdict/report.ts';
@@ -17,6 +18,7 @@ import { saveFailure } from './campaignFailures.ts';
 /** The system's settings are among the flags too. */
 export interface ProveFlags extends ProofSolverOptions {
   readonly hosts?: readonly number[];
+  readonly suggest?: boolean;
   readonly showTypes?: boolean;
   readonly report?: string;
   readonly failureFile?: string;
@@ -41,10 +43,14 @@ export async function proveCommand(
   prepareViews(views);
   if (flags.failureFile !== undefined) prepareFile(failureFile, 'a counterexample');
   const progress = showProgress('prove', claim.configurations.length, !json);
-  const result = await proveClaim(claim, flags, progress.update).finally(progress.stop);
+  const prove: typeof proveOrSuggest = flags.suggest ? proveOrSuggest : proveClaim;
+  const { suggestion, ...result } = await prove(claim, flags, progress.update).finally(
+    progress.stop,
+  );
   const { failure, record } = result.unproved?.counterexample ?? {};
-  const summary = { ...verdictJson(result), ...(failure && { failureFile }) };
+  const summary = { ...verdictJson(result), ...(failure && { failureFile }), suggestion };
   printReport(json ? JSON.stringify(summary) : formatVerdict(result, flags.showTypes));
+  if (suggestion && !json) printReport(formatSuggestion(claim, suggestion));
   const writeFailure = (): void => {
     if (failure === undefined) return;
     const module = isModule(nameOrPath) ? resolve(nameOrPath) : undefined;

@@ -1,0 +1,54 @@
+/** # What `--suggest` adds to a verdict. The verdict and the exit code remain those of the unchanged description. */
+import { UsageError } from '../../../impl/commandLine/usageError.ts';
+import { endOutsideCalls } from '../../simulation/supervision/outsideCalls.ts';
+import type { AnyDescription } from '../../system/description.ts';
+import { openSolver } from '../smt/solver.ts';
+import type { Claim } from '../verdict/claim.ts';
+import { type ClaimResult, proveClaim } from '../verdict/proveClaim.ts';
+import { type Suggestion, suggest } from './suggest.ts';
+
+/** Like {@link proveClaim}, with a suggestion unless the claim is proved. */
+export async function proveOrSuggest(
+  ...[claim, options, onProgress]: Parameters<typeof proveClaim>
+): Promise<ClaimResult & { readonly suggestion?: Suggestion }> {
+  const { name, description }: { name: string; description?: AnyDescription } = claim.system;
+  if (description === undefined)
+    throw new UsageError(
+      `--suggest needs a description made with defineSystem; prove ${name} without it`,
+    );
+  const result = await proveClaim(claim, options, onProgress);
+  if (result.unproved === undefined) return result;
+  const { outcome, counterexample } = result.unproved;
+  if (
+    counterexample?.isReachable
+    || (outcome.verdict === 'undecided' && outcome.cause !== 'solver')
+  ) {
+    const message = counterexample
+      ? 'The violation is reachable, so no invariant can help.'
+      : 'The search needs formulas for all of the code.';
+    return { ...result, suggestion: { message, hint: 'Correct the description first.' } };
+  }
+  const solver = await openSolver({ program: options.solver, jobs: options.jobs });
+  try {
+    const suggestion = await suggest(description, claim.configurations, {
+      solver,
+      effort: options.effort,
+      onProgress: (note) => onProgress?.(undefined, `suggesting invariants: ${note}`),
+    });
+    return { ...result, suggestion };
+  } finally {
+    solver.close();
+    endOutsideCalls();
+  }
+}
+
+export function formatSuggestion({ configurations }: Claim, suggestion: Suggestion): string {
+  if (!('source' in suggestion))
+    return `\nNo invariants to suggest.\n  ${suggestion.message}\n  ${suggestion.hint}`;
+  return `
+With these further invariants the proof succeeds (${configurations.map(({ name }) => name).join('; ')}):
+
+${suggestion.source.replace(/^/gm, '  ')}
+
+The description as it stands is not proved. Add these entries to its own, and run prove again.`;
+}

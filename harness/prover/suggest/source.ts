@@ -1,0 +1,116 @@
+/** # Invariants as source text */
+import { cached } from '../smt/terms.ts';
+import { type Literal, quote } from './atoms.ts';
+import type { Template, Variable } from './templates.ts';
+
+/** One of the literals holds, for all values of the template's variables. */
+export interface Disjunction {
+  readonly template: Template;
+  readonly literals: readonly Literal[];
+}
+
+const LINE_WIDTH = 84;
+
+const indent = (lines: readonly string[]): readonly string[] => lines.map((line) => `  ${line}`);
+const mentions = (lines: readonly string[], name: string): boolean =>
+  new RegExp(String.raw`(?<![\w$]|[^.]\.)${name}(?![\w$])`).test(
+    lines.join('\n').replace(/'(?:\\.|[^'\\])*'/g, ''),
+  );
+const enclose = (before: string, lines: readonly string[], after: string): readonly string[] =>
+  `${before}${lines.join('\n')}${after}`.split('\n');
+
+function arrow(
+  parameters: string,
+  statements: readonly string[],
+  result: readonly string[],
+): readonly string[] {
+  if (statements.length === 0) return [`(${parameters}) =>`, ...indent(result)];
+  const isChain = /^\s*(?:&&|\|\|)/.test(result[1] ?? '');
+  const last = isChain ? ['return (', ...indent(result), ');'] : enclose('return ', result, ';');
+  return [`(${parameters}) => {`, ...indent([...statements, ...last]), '}'];
+}
+
+const variablesIn = ({ variables }: Template, body: readonly string[]): readonly Variable[] =>
+  variables.filter(
+    ({ name }) => mentions(body, name) || (name === 'host' && mentions(body, 'next')),
+  );
+
+/** The function that evaluates `body` for all values of the variables that it mentions. */
+export function functionSource(template: Template, body: readonly string[]): string {
+  let [statements, result] = [[] as readonly string[], body];
+  for (const { name, list, declaration = [] } of variablesIn(template, body).toReversed()) {
+    statements = [...declaration, ...statements];
+    if (list === undefined) continue;
+    const index = mentions(statements, 'index') ? ', index' : '';
+    result = enclose(`${list}.every(`, arrow(name + index, statements, result), ')');
+    statements = [];
+  }
+  statements = [...template.exemptions.map((each) => `if (${each}) return true;`), ...statements];
+  const patterns = [
+    template.type === undefined ? [] : ['src', 'dst', 'msg'],
+    ['hosts', 'roles', 'settings', 'ghost'],
+  ]
+    .map((names) => names.filter((name) => mentions([...statements, ...result], name)))
+    .flatMap((names) => (names.length > 0 ? `{ ${names.join(', ')} }` : []));
+  return arrow(patterns.join(', '), statements, result).join('\n');
+}
+
+export function conjunction(clauses: readonly Disjunction[]): readonly string[] {
+  return clauses.flatMap(({ literals }, index) => {
+    // Premises come first.
+    const isPremise = (text: string): number => Number(/^!| !== /.test(text));
+    const texts = literals.map(({ text }) => text).sort((a, b) => isPremise(b) - isPremise(a));
+    const line = texts.join(texts.join(' || ').length > LINE_WIDTH ? '\n  || ' : ' || ') || 'false';
+    return `${index > 0 ? '&& ' : ''}${texts.length > 1 && clauses.length > 1 ? `(${line})` : line}`.split(
+      '\n',
+    );
+  });
+}
+
+const listed = (words: readonly string[]): string =>
+  new Intl.ListFormat('en-GB').format(new Set(words));
+
+function nameOf(template: Template, clauses: readonly Disjunction[]): string {
+  const fields = clauses
+    .flatMap(({ literals }) => literals.flatMap((each) => each.operands))
+    .flatMap(({ field }) => field ?? []);
+  const nouns = variablesIn(template, conjunction(clauses)).flatMap(({ noun }) => noun ?? []);
+  const topic = listed(fields.map((field) => `\`${field}\``));
+  const messages = `\`${template.type}\` messages`;
+  if (clauses.some(({ literals }) => literals.length === 0)) return `no ${messages} are sent`;
+  if (template.type !== undefined)
+    return `${messages} ${topic ? `agree with ${topic}` : 'keep to their route'}`;
+  return `${listed(nouns) || 'the system'} ${nouns.length > 1 ? 'have' : 'has'} consistent ${topic}`;
+}
+
+/** Parts of a description. Clauses about the same hosts or message share an entry. No entry has a `taken` name. */
+export function descriptionSource(
+  clauses: readonly Disjunction[],
+  taken: readonly string[],
+): string {
+  const entries = new Map<string, Disjunction[]>();
+  for (const clause of clauses.toSorted((a, b) => a.literals.length - b.literals.length)) {
+    const loops = variablesIn(clause.template, conjunction([clause])).flatMap(({ name, list }) =>
+      list ? [name, list] : [],
+    );
+    cached(entries, JSON.stringify([clause.template.type, loops]), () => []).push(clause);
+  }
+  const names = new Set(taken);
+  const parts = { invariants: [] as string[], packetInvariants: [] as string[] };
+  for (const entry of entries.values()) {
+    const { template } = entry[0] as Disjunction;
+    let name = nameOf(template, entry);
+    for (let count = 2; names.has(name); count++) name = `${nameOf(template, entry)} (${count})`;
+    names.add(name);
+    parts[template.type === undefined ? 'invariants' : 'packetInvariants'].push(
+      ...enclose(`${quote(name)}: `, [functionSource(template, conjunction(entry))], ','),
+    );
+  }
+  return Object.entries(parts)
+    .flatMap(([part, lines]) => (lines.length > 0 ? [`${part}: {`, ...indent(lines), '},'] : []))
+    .join('\n');
+}
+
+/** Evaluates an expression in which `emit` is defined. */
+export const compile = <Result>(source: string, emit?: unknown): Result =>
+  new Function('emit', `return (${source});`)(emit);
