@@ -50,6 +50,17 @@ test('a liveness violation does not make a state reachable, and a timer is point
   await expect(prove(system, Z3)).rejects.toThrow(/may be unreachable.*timers fire at any time/s);
 });
 
+test("a stranger's packet is shown as its own step", async () => {
+  const system = counter({
+    strangers: true,
+    messages: { ping: { n: 'number' } },
+    actions: {},
+    on: { ping() {} },
+    packetInvariants: { rare: ({ msg }) => msg.n !== 123_457 },
+  });
+  await expect(prove(system, Z3)).rejects.toThrow(/0 +stranger\d* +sends ping\(n 123457\) to a/);
+});
+
 test('a claim has every size and every combination, beyond those that the explorer takes', async () => {
   const values = Array.from({ length: 11 }, (_, index) => index);
   const system = counter({

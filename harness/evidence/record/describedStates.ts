@@ -79,7 +79,7 @@ export function ghostRecorder(monitor: {
   };
 }
 
-function truncatedChanges(before: unknown, after: unknown): string | undefined {
+export function truncatedChanges(before: unknown, after: unknown): string | undefined {
   const text = formatChanges(before, after);
   if (text === '') return undefined;
   return text.length > MAX_CHANGES_CHARS ? `${text.slice(0, MAX_CHANGES_CHARS - 1)}…` : text;

@@ -2,10 +2,9 @@
 import { plural, showCount } from '../../../impl/commandLine/counts.ts';
 import { describe } from '../../../protocol/framework/described/handlerProtocol.ts';
 import { show } from '../../../spec/framework/difference.ts';
-import type { Packet } from '../../../spec/framework/environment.ts';
 import { equal } from '../../../spec/framework/equal.ts';
-import type { AnyMessage } from '../../../spec/framework/support/messages.ts';
 import { explain } from '../../../spec/framework/verdict.ts';
+import { truncatedChanges } from '../../evidence/record/describedStates.ts';
 import type { BehaviourRecord, RecordedStep } from '../../evidence/record/record.ts';
 import { transcriptOf } from '../../evidence/record/transcript.ts';
 import { explainFailure } from '../../search/campaign/counterexamples/explainFailure.ts';
@@ -18,7 +17,7 @@ import {
 import { formatStepTable } from '../../search/campaign/report.ts';
 import { campaignAt } from '../../system/system.ts';
 import type { Counterexample } from '../proof/outcome.ts';
-import type { ConcreteState } from '../systems/subject.ts';
+import { type ConcreteState, type ConcreteStep, FORGE } from '../systems/subject.ts';
 import type { Claim, Configuration } from './claim.ts';
 import { type Reachability, searchReachable } from './reachability.ts';
 
@@ -31,6 +30,7 @@ export interface ExplainedCounterexample extends Reachability {
 
 const MAX_VALUE_LENGTH = 2_000;
 
+const STRANGER_HINT = 'Strangers may send any message, so a condition on packets must check `src`.';
 const WRONG = 'The system is wrong, or the violated condition is. No further invariant can help.';
 
 /** Shows a reachable violation if a short search finds one, and otherwise the counterexample to induction. */
@@ -66,6 +66,7 @@ export async function explainCounterexample(
     ...(step
       ? [`COUNTEREXAMPLE to induction: ${title}.`, ...adviceFor(search)]
       : [`COUNTEREXAMPLE: ${title}: an initial state has this violation.`, WRONG]),
+    ...(step?.action === FORGE ? [STRANGER_HINT] : []),
     ...(step && claim.timedActions.includes(step.action)
       ? [
           `The proof lets timers fire at any time, so the handler of ${step.action} must check the state itself.`,
@@ -109,42 +110,50 @@ function formatLocations(system: string, { step, violation }: Counterexample): r
   ];
 }
 
+/** The views show the fields of a host that has the form of a described one. */
+const hostIn = ({ hosts }: ConcreteState, index: number) => ({ state: hosts[index], timers: {} });
+
+const hostStep = (before: ConcreteState, { host, action, chose, after }: ConcreteStep) => ({
+  participant: host,
+  action,
+  chose: chose.length > 0 ? chose : undefined,
+  before: hostIn(before, host),
+  after: hostIn(after, host),
+  ghost: truncatedChanges({ ghost: before.ghost }, { ghost: after.ghost }),
+});
+
 function recordOf(
   system: string,
   hosts: readonly string[],
   { state, step, violation }: Counterexample,
 ): BehaviourRecord {
-  const received = step?.packet;
-  const earlier: readonly Packet<AnyMessage>[] = [
-    ...(received ? [received] : []),
-    ...state.packets.filter((packet) => !equal(packet, received)),
-  ];
-  const names = [...new Set([...hosts, ...earlier.map(({ src }) => src)])];
-  // The views show the fields of a host that has the form of a described one.
-  const hostIn = ({ hosts: states }: ConcreteState, index: number) => ({
-    state: states[index],
-    timers: {},
-  });
+  const forged = step?.action === FORGE ? step.packet : undefined;
+  const received = forged ? undefined : step?.packet;
+  const isInFlight = state.packets.some((packet) => equal(packet, received));
+  const earlier = received && !isInFlight ? [...state.packets, received] : state.packets;
+  const sends = forged ? [forged] : (step?.sends ?? []);
+  const packets = [...earlier, ...sends];
+  const names = [...new Set([...hosts, ...packets.map(({ src }) => src)])];
   const recorded: RecordedStep | undefined = step && {
-    ...{ participant: step.host, number: 0, action: step.action, dependsOn: [] },
-    ...{ before: hostIn(state, step.host), after: hostIn(step.after, step.host) },
-    chose: step.chose.length > 0 ? step.chose : undefined,
-    received: received && 0,
-    sent: step.sends.map((_, index) => earlier.length + index),
+    ...(forged ? { participant: names.indexOf(forged.src) } : hostStep(state, step)),
+    number: 0,
+    received: received && earlier.findIndex((packet) => equal(packet, received)),
+    sent: sends.map((_, index) => earlier.length + index),
+    dependsOn: [],
   };
   const [heading, ...note] = step
     ? ['The step violates:', 'The state before it may be unreachable.']
     : ['The initial state violates:'];
   return {
     ...{ system, level: 'protocol', source: 'prover', faults: [], omitted: 0 },
-    initial: { state: state.ghost, text: '' },
+    initial: { state: undefined, text: '' },
     participants: names.map((name, index) =>
       index < hosts.length
         ? { name, kind: 'host', initial: hostIn(state, index) }
         : { name, kind: 'stranger' },
     ),
     steps: recorded ? [recorded] : [],
-    packets: [...earlier, ...(step?.sends ?? [])].map(({ src, dst, msg }, index) => ({
+    packets: packets.map(({ src, dst, msg }, index) => ({
       from: names.indexOf(src),
       to: names.includes(dst) ? names.indexOf(dst) : dst,
       message: msg,

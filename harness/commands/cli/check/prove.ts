@@ -3,15 +3,13 @@ import { type Command, Option } from 'commander';
 import type { SettingDefinitions } from '../../../search/campaign/generation/settings.ts';
 import { campaignAt, type System } from '../../../system/system.ts';
 import { wholeNumber } from '../keyValueArguments.ts';
-import { inThread, type StopRequest } from '../thread.ts';
+import { inThread } from '../thread.ts';
 import { COMPATIBLE_SETTING } from './campaign.ts';
 import type { ProveFlags } from './proveCommand.ts';
 import { addSystemCommand } from './systemCommand.ts';
 
 /** Each solver process needs a few hundred megabytes. */
 const MAX_DEFAULT_JOBS = 4;
-
-const HEARTBEAT_MS = 500;
 
 const HELP = `
 Proves that the invariants hold at first, that every step and restart keeps them,
@@ -70,13 +68,9 @@ export function register(program: Command): void {
     .option('--json', 'print the result as one line of JSON')
     .addHelpText('after', HELP)
     .action(async (system: string, flags: ProveFlags) => {
-      const prove = async (stop: StopRequest): Promise<number> => {
+      process.exitCode = await inThread(async () => {
         const { proveCommand } = await import('./proveCommand.ts');
-        // Hang detection names a user's function that blocks this timer.
-        const heartbeat = setInterval(() => stop.aborted, HEARTBEAT_MS);
-        stop.aborted;
-        return proveCommand(system, flags, settingsOf).finally(() => clearInterval(heartbeat));
-      };
-      process.exitCode = await inThread(prove, { asks: true });
+        return proveCommand(system, flags, settingsOf);
+      });
     });
 }
