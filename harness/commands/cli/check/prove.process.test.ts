@@ -1,10 +1,11 @@
 import { execFileSync } from 'node:child_process';
 import { existsSync, mkdirSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
+import { setEnvironmentData } from 'node:worker_threads';
 import { expect, test } from 'vitest';
 import { fakeZ3 } from '../../../testing/fakeZ3.ts';
-import { CLI, ironfleet, ServerProcess } from '../../../testing/serverProcess.ts';
-import { ironfleet as inProcess } from '../../../testing/servers/commandLine.ts';
+import { CLI, ServerProcess } from '../../../testing/serverProcess.ts';
+import { ironfleet } from '../../../testing/servers/commandLine.ts';
 import { until } from '../../../testing/servers/transports.ts';
 import { testFolder } from '../../../testing/testFolder.ts';
 
@@ -32,6 +33,9 @@ writeFileSync(
     packetInvariants: { 'no ping has 1': ({ msg }, { settings }) => settings.wrong === 'weak' || msg.n > 1 },
   });`,
 );
+
+// Skips the trial load in a thread, which needs the compiled code.
+setEnvironmentData(`ironfleet can load ${MODULE}`, true);
 
 const ARGS = ['prove', MODULE, '--solver', 'z3', '--jobs', '1'];
 const prove = (...args: readonly string[]) => ironfleet(...ARGS, ...args);
@@ -132,7 +136,7 @@ test.each([
   [['lock', '--hosts', '2,'], 'whole number'],
   [['lock', '--smt', MODULE], 'could not write the conditions'],
 ])('%j is refused', async (args, message) => {
-  expect(await inProcess('prove', ...args)).toEqual({
+  expect(await ironfleet('prove', ...args)).toEqual({
     code: 2,
     stdout: '',
     stderr: expect.stringContaining(message),
