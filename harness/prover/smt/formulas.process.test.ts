@@ -245,3 +245,22 @@ test('a goal that is false in a model is never proved, and scripts mean what the
   expect(counts.sat).toBeGreaterThan(2 * FORMULAS);
   expect(counts.unsat).toBeGreaterThan(FORMULAS / 2);
 });
+
+test('quantifiers that need different witnesses get different constants', async () => {
+  const solver = await openSolver({ program: 'z3' });
+  onTestFinished(() => solver.close());
+  const [x, y] = [variable(N), variable(N)];
+  const never = (value: number): Bool => forall([x], not(eq(x, value)));
+  const falseGoals = [
+    or(never(0), never(1)),
+    or(never(0), and(or(never(1), never(2)), or(never(3), never(4)))),
+    forall([x, y], eq(x, y)),
+    forall([y], or(eq(y, 0), never(0))),
+  ];
+  for (const goal of falseGoals.flatMap((each) => [each, simplifyGoal(each, new Set())])) {
+    for (const formula of approximations(true, not(goal))) {
+      const query = { label: 'test', script: new Script(formula).text, symbols: [], effort: 1e6 };
+      expect((await solver.check({ ...query, purpose: 'proof' })).status).toBe('sat');
+    }
+  }
+});
