@@ -1,5 +1,5 @@
 /** # Steps and checks by the real code, without the interpreter */
-import { createContext, Script } from 'node:vm';
+
 import { formatThrown } from '../../../protocol/framework/described/handlerRunner.ts';
 import type { Collected } from '../../../protocol/framework/described/handlers.ts';
 import { choicesOf, guardOf, type StepInput, stepOf } from '../../../protocol/framework/steps.ts';
@@ -8,6 +8,11 @@ import { GENERAL_INVARIANTS } from '../../../refinement/framework/viewRefinement
 import type { AnyMessage } from '../../../spec/framework/support/messages.ts';
 import type { Verdict, Violation } from '../../../spec/framework/verdict.ts';
 import { newPackets } from '../../search/induction/systemState.ts';
+import {
+  NonTerminationError,
+  STEP_TIMEOUT_MS,
+  withinProcessorTime,
+} from '../../simulation/supervision/stepTimeout.ts';
 import {
   type AnyPacket,
   CORRESPONDS,
@@ -192,20 +197,12 @@ export function realSteps(
   }
 }
 
-/** Thousands of times what a step takes, so the machine's load does not matter. */
-const HANG_TIMEOUT_MS = 10_000;
-const CALLER = new Script('run()');
-const sandbox = createContext();
-
-/** Returns `undefined` if the real code does not return. */
+/** Returns `undefined` if the real code does not return. On a busy machine it may be run several times. */
 export function unlessHanging<Result>(run: () => Result): Result | undefined {
   try {
-    return CALLER.runInContext(Object.assign(sandbox, { run }), {
-      timeout: HANG_TIMEOUT_MS,
-      displayErrors: false,
-    });
+    return withinProcessorTime(STEP_TIMEOUT_MS, run);
   } catch (error) {
-    if (Object(error).code !== 'ERR_SCRIPT_EXECUTION_TIMEOUT') throw error;
+    if (!(error instanceof NonTerminationError)) throw error;
     return undefined;
   }
 }

@@ -7,7 +7,7 @@
  */
 import { type Solver, SolverError } from '../smt/solver.ts';
 import { clearTerms, depthOf, TooLarge } from '../smt/terms.ts';
-import { type Failure, Unsupported } from '../symbolic/context.ts';
+import { type Failure, reject, Unsupported } from '../symbolic/context.ts';
 import { clearHeap } from '../symbolic/heap.ts';
 import { modelOf } from '../symbolic/inputs.ts';
 import { type ConcreteState, FORGE, type Subject } from '../systems/subject.ts';
@@ -184,8 +184,10 @@ async function dischargeAll(
 
 async function prove(subject: Subject, options: ProofOptions): Promise<Outcome> {
   const queries = new Queries(options.solver, options.effort);
-  for (const initial of subject.concrete.initial) {
-    const [violated] = initialViolations(initial);
+  // If a check hangs, the interpreter names its loop.
+  const violations = unlessHanging(() => subject.concrete.initial.map(initialViolations));
+  for (const [index, initial] of subject.concrete.initial.entries()) {
+    const violated = violations?.[index]?.[0];
     if (violated)
       return {
         verdict: 'counterexample',
@@ -252,4 +254,10 @@ export function withTerms<Result>(task: () => Promise<Result>): Promise<Result |
 }
 
 export const proveSubject = (subject: () => Subject, options: ProofOptions): Promise<Outcome> =>
-  withTerms(() => prove(subject(), options));
+  withTerms(() =>
+    prove(
+      unlessHanging(subject)
+        ?? reject('a loop without a bound in the initial state or its view', 'Give it a bound.'),
+      options,
+    ),
+  );

@@ -18,13 +18,18 @@ export const negationOf = (facts: Bool, goals: readonly Goal[]): Bool =>
     ),
   );
 
+/** The configurations of a system have many queries in common. */
+const answersBySolver = new WeakMap<Solver, Map<string, Promise<Answer>>>();
+
 export class Queries {
   readonly #solver: Solver;
   readonly #effort: number;
-  readonly #answers = new Map<string, Promise<Answer>>();
+  readonly #answers: Map<string, Promise<Answer>>;
 
   constructor(solver: Solver, effort = 1) {
     this.#solver = solver;
+    this.#answers = answersBySolver.get(solver) ?? new Map();
+    answersBySolver.set(solver, this.#answers);
     this.#effort = Math.ceil(effort * RESOURCE_LIMIT);
   }
 
@@ -61,7 +66,10 @@ export class Queries {
     purpose: Query['purpose'],
   ): Promise<Answer> {
     const symbols = purpose === 'counterexample' ? [...constants.values()] : [];
-    const key = createHash('sha256').update(purpose).update(script).digest('hex');
+    const key = createHash('sha256')
+      .update(`${purpose} ${this.#effort}`)
+      .update(script)
+      .digest('hex');
     return cached(this.#answers, key, () =>
       this.#solver.check({ label, script, symbols, purpose, effort: this.#effort }),
     );

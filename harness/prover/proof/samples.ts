@@ -56,10 +56,11 @@ function randomPacket(
 
 /** The steps of random behaviours, with all the freedom that the proof allows. The seed is fixed. */
 export function sampleSteps(subject: Subject, behaviours = BEHAVIOURS): readonly Sample[] {
-  const [random, initials, samples] = [new Random(1), initialStates(subject), [] as Sample[]];
+  const initials = initialStates(subject);
   const isFault = ({ action, isFromStranger }: Transition): boolean =>
     action === RESTART || isFromStranger === true;
-  const walk = (): true => {
+  const walk = (random: Random): readonly Sample[] => {
+    const samples: Sample[] = [];
     let state = random.pick(initials);
     // Spontaneous actions are rare in some behaviours, because timeouts tend to abort what is in progress.
     const rates = new Map(
@@ -92,11 +93,16 @@ export function sampleSteps(subject: Subject, behaviours = BEHAVIOURS): readonly
       if (step.hasThrown) break;
       state = { ...step.after, packets: step.after.packets.slice(-MAX_PACKETS) };
     }
-    return true;
+    return samples;
   };
-  // After a hang, the interpreter finds and names the loop.
-  for (let count = 0; count < behaviours && unlessHanging(walk); ) count++;
-  return samples;
+  const walks: (readonly Sample[])[] = [];
+  for (let seed = 1; seed <= behaviours; seed++) {
+    const samples = unlessHanging(() => walk(new Random(seed)));
+    // After a hang, the interpreter finds and names the loop.
+    if (samples === undefined) break;
+    walks.push(samples);
+  }
+  return walks.flat();
 }
 
 export interface SystemTypes {

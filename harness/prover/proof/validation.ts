@@ -147,17 +147,18 @@ class Validation {
       this.#mutator.learn(this.#pick().state);
   }
 
-  /** Takes random steps, most of them from disturbed states. */
-  draw(): readonly Trial[] {
-    return Array.from({ length: BATCH_SIZE }, (_, index) => index % 4 === 0).flatMap(
-      (isReachable) =>
-        trialsOf(
-          this.#hypothesis.subject,
-          isReachable ? this.#pick() : this.#disturb(this.#pick()),
-          isReachable,
-          this.#random,
-        ),
+  /** Checks random steps, most of them from disturbed states. */
+  checkBatch(): Undecided | undefined {
+    const isReachable = (index: number): boolean => index % 4 === 0;
+    const situations = Array.from({ length: BATCH_SIZE }, (_, index) =>
+      isReachable(index) ? this.#pick() : this.#disturb(this.#pick()),
     );
+    return this.check(() => {
+      const random = new Random(this.steps);
+      return situations.flatMap((situation, index) =>
+        trialsOf(this.#hypothesis.subject, situation, isReachable(index), random),
+      );
+    });
   }
 
   /** Runs the real code, and returns its first difference from the formulas. */
@@ -334,7 +335,7 @@ export async function validate(
     && (validation.steps < COMPARED_STEPS || neverFalse().length > 0);
     tries += BATCH_SIZE
   ) {
-    const difference = validation.check(() => validation.draw());
+    const difference = validation.checkBatch();
     if (difference) return difference;
   }
   for (const name of neverFalse()) {
@@ -354,7 +355,7 @@ export async function validate(
         `${obligation.label}: ${goal.name}`,
         pinned,
         negationOf(facts, [goal]),
-        1,
+        2,
         'validation',
       )
     ) {
