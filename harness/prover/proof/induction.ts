@@ -10,7 +10,14 @@ import { clearTerms, depthOf, TooLarge } from '../smt/terms.ts';
 import { type Failure, reject, Unsupported } from '../symbolic/context.ts';
 import { clearHeap } from '../symbolic/heap.ts';
 import { modelOf } from '../symbolic/inputs.ts';
-import { type ConcreteState, FORGE, type Subject } from '../systems/subject.ts';
+import {
+  CORRESPONDS,
+  type ConcreteState,
+  FORGE,
+  NO_EXCEPTION,
+  REFINES,
+  type Subject,
+} from '../systems/subject.ts';
 import { initialViolations, realSteps, unlessHanging } from './concrete.ts';
 import {
   type Candidate,
@@ -203,9 +210,11 @@ async function prove(subject: Subject, options: ProofOptions): Promise<Outcome> 
   );
   const failure = await dischargeAll(queries, obligations, options);
   if (failure) return failure;
-  const conditions = [
-    ...new Set(obligations.flatMap(({ goals }) => goals.map(({ name }) => name))),
-  ];
+  const names = obligations.flatMap(({ goals }) => goals.map(({ name }) => name));
+  const general = [REFINES, CORRESPONDS, NO_EXCEPTION];
+  const conditions = [...new Set(names)].sort(
+    (a, b) => general.indexOf(a) - general.indexOf(b) || (a < b ? -1 : 1),
+  );
   const validation = await validate(hypothesis, samples, conditions, queries);
   if ('verdict' in validation) return validation;
   const taken = new Set([FORGE, ...samples.map(({ transition }) => transition.action)]);

@@ -7,16 +7,15 @@
  */
 import { equal } from '../../../spec/framework/equal.ts';
 import { mapParts } from '../../simulation/mutation/contents.ts';
-import { ValueMutator } from '../../simulation/mutation/valueMutator.ts';
 import { Random } from '../../simulation/random.ts';
 import type { Model } from '../smt/model.ts';
 import { and, cached, eq, subterms } from '../smt/terms.ts';
 import { reject } from '../symbolic/context.ts';
-import { lift, lower } from '../symbolic/heap.ts';
+import { lower } from '../symbolic/heap.ts';
 import { modelOf } from '../symbolic/inputs.ts';
 import { isBounded } from '../symbolic/items.ts';
 import { getProperty } from '../symbolic/members.ts';
-import { Collection, itemOf, tuple } from '../symbolic/values.ts';
+import { Collection, tuple } from '../symbolic/values.ts';
 import {
   type AnyPacket,
   type Condition,
@@ -44,15 +43,14 @@ import {
 } from './obligations.ts';
 import type { Proved, Undecided } from './outcome.ts';
 import { negationOf, type Queries } from './queries.ts';
-import { haveTypes, pickOne, type Sample } from './samples.ts';
+import { pickOne, type Sample } from './samples.ts';
+import { Situations } from './situations.ts';
 
 /** After this many steps, only those are compared that falsify another condition. */
 const COMPARED_STEPS = 200;
 const MAX_TRIED_STEPS = 600;
 /** Watching for a hang costs a thread, so real steps run in batches. */
 const BATCH_SIZE = 20;
-const TRAINING_STEPS = 100;
-const OTHER_PACKETS = 2;
 
 const withoutNegativeZero = (value: unknown): unknown =>
   value === 0 ? 0 : mapParts(value, withoutNegativeZero);
@@ -133,25 +131,19 @@ class Validation {
   >();
   readonly #hypothesis: Hypothesis;
   readonly #packetGoals: readonly Goal[];
-  readonly #random = new Random(1);
-  readonly #mutator = new ValueMutator({ negative: true });
-  readonly #byAction: readonly (readonly Sample[])[];
+  readonly #situations: Situations;
 
   constructor(hypothesis: Hypothesis, samples: readonly Sample[]) {
     this.#hypothesis = hypothesis;
     this.#packetGoals = packetGoals(hypothesis);
-    const byAction = new Map<string, Sample[]>();
-    for (const sample of samples) cached(byAction, sample.transition.action, () => []).push(sample);
-    this.#byAction = [...byAction.values()];
-    for (let count = 0; count < TRAINING_STEPS && samples.length > 0; count++)
-      this.#mutator.learn(this.#pick().state);
+    this.#situations = new Situations(hypothesis, samples);
   }
 
   /** Checks random steps, most of them from disturbed states. */
   checkBatch(): Undecided | undefined {
     const isReachable = (index: number): boolean => index % 4 === 0;
     const situations = Array.from({ length: BATCH_SIZE }, (_, index) =>
-      isReachable(index) ? this.#pick() : this.#disturb(this.#pick()),
+      isReachable(index) ? this.#situations.reachable() : this.#situations.disturbed(),
     );
     return this.check(() => {
       const random = new Random(this.steps);
@@ -182,57 +174,6 @@ class Validation {
       if (difference) return mismatch(`The formulas for ${obligation.label} ${difference}.`);
     }
     return undefined;
-  }
-
-  /** A reachable situation, with only a few of its packets. */
-  #pick(): Situation {
-    const { step, ...situation } = this.#random.pick(this.#random.pick(this.#byAction));
-    const { packets } = situation.state;
-    const isUsed = (packet: AnyPacket): boolean =>
-      packet === situation.packet || step.used.some(({ message }) => message === packet.msg);
-    return {
-      ...situation,
-      state: {
-        ...situation.state,
-        packets: packets.filter(
-          (each) => isUsed(each) || this.#random.happens(OTHER_PACKETS / packets.length),
-        ),
-      },
-    };
-  }
-
-  #disturb(situation: Situation): Situation {
-    const [random, { types }] = [this.#random, this.#hypothesis];
-    let { state } = situation;
-    const position = state.packets.indexOf(situation.packet as AnyPacket);
-    for (let changes = random.pick([1, 3, 8]); changes > 0; changes--) {
-      const [other, host] = [this.#pick().state, random.below(state.hosts.length)];
-      const next = random.happens(0.7)
-        ? this.#mutator.alter(state, random)
-        : {
-            ...state,
-            ...random.pick([
-              { ghost: other.ghost },
-              { hosts: state.hosts.with(host, other.hosts[host] ?? {}) },
-            ]),
-          };
-      const [before, after] = [state, next].map(({ packets }) => packets[position]);
-      const isWellTyped =
-        next.hosts.length === state.hosts.length
-        && haveTypes(
-          types,
-          { hosts: next.hosts.map(lift), ghost: lift(next.ghost) },
-          next.packets.map((each) => itemOf(lift(each))),
-        );
-      if (isWellTyped && after?.dst === before?.dst && after?.msg.type === before?.msg.type)
-        state = next;
-    }
-    const packets = state.packets.map((packet) => ({ ...packet }));
-    return {
-      ...situation,
-      state: { ...state, packets },
-      packet: packets[position] ?? situation.packet,
-    };
   }
 
   #compare(obligation: Obligation, sample: Trial): string | undefined {
