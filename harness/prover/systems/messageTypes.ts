@@ -13,12 +13,10 @@ const BYTES = new Opaque('a field of bytes', 'Model the payload as a number or a
 const INTEGER: Type = { kind: 'integer' };
 
 const fractionalKeys = (kind: 'set' | 'map'): Opaque =>
-  Object.assign(
-    new Opaque(
-      "a stranger's Set or Map, whose keys may be fractions",
-      'Check `from` before you read it.',
-    ),
-    { example: kind === 'set' ? new Set() : new Map() },
+  new Opaque(
+    "a stranger's Set or Map, whose keys may be fractions",
+    'Check `from` before you read it.',
+    kind === 'set' ? new Set() : new Map(),
   );
 
 /** The messages in normal form, by type. `number` is the type of numeric fields. */
