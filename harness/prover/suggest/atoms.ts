@@ -19,7 +19,7 @@ export interface Literal {
 /** The negation of a fact, and the fact. */
 export type Atom = readonly [Literal, Literal];
 
-const COST = { literal: 10, lookup: 1, offset: 2, unrelated: 3, size: 2, modulo: 18, distinct: 14 };
+const COST = { literal: 10, lookup: 1, offset: 2, unrelated: 3, size: 2, modulo: 18, distinct: 10 };
 /** Each comparison with its negation. Weaker ones cost more. */
 const COMPARISONS = {
   '===': [
