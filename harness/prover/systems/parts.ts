@@ -16,7 +16,7 @@ export const covered = <Name extends string>(...names: readonly Name[]) =>
   Object.fromEntries(names.map((name) => [name, true])) as Record<NoInfer<Name>, true>;
 
 /** Parts that add neither behaviours of the protocol nor safety properties. */
-export const irrelevant = covered;
+export const irrelevant: typeof covered = (...names) => covered(...names);
 
 export function requireListed(
   what: string,
