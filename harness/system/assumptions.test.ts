@@ -1,4 +1,4 @@
-import { describe, expect, test, vi } from 'vitest';
+import { describe, expect, test } from 'vitest';
 import chain from '../examples/chain.ts';
 import crdt from '../examples/crdt.ts';
 import mutex from '../examples/mutex.ts';
@@ -137,10 +137,7 @@ describe('pair invariants', () => {
     const system = threeMessages('lossy', { packetInvariants: {}, pairInvariants: PAIRS });
     expect(campaignAt(system, 'protocol').remarks({}).join()).toContain('pairInvariants');
     expect(system.induction).toBeUndefined();
-    const warn = vi.spyOn(process, 'emitWarning').mockReturnValue();
-    system.check({ seed: 1, runs: 1 });
-    expect(warn.mock.calls.join()).toContain('only `ironfleet explore` shows');
-    warn.mockRestore();
+    expect(() => system.check({ seed: 1, runs: 1 })).toThrow('only `ironfleet explore` shows');
   });
 });
 
