@@ -72,6 +72,8 @@ describe('code outside the subset is named with its file and line', () => {
   }
   let calls = 0;
   const shared = { n: 0 };
+  const [cache, tickets] = [new Set([1]), [1]];
+  const take = (queue: number[]): number => (queue.length > 0 ? (queue.pop() ?? 0) : 0);
   function collatz(start: number): number {
     let n = start;
     while (n > 1) n = n % 2 === 0 ? Math.floor(n / 2) : 3 * n + 1;
@@ -122,6 +124,41 @@ describe('code outside the subset is named with its file and line', () => {
           announce,
           agree({ quorum }) {
             if (quorum(1, { type: 'value' }).length === 0) shared.n = 2;
+          },
+        },
+      },
+    ],
+    [
+      'a change that happens only once',
+      /shared/,
+      'queue.pop()',
+      { actions: { copy: ({ state, update }) => update({ seen: state.n + take(tickets) }) } },
+    ],
+    [
+      'an unknown method after defer',
+      /`clear`/,
+      'cache.clear()',
+      {
+        actions: { announce },
+        on: {
+          value({ state, defer }) {
+            defer();
+            if (state.n === 1_000) cache.clear();
+          },
+        },
+      },
+    ],
+    [
+      'an unknown method without a second quorum',
+      /`clear`/,
+      'cache.clear()',
+      {
+        collects: ['value'],
+        actions: {
+          announce,
+          agree({ state, quorum }) {
+            const found = [0, 1].flatMap((n) => quorum(1, { type: 'value', n }));
+            if (found.length === 1 && state.n === 1_000) cache.clear();
           },
         },
       },

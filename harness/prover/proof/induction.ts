@@ -8,7 +8,7 @@
 import { type Solver, SolverError } from '../smt/solver.ts';
 import { clearTerms, depthOf, TooLarge } from '../smt/terms.ts';
 import { type Failure, reject, Unsupported } from '../symbolic/context.ts';
-import { clearHeap } from '../symbolic/heap.ts';
+import { clearHeap, liftCaptured } from '../symbolic/heap.ts';
 import { modelOf } from '../symbolic/inputs.ts';
 import {
   CORRESPONDS,
@@ -191,6 +191,7 @@ async function dischargeAll(
 
 async function prove(subject: Subject, options: ProofOptions): Promise<Outcome> {
   const queries = new Queries(options.solver, options.effort);
+  liftCaptured(subject.code ?? []);
   // If a check hangs, the interpreter names its loop.
   const violations = unlessHanging(() => subject.concrete.initial.map(initialViolations));
   for (const [index, initial] of subject.concrete.initial.entries()) {

@@ -101,6 +101,7 @@ test.each(
   a % x.small → divisor
   1 / (x.small * -1) > 0 → divisor
   a + 9007199254740990 → 2^32
+  (a * 1103515245 + 12345) % 2 ** 31 → 2^20
   x.small + 2 ** 53 → 9007199254740992
   [1][a] + 1 → NaN
   null >= a → another type

@@ -2,9 +2,10 @@
 import { types } from 'node:util';
 import type { AnyNode } from 'acorn';
 import { Log } from '../../../spec/framework/log.ts';
+import { contentsOf } from '../../simulation/mutation/contents.ts';
 import type { Model } from '../smt/model.ts';
 import { cached, isTerm, Term } from '../smt/terms.ts';
-import { reject } from './context.ts';
+import { reject, Unsupported } from './context.ts';
 import { call } from './control.ts';
 import { ordered } from './items.ts';
 import { MODELS, NAMESPACES, unmodelled } from './library.ts';
@@ -88,12 +89,11 @@ function lifting(read: (name: string) => unknown): (name: string) => Value {
 
 const memberOf = (holder: object) => lifting((name) => readMember(holder, name));
 
+const isModule = (real: object): boolean =>
+  Reflect.get(real, Symbol.toStringTag) === 'Module' || Object.hasOwn(real, '__esModule');
+
 function liftObject(real: object): Value {
-  if (
-    NAMESPACES.has(real)
-    || Reflect.get(real, Symbol.toStringTag) === 'Module'
-    || Object.hasOwn(real, '__esModule')
-  ) {
+  if (NAMESPACES.has(real) || isModule(real)) {
     return Object.assign(new Opaque('a module as a value', 'Use its members.'), {
       get: memberOf(real),
     });
@@ -211,6 +211,48 @@ function liftFunction(real: { readonly name: string }): FunctionValue {
     });
   if (NAMESPACES.has(real)) result.get = memberOf(real);
   return result;
+}
+
+/** The captured values, and the members of captured modules, whose names occur in a function. */
+function mentionedBy(real: object): readonly unknown[] {
+  const closure = reflect().closureOf(real);
+  if (closure === undefined) return [];
+  const nodes = [closure.node as AnyNode];
+  for (const node of nodes) nodes.push(...childrenOf(node));
+  const names = [
+    ...new Set(nodes.flatMap((node) => (node.type === 'Identifier' ? node.name : []))),
+  ];
+  return names.flatMap((name) => {
+    const scope = closure.scopes.slice(0, -1).find((each) => Object.hasOwn(each, name));
+    const value = scope && variableIn(scope, name)?.value;
+    return isModule(Object(value))
+      ? names.filter((member) => Object.hasOwn(value, member)).map((member) => value[member])
+      : [value];
+  });
+}
+
+/** A function that mentions a whole system would lead through all of the framework. */
+const MAX_VISITED_FUNCTIONS = 300;
+
+/**
+ * Lifts the data that the functions within these values capture, before they first run. Afterwards, the change in
+ * `if (!seen.has(me)) seen.add(me)` would have happened, and would look unreachable.
+ */
+export function liftCaptured(roots: readonly unknown[]): void {
+  const found = new Set(roots);
+  let functions = 0;
+  for (const real of found) {
+    if (lift(real) instanceof Opaque) continue;
+    for (const [, part] of contentsOf(real)?.entries ?? []) found.add(part);
+    if (typeof real !== 'function' || MODELS.has(real) || ++functions > MAX_VISITED_FUNCTIONS)
+      continue;
+    try {
+      for (const value of mentionedBy(real)) found.add(value);
+    } catch (error) {
+      // The interpreter rejects this function if it is called.
+      if (!(error instanceof Unsupported)) throw error;
+    }
+  }
 }
 
 /** The real value that symbolic data has in a model. An unbounded collection has the order of the model's domain. */

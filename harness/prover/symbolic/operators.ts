@@ -178,6 +178,8 @@ const withConstants = (a: Single, b: Single, operate: (x: number, y: number) => 
 
 /** The proof assumes that no number overflows, which larger constants in sums and products would make unrealistic. */
 const MAX_OPERAND = 2 ** 32;
+const MAX_FACTOR = 2 ** 20;
+const OVERFLOW_HINT = 'Use smaller constants, so that no result reaches 2^53.';
 
 type Linear = (a: Int, b: Int) => Value;
 
@@ -193,17 +195,21 @@ const arithmetic =
           casesOf(each)?.some((constant) => Math.abs(constant as number) > MAX_OPERAND),
         )
       ) {
-        return unsupported(
-          'arithmetic with a constant above 2^32',
-          'Use smaller constants, so that no result reaches 2^53.',
-        );
+        return unsupported('arithmetic with a constant above 2^32', OVERFLOW_HINT);
       }
       return linear?.(x, y) ?? withConstants(x, y, operate);
     });
 
 const product: Linear = (a, b) => {
   const [other, factor] = casesOf(b) ? [a, b] : [b, a];
-  return casesOf(factor) && splitCases(factor, (constant) => multiply(other, constant as number));
+  return (
+    casesOf(factor)
+    && splitCases(factor, (constant) =>
+      Math.abs(constant as number) > MAX_FACTOR
+        ? unsupported('a factor above 2^20', OVERFLOW_HINT)
+        : multiply(other, constant as number),
+    )
+  );
 };
 
 const byPositive =

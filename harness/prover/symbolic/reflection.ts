@@ -98,6 +98,7 @@ export class Reflection {
   readonly #session = new Session();
   readonly #scripts = new Map<string, Debugger.ScriptParsedEventDataType>();
   readonly #sources = new Map<string, Source>();
+  readonly #closures = new Map<object, Closure | undefined>();
 
   constructor() {
     this.#session.connect();
@@ -114,6 +115,10 @@ export class Reflection {
 
   /** Returns `undefined` for a built-in or bound function. */
   closureOf(target: object): Closure | undefined {
+    return cached(this.#closures, target, () => this.#inspect(target));
+  }
+
+  #inspect(target: object): Closure | undefined {
     const exchange = {
       target,
       scopes: [] as { description: string; object: Record<string, unknown> }[],

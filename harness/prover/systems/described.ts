@@ -17,7 +17,7 @@ import {
 import { INITIAL_TIME } from '../../../refinement/framework/worldTime.ts';
 import { deepFreeze } from '../../../spec/framework/support/deepFreeze.ts';
 import { channelsIn } from '../../system/describedProtocol.ts';
-import type { AnyDescription } from '../../system/description.ts';
+import type { AnyDescription, AnyHostProgram } from '../../system/description.ts';
 import { type InitialState, InitialStates } from '../../system/initialStates.ts';
 import {
   type AnyConfiguration,
@@ -62,12 +62,29 @@ const ACTION_PARTS: PartTable<Extract<TimedAction<never, never, never>, { after:
   ...irrelevant('after'),
 };
 
+const programsOf = (system: AnyDescription): readonly AnyHostProgram[] =>
+  Object.values(system.roles ?? { system });
+
 function requireUnderstood(system: AnyDescription, isLossy: boolean): void {
   requireListed('a description', system, DESCRIPTION_PARTS);
   requireListed('a `spec`', system.spec, SPEC_PARTS);
   requireListed('a `ghost`', system.ghost, GHOST_PARTS);
-  for (const { actions = {} } of Object.values(system.roles ?? { system }))
-    for (const action of Object.values(actions)) requireListed('an action', action, ACTION_PARTS);
+  for (const program of programsOf(system)) {
+    for (const action of Object.values(program.actions ?? {}))
+      requireListed('an action', action, ACTION_PARTS);
+    // A role also runs an inherited handler, if another role lists its name.
+    for (const part of ['actions', 'on'] as const) {
+      const listed = Object.keys(program[part] ?? {});
+      const inherited = Object.keys(system[part] ?? {}).find(
+        (name) => program[part]?.[name] !== undefined && !listed.includes(name),
+      );
+      if (inherited !== undefined)
+        reject(
+          `the inherited handler \`${inherited}\``,
+          'List it in a plain object, or rename it.',
+        );
+    }
+  }
   const { strangers, collects = [], pairInvariants, spec } = system;
   if (strangers && collects.length > 0)
     reject(
@@ -104,7 +121,9 @@ function transitionsOf(
       on = {},
       durable,
     } = programOf(system, hostContextOf(configuration, me));
-    const reserved = [RESTART, FORGE].find((name) => name in { ...actions, ...timers, ...on });
+    const reserved = [RESTART, FORGE].find(
+      (name) => name in { ...actions, ...timers, ...on } || system.collects?.includes(name),
+    );
     if (reserved) reject(`an action named \`${reserved}\``, 'Rename it.');
     return [
       ...Object.keys({ ...actions, ...timers }).map((action) => ({ host, action })),
@@ -206,6 +225,16 @@ export function describedSubject(
     channels,
     collects: collects.map(String),
     transitions: strangers ? withStrangers(transitions, hosts, messages) : transitions,
+    code: [
+      ...programsOf(system).flatMap((each) => [each.initial, each.actions, each.timers, each.on]),
+      ...[
+        system.ghost,
+        system.spec,
+        system.invariants,
+        system.packetInvariants,
+        system.pairInvariants,
+      ],
+    ],
     concrete: concreteSystem(system, configuration, initials, choicesByHost),
     symbolic: new SymbolicDescription(system, configuration, choicesByHost),
   };

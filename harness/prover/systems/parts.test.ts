@@ -23,11 +23,22 @@ test.each([
     { actions: { go: { after: 1, do() {}, precondition: holds } } },
   ],
   ['an action named `restart`', { actions: { restart() {} } }],
+  ['named `restart`', { messages: { restart: {} }, collects: ['restart'] }],
+  ['a field named `valueOf`', { messages: { value: { valueOf: { optional: 'number' } } } }],
   ['`collects` together with `strangers`', { collects: ['value'], strangers: true }],
   ['not lossy', { collects: ['value'], network: 'reliable', pairInvariants: { holds } }],
   ['without anything to prove', { invariants: {} }],
 ])('a description is rejected: %s', (message, parts) => {
   expect(() => describedSubject(counter(parts as never), 1, {})).toThrow(message);
+});
+
+test.each(['actions', 'on'])('a role that inherits one of its `%s` is rejected', (part) => {
+  const handlers = { value() {} };
+  const role = (table: object) => ({ initial: () => ZERO, [part]: table });
+  const roles = () => ({ base: role(handlers), derived: role(Object.create(handlers)) });
+  const { initial, actions, ...common } = counter({});
+  const description = { ...common, hosts: { base: 1, derived: 1 }, roles };
+  expect(() => describedSubject(description as never, 2, {})).toThrow('inherited handler `value`');
 });
 
 const lock = lockSystem(['a', 'b'], {

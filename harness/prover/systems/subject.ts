@@ -66,6 +66,8 @@ export interface Subject {
   readonly channels: ChannelGuarantees | undefined;
   readonly collects: readonly string[];
   readonly transitions: readonly Transition[];
+  /** The user's functions, or tables of them. */
+  readonly code?: readonly unknown[];
   readonly concrete: ConcreteSystem;
   readonly symbolic: SymbolicSystem;
 }

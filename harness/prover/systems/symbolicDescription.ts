@@ -35,6 +35,8 @@ const PREVIOUS_VIEW = new Opaque(
   'Record the past in `ghost`, and compute the view from that.',
 );
 
+const BLOCKED_HINT = 'Or return at once after `defer`, and if `quorum` gives an empty list.';
+
 const evaluateAll = (checks: object = {}, ...args: readonly unknown[]): readonly Condition[] =>
   Object.entries(checks).map(([name, holds]) =>
     condition(name, () => strictEquals(interpret(holds, ...args), true)),
@@ -96,21 +98,22 @@ export class SymbolicDescription implements SymbolicSystem {
   }
 
   step(state: SymbolicState, transition: Transition, input: SymbolicInput): SymbolicStep {
-    const run = (given: SymbolicInput) =>
-      execute(() => {
-        const turn = this.#turn(transition.host);
-        const hosts = state.hosts.with(transition.host, this.#act(state, transition, turn, given));
-        return {
-          turn,
-          after: { hosts, ghost: this.#ghostAfter(state, hosts, transition.host, turn.sends) },
-        };
-      });
     const {
       result: { turn, after },
       failures,
-    } = run(input);
-    // A handler also runs if it finds no quorum, and must have no hidden effects then.
-    if (turn.choices.some(({ quorum }) => quorum)) run({ ...input, anyPacket: () => undefined });
+    } = execute(() => {
+      const turn = this.#turn(transition.host);
+      const hosts = state.hosts.with(transition.host, this.#act(state, transition, turn, input));
+      return {
+        turn,
+        after: { hosts, ghost: this.#ghostAfter(state, hosts, transition.host, turn.sends) },
+      };
+    });
+    // The framework discards the effects of a blocked handler, but code outside the subset may have others, or hang.
+    const hidden = turn
+      .failuresIfBlocked((blocked) => this.#act(state, transition, blocked, input))
+      .filter(({ kind }) => kind === 'unsupported')
+      .map((failure) => ({ ...failure, hint: `${failure.hint} ${BLOCKED_HINT}` }));
     const conditions = () =>
       clausesOf(this.#system.spec?.next).map((holds) =>
         condition(REFINES, () => {
@@ -127,7 +130,7 @@ export class SymbolicDescription implements SymbolicSystem {
       after,
       sends: turn.sends,
       choices: turn.choices,
-      failures: turn.effective(failures),
+      failures: [...turn.effective(failures), ...hidden],
       conditions,
     };
   }
@@ -192,6 +195,11 @@ export class SymbolicDescription implements SymbolicSystem {
       const durable = durableFields(program, place).map((name) => [name, before.fields[name]]);
       if (typeof program.durable === 'function') interpret(program.durable, place);
       const { fields } = this.#start(host, turn);
+      if (durable.some(([name]) => !(String(name) in fields)))
+        reject(
+          'a durable field that a host does not have',
+          'Give hosts with different fields different roles.',
+        );
       if (this.#system.initially) turn.requireChoices(this.#initialChoices[host] ?? []);
       return new RecordValue({ ...fields, ...Object.fromEntries(durable) });
     }
@@ -199,7 +207,7 @@ export class SymbolicDescription implements SymbolicSystem {
       action
     ];
     const result = interpret(
-      typeof handler === 'object' ? handler.do : handler,
+      typeof handler === 'object' && handler === program.actions?.[action] ? handler.do : handler,
       turn.handlerArgument(before, input),
     );
     throws('returning a value from a handler', not(strictEquals(result, undefined)));

@@ -1,10 +1,11 @@
 /** # The argument of a handler, on symbolic values. It mirrors protocol/framework/described/handlerRunner.ts. */
-import { and, type Bool, eq, type Int, implies, ite, lt, not, or } from '../smt/terms.ts';
+import { and, type Bool, cached, eq, type Int, implies, ite, lt, not, or } from '../smt/terms.ts';
 import { forEach } from '../symbolic/arrays.ts';
 import {
   changeCondition,
   context,
   currentOwner,
+  execute,
   type Failure,
   recordFailure,
   reject,
@@ -61,9 +62,31 @@ export class Turn {
   readonly #fields: Record<string, Value> = Object.create(null);
   /** What the step needs to be enabled, each with the number of failures before it. */
   readonly #requirements: { readonly holds: Bool; readonly failures: number }[] = [];
+  #unknowns = new Map<string, Value>();
+  /** In a blocked turn, the number of further calls of `quorum` that succeed. */
+  #quorumsLeft: number | undefined;
 
   constructor(rules: HostRules) {
     this.#rules = rules;
+  }
+
+  /**
+   * A handler goes on after `defer`, and after it has found no quorum. Repeats the handler for each number of quorums
+   * that it may find, with the same choices, and returns the failures of these runs.
+   */
+  failuresIfBlocked(run: (turn: Turn) => unknown): readonly Failure[] {
+    const quorums = this.choices.filter(({ quorum }) => quorum).length;
+    return Array.from(
+      { length: this.isEnabled === true ? 0 : quorums + 1 },
+      (_, found) =>
+        execute(() => {
+          const turn = new Turn(this.#rules);
+          turn.#unknowns = this.#unknowns;
+          turn.#quorumsLeft = found;
+          run(turn);
+          return turn.effective(context.failures);
+        }).result,
+    ).flat();
   }
 
   get state(): RecordValue {
@@ -108,7 +131,7 @@ export class Turn {
       quorum: new FunctionValue((size, pattern) =>
         withRecord(stored(pattern), (record) => this.#quorum(size, record, anyPacket)),
       ),
-      defer: new FunctionValue(() => this.#require(false)),
+      defer: new FunctionValue(() => this.#block()),
     };
     return new RecordValue(fields, { hidden: ['now', 'wallClock'] });
   }
@@ -124,6 +147,14 @@ export class Turn {
       holds: implies(changeCondition(this.#owner), holds),
       failures: context.failures.length,
     });
+  }
+
+  #block(): undefined {
+    if (this.#quorumsLeft === undefined) this.#require(false);
+  }
+
+  #unknown(kind: 'natural' | 'boolean', { input }: Choice): Value {
+    return cached(this.#unknowns, `${kind} ${input}`, () => arbitrary({ kind }, input));
   }
 
   #update(change: Value): Value {
@@ -214,10 +245,7 @@ export class Turn {
         return unexpected(array, 'an array');
       const choice = this.#nextChoice();
       this.choices.push(choice);
-      const [index, length] = [
-        arbitrary({ kind: 'natural' }, choice.input) as Int,
-        lengthOf(array.items),
-      ];
+      const [index, length] = [this.#unknown('natural', choice) as Int, lengthOf(array.items)];
       throws('choosing from no options', eq(length, 0));
       const pick = ite(lt(index, length), index, 0);
       this.#picks.push(itemOf(pick, choice.guard));
@@ -236,9 +264,10 @@ export class Turn {
     const packets = place.hosts
       .slice(0, size)
       .flatMap((_, index) => anyPacket(type, `${choice.input}.${index}`) ?? []);
-    if (packets.length < size) return this.#require(false) ?? newArray([]);
+    if (packets.length < size || this.#quorumsLeft === 0) return this.#block() ?? newArray([]);
+    if (this.#quorumsLeft !== undefined) this.#quorumsLeft--;
     // The packets satisfy the invariants only if they exist, which an earlier failure must not assume.
-    const isFound = arbitrary({ kind: 'boolean' }, choice.input) as Bool;
+    const isFound = this.#unknown('boolean', choice) as Bool;
     this.choices.push({ ...choice, quorum: packets.map((packet) => itemOf(packet, isFound)) });
     const matches = packets.flatMap(({ fields: { src, dst, msg } }, index) => [
       samePrimitive(dst, place.me),

@@ -29,7 +29,8 @@ const pair = (condition: string, action: string, parts: (bug: Bug) => Parts) =>
 
 type Action = NonNullable<Parts['actions']>[string];
 
-const announce: Action = ({ state, hosts, send }) => send(hosts[0], { type: 'value', n: state.n });
+const announce: Exclude<Action, { after: number }> = ({ state, hosts, send }) =>
+  send(hosts[0], { type: 'value', n: state.n });
 
 const tickAndSend: Action = ({ state, me, send, update }) => {
   update({ n: state.n + 1 });
@@ -149,6 +150,10 @@ const HOSTS = {
           update({ seen: me === hosts[1] && bug(n) ? n + 1 : n }),
       },
     },
+  })),
+  'only an action can have a delay': pair(NO_EXCEPTION, 'value', (bug) => ({
+    actions: { announce: (turn) => (turn.state.n < FAR ? undefined : announce(turn)) },
+    on: { value: bug(FAR) ? ({ after: 10, do() {} } as never) : () => {} },
   })),
   roles: pairOf(SAFE, 'value', (bug) => {
     const { description } = defineSystem({

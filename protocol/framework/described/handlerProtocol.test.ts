@@ -1,4 +1,5 @@
 import { expect, test } from 'vitest';
+import { Log } from '../../../spec/framework/log.ts';
 import { handlerProtocol } from './handlerProtocol.ts';
 
 /** Returns the message types that host `a` accepts from host `b`, from a client and from a stranger. */
@@ -28,4 +29,16 @@ function acceptedTypes(accepts) {
 test('hosts accept all messages from hosts, and only the listed types from clients', () => {
   expect(acceptedTypes(undefined)).toEqual([['request', 'copy'], ['request', 'copy'], []]);
   expect(acceptedTypes(['request'])).toEqual([['request', 'copy'], ['request'], []]);
+});
+
+test('an update may change only the order of a Set within a Log', () => {
+  const hosts = {
+    messages: {},
+    initial: () => ({ log: Log.of(new Set([1, 2])) }),
+    actions: { swap: ({ update }) => update({ log: Log.of(new Set([2, 1])) }) },
+  };
+  const configuration = { hosts: ['a'], settings: {} };
+  const { actions, init } = handlerProtocol('x', hosts, configuration, { timed: false });
+  const { state } = actions[0].step(init('a'), { choice: [] }).state;
+  expect([...state.log.last]).toEqual([2, 1]);
 });

@@ -6,7 +6,7 @@ import { kindOf } from '../../../spec/framework/kind.ts';
 export function hasSameOrder(a: unknown, b: unknown): boolean {
   if (a === b) return true;
   const kind = kindOf(a);
-  if (kind === 'set' || kind === 'map') {
+  if (kind === 'set' || kind === 'map' || kind === 'log') {
     const [left, right] = [[...(a as Iterable<unknown>)], [...(b as Iterable<unknown>)]];
     return equal(left, right) && hasSameOrder(left, right);
   }
