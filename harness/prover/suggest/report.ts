@@ -45,10 +45,11 @@ export async function proveOrSuggest(
 export function formatSuggestion({ configurations }: Claim, suggestion: Suggestion): string {
   if (!('source' in suggestion))
     return `\nNo invariants to suggest.\n  ${suggestion.message}\n  ${suggestion.hint}`;
+  // Pasted with its key, a table would replace the existing one, and with it the guarantees.
+  const entries = suggestion.source.replace(/^(\w+): \{$/gm, 'Add to `$1`:').replace(/^\},$/gm, '');
   return `
 With these further invariants the proof succeeds (${configurations.map(({ name }) => name).join('; ')}):
 
-${suggestion.source.replace(/^/gm, '  ')}
-
-The description as it stands is not proved. Add these entries to its own, and run prove again.`;
+${entries}
+The description as it stands is not proved. Keep its invariants, add these, and run prove again.`;
 }

@@ -31,6 +31,8 @@ export interface ExplainedCounterexample extends Reachability {
 const MAX_VALUE_LENGTH = 2_000;
 
 const STRANGER_HINT = 'Strangers may send any message, so a condition on packets must check `src`.';
+const MISSING =
+  'If it is, an invariant is missing: add one that excludes it. Otherwise the system is wrong.';
 const WRONG = 'The system is wrong, or the violated condition is. No further invariant can help.';
 
 /** Shows a reachable violation if a short search finds one, and otherwise the counterexample to induction. */
@@ -90,7 +92,7 @@ const adviceFor = ({ states, behaviours, isOnlyExplored }: Reachability): readon
       ]
     : [
         `The state may be unreachable: ${states > 0 ? `${showCount(states)} explored states and ` : ''}${plural(behaviours, 'random behaviour')} had no violation.`,
-        'If it is, an invariant is missing: add one that excludes it. Otherwise the system is wrong.',
+        MISSING,
       ];
 
 const formatEnvironment = ({ ghost, packets }: ConcreteState): readonly string[] => [
@@ -142,7 +144,7 @@ function recordOf(
     dependsOn: [],
   };
   const [heading, ...note] = step
-    ? ['The step violates:', 'The state before it may be unreachable.']
+    ? ['The step violates:', 'The state before it may be unreachable.', MISSING]
     : ['The initial state violates:'];
   return {
     ...{ system, level: 'protocol', source: 'prover', faults: [], omitted: 0 },

@@ -61,7 +61,7 @@ export function register(program: Command): void {
     .option('--show-types', 'list the inferred types of a proved system')
     .option(
       '--smt <folder>',
-      'write the conditions as SMT-LIB, replacing earlier ones; *.unsat.smt2 are the proof',
+      'write the non-trivial conditions as SMT-LIB, replacing earlier ones; *.unsat.smt2 hold',
     )
     .option('--report <folder>', 'write an HTML report of the counterexample')
     .option('--failure-file <path>', 'where to write a reachable counterexample')

@@ -18,14 +18,14 @@ test('a description is proved only once the suggestion is pasted, and then it co
   expect(stdout).not.toContain('PROVED');
   expect(code).toBe(1);
 
-  const [, entries, packetPart] =
-    /\n {2}invariants: \{(.*?)\n {2}\},(.*\n {2}\},)/s.exec(stdout) ?? [];
+  expect(stdout).not.toContain('nvariants: {');
+  const [, entries, packetEntries] = stdout.split(/Add to `\w+`:|The description as it stands/);
   const file = join(folder, 'pasted.mts');
   writeFileSync(
     file,
     readFileSync(TWO_PHASE, 'utf8').replace(
       /\},\s*\}\);\s*$/,
-      () => `${entries}},${packetPart}});`,
+      () => `${entries}},packetInvariants: {${packetEntries}}});`,
     ),
   );
   mkdirSync(join(folder, 'node_modules'));
