@@ -163,6 +163,20 @@ describe('code outside the subset is named with its file and line', () => {
         },
       },
     ],
+    [
+      'a side effect in a throw after defer',
+      /`throw` with/,
+      'cache.add(2)',
+      {
+        actions: { announce },
+        on: {
+          value({ state, defer }) {
+            defer();
+            if (state.n === 1_000) throw cache.add(2);
+          },
+        },
+      },
+    ],
   ])('%s', async (_, message, code, parts) => {
     const outcome = await prove(parts);
     expect(outcome, JSON.stringify(outcome)).toMatchObject({

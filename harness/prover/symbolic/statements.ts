@@ -272,6 +272,15 @@ function executeAll(statements: readonly Ast.Statement[], scope: Scope, jumps: J
   for (const node of statements) executeStatement(node, scope, jumps);
 }
 
+/** The operand of `throw` is not interpreted. That matters only where the framework ignores the exception. */
+export const THROW_WITH_EFFECT = '`throw` with a call or an assignment';
+
+const mayHaveEffect = (node: Ast.AnyNode): boolean =>
+  node.type === 'NewExpression'
+    ? !(node.callee.type === 'Identifier' && node.callee.name.endsWith('Error'))
+    : /^(?:Call|Assignment|Update|Tagged)/.test(node.type)
+      || (node.type === 'UnaryExpression' && node.operator === 'delete');
+
 export const STATEMENTS: Visitors<[Scope, Jump[]], unknown> = {
   EmptyStatement() {},
   FunctionDeclaration() {},
@@ -283,7 +292,12 @@ export const STATEMENTS: Visitors<[Scope, Jump[]], unknown> = {
   },
   ReturnStatement: ({ argument }, scope, jumps) =>
     jump(jumps, 'return', argument ? evaluate(argument, scope) : undefined),
-  ThrowStatement: (_node, _scope, jumps) => jump(jumps, 'return', throws('`throw`')),
+  ThrowStatement: ({ argument }, _scope, jumps) =>
+    jump(
+      jumps,
+      'return',
+      throws(findNode(argument, mayHaveEffect) ? THROW_WITH_EFFECT : '`throw`'),
+    ),
   BreakStatement: (_node, _scope, jumps) => jump(jumps, 'break'),
   ContinueStatement: (_node, _scope, jumps) => jump(jumps, 'continue'),
   IfStatement({ test: node, consequent, alternate }, scope, jumps) {

@@ -14,6 +14,7 @@ import { asBool, branch, split, stored, throws, under } from '../symbolic/contro
 import { interpret, lift } from '../symbolic/heap.ts';
 import { equalValues, type Items, isBounded } from '../symbolic/items.ts';
 import { isTruthy, strictEquals } from '../symbolic/operators.ts';
+import { THROW_WITH_EFFECT } from '../symbolic/statements.ts';
 import { Opaque, RecordValue, type Value } from '../symbolic/values.ts';
 import { messageTypes } from './messageTypes.ts';
 import {
@@ -112,7 +113,7 @@ export class SymbolicDescription implements SymbolicSystem {
     // The framework discards the effects of a blocked handler, but code outside the subset may have others, or hang.
     const hidden = turn
       .failuresIfBlocked((blocked) => this.#act(state, transition, blocked, input))
-      .filter(({ kind }) => kind === 'unsupported')
+      .filter(({ kind, what }) => kind === 'unsupported' || what === THROW_WITH_EFFECT)
       .map((failure) => ({ ...failure, hint: `${failure.hint} ${BLOCKED_HINT}` }));
     const conditions = () =>
       clausesOf(this.#system.spec?.next).map((holds) =>
