@@ -48,7 +48,7 @@ const MESSAGES: Messages = {
   locked: { epoch: 'number' },
   invalid: {},
 };
-const USUAL_LIMITS: Limits = { maxEpoch: 1_000, retryPeriod: 3 };
+const DEFAULT_LIMITS: Limits = { maxEpoch: 1_000, retryPeriod: 3 };
 
 const holds = (verdict: Value): Bool => strictEquals(verdict, undefined);
 const fieldsOf = (value: Value): RecordValue['fields'] =>
@@ -134,7 +134,7 @@ class SymbolicLock implements SymbolicSystem {
   }
 
   initial(): SymbolicStep {
-    const limits = (lift(USUAL_LIMITS) as RecordValue).map((_, name) =>
+    const limits = (lift(DEFAULT_LIMITS) as RecordValue).map((_, name) =>
       arbitrary({ kind: 'natural' }, name),
     );
     const { result, failures } = execute(() => {
@@ -248,7 +248,7 @@ function concreteLock(ring: readonly string[], mode: Mode): ConcreteSystem {
     };
   };
   return {
-    initial: [USUAL_LIMITS, { maxEpoch: 4, retryPeriod: 0 }].map(instantiate),
+    initial: [DEFAULT_LIMITS, { maxEpoch: 4, retryPeriod: 0 }].map(instantiate),
     embed({ hosts, ghost }) {
       const { limits, ...service } = ghost as { limits: Limits };
       const first = instantiate(limits);
@@ -312,7 +312,7 @@ export function requireUnderstood(system: LockSystem): void {
 
 export function lockSubject(size: number, mode: Mode): Subject {
   const hosts = namesOf(size);
-  const system = lockSystem(hosts, { ...USUAL_LIMITS, ...mode });
+  const system = lockSystem(hosts, { ...DEFAULT_LIMITS, ...mode });
   requireUnderstood(system);
   const { actions, restart } = system.protocol;
   const transitions = hosts.flatMap((_, host) => [

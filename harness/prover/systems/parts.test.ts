@@ -81,9 +81,9 @@ test('the symbolic arguments of `initial` and of handlers have the fields of the
     packet: undefined,
     now: 0,
   });
-  const place = { me: 'a', hosts: ['a'], others: [], next: 'a', settings: {} };
+  const constants = { me: 'a', hosts: ['a'], others: [], next: 'a', settings: {} };
   const turn = new Turn({
-    place,
+    constants,
     messages: new Map(),
     timers: [],
     collects: [],

@@ -155,17 +155,17 @@ export class SymbolicDescription implements SymbolicSystem {
     );
   }
 
-  #place(host: number) {
+  #constantsOf(host: number) {
     return hostContextOf(this.#configuration, this.#configuration.hosts[host] as string);
   }
 
   #turn(host: number): Turn {
     const { messages, collects = [], strangers } = this.#system;
-    const place = this.#place(host);
+    const constants = this.#constantsOf(host);
     return new Turn({
-      place,
+      constants,
       messages: messageTypes(messages, { kind: 'integer' }),
-      timers: Object.keys(programOf(this.#system, place).timers ?? {}),
+      timers: Object.keys(programOf(this.#system, constants).timers ?? {}),
       collects: collects.map(String),
       hasStrangers: Boolean(strangers),
     });
@@ -173,7 +173,7 @@ export class SymbolicDescription implements SymbolicSystem {
 
   #start(host: number, turn: Turn): RecordValue {
     const state = stored(
-      interpret(programOf(this.#system, this.#place(host)).initial, turn.startArgument()),
+      interpret(programOf(this.#system, this.#constantsOf(host)).initial, turn.startArgument()),
     );
     if (state instanceof RecordValue) return state;
     const { what, hint } = context.failures[0] ?? {
@@ -190,11 +190,11 @@ export class SymbolicDescription implements SymbolicSystem {
     turn: Turn,
     input: SymbolicInput,
   ): RecordValue {
-    const [before, place] = [hosts[host] as RecordValue, this.#place(host)];
-    const program = programOf(this.#system, place);
+    const [before, constants] = [hosts[host] as RecordValue, this.#constantsOf(host)];
+    const program = programOf(this.#system, constants);
     if (action === RESTART) {
-      const durable = durableFields(program, place).map((name) => [name, before.fields[name]]);
-      if (typeof program.durable === 'function') interpret(program.durable, place);
+      const durable = durableFields(program, constants).map((name) => [name, before.fields[name]]);
+      if (typeof program.durable === 'function') interpret(program.durable, constants);
       const { fields } = this.#start(host, turn);
       if (durable.some(([name]) => !(String(name) in fields)))
         reject(
@@ -228,7 +228,11 @@ export class SymbolicDescription implements SymbolicSystem {
     sends: Items,
   ): Value {
     const { changed, sent } = this.#system.ghost ?? {};
-    const change = { name: this.#place(host).me, before: state.hosts[host], after: hosts[host] };
+    const change = {
+      name: this.#constantsOf(host).me,
+      before: state.hosts[host],
+      after: hosts[host],
+    };
     const record = (ghost: Value, when: Bool, update: unknown, event: unknown): Value =>
       branch(
         when,

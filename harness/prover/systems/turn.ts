@@ -41,7 +41,7 @@ import {
 import type { Choice, SymbolicInput } from './subject.ts';
 
 export interface HostRules {
-  readonly place: { readonly me: string; readonly hosts: readonly string[] };
+  readonly constants: { readonly me: string; readonly hosts: readonly string[] };
   readonly messages: ReadonlyMap<string, Type>;
   readonly timers: readonly string[];
   readonly collects: readonly string[];
@@ -110,7 +110,7 @@ export class Turn {
 
   startArgument(): RecordValue {
     return new RecordValue({
-      ...(lift(this.#rules.place) as RecordValue).fields,
+      ...(lift(this.#rules.constants) as RecordValue).fields,
       set: new FunctionValue((timer, after) => this.#set(timer, after)),
       cancel: new FunctionValue((timer) => this.#set(timer, 0)),
       choose: new FunctionValue((options) => this.#choose(options)),
@@ -190,7 +190,7 @@ export class Turn {
   }
 
   #send(to: Value, msg: Value): Value {
-    const { place, hasStrangers } = this.#rules;
+    const { constants, hasStrangers } = this.#rules;
     if (!context.region.maySend) changeCondition(this.#owner);
     return split(to, (single) =>
       forEach(isString(single) ? [itemOf(single)] : iterate(single), ({ value: dst }) => {
@@ -200,11 +200,11 @@ export class Turn {
             'Send to a name.',
             not(hasType(dst, { kind: 'string' })),
           );
-        else throws('sending to an unknown host', not(isOneOf(dst, place.hosts)));
+        else throws('sending to an unknown host', not(isOneOf(dst, constants.hosts)));
         return this.sends.push({
           guard: context.path.since(),
           variables: context.region.variables,
-          value: new RecordValue({ src: place.me, dst, msg }),
+          value: new RecordValue({ src: constants.me, dst, msg }),
         });
       }),
     );
@@ -234,7 +234,7 @@ export class Turn {
 
   #nextChoice(): Choice {
     return {
-      input: `${this.#rules.place.me}.choice${this.choices.length}`,
+      input: `${this.#rules.constants.me}.choice${this.choices.length}`,
       guard: changeCondition(this.#owner),
     };
   }
@@ -254,14 +254,14 @@ export class Turn {
   }
 
   #quorum(size: Value, pattern: RecordValue, anyPacket: SymbolicInput['anyPacket']): Value {
-    const { place, collects } = this.#rules;
+    const { constants, collects } = this.#rules;
     const { type } = pattern.fields;
     if (typeof size !== 'number' || typeof type !== 'string')
       reject('a quorum whose size or type depends on the state', 'Use constants.');
     if (!Number.isInteger(size) || size <= 0 || !collects.includes(type))
       return throws('an invalid quorum');
     const choice = this.#nextChoice();
-    const packets = place.hosts
+    const packets = constants.hosts
       .slice(0, size)
       .flatMap((_, index) => anyPacket(type, `${choice.input}.${index}`) ?? []);
     if (packets.length < size || this.#quorumsLeft === 0) return this.#block() ?? newArray([]);
@@ -270,7 +270,7 @@ export class Turn {
     const isFound = this.#unknown('boolean', choice) as Bool;
     this.choices.push({ ...choice, quorum: packets.map((packet) => itemOf(packet, isFound)) });
     const matches = packets.flatMap(({ fields: { src, dst, msg } }, index) => [
-      samePrimitive(dst, place.me),
+      samePrimitive(dst, constants.me),
       index === 0 || isTruthy(binary('<', packets[index - 1]?.fields['src'], src)),
       ...Object.entries(pattern.fields).map(([name, value]) =>
         equalValues(getProperty(msg, name), value),

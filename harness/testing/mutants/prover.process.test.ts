@@ -98,7 +98,7 @@ const CAUGHT_BY_TESTS: Readonly<Record<string, Mistake>> = {
   'destinations are not checked': [
     'a throw before defer',
     'systems/turn',
-    'not(isOneOf(dst, place.hosts))',
+    'not(isOneOf(dst, constants.hosts))',
     'false',
   ],
   'every step stutters': [
