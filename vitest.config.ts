@@ -79,6 +79,8 @@ const PROJECTS = [
     include: [files(KINDS.process)],
     // They wait for servers and clocks, and other tests can run meanwhile.
     maxWorkers: 2 * availableParallelism(),
+    // Each has half a core at most.
+    testTimeout: 2 * common.testTimeout,
     sequence: { groupOrder: 1 },
   },
 ];
