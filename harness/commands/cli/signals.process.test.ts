@@ -110,6 +110,6 @@ describe('an interrupted long-running command', () => {
     expect(code).toBe(143);
     expect(stderr).toContain('Interrupted by SIGTERM; seen so far:');
     expect(stdout).toMatch(/NOT GREEN: stopped early, after [\d,]+( of 10,000)? behaviours; every/);
-    expect(stdout).toMatch(/^Checked [\d,]+ steps of [\d,]+ behaviours of lock/);
+    expect(stdout).toMatch(/^Checked [\d,]+ steps of [\d,]+ behaviours? of lock/);
   });
 });
