@@ -79,6 +79,8 @@ describe('code outside the subset is named with its file and line', () => {
     while (n > 1) n = n % 2 === 0 ? Math.floor(n / 2) : 3 * n + 1;
     return n;
   }
+  const started = new Set<string>();
+  const limits = { seen: [0] };
   const announce = ({ me, send }) => send(me, { type: 'value', n: 0 });
 
   test.each<[string, RegExp, string, Parts]>([
@@ -135,6 +137,48 @@ describe('code outside the subset is named with its file and line', () => {
       { actions: { copy: ({ state, update }) => update({ seen: state.n + take(tickets) }) } },
     ],
     [
+      'a change in the first call of `initial`',
+      /captured/,
+      'started.add(me)',
+      {
+        initial({ me }) {
+          if (started.has(me)) return ZERO;
+          started.add(me);
+          return { ...ZERO, seen: 1 };
+        },
+      },
+    ],
+    [
+      'a change in `sometimes`',
+      /captured/,
+      'limits.seen[0]++',
+      { ...far(() => limits.seen[0]), sometimes: { counted: () => limits.seen[0]++ > 0 } },
+    ],
+    [
+      '-0 in a state',
+      /-0/,
+      'update({ seen: -state.n })',
+      { actions: { copy: ({ state, update }) => update({ seen: -state.n }) } },
+    ],
+    [
+      '-0 in a view',
+      /-0/,
+      '(1_000 - hosts[0].state.n) * 0',
+      {
+        spec: { view: ({ hosts }) => (1_000 - hosts[0].state.n) * 0, next: { never: () => false } },
+      },
+    ],
+    [
+      'a duplicate key',
+      /duplicate key `invariants`/,
+      'weak',
+      {
+        // biome-ignore lint/suspicious/noDuplicateObjectKeys: the mistake under test
+        invariants: { strong: () => false },
+        invariants: { weak: () => true },
+      },
+    ],
+    [
       'an unknown method after defer',
       /`clear`/,
       'cache.clear()',
@@ -186,6 +230,16 @@ describe('code outside the subset is named with its file and line', () => {
     });
     const [file, line] = Object(outcome).location.split(':');
     expect(readFileSync(file, 'utf8').split('\n')[line - 1]).toContain(code);
+  });
+
+  test('a local copy may change, and so may data that the proof does not read', async () => {
+    const vectors = { add: (a: number, b: number) => a + b };
+    const sizeWithZero = (cache: Set<number>) => cache.add(0).size;
+    const outcome = await prove({
+      ...far(() => vectors.add(sizeWithZero(new Set(cache)), 1)),
+      sometimes: { counted: () => shared.n++ > 0 },
+    });
+    expect(outcome).toMatchObject({ verdict: 'proved' });
   });
 
   test('unless the invariants make it unreachable', async () => {

@@ -7,8 +7,9 @@
  */
 import { type Solver, SolverError } from '../smt/solver.ts';
 import { clearTerms, depthOf, TooLarge } from '../smt/terms.ts';
+import { liftCaptured, rejectDuplicateKeys, rejectMutations } from '../symbolic/captures.ts';
 import { type Failure, reject, Unsupported } from '../symbolic/context.ts';
-import { clearHeap, liftCaptured } from '../symbolic/heap.ts';
+import { clearHeap } from '../symbolic/heap.ts';
 import { modelOf } from '../symbolic/inputs.ts';
 import {
   CORRESPONDS,
@@ -191,7 +192,8 @@ async function dischargeAll(
 
 async function prove(subject: Subject, options: ProofOptions): Promise<Outcome> {
   const queries = new Queries(options.solver, options.effort);
-  liftCaptured(subject.code ?? []);
+  const closures = liftCaptured(subject.code ?? []);
+  rejectDuplicateKeys(closures);
   // If a check hangs, the interpreter names its loop.
   const violations = unlessHanging(() => subject.concrete.initial.map(initialViolations));
   for (const [index, initial] of subject.concrete.initial.entries()) {
@@ -211,6 +213,7 @@ async function prove(subject: Subject, options: ProofOptions): Promise<Outcome> 
   );
   const failure = await dischargeAll(queries, obligations, options);
   if (failure) return failure;
+  rejectMutations(closures);
   const names = obligations.flatMap(({ goals }) => goals.map(({ name }) => name));
   const general = [REFINES, CORRESPONDS, NO_EXCEPTION];
   const conditions = [...new Set(names)].sort(

@@ -6,7 +6,6 @@
  * to `true`. So states are disturbed until each condition has been false, and then the solver must fail to prove it.
  */
 import { equal } from '../../../spec/framework/equal.ts';
-import { mapParts } from '../../simulation/mutation/contents.ts';
 import { Random } from '../../simulation/random.ts';
 import type { Model } from '../smt/model.ts';
 import { and, cached, eq, subterms } from '../smt/terms.ts';
@@ -52,10 +51,6 @@ const MAX_TRIED_STEPS = 600;
 /** Watching for a hang costs a thread, so real steps run in batches. */
 const BATCH_SIZE = 20;
 
-const withoutNegativeZero = (value: unknown): unknown =>
-  value === 0 ? 0 : mapParts(value, withoutNegativeZero);
-const isSame = (a: unknown, b: unknown): boolean =>
-  equal(a, b) || equal(withoutNegativeZero(a), withoutNegativeZero(b));
 const namesOf = (violations: readonly Violated[]): readonly string[] =>
   violations.map(({ condition }) => condition);
 
@@ -195,7 +190,7 @@ class Validation {
     if (!sample.step.hasThrown) {
       if (!model.holds(isEnabled)) return 'do not allow a real step';
       if (
-        !isSame(lower(tuple(after.ghost, ...after.hosts), model), [
+        !equal(lower(tuple(after.ghost, ...after.hosts), model), [
           sample.step.after.ghost,
           ...sample.step.after.hosts,
         ])
@@ -203,8 +198,8 @@ class Validation {
         return 'compute another state than the real code';
       const packets = lower(new Collection('array', sends), model) as readonly AnyPacket[];
       const areSent = isBounded(sends)
-        ? isSame(packets, sample.step.sends)
-        : sample.step.sends.every((real) => packets.some((each) => isSame(each, real)));
+        ? equal(packets, sample.step.sends)
+        : sample.step.sends.every((real) => packets.some((each) => equal(each, real)));
       if (!areSent) return 'send other packets than the real code';
     }
     const falsifies = (

@@ -37,6 +37,7 @@ const rowsOf = (table: string): string[] => table.trim().split(/\s*\n\s*/);
 test.each(
   rowsOf(`
   [a % 3, Math.floor(a / 2), Math.ceil(a / 2), Math.trunc(a / 2), a / 2 === b, a > 3 / 2, a === 0.5]
+  [-a, a * 0, a * -2, -a + 0, -a + -b, -a === 0, -a < b, ((a % 3) + 3) % 3, -0, x.small * -1]
   [a || b, a && b, x.text || a, x.flag === 1, [1][a] < 2, [1][a] >= 2, typeof x.mixed]
   [x.flag + 1, x.host + x.small, null + x.small, '3' - x.small, x.host < 'b', '10' < '9']
   [Math.max(), Math.min(...[a].filter((v) => v > 0)), Number.isInteger(Infinity)]
@@ -183,6 +184,8 @@ test.each(
   const f = ((v) => v).bind(null, 1) ¦ f(a) → bound
   const l = Array(2) ¦ l.some(() => true) → class
   const o = {}; o.p = o ¦ o.p.p → cycles
+  new Set([0]).has(-a) → -0
+  const c = -0 ¦ Math.min(c, 0) → -0
   const l = [NaN] ¦ l.includes(l[0]) → NaN
   const box = {}; with ({ c: 1 }) box.f = () => c ¦ box.f() → with
 `).map((row) => row.split(' → ') as [string, string]),

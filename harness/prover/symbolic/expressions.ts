@@ -148,7 +148,7 @@ function referenceTo(target: Ast.AnyNode, scope: Scope): Reference {
 
 export const UNARY: Readonly<Record<string, (value: Value) => Value>> = {
   '!': (value) => not(isTruthy(value)),
-  '-': (value) => binary('-', 0, value),
+  '-': (value) => binary('*', value, -1),
   '+': (value) => binary('-', value, 0),
   typeof: typeOf,
   void: () => undefined,

@@ -2,10 +2,9 @@
 import { types } from 'node:util';
 import type { AnyNode } from 'acorn';
 import { Log } from '../../../spec/framework/log.ts';
-import { contentsOf } from '../../simulation/mutation/contents.ts';
 import type { Model } from '../smt/model.ts';
 import { cached, isTerm, Term } from '../smt/terms.ts';
-import { reject, Unsupported } from './context.ts';
+import { reject } from './context.ts';
 import { call } from './control.ts';
 import { ordered } from './items.ts';
 import { MODELS, NAMESPACES, unmodelled } from './library.ts';
@@ -19,6 +18,7 @@ import {
   FunctionValue,
   isPrimitive,
   itemOf,
+  NEGATIVE_ZERO,
   newIdentity,
   Opaque,
   RecordValue,
@@ -28,12 +28,17 @@ import {
 
 let reflection: Reflection | undefined;
 let lifted = new WeakMap<object, Value>();
+const readValues = new Set<unknown>();
+
+/** Whether interpreted code has read this object from a captured variable or a module. */
+export const wasRead = (real: unknown): boolean => typeof real === 'object' && readValues.has(real);
 
 /** Forgets all real objects, which may change before the next proof. */
 export function clearHeap(): void {
   reflection?.close();
   reflection = undefined;
   lifted = new WeakMap();
+  readValues.clear();
 }
 
 const SYMBOLIC = [Term, RecordValue, Collection, FunctionValue, Opaque, Union];
@@ -45,6 +50,7 @@ export function lift(real: unknown): Value {
     return new Opaque(`a ${typeof real}`, 'Use plain numbers and strings.');
   if (Number.isNaN(real) || (Number.isInteger(real) && !Number.isSafeInteger(real)))
     return new Opaque(`the number ${real}`, 'Use integers below 2^53.');
+  if (Object.is(real, -0)) return NEGATIVE_ZERO;
   if (real === null || (typeof real !== 'object' && typeof real !== 'function'))
     return real as Value;
   if (types.isProxy(real)) return NOT_DATA;
@@ -84,12 +90,17 @@ function readMember(holder: unknown, name: string): unknown {
 /** Lifts the real value of each name once. */
 function lifting(read: (name: string) => unknown): (name: string) => Value {
   const values = new Map<string, Value>();
-  return (name) => cached(values, name, () => lift(read(name)));
+  return (name) =>
+    cached(values, name, () => {
+      const real = read(name);
+      readValues.add(real);
+      return lift(real);
+    });
 }
 
 const memberOf = (holder: object) => lifting((name) => readMember(holder, name));
 
-const isModule = (real: object): boolean =>
+export const isModule = (real: object): boolean =>
   Reflect.get(real, Symbol.toStringTag) === 'Module' || Object.hasOwn(real, '__esModule');
 
 function liftObject(real: object): Value {
@@ -135,13 +146,13 @@ function liftObject(real: object): Value {
   });
 }
 
-function reflect(): Reflection {
+export function reflect(): Reflection {
   reflection ??= new Reflection();
   return reflection;
 }
 
 /** An uninitialized variable throws from Node 22 on, and looks like `undefined` before that. */
-function variableIn(scope: object, name: string): PropertyDescriptor | undefined {
+export function variableIn(scope: object, name: string): PropertyDescriptor | undefined {
   try {
     return Object.getOwnPropertyDescriptor(scope, name);
   } catch {
@@ -211,48 +222,6 @@ function liftFunction(real: { readonly name: string }): FunctionValue {
     });
   if (NAMESPACES.has(real)) result.get = memberOf(real);
   return result;
-}
-
-/** The captured values, and the members of captured modules, whose names occur in a function. */
-function mentionedBy(real: object): readonly unknown[] {
-  const closure = reflect().closureOf(real);
-  if (closure === undefined) return [];
-  const nodes = [closure.node as AnyNode];
-  for (const node of nodes) nodes.push(...childrenOf(node));
-  const names = [
-    ...new Set(nodes.flatMap((node) => (node.type === 'Identifier' ? node.name : []))),
-  ];
-  return names.flatMap((name) => {
-    const scope = closure.scopes.slice(0, -1).find((each) => Object.hasOwn(each, name));
-    const value = scope && variableIn(scope, name)?.value;
-    return isModule(Object(value))
-      ? names.filter((member) => Object.hasOwn(value, member)).map((member) => value[member])
-      : [value];
-  });
-}
-
-/** A function that mentions a whole system would lead through all of the framework. */
-const MAX_VISITED_FUNCTIONS = 300;
-
-/**
- * Lifts the data that the functions within these values capture, before they first run. Afterwards, the change in
- * `if (!seen.has(me)) seen.add(me)` would have happened, and would look unreachable.
- */
-export function liftCaptured(roots: readonly unknown[]): void {
-  const found = new Set(roots);
-  let functions = 0;
-  for (const real of found) {
-    if (lift(real) instanceof Opaque) continue;
-    for (const [, part] of contentsOf(real)?.entries ?? []) found.add(part);
-    if (typeof real !== 'function' || MODELS.has(real) || ++functions > MAX_VISITED_FUNCTIONS)
-      continue;
-    try {
-      for (const value of mentionedBy(real)) found.add(value);
-    } catch (error) {
-      // The interpreter rejects this function if it is called.
-      if (!(error instanceof Unsupported)) throw error;
-    }
-  }
 }
 
 /** The real value that symbolic data has in a model. An unbounded collection has the order of the model's domain. */

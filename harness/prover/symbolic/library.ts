@@ -2,7 +2,7 @@
 import { equal } from '../../../spec/framework/equal.ts';
 import { Log } from '../../../spec/framework/log.ts';
 import { clause, exists } from '../../../spec/framework/verdict.ts';
-import { type Bool, divide, type Int, ite, le, max } from '../smt/terms.ts';
+import { type Bool, divide, type Int, ite, le, lt, max } from '../smt/terms.ts';
 import { hasElement } from './arrays.ts';
 import { context, currentOwner, reject } from './context.ts';
 import {
@@ -35,7 +35,16 @@ import {
   withProperty,
   withRecord,
 } from './members.ts';
-import { binary, checked, isTruthy, negate, Quotient, roundUp, strictEquals } from './operators.ts';
+import {
+  binary,
+  checked,
+  isTruthy,
+  negate,
+  Quotient,
+  roundUp,
+  strictEquals,
+  withSign,
+} from './operators.ts';
 import {
   Collection,
   DETAIL,
@@ -81,7 +90,7 @@ function extremum(operator: '<' | '>', none: number): FunctionValue {
 }
 
 const rounding =
-  (round: (x: number) => number, quotient: (dividend: Int, divisor: number) => Int): Model =>
+  (round: (x: number) => number, quotient: (dividend: Int, divisor: number) => Value): Model =>
   (value) =>
     split(value, (single) => {
       if (single instanceof Quotient) return quotient(single.dividend, single.divisor);
@@ -193,9 +202,9 @@ const BUILT_INS: readonly (readonly [object, Readonly<Record<string, Model | Fun
       min: extremum('<', Number.POSITIVE_INFINITY),
       abs: (value) => withInteger(value, (number) => max(number, negate(number))),
       floor: rounding(Math.floor, divide),
-      ceil: rounding(Math.ceil, roundUp),
+      ceil: rounding(Math.ceil, (a, divisor) => withSign(roundUp(a, divisor), lt(a, 0))),
       trunc: rounding(Math.trunc, (a, divisor) =>
-        ite(le(0, a), divide(a, divisor), roundUp(a, divisor)),
+        withSign(ite(le(0, a), divide(a, divisor), roundUp(a, divisor)), lt(a, 0)),
       ),
     },
   ],

@@ -1,4 +1,4 @@
-/** # JavaScript's operators. Implicit conversions are outside the subset, and -0 is 0. */
+/** # JavaScript's operators. Implicit conversions are outside the subset. */
 import {
   add,
   and,
@@ -10,6 +10,7 @@ import {
   isTerm,
   ite,
   le,
+  lt,
   modulo,
   multiply,
   not,
@@ -40,6 +41,8 @@ import {
   isInteger,
   isPrimitive,
   isString,
+  merge,
+  NEGATIVE_ZERO,
   Opaque,
   RecordValue,
   type Single,
@@ -80,6 +83,13 @@ class Size extends Opaque {
 export const sizeOf = (collection: Collection): Value =>
   hasLength(collection.items) ? lengthOf(collection.items) : new Size(collection);
 
+/** For operations that treat -0 as 0. */
+const ignoreZeroSign = (single: Single): Single => (single === NEGATIVE_ZERO ? 0 : single);
+
+/** The result of a product, remainder or rounding, which keeps its sign even if it is zero. */
+export const withSign = (result: Int, isNegative: Bool): Value =>
+  merge(and(isNegative, eq(result, 0)), NEGATIVE_ZERO, result);
+
 export const isTruthy = (value: Value): Bool =>
   test(value, (single) => {
     if (!isTerm(single)) return Boolean(single);
@@ -99,12 +109,15 @@ export const typeOf = (value: Value): Value =>
 const splitBoth = (a: Value, b: Value, run: (x: Single, y: Single) => Value, by = split): Value =>
   by(a, (x) => by(b, (y) => run(x, y)));
 
+const splitCompared = (a: Value, b: Value, run: (x: Single, y: Single) => Value): Value =>
+  splitBoth(a, b, (x, y) => run(ignoreZeroSign(x), ignoreZeroSign(y)));
+
 const isNumeric = (x: Single): boolean =>
   isInteger(x) || typeof x === 'number' || x instanceof Quotient || x instanceof Size;
 
 export const strictEquals = (a: Value, b: Value): Bool =>
   asBool(
-    splitBoth(a, b, (x, y) => {
+    splitCompared(a, b, (x, y) => {
       if (x instanceof Opaque || y instanceof Opaque) {
         if (isNumeric(x) && isNumeric(y)) return and(asBool(atMost(x, y)), asBool(atMost(y, x)));
         return unexpected(x instanceof Opaque ? x : y, 'data');
@@ -136,7 +149,7 @@ function atMost(a: Single, b: Single): Value {
 }
 
 const compare = (a: Value, b: Value, isStrict: boolean): Value =>
-  splitBoth(a, b, (x, y) => {
+  splitCompared(a, b, (x, y) => {
     if ((x === undefined && isPrimitive(y)) || (y === undefined && isPrimitive(x))) return false;
     return isStrict ? not(asBool(atMost(y, x))) : atMost(x, y);
   });
@@ -148,9 +161,10 @@ export function checked(result: Single): Value {
   if (typeof result === 'string' && result.length > MAX_STRING_LENGTH)
     reject('a string this long', 'Use numbers.');
   if (typeof result !== 'number') return result;
+  if (Object.is(result, -0)) return NEGATIVE_ZERO;
   const isInexact =
     Number.isNaN(result) || (Number.isInteger(result) && !Number.isSafeInteger(result));
-  return isInexact ? unsupported(`the number ${result}`, 'Use integers below 2^53.') : result + 0;
+  return isInexact ? unsupported(`the number ${result}`, 'Use integers below 2^53.') : result;
 }
 
 /** Applies a JavaScript operator to each pair of constants that the operands may be. */
@@ -200,6 +214,8 @@ const arithmetic =
       return linear?.(x, y) ?? withConstants(x, y, operate);
     });
 
+const sum = arithmetic((x, y) => x + y, add);
+
 const product: Linear = (a, b) => {
   const [other, factor] = casesOf(b) ? [a, b] : [b, a];
   return (
@@ -207,7 +223,10 @@ const product: Linear = (a, b) => {
     && splitCases(factor, (constant) =>
       Math.abs(constant as number) > MAX_FACTOR
         ? unsupported('a factor above 2^20', OVERFLOW_HINT)
-        : multiply(other, constant as number),
+        : withSign(
+            multiply(other, constant as number),
+            constant === 0 ? lt(other, 0) : (constant as number) < 0,
+          ),
     )
   );
 };
@@ -240,7 +259,10 @@ export const BINARY: Readonly<Record<string, (a: Value, b: Value) => Value>> = {
   '<=': (a, b) => compare(a, b, false),
   '>': (a, b) => compare(b, a, true),
   '>=': (a, b) => compare(b, a, false),
-  '+': arithmetic((x, y) => x + y, add),
+  '+': (a, b) =>
+    splitBoth(a, b, (x, y) =>
+      x === NEGATIVE_ZERO && y === x ? x : sum(ignoreZeroSign(x), ignoreZeroSign(y)),
+    ),
   '-': arithmetic((x, y) => x - y, subtract),
   '*': arithmetic((x, y) => x * y, product),
   // Dividing by zero would reveal its sign.
@@ -252,7 +274,7 @@ export const BINARY: Readonly<Record<string, (a: Value, b: Value) => Value>> = {
   '%': arithmetic(
     (x, y) => x % y,
     byPositive((a, divisor) =>
-      ite(le(0, a), modulo(a, divisor), negate(modulo(negate(a), divisor))),
+      withSign(ite(le(0, a), modulo(a, divisor), negate(modulo(negate(a), divisor))), lt(a, 0)),
     ),
   ),
   '**': arithmetic((x, y) => (y < 0 ? Number.NaN : x ** y)),

@@ -151,6 +151,13 @@ export const NON_INTEGER = new Opaque(
   0.5,
 );
 
+/** `equal` distinguishes it from 0, and the solver's integers cannot. It can be compared, and added to an integer. */
+export const NEGATIVE_ZERO = new Opaque(
+  '-0, which `-n`, `*`, `%` and rounding can produce',
+  'Add 0 to that result, as in `-n + 0`.',
+  -0,
+);
+
 /** A field that a violation may or may not have. */
 export const DETAIL = new Opaque(
   'the details of a violation',

@@ -226,13 +226,26 @@ export function describedSubject(
     collects: collects.map(String),
     transitions: strangers ? withStrangers(transitions, hosts, messages) : transitions,
     code: [
-      ...programsOf(system).flatMap((each) => [each.initial, each.actions, each.timers, each.on]),
+      ...programsOf(system).flatMap((each) => [
+        each.initial,
+        each.actions,
+        each.timers,
+        each.on,
+        each.durable,
+      ]),
       ...[
         system.ghost,
         system.spec,
         system.invariants,
         system.packetInvariants,
         system.pairInvariants,
+      ],
+      ...[
+        system.initially,
+        system.network,
+        system.sometimes,
+        system.eventually,
+        system.exploreWhile,
       ],
     ],
     concrete: concreteSystem(system, configuration, initials, choicesByHost),

@@ -5,7 +5,7 @@ import type { Proved, Undecided } from '../proof/outcome.ts';
 import type { ClaimResult, ConfigurationResult } from './proveClaim.ts';
 
 const assumptionsOf = ({ solver }: ClaimResult): readonly string[] => [
-  'the hosts compute with integers below 2^53 in magnitude, whatever clocks and strangers supply; -0 counts as 0',
+  'the hosts compute with integers below 2^53 in magnitude, whatever clocks and strangers supply, and these never supply -0',
   'no code changes the values that the functions capture',
   `${solver} and the prover's interpreter are correct`,
 ];

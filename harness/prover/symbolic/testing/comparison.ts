@@ -46,6 +46,7 @@ export function sample(type: Type, random: Random): unknown {
 /** Formats a real value. Where `symbolic` leaves the order and the repetitions of elements open, so does the text. */
 function format(real: unknown, symbolic: readonly Value[] = []): string {
   if (typeof real === 'string') return `'${real}'`;
+  if (Object.is(real, -0)) return '-0';
   if (typeof real !== 'object' || real === null) return String(real);
   const singles = symbolic.flatMap(alternativesOf).map(({ value }) => value);
   if (!(Symbol.iterator in real)) {

@@ -15,16 +15,6 @@ import { INPUT, randomProgram } from './programs.ts';
 
 const INPUTS = 16;
 
-/** The prover takes -0 for 0. */
-function unsigned(real: unknown): unknown {
-  if (typeof real !== 'object' || real === null || real instanceof Set || real instanceof Log)
-    return real === 0 ? 0 : real;
-  if (Array.isArray(real)) return real.map(unsigned);
-  return real instanceof Map
-    ? new Map(unsigned([...real]) as [])
-    : Object.fromEntries(unsigned(Object.entries(real)) as []);
-}
-
 /** `hasType` on real values, written independently. */
 function conforms(real: unknown, type: Type): boolean {
   const object = Object(real);
@@ -84,15 +74,11 @@ export function runTrial(seed: number): readonly string[] {
   const random = new Random(seed);
   const source = randomProgram(random);
   const link = runInThisContext(`'use strict'; (Log, clause, exists, equal) => ${source}`);
-  const run = link(Log, clause, exists, (a: unknown, b: unknown) =>
-    equal(unsigned(a), unsigned(b)),
-  );
+  const run = link(Log, clause, exists, equal);
   const outcomes: string[] = [];
   for (const maxSize of [undefined, MAX_SIZE]) {
     try {
-      const execution = execute(() =>
-        interpret(link(Log, clause, exists, equal), arbitrary(INPUT, 'x', maxSize)),
-      );
+      const execution = execute(() => interpret(run, arbitrary(INPUT, 'x', maxSize)));
       const comparisons = range(1, INPUTS).map(() =>
         compare(execution, run, sample(INPUT, random)),
       );
