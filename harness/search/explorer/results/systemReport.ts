@@ -3,7 +3,7 @@
  *
  * Text for each instance, an overall summary, and JSON.
  */
-import { showCount } from '../../../../impl/commandLine/counts.ts';
+import { plural, showCount } from '../../../../impl/commandLine/counts.ts';
 import type { Exploration } from '../engine/breadthFirst.ts';
 import { collisionProbability } from '../engine/stateTable.ts';
 import type { ActionOmission } from '../exploration.ts';
@@ -31,7 +31,7 @@ export function instanceReport(result: InstanceResult, isBrief = false): string 
   return [
     instance.name,
     ...description.map((line) => `  ${line}`),
-    `  ${showCount(distinctStates)} states${reduction}, ${showCount(transitions)} steps, ${depth} deep,`
+    `  ${plural(distinctStates, 'state')}${reduction}, ${plural(transitions, 'step')}, ${depth} deep,`
       + ` ${seconds.toFixed(1)} s`,
     `  ${found.complete && notChecked.length > 0 ? 'No bound was reached.' : formatCompleteness(found)}`,
     ...(notChecked.length > 0 && !hasCounterexample(result)
