@@ -22,6 +22,7 @@ export class InProcessLink implements ClientLink {
   readonly #transport: Transport;
   readonly #client: InProcessClient;
   #cancelConnect: () => void;
+  #isClosed = false;
 
   /** `client` is the client's own end point. */
   constructor(
@@ -30,6 +31,7 @@ export class InProcessLink implements ClientLink {
     index: number,
     timers: Timers,
     listener: NetworkListener,
+    onServiceFile?: (file: string) => void,
   ) {
     this.#index = index;
     this.#timers = timers;
@@ -38,6 +40,9 @@ export class InProcessLink implements ClientLink {
     this.#client = transport.join(client, {
       received: (message) => {
         if (this.trouble === undefined) listener.received(index, message);
+      },
+      receivedMembers: (file) => {
+        if (!this.#isClosed) onServiceFile?.(file);
       },
       drained: () => listener.drained(index),
       overdrawn: () => this.#disconnect('the server was overloaded', 0),
@@ -61,6 +66,7 @@ export class InProcessLink implements ClientLink {
   retire(): void {}
 
   close(): void {
+    this.#isClosed = true;
     this.#cancelConnect();
     this.trouble = 'the client is closed';
     this.#client.close();

@@ -28,7 +28,11 @@ export type ClientLink = Pick<
 > & { readonly movement?: TransferProgress | undefined };
 
 /** Creates a custom link to a server, or returns `undefined` for the default {@link ServerLink}. */
-export type LinkFactory = (server: ServerIdentity, index: number) => ClientLink | undefined;
+export type LinkFactory = (
+  server: ServerIdentity,
+  index: number,
+  onServiceFile: (file: string) => void,
+) => ClientLink | undefined;
 
 export class ServerLinks implements ClientNetwork {
   readonly names: string[] = [];
@@ -99,7 +103,10 @@ export class ServerLinks implements ClientNetwork {
     this.names.push(describe(server));
     this.servers.push(server);
     const index = this.#links.length;
-    this.#links.push(this.#makeLink(server, index) ?? new ServerLink(server, index, this.#context));
+    this.#links.push(
+      this.#makeLink(server, index, this.#context.told)
+        ?? new ServerLink(server, index, this.#context),
+    );
   }
 
   /** Requests a new hello from a server. Returns false if it is not connected. */

@@ -17,6 +17,8 @@ export interface InProcessListener {
   overdrawn(): void;
   /** The service rejects this client. */
   refused(reason: string): void;
+  /** The newest signed service file, which other clients receive in hellos. */
+  receivedMembers?(file: string): void;
 }
 
 export class InProcessClient implements InboxOwner {
@@ -53,6 +55,10 @@ export class InProcessClient implements InboxOwner {
     queueMicrotask(() => {
       for (const reply of replies) this.#listener.received(reply);
     });
+  }
+
+  announceMembers(file: string | undefined): void {
+    if (file !== undefined) queueMicrotask(() => this.#listener.receivedMembers?.(file));
   }
 
   reject(reason: string): void {

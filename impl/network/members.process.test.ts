@@ -1,4 +1,4 @@
-import { afterEach, beforeAll, beforeEach, describe, expect, test } from 'vitest';
+import { afterEach, beforeAll, beforeEach, describe, expect, test, vi } from 'vitest';
 import {
   makeIdentities,
   nextPacket,
@@ -83,6 +83,28 @@ async function connectWithHello(me: PrivateIdentity, hello: Hello) {
   sendHello(hello);
   return { socket, hellos, sendHello };
 }
+
+test('a client whose queue is full learns of a change of members once it has drained', async () => {
+  const [one, two] = [await start(0), await start(1)];
+  const { hellos } = await connectWithHello(identity(4), { takesNews: true });
+  await until(() => hellos.length > 0 && two.reached.size === 1);
+  while (one.hasCapacityFor(endPoint(4))) one.send(endPoint(4), new Uint8Array(1_000));
+  const file = fileOf(1, [0, 1, 2]);
+  applyFile(one, file);
+  await until(() => two.service.change !== undefined);
+  expect(hellos.at(-1)?.members).toBeUndefined();
+  one.flush();
+  await until(() => hellos.at(-1)?.members === file.text);
+});
+
+test('an in-process client learns of a change of members, even of an earlier one', async () => {
+  const [one, file, receivedMembers] = [await start(0), fileOf(1, [0, 1, 2]), vi.fn()];
+  one.join('early', { receivedMembers });
+  applyFile(one, file);
+  one.join('late', { receivedMembers });
+  await Promise.resolve();
+  expect(receivedMembers.mock.calls).toEqual([[file.text], [file.text]]);
+});
 
 describe('servers', () => {
   test('learn of a new one from each other, and connect with it', async () => {

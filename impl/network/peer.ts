@@ -74,6 +74,9 @@ export interface PeerContext {
   reachChanged(): void;
 }
 
+/** How often a hello that waits for a full queue is retried. */
+const HELLO_RETRY_MS = 100;
+
 interface PendingMessage {
   readonly bytes: Uint8Array;
   /** Attempts to connect that have failed while it waited. */
@@ -103,6 +106,7 @@ export class TransportPeer implements ConnectionListener, DiallerOwner {
   #rejection: string | undefined;
   /** Lifts the rejection if the peer reconnects and sends no hello. */
   #rejectionTimer: NodeJS.Timeout | undefined;
+  #helloTimer: NodeJS.Timeout | undefined;
   #closed = false;
   #wasConnected = false;
   #isGone = false;
@@ -331,9 +335,18 @@ export class TransportPeer implements ConnectionListener, DiallerOwner {
     return this.#connections.length > 0;
   }
 
-  /** Sends the current hello on each connection that has received one, unless the queue is full. */
+  /** Sends the current hello on each connection that has received one. Waits while the queue is full. */
   sendUpdatedHello(helloExchange: HelloExchange): void {
-    if (this.queued >= this.#limit) return;
+    clearTimeout(this.#helloTimer);
+    if (this.#closed || !this.isConnected) return;
+    if (this.queued >= this.#limit) {
+      // Unlike a reply, a change of members is never requested again.
+      this.#helloTimer = setTimeout(
+        () => this.sendUpdatedHello(helloExchange),
+        HELLO_RETRY_MS,
+      ).unref();
+      return;
+    }
     for (const connection of this.#connections) {
       if (connection.hasReceivedHello && connection.isOpen)
         connection.sendHello(helloExchange.helloFor(this));

@@ -50,6 +50,7 @@ export class PeerTable implements PeerContext, ListenerOwner {
   gate: Gate | undefined;
   /** Called when {@link reached} or the servers themselves may have changed. */
   onReachChanged: () => void = () => {};
+  onServersChanged: () => void = () => {};
   onLimit: ((text: string) => void) | undefined;
   clientLimit = (): ClientLimit => this.limits;
   readonly #rejectedConnections: RejectedConnections;
@@ -308,6 +309,7 @@ export class PeerTable implements PeerContext, ListenerOwner {
       if (this.#eager && server.endPoint !== this.#me) peer.dial();
     }
     this.onReachChanged();
+    this.onServersChanged();
     this.greeter?.refresh();
     this.#announceTimer ??= setTimeout(
       () => this.#announce(),

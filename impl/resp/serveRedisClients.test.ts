@@ -2,6 +2,7 @@ import { afterEach, beforeEach, expect, test, vi } from 'vitest';
 import { withoutNetwork } from '../../harness/testing/servers/memoryRedisPort.ts';
 import {
   ADMINISTRATOR,
+  fileWithMembers,
   memoryServers,
   SERVERS,
   SERVICE,
@@ -18,7 +19,7 @@ afterEach(() => void vi.useRealTimers());
 
 /** The first server, whose store answers at once and keeps few changes. */
 async function serve(service = {}, forgottenEvents = undefined) {
-  const [, peer] = memoryServers();
+  const [, peer, , joining] = memoryServers();
   const store = storeServiceWithLimits({ ...LIMITS, changesBytes: 1_000 }).initialize();
   store.version = LATEST_VERSION;
   const answer = (frame) => {
@@ -29,10 +30,10 @@ async function serve(service = {}, forgottenEvents = undefined) {
   };
   const transport = {
     service: { ...SERVICE, servers: SERVERS.slice(0, 2), useSsl: false, ...service },
-    join: (_, { received }) => ({
+    join: vi.fn((_, { received }) => ({
       send: (frame) => Promise.resolve(answer(frame)).then(received),
       close() {},
-    }),
+    })),
   };
   const me = { ...ADMINISTRATOR, endPoint: SERVERS[0].endPoint };
   const settings = { address: { host: '127.0.0.1', port: 1 } };
@@ -47,7 +48,7 @@ async function serve(service = {}, forgottenEvents = undefined) {
   };
   expect(await send('GET a; INFO persistence')).toMatch(/^-LOADING.*loading:1|^-NOAUTH/);
   server.startServing();
-  return { server, store, peer, client, send };
+  return { server, store, transport, joining, peer, client, send };
 }
 
 test.for(['SETEX a 9 v', 'SET a v KEEPTTL'])(
@@ -67,6 +68,15 @@ test.for(['SETEX a 9 v', 'SET a v KEEPTTL'])(
 test('in a service with users, clients log in, and the server proves its key to its peers', async () => {
   const { server, peer } = await serve({ clients: [] });
   expect([server.logins, peer.clientHello.proof]).not.toContain(undefined);
+});
+
+test('the Redis port connects to a new member that only its own server announces', async () => {
+  const { transport, joining, send } = await serve(SERVICE);
+  expect(joining.clientHello).toBeUndefined();
+  for (const [, listener] of transport.join.mock.calls)
+    listener.receivedMembers(fileWithMembers(0, 3));
+  await send();
+  expect(joining.clientHello).toMatchObject({ isServerClient: true });
 });
 
 test('the key-value service supports commands of one operation, and a counter supports none', async () => {

@@ -158,9 +158,16 @@ async function openKeyspace(
           systemTimers,
           listener,
           undefined,
-          ({ endPoint }, index) =>
+          ({ endPoint }, index, onServiceFile) =>
             endPoint === server.endPoint
-              ? new InProcessLink(transport, me.endPoint, index, systemTimers, listener)
+              ? new InProcessLink(
+                  transport,
+                  me.endPoint,
+                  index,
+                  systemTimers,
+                  listener,
+                  onServiceFile,
+                )
               : undefined,
           { proof, isServerClient: true },
         );
