@@ -38,6 +38,16 @@ test('finds a clause where it is checked, not where its name is listed', () => {
   );
 });
 
+test('finds a clause that two campaigns have in the one that failed', async () => {
+  await import('../../../services/coordination/checker.ts');
+  await import('../../../services/servers/serverChecker.ts');
+  const violation = violationAt('read', { failed: 'every call ends once the network works' });
+  expect(formatSourceLocations(violation, 'store').at(-1)).toContain('servers/serverChecker.ts');
+  expect(formatSourceLocations(violation, 'coordination').at(-1)).toContain(
+    'coordination/checker.ts',
+  );
+});
+
 const root = mkdtempSync(join(tmpdir(), 'source-'));
 afterAll(() => rmSync(root, { recursive: true }));
 

@@ -167,6 +167,9 @@ function find(sources: readonly Source[], text: RegExp, folders: RegExp): Source
 /** The search order. The harness is last, because its lists repeat names defined elsewhere. */
 const LEVELS = ['refinement', 'protocol', 'spec', 'impl', 'harness'];
 
+/** The folder of one service's campaigns. All services share `servers`. */
+const SERVICE_FOLDER = /^harness.services.(?!servers\b)/;
+
 /** Returns the sources in search order: the user's, then this package's for the service, then shared ones. */
 export function loadedSources(service: string): readonly Source[] {
   const thisPackage = projectOf(fileURLToPath(import.meta.url));
@@ -183,8 +186,9 @@ export function loadedSources(service: string): readonly Source[] {
   const rank = ({ path, isBuiltIn, isOwn }: Source): number => {
     const [level = ''] = path.split(sep);
     if (!isBuiltIn) return -1;
-    // Tests repeat names, too.
-    if (path.endsWith('.test.ts')) return 2 * LEVELS.length;
+    // Tests and the campaigns of other services repeat names, too.
+    if (path.endsWith('.test.ts')) return 2 * LEVELS.length + 1;
+    if (!isOwn && SERVICE_FOLDER.test(path)) return 2 * LEVELS.length;
     return LEVELS.indexOf(level) + (isOwn ? 0 : LEVELS.length);
   };
   return sources.sort((a, b) => rank(a) - rank(b) || (a.path < b.path ? -1 : 1));
