@@ -44,11 +44,15 @@ describe('no key is lost', () => {
     // Capacity for ten keys.
     const options = ['storebytes=1640', 'underway=1', 'delegationkeys=4'];
     const client = await startAndFill(10, options, options);
-    await expect(client.set(10n, new Uint8Array(100))).rejects.toThrow('the store is full');
+    await expect(client.set(10n, new Uint8Array(100))).rejects.toThrow(
+      'the store is full (storebytes=1640)',
+    );
     await client.set(9n, undefined);
     await client.set(10n, new Uint8Array(100));
     expect((await move()).code).toBe(0);
-    await expect(client.set(11n, new Uint8Array(100))).rejects.toThrow('the store is full');
+    await expect(client.set(11n, new Uint8Array(100))).rejects.toThrow(
+      'the store is full (storebytes=1640)',
+    );
     for (const key of [0n, 10n]) expect(await client.get(key)).toHaveLength(100);
   });
 });

@@ -8,6 +8,7 @@
 import type { Abortable } from '../../client/abortListeners.ts';
 import {
   ClientRefusedError,
+  formatStoreLimit,
   RequestAbortedError,
   type RequestError,
   RequestTimeoutError,
@@ -21,6 +22,7 @@ import type { QueuedRequest, RequestRejection, ShtOutcome } from './requestQueue
 export interface ShtCallContext {
   /** Returns the display name of a host. */
   nameOf(host: number): string;
+  storeBytesOf?(host: number): number | undefined;
   /** Lists the disconnected hosts, each with the reason. */
   troubles(): readonly string[];
   /** Called when the call's current host redirects it to the end point `owner`. */
@@ -99,9 +101,13 @@ export class ShtCall implements QueuedRequest, Abortable {
         this.redirects++;
         this.#context.redirected(this, outcome.owner);
         break;
-      case 'refusal':
-        this.fail(new RefusedError(host, outcome.reason));
+      case 'refusal': {
+        const { reason } = outcome;
+        const limit =
+          reason === 'the store is full' ? this.#context.storeBytesOf?.(this.host) : undefined;
+        this.fail(new RefusedError(host, reason, 'not executed', formatStoreLimit(limit)));
         break;
+      }
       case 'unanswered':
         this.fail(new UnansweredError(host));
         break;

@@ -136,6 +136,11 @@ export class HostSession {
     return this.#kind.isOriginal;
   }
 
+  /** The value of `storebytes=`, if the host has reported it. */
+  get storeBytes(): number | undefined {
+    return this.#hello.health?.['storeBudgetBytes'];
+  }
+
   get #hello(): Hello {
     return this.#network.greeting?.(this.#host) ?? {};
   }
