@@ -62,6 +62,15 @@ test('a contradictory packet invariant proves nothing', async () => {
   expect(outcome).toMatchObject({ verdict: 'counterexample', condition: 'never' });
 });
 
+test.each([
+  [3, []],
+  [400, [expect.stringContaining('beyond the first 300 functions')]],
+])('a proof with %i helpers says whether all were inspected', async (length, notChecked) => {
+  const helpers = Array.from({ length }, (_, index) => (n: number) => n === index);
+  const outcome = await prove({ sometimes: { one: ({ hosts }) => helpers[1](hosts[0].state.n) } });
+  expect(outcome).toMatchObject({ verdict: 'proved', notChecked });
+});
+
 describe('code outside the subset is named with its file and line', () => {
   /** Only the formulas reach `compute`. */
   const far = (compute: (n: number) => number): Parts => ({

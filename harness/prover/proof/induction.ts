@@ -192,7 +192,7 @@ async function dischargeAll(
 
 async function prove(subject: Subject, options: ProofOptions): Promise<Outcome> {
   const queries = new Queries(options.solver, options.effort);
-  const closures = liftCaptured(subject.code ?? []);
+  const { closures, notChecked } = liftCaptured(subject.code ?? []);
   rejectDuplicateKeys(closures);
   // If a check hangs, the interpreter names its loop.
   const violations = unlessHanging(() => subject.concrete.initial.map(initialViolations));
@@ -230,6 +230,7 @@ async function prove(subject: Subject, options: ProofOptions): Promise<Outcome> 
     conditions,
     types: formatTypes(subject, hypothesis.types),
     neverTaken,
+    notChecked,
     validation,
   };
 }

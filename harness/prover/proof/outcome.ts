@@ -12,6 +12,8 @@ export interface Proved {
   readonly types: readonly string[];
   /** The actions that no random behaviour took. */
   readonly neverTaken: readonly string[];
+  /** The checks of the source that were cut short. */
+  readonly notChecked: readonly string[];
   /** The comparison of the formulas with the real code. */
   readonly validation: {
     readonly steps: number;

@@ -32,18 +32,26 @@ function mentionedBy(closure: Closure): readonly unknown[] {
 /** A function that mentions a whole system would lead through all of the framework. */
 const MAX_VISITED_FUNCTIONS = 300;
 
+interface VisitedFunctions {
+  readonly closures: readonly Closure[];
+  /** Describes the functions beyond the limit, if there are any. */
+  readonly notChecked: readonly string[];
+}
+
 /**
  * Lifts the data that the functions within these values capture, before they first run. Afterwards, the change in
- * `if (!seen.has(me)) seen.add(me)` would have happened, and would look unreachable. Returns the functions that it found.
+ * `if (!seen.has(me)) seen.add(me)` would have happened, and would look unreachable.
  */
-export function liftCaptured(roots: readonly unknown[]): readonly Closure[] {
+export function liftCaptured(roots: readonly unknown[]): VisitedFunctions {
   const found = new Set(roots);
   const closures: Closure[] = [];
+  let isTruncated = false;
   for (const real of found) {
     if (lift(real) instanceof Opaque) continue;
     for (const [, part] of contentsOf(real)?.entries ?? []) found.add(part);
-    if (typeof real !== 'function' || MODELS.has(real) || closures.length >= MAX_VISITED_FUNCTIONS)
-      continue;
+    if (typeof real !== 'function' || MODELS.has(real)) continue;
+    isTruncated = closures.length >= MAX_VISITED_FUNCTIONS;
+    if (isTruncated) continue;
     try {
       const closure = reflect().closureOf(real);
       if (closure === undefined) continue;
@@ -54,7 +62,8 @@ export function liftCaptured(roots: readonly unknown[]): readonly Closure[] {
       if (!(error instanceof Unsupported)) throw error;
     }
   }
-  return closures;
+  const rest = `duplicate keys and mutations of captured values beyond the first ${MAX_VISITED_FUNCTIONS} functions`;
+  return { closures, notChecked: isTruncated ? [rest] : [] };
 }
 
 function rejectAt({ source }: Closure, node: AnyNode, what: string, hint: string): void {

@@ -69,7 +69,11 @@ function formatProved(result: ClaimResult, showsTypes: boolean): readonly string
       'No random behaviour took these actions; check that they can happen:',
       merge(({ neverTaken }) => neverTaken),
     ),
-    `Not proved: ${claim.notProved.join(', ')}.`,
+    ...section(
+      'Not checked:',
+      merge(({ notChecked }) => notChecked),
+    ),
+    `Not proved:  ${claim.notProved.join(', ')}.`,
     '',
     `PROVED: ${claim.system.name}, ${extent}.`,
   ];
