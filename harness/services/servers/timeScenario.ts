@@ -81,6 +81,9 @@ export function randomTimedCalls(
     calls.push({ client, at, op: 'lock', ttl });
     if (random.happens(0.4)) addFault('pause', client, at + random.below(ttl), 2 * ttl);
   }
+  // Requests at random times seldom overlap, so the first one gets two competitors.
+  const first = calls.find(({ op }) => op === 'lock');
+  if (first) calls.push(...HOLDERS.map((client) => ({ ...first, client })));
   return calls;
 }
 
