@@ -65,7 +65,7 @@ test('a contradictory packet invariant proves nothing', async () => {
 test.each([
   [3, []],
   [400, [expect.stringContaining('beyond the first 300 functions')]],
-])('a proof with %i helpers says whether all were inspected', async (length, notChecked) => {
+])('a proof with %i helpers reports whether all were inspected', async (length, notChecked) => {
   const helpers = Array.from({ length }, (_, index) => (n: number) => n === index);
   const outcome = await prove({ sometimes: { one: ({ hosts }) => helpers[1](hosts[0].state.n) } });
   expect(outcome).toMatchObject({ verdict: 'proved', notChecked });
