@@ -102,6 +102,33 @@ test('discarding an unused body unblocks the next message', async () => {
   expect(Buffer.compare(pair.inboxes.receive()?.bytes ?? bytesOf(0, 0), message)).toBe(0);
 });
 
+test('a message does not wait for unused bodies, such as those of retried requests', async () => {
+  const pair = new Pair();
+  const delivered: number[] = [];
+  for (const seed of [1, 2, 3])
+    pair.sender.sendAhead(bytesOf(LONG_BYTES, seed), () => delivered.push(seed));
+  await pair.deliver(30);
+  const messages = [bytesOf(LONG_BYTES, 5), bytesOf(LONG_BYTES, 7)];
+  for (const message of messages) pair.sender.send(message);
+  for (const message of messages) {
+    await pair.deliver(30);
+    expect(Buffer.compare(pair.inboxes.receive()?.bytes ?? bytesOf(0, 0), message)).toBe(0);
+  }
+  await pair.deliver(30);
+  expect(delivered).toEqual([1, 2]);
+});
+
+test('unused bodies do not time out one after another', async () => {
+  const pair = new Pair();
+  const released: number[] = [];
+  const [discard] = [1, 2, 3].map((seed) =>
+    pair.sender.sendAhead(bytesOf(LONG_BYTES, seed), () => released.push(seed)),
+  );
+  await pair.deliver(30);
+  discard();
+  expect([released, pair.sender.isBusy]).toEqual([[1, 2, 3], false]);
+});
+
 test('the receiver cancels a transfer on an invalid frame', () => {
   const answers: ChunkFrame[] = [];
   const inboxes = new Inboxes(DEFAULT_LIMITS, newCounters());

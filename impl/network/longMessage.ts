@@ -6,6 +6,7 @@
  *
  * A long message typically wraps a client's request. That body is sent *ahead*, before the message exists. By the time
  * the host sends the message, the other servers have the body and need only a short frame with the prefix and suffix.
+ * The body of a retried request is never used, so messages have priority over bodies.
  *
  * - `begin`: the length of the body (8 bytes)
  * - `chunk`: the next bytes of the body, starting at {@link HEADER_RESERVE}
@@ -33,9 +34,10 @@ const FRAME_PAYLOAD_BYTES = 16 * 1024 - 32;
 /** A transfer whose body is known now, and whose enclosing message may be supplied later. */
 class LongMessage implements Transfer {
   readonly body: Uint8Array;
-  #onDelivered: () => void;
+  readonly #onDelivered: () => void;
   readonly #onEnd: (message: LongMessage) => void;
   #hasBegun = false;
+  #isDelivered = false;
   #offset = HEADER_RESERVE;
   #message: Uint8Array | undefined;
 
@@ -47,6 +49,11 @@ class LongMessage implements Transfer {
 
   get isComplete(): boolean {
     return this.#message !== undefined;
+  }
+
+  /** True if the receiver has the body, and the transfer only waits for its message. */
+  get isIdle(): boolean {
+    return this.#isDelivered && !this.isComplete;
   }
 
   /** Adopts `message` and returns true if it encloses the body in the same buffer. */
@@ -91,9 +98,9 @@ class LongMessage implements Transfer {
   }
 
   #notifyDelivered(): void {
-    const callback = this.#onDelivered;
-    this.#onDelivered = () => {};
-    callback();
+    if (this.#isDelivered) return;
+    this.#isDelivered = true;
+    this.#onDelivered();
   }
 }
 
@@ -125,6 +132,9 @@ export class LongSender {
   send(message: Uint8Array): void {
     if (this.#messages.some((ahead) => ahead.tryComplete(message))) this.#sender.resume();
     else this.#add(message).tryComplete(message);
+    const bodies = this.#removeQueuedBodies();
+    this.#messages.push(...bodies);
+    if (this.#messages[0]?.isIdle) this.#sender.cancel();
   }
 
   /**
@@ -135,6 +145,8 @@ export class LongSender {
     const message = this.#add(bytes, onDelivered);
     return () => {
       if (message.isComplete || !this.#messages.includes(message)) return;
+      // The next bodies may be retries too, and each would block the connection as long.
+      if (message.isIdle) for (const body of this.#removeQueuedBodies()) body.end();
       if (this.#messages[0] === message) this.#sender.cancel();
       else this.#messages.splice(this.#messages.indexOf(message), 1);
     };
@@ -160,6 +172,13 @@ export class LongSender {
     this.#messages.push(message);
     if (this.#messages.length === 1) this.#sender.begin(message);
     return message;
+  }
+
+  /** Removes and returns the queued transfers that have no message yet. */
+  #removeQueuedBodies(): readonly LongMessage[] {
+    const queued = this.#messages.splice(1);
+    this.#messages.push(...queued.filter(({ isComplete }) => isComplete));
+    return queued.filter(({ isComplete }) => !isComplete);
   }
 
   #startNext(ended: LongMessage): void {
