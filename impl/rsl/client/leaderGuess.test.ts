@@ -244,3 +244,19 @@ test.for([
   answered(0, sentTo, { tookMs });
   expect([guess.target, guess.trialMs]).toEqual([target, 4 * (100 + (tookMs - 100) / 8)]);
 });
+
+test('polls avoid a silent relay server, although requests try it again', () => {
+  const guess = new LeaderGuess(3, 1000);
+  const reply = (by, asked) => guess.onFirstReply({ by, asked, tookMs: 1 }, 0, () => true);
+  guess.prefer(0);
+  reply(0, [0]);
+  expect(guess.pollTarget).toBe(0);
+  guess.onTimeout();
+  expect(guess.pollTarget).toBeUndefined();
+  reply(2, [0, 1, 2]);
+  expect([guess.target, guess.pollTarget]).toEqual([0, 2]);
+  guess.onTimeout();
+  reply(2, [0, 1, 2]);
+  reply(2, [2]);
+  expect([guess.target, guess.pollTarget]).toEqual([undefined, 2]);
+});
