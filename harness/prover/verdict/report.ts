@@ -73,7 +73,7 @@ function formatProved(result: ClaimResult, showsTypes: boolean): readonly string
       'Not checked:',
       merge(({ notChecked }) => notChecked),
     ),
-    `Not proved:  ${claim.notProved.join(', ')}.`,
+    `Not proved: ${claim.notProved.join(', ')}.`,
     '',
     `PROVED: ${claim.system.name}, ${extent}.`,
   ];
