@@ -74,8 +74,8 @@ test('backs off up to a limit, and logs an unreachable server once', async () =>
 });
 
 test.for([
-  [4_999, 2],
-  [5_000, 1],
+  [999, 2],
+  [1_000, 1],
 ])('only a stable connection resets the back-off: %d ms', async ([ms, factor]) => {
   const { link, lines, open, after, expectAfter, fail } = fixture();
   await after(1_000);

@@ -40,8 +40,13 @@ export const MAX_MESSAGE = 24 + 0x800_0000;
 /** `send` signals backpressure once this many bytes are unsent. */
 const HIGH_WATER_MARK = 1024 * 1024;
 
-/** A connection that lasts this long resets the back-off. */
-const STABLE_CONNECTION_MS = 5000;
+const [MIN_REDIAL_MS, MAX_REDIAL_MS] = DEFAULT_LIMITS.redialMs;
+
+/**
+ * A connection that lasts this long resets the back-off. It must be short, because relays close healthy connections at
+ * each change of leader, and a rolling restart has several.
+ */
+const STABLE_CONNECTION_MS = MAX_REDIAL_MS;
 
 /** Maximum delay before redialling a server that has rejected the client. */
 const MAX_REJECTED_REDIAL_MS = 5000;
@@ -337,9 +342,9 @@ export class ServerLink implements HandshakeListener {
     if (connection.isReady) this.#context.listener.disconnected(this.#index);
   }
 
-  #dialLater(maxDelayMs = DEFAULT_LIMITS.redialMs[1]): void {
+  #dialLater(maxDelayMs = MAX_REDIAL_MS): void {
     if (this.#isRetired || this.#opening !== undefined) return;
-    const delayMs = Math.min(DEFAULT_LIMITS.redialMs[0] * 2 ** this.#failedAttempts++, maxDelayMs);
+    const delayMs = Math.min(MIN_REDIAL_MS * 2 ** this.#failedAttempts++, maxDelayMs);
     this.#cancelRedial = this.#context.timers.after(delayMs, () => this.dial());
   }
 
