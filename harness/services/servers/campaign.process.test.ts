@@ -254,6 +254,13 @@ test('a calm behaviour bounds the pause of a client', () => {
   ).toMatch(/a planned change of servers delays a call by at most 520 ms/);
 });
 
+test('a relayed client reconnects promptly throughout a rolling restart', () => {
+  const sets = Array.from({ length: 24 }, (_, index) => call('relayed2', 250 * index, 'set', '1'));
+  const calls = [call('operator', 1_002, 'restart'), ...sets];
+  const setup = { limits: {}, calm: true };
+  expect(violationOf({ tls: true, trace: false, calls, setup, seed: 12 })).toBeUndefined();
+});
+
 test('the traces are valid when a server that was down receives a 1a from a new member', () => {
   const sets = [100, 3_000, 4_500].map((at) => call('library1', at, 'set', '1'));
   const faults = [
