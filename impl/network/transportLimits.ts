@@ -56,7 +56,7 @@ export interface TransportLimits {
   /** A queued message is dropped after this many failed connection attempts. */
   readonly tries: number;
   /** Minimum and maximum back-off between connection attempts. */
-  readonly redialMs: readonly [shortest: number, maxPayload: number];
+  readonly redialMs: readonly [min: number, max: number];
   /** Delay between attempts to connect to a rejected server. If it restarts, it dials this one. */
   readonly redialRefusedMs: number;
   /**
