@@ -10,7 +10,7 @@ import type { ProgramStep } from '../worldMessages.ts';
 import { hashOf } from './core/hash.ts';
 import type { ProgramWorld, SimProgram, WorldFaults, WorldMachine } from './core/simProgram.ts';
 import type { Tcp } from './io/tcp.ts';
-import { eventsOf, Trigger } from './triggers.ts';
+import { eventsOf, type MachineEvent, machineEvent, Trigger } from './triggers.ts';
 
 /** The magnitude of a power cut that no unflushed change survives. */
 const LOSES_ALL = 1;
@@ -22,8 +22,8 @@ export class ScenarioFaults implements WorldFaults {
   /** Faults that trigger when their program sends or writes, each with the number of writes so far. */
   readonly #armed = new Map<Fault, number>();
   readonly #triggers = new Set<Trigger>();
-  /** The events that the current step has marked. */
-  readonly #marks: string[] = [];
+  /** The events marked since the last complete step. If a fault cuts a step short, they are of several machines. */
+  readonly #marks: MachineEvent[] = [];
 
   /** How many steps have observed something. */
   #observations = 0;
@@ -70,18 +70,15 @@ export class ScenarioFaults implements WorldFaults {
   }
 
   mark({ config }: WorldMachine, event: string): void {
-    if (this.#triggers.size > 0) this.#marks.push(`${config.name} ${event}`);
+    if (this.#triggers.size > 0) this.#marks.push(machineEvent(config.name, event));
   }
 
   afterStep(step: ProgramStep): void {
     if (this.#world.time > this.#world.config.healsAt) this.#triggers.clear();
     if (this.#triggers.size === 0) return;
-    const events = [
-      ...this.#marks.splice(0),
-      ...eventsOf(step).map((each) => `${step.program} ${each}`),
-    ];
+    const events = [...this.#marks.splice(0), ...eventsOf(step)];
     for (const trigger of this.#triggers) {
-      if (!trigger.observe(step, events)) continue;
+      if (!trigger.observe(step.time, events)) continue;
       this.#triggers.delete(trigger);
       if (trigger.delay === 0) this.#inject(trigger.fault);
       else this.#world.runAfter(trigger.delay, () => this.#inject(trigger.fault));

@@ -7,9 +7,19 @@
 import type { Fault } from '../scenario.ts';
 import type { ProgramStep } from '../worldMessages.ts';
 
-export const eventsOf = ({ output, sent }: ProgramStep): readonly string[] => [
-  ...output.map((each) => (each.type === 'line' ? each.text : each.type)),
-  ...sent.map(({ to }) => `sends to ${to}`),
+export interface MachineEvent {
+  readonly program: string;
+  readonly text: string;
+}
+
+export const machineEvent = (program: string, text: string): MachineEvent => ({
+  program,
+  text: `${program} ${text}`,
+});
+
+export const eventsOf = ({ program, output, sent }: ProgramStep): readonly MachineEvent[] => [
+  ...output.map((each) => machineEvent(program, each.type === 'line' ? each.text : each.type)),
+  ...sent.map(({ to }) => machineEvent(program, `sends to ${to}`)),
 ];
 
 export class Trigger {
@@ -26,12 +36,13 @@ export class Trigger {
     this.#victim = victim === undefined ? undefined : new RegExp(victim);
   }
 
-  /** Takes the events of a step, which count as one. Returns true if the fault is due. */
-  observe({ program, time }: ProgramStep, events: readonly string[]): boolean {
-    if (events.some((each) => this.#victim?.test(each))) this.fault = { ...this.fault, program };
+  /** Takes the events since the previous call, which count as one. Returns true if the fault is due. */
+  observe(time: number, events: readonly MachineEvent[]): boolean {
+    const victim = events.findLast(({ text }) => this.#victim?.test(text));
+    if (victim) this.fault = { ...this.fault, program: victim.program };
     return (
       time >= this.fault.at
-      && events.some((each) => this.#event.test(each))
+      && events.some(({ text }) => this.#event.test(text))
       && --this.#remaining === 0
     );
   }
