@@ -98,6 +98,13 @@ export class ServerChecker extends ProgramChecker {
     if (fault) this.#faults.push(fault);
     if (fault?.after) this.#goals.evaluate(`judge sees a fault after ${fault.after.name}`);
     if (action === 'start' && program in CLIENTS) this.#clients.add(program);
+    // A restarted client numbers its calls anew. They would replace earlier ones, which then go unchecked.
+    if (
+      step.output.some((each) => each.type === 'call' && this.calls.has(`${program} ${each.call}`))
+    )
+      throw new Error(
+        `${program} reuses the number of a call; a scenario must not restart clients`,
+      );
     if (fault || (action.endsWith('start') && program.startsWith('server')))
       this.#disruptedUntil = Math.max(this.#disruptedUntil, time + (fault?.for ?? 0));
     this.#expiry.onStep(step);
