@@ -101,6 +101,11 @@ export class RslHistory {
     return this.#state;
   }
 
+  /** The administrators' commands that have taken effect, with their replies. */
+  get commands(): Log<ExecutedRequest> {
+    return this.#administratorReplies;
+  }
+
   /**
    * The lowest ballot that a replica may reflect after it has executed all operations before this one. Returns
    * `undefined` unless all of them are chosen.

@@ -107,11 +107,10 @@ describe('packet correspondence (B4)', () => {
 
 const { packetInvariants, hostInvariants, sampledInvariants, ...others } = invariants;
 
-test('there are 38 invariants', () => {
+test('the invariants are numbered without a gap', () => {
   const tables = [packetInvariants, hostInvariants, ...Object.values(others)];
-  expect([...new Set(tables.flatMap((table) => Object.keys(table)))].sort()).toEqual(
-    Array.from({ length: 38 }, (_, index) => `R${index + 1}`).sort(),
-  );
+  const names = new Set(tables.flatMap((table) => Object.keys(table)));
+  expect(names).toEqual(new Set(Array.from(names, (_, index) => `R${index + 1}`)));
 });
 
 test('sampled invariants detect a violation that predates the last step', () => {

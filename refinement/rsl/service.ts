@@ -5,9 +5,6 @@
  * the same ballot. The service has executed the batches of all operations from 0 up to the first that is not chosen, in
  * order. So an operation takes effect when the last vote that it needs is sent, not when a replica executes it.
  *
- * A reply to a read need not be in the log. It must be right in a state that the service has had since the read was
- * first sent.
- *
  * A request is skipped if its client is remembered with the same or a higher sequence number. So the service refines
  * the stronger specification, `nextAtMostOnce`.
  *
@@ -32,14 +29,13 @@ import { RslGhost } from './ghost.ts';
 import { invariants } from './invariants.ts';
 
 /**
- * B4 for one packet: a reply is in the log or answers a read, and the requests that just took effect were sent by
- * their clients.
+ * B4 for one packet: the specification's `correspondence` and `readsAreCurrent`, restricted to what the last step has
+ * added. `refinement/correspondence.long.test.ts` compares the two forms.
  */
 export function corresponds({ src, dst, msg }: Packet<Message>, ghost: RslGhost): Verdict {
   const { state } = ghost.history;
   const { application } = ghost.setting;
   if (msg.type === 'reply') {
-    // Replies to administrators are not part of the service.
     if (ghost.history.hasRepliedToAdministrator(dst, msg.seqno, msg.reply)) return undefined;
     const position = ghost.history.positionOf(dst, msg.seqno, msg.reply);
     const reads = position === undefined ? ghost.readsOf(dst, msg.seqno) : [];

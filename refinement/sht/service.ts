@@ -30,8 +30,8 @@ import { singlesIn } from './sentMessages.ts';
 import { INVALID, readMessage } from './wire.ts';
 
 /**
- * B4 for one packet: its replies are in the log, and the requests that just took effect were sent by
- * their clients.
+ * B4 for one packet: the specification's `correspondence`, restricted to what the last step has added.
+ * `refinement/correspondence.long.test.ts` compares the two forms.
  */
 export function corresponds(packet: Packet<Message>, ghost: Ghost): Verdict {
   if (ghost.indexOf(packet.src) === undefined) return undefined;
@@ -45,7 +45,7 @@ export function corresponds(packet: Packet<Message>, ghost: Ghost): Verdict {
   );
 }
 
-/** Whether a reply is in the log. `done` stands for the reply that the log has. */
+/** Whether a reply is in the log. */
 function wasExecuted(
   { src, dst }: Packet<Message>,
   { seqno, content }: SingleReply,
@@ -53,10 +53,7 @@ function wasExecuted(
 ): Verdict {
   const { state } = ghost.history;
   const executed = onlyRow(state.executed, ghost.history.positionOf(src, dst, seqno));
-  const { request, reply } = executed.last ?? {};
-  const { key, value } =
-    content.type === 'done' ? { key: request?.key ?? 0n, value: reply } : content;
-  const msg = { type: 'reply', seqno, key, value } as const;
+  const msg = { ...content, seqno };
   return service.replyWasExecuted({ src, dst, msg }, { ...state, executed });
 }
 

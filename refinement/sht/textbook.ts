@@ -93,36 +93,26 @@ export function abstractState(behaviour: BehaviourPrefix): service.State {
 }
 
 /** B4: all packets agree with the state of the service. */
-export const corresponds = (behaviour: BehaviourPrefix, s: service.State): Verdict =>
-  service.correspondence(behaviour.packets.flatMap(toSpecPackets(behaviour)), s);
+export const corresponds = (
+  { packets }: Pick<BehaviourPrefix, 'packets'>,
+  s: service.State,
+): Verdict => service.correspondence(packets.flatMap(toSpecPackets), s);
 
-type SpecPacket = Packet<service.RequestMessage | service.ReplyMessage>;
+type SpecPacket = Packet<service.RequestMessage | service.ReplyMessage | service.DoneMessage>;
 
 /** Converts a packet to the specification's requests and replies. Other messages are dropped. */
-const toSpecPackets =
-  ({ executed }: BehaviourPrefix) =>
-  (packet: Packet<Message>): readonly SpecPacket[] => {
-    const { src, dst } = packet;
-    return singlesIn(packet).flatMap(({ seqno, content }): readonly SpecPacket[] => {
-      switch (content.type) {
-        case 'get':
-        case 'set':
-          return [{ src, dst, msg: { type: 'request', seqno, request: content } }];
-        case 'reply': {
-          const { key, value } = content;
-          return [{ src, dst, msg: { type: 'reply', seqno, key, value } }];
-        }
-        case 'done': {
-          // `done` stands for the reply with the value that was set.
-          const row = executed.find(
-            ({ client, server, replySeqno }) =>
-              client === dst && server === src && replySeqno === seqno,
-          );
-          const { key = 0n } = row?.request ?? {};
-          return [{ src, dst, msg: { type: 'reply', seqno, key, value: row?.reply } }];
-        }
-        default:
-          return [];
-      }
-    });
-  };
+function toSpecPackets(packet: Packet<Message>): readonly SpecPacket[] {
+  const { src, dst } = packet;
+  return singlesIn(packet).flatMap(({ seqno, content }): readonly SpecPacket[] => {
+    switch (content.type) {
+      case 'get':
+      case 'set':
+        return [{ src, dst, msg: { type: 'request', seqno, request: content } }];
+      case 'reply':
+      case 'done':
+        return [{ src, dst, msg: { ...content, seqno } }];
+      default:
+        return [];
+    }
+  });
+}

@@ -17,6 +17,7 @@ import {
   type Request,
   type RequestMessage,
   readIsCurrent,
+  readsAreCurrent,
   replyWasExecuted,
   requestWasSent,
   type State,
@@ -244,6 +245,13 @@ describe('replication: correspondence', () => {
     expect(correspondence(sent, stateWith(X1))).toEqual({ failed: because });
   });
 
+  test('allows the reply to a command that took effect, and no other', () => {
+    expect(correspondence([reply('a', 'x', 1, 1)], stateWith(), [X1])).toBeUndefined();
+    expect(correspondence([reply('a', 'x', 1, 2)], stateWith(), [X1])).toEqual({
+      failed: REPLY_EXECUTED,
+    });
+  });
+
   test('checks every packet and every log entry', () => {
     const s = stateWith(X1, Y1);
     const requests = [request('x', 1), request('y', 1)];
@@ -288,6 +296,34 @@ describe('replication: reads', () => {
       expect(readIsCurrent(packet, stateWith(), [read(states)], counter)).toBeUndefined();
     }
     expect(readIsCurrent({ ...packet, src: 'mallory' }, stateWith(), [], counter)).toBeUndefined();
+  });
+
+  const readRequest = (src = 'x', seqno = 3, dst = 'a') => ({
+    src,
+    dst,
+    msg: { type: 'request', seqno, request: '?', isRead: true },
+  });
+
+  test('need no log entry, but must be current', () => {
+    const sent = [readRequest(), packet];
+    expect(correspondence(sent, stateWith())).toBeUndefined();
+    expect(readsAreCurrent(sent, stateWith(), [], [read([2n])], counter)).toBeUndefined();
+    expect(readsAreCurrent(sent, stateWith(), [], [read([3n])], counter)).toEqual({
+      failed: OUT_OF_DATE,
+    });
+  });
+
+  test('may go through the log', () => {
+    const s = stateWith(X1, row('x', 3, 2));
+    expect(readsAreCurrent([readRequest(), packet], s, [], [read([])], counter)).toBeUndefined();
+  });
+
+  test.each([
+    ['of another client', readRequest('y')],
+    ['with another number', readRequest('x', 4)],
+    ['that was sent to a stranger', readRequest('x', 3, 'mallory')],
+  ])('a read %s justifies no reply', (_, other) => {
+    expect(correspondence([other, packet], stateWith())).toEqual({ failed: REPLY_EXECUTED });
   });
 
   test.each(READ_VIOLATIONS)('reports a reply that violates: %s', (because, reads) => {

@@ -33,6 +33,12 @@
  *                    ∧ UNCHANGED ⟨app, executed⟩
  *
  * At that instant the log has everything that had taken effect when the read was sent, so reads are linearizable, too.
+ * One state cannot show this, so it is a relation of its own, `readsAreCurrent`, which must hold besides
+ * `correspondence`.
+ *
+ * **Commands.** An administrator may send a command that adds or removes servers. The application never sees it, so it
+ * is not in the log, and this specification does not say what its reply is. `servers` has every server that may ever be
+ * a member. Each administrator takes up one session.
  *
  * **What is not guaranteed.**
  *
@@ -46,8 +52,8 @@
  * ## Departures from IronFleet
  *
  * Follows `Services/RSL/AbstractService.s.dfy`, which has two sets instead of the log: the requests executed and the
- * replies given. It has no `nextAtMostOnce`, which replicas with `compatible` do not satisfy either, and no
- * reads.
+ * replies given. It has no `nextAtMostOnce`, which replicas with `compatible` do not satisfy either, no reads and no
+ * commands.
  */
 import { type Application, type AppState, MAX_REQUEST_BYTES } from '../apps/application.ts';
 import type { Bytes } from '../framework/bytes.ts';
@@ -167,19 +173,39 @@ export const matchesReply = (received: ReplyOrLength, reply: Bytes): boolean =>
   typeof received === 'number' ? received === reply.length : received === reply;
 
 /**
- * Every reply that a server sent is in the log, as the reply to a request of that client; and every
- * request in the log was sent to a server by its client. Replies to reads need not be in the log: see `readIsCurrent`.
+ * Every reply that a server sent is in the log, as the reply to a request of that client; and every request in the log
+ * was sent to a server by its client. There are two exceptions: replies to the `commands` that have taken effect, and
+ * replies to reads, which `readsAreCurrent` restricts.
  */
 export function correspondence(
   sent: Iterable<Packet<RequestMessage | ReplyMessage>>,
   s: State,
+  commands: readonly ExecutedRequest[] = [],
 ): Verdict {
   const packets = [...sent];
   const requests = packets.filter(isRequest);
+  const replies = applicationReplies(packets, commands);
+  const repliesToWrites = replies.filter((reply) => !isReplyToRead(reply, requests, s));
   return (
-    forAll(packets.filter(isReply), (packet) => replyWasExecuted(packet, s))
+    forAll(repliesToWrites, (reply) => replyWasExecuted(reply, s))
     ?? forAll(s.executed, (row) => requestWasSent(row, requests, s))
   );
+}
+
+/** Every reply to a read is in the log, or is right in a state that the application has had since the read was sent. */
+export function readsAreCurrent(
+  sent: Iterable<Packet<RequestMessage | ReplyMessage>>,
+  s: State,
+  commands: readonly ExecutedRequest[],
+  reads: readonly Read[],
+  application: Application,
+): Verdict {
+  const packets = [...sent];
+  const requests = packets.filter(isRequest);
+  const unlogged = applicationReplies(packets, commands)
+    .filter((reply) => isReplyToRead(reply, requests, s))
+    .filter((reply) => !exists(s.executed, (row) => isReplyTo(row, reply)));
+  return forAll(unlogged, (reply) => readIsCurrent(reply, s, reads, application));
 }
 
 /** The correspondence of one reply. It restricts only what servers send. */
@@ -191,7 +217,7 @@ export const replyWasExecuted = (packet: Packet<ReplyMessage>, s: State): Verdic
       )
     : undefined;
 
-/** A request that a client has sent as a read, and the states that the application has had since. */
+/** A request that a client has sent to a server as a read, and the application's states since it was first sent. */
 export interface Read extends Request {
   readonly states: Iterable<AppState>;
 }
@@ -235,6 +261,27 @@ export const requestWasSent = (
         && msg.seqno === row.seqno
         && msg.request === row.request,
     ),
+  );
+
+/** All replies but those to commands. */
+const applicationReplies = (
+  packets: readonly Packet<RequestMessage | ReplyMessage>[],
+  commands: readonly ExecutedRequest[],
+): readonly Packet<ReplyMessage>[] =>
+  packets.filter(isReply).filter((reply) => !exists(commands, (row) => isReplyTo(row, reply)));
+
+const isReplyToRead = (
+  reply: Packet<ReplyMessage>,
+  requests: readonly Packet<RequestMessage>[],
+  s: State,
+): boolean =>
+  exists(
+    requests,
+    ({ src, dst, msg }) =>
+      msg.isRead === true
+      && src === reply.dst
+      && s.servers.has(dst)
+      && msg.seqno === reply.msg.seqno,
   );
 
 const isReplyTo = (row: ExecutedRequest, { dst, msg }: Packet<ReplyMessage>): boolean =>

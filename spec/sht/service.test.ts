@@ -268,6 +268,15 @@ const REQUEST_VIOLATIONS: readonly [
 ];
 
 describe('sht: correspondence', () => {
+  test('`done` answers a set, and not a get', () => {
+    const done = { src: 'a', dst: 'x', msg: { type: 'done', seqno: 1 } };
+    const afterGet = { ...EMPTY, executed: Log.of(row('x', 1, get(7n))) };
+    expect(correspondence([SET, done], ONE)).toBeUndefined();
+    expect(correspondence([SET, done], EMPTY)).toEqual({ failed: REPLY_EXECUTED });
+    expect(replyWasExecuted(replyPacket('a', 'x', 1, 7n), afterGet)).toBeUndefined();
+    expect(replyWasExecuted(done, afterGet)).toEqual({ failed: REPLY_EXECUTED });
+  });
+
   test.each<[string, Packet<RequestMessage | ReplyMessage>[], State]>([
     ['an empty network', [], EMPTY],
     ['requests that have not taken effect', [SET, requestPacket('x', 2, get(7n), 'b')], EMPTY],

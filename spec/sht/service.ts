@@ -4,7 +4,7 @@
  * A set of servers keeps one table and looks to its clients like a single table. Its keys are 64-bit integers; each has
  * a value or none. A client sends a server a request to get or set a key; a set without a value deletes the key. At one
  * instant the request *takes effect*. After that the server may reply: a get is answered with the value in the table, a
- * set with the value set.
+ * set with the value set or just with `done`.
  *
  * The servers divide the keys among themselves and move them at any time. None of that is visible here.
  *
@@ -132,14 +132,19 @@ export interface ReplyMessage {
   readonly value: Value | undefined;
 }
 
+/** A server's reply to a set that took effect, without the key and the value, which the client has. */
+export interface DoneMessage {
+  readonly type: 'done';
+  readonly seqno: number;
+}
+
+type Reply = ReplyMessage | DoneMessage;
+
 /**
  * Every reply that a server sent is in the log, as its reply to that client; and every request in
  * the log was sent to that server by its client.
  */
-export function correspondence(
-  sent: Iterable<Packet<RequestMessage | ReplyMessage>>,
-  s: State,
-): Verdict {
+export function correspondence(sent: Iterable<Packet<RequestMessage | Reply>>, s: State): Verdict {
   const packets = [...sent];
   const requests = packets.filter(isRequest);
   return (
@@ -149,7 +154,7 @@ export function correspondence(
 }
 
 /** The correspondence of one reply. It restricts only what servers send. */
-export const replyWasExecuted = (packet: Packet<ReplyMessage>, s: State): Verdict =>
+export const replyWasExecuted = (packet: Packet<Reply>, s: State): Verdict =>
   s.servers.has(packet.src)
     ? clause(
         'what a server replies was executed',
@@ -174,16 +179,16 @@ export const requestWasSent = (
     ),
   );
 
-const isReplyTo = (row: ExecutedRequest, { src, dst, msg }: Packet<ReplyMessage>): boolean =>
+const isReplyTo = (row: ExecutedRequest, { src, dst, msg }: Packet<Reply>): boolean =>
   row.server === src
   && row.client === dst
   && row.replySeqno === msg.seqno
-  && row.request.key === msg.key
-  && row.reply === msg.value;
+  && (msg.type === 'done'
+    ? row.request.type === 'set'
+    : row.request.key === msg.key && row.reply === msg.value);
 
-const isRequest = (
-  packet: Packet<RequestMessage | ReplyMessage>,
-): packet is Packet<RequestMessage> => packet.msg.type === 'request';
+const isRequest = (packet: Packet<RequestMessage | Reply>): packet is Packet<RequestMessage> =>
+  packet.msg.type === 'request';
 
-const isReply = (packet: Packet<RequestMessage | ReplyMessage>): packet is Packet<ReplyMessage> =>
-  packet.msg.type === 'reply';
+const isReply = (packet: Packet<RequestMessage | Reply>): packet is Packet<Reply> =>
+  packet.msg.type === 'reply' || packet.msg.type === 'done';

@@ -34,6 +34,12 @@ export function clausesIn(source: string): readonly string[] {
 export const clausesOf = (module: URL): readonly string[] =>
   clausesIn(readFileSync(module, 'utf8'));
 
+/** This module runs from its source or from `dist`. */
+const ROOT = import.meta.url.replace(/(dist\/)?harness\/testing\/checkers\/[^/]+$/, '');
+
+/** Like {@link clausesOf}, for a path from the root of the project. */
+export const clausesOfSource = (path: string): readonly string[] => clausesOf(new URL(path, ROOT));
+
 /** Returns the clauses that have fewer test rows than occurrences. */
 export function untestedClauses(
   clauses: readonly string[],

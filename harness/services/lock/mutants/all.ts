@@ -4,6 +4,7 @@ import type { Host, Message } from '../../../../protocol/lock/host.ts';
 import { explore } from '../../../search/explorer/engine/breadthFirst.ts';
 import type { ProtocolChange } from '../../../simulation/mutation/protocolChanges.ts';
 import { disabledChecks } from '../../../testing/mutants/disabledChecks.ts';
+import { falseClauses } from '../../../testing/mutants/falseClauses.ts';
 import {
   hostMutants,
   type Mutant,
@@ -39,6 +40,7 @@ export const mutants: SystemMutants['mutants'] = [
   ...hostMutants(MUTATIONS, lockHostCampaign),
   ...protocolMutants(clauseMutations),
   ...bothLevels,
+  ...falseClauses('spec/lock/service.ts'),
   ...killedAt('liveness', liveness),
   ...killedAt('determinism', determinism),
   {
