@@ -128,7 +128,7 @@ test('a joining replica neither broadcasts nor leads, and listens to earlier rep
   expect(membership.recipients).toEqual([]);
   expect([...membership.sources.keys()]).toEqual(cluster.ids.slice(0, 4));
   expect(election.view).toEqual({ seqno: 1, proposer: 0 });
-  expect(cluster.count('startPhase1', 3) + cluster.count('askForState', 3)).toBe(0);
+  expect(cluster.count('startPhase1', 3) + cluster.count('requestSnapshot', 3)).toBe(0);
   cluster.submit('01', 1);
   cluster.reconfigure(0, [0, 1, 2], [3]);
   cluster.advance(DEFAULT.baselineViewTimeout);

@@ -95,7 +95,7 @@ function handleReplicaMessage(
     case 'accepted':
       return learnAccepted(r, from, msg);
     case 'chosen':
-      return r.learner.noteChosen(msg.ballot, msg.operation) ? 'hearChosen' : 'ignore';
+      return r.learner.noteChosen(msg.ballot, msg.operation) ? 'onChosen' : 'ignore';
     case 'heartbeat':
       return handleHeartbeat(r, io, from, msg);
     case 'startingPhase2':
@@ -128,5 +128,5 @@ function handleHeartbeat(
   retry.onHeartbeat(from, now);
   if (election.observeView(from, view, suspicious, now)) proposer.stepDown();
   acceptor.recordCheckpoint(from, checkpoint);
-  return 'hearHeartbeat';
+  return 'onHeartbeat';
 }

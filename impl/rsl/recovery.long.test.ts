@@ -205,9 +205,9 @@ test('a replica requests no other snapshot while one is being written to disk', 
   submit(100);
   cluster.isLost = ({ dst, bytes }) => dst === 'c0' && bytes[7] === 11;
   const stateRequestsWithin = (milliseconds: number): number => {
-    const before = cluster.count('askForState', 2);
+    const before = cluster.count('requestSnapshot', 2);
     cluster.advance(milliseconds);
-    return cluster.count('askForState', 2) - before;
+    return cluster.count('requestSnapshot', 2) - before;
   };
   expect(stateRequestsWithin(20_000)).toBeGreaterThan(0);
   const supply = new Uint8Array(48);

@@ -75,10 +75,10 @@ test('a replica keeps its votes until it has caught up with the quorum', () => {
   expect(deliver('a0', { type: '2a', ballot, operation: 0, batch: EMPTY_BATCH, chosen: 0 })).toBe(
     'vote',
   );
-  for (const src of ['a0', 'c0']) expect(deliver(src, checkpoint)).toBe('hearHeartbeat');
+  for (const src of ['a0', 'c0']) expect(deliver(src, checkpoint)).toBe('onHeartbeat');
   expect(cluster.step(1)).not.toBe('truncateLog');
   expect(cluster.hosts[1].acceptor.votes.size).toBe(1);
-  expect(deliver('a0', { type: 'chosen', ballot, operation: 1 })).toBe('hearChosen');
+  expect(deliver('a0', { type: 'chosen', ballot, operation: 1 })).toBe('onChosen');
   expect([cluster.step(1), cluster.step(1), cluster.step(1)]).toEqual([
     'decide',
     'execute',

@@ -191,7 +191,7 @@ export function retry(r: RetryContext, io: Io, now: number): string {
   if (wantsState) return requestSnapshot(r, io, now);
   if (proposer.proposed.size > 0) return repeat2a(r, io);
   r.broadcast(io, marshal({ type: 'voteRequest', operation }));
-  return 'askForVotes';
+  return 'requestVotes';
 }
 
 function repeat2a(r: RetryContext, io: Io): string {
@@ -216,5 +216,5 @@ function requestSnapshot(
   const operation = executor.operationsComplete + 1;
   const msg = marshal({ type: 'appStateRequest', ballot: election.view, operation });
   if (source !== undefined) io.send(source, msg);
-  return 'askForState';
+  return 'requestSnapshot';
 }

@@ -45,7 +45,7 @@ export function handleBatch(h: ServingHost, io: Io, src: EndPoint, batch: BatchM
   if (knownPeer === undefined && next > 1 && seqno !== next) {
     io.send(src, marshal({ type: 'beginAfter', seqno, last: h.forgotten }));
     h.observer.toldBeginning?.(src, seqno);
-    return 'tellBeginning';
+    return 'sendBeginAfter';
   }
   if (seqno > next) h.counters.tooEarly++;
   if (seqno > next || seqno + requests.length < next) return 'ignore';

@@ -236,6 +236,6 @@ test('never processes another shard command after reaching maxDelegations', () =
   expect(
     held.deliver('02', { type: 'single', seqno: 1, dst: '', content: { type: 'get', key: 1n } }),
   ).toBe('ignore');
-  expect(held.deliver('b0', { type: 'ack', seqno: 1 })).toBe('hearAck');
+  expect(held.deliver('b0', { type: 'ack', seqno: 1 })).toBe('onAck');
   expect(held.host.nextDeadline()).toBe(Number.POSITIVE_INFINITY);
 });

@@ -135,10 +135,10 @@ test('rejects only clients that keep ignoring beginAfter', () => {
   for (const client of ['c0', 'd0']) expect(deliver(client, get(1))).toEqual(['accept', 'get']);
   // Five pipelined requests, two of which are retransmitted.
   for (const seqno of [1, 2, 3, 4, 5, 1, 2])
-    expect(deliver('e0', get(seqno))).toEqual(['tellBeginning']);
+    expect(deliver('e0', get(seqno))).toEqual(['sendBeginAfter']);
   expect(events).toEqual([]);
   expect(deliver('e0', get(memory.hosts[0].forgotten + 1))).toEqual(['accept', 'get']);
-  for (let times = 0; times < 4; times++) expect(deliver('c0', get(2))).toEqual(['tellBeginning']);
+  for (let times = 0; times < 4; times++) expect(deliver('c0', get(2))).toEqual(['sendBeginAfter']);
   expect(events).toEqual([expect.stringMatching(/^c0: .* ironfleet 0\.2 or later$/)]);
 });
 

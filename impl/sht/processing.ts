@@ -133,7 +133,7 @@ function sendStatus(
   if (constants.parameters.compatible || !h.mayTell(src)) return 'discard';
   // Only administrators may see which keys exist.
   h.tell(io, src, statusOf(h, from, constants.isAdministrator(src) ? samples : 0));
-  return 'tellStatus';
+  return 'sendStatus';
 }
 
 function statusOf(

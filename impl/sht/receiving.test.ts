@@ -26,8 +26,8 @@ test('accepts messages in order and only once', () => {
 test('in compatible mode, accepts acknowledgements of messages that were never sent', () => {
   const held = new SteppedShtHost({ compatible: true });
   held.request('01', { type: 'get', key: 1n });
-  expect(held.deliver('01', ack(7))).toBe('hearAck');
-  expect(held.deliver('02', ack(7))).toBe('hearAck');
+  expect(held.deliver('01', ack(7))).toBe('onAck');
+  expect(held.deliver('02', ack(7))).toBe('onAck');
   expect(held.host.peers.get('01')).toMatchObject({ acked: 7, unacked: [] });
   expect(held.host.peers.get('02')).toMatchObject({ acked: 7, accepted: 0 });
 });

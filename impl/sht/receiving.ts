@@ -36,7 +36,7 @@ export function receive(h: ReceivingHost, io: Io): string {
     case 'numbersRequest': {
       const { accepted, acked } = h.peers.get(src) ?? h.stranger(src);
       io.send(src, marshal({ type: 'numbers', accepted, acked }));
-      return 'tellNumbers';
+      return 'sendSeqnos';
     }
     case 'ask':
       return handleBatch(h, io, src, msg);
@@ -64,7 +64,7 @@ function handleSingle(
   if (peer === undefined && next > 1 && msg.seqno !== next) {
     io.send(src, marshal({ type: 'beginAfter', seqno: msg.seqno, last: h.forgotten }));
     h.observer.toldBeginning?.(src, msg.seqno);
-    return 'tellBeginning';
+    return 'sendBeginAfter';
   }
   if (msg.seqno < next) return acceptAgain(h, io, src, msg.seqno);
   if (msg.seqno > next) h.counters.tooEarly++;
@@ -106,5 +106,5 @@ function handleAck(h: ReceivingHost, src: EndPoint, seqno: number): string {
   const wasSent = h.constants.parameters.compatible || seqno <= lastSent;
   if (!isNew || !wasSent || !canAdmit(h, src, peer)) return 'ignore';
   h.peerOf(src, peer).acknowledge(seqno);
-  return 'hearAck';
+  return 'onAck';
 }

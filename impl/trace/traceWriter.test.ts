@@ -46,6 +46,20 @@ describe('recording a trace', () => {
     });
   });
 
+  test.each([
+    ['IronRSLCounter', 'askForVotes'],
+    ['Raft', 'requestVotes'],
+  ])('writes the action requestVotes of %s as %s', (serviceType, action) => {
+    withDirectory((directory) => {
+      const path = join(directory, 'x.trace');
+      const writer = TraceWriter.create(path, false);
+      writer.begin({ ...HEADER, serviceType });
+      writer.endStep('requestVotes', {});
+      writer.close(true);
+      expect(JSON.parse(linesIn(path)[1])).toMatchObject({ action });
+    });
+  });
+
   test('omits an unfinished step', () => {
     withDirectory((directory) => {
       const path = join(directory, 'x.trace');

@@ -197,7 +197,7 @@ export const repeatVotes: RoleReceiver<AcceptorContext> = fromReplica('voteReque
 });
 
 /** The acceptor without votes for operations before `from`; the same object if there are none. */
-export function truncateLog(a: Acceptor, from: Operation): Acceptor {
+export function withLogFrom(a: Acceptor, from: Operation): Acceptor {
   if (from <= a.logTruncationPoint) return a;
   return { ...a, votes: votesFrom(a.votes, from), logTruncationPoint: from };
 }
@@ -238,7 +238,7 @@ const minQuorumSize = ({ constants, executor }: AcceptorContext): number =>
   executor.configurations === undefined ? constants.quorum : 1;
 
 /** Drops votes for operations that a quorum has executed, with results that no crash undoes. */
-export const truncate: RoleAction<AcceptorContext> = {
+export const truncateLog: RoleAction<AcceptorContext> = {
   name: 'truncateLog',
   takes: 'nothing',
   readsClock: false,
@@ -250,7 +250,7 @@ export const truncate: RoleAction<AcceptorContext> = {
         && latestCheckpoint(r) > r.acceptor.logTruncationPoint,
     ),
   step: (r) => ({
-    state: { ...r, acceptor: truncateLog(r.acceptor, latestCheckpoint(r)) },
+    state: { ...r, acceptor: withLogFrom(r.acceptor, latestCheckpoint(r)) },
     sends: [],
   }),
 };

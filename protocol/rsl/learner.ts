@@ -148,7 +148,7 @@ export const recordChosen = (learner: Learner, chosen: ChosenPrefix): Learner =>
 
 /** Handles the leader's announcement of chosen operations. */
 export const onChosen: RoleReceiver<LearnerContext> = fromReplica('chosen', {
-  name: 'hearChosen',
+  name: 'onChosen',
   guard: ({ learner }, { ballot, operation: before }) =>
     clause('more is chosen than this replica knows', isNewer(learner, { ballot, before })),
   step: (r, { ballot, operation: before }) => ({

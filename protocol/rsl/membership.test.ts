@@ -12,7 +12,7 @@ import {
   withPart,
 } from '../../harness/testing/rsl/rslReplicas.ts';
 import { u64 } from '../../spec/framework/bytes.ts';
-import { truncate } from './acceptor.ts';
+import { truncateLog } from './acceptor.ts';
 import { configurationErrors } from './configuration.ts';
 import {
   ACCEPTED,
@@ -129,8 +129,8 @@ describe('the quorum', () => {
     ['does not exist if the configuration is unknown', [0, 20, 0, 20, 0], undefined],
   ])('for a checkpoint %s', (_, lastCheckpointed, to) => {
     const r = replicaAt(7, { acceptor: { lastCheckpointed } });
-    if (to === undefined) expect(localGuard(truncate, r)).toBeDefined();
-    else expect(take(truncate, r).state.acceptor.logTruncationPoint).toBe(to);
+    if (to === undefined) expect(localGuard(truncateLog, r)).toBeDefined();
+    else expect(take(truncateLog, r).state.acceptor.logTruncationPoint).toBe(to);
   });
 });
 

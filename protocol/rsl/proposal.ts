@@ -88,7 +88,7 @@ function withProposed(
  * information; running replicas wait until a heartbeat is due.
  */
 export const announceChosen: RoleAction<ProposerContext> = {
-  name: 'tellChosen',
+  name: 'announceChosen',
   takes: 'nothing',
   readsClock: true,
   mayWait: true,

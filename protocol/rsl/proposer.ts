@@ -31,7 +31,7 @@
  */
 
 import { clause, type Verdict } from '../../spec/framework/verdict.ts';
-import { truncateLog } from './acceptor.ts';
+import { withLogFrom } from './acceptor.ts';
 import { isBelow, isSame } from './ballot.ts';
 import { boundedSum, type Parameters } from './configuration.ts';
 import {
@@ -92,7 +92,7 @@ export const collectPromise: RoleReceiver<ProposerContext> = fromReplica('1b', {
     ?? clause('it is the first promise from its sender', !p.received1bs.has(src)),
   step: (r, msg, src) => {
     const received1bs = new Map(r.proposer.received1bs).set(src, msg);
-    const acceptor = truncateLog(r.acceptor, msg.logTruncationPoint);
+    const acceptor = withLogFrom(r.acceptor, msg.logTruncationPoint);
     return {
       state: { ...r, proposer: { ...r.proposer, received1bs }, acceptor },
       sends: [],

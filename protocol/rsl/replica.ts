@@ -129,7 +129,7 @@ export const sendHeartbeat: LocalAction<Replica, Message> = {
 
 /** Records the sender's checkpoint and suspicion, and follows it into a later view. */
 export const onHeartbeat: RoleReceiver<Replica> = fromReplica('heartbeat', {
-  name: 'hearHeartbeat',
+  name: 'onHeartbeat',
   readsClock: true,
   guard: () => undefined,
   step: (r, { view, suspicious, checkpoint }, src, now) => {

@@ -154,7 +154,7 @@ export const repeat2a: RoleAction<RetryContext> = {
 
 /** Requests the votes of all replicas from the next operation on. */
 export const requestVotes: RoleAction<RetryContext> = {
-  name: 'askForVotes',
+  name: 'requestVotes',
   takes: 'nothing',
   readsClock: true,
   guard: (r, { now }) =>
@@ -179,7 +179,7 @@ export interface StateSource {
 
 /** Requests a snapshot from one replica, chosen nondeterministically. */
 export const requestSnapshot: RoleAction<RetryContext, StateSource> = {
-  name: 'askForState',
+  name: 'requestSnapshot',
   takes: 'nothing',
   readsClock: true,
   choices: (r, now) =>

@@ -43,7 +43,7 @@ import type { Application } from '../../spec/apps/application.ts';
 import type { EndPoint } from '../../spec/framework/environment.ts';
 import { clause } from '../../spec/framework/verdict.ts';
 import { type Action, type PacketAction, type Protocol, unchanged } from '../framework/action.ts';
-import { promise, repeatPromise, repeatVotes, truncate, vote } from './acceptor.ts';
+import { promise, repeatPromise, repeatVotes, truncateLog, vote } from './acceptor.ts';
 import { answerFromCache, receivePassed, receiveRequest } from './clients.ts';
 import {
   type Constants,
@@ -163,7 +163,7 @@ const actionsFor = (
     fillGap,
     announceChosen,
     startBatchTimer,
-    truncate,
+    truncateLog,
     decide,
     execute(application),
     startEpoch,

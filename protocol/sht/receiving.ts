@@ -83,7 +83,7 @@ export const acceptAgain = receiveAction(['single'], {
 
 /** Notifies a client that may have been forgotten of the next sequence number. */
 export const sendBeginAfter = receiveAction(['single', 'ask'], {
-  name: 'tellBeginning',
+  name: 'sendBeginAfter',
   guard: (h, { seqno }, src) =>
     noMessagePending(h)
     ?? clause('its sender may have been forgotten', mayBeForgotten(h, src))
@@ -96,7 +96,7 @@ export const sendBeginAfter = receiveAction(['single', 'ask'], {
 
 /** Drops the messages that a peer has acknowledged. */
 export const onAck = receiveAction(['ack'], {
-  name: 'hearAck',
+  name: 'onAck',
   persists: true,
   guard: (h, { seqno }, src) =>
     clause('the acknowledgement is new', seqno > peerAt(h, src).acked)
@@ -113,7 +113,7 @@ export const onAck = receiveAction(['ack'], {
 
 /** Sends the current sequence numbers to a client that has lost its state. */
 export const sendSeqnos = receiveAction(['numbersRequest'], {
-  name: 'tellNumbers',
+  name: 'sendSeqnos',
   guard: (h) => clause('the mode is not compatible', !h.constants.parameters.compatible),
   step: (h, _, dst) => {
     const { accepted, acked } = peerAt(h, dst);

@@ -50,7 +50,7 @@ function statusOf(h: Host, from: Bound, samples: number): Status {
 
 /** Answers a request for the status. Only administrators get samples of the keys. */
 export const sendStatus = onPending({
-  name: 'tellStatus',
+  name: 'sendStatus',
   types: ['statusRequest'],
   guard: (h, _, src) =>
     clause('the mode is not compatible', !h.constants.parameters.compatible)

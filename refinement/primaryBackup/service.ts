@@ -4,6 +4,9 @@
  * The service executes a request when the primary does. If both hosts have become primaries, the service follows the
  * one that has executed more requests. No order of requests then explains both hosts, and the next step that reveals
  * this is a violation.
+ *
+ * A view does not have the packets of clients, so `requestWasSent` is not checked. The linearizability check notices a
+ * request that no client sent, but only if it changes a reply.
  */
 import { APPLICATION, type Host, type Message } from '../../protocol/primaryBackup/host.ts';
 import { Log } from '../../spec/framework/log.ts';

@@ -74,7 +74,7 @@ export const replicaRefinement = (
   compare: withDecodedDifferences(application, replicaComparison(application)),
   decode: (diff) => withDecodedFields(application, diff),
   choiceOf: ({ action, before, sends, impl }) => {
-    if (action === 'askForState') return stateSourceChoice(sends);
+    if (action === 'requestSnapshot') return stateSourceChoice(sends);
     return parameters.compatible && action === 'execute'
       ? evictionChoice(before, impl.executor.replyCache)
       : undefined;

@@ -81,7 +81,7 @@ export const summaryRefinement = (
     ...messageReaders(replicated, parameters),
     compare: compareSummary,
     choiceOf: ({ action, before, sends }) => {
-      if (action === 'askForState') return stateSourceChoice(sends);
+      if (action === 'requestSnapshot') return stateSourceChoice(sends);
       return parameters.compatible && action === 'execute' ? lruEvictionChoice(before) : undefined;
     },
   };

@@ -12,7 +12,7 @@ import {
   loadedSources,
   type Source,
 } from '../../search/campaign/counterexamples/sourceLocation.ts';
-import { toSlug } from '../../search/explorer/withMutations.ts';
+import { toSlug } from '../../search/campaign/generation/mutation.ts';
 import { behaviourData } from '../../views/report/behaviourData.ts';
 import { stepTable } from '../../views/report/stepTable.ts';
 import { counterexamplePage, findCounterexample } from './counterexamples.ts';

@@ -4,7 +4,7 @@
  * An action links to the invariants that kill its mutants, and an invariant lists the mutants that it kills. Both link
  * to the hand-written pages that explain them.
  */
-import { toSlug } from '../../search/explorer/withMutations.ts';
+import { toSlug } from '../../search/campaign/generation/mutation.ts';
 import { type DocumentedService, type Invariant, invariantsOf, SERVICES } from './invariants.ts';
 import { type MutationSummary, mutationsOf } from './mutations.ts';
 import { parseInvariants, parseRule } from './notation.ts';

@@ -3,6 +3,7 @@
  *
  * A service defines how to parse its servers' records, and what they must refine. The rest of this folder is generic.
  */
+
 import type { z } from 'zod';
 import { firstIssue } from '../../../impl/commandLine/firstIssue.ts';
 import type { TracedMembers } from '../../../impl/trace/traceFormat.ts';
@@ -15,6 +16,10 @@ import {
 import type { BoundaryViolation } from '../../../refinement/framework/violation.ts';
 import { show } from '../../../spec/framework/difference.ts';
 import type { EndPoint } from '../../../spec/framework/environment.ts';
+import type {
+  AnyProtocolChange,
+  ProtocolChange,
+} from '../../simulation/mutation/protocolChanges.ts';
 import type { BehaviourRecord } from '../record/record.ts';
 import { followRestart, type ReceivedBytes } from './followRestart.ts';
 import { TraceRecorder } from './traceRecorder.ts';
@@ -57,6 +62,8 @@ export interface TracedService {
     isRecorded?: boolean,
     members?: TracedMembers,
   ): TraceChecker;
+  /** Returns a copy that checks traces against a changed protocol. */
+  changed?(change: AnyProtocolChange): TracedService;
 }
 
 /** Defines a service whose servers record states and parameters with these schemas. */
@@ -71,6 +78,16 @@ export const tracedService = <Impl, Parameters, State, Message, Ghost, Spec>(
   showSpec: (spec: Spec) => string = show,
 ): TracedService => ({
   calledBy,
+  changed(change) {
+    const createChanged: typeof createRefinement = (...args) => {
+      const refinement = createRefinement(...args);
+      return {
+        ...refinement,
+        protocol: (change as ProtocolChange<State, Message>)(refinement.protocol),
+      };
+    };
+    return tracedService(schemas, createChanged, calledBy, showSpec);
+  },
   checker(hosts, parameters, isRecorded = false, members) {
     const parsedParameters = validate('parameters', schemas.parameters, parameters);
     const refinement = createRefinement(hosts, parsedParameters, members);

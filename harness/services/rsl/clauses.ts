@@ -130,7 +130,7 @@ export const EXEMPT: readonly Exemption<RslConfig>[] = [
   },
   {
     clause: 'a retry period has passed',
-    action: 'askForState',
+    action: 'requestSnapshot',
     because: 'until then there is no replica to choose, so the guard is not evaluated',
   },
 ];

@@ -207,7 +207,7 @@ function leaderVoteGoals(): RslGoals {
         return false;
       },
       vote: recordAnnounced,
-      hearChosen: recordAnnounced,
+      onChosen: recordAnnounced,
       proposeVoted: ({ before: { proposer } }, ghost) =>
         unannounced.has(proposer.nextOperation)
         && ghost.operation(proposer.nextOperation).chosen !== undefined,

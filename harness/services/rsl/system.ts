@@ -1,15 +1,21 @@
 /** # Registers the replicated service with the harness */
+import { withFaultSetting } from '../../search/campaign/generation/faultSetting.ts';
+import { withWrongSetting } from '../../search/campaign/generation/wrongSetting.ts';
 import { anyService } from '../../search/campaign/services.ts';
 import type { System } from '../../system/system.ts';
 import { rslHostCampaign, rslProtocolCampaign } from './campaign.ts';
 import { CALL_MODELS } from './historyRecorder.ts';
+import { CATALOGUE } from './mistakes.ts';
 import { REPLICA_STORES } from './stores.ts';
 import { REPLICA_TRACES } from './trace.ts';
 
 export const system: System = {
   name: 'rsl',
   about: 'replicas run one application, with Multi-Paxos',
-  campaigns: [anyService(rslHostCampaign), anyService(rslProtocolCampaign)],
+  campaigns: [
+    withFaultSetting(withWrongSetting(anyService(rslHostCampaign), CATALOGUE)),
+    withFaultSetting(withWrongSetting(anyService(rslProtocolCampaign), CATALOGUE)),
+  ],
   exploration: async () => (await import('./explorer/exploration.ts')).exploration,
   hasOriginal: true,
   induction: async () => (await import('./induction/model.ts')).induction,

@@ -32,7 +32,7 @@ const preferVotesTo = (votesTo: VoteRouting['votesTo']): RslChange =>
   });
 
 /** Every replica counts the votes, so the leader need not announce chosen operations. */
-export const votesGoToAll: RslChange = both(preferVotesTo('all'), never('tellChosen'));
+export const votesGoToAll: RslChange = both(preferVotesTo('all'), never('announceChosen'));
 
 export const votesGoToLeader: RslChange = preferVotesTo('leader');
 

@@ -1,5 +1,7 @@
 /** # The two replicated stores, as systems for server campaigns. They use the hosts and protocol of RSL. */
+
 import type { System } from '../../system/system.ts';
+import { CATALOGUE } from '../rsl/mistakes.ts';
 import { REPLICA_STORES } from '../rsl/stores.ts';
 import { REPLICA_TRACES } from '../rsl/trace.ts';
 import { serverCampaign } from './campaign.ts';
@@ -8,5 +10,5 @@ export const storeSystem = (name: 'kv' | 'store'): System => ({
   name,
   about: 'servers of a replicated store',
   ...(name === 'store' && { checkedFirst: 'coordination' }),
-  campaigns: [serverCampaign(name, { traces: REPLICA_TRACES, stores: REPLICA_STORES })],
+  campaigns: [serverCampaign(name, { traces: REPLICA_TRACES, stores: REPLICA_STORES }, CATALOGUE)],
 });

@@ -113,10 +113,10 @@ export const EXEMPT: readonly Exemption<ShtConfig>[] = [
 
 /** Actions that the original does not have. */
 const EXTENSION_ACTIONS: readonly string[] = [
-  'tellBeginning',
-  'tellNumbers',
+  'sendBeginAfter',
+  'sendSeqnos',
   'delegate',
-  'tellStatus',
+  'sendStatus',
   'decline',
   'refuse',
   'serve',

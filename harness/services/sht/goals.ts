@@ -363,7 +363,7 @@ function forgottenClientGoals(isPossible: boolean): ShtGoals {
     'an old message of a forgotten client came again, and was not accepted': isPossible && {
       accept: recordOnly,
       serve: recordOnly,
-      tellBeginning: (event) => seqnoOf(event.packet) <= (repeated.lastOf(event) ?? -1),
+      sendBeginAfter: (event) => seqnoOf(event.packet) <= (repeated.lastOf(event) ?? -1),
     },
   };
 }

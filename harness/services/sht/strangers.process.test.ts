@@ -160,7 +160,7 @@ describe.each([
     expect(sumOfCounter(exits, 'refuse')).toBe(2 * hosts.length);
     expect(sumOfCounter(exits, 'discard')).toBe(5 * hosts.length);
     expect(sumOfCounter(exits, 'malformed')).toBeGreaterThan(500);
-    if (!useSsl) expect(sumOfCounter(exits, 'tellBeginning')).toBeGreaterThan(100);
+    if (!useSsl) expect(sumOfCounter(exits, 'sendBeginAfter')).toBeGreaterThan(100);
     const { code, stdout } = await ironfleet('check-trace', '--json', ...service.traceFiles);
     expect([code, JSON.parse(stdout).verdict]).toEqual([0, 'legal']);
   });

@@ -7,6 +7,7 @@
  * The trace specifies which host took which action, and which packet it received. The rest is inferred: the clock
  * advances until the action is enabled, and nondeterministic choices are resolved to match the model's next state.
  */
+import { storedActionNames } from '../../../impl/trace/storedActionNames.ts';
 import { type Action, IDLE } from '../../../protocol/framework/action.ts';
 import { choicesOf, guardOf, type StepInput, stepOf } from '../../../protocol/framework/steps.ts';
 import { RESTART } from '../../../refinement/framework/systemRefinement.ts';
@@ -81,7 +82,8 @@ export class ModelFollower<Payload, P extends SimPacket<Payload>> {
       this.#world.restart?.(host);
       return undefined;
     }
-    const action = protocol.actions.find((each) => each.name === name);
+    const declared = storedActionNames(protocol.name).decode(name);
+    const action = protocol.actions.find((each) => each.name === declared);
     if (action === undefined) {
       const known = protocol.actions.map((each) => each.name);
       return `hosts have no action ${name}, only ${known.join(', ')}`;

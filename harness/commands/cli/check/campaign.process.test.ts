@@ -138,6 +138,51 @@ describe('ironfleet campaign', () => {
     expect(stdout).toContain('NOT GREEN: the specification never took a step.');
   });
 
+  test('says so if no behaviour finished in time', async () => {
+    const { code, stdout } = await ironfleet(
+      'campaign',
+      'lock',
+      '--level',
+      'program',
+      '--duration',
+      '1h',
+      '--time',
+      '1',
+      '--jobs',
+      '1',
+      '--seed',
+      '1',
+    );
+    expect(code).toBe(1);
+    expect(stdout).toContain('NOT GREEN: no behaviour finished in time.');
+  });
+
+  test('compares real servers with a wrong protocol, and replays that', async () => {
+    const small = [
+      '--hosts',
+      '2',
+      '--duration',
+      '100ms',
+      '--faults',
+      'none',
+      '--runs',
+      '1',
+      '--seed',
+      '1',
+    ];
+    const wrong = ['--wrong', 'keeps-the-lock-that-it-grants', '--failure-file', 'wrong.json'];
+    const found = await ironfleet('campaign', 'lock', '--level', 'program', ...small, ...wrong);
+    expect(found).toMatchObject({ code: 1, stdout: expect.stringContaining('REFUSED at B1') });
+    const replayed = await ironfleet('replay', 'wrong.json', '--json');
+    expect(JSON.parse(replayed.stdout)).toMatchObject({ verdict: 'refused', boundary: 'B1' });
+  });
+
+  test('says so if a mistake was not detected', async () => {
+    const wrong = ['--wrong', 'forgets-all-at-a-restart', '--no-durable'];
+    const { stdout } = await ironfleet('campaign', 'lock', ...wrong, '--runs', '5', '--seed', '1');
+    expect(stdout).toContain('The mistake "forgets all at a restart" was not detected');
+  });
+
   test('is green for a protocol alone', async () => {
     const args = ['campaign', 'lock', '--level', 'protocol', '--runs', '50', '--seed', '1'];
     const { code, stdout } = await ironfleet(...args);

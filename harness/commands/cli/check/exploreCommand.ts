@@ -1,7 +1,9 @@
 /** # The command `ironfleet explore` */
+
 import { showCount } from '../../../../impl/commandLine/counts.ts';
+import { storedActionNames } from '../../../../impl/trace/storedActionNames.ts';
 import { loadExploration } from '../../../registry/load.ts';
-import type { CampaignSettings } from '../../../search/campaign/generation/settings.ts';
+import { type CampaignSettings, LIST } from '../../../search/campaign/generation/settings.ts';
 import type { ExploreOptions } from '../../../search/explorer/engine/breadthFirst.ts';
 import type { ExploredInstance } from '../../../search/explorer/exploration.ts';
 import { exploreInstance, hasCounterexample } from '../../../search/explorer/exploreInstance.ts';
@@ -12,7 +14,6 @@ import {
   type InstanceFindings,
 } from '../../../search/explorer/results/findings.ts';
 import { combinedJson, summary } from '../../../search/explorer/results/systemReport.ts';
-import { LIST } from '../../../search/explorer/withMutations.ts';
 import { writeResults } from '../output/writeResults.ts';
 import { prepareViews, writeViews } from '../output/writeViews.ts';
 import type { ExploreCommandOptions } from './exploreCommandOptions.ts';
@@ -85,7 +86,7 @@ export async function exploreCommand(
   const mutantSurvived = isMutant && !hasViolation && isExhaustive(results, unexplored);
   const seconds = (performance.now() - startedAt) / 1_000;
   const report = json
-    ? formatJson(results, unexplored)
+    ? storedActionNames(nameOrPath).encodeAll(formatJson(results, unexplored))
     : formatSummary(results, unexplored, mutantSurvived ? MUTANT_SURVIVED : note, seconds);
   process.stdout.write(`${report}\n`);
   return writeResults(hasViolation ? 1 : 0, () => {

@@ -119,15 +119,24 @@ const RESTARTED: keyof FaultCounts = 'a host was started again';
  * B5; that counts as a missed coverage goal instead.
  */
 export function vacuityOf(
-  { specSteps, checked, faults }: Pick<CampaignTally, 'specSteps' | 'checked' | 'faults'>,
+  {
+    behaviours,
+    specSteps,
+    checked,
+    faults,
+  }: Pick<CampaignTally, 'specSteps' | 'checked' | 'faults'> &
+    Partial<Pick<CampaignTally, 'behaviours'>>,
   specifiesOnlyPackets = false,
 ): string | undefined {
+  if (behaviours === 0) return 'no behaviour finished';
+  const isOfPrograms = checked['runtime'] !== undefined;
   // Programs need not have a specification.
-  if (specSteps === 0 && checked['runtime'] === undefined && !specifiesOnlyPackets)
+  if (specSteps === 0 && !isOfPrograms && !specifiesOnlyPackets)
     return 'the specification never took a step';
+  const restarts = faults[RESTARTED];
+  const needsB5 = restarts === undefined ? isOfPrograms : restarts > 0;
   const unchecked = Object.keys(checked).filter(
-    (boundary) =>
-      !(Number(checked[boundary]) > 0) && (boundary !== 'B5' || faults[RESTARTED] !== 0),
+    (boundary) => !(Number(checked[boundary]) > 0) && (boundary !== 'B5' || needsB5),
   );
   return unchecked.length === 0
     ? undefined

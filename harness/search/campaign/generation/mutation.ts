@@ -4,10 +4,17 @@
  * Each service lists its mutations once, in its folder under `harness/services`. Campaigns, the explorer, the search
  * for induction failures and `npm run mutants` must all kill the resulting mutants.
  */
+import { closest } from '../../../../impl/commandLine/spelling.ts';
+import { UsageError } from '../../../../impl/commandLine/usageError.ts';
+import { storedActionNames } from '../../../../impl/trace/storedActionNames.ts';
 import type { Boundary } from '../../../../refinement/framework/violation.ts';
-import { lacks, type ProtocolChange } from '../../../simulation/mutation/protocolChanges.ts';
+import {
+  type AnyProtocolChange,
+  lacks,
+  type ProtocolChange,
+} from '../../../simulation/mutation/protocolChanges.ts';
 import type { Clauses } from '../../../simulation/service.ts';
-import type { CampaignOptions } from './settings.ts';
+import { type CampaignOptions, LIST } from './settings.ts';
 
 export interface Mutation<State, Message> {
   /** Describes the bug as a verb phrase, such as "votes below its promise". */
@@ -24,6 +31,12 @@ export interface Mutation<State, Message> {
   readonly options?: CampaignOptions | readonly CampaignOptions[];
   /** Why no check can kill the mutant. */
   readonly survives?: Survival;
+}
+
+/** A mutation with its type parameters erased. */
+export interface AnyMutation
+  extends Pick<Mutation<unknown, unknown>, 'name' | 'options' | 'survives'> {
+  readonly change: AnyProtocolChange;
 }
 
 export interface Survival {
@@ -66,7 +79,7 @@ export const clauseDeletions = <State, Message>(
 
 /**
  * Looks up the expected result of deleting a clause. `neededFor` has the violations, by clause. `notNeeded` has the
- * reasons for surviving, by action and clause.
+ * reasons for surviving, by action and clause. A new clause expects no violation in particular, which a test rejects.
  */
 export const expectedWithoutClause =
   <State, Message>(
@@ -76,8 +89,47 @@ export const expectedWithoutClause =
   (action: string, clause: string): ExpectedResult<State, Message> => {
     const reason = notNeeded[action]?.[clause];
     if (reason !== undefined) return { clauses: [], survives: { class: 'masked', reason } };
-    const expected = neededFor[clause];
-    if (expected === undefined)
-      throw new Error(`no expected violation is listed for the clause "${clause}"`);
-    return expected;
+    return neededFor[clause] ?? { clauses: [] };
   };
+
+/**
+ * Returns a name's command-line form: `startEpoch forgets a client’s reply` becomes
+ * `start-epoch-forgets-a-clients-reply`.
+ */
+export const toSlug = (name: string): string =>
+  name
+    .replace(/([a-z])([A-Z])/g, '$1-$2')
+    .toLowerCase()
+    .replace(/['’"]/g, '')
+    .replace(/[^a-z0-9]+/g, '-')
+    .replace(/^-|-$/g, '');
+
+const MAX_SUGGESTIONS = 5;
+
+/** The input may call an action of `system` by its stored name. Throws a UsageError with suggestions if nothing matches. */
+export function findMutation(
+  mutations: readonly AnyMutation[],
+  input: string,
+  system?: string,
+): AnyMutation {
+  const slug = toSlug(input);
+  const withoutHyphens = (text: string): string => text.replaceAll('-', '');
+  const matches = (name: string): boolean => withoutHyphens(toSlug(name)) === withoutHyphens(slug);
+  const found = mutations.find(
+    ({ name }) => matches(name) || matches(storedActionNames(system).encodeAll(name)),
+  );
+  if (found !== undefined) return found;
+  const names = mutations.map(({ name }) => toSlug(name));
+  const parts = slug.split('-').filter((part) => part.length > 2);
+  const similar = names
+    .map((name) => ({ name, shared: parts.filter((part) => name.includes(part)).length }))
+    .filter(({ shared }) => shared > 0)
+    .sort((a, b) => b.shared - a.shared)
+    .map(({ name }) => name);
+  const correction = closest(slug, names);
+  const nearest = correction === undefined ? similar.slice(0, MAX_SUGGESTIONS) : [correction];
+  const suggested = nearest.length > 0 ? `; the nearest are ${nearest.join(', ')}` : '';
+  throw new UsageError(
+    `There is no mistake "${input}"${suggested}. \`--wrong ${LIST}\` lists all ${names.length}`,
+  );
+}

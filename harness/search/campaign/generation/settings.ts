@@ -4,7 +4,9 @@
  * Settings are campaign options that are specific to a service. Each service defines its own, and the definition
  * determines the command-line flag and the valid values. This module loads no others, so that help is printed quickly.
  */
+
 import type { ParameterTable } from '../../../../spec/framework/parameter.ts';
+import type { Level } from '../../../simulation/simulatedLevel.ts';
 
 /** Defines a setting. Its value is an integer (a count, milliseconds or bytes), a name, or a boolean (`nothing`). */
 export interface SettingDefinition {
@@ -15,7 +17,14 @@ export interface SettingDefinition {
   readonly otherwise?: string;
   /** The host parameter that it sets. */
   readonly fixes?: string;
+  /** The valid names, which the value {@link LIST} prints. */
+  readonly values?: () => readonly string[];
+  /** The level that a campaign with this setting runs by default, if the system has it. */
+  readonly defaultLevel?: Level;
 }
+
+/** The value of a setting that lists its other values. */
+export const LIST = 'list';
 
 type NameOf<Parameter, Row> = Row extends { readonly name: infer Name extends string }
   ? Name
@@ -87,3 +96,8 @@ export interface CampaignOptions<ServiceSettings = CampaignSettings> {
 /** Whether the options leave the whole configuration to the campaign. */
 export const fixesNothing = ({ hosts, compatible, settings = {} }: CampaignOptions): boolean =>
   hosts === undefined && !compatible && Object.values(settings).every((each) => each === undefined);
+
+export function withoutSetting(options: CampaignOptions, name: string): CampaignOptions {
+  const { [name]: _, ...settings } = options.settings ?? {};
+  return { ...options, settings };
+}

@@ -14,10 +14,9 @@ import {
   type SystemMutants,
 } from '../../../testing/mutants/mutant.ts';
 import { storage, stores } from '../../../testing/mutants/storage.ts';
-import { lockHostCampaign } from '../campaign.ts';
 import { instanceRefinement, lockModel } from '../explorer/model.ts';
 import { clauseMutations } from '../mistakes/clauses.ts';
-import { MUTATIONS } from '../mistakes.ts';
+import { CATALOGUE, MUTATIONS } from '../mistakes.ts';
 import { durable, order, wire } from './host.ts';
 import { abstraction, bothLevels, determinism, liveness, packets } from './system.ts';
 
@@ -37,7 +36,7 @@ export const mutants: SystemMutants['mutants'] = [
   ...killedAt('B4', packets),
   ...killedAt('B5', durable),
   ...protocolMutants(MUTATIONS),
-  ...hostMutants(MUTATIONS, lockHostCampaign),
+  ...hostMutants(CATALOGUE),
   ...protocolMutants(clauseMutations),
   ...bothLevels,
   ...falseClauses('spec/lock/service.ts'),

@@ -181,7 +181,7 @@ const unmutated: SystemExploration = {
   },
 };
 
-export const exploration = withMutations(unmutated, MUTATIONS, instancesFor);
+export const exploration = withMutations(unmutated, MUTATIONS, instancesFor, 'rsl');
 
 export interface RslInstanceOptions {
   readonly symmetry?: boolean;

@@ -83,14 +83,14 @@ function advanceThroughViews(run: RslSetupRun, size: InstanceSize): void {
     if (view === views.at(-1)) break;
     for (const index of indexes) run.act(index, 'suspect', 'sendHeartbeat');
     for (const index of indexes) {
-      run.receive(index, 'hearHeartbeat', suspects(view));
+      run.receive(index, 'onHeartbeat', suspects(view));
       run.act(index, 'changeView');
     }
   }
   for (const index of indexes) run.restart(index);
   for (let index = 1; index < leaderCount(size); index++) {
     const isOwnView = announcesView(replicasOf(size)[index], views[index] as Ballot);
-    run.receive(index, 'hearHeartbeat', isOwnView);
+    run.receive(index, 'onHeartbeat', isOwnView);
   }
 }
 
@@ -137,7 +137,7 @@ function executeFirst(
 /** The replicas receive each other's heartbeats and truncate their logs. */
 function truncateLogs(run: RslSetupRun, replicas: readonly number[]): void {
   for (const index of replicas) {
-    run.receive(index, 'hearHeartbeat', hasType('heartbeat'));
+    run.receive(index, 'onHeartbeat', hasType('heartbeat'));
     run.act(index, 'truncateLog');
   }
 }
@@ -201,8 +201,8 @@ export function laggingReplica(run: RslSetupRun, size: InstanceSize): RslInitial
   sendRequests(run, size, 0, clientOf(0));
   receiveRequests(run, 0);
   executeFirst(run, others);
-  run.receive(last, 'hearHeartbeat', hasType('heartbeat'));
-  run.act(last, 'noteProgress', 'askForVotes', 'askForState');
+  run.receive(last, 'onHeartbeat', hasType('heartbeat'));
+  run.act(last, 'noteProgress', 'requestVotes', 'requestSnapshot');
   if (size.ballots > 1) advanceToLastView(run, size);
   const isAhead: PacketFilter = ({ msg }) =>
     msg.type === 'heartbeat' && msg.checkpoint > 0 && !msg.suspicious;
@@ -253,8 +253,8 @@ export function pendingReplacement(run: RslSetupRun, size: InstanceSize): RslIni
   submitCommand(run, size, first, { after: 0, voters: founders, learners: [third] });
   executeFirst(run, founders);
   truncateLogs(run, founders);
-  run.receive(third, 'hearHeartbeat', hasType('heartbeat'));
-  run.act(third, 'noteProgress', 'askForVotes', 'askForState');
+  run.receive(third, 'onHeartbeat', hasType('heartbeat'));
+  run.act(third, 'noteProgress', 'requestVotes', 'requestSnapshot');
   run.receive(first, 'supplyState', hasType('appStateRequest'));
   run.receive(third, 'adoptState', hasType('appStateSupply'));
   submitCommand(run, size, first, { after: 1, voters: [second, third], learners: [] });
@@ -265,7 +265,7 @@ export function pendingReplacement(run: RslSetupRun, size: InstanceSize): RslIni
   makeRequestOverdue(run, size, second);
   makeRequestOverdue(run, size, first);
   for (const index of founders) run.act(index, 'suspect', 'sendHeartbeat');
-  run.receive(second, 'hearHeartbeat', suspects(FIRST_VIEW));
+  run.receive(second, 'onHeartbeat', suspects(FIRST_VIEW));
   run.act(second, 'changeView');
   return run.end((packet) => hasType('2b')(packet) && isLatest(packet));
 }
@@ -282,7 +282,7 @@ function advanceToLastView(run: RslSetupRun, size: InstanceSize): void {
     }
     const next = leader + 1;
     for (const index of next === last ? [next] : allBut(next)) {
-      run.receive(index, 'hearHeartbeat', suspects(view));
+      run.receive(index, 'onHeartbeat', suspects(view));
       run.act(index, 'changeView');
     }
   }
@@ -318,7 +318,7 @@ export function logWithGap(run: RslSetupRun, size: InstanceSize): RslInitialStat
     run.act(0, 'proposeBatch');
   }
   run.receive(0, 'vote', ({ msg }) => msg.type === '2a' && msg.operation > 0);
-  run.receive(0, 'hearHeartbeat', announcesView(replicasOf(size)[0], ballotsOf(size)[1] as Ballot));
+  run.receive(0, 'onHeartbeat', announcesView(replicasOf(size)[0], ballotsOf(size)[1] as Ballot));
   return run.end(() => false);
 }
 

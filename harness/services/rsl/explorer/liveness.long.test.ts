@@ -83,12 +83,12 @@ describe('requests are eventually executed', () => {
   });
 
   test('but not on a lossy network without retries', () => {
-    const retries = ['repeat1a', 'repeat2a', 'askForVotes', 'askForState'];
+    const retries = ['repeat1a', 'repeat2a', 'requestVotes', 'requestSnapshot'];
     expect(livenessOf(service, sizeOf(2, 1, 1), retries).holds).toBe(false);
   });
 
   test('without retries on a reliable network', () => {
-    const retries = ['repeat1a', 'repeat2a', 'askForVotes', 'askForState'];
+    const retries = ['repeat1a', 'repeat2a', 'requestVotes', 'requestSnapshot'];
     expect(livenessOf(service, sizeOf(2, 1, 1), retries, 'reliable').holds).toBe(true);
   });
 });

@@ -70,7 +70,7 @@ const FIXED_VIEWS: OmittedActions = {
   because: 'each leader starts in its view, and may be arbitrarily slow',
 };
 const NO_RETRIES: OmittedActions = {
-  actions: ['noteProgress', 'repeat1a', 'repeat2a', 'askForVotes', 'askForState'],
+  actions: ['noteProgress', 'repeat1a', 'repeat2a', 'requestVotes', 'requestSnapshot'],
   because: 'a sent packet may arrive at any time, so resending it adds nothing',
 };
 const NO_CHECKPOINTS: OmittedActions = {

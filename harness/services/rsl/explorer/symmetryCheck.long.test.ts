@@ -36,8 +36,8 @@ describe('symmetryOf', () => {
     'noteProgress',
     'repeat1a',
     'repeat2a',
-    'askForVotes',
-    'askForState',
+    'requestVotes',
+    'requestSnapshot',
   ])('rejects acceptor symmetry with %s', (action) => {
     for (const part of PARTS.filter(({ alike }) => alike === 'acceptors')) {
       expect(() => symmetryOf(withAction(part, action), part.sizes[0])).toThrow(action);

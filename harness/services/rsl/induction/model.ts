@@ -194,7 +194,7 @@ const BALLOT_ACTIONS =
     ' ',
   );
 const LEARNING_ACTIONS =
-  'learn learnAccepted tellChosen hearChosen decide execute takeCheckpoint'.split(' ');
+  'learn learnAccepted announceChosen onChosen decide execute takeCheckpoint'.split(' ');
 
 /**
  * Runs several ballots without elections, each with a random subset of the replicas. A leader may then receive votes

@@ -1,5 +1,5 @@
 /** # Mutations of the acceptor and the learner: promises, votes, log truncation and decisions */
-import { recordCheckpoint, truncateLog } from '../../../../protocol/rsl/acceptor.ts';
+import { recordCheckpoint, withLogFrom } from '../../../../protocol/rsl/acceptor.ts';
 import { type Ballot, higherOf, isBelow, NO_BALLOT } from '../../../../protocol/rsl/ballot.ts';
 import type { Message } from '../../../../protocol/rsl/messages.ts';
 import type { Replica } from '../../../../protocol/rsl/replica.ts';
@@ -104,7 +104,7 @@ const truncationMutations = [
       withQuorum(r, (quorum) => quorum - 1),
     ),
     'truncates its log one operation too far': acceptorWith('truncateLog', (acceptor) =>
-      truncateLog(acceptor, acceptor.logTruncationPoint + 1),
+      withLogFrom(acceptor, acceptor.logTruncationPoint + 1),
     ),
   }),
   ...mutationGroup(killedBy('R14 R15 R30'), {
@@ -120,7 +120,7 @@ const truncationMutations = [
   }),
   ...mutationGroup(killedBy('R17'), {
     'takes what another says of its progress for its own as well': acceptorWith(
-      'hearHeartbeat',
+      'onHeartbeat',
       (acceptor, { constants }, msg) =>
         msg?.type === 'heartbeat'
           ? recordCheckpoint(acceptor, constants.index, msg.checkpoint)

@@ -23,7 +23,7 @@ export const RAPID_ELECTIONS: CampaignOptions = {
 };
 
 /** The actions in which a leader announces chosen operations. */
-const ANNOUNCE = `tellChosen ${PROPOSE}`;
+const ANNOUNCE = `announceChosen ${PROPOSE}`;
 
 /** Makes the leader announce that all operations below `before` are chosen. */
 const announces = (before: (r: Replica) => Operation): RslChange =>
@@ -49,7 +49,7 @@ const announcementMutations = [
   }),
   ...mutationGroup(withCampaign(STUCK, FIXED_MEMBERS), {
     'tells nobody what is chosen last, and nobody asks': never(
-      'tellChosen askForVotes askForState',
+      'announceChosen requestVotes requestSnapshot',
     ),
   }),
 ];

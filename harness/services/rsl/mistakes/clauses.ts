@@ -39,9 +39,9 @@ const INVARIANTS_BY_ACTION: Readonly<Record<string, string>> = {
   fillGap: 'R4 R5 R15 R35',
   learn: 'R23 R28 R30',
   learnAccepted: 'R23 R28 R30',
-  hearChosen: 'R38',
-  tellChosen: 'R20 R38',
-  hearHeartbeat: 'R17 R28 R29',
+  onChosen: 'R38',
+  announceChosen: 'R20 R38',
+  onHeartbeat: 'R17 R28 R29',
   adoptState: 'R20 R22 R28',
   decide: 'R24',
   execute: 'R22',
@@ -85,7 +85,7 @@ const OPTIONS_BY_CLAUSE: Readonly<Record<string, CampaignOptions>> = {
 
 /** Actions that only resend a message or request one. No invariant limits how often they happen. */
 const RETRY_ACTIONS =
-  /^(repeatVotes|startBatchTimer|requestState|supplyState|repeat1a|repeat2a|askForVotes|askForState)$/;
+  /^(repeatVotes|startBatchTimer|requestState|supplyState|repeat1a|repeat2a|requestVotes|requestSnapshot)$/;
 
 /** Clauses whose deletion causes no violation. */
 const SURVIVORS: readonly Exemption<RslConfig>[] = [

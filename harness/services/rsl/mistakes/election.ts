@@ -42,14 +42,14 @@ const electionWith = (
 const views = [
   ...mutationGroup(killedBy('R29'), {
     'counts a suspicion each time that it hears of it': electionWith(
-      'hearHeartbeat',
+      'onHeartbeat',
       ({ view, suspectors }, { constants, election }, msg) =>
         msg?.type === 'heartbeat' && msg.suspicious && isSame(view, election.view)
           ? { suspectors: new Set([...suspectors, suspectors.size % constants.replicas.length]) }
           : {},
     ),
     'keeps its suspicions for the next view': keeps('changeView', 'election', 'suspectors'),
-    'counts every heartbeat as a suspicion': misreads('hearHeartbeat', ({ msg }) =>
+    'counts every heartbeat as a suspicion': misreads('onHeartbeat', ({ msg }) =>
       msg.type === 'heartbeat' ? { msg: { ...msg, suspicious: true } } : {},
     ),
     'ends a view that one fewer than a quorum suspect': asIf('changeView', (r) =>
@@ -60,7 +60,7 @@ const views = [
     })),
   }),
   ...mutationGroup(killedBy('R28 R29'), {
-    'goes back to an earlier view': asIf('hearHeartbeat', ({ election }, packet) =>
+    'goes back to an earlier view': asIf('onHeartbeat', ({ election }, packet) =>
       packet?.msg.type === 'heartbeat' && isBelow(packet.msg.view, election.view)
         ? { election: { ...election, view: NO_BALLOT } }
         : {},
@@ -96,7 +96,7 @@ const epochs = [
     ),
   }),
   ...mutationGroup(withCampaign(STUCK, { settings: { viewTimeout: 5, heartbeat: 20 } }), {
-    'never doubles an epoch': asIf('changeView hearHeartbeat', ({ election }) => ({
+    'never doubles an epoch': asIf('changeView onHeartbeat', ({ election }) => ({
       election: { ...election, epochLength: election.epochLength / 2 },
     })),
   }),
@@ -164,7 +164,7 @@ const heartbeats = [
       ...msg,
       suspicious: false,
     })),
-    'pays no heed to heartbeats': does('hearHeartbeat', (_, state) => ({ state, sends: [] })),
+    'pays no heed to heartbeats': does('onHeartbeat', (_, state) => ({ state, sends: [] })),
   }),
   ...mutationGroup(withCampaign(STUCK, { compatible }), {
     'tells its news again and again': keeps('sendHeartbeat', 'acceptor'),
@@ -183,8 +183,8 @@ const heartbeats = [
 const retries = mutationGroup(
   { ...STUCK, clauses: [CAUGHT_UP, ANSWERED_VIA_ANY] },
   {
-    'never tries again': never('repeat1a repeat2a askForVotes askForState'),
-    'never asks for a state': never('askForState'),
+    'never tries again': never('repeat1a repeat2a requestVotes requestSnapshot'),
+    'never asks for a state': never('requestSnapshot'),
   },
 );
 
@@ -211,13 +211,13 @@ const UNBOUNDED = { maxInteger: Number.POSITIVE_INFINITY };
 /** Actions that increase a counter, with settings under which it quickly reaches `maxInteger`. */
 const COUNTER_ACTIONS: readonly (readonly [actions: string, settings?: RslSettings])[] = [
   ['changeView', { viewTimeout: 5 }],
-  ['hearHeartbeat', { viewTimeout: 5 }],
+  ['onHeartbeat', { viewTimeout: 5 }],
   [`proposeVoted proposeBatch fillGap`, { window: 5 }],
   ['startBatchTimer', { maxInteger: 30, batch: 16 }],
   ['proposeBatch', { maxInteger: 30, batch: 1, clients: 6 }],
   ['sendHeartbeat'],
   ['noteProgress'],
-  ['repeat1a repeat2a askForVotes askForState', { maxInteger: 60 }],
+  ['repeat1a repeat2a requestVotes requestSnapshot', { maxInteger: 60 }],
   ['startEpoch'],
   ['suspect', { viewTimeout: 5 }],
   ['receiveRequest', { clients: 6 }],

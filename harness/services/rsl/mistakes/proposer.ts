@@ -107,7 +107,7 @@ const leadershipMutations = [
     withCampaign(STUCK, { hosts: 3, compatible: false, settings: { viewTimeout: 25 } }),
     {
       'goes on leading when its view is over': both(
-        keeps('changeView hearHeartbeat', 'proposer', 'phase', 'requestQueue'),
+        keeps('changeView onHeartbeat', 'proposer', 'phase', 'requestQueue'),
         lacks(PROPOSE, 'its view is the current view'),
       ),
     },
@@ -166,7 +166,7 @@ const proposalMutations = [
       msg.type === '2a' ? { ...msg, batch: [] } : msg,
     ),
     'proposes again in a new ballot what it proposed in an old one': keeps(
-      'startPhase1 changeView hearHeartbeat',
+      'startPhase1 changeView onHeartbeat',
       'proposer',
       'proposed',
     ),

@@ -157,9 +157,12 @@ const unmutated: SystemExploration = {
   },
 };
 
-export const exploration = withMutations(unmutated, MUTATIONS, (name) => [
-  { part: instanceFor(name) },
-]);
+export const exploration = withMutations(
+  unmutated,
+  MUTATIONS,
+  (name) => [{ part: instanceFor(name) }],
+  'sht',
+);
 
 /** Prepares an instance for the explorer. The protocol is unmodified by default. */
 export function shtInstance(

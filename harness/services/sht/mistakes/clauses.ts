@@ -74,7 +74,7 @@ const NOT_NEEDED: Readonly<Record<string, Readonly<Record<string, string>>>> = {
     'no other message is waiting': 'an acknowledgement may be sent at any time',
     'its sender cannot have been forgotten': 'a client retries until it receives beginAfter',
   },
-  tellBeginning: { 'no other message is waiting': 'beginAfter may be sent at any time' },
+  sendBeginAfter: { 'no other message is waiting': 'beginAfter may be sent at any time' },
   serve: {
     'it has the latest request of its sender, or a later one':
       'answers that have not arrived may be sent again at any time',

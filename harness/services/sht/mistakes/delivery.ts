@@ -85,7 +85,7 @@ const acceptMutations: readonly ShtMutation[] = [
   }),
   ...mutationGroup(killedBy('S13'), {
     'takes more to be accepted from a host than it has sent': altersPeer(
-      'hearAck',
+      'onAck',
       ({ accepted }) => ({ accepted: accepted + 1 }),
     ),
   }),
@@ -193,7 +193,7 @@ const sendMutations: readonly ShtMutation[] = [
 
 /** After an acknowledgement the host keeps `count` messages too many; too few if it is negative. */
 const keepsMore = (count: number): ShtChange =>
-  altersPeer('hearAck', ({ unacked }, before) => ({
+  altersPeer('onAck', ({ unacked }, before) => ({
     unacked: before.unacked.slice(Math.max(0, before.unacked.length - unacked.length - count)),
   }));
 
@@ -201,13 +201,13 @@ const ackMutations: readonly ShtMutation[] = [
   ...mutationGroup(killedBy('S9'), {
     'keeps one message that is acknowledged': keepsMore(1),
     'takes an acknowledgement for that of one number': altersPeer(
-      'hearAck',
+      'onAck',
       ({ acked }, { unacked }) => ({
         unacked: unacked.filter(({ seqno }) => seqno !== acked),
       }),
     ),
     'counts the bytes of what is acknowledged for ever': altersPeer(
-      'hearAck',
+      'onAck',
       (_, { unackedBytes }) => ({ unackedBytes }),
     ),
   }),
@@ -215,7 +215,7 @@ const ackMutations: readonly ShtMutation[] = [
     'forgets one message more than are acknowledged': keepsMore(-1),
   }),
   ...mutationGroup(killedBy('S19', FREQUENT_MOVES), {
-    'takes too much to be acknowledged': leaves('hearAck', (after, h, packet) => {
+    'takes too much to be acknowledged': leaves('onAck', (after, h, packet) => {
       const id = packet?.src ?? '';
       const peer = after.peers.get(id);
       return peer?.unacked.length === 0 && isHost(h, id)
@@ -282,7 +282,7 @@ export const liveness: readonly ShtMutation[] = [
       state,
       sends: packets.filter(({ msg }) => msg.type !== 'ack'),
     })),
-    'hears no acknowledgement': never('hearAck'),
+    'hears no acknowledgement': never('onAck'),
     'keeps for ever what it can do nothing with': never('discard'),
   }),
   ...mutationGroup(

@@ -139,12 +139,12 @@ const otherAnswerMutations: readonly ShtMutation[] = [
     ),
   }),
   ...mutationGroup(killedBy('S25', { compatible: false, settings: { administrators: true } }), {
-    'tells every client which keys there are': usesConstants('tellStatus', () => ({
+    'tells every client which keys there are': usesConstants('sendStatus', () => ({
       administrators: undefined,
     })),
   }),
   ...mutationGroup(killedBy('S28', { compatible: false }), {
-    'counts its keys wrongly': altersContent('tellStatus', 'status', ({ keys }) => ({
+    'counts its keys wrongly': altersContent('sendStatus', 'status', ({ keys }) => ({
       keys: keys + 1,
     })),
     'refuses for another reason': altersContent('refuse', 'refusal', () => ({

@@ -23,7 +23,7 @@ import type { ShtChange } from './builders.ts';
 type ContentOf<Type extends Content['type']> = Extract<Content, { readonly type: Type }>;
 
 /** The actions that answer a client, those that move keys away, and all that process a message. */
-export const ANSWER_ACTIONS = 'get set redirect tellStatus decline refuse';
+export const ANSWER_ACTIONS = 'get set redirect sendStatus decline refuse';
 export const MOVE_ACTIONS = 'shard delegate';
 export const PROCESSING_ACTIONS = `${ANSWER_ACTIONS} shard adopt`;
 
