@@ -20,6 +20,7 @@ export interface FileStep {
   readonly kind: 'save' | 'patch' | 'excerpt';
   readonly path: string;
   readonly lines: readonly string[];
+  readonly inClone?: boolean;
 }
 
 export type Step = Command | FileStep;
@@ -51,7 +52,15 @@ function parseBlock(language: string, attributes: Attributes, body: string): rea
   if (attributes.has('skip')) return [];
   const lines = body.split('\n');
   const file = attributes.get('file');
-  if (file) return [{ kind: language === 'diff' ? 'patch' : 'save', path: file, lines }];
+  if (file)
+    return [
+      {
+        kind: language === 'diff' ? 'patch' : 'save',
+        path: file,
+        lines,
+        inClone: attributes.has('clone'),
+      },
+    ];
   const source = attributes.get('from');
   if (source) return [{ kind: 'excerpt', path: source, lines }];
   if (language === 'text') return [];

@@ -42,12 +42,13 @@ export class Shell {
     await Promise.all(this.#jobs.map((job) => job.stop('SIGKILL')));
   }
 
-  #applyFileStep({ kind, path, lines }: FileStep): void {
+  #applyFileStep({ kind, path, lines, inClone }: FileStep): void {
     if (kind === 'excerpt') {
       if (isExcerpt(lines, readFileSync(join(ROOT, path), 'utf8'))) return;
       throw new Error(`${path} does not contain:\n${lines.join('\n')}`);
     }
-    const file = join(this.#workspace.project, path);
+    const { project, clone } = this.#workspace;
+    const file = join(inClone ? clone : project, path);
     mkdirSync(dirname(file), { recursive: true });
     if (kind === 'save') writeFileSync(file, `${lines.join('\n')}\n`);
     else writeFileSync(file, applyHunk(lines, readFileSync(file, 'utf8')));

@@ -11,7 +11,7 @@ import { join } from 'node:path';
 import { ROOT } from '../pages.ts';
 import type { Workspace } from './shell.ts';
 
-/** Stand-ins for the commands of npm that need a registry. The others go to the next `npm` on the PATH. */
+/** Stand-ins for the commands of npm that need a registry or the compiler. The others go to the next `npm` on the PATH. */
 const NPM = `#!/usr/bin/env bash
 set -e
 link() {
@@ -20,6 +20,12 @@ link() {
   ln -sfn "$CHECKOUT/node_modules/$1" "node_modules/$1"
   [ ! -e "$CHECKOUT/node_modules/.bin/$1" ] || ln -sf "$CHECKOUT/node_modules/.bin/$1" node_modules/.bin
 }
+if [ "$*" = "run build" ] && [ -d .git ]; then
+  for file in $(find impl protocol -name '*.ts' -newer package.json); do
+    "$CHECKOUT/node_modules/.bin/esbuild" "$file" | sed 's/[.]ts";$/.js";/' > "dist/\${file%.ts}.js"
+  done
+  exit
+fi
 case $1 in
   ci) [ -d dist ] && npm install $DEPENDENCIES express pg && ln -sf ../../dist/harness/cli.js node_modules/.bin/ironfleet ;;
   pack) ls ironfleet-*.tgz ;;
@@ -56,6 +62,7 @@ PATH=\${PATH#*:} npm pack --loglevel=error --pack-destination=../ironfleet
 cd ../ironfleet
 rm -r ../source
 tar -xzf ironfleet-*.tgz --strip-components=1
+git init --quiet && git add impl protocol
 npm ci`;
 
 const INSTALL = `echo '{ "type": "module" }' > package.json && npm install ../ironfleet/ironfleet-*.tgz`;
