@@ -77,9 +77,10 @@ function formatInterface(file: string, className: string, aliases: Aliases): str
       member.type === 'MethodDefinition'
       && member.kind === 'method'
       && !member.value.typeParameters;
-    return isPlainMethod
+    const declaration = isPlainMethod
       ? `    ${releasedName}(...args: globalThis.Parameters<${target}>): ReturnType<${target}>;\n`
       : `    ${releasedName}: ${target};\n`;
+    return `    /** @deprecated Use \`${name}\`. */\n${declaration}`;
   });
   return `  interface ${type} {\n${lines.join('')}  }\n`;
 }

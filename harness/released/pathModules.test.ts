@@ -2,13 +2,16 @@ import { execFileSync } from 'node:child_process';
 import { mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { transformSync } from 'esbuild';
-import { beforeAll, expect, test } from 'vitest';
+import { API } from 'typescript/unstable/sync';
+import { beforeAll, expect, onTestFinished, test } from 'vitest';
 import { testFolder } from '../testing/testFolder.ts';
+import { readExportList } from './exportList.ts';
 import { memberModules } from './memberModules.ts';
 import { pathModules } from './pathModules.ts';
 
 const SOURCES = {
   'a/queue': `export const enqueue = 'enqueue', next = 'next';
+    export const unreleased = 'unreleased';
     export interface Job {}
     export { type Limits } from '../b/limits.ts';
     export default 'queue';`,
@@ -42,10 +45,16 @@ const run = (program: string): unknown =>
     }),
   );
 
+const EXPORTS = `ironfleet/old/queue LIMIT default enqueue next put | Limits Task
+ironfleet/facade LIMIT enqueue next put |
+ironfleet/open open |`;
+
 beforeAll(() => {
+  write('harness/released/exports.txt', EXPORTS);
   write('package.json', '{ "type": "module" }');
   for (const [module, text] of Object.entries(SOURCES)) {
     write(`${module}.ts`, text);
+    write(`dist/${module}.ts`, text); // In place of a declaration file.
     write(`dist/${module}.js`, transformSync(text.replaceAll('.ts', '.js'), { loader: 'ts' }).code);
   }
 });
@@ -55,8 +64,15 @@ const NAMES = {
   'a/queue': { put: 'enqueue', enqueue: 'next', Task: 'Job', LIMIT: 'b/limits#MAX' },
 };
 
-test('a path exports renamed and moved values, and the default export', () => {
-  for (const [name, text] of pathModules(root, PATHS, NAMES)) write(`dist/exports/${name}`, text);
+function generate(tables = {}): ReadonlyMap<string, string> {
+  const exports = readExportList(root);
+  const files = pathModules(root, { exports, paths: PATHS, names: NAMES, members: {}, ...tables });
+  for (const [name, text] of files) write(`dist/exports/${name}`, text);
+  return files;
+}
+
+test('a path exports its released values, also renamed and moved ones, and no others', () => {
+  generate();
   const program = `import * as queue from './dist/exports/old/queue.js';
     import * as facade from './dist/exports/facade.js';
     console.log(JSON.stringify({ queue, facade }));`;
@@ -66,37 +82,44 @@ test('a path exports renamed and moved values, and the default export', () => {
   });
 });
 
-test('types appear only in the declaration file', () => {
-  const names = { 'a/queue': { Task: 'Job', Bounds: 'Limits', Pacer: 'b/limits#Limiter' } };
-  const files = pathModules(root, PATHS, names);
-  const all = "export * from '../a/facade.js';\n";
-  const value = "export { Limiter as Pacer } from '../b/limits.js';\n";
-  const types = ['Job as Task', 'Limits as Bounds'].map(
-    (names) => `export type { ${names} } from '../a/queue.js';\n`,
+test('TypeScript reports released names as deprecated, and rejects other names', () => {
+  generate();
+  write(
+    'user.ts',
+    `import { LIMIT, next, type Task, unreleased } from './dist/exports/old/queue.js';`,
   );
-  expect(files.get('facade.js')).toBe(all + value);
-  expect(files.get('facade.d.ts')).toBe(all + types.join('') + value);
+  const compilerOptions = { module: 'nodenext', lib: ['es5'] };
+  write('tsconfig.json', JSON.stringify({ compilerOptions, files: ['user.ts'] }));
+  const api = new API({ cwd: root });
+  onTestFinished(() => api.close());
+  const snapshot = api.updateSnapshot({ openProjects: [join(root, 'tsconfig.json')] });
+  const [{ program }] = snapshot.getProjects();
+  const file = join(root, 'user.ts');
+  expect(program.getSuggestionDiagnostics(file).map(({ text }) => text)).toEqual(
+    expect.arrayContaining(['LIMIT', 'next', 'Task'].map((name) => `'${name}' is deprecated.`)),
+  );
+  expect(program.getSemanticDiagnostics(file).map(({ text }) => text)).toEqual([
+    expect.stringContaining("no exported member 'unreleased'"),
+  ]);
 });
 
-test('every wrong row is reported', () => {
-  const paths = { ...PATHS, lost: 'a/lost' };
-  const names = { 'a/queue': { put: 'push', LIMIT: 'c/none#MAX' }, 'b/limits': { LIMIT: 'MAX' } };
-  expect(() => pathModules(root, paths, names)).toThrow(
-    [
-      'names.json, a/queue, put: a/queue.ts does not export push',
-      'names.json, a/queue, LIMIT: c/none.ts does not export MAX',
-      'paths.json, lost: there is no a/lost.ts',
-      'names.json: no path in paths.json leads to b/limits.ts',
-    ].join('\n'),
-  );
+test.each([
+  [{ names: { 'a/queue': { put: 'push' } } }, 'a/queue, put: a/queue.ts does not export push'],
+  [{ names: { 'a/queue': { LIMIT: 'c/none#MAX' } } }, 'c/none.ts does not export MAX'],
+  [{ names: { 'b/limits': { LIMIT: 'MAX' } } }, 'no path in paths.json leads to b/limits.ts'],
+  [{ names: {} }, 'type Task; export it again, or add "a/queue": { "Task": '],
+  [{ names: { 'a/queue': { put: 'Job' } } }, 'a/queue.ts no longer exports the released value put'],
+  [{ paths: { open: 'a/lost' } }, 'paths.json, open: there is no a/lost.ts'],
+  [{ paths: { added: 'a/queue' } }, 'paths.json, added: no release had this path'],
+])('the table %j is rejected', (tables, message) => {
+  expect(() => generate(tables)).toThrow(message);
 });
 
 const MEMBERS = { 'c/inbox#Inbox': { put: 'receive', list: 'items' } };
 
 test('released members can be called, assigned and overridden, also behind a factory', () => {
   for (const [name, text] of memberModules(root, MEMBERS)) write(`dist/${name}`, text);
-  const files = pathModules(root, { open: 'c/open', facade: 'a/facade' }, {}, MEMBERS);
-  for (const [name, text] of files) write(`dist/exports/${name}`, text);
+  const files = generate({ paths: { ...PATHS, open: 'c/open' }, members: MEMBERS });
   expect(files.get('facade.js')).not.toContain('members');
   const program = `import { open } from './dist/exports/open.js';
     const inbox = open();

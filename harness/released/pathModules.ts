@@ -1,8 +1,8 @@
 /**
  * # The modules at released import paths
  *
- * `paths.json` maps each released import path to a current module. The path exports all of that module, with its
- * default export.
+ * `paths.json` maps each released import path to a current module. The path exports exactly the names that
+ * `exports.txt` lists for it, each marked as deprecated. So a new export of the module does not become public.
  *
  * `names.json` maps a current module to the names that it had in a release, and each name to its current name:
  *
@@ -21,9 +21,18 @@
 import { existsSync } from 'node:fs';
 import { join, relative } from 'node:path';
 import { type ExportKind, exportedNames, parseModule } from './exportedNames.ts';
+import type { ExportList } from './exportList.ts';
 import { type MemberTable, memberModulesFor, specifier } from './memberModules.ts';
 
 type Table<Value> = Readonly<Record<string, Value>>;
+
+/** The contents of the files of these names in `harness/released`. */
+interface ReleasedTables {
+  readonly exports: ExportList;
+  readonly paths: Table<string>;
+  readonly names: Table<Table<string>>;
+  readonly members: MemberTable;
+}
 
 interface Reexport {
   readonly releasedName: string;
@@ -38,9 +47,7 @@ interface Reexport {
  */
 export function pathModules(
   root: string,
-  paths: Table<string>,
-  names: Table<Table<string>>,
-  members: MemberTable = {},
+  { exports, paths, names, members }: ReleasedTables,
 ): ReadonlyMap<string, string> {
   const problems: string[] = [];
   const sourceOf = (module: string): string => join(root, `${module}.ts`);
@@ -68,26 +75,49 @@ export function pathModules(
       problems.push(`paths.json, ${path}: there is no ${module}.ts`);
       continue;
     }
-    const kind = parseModule(source).own.get('default');
-    const defaults = kind ? [{ releasedName: 'default', module, name: 'default', kind }] : [];
-    const byName = new Map(
-      [...defaults, ...reexportsOf(source)].map((each) => [each.releasedName, each]),
+    const released = exports.get(`ironfleet/${path}`);
+    if (released === undefined) {
+      problems.push(`paths.json, ${path}: no release had this path; export from an entry point`);
+      continue;
+    }
+    const unchanged = [...exportedNames(source)].map(
+      ([name, kind]): Reexport => ({ releasedName: name, module, name, kind }),
     );
-    const all = [...byName.values()];
-    const values = all.filter((each) => each.kind === 'value');
-    const format = (reexports: readonly Reexport[], includeTypes: boolean): string => {
-      const modules = [module, ...reexports.map((each) => each.module)];
-      const imports = memberModulesFor(root, members, modules, includeTypes);
-      return formatModule(`exports/${path}`, module, reexports, imports);
+    const all = selectReleased(module, released, [...unchanged, ...reexportsOf(source)], problems);
+    const importsOf = (reexports: readonly Reexport[], includeTypes: boolean) => {
+      const modules = [module, ...new Set(reexports.map((each) => each.module))];
+      // The module is loaded even if no name comes from it, because it may be a program.
+      return [module, ...memberModulesFor(root, members, modules, includeTypes)];
     };
-    files.set(`${path}.js`, format(values, false));
-    files.set(`${path}.d.ts`, format(all, true));
+    const values = all.filter((each) => each.kind === 'value');
+    files.set(`${path}.js`, formatModule(path, values, importsOf(values, false), ''));
+    files.set(`${path}.d.ts`, formatModule(path, all, importsOf(all, true), DEPRECATION));
   }
   for (const file of unused) {
     problems.push(`names.json: no path in paths.json leads to ${relative(root, file)}`);
   }
   if (problems.length === 0) return files;
-  throw new Error(`The tables in harness/released do not fit the sources:\n${problems.join('\n')}`);
+  throw new Error(
+    `The tables in harness/released do not fit the sources:\n${[...new Set(problems)].join('\n')}`,
+  );
+}
+
+/** Finds each released name among the candidates, of which the last takes precedence. */
+function selectReleased(
+  module: string,
+  released: ReadonlyMap<string, ExportKind>,
+  candidates: readonly Reexport[],
+  problems: string[],
+): readonly Reexport[] {
+  return [...released].flatMap(([name, kind]) => {
+    const found = candidates.findLast(({ releasedName }) => releasedName === name);
+    if (found?.kind === 'value' || found?.kind === kind) return { ...found, kind };
+    problems.push(
+      `${module}.ts no longer exports the released ${kind} ${name}; export it again, or add `
+        + `"${module}": { "${name}": "new/module#newName" } to names.json`,
+    );
+    return [];
+  });
 }
 
 function resolveRow(
@@ -106,17 +136,23 @@ function resolveRow(
   });
 }
 
+/** TypeScript reports this tag only if it precedes a name inside the braces, and ignores it before `export`. */
+const DEPRECATION = '/** @deprecated Internal path; use an entry point of the API reference. */ ';
+
 function formatModule(
   path: string,
-  module: string,
   reexports: readonly Reexport[],
   imports: readonly string[],
+  comment: string,
 ): string {
-  const from = (target: string): string => `from ${specifier(path, target)};\n`;
-  const named = reexports.map(({ releasedName, module: target, name, kind }) => {
+  const specifierOf = (module: string): string => specifier(`exports/${path}`, module);
+  const formatName = ({ releasedName, name, kind }: Reexport): string => {
     const alias = name === releasedName ? '' : ` as ${releasedName}`;
-    return `export ${kind === 'type' ? 'type ' : ''}{ ${name}${alias} } ${from(target)}`;
+    return `  ${comment}${kind === 'type' ? 'type ' : ''}${name}${alias},\n`;
+  };
+  const statements = [...new Set(reexports.map(({ module }) => module))].map((module) => {
+    const names = reexports.filter((each) => each.module === module).map(formatName);
+    return `export {\n${names.join('')}} from ${specifierOf(module)};\n`;
   });
-  const sideEffects = imports.map((target) => `import ${specifier(path, target)};\n`);
-  return [`export * ${from(module)}`, ...named, ...sideEffects].join('');
+  return [...imports.map((module) => `import ${specifierOf(module)};\n`), ...statements].join('');
 }

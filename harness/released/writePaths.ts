@@ -7,6 +7,7 @@
 import { mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { fileURLToPath } from 'node:url';
+import { readExportList } from './exportList.ts';
 import { memberModules } from './memberModules.ts';
 import { pathModules } from './pathModules.ts';
 // Also runs after every build.
@@ -29,4 +30,12 @@ for (const folder of ['dist/exports', 'dist/members']) {
 }
 const members = table('members.json');
 write('dist', memberModules(root, members));
-write('dist/exports', pathModules(root, table('paths.json'), table('names.json'), members));
+write(
+  'dist/exports',
+  pathModules(root, {
+    exports: readExportList(root),
+    paths: table('paths.json'),
+    names: table('names.json'),
+    members,
+  }),
+);

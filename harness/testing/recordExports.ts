@@ -1,9 +1,14 @@
-/** # Release script: adds the package's current exports to the list of released names, and never removes any */
-import { currentExports, recordedExports, writeRecord } from './packageExports.ts';
+/** # Release script: adds the exports of the entry points to the list of released names, and never removes any */
+import { readExportList, writeExportList } from '../released/exportList.ts';
+import { builtExports, ENTRY_POINTS } from './packageExports.ts';
+import { ROOT } from './pages.ts';
 
-const paths = new Map(recordedExports());
-for (const [path, names] of currentExports()) {
-  const values = [...(paths.get(path) ?? [])].filter(([, kind]) => kind === 'value');
-  paths.set(path, new Map([...(paths.get(path) ?? []), ...names, ...values]));
+const list = new Map(readExportList(ROOT));
+for (const [path, file] of ENTRY_POINTS) {
+  const names = new Map(list.get(path));
+  for (const [name, kind] of builtExports(file)) {
+    if (names.get(name) !== 'value') names.set(name, kind);
+  }
+  list.set(path, names);
 }
-writeRecord(paths);
+writeExportList(ROOT, list);
