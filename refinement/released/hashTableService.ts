@@ -1,7 +1,7 @@
 /**
  * # The hash table for programs written for version 0.2
  *
- * `ironfleet/spec/sht/service` resolves here. This is the specification, with the argument that `replyWasExecuted` had in
+ * The path `spec/sht/service` resolves here. This is the specification, with the argument that `replyWasExecuted` had in
  * that version.
  */
 import type { Packet } from '../../spec/framework/environment.ts';

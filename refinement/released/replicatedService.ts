@@ -1,8 +1,8 @@
 /**
  * # The replicated service for programs written for version 0.2
  *
- * `ironfleet/spec/rsl/service` resolves here. This is the specification, with the argument that `replyWasExecuted` had in
- * that version. New programs import `ironfleet/spec/replication/service`.
+ * The path `spec/rsl/service` resolves here. This is the specification, with the argument that `replyWasExecuted` had in
+ * that version.
  */
 import type { Packet } from '../../spec/framework/environment.ts';
 import type { Verdict } from '../../spec/framework/verdict.ts';

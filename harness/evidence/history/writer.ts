@@ -47,15 +47,29 @@ interface PendingCall {
   readonly linePrefix: string;
 }
 
-/** Times are in nanoseconds, from `process.hrtime.bigint()`. */
+/** A call for {@link HistoryWriter.write}. Times are in nanoseconds, from `process.hrtime.bigint()`. */
 export interface FinishedCall {
+  /** The client's name. */
   readonly client: string;
+  /** The time before the request was sent. */
   readonly invoked: bigint;
+  /** The request's bytes. */
   readonly request: Uint8Array;
   /** `undefined` if there was no reply, so the outcome is unknown. */
   readonly answer: { readonly completed: bigint; readonly reply: Uint8Array } | undefined;
 }
 
+/**
+ * Writes the calls of one process's clients to a file, which `ironfleet check-history` checks for linearizability.
+ *
+ * @example
+ * const history = HistoryWriter.create('counter.history', 'counter', false);
+ * const counter = await CounterClient.connect('My.IronRSLCounter.service.txt');
+ * const increment = new Uint8Array(8);
+ * await history.record('alice', increment, (request) => counter.client.submit(request));
+ * counter.close();
+ * history.close();
+ */
 export class HistoryWriter {
   readonly #path: string;
   readonly #file: number;
@@ -120,6 +134,7 @@ export class HistoryWriter {
     }
   }
 
+  /** Records a finished call that the caller has timed itself. */
   write({ client, invoked, request, answer }: FinishedCall): void {
     this.#writeCall(formatInvocation(client, invoked, request), answer);
   }

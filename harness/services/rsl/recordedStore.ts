@@ -22,16 +22,20 @@ import type { HistoryWriter } from '../../evidence/history/writer.ts';
 type Submit = Parameters<HistoryWriter['record']>[2];
 
 /**
- * Uses the connections of `store`, and records under the name `client`.
+ * A {@link StoreClient} that records its requests, watches and locks in a history.
  *
  * @example
- * const history = HistoryWriter.create('a.history', 'store', false);
- * const store = new RecordedStore(await StoreClient.connect(serviceFile), history, 'a');
- * process.on('exit', () => history.close());
+ * const history = HistoryWriter.create('alice.history', 'store', false);
+ * const client = await StoreClient.connect('My.IronRSLStore.service.txt');
+ * const store = new RecordedStore(client, history, 'alice');
+ * await store.set('drink', 'tea');
+ * client.close();
+ * history.close();
  */
 export class RecordedStore extends StoreClient {
   readonly #record: (request: Uint8Array, submit: Submit) => Promise<Uint8Array>;
 
+  /** Uses the connections of `store`, and records under the name `client`. */
   constructor(store: StoreClient, history: Pick<HistoryWriter, 'record'>, client: string) {
     const record = history.record.bind(history, client);
     const submit: RslClient['submit'] = (request, options) =>
@@ -47,14 +51,17 @@ export class RecordedStore extends StoreClient {
     this.#record = record;
   }
 
+  /** Like {@link StoreClient.watch}, and records each change. */
   override watch(options: WatchOptions = {}): AsyncGenerator<StoreChange, void> {
     return this.#recordChanges(super.watch(options), options);
   }
 
+  /** Like {@link StoreClient.lock}, and records when the lock is held. */
   override async lock(name: Text, options?: LockOptions): Promise<StoreLock> {
     return (await this.#recordLock(name, () => super.lock(name, options))) as StoreLock;
   }
 
+  /** Like {@link StoreClient.tryLock}, and records when the lock is held. */
   override tryLock(name: Text, options?: LockOptions): Promise<StoreLock | undefined> {
     return this.#recordLock(name, () => super.tryLock(name, options));
   }

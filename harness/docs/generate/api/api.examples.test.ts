@@ -80,7 +80,9 @@ let compiled: Awaited<ReturnType<typeof node>>;
 beforeAll(async () => {
   mkdirSync(join(folder, 'node_modules'));
   symlinkSync(ROOT, join(folder, 'node_modules/ironfleet'));
-  symlinkSync(join(ROOT, 'node_modules/@types'), join(folder, 'node_modules/@types'));
+  for (const name of ['@types', 'fast-check']) {
+    symlinkSync(join(ROOT, 'node_modules', name), join(folder, 'node_modules', name));
+  }
   writeFileSync(join(folder, 'package.json'), '{ "type": "module" }');
   const files = [...COMPLETE_EXAMPLES, ['fragments', FRAGMENTS]].map(([name, example]) => {
     writeFileSync(join(folder, `${name}.ts`), withImports(api, example));

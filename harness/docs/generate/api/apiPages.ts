@@ -19,12 +19,13 @@ export async function apiPages(): Promise<ReadonlyMap<string, string>> {
   ]);
 }
 
-const INTRODUCTION = `The package has five entry points:
+const INTRODUCTION = `The package has these entry points:
 
 - \`ironfleet/client\` has the clients, with their errors and types. It loads no server code.
 - \`ironfleet\` has all of those, and adds servers, key generation and membership changes.
 - \`ironfleet/harness\` describes and checks systems. The parts of [\`defineSystem\`](define-system.md) and
   [\`definePrograms\`](define-programs.md) have pages of their own.
+- \`ironfleet/history\` records what an application's clients see. It loads no simulator and no server code.
 - \`ironfleet/observe\` lets a program under test report events. It loads nothing else.
 - \`ironfleet/prove\` proves a described system in a test.
 

@@ -56,7 +56,24 @@ export const TOPICS: readonly Topic[] = [
   {
     page: 'services',
     title: 'Your own replicated service',
-    names: ['defineServer', 'Service', 'ServiceClass'],
+    names: [
+      'defineServer',
+      'Service',
+      'ServiceClass',
+      'Application',
+      'checkService',
+      ...inModule('harness/services/apps/checkService', 'ServiceTrial', 'ServiceFinding'),
+      'RequestGenerator',
+    ],
+  },
+  {
+    page: 'histories',
+    title: 'Recording histories',
+    names: [
+      'RecordedStore',
+      'HistoryWriter',
+      ...inModule('harness/evidence/history/writer', 'FinishedCall'),
+    ],
   },
   {
     page: 'servers',
