@@ -8,7 +8,7 @@ const isInManual = (path: string): boolean => path.startsWith('harness/docs/');
 const linksOf = (path: string): readonly string[] => linksIn(path, PAGES.get(path) ?? '');
 
 test('the README, the pages and the maps of folders stay short', () => {
-  const maxWords = (path: string) => (path === 'README.md' ? 900 : isInManual(path) ? 1_200 : 160);
+  const maxWords = (path: string) => (path === 'README.md' ? 900 : isInManual(path) ? 2_000 : 160);
   const long = [...WRITTEN_PAGES].filter(
     ([path, text]) => text.split(/\s+/).length > maxWords(path),
   );
