@@ -17,17 +17,20 @@ const RELEASES = readReleases();
 const GUIDE = 'see "Make a release" in harness/docs/contribute/architecture.md';
 
 const grep = (...args: readonly string[]): readonly string[] =>
-  execFileSync('git', ['grep', '--untracked', '-IE', ...args], { cwd: ROOT, encoding: 'utf8' })
+  execFileSync('git', ['grep', '--no-index', '--exclude-standard', '-IE', ...args], {
+    cwd: ROOT,
+    encoding: 'utf8',
+  })
     .trim()
     .split('\n');
 
-test('the version is the latest release, or a prerelease of a new one', () => {
+test('the version is the latest release with its formats, or a prerelease of a new one', () => {
   const versions = RELEASES.map(({ version }) => version);
-  if (isPrerelease(VERSION)) expect(versions, GUIDE).not.toContain(VERSION.replace(/-.*/, ''));
-  else expect(VERSION, GUIDE).toBe(versions.at(-1));
-});
-
-test.skipIf(isPrerelease(VERSION))('no format changes within a released version', () => {
+  if (isPrerelease(VERSION)) {
+    expect(versions, GUIDE).not.toContain(VERSION.replace(/-.*/, ''));
+    return;
+  }
+  expect(VERSION, GUIDE).toBe(versions.at(-1));
   const advice = `${VERSION} is released, so raise the package's version; ${GUIDE}`;
   expect(currentFormats(), advice).toEqual(RELEASES.at(-1).formats);
 });
