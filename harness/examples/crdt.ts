@@ -62,7 +62,8 @@ export default defineSystem({
       const { cart, changes } = state;
       if (changes + 1 < CHANGES) set('change', [0, 100]);
       const item = choose(ITEMS);
-      const [added, removed] = [new Map(cart.added), new Set(cart.removed)];
+      const added = new Map(cart.added);
+      const removed = new Set(cart.removed);
       const seen = tagsIn(cart, item);
       if (seen.length === 0) added.set(`${me}${changes + 1}`, item);
       for (const tag of seen) {

@@ -65,14 +65,16 @@ export default defineSystem({
     'the receiver has the current item if the bits agree, and else the previous one': ({
       roles,
     }) => {
-      const [sender, receiver] = [roles.sender[0].state, roles.receiver[0].state];
+      const sender = roles.sender[0].state;
+      const receiver = roles.receiver[0].state;
       return receiver.item === (receiver.bit === sender.bit ? sender.item : sender.item - 1);
     },
   },
   packetInvariants: {
     'data has the current item, or the receiver will ignore it': ({ msg }, { roles }) => {
       if (msg.type !== 'data') return true;
-      const [sender, receiver] = [roles.sender[0].state, roles.receiver[0].state];
+      const sender = roles.sender[0].state;
+      const receiver = roles.receiver[0].state;
       return msg.bit === sender.bit ? msg.item === sender.item : msg.bit === receiver.bit;
     },
     'the current bit is acknowledged only after it has arrived': ({ msg }, { roles }) =>

@@ -88,7 +88,8 @@ export default defineSystem({
   initial: ({ set }): State => {
     set('election', ELECTION);
     const role = 'follower';
-    const [votes, match] = [new Set<string>(), new Map<string, number>()];
+    const votes = new Set<string>();
+    const match = new Map<string, number>();
     return { term: 0, votedFor: undefined, log: [], role, votes, match, commit: 0 };
   },
   durable: ({ settings: { wrong } }) =>
@@ -100,7 +101,8 @@ export default defineSystem({
       set('election', ELECTION);
       if (role === 'leader') return;
       update({ term: term + 1, role: 'candidate', votedFor: me, votes: new Set([me]) });
-      const [length, lastTerm] = [log.length, termAt(log, log.length)];
+      const length = log.length;
+      const lastTerm = termAt(log, log.length);
       send(others, { type: 'requestVote', term: term + 1, length, lastTerm });
     },
     // The leader sends each follower the next entries that it lacks. An empty message shows that the leader is alive.
@@ -109,7 +111,8 @@ export default defineSystem({
       set('heartbeat', HEARTBEAT);
       for (const host of others) {
         const prev = match.get(host) ?? 0;
-        const [prevTerm, entries] = [termAt(log, prev), log.slice(prev, prev + MOST)];
+        const prevTerm = termAt(log, prev);
+        const entries = log.slice(prev, prev + MOST);
         send(host, { type: 'append', term, prev, prevTerm, entries, commit });
       }
     },
@@ -162,7 +165,8 @@ export default defineSystem({
       send(from, { type: 'appended', term, length });
     },
     appended({ state, settings: { wrong }, message, from, hosts, set, send, update }) {
-      const [{ role, log }, { term, length }] = [state, message];
+      const { role, log } = state;
+      const { term, length } = message;
       if (term !== state.term || role !== 'leader') return;
       if (length < log.length) set('heartbeat', 0);
       const match = new Map([...state.match, [from, Math.max(length, state.match.get(from) ?? 0)]]);

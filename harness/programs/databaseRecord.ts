@@ -36,7 +36,8 @@ function labelsOf(
       (steps[index]?.output ?? []).flatMap((each) =>
         each.type === 'wire' && types.includes(each.event.type) ? each.event.text : [],
       );
-    const [replies, protocol] = [textsOf('result', 'push'), textsOf('protocol')];
+    const replies = textsOf('result', 'push');
+    const protocol = textsOf('protocol');
     // A protocol event has no direction, but a request always precedes its reply.
     const hasRequest = isUnlabelled(record.packets[received]);
     const request =
@@ -101,7 +102,9 @@ export function withStatements(
     const kind = kinds.get(server) ?? 'postgres';
     const summary = summarize(kind, statement.text, statement.parameters);
     return {
-      ...{ ...statement, summary, isSetup: isSetup(kind, summary) },
+      ...statement,
+      summary,
+      isSetup: isSetup(kind, summary),
       sentBy: senders.get(statement),
       client: participants[indexOf(peer)]?.kind === 'client' ? indexOf(peer) : undefined,
     };
@@ -114,7 +117,9 @@ export function withStatements(
     ...record,
     statements,
     connections: traffic.connections.map(({ server, peer, number }) => ({
-      ...{ server: indexOf(server), peer: indexOf(peer), number },
+      server: indexOf(server),
+      peer: indexOf(peer),
+      number,
     })),
     steps: record.steps.map((step, index) => ({
       ...step,

@@ -58,7 +58,9 @@ export function definePrograms<
   const deployment = new Deployment(description as AnyProgramsDescription, callingModule());
   const { name, about = name } = description;
   const system: DescribedPrograms<typeof description> = {
-    ...{ name, about, description },
+    name,
+    about,
+    description,
     campaigns: [campaignOf(deployment)],
     check: (options) => check(system, undefined, options),
     behaviours: (options) => behaviours(system, options),

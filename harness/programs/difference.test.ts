@@ -3,7 +3,11 @@ import { SqlSessions } from '../testing/sessions.ts';
 import { differenceOf } from './difference.ts';
 
 const step = (time: number, text?: string) => ({
-  ...{ program: 'a', time, action: 'timer', cause: undefined, sent: [] },
+  program: 'a',
+  time,
+  action: 'timer',
+  cause: undefined,
+  sent: [],
   ...(text === undefined ? { output: [], isSilent: true } : { output: [{ type: 'line', text }] }),
 });
 

@@ -76,14 +76,16 @@ export function differenceOf(
   ...runs: readonly [readonly ProgramStep[], readonly ProgramStep[]]
 ): CampaignFailure['refusal'] | undefined {
   const [one = [], other = []] = runs.map((steps) => steps.filter(({ isSilent }) => !isSilent));
-  const [linesOfOne, linesOfOther] = [one.map(formatStep), other.map(formatStep)];
+  const linesOfOne = one.map(formatStep);
+  const linesOfOther = other.map(formatStep);
   const index = firstDifference(linesOfOne, linesOfOther);
   if (index === undefined) return undefined;
   const visible = excerpts(linesOfOne[index], linesOfOther[index]);
   const [first, second] = runs;
   const start = firstDifference(first.map(formatExactly), second.map(formatExactly)) ?? 0;
   const before = first.slice(0, start).filter(({ isSilent }) => !isSilent).length;
-  const [a, b] = [first[start], second[start]];
+  const a = first[start];
+  const b = second[start];
   if (before === index && !a?.isSilent && !b?.isSilent)
     return determinismViolationWith(CAUSES, `two runs diverge at step ${index}:`, ...visible);
   return determinismViolationWith(

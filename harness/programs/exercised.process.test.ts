@@ -24,7 +24,9 @@ const SPEC = 'spec: { initial: 0, next: { tick: (n) => n + 1 } }';
 
 const projectOf = (parts: string, files = {}) =>
   projectWith({
-    ...{ 'idle.js': IDLE, 'ticker.js': TICKER, ...files },
+    'idle.js': IDLE,
+    'ticker.js': TICKER,
+    ...files,
     'system.js': `import { definePrograms } from 'ironfleet/harness';
       export default definePrograms({ name: 'mine', duration: 200, within: 1000, ${parts} });`,
   });

@@ -116,7 +116,8 @@ const neverStarted = ({ group, after }: MachineConfig): string =>
 function countServers({ worldConfig, checker, coverage }: ProgramsRun, count: AddCount): void {
   for (const [index, { name, database }] of worldConfig.machines.entries()) {
     if (database === undefined || !checker.steps.some(({ program }) => program === name)) continue;
-    const [text, hasListened] = [`${name} never listened`, coverage?.machines[index]?.hasListened];
+    const text = `${name} never listened`;
+    const hasListened = coverage?.machines[index]?.hasListened;
     count('servers', name, 1);
     count('required', text, hasListened === true);
     for (const line of hasListened ? [] : checker.lastLines(name, 1))
@@ -164,8 +165,10 @@ function countCalls(steps: readonly ProgramStep[], firstFaultAt: number, count: 
   }
 }
 
-/** Deeper parts of a request, and the rest of longer strings, count as payload and are left out of its kind. */
-const [MAX_DEPTH, MAX_STRING_LENGTH] = [2, 32];
+/** Deeper parts of a request count as payload, and are left out of its kind. */
+const MAX_DEPTH = 2;
+/** The rest of a longer string counts as payload, too. */
+const MAX_STRING_LENGTH = 32;
 
 /** A request without its numbers, such as `{op: "put", key: "k#", value: #}`. */
 function kindOf(value: unknown, depth = 0): string {

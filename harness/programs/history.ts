@@ -57,7 +57,8 @@ const ANOMALIES = {
   ],
 };
 
-const [MAX_WRITES_TRIED, MAX_EXPLANATIONS] = [30, 2];
+const MAX_WRITES_TRIED = 30;
+const MAX_EXPLANATIONS = 2;
 
 /** Finds single anomalies that would make the calls invoked up to `step` linearizable, latest write first. */
 export function findExplanations(

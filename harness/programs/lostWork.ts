@@ -6,8 +6,10 @@
  */
 import type { ProgramStep, StepOutput } from './worldMessages.ts';
 
-/** Limits on the steps shown besides faults: in total, and chosen for being rare. */
-const [MAX_STEPS, MAX_RARE] = [11, 5];
+/** The limit on the steps shown besides faults. */
+const MAX_STEPS = 11;
+/** How many of them may be chosen for being rare. */
+const MAX_RARE = 5;
 
 function textOf(output: StepOutput): string {
   if (output.type === 'wire') return output.event.text;

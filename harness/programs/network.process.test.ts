@@ -21,9 +21,18 @@ function linesOf(server: string, client: string, ...faults: Partial<Fault>[]): r
   const { checker, violation } = run(
     new Deployment({ name: 'test', programs }, `${folder}/system.ts`),
     {
-      ...{ counts: {}, leftOut: [], latency: 1, healsAt: 1e6, endsAt: 1e6, calls: [] },
+      counts: {},
+      leftOut: [],
+      latency: 1,
+      healsAt: 1e6,
+      endsAt: 1e6,
+      calls: [],
       faults: faults.map((fault) => ({
-        ...{ kind: 'partition', program: 'server', at: 0, for: 0, by: 0 },
+        kind: 'partition',
+        program: 'server',
+        at: 0,
+        for: 0,
+        by: 0,
         ...fault,
       })),
     },
@@ -106,7 +115,10 @@ test('keep-alive notices a power cut that a script causes after the last planned
     }`,
   });
   const machines = ['server', 'client'].map((name) => ({
-    ...{ name, group: name, script: {}, mayLosePower: true },
+    name,
+    group: name,
+    script: {},
+    mayLosePower: true,
     command: { file: `${folder}/${name}.js`, args: [], env: {}, folder: HOME },
   }));
   const project = projectOf([`${folder}/server.js`]);

@@ -48,7 +48,9 @@ export function shrink<Scenario extends AnyScenario>(
   const shrinker = new GreedyShrinker(programs, scenario, plan.seed, first, options);
   if (!hangs(first)) shrinker.shrink();
   return {
-    ...{ config: shrinker.scenario, foundIn: scenario, length: shrinker.run.checker.steps.length },
+    config: shrinker.scenario,
+    foundIn: scenario,
+    length: shrinker.run.checker.steps.length,
     refusal: serialiseViolation(shrinker.violation),
     ...(shrinker.isExhausted && { endedEarly: true }),
   };
@@ -70,13 +72,11 @@ class GreedyShrinker<Scenario extends AnyScenario> implements ScenarioShrinker<S
     first: ProgramsRun,
     options: ShrinkOptions,
   ) {
-    [this.#programs, this.scenario, this.#seed, this.run, this.#options] = [
-      programs,
-      scenario,
-      seed,
-      first,
-      options,
-    ];
+    this.#programs = programs;
+    this.scenario = scenario;
+    this.#seed = seed;
+    this.run = first;
+    this.#options = options;
   }
 
   get isExhausted(): boolean {
@@ -154,7 +154,8 @@ class GreedyShrinker<Scenario extends AnyScenario> implements ScenarioShrinker<S
     this.#events += result?.events ?? 0;
     if (result?.violation === undefined || result.violation.clause !== this.violation.clause)
       return false;
-    [this.scenario, this.run] = [scenario, result];
+    this.scenario = scenario;
+    this.run = result;
     return true;
   }
 }

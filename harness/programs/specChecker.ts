@@ -58,7 +58,8 @@ export class SpecChecker extends ProgramChecker {
     this.#committed = new CommittedState(deployment.queries);
     this.#checks = new StateChecks(deployment.description, purity);
     this.#eventually = checkedTable(purity, 'eventually', eventually);
-    [this.#deployment, this.#scenario] = [deployment, scenario];
+    this.#deployment = deployment;
+    this.#scenario = scenario;
     this.#copies = deployment.copies(scenario.counts);
     this.states.push(deepFreeze(spec?.initial));
     this.#sometimes = new GoalTracker(checkedTable(purity, 'sometimes', sometimes));
@@ -90,7 +91,8 @@ export class SpecChecker extends ProgramChecker {
   summary(): CheckSummary {
     const { spec, eventually } = this.#deployment.description;
     const hasQueries = this.#deployment.queries.invariants.length > 0;
-    const [{ observations }, historyStats] = [this, this.#historyStats];
+    const { observations } = this;
+    const historyStats = this.#historyStats;
     const observed = (this.#hasView ? [] : this.#checks.names).map((name) => [
       `${name} is observed`,
       observations.some((each) => each.name === name),
@@ -137,7 +139,8 @@ export class SpecChecker extends ProgramChecker {
     { of, results }: Extract<StepOutput, { type: 'committed' }>,
     context: Omit<Observation, 'name' | 'value'>,
   ): void {
-    const [committed, before] = [this.#committed, this.#committed.view];
+    const committed = this.#committed;
+    const before = this.#committed.view;
     committed.update(of, results);
     const violation = committed.violationOn(of);
     if (violation !== undefined) {
@@ -193,10 +196,8 @@ export class SpecChecker extends ProgramChecker {
     const before = this.states.at(-1);
     const { state, violation } = this.#checks.apply(before, observation);
     if (violation !== undefined) {
-      [this.violatingObservation, this.causes] = [
-        observation,
-        this.#checks.causesOf(observation, this),
-      ];
+      this.causes = this.#checks.causesOf(observation, this);
+      this.violatingObservation = observation;
       throw this.#violation(violation, [
         `    observed  ${name} ${show(value, 300)}`,
         `    state     ${this.formatState(before)}`,

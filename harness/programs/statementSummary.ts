@@ -6,10 +6,14 @@
  */
 import type { DatabaseKind } from './databases/definitions.ts';
 
-/** SQL up to `SHORT` characters keeps all its lists; up to `LONG` it keeps the columns of an INSERT. */
-const [SHORT, LONG] = [60, 140];
-/** How many characters of a literal are kept, and how many items of a list. */
-const [MAX_LITERAL, MAX_ITEMS] = [32, 3];
+/** SQL of up to this many characters keeps all its lists. */
+const SHORT = 60;
+/** SQL of up to this many characters keeps the columns of an INSERT. */
+const LONG = 140;
+/** How many characters of a literal are kept. */
+const MAX_LITERAL = 32;
+/** How many items of a list are kept. */
+const MAX_ITEMS = 3;
 /** Maximum length of the title that replaces a Lua script. */
 const MAX_TITLE = 44;
 /** Characters beyond this length are ignored. */
@@ -83,7 +87,8 @@ function withoutQualifiers(all: readonly string[]): readonly string[] {
 /** The list that begins at `start`: the indexes of its commas, and of its end. */
 function listAt(tokens: readonly string[], start: number) {
   const commas: number[] = [];
-  let [end, depth] = [start, 0];
+  let end = start;
+  let depth = 0;
   for (; end < tokens.length; end++) {
     const token = tokens[end] ?? '';
     depth += Number(token === '(') - Number(token === ')');

@@ -36,7 +36,9 @@ test('steps point to the await or callback in user code, not in packages', () =>
   const built = transformSync(
     'type T = 1;\n\n\nexport const later = () =>\n  setTimeout(() => {}, 40);',
     {
-      ...{ loader: 'ts', sourcemap: 'external', sourcefile: '../src/built.ts' },
+      loader: 'ts',
+      sourcemap: 'external',
+      sourcefile: '../src/built.ts',
     },
   );
   const folder = projectWith({

@@ -72,8 +72,10 @@ export function* traceRun(
 ): Coroutine<readonly StepWithSource[]> {
   const cached = traces.get(run);
   if (cached !== undefined) return cached;
-  const [{ steps }, limit] = [run.checker, stepLimitOf(run)];
-  const [traced, numbered]: [StepWithSource[], ProgramStep[]] = [[], []];
+  const { steps } = run.checker;
+  const limit = stepLimitOf(run);
+  const traced: StepWithSource[] = [];
+  const numbered: ProgramStep[] = [];
   let silent = 0;
   const onStep = (step: ProgramStep): boolean => {
     const { program, time, action, trace } = step;
@@ -176,7 +178,8 @@ export function withTrace(
     };
     if (recorded !== undefined && !isSilent) return { ...recorded, ...traceFields };
     const spec = recorded?.spec ?? record.steps[number - 1]?.spec ?? record.initial;
-    const [participant, clock] = [names.indexOf(program), Math.floor(time)];
+    const participant = names.indexOf(program);
+    const clock = Math.floor(time);
     return {
       participant,
       label,

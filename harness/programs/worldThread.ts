@@ -69,7 +69,8 @@ class WorldConnection {
   readonly #relay: Worker;
 
   constructor(inProcess: boolean) {
-    const [port, failures] = [this.#messages.port2, this.#failures.port2];
+    const port = this.#messages.port2;
+    const failures = this.#failures.port2;
     const data: RelayData = { port, failures, shared: this.shared, inProcess };
     this.#relay = new Worker(RELAY, {
       ...THREAD_OPTIONS,

@@ -3,7 +3,8 @@ import type { JsonWebKey } from 'node:crypto';
 
 /** Returns `undefined` if the exponent and primes do not form a valid key. */
 export function rsaKey(p: bigint, q: bigint, e: bigint): JsonWebKey | undefined {
-  const [d, qi] = [inverse(e, (p - 1n) * (q - 1n)), inverse(q, p)];
+  const d = inverse(e, (p - 1n) * (q - 1n));
+  const qi = inverse(q, p);
   if (d === undefined || qi === undefined) return undefined;
   const numbers = { n: p * q, e, d, p, q, dp: d % (p - 1n), dq: d % (q - 1n), qi };
   const encoded = Object.entries(numbers).map(([name, number]) => [name, toBase64Url(number)]);
@@ -12,8 +13,10 @@ export function rsaKey(p: bigint, q: bigint, e: bigint): JsonWebKey | undefined 
 
 /** Returns the inverse of `a` modulo `m`, or `undefined` if they are not coprime. */
 function inverse(a: bigint, m: bigint): bigint | undefined {
-  let [r, s] = [m, a % m];
-  let [x, y] = [0n, 1n];
+  let r = m;
+  let s = a % m;
+  let x = 0n;
+  let y = 1n;
   while (s > 0n) {
     const quotient = r / s;
     [r, s] = [s, r - quotient * s];

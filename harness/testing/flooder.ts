@@ -73,14 +73,16 @@ const WINDOW = 768;
 
 /** Floods one connection. Returns a function that reports the progress. */
 function flood(socket: Socket, { value, table }: FloodOptions): () => FloodProgress {
-  const [content, set] = [Buffer.alloc(value, 'x'), setRequest('f', 'x'.repeat(value))];
+  const content = Buffer.alloc(value, 'x');
+  const set = setRequest('f', 'x'.repeat(value));
   const request = (seqno: number): Buffer =>
     framed(
       table === undefined
         ? requestBytes(seqno, set)
         : singleBytes(seqno, setBytes(BigInt(seqno % table.keys), content)),
     );
-  let [seqno, answered] = [0, 0];
+  let seqno = 0;
+  let answered = 0;
   const reader = new FrameReader();
   socket.on('error', () => {});
   socket.on('data', (chunk: Uint8Array) => {

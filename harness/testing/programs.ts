@@ -43,7 +43,12 @@ export function simulate(
 ): RunWithOutput {
   const deployment = new Deployment({ name: 'test', ...description }, join(folder, 'system.ts'));
   const scenario: DeploymentScenario = {
-    ...{ counts: {}, leftOut: [], latency: 1, healsAt: 5_000, endsAt: 5_000, calls: [] },
+    counts: {},
+    leftOut: [],
+    latency: 1,
+    healsAt: 5_000,
+    endsAt: 5_000,
+    calls: [],
     faults: faults.map((fault) => ({ kind: 'pause', program: '', at: 0, for: 0, by: 0, ...fault })),
   };
   const result = run(deployment, scenario, seed, undefined);

@@ -30,7 +30,8 @@ export class SqlSessions {
   reply(number: number, text: string, step: Partial<ProgramStep> = { action: 'reply' }): this {
     const outcome: RecordedResult['outcome'] = text.startsWith('ERROR') ? 'error' : 'ok';
     this.#add('db', {
-      ...{ ...step, connection: { number, peer: 'api' } },
+      ...step,
+      connection: { number, peer: 'api' },
       output: [...(step.output ?? []), { type: 'wire', event: { type: 'result', text, outcome } }],
       sent: [{ to: 'api', text: '20 bytes', hash: 2 }],
     });
@@ -51,10 +52,8 @@ export class SqlSessions {
     const steps = this.steps.slice(0, step + 1);
     const judge = { steps, observations: [], states: [], causes: [], formatState: () => '' };
     // The casts are safe because building a record reads no other fields.
-    const [setup, checker] = [
-      { machines } as unknown as WorldConfig,
-      judge as unknown as ProgramChecker,
-    ];
+    const setup = { machines } as unknown as WorldConfig;
+    const checker = judge as unknown as ProgramChecker;
     return recordOf('bank', setup, checker, violation);
   }
 }

@@ -184,10 +184,8 @@ export class EntryMap {
         offset = end;
         continue;
       }
-      const [field, text] = [
-        bytes.subarray(offset + LENGTH_BYTES, keyEnd),
-        bytes.subarray(keyEnd + LENGTH_BYTES, end),
-      ];
+      const field = bytes.subarray(offset + LENGTH_BYTES, keyEnd);
+      const text = bytes.subarray(keyEnd + LENGTH_BYTES, end);
       const problem = validate(field, text);
       if (problem !== undefined) throw invalidState(offset, problem);
       const key = field.toString(keysAs);

@@ -23,7 +23,8 @@ export class OrderedKeys {
 
   /** Adds a key, which must not be present. */
   add(key: string): void {
-    const [blocks, maxBlockSize] = [this.#blocks, this.#maxBlockSize];
+    const blocks = this.#blocks;
+    const maxBlockSize = this.#maxBlockSize;
     const index = this.#findBlock(key);
     const block = blocks[index];
     if (block === undefined) {
@@ -66,7 +67,8 @@ export class OrderedKeys {
   /** Returns the index of the block that holds or would hold the key: the last one whose first key is ≤ `key`. */
   #findBlock(key: string): number {
     const blocks = this.#blocks;
-    let [low, high] = [0, blocks.length - 1];
+    let low = 0;
+    let high = blocks.length - 1;
     while (low < high) {
       const middle = (low + high + 1) >> 1;
       if ((blocks[middle]?.[0] as string) <= key) low = middle;
@@ -78,7 +80,8 @@ export class OrderedKeys {
 
 /** Returns the index of the first key ≥ `key`. */
 function lowerBound(keys: readonly string[], key: string): number {
-  let [low, high] = [0, keys.length];
+  let low = 0;
+  let high = keys.length;
   while (low < high) {
     const middle = (low + high) >> 1;
     if ((keys[middle] as string) < key) low = middle + 1;

@@ -153,12 +153,14 @@ export class StoreChanges {
 
   /** Returns the retained changes in order, unaffected by later writes. */
   snapshot(): Iterable<ChangeMessage> {
-    const [starts, { forgotten }] = [this.#starts.slice(this.#first), this];
+    const starts = this.#starts.slice(this.#first);
+    const { forgotten } = this;
     const from = this.#start(this.#first);
     const copy = Buffer.from(this.#buffer.subarray(from, this.#start(this.#end())));
     return (function* () {
       for (let index = 1; index < starts.length; index++) {
-        const [start, end] = [starts[index - 1] as number, starts[index] as number];
+        const start = starts[index - 1] as number;
+        const end = starts[index] as number;
         yield readChange(copy, start - from, end - from, forgotten + index);
       }
     })();
@@ -239,7 +241,8 @@ function hasPrefix(buffer: Buffer, start: number, prefix: ByteString): boolean {
 }
 
 function readChange(buffer: Buffer, start: number, end: number, revision: number): ChangeMessage {
-  const [type, key] = [readType(buffer, start), readKey(buffer, start)];
+  const type = readType(buffer, start);
+  const key = readKey(buffer, start);
   if (type !== 'set') return { type, revision, key };
   return {
     type,

@@ -18,7 +18,10 @@ function lockedStore(changedLimits = {}, version = 4) {
   handle(messages.encodeManagement({ type: 'upgrade', version }));
   request('set', { value: 'holder' });
   return {
-    ...{ request, service, implementation, specification },
+    request,
+    service,
+    implementation,
+    specification,
     enqueue: (value, ttl = 10) => request('enqueue', { value, ttl }),
     tick: (from, to, seen) => handle(messages.encodeManagement({ type: 'tick', from, to, seen })),
     release: () => request('delete') && request('get').value,

@@ -66,7 +66,8 @@ export class StoreQueues {
 
   /** Removes a waiter, and returns its timer. */
   remove(waiter: QueuedWaiter): StoredTimer {
-    const [queue, timer] = [this.#byKey.get(waiter.key), this.#timerOf(waiter)];
+    const queue = this.#byKey.get(waiter.key);
+    const timer = this.#timerOf(waiter);
     queue?.delete(waiter.value);
     if (queue?.size === 0) this.#byKey.delete(waiter.key);
     this.#byTicket.delete(waiter.ticket);

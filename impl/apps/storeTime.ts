@@ -68,7 +68,8 @@ class TimerTable {
 
   /** Returns the current timers in any order. The caller must exhaust the iterator or call `return`. */
   snapshot(): Iterator<StoreRecord & { readonly key: ByteString }, undefined> {
-    const [starting, running] = [[...this.#starting], this.#deadlines.snapshot()];
+    const starting = [...this.#starting];
+    const running = this.#deadlines.snapshot();
     return {
       next() {
         const [key, timer] = starting.pop() ?? running.next().value ?? [];

@@ -26,8 +26,12 @@ function fixture() {
   const link = new ServerLink(SERVER, 0, {
     handshake: { dial: () => note('dial')() ?? { fail: note('cancel') } },
     listener: Object.fromEntries(names.map((name) => [name, note(name)])),
-    ...{ timers: systemTimers, log: { line: (line) => lines.push(line) }, greeting: {} },
-    ...{ failed: note('failed'), told: (file) => events.push(file), hearsStrangers: true },
+    timers: systemTimers,
+    log: { line: (line) => lines.push(line) },
+    greeting: {},
+    failed: note('failed'),
+    told: (file) => events.push(file),
+    hearsStrangers: true,
   });
   const open = (hello, peer = SERVER.endPoint) => {
     const written = [];

@@ -41,7 +41,8 @@ export class LineOutput {
   /** Writes the buffered lines, or drops them if the reader is too far behind. */
   flush(): void {
     if (this.#lineCount === 0) return;
-    const [lines, count] = [this.#lines, this.#lineCount];
+    const lines = this.#lines;
+    const count = this.#lineCount;
     this.#lines = '';
     this.#lineCount = 0;
     if (this.#broken) return;

@@ -138,7 +138,8 @@ function diffEntries(before: Entries, after: Entries): Delta | undefined {
 }
 
 function diffSets(before: Elements, after: Elements): Delta | undefined {
-  const [without, add] = [missingKeys(before, after), missingKeys(after, before)];
+  const without = missingKeys(before, after);
+  const add = missingKeys(after, before);
   return without.length === 0 && add.length === 0 ? undefined : { without, add };
 }
 

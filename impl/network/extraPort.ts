@@ -22,7 +22,8 @@ export const portAddress = (example: number): ValueKind<PortAddress> => ({
     + `0.0.0.0:${example}, or [::]:${example} with IPv6, which others reach as well`,
   read(value) {
     const [, address = '127.0.0.1', number = ''] = /^(?:(.+):)?(\d+)$/.exec(value.trim()) ?? [];
-    const [host, parsedPort] = [hostAddress.read(address), port.read(number)];
+    const host = hostAddress.read(address);
+    const parsedPort = port.read(number);
     return host === undefined || parsedPort === undefined ? undefined : { host, port: parsedPort };
   },
 });

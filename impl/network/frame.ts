@@ -243,6 +243,9 @@ function readLength(from: Uint8Array, offset: number): number {
 }
 
 function readWord(from: Uint8Array, offset: number): number {
-  const [a, b, c, d] = [from[offset], from[offset + 1], from[offset + 2], from[offset + 3]];
+  const a = from[offset];
+  const b = from[offset + 1];
+  const c = from[offset + 2];
+  const d = from[offset + 3];
   return (((a ?? 0) << 24) | ((b ?? 0) << 16) | ((c ?? 0) << 8) | (d ?? 0)) >>> 0;
 }

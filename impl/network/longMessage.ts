@@ -82,7 +82,8 @@ class LongMessage implements Transfer {
     }
     if (this.#message === undefined) return undefined;
     const { byteOffset: from, length: size } = this.#message;
-    const [start, end] = [byteOffset + HEADER_RESERVE, byteOffset + length];
+    const start = byteOffset + HEADER_RESERVE;
+    const end = byteOffset + length;
     const before = new Uint8Array(buffer, from, start - from);
     const after = new Uint8Array(buffer, end, from + size - end);
     return { kind: 'end', parts: [encodeU64(before.length), before, after], isLast: true };

@@ -133,7 +133,8 @@ export class PendingConnection {
     else if (this.#isFinished) closeGracefully(this.#socket, this.#limits);
     else this.#closeAfterHandshake(this.#completionEvent);
     const failure = this.#isConnected ? reason : 'unreachable';
-    const [address, isRefused] = [this.#address, this.#isRefused];
+    const address = this.#address;
+    const isRefused = this.#isRefused;
     this.#listener.failed({ reason: failure, detail, address, isRefused });
   }
 

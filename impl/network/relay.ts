@@ -263,7 +263,8 @@ export class RelayOutbox {
   }
 
   #takeBatch(): readonly RelayedMessage[] {
-    let [count, cost] = [0, 0];
+    let count = 0;
+    let cost = 0;
     for (const message of this.#messages) {
       if (cost >= FRAME_BYTES) break;
       cost += costOf(message);

@@ -62,7 +62,8 @@ export function watchCertificate(
   { warn, lookMs }: RenewalOptions,
 ): () => void {
   let latest = initial;
-  let [lastSeen, lastTried] = ['', ''];
+  let lastSeen = '';
+  let lastTried = '';
   const renew = (): void => {
     try {
       const certificate = readCertificate(files);

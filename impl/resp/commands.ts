@@ -68,7 +68,8 @@ export function arityOf(args: readonly CommandArgument[]): number {
 
 /** Returns the minimum and maximum number of words. */
 function wordCountRange(args: readonly CommandArgument[]): readonly [min: number, max: number] {
-  let [min, max] = [0, 0];
+  let min = 0;
+  let max = 0;
   for (const { type, token, parts, isOptional, isRepeated } of args) {
     const choices =
       type === 'oneof' ? parts.map((part) => wordCountRange([part])) : [wordCountRange(parts)];

@@ -235,10 +235,16 @@ const UNMEASURED = 'idle=0 qbuf=0 qbuf-free=0 argv-mem=0 obl=0 oll=0 omem=0 tot-
 function describeClient({ id, peer, session }: ClientState): string {
   const { name, protocol, user, transaction, subscriptions } = session;
   const fields = {
-    ...{ id, addr: `${peer.host}:${peer.port}`, name },
-    ...{ age: Math.floor((performance.now() - peer.connectedAtMs) / 1000), db: 0 },
-    ...{ sub: subscriptions.channels.size, psub: subscriptions.patterns.size },
-    ...{ multi: transaction.queue?.length ?? -1, user: user?.name ?? 'default', resp: protocol },
+    id,
+    addr: `${peer.host}:${peer.port}`,
+    name,
+    age: Math.floor((performance.now() - peer.connectedAtMs) / 1000),
+    db: 0,
+    sub: subscriptions.channels.size,
+    psub: subscriptions.patterns.size,
+    multi: transaction.queue?.length ?? -1,
+    user: user?.name ?? 'default',
+    resp: protocol,
   };
   const texts = Object.entries(fields).map(([field, value]) =>
     `${field}=${value}`.replace(/\s/g, '_'),

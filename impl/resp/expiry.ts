@@ -41,7 +41,8 @@ export function ttlOf(
   unit: TimeUnit,
 ): number | ErrorReply {
   if (time === undefined) return NOT_AN_INTEGER;
-  const [ms, now] = [time * BigInt(unit.ms), BigInt(Date.now())];
+  const ms = time * BigInt(unit.ms);
+  const now = BigInt(Date.now());
   const deadline = unit.isAbsolute ? ms : ms + now;
   if ([ms, deadline].some((each) => each !== BigInt.asIntN(64, each))) return invalidTime(command);
   const ttl = Number(deadline - now);

@@ -71,7 +71,8 @@ function featuresOf(
   hasUsers: boolean,
   forgottenEvents: ForgottenEvents | undefined,
 ): StoreFeatures {
-  const [store, users] = [new StoreClient(client), new StoreUsers(client)];
+  const store = new StoreClient(client);
+  const users = new StoreUsers(client);
   /** All commands that wait for the upgrade share one check. */
   let pending: Promise<void> | undefined;
   let isReady = false;

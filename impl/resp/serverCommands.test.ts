@@ -16,7 +16,9 @@ async function replyTo(line, { isStore = true, keys = 2 } = {}) {
   vi.useFakeTimers({ now: 7_008 });
   const server = { notifications: isStore ? {} : undefined, info: () => ({ Server: { a: 1 } }) };
   const state = {
-    ...{ id: 4, server, session: new RespSession(server) },
+    id: 4,
+    server,
+    session: new RespSession(server),
     peer: { host: 'host', port: 1, connectedAtMs: performance.now() - 3_000 },
     execute: async () => ({ type: 'status', keys, expiring: 1 }),
   };

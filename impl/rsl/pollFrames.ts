@@ -20,7 +20,8 @@ export const STREAM_LENGTH = 16;
 /** Servers that know this version of the store's requests also serve streams. */
 export const STREAM_VERSION = 4;
 
-const [POLL_MAGIC, STREAM_MAGIC] = [Buffer.from('Watching'), Buffer.from('WatchOn.')];
+const POLL_MAGIC = Buffer.from('Watching');
+const STREAM_MAGIC = Buffer.from('WatchOn.');
 const HEADER_BYTES = POLL_MAGIC.length + 4;
 
 export interface PollFrame {

@@ -48,7 +48,13 @@ export async function openPorts(settings: ServerSettings, wait: StartWait): Prom
     warn: log,
   };
   const { transport, listen } = Transport.prepare({
-    ...{ service, me, host, port, acceptClients, terms, heartbeatMs },
+    service,
+    me,
+    host,
+    port,
+    acceptClients,
+    terms,
+    heartbeatMs,
     log: settings.verbose ? log : undefined,
     limits: { payloadBytes: longestMessage, clientPayloadBytes: longestRequest, clients },
     clientLimit: () => currentClientLimit(settings, extension?.minCachedReplies?.()),

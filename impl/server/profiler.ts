@@ -115,7 +115,9 @@ const T_TABLE = [12.7062, 4.30265, 3.18245, 2.77645, 2.57058];
 export function studentT975(degrees: number): number {
   const tabulated = T_TABLE[degrees - 1];
   if (tabulated !== undefined) return tabulated;
-  const [z3, z5, z7] = [Z ** 3, Z ** 5, Z ** 7];
+  const z3 = Z ** 3;
+  const z5 = Z ** 5;
+  const z7 = Z ** 7;
   return (
     Z
     + (z3 + Z) / (4 * degrees)

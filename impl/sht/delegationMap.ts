@@ -32,7 +32,8 @@ export class DelegationMap {
   /** Returns the index of the range that contains `key`. */
   indexOf(key: Key): number {
     const ranges = this.#ranges;
-    let [from, to] = [0, ranges.length - 1];
+    let from = 0;
+    let to = ranges.length - 1;
     while (from < to) {
       const middle = (from + to + 1) >>> 1;
       if ((ranges[middle] as OwnedRange).low <= key) from = middle;

@@ -77,7 +77,8 @@ export class PackedEntries implements TableEntries {
 
 function isAscending(halves: Uint32Array): boolean {
   for (let index = 2; index < halves.length; index += 2) {
-    const [previousHigh, high] = [halves[index - 2] as number, halves[index] as number];
+    const previousHigh = halves[index - 2] as number;
+    const high = halves[index] as number;
     if (high < previousHigh) return false;
     if (high === previousHigh && (halves[index + 1] as number) <= (halves[index - 1] as number))
       return false;

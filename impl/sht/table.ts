@@ -201,7 +201,8 @@ export class Table implements Iterable<readonly [Key, Value]> {
 
   /** Inserts blocks at the position of the last search. */
   #insertBlocks(added: readonly Block[]): void {
-    const [blockIndex, index] = [this.#blockIndex, this.#entryIndex];
+    const blockIndex = this.#blockIndex;
+    const index = this.#entryIndex;
     const { values, halves } = this.#blockAt(blockIndex);
     const after = newBlock(BLOCK_CAPACITY, this.#snapshots);
     if (index < values.length) {
@@ -243,7 +244,8 @@ export class Table implements Iterable<readonly [Key, Value]> {
   count(low: Bound, high: Bound): number {
     if (high <= low) return 0;
     this.#seek(low);
-    const [first, from] = [this.#blockIndex, this.#entryIndex];
+    const first = this.#blockIndex;
+    const from = this.#entryIndex;
     this.#seek(high);
     let count = this.#entryIndex - from;
     for (let blockIndex = first; blockIndex < this.#blockIndex; blockIndex++)
@@ -273,9 +275,11 @@ export class Table implements Iterable<readonly [Key, Value]> {
   clear(low: Bound, high: Bound): void {
     if (high <= low) return;
     this.#seek(low);
-    const [first, from] = [this.#blockIndex, this.#entryIndex];
+    const first = this.#blockIndex;
+    const from = this.#entryIndex;
     this.#seek(high);
-    const [last, to] = [this.#blockIndex, this.#entryIndex];
+    const last = this.#blockIndex;
+    const to = this.#entryIndex;
     if (first === last) {
       this.#trim(first, from, to);
     } else {
@@ -291,7 +295,8 @@ export class Table implements Iterable<readonly [Key, Value]> {
   /** Returns the keys at the given zero-based ranks, which must be ascending. */
   keysAtRanks(ranks: Iterable<number>): Key[] {
     const keys: Key[] = [];
-    let [blockIndex, skipped] = [0, 0];
+    let blockIndex = 0;
+    let skipped = 0;
     for (const rank of ranks) {
       for (; rank - skipped >= this.#blockAt(blockIndex).values.length; blockIndex++) {
         skipped += this.#blockAt(blockIndex).values.length;
@@ -304,7 +309,8 @@ export class Table implements Iterable<readonly [Key, Value]> {
   /** Iterates over a range in key order. The table must not change meanwhile. */
   *within(low: Bound, high: Bound): Generator<readonly [Key, Value]> {
     this.#seek(low);
-    let [blockIndex, index] = [this.#blockIndex, this.#entryIndex];
+    let blockIndex = this.#blockIndex;
+    let index = this.#entryIndex;
     for (; blockIndex < this.#blocks.length; blockIndex++, index = 0) {
       const block = this.#blockAt(blockIndex);
       for (; index < block.values.length; index++) {
@@ -353,7 +359,8 @@ export class Table implements Iterable<readonly [Key, Value]> {
   /** Moves the search position to `key`, or to where it would be inserted. Returns true if the key exists. */
   #find(key: Key): boolean {
     setSearchKey(key);
-    let [from, to] = [0, this.#blocks.length - 1];
+    let from = 0;
+    let to = this.#blocks.length - 1;
     const lowerBounds = this.#lowerBounds;
     while (from < to) {
       const middle = (from + to + 1) >>> 1;
@@ -367,7 +374,8 @@ export class Table implements Iterable<readonly [Key, Value]> {
     }
     this.#blockIndex = from;
     const { halves, values } = this.#blockAt(from);
-    [from, to] = [0, values.length];
+    from = 0;
+    to = values.length;
     while (from < to) {
       const middle = (from + to) >>> 1;
       const half = halves[2 * middle] as number;

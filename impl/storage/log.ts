@@ -104,7 +104,8 @@ export class LogReader {
       new EntryReader(disk, a, firstLineOf(id, a)),
       new EntryReader(disk, b, firstLineOf(id, b)),
     ];
-    const [headA, headB] = [this.#readers[0].next(), this.#readers[1].next()];
+    const headA = this.#readers[0].next();
+    const headB = this.#readers[1].next();
     this.#heads = [headA, headB];
     const flushed = Math.min(headA?.flushed ?? Infinity, headB?.flushed ?? Infinity);
     this.first = flushed === Infinity ? undefined : flushed + 1;

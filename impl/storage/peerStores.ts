@@ -99,7 +99,8 @@ export class PeerStores {
    * returns the reason, phrased to follow the peer's name.
    */
   receiveIds(server: EndPoint, reported: StoreIds): string | undefined {
-    const [theirs, known] = [reported[server], this.knownIds[server]];
+    const theirs = reported[server];
+    const known = this.knownIds[server];
     if (theirs === undefined || theirs.length > MAX_ID_LENGTH) return undefined;
     if (known !== undefined && known !== theirs) {
       return 'has other data than before, so it may have forgotten what it promised';

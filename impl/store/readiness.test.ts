@@ -20,12 +20,10 @@ function follower({
     admitClients: vi.fn(),
   };
   const replica = {
-    ...{
-      leads,
-      constants: { index: 0 },
-      executor: { operationsComplete: 5 },
-      election: { waiting: { isEmpty } },
-    },
+    leads,
+    constants: { index: 0 },
+    executor: { operationsComplete: 5 },
+    election: { waiting: { isEmpty } },
     membership: { indices: new Map([['peer', 1]]), isQuorum: (_, { size }) => size >= 2 },
     acceptor: { lastCheckpointed: [0, checkpoint], hasVotedFrom: () => hasVoted },
     retry: { isAlive: (index) => isAlive || index !== 1 },

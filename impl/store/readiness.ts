@@ -83,7 +83,8 @@ export class Readiness {
 
   /** Whether a quorum has sent heartbeats lately, and none of them was ahead of this replica. */
   #hasCaughtUp({ constants, membership, executor, acceptor, retry }: Replica): boolean {
-    const [now, { operationsComplete }] = [monotonicClock(), executor];
+    const now = monotonicClock();
+    const { operationsComplete } = executor;
     const alive = [...this.#network.reached]
       .flatMap((server) => membership.indices.get(server) ?? [])
       .filter((index) => retry.isAlive(index, now));

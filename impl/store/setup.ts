@@ -67,7 +67,8 @@ export class StoreSetup {
       return { type: 'bumpRevision', backup, revision: this.#revisionAfter(store) };
     const rights = [{ type: 'write', prefix: '' }] as const;
     const users = (this.#clients ?? []).map((client) => {
-      const [name, key] = [userNameOf(client), client.endPoint];
+      const name = userNameOf(client);
+      const key = client.endPoint;
       return { type: 'user', name, key, password: '', rights } as const;
     });
     return { type: 'enrol', service: this.#fingerprint, users };

@@ -23,7 +23,8 @@ export const singleOwnerMap = (owner: EndPoint): DelegationMap => [{ low: FIRST_
 
 /** The index of the range that contains a key. */
 export function rangeIndexOf(map: DelegationMap, key: Key): number {
-  let [from, to] = [0, map.length - 1];
+  let from = 0;
+  let to = map.length - 1;
   while (from < to) {
     const middle = (from + to + 1) >> 1;
     if ((map[middle] as OwnedRange).low <= key) from = middle;

@@ -53,7 +53,8 @@ export function endsIn(bytes: Uint8Array, from: number, part: Uint8Array): boole
   if (bytes.length !== from + length) return false;
   let index = 0;
   if (length >= MIN_WORDWISE_LENGTH) {
-    const [a, b] = [viewOf(bytes), viewOf(part)];
+    const a = viewOf(bytes);
+    const b = viewOf(part);
     for (; index + 4 <= length; index += 4) {
       if (a.getInt32(from + index) !== b.getInt32(index)) return false;
     }

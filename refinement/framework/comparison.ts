@@ -209,10 +209,8 @@ export function summaryComparison<Summary extends object, State>(
   const fields = Object.entries<(state: State) => unknown>(selectors);
   return (summary, state) => {
     for (const [name, select] of fields) {
-      const [actual, expected]: readonly unknown[] = [
-        summary[name as keyof Summary],
-        select(state),
-      ];
+      const actual: unknown = summary[name as keyof Summary];
+      const expected: unknown = select(state);
       const diff =
         Array.isArray(actual) && Array.isArray(expected)
           ? compareSequences<unknown, unknown>(actual, expected, same)

@@ -390,7 +390,8 @@ export class CallHistory {
     const sorted = [...new Set(calls)].sort((a, b) => a.invoked - b.invoked);
     this.#partitions.delete(about);
     for (const call of sorted) this.#addTimedCall({ ...call, partition: about });
-    const [row, rows] = [sorted.indexOf(calls.at(-1) as TimedCall), [...sorted.keys()]];
+    const row = sorted.indexOf(calls.at(-1) as TimedCall);
+    const rows = [...sorted.keys()];
     const table = this.#partition(about);
     const violation = this.#violation(
       { partition: about, table, law: clauseName, row, rows },

@@ -23,7 +23,8 @@ export function compareFields<Impl, State extends object>(
   });
   return (impl, state) => {
     for (const { field, counterpart } of compared) {
-      const [expected, actual] = [state[field], counterpart(impl)];
+      const expected = state[field];
+      const actual = counterpart(impl);
       if (equal(expected, actual)) continue;
       const mismatch = difference(expected, actual);
       return mismatch && { ...mismatch, path: `.${field}${mismatch.path}` };

@@ -103,7 +103,8 @@ export function validateCommand(
   { after, voters, learners }: Command,
   { replicas, window, last }: MembershipRules,
 ): Verdict {
-  const [members, newMembers] = [oldVoters.concat(oldLearners), voters.concat(learners)];
+  const members = oldVoters.concat(oldLearners);
+  const newMembers = voters.concat(learners);
   const joining = learners.filter((replica) => !oldLearners.includes(replica));
   return (
     clause('an order changes the latest configuration', after === number)

@@ -36,7 +36,8 @@ export function sameBatch(a: Batch, b: Batch): boolean {
 
 /** An arbitrary but fixed order of different batches. */
 export const compareBatches = (a: Batch, b: Batch): number => {
-  const [left, right] = [textOf(a), textOf(b)];
+  const left = textOf(a);
+  const right = textOf(b);
   return left < right ? -1 : left > right ? 1 : 0;
 };
 

@@ -235,10 +235,13 @@ function changedPeers(before: Host, after: Host): readonly (readonly [EndPoint, 
 
 /** The keys outside of these ranges that differ in a host's table. */
 function changedKeys(before: Host, after: Host, ranges: readonly KeyRange[]): readonly Key[] {
-  let [old, current] = [before.table, after.table];
+  let old = before.table;
+  let current = after.table;
   if (old === current) return EMPTY;
-  for (const { low, high } of ranges)
-    [old, current] = [old.outside(low, high), current.outside(low, high)];
+  for (const { low, high } of ranges) {
+    old = old.outside(low, high);
+    current = current.outside(low, high);
+  }
   return [...old.differences(current)];
 }
 
@@ -256,7 +259,8 @@ export interface ServedRequest {
 export function servedIn({ before, packet, step }: HostStep): readonly ServedRequest[] {
   if (packet?.msg.type !== 'ask') return EMPTY;
   const { src, msg } = packet;
-  const [old, peer] = [peerOf(before, src), peerOf(step.state, src)];
+  const old = peerOf(before, src);
+  const peer = peerOf(step.state, src);
   const answers = peer.unacked.slice(Math.max(0, lastSent(old) - peer.acked));
   return msg.requests
     .map((request, index) => ({ seqno: msg.seqno + index, request }))

@@ -130,7 +130,8 @@ export function rangesChanged(
   if (before === after) return [];
   const lows = [...new Set([...before, ...after].map(({ low }) => low))];
   lows.sort((a, b) => (a < b ? -1 : 1));
-  const [old, current] = [rangesOf(before, owner), rangesOf(after, owner)];
+  const old = rangesOf(before, owner);
+  const current = rangesOf(after, owner);
   return lows.flatMap((low, index) =>
     containsKey(old, low) === containsKey(current, low)
       ? []

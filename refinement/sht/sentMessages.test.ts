@@ -2,7 +2,8 @@ import { expect, test } from 'vitest';
 import { SentMessages } from './sentMessages.ts';
 
 const single = (src, dst, seqno, key) => ({
-  ...{ src, dst },
+  src,
+  dst,
   msg: { type: 'single', seqno, dst, content: { type: 'get', key } },
 });
 

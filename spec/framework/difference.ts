@@ -80,7 +80,8 @@ export function* formatChanges(before: unknown, after: unknown, path: string): G
   const kind = kindOf(before) === kindOf(after) ? kindOf(after) : undefined;
   const fitsOnLine = isShort([before, after]);
   if (kind === 'map' || (kind === 'record' && !fitsOnLine)) {
-    const [oldEntries, newEntries] = [entriesIn(before), entriesIn(after)];
+    const oldEntries = entriesIn(before);
+    const newEntries = entriesIn(after);
     for (const key of new Set([...oldEntries.keys(), ...newEntries.keys()])) {
       const accessor = kind === 'map' ? `.get(${show(key)})` : fieldPath(String(key));
       yield* formatChanges(oldEntries.get(key), newEntries.get(key), path + accessor);

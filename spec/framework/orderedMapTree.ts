@@ -166,7 +166,8 @@ export function countLower<V>(tree: Tree<V>, bits: Bits): number {
 /** Returns the leaf at an index in key order, or `undefined` if it is out of range. */
 export function leafAt<V>(tree: Tree<V>, rank: number): Leaf<V> | undefined {
   if (tree === undefined || !(rank >= 0 && rank < tree.size)) return undefined;
-  let [node, rest] = [tree, rank];
+  let node = tree;
+  let rest = rank;
   while (!isLeaf(node)) {
     const { left, right } = node;
     const inLeft = rest < left.size;

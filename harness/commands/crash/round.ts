@@ -116,7 +116,8 @@ export class CrashRound {
 
   /** Waits for the first reply, because a service that has acknowledged nothing can lose nothing. */
   async #startLoad(load: GuardedProcess): Promise<void> {
-    const [history, deadline] = [this.#historyPath('load'), performance.now() + START_TIMEOUT_MS];
+    const history = this.#historyPath('load');
+    const deadline = performance.now() + START_TIMEOUT_MS;
     for (let starts = 0; !hasReply(history) && !this.#options.signal.aborted; ) {
       if (this.#failure !== undefined) throw this.#failure;
       if (performance.now() > deadline || (!load.isRunning && starts++ === MAX_LOAD_STARTS))

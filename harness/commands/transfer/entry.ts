@@ -66,7 +66,8 @@ export function* inBatches<Item>(
     const size = bytesOf(item);
     if (batch.length === maxItems || (batch.length > 0 && bytes + size > BATCH.bytes)) {
       yield batch;
-      [batch, bytes] = [[], 0];
+      batch = [];
+      bytes = 0;
     }
     batch.push(item);
     bytes += size;

@@ -25,7 +25,8 @@ const SCAN_COUNT = 1_000;
 const MAX_NAMED_KEYS = 10;
 
 /** Replies of PTTL. */
-const [NO_TTL, NO_KEY] = [-1, -2];
+const NO_TTL = -1;
+const NO_KEY = -2;
 
 export class RedisSource {
   /** The URL without user and password. */
@@ -141,7 +142,8 @@ export class RedisSource {
       pipeline.getBuffer(key).pttl(key),
     );
     return keys.flatMap((key, index) => {
-      const [value, ttl] = [replies[2 * index], Number(replies[2 * index + 1])];
+      const value = replies[2 * index];
+      const ttl = Number(replies[2 * index + 1]);
       if (!Buffer.isBuffer(value) || ttl === NO_KEY) return [];
       return {
         ...this.#locate(key),

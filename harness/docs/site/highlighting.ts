@@ -51,7 +51,9 @@ export const linkTransformer = (code: CodeLinks) => ({
     this.options.decorations = (code[path] ?? [])
       .filter(({ start, end }) => from <= start && end <= from + text.length)
       .map(({ start, end, properties }) => ({
-        ...{ start: start - from, end: end - from, properties },
+        start: start - from,
+        end: end - from,
+        properties,
         tagName: 'href' in properties ? 'a' : 'span',
       }));
   },

@@ -19,7 +19,8 @@ interface Section {
 
 export async function literatePage(module: ParsedModule, site: SiteContext): Promise<string> {
   const { header, imports } = module;
-  const [first, last] = [imports.at(0), imports.at(-1)];
+  const first = imports.at(0);
+  const last = imports.at(-1);
   const sections: string[] = [];
   for (const section of sectionsOf(module)) {
     sections.push(await renderSection(module, section, site));

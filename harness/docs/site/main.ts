@@ -30,8 +30,11 @@ async function serve(port: number, base: string): Promise<void> {
   const stop = stopSignal();
   const { preview } = await import('vite');
   const server = await preview({
-    ...{ configFile: false, base, appType: 'mpa' },
-    ...{ root: dirname(SITE), build: { outDir: basename(SITE) } },
+    configFile: false,
+    base,
+    appType: 'mpa',
+    root: dirname(SITE),
+    build: { outDir: basename(SITE) },
     preview: { host: '127.0.0.1', port, strictPort: true },
   });
   process.stdout.write(`Read the site at http://127.0.0.1:${port}${base} and stop with Ctrl-C\n`);

@@ -67,7 +67,9 @@ function actionsChangedBy<State, Message>(
 ): readonly string[] {
   const actions = names.map(
     (name): PacketAction<State, Message> => ({
-      ...{ name, takes: 'packet', readsClock: false },
+      name,
+      takes: 'packet',
+      readsClock: false,
       guard: () => undefined,
       step: (state) => ({ state, sends: [] }),
     }),

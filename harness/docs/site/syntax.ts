@@ -83,7 +83,9 @@ export function parseModule(path: string, text: string): ParsedModule {
     .map((node): Declaration => {
       const declared = isNode(node['declaration']) ? node['declaration'] : node;
       return {
-        ...{ start: node.start, end: node.end, names: declaredBy(declared) },
+        start: node.start,
+        end: node.end,
+        names: declaredBy(declared),
         isExported: declared !== node,
         ...docBefore(node),
         entries: entriesOf(declared).map((entry) => ({ ...entry, ...docBefore(entry) })),
@@ -93,7 +95,10 @@ export function parseModule(path: string, text: string): ParsedModule {
       };
     });
   return {
-    ...{ path, text, imports, declarations },
+    path,
+    text,
+    imports,
+    declarations,
     ...(header && { header }),
     imported: new Map(imports.flatMap((node) => importedBy(path, node))),
     references: referencesIn(body),

@@ -258,7 +258,10 @@ class Search {
 
   /** Marks this configuration as visited. Returns false if it already was. */
   #isNew({ additions, reads, due, limit }: Frontier): boolean {
-    if (limit > this.#farthest) [this.#farthest, this.#failingCall] = [limit, due];
+    if (limit > this.#farthest) {
+      this.#farthest = limit;
+      this.#failingCall = due;
+    }
     const key = `${limit} ${additions} ${reads} ${this.#remaining.used}`;
     if (this.#seen.has(key)) return false;
     this.#seen.add(key);

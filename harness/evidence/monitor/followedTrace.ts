@@ -137,8 +137,10 @@ export class FollowedTrace implements CheckedSource {
   #onEndOfData(): void {
     const now = performance.now();
     this.lag.markCaughtUp(now);
-    if (this.steps > this.#stepsAtLastGrowth)
-      [this.#grewAt, this.#stepsAtLastGrowth] = [now, this.steps];
+    if (this.steps > this.#stepsAtLastGrowth) {
+      this.#grewAt = now;
+      this.#stepsAtLastGrowth = this.steps;
+    }
     if (now - this.#polledAt < POLL_INTERVAL_MS) return;
     this.#polledAt = now;
     const change = this.#lines?.detectChange();

@@ -225,7 +225,10 @@ export class LiveCheck {
       'has joined the service, so all steps are checked again from the first one',
     );
     this.close();
-    [this.#traces, this.#servers, this.#check, this.#openedCount] = [[], [], undefined, 0];
+    this.#traces = [];
+    this.#servers = [];
+    this.#check = undefined;
+    this.#openedCount = 0;
     this.#scanForTraces();
   }
 }

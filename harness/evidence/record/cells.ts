@@ -44,7 +44,8 @@ function diffCells(before: unknown, after: unknown, cell: Cell): readonly CellCh
   if (keys === undefined) return [{ ...cell, before, after }];
   const isRecord = kindOf(before) === 'record';
   return [...keys].flatMap((key) => {
-    const [oldPart, newPart] = [partOf(before, key), partOf(after, key)];
+    const oldPart = partOf(before, key);
+    const newPart = partOf(after, key);
     const child = { path: [...path, key], field };
     if (!isRecord)
       return isSame(oldPart, newPart) ? [] : [{ ...child, before: oldPart, after: newPart }];

@@ -69,12 +69,20 @@ test('a step depends on the write that enabled it, not on later ones', () => {
     return { participant: 0, action, before, after, sent: [], dependsOn: [] };
   });
   const record: BehaviourRecord = {
-    ...{ system: 'votes', level: 'protocol', source: 'simulation', omitted: 0 },
+    system: 'votes',
+    level: 'protocol',
+    source: 'simulation',
+    omitted: 0,
     participants: [{ name: 'a', kind: 'host', initial: states[0] }],
-    ...{ initial: { state: undefined, text: '' }, steps, packets: [], faults: [] },
+    initial: { state: undefined, text: '' },
+    steps,
+    packets: [],
+    faults: [],
   };
   const protocol = {
-    ...{ name: 'votes', hosts: ['a'], actions: [vote, decide] },
+    name: 'votes',
+    hosts: ['a'],
+    actions: [vote, decide],
     init: () => states[0],
     describe: String,
   };

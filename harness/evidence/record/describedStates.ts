@@ -58,7 +58,8 @@ function formatChanges(before: unknown, after: unknown): string {
  * specification's state already explain it, or if the implementation deviated from its description.
  */
 export function changedFields(record: BehaviourRecord, step: RecordedStep): string | undefined {
-  const [before, after] = [fieldsOf(step.before), fieldsOf(step.after)];
+  const before = fieldsOf(step.before);
+  const after = fieldsOf(step.after);
   if (before === undefined || after === undefined) return undefined;
   if (record.initial.text !== '' && step.sent.length > 0) return undefined;
   const { step: violatingStep = -1, boundary = '' } = record.refusal ?? {};

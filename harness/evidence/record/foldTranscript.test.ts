@@ -3,7 +3,12 @@ import { changedText } from './behaviourRecorder.ts';
 import { foldTranscript } from './foldTranscript.ts';
 
 const step = (action, sent = 'hello', spec = '') => ({
-  ...{ host: 'a', action, clock: 1, received: undefined, sent: [sent], spec },
+  host: 'a',
+  action,
+  clock: 1,
+  received: undefined,
+  sent: [sent],
+  spec,
 });
 const generate = (count, make) => Array.from({ length: count }, (_, index) => make(index));
 

@@ -22,7 +22,8 @@ export function foldTranscript(
   healed: number,
   maxLines: number,
 ): readonly TranscriptLine[] {
-  const [before, after] = [transcript.slice(0, healed), transcript.slice(healed, -1)];
+  const before = transcript.slice(0, healed);
+  const after = transcript.slice(healed, -1);
   return [
     ...(before.length <= maxLines ? before : summariseFaults(before, maxLines / 2)),
     ...(healed > 0 ? [{ heading: 'The network works from here on.' }] : []),

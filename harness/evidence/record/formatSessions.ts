@@ -5,15 +5,21 @@ import type { BehaviourRecord } from './record.ts';
 import { type SessionRow, type SessionTable, sessionTableOf } from './sessionTable.ts';
 
 /** In characters. */
-const [MIN_WIDTH, DEFAULT_WIDTH, MAX_WIDTH] = [80, 100, 160];
-/** The target width of a session's column, and its minimum when source locations are long. */
-const [MIN_COLUMN, MIN_SQUEEZED] = [24, 16];
+const MIN_WIDTH = 80;
+const DEFAULT_WIDTH = 100;
+const MAX_WIDTH = 160;
+/** The target width of a session's column. */
+const MIN_COLUMN = 24;
+/** Its minimum when source locations are long. */
+const MIN_SQUEEZED = 16;
 /** The approximate width of the step numbers and source locations. */
 const MARGINS = 26;
 /** Longer source locations are shown without their folders. */
 const MAX_SOURCE = 20;
-/** The maximum length of a statement, and of any other text. */
-const [MAX_STATEMENT, MAX_OTHER] = [170, 110];
+/** The maximum length of a statement. */
+const MAX_STATEMENT = 170;
+/** The maximum length of any other text. */
+const MAX_OTHER = 110;
 
 /** A result up to this length keeps all of its fields. */
 const MAX_UNFILTERED_RESULT = 60;
@@ -119,7 +125,8 @@ interface Row {
 }
 
 function rowsOf(record: BehaviourRecord, { headers, rows }: SessionTable): readonly Row[] {
-  const [sources, compared] = [sourcesOf(rows), comparedColumns(rows)];
+  const sources = sourcesOf(rows);
+  const compared = comparedColumns(rows);
   const source = sources.some((each) => each !== '') ? 'sent by' : '';
   return [
     { step: 'step', time: 'ms', cells: headers.map(terminalLine), source },
@@ -155,8 +162,11 @@ function widthsOf(rows: readonly Row[], sessions: number, available: number): re
 function layOut(rows: readonly Row[], sessions: number, width: number): readonly string[] {
   const widthOf = (part: 'step' | 'time' | 'source'): number =>
     widest(rows.map((row) => row[part]));
-  const [stepWidth, timeWidth, sourceWidth] = [widthOf('step'), widthOf('time'), widthOf('source')];
-  const [left, right] = [stepWidth + 1 + timeWidth, sourceWidth > 0 ? [sourceWidth] : []];
+  const stepWidth = widthOf('step');
+  const timeWidth = widthOf('time');
+  const sourceWidth = widthOf('source');
+  const left = stepWidth + 1 + timeWidth;
+  const right = sourceWidth > 0 ? [sourceWidth] : [];
   const bars = BAR.length * (sessions + right.length);
   const widths = widthsOf(rows, sessions, width - left - sourceWidth - bars);
   const span = widths.reduce((sum, each) => sum + BAR.length + each);

@@ -89,7 +89,8 @@ class HistoryRecordBuilder {
         : orderOf(table, model, { patience: budget, looks: budget }, evidence?.refused);
     const indexByRow = new Map<number, number>();
     for (const row of selectRows(table, this.remainingCapacity, evidence)) {
-      const [operation, reply] = [op[row] as number, completed[row] as number];
+      const operation = op[row] as number;
+      const reply = completed[row] as number;
       const call = {
         client: clients[client[row] as number] as string,
         partition: this.#partitions.length,

@@ -7,10 +7,14 @@
  */
 import type { BehaviourRecord, RecordedStatement, RecordedViolation } from './record.ts';
 
-/** The limit on selected statements, and the size up to which the list is padded with background work. */
-const [MAX_STATEMENTS, MAX_WITH_BACKGROUND] = [36, 16];
+/** The limit on selected statements. */
+const MAX_STATEMENTS = 36;
+/** The size up to which the list is padded with background work. */
+const MAX_WITH_BACKGROUND = 16;
 /** Limits on the selected client steps, specification changes and other causes. */
-const [MAX_CLIENT_STEPS, MAX_SPEC_STEPS, MAX_CAUSE_STEPS] = [24, 4, 5];
+const MAX_CLIENT_STEPS = 24;
+const MAX_SPEC_STEPS = 4;
+const MAX_CAUSE_STEPS = 5;
 /** A transaction that repeats this many times counts as polling. */
 const MIN_REPEATS = 3;
 /** A statement is near the violation if a causal chain of at most this many steps connects them. */
@@ -161,7 +165,8 @@ function otherSteps(
   statements: readonly RecordedStatement[],
   end: number,
 ): readonly number[] {
-  const [first, shown] = [statements[0]?.step ?? 0, new Set(statements.flatMap(stepsOf))];
+  const first = statements[0]?.step ?? 0;
+  const shown = new Set(statements.flatMap(stepsOf));
   const { steps, participants, initial } = record;
   const all = [...steps.keys()].slice(0, end + 1);
   const hasOutput = (index: number): boolean => (steps[index]?.output?.length ?? 0) > 0;
@@ -206,9 +211,12 @@ export function relevantStatements(
   if (statements.length === 0) return undefined;
   const countOf = (wanted: RankedTransaction['rank']): number =>
     transactions.flatMap(({ rank, transaction }) => (rank === wanted ? transaction : [])).length;
-  const [setup, polling] = [countOf('setup'), countOf('polling')];
+  const setup = countOf('setup');
+  const polling = countOf('polling');
   return {
-    ...{ statements, end, steps: otherSteps(record, distances, statements, end) },
+    statements,
+    end,
+    steps: otherSteps(record, distances, statements, end),
     omitted: { setup, polling, other: before.length - statements.length - setup - polling },
   };
 }

@@ -80,7 +80,8 @@ export class SessionColumns {
     );
     const bySession = ({ client, connection }: RecordedStatement): string =>
       client === undefined ? (nameByConnection.get(connection) ?? '') : nameOf(record, client);
-    [this.#record, this.#statements] = [record, statements];
+    this.#record = record;
+    this.#statements = statements;
     this.#spanning = sequentialClients(statements);
     const racing = statements.filter(({ client }) => !this.#spanning.has(client));
     this.#nameOf =

@@ -96,7 +96,8 @@ export class CommittedState {
   /** Throws a UsageError for a query that cannot work. */
   update(server: string, results: readonly QueryResult[]): void {
     for (const [index, serverQuery] of this.#queries.forServer(server).entries()) {
-      const [history, result] = [this.#histories.get(serverQuery), results[index]];
+      const history = this.#histories.get(serverQuery);
+      const result = results[index];
       if (history === undefined || result === undefined) continue;
       if ('failure' in result) {
         skip(serverQuery, history, result);

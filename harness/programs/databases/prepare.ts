@@ -53,7 +53,10 @@ export function* prepareDatabase(
   const { kind, user, bin, port = DATABASES[kind].port } = database;
   const steps = [database.prepare ?? []].flat();
   const server = {
-    ...{ kind, user, database: database.database, settings: settingsOf(database) },
+    kind,
+    user,
+    database: database.database,
+    settings: settingsOf(database),
     bin: bin === undefined ? undefined : resolve(folders.folder, bin),
   };
   const context = { name, port, steps, ...folders };
@@ -76,7 +79,9 @@ function* runJob(job: PreparationJob, signal: CancelSignal): Coroutine<PreparedD
   const node = [process.execPath, '--eval', 'import(process.argv[1])', entry];
   // The child has its own process group. It exits when its standard input closes, so also when this process is killed.
   const child = spawn('/bin/sh', ['-c', WRAPPER, 'ironfleet-prepare', ...node], {
-    ...{ cwd: workFolder, env: {}, detached: true },
+    cwd: workFolder,
+    env: {},
+    detached: true,
     stdio: ['pipe', 'ignore', 'ignore'],
   });
   child.on('error', () => {}).unref();

@@ -25,7 +25,8 @@ const keyOf = (value: unknown): string =>
 
 function compareValues(a: unknown, b: unknown): number {
   if (typeof a === 'number' && typeof b === 'number' && a !== b) return a - b || 0;
-  const [first, second] = [keyOf(a), keyOf(b)];
+  const first = keyOf(a);
+  const second = keyOf(b);
   return Number(first > second) - Number(first < second);
 }
 
@@ -53,8 +54,10 @@ export function normalized(query: Query, value: unknown): unknown {
   return Object.fromEntries(fields.sort(compareRows));
 }
 
-/** How many rows a counterexample shows, and how many characters of each. */
-const [MAX_ROWS, MAX_WIDTH] = [5, 200];
+/** How many rows a counterexample shows. */
+const MAX_ROWS = 5;
+/** How many characters it shows of each row. */
+const MAX_WIDTH = 200;
 
 /** Results that together fit into this many characters are shown in full. */
 const SHORT = 160;
@@ -88,7 +91,8 @@ function rowsOf(result: unknown): readonly unknown[] {
 
 /** Returns a summary such as `now {id: 2, status: "paid"}`. Removed rows are shown only if none was added. */
 export function summarizeChange(before: unknown, after: unknown): string {
-  const [oldRows, newRows] = [rowsOf(before), rowsOf(after)];
+  const oldRows = rowsOf(before);
+  const newRows = rowsOf(after);
   const added = without(newRows, oldRows);
   const [verb, rows] = added.length > 0 ? ['now', added] : ['no longer', without(oldRows, newRows)];
   return rows.length === 0 ? 'in another order' : `${verb} ${formatRows(rows).join(', ')}`;
@@ -102,8 +106,10 @@ export function formatChange(before: unknown, after: unknown): readonly string[]
   ];
   if (show([before, after], SHORT + 1).length <= SHORT)
     return formatPair([show(before, SHORT)], [show(after, SHORT)]);
-  const [oldRows, newRows] = [rowsOf(before), rowsOf(after)];
-  const [removed, added] = [without(oldRows, newRows), without(newRows, oldRows)];
+  const oldRows = rowsOf(before);
+  const newRows = rowsOf(after);
+  const removed = without(oldRows, newRows);
+  const added = without(newRows, oldRows);
   if (removed.length + added.length === 0) {
     const moved = oldRows.findIndex((row, index) => keyOf(row) !== keyOf(newRows[index]));
     return [

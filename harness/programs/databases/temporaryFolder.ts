@@ -28,7 +28,9 @@ function makeRoot(): string {
   const path = join(realpathSync(tmpdir()), `ironfleet-${crypto.randomUUID().slice(-12)}`);
   // Start the janitor before creating the folder, so that no kill can leave the folder behind.
   const janitor = spawn('/bin/sh', ['-c', JANITOR, 'ironfleet-janitor', path], {
-    ...{ cwd: '/', env: { PATH: `/usr/bin:/bin:${process.env['PATH']}` }, detached: true },
+    cwd: '/',
+    env: { PATH: `/usr/bin:/bin:${process.env['PATH']}` },
+    detached: true,
     stdio: ['pipe', 'ignore', 'ignore'],
   });
   janitor.on('error', () => {}).unref();

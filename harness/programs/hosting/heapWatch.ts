@@ -8,7 +8,8 @@
 import { HEAP_BYTES } from './protocol.ts';
 
 const POLL_MS = 50;
-const [GROWTH_BYTES, LARGE_BYTES] = [2 ** 27, 2 ** 29];
+const GROWTH_BYTES = 2 ** 27;
+const LARGE_BYTES = 2 ** 29;
 
 /** Calls `onLarge` at most once. `evaluate` runs an expression in the world's thread. */
 export function watchHeap(

@@ -1,10 +1,9 @@
 /** # Control messages and shared memory of the threads and the child process that host a world */
 
-/**
- * Shared-memory indexes that follow those of `../worldMessages.ts`: the number of requests sent, and a flag that is 1
- * while a native job runs.
- */
-export const [REQUEST_COUNT, AWAITS_JOB] = [6, 7];
+/** The shared-memory index of the number of requests sent. It follows the indexes of `../worldMessages.ts`. */
+export const REQUEST_COUNT = 6;
+/** The index of a flag that is 1 while a native job runs. */
+export const AWAITS_JOB = 7;
 
 /** Index of a flag that is 1 while a debugger may pause the world. It turns hang detection off. */
 export const INSPECTED = 8;

@@ -33,8 +33,10 @@ export type RelayMessage = { readonly folder: string } | 'end';
 
 type Message = ProgramStep | WorldReply | CrashContext | WorldFailure;
 
-/** How much of the child's standard error is kept, in characters, and how many of its lines are shown. */
-const [MAX_STDERR, MAX_LINES] = [10_000, 5];
+/** How many characters of the child's standard error are kept. */
+const MAX_STDERR = 10_000;
+/** How many of its lines are shown. */
+const MAX_LINES = 5;
 
 const { port, shared, failures, inProcess } = workerData as RelayData;
 let folder = '';
@@ -116,8 +118,10 @@ function runInChildProcess(): void {
     stderr = `${stderr}${chunk}`.slice(-MAX_STDERR);
   });
   readMessages(child.stdio[MESSAGES_FD] as Readable, (message) => {
-    if ('call' in message) [shared[MACHINE], lastNativeCall] = [message.machine, message.call];
-    else if ('kind' in message) fail(message);
+    if ('call' in message) {
+      shared[MACHINE] = message.machine;
+      lastNativeCall = message.call;
+    } else if ('kind' in message) fail(message);
     else {
       port.postMessage(message);
       if (!('program' in message)) wakeCampaign();

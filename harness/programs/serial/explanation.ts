@@ -38,7 +38,8 @@ const haveSameName = (exchanges: readonly HttpExchange[]): boolean =>
   exchanges.length > 1 && exchanges.every(({ name }) => name === exchanges[0]?.name);
 
 function formatConcurrent(exchanges: readonly HttpExchange[]): string {
-  const [{ length }, name] = [exchanges, exchanges[0]?.name];
+  const { length } = exchanges;
+  const name = exchanges[0]?.name;
   const texts = exchanges.toSorted((a, b) => a.lastStep - b.lastStep).map(observedText);
   if (!haveSameName(exchanges))
     return `${list(exchanges.map((each) => `${each.name} got ${observedText(each)}`))}.`;

@@ -73,7 +73,10 @@ export class RequestChecker extends SpecChecker {
     if (call === undefined) throw this.#unsendableError(planned, output.text ?? '');
     const lastStep = this.steps.length - 1;
     this.#exchanges.set(planned, {
-      ...{ planned, name: call.text ?? '', startStep: call.startStep, lastStep },
+      planned,
+      name: call.text ?? '',
+      startStep: call.startStep,
+      lastStep,
       ...(output.type === 'failure'
         ? { endStep: Number.POSITIVE_INFINITY, reply: undefined, failure: output.text }
         : // Only `send` reports the replies of these clients.

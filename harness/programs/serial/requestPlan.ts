@@ -58,7 +58,10 @@ export function randomRequestScenario(
   // A request races with itself more often than with any other.
   const repeated = random.happens(0.25) ? random.below(concurrent.length) : undefined;
   const calls = offsets.map((offset, index) => ({
-    ...{ client: `client${index + 1}`, id: index + 1, seed: 0, round: 0 },
+    client: `client${index + 1}`,
+    id: index + 1,
+    seed: 0,
+    round: 0,
     wait: settleOf(requests) + offset,
     request: { index: repeated ?? random.below(concurrent.length), copy: random.below(copies) },
   }));
@@ -88,13 +91,17 @@ export function planOf(
   };
   const inSequence = (part: RequestsPart, firstRound: number): PlannedRequest[] =>
     (requests[part] ?? []).map((_, index) => ({
-      ...{ client: REQUEST_CLIENTS[0], round: firstRound + index },
+      client: REQUEST_CLIENTS[0],
+      round: firstRound + index,
       wait: part === 'after' && index > 0 ? 0 : settleOf(requests),
       request: outgoing(part, index),
     }));
   const setup = inSequence('setup', 0);
   const concurrent = calls.map((call) => ({
-    ...{ client: call.client, round: setup.length + (call.round ?? 0), wait: call.wait, call },
+    client: call.client,
+    round: setup.length + (call.round ?? 0),
+    wait: call.wait,
+    call,
     request: outgoing('concurrent', call.request?.index ?? 0, call.request?.copy),
   }));
   const lastRound = Math.max(setup.length, ...concurrent.map(({ round }) => round));

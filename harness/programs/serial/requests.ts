@@ -155,7 +155,9 @@ export function parseRequest(described: string | RequestOptions): ParsedRequest 
   const isJson = body !== undefined && typeof body !== 'string';
   const headerEntries = Object.entries(headers).map(([name, value]) => [name.toLowerCase(), value]);
   return {
-    ...{ method: method.toUpperCase(), path, compare },
+    method: method.toUpperCase(),
+    path,
+    compare,
     body: isJson ? JSON.stringify(body) : body,
     headers: {
       ...(isJson && { 'content-type': 'application/json' }),

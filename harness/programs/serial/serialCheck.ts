@@ -77,7 +77,8 @@ export class SerialCheck {
     function* compareAll(timing: Timing): Coroutine<SerialComparison[] | undefined> {
       const all: SerialComparison[] = [];
       for (const order of serialOrders(concurrent)) {
-        const [observed, serial] = [[...order, ...after], yield* run(order, timing)];
+        const observed = [...order, ...after];
+        const serial = yield* run(order, timing);
         const mismatches = findMismatches(
           observed.map(({ reply }) => reply),
           serial.replies,
@@ -87,7 +88,8 @@ export class SerialCheck {
       }
       return all.sort((a, b) => a.mismatches.length - b.mismatches.length);
     }
-    const [pauseMs, { latency }] = [settleOf(this.#requests), scenario];
+    const pauseMs = settleOf(this.#requests);
+    const { latency } = scenario;
     const paused = yield* compareAll({ seed: 1, latency: 1, pauseMs });
     if (paused === undefined) return undefined;
     checker.dependsOnPauses = (yield* compareAll({ seed: 1, latency, pauseMs: 0 })) === undefined;
@@ -118,7 +120,10 @@ export class SerialCheck {
   ): DeploymentScenario {
     const { latency, pauseMs, keepsClients } = timing;
     const calls = order.map(({ planned: { client, call } }, round) => ({
-      ...{ id: round + 1, seed: 0, round, request: call?.request },
+      id: round + 1,
+      seed: 0,
+      round,
+      request: call?.request,
       client: keepsClients ? client : `client${round + 1}`,
       wait: round === 0 ? Math.max(pauseMs, settleOf(this.#requests)) : pauseMs,
     }));

@@ -46,7 +46,9 @@ const isFatal = (signal: NodeJS.Signals): boolean =>
 const EPOCH = Date.UTC(2030, 0, 1);
 
 /** A supervisor restarts a program with exponential back-off, which resets after `STABLE_UPTIME_MS`. */
-const [RESTART_MS, MAX_RESTART_MS, STABLE_UPTIME_MS] = [100, 3_200, 3_000];
+const RESTART_MS = 100;
+const MAX_RESTART_MS = 3_200;
+const STABLE_UPTIME_MS = 3_000;
 
 /** The maximum number of missing variables, or of patches, listed in a message. */
 const MAX_LISTED = 5;

@@ -34,7 +34,8 @@ export class TracedWorld extends ScenarioWorld {
     const hasDatabase = config.machines.some(({ database }) => database !== undefined);
     this.#callSites = hasDatabase && !trace.inspect ? new CallSites(this) : undefined;
     const { unsent } = this;
-    const [add, remove] = [unsent.add.bind(unsent), unsent.delete.bind(unsent)];
+    const add = unsent.add.bind(unsent);
+    const remove = unsent.delete.bind(unsent);
     // A write to a socket may have no other effect.
     unsent.add = (socket) => {
       resumptions?.sample();

@@ -31,7 +31,9 @@ export class Trigger {
   #remaining: number;
 
   constructor(fault: Fault, { event, victim, count, delay }: NonNullable<Fault['after']>) {
-    [this.fault, this.delay, this.#remaining] = [fault, delay, count];
+    this.fault = fault;
+    this.delay = delay;
+    this.#remaining = count;
     this.#event = new RegExp(event);
     this.#victim = victim === undefined ? undefined : new RegExp(victim);
   }

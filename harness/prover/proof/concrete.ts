@@ -147,16 +147,15 @@ export function realSteps(
     const remaining = remainingPackets(subject, situation);
     const packets = [...remaining, ...(subject.channels ? sends : newPackets(remaining, sends))];
     const forged = action === FORGE ? [packet as AnyPacket] : [];
-    const [before, after] = [refinement.spec(ghost), refinement.spec(next.ghost)];
+    const before = refinement.spec(ghost);
+    const after = refinement.spec(next.ghost);
     return {
-      ...{
-        host,
-        action,
-        packet,
-        chose,
-        sends,
-        after: { ...subject.concrete.project(next), packets },
-      },
+      host,
+      action,
+      packet,
+      chose,
+      sends,
+      after: { ...subject.concrete.project(next), packets },
       picks: step.choice as RealStep['picks'],
       used: step.used as RealStep['used'],
       hasThrown: (step.state.error ?? next.ghost.error) !== undefined,

@@ -91,7 +91,8 @@ export class Situations {
   }
 
   #change(state: ConcreteState): ConcreteState {
-    const [random, { types }] = [this.#random, this.#hypothesis];
+    const random = this.#random;
+    const { types } = this.#hypothesis;
     if (random.happens(0.6)) return this.#mutator.alter(state, random);
     const host = random.below(state.hosts.length);
     const other = random.happens(0.5) ? this.reachable().state : undefined;

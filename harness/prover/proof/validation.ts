@@ -61,7 +61,8 @@ export function inputsOf(
 ): Map<string, unknown> {
   const inputs = new Map(Object.entries({ ghost: state.ghost, received: packet, now }));
   for (const [host, fields] of state.hosts.entries()) inputs.set(`host${host}`, fields);
-  const [picks, used] = [[...step.picks], [...step.used]];
+  const picks = [...step.picks];
+  const used = [...step.used];
   for (const { input, guard, quorum } of choices) {
     if (picks.length === 0 || !modelOf(inputs, step).holds(guard)) continue;
     const [pick] = picks.splice(0, quorum?.length ?? 1);
@@ -109,7 +110,9 @@ function trialsOf(
   return realSteps(subject, situation, random && pickOne(random)).map((step) => {
     const global = subject.concrete.embed(situation.state);
     return {
-      ...{ ...situation, step, isReachable },
+      ...situation,
+      step,
+      isReachable,
       ofState: namesOf(stateViolations(global)),
       ofPackets: namesOf(packetViolations(subject, global, situation.state.packets)),
       violated: step.hasThrown ? [NO_EXCEPTION] : namesOf(step.violations()),

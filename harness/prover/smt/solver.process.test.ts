@@ -9,8 +9,11 @@ import { openSolver, type Query, SolverError, type SolverOptions } from './solve
 const folder = testFolder();
 
 const query = (script: string, symbols: string[] = [], effort = 1e6): Query => ({
-  ...{ label: 'test', purpose: 'proof' },
-  ...{ script: `(declare-const x Int) (declare-const |a b| Bool) ${script}`, symbols, effort },
+  label: 'test',
+  purpose: 'proof',
+  script: `(declare-const x Int) (declare-const |a b| Bool) ${script}`,
+  symbols,
+  effort,
 });
 
 /** Unsatisfiable, but the proof is exponential in `count`. */

@@ -265,7 +265,8 @@ function comparisons(a: Operand, b: Operand): readonly Atom[] {
   const extra = a.field === b.field || kind === 'string' ? 0 : COST.unrelated;
   const equality = compare(a.text, '===', b.text, [a, b], extra);
   if (kind !== 'number') return [equality];
-  const [x, y] = [numeric(a), numeric(b)];
+  const x = numeric(a);
+  const y = numeric(b);
   return [
     preferEqual(equality),
     compare(x, '<=', y, [a, b], extra),

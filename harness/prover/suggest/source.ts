@@ -37,7 +37,8 @@ const variablesIn = ({ variables }: Template, body: readonly string[]): readonly
 
 /** The function that evaluates `body` for all values of the variables that it mentions. */
 export function functionSource(template: Template, body: readonly string[]): string {
-  let [statements, result] = [[] as readonly string[], body];
+  let statements = [] as readonly string[];
+  let result = body;
   for (const { name, list, declaration = [] } of variablesIn(template, body).toReversed()) {
     statements = [...declaration, ...statements];
     if (list === undefined) continue;

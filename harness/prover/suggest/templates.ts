@@ -156,10 +156,8 @@ function endsOf(
         ({ list }) => list === groupOf(fieldTypes(packets, end), listsOf(groups)),
       );
       if (group === undefined) return [];
-      const [isEnd, after] = [
-        `({ name }) => name === ${end}`,
-        end === 'src' ? 'afterSrc' : 'afterDst',
-      ];
+      const isEnd = `({ name }) => name === ${end}`;
+      const after = end === 'src' ? 'afterSrc' : 'afterDst';
       const declaration = [
         `const ${name} = ${group.list}.find(${isEnd});`,
         `if (${name} === undefined) return false;`,

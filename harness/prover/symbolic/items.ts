@@ -75,7 +75,8 @@ export const lengthOf = (items: Items): Int =>
 
 /** Whether the item at index `i` really comes before that at `j`. */
 export function precedes(items: Items, i: number, j: number): Bool {
-  const [a, b] = [items[i]?.order, items[j]?.order];
+  const a = items[i]?.order;
+  const b = items[j]?.order;
   if (a === undefined || a.group !== b?.group) return i < j;
   return i < j ? le(a.rank, b.rank) : lt(a.rank, b.rank);
 }

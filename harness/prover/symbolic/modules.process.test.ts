@@ -68,14 +68,14 @@ function interpretInNode(main: string, ...flags: string[]): unknown {
 function expected(main: string) {
   const changes = (line: number) => expect.stringContaining(`which changes at ${main}:${line}`);
   return {
-    ...{ imports: 6, nested: 3, shadows: 5 },
-    ...{
-      direct: changes(9),
-      renamed: changes(10),
-      member: changes(11),
-      hidden: changes(12),
-      replaced: changes(13),
-    },
+    imports: 6,
+    nested: 3,
+    shadows: 5,
+    direct: changes(9),
+    renamed: changes(10),
+    member: changes(11),
+    hidden: changes(12),
+    replaced: changes(13),
     elsewhere: `the built-in function \`random\` at ${main.replace('main.', 'library.')}:9`,
   };
 }

@@ -160,7 +160,8 @@ class SymbolicLock implements SymbolicSystem {
       const action = iterate(actions)
         .map(({ value }) => fieldsOf(value))
         .find((each) => each['name'] === name);
-      const [before, input] = [states[host], new RecordValue({ packet, now, choice: undefined })];
+      const before = states[host];
+      const input = new RecordValue({ packet, now, choice: undefined });
       const isEnabled = !action || holds(call(action['guard'], before, input));
       const stepTo = (next: Value): Value => new RecordValue({ state: next, sends: tuple() });
       const step =

@@ -118,7 +118,8 @@ export class SymbolicDescription implements SymbolicSystem {
     const conditions = () =>
       clausesOf(this.#system.spec?.next).map((holds) =>
         condition(REFINES, () => {
-          const [before, next] = [this.#view(state), this.#view(after)];
+          const before = this.#view(state);
+          const next = this.#view(after);
           const isStutter = equalValues(before, next);
           return or(
             isStutter,
@@ -190,7 +191,8 @@ export class SymbolicDescription implements SymbolicSystem {
     turn: Turn,
     input: SymbolicInput,
   ): RecordValue {
-    const [before, constants] = [hosts[host] as RecordValue, this.#constantsOf(host)];
+    const before = hosts[host] as RecordValue;
+    const constants = this.#constantsOf(host);
     const program = programOf(this.#system, constants);
     if (action === RESTART) {
       const durable = durableFields(program, constants).map((name) => [name, before.fields[name]]);

@@ -97,7 +97,9 @@ function describedClaim(
       combinations(varied, count).map((chosen) => {
         const settings = resolveSettings(description, { ...fixed, ...chosen });
         return {
-          ...{ name: nameWith(plural(hosts, 'host'), settings), hosts, settings },
+          name: nameWith(plural(hosts, 'host'), settings),
+          hosts,
+          settings,
           campaignOptions: { hosts, settings },
           subject: () => describedSubject(original, hosts, settings),
         };
@@ -130,7 +132,9 @@ async function lockClaim(system: System, selection: ProofSelection): Promise<Cla
     system,
     configurations: selectedSizes(system, selection.hosts ?? LOCK_HOSTS).flatMap((hosts) =>
       modes.map((mode) => ({
-        ...{ name: nameWith(plural(hosts, 'host'), mode), hosts, settings: mode },
+        name: nameWith(plural(hosts, 'host'), mode),
+        hosts,
+        settings: mode,
         campaignOptions: {
           hosts,
           compatible: mode.compatible,

@@ -102,10 +102,8 @@ const formatEnvironment = ({ ghost, packets }: ConcreteState): readonly string[]
 
 function formatLocations(system: string, { step, violation }: Counterexample): readonly string[] {
   const sources = loadedSources(system);
-  const [action, clause] = [
-    step && findAction(sources, step.action),
-    findClause(sources, violation),
-  ];
+  const action = step && findAction(sources, step.action);
+  const clause = findClause(sources, violation);
   return [
     ...(action ? [`  ${step?.action} in the protocol: ${formatLocation(action)}`] : []),
     ...(clause ? [`  clause: ${formatLocation(clause)}`] : []),
@@ -147,7 +145,11 @@ function recordOf(
     ? ['The step violates:', 'The state before it may be unreachable.', MISSING]
     : ['The initial state violates:'];
   return {
-    ...{ system, level: 'protocol', source: 'prover', faults: [], omitted: 0 },
+    system,
+    level: 'protocol',
+    source: 'prover',
+    faults: [],
+    omitted: 0,
     initial: { state: undefined, text: '' },
     participants: names.map((name, index) =>
       index < hosts.length

@@ -96,7 +96,8 @@ export const verdictJson = (result: ClaimResult) => ({
   verdict: result.unproved?.outcome.verdict ?? 'proved',
   solver: result.solver,
   configurations: result.claim.configurations.map(({ hosts, settings }, index) => ({
-    ...{ hosts, settings },
+    hosts,
+    settings,
     ...configurationJson(result.results[index]),
   })),
   assumptions: assumptionsOf(result),

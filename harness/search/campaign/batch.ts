@@ -129,7 +129,11 @@ const unshrunkFailure = (
   { refusal, seen }: BehaviourOutcome,
   endedEarly: boolean,
 ): CampaignFailure => ({
-  ...{ version: 1, service: name, level, config, plan },
+  version: 1,
+  service: name,
+  level,
+  config,
+  plan,
   ...(programs && { world: programs.world }),
   refusal: refusal
     ? serialiseViolation(refusal)

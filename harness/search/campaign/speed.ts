@@ -25,7 +25,8 @@ export class SpeedMeter {
     const seconds = (performance.now() - this.#startedAt) / 1_000;
     if (seconds < WARM_UP_SECONDS) return { seconds };
     this.#warmUp ??= { steps, seconds };
-    const [warmSteps, warmSeconds] = [steps - this.#warmUp.steps, seconds - this.#warmUp.seconds];
+    const warmSteps = steps - this.#warmUp.steps;
+    const warmSeconds = seconds - this.#warmUp.seconds;
     // If no steps were taken, a counterexample was being shrunk.
     if (warmSeconds < WARM_UP_SECONDS || warmSteps === 0) return { seconds };
     return { seconds, stepsPerSecond: warmSteps / warmSeconds };

@@ -110,7 +110,8 @@ export class Induction<State, Message extends object, Ghost, Spec> {
     if (dependsOnHosts && !isHostStep(event)) return undefined;
     const ghost =
       dependsOnHosts && isHostStep(event) ? act(copy(before.ghost), event) : after.ghost;
-    const [from, to] = [spec(before.ghost), spec(ghost)];
+    const from = spec(before.ghost);
+    const to = spec(ghost);
     const violation = from === to ? undefined : next(from, to);
     if (violation !== undefined) return { law: B3, refusal: violation };
     if (!dependsOnHosts || !isHostStep(event)) return undefined;

@@ -49,7 +49,8 @@ export function supportingInvariants<State, Message extends object, Ghost, Spec>
   const others = all.filter((other) => other !== invariant);
   const known: KnownCounterexample<State, Message>[] = [];
   let needs: readonly string[] = [];
-  let [states, steps] = [0, 0];
+  let states = 0;
+  let steps = 0;
   for (let [clean, seed] = [0, options.seed]; clean < REQUIRED_CLEAN_SEARCHES; seed++) {
     onProgress?.(needs);
     const findings = search(models, relativeClaim(invariant, needs), { ...options, seed });

@@ -31,8 +31,10 @@ export function lowestLimit(
     if (isUnchanged(application)) continue;
     let low = result?.limit ?? min;
     let high = low + 1;
-    while (high < max && !isUnchanged(withLimit(high)))
-      [low, high] = [high, Math.min(2 * high, max)];
+    while (high < max && !isUnchanged(withLimit(high))) {
+      low = high;
+      high = Math.min(2 * high, max);
+    }
     while (high - low > 1) {
       const middle = Math.floor((low + high) / 2);
       [low, high] = isUnchanged(withLimit(middle)) ? [low, middle] : [middle, high];

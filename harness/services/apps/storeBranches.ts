@@ -95,7 +95,8 @@ function queueBranches({ before, request, after }: HandledRequest): readonly str
 function replyBranches(exchange: HandledRequest, isRestored: boolean): readonly string[] {
   const { request: bytes, after } = exchange;
   const { entries } = exchange.before as StoreState;
-  const [request, reply] = [tables.decodeRequest(bytes), tables.decodeReply(after.reply)];
+  const request = tables.decodeRequest(bytes);
+  const reply = tables.decodeReply(after.reply);
   if (request === undefined || reply === undefined) {
     const { type = 'malformed' } = tables.decodeManagement(bytes) ?? {};
     const { type: result = '' } = tables.decodeManagementReply(after.reply) ?? {};

@@ -90,8 +90,12 @@ const overflowAmounts = (value = ''): readonly bigint[] =>
     .map((beyond) => beyond - BigInt(value))
     .filter((amount) => amount === BigInt.asIntN(64, amount));
 
-/** The probabilities that a field is taken from the state, and that it then becomes a near miss (higher for values). */
-const [FROM_STATE, NEAR_MISS, VALUE_NEAR_MISS] = [0.8, 0.2, 0.5];
+/** The probability that a field is taken from the state. */
+const FROM_STATE = 0.8;
+/** The probability that it then becomes a near miss. */
+const NEAR_MISS = 0.2;
+/** The same for a value. */
+const VALUE_NEAR_MISS = 0.5;
 
 /** A key expires only after an `expire` and two ticks, and a batch has the most branches. */
 const WEIGHTS: Readonly<Record<string, number>> = { expire: 6, tick: 16, batch: 14 };
@@ -127,7 +131,8 @@ export function storeRequests(
   }
 
   function randomField(name: string, kind: Kind, key: Bytes, state: StoreState): unknown {
-    const [list, nested] = [LISTS[kind], NESTED[kind]];
+    const list = LISTS[kind];
+    const nested = NESTED[kind];
     if (nested) return randomMessage(nested, state);
     if (list) return Array.from({ length: random.pick(lengths) }, () => randomMessage(list, state));
     const pool = (pools as Partial<Record<Kind, readonly unknown[]>>)[kind];

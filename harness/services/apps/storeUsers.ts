@@ -64,8 +64,10 @@ export function checkIsolation(application: Application, exchange: HandledReques
   violation.story = [
     '  The specification ran alone.',
     ...Object.entries({
-      ...{ entries: before.entries, rights },
-      ...{ request: request.request, reply: decodeReply(exchange.after.reply) },
+      entries: before.entries,
+      rights,
+      request: request.request,
+      reply: decodeReply(exchange.after.reply),
     }).map(([name, value]) => `    ${name.padEnd(10)}${show(value, 300)}`),
   ];
   throw violation;

@@ -72,7 +72,8 @@ export class CoordinationChecker extends ProgramChecker {
       this.#isOver ||= program === ADMIN;
     }
     if (!('call' in output)) return;
-    const [name, step] = [`${program} ${output.call}`, this.steps.length - 1];
+    const name = `${program} ${output.call}`;
+    const step = this.steps.length - 1;
     if (output.type === 'call') {
       const request = output.value as LibraryCall;
       if (request.op === 'message') return;

@@ -52,4 +52,6 @@ export interface LibraryCall {
 }
 
 /** The replies of calls that end with a documented error. */
-export const [DENIED, FORGOTTEN, GAVE_UP] = ['(denied)', '(forgotten)', '(gave up)'];
+export const DENIED = '(denied)';
+export const FORGOTTEN = '(forgotten)';
+export const GAVE_UP = '(gave up)';

@@ -50,8 +50,15 @@ export function sessionDeployment({ setup, calls, healsAt, latency }: ServerScen
   const callsOf = (name: string) => calls.filter(({ client }) => client === name);
   const clients = SESSION_CLIENTS.filter((name) => callsOf(name).length > 0);
   const configOf = (name: string): ScriptConfig => ({
-    ...{ served, setup, clients, healsAt, latency },
-    ...{ calls: callsOf(name), cli: '', isTimed: false, slowest: 1 },
+    served,
+    setup,
+    clients,
+    healsAt,
+    latency,
+    calls: callsOf(name),
+    cli: '',
+    isTimed: false,
+    slowest: 1,
   });
   const keys: KeysScript = {
     served,
@@ -62,7 +69,8 @@ export function sessionDeployment({ setup, calls, healsAt, latency }: ServerScen
     keys: { name: 'keys', script: `${SHARED}/keys`, config: keys },
     machines: [
       ...servers.serverNames(setup.servers).map((name) => ({
-        ...{ name, script: 'server' },
+        name,
+        script: 'server',
         args: [
           servers.serviceFile(served, 'Main'),
           servers.keyFile(served, 'Main', name),

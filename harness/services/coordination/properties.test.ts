@@ -5,7 +5,12 @@ import { OUTAGE_MS, SMALL_CHANGES_BYTES } from './scenario.ts';
 import { Timeline } from './timeline.ts';
 
 const call = (op, key, start, rest = {}) => ({
-  ...{ client: 'client1', op, key, start, end: start + 5, isAnswered: true },
+  client: 'client1',
+  op,
+  key,
+  start,
+  end: start + 5,
+  isAnswered: true,
   ...rest,
 });
 const lock = (id, start, rest = {}) =>

@@ -141,7 +141,9 @@ export function randomScenario(random: Random, kinds = USED_FAULTS): Coordinatio
     ...some(0, 2, () => ({ op: 'set', key: 'bulk', bytes: SMALL_CHANGES_BYTES })),
     ...some(0, 1, () => ({ op: 'forge', key: random.pick(['tick', 'as', 'users']) })),
     ...some(0, coordination.hasUsers ? 7 : 0, () => ({
-      ...{ client: ADMIN, op: 'grant', user: random.pick(clients) },
+      client: ADMIN,
+      op: 'grant',
+      user: random.pick(clients),
       key: random.pick(focus === 'locks' ? AREAS.slice(-1) : AREAS),
       ...(random.happens(0.8) && {
         access: random.pick(['none', 'none', 'read', 'write'] as const),
@@ -166,7 +168,10 @@ function randomLockCall(random: Random) {
   if (op === 'holder') return { op, key };
   const ttl = random.pick([400, 800, 1_500]);
   return {
-    ...{ op, key, ttl, holdMs: random.pick([0, 20, 20, 100, 100, 500]) },
+    op,
+    key,
+    ttl,
+    holdMs: random.pick([0, 20, 20, 100, 100, 500]),
     ...(random.happens(0.6) && { at: START_MS + random.below(100) }),
     ...(random.happens(0.25) && { timeout: random.pick([1, 5, 30, 150]) }),
   };
@@ -209,7 +214,8 @@ function randomKeyCall(random: Random, keys: readonly string[]) {
   const op = random.happens(0.4) ? ('set' as const) : random.pick(others);
   const isTimed = op === 'expire' || ((op === 'set' || op === 'create') && random.happens(0.4));
   return {
-    ...{ op, key: random.pick(keys) },
+    op,
+    key: random.pick(keys),
     ...(isTimed && { ttl: random.pick([1, 50, 50, 200, 200, 600, 20_000]) }),
     ...(random.happens(0.1) && { timeout: random.pick([1, 5, 100]) }),
   };
@@ -225,7 +231,8 @@ const randomWatch = (random: Random, prefixes: readonly string[]) => ({
 
 /** Cuts a server off from the other servers, and sometimes from the clients too. */
 function randomOutage(random: Random, span: number): Fault[] {
-  const [program, at] = [random.pick(SERVERS.slice(0, 2)), START_MS + 150 + random.below(span / 5)];
+  const program = random.pick(SERVERS.slice(0, 2));
+  const at = START_MS + 150 + random.below(span / 5);
   const fault = { kind: 'partition', program, at, for: OUTAGE_MS, by: 0 } as const;
   if (random.happens(0.3)) return [fault];
   return SERVERS.filter((peer) => peer !== program).map((peer) => ({ ...fault, peer }));
@@ -262,8 +269,11 @@ function randomFaults(
     const { hasPeer, isInstant, by = [0] } = FAULTS[kind];
     const delay = random.pick([0, 0, holdMs, timeout, Math.min(ttl, 600)]);
     const fault = {
-      ...{ kind, program, at: at + delay + random.below(5 * latency) - 1 },
-      ...{ for: isInstant ? 0 : random.pick([30, 300, 1_000]), by: random.pick(by) },
+      kind,
+      program,
+      at: at + delay + random.below(5 * latency) - 1,
+      for: isInstant ? 0 : random.pick([30, 300, 1_000]),
+      by: random.pick(by),
       ...(random.happens(0.5) && { afterSending: true }),
     };
     // A leader that is cut off from only the other servers still has its clients.

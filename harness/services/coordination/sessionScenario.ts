@@ -48,11 +48,18 @@ export function randomSessionScenario(
   const until = START_MS + ROUNDS * ROUND_MS;
   for (let at = START_MS; at < until; at += ROUND_MS) rounds.add(at);
   const calm: ServerScenario = {
-    ...{ latency: random.pick([1, 2, 5]), healsAt: until, faults: [] },
+    latency: random.pick([1, 2, 5]),
+    healsAt: until,
+    faults: [],
     calls: rounds.calls.sort((a, b) => a.at - b.at),
     setup: {
-      ...{ servers, tls: login === 'users', data, trace: false, option: '' },
-      ...{ limits, sessions: { login, respTls: false } },
+      servers,
+      tls: login === 'users',
+      data,
+      trace: false,
+      option: '',
+      limits,
+      sessions: { login, respTls: false },
     },
   };
   const count = random.pick(servers > 1 ? [0, 1, 2, 3] : [0, 0, 0, 2]);
@@ -74,7 +81,8 @@ export function randomSessionScenario(
     servers > 1 && kinds.includes('cut') && random.happens('catchUpMs' in limits ? 0.8 : 0.3);
   const cuts = (lags ? SERVERS.slice(0, -1) : []).map((program) => ({
     ...({ kind: 'cut', program, peer: 'server3', by: 0 } as const),
-    ...{ at: START_MS + ROUND_MS / 2, for: random.pick([1, 2, 4]) * ROUND_MS },
+    at: START_MS + ROUND_MS / 2,
+    for: random.pick([1, 2, 4]) * ROUND_MS,
   }));
   // Until all servers have been connected, a store without users serves only the requests of version 1.
   const isLate =

@@ -47,7 +47,9 @@ export const CALL_MODELS: Readonly<Record<ApplicationName, () => CallModel>> = {
 
 /** The last byte of a message's case number: 0 in requests, 16 in reads, 6 in replies. */
 const CASE = 7;
-const [REQUEST, READ, REPLY] = [0, 16, 6];
+const REQUEST = 0;
+const READ = 16;
+const REPLY = 6;
 
 const UNKNOWN = { completed: undefined, reply: undefined };
 

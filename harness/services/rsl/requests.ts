@@ -98,7 +98,10 @@ const UPGRADE = storeMessages.encodeManagement({ type: 'upgrade', version: 2 });
 
 /** May read all keys, and write one. */
 const USER: storeMessages.User = {
-  ...{ type: 'user', name: 'u', key: 'u', password: '' },
+  type: 'user',
+  name: 'u',
+  key: 'u',
+  password: '',
   rights: [
     { type: 'read', prefix: '' },
     { type: 'write', prefix: 'x' },
@@ -108,7 +111,9 @@ const ADD_USER = storeMessages.encodeManagement({ type: 'addUser', user: USER })
 
 /** Simulated hosts run without a server, so clients also send the upgrade and the ticks. */
 function randomVersion2Request(random: Random): Bytes {
-  const [key, value, revision] = [random.pick(KEYS), random.pick(VALUES), random.below(3)];
+  const key = random.pick(KEYS);
+  const value = random.pick(VALUES);
+  const revision = random.below(3);
   const set = { type: 'set', key, value } as const;
   const operations = [set, { type: 'expire', key, ttl: 1 }] as const;
   const never = { type: 'transaction', conditions: [{ type: 'is', key, value: '-' }] } as const;
@@ -157,7 +162,8 @@ export const WORKLOADS: Readonly<Record<ApplicationName, ApplicationWorkload>> =
           return LIST;
         case 1:
         case 2: {
-          const [key, other] = [random.pick(KEYS), random.pick(KEYS)];
+          const key = random.pick(KEYS);
+          const other = random.pick(KEYS);
           return transaction(key, other, random.pick(VALUES), random.happens(0.5));
         }
         default:

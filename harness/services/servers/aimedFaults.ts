@@ -142,8 +142,11 @@ export function randomAimedFaults(
   const aimAtTransfer = ({ op, at }: ScheduledCall): Fault[] => {
     if (op !== 'transfer' || at < from || at >= until) return [];
     return randomFault(SERVER_FAULTS, random.pick(servers), at, {
-      ...{ ...AT_LEADER, name: 'a page of an export or import', event: 'transfers keys' },
-      ...{ count: 1 + random.below(8), delay: randomDelay() },
+      ...AT_LEADER,
+      name: 'a page of an export or import',
+      event: 'transfers keys',
+      count: 1 + random.below(8),
+      delay: randomDelay(),
     });
   };
 

@@ -31,7 +31,9 @@ const REPRODUCTIONS = {
     expected: /B4.*receiveRequest[\s\S]*received only after it was sent/,
   },
   'a replica that is started again does without its backup': {
-    ...{ trace: false, healsAt: 1_500, setup: { limits: {} } },
+    trace: false,
+    healsAt: 1_500,
+    setup: { limits: {} },
     calls: [call('redis1', 100, 'set', '1'), call('operator', 200, 'restore')],
     // Crash after the server writes its first manifest and before its first snapshot.
     faults: ALL_SERVERS.map((server, index) => ({
@@ -42,7 +44,8 @@ const REPRODUCTIONS = {
     expected: /replicas differ in the state of the service[\s\S]*from its data or a backup/,
   },
   'a restored store goes on from the revision of its backup': {
-    ...{ trace: false, healsAt: 3_000 },
+    trace: false,
+    healsAt: 3_000,
     calls: [
       call('operator', 1_000, 'restore'),
       ...[500, 1_200, 1_300, 1_400, 2_500, 3_000].map((at) => call('library1', at, 'watch')),
@@ -50,7 +53,8 @@ const REPRODUCTIONS = {
     expected: /B7[\s\S]*about +the revisions/,
   },
   'a scan skips keys that begin with the last one of a part': {
-    ...{ trace: false, healsAt: 1_000 },
+    trace: false,
+    healsAt: 1_000,
     calls: [
       ...['1', '10', '100'].map((key) => call('redis1', 100, 'set', key)),
       call('redis1', 200, 'scan'),
@@ -71,14 +75,18 @@ const REPRODUCTIONS = {
     expected: /B5.*restart|The store is damaged/,
   },
   'rsl-admin does not wait for servers that start': {
-    ...{ tls: true, trace: false },
+    tls: true,
+    trace: false,
     calls: [call('operator', 1_000, 'replace')],
     faults: ALL_SERVERS.map((server) => fault('powerCut', server, 100, 100)),
     expected: /exit code 2: ERROR - The members of Main cannot change/,
   },
   'rsl-admin waits for a leader that an idle service does not replace': {
     // With this seed server2 is stopped first. Then server1 hands over to it, before the change takes effect.
-    ...{ tls: true, trace: false, seed: 9, option: 'window=256' },
+    tls: true,
+    trace: false,
+    seed: 9,
+    option: 'window=256',
     calls: [call('operator', 300, 'replace')],
     faults: [fault('crash', 'server3', 400, 100), fault('stop', 'server1', 1_200, 100)],
     expected: /operator replace server2 by server4\s+✗ every call ends/,
@@ -91,7 +99,10 @@ function violationOf(
 ) {
   const { tls = false, trace = true, option = 'window=8' } = options;
   const config = scenario.parse({
-    ...{ latency: 1, healsAt, faults, calls: calls.map((each, id) => ({ ...each, id })) },
+    latency: 1,
+    healsAt,
+    faults,
+    calls: calls.map((each, id) => ({ ...each, id })),
     setup: { servers: 3, tls, data: true, trace, option, ...options.setup },
   });
   return run(serverPrograms('store', CHECKERS, mainModules), config, seed, undefined).violation
@@ -129,7 +140,8 @@ test('the operator waits for a store that is unreachable for longer than a clien
 
 /** A single behaviour that reproduces all bugs in expiry, watches and locks. */
 const TIMED = {
-  ...{ trace: false, healsAt: 1_500 },
+  trace: false,
+  healsAt: 1_500,
   calls: [
     call('library1', 0, 'watch'),
     call('library1', 100, 'tick'),
@@ -177,7 +189,8 @@ test.for(Object.entries(STORE_BUGS))('detects the bug: %s', async ([name, patch]
 const SMALL = {
   healsAt: 1_000,
   setup: {
-    ...{ servers: 1, cutsPower: true },
+    servers: 1,
+    cutsPower: true,
     limits: { longLogBytes: 200, snapshotWriteBytes: 20, changesBytes: 400, rangeEntries: 1 },
   },
   calls: [
@@ -213,7 +226,9 @@ test.for([
 });
 
 const TRANSFER = {
-  ...{ trace: false, healsAt: 200, setup: { servers: 1, cutsPower: true, limits: {} } },
+  trace: false,
+  healsAt: 200,
+  setup: { servers: 1, cutsPower: true, limits: {} },
   calls: [call('library1', 50, 'set', '1'), call('operator', 200, 'transfer')],
 };
 
@@ -225,19 +240,22 @@ test.for([
   {
     bug: 'an export does not flush its folder',
     file: 'harness/commands/cli/operate/storeExportCommand.ts',
-    ...{ find: 'flushDirectory(dirname(path));', replace: '' },
+    find: 'flushDirectory(dirname(path));',
+    replace: '',
     expected: /After `ironfleet kv export` and a power cut/,
   },
   {
     bug: 'an import writes wrong values',
     file: 'harness/commands/transfer/importer.ts',
-    ...{ find: "'set', key, value }", replace: "'set', key, value: key }" },
+    find: "'set', key, value }",
+    replace: "'set', key, value: key }",
     expected: /`kv import.*` stores the keys[\s\S]*it should have/,
   },
   {
     bug: 'a snapshot reads the reply cache late',
     file: 'impl/rsl/snapshot.ts',
-    ...{ find: 'inGroups(replies,', replace: 'inGroups([...executor.replyCache],' },
+    find: 'inGroups(replies,',
+    replace: 'inGroups([...executor.replyCache],',
     expected: /a host that is rebuilt[\s\S]*differ in the reply cache/,
   },
 ])('detects the bug: $bug', async ({ expected, ...patch }) => {
@@ -287,7 +305,9 @@ test.for([
 
 test('a behaviour with a new signature and an export is the same in each run', () => {
   const config = scenario.parse({
-    ...{ latency: 1, healsAt: 500, faults: [] },
+    latency: 1,
+    healsAt: 500,
+    faults: [],
     calls: ['replace', 'transfer'].map((op, id) => ({ ...call('operator', 300, op), id })),
     setup: { servers: 3, tls: true, data: true, trace: false, option: 'window=8', limits: {} },
   });

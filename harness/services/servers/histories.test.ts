@@ -4,7 +4,10 @@ import { DEPLOYMENTS } from './deployments.ts';
 import { histories } from './histories.ts';
 
 const call = (op, service, startStep, endStep, reply) => ({
-  ...{ client: op, startStep, endStep, reply },
+  client: op,
+  startStep,
+  endStep,
+  reply,
   request: { op, service, key: '1', value: 'v' },
 });
 

@@ -41,7 +41,8 @@ export function histories(
     (allCalls as readonly ClientCall<ScriptRequest>[]).filter(
       ({ request }) => request.service === service,
     );
-  const [main, restored] = [callsTo('Main'), callsTo('Restored')];
+  const main = callsTo('Main');
+  const restored = callsTo('Restored');
   const backup = allCalls.find(({ request }) => Object(request).op === 'backup');
   const { startStep: from = 0, endStep: to = 0 } = backup ?? {};
   const backedUp = main
@@ -101,7 +102,8 @@ function messagesOf(
 ): (readonly [StoreRequest, StoreReply])[] {
   const set = { type: 'set', key, value } as const;
   const expire = { type: 'expire', key, ttl: ttl ?? 0 } as const;
-  const [holds, stored] = [reply === true, { type: 'stored' } as const];
+  const holds = reply === true;
+  const stored = { type: 'stored' } as const;
   switch (op) {
     case 'get':
       return [

@@ -21,7 +21,8 @@ export const literal = (code: string): string => code.replace(/[.+*?()[\]]/g, '\
 /** Evaluates `call` just before the variable with which `code` ends. That cannot change the precedence of operators. */
 function probe(module: string, code: string, call: string): SourceEdit {
   const start = code.search(/[\w.#]+$/);
-  const [before, variable] = [literal(code.slice(0, start)), literal(code.slice(start))];
+  const before = literal(code.slice(0, start));
+  const variable = literal(code.slice(start));
   return edit(module, `(?<=${before})${variable}(?![\\w.(])`, `(${PROBES}.${call}, $&)`);
 }
 

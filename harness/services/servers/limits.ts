@@ -242,8 +242,13 @@ const HASH_TABLE = {
 };
 
 export const LIMITS: Readonly<Record<string, Limit>> = {
-  ...{ ...STORAGE, ...NETWORK, ...REPLICA },
-  ...{ ...STORE_STATE, ...STORE, ...SESSION_LIMITS, ...HASH_TABLE },
+  ...STORAGE,
+  ...NETWORK,
+  ...REPLICA,
+  ...STORE_STATE,
+  ...STORE,
+  ...SESSION_LIMITS,
+  ...HASH_TABLE,
 };
 
 const BY_TYPE: Readonly<Record<string, typeof LIMITS>> = {

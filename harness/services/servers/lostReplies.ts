@@ -12,12 +12,16 @@ import type { ServerScenario, ServerScenarioOptions } from './scenario.ts';
 export const UNCACHED_REPLY = 'sends a reply that it does not cache';
 
 const AFTER_REPLY = {
-  ...{ name: 'a reply that is not cached', event: UNCACHED_REPLY, victim: UNCACHED_REPLY },
-  ...{ count: 1, delay: 0 },
+  name: 'a reply that is not cached',
+  event: UNCACHED_REPLY,
+  victim: UNCACHED_REPLY,
+  count: 1,
+  delay: 0,
 };
 
 const CLIENTS = ['redis1', 'redis2', 'redis3'];
-const [ROUNDS, CACHED_BYTES] = [3, 400];
+const ROUNDS = 3;
+const CACHED_BYTES = 400;
 
 /** These limits would split a pipeline into single commands. */
 const SPLITTING_LIMITS = /^(?:resp(?:InFlight|Expected)|group|merged)/;
@@ -28,7 +32,8 @@ export const canLoseReplies = (
 ): boolean => earlier === undefined && kinds.includes('reset') && operations.includes('increment');
 
 export function withLostReplies(random: Random, scenario: ServerScenario): ServerScenario {
-  const [calls, faults] = [[...scenario.calls], [...scenario.faults]];
+  const calls = [...scenario.calls];
+  const faults = [...scenario.faults];
   let id = calls.reduce((max, call) => Math.max(max, call.id), 0);
   for (let round = 0; round < ROUNDS; round++) {
     const at = Math.floor((round * scenario.healsAt + random.below(scenario.healsAt)) / ROUNDS);

@@ -21,9 +21,13 @@ async function connectTo(store) {
   );
   const execute = (request, done) => done(decodeReply(store.handleRequest(encodeRequest(request))));
   const owner = {
-    ...{ password: new Password(SERVER_PASSWORD), scans: new ScanCursors(), clients: [] },
-    ...{ store: { isReady: true, ready() {} }, counters: { commands: 0 } },
-    ...{ charge: () => true, info: () => ({ Server: {} }) },
+    password: new Password(SERVER_PASSWORD),
+    scans: new ScanCursors(),
+    clients: [],
+    store: { isReady: true, ready() {} },
+    counters: { commands: 0 },
+    charge: () => true,
+    info: () => ({ Server: {} }),
   };
   const server = createServer((socket) =>
     owner.clients.push(new RespConnection(socket, 1, owner, { execute })),

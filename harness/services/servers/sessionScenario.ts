@@ -58,7 +58,8 @@ export function randomSessionScenario(
   for (let at = ROUND_MS; at < Math.min(options.duration, EPISODE_MS) - ROUND_MS; at += ROUND_MS) {
     rounds.add(at);
     // After a pause, a server reads the requests of all users in one turn.
-    const [program, length] = [`server${rounds.server + 1}`, Math.min(ROUND_MS, 2 * base.latency)];
+    const program = `server${rounds.server + 1}`;
+    const length = Math.min(ROUND_MS, 2 * base.latency);
     if (options.kinds.includes('pause') && random.happens(0.3))
       faults.push({ kind: 'pause', program, at, for: length, by: 0 });
   }
@@ -69,7 +70,8 @@ export function randomSessionScenario(
     ({ client, op }) => client === OPERATOR || (op === 'probe' && CLIENTS[client] !== 'session'),
   );
   return {
-    ...{ ...base, faults },
+    ...base,
+    faults,
     setup: {
       ...base.setup,
       tls: base.setup.tls || login === 'users',
@@ -97,8 +99,11 @@ export class Rounds {
     servers: number,
     { focus = random.pick<Focus>(FOCUSES), hasSlowReaders = false } = {},
   ) {
-    [this.#random, this.#login, this.server] = [random, login, random.below(servers)];
-    [this.#focus, this.#hasSlowReaders] = [focus, hasSlowReaders];
+    this.#random = random;
+    this.#login = login;
+    this.server = random.below(servers);
+    this.#focus = focus;
+    this.#hasSlowReaders = hasSlowReaders;
     for (const name of login === 'users' ? USERS : []) {
       this.#setUp(0, name);
       if (focus === 'switch' || random.happens(0.4)) this.#grant(0, name);
@@ -123,7 +128,9 @@ export class Rounds {
 
   /** A removed user or password comes back within the round, so that every client can finish. */
   #changeRights(at: number): void {
-    const [random, name, later] = [this.#random, this.#random.pick(USERS), at + ROUND_MS / 2];
+    const random = this.#random;
+    const name = this.#random.pick(USERS);
+    const later = at + ROUND_MS / 2;
     const granted = PREFIXES.filter((prefix) => prefix && this.#accounts[name]?.rights[prefix]);
     if (random.happens(0.06)) {
       this.#change(at, { type: 'removeUser', name });
@@ -147,7 +154,8 @@ export class Rounds {
 
   add(at: number): void {
     const random = this.#random;
-    const [seed, isSame] = [random.below(2 ** 30), random.happens(0.7)];
+    const seed = random.below(2 ** 30);
+    const isSame = random.happens(0.7);
     const generator = (isShared = isSame) =>
       new ActionGenerator(isShared ? new Random(seed) : random, () => ++this.#values);
     // Faults and revocations end streams, so new ones start regularly.
@@ -181,7 +189,10 @@ export class Rounds {
         ? [user, this.#accounts[user]?.password ?? '']
         : ['default', SERVER_PASSWORD];
     this.#push(`${user}2`, at, {
-      ...{ type: 'redis', slot, commands, isPipelined: random.happens(0.7) },
+      type: 'redis',
+      slot,
+      commands,
+      isPipelined: random.happens(0.7),
       ...(this.#hasSlowReaders && random.happens(slot === 0 ? 0.2 : 0.03) && { stallMs: ROUND_MS }),
       server: this.server + Number(random.happens(0.15)),
       login: [...random.pick([['AUTH'], ['HELLO', '3', 'AUTH']]), ...credentials],

@@ -8,14 +8,25 @@ import { serverPrograms } from './campaign.ts';
 import { scenario } from './scenario.ts';
 
 const redis = (slot, text) => ({
-  ...{ type: 'redis', slot, server: 0, login: ['AUTH', 'bob', 'one'], isPipelined: true },
+  type: 'redis',
+  slot,
+  server: 0,
+  login: ['AUTH', 'bob', 'one'],
+  isPipelined: true,
   commands: text.split(';').map((command) => command.split(' ')),
 });
 
 const SCENARIO = scenario.parse({
-  ...{ latency: 1, healsAt: 1_500, faults: [] },
+  latency: 1,
+  healsAt: 1_500,
+  faults: [],
   setup: {
-    ...{ servers: 1, tls: true, data: false, trace: false, option: 'window=8', limits: {} },
+    servers: 1,
+    tls: true,
+    data: false,
+    trace: false,
+    option: 'window=8',
+    limits: {},
     sessions: { login: 'users', respTls: false },
   },
   calls: [

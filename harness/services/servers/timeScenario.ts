@@ -62,11 +62,9 @@ export function randomTimedCalls(
   for (let count = 0; count < length / 700; count++) {
     const op = random.pick(['set', 'set', 'set', 'set', 'expire', 'persist', 'ttl'] as const);
     calls.push({
-      ...{
-        client: random.pick([...WATCHERS, ...HOLDERS, 'redis1', 'redis2']),
-        at: randomTime(),
-        op,
-      },
+      client: random.pick([...WATCHERS, ...HOLDERS, 'redis1', 'redis2']),
+      at: randomTime(),
+      op,
       key: random.pick(random.happens(0.7) ? otherKeys : KEYS),
       ...((op === 'set' || op === 'expire') && {
         ttl: random.pick([1, 200, 200, 600, 2_000, 20_000]),
@@ -77,7 +75,8 @@ export function randomTimedCalls(
 
   const isSafe = clockRates(faults).fastest < 1 + MAX_LOCK_DRIFT_PERCENT / 100;
   for (const client of isSafe ? [...HOLDERS, ...HOLDERS] : []) {
-    const [at, ttl] = [randomTime(), random.pick([400, 1_000])];
+    const at = randomTime();
+    const ttl = random.pick([400, 1_000]);
     calls.push({ client, at, op: 'lock', ttl });
     if (random.happens(0.4)) addFault('pause', client, at + random.below(ttl), 2 * ttl);
   }

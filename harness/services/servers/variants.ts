@@ -19,7 +19,8 @@ import { canHaveSessions, randomSessionScenario } from './sessionScenario.ts';
 const VALUE_BYTES = [100, 200, 201, 600, 601, 1_000, 3_000];
 const MAX_FITTING_BYTES = 601;
 
-const [BURST_CLIENTS, BURST_DEPTH] = [['library2', 'relayed2', 'redis1', 'redis2', 'redis3'], 4];
+const BURST_CLIENTS = ['library2', 'relayed2', 'redis1', 'redis2', 'redis3'];
+const BURST_DEPTH = 4;
 
 /** Aimed faults come in one episode of each such period, so that the service has to recover in between. */
 const AIM_INTERVAL_MS = 90_000;
@@ -62,7 +63,8 @@ export function randomVariant(
   if (hasSessions) delete limits['storeBytes'];
   const tuning = earlier === undefined && random.happens(0.3) && randomTuning(random, served);
   const variant = {
-    ...{ ...base, faults },
+    ...base,
+    faults,
     calls:
       isSmall && !hasSessions
         ? withBurst(random, served, base).map((call) => withLongValue(random, call, limits))
@@ -135,7 +137,8 @@ function randomCalmScenario(
       calls.push({ client: random.pick(watchers), at, op: 'watch', id: ++id });
   }
   return {
-    ...{ ...base, calls: calls.sort((a, b) => a.at - b.at) },
+    ...base,
+    calls: calls.sort((a, b) => a.at - b.at),
     setup: { ...base.setup, data: true, limits: {}, calm: true },
   };
 }

@@ -66,7 +66,10 @@ function hugeReads(name: EndPoint, { keys }: ShtConfig): ClientProfile {
   const all = keysOf(keys);
   let count = 0;
   return {
-    ...{ mayForget: true, asksTogether: true, maxInFlight: [5, 7], timeouts: [100, 1_000] },
+    mayForget: true,
+    asksTogether: true,
+    maxInFlight: [5, 7],
+    timeouts: [100, 1_000],
     wish(random) {
       const key = all[count++];
       if (key === undefined) return { content: { type: 'get', key: random.pick(all) } };

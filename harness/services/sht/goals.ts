@@ -344,7 +344,8 @@ class ForgottenClients {
 }
 
 function forgottenClientGoals(isPossible: boolean): ShtGoals {
-  const [served, repeated] = [new ForgottenClients(), new ForgottenClients()];
+  const served = new ForgottenClients();
+  const repeated = new ForgottenClients();
   const isServedAgain = (event: Step): boolean => {
     const isBack = !event.before.peers.has(event.packet?.src ?? '');
     const isMet = isBack && served.lastOf(event) !== undefined;

@@ -57,7 +57,8 @@ function randomBound(keys: readonly Key[], random: Random): Bound {
 /** Generates a range with bounds near these keys. It is occasionally empty. */
 export function randomRange(keys: readonly Key[], random: Random): KeyRange {
   if (random.happens(FULL_RANGE_RATE)) return { low: KEY_ZERO, high: KEY_INF };
-  const [one, other] = [randomBound(keys, random), randomBound(keys, random)];
+  const one = randomBound(keys, random);
+  const other = randomBound(keys, random);
   const [low, high] = one < other ? [one, other] : [other, one];
   if (random.happens(EMPTY_RANGE_RATE)) return { low: high, high: low };
   return low === high ? { low, high: low < KEY_INF ? low + 1n : low } : { low, high };

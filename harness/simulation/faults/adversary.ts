@@ -74,10 +74,8 @@ export class Adversary<Payload, P extends SimPacket<Payload>> {
     if (random.happens(stranger)) this.#sendFromStranger(random.below(count));
     if (this.#world.restart !== undefined && random.happens(restart)) {
       const isImmediate = random.happens(0.5);
-      const [host, at] = [
-        random.below(count),
-        now + (isImmediate ? 0 : random.below(MAX_PAUSE_MS)),
-      ];
+      const host = random.below(count);
+      const at = now + (isImmediate ? 0 : random.below(MAX_PAUSE_MS));
       if (this.#world.mayRestart(host)) this.#injector.restart(host, at);
     }
   }

@@ -43,7 +43,8 @@ export class ClockConstraints {
   /** Returns the possible reading at `time` that is closest to `wanted`. */
   nearestReading(wanted: number, time: number): number {
     const [latest, first = latest] = this.#anchors;
-    const [fromLatest, fromFirst] = [this.#rangeAt(time, latest), this.#rangeAt(time, first)];
+    const fromLatest = this.#rangeAt(time, latest);
+    const fromFirst = this.#rangeAt(time, first);
     const min = Math.ceil(Math.max(fromLatest.min, fromFirst.min));
     const max = Math.floor(Math.min(fromLatest.max, fromFirst.max));
     return Math.min(Math.max(wanted, min), max);

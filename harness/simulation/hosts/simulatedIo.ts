@@ -94,7 +94,8 @@ export class SimulatedIo implements Io {
   }
 
   sendInPieces(dst: EndPoint, begin: () => ChunkedMessage): void {
-    const [now, later] = [begin(), begin()];
+    const now = begin();
+    const later = begin();
     const sent = joinChunks(now);
     if (sent === undefined) return;
     this.send(dst, sent);

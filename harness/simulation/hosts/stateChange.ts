@@ -52,7 +52,8 @@ function formatFieldChange({ path, from, to }: FieldChange): string {
 export function diffFields(from: unknown, to: unknown, path = ''): readonly FieldChange[] {
   if (equal(from, to)) return [];
   if (kindOf(from) !== 'record' || kindOf(to) !== 'record') return [{ path, from, to }];
-  const [one, other] = [from as Fields, to as Fields];
+  const one = from as Fields;
+  const other = to as Fields;
   return [...new Set([...Object.keys(one), ...Object.keys(other)])].flatMap((name) =>
     diffFields(one[name], other[name], `${path}.${name}`),
   );

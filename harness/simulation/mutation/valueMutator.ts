@@ -117,10 +117,8 @@ export class ValueMutator {
     const isCollection = !isRecord(value);
     const isResizable = isCollection && this.#sizes.get(field) === undefined;
     if (isResizable && random.happens(entries.length === 0 ? 1 : ADD_RATE)) {
-      const [key, part] = [
-        this.sample(random, keyFieldOf(field)),
-        this.sample(random, `${field}[]`),
-      ];
+      const key = this.sample(random, keyFieldOf(field));
+      const part = this.sample(random, `${field}[]`);
       return part === undefined ? value : make([...entries, [key, part]]);
     }
     const old = new Map(contentsOf(before)?.entries);

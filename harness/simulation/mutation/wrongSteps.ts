@@ -136,7 +136,8 @@ export class WrongSteps {
     { host, before, step }: SystemStep<State, Message>,
     hosts: readonly string[],
   ): SystemStep<State, Message>['step'] {
-    const [random, mutator] = [this.#random, this.#mutator];
+    const random = this.#random;
+    const mutator = this.#mutator;
     const { state, sends } = step;
     switch (random.below(6)) {
       case 0: {

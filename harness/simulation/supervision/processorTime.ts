@@ -17,7 +17,9 @@ const UNKNOWN_THREAD = 0;
 
 const TASKS = '/proc/self/task';
 /** Field indices in `stat`, counted from after the program's name, and the unit of its times. */
-const [STATE, USER, SYSTEM] = [0, 11, 12];
+const STATE = 0;
+const USER = 11;
+const SYSTEM = 12;
 const TICK_MS = 10;
 
 function tryRead<Result>(read: () => Result): Result | undefined {

@@ -76,7 +76,8 @@ export class TimedAttempts {
    */
   run<Result>(work: () => Result, progress?: () => WorkProgress): Result {
     const thread = currentThread();
-    const [usedBefore, queuedBefore] = [usageOf(thread).processorMs, queuedMsOf(thread)];
+    const usedBefore = usageOf(thread).processorMs;
+    const queuedBefore = queuedMsOf(thread);
     const startedAt = performance.now();
     try {
       return runWithTimeout(this.#timeoutMs, work);

@@ -27,8 +27,13 @@ function startupBenchmark(
   const description = { name: 'start', programs: { db } };
   const deployment = new Deployment(description, `${ROOT}/harness/examples/jobs/jobs.ts`);
   const scenario = {
-    ...{ counts: {}, leftOut: [], latency: 1, faults: [], calls: [] },
-    ...{ healsAt: 0, endsAt: 250 },
+    counts: {},
+    leftOut: [],
+    latency: 1,
+    faults: [],
+    calls: [],
+    healsAt: 0,
+    endsAt: 250,
   };
   const start = (seed: number): void => {
     const { violation } = run(deployment, scenario, seed, undefined);

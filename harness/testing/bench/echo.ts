@@ -31,13 +31,18 @@ export async function startEcho(
 }
 
 function serveConnection(socket: Socket): void {
-  /** `pending` is the number of bytes received of an incomplete request. */
-  let [requestBytes, replyBytes, pending] = [0, 0, 0];
+  let requestBytes = 0;
+  let replyBytes = 0;
+  /** The number of bytes received of an incomplete request. */
+  let pending = 0;
   let replies = Buffer.alloc(0);
   socket.setNoDelay(true);
   socket.on('error', () => {});
   socket.on('data', (chunk: Buffer) => {
-    if (pending === 0) [requestBytes, replyBytes] = [chunk.readUInt32BE(0), chunk.readUInt32BE(4)];
+    if (pending === 0) {
+      requestBytes = chunk.readUInt32BE(0);
+      replyBytes = chunk.readUInt32BE(4);
+    }
     pending += chunk.length;
     const length = Math.floor(pending / requestBytes) * replyBytes;
     pending %= requestBytes;

@@ -96,7 +96,8 @@ function forEachEvent(response: Buffer, onEvent: () => void): void {
     return byte < 128 ? byte : byte - 128 + 128 * varint();
   };
   while (offset < response.length) {
-    const [tag, length] = [varint(), varint()];
+    const tag = varint();
+    const length = varint();
     if (tag % 8 === 2) offset += length;
     if (tag >> 3 === 11) onEvent();
   }

@@ -25,7 +25,8 @@ async function fill(store: StoreClient, keys: number, step: number, due: number)
 
 /** Sets a key repeatedly until `done` resolves. Returns the maximum latency in milliseconds. */
 async function maxLatency(store: StoreClient, done: Promise<unknown>): Promise<number> {
-  let [longest, isDone] = [0, false];
+  let longest = 0;
+  let isDone = false;
   void done.then(() => (isDone = true));
   while (!isDone) {
     const startedAt = performance.now();

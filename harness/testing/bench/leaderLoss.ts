@@ -25,7 +25,8 @@ async function maxLatency(
   leaderPid: () => number | undefined,
   signal: NodeJS.Signals,
 ): Promise<number> {
-  let [longest, isDone] = [0, false];
+  let longest = 0;
+  let isDone = false;
   await Promise.all(clients.map((set) => set()));
   const running = clients.map(async (set) => {
     while (!isDone) {

@@ -28,7 +28,8 @@ async function passesPerSecond(
     Math.max(...servers.map(({ outputFile }) => lastEpoch(outputFile)));
   while (latestEpoch() < 2 * service.count) await sleep(50);
   await sleep(times.warmUpMs);
-  const [startedAt, before] = [performance.now(), latestEpoch()];
+  const startedAt = performance.now();
+  const before = latestEpoch();
   await sleep(times.measuredMs);
   const rate = ((latestEpoch() - before) * 1000) / (performance.now() - startedAt);
   await Promise.all(servers.map((server) => server.process.stop()));
@@ -69,7 +70,8 @@ export const LOCK: Benchmark = {
         messages: async () => 2 * (await echo()).rate,
       };
     };
-    const [tls, plain] = [await start(true), await start(false)];
+    const tls = await start(true);
+    const plain = await start(false);
     const rates = await alternate(
       {
         plain: plain.passes,

@@ -1,7 +1,8 @@
 /** # Resource usage of this process and its descendants, including database servers */
 import { readdirSync, readFileSync } from 'node:fs';
 
-const [TICKS_PER_SECOND, PAGE_BYTES] = [100, 4_096];
+const TICKS_PER_SECOND = 100;
+const PAGE_BYTES = 4_096;
 
 /** Returns an empty list if the process has exited in the meantime. */
 function unlessExited<Item>(read: () => readonly Item[]): readonly Item[] {

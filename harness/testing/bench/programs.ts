@@ -120,7 +120,8 @@ export const SERVER_PROGRAMS: Benchmark = {
   async measure({ quick, runs, numbers: [seconds = quick ? 5 : 60] }) {
     const programs = serverPrograms('store', { traces: REPLICA_TRACES, stores: REPLICA_STORES });
     const options = { hosts: 3, settings: { duration: 1_000 * seconds } };
-    const [virtual, processor]: [number[], number[]] = [[], []];
+    const virtual: number[] = [];
+    const processor: number[] = [];
     for (let seed = 1; seed <= runs; seed++) {
       const startedAt = processorTime();
       const scenario = programs.generateScenario(new Random(seed), undefined, options);
@@ -172,7 +173,8 @@ export const COORDINATION: Benchmark = {
     };
     if (!quick) for (const warmUp of Object.values(rates)) warmUp();
     const { coordination, store } = await alternate(rates, runs);
-    const [columns, rows] = [['coordination', 'store', 'ratio'], [beside(coordination, store)]];
+    const columns = ['coordination', 'store', 'ratio'];
+    const rows = [beside(coordination, store)];
     return [{ caption: 'Behaviours per minute of processor time', columns, rows }];
   },
 };

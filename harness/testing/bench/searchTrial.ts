@@ -24,7 +24,8 @@ export async function tryMutant(
 ): Promise<SearchTrialResult> {
   const { system } = await systemNamed(name);
   const request = { options: [options].flat()[0] ?? {}, ...trial, ...(guided && { again: [] }) };
-  let [runs, steps] = [0, 0];
+  let runs = 0;
+  let steps = 0;
   for (const { outcome, failed } of search(
     withChange(campaignAt(system, level), change),
     request,

@@ -45,10 +45,12 @@ async function measureTable(
   };
   const startHosts = async (count: number) =>
     start((await startService('IronSHT', { count, useSsl: useTls, isPinned: true })).target);
-  const [one, three] = [await startHosts(1), await startHosts(HOSTS)];
+  const one = await startHosts(1);
+  const three = await startHosts(HOSTS);
   const echo = await start(await startEcho(useTls, undefined, pinPrefix(SERVER_PROCESSOR)));
   const redis = await start(await startRedis({ useTls }));
-  const [single, sharded]: [Row[], Row[]] = [[], []];
+  const single: Row[] = [];
+  const sharded: Row[] = [];
   for (const each of [...workloadsOf('get', valueBytes), ...workloadsOf('set', valueBytes)]) {
     const rates = await alternate(
       {

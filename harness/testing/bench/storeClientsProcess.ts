@@ -106,10 +106,12 @@ const COMMANDS = {
 
   /** Sets a watched key ten times. Returns the milliseconds until half, and all, of the watchers were notified. */
   async notify(key: string, watchers: number): Promise<{ median: number; last: number }> {
-    const [medians, lasts]: [number[], number[]] = [[], []];
+    const medians: number[] = [];
+    const lasts: number[] = [];
     while (lasts.length < 10) {
       await sleep(100);
-      const [startedAt, delays]: [number, number[]] = [performance.now(), []];
+      const startedAt = performance.now();
+      const delays: number[] = [];
       const arrived = new Promise<void>((resolve) => {
         onChange = () => delays.push(performance.now() - startedAt) === watchers && resolve();
       });

@@ -26,10 +26,8 @@ const PREFIXES = {
 };
 
 async function startVariant(servers: ClientTarget, count: number, { times, warmUp }: BenchOptions) {
-  const [writers, watchers] = [
-    await startClients(servers, WRITERS),
-    await startClients(servers, count),
-  ];
+  const writers = await startClients(servers, WRITERS);
+  const watchers = await startClients(servers, count);
   const withWatchers = async <Result>(
     prefix: string | undefined,
     measure: () => Promise<Result>,

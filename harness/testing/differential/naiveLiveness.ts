@@ -81,7 +81,8 @@ function componentsOf(nodes: readonly Node[], edges: readonly Edge[]): [Node[], 
     successors.get(from)?.push(to);
     predecessors.get(to)?.push(from);
   }
-  const [visited, finished] = [new Set<Node>(), [] as Node[]];
+  const visited = new Set<Node>();
+  const finished = [] as Node[];
   const visit = (node: Node): void => {
     if (visited.has(node)) return;
     visited.add(node);

@@ -257,7 +257,8 @@ class Search {
     const packet = world.packets[index] as NaivePacket;
     const host = world.hosts.find(({ name }) => name === packet.dst);
     if (host === undefined) return;
-    const [once, channel] = [this.#arrivesOnce(packet), this.#channelOf(packet)];
+    const once = this.#arrivesOnce(packet);
+    const channel = this.#channelOf(packet);
     const rest = once ? { ...world, packets: world.packets.toSpliced(index, 1) } : world;
     const isReliable = this.#isReliable(packet);
     if (once && !isReliable) yield [{ isNoStep: true }, rest];

@@ -94,7 +94,8 @@ class DelayedFlushDisk extends NodeDisk implements RunDisk {
 
   /** Each directory entry is randomly the flushed or the current one. Only flushed bytes survive. */
   afterPowerCut(random: Random): Files {
-    const [flushed, now] = [this.#names.value, inodesIn(this.#root)];
+    const flushed = this.#names.value;
+    const now = inodesIn(this.#root);
     const surviving = new Map<string, Uint8Array>();
     for (const name of new Set([...flushed.keys(), ...now.keys()])) {
       const inode = (random.happens(0.5) ? flushed : now).get(name);

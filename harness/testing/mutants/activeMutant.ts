@@ -7,13 +7,17 @@
 import { appendFileSync } from 'node:fs';
 import { getEnvironmentData, setEnvironmentData } from 'node:worker_threads';
 
-/** Environment variables: the id of the active mutant, and a file for the ids of those that are reached. */
-export const [ACTIVE_VARIABLE, REACHED_VARIABLE] = ['ACTIVE_MUTANT', 'REACHED_MUTANTS'];
+/** The environment variable with the id of the active mutant. */
+export const ACTIVE_VARIABLE = 'ACTIVE_MUTANT';
+/** The environment variable that names a file for the ids of the mutants that are reached. */
+export const REACHED_VARIABLE = 'REACHED_MUTANTS';
 
 const STATE_KEY = 'the state of generated mutants';
 const MAX_MUTANTS = 100_000;
 /** Indexes into the state. From `REACHED` on, it has a flag for each mutant. */
-const [ACTIVE, CALLS, REACHED] = [0, 1, 2];
+const ACTIVE = 0;
+const CALLS = 1;
+const REACHED = 2;
 /** The active id while a run only records which mutants it reaches. */
 const NONE = -1;
 

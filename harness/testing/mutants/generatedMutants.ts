@@ -159,7 +159,8 @@ function* mutationsAt(node: Node, textOf: (node: Node) => string): Generator<Edi
     }
   } else if (type === 'BinaryExpression' && left && right) {
     const other = OPERATOR_SWAPS[operator as string];
-    const [a, b] = [textOf(left), textOf(right)];
+    const a = textOf(left);
+    const b = textOf(right);
     const joinsText = operator === '+' && /^['"`]/.test(a + b);
     if (other === undefined || joinsText) return;
     const isBound = /^[<>]/.test(other) && !HAS_EFFECT.test(`${a} ${b}`);

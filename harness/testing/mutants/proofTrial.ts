@@ -20,7 +20,8 @@ const CONFIGURATIONS = [
   { ...DURABLE, durable: false },
   { ...DURABLE, compatible: true, durable: false },
 ];
-const [BEHAVIOURS, STEPS] = [8, 200];
+const BEHAVIOURS = 8;
+const STEPS = 200;
 
 function findHarm(seed: number) {
   for (const configuration of CONFIGURATIONS) {

@@ -57,7 +57,8 @@ const rowOf = (result: MutantResult): string[] => {
 /** `values` must not be empty. */
 function median(values: readonly number[]): number {
   const sorted = values.toSorted((a, b) => a - b);
-  const [low, high] = [(sorted.length - 1) >> 1, sorted.length >> 1];
+  const low = (sorted.length - 1) >> 1;
+  const high = sorted.length >> 1;
   return ((sorted[low] as number) + (sorted[high] as number)) / 2;
 }
 
@@ -155,7 +156,8 @@ export function formatSummary(summary: MutantSummary): string {
       .join(', ')}`,
   ];
   if (seconds !== undefined) {
-    const [middle, worst] = [seconds.median.toFixed(1), seconds.worst.toFixed(1)];
+    const middle = seconds.median.toFixed(1);
+    const worst = seconds.worst.toFixed(1);
     lines.push(`  seconds until killed: median ${middle}, worst ${worst} (${seconds.of})`);
   }
   lines.push(...survivors.map((name) => `  survives as expected: ${name}`));

@@ -14,7 +14,8 @@ import { always, counter, type Parts, SAFE, ZERO } from './counter.ts';
 type Bug = (n: number) => boolean;
 
 const FAR = 1_000;
-const [PACKET, PAIR] = ['packet', 'pair'];
+const PACKET = 'packet';
+const PAIR = 'pair';
 
 /** The wrong system violates `condition` in a step of `action`. */
 const pairOf = (condition: string, action: string, system: (bug: Bug) => AnyDescription) => ({

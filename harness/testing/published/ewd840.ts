@@ -27,7 +27,8 @@ export default defineSystem({
     },
     // A node that chooses itself becomes passive.
     work({ state: { active, black }, settings, choose, update }) {
-      const [node, other] = [choose(NODES), choose(NODES)];
+      const node = choose(NODES);
+      const other = choose(NODES);
       if (!active[node]) return;
       update({ active: active.with(other, other !== node) });
       if (other > node && settings.wrong === 'none') update({ black: black.with(node, true) });

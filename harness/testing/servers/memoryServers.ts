@@ -74,7 +74,8 @@ class MemoryServer {
       }
       done();
     };
-    const [hellos, socket] = [new HelloReader(), new Duplex({ read() {}, write })];
+    const hellos = new HelloReader();
+    const socket = new Duplex({ read() {}, write });
     this.socket = Object.assign(socket, { destroySoon: () => socket.destroy() });
     link.opened({
       socket,

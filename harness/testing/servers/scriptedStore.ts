@@ -11,10 +11,13 @@ export function scriptedStore(steps: readonly Step[]): {
   client: Partial<RslClient>;
   sent: string[];
 } {
-  const [script, sent] = [[...steps], [] as string[]];
-  const [closing, startedAt] = [new AbortController(), systemTimers.now()];
+  const script = [...steps];
+  const sent = [] as string[];
+  const closing = new AbortController();
+  const startedAt = systemTimers.now();
   const answer = async (bytes: Uint8Array, kind?: string): Promise<Uint8Array | undefined> => {
-    const [request, ms] = [decodeRequest(bytes), systemTimers.now() - startedAt];
+    const request = decodeRequest(bytes);
+    const ms = systemTimers.now() - startedAt;
     const watch = request?.type === 'batch' ? request.watched[0] : request;
     const since = watch && 'since' in watch ? `:${watch.since}` : '';
     sent.push(`${kind ?? request?.type}${since}${ms > 0 ? `@${ms}` : ''}`);

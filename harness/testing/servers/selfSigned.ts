@@ -9,7 +9,8 @@ import { selfSign } from '../../../impl/identity/certificate.ts';
 export async function selfSignedFile(directory: string): Promise<string> {
   const DAY_MS = 86_400_000;
   const keys = await promisify(generateKeyPair)('rsa', { modulusLength: 2048 });
-  const [from, until] = [new Date(Date.now() - DAY_MS), new Date(Date.now() + DAY_MS)];
+  const from = new Date(Date.now() - DAY_MS);
+  const until = new Date(Date.now() + DAY_MS);
   const certificate = new X509Certificate(selfSign('redis', keys, from, until));
   const file = join(directory, 'redis.pem');
   const key = keys.privateKey.export({ type: 'pkcs8', format: 'pem' });

@@ -97,7 +97,8 @@ export async function recordingProxy(kind: DatabaseKind, { socket }: PlainServer
   const connections: Turn[][] = [];
   const sockets: Socket[] = [];
   const proxy = createServer((clientSide) => {
-    const [serverSide, turns] = [connect(socket), [] as Turn[]];
+    const serverSide = connect(socket);
+    const turns = [] as Turn[];
     connections.push(turns);
     sockets.push(clientSide, serverSide);
     clientSide.on('data', (bytes: Buffer) => turns.push(client(bytes))).pipe(serverSide);

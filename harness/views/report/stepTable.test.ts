@@ -3,12 +3,22 @@ import type { BehaviourRecord, RecordedStep } from '../../evidence/record/record
 import { stepTable } from './stepTable.ts';
 
 const record = (...steps: Pick<RecordedStep, 'clock'>[]): BehaviourRecord => ({
-  ...{ system: 'tokens', level: 'protocol', source: 'explorer', omitted: 0 },
+  system: 'tokens',
+  level: 'protocol',
+  source: 'explorer',
+  omitted: 0,
   participants: [{ name: 'a', kind: 'host' }],
   steps: steps.map((step, index) => ({
-    ...{ participant: 0, number: index + 1, action: 'pass', sent: [], dependsOn: [], ...step },
+    participant: 0,
+    number: index + 1,
+    action: 'pass',
+    sent: [],
+    dependsOn: [],
+    ...step,
   })),
-  ...{ packets: [], faults: [], initial: { state: 0, text: 'nothing' } },
+  packets: [],
+  faults: [],
+  initial: { state: 0, text: 'nothing' },
 });
 
 test('clocks have a column only if a step has read one', () => {

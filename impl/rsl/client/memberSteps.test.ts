@@ -45,7 +45,10 @@ test.for([
 ])('the timeout counts from the last progress when %s', async ([, stateAt, ms, probes]) => {
   let now = 0;
   const admin = {
-    ...{ order() {}, probe: vi.fn(), now: () => now, survey: () => cluster(stateAt(now)) },
+    order() {},
+    probe: vi.fn(),
+    now: () => now,
+    survey: () => cluster(stateAt(now)),
     pause(ms) {
       now += ms;
     },

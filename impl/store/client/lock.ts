@@ -126,7 +126,8 @@ export class StoreLock {
         if (ticket !== undefined) {
           const holder = await turn.wait(ticket, lock.#untilRenewalMs);
           if (!holder?.value.equals(lock.#value)) continue;
-          [holds, revision] = [true, holder.revision];
+          holds = true;
+          revision = holder.revision;
         }
         lock.#token = revision;
         // The reply may arrive so late that the lock can no longer be relied on.
@@ -175,7 +176,8 @@ export class StoreLock {
 
   /** Leaves the queue, and releases the lock in case it was handed over already. */
   async #withdraw(): Promise<void> {
-    const [key, value] = [this.#key, this.#value];
+    const key = this.#key;
+    const value = this.#value;
     const batch = batchOf({ type: 'dequeue', key, value }, this.#ifHeld({ type: 'delete', key }));
     if ((await this.#requests.submitIfSupported(batch)) === undefined) await this.release();
   }
@@ -193,7 +195,8 @@ export class StoreLock {
 
   /** How much longer the lock is guaranteed to be held. */
   get #remainingMs(): number {
-    const [[monotonic, wall], renewedAt] = [this.#now, this.#renewedAt];
+    const [monotonic, wall] = this.#now;
+    const renewedAt = this.#renewedAt;
     return SAFE_FRACTION * this.#ttl - Math.max(monotonic - renewedAt[0], wall - renewedAt[1]);
   }
 
@@ -212,11 +215,15 @@ export class StoreLock {
     options: SubmitOptions,
   ): Promise<{ holds: boolean; revision: number; ticket: number | undefined }> {
     const mayAcquire = mode !== 'renew';
-    const [key, value, sentAt] = [this.#key, this.#value, this.#now];
+    const key = this.#key;
+    const value = this.#value;
+    const sentAt = this.#now;
     const expire = { type: 'expire', key, ttl: this.#ttl } as const;
     const take: Transaction = {
-      ...{ type: 'transaction', conditions: [{ type: 'missing', key }] },
-      ...{ operations: [{ type: 'set', key, value }, expire], otherwise: [] },
+      type: 'transaction',
+      conditions: [{ type: 'missing', key }],
+      operations: [{ type: 'set', key, value }, expire],
+      otherwise: [],
     };
     const requests = [
       ...(mayAcquire ? [take] : []),

@@ -29,7 +29,9 @@ export class LockTurn {
 
   /** Returns the lock's holder once the ticket has left the queue, or `undefined` after `timeoutMs`. */
   async wait(ticket: number, timeoutMs: number): Promise<Holder | undefined> {
-    const [requests, signal, { timers }] = [this.#requests, this.#signal, this.#requests.client];
+    const requests = this.#requests;
+    const signal = this.#signal;
+    const { timers } = this.#requests.client;
     const request = { type: 'turn', key: this.#key, ticket } as const;
     let leaderSeenAt = timers.now();
     for (const deadline = leaderSeenAt + timeoutMs; timers.now() < deadline; ) {

@@ -23,7 +23,10 @@ function fixture(version = LATEST_VERSION) {
   const submit = vi.fn(async (request) => machine.handleRequest(request));
   const closing = new AbortController();
   const store = new StoreClient({
-    ...{ submit, timers: systemTimers, closed: closing.signal, close: () => closing.abort() },
+    submit,
+    timers: systemTimers,
+    closed: closing.signal,
+    close: () => closing.abort(),
     request: (request, { resolve, reject }, options) =>
       submit(request, options).then(resolve, reject),
     lacking: () => ['old'],

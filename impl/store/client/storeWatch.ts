@@ -122,7 +122,8 @@ export class Watches {
 
   /** Waits until a key that existed at `revision` may have changed. Needs only the right to read that key. */
   async untilChanged(key: Text, revision: number, signal: AbortSignal | undefined): Promise<void> {
-    const [requests, read] = [this.#requests, { type: 'length', key } as const];
+    const requests = this.#requests;
+    const read = { type: 'length', key } as const;
     for (let since = revision; ; ) {
       const polled = await requests.poll(keyPoll(key, since), signal);
       if (polled?.type === 'batched') {
@@ -214,7 +215,8 @@ export class Watches {
     polled: StoreReply | undefined,
     signal: AbortSignal | undefined,
   ): Promise<StoreReply & { readonly type: 'changed' }> {
-    const [requests, { since }] = [this.#requests, request];
+    const requests = this.#requests;
+    const { since } = request;
     const unchanged = { type: 'changed', revision: since, changes: [] } as const;
     const reply = (await this.#read(request, signal)) ?? unchanged;
     if (reply.type === 'forgotten') {

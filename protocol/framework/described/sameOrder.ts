@@ -7,7 +7,8 @@ export function hasSameOrder(a: unknown, b: unknown): boolean {
   if (a === b) return true;
   const kind = kindOf(a);
   if (kind === 'set' || kind === 'map' || kind === 'log') {
-    const [left, right] = [[...(a as Iterable<unknown>)], [...(b as Iterable<unknown>)]];
+    const left = [...(a as Iterable<unknown>)];
+    const right = [...(b as Iterable<unknown>)];
     return equal(left, right) && hasSameOrder(left, right);
   }
   if (kind !== 'array' && kind !== 'record') return true;

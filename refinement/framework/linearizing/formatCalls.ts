@@ -76,11 +76,9 @@ export function formatCalls(
   const invoked = times(table.invoked).map((time) => showTime(time - start));
   const completed = times(table.completed).map((time) => showTime(time - start));
   const clientNames = all.map((row) => clients[table.client[row] as number] as string);
-  const [invokedWidth, completedWidth, nameWidth] = [
-    maxWidth(invoked),
-    maxWidth(completed),
-    maxWidth(clientNames),
-  ];
+  const invokedWidth = maxWidth(invoked);
+  const completedWidth = maxWidth(completed);
+  const nameWidth = maxWidth(clientNames);
   const lines = all.map((row, index) => {
     const op = table.op[row] as number;
     const time = `${invoked[index]?.padStart(invokedWidth)} – ${completed[index]?.padEnd(completedWidth)}`;

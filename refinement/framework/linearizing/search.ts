@@ -147,11 +147,9 @@ class Search {
     const best = this.#chooser.best();
     if (best === undefined) for (const choice of this.#chooser.all()) this.#choices.push(choice);
     else this.#choices.push(best);
-    const [taken, state, stateBeforeUnanswered] = [
-      this.#remaining.taken,
-      this.#state,
-      this.#stateBeforeUnanswered,
-    ];
+    const taken = this.#remaining.taken;
+    const state = this.#state;
+    const stateBeforeUnanswered = this.#stateBeforeUnanswered;
     this.#frames.push(start, taken, state, stateBeforeUnanswered, best ?? ALL_LISTED);
   }
 
@@ -182,12 +180,10 @@ class Search {
   }
 
   #configuration(): SearchConfiguration {
-    const [state, idle, pending, limit] = [
-      this.#state,
-      this.#stateBeforeUnanswered,
-      this.#pending,
-      this.#limit,
-    ];
+    const state = this.#state;
+    const idle = this.#stateBeforeUnanswered;
+    const pending = this.#pending;
+    const limit = this.#limit;
     return { state, idle, pending, limit };
   }
 

@@ -43,7 +43,8 @@ export function shortestFailingPrefix(
   };
   let best: FailingPrefix = fullHistory;
   // The history has an order up to the reply before `low`, and none up to the one at `high`.
-  let [low, high] = [0, replies.length - 1];
+  let low = 0;
+  let high = replies.length - 1;
   for (let step = 1; low < high; step *= 2) {
     const next = Math.min(low + step - 1, high);
     if (next === high) break;

@@ -46,7 +46,8 @@ export class StateIndex {
     const producingCalls = perState(() => new CallPositions());
     const producers = perState((): number[] => []);
     for (let call = calls - 1; call >= 0; call--) {
-      const [invoked, completed] = [invokedAt[call] as number, completedAt[call] as number];
+      const invoked = invokedAt[call] as number;
+      const completed = completedAt[call] as number;
       requiringCalls[this.requires[call] as number]?.addEarlier(invoked, completed);
       producingCalls[this.produces[call] as number]?.addEarlier(invoked, completed);
     }
@@ -118,7 +119,8 @@ class CallPositions {
   /** Returns the index of the first call invoked after a position, or -1. */
   #indexOfFirst(after: number): number {
     const invoked = this.#invoked;
-    let [low, high] = [0, invoked.length];
+    let low = 0;
+    let high = invoked.length;
     while (low < high) {
       const middle = (low + high) >> 1;
       if ((invoked[middle] as number) > after) low = middle + 1;

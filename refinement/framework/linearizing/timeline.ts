@@ -80,7 +80,8 @@ export class Timeline {
 
   #interleave({ invoked, completed }: CallTable, byCompletion: Int32Array): void {
     const { rows, events, invokedAt, completedAt, answered } = this;
-    let [invocations, replies] = [0, 0];
+    let invocations = 0;
+    let replies = 0;
     for (let position = 0; position < events.length; position++) {
       const call = byCompletion[replies] as number;
       const isInvocation =
@@ -122,7 +123,8 @@ function sortedIndices(count: number, values: readonly number[]): Int32Array {
   }
   if (sorted) return order;
   return order.sort((a, b) => {
-    const [left, right] = [values[a] as number, values[b] as number];
+    const left = values[a] as number;
+    const right = values[b] as number;
     return left < right ? -1 : left > right ? 1 : a - b;
   });
 }

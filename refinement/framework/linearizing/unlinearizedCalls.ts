@@ -142,7 +142,8 @@ export class UnlinearizedCalls {
   }
 
   #unlink(position: number): void {
-    const [before, after] = [this.#previous[position] as number, this.#next[position] as number];
+    const before = this.#previous[position] as number;
+    const after = this.#next[position] as number;
     this.#next[before] = after;
     this.#previous[after] = before;
   }

@@ -141,7 +141,8 @@ const rankOf = ({ count, increments }: AnsweredCall): number => 2 * count + (inc
 
 function findDuplicateCount(byCount: readonly AnsweredCall[]): OrderViolation | undefined {
   for (let index = 1; index < byCount.length; index++) {
-    const [one, other] = [byCount[index - 1] as AnsweredCall, byCount[index] as AnsweredCall];
+    const one = byCount[index - 1] as AnsweredCall;
+    const other = byCount[index] as AnsweredCall;
     if (one.increments && other.increments && one.count === other.count) {
       return violationOf('no two increments come to the same count', one, other);
     }

@@ -103,7 +103,10 @@ describe('with time and revisions', () => {
       : [client, from, to, store.encodeRequest(request), store.encodeReply(reply)];
   const [key, STORED, NOT_FOUND] = ['k', { type: 'stored' }, { type: 'notFound' }];
   const transaction = (conditions, ...operations) => ({
-    ...{ type: 'transaction', conditions, operations, otherwise: [] },
+    type: 'transaction',
+    conditions,
+    operations,
+    otherwise: [],
   });
   const committed = (holds, ...replies) => ({ type: 'committed', holds, replies });
   const setOperation = (value) => ({ type: 'set', key, value });

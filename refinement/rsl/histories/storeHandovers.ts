@@ -36,7 +36,10 @@ export class Handovers {
     return this.#enqueues
       .filter(({ waiter, completed }) => completed >= (this.#notBefore.get(waiter) ?? completed))
       .map(({ client, invoked, request: { key, value, ttl } }) => ({
-        ...{ client, invoked, completed: undefined, reply: undefined },
+        client,
+        invoked,
+        completed: undefined,
+        reply: undefined,
         request: encodeRequest({
           type: 'transaction',
           conditions: [{ type: 'missing', key }],

@@ -193,10 +193,14 @@ export class RevisionChecker {
       if (effect === `expired ${key}`) return [];
       const time = timeline.reachedBy(revision);
       const kinds = effect === `deleted ${key}` ? [effect] : [effect, anyValue(key)];
-      let [candidates, writer]: [number, TimedCall | undefined] = [0, undefined];
+      let candidates = 0;
+      let writer: TimedCall | undefined;
       for (const all of kinds.map((kind) => byEffect.get(kind) ?? [])) {
         const invokedInTime = countWhile(all, (write) => write.call.invoked <= time);
-        if (invokedInTime > 0) [candidates, writer] = [candidates + invokedInTime, all[0]?.call];
+        if (invokedInTime > 0) {
+          candidates = candidates + invokedInTime;
+          writer = all[0]?.call;
+        }
       }
       const count = (counts.get(effect) ?? 0) + 1;
       counts.set(effect, count);
@@ -224,10 +228,8 @@ export class RevisionChecker {
     const byEffect = groupBy(known, ({ effect }) => effect);
     for (const { call, key, effect } of this.#writes) {
       // Without an earlier revision the store may still have had version 1, which counts no changes.
-      const [earlier, later] = [
-        timeline.lowerBoundAt(call.invoked),
-        timeline.upperBoundAt(call.completed),
-      ];
+      const earlier = timeline.lowerBoundAt(call.invoked);
+      const later = timeline.upperBoundAt(call.completed);
       if (earlier === undefined || later === undefined || effect === anyValue(key)) continue;
       const changes = byEffect.get(effect) ?? [];
       const next = changes[countWhile(changes, ({ revision }) => revision <= earlier.after)];

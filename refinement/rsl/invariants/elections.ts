@@ -62,7 +62,8 @@ export const elections: RslInvariants = {
     }),
     everyLocalStep('election', ({ host, before: replica, step }, ghost) => {
       const { setting, majority } = ghost;
-      const [before, after] = [replica.election, step.state.election];
+      const before = replica.election;
+      const after = step.state.election;
       if (!same(before.view, after.view)) {
         const mayEndView =
           setting.members === undefined

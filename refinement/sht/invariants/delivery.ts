@@ -113,7 +113,8 @@ export const delivery: ShtInvariants = {
     ),
     everyStep(['constants', 'peers', 'forgotten'], (before, after) =>
       forAll(differingKeys(before.peers, after.peers), (id) => {
-        const [old, peer] = [peerOf(before, id), peerOf(after, id)];
+        const old = peerOf(before, id);
+        const peer = peerOf(after, id);
         const isForgotten = !after.peers.has(id);
         return (
           clause('no host is forgotten', !isForgotten || !after.constants.hosts.includes(id))

@@ -65,7 +65,8 @@ export async function exploreInParallel(
     if (!json) clearProgress();
     onResult(result);
   });
-  let [nextIndex, done] = [0, 0];
+  let nextIndex = 0;
+  let done = 0;
   const startedAt = performance.now();
   let nextReport = progressEvery();
   const pollTimer = setInterval(() => {

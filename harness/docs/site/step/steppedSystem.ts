@@ -43,6 +43,8 @@ export interface SteppedSystem {
 
 /** Wraps a bundled module of this project, so that steps can be annotated with their source. */
 export const sourceText = (path: string, text: string): Source => ({
-  ...{ path, isBuiltIn: true, isOwn: true },
+  path,
+  isBuiltIn: true,
+  isOwn: true,
   lines: text.split('\n'),
 });

@@ -93,7 +93,8 @@ export class Stepper {
     const { state, steps, violation } = this.#current;
     const show = (each: unknown): string => this.#model.showState?.(each) ?? '';
     if (violation === undefined) return [show(state)];
-    const [before, after] = [show(steps.at(-2)?.state ?? this.#initial), show(state)];
+    const before = show(steps.at(-2)?.state ?? this.#initial);
+    const after = show(state);
     return before === after ? [before] : [before, after];
   }
 
@@ -105,7 +106,8 @@ export class Stepper {
     return (
       violation === undefined
       && this.choices().every(({ action, host, packet, sends, state: next }) => {
-        const [before, after] = [stateOf(host, state), stateOf(host, next)];
+        const before = stateOf(host, state);
+        const after = stateOf(host, next);
         return action === RESTART || isIgnored({ packet, sends, before, after });
       })
     );

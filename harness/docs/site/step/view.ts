@@ -31,7 +31,8 @@ export class StepView {
     this.#perform(() => this.#stepper.reset()),
   );
   readonly #nextSteps = element('div', {
-    ...{ class: 'next', role: 'group' },
+    class: 'next',
+    role: 'group',
     'aria-label': 'What happens next',
   });
   readonly #specification = element('span');
@@ -305,7 +306,9 @@ const button = (
   element(
     'button',
     {
-      ...{ type: 'button', 'data-key': `${describedBy} ${key}`, click },
+      type: 'button',
+      'data-key': `${describedBy} ${key}`,
+      click,
       class: isFault && 'fault',
       'aria-describedby': describedBy !== '' && describedBy,
     },

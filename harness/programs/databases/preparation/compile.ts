@@ -84,7 +84,9 @@ async function compile(sources: Sources, output: string): Promise<void> {
   const files = sources.map(([name]) => name).filter((name) => name.endsWith('.c'));
   const args = [...options, ...FLAGS, '-o', output, ...files, ...LIBRARIES];
   await run(`the C compiler (${file}; it needs the headers of libc, and CC chooses another)`, {
-    ...{ file, args, cwd },
+    file,
+    args,
+    cwd,
     env: { ...process.env, TMPDIR: cwd },
   });
   fs.rmSync(cwd, { recursive: true });

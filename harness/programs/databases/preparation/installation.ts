@@ -20,17 +20,22 @@ const PACKAGING: Readonly<Record<DatabaseKind, Packaging>> = {
   postgres: {
     servers: ['postgres'],
     supported: { PostgreSQL: ['15', '16', '17', '18'] },
-    ...{ apt: 'postgresql', dnf: 'postgresql-server postgresql-contrib', conda: 'postgresql=18' },
+    apt: 'postgresql',
+    dnf: 'postgresql-server postgresql-contrib',
+    conda: 'postgresql=18',
   },
   redis: {
     servers: ['redis-server', 'valkey-server'],
     supported: { Redis: ['7', '8'], Valkey: ['9'] },
-    ...{ apt: 'redis-server', dnf: 'valkey', conda: 'redis-server=8' },
+    apt: 'redis-server',
+    dnf: 'valkey',
+    conda: 'redis-server=8',
   },
   mariadb: {
     servers: ['mariadbd', 'mysqld'],
     supported: { MariaDB: ['10.11'] },
-    ...{ apt: 'mariadb-server', dnf: 'mariadb-server' },
+    apt: 'mariadb-server',
+    dnf: 'mariadb-server',
   },
 };
 

@@ -93,12 +93,11 @@ export const MARIADB: Engine = {
 
   variables: (server) => ({
     DATABASE_URL: urlOf('mysql', server),
-    ...{
-      MYSQL_HOST: server.host,
-      MYSQL_TCP_PORT: String(server.job.port),
-      MYSQL_UNIX_PORT: server.socket,
-    },
-    ...{ MYSQL_USER: server.login.user, MYSQL_DATABASE: server.login.database },
+    MYSQL_HOST: server.host,
+    MYSQL_TCP_PORT: String(server.job.port),
+    MYSQL_UNIX_PORT: server.socket,
+    MYSQL_USER: server.login.user,
+    MYSQL_DATABASE: server.login.database,
   }),
 };
 

@@ -41,16 +41,17 @@ export const POSTGRES: Engine = {
   },
 
   settings: ({ job, socket }) => ({
-    ...{ listen_addresses: '', port: String(job.port) },
+    listen_addresses: '',
+    port: String(job.port),
     unix_socket_directories: quoted(dirname(socket)),
     // No standby confirms a commit here, and autovacuum would change the data at unpredictable times.
-    ...{ synchronous_commit: 'local', autovacuum: 'off', fsync: 'off' },
+    synchronous_commit: 'local',
+    autovacuum: 'off',
+    fsync: 'off',
     // The user's timeouts are meant for simulated programs. Here they would depend on the speed of this machine.
-    ...{
-      statement_timeout: '0',
-      idle_in_transaction_session_timeout: '0',
-      log_min_messages: 'log',
-    },
+    statement_timeout: '0',
+    idle_in_transaction_session_timeout: '0',
+    log_min_messages: 'log',
   }),
   ready: /database system is ready to accept connections/,
   stopSignal: 'SIGINT',
@@ -76,7 +77,10 @@ export const POSTGRES: Engine = {
 
   variables: (server) => ({
     DATABASE_URL: urlOf('postgres', server),
-    ...{ PGHOST: server.host, PGPORT: String(server.job.port) },
-    ...{ PGUSER: server.login.user, PGDATABASE: server.login.database, PGCLIENTENCODING: 'UTF8' },
+    PGHOST: server.host,
+    PGPORT: String(server.job.port),
+    PGUSER: server.login.user,
+    PGDATABASE: server.login.database,
+    PGCLIENTENCODING: 'UTF8',
   }),
 };

@@ -60,7 +60,8 @@ export async function redirectTo(
 ): Promise<Redirect> {
   const library = await compiledLibrary('redirect', job.workFolder);
   await checkLoads(library, job.workFolder);
-  const [shared, report] = [join(job.workFolder, 'shared'), join(job.workFolder, 'connections')];
+  const shared = join(job.workFolder, 'shared');
+  const report = join(job.workFolder, 'connections');
   writeFileSync(shared, new Uint8Array(SHARED_BYTES), { mode: 0o600 });
   writeFileSync(report, '', { mode: 0o600 });
   for (const file of [shared, report]) setOwner(file, owner);
@@ -81,7 +82,9 @@ export async function redirectTo(
   return {
     serverEnv: { ...env, IRONFLEET_REDIRECT_SERVER: '1' },
     stepEnv: (baseEnv) => ({
-      ...{ ...baseEnv, ...env, TMPDIR: temporary },
+      ...baseEnv,
+      ...env,
+      TMPDIR: temporary,
       // npm keeps only its newest logs, and logs dated by the fake clock would evict the user's real ones.
       npm_config_logs_dir: temporary,
       NODE_OPTIONS: `--require ${JSON.stringify(seedNode)} ${baseEnv['NODE_OPTIONS'] ?? ''}`,

@@ -5,7 +5,8 @@ import { findTool } from './installation.ts';
 
 export const REDIS: Engine = {
   login: ({ settings: { requirepass } }) => ({
-    ...{ user: 'default', database: '0' },
+    user: 'default',
+    database: '0',
     ...(requirepass && { password: requirepass }),
   }),
   socketName: () => 'redis.sock',
@@ -27,9 +28,11 @@ export const REDIS: Engine = {
 
   variables: (server) => ({
     REDIS_URL: urlOf('redis', server).replace('//default@', '//'),
-    ...{ REDIS_HOST: server.host, REDIS_PORT: String(server.job.port) },
+    REDIS_HOST: server.host,
+    REDIS_PORT: String(server.job.port),
     ...(server.login.password !== undefined && {
-      ...{ REDIS_PASSWORD: server.login.password, REDISCLI_AUTH: server.login.password },
+      REDIS_PASSWORD: server.login.password,
+      REDISCLI_AUTH: server.login.password,
     }),
   }),
 };

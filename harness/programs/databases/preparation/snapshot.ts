@@ -55,7 +55,8 @@ export async function makeSnapshot(job: PreparationJob): Promise<PreparedDatabas
     'Set TMPDIR to a folder that all users can enter, such as /tmp',
   );
 
-  const [snapshot, temporary] = [join(workFolder, 'data'), join(workFolder, 'tmp')];
+  const snapshot = join(workFolder, 'data');
+  const temporary = join(workFolder, 'tmp');
   for (const folder of [snapshot, temporary, dirname(server.socket)])
     mkdirSync(folder, { mode: 0o700 });
   for (const folder of [snapshot, dirname(server.socket)]) setOwner(folder, owner);

@@ -29,7 +29,8 @@ function environment(engine: Engine, server: PrivateServer, cwd: string): NodeJS
   return {
     ...Object.fromEntries(inherited),
     // Prisma and npm would look for updates.
-    ...{ CHECKPOINT_DISABLE: '1', npm_config_update_notifier: 'false' },
+    CHECKPOINT_DISABLE: '1',
+    npm_config_update_notifier: 'false',
     TZ: 'UTC',
     PATH: [
       ...binFolders(cwd),

@@ -44,7 +44,9 @@ import {
   valueText,
 } from './text.ts';
 
-const [DEADLOCK, CONNECTION_KILLED, PROGRESS_REPORT] = [1213, 1927, 0xffff];
+const DEADLOCK = 1213;
+const CONNECTION_KILLED = 1927;
+const PROGRESS_REPORT = 0xffff;
 
 /** Special statement id for the last prepared statement, whose response may still be pending. */
 const LAST_PREPARED = 0xffff_ffff;
@@ -244,7 +246,8 @@ export class MariadbDecoder extends BaseDecoder {
         this.#expect(this.#readFetch(this.#statement(body), capabilities));
         break;
       case COMMAND.sendLongData: {
-        const [{ longData }, index] = [this.#statement(body), body.uintLE(2)];
+        const { longData } = this.#statement(body);
+        const index = body.uintLE(2);
         const isFirst = index < MAX_PARAMETERS && !longData.has(index);
         if (isFirst) longData.set(index, quotedOrHex(body.rest()));
         break;

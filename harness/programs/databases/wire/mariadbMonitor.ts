@@ -72,7 +72,8 @@ const LOCK_WAITS = `select distinct w.trx_mysql_thread_id as waiter, h.trx_mysql
   join information_schema.innodb_trx h on h.trx_id = l.blocking_trx_id and h.trx_lock_structs > 0
   where w.trx_mysql_thread_id <> h.trx_mysql_thread_id order by 1, 2`;
 
-const [SYNTAX_ERROR, UNKNOWN_SESSION] = [1064, 1094];
+const SYNTAX_ERROR = 1064;
+const UNKNOWN_SESSION = 1094;
 const FAILURES: Readonly<Record<number, FailedQuery['failure']>> = {
   1205: 'locked',
   1213: 'locked',

@@ -28,8 +28,10 @@ export const EXTENSION = { extendedMetadata: 1 << 3, cacheMetadata: 1 << 4 } as 
 export const STATUS = { inTransaction: 1, moreResults: 1 << 3, cursorExists: 1 << 6 } as const;
 
 /** The first byte of a response. */
-export const [OK, ERROR] = [0x00, 0xff];
-const [LOCAL_FILE, EOF] = [0xfb, 0xfe];
+export const OK = 0x00;
+export const ERROR = 0xff;
+const LOCAL_FILE = 0xfb;
+const EOF = 0xfe;
 
 export const COMMAND = {
   quit: 0x01,

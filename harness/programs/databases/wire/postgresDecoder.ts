@@ -37,7 +37,9 @@ import {
 } from './text.ts';
 
 const MAX_STARTUP_BYTES = 10_004;
-const [CANCEL_REQUEST, SSL_REQUEST, GSS_REQUEST] = [80_877_102, 80_877_103, 80_877_104];
+const CANCEL_REQUEST = 80_877_102;
+const SSL_REQUEST = 80_877_103;
+const GSS_REQUEST = 80_877_104;
 
 const STARTUP: Framing = {
   headerBytes: 4,
@@ -151,7 +153,8 @@ export class PostgresDecoder extends BaseDecoder {
 
   protected readServer(bytes: Buffer): void {
     this.#server.read(bytes, (frame) => {
-      const [type, body] = [typeOf(frame), new Cursor(frame, HEADER_BYTES)];
+      const type = typeOf(frame);
+      const body = new Cursor(frame, HEADER_BYTES);
       if (this.#server.framing === ONE_BYTE) {
         if (type !== 'N') throw new Error('the connection is encrypted');
         this.#server.framing = MESSAGES;
@@ -269,7 +272,8 @@ export class PostgresDecoder extends BaseDecoder {
   }
 
   #onBind(body: Cursor): void {
-    const [name, prepared] = [body.string(), this.#statement(body)];
+    const name = body.string();
+    const prepared = this.#statement(body);
     const formats = readIntegers(body, 2);
     const count = body.remaining < 2 ? 0 : body.uintBE(2);
     const parameters = readValues(body, count)
@@ -347,7 +351,8 @@ export class PostgresDecoder extends BaseDecoder {
   #onUnrequested(type: string, body: Cursor): void {
     if (type === 'A') {
       body.skip(4);
-      const [channel, payload] = [valueText(body.string()), body.string()];
+      const channel = valueText(body.string());
+      const payload = body.string();
       this.emit({ type: 'push', text: `NOTIFY ${channel}${payload && `, ${quoted(payload)}`}` });
     } else if (type === 'N') this.emitProtocol(errorText(readError(body)));
     else if (type === 'R' && body.uintBE(4) !== 0) this.emitProtocol('authentication');

@@ -35,8 +35,10 @@ const NOT_FINITE: Readonly<Record<number, string>> = { 12: 'NaN', 13: 'Infinity'
 
 /** The digits are of base 10,000, and `weight` is the exponent of the first. */
 function numericText(bytes: Buffer): string {
-  const [count, weight] = [bytes.readUInt16BE(0), bytes.readInt16BE(2)];
-  const [sign, scale] = [bytes.readUInt16BE(4) >> 12, Math.min(bytes.readUInt16BE(6), 100)];
+  const count = bytes.readUInt16BE(0);
+  const weight = bytes.readInt16BE(2);
+  const sign = bytes.readUInt16BE(4) >> 12;
+  const scale = Math.min(bytes.readUInt16BE(6), 100);
   const digitsAt = (i: number) =>
     String(i >= 0 && i < count ? bytes.readUInt16BE(8 + 2 * i) : 0).padStart(4, '0');
   const digits = (start: number, length: number) =>
@@ -102,7 +104,8 @@ function textLiteral(text: string, oid: number): string {
 export function literalOf(bytes: Buffer | null, oid: number, isBinary: boolean): string {
   if (bytes === null) return 'NULL';
   if (!isBinary) return textLiteral(utf8Of(bytes), oid);
-  const [type, element] = [TYPES.get(oid), ELEMENT_TYPES.get(oid)];
+  const type = TYPES.get(oid);
+  const element = ELEMENT_TYPES.get(oid);
   try {
     if (type !== undefined) return textLiteral(type.textOf(bytes), oid);
     if (element !== undefined) return quoted(arrayText(bytes, element));

@@ -31,7 +31,10 @@ interface RespLimits {
 
 const MAX_LINE_BYTES = 64 * 1024;
 const MAX_DEPTH = 200;
-const [LF, CR, MINUS, ZERO] = [0x0a, 0x0d, 0x2d, 0x30];
+const LF = 0x0a;
+const CR = 0x0d;
+const MINUS = 0x2d;
+const ZERO = 0x30;
 
 const scalar = (type: string, bytes: Buffer, length = bytes.length): RespValue => ({
   type,

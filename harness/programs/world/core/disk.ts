@@ -27,8 +27,10 @@ import type { FolderEntry, UndoLog } from './undoLog.ts';
 
 const DEVICE = 0o020000;
 
-/** The limits of Linux for one name, and for the symbolic links in one path. */
-const [MAX_NAME_LENGTH, MAX_LINKS] = [255, 40];
+/** The limit of Linux for one name. */
+const MAX_NAME_LENGTH = 255;
+/** The limit of Linux for the symbolic links in one path. */
+const MAX_LINKS = 40;
 
 /** The parent folder, the last name, its inode if it exists, and the canonical path (without links, `.` or `..`). */
 type ResolvedPath = readonly [...FolderEntry, path: string];
@@ -143,7 +145,8 @@ export class MemoryDisk {
 
   #systemFile(path: string): Inode | undefined {
     if (SYSTEM_FOLDERS.has(path)) return new Inode(++this.#inodeCount, FOLDER | 0o755);
-    const [content, { program }] = [SYSTEM_FILES.get(path), caller];
+    const content = SYSTEM_FILES.get(path);
+    const { program } = caller;
     if (content === undefined || program === undefined) return undefined;
     if (typeof content === 'function')
       return new Inode(++this.#inodeCount, FILE | 0o644, Buffer.from(content(program)));

@@ -4,7 +4,10 @@ import { closeSync, openSync, readdirSync, readFileSync, readSync, statSync } fr
 import { asSimulator, caller } from './caller.ts';
 import type { Device } from './systemFiles.ts';
 
-export const [FOLDER, FILE, LINK, SOCKET] = [0o040000, 0o100000, 0o120000, 0o140000];
+export const FOLDER = 0o040000;
+export const FILE = 0o100000;
+export const LINK = 0o120000;
+export const SOCKET = 0o140000;
 
 /** The bits of a mode that hold the file type. */
 export const TYPE_MASK = 0o170000;
@@ -144,7 +147,9 @@ export class Inode {
     } else {
       this.#bytes?.fill(0, size, this.size);
     }
-    [this.size, this.real, this.#isShared] = [size, undefined, false];
+    this.size = size;
+    this.real = undefined;
+    this.#isShared = false;
   }
 
   write(bytes: Uint8Array, position: number): void {

@@ -76,7 +76,9 @@ export class ObjectSnapshot {
   readonly addedKeys: Slot;
 
   constructor(owner: object, name: string, isIntrinsic: boolean) {
-    [this.#owner, this.name, this.#isIntrinsic] = [owner, name, isIntrinsic];
+    this.#owner = owner;
+    this.name = name;
+    this.#isIntrinsic = isIntrinsic;
     this.addedKeys = {
       name: `the keys of ${name}`,
       remove: () => this.#removeAdded(),

@@ -56,7 +56,9 @@ export class DatabaseConnections {
     links: DatabaseLinks,
     callbacks: Callbacks,
   ) {
-    [this.#program, this.#serverState, this.#links] = [program, machine, links];
+    this.#program = program;
+    this.#serverState = machine;
+    this.#links = links;
     this.#callbacks = callbacks;
   }
 

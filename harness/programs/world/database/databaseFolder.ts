@@ -22,7 +22,9 @@ export class DatabaseFolder {
   readonly #mtimes = new Map<string, number>();
 
   constructor(path: string, snapshot: string, owner: PreparedDatabase['owner']) {
-    [this.path, this.#snapshot, this.#owner] = [path, snapshot, owner];
+    this.path = path;
+    this.#snapshot = snapshot;
+    this.#owner = owner;
     // Each file gets a distinct time, to detect a file that was renamed over another.
     for (const [name, isFolder] of entriesOf(snapshot))
       this.#mtimes.set(name, isFolder ? 0 : this.#mtimes.size + 1);

@@ -20,7 +20,12 @@ function simulate(
   seed = 1,
 ): ProgramsRun {
   const scenario = {
-    ...{ counts: { writer: 2 }, leftOut: [], latency: 5, healsAt: HEALS_AT, endsAt: 0, calls: [] },
+    counts: { writer: 2 },
+    leftOut: [],
+    latency: 5,
+    healsAt: HEALS_AT,
+    endsAt: 0,
+    calls: [],
     faults: faults.map(
       (fault): Fault => ({ kind: 'crash', program: 'db', at: 900, for: 50, by: 0, ...fault }),
     ),

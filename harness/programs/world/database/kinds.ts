@@ -39,7 +39,9 @@ const { SIGINT, SIGTERM } = constants.signals;
 export const SERVER_PROFILES: Readonly<Record<DatabaseKind, ServerProfile>> = {
   postgres: {
     settings: ({ port, version }, primary) => ({
-      ...{ listen_addresses: NO_ADDRESS, port: `${port}`, unix_socket_directories: '' },
+      listen_addresses: NO_ADDRESS,
+      port: `${port}`,
+      unix_socket_directories: '',
       ...(Number(/\d+/.exec(version)) >= 18 && { io_method: 'sync' }),
       ...(primary && {
         primary_conninfo: `host=${primary.host} port=${primary.port} user=postgres sslmode=disable gssencmode=disable`,
@@ -49,12 +51,15 @@ export const SERVER_PROFILES: Readonly<Record<DatabaseKind, ServerProfile>> = {
     }),
     ready: /database system is ready to accept/,
     promoted: /database system is ready to accept connections/,
-    ...{ stopSignal: SIGINT, replicaFile: 'standby.signal', lockFile: 'postmaster.pid' },
+    stopSignal: SIGINT,
+    replicaFile: 'standby.signal',
+    lockFile: 'postmaster.pid',
     hasOwnTasks: true,
   },
   redis: {
     settings: ({ port, login: { password } }, primary) => ({
-      ...{ bind: NO_ADDRESS, port: `${port}` },
+      bind: NO_ADDRESS,
+      port: `${port}`,
       ...(primary && {
         replicaof: `${primary.host} ${primary.port}`,
         'min-replicas-to-write': '0',
@@ -63,17 +68,22 @@ export const SERVER_PROFILES: Readonly<Record<DatabaseKind, ServerProfile>> = {
     }),
     ready: /Ready to accept connections/,
     promoted: /(?:MASTER|PRIMARY) MODE enabled/,
-    ...{ stopSignal: SIGTERM, hasOwnTasks: false, expires: true },
+    stopSignal: SIGTERM,
+    hasOwnTasks: false,
+    expires: true,
   },
   mariadb: {
     settings: ({ port, settings }) => ({
-      ...{ bind_address: NO_ADDRESS, port: `${port}`, socket: '../socket' },
+      bind_address: NO_ADDRESS,
+      port: `${port}`,
+      socket: '../socket',
       // Programs log in with any password, as with PostgreSQL.
       skip_grant_tables: settings['skip_grant_tables'] ?? settings['skip-grant-tables'] ?? 'on',
     }),
     ready: /ready for connections/,
     volatileLog: /(?<=log sequence number |LSN[= ]|transaction id )\d+/g,
-    ...{ stopSignal: SIGTERM, hasOwnTasks: true },
+    stopSignal: SIGTERM,
+    hasOwnTasks: true,
   },
 };
 

@@ -48,7 +48,8 @@ export class DatabaseLinks {
   #lastChannel = LISTENER;
 
   constructor(host: ServerHost, scheduler: Scheduler) {
-    [this.#host, this.#scheduler] = [host, scheduler];
+    this.#host = host;
+    this.#scheduler = scheduler;
   }
 
   #add(socket: RealSocket, receive: DatabaseLink['receive']): DatabaseLink {

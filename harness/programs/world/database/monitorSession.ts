@@ -46,7 +46,9 @@ export class MonitorSession {
   #timeouts = 0;
 
   constructor(links: DatabaseLinks, scheduler: Scheduler, options: SessionOptions) {
-    [this.#links, this.#scheduler, this.#options] = [links, scheduler, options];
+    this.#links = links;
+    this.#scheduler = scheduler;
+    this.#options = options;
   }
 
   /** Connects, unless already connected. */
@@ -84,7 +86,8 @@ export class MonitorSession {
       if (isLoggedIn && this.#scheduler.watcherOf(link.channel) === undefined) return false;
       const { wall, uptime } = this.#scheduler.clock;
       if (task) task.clock = { wall, uptime: (task.clock?.uptime ?? uptime) + EXCHANGE_GAP_MICROS };
-      [this.#isJobRunning, this.#timeouts] = [true, 0];
+      this.#isJobRunning = true;
+      this.#timeouts = 0;
       this.#resume(NO_BYTES);
       return true;
     }
@@ -132,12 +135,10 @@ export class MonitorSession {
   #close(): void {
     const jobs = this.#jobs;
     if (this.#connection) this.#links.send(this.#connection.link, 'end');
-    [this.#connection, this.#task, this.#jobs, this.#isJobRunning] = [
-      undefined,
-      undefined,
-      [],
-      false,
-    ];
+    this.#connection = undefined;
+    this.#task = undefined;
+    this.#jobs = [];
+    this.#isJobRunning = false;
     for (const job of jobs) job.fail();
   }
 }

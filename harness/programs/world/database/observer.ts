@@ -29,7 +29,9 @@ export class DatabaseObserver {
     session: MonitorSession,
     connections: DatabaseConnections,
   ) {
-    [this.#program, this.#machine, this.#session] = [program, machine, session];
+    this.#program = program;
+    this.#machine = machine;
+    this.#session = session;
     this.#connections = connections;
   }
 
@@ -53,7 +55,9 @@ export class DatabaseObserver {
       return;
     }
     const { queries } = this.#machine.config;
-    [this.#isDue, this.#isEvaluating, this.#mayHaveMissedCommit] = [false, true, false];
+    this.#isDue = false;
+    this.#isEvaluating = true;
+    this.#mayHaveMissedCommit = false;
     this.#session.run(
       (monitor) => monitor.evaluate(queries),
       (outcome) => {

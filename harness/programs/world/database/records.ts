@@ -12,7 +12,8 @@ const KINDS = [
 export const REASONS = ['event', 'lock', 'flush'] as const;
 
 /** The channels that always exist. Connections have the numbers after them. */
-export const [SIGNALS, LISTENER] = [1, 2];
+export const SIGNALS = 1;
+export const LISTENER = 2;
 
 export interface TaskRecord {
   readonly kind: (typeof KINDS)[number] | undefined;

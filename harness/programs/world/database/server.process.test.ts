@@ -172,7 +172,9 @@ test.for(['SIGINT', 'SIGKILL'] as const)(
       export default definePrograms(${JSON.stringify({ name: 'endless', programs, faults: [] })});`,
     });
     const command = spawn(process.execPath, [CLI, 'campaign', './system.js', '--jobs', '1'], {
-      ...{ cwd: folder, env: { ...process.env, TMPDIR }, stdio: 'ignore' },
+      cwd: folder,
+      env: { ...process.env, TMPDIR },
+      stdio: 'ignore',
     });
     onTestFinished(() => void command.kill('SIGKILL'));
     const processes = (): string[] =>

@@ -43,8 +43,10 @@ class RealFile implements LoggedFile {
   close = () => fs.closeSync(this.#fd);
 }
 
-/** The base duration of a flush, and the maximum of its occasional extra delay. */
-const [FLUSH_MS, MAX_EXTRA_MS] = [1, 20];
+/** The base duration of a flush. */
+const FLUSH_MS = 1;
+/** The maximum of its occasional extra delay. */
+const MAX_EXTRA_MS = 20;
 /** The maximum number of files listed in the report of a power cut. */
 const MAX_LISTED_FILES = 4;
 /** PostgreSQL's shared memory, which is on the disk only in the simulation. */

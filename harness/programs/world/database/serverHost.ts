@@ -48,7 +48,8 @@ export class ServerHost {
       builtIn<typeof import('node:child_process')>('node:child_process');
     const { file, library, owner, snapshot, temporary } = config;
     const folder = fs.realpathSync(fs.mkdtempSync(join(temporary, 'ironfleet-server-')));
-    const [commands, replies] = [join(folder, 'commands'), join(folder, 'replies')];
+    const commands = join(folder, 'commands');
+    const replies = join(folder, 'replies');
     if (owner) fs.chownSync(folder, owner.uid, owner.gid);
     this.folder = folder;
     this.data = new DatabaseFolder(join(folder, 'data'), snapshot, owner);

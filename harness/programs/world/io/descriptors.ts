@@ -36,12 +36,17 @@ export function simulateDescriptors(): void {
   forbidCalls(tty, 'a stream of node:tty: ', ['TTY']);
   // Only `respondWithFile` and `respondWithFD` of HTTP/2 construct these two.
   replace(internalBinding('fs'), 'FileHandle', (_, fd: number, offset: number, length: number) => ({
-    ...{ fd, offset, length, releaseFD: () => fd },
+    fd,
+    offset,
+    length,
+    releaseFD: () => fd,
     close: async () => builtIn<typeof import('node:fs')>('node:fs').closeSync(fd),
   }));
   replace(internalBinding('stream_pipe'), 'StreamPipe', (_, source: FileRange, sink: Sink) => {
     const pipe = {
-      ...{ source, sink, onunpipe() {} },
+      source,
+      sink,
+      onunpipe() {},
       start: () => sendFile(source, sink, () => pipe.onunpipe()),
     };
     return pipe;

@@ -41,7 +41,8 @@ function submit(
   done: Callback,
 ): void {
   const program = running.program as SimProgram;
-  let [error, result]: unknown[] = [null, undefined];
+  let error: unknown = null;
+  let result: unknown;
   const work = (): void => {
     try {
       result = call(name, flush?.begin ?? operation, args);

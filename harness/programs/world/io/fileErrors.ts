@@ -10,10 +10,21 @@ const { validateInt32 } = builtIn<{
 
 /** The system call named in an error, where it differs from the operation's name. */
 const SYSCALLS: Readonly<Record<string, string>> = {
-  ...{ openFileHandle: 'open', readFileUtf8: 'open', writeFileUtf8: 'open', copyFile: 'copyfile' },
-  ...{ readBuffers: 'read', writeBuffer: 'write', writeBuffers: 'write', writeString: 'write' },
-  ...{ readdir: 'scandir', readdirRecursive: 'scandir', opendirSync: 'opendir', rmSync: 'rm' },
-  ...{ utimes: 'utime', lutimes: 'lutime', futimes: 'futime' },
+  openFileHandle: 'open',
+  readFileUtf8: 'open',
+  writeFileUtf8: 'open',
+  copyFile: 'copyfile',
+  readBuffers: 'read',
+  writeBuffer: 'write',
+  writeBuffers: 'write',
+  writeString: 'write',
+  readdir: 'scandir',
+  readdirRecursive: 'scandir',
+  opendirSync: 'opendir',
+  rmSync: 'rm',
+  utimes: 'utime',
+  lutimes: 'lutime',
+  futimes: 'futime',
 };
 const HAS_DESTINATION = /^(?:rename|link|symlink|copyFile)$/;
 const TAKES_DESCRIPTOR = /^(?:f|close$|read$|readBuffers$|write(?!File))/;

@@ -55,7 +55,12 @@ const encode = (text: string, encoding: unknown) =>
     ? Buffer.from(text)
     : Buffer.from(text).toString((encoding ?? undefined) as BufferEncoding | undefined);
 /** libuv's codes for the types of directory entries. Any other entry is a character device. */
-const ENTRY_TYPES = { [FILE]: 1, [FOLDER]: 2, [LINK]: 3, [SOCKET]: 5 };
+const ENTRY_TYPES: Readonly<Record<number, number>> = {
+  [FILE]: 1,
+  [FOLDER]: 2,
+  [LINK]: 3,
+  [SOCKET]: 5,
+};
 const typeOf = ({ type }: Inode): number => ENTRY_TYPES[type] ?? 6;
 
 function fail(...args: ConstructorParameters<typeof Errno>): never {
@@ -88,7 +93,8 @@ function beginFlush(fd: number): () => void {
 
 /** A step takes no simulated time, so a slow disk stalls the program after the step. */
 function flushNow(fd: number): void {
-  const [{ world, machine }, ms] = [currentProgram(), flushMs()];
+  const { world, machine } = currentProgram();
+  const ms = flushMs();
   beginFlush(fd)();
   if (ms > FLUSH_MS) machine.busyUntil = Math.max(machine.busyUntil, world.time + ms);
 }
@@ -130,7 +136,8 @@ function resize(file: OpenFile, size: number): void {
 }
 
 function open(pathArgument: Path, flags: number, mode = 0o666): number {
-  const [program, absolutePath] = [currentProgram(), absolute(pathArgument)];
+  const program = currentProgram();
+  const absolutePath = absolute(pathArgument);
   const isExclusive = flags & O_CREAT && flags & O_EXCL;
   const followsLink = !(isExclusive || flags & O_NOFOLLOW);
   const [, , existing, path = resolve(absolutePath)] =
@@ -319,7 +326,8 @@ function listFolder(path: Path): ReturnType<MemoryDisk['list']> {
 }
 
 function rename(from: Path, to: Path): void {
-  const [inode, old] = [entryAt(from), disk().find(absolute(to), false)];
+  const inode = entryAt(from);
+  const old = disk().find(absolute(to), false);
   if (old === inode) return;
   if (realPath(to).startsWith(`${realPath(from)}/`)) fail('EINVAL');
   const errorCode = old && (inode.entries ? errorIfNotEmpty : errorIfFolder)(old);
@@ -357,9 +365,19 @@ function variants<Args extends unknown[]>(
 }
 
 export const OPERATIONS = {
-  ...{ open, close, copyFile, rename, link, stat: statWith(inodeAt), lstat: statWith(entryAt) },
-  ...{ fsync: flushNow, fdatasync: flushNow, ftruncate: truncate },
-  ...{ ...variants('chmod', chmod), ...variants('chown', chown), ...variants('utimes', touch) },
+  open,
+  close,
+  copyFile,
+  rename,
+  link,
+  stat: statWith(inodeAt),
+  lstat: statWith(entryAt),
+  fsync: flushNow,
+  fdatasync: flushNow,
+  ftruncate: truncate,
+  ...variants('chmod', chmod),
+  ...variants('chown', chown),
+  ...variants('utimes', touch),
   access: (path: Path, permissions?: number | null) => inodeAt(path).checkAccess(permissions ?? 0),
   openFileHandle: (path: Path, flags: number, mode: number) =>
     new FileHandle(open(path, flags, mode), { close, read }),
@@ -390,7 +408,8 @@ export const OPERATIONS = {
   fstat: (fd: number, useBigInt: boolean) => stats(fileOf(fd).inode, useBigInt),
   statfs(path: Path, useBigInt: boolean) {
     inodeAt(path);
-    const [total, free] = [2 ** 24, faultOf('fullDisk') ? 0 : 2 ** 24];
+    const total = 2 ** 24;
+    const free = faultOf('fullDisk') ? 0 : 2 ** 24;
     // Newer versions of Node have the fragment size after the block size.
     const fields = [
       0,

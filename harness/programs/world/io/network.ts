@@ -18,7 +18,8 @@ export const isLoopback = (address: string): boolean =>
 
 export const isWildcard = (address: string): boolean => address === '0.0.0.0' || address === '::';
 
-const [MAX_UNKNOWN_HOSTS, MAX_HOST_LENGTH] = [3, 100];
+const MAX_UNKNOWN_HOSTS = 3;
+const MAX_HOST_LENGTH = 100;
 
 export function recordUnknownHost({ unknownHosts }: WorldMachine, host: string): void {
   if (unknownHosts.size < MAX_UNKNOWN_HOSTS) unknownHosts.add(truncate(host, MAX_HOST_LENGTH));
@@ -116,8 +117,10 @@ export function whenReachable(
 /** True if a connection that starts with these bytes uses TLS. */
 export const isTls = (bytes: Buffer): boolean => bytes[0] === 0x16 && bytes[1] === 0x03;
 
-/** Limits on how much of a packet is scanned for text, and how much of that text is shown. */
-const [MAX_SCANNED_BYTES, MAX_PREVIEW_LENGTH] = [400, 32];
+/** How much of a packet is scanned for text. */
+const MAX_SCANNED_BYTES = 400;
+/** How much of that text is shown. */
+const MAX_PREVIEW_LENGTH = 32;
 
 /** Summarises a packet: HTTP by its first line, anything else by its length and its longest printable string. */
 export function describePacket(bytes: Buffer, isSecret: boolean): Omit<PacketSummary, 'to'> {
@@ -170,7 +173,8 @@ function reverse({ world, machine }: SimProgram, address: string): readonly stri
 }
 
 /** How long a name server takes to respond, in milliseconds. */
-const [LOOKUP_MS, MAX_LOOKUP_MS] = [0.1, 25];
+const LOOKUP_MS = 0.1;
+const MAX_LOOKUP_MS = 25;
 const TTL_SECONDS = 60;
 /** Node's error number for a change of name servers during a query. */
 const PENDING_QUERIES = -1_000;

@@ -61,11 +61,13 @@ interface PendingWrite {
 /** Connecting to an address that no machine has fails after this time. */
 const UNREACHABLE_MS = 3_000;
 /** Linux's range of ephemeral ports. */
-const [MIN_PORT, MAX_PORT] = [32_768, 60_999];
+const MIN_PORT = 32_768;
+const MAX_PORT = 60_999;
 /** A flag of `bind6`. */
 const IPV6_ONLY = 1;
 /** The flags of `fchmod`. */
-const [UV_READABLE, UV_WRITABLE] = [1, 2];
+const UV_READABLE = 1;
+const UV_WRITABLE = 2;
 
 const { kBuffer: USER_BUFFER } = builtIn<{ kBuffer: symbol }>('internal/stream_base_commons');
 
@@ -164,7 +166,8 @@ export class Tcp extends JSStream {
 
   /** All times are in seconds. The defaults are those of libuv, and for `idle` that of Linux. */
   setKeepAlive(isOn: boolean, idle: number, interval?: number, count?: number): number {
-    const [idleMs, intervalMs] = [(idle || 7_200) * 1_000, (interval || 1) * 1_000];
+    const idleMs = (idle || 7_200) * 1_000;
+    const intervalMs = (interval || 1) * 1_000;
     this.#endpoint.setKeepAlive(isOn ? { idleMs, intervalMs, probes: count || 10 } : undefined);
     return 0;
   }
@@ -327,7 +330,8 @@ export class Tcp extends JSStream {
     running.program = previousProgram;
     socket.#endpoint.pairWith(client.#endpoint, this.#file === undefined);
     socket.#state = 'open';
-    [socket.#local, socket.#remote] = [client.#remote as Address, client.#local];
+    socket.#local = client.#remote as Address;
+    socket.#remote = client.#local;
     this.#program.world.schedule(this.#program, 0, 'accept', () => {
       if (this.#state === 'listening') this.onconnection?.(0, socket);
       else socket.reset();

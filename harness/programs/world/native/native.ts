@@ -77,10 +77,8 @@ function callNative(
   real: Callable,
   args: readonly unknown[],
 ): unknown {
-  const [outerCall, thisCall]: [typeof currentCall, NonNullable<typeof currentCall>] = [
-    currentCall,
-    {},
-  ];
+  const outerCall: typeof currentCall = currentCall;
+  const thisCall: NonNullable<typeof currentCall> = {};
   let intercept: ((deliver: () => void) => void) | undefined;
   const last = args.at(-1);
   const apply = (callback: Callable, self: unknown, results: unknown[]): unknown =>

@@ -32,7 +32,8 @@ export function redirectFiles(sql: unknown): unknown {
     const words = tokens.map(([word]) => word.replace(/^\uFEFF/, '').toUpperCase());
     const skipped = words[0] === '' ? 1 : 0;
     const [from = 0, to = -1] = fileExpression(words.slice(skipped)) ?? [];
-    const [first, last] = [tokens[from + skipped], tokens[to + skipped]];
+    const first = tokens[from + skipped];
+    const last = tokens[to + skipped];
     if (first === undefined || last === undefined || to < from) return text;
     const end = last.index + last[0].length;
     const expression = text.slice(first.index, end);

@@ -101,7 +101,8 @@ function simulateTimers(): void {
     remove(timer);
   };
   lists.append = (_, item) => {
-    const [{ program }, timer] = [running, item as Timer];
+    const { program } = running;
+    const timer = item as Timer;
     cancel(timer);
     if (program === undefined) return;
     timer._idleNext = timer._idlePrev = timer;

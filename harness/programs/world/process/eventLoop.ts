@@ -26,14 +26,17 @@ const { immediateInfo } = internalBinding<{ immediateInfo: Uint32Array }>('timer
 const REF_COUNT_INDEX = 1;
 const { clearImmediate } = timers;
 
-/** The longest stall without a fault, and the longest timer that can trigger a stall. */
-export const [MAX_STALL_MS, SHORT_TIMER_MS] = [4, 5];
+/** The longest stall without a fault. */
+export const MAX_STALL_MS = 4;
+/** The longest timer that can trigger a stall. */
+export const SHORT_TIMER_MS = 5;
 
 /**
  * Delays are paid from a budget that grows with a quarter of the time that passes. So a program with thousands of jobs
  * in a row is about as fast as on an idle machine, and misses no deadline that it would meet there.
  */
-const [MAX_BUDGET_MS, BUDGET_RATE] = [250, 0.25];
+const MAX_BUDGET_MS = 250;
+const BUDGET_RATE = 0.25;
 
 /** Time passes for a program that keeps its loop busy with this many immediates in a row. */
 const ITERATIONS_PER_MS = 100;
@@ -82,7 +85,8 @@ export class EventLoop implements ProgramLoop {
     for (let halvings = this.random.below(32 - Math.clz32(10 * maxMs)); halvings > 0; halvings--)
       ms /= 2;
     if (ms > budget) return 0;
-    [this.#budget, this.#budgetUpdatedAt] = [budget - ms, time];
+    this.#budget = budget - ms;
+    this.#budgetUpdatedAt = time;
     return ms;
   }
 
@@ -90,7 +94,8 @@ export class EventLoop implements ProgramLoop {
     const { world, machine } = this.#program;
     const delay = this.#lagMs + duration / machine.rate;
     const event = world.schedule(this.#program, delay, 'timer', run);
-    [event.phase, event.duration] = ['timers', duration];
+    event.phase = 'timers';
+    event.duration = duration;
     if (duration <= SHORT_TIMER_MS && this.random.happens(0.5))
       this.#stall(this.sampleDelay(MAX_STALL_MS));
     return event;

@@ -31,7 +31,8 @@ const primeAt = (list: string, bits: number, index: number): bigint =>
 
 const keyAt = (list: string, bits: number, index: number): KeyObject =>
   computeOnce(`key ${list} ${bits} ${index}`, () => {
-    let [lower, higher] = [index, 1];
+    let lower = index;
+    let higher = 1;
     while (lower >= higher) lower -= higher++;
     const key = rsaKey(primeAt(list, bits / 2, lower), primeAt(list, bits / 2, higher), EXPONENT);
     return crypto().createPrivateKey({ key: key ?? {}, format: 'jwk' });

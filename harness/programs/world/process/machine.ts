@@ -156,10 +156,18 @@ function simulateReport(): void {
     });
     const glibc = { glibcVersionRuntime: '2.36', glibcVersionCompiler: '2.28' };
     const header = {
-      ...{ processId: program.pid, cwd: program.folder, commandLine: [...process.argv] },
-      ...{ nodejsVersion: process.version, arch: process.arch, platform: 'linux' },
-      ...{ osName: KERNEL.type, osRelease: KERNEL.release, osVersion: KERNEL.version },
-      ...{ host: os.hostname(), cpus: os.cpus(), ...(!isMusl && glibc) },
+      processId: program.pid,
+      cwd: program.folder,
+      commandLine: [...process.argv],
+      nodejsVersion: process.version,
+      arch: process.arch,
+      platform: 'linux',
+      osName: KERNEL.type,
+      osRelease: KERNEL.release,
+      osVersion: KERNEL.version,
+      host: os.hostname(),
+      cpus: os.cpus(),
+      ...(!isMusl && glibc),
     };
     const sharedObjects = [isMusl ? `/lib/ld-musl-${os.machine()}.so.1` : '/lib/libc.so.6'];
     return {

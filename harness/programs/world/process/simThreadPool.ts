@@ -7,7 +7,8 @@
  */
 import type { JobDuration, JobPool, SimProgram } from '../core/simProgram.ts';
 
-const [DEFAULT_THREADS, MAX_THREADS] = [4, 1_024];
+const DEFAULT_THREADS = 4;
+const MAX_THREADS = 1_024;
 
 /** The maximum duration of a job that is not delayed, which is the common case. */
 const FAST_MS = 0.125;

@@ -20,8 +20,10 @@ import type { BufferedSocket, ProgramWorld } from '../core/simProgram.ts';
 import { originalPositionOf, type SourcePosition } from '../loading/sourceMaps.ts';
 import { captureFrames, fileOf, isInUserFile } from './stackFrames.ts';
 
-/** How many frames are searched, and how many of the user's are kept. */
-const [MAX_FRAMES, MAX_USER_FRAMES] = [80, 4];
+/** How many frames are searched. */
+const MAX_FRAMES = 80;
+/** How many of the user's frames are kept. */
+const MAX_USER_FRAMES = 4;
 
 /** Capturing a stack costs up to 100 microseconds. Statements beyond this limit get no source line. */
 const MAX_STACKS = 200_000;
@@ -87,7 +89,8 @@ export class CallSites {
   }
 
   #currentSite(isNewPromise = false): Site | undefined {
-    const [frames, inherited] = [this.#captureStack(), this.#inheritedSite()];
+    const frames = this.#captureStack();
+    const inherited = this.#inheritedSite();
     if (frames === undefined) return undefined;
     if (!isRunningUserCode(frames)) return frames.length < MAX_FRAMES ? inherited : undefined;
     // An async function creates its promise on its first line, which sends nothing, so that frame is skipped.
@@ -137,8 +140,10 @@ export class CallSites {
 
   /** Returns the call sites collected since the last call. */
   take(): Pick<StepTrace, 'writes' | 'settled'> {
-    const [writes, settled] = [this.#writes, this.#settled];
-    [this.#writes, this.#settled] = [[], []];
+    const writes = this.#writes;
+    const settled = this.#settled;
+    this.#writes = [];
+    this.#settled = [];
     return asSimulator(() => ({
       writes: writes.map(({ packet, sites }) => ({ packet, sites: sites.map(this.#resolve) })),
       settled: settled.map(this.#resolve),

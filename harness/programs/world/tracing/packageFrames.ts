@@ -18,7 +18,8 @@ function packagesOf(error: Error): readonly string[] {
 /** Formats the message for a feature that cannot be simulated, with the package that uses it and a workaround. */
 export function unsupportedMessage(feature: string): string {
   const packages = packagesOf(new Error());
-  const [inner, outer] = [packages[0], packages.at(-1)];
+  const inner = packages[0];
+  const outer = packages.at(-1);
   if (outer === undefined)
     return `It uses ${feature}. Turn that off in the test, or name a stand-in for the module under \`replace\`.`;
   const caller = outer === inner ? '' : `, which ${outer} uses`;

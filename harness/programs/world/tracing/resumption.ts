@@ -24,8 +24,10 @@ export interface StepRef {
   index: number | undefined;
 }
 
-/** How many frames are searched for an `await`, and for a callback. */
-const [AWAIT_FRAMES, CALLBACK_FRAMES] = [6, 100];
+/** How many frames are searched for an `await`. */
+const AWAIT_FRAMES = 6;
+/** How many frames are searched for a callback. */
+const CALLBACK_FRAMES = 100;
 
 /** Capturing a stack costs about 20 microseconds. Steps beyond this limit get no source line. */
 const MAX_STACKS = 1_000_000;

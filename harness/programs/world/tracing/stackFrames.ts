@@ -6,7 +6,8 @@ import { builtIn } from '../core/seams.ts';
 const { overrideStackTrace } = builtIn<{
   overrideStackTrace: WeakMap<object, (error: object, frames: NodeJS.CallSite[]) => unknown>;
 }>('internal/errors');
-const [RealError, { captureStackTrace }] = [Error, Error];
+const RealError = Error;
+const { captureStackTrace } = Error;
 
 /** Returns the frames, innermost first, followed by the async functions that await the outermost one. */
 export function captureFrames(limit: number): readonly NodeJS.CallSite[] {

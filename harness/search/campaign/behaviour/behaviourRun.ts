@@ -280,7 +280,8 @@ export class BehaviourRun<Payload, P extends SimPacket<Payload>> {
 
   /** Installs a listener only if an option needs it, because listening slows the run. */
   #listen(options: BehaviourRunOptions): void {
-    const [digest, recorder] = [this.#digest, this.#recorder];
+    const digest = this.#digest;
+    const recorder = this.#recorder;
     const isTimed = options.patience !== undefined;
     if (!options.schedule && recorder === undefined && digest === undefined && !isTimed) return;
     const world = this.#world;

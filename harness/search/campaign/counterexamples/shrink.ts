@@ -418,7 +418,8 @@ export function withPreviousClock(
   events: readonly ScheduledEvent[],
   index: number,
 ): ScheduledEvent[] | undefined {
-  const [before, event] = [events[index - 1], events[index]];
+  const before = events[index - 1];
+  const event = events[index];
   if (event === undefined || !('step' in event) || hasTime(events)) return undefined;
   const clock = before !== undefined && 'step' in before ? before.clock : 0;
   return clock === event.clock ? undefined : events.with(index, { ...event, clock });
@@ -452,7 +453,8 @@ export function simplify(
     return simple;
   }
   if (typeof value !== 'number' || typeof defaults !== 'number') return value;
-  let [rejected, accepted] = [defaults, value];
+  let rejected = defaults;
+  let accepted = value;
   while (accepted - rejected > 1) {
     const middle = rejected + Math.floor((accepted - rejected) / 2);
     if (accepts(middle)) accepted = middle;

@@ -11,7 +11,8 @@ import type { AnyCampaignService } from '../services.ts';
 import { rerun } from './rerun.ts';
 import { timeLimit } from './shrink.ts';
 
-const [MAX_SEEDS, MAX_SECONDS] = [100, 30];
+const MAX_SEEDS = 100;
+const MAX_SECONDS = 30;
 
 export interface Reproduction {
   /** The failure to replay: the original, or a copy with a seed that reproduces the violation in this version. */

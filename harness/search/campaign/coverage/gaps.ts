@@ -127,7 +127,8 @@ const NEARLY_ALL = 0.9;
 function dyingPrograms(exercised: ExerciseCounts): readonly CoverageGap[] {
   const { ran = {}, died = {}, ranWithoutFaults, diedWithoutFaults, worked, servers } = exercised;
   return Object.entries(ran).flatMap(([program, runs]) => {
-    const [deaths = 0, faultless = 0] = [died[program], ranWithoutFaults?.[program]];
+    const deaths = died[program] ?? 0;
+    const faultless = ranWithoutFaults?.[program] ?? 0;
     const needsNoFault = faultless > 0 && diedWithoutFaults?.[program] === faultless;
     if (deaths < NEARLY_ALL * runs && !needsNoFault) return [];
     const frequency = `${showCount(deaths)} of ${plural(runs, 'behaviour')}${needsNoFault ? ', also without faults' : ''}`;

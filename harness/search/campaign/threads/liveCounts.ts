@@ -7,7 +7,11 @@
 import { currentThread } from '../../../simulation/supervision/processorTime.ts';
 import type { Heartbeat } from '../../../simulation/supervision/watchdog.ts';
 
-const [BEHAVIOURS, STEPS, EVENTS, POLLS, THREAD] = [0, 1, 2, 3, 4];
+const BEHAVIOURS = 0;
+const STEPS = 1;
+const EVENTS = 2;
+const POLLS = 3;
+const THREAD = 4;
 
 export class LiveCounts implements Heartbeat {
   /** Pass this to the constructor in another thread to share the counters. */

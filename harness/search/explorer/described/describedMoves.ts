@@ -224,7 +224,8 @@ export class DescribedMoves {
     const { hi, lo } = this.prints;
     const { hosts } = this.#protocol;
     const { channels } = this.#options;
-    const [source, destination] = [hosts.indexOf(value.src), hosts.indexOf(value.dst)];
+    const source = hosts.indexOf(value.src);
+    const destination = hosts.indexOf(value.dst);
     const isCollected = this.collectedTypes.includes(value.msg.type) && this.#isAccepted(value);
     const stays = channels === undefined || isCollected || source < 0 || destination < 0;
     const id = this.packets.length;
@@ -417,7 +418,8 @@ export class DescribedMoves {
         : this.internHost(before.place, this.#withoutCollected(step.state), from);
     const sends = step.sends.length === 0 ? NONE : step.sends.map((sent) => this.packet(sent));
     const collected = this.#collected[before.place];
-    let [observedHi, observedLo] = [0, 0];
+    let observedHi = 0;
+    let observedLo = 0;
     if (action === TICK || sends.some(isReply)) {
       const observed = [
         (after.value as TimedState).ticks,

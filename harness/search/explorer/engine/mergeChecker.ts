@@ -67,7 +67,8 @@ export class MergeChecker<State, Label> {
     if (fingerprint === undefined || known === duplicate || !this.#mayCompare(transitions))
       return undefined;
     if (isSame?.(known, duplicate)) return undefined;
-    const [left, right] = [this.#stepsFrom(known), this.#stepsFrom(duplicate)];
+    const left = this.#stepsFrom(known);
+    const right = this.#stepsFrom(duplicate);
     const step = left.find(isNotIn(right)) ?? right.find(isNotIn(left));
     return step && differenceViolation(step.action, known, duplicate);
   }

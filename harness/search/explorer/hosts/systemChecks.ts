@@ -111,7 +111,8 @@ export class SystemChecks<State, Message, Ghost, Spec> {
       sent.ghost = detachedGhost(this.#ghostAfter(from.value, transition));
       sent.ghost.toldOf = transition;
     }
-    const [before, spec] = [refinement.spec(from.value), refinement.spec(sent.ghost.value)];
+    const before = refinement.spec(from.value);
+    const spec = refinement.spec(sent.ghost.value);
     const moved = before !== spec && !equal(before, spec);
     const violation = move.refusal ?? (moved ? checkSpecStep(refinement, before, spec) : undefined);
     transition.setResult(from, sent.ghost, violation, moved);

@@ -53,7 +53,8 @@ const systemStepOf = <State, Message>(
   event: DistributedEvent<State, Message>,
   next: typeof s,
 ) => {
-  const [before, state] = [s.hosts[host] as State, next.hosts[host] as State];
+  const before = s.hosts[host] as State;
+  const state = next.hosts[host] as State;
   const common = { host, action: actionOf(event), before };
   if (event.type !== 'act') return { ...common, packet: undefined, step: { state, sends: [] } };
   const { action, packet, choice } = event;
@@ -107,7 +108,8 @@ export function textbookModel<State, Message, Ghost, Spec>(
     },
     checkStep: (s, event, t) => {
       const host = hostIndexOf(event);
-      const [before, after] = [s.system.hosts[host] as State, t.system.hosts[host] as State];
+      const before = s.system.hosts[host] as State;
+      const after = t.system.hosts[host] as State;
       const needsCheck = before !== after && event.type === 'act';
       return (
         checkSpecStep(refinement, refinement.spec(s.ghost), refinement.spec(t.ghost))

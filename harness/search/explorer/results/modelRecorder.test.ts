@@ -92,7 +92,9 @@ describe('the record of a counterexample', () => {
     const record = recordOf((await exploration?.())?.instances({ wrong: 'too-early' })[0]);
     expect(record.participants.map(({ name }) => name)).toEqual(['a', 'b']);
     expect(record.steps[1]).toMatchObject({
-      ...{ participant: 0, action: 'vote', note: 'for members b as operation 0 in ballot 0' },
+      participant: 0,
+      action: 'vote',
+      note: 'for members b as operation 0 in ballot 0',
       before: { votedFor: [] },
       after: { votedFor: ['members b as operation 0 in ballot 0'] },
     });

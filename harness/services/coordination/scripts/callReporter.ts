@@ -29,7 +29,8 @@ export class CallReporter {
 
   /** Reports a call and its outcome, and passes the outcome on. */
   async record<Reply>(request: LibraryCall, execute: () => Reply | Promise<Reply>): Promise<Reply> {
-    const [call, text] = [++this.#count, formatCall(request)];
+    const call = ++this.#count;
+    const text = formatCall(request);
     this.#shell.addOutput({ type: 'call', call, value: request, text });
     try {
       const value = await execute();

@@ -19,7 +19,8 @@ import { promptMs } from '../timeline.ts';
 import { CallReporter } from './callReporter.ts';
 
 const STARTED_FILE = 'started';
-const [RETRY_MS, HOLDER_CHECK_MS] = [250, 50];
+const RETRY_MS = 250;
+const HOLDER_CHECK_MS = 50;
 /** A client reads a key before and after a time to live of at most this. */
 const MAX_AWAITED_TTL_MS = 600;
 
@@ -42,7 +43,9 @@ export async function main(scenario: CoordinationScenario, shell: Shell): Promis
   if (calls.length > 0) {
     const { hasUsers, relayed } = scenario.coordination;
     const store = await StoreClient.connect(serviceFile(hasUsers), {
-      ...{ timeout: Number.POSITIVE_INFINITY, retry: RETRY_MS, relay: relayed.includes(name) },
+      timeout: Number.POSITIVE_INFINITY,
+      retry: RETRY_MS,
+      relay: relayed.includes(name),
       ...(hasUsers && { key: keyFile(name) }),
     });
     const client = new Client(store, scenario, shell);
@@ -70,7 +73,9 @@ class Client {
   readonly #reporter: CallReporter;
 
   constructor(store: StoreClient, scenario: CoordinationScenario, shell: Shell) {
-    [this.#unrecorded, this.#scenario, this.#reporter] = [store, scenario, new CallReporter(shell)];
+    this.#unrecorded = store;
+    this.#scenario = scenario;
+    this.#reporter = new CallReporter(shell);
     const record: ConstructorParameters<typeof RecordedStore>[1]['record'] = async (
       _,
       bytes,
@@ -114,7 +119,8 @@ class Client {
 
   async #execute(call: PlannedCall, value: string, signal?: AbortSignal): Promise<unknown> {
     const { op, key, ttl, user = '', access } = call;
-    const [store, options] = [this.#store, { signal, ttl }];
+    const store = this.#store;
+    const options = { signal, ttl };
     switch (op) {
       case 'get':
       case 'holder':
@@ -176,7 +182,8 @@ class Client {
     await this.#reporter.attempt({ ...call, value }, acquire, signal);
     const lock = acquired;
     if (lock === undefined) return;
-    const [until, lost] = [performance.now() + holdMs, lock.signal];
+    const until = performance.now() + holdMs;
+    const lost = lock.signal;
     const isHeld = () => this.#reporter.record({ op: 'isHeld', key, id }, () => lock.isHeld);
     while ((await isHeld()) && performance.now() < until)
       await sleep(Math.min(holdMs, HOLDER_CHECK_MS));
@@ -192,7 +199,8 @@ class Client {
   async #watch(call: PlannedCall, signal?: AbortSignal): Promise<void> {
     const { client, key: prefix, id, holdMs } = call;
     const { healsAt } = this.#scenario;
-    const [lastKey, stop] = [`${prefix}end${id}`, new AbortController()];
+    const lastKey = `${prefix}end${id}`;
+    const stop = new AbortController();
     const options = { prefix, signal: signal ?? stop.signal };
     let lastWrite: Promise<void> | undefined;
     let isEnding = false;

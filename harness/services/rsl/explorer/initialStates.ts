@@ -248,7 +248,9 @@ function submitCommand(
  * first. No replica has learned that decision yet, and the second is about to lead.
  */
 export function pendingReplacement(run: RslSetupRun, size: InstanceSize): RslInitialState {
-  const [first, second, third] = [0, 1, 2];
+  const first = 0;
+  const second = 1;
+  const third = 2;
   const founders = [first, second];
   submitCommand(run, size, first, { after: 0, voters: founders, learners: [third] });
   executeFirst(run, founders);

@@ -93,7 +93,8 @@ const leadershipMutations = [
       lacks('collectPromise', 'it is the first promise from its sender'),
       leaves('collectPromise', ({ proposer }, before, packet) => {
         const { received1bs } = before.proposer;
-        const [src = '', promise] = [packet?.src, packet && proposer.received1bs.get(packet.src)];
+        const src = packet?.src ?? '';
+        const promise = packet && proposer.received1bs.get(packet.src);
         if (promise === undefined || !received1bs.has(src)) return {};
         const duplicated = new Map(received1bs).set(`${src}${received1bs.size}`, promise);
         return { proposer: { ...proposer, received1bs: duplicated } };

@@ -29,8 +29,9 @@ import {
   sleepUntil,
 } from './script.ts';
 
-/** Without faults, a key expires within this delay, plus the latency of the packets that ticks need. */
-const [MAX_EXPIRY_DELAY_MS, TICK_PACKETS] = [100, 6];
+/** Without faults, a key expires within this delay, plus the latency of `TICK_PACKETS` packets. */
+const MAX_EXPIRY_DELAY_MS = 100;
+const TICK_PACKETS = 6;
 
 /** If a key's time to live is at most this, the client reads the key before and after it expires. */
 const MAX_AWAITED_TTL_MS = 1_000;
@@ -65,7 +66,10 @@ export class ScriptedClient {
   #server: string | undefined;
 
   constructor(script: ScriptConfig, shell: Shell, kind: ClientKind, server?: string) {
-    [this.#script, this.#shell, this.#kind, this.#pinnedServer] = [script, shell, kind, server];
+    this.#script = script;
+    this.#shell = shell;
+    this.#kind = kind;
+    this.#pinnedServer = server;
   }
 
   /** Reconnects only if the service has changed: a library client discovers new members by itself. */
@@ -80,7 +84,9 @@ export class ScriptedClient {
       (connection) => connection.close(),
       () => {},
     );
-    [this.#connection, this.#open, this.#coordination] = [undefined, undefined, undefined];
+    this.#connection = undefined;
+    this.#open = undefined;
+    this.#coordination = undefined;
   }
 
   /** Performs a call. The final probe shows that the service has recovered, so it is retried until it is answered. */
@@ -88,7 +94,8 @@ export class ScriptedClient {
     const kind = this.#kind;
     if (kind === 'stranger')
       return (await import('./stranger.ts')).sendInvalidInput(this.#script.served, this.#directory);
-    const [value, startedAt] = [`v${id}`.padEnd(bytes, '.'), performance.now()];
+    const value = `v${id}`.padEnd(bytes, '.');
+    const startedAt = performance.now();
     if (op === 'watch' || op === 'lock' || op === 'tick') {
       const execute = async (): Promise<void> => {
         const coordination = await this.#coordinate();
@@ -138,7 +145,9 @@ export class ScriptedClient {
 
   /** Sets a key with a time to live, and reads until it is gone. */
   async awaitExpiry(key: string): Promise<void> {
-    const [value, startedAt, ttl] = [`last at ${performance.now()}`, performance.now(), 100];
+    const value = `last at ${performance.now()}`;
+    const startedAt = performance.now();
+    const ttl = 100;
     if (!(await this.request('set', key, value, ttl))) throw new Error('no reply');
     await this.#readAroundExpiry(key, value, startedAt + 0.9 * ttl, ttl);
     while ((await this.#open?.store?.get(key)) !== undefined) await sleep(MAX_EXPIRY_DELAY_MS);
@@ -197,7 +206,9 @@ export class ScriptedClient {
   }
 
   async #connect(): Promise<ScriptConnection> {
-    const [{ served }, { service }, kind] = [this.#script, this.#directory, this.#kind];
+    const { served } = this.#script;
+    const { service } = this.#directory;
+    const kind = this.#kind;
     if (kind === 'shell') return { execute: (request) => this.#runCommand(request), close() {} };
     if (kind === 'redis') {
       const { connectRedis } = await import('./redis.ts');
@@ -220,7 +231,8 @@ export class ScriptedClient {
 
   async #monitor(): Promise<void> {
     const { service, http } = this.#directory;
-    const [server, path] = [pick(http), pick(['/livez', '/readyz', '/status', '/metrics']) ?? ''];
+    const server = pick(http);
+    const path = pick(['/livez', '/readyz', '/status', '/metrics']) ?? '';
     if (server !== undefined) await httpGet(server, SERVICES[service].http, path);
   }
 }

@@ -73,7 +73,8 @@ export class Coordination {
         }
       } catch (error) {
         if (!(closed.aborted || error instanceof ServersOutdatedError || isForgotten(error))) {
-          const [clause, detail] = ['a watch goes on until its client is closed', [`${error}`]];
+          const clause = 'a watch goes on until its client is closed';
+          const detail = [`${error}`];
           this.#shell.addOutput({ type: 'refused', clause, detail });
         }
         this.#log(`cannot watch: ${Object(error).message}`);

@@ -44,7 +44,9 @@ export class BackupFolder {
   readonly #foreign = new Set<string>();
 
   constructor(shell: Shell, machine: string, path: string) {
-    [this.#shell, this.#machine, this.path] = [shell, machine, path];
+    this.#shell = shell;
+    this.#machine = machine;
+    this.path = path;
     this.#addForeign('notes.txt', Buffer.from('not a backup'));
   }
 
@@ -81,10 +83,12 @@ export class BackupFolder {
   async backUp(keep: number, run: () => Promise<ProgramResult>): Promise<boolean> {
     const list = () => this.#shell.list(this.#machine, this.path);
     const bootId = () => String(this.#shell.read(this.#machine, BOOT_ID));
-    const [before, boot] = [list(), bootId()];
+    const before = list();
+    const boot = bootId();
     const hasSucceeded = (await run()).code === 0;
     // A power cut may undo deletions.
-    const [files, isUndisturbed] = [list(), boot === bootId()];
+    const files = list();
+    const isUndisturbed = boot === bootId();
     const own = files.filter((file) => !this.#foreign.has(file) && !this.#damaged.has(file));
     const added = own.filter((file) => file.endsWith('.backup') && !this.#good.includes(file));
     this.#good = [...this.#good, ...added];

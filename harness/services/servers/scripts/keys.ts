@@ -38,7 +38,9 @@ export async function main({ served, setup, hasUsers, hasRespTls }: KeysScript):
     };
     const servers = await Promise.all(serverNames(setup.servers + 1).map(createIdentity));
     const text = serviceFileText({
-      ...{ friendlyName: service, serviceType: served.type, useSsl: setup.tls },
+      friendlyName: service,
+      serviceType: served.type,
+      useSsl: setup.tls,
       servers: servers.slice(0, -1),
       ...(served.tasks.length > 0 && { administrators: [await createIdentity('admin1')] }),
       ...(hasUsers

@@ -29,7 +29,8 @@ export async function connectLibrary(
   }
   const store = await (type === 'IronRSLKV' ? KvClient : StoreClient).connect(file, options);
   return {
-    ...{ execute: (request) => executeOnStore(store, request), close: () => store.close() },
+    execute: (request) => executeOnStore(store, request),
+    close: () => store.close(),
     ...(store instanceof StoreClient && { store }),
   };
 }

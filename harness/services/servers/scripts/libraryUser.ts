@@ -34,7 +34,8 @@ export class LibraryUser {
   #store: StoreClient | undefined;
 
   constructor(script: ScriptConfig, shell: Shell) {
-    [this.#script, this.#shell] = [script, shell];
+    this.#script = script;
+    this.#shell = shell;
   }
 
   /** Returns whether the call was answered. The administrator repeats a change until it is. */
@@ -66,7 +67,8 @@ export class LibraryUser {
   }
 
   async #connected(): Promise<StoreClient> {
-    const [{ served, setup }, { name }] = [this.#script, this.#shell];
+    const { served, setup } = this.#script;
+    const { name } = this.#shell;
     const owner = name === ADMIN ? 'admin1' : userOf(name);
     this.#store ??= await StoreClient.connect(serviceFile(served, 'Main'), {
       timeout: Number.POSITIVE_INFINITY,
@@ -136,7 +138,8 @@ export class LibraryUser {
   }
 
   async #watch(store: StoreClient, prefix: string, since: number): Promise<void> {
-    const [shell, watch] = [this.#shell, `${this.#shell.name}#${++this.#watchCount}`];
+    const shell = this.#shell;
+    const watch = `${this.#shell.name}#${++this.#watchCount}`;
     const state = { prefix, since, controller: new AbortController() };
     [...this.#watches].at(-MAX_WATCHES)?.controller.abort();
     this.#watches.add(state);

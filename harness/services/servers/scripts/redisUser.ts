@@ -27,7 +27,8 @@ export class RedisUser {
   #latest: RedisAction | undefined;
 
   constructor(script: ScriptConfig, shell: Shell) {
-    [this.#script, this.#shell] = [script, shell];
+    this.#script = script;
+    this.#shell = shell;
   }
 
   /** Returns the reply to the last command, if there is one. */
@@ -61,7 +62,8 @@ export class RedisUser {
 
   /** Throws until the subscriber is notified of a new write. It gives up if it is disconnected or may not write. */
   async catchUp(): Promise<void> {
-    const [subscriber, action] = [this.#connections.get(0), this.#latest];
+    const subscriber = this.#connections.get(0);
+    const action = this.#latest;
     if (!action || !subscriber || subscriber.client.isLost || subscriber.hasCaughtUp) return;
     if (isError(await this.#require(action, 0, ['SUBSCRIBE', LAST_CHANNEL]))) return;
     if (isError(await this.#require(action, 1, ['INCR', LAST_KEY]))) return;
@@ -84,7 +86,8 @@ export class RedisUser {
     const old = this.#connections.get(slot);
     if (old?.client.isLost === false) return old;
     old?.client.close();
-    const [{ resp }, tls] = [directory(), this.#script.setup.sessions?.respTls];
+    const { resp } = directory();
+    const tls = this.#script.setup.sessions?.respTls;
     for (const offset of resp.keys()) {
       const server = resp[(index + offset) % resp.length] ?? '';
       const client = await RespClient.connect(server, SERVICES.Main.resp, tls).catch(() => {});
@@ -104,7 +107,8 @@ export class RedisUser {
 
   /** All pages of a scan are one call. */
   async #send(connection: Connection, words: readonly string[]): Promise<Reply | undefined> {
-    const [{ name, server, client }, [command]] = [connection, words];
+    const { name, server, client } = connection;
+    const [command] = words;
     if (client.isLost) return undefined;
     let reply: Reply | undefined;
     const execute = async (): Promise<Reply> => {

@@ -106,7 +106,8 @@ export class RespClient {
   }
 
   #receive(reply: RespReply): void {
-    const [[command], [kind = '', name]] = [this.#pending, Array.isArray(reply) ? reply : []];
+    const [command] = this.#pending;
+    const [kind = '', name] = Array.isArray(reply) ? reply : [];
     if (kind === 'message' || kind === 'pmessage') this.onMessage(reply as string[]);
     else if (reply instanceof Error && EVICTED.test(reply.message)) this.#socket.destroy();
     else if (command === undefined)
@@ -114,7 +115,8 @@ export class RespClient {
     else if (`${kind}`.endsWith('subscribe')) {
       const names = `${kind}`.startsWith('p') ? this.#patterns : this.#channels;
       names[`${kind}`.includes('un') ? 'delete' : 'add'](name);
-      const [count, wanted] = [command.confirmations.push(reply), command.words.length - 1];
+      const count = command.confirmations.push(reply);
+      const wanted = command.words.length - 1;
       if (wanted > 0 ? count === wanted : names.size === 0)
         this.#pending.shift()?.resolve(command.confirmations);
     } else {
@@ -128,7 +130,8 @@ export class RespClient {
 function parse(text: string, start: number): { reply: RespReply; end: number } | undefined {
   let end = text.indexOf('\r\n', start) + 2;
   if (end === 1) return undefined;
-  const [type, line] = [text[start], text.slice(start + 1, end - 2)];
+  const type = text[start];
+  const line = text.slice(start + 1, end - 2);
   const count = Number(line);
   if (type === '+' || type === ':') return { reply: type === '+' ? line : count, end };
   if (type === '-')

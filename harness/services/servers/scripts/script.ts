@@ -61,8 +61,10 @@ export const pick = <Item>(items: readonly Item[]): Item | undefined =>
   items[randomBelow(items.length)];
 
 export const commandOf = (file: string, args: readonly string[]): ProgramCommand => ({
-  ...{ file, args },
-  ...{ env: {}, folder: HOME },
+  file,
+  args,
+  env: {},
+  folder: HOME,
 });
 
 /** Throws unless the command exited with 0 or one of the `expected` codes. */

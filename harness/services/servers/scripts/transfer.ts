@@ -96,13 +96,17 @@ export class Transfer {
     service: DeployedServiceName,
     store: StoreClient,
   ) {
-    [this.#script, this.#shell, this.#operator] = [script, shell, operator];
-    [this.#service, this.#store] = [service, store];
+    this.#script = script;
+    this.#shell = shell;
+    this.#operator = operator;
+    this.#service = service;
+    this.#store = store;
   }
 
   /** Returns the operator's entries in the export. */
   async #export(): Promise<Entries> {
-    const [shell, operator] = [this.#shell, this.#operator];
+    const shell = this.#shell;
+    const operator = this.#operator;
     await operator.task('write keys to export', () => this.#change(this.#keys, 0));
     if (randomBelow(3) === 0) {
       shell.write(shell.name, `${HOME}/${FILE}`, OLD_FILE);
@@ -140,7 +144,9 @@ export class Transfer {
 
   /** Changes a key whenever the export is about to read a page. */
   async #whileWriting(run: () => Promise<void>): Promise<void> {
-    let [pending, count, isOver] = [Promise.resolve(), 0, false];
+    let pending = Promise.resolve();
+    let count = 0;
+    let isOver = false;
     const write = async (): Promise<void> => {
       await sleep(randomBelow(4 * this.#script.latency));
       if (isOver || count++ >= MAX_CONCURRENT_WRITES) return;
@@ -180,7 +186,8 @@ export class Transfer {
   async #import(exported: Entries): Promise<void> {
     const operator = this.#operator;
     await operator.task('damage the keys', () => this.#change(this.#keys, 2));
-    const [before, ifMissing] = [new Map(this.#entries), randomBelow(3) === 0];
+    const before = new Map(this.#entries);
+    const ifMissing = randomBelow(3) === 0;
     const expected = new Map(ifMissing ? [...exported, ...before] : [...before, ...exported]);
     const args = ['--prefix', this.#prefix];
     if (ifMissing) args.push('--if-missing');
@@ -282,7 +289,8 @@ function parseExport(file: Buffer): { revision: number; entries: Entries } | und
 
 function differences(expected: Entries, actual: Entries, where: string): readonly string[] {
   return [...new Set([...expected.keys(), ...actual.keys()])].flatMap((key) => {
-    const [wanted, found] = [expected.get(key), actual.get(key)];
+    const wanted = expected.get(key);
+    const found = actual.get(key);
     if (wanted?.value === found?.value && wanted?.days === found?.days) return [];
     return printable(`In ${where}, '${key}' has ${show(found)}; it should have ${show(wanted)}.`);
   });

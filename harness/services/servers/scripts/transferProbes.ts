@@ -22,7 +22,8 @@ export function createTransferProbes(shell: Shell) {
   const { pageKeys, batchKeys, interruption }: TransferPlan = JSON.parse(text);
   let batches = 0;
   return {
-    ...{ pageKeys, batchKeys },
+    pageKeys,
+    batchKeys,
     onPage(): void {
       shell.mark('transfers keys');
       if (!interruption) shell.signal(shell.name, PAGE_SIGNAL);

@@ -5,7 +5,8 @@ import { DENIED } from './history.ts';
 
 const library = (client, action, reply) => ({ client, request: { op: 'library', action }, reply });
 const redis = (text, reply) => ({
-  ...{ client: 'bob2', reply },
+  client: 'bob2',
+  reply,
   request: { op: 'redis', connection: 'c', words: text.split(' '), now: 0 },
 });
 const writing = (call, ...keys) => ({ ...call, keys });

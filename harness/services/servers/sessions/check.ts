@@ -56,7 +56,8 @@ export const SESSION_GOALS: Readonly<Record<string, RegExp>> = {
 
 /** Throws a {@link SessionFault} for a violation. Returns false if the order of the calls remains undecided. */
 export function checkSessions(history: SessionHistory, reach: (goal: string) => void): boolean {
-  const [log, accounts] = [logOf(history), new Timeline(INITIAL_ACCOUNTS)];
+  const log = logOf(history);
+  const accounts = new Timeline(INITIAL_ACCOUNTS);
   const hasUsers = history.login === 'users';
   const libraryUser = (client: string) =>
     hasUsers && client !== ADMIN ? userOf(client) : undefined;

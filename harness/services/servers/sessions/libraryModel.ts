@@ -90,7 +90,8 @@ export function libraryAtoms(
   user: string | undefined,
   isAdministrator: boolean,
 ): readonly Atom[] {
-  const [{ action }, reply] = [call.request, call.reply as Reply | undefined];
+  const { action } = call.request;
+  const reply = call.reply as Reply | undefined;
   const base = { call, text: format(action), connection: call.client, user, reply };
   const atom = (clause: string, effect: Effect) => [{ ...base, clause, ...effect }];
   const anyError = constant({ error: '' });

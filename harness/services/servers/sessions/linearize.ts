@@ -50,7 +50,8 @@ const precedes = (earlier: Atom, later: Atom): boolean =>
 
 /** The atoms that may take effect next, the most urgent first. */
 function enabledIn({ rest }: Node): readonly Atom[] {
-  const [enabled, started]: [Atom[], Record<string, Atom[]>] = [[], {}];
+  const enabled: Atom[] = [];
+  const started: Record<string, Atom[]> = {};
   let deadline = Number.POSITIVE_INFINITY;
   for (const atom of rest) {
     if (atom.call.startStep > deadline) break;
@@ -67,7 +68,8 @@ function enabledIn({ rest }: Node): readonly Atom[] {
 function outcomesOf(atom: Atom, state: State): readonly Outcome[] {
   if (atom.needs && denialReason(state.accounts, atom.user, atom.needs))
     return [{ reply: DENIED, state, changes: [] }];
-  const [outcomes, sequences]: [Outcome[], boolean[][]] = [[], [[]]];
+  const outcomes: Outcome[] = [];
+  const sequences: boolean[][] = [[]];
   for (const choices of sequences) {
     let count = 0;
     const store = new Execution(state, () => {
@@ -95,7 +97,9 @@ export class Linearizer {
     unnumbered: readonly UnnumberedChange[],
     maxValueBytes = Number.POSITIVE_INFINITY,
   ) {
-    [this.#log, this.#unnumbered, this.#maxValueBytes] = [log, unnumbered, maxValueBytes];
+    this.#log = log;
+    this.#unnumbered = unnumbered;
+    this.#maxValueBytes = maxValueBytes;
   }
 
   /** Throws a {@link SessionFault} if there is no order. Returns false if the search is too long. */
@@ -112,7 +116,8 @@ export class Linearizer {
       accounts: INITIAL_ACCOUNTS,
       watches: {},
     };
-    const [stack, seen] = [[{ state, rest }] as Node[], new Set<string>()];
+    const stack = [{ state, rest }] as Node[];
+    const seen = new Set<string>();
     let furthest: DeadEnd | undefined;
     for (let top = stack.pop(); top !== undefined; top = stack.pop()) {
       const node = this.#afterReads(top);
@@ -174,7 +179,8 @@ export class Linearizer {
   }
 
   #afterExpiry({ state, rest }: Node): readonly Node[] {
-    const [next, store] = [this.#log[state.revision], new Execution(state, () => false)];
+    const next = this.#log[state.revision];
+    const store = new Execution(state, () => false);
     if (next?.type !== 'expired' || store.ttl(next.key) > TOLERANCE_MS) return [];
     store.delete(next.key, next.type);
     return [{ state: store.state, rest }];
@@ -193,7 +199,8 @@ export class Linearizer {
   }
 
   #faultOf(atom: Atom, node: Node): SessionFault {
-    const [{ call }, { state }] = [atom, node];
+    const { call } = atom;
+    const { state } = node;
     const [{ reply, changes = [] } = {}] = outcomesOf(atom, state);
     const show = (list: readonly Change[]): string =>
       format(list.map(({ type, key, value }) => `${type} ${key} ${value ?? ''}`.trim()));

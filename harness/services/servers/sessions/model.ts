@@ -50,7 +50,8 @@ export class Execution {
   readonly choose: () => boolean;
 
   constructor(state: State, choose: () => boolean) {
-    [this.state, this.choose] = [state, choose];
+    this.state = state;
+    this.choose = choose;
   }
 
   get(key: string): string | null {
@@ -160,8 +161,10 @@ export function listingAtoms(
     ...wanted
       .filter((key) => key <= (keys[limit - 1] ?? key))
       .map((key) => ({
-        ...{ ...whole, text: `${base.text}, for the key "${key}"` },
-        ...{ needs: { reads: [key] }, reply: values.get(key) ?? null },
+        ...whole,
+        text: `${base.text}, for the key "${key}"`,
+        needs: { reads: [key] },
+        reply: values.get(key) ?? null,
         run: (store: Execution) => (keysOnly && store.has(key) ? '' : store.get(key)),
       })),
   ];

@@ -103,7 +103,9 @@ export class ActionGenerator {
   readonly #hotKey: string;
 
   constructor(random: Random, nextId: () => number) {
-    [this.#random, this.#nextId, this.#hotKey] = [random, nextId, random.pick(SESSION_KEYS)];
+    this.#random = random;
+    this.#nextId = nextId;
+    this.#hotKey = random.pick(SESSION_KEYS);
   }
 
   #key(): string {
@@ -131,7 +133,8 @@ export class ActionGenerator {
   }
 
   #operation(): Operation {
-    const [random, key] = [this.#random, this.#key()];
+    const random = this.#random;
+    const key = this.#key();
     return random.pick<Operation>([
       { type: random.pick(['get', 'length', 'ttl'] as const), key },
       { type: random.pick(['get', 'delete', 'persist'] as const), key },
@@ -143,7 +146,8 @@ export class ActionGenerator {
   }
 
   #condition(): Condition {
-    const [random, key] = [this.#random, this.#key()];
+    const random = this.#random;
+    const key = this.#key();
     const ttl = random.pick(LONG_TTLS) - YEAR_MS / 2;
     return random.pick<Condition>([
       { type: random.pick(['exists', 'missing'] as const), key },
@@ -153,13 +157,16 @@ export class ActionGenerator {
   }
 
   #range(): LibraryAction {
-    const [random, prefix] = [this.#random, this.#random.pick(PREFIXES)];
+    const random = this.#random;
+    const prefix = this.#random.pick(PREFIXES);
     const [from, to] = [this.#key(), this.#key()].map((key) =>
       random.happens(0.3) ? key : undefined,
     );
     const hasKeys = SESSION_KEYS.some((key) => isInRange(key, { prefix, from, to }));
     return {
-      ...{ type: 'range', prefix, keysOnly: random.happens(0.3) },
+      type: 'range',
+      prefix,
+      keysOnly: random.happens(0.3),
       ...(hasKeys && { ...(from && { from }), ...(to && { to }) }),
       ...(random.happens(0.3) && { limit: 1 + random.below(4) }),
     };

@@ -62,7 +62,8 @@ export class RedisSession {
   #commands = 0;
 
   constructor(history: SessionHistory, log: readonly Change[]) {
-    [this.#history, this.#log] = [history, log];
+    this.#history = history;
+    this.#log = log;
     this.#settings = this.#defaults();
   }
 
@@ -90,7 +91,10 @@ export class RedisSession {
       ...(queue ? ['MULTI', ...queue.map(({ text }) => text)] : []),
     ];
     const base = {
-      ...{ call, connection, reply, user: this.user.latest },
+      call,
+      connection,
+      reply,
+      user: this.user.latest,
       text: format([...context, words.join(' ')].join('; ')),
       clause:
         name === 'EXEC'
@@ -121,7 +125,8 @@ export class RedisSession {
   }
 
   #enqueue({ request: { words, now } }: Call): Effect | undefined {
-    const [{ queue }, [name = '', ...args]] = [this.#transaction, words];
+    const { queue } = this.#transaction;
+    const [name = '', ...args] = words;
     if (queue === undefined || /^(?:EXEC|DISCARD|RESET|QUIT)$/.test(name)) return undefined;
     if (name === 'MULTI' || name === 'WATCH') return failure(`ERR ${name}`);
     const effect = QUEUED_COMMANDS[name]?.(args, now);
@@ -186,7 +191,8 @@ export class RedisSession {
   }
 
   #watch({ request, reply }: Call, keys: readonly string[]): Effect {
-    const [transaction, id] = [this.#transaction, `${request.connection} ${this.#commands}`];
+    const transaction = this.#transaction;
+    const id = `${request.connection} ${this.#commands}`;
     if (isError(reply)) transaction.isAborted = true;
     else transaction.watches.push({ id, keys });
     const hasRevision = !isError(reply) || reply.error.startsWith(TOO_LARGE_ERROR);
@@ -269,7 +275,8 @@ export class RedisSession {
   }
 
   #subscribe(call: Call, command: string, args: readonly string[]): Effect {
-    const [isPattern, isEnd] = [command.startsWith('P'), command.includes('UN')];
+    const isPattern = command.startsWith('P');
+    const isEnd = command.includes('UN');
     const bytes = bytesOfSubscriptions([
       ...this.#active,
       ...args.map((name) => ({ name, isPattern })),

@@ -66,7 +66,8 @@ export function checkWatch(
         `expected  ${format(next ?? 'no change')}`,
       );
     log[revision - 1] = { ...next, value };
-    [since, latestStep] = [revision, event.step];
+    since = revision;
+    latestStep = event.step;
   }
 }
 
@@ -114,7 +115,8 @@ export function checkSubscriber(
   let positions = [0];
   for (const event of context.history.events) {
     if (event.type !== 'message' || event.connection !== connection) continue;
-    const [{ step }, text] = [event, event.words.join(' ')];
+    const { step } = event;
+    const text = event.words.join(' ');
     const denialReasons = ({ change }: Notification) =>
       session.user
         .during(change.step, step)
@@ -133,7 +135,9 @@ export function checkSubscriber(
       && Math.max(each.change.step, start.endStep ?? 0) <= step
       && step <= (end?.endStep ?? step);
     const next: number[] = [];
-    let [isReachable, missed, hidden]: [boolean, Notification?, Notification?] = [false];
+    let isReachable = false;
+    let missed: Notification | undefined;
+    let hidden: Notification | undefined;
     for (const [index, each] of all.entries()) {
       isReachable ||= positions.includes(index);
       if (!isReachable || each.change.step > step) continue;
@@ -141,7 +145,10 @@ export function checkSubscriber(
       if (isHidden && isSubscribed(each)) context.reach(STREAM_GOALS[1]);
       if (fits(each) && isHidden) hidden = each;
       else if (fits(each)) next.push(index + 1);
-      if (isDue(each)) [isReachable, missed] = [false, each];
+      if (isDue(each)) {
+        isReachable = false;
+        missed = each;
+      }
     }
     if (text.includes('expired')) context.reach(STREAM_GOALS[2]);
     if (next.length === 0) {

@@ -63,7 +63,8 @@ export function attachTwin<Host extends DurableHost>(
 ): void {
   const step = host.step.bind(host);
   let round: Round<Host> | undefined;
-  let [rounds, pause] = [0, PAUSE_GROWTH];
+  let rounds = 0;
+  let pause = PAUSE_GROWTH;
 
   const begin = (): Round<Host> | undefined => {
     const chunks = part.snapshot();
@@ -71,7 +72,8 @@ export function attachTwin<Host extends DurableHost>(
   };
 
   const end = (ended: Round<Host>): void => {
-    [round, pause] = [undefined, PAUSE_GROWTH * ++rounds];
+    round = undefined;
+    pause = PAUSE_GROWTH * ++rounds;
     const detail = unobserved(() => checkRound(host, part, ended));
     if (detail) report({ type: 'refused', clause: CLAUSE, detail });
     else if (rounds === 1) report({ type: 'note', text: 'sends the same as its rebuilt host' });
@@ -79,7 +81,8 @@ export function attachTwin<Host extends DurableHost>(
 
   host.step = (io, wake) => {
     if (pause <= 0) round ??= unobserved(begin);
-    const [replayOf, recorder] = [part.beginStep(wake), round && new RecordingIo(io)];
+    const replayOf = part.beginStep(wake);
+    const recorder = round && new RecordingIo(io);
     const action = step(recorder ?? io, wake);
     const replay = replayOf(action);
     if (replay === undefined) return action;
@@ -183,7 +186,8 @@ const asTexts = (facts: Facts): Facts =>
 function compare(when: string, original: Facts, copy: Facts): readonly string[] | undefined {
   const name = Object.keys(original).find((each) => original[each] !== copy[each]);
   if (name === undefined) return undefined;
-  const [expected, actual] = [`${original[name]}`, `${copy[name]}`];
+  const expected = `${original[name]}`;
+  const actual = `${copy[name]}`;
   let offset = 0;
   while (expected[offset] === actual[offset]) offset++;
   const from = Math.max(0, offset - SHOWN_CHARACTERS / 2);

@@ -57,7 +57,8 @@ export function replicaPart(
     factsOf: (replica) => factsOf(code, replica),
     parse: (bytes) => code.parse(bytes, false),
     beginStep() {
-      const [{ decided }, { logTruncationPoint: logStart }] = [executor, acceptor];
+      const { decided } = executor;
+      const { logTruncationPoint: logStart } = acceptor;
       return (action): Replay<Replica> | undefined => {
         if (DURABLE_ACTIONS.has(action)) return (copy, io) => copy.step(io, 'packet');
         if (action === 'execute')
@@ -65,7 +66,8 @@ export function replicaPart(
             copy.executor.decided = decided;
             return code.execute(copy, io);
           };
-        const [{ maxBallotSent1a }, { logTruncationPoint }] = [proposer, acceptor];
+        const { maxBallotSent1a } = proposer;
+        const { logTruncationPoint } = acceptor;
         if (action !== 'startPhase1' && logTruncationPoint === logStart) return undefined;
         return (copy) => {
           copy.proposer.maxBallotSent1a = maxBallotSent1a;

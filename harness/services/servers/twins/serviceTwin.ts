@@ -36,7 +36,8 @@ export class Twin {
   /** Executes a request on the original, and returns its reply. */
   execute(service: ServiceClass, original: Service, request: Uint8Array): Uint8Array {
     if (this.#round?.original !== original) this.#round = this.#begin(service, original);
-    const [round, reply] = [this.#round, original.handleRequest(request)];
+    const round = this.#round;
+    const reply = original.handleRequest(request);
     if (round.calls.push([Buffer.from(request), Buffer.from(reply)]) < REQUESTS_PER_ROUND)
       return reply;
     this.#round = undefined;

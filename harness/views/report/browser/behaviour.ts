@@ -22,11 +22,15 @@ export class BehaviourView {
   readonly #diagram: Diagram;
   readonly #tools = element('div', { id: 'tools' });
   readonly #steps = element('div', {
-    ...{ id: 'steps', role: 'listbox', tabindex: 0 },
+    id: 'steps',
+    role: 'listbox',
+    tabindex: 0,
     'aria-label': 'Steps, in the order in which they happened',
   });
   readonly #details = element('div', {
-    ...{ id: 'details', role: 'region', tabindex: 0 },
+    id: 'details',
+    role: 'region',
+    tabindex: 0,
     'aria-label': 'The selected step',
   });
   readonly #status = element('span', { role: 'status', class: 'quiet' });
@@ -140,7 +144,9 @@ export class BehaviourView {
     this.#depth.disabled = !this.#onlyCauses || query !== '';
     this.#status.textContent = `${this.#shown.length} of ${steps.length} steps`;
     this.#diagram.show({
-      ...{ shown: this.#shown, chosen: this.#selected, used: this.#directCauses() },
+      shown: this.#shown,
+      chosen: this.#selected,
+      used: this.#directCauses(),
       isShort: !this.#options.hasFilters,
     });
   }
@@ -268,10 +274,8 @@ export function legend({ hasFilters, hasFlying: hasInFlight }: LegendOptions): H
       svgElement('svg', { width: 34, height: 18, 'aria-hidden': 'true' }, mark),
       text,
     );
-  const [from, to] = [
-    { x: -6, y: 9 },
-    { x: 40, y: 9 },
-  ];
+  const from = { x: -6, y: 9 };
+  const to = { x: 40, y: 9 };
   return element(
     'details',
     { class: 'legend' },

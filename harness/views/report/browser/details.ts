@@ -439,10 +439,8 @@ export const changesOf = (changes: readonly ValueChange[], notes: SourceNotes): 
     ...changes.flatMap(({ path, before, after }) => {
       const isLong = formatInline(before).length + formatInline(after).length > MAX_INLINE_LENGTH;
       const kind = isLong && 'long';
-      const [oldValue, newValue] = [
-        element('del', {}, showValue(before)),
-        element('ins', {}, showValue(after)),
-      ];
+      const oldValue = element('del', {}, showValue(before));
+      const newValue = element('ins', {}, showValue(after));
       return [
         element('dt', { class: kind }, path.length > 0 && fieldName(path, notes)),
         element('dd', { class: kind }, oldValue, ' → ', newValue),

@@ -28,7 +28,8 @@ export function arrow(from: Point, to: Point, kind: string): SVGElement {
     return mark;
   }
   const angle = Math.atan2(to.y - from.y, to.x - from.x);
-  const [start, end] = [shifted(from, angle, CLEARANCE), shifted(to, angle, -CLEARANCE)];
+  const start = shifted(from, angle, CLEARANCE);
+  const end = shifted(to, angle, -CLEARANCE);
   mark.append(line(start, shifted(end, angle, -4)), arrowHead(end, angle));
   return mark;
 }

@@ -7,7 +7,10 @@ import { nameOf } from './stepText.ts';
 type Statement = NonNullable<PageBehaviour['statements']>[number];
 
 /** The character width and the margin to the lane are in pixels. */
-const [LABEL_CHAR_WIDTH, LABEL_MARGIN, MIN_LABEL_CHARS, MAX_LABEL_CHARS] = [6.4, 20, 5, 34];
+const LABEL_CHAR_WIDTH = 6.4;
+const LABEL_MARGIN = 20;
+const MIN_LABEL_CHARS = 5;
+const MAX_LABEL_CHARS = 34;
 
 /** The statements that a step sends, receives, blocks or completes. */
 export const statementsAt = (
@@ -53,7 +56,8 @@ export function drawLabels(
 ): readonly SVGElement[] {
   const { connection, received = -1, sent = [] } = steps[stepIndex] ?? {};
   if (connection === undefined) return [];
-  const [request, reply] = [packets[received], packets[sent.at(-1) ?? -1]];
+  const request = packets[received];
+  const reply = packets[sent.at(-1) ?? -1];
   const label = (text: string | undefined, peer: number | string | undefined, offset: number) => {
     const targetX = typeof peer === 'number' ? laneOf(peer) : undefined;
     if (text === undefined || targetX === undefined) return [];
@@ -72,7 +76,8 @@ export function drawWaits(
     waits.flatMap(({ step, holders }, index) => {
       const x = laneOf(steps[step]?.participant ?? -1);
       if (x === undefined) return [];
-      const [y, end] = [heightOf(step), waits[index + 1]?.step ?? result?.step ?? steps.length - 1];
+      const y = heightOf(step);
+      const end = waits[index + 1]?.step ?? result?.step ?? steps.length - 1;
       const numbers = holders.map((holder) => `#${connections[holder]?.number}`).join(', ');
       const label = numbers === '' ? 'waits' : `waits for ${numbers}`;
       return [

@@ -80,7 +80,8 @@ export class VirtualList {
 
   /** Returns the row at a vertical offset. */
   #rowAt(height: number): number {
-    let [low, high] = [0, Math.max(0, this.#count - 1)];
+    let low = 0;
+    let high = Math.max(0, this.#count - 1);
     while (low < high) {
       const middle = Math.ceil((low + high) / 2);
       if (this.topOf(middle) <= height) low = middle;

@@ -241,7 +241,7 @@ export const store: readonly ServiceMutant[] = [
     ],
     'store: does not count restored timers that run': [
       ['  version = 1;', '  version = 1;\n  uncounted = 0;'],
-      ['this.time.size]', 'Math.max(0, this.time.size - this.uncounted)]'],
+      ['expiring = this.time.size;', 'expiring = Math.max(0, this.time.size - this.uncounted);'],
       [
         '        time.set(key, timer.type',
         "        if (timer.type === 'running') this.uncounted++;\n        time.set(key, timer.type",

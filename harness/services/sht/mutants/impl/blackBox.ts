@@ -95,8 +95,8 @@ const mutants: readonly ServiceMutant[] = [
     { ...killedBy([LINEARIZABLE, SERVED]), refusedBy: undefined },
     {
       'unseen: clears one key too many': [
-        '    this.#seek(high);\n    const [last, to] = [this.#blockIndex, this.#entryIndex];',
-        '    this.#seek(high + 1n);\n    const [last, to] = [this.#blockIndex, this.#entryIndex];',
+        '    this.#seek(high);\n    const last = this.#blockIndex;',
+        '    this.#seek(high + 1n);\n    const last = this.#blockIndex;',
       ],
     },
   ),
