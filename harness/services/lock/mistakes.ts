@@ -7,7 +7,6 @@
 import { type Host, init, type Message, successor } from '../../../protocol/lock/host.ts';
 import type { EndPoint, Packet } from '../../../spec/framework/environment.ts';
 import type { Mutation } from '../../search/campaign/generation/mutation.ts';
-import { MutationCatalogue } from '../../search/campaign/generation/wrongSetting.ts';
 import {
   allows,
   both,
@@ -19,7 +18,6 @@ import {
   restarts,
   silent,
 } from '../../simulation/mutation/protocolChanges.ts';
-import { lockProtocolCampaign } from './campaign.ts';
 
 type LockChange = ProtocolChange<Host, Message>;
 type Received = Packet<Message> | undefined;
@@ -294,5 +292,3 @@ export const SAFE_VARIANTS: readonly (readonly [name: string, change: LockChange
   ],
   ...livenessMutations.map(({ name, change }) => [name, change] as const),
 ];
-
-export const CATALOGUE = new MutationCatalogue(MUTATIONS, lockProtocolCampaign);

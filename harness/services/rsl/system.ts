@@ -4,8 +4,8 @@ import { withWrongSetting } from '../../search/campaign/generation/wrongSetting.
 import { anyService } from '../../search/campaign/services.ts';
 import type { System } from '../../system/system.ts';
 import { rslHostCampaign, rslProtocolCampaign } from './campaign.ts';
+import { CATALOGUE } from './catalogue.ts';
 import { CALL_MODELS } from './historyRecorder.ts';
-import { CATALOGUE } from './mistakes.ts';
 import { REPLICA_STORES } from './stores.ts';
 import { REPLICA_TRACES } from './trace.ts';
 

@@ -1,7 +1,7 @@
 /** # The two replicated stores, as systems for server campaigns. They use the hosts and protocol of RSL. */
 
 import type { System } from '../../system/system.ts';
-import { CATALOGUE } from '../rsl/mistakes.ts';
+import { CATALOGUE } from '../rsl/catalogue.ts';
 import { REPLICA_STORES } from '../rsl/stores.ts';
 import { REPLICA_TRACES } from '../rsl/trace.ts';
 import { serverCampaign } from './campaign.ts';

@@ -7,9 +7,7 @@
 import type { Host } from '../../../protocol/sht/host.ts';
 import type { Message } from '../../../protocol/sht/messages.ts';
 import type { Mutation } from '../../search/campaign/generation/mutation.ts';
-import { MutationCatalogue } from '../../search/campaign/generation/wrongSetting.ts';
 import { allows, type ProtocolChange } from '../../simulation/mutation/protocolChanges.ts';
-import { shtProtocolCampaign } from './campaign.ts';
 import { batchMutations } from './mistakes/batches.ts';
 import { delivery, liveness } from './mistakes/delivery.ts';
 import { moveMutations } from './mistakes/moving.ts';
@@ -32,17 +30,3 @@ export const MUTATIONS: readonly Mutation<Host, Message>[] = [
   ...batchMutations,
   ...liveness,
 ];
-
-/** These take the correct step whenever the correct guard holds. */
-const PERMISSIVE = [
-  'accepts while another message is waiting',
-  'knows too many clients',
-  'accepts requests from a client that acknowledges nothing',
-  'gives numbers beyond the last',
-  'takes part in more delegations than it may',
-  'serve: takes any number from a client that may have been forgotten',
-  'stores values that are too long',
-  'says that the store is full where it is not',
-];
-
-export const CATALOGUE = new MutationCatalogue(MUTATIONS, shtProtocolCampaign, PERMISSIVE);

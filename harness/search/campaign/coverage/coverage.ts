@@ -128,7 +128,7 @@ export function vacuityOf(
     Partial<Pick<CampaignTally, 'behaviours'>>,
   specifiesOnlyPackets = false,
 ): string | undefined {
-  if (behaviours === 0) return 'no behaviour finished';
+  if (behaviours === 0 && specSteps === 0) return 'no behaviour finished';
   const isOfPrograms = checked['runtime'] !== undefined;
   // Programs need not have a specification.
   if (specSteps === 0 && !isOfPrograms && !specifiesOnlyPackets)

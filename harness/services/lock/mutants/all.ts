@@ -14,9 +14,10 @@ import {
   type SystemMutants,
 } from '../../../testing/mutants/mutant.ts';
 import { storage, stores } from '../../../testing/mutants/storage.ts';
+import { CATALOGUE } from '../catalogue.ts';
 import { instanceRefinement, lockModel } from '../explorer/model.ts';
 import { clauseMutations } from '../mistakes/clauses.ts';
-import { CATALOGUE, MUTATIONS } from '../mistakes.ts';
+import { MUTATIONS } from '../mistakes.ts';
 import { durable, order, wire } from './host.ts';
 import { abstraction, bothLevels, determinism, liveness, packets } from './system.ts';
 

@@ -1,0 +1,6 @@
+/** # The mutations that campaigns of the lock can use at each level */
+import { MutationCatalogue } from '../../search/campaign/generation/wrongSetting.ts';
+import { lockProtocolCampaign } from './campaign.ts';
+import { MUTATIONS } from './mistakes.ts';
+
+export const CATALOGUE = new MutationCatalogue(MUTATIONS, lockProtocolCampaign);
