@@ -1,6 +1,6 @@
 /**
  * Checks the links, file names, module lists and npm scripts in the documentation, including the comments that become
- * pages. Commands are checked in `harness/commands/cli/documentedCommands.process.test.ts`.
+ * pages. Commands are checked in `harness/commands/cli/documentedCommands.smoke.test.ts`.
  */
 import { existsSync, readdirSync, readFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';

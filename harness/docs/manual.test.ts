@@ -1,8 +1,11 @@
 /** The structure of the manual. `harness/pages.test.ts` checks its links. */
+
 import { expect, test } from 'vitest';
 import { parseExamples } from '../testing/manual/examples.ts';
+import { applyHunk, isExcerpt } from '../testing/manual/excerpt.ts';
 import { PAGES, WRITTEN_PAGES } from '../testing/pages.ts';
 import { linksIn } from './site/markdown.ts';
+import { read } from './site/sources.ts';
 
 const isInManual = (path: string): boolean => path.startsWith('harness/docs/');
 const linksOf = (path: string): readonly string[] => linksIn(path, PAGES.get(path) ?? '');
@@ -25,4 +28,13 @@ test('every written page is within two links of the README', () => {
 
 test('every code block is checked, or says why not', () => {
   expect([...WRITTEN_PAGES.values()].flatMap(parseExamples).length).toBeGreaterThan(100);
+});
+
+test('excerpts and diffs of the sources are current', () => {
+  const steps = [...WRITTEN_PAGES.values()].flatMap(parseExamples);
+  const excerpts = steps.filter(({ kind }) => kind === 'excerpt');
+  expect(excerpts.filter(({ lines, path }) => !isExcerpt(lines, read(path)))).toEqual([]);
+  for (const { lines, path } of steps.filter(({ kind, inClone }) => kind === 'patch' && inClone)) {
+    expect(applyHunk(lines, read(path))).not.toBe(read(path));
+  }
 });

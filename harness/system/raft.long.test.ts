@@ -1,10 +1,11 @@
 import { expect, test } from 'vitest';
 import raft from '../examples/raft.ts';
 import raftHost from '../examples/raftHost.ts';
+import { gateOrSoak } from '../testing/effort.ts';
 
 test('the description and the implementation of Raft have no violation', () => {
-  expect(() => raft.check({ runs: 60 })).not.toThrow();
-  expect(() => raftHost.check({ runs: 40 })).not.toThrow();
+  expect(() => raft.check({ runs: gateOrSoak(20, 60) })).not.toThrow();
+  expect(() => raftHost.check({ runs: gateOrSoak(15, 40) })).not.toThrow();
 });
 
 const { none, ...mutants } = raft.description.settings.wrong;

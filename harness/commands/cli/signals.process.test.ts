@@ -104,7 +104,7 @@ describe('an interrupted long-running command', () => {
   });
 
   test('prints a summary if it is a campaign', async () => {
-    const child = new ServerProcess([CLI, 'campaign', 'lock', '--time', '600']);
+    const child = new ServerProcess([CLI, 'campaign', 'lock', '--time', '600', '--seed', '1']);
     await until(() => child.stderr.includes(' behaviours'));
     const { code, stdout, stderr } = await child.stop();
     expect(code).toBe(143);

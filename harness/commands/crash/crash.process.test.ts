@@ -58,7 +58,7 @@ describe('ironfleet crash', () => {
   test('fails if the load never connects, although the final reads would', async () => {
     const module = join(home, 'idle.mjs');
     writeFileSync(module, `if (process.argv.includes('duration=0')) process.exit(1);${DIARY}`);
-    const args = ['--cycles', '1', '--servers', '1', '--data', join(home, 'idle')];
+    const args = ['--cycles', '1', '--seed', '1', '--servers', '1', '--data', join(home, 'idle')];
     const { code, stdout } = await ironfleet('crash', module, ...args);
     expect([code, stdout]).toEqual([
       1,
@@ -70,7 +70,16 @@ describe('ironfleet crash', () => {
     const module = join(home, 'mortal.mjs');
     writeFileSync(module, MORTAL);
     const data = join(home, 'mortal');
-    const { code, stdout } = await ironfleet('crash', module, '--servers', '1', '--data', data);
+    const { code, stdout } = await ironfleet(
+      'crash',
+      module,
+      '--seed',
+      '1',
+      '--servers',
+      '1',
+      '--data',
+      data,
+    );
     expect(code).toBe(1);
     expect(stdout).toMatch(/^REFUSED: server1 exited unexpectedly, with exit code 3\n/);
     expect(existsSync(join(data, 'round1', 'server1.log'))).toBe(true);

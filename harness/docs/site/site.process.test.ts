@@ -5,6 +5,7 @@ import { createInterface } from 'node:readline';
 import { type Browser, type BrowserContextOptions, chromium, type Page } from 'playwright-core';
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import { freePorts } from '../../commands/local/ports.ts';
+import { gateOrSoak } from '../../testing/effort.ts';
 import { filesIn, read } from './sources.ts';
 
 const PROGRAM = 'dist/harness/docs/site/main.js';
@@ -69,7 +70,10 @@ test('on a phone no page is wider than the screen', async () => {
     const width = await page.evaluate(() => document.documentElement.scrollWidth);
     if (width > PHONE.viewport.width) tooWide.push(`${path}: ${width}`);
   };
-  for (const path of files) await visit(plain, path);
+  // The pages of modules share one layout.
+  const isSampled = (path: string, index: number): boolean =>
+    !/^(?:spec|protocol|refinement|impl|harness)\//.test(path) || index % gateOrSoak(8, 1) === 0;
+  for (const path of files.filter(isSampled)) await visit(plain, path);
   for (const path of files.filter((each) => /^(?:why|step)\//.test(each)))
     await visit(scripted, path);
   expect(tooWide).toEqual([]);

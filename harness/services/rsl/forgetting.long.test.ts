@@ -41,7 +41,12 @@ describe('a monitor that prunes ghost state that no replica can refer to', () =>
     pruneAfterEachStep();
     const mutation = MUTATIONS.find((each) => each.name === name);
     const mutant = withChange(campaignAt(system, 'protocol'), mutation?.change);
-    const { failure } = runBatch(mutant, { options: {}, seed: 1, runs: 200 });
+    const { failure } = runBatch(mutant, {
+      options: {},
+      seed: 1,
+      runs: 200,
+      shrinkSignal: AbortSignal.abort(),
+    });
     const violated = failure?.refusal.clause ?? '';
     expect(mutation?.clauses.some((clause) => violated.startsWith(clause))).toBe(true);
   });

@@ -11,7 +11,7 @@ import type { MutantResult } from './mutantRunner.ts';
 const FILE = new URL('../../../../harness/testing/mutants/refusedIn.json', import.meta.url);
 
 /** Earlier behaviours are soon reached anyway. */
-const MIN_CACHED_INDEX = 5;
+const MIN_CACHED_INDEX = 3;
 
 const nameOf = ({ service, level, name }: Mutant): string =>
   [service, level, name].filter(Boolean).join(', ');

@@ -4,7 +4,10 @@
  * Runs every mutant until a boundary check kills it, and reports the boundary, the number of steps and the length of
  * the shrunk counterexample. The command fails if a mutant survives, or is killed by an unexpected boundary or clause.
  */
+
 import { parseArgs } from 'node:util';
+import { setFlagsFromString } from 'node:v8';
+import { SHORT_RUN_FLAGS } from '../shortRunFlags.ts';
 import { KillCache } from './killCache.ts';
 import { allMutants } from './list.ts';
 import { type Mutant, withDefaultCampaign } from './mutant.ts';
@@ -149,6 +152,8 @@ async function main(): Promise<void> {
     },
   );
 }
+
+for (const flag of SHORT_RUN_FLAGS) setFlagsFromString(flag);
 
 try {
   await main();

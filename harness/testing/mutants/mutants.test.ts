@@ -2,6 +2,7 @@ import { readFileSync } from 'node:fs';
 import fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import { campaignAt } from '../../system/system.ts';
+import { RARE_BUGS, SERVER_BUGS, STORE_BUGS } from '../serverBugs.ts';
 import { allMutants, systemNamed } from './list.ts';
 import { applyPatch, checkOutcome, type Mutant, withDefaultCampaign } from './mutant.ts';
 
@@ -45,6 +46,14 @@ describe('mutants', () => {
         );
       });
       expect(isChanged).toBe(true);
+    },
+  );
+
+  test.each(Object.entries({ ...SERVER_BUGS, ...STORE_BUGS, ...RARE_BUGS }))(
+    'the patch of the server bug "%s" applies',
+    (_, patch) => {
+      const source = readFileSync(patch.file, 'utf8');
+      expect(applyPatch(patch, source)).not.toBe(source);
     },
   );
 

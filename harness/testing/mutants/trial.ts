@@ -28,8 +28,8 @@ export interface MutantOutcome extends KillResult {
   readonly led?: CauseShown | undefined;
 }
 
-/** Limits for an expected survivor. `runs` keeps fast machines from trying more behaviours. */
-const SURVIVOR_LIMITS = { runs: 20, limit: 2 };
+/** An expected survivor runs a fixed number of behaviours, so that its result is the same on every machine. */
+const SURVIVOR_LIMITS = { runs: 8 };
 
 /** The levels that the explorer explores. */
 const EXPLORED = /^(spec|protocol|refinement)\//;

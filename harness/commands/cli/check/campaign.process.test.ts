@@ -81,7 +81,7 @@ describe('ironfleet campaign', () => {
 
   test.each([
     ['lock', '250', '--guided', '--steps', '400'],
-    ['rsl', '110'],
+    ['rsl', '105', '--hosts', '2', '--application', 'counter'],
   ])(
     'has the same result for the same seed of %s on any number of threads',
     async (...testCase) => {
@@ -201,6 +201,8 @@ describe('ironfleet campaign', () => {
       ...fixed,
       '--runs',
       '5',
+      '--seed',
+      '1',
       '--json',
     );
     expect(stderr).toContain('NOTE - 4 replicas tolerate no more failures than 3: 1');
@@ -213,7 +215,18 @@ describe('ironfleet campaign', () => {
   });
 
   test('resumes from its corpus after it was killed', async () => {
-    const args = ['campaign', 'lock', '--jobs', '1', '--steps', '50', '--corpus', 'corpus'];
+    const args = [
+      'campaign',
+      'lock',
+      '--jobs',
+      '1',
+      '--steps',
+      '50',
+      '--corpus',
+      'corpus',
+      '--seed',
+      '1',
+    ];
     const killed = spawn(process.execPath, [CLI, ...args, '--time', '1m'], { cwd: folder });
     const savedBehaviours = (): readonly string[] =>
       readdirSync(join(folder, 'corpus')).filter((name) => name.endsWith('.behaviour.json'));

@@ -171,11 +171,15 @@ test.for(['SIGINT', 'SIGKILL'] as const)(
       'system.js': `import { definePrograms } from 'ironfleet/harness';
       export default definePrograms(${JSON.stringify({ name: 'endless', programs, faults: [] })});`,
     });
-    const command = spawn(process.execPath, [CLI, 'campaign', './system.js', '--jobs', '1'], {
-      cwd: folder,
-      env: { ...process.env, TMPDIR },
-      stdio: 'ignore',
-    });
+    const command = spawn(
+      process.execPath,
+      [CLI, 'campaign', './system.js', '--jobs', '1', '--seed', '1'],
+      {
+        cwd: folder,
+        env: { ...process.env, TMPDIR },
+        stdio: 'ignore',
+      },
+    );
     onTestFinished(() => void command.kill('SIGKILL'));
     const processes = (): string[] =>
       readdirSync('/proc').filter((pid) => {

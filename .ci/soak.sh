@@ -1,0 +1,63 @@
+# The soak: searches that the gate cannot afford, or whose result changes from run to run.
+
+# Where campaigns write their counterexamples.
+findings=soak-failures
+
+# Adds a campaign with a failure file of its own.
+add_campaign() {
+  queue+=("$campaign --seed $seed --failure-file $findings/$seed-${#queue[@]}.failure.json $*")
+}
+
+add_random_jobs() {
+  local service
+  for service in rsl sht lock primary-backup; do
+    add_campaign $service --runs 200
+    add_campaign $service --runs 200 --level protocol
+  done
+  add_campaign coordination --runs 200
+  for service in store kv sht lock; do add_campaign $service --level program --runs 4; done
+  for service in store lock; do add_campaign $service --level program --runs 3 $upgrade; done
+  queue+=(
+    "node dist/harness/testing/differential/main.js --seed $((seed % 1000000 * 400)) --count 400"
+    "$cli induction rsl --states 500 --seed $seed"
+    "env TEST_SEED=$seed $vitest --project quick --maxWorkers 1"
+  )
+}
+
+# These give the same result in every round. The list of surviving mutants is for the default seed.
+add_fixed_jobs() {
+  local covering="$campaign --seed 1 --level protocol --require-coverage"
+  queue+=(
+    "$mutants --ordinary protocol/lock"
+    "$mutants --ordinary impl/lock"
+    "$mutants --ordinary protocol/lock --prove harmful"
+    "$cli explore rsl --jobs 1"
+    "$cli explore sht --jobs 1"
+    "$covering rsl --runs 1000"
+    "$covering sht --runs 600"
+    "$mutants --ordinary protocol/rsl --every 10"
+    "$mutants --ordinary protocol/sht --every 10"
+    "env TEST_SOAK=1 $vitest --maxWorkers 1 $(grep -rl --include='*.test.ts' 'gateOrSoak(' harness refinement | xargs)"
+  )
+}
+
+# Runs rounds of jobs, each round with the next seed, until the time is over or a round has found something.
+soak() {
+  need_test_programs
+  build
+  await_programs
+  unpack_earlier_release
+  local first=${SEED-$((RANDOM * 30000 + RANDOM + 1))} deadline=$((SECONDS + $1)) seed queue
+  for ((seed = first; SECONDS < deadline; seed++)); do
+    echo "== a round with SEED=$seed"
+    queue=()
+    add_random_jobs
+    if [ "$seed" -eq "$first" ]; then add_fixed_jobs; fi
+    check_on_cores "${queue[@]}"
+    end_part "SEED=$seed"
+    if [ -s "$results/failed" ]; then
+      echo "Make each finding a test of the gate: see harness/docs/contribute/testing.md."
+      return
+    fi
+  done
+}
