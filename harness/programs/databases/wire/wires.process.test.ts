@@ -1,3 +1,4 @@
+import { once } from 'node:events';
 import { dirname } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { Redis } from 'ioredis';
@@ -191,7 +192,7 @@ describe('Redis', () => {
     await other.rpush('l', 'x');
     await popped;
     await redis.subscribe('a');
-    await other.publish('a', 'hi');
+    await Promise.all([once(redis, 'message'), other.publish('a', 'hi')]);
     await redis.unsubscribe();
     expect(proxy.lines()).toContain('ok: statistics of the server');
     expect(proxy.lines().slice(start)).toEqual([

@@ -11,7 +11,6 @@ import { search } from '../../../search/induction/search.ts';
 import { shrink } from '../../../search/induction/shrink.ts';
 import { supportingInvariants } from '../../../search/induction/supportingInvariants.ts';
 import { breaksInvariant } from '../../../testing/checkers/breaksInvariant.ts';
-import { gateOrSoak } from '../../../testing/effort.ts';
 import { MUTATIONS } from '../mistakes.ts';
 import { MEMBERSHIP_CONFIG, type RslInductionModel, rslModel, SMALL_CONFIGS } from './model.ts';
 
@@ -97,7 +96,7 @@ describe('a counterexample', () => {
 
 describe('supportingInvariants', () => {
   const { names } = new Induction(MODELS[0] as RslInductionModel).invariants;
-  const options = { seed: 2, states: gateOrSoak(200, 600), strange: 1, enough: 1 };
+  const options = { seed: 2, states: 600, strange: 1, enough: 1 };
 
   test('finds none for an invariant that is inductive on its own', () => {
     expect(supportingInvariants(MODELS, 'R17', names, { ...options, states: 60 })).toMatchObject({
