@@ -96,3 +96,9 @@ export interface ServiceClass<S extends Service = Service> {
    */
   limitedTo?(stateBytes: number): ServiceClass<S>;
 }
+
+/**
+ * A checker that loads a program installs a global function under this symbol. `defineServer` passes the class to that
+ * function, and starts no server. The program and the checker may use different copies of this package.
+ */
+export const COLLECTOR = Symbol.for('ironfleet.defineServer');

@@ -4,7 +4,7 @@
  * Turns a service class into a server program. Each process that runs the program is one replica.
  */
 import { basename } from 'node:path';
-import type { ServiceClass } from '../../apps/service.ts';
+import { COLLECTOR, type ServiceClass } from '../../apps/service.ts';
 import { environmentMessage } from '../../commandLine/environmentError.ts';
 import { UsageError } from '../../commandLine/usageError.ts';
 import { serverLogStyle, usageErrorText } from '../../server/errorLines.ts';
@@ -14,12 +14,6 @@ import { serveInProcess } from '../../server/serverProcess.ts';
 import { runRslServer, serviceTypeOf } from './server.ts';
 import { serverHelp } from './serverHelp.ts';
 import { SERVER_KEYS } from './serverOptions.ts';
-
-/**
- * A checker that loads the program installs a global function under this symbol. That function receives the class, and
- * no server starts. The program and the checker may use different copies of this package.
- */
-export const COLLECTOR = Symbol.for('ironfleet.defineServer');
 
 /**
  * Runs one replica of the service in this process, with the process's arguments, until a signal stops it. Sets the exit
