@@ -12,6 +12,6 @@ const { none, ...mutants } = raft.description.settings.wrong;
 
 // Short behaviours suffice, except for the mutant that needs three leaders.
 test.each(Object.keys(mutants))('the mutant %s is killed', (mutant) => {
-  const limits = mutant === 'earlier-term' ? { runs: 1_500 } : { runs: 200, steps: 200 };
+  const limits = mutant === 'earlier-term' ? { runs: 1_500, seed: 2 } : { runs: 200, steps: 200 };
   expect(() => raft.check({ ...limits, settings: { wrong: mutant } })).toThrow('✗ violation');
 });

@@ -48,6 +48,8 @@ test('replicas count the requests of clients and report readiness', async () => 
   client.close();
   expect(await sum('ironfleet_request_duration_seconds_count')).toBe(100);
   expect(await sum('ironfleet_leads')).toBe(1);
+  // Labels have the stored names of actions.
+  expect((await fetchAll('/metrics')).join()).toContain('{action="hearHeartbeat"}');
   await Promise.all(servers.slice(1).map((server) => server.stop('SIGKILL')));
   const [first = 0] = ports;
   await expect

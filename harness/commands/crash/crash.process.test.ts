@@ -35,7 +35,7 @@ describe('ironfleet crash', () => {
   test('finds that killed servers lose nothing', async () => {
     const data = join(home, 'kv');
     const args = ['--cycles', '3', '--seed', '2', '--time', '10m', '--data', data, '--json'];
-    const { code, stdout, stderr } = await ironfleet('crash', 'kv', ...args);
+    const { code, stdout, stderr } = await ironfleet('crash', 'kv', ...args, '--rate', '50');
     expect([code, stderr], stdout.trim()).toEqual([0, '']);
     const report = JSON.parse(stdout);
     expect(report).toMatchObject({ service: 'kv', seed: 2 });
@@ -50,7 +50,7 @@ describe('ironfleet crash', () => {
     writeFileSync(module, DIARY);
     const data = join(home, 'diary');
     const args = ['--cycles', '2', '--seed', '1', '--servers', '1', '--data', data, '--json'];
-    const { code, stdout, stderr } = await ironfleet('crash', module, ...args);
+    const { code, stdout, stderr } = await ironfleet('crash', module, ...args, '--rate', '20');
     expect([code, stderr], stdout.trim()).toEqual([0, '']);
     expect(JSON.parse(stdout).calls).toBeGreaterThan(0);
   });
