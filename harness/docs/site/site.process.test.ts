@@ -136,6 +136,7 @@ test('the lock can be stepped, and the search finds definitions', async () => {
 test('the home page leads to a tutorial, whose commands are copied without their output', async () => {
   const page = await open('', { permissions: ['clipboard-read', 'clipboard-write'] });
   await page.getByLabel('Tutorials').getByText('Your first model').click();
+  await page.getByRole('heading', { level: 1, name: 'Check your first model' }).waitFor();
   expect(await page.locator('.file-name').first().textContent()).toMatch(/^\w+\.ts$/);
   await page.getByTitle('Copy the commands').first().click();
   const [, command] = /^\$ (.+)/m.exec(read('harness/docs/start/first-model.md')) ?? [];

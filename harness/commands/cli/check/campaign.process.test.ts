@@ -277,7 +277,7 @@ describe('ironfleet campaign', () => {
   });
 
   test('runs all built-in systems if none is named, and prints a summary', async () => {
-    const args = ['--runs', '3', '--steps', '60', '--jobs', '1', '--seed', '1'];
+    const args = ['--runs', '10', '--steps', '60', '--jobs', '1', '--seed', '1'];
     const { code, stdout } = await ironfleet('campaign', ...args);
     const lines = stdout.trimEnd().split('\n');
     expect(lines.length).toBeLessThanOrEqual(10);
