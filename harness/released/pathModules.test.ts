@@ -54,7 +54,7 @@ beforeAll(() => {
   write('package.json', '{ "type": "module" }');
   for (const [module, text] of Object.entries(SOURCES)) {
     write(`${module}.ts`, text);
-    write(`dist/${module}.ts`, text); // In place of a declaration file.
+    write(`dist/${module}.ts`, text); // Serves as a declaration file.
     write(`dist/${module}.js`, transformSync(text.replaceAll('.ts', '.js'), { loader: 'ts' }).code);
   }
 });

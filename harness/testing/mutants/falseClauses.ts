@@ -2,7 +2,7 @@
  * # Mutants of a specification
  *
  * Each makes one clause false. A default campaign of the correct protocol must then report that clause; otherwise the
- * specification says something that no checker enforces.
+ * specification has a clause that no checker enforces.
  */
 import { ALLOWED } from '../../../refinement/framework/systemMonitor.ts';
 import { clausesOfSource } from '../checkers/clauses.ts';

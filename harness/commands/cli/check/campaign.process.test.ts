@@ -138,7 +138,7 @@ describe('ironfleet campaign', () => {
     expect(stdout).toContain('NOT GREEN: the specification never took a step.');
   });
 
-  test('says so if no behaviour finished in time', async () => {
+  test('reports that no behaviour finished in time', async () => {
     const { code, stdout } = await ironfleet(
       'campaign',
       'lock',
@@ -177,7 +177,7 @@ describe('ironfleet campaign', () => {
     expect(JSON.parse(replayed.stdout)).toMatchObject({ verdict: 'refused', boundary: 'B1' });
   });
 
-  test('says so if a mistake was not detected', async () => {
+  test('reports that a mistake was not detected', async () => {
     const wrong = ['--wrong', 'forgets-all-at-a-restart', '--no-durable'];
     const { stdout } = await ironfleet('campaign', 'lock', ...wrong, '--runs', '5', '--seed', '1');
     expect(stdout).toContain('The mistake "forgets all at a restart" was not detected');
