@@ -107,6 +107,14 @@ describe('a client of a key-value store over TLS', () => {
     // However long connecting took, requests run for only slightly more than the requested second.
     expect(stdout).toMatch(/^Summary: 1\.\d s of requests by 20 clients, 200 a second;/m);
   });
+
+  test('warns if the duration ends before the first request', async () => {
+    await keyValue.startAll();
+    const options = ['duration=1', 'together=true'];
+    const { code, stderr } = await ironfleet('rsl-kv-client', keyValue.serviceFile, ...options);
+    expect(code).toBe(1);
+    expect(stderr).toContain('duration=1 includes the wait of sleep=3');
+  });
 });
 
 const requestNumbers = (stdout: string): number[] =>
