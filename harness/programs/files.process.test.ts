@@ -14,7 +14,7 @@ const PRELUDE = `import fs from 'node:fs';
  * since its folder was flushed, the contents of flushed files, and the inodes that had a flushed path and were not deleted.
  */
 const RANDOM_CHANGES = `${PRELUDE}
-  process.chdir('/tmp');
+  process.chdir('work');
   const pick = (list) => list[crypto.getRandomValues(new Uint32Array(1))[0] % list.length];
   const ino = (path) => fs.statSync(path, { throwIfNoEntry: false })?.ino ?? 0;
   const NAMES = ['a', 'b'];
@@ -72,7 +72,7 @@ const RANDOM_CHANGES = `${PRELUDE}
   setInterval(() => {}, 10_000);`;
 
 test('a power cut after random changes undoes nothing that was flushed', () => {
-  const folder = projectWith({ 'a.js': RANDOM_CHANGES });
+  const folder = projectWith({ 'a.js': RANDOM_CHANGES, 'work/.keep': '' });
   const cut = [{ kind: 'powerCut', program: 'a', at: 100, for: 100 }];
   const outcomes = Array.from({ length: 150 }, (_, seed) => {
     const { lines, violation } = simulate(folder, { programs: { a: 'a.js' } }, cut, seed);

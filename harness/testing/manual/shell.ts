@@ -10,6 +10,8 @@ import { applyHunk, isExcerpt } from './excerpt.ts';
 
 /** How long output may take to appear. It only ends examples that are wrong. */
 const OUTPUT_TIMEOUT_MS = 120_000;
+/** How long a command may run. It only ends commands that hang. */
+const COMMAND_TIMEOUT_MS = 300_000;
 const POLL_MS = 100;
 
 export interface Workspace {
@@ -104,10 +106,17 @@ class Job {
     });
   }
 
-  /** Closes the input, and returns the exit code. */
+  /** Closes the input, and returns the exit code: `null` if the command hung and was killed. */
   async finish(): Promise<number | null> {
     this.#child.stdin.end();
+    const timer = setTimeout(() => {
+      this.#output += `\n(killed after ${COMMAND_TIMEOUT_MS / 1_000} s)`;
+      void this.stop('SIGKILL');
+      // A process outside the group may keep the output open.
+      this.#child.stdout.destroy();
+    }, COMMAND_TIMEOUT_MS);
     await this.#closed;
+    clearTimeout(timer);
     return this.#child.exitCode;
   }
 
