@@ -1,8 +1,16 @@
 import { expect, test } from 'vitest';
+import { encode } from '../../impl/framework/messageBytes.ts';
+import { checkTracesOf } from '../evidence/trace/checkTraces.ts';
+import { describeReport, reportJson } from '../evidence/trace/report.ts';
 import { runBatch } from '../search/campaign/batch.ts';
 import { exploreDescription } from '../testing/checkers/exploreDescription.ts';
+import { endPoint, RecordedHosts } from '../testing/hosts/recordedHosts.ts';
+import { testFolder } from '../testing/testFolder.ts';
 import { defineSystem } from './defineSystem.ts';
+import { serverDefinitionOf, traceOf } from './serving.ts';
 import { campaignAt } from './system.ts';
+
+const folder = testFolder();
 
 /** A counter that executes each request once. `duplicateReply` is its reply to a duplicate. */
 const counter = (duplicateReply, clients = {}) => ({
@@ -61,4 +69,32 @@ test('a campaign counts the histories that have too many possible orders to deci
   // The order of different entries is never read, so every order stays possible.
   expect(countUndecided((v) => v)).toBeGreaterThan(0);
   expect(countUndecided(() => 0)).toBe(0);
+});
+
+test('the verdict on traces names replies that were not checked', () => {
+  const description = {
+    ...counter((last) => last.n),
+    hosts: 3,
+    initial: () => ({}),
+    on: { add() {} },
+    implementation: { create: () => ({ receive() {} }), state: () => ({}) },
+  };
+  const checkRequests = (...ids) => {
+    const hosts = new RecordedHosts(folder, {
+      serviceType: 'Counter',
+      parameters: {},
+      createHost: (me, all) => serverDefinitionOf(description).createHost(me, all, {}),
+    });
+    for (const id of ids)
+      hosts.post(endPoint('f'), hosts.ids[0], encode(description.messages, { type: 'add', id }));
+    hosts.settle();
+    hosts.close();
+    return checkTracesOf({ Counter: traceOf(description) }, hosts.paths);
+  };
+  const retransmitted = describeReport(checkRequests(1, 1));
+  expect(retransmitted).toContain('LEGAL');
+  expect(retransmitted).not.toContain('Not checked');
+  const abandoned = checkRequests(1, 2);
+  expect(describeReport(abandoned)).toContain('Not checked: some replies to clients');
+  expect(JSON.parse(reportJson(abandoned)).unchecked).toContain('some replies to clients');
 });

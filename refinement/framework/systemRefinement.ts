@@ -101,4 +101,6 @@ export interface SystemRefinement<State, Message, Ghost, Spec> {
    * clients see.
    */
   readonly promised?: readonly string[];
+  /** Describes what the checks have given up on so far, if anything. */
+  unchecked?(ghost: Ghost): string | undefined;
 }

@@ -42,6 +42,8 @@ export interface TraceChecker {
   restart(host: number, received: readonly ReceivedBytes[], state: unknown): void;
   /** Called after the last step. */
   end(): void;
+  /** Describes what the checks have given up on so far, if anything. */
+  unchecked?(): string | undefined;
   /** Returns the behaviour record, including the violation if any; `undefined` if recording is off. */
   record?(violation: BoundaryViolation | undefined): BehaviourRecord | undefined;
 }
@@ -115,6 +117,7 @@ export const tracedService = <Impl, Parameters, State, Message, Ghost, Spec>(
         followRestart(monitor, refinement, host, received, stateOf(state), recorder);
       },
       end: () => monitor.checkAll(),
+      unchecked: () => refinement.unchecked?.(monitor.ghost),
       record: (violation) => recorder?.finish(refinement.protocol.name, violation),
     };
   },

@@ -7,6 +7,7 @@
  */
 import type { HandlerHostState } from '../../../../protocol/framework/described/handlerRunner.ts';
 import type { Configuration } from '../../../../protocol/framework/described/handlers.ts';
+import { isUndecided } from '../../../../refinement/framework/clientCalls.ts';
 import { invariantCheck } from '../../../../refinement/framework/invariantCheck.ts';
 import type {
   GlobalState,
@@ -126,7 +127,7 @@ export class DescribedChecks {
     callsError,
   }: ViewGhost): CheckerMemory {
     const { prints } = this.#moves;
-    if (calls !== undefined && calls.explanations === undefined) this.gaps.add(TOO_MANY_HISTORIES);
+    if (isUndecided(calls)) this.gaps.add(TOO_MANY_HISTORIES);
     const order = this.#moves.orderOf('view', [
       view,
       calls?.explanations?.map(({ state }) => state),
