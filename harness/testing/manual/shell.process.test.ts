@@ -1,4 +1,5 @@
-import { expect, onTestFinished, test } from 'vitest';
+import { setTimeout as pause } from 'node:timers/promises';
+import { expect, onTestFinished, test, vi } from 'vitest';
 import { perTestFolder } from '../testFolder.ts';
 import { parseExamples } from './examples.ts';
 import { Shell } from './shell.ts';
@@ -49,3 +50,13 @@ test.each([
 ])('reports a block with "%s"', (message, blocks) =>
   expect(run(...blocks)).rejects.toThrow(message),
 );
+
+test.each(['sleep 600', 'sleep 600 &'])('reports that "%s" hangs', async (command) => {
+  vi.useFakeTimers({ toFake: ['setTimeout', 'clearTimeout'] });
+  onTestFinished(() => vi.useRealTimers());
+  const page = run(`sh\n${command}`);
+  // Lets the shell exit, if only its child remains.
+  await pause(200);
+  vi.runAllTimers();
+  await expect(page).rejects.toThrow('killed after');
+});

@@ -109,7 +109,9 @@ class Job {
   /** Closes the input, and returns the exit code: `null` if the command hung and was killed. */
   async finish(): Promise<number | null> {
     this.#child.stdin.end();
+    let hasTimedOut = false;
     const timer = setTimeout(() => {
+      hasTimedOut = true;
       this.#output += `\n(killed after ${COMMAND_TIMEOUT_MS / 1_000} s)`;
       void this.stop('SIGKILL');
       // A process outside the group may keep the output open.
@@ -117,7 +119,7 @@ class Job {
     }, COMMAND_TIMEOUT_MS);
     await this.#closed;
     clearTimeout(timer);
-    return this.#child.exitCode;
+    return hasTimedOut ? null : this.#child.exitCode;
   }
 
   type(line: string): void {
