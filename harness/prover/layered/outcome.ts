@@ -1,0 +1,56 @@
+/** # The outcome of a layered proof */
+import type { Packet } from '../../../spec/framework/environment.ts';
+import type { Undecided } from '../proof/outcome.ts';
+
+export type LayeredOutcome = LayeredProved | LayeredCounterexample | LayeredUndecided;
+
+export interface LayeredProved {
+  readonly verdict: 'proved';
+  /** The names of the actions, with `restart`. */
+  readonly actions: readonly string[];
+  /** The inferred types of states, messages and the history, one line each. They are proved, too. */
+  readonly types: readonly string[];
+  /** The numbers of proof obligations, and of those that needed the solver. */
+  readonly obligations: number;
+  readonly queries: number;
+}
+
+/** An obligation that is not proved. Locations are `file:line`, with an absolute path. */
+export interface FailedObligation {
+  /** An action, or another part of the proof, such as `the initial state` or `the contract of assign`. */
+  readonly part: string;
+  readonly partLocation: string | undefined;
+  readonly condition: string;
+  readonly conditionLocation: string | undefined;
+}
+
+/**
+ * The real action was run on this state and input. Node found all premises true, and the condition false. The state may
+ * be unreachable.
+ */
+export interface LayeredCounterexample extends FailedObligation {
+  readonly verdict: 'counterexample';
+  readonly hosts: readonly string[];
+  readonly host: string;
+  readonly settings: unknown;
+  /** The fields that steps change. */
+  readonly history: Readonly<Record<string, unknown>>;
+  /** Absent if the initial state violates the condition. */
+  readonly before?: unknown;
+  readonly packet?: Packet<unknown> | undefined;
+  readonly now?: number | undefined;
+  readonly choice?: unknown;
+  /** Absent if the action threw. */
+  readonly after?: unknown;
+  readonly sends: readonly Packet<unknown>[];
+  readonly nextHistory?: Readonly<Record<string, unknown>>;
+}
+
+export interface LayeredUndecided extends Omit<Undecided, 'cause'> {
+  /**
+   * `unproved`: an obligation has neither a proof nor a counterexample. `annotation`: a loop invariant, a contract or an
+   * entry of the unread code matches nothing. `contradiction`: the premises of an obligation imply false.
+   */
+  readonly cause: Undecided['cause'] | 'unproved' | 'annotation' | 'contradiction';
+  readonly obligation?: FailedObligation;
+}

@@ -1,0 +1,68 @@
+/** # A protocol and its layered proof, as the prover needs them */
+import type { Protocol } from '../../../protocol/framework/action.ts';
+import type { LayeredProof } from '../../../refinement/framework/proof/layeredProof.ts';
+import type { Grammar } from '../../../refinement/framework/wire.ts';
+import type { EndPoint } from '../../../spec/framework/environment.ts';
+import type { Type } from '../symbolic/types.ts';
+
+// biome-ignore-start lint/suspicious/noExplicitAny: the prover infers these types from the code
+export type AnyProof = LayeredProof<any, any, any>;
+export type AnyFunction = (...args: any[]) => unknown;
+
+/** The system for one list of hosts and one choice of settings. */
+export interface Instance {
+  readonly protocol: Protocol<any, any>;
+  /** The initial history. */
+  readonly history: unknown;
+}
+// biome-ignore-end lint/suspicious/noExplicitAny: see above
+
+/** Code that the prover does not read. The verdict lists it, and a property-based test compares it with its model. */
+export interface Unread {
+  /** The function or class. */
+  readonly name: string;
+  /** Its file, from the project's root. */
+  readonly file: string;
+  /** What is assumed of it, such as `behaves like a Map`. */
+  readonly assumption: string;
+  /** The function or class itself. One that is not exported is found by its name and file. */
+  readonly real?: object;
+  /** For a function: simpler code, which is read in its place. */
+  readonly model?: AnyFunction;
+  /** For a function without a model: it is pure, and may return any value of this type. */
+  readonly returns?: Type;
+  /** For a class whose instances are modelled as Maps. The first argument of a method is the Map. */
+  readonly statics?: Readonly<Record<string, AnyFunction>>;
+  readonly methods?: Readonly<Record<string, AnyFunction>>;
+}
+
+/** The definition of a wire format. The types of messages are derived from it. */
+export interface WireFormat {
+  readonly grammar: Grammar;
+  /** Returns a message for any bytes. */
+  read(bytes: Uint8Array): unknown;
+}
+
+export interface LayeredSubject {
+  /** Such as `fixed replicas`. */
+  readonly name: string;
+  readonly proof: AnyProof;
+  /** The type of everything that configures the system, besides its hosts. The proof covers all its values. */
+  readonly settings: Type;
+  /** Excludes settings that the protocol rejects. */
+  readonly isValid?: (hosts: readonly EndPoint[], settings: never) => boolean;
+  /**
+   * Calls the protocol's own constructor. It is interpreted for any distinct hosts, and run for a counterexample.
+   * Settings for which it throws are not part of the claim.
+   */
+  build(hosts: readonly EndPoint[], settings: never): Instance;
+  readonly wire: readonly WireFormat[];
+  readonly unread: readonly Unread[];
+  /**
+   * Functions that users supply, with the types of their results. The proof covers all pure functions in their place.
+   * Counterexamples use these.
+   */
+  readonly parameters?: readonly (readonly [example: AnyFunction, result: Type])[];
+  /** Bounds on the arrays in fields of these names, in the states and packets of hosts. They are proved. */
+  readonly maxLengths?: Readonly<Record<string, number>>;
+}

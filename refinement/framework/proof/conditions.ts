@@ -1,0 +1,51 @@
+/**
+ * # Evaluating the conditions of a proof
+ *
+ * Runs the functions that the prover interprets, on a real step. Campaigns do so, and the prover confirms its
+ * counterexamples with it.
+ */
+import type { EndPoint, Packet } from '../../../spec/framework/environment.ts';
+import type { Conditions, HostStep, LayeredProof } from './layeredProof.ts';
+
+/** A condition that is false, and the table that has it. */
+export interface FalseCondition {
+  readonly table: 'rules' | 'lemmas' | 'invariants' | 'knows' | 'says' | 'steps' | 'theorems';
+  readonly name: string;
+}
+
+export function firstFalse<Args extends readonly unknown[]>(
+  table: FalseCondition['table'],
+  conditions: Conditions<Args> | undefined,
+  ...args: Args
+): FalseCondition | undefined {
+  const [name] = Object.entries(conditions ?? {}).find(([, holds]) => !holds(...args)) ?? [];
+  return name === undefined ? undefined : { table, name };
+}
+
+/** What the local part assumes. `packet` is the received one, if a host has sent it. */
+export const falsePremise = <History, Host, Message>(
+  { lemmas, knows, says }: LayeredProof<History, Host, Message>,
+  h: History,
+  host: Host,
+  packet: Packet<Message> | undefined,
+): FalseCondition | undefined =>
+  firstFalse('lemmas', lemmas, h)
+  ?? firstFalse('knows', knows, h, host)
+  ?? (packet && firstFalse('says', says, h, packet));
+
+/** What the local part proves of a step of `me`, which leads from `h` to `next`. */
+export function falseGoal<History, Host, Message>(
+  { rules, steps, knows, says }: LayeredProof<History, Host, Message>,
+  h: History,
+  next: History,
+  me: EndPoint,
+  hostStep: HostStep<Host, Message>,
+): FalseCondition | undefined {
+  const { state, sends } = hostStep.step;
+  let failed =
+    firstFalse('rules', rules, h, next, me)
+    ?? firstFalse('steps', steps, h, hostStep, next)
+    ?? firstFalse('knows', knows, next, state);
+  for (const packet of sends) failed ??= firstFalse('says', says, next, packet);
+  return failed;
+}

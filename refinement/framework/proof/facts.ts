@@ -1,0 +1,55 @@
+/**
+ * # The vocabulary of proofs
+ *
+ * Conditions quantify over facts and over the collections of a host, with `every` and `some`. So Node can evaluate them
+ * exactly. The prover has a formula for each of these functions.
+ */
+
+/** Structural equality that also compares the order of Maps and Sets. No pure function distinguishes identical values. */
+export function identical<T>(a: T, b: T): boolean {
+  if (a === b) return true;
+  if (typeof a !== 'object' || typeof b !== 'object' || a === null || b === null) return false;
+  if (Symbol.iterator in a && Symbol.iterator in b) {
+    const others = Array.isArray(b) ? b : [...(b as Iterable<unknown>)];
+    let index = 0;
+    for (const element of a as Iterable<unknown>) {
+      if (index >= others.length || !identical(element, others[index++])) return false;
+    }
+    return index === others.length;
+  }
+  for (const name in a) if (!(name in b) || !identical(a[name], b[name as keyof T])) return false;
+  return Object.keys(a).length === Object.keys(b).length;
+}
+
+export const has = <Fact>(facts: readonly Fact[], fact: Fact): boolean =>
+  facts.some((each) => identical(each, fact));
+
+/** The facts after a step that records some. */
+export const withFacts = <Fact>(
+  facts: readonly Fact[],
+  recorded: readonly Fact[],
+): readonly Fact[] =>
+  recorded.length === 0 ? facts : [...facts, ...recorded.filter((fact) => !has(facts, fact))];
+
+/** The facts that a step has recorded for the first time. */
+export const added = <Fact>(before: readonly Fact[], after: readonly Fact[]): readonly Fact[] =>
+  before === after
+    ? []
+    : after.filter((fact, index) => before[index] !== fact && !has(before, fact));
+
+/** Whether a step has kept all facts. */
+export const keeps = <Fact>(before: readonly Fact[], after: readonly Fact[]): boolean =>
+  before === after || before.every((fact, index) => after[index] === fact || has(after, fact));
+
+/** Whether more than half of the voters have a property. */
+export const isMajority = (voters: readonly number[], holds: (voter: number) => boolean): boolean =>
+  2 * voters.filter((voter) => holds(voter)).length > voters.length;
+
+/** The state after the first `count` elements of a list. Passing the same function `step` yields the same formula. */
+export const foldPrefix = <State, Element>(
+  list: readonly Element[],
+  count: number,
+  initial: State,
+  step: (state: State, element: Element) => State,
+): State =>
+  list.reduce((state, element, index) => (index < count ? step(state, element) : state), initial);

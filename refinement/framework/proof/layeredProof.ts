@@ -1,0 +1,99 @@
+/**
+ * # Proofs in two layers
+ *
+ * A proof for any number of hosts has two parts. Both are ordinary functions: the prover interprets them, and campaigns
+ * run them.
+ *
+ * The *abstract protocol* has no packets and no states of hosts. Its state is a *history* of what has happened. *Rules*
+ * say how one step of a host may change the history, and they preserve the *invariants*.
+ *
+ * The *link* ties the real protocol to it. It defines what each step *records* in the history, what a host *knows* of
+ * the history, and what a packet *says* about it.
+ *
+ * The inductive invariant of the whole system is: the history satisfies the invariants, every host knows only what is
+ * true, and every packet that a host has ever sent says only what is true. The induction has three parts:
+ *
+ * 1. *Abstract.* A step that follows the rules preserves the invariants.
+ * 2. *Stable.* Such a step preserves what other hosts know and what packets say.
+ * 3. *Local.* Each real action follows the rules, and preserves what its host knows. Its packets say what is true.
+ *
+ * No part has more than one host's state or one received packet, so the number of hosts does not matter.
+ *
+ * A history is plain data. A field that no step changes is a constant, and may contain functions. Any other field that
+ * is an array is a *set of facts*, whose order and duplicates mean nothing: see `facts.ts`.
+ */
+import type { EndPoint, Packet } from '../../../spec/framework/environment.ts';
+import type { SystemStep } from '../systemRefinement.ts';
+
+/** Conditions, each under a sentence that states it. */
+export type Conditions<Args extends readonly unknown[]> = Readonly<
+  Record<string, (...args: Args) => boolean>
+>;
+
+/** An action of one host, or its restart. */
+export type HostStep<Host, Message> = Pick<
+  SystemStep<Host, Message>,
+  'action' | 'before' | 'packet' | 'step'
+>;
+
+export interface AbstractProtocol<History> {
+  /** Every step of the host `me` satisfies all of them, even if it changes nothing. */
+  readonly rules: Conditions<[h: History, next: History, me: EndPoint]>;
+  /** The invariants that the stable and local parts may assume. */
+  readonly lemmas: Conditions<[h: History]>;
+  /** The other invariants. */
+  readonly invariants: Conditions<[h: History]>;
+}
+
+export interface Link<History, Host, Message> {
+  /** Returns the history after a step. */
+  record(h: History, step: HostStep<Host, Message>): History;
+  /** They hold for every host. */
+  readonly knows: Conditions<[h: History, host: Host]>;
+  /** They hold for every packet that a host has sent. Packets of clients and strangers are arbitrary. */
+  readonly says: Conditions<[h: History, packet: Packet<Message>]>;
+  /** They hold for every step. `h` is the history before it. */
+  readonly steps?: Conditions<[h: History, step: HostStep<Host, Message>, next: History]>;
+}
+
+/**
+ * Holds before each iteration of a loop and after the last one. `variables` has the variables that are visible at the
+ * loop. In a `for … of` loop, `seen` has the elements of the finished iterations. `h` is the history before the step,
+ * or `undefined` within a function that has a contract.
+ */
+export type LoopInvariant<History> = (variables: never, seen: never, h: History) => boolean;
+
+/**
+ * What callers may assume of a function. The prover checks its code once, and then treats it as an unknown pure function
+ * of its arguments. So equal arguments yield identical results, on every host.
+ */
+export interface Contract {
+  /** Proved at each call by the protocol. */
+  readonly requires?: (...args: never[]) => boolean;
+  readonly ensures?: (result: never, ...args: never[]) => boolean;
+  /** The only parts of its first argument that it may read, such as `constants.parameters`. Default: all. */
+  readonly reads?: readonly string[];
+  /** True if it mutates its first argument. Then `result` is the new value, and `args` has the old one. */
+  readonly mutates?: boolean;
+  /** Other functions with contracts, whose code is read while this one is checked. */
+  readonly unfolds?: readonly string[];
+}
+
+/**
+ * Help for the prover, by the names of functions, such as `highestVote` or `serve.step`. It is proved, not assumed. A
+ * name that matches no function is an error.
+ */
+export interface Annotations<History> {
+  readonly loops?: Readonly<Record<string, LoopInvariant<History>>>;
+  readonly contracts?: Readonly<Record<string, Contract>>;
+}
+
+export interface LayeredProof<History, Host, Message>
+  extends AbstractProtocol<History>,
+    Link<History, Host, Message>,
+    Annotations<History> {
+  /** What the proof is for. They follow from the inductive invariant. `sent` has all packets that hosts have sent. */
+  readonly theorems: Conditions<
+    [h: History, hosts: readonly Host[], sent: readonly Packet<Message>[]]
+  >;
+}
