@@ -35,6 +35,14 @@ const STEP = 'step';
 
 const MAX_SHOWN_CHANGES = 4;
 
+/** The arguments of {@link invariantTables}. */
+interface Definition<State, Message, Ghost> {
+  readonly senderOf: (packet: Packet<Message>, ghost: Ghost) => number | undefined;
+  readonly modules: readonly Invariants<State, Message, Ghost>[];
+}
+
+const DEFINITIONS = new WeakMap<object, unknown>();
+
 /**
  * Builds the tables for all invariants in the modules. `senderOf` returns the index of the host that sent a packet, or
  * `undefined` if the sender is not a host or has sent the same message before.
@@ -61,7 +69,7 @@ export function invariantTables<
     last === undefined
       ? EVERYTHING
       : changed(last.before, last.step.state) | (last.step.sends.length > 0 ? 1 : 0);
-  return {
+  const tables = {
     packetInvariants: buildTable(packetEntries, types, (entries) => (packet, { ghost }) => {
       const sender = senderOf(packet, ghost);
       return sender === undefined
@@ -104,6 +112,24 @@ export function invariantTables<
           ),
     ),
   } satisfies Partial<SystemRefinement<State, Message, Ghost, unknown>>;
+  DEFINITIONS.set(tables, { senderOf, modules });
+  return tables;
+}
+
+/** The statements in a result of {@link invariantTables}, without the shortcuts of the tables. Proofs read these. */
+export function statementsOf<State, Message, Ghost>(
+  tables: Pick<SystemRefinement<State, Message, Ghost, unknown>, 'packetInvariants'>,
+) {
+  const definition = DEFINITIONS.get(tables) as Definition<State, Message, Ghost> | undefined;
+  if (definition === undefined) throw new TypeError('these tables are not from invariantTables');
+  const { senderOf, modules } = definition;
+  return {
+    senderOf,
+    ofPacket: entriesOf(modules, 'ofPacket'),
+    ofHost: entriesOf(modules, 'ofHost'),
+    ofStep: entriesOf(modules, 'ofStep'),
+    ofSystem: entriesOf(modules, 'ofSystem'),
+  };
 }
 
 /** Collects the statements that have one form of predicate. */

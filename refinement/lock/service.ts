@@ -28,6 +28,9 @@ const FORMAT = messages<Message>([
 ]);
 const INVALID: Message = { type: 'invalid' };
 
+/** The grammar of the bytes that {@link readMessage} accepts. */
+export const GRAMMAR = FORMAT.grammar;
+
 /** Decodes bytes with the reference wire format. */
 export const readMessage = (bytes: Uint8Array): Message => decode(FORMAT, bytes) ?? INVALID;
 

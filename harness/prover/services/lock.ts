@@ -1,0 +1,103 @@
+/** # The lock as the subject of a proof, in each of its modes */
+import type { Parameters } from '../../../protocol/lock/host.ts';
+import { RESTART } from '../../../refinement/framework/systemRefinement.ts';
+import { invariants } from '../../../refinement/lock/invariants.ts';
+import { initialHistory, lockProof } from '../../../refinement/lock/proof.ts';
+import { GRAMMAR, lockSystem, readMessage } from '../../../refinement/lock/service.ts';
+import { Log } from '../../../spec/framework/log.ts';
+import { NATURAL, record } from '../layered/shorthands.ts';
+import type { LayeredSubject } from '../layered/subject.ts';
+import { reject } from '../symbolic/context.ts';
+import { covered, irrelevant, type PartTable, requireListed } from '../systems/parts.ts';
+
+type Mode = Required<Pick<Parameters, 'compatible' | 'durable'>>;
+type Limits = Omit<Parameters, keyof Mode>;
+type LockSystem = ReturnType<typeof lockSystem>;
+
+export interface LockSubject extends LayeredSubject {
+  readonly mode: Mode;
+}
+
+const lockSubject = (name: string, mode: Mode): LockSubject => ({
+  name,
+  mode,
+  proof: lockProof,
+  settings: record({ maxEpoch: NATURAL, retryPeriod: NATURAL }),
+  build(hosts, limits: Limits) {
+    const system = lockSystem(hosts, { ...limits, ...mode });
+    return { protocol: system.protocol, history: initialHistory(system) };
+  },
+  wire: [{ grammar: GRAMMAR, read: readMessage }],
+  unread: [
+    {
+      name: 'Log',
+      file: 'spec/framework/log.ts',
+      assumption: 'behaves like an immutable array',
+      real: Log,
+    },
+  ],
+});
+
+export const lockSubjects: readonly LockSubject[] = [
+  lockSubject('hosts that are not durable', { durable: false, compatible: false }),
+  lockSubject('durable hosts', { durable: true, compatible: false }),
+  lockSubject('compatible hosts', { durable: false, compatible: true }),
+];
+
+export const lockClaim = {
+  assumed: [],
+  tested: ['progress', 'the implementation'],
+};
+
+const UNCOVERED = 'Extend refinement/lock/proof.ts.';
+const TABLES = [
+  'packetInvariants',
+  'hostInvariants',
+  'stepInvariants',
+  'systemInvariants',
+] as const;
+const REFINEMENT_PARTS: PartTable<LockSystem> = {
+  ...covered('protocol', 'begin', 'act', 'hear', 'spec', 'init', 'next', 'correspondence'),
+  ...covered(...TABLES),
+  ...irrelevant('copy', 'correspondsAgain', 'promised'),
+  forget: UNCOVERED,
+  pairInvariants: UNCOVERED,
+  restartInvariants: UNCOVERED,
+  sampledInvariants: UNCOVERED,
+  unchecked: UNCOVERED,
+};
+const PROTOCOL_PARTS: PartTable<LockSystem['protocol']> = {
+  ...covered('hosts', 'actions', 'init', 'restart'),
+  ...irrelevant('name', 'describe', 'mayRestart'),
+};
+const ACTION_PARTS: PartTable<LockSystem['protocol']['actions'][number]> = {
+  ...covered('name', 'takes', 'guard', 'step', 'choices'),
+  ...irrelevant('readsClock', 'persists', 'mayWait', 'optional'),
+};
+
+/** A refinement of the lock in this mode. Its parts are the same for all hosts and limits. */
+export const exampleOf = (mode: Mode): LockSystem =>
+  lockSystem(['a', 'b'], { maxEpoch: 1_000, retryPeriod: 3, ...mode });
+
+/** Rejects a refinement with a part that campaigns check and the proof does not. */
+export function requireUnderstood(system: LockSystem): void {
+  // An empty table of invariants needs no proof.
+  const parts = Object.entries(system).filter(
+    ([, part]) => typeof part !== 'object' || Object.keys(part).length > 0,
+  );
+  requireListed('a refinement of the lock', Object.fromEntries(parts), REFINEMENT_PARTS);
+  for (const table of TABLES) {
+    if (system[table] === invariants[table]) continue;
+    reject(
+      `a refinement of the lock with its own \`${table}\``,
+      'Pass the invariants to `invariantTables` in refinement/lock/invariants.ts.',
+    );
+  }
+  requireListed('a lock protocol', system.protocol, PROTOCOL_PARTS);
+  const names = new Set([RESTART]);
+  for (const action of system.protocol.actions) {
+    requireListed('an action of the lock', action, ACTION_PARTS);
+    if (names.has(action.name)) reject(`a second action named \`${action.name}\``, 'Rename it.');
+    names.add(action.name);
+  }
+}
