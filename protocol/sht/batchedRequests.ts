@@ -25,13 +25,7 @@ import { withEntry } from '../../spec/framework/insertionOrderMap.ts';
 import { clause } from '../../spec/framework/verdict.ts';
 import { evictClientsIfFull } from './forgetting.ts';
 import { type Host, maySendTo, peerAt } from './host.ts';
-import {
-  bytesOf,
-  type Content,
-  type Message,
-  type Request,
-  type SingleMessage,
-} from './messages.ts';
+import { bytesOf, type Message, type Request, type SingleMessage } from './messages.ts';
 import { get, redirect, setWithoutEcho } from './requests.ts';
 import {
   canAdmit,
@@ -75,18 +69,23 @@ function packAnswers(
   dst: EndPoint,
   answers: readonly SingleMessage[],
 ): readonly Packet<Message>[] {
+  const packetOf = (first: number, end: number): Packet<Message> => {
+    const { seqno } = answers[first] as SingleMessage;
+    const contents = answers.slice(first, end).map(({ content }) => content);
+    return { src, dst, msg: { type: 'answer', seqno, contents } };
+  };
   const packets: Packet<Message>[] = [];
-  let contents: Content[] = [];
+  let first = 0;
   let bytes = 0;
-  for (const { seqno, content } of answers) {
+  for (const [index, { content }] of answers.entries()) {
     bytes += bytesOf(content);
-    if (contents.length === 0 || bytes > MAX_ANSWER_BYTES) {
-      contents = [];
+    if (index > first && bytes > MAX_ANSWER_BYTES) {
+      packets.push(packetOf(first, index));
+      first = index;
       bytes = bytesOf(content);
-      packets.push({ src, dst, msg: { type: 'answer', seqno, contents } });
     }
-    contents.push(content);
   }
+  if (answers.length > 0) packets.push(packetOf(first, answers.length));
   return packets;
 }
 

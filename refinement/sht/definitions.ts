@@ -9,7 +9,7 @@ import type { Constants } from '../../protocol/sht/configuration.ts';
 import type { DelegationMap } from '../../protocol/sht/delegationMap.ts';
 import type { Host } from '../../protocol/sht/host.ts';
 import { KEY_INF, type Key, type KeyRange, type Value } from '../../protocol/sht/keys.ts';
-import type { Content } from '../../protocol/sht/messages.ts';
+import type { Content, ShardCommand } from '../../protocol/sht/messages.ts';
 import type { Peer } from '../../protocol/sht/singleDelivery.ts';
 import type { EndPoint } from '../../spec/framework/environment.ts';
 import { OrderedMap } from '../../spec/framework/orderedMap.ts';
@@ -82,3 +82,11 @@ export function peerOf(
 
 /** The highest sequence number sent to a peer. Sequence numbers have no gaps. */
 export const lastSent = ({ acked, unacked }: Peer): number => acked + unacked.length;
+
+/** Whether the unacknowledged messages to a peer have the numbers after the last acknowledged one. */
+export const hasNoGaps = ({ acked, unacked }: Pick<Peer, 'acked' | 'unacked'>): boolean =>
+  unacked.every(({ seqno }, index) => seqno === acked + 1 + index);
+
+/** Whether no two orders have a key in common. */
+export const shareNoKey = (orders: readonly ShardCommand[]): boolean =>
+  orders.every((a, i) => orders.every((b, j) => i === j || !overlap(a.range, b.range)));

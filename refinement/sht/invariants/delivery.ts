@@ -12,7 +12,7 @@
  */
 import { differingKeys } from '../../../spec/framework/insertionOrderMap.ts';
 import { clause, forAll } from '../../../spec/framework/verdict.ts';
-import { bytesOf, lastSent, peerOf } from '../definitions.ts';
+import { bytesOf, hasNoGaps, lastSent, peerOf } from '../definitions.ts';
 import {
   everyBatch,
   everyHost,
@@ -54,10 +54,7 @@ export const delivery: ShtInvariants = {
   /** The numbers of unacknowledged messages have no gaps. IronFleet: `UnAckedListProperties`. */
   S9: everyPeer(
     ({ acked, unacked, unackedBytes }, id) =>
-      clause(
-        'the numbers of unacknowledged messages have no gaps',
-        unacked.every(({ seqno }, index) => seqno === acked + 1 + index),
-      )
+      clause('the numbers of unacknowledged messages have no gaps', hasNoGaps({ acked, unacked }))
       ?? clause(
         'the unacknowledged messages are for this peer',
         unacked.every(({ dst }) => dst === id),

@@ -1,0 +1,130 @@
+/**
+ * # Requests take effect on one table
+ *
+ * The second half of the abstract protocol. In one step a host *executes* any number of requests, in the order of their
+ * times. It must have received them, and must own their keys.
+ *
+ * The rules restate `next` of `spec/sht/service.ts` for a log that is a set of rows with times: the value of a key is
+ * that of its latest set.
+ */
+import type { EndPoint } from '../../../spec/framework/environment.ts';
+import { type Key, requestWasSent, type Value } from '../../../spec/sht/service.ts';
+import { added, keeps } from '../../framework/proof/facts.ts';
+import type { AbstractProtocol } from '../../framework/proof/layeredProof.ts';
+import { type Execution, type History, isHost, owns } from './history.ts';
+import { everyKey, isKey, keysOf } from './keys.ts';
+
+/** Whether a key that had the value `initial` has `value` after those rows that are not later than `time`. */
+function isValueAt(
+  rows: readonly Execution[],
+  time: number,
+  key: Key,
+  initial: Value | undefined,
+  value: Value | undefined,
+): boolean {
+  const setsKey = (row: Execution): boolean =>
+    row.request.type === 'set' && row.request.key === key && row.time <= time;
+  const isLatest = (row: Execution): boolean =>
+    rows.every((other) => !setsKey(other) || other.time <= row.time);
+  return (
+    (value === initial && !rows.some(setsKey))
+    || rows.some((row) => setsKey(row) && row.reply === value && isLatest(row))
+  );
+}
+
+const echoesSet = ({ request, reply }: Execution): boolean =>
+  request.type === 'get' || reply === request.value;
+
+/** Distinct rows have distinct times. Between one client and one server, both sequence numbers increase with time. */
+function areOrdered(a: Execution, b: Execution): boolean {
+  const isSamePair = a.client === b.client && a.server === b.server;
+  if (a.time < b.time) return !isSamePair || (a.seqno < b.seqno && a.replySeqno < b.replySeqno);
+  return a.time > b.time || isSameRow(a, b);
+}
+
+const isSameRow = (a: Execution, b: Execution): boolean =>
+  a.client === b.client
+  && a.server === b.server
+  && a.seqno === b.seqno
+  && a.replySeqno === b.replySeqno
+  && a.request.type === b.request.type
+  && a.request.key === b.request.key
+  && a.reply === b.reply;
+
+const newRows = (h: History, next: History): readonly Execution[] =>
+  added(h.executions, next.executions);
+
+const keysOfRows = (rows: readonly Execution[]): readonly Key[] =>
+  rows.map(({ request }) => request.key);
+
+const mayExecute = (h: History, me: EndPoint, { server, request }: Execution): boolean =>
+  server === me && isKey(request.key) && owns(h, me, request.key);
+
+/** What the specification says of its log and its table. */
+export const linearizability = {
+  'a request is executed by a server, which received it from that client under that number': (
+    h: History,
+  ) =>
+    h.executions.every(
+      (row) => isHost(h, row.server) && requestWasSent(row, h.requests) === undefined,
+    ),
+
+  'the reply to a set is the value set': (h: History) => h.executions.every(echoesSet),
+
+  'a reply is the value of the latest set of its key': ({ executions }: History) =>
+    executions.every(({ time, request, reply }) =>
+      isValueAt(executions, time, request.key, undefined, reply),
+    ),
+
+  'only executed sets change the table': ({ executions, table, clock }: History) =>
+    everyKey(
+      () => [...keysOf(table), ...keysOfRows(executions)],
+      (key) => isValueAt(executions, clock, key, undefined, table.get(key)),
+    ),
+
+  'a request takes effect at most once, and each reply has its own number': ({
+    executions,
+  }: History) => executions.every((a) => executions.every((b) => areOrdered(a, b))),
+};
+
+export const execution: AbstractProtocol<History> = {
+  rules: {
+    'the log only grows': (h, next) =>
+      keeps(h.requests, next.requests)
+      && keeps(h.executions, next.executions)
+      && h.clock <= next.clock
+      && newRows(h, next).every(({ time }) => h.clock <= time && time < next.clock),
+
+    'a host executes only requests for keys that it owns': (h, next, me) =>
+      newRows(h, next).every((row) => mayExecute(h, me, row)),
+
+    'a host executes only requests that it has received': (h, next) =>
+      newRows(h, next).every((row) => requestWasSent(row, next.requests) === undefined),
+
+    'a host replies with the value that the key then has': (h, next) => {
+      const rows = newRows(h, next);
+      return rows.every((row) => {
+        const { key } = row.request;
+        return echoesSet(row) && isValueAt(rows, row.time, key, h.table.get(key), row.reply);
+      });
+    },
+
+    'only the sets of a step change the table': (h, next) => {
+      const rows = newRows(h, next);
+      return everyKey(
+        () => [...keysOf(h.table), ...keysOf(next.table), ...keysOfRows(rows)],
+        (key) => isValueAt(rows, next.clock, key, h.table.get(key), next.table.get(key)),
+      );
+    },
+
+    'a host uses new sequence numbers for each request and each reply': (h, next) =>
+      newRows(h, next).every((row) => next.executions.every((other) => areOrdered(other, row))),
+  },
+
+  lemmas: {
+    'the clock is later than all executions': (h) =>
+      h.executions.every(({ time }) => time < h.clock),
+  },
+
+  invariants: linearizability,
+};

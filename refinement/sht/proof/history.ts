@@ -1,0 +1,78 @@
+/**
+ * # The history of a hash table
+ *
+ * The state of the abstract protocol. Hosts are connected by reliable channels, in which delegations move keys. The
+ * values are in one table, wherever their keys are.
+ */
+import type { Bound, Key, Value } from '../../../protocol/sht/keys.ts';
+import type { EndPoint, Packet } from '../../../spec/framework/environment.ts';
+import { OrderedMap } from '../../../spec/framework/orderedMap.ts';
+import type { ExecutedRequest, RequestMessage } from '../../../spec/sht/service.ts';
+import {
+  boundsOfCarriers,
+  type Carrier,
+  type Carriers,
+  carrierOf,
+  singleCarrier,
+} from './carriers.ts';
+import { keysOf } from './keys.ts';
+
+/** How many delegations from one host to another have reached each stage. They are numbered from 1. */
+export interface Channel {
+  readonly sent: number;
+  readonly accepted: number;
+  readonly adopted: number;
+}
+
+/** A row of the specification's log. The log has the rows in the order of their times. */
+export interface Execution extends ExecutedRequest {
+  readonly time: number;
+}
+
+export interface History {
+  readonly hosts: readonly EndPoint[];
+  /** By sender, then by recipient. */
+  readonly channels: ReadonlyMap<EndPoint, ReadonlyMap<EndPoint, Channel>>;
+  readonly carriers: Carriers;
+  /** The specification's table. */
+  readonly table: OrderedMap<Value>;
+  /** The gets and sets that hosts have received. */
+  readonly requests: readonly Packet<RequestMessage>[];
+  readonly executions: readonly Execution[];
+  /** A logical clock, later than all executions. */
+  readonly clock: number;
+}
+
+/** The first host owns all keys, as if it had sent them to itself in a delegation with number 0. */
+export function initialHistory(hosts: readonly EndPoint[]): History {
+  const first = hosts[0] as EndPoint;
+  return {
+    hosts,
+    channels: new Map(),
+    carriers: singleCarrier({ src: first, dst: first, seqno: 0 }),
+    table: OrderedMap.empty(),
+    requests: [],
+    executions: [],
+    clock: 0,
+  };
+}
+
+export const isHost = (h: History, id: EndPoint): boolean => h.hosts.includes(id);
+
+export const channelOf = (h: History, src: EndPoint, dst: EndPoint): Channel =>
+  h.channels.get(src)?.get(dst) ?? { sent: 0, accepted: 0, adopted: 0 };
+
+export const isAdopted = (h: History, { src, dst, seqno }: Carrier): boolean =>
+  seqno <= channelOf(h, src, dst).adopted;
+
+/** A host owns a key if it has adopted the last delegation of that key. Until then no host owns it. */
+export function owns(h: History, host: EndPoint, key: Key): boolean {
+  const carrier = carrierOf(h.carriers, key);
+  return carrier.dst === host && isAdopted(h, carrier);
+}
+
+/** The keys at which the owner or the value may differ from that of lower keys. */
+export const boundsOf = (h: History): readonly Bound[] => [
+  ...boundsOfCarriers(h.carriers),
+  ...keysOf(h.table),
+];

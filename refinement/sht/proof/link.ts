@@ -1,0 +1,157 @@
+/**
+ * # What hosts know and what packets say
+ *
+ * Why hosts behave as if their channels were reliable, and as if they shared one table. Between hosts, the sequence
+ * numbers of `singleDelivery.ts` are the counters of the channels. Towards a client, they are at least those of its
+ * rows in the log, even after the client was forgotten.
+ *
+ * Numbers such as S4 refer to the invariants of `../invariants.ts` that a condition corresponds to.
+ */
+import type { Host } from '../../../protocol/sht/host.ts';
+import type { Content, Message, SingleMessage } from '../../../protocol/sht/messages.ts';
+import type { Peer } from '../../../protocol/sht/singleDelivery.ts';
+import type { EndPoint, Packet } from '../../../spec/framework/environment.ts';
+import { Log } from '../../../spec/framework/log.ts';
+import { replyWasExecuted, type State } from '../../../spec/sht/service.ts';
+import { has } from '../../framework/proof/facts.ts';
+import type { Conditions } from '../../framework/proof/layeredProof.ts';
+import { contains, hasNoGaps, lastSent, ownerAt, peerOf, shareNoKey } from '../definitions.ts';
+import { singlesIn } from '../sentMessages.ts';
+import { type Carrier, carrierOf, isSameCarrier } from './carriers.ts';
+import { isWellFormed } from './delegationMap.ts';
+import { boundsOf, channelOf, type History, isAdopted, isHost, owns } from './history.ts';
+import { boundsOfMap, everyKey, isKey, keysOf } from './keys.ts';
+import { requestsIn } from './record.ts';
+
+/** The highest number of the messages from `src` that a host has processed. */
+export const lastProcessed = (host: Host, src: EndPoint): number =>
+  peerOf(host, src).accepted - (host.received?.src === src ? 1 : 0);
+
+/** A delegation was sent. Until it is adopted, it is the carrier of exactly its range, and has those values (S6). */
+function isDelegation(h: History, carrier: Carrier, content: Content): boolean {
+  if (content.type !== 'delegate') return false;
+  const { range, table } = content;
+  return (
+    carrier.seqno <= channelOf(h, carrier.src, carrier.dst).sent
+    && everyKey(
+      () => [range.low, range.high, ...keysOf(table), ...boundsOf(h)],
+      (key) =>
+        isAdopted(h, carrier)
+        || (isSameCarrier(carrierOf(h.carriers, key), carrier) === contains(range, key)
+          && table.get(key) === (contains(range, key) ? h.table.get(key) : undefined)),
+    )
+  );
+}
+
+/** The state of the specification, but with its log in any order. */
+const serviceOf = (h: History): State => ({
+  servers: new Set(h.hosts),
+  map: h.table,
+  executed: Log.from(h.executions),
+});
+
+/** If a message is a reply, the log has it. */
+export function isLogged(
+  h: History,
+  src: EndPoint,
+  dst: EndPoint,
+  { seqno, content }: SingleMessage,
+): boolean {
+  if (content.type !== 'reply' && content.type !== 'done') return true;
+  return replyWasExecuted({ src, dst, msg: { ...content, seqno } }, serviceOf(h)) === undefined;
+}
+
+/** Hosts send each other only delegations (S21). */
+const isTrue = (h: History, src: EndPoint, dst: EndPoint, msg: SingleMessage): boolean =>
+  isHost(h, dst)
+    ? isDelegation(h, { src, dst, seqno: msg.seqno }, msg.content)
+    : isLogged(h, src, dst, msg);
+
+const everyPeer = ({ peers }: Host, holds: (peer: Peer, id: EndPoint) => boolean): boolean =>
+  [...peers].every(([id, peer]) => holds(peer, id));
+
+export const says: Conditions<[h: History, packet: Packet<Message>]> = {
+  'a delegation carries its keys, and a reply is in the log': (h, { src, dst, msg }) =>
+    msg.type !== 'single' || isTrue(h, src, dst, msg),
+
+  'the replies to a batch are in the log': (h, packet) =>
+    packet.msg.type !== 'answer'
+    || singlesIn(packet).every((msg) => isLogged(h, packet.src, packet.dst, msg)),
+
+  'a host acknowledges only delegations that it has accepted (S19)': (h, { src, dst, msg }) =>
+    msg.type !== 'ack' || !isHost(h, dst) || msg.seqno <= channelOf(h, dst, src).accepted,
+
+  'only clients send batches (S21)': (_, { msg }) => msg.type !== 'ask',
+};
+
+export const knows: Conditions<[h: History, host: Host]> = {
+  'the delegation map is well formed (S1)': (_, host) => isWellFormed(host.delegationMap),
+
+  'a host claims exactly the keys that it owns': (h, { constants: { me }, delegationMap }) =>
+    everyKey(
+      () => [...boundsOfMap(delegationMap), ...boundsOf(h)],
+      (key) => (ownerAt(delegationMap, key) === me) === owns(h, me, key),
+    ),
+
+  'a host has the values of its keys, and no others (S5)': (h, { constants: { me }, table }) =>
+    everyKey(
+      () => [...keysOf(table), ...boundsOf(h)],
+      (key) => table.get(key) === (owns(h, me, key) ? h.table.get(key) : undefined),
+    ),
+
+  'a host counts the delegations that it has sent (S12, S19)': (h, host) =>
+    h.hosts.every((dst) => {
+      const peer = peerOf(host, dst);
+      const { sent, accepted } = channelOf(h, host.constants.me, dst);
+      return lastSent(peer) === sent && peer.acked <= accepted;
+    }),
+
+  'a host counts the delegations that it has accepted and adopted': (h, host) =>
+    h.hosts.every((src) => {
+      const { accepted, adopted } = channelOf(h, src, host.constants.me);
+      return peerOf(host, src).accepted === accepted && lastProcessed(host, src) === adopted;
+    }),
+
+  'the numbers of unacknowledged messages have no gaps (S9)': (_, host) =>
+    everyPeer(host, hasNoGaps),
+
+  'the unacknowledged messages are true (S10)': (h, host) =>
+    everyPeer(host, ({ unacked }, dst) =>
+      unacked.every((msg) => isTrue(h, host.constants.me, dst, msg)),
+    ),
+
+  'the pending message is the last one accepted from its sender (S7)': (_, host) =>
+    host.received === undefined
+    || (host.received.dst === host.constants.me
+      && host.received.msg.seqno === host.peers.get(host.received.src)?.accepted),
+
+  'a pending message from a host is a delegation (S21)': (h, { constants, received }) =>
+    received === undefined
+    || !isHost(h, received.src)
+    || isTrue(h, received.src, constants.me, received.msg),
+
+  'a pending request was received (S7)': (h, { received }) =>
+    received === undefined
+    || requestsIn(received).every((each) => isKey(each.msg.request.key) && has(h.requests, each)),
+
+  'an order moves own keys to another host (S18)': (h, { constants: { me }, orders }) =>
+    orders.every(
+      ({ range, recipient }) =>
+        isHost(h, recipient)
+        && recipient !== me
+        && everyKey(
+          () => [range.low, ...boundsOf(h)],
+          (key) => !contains(range, key) || owns(h, me, key),
+        ),
+    ),
+
+  'orders share no key, and a compatible host has none (S18)': (_, { constants, orders }) =>
+    shareNoKey(orders) && (!constants.parameters.compatible || orders.length === 0),
+
+  'a host never reuses the sequence numbers of an executed request (S17)': (h, host) =>
+    h.executions.every(
+      ({ client, server, seqno, replySeqno }) =>
+        server !== host.constants.me
+        || (seqno <= lastProcessed(host, client) && replySeqno <= lastSent(peerOf(host, client))),
+    ),
+};

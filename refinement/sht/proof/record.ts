@@ -1,0 +1,132 @@
+/**
+ * # What the steps of hosts record
+ *
+ * Maps each action of `protocol/sht` to a step of the abstract protocol. Most actions record nothing.
+ */
+import type { Host } from '../../../protocol/sht/host.ts';
+import type { Key } from '../../../protocol/sht/keys.ts';
+import type { Content, Message, SingleMessage } from '../../../protocol/sht/messages.ts';
+import type { EndPoint, Packet } from '../../../spec/framework/environment.ts';
+import { OrderedMap } from '../../../spec/framework/orderedMap.ts';
+import type { Request, RequestMessage } from '../../../spec/sht/service.ts';
+import { withFacts } from '../../framework/proof/facts.ts';
+import type { HostStep } from '../../framework/proof/layeredProof.ts';
+import { lastSent, peerOf } from '../definitions.ts';
+import { singlesIn } from '../sentMessages.ts';
+import { withCarrier } from './carriers.ts';
+import { type Channel, channelOf, type Execution, type History, isHost, owns } from './history.ts';
+import { isKey } from './keys.ts';
+
+/** Counts one more delegation at a stage of a channel. */
+function advance(h: History, src: EndPoint, dst: EndPoint, stage: keyof Channel): History {
+  const channel = channelOf(h, src, dst);
+  const outgoing = new Map(h.channels.get(src) ?? []);
+  outgoing.set(dst, { ...channel, [stage]: channel[stage] + 1 });
+  return { ...h, channels: new Map(h.channels).set(src, outgoing) };
+}
+
+function recordDelegation(h: History, packet: Packet<Message> | undefined): History {
+  if (packet?.msg.type !== 'single' || packet.msg.content.type !== 'delegate') return h;
+  const { src, dst } = packet;
+  const carrier = { src, dst, seqno: packet.msg.seqno };
+  const carriers = withCarrier(h.carriers, packet.msg.content.range, carrier);
+  return { ...advance(h, src, dst, 'sent'), carriers };
+}
+
+/** The gets and sets in a packet, as messages of the specification. */
+export const requestsIn = (packet: Packet<Message>): readonly Packet<RequestMessage>[] =>
+  singlesIn(packet).flatMap(({ seqno, content: request }) =>
+    request.type === 'get' || request.type === 'set'
+      ? [{ src: packet.src, dst: packet.dst, msg: { type: 'request', seqno, request } }]
+      : [],
+  );
+
+const recordRequests = (h: History, packet: Packet<Message>): History => ({
+  ...h,
+  requests: withFacts(h.requests, requestsIn(packet)),
+});
+
+/** A request took effect if its answer is `reply` or `done`. `done` stands for a reply with the value that was set. */
+function executionOf(
+  row: Pick<Execution, 'client' | 'server' | 'seqno' | 'time'>,
+  request: Content | undefined,
+  { seqno: replySeqno, content: answer }: SingleMessage,
+): readonly Execution[] {
+  if (request?.type !== 'get' && request?.type !== 'set') return [];
+  if (answer.type === 'reply') return [{ ...row, request, reply: answer.value, replySeqno }];
+  return answer.type === 'done' && request.type === 'set'
+    ? [{ ...row, request, reply: request.value, replySeqno }]
+    : [];
+}
+
+/** The table with the values that a host now has for its keys. */
+function tableWith(h: History, { constants, table }: Host): History['table'] {
+  const isOwn = (key: Key): boolean => owns(h, constants.me, key);
+  return OrderedMap.from([
+    ...[...h.table].filter(([key]) => isKey(key) && !isOwn(key)),
+    ...[...table].filter(([key]) => isKey(key) && isOwn(key)),
+  ]);
+}
+
+/** A host has answered its pending request. */
+function recordReply(h: History, { before, step }: HostStep<Host, Message>): History {
+  const answer = step.sends[0]?.msg;
+  if (before.received === undefined || answer?.type !== 'single') return h;
+  const { src: client, msg } = before.received;
+  const row = { client, server: before.constants.me, seqno: msg.seqno, time: h.clock };
+  return {
+    ...h,
+    table: tableWith(h, step.state),
+    executions: withFacts(h.executions, executionOf(row, msg.content, answer)),
+    clock: h.clock + 1,
+  };
+}
+
+/** A batch of requests, numbered from `seqno`. */
+export interface Batch {
+  readonly seqno: number;
+  readonly requests: readonly Request[];
+}
+
+/** A host has served some requests of a batch. Its new answers belong to the newly accepted requests, in order. */
+export function recordBatch(
+  h: History,
+  before: Host,
+  after: Host,
+  client: EndPoint,
+  { seqno: first, requests }: Batch,
+): History {
+  const server = before.constants.me;
+  const old = peerOf(before, client);
+  const { unacked } = peerOf(after, client);
+  const executions = unacked.flatMap((answer, index) => {
+    const seqno = old.accepted + answer.seqno - lastSent(old);
+    const row = { client, server, seqno, time: h.clock + index };
+    return seqno > old.accepted ? executionOf(row, requests[seqno - first], answer) : [];
+  });
+  const ask: Message = { type: 'ask', seqno: first, arrived: 0, requests };
+  return {
+    ...recordRequests(h, { src: client, dst: server, msg: ask }),
+    table: tableWith(h, after),
+    executions: withFacts(h.executions, executions),
+    clock: h.clock + unacked.length,
+  };
+}
+
+export function record(h: History, hostStep: HostStep<Host, Message>): History {
+  const { action, before, packet, step } = hostStep;
+  const { me } = before.constants;
+  if (action === 'accept' && packet !== undefined) {
+    const received = recordRequests(h, packet);
+    return isHost(h, packet.src) ? advance(received, packet.src, me, 'accepted') : received;
+  }
+  if (action === 'adopt' && before.received !== undefined) {
+    return advance(h, before.received.src, me, 'adopted');
+  }
+  if (action === 'shard' || action === 'delegate') return recordDelegation(h, step.sends[0]);
+  if (action === 'get' || action === 'set') return recordReply(h, hostStep);
+  if (action === 'serve' && packet?.msg.type === 'ask') {
+    return recordBatch(h, before, step.state, packet.src, packet.msg);
+  }
+  return h;
+}

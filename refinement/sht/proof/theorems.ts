@@ -1,0 +1,138 @@
+/**
+ * # The theorems
+ *
+ * Every key is in exactly one place (S4), with the value that the specification's table has for it. Every reply is the
+ * one that the specification gives.
+ */
+import type { Host } from '../../../protocol/sht/host.ts';
+import type { Bound, Key } from '../../../protocol/sht/keys.ts';
+import type { Content, Message, SingleMessage } from '../../../protocol/sht/messages.ts';
+import type { EndPoint, Packet } from '../../../spec/framework/environment.ts';
+import type { LayeredProof } from '../../framework/proof/layeredProof.ts';
+import { contains, ownerAt, peerOf } from '../definitions.ts';
+import { singlesIn } from '../sentMessages.ts';
+import { carrierOf, isSameCarrier } from './carriers.ts';
+import { linearizability } from './execution.ts';
+import { boundsOf, type History } from './history.ts';
+import { boundsOfMap, everyKey, keysOf } from './keys.ts';
+import { isLogged, lastProcessed } from './link.ts';
+
+type Packets = readonly Packet<Message>[];
+
+const claims = ({ constants, delegationMap }: Host, key: Key): boolean =>
+  ownerAt(delegationMap, key) === constants.me;
+
+/** A delegation that a host has sent and its recipient has not yet adopted. */
+interface InFlight extends Extract<Content, { readonly type: 'delegate' }> {
+  readonly src: EndPoint;
+  readonly dst: EndPoint;
+  readonly seqno: number;
+}
+
+const everyInFlight = (
+  hosts: readonly Host[],
+  sent: Packets,
+  holds: (delegation: InFlight) => boolean,
+): boolean =>
+  sent.every(
+    ({ src, dst, msg }) =>
+      msg.type !== 'single'
+      || msg.content.type !== 'delegate'
+      || hosts.every((host) => host.constants.me !== dst || msg.seqno <= lastProcessed(host, src))
+      || holds({ ...msg.content, src, dst, seqno: msg.seqno }),
+  );
+
+/** The message with a number that is pending at its recipient, or that is not yet accepted and will be resent. */
+function retained(sender: Host, recipient: Host, seqno: number): SingleMessage | undefined {
+  const { received } = recipient;
+  if (seqno <= peerOf(recipient, sender.constants.me).accepted) {
+    return received?.src === sender.constants.me ? received.msg : undefined;
+  }
+  const { acked, unacked } = peerOf(sender, recipient.constants.me);
+  return unacked[seqno - acked - 1];
+}
+
+/** Whether the recipient of a key's last delegation claims the key, or either host retains the delegation. */
+function isRetained(h: History, hosts: readonly Host[], key: Key): boolean {
+  const { src, dst, seqno } = carrierOf(h.carriers, key);
+  const hasKey = (msg: SingleMessage | undefined): boolean =>
+    msg?.content.type === 'delegate' && contains(msg.content.range, key);
+  return hosts.some(
+    (recipient) =>
+      recipient.constants.me === dst
+      && (claims(recipient, key)
+        || hosts.some(
+          (sender) => sender.constants.me === src && hasKey(retained(sender, recipient, seqno)),
+        )),
+  );
+}
+
+const boundsOfHosts = (hosts: readonly Host[]): readonly Bound[] =>
+  hosts.flatMap(({ delegationMap, table }) => [...boundsOfMap(delegationMap), ...keysOf(table)]);
+
+export const theorems: LayeredProof<History, Host, Message>['theorems'] = {
+  'no two hosts claim a key': (_, hosts) =>
+    everyKey(
+      () => boundsOfHosts(hosts),
+      (key) =>
+        hosts.every((a) =>
+          hosts.every(
+            (b) => a.constants.me === b.constants.me || !claims(a, key) || !claims(b, key),
+          ),
+        ),
+    ),
+
+  'no host claims a key of a delegation in flight': (_, hosts, sent) =>
+    everyInFlight(hosts, sent, ({ range }) =>
+      everyKey(
+        () => [range.low, ...boundsOfHosts(hosts)],
+        (key) => !contains(range, key) || !hosts.some((host) => claims(host, key)),
+      ),
+    ),
+
+  'no two delegations in flight share a key': (_, hosts, sent) =>
+    everyInFlight(hosts, sent, (a) =>
+      everyInFlight(hosts, sent, (b) =>
+        everyKey(
+          () => [a.range.low, b.range.low],
+          (key) => !contains(a.range, key) || !contains(b.range, key) || isSameCarrier(a, b),
+        ),
+      ),
+    ),
+
+  'every key is claimed by a host, or is in a delegation that is pending or unacknowledged': (
+    h,
+    hosts,
+  ) =>
+    everyKey(
+      () => [...boundsOf(h), ...boundsOfHosts(hosts)],
+      (key) => isRetained(h, hosts, key),
+    ),
+
+  'a host has the values of the one table for the keys that it claims, and no others': (h, hosts) =>
+    hosts.every((host) =>
+      everyKey(
+        () => [...boundsOf(h), ...boundsOfHosts([host])],
+        (key) => host.table.get(key) === (claims(host, key) ? h.table.get(key) : undefined),
+      ),
+    ),
+
+  'a delegation in flight has the values of the one table for its range, and no others': (
+    h,
+    hosts,
+    sent,
+  ) =>
+    everyInFlight(hosts, sent, ({ range, table }) =>
+      everyKey(
+        () => [...keysOf(h.table), ...keysOf(table)],
+        (key) => table.get(key) === (contains(range, key) ? h.table.get(key) : undefined),
+      ),
+    ),
+
+  'every reply that a host sends, individually or in a batch, is in the log': (h, _, sent) =>
+    sent.every((packet) =>
+      singlesIn(packet).every((msg) => isLogged(h, packet.src, packet.dst, msg)),
+    ),
+
+  ...linearizability,
+};
