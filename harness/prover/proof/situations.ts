@@ -111,6 +111,7 @@ export class Situations {
     const options = {
       boolean: [true, true, false],
       number: this.#numbers,
+      bigint: [0n],
       string: [...this.#hypothesis.subject.hosts, FOREIGN_STRING],
     };
     return lower(

@@ -13,7 +13,7 @@ import {
   withArgs,
 } from './terms.ts';
 
-const DEFAULTS = { boolean: false, number: 0, string: '' };
+export const DEFAULTS = { boolean: false, number: 0, bigint: 0n, string: '' };
 
 type Interpretation = (unknown: Unknown, args: readonly Constant[]) => unknown;
 

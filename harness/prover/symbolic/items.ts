@@ -141,7 +141,7 @@ export function tabulate(source: Items, length: Int, element: (index: Int) => Va
 }
 
 /** Whether a relation holds for the alternatives that two values really have. */
-const relate = (a: Value, b: Value, holds: (x: Single, y: Single) => Bool): Bool =>
+export const relate = (a: Value, b: Value, holds: (x: Single, y: Single) => Bool): Bool =>
   !(a instanceof Union || b instanceof Union)
     ? holds(a, b)
     : or(

@@ -25,6 +25,8 @@ export function sample(type: Type, random: Random): unknown {
       return random.below(7) - 3;
     case 'natural':
       return random.below(4);
+    case 'bigint':
+      return BigInt(random.below(4));
     case 'string':
       return random.pick(['', 'a', 'b', 'z']);
     case 'union':

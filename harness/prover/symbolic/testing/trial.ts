@@ -22,6 +22,7 @@ function conforms(real: unknown, type: Type): boolean {
     case 'constant':
       return real === type.value;
     case 'boolean':
+    case 'bigint':
     case 'string':
       return typeof real === type.kind;
     case 'integer':
