@@ -4,6 +4,7 @@ import type { LayeredProof } from '../../../refinement/framework/proof/layeredPr
 import type { Grammar } from '../../../refinement/framework/wire.ts';
 import type { EndPoint } from '../../../spec/framework/environment.ts';
 import type { Type } from '../symbolic/types.ts';
+import type { FunctionValue } from '../symbolic/values.ts';
 
 // biome-ignore-start lint/suspicious/noExplicitAny: the prover infers these types from the code
 export type AnyProof = LayeredProof<any, any, any>;
@@ -63,6 +64,8 @@ export interface LayeredSubject {
    * Counterexamples use these.
    */
   readonly parameters?: readonly (readonly [example: AnyFunction, result: Type])[];
+  /** Formulas for functions of the proof that cannot be read for unbounded data. Counterexamples use their code. */
+  readonly formulas?: ReadonlyMap<unknown, FunctionValue['call']>;
   /** Bounds on the arrays in fields of these names, in the states and packets of hosts. They are proved. */
   readonly maxLengths?: Readonly<Record<string, number>>;
 }

@@ -59,9 +59,14 @@ export interface Link<History, Host, Message> {
 /**
  * Holds before each iteration of a loop and after the last one. `variables` has the variables that are visible at the
  * loop. In a `for … of` loop, `seen` has the elements of the finished iterations. `h` is the history before the step,
- * or `undefined` within a function that has a contract.
+ * or `undefined` within a function that has a contract. `atFirst` has the variables as they were before the loop.
  */
-export type LoopInvariant<History> = (variables: never, seen: never, h: History) => boolean;
+export type LoopInvariant<History> = (
+  variables: never,
+  seen: never,
+  h: History,
+  atFirst: never,
+) => boolean;
 
 /**
  * What callers may assume of a function. The prover checks its code once, and then treats it as an unknown pure function

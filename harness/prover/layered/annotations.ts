@@ -1,0 +1,156 @@
+/** # The hooks of a layered proof: unread code, contracts and loop invariants */
+import { Log } from '../../../spec/framework/log.ts';
+import { type Bool, cached } from '../smt/terms.ts';
+import { reject } from '../symbolic/context.ts';
+import { unsupported } from '../symbolic/control.ts';
+import { interpret } from '../symbolic/heap.ts';
+import type { DeclaredFunction, Hooks } from '../symbolic/hooks.ts';
+import { arbitrary } from '../symbolic/inputs.ts';
+import type { Type } from '../symbolic/types.ts';
+import { type Collection, FunctionValue, RecordValue, type Value } from '../symbolic/values.ts';
+import { isTrue } from './checks.ts';
+import { Contracts } from './contracts.ts';
+import type { InferredTypes } from './inferredTypes.ts';
+import type { LayeredSubject, Unread } from './subject.ts';
+import { BOUNDED_FORMULAS, unboundedFormulas } from './vocabulary.ts';
+
+type Call = FunctionValue['call'];
+
+const withoutExtension = (path: string): string =>
+  path.replaceAll('\\', '/').replace(/\.[jt]s(?::\d+)?$/, '');
+
+export class Annotations implements Hooks {
+  readonly unrollsLoops: boolean;
+  readonly contracts: Contracts;
+  /** The history before the step that is being interpreted. */
+  history: Value;
+  /** The functions named `step` that were called since this was last emptied. */
+  readonly calledSteps: DeclaredFunction[] = [];
+  readonly #subject: LayeredSubject;
+  readonly #types: InferredTypes;
+  readonly #formulas: ReadonlyMap<unknown, Call>;
+  readonly #used = new Set<Unread | string>();
+  readonly #parameterNames = new Map<object, string>();
+
+  /** With `isBounded`, the code runs on small collections, and needs neither contracts nor loop invariants. */
+  constructor(subject: LayeredSubject, types: InferredTypes, isBounded: boolean) {
+    this.unrollsLoops = isBounded;
+    this.contracts = new Contracts((!isBounded && subject.proof.contracts) || {}, types);
+    this.#subject = subject;
+    this.#types = types;
+    this.#formulas = isBounded
+      ? BOUNDED_FORMULAS
+      : new Map([...unboundedFormulas(types), ...(subject.formulas ?? [])]);
+  }
+
+  /** Describes the annotations that have matched nothing. */
+  get unused(): readonly string[] {
+    const { unread, proof } = this.#subject;
+    const isUnused = (annotation: Unread | string): boolean => !this.#used.has(annotation);
+    return [
+      ...unread
+        .filter(isUnused)
+        .map(({ name, file }) => `\`${name}\` of ${file} is listed as unread, but is never used`),
+      ...Object.keys(proof.loops ?? {})
+        .filter(isUnused)
+        .map((name) => `\`${name}\` has a loop invariant, but no such loop runs`),
+      ...this.contracts.uncalled.map((name) => `\`${name}\` has a contract, but is never called`),
+    ];
+  }
+
+  replacementOf(real: object): Value {
+    const formula = this.#formulas.get(real);
+    if (formula) return new FunctionValue(formula);
+    const [, result] = this.#subject.parameters?.find(([example]) => example === real) ?? [];
+    if (result && !this.unrollsLoops) {
+      const name = cached(
+        this.#parameterNames,
+        real,
+        () => `${Reflect.get(real, 'name')}${this.#parameterNames.size + 1}`,
+      );
+      return new FunctionValue(this.#anyFunction(name, result));
+    }
+    const entry = this.#subject.unread.find((each) => each.real === real);
+    if (entry === undefined)
+      return real === Log ? reject('`Log`, which is not read', 'List it as unread.') : undefined;
+    if (entry.statics || entry.methods) return this.#classOf(entry);
+    const model = this.#modelOf(entry);
+    if (model === undefined) this.#used.add(entry);
+    return model && new FunctionValue(model);
+  }
+
+  intercept(declared: DeclaredFunction): Call | undefined {
+    const { name, locate, run } = declared;
+    const entry = this.#subject.unread.find(
+      (each) =>
+        each.real === undefined
+        && each.name === name
+        && withoutExtension(locate() ?? '').endsWith(`/${withoutExtension(each.file)}`),
+    );
+    if (entry) return this.#modelOf(entry);
+    if (this.contracts.has(name)) return (...args) => this.contracts.call(declared, args);
+    if (!/(?:^|\.)step$/.test(name)) return undefined;
+    return (...args) => {
+      this.calledSteps.push(declared);
+      return run(...args);
+    };
+  }
+
+  methodOf(collection: Collection, name: Value): FunctionValue | undefined {
+    if (collection.kind !== 'map' || typeof name !== 'string') return undefined;
+    const entry = this.#subject.unread.find(({ methods = {} }) => Object.hasOwn(methods, name));
+    if (entry === undefined) return undefined;
+    this.#used.add(entry);
+    return new FunctionValue((...args) => interpret(entry.methods?.[name], collection, ...args));
+  }
+
+  loopInvariant(
+    name: string,
+  ): ((variables: Value, seen: Value, atFirst: Value) => Bool) | undefined {
+    const { loops = {} } = this.#subject.proof;
+    if (this.unrollsLoops || !Object.hasOwn(loops, name)) return undefined;
+    this.#used.add(name);
+    const history = this.contracts.isChecking ? undefined : this.history;
+    return (variables, seen, atFirst) =>
+      this.contracts.inProtocol(false, () =>
+        isTrue(loops[name], variables, seen, history, atFirst),
+      );
+  }
+
+  #modelOf(entry: Unread): Call | undefined {
+    const { name, model, returns } = entry;
+    const run: Call | undefined = model
+      ? (...args) => interpret(model, ...args)
+      : returns && this.#anyFunction(name, returns);
+    return (
+      run
+      && ((...args) => {
+        this.#used.add(entry);
+        return run(...args);
+      })
+    );
+  }
+
+  #classOf(entry: Unread): FunctionValue {
+    const { name, statics = {} } = entry;
+    const hint = 'Add a model to its entry in the list of unread code.';
+    const value = new FunctionValue(() => unsupported(`a call of \`${name}\``, hint));
+    value.get = (member) => {
+      this.#used.add(entry);
+      return Object.hasOwn(statics, member)
+        ? new FunctionValue((...args) => interpret(statics[member], ...args))
+        : unsupported(`\`${name}.${member}\``, hint);
+    };
+    return value;
+  }
+
+  #anyFunction(name: string, result: Type): Call {
+    return (...args) => {
+      if (this.unrollsLoops) return arbitrary(result, name, 1);
+      const record = new RecordValue(Object.fromEntries(args.entries()));
+      this.#types.widen(`${name} returns`, result);
+      this.#types.observe(`${name} takes`, record);
+      return this.#types.applyFunction(name, record).value;
+    };
+  }
+}

@@ -1,0 +1,79 @@
+/** # Proof obligations, and the formulas of conditions */
+import { and, type Bool, not, or } from '../smt/terms.ts';
+import { type Execution, execute, type Failure, type Locate } from '../symbolic/context.ts';
+import { interpret, reflect } from '../symbolic/heap.ts';
+import { strictEquals } from '../symbolic/operators.ts';
+import type { Value } from '../symbolic/values.ts';
+
+export interface Goal {
+  readonly name: string;
+  readonly locate: Locate;
+  readonly holds: Bool;
+}
+
+/** One part of the induction. */
+export interface Part {
+  /** The name of an action, or a phrase. */
+  readonly name: string;
+  readonly locate: Locate;
+  /** For an action, the type of the received message. */
+  readonly message?: string | undefined;
+  readonly premises: Bool;
+  /** Each must be impossible, given the premises and the `excluded` ones before it. */
+  readonly failures: readonly Failure[];
+  /** A further premise of the goals, such as a guard. */
+  readonly applies: Bool;
+  readonly goals: readonly Goal[];
+}
+
+export function locationOf(real: object): string | undefined {
+  const closure = reflect().closureOf(real);
+  return closure?.source.locate(closure.node);
+}
+
+/** That no failure occurs, and that `holds` is true then. */
+export const withoutFailures = (failures: readonly Failure[], holds: Bool = true): Bool =>
+  failures.reduceRight(
+    (rest, { kind, condition }) =>
+      kind === 'excluded' ? or(condition, rest) : and(not(condition), rest),
+    holds,
+  );
+
+/** What may be assumed of a condition that is known to be true. Its formula may be imprecise where it has a failure. */
+export const unlessFailed = (failures: readonly Failure[], holds: Bool): Bool =>
+  failures.reduceRight(
+    (rest, { kind, condition }) =>
+      kind === 'excluded' ? and(not(condition), rest) : or(condition, rest),
+    holds,
+  );
+
+export const isTrue = (condition: unknown, ...args: readonly unknown[]): Bool =>
+  strictEquals(interpret(condition, ...args), true);
+
+export const asPremise = ({ result, failures }: Execution<Bool>): Bool =>
+  unlessFailed(failures, result);
+export const asGoal = ({ result, failures }: Execution<Bool>): Bool =>
+  withoutFailures(failures, result);
+
+type Conditions = Readonly<Record<string, object>> | undefined;
+
+export const premiseOf = (conditions: Conditions, ...args: readonly Value[]): Bool =>
+  and(
+    ...Object.values(conditions ?? {}).map((condition) =>
+      asPremise(execute(() => isTrue(condition, ...args))),
+    ),
+  );
+
+/** `evaluate` applies one condition. */
+export const goalsBy = (
+  conditions: Conditions,
+  evaluate: (condition: object) => Bool,
+): readonly Goal[] =>
+  Object.entries(conditions ?? {}).map(([name, condition]) => ({
+    name,
+    locate: () => locationOf(condition),
+    holds: asGoal(execute(() => evaluate(condition))),
+  }));
+
+export const goalsOf = (conditions: Conditions, ...args: readonly Value[]): readonly Goal[] =>
+  goalsBy(conditions, (condition) => isTrue(condition, ...args));

@@ -1,0 +1,192 @@
+/**
+ * # Functions with contracts
+ *
+ * A call becomes an unknown function of the arguments, of which the caller may assume the postcondition. The code is checked
+ * once, for any arguments of the types that the calls have. Interpreted code is deterministic and changes nothing outside, so
+ * the unknown function exists.
+ */
+import type { Contract } from '../../../refinement/framework/proof/layeredProof.ts';
+import { type Bool, implies, not } from '../smt/terms.ts';
+import { assume, context, currentOwner, execute, reject } from '../symbolic/context.ts';
+import { asBool, mutate, split, under, unexpected, unsupported } from '../symbolic/control.ts';
+import { havoc } from '../symbolic/encoding.ts';
+import type { DeclaredFunction } from '../symbolic/hooks.ts';
+import { getProperty } from '../symbolic/members.ts';
+import { isNullish } from '../symbolic/operators.ts';
+import {
+  Collection,
+  HAS_MORE_FIELDS,
+  RecordValue,
+  UNLISTED,
+  type Value,
+} from '../symbolic/values.ts';
+import { isTrue, locationOf, type Part, unlessFailed, withoutFailures } from './checks.ts';
+import type { InferredTypes } from './inferredTypes.ts';
+
+/** The record with only these paths. Reading another one is a failure. */
+function restricted(value: Value, paths: readonly (readonly string[])[]): Value {
+  if (paths.some(({ length }) => length === 0)) return value;
+  const names = new Set(paths.map(([name]) => name as string));
+  const fields = [...names].map((name) => {
+    const within = paths.filter(([first]) => first === name).map((path) => path.slice(1));
+    return [name, restricted(getProperty(value, name), within)];
+  });
+  return new RecordValue({ ...Object.fromEntries(fields), [HAS_MORE_FIELDS]: UNLISTED });
+}
+
+const copyOf = (value: Value): Collection =>
+  value instanceof Collection
+    ? new Collection(value.kind, value.items)
+    : reject('this argument of a function that mutates it', 'Pass one Map, Set or array.');
+
+/** Runs a condition, and returns what may be assumed of it. */
+function assumable(condition: unknown, ...args: readonly Value[]): Bool {
+  const start = context.failures.length;
+  const holds = isTrue(condition, ...args);
+  return unlessFailed(context.failures.splice(start), holds);
+}
+
+export class Contracts {
+  /** True while code of the protocol runs, whose calls must satisfy the preconditions. */
+  isInProtocol = false;
+  readonly #contracts: Readonly<Record<string, Contract>>;
+  readonly #types: InferredTypes;
+  readonly #called = new Map<string, DeclaredFunction>();
+  /** The functions whose code is being checked, the latest last. */
+  readonly #checking: string[] = [];
+
+  constructor(contracts: Readonly<Record<string, Contract>>, types: InferredTypes) {
+    this.#contracts = contracts;
+    this.#types = types;
+  }
+
+  get uncalled(): readonly string[] {
+    return Object.keys(this.#contracts).filter((name) => !this.#called.has(name));
+  }
+
+  get isChecking(): boolean {
+    return this.#checking.length > 0;
+  }
+
+  has(name: string): boolean {
+    return Object.hasOwn(this.#contracts, name);
+  }
+
+  inProtocol<Result>(isInProtocol: boolean, run: () => Result): Result {
+    const outer = this.isInProtocol;
+    this.isInProtocol = isInProtocol;
+    try {
+      return run();
+    } finally {
+      this.isInProtocol = outer;
+    }
+  }
+
+  call(declared: DeclaredFunction, given: readonly Value[]): Value {
+    const { name, isConstant } = declared;
+    if (!isConstant || (this.#called.get(name) ?? declared) !== declared)
+      reject(
+        `a contract for \`${name}\`, which is not one function of a module`,
+        'Rename or move it.',
+      );
+    this.#called.set(name, declared);
+    if (this.#contracts[this.#checking.at(-1) ?? '']?.unfolds?.includes(name))
+      return declared.run(...given);
+    const { requires, ensures, reads, mutates } = this.#contracts[name] as Contract;
+    const [first, ...rest] = given;
+    const visible = reads
+      ? restricted(
+          first,
+          reads.map((path) => path.split('.')),
+        )
+      : first;
+    const args = given.length === 0 ? [] : [mutates ? copyOf(first) : visible, ...rest];
+    const record = new RecordValue(Object.fromEntries(args.entries()));
+    const { version } = this.#types;
+    this.#types.observe(`${name} takes`, record);
+    if (version !== this.#types.version) this.#check(name);
+    const isAllowed =
+      requires === undefined || this.inProtocol(false, () => isTrue(requires, ...args));
+    if (this.isInProtocol)
+      unsupported(
+        `a call of \`${name}\` against its precondition`,
+        'Correct the call or the contract.',
+        not(isAllowed),
+      );
+    const { value } = this.#types.applyFunction(name, record);
+    if (ensures)
+      under(
+        isAllowed,
+        () => void assume(this.inProtocol(false, () => assumable(ensures, value, ...args))),
+      );
+    if (!mutates) return value;
+    if (value instanceof Collection) mutate(first as Collection, value.items);
+    return undefined;
+  }
+
+  /** The checks of all functions that were called. */
+  *parts(): Generator<Part> {
+    for (const name of this.#called.keys()) yield this.#check(name);
+  }
+
+  #check(name: string): Part {
+    if (this.#checking.includes(name))
+      reject(`a contract for the recursive \`${name}\``, 'Write a loop.');
+    const { locate } = this.#called.get(name) as DeclaredFunction;
+    const { ensures } = this.#contracts[name] as Contract;
+    this.#checking.push(name);
+    try {
+      const { result, failures } = execute(() =>
+        split(havoc(this.#types.typeOf(`${name} takes`), name), (record) =>
+          record instanceof RecordValue
+            ? this.#run(name, Object.values(record.fields))
+            : unexpected(record, 'arguments'),
+        ),
+      );
+      const goal = {
+        name: 'its postcondition',
+        locate: () => ensures && locationOf(ensures),
+        holds: asBool(result),
+      };
+      return {
+        name: `the contract of \`${name}\``,
+        locate,
+        premises: true,
+        failures,
+        applies: true,
+        goals: [goal],
+      };
+    } finally {
+      this.#checking.pop();
+    }
+  }
+
+  /** Returns whether the postcondition holds. */
+  #run(name: string, args: readonly Value[]): Bool {
+    const { run } = this.#called.get(name) as DeclaredFunction;
+    const { requires, ensures, mutates } = this.#contracts[name] as Contract;
+    const isAllowed =
+      requires === undefined || this.inProtocol(false, () => isTrue(requires, ...args));
+    const holds = under(isAllowed, () => {
+      const changed = mutates
+        ? Object.assign(copyOf(args[0]), { owner: currentOwner() })
+        : undefined;
+      const returned = this.inProtocol(true, () =>
+        run(...(changed ? args.with(0, changed) : args)),
+      );
+      if (changed)
+        unsupported(
+          `a result of \`${name}\`, which mutates its argument`,
+          'Return nothing.',
+          not(isNullish(returned)),
+        );
+      const result = changed ?? returned;
+      this.#types.observe(`${name} returns`, result);
+      const start = context.failures.length;
+      const isEnsured =
+        ensures === undefined || this.inProtocol(false, () => isTrue(ensures, result, ...args));
+      return withoutFailures(context.failures.splice(start), isEnsured);
+    });
+    return implies(isAllowed, asBool(holds));
+  }
+}

@@ -1,0 +1,174 @@
+/** # Runs a layered proof */
+import { type Solver, SolverError } from '../smt/solver.ts';
+import { TooLarge } from '../smt/terms.ts';
+import { counting } from '../symbolic/approximation.ts';
+import { Unsupported } from '../symbolic/context.ts';
+import { Annotations } from './annotations.ts';
+import { locationOf, type Part } from './checks.ts';
+import { Discharger, type Unproved } from './discharge.ts';
+import { Hosts } from './hosts.ts';
+import { InferredTypes } from './inferredTypes.ts';
+import { majorityAxiom } from './majorities.ts';
+import { Obligations } from './obligations.ts';
+import type { LayeredOutcome, LayeredProved, LayeredUndecided } from './outcome.ts';
+import { withHooks } from './session.ts';
+import type { LayeredSubject } from './subject.ts';
+import { SymbolicSystem } from './symbolicSystem.ts';
+import { inferTypes } from './typeInference.ts';
+
+export interface LayeredOptions {
+  readonly solver: Solver;
+  /** Multiplies the solver's limits. */
+  readonly effort?: number | undefined;
+  /** `total` is 0 until the parts are known. */
+  readonly onProgress?: ((done: number, total: number, note: string) => void) | undefined;
+}
+
+const undecided = (
+  cause: LayeredUndecided['cause'],
+  message: string,
+  hint: string,
+  location?: string,
+): LayeredUndecided => ({ verdict: 'undecided', cause, message, hint, location });
+
+function unproved(part: Part, { goal, failure }: Unproved): LayeredUndecided {
+  const obligation = {
+    part: part.name,
+    partLocation: part.locate(),
+    condition: goal.name,
+    conditionLocation: goal.locate(),
+  };
+  const message = `There is neither a proof nor a small counterexample for "${goal.name}" and ${part.name}.`;
+  const hint =
+    failure?.kind === 'unsupported'
+      ? failure.hint
+      : 'If it is true, add to the proof what the host must know for it, or raise --effort.';
+  return { ...undecided('unproved', message, hint, obligation.conditionLocation), obligation };
+}
+
+/** Builds all parts. Conditions may call functions with arguments that widen the types, and then all is built again. */
+export async function buildParts(
+  subject: LayeredSubject,
+  types: InferredTypes,
+  annotations: Annotations,
+  discharger: Discharger,
+) {
+  const hosts = new Hosts();
+  counting.axiomOf = (collection, size) => majorityAxiom(hosts, collection, size);
+  const system = new SymbolicSystem(subject, hosts, types, annotations);
+  for (;;) {
+    const situation = await inferTypes(system, types, annotations.contracts, (label, formula) =>
+      discharger.isObviouslyFalse(label, formula),
+    );
+    const { version } = types;
+    const parts = new Obligations(subject.proof, system, situation).builders.map((build) =>
+      build(),
+    );
+    parts.splice(1 + situation.steps.length, 0, ...annotations.contracts.parts());
+    if (version === types.version) return { system, parts };
+  }
+}
+
+/** Checks several parts at a time, and returns the outcome of the first that fails. */
+async function firstFailure(
+  parts: readonly Part[],
+  jobs: number,
+  check: (part: Part) => Promise<LayeredUndecided | undefined>,
+) {
+  const outcomes: (LayeredUndecided | undefined)[] = [];
+  let next = 0;
+  const work = async (): Promise<void> => {
+    while (next < parts.length && !outcomes.some(Boolean)) {
+      const index = next++;
+      outcomes[index] = await check(parts[index] as Part);
+    }
+  };
+  const workers = await Promise.allSettled(Array.from({ length: jobs }, work));
+  for (const worker of workers) if (worker.status === 'rejected') throw worker.reason;
+  return outcomes.find(Boolean);
+}
+
+/** An action that can never be taken, or a part with contradictory premises, would be proved whatever it does. */
+async function findVacuous(
+  names: readonly string[],
+  parts: readonly Part[],
+  discharger: Discharger,
+) {
+  for (const name of names) {
+    const own = parts.filter((part) => part.name === name);
+    let isPossible = false;
+    for (const part of own) isPossible ||= !(await discharger.isVacuous(part));
+    if (isPossible) continue;
+    const message = `The premises of ${name} contradict each other.`;
+    const hint =
+      'If it is an action that can never be taken, remove it. If it receives a new message, add that to the wire format.';
+    return undecided('contradiction', message, hint, own[0]?.locate());
+  }
+  return undefined;
+}
+
+async function prove(
+  subject: LayeredSubject,
+  types: InferredTypes,
+  annotations: Annotations,
+  options: LayeredOptions,
+): Promise<LayeredProved | LayeredUndecided> {
+  const { solver, effort = 1, onProgress = () => {} } = options;
+  const discharger = new Discharger(solver, effort);
+  onProgress(0, 0, 'reading the code');
+  const { system, parts } = await buildParts(subject, types, annotations, discharger);
+  let done = 0;
+  const failed = await firstFailure(parts, solver.jobs + 1, async (part) => {
+    const result = await discharger.firstUnproved(part);
+    onProgress(++done, parts.length, part.name);
+    return result && unproved(part, result);
+  });
+  const [unused] = annotations.unused;
+  if (unused !== undefined)
+    return {
+      ...failed,
+      ...undecided(
+        'annotation',
+        `${unused}.`,
+        'If the function has a new name, use it in the proof. Otherwise remove the entry.',
+        locationOf(subject.proof.record),
+      ),
+    };
+  if (failed) return failed;
+  const actions = [...new Set(system.protocol.actions.map(({ name }) => name))];
+  const names = new Set([
+    ...actions,
+    ...parts
+      .filter(({ goals }) => goals.some(({ holds }) => holds !== true))
+      .map(({ name }) => name),
+  ]);
+  const { obligations, queries } = discharger;
+  return (
+    (await findVacuous([...names], parts, discharger)) ?? {
+      verdict: 'proved',
+      actions,
+      types: system.formattedTypes,
+      obligations,
+      queries,
+    }
+  );
+}
+
+export async function proveLayered(
+  subject: LayeredSubject,
+  options: LayeredOptions,
+): Promise<LayeredOutcome> {
+  const types = new InferredTypes(subject.maxLengths);
+  const annotations = new Annotations(subject, types, false);
+  try {
+    return await withHooks(annotations, () => prove(subject, types, annotations, options));
+  } catch (error) {
+    if (error instanceof Unsupported)
+      return undecided('unsupported', error.message, error.hint, error.location);
+    if (error instanceof SolverError)
+      return undecided('solver', error.message, 'Try another --solver, or fewer --jobs.');
+    if (error instanceof TooLarge)
+      return undecided('solver', 'The formulas are too large.', 'Give large functions a contract.');
+    throw error;
+  }
+}

@@ -1,0 +1,138 @@
+/** # Formulas for the functions of refinement/framework/proof/facts.ts */
+import {
+  added,
+  foldPrefix,
+  has,
+  identical,
+  isMajority,
+  keeps,
+  withFacts,
+} from '../../../refinement/framework/proof/facts.ts';
+import {
+  and,
+  type Bool,
+  cached,
+  eq,
+  type Int,
+  implies,
+  le,
+  lt,
+  not,
+  subtract,
+} from '../smt/terms.ts';
+import { assume, execute, inRegion, reject } from '../symbolic/context.ts';
+import { call, iterate, split, unexpected, withInteger } from '../symbolic/control.ts';
+import { areIdentical, structurallyEqual, tokenOf } from '../symbolic/encoding.ts';
+import { all, elementAt, hasLength, type Items, isPrefix, lengthOf } from '../symbolic/items.ts';
+import { strictEquals } from '../symbolic/operators.ts';
+import {
+  Collection,
+  type FunctionValue,
+  NO_VALUE,
+  RecordValue,
+  type Value,
+} from '../symbolic/values.ts';
+import { unlessFailed } from './checks.ts';
+import { factsBesides, hasFact } from './factSets.ts';
+import type { InferredTypes } from './inferredTypes.ts';
+import { hasMajority } from './majorities.ts';
+
+type Formulas = ReadonlyMap<unknown, FunctionValue['call']>;
+
+const withArray = (value: Value, run: (array: Collection) => Value): Value =>
+  split(value, (single) =>
+    single instanceof Collection && single.kind === 'array'
+      ? run(single)
+      : unexpected(single, 'an array'),
+  );
+
+const ofArrays =
+  (run: (a: Items, b: Items) => Value): FunctionValue['call'] =>
+  (first, second) =>
+    withArray(first, (a) => withArray(second, (b) => run(a.items, b.items)));
+
+/** A fold is an unknown function. Where its arguments are not quantified, its definition is unfolded once. */
+function foldFormula(types: InferredTypes): FunctionValue['call'] {
+  const names = new Map<Value, string>();
+  const fold = (list: Collection, count: Int, initial: Value, step: Value): Value => {
+    const name = cached(names, step, () => `fold${names.size + 1}`);
+    const args = (length: Int): Value => new RecordValue({ initial, length, list: tokenOf(list) });
+    types.observe(`${name} returns`, initial);
+    types.observe(`${name} takes`, args(count));
+    const { value: result, isClosed } = types.applyFunction(name, args(count));
+    if (!isClosed) return result;
+    const previous = subtract(count, 1);
+    const { result: next, failures } = execute(() => {
+      const value = call(
+        step,
+        types.applyFunction(name, args(previous)).value,
+        elementAt(list.items, previous, NO_VALUE),
+      );
+      types.observe(`${name} returns`, value);
+      return value;
+    });
+    const isInRange = and(lt(0, count), le(count, lengthOf(list.items)));
+    types.noteFailures(failures, isInRange);
+    assume(implies(le(count, 0), areIdentical(result, initial)));
+    assume(implies(isInRange, unlessFailed(failures, areIdentical(result, next))));
+    return result;
+  };
+  return (list, count, initial, step) =>
+    withArray(list, (array) =>
+      hasLength(array.items)
+        ? withInteger(count, (length) => fold(array, length, initial, step))
+        : reject('`foldPrefix` of a list in an unknown order', 'Fold a list of the state.'),
+    );
+}
+
+export const unboundedFormulas = (types: InferredTypes): Formulas =>
+  new Map<unknown, FunctionValue['call']>([
+    [identical, areIdentical],
+    [has, (facts, fact) => withArray(facts, ({ items }) => hasFact(items, fact))],
+    [
+      withFacts,
+      (facts, recorded) =>
+        withArray(recorded, ({ items }) =>
+          items.length === 0
+            ? facts
+            : withArray(
+                facts,
+                (old) => new Collection('array', [...old.items, ...factsBesides(items, [])]),
+              ),
+        ),
+    ],
+    [added, ofArrays((before, after) => new Collection('array', factsBesides(after, before)))],
+    [keeps, ofArrays((before, after) => all(factsBesides(before, after), () => false))],
+    [
+      isMajority,
+      (voters, holds) =>
+        withArray(voters, (list) =>
+          hasMajority(tokenOf(list), (voter) =>
+            inRegion([voter], false, () => strictEquals(call(holds, voter), true)),
+          ),
+        ),
+    ],
+    [foldPrefix, foldFormula(types)],
+  ]);
+
+const haveSameContents = (a: Value, b: Value): Bool =>
+  structurallyEqual(a, b, (x, y) => {
+    const [left, right] = [iterate(x), iterate(y)];
+    return and(eq(lengthOf(left), lengthOf(right)), isPrefix(left, right, haveSameContents));
+  });
+
+const hasExactly = (facts: Items, fact: Value): Bool =>
+  not(all(facts, ({ value }) => not(haveSameContents(value, fact))));
+
+const missingIn = (facts: Items, others: Items): Items =>
+  facts
+    .filter((item) => !others.includes(item))
+    .map((item) => ({ ...item, guard: and(item.guard, not(hasExactly(others, item.value))) }));
+
+/** For small collections. The code of the other functions is read. */
+export const BOUNDED_FORMULAS: Formulas = new Map<unknown, FunctionValue['call']>([
+  [identical, haveSameContents],
+  [added, ofArrays((before, after) => new Collection('array', missingIn(after, before)))],
+  [keeps, ofArrays((before, after) => all(missingIn(before, after), () => false))],
+  [withFacts, ofArrays((facts, recorded) => new Collection('array', [...facts, ...recorded]))],
+]);
