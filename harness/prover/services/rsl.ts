@@ -1,0 +1,144 @@
+/** # RSL as the subject of a proof: any replicas, any parameters, any application */
+import {
+  configurationErrors,
+  DEFAULT,
+  type MembershipOptions,
+  type Parameters,
+} from '../../../protocol/rsl/configuration.ts';
+import { rsl } from '../../../protocol/rsl/rsl.ts';
+import { initialHistory, rslProof } from '../../../refinement/rsl/proof/proof.ts';
+import { wireOf } from '../../../refinement/rsl/wire.ts';
+import type { Application, HandleResult } from '../../../spec/apps/application.ts';
+import { u64 } from '../../../spec/framework/bytes.ts';
+import type { EndPoint } from '../../../spec/framework/environment.ts';
+import { Log } from '../../../spec/framework/log.ts';
+import {
+  arrayOf,
+  BOOLEAN,
+  INTEGER,
+  NATURAL,
+  optional,
+  parametersLike,
+  record,
+  STRING,
+} from '../layered/shorthands.ts';
+import type { Instance, LayeredSubject, Unread } from '../layered/subject.ts';
+
+interface Settings {
+  /** The application's first state. The protocol does not look into states, so a string can stand for any. */
+  readonly initial: string;
+  readonly parameters: Parameters;
+  readonly members?: MembershipOptions;
+}
+
+/** The application of counterexamples is a register: `r` reads it, and any other request replaces it. */
+const reads = (request: string): boolean => request === 'r';
+const handle = (state: string, request: string): HandleResult<string> => ({
+  state: request === 'r' ? state : request,
+  reply: state,
+});
+const minCachedReplies = (): number => 0;
+
+const applicationOf = (initial: string): Application<string> => ({
+  name: 'register',
+  initial,
+  handle,
+  reads,
+  minCachedReplies,
+  serialize: (state) => state,
+  deserialize: (bytes) => bytes,
+});
+
+function build(
+  replicas: readonly EndPoint[],
+  { initial, parameters, members }: Settings,
+): Instance {
+  const application = applicationOf(initial) as Application;
+  const protocol = rsl(application, replicas, parameters, members);
+  return {
+    protocol,
+    history: initialHistory({ replicas, parameters, members, application }, protocol),
+  };
+}
+
+/** What the proof needs of `configurationErrors`. */
+const isValid = (_: readonly EndPoint[], { parameters, members }: Settings): boolean =>
+  parameters.maxLogLength >= 1
+  && (members === undefined || (members.founders >= 1 && !parameters.compatible));
+
+const UNREAD: readonly Unread[] = [
+  {
+    name: 'configurationErrors',
+    file: 'protocol/rsl/configuration.ts',
+    assumption:
+      'rejects an empty window, no founders, and compatible replicas whose members change',
+    real: configurationErrors,
+    model: () => [],
+  },
+  {
+    name: 'Log',
+    file: 'spec/framework/log.ts',
+    assumption: 'behaves like an immutable array',
+    real: Log,
+  },
+];
+
+const UNREAD_BYTES: readonly Unread[] = [
+  {
+    name: 'u64',
+    file: 'spec/framework/bytes.ts',
+    assumption: 'is a pure function that returns bytes',
+    real: u64,
+    returns: STRING,
+  },
+  {
+    name: 'decodeCommand',
+    file: 'protocol/rsl/membership.ts',
+    assumption: 'is a pure function that returns a command or nothing',
+    returns: optional(
+      record({
+        after: INTEGER,
+        voters: arrayOf(INTEGER),
+        learners: arrayOf(INTEGER),
+        file: STRING,
+      }),
+    ),
+  },
+];
+
+const MEMBERS = record({ founders: NATURAL, administrators: arrayOf(STRING) });
+
+const subjectOf = (hasMembers: boolean): LayeredSubject => ({
+  name: hasMembers ? 'changing members' : 'fixed replicas',
+  proof: rslProof(hasMembers),
+  settings: record({
+    initial: STRING,
+    parameters: parametersLike(DEFAULT),
+    ...(hasMembers && { members: MEMBERS }),
+  }),
+  isValid,
+  build,
+  wire: [true, false].map((compatible) => wireOf(applicationOf('') as Application, compatible)),
+  unread: hasMembers ? [...UNREAD, ...UNREAD_BYTES] : UNREAD,
+  parameters: [
+    [handle, record({ state: STRING, reply: STRING })],
+    [reads, BOOLEAN],
+    [minCachedReplies, optional(INTEGER)],
+  ],
+  maxLengths: { configurations: 2 },
+});
+
+export const rslSubjects: readonly LayeredSubject[] = [subjectOf(false), subjectOf(true)];
+
+export const rslClaim = {
+  assumed: [
+    'the application is deterministic, mutates nothing, does not throw, and its reads change no state',
+    'all replicas have the same list of replicas, parameters and application',
+  ],
+  tested: [
+    'liveness',
+    'which client a full reply cache evicts',
+    'bounds on memory',
+    'the implementation, with its disks and its wire format',
+  ],
+};

@@ -1,0 +1,160 @@
+/**
+ * # Loop invariants and contracts
+ *
+ * What the prover cannot find out by itself about the code of `protocol/rsl`. It proves all of it. Functions and their variables
+ * are named as they are there.
+ */
+import type { Constants, Parameters } from '../../../protocol/rsl/configuration.ts';
+import type { MembershipCommand, MembershipContext } from '../../../protocol/rsl/membership.ts';
+import type {
+  Batch,
+  CachedReply,
+  MemberConfiguration,
+  Message,
+  Operation,
+  Promise1b,
+  ReplyCache,
+  Request,
+  Vote,
+} from '../../../protocol/rsl/messages.ts';
+import type { Replica } from '../../../protocol/rsl/replica.ts';
+import type { AppState } from '../../../spec/apps/application.ts';
+import type { EndPoint, Packet } from '../../../spec/framework/environment.ts';
+import { identical, withFacts } from '../../framework/proof/facts.ts';
+import type { Annotations } from '../../framework/proof/layeredProof.ts';
+import { atMost, same } from '../values.ts';
+import type { History } from './history.ts';
+import { areRequested, areWellFormed, hasLoggedReplies, isLogged } from './knowledge.ts';
+import { executionOf } from './record.ts';
+import { afterPrefix, entriesOf, keepsWindow } from './stateMachine.ts';
+
+/** The variables of `executeBatch`. */
+interface Executing {
+  readonly r: Replica;
+  readonly batch: Batch;
+  readonly app: AppState;
+  readonly configurations: readonly MemberConfiguration[] | undefined;
+  readonly replyCache: ReplyCache;
+  readonly replies: readonly Packet<Message>[];
+}
+
+/** The log once the batch is executed. */
+const logAfter = (h: History, { executor }: Replica, batch: Batch): History['log'] =>
+  withFacts(h.log, entriesOf(h, executionOf(h.setting, executor).state, batch));
+
+/** The same reply, or only its length. */
+const isSameOrShortened = (
+  after: CachedReply | undefined,
+  before: CachedReply | undefined,
+): boolean =>
+  after !== undefined
+  && before !== undefined
+  && after.seqno === before.seqno
+  && (after.reply === before.reply
+    || (typeof before.reply === 'string' && after.reply === before.reply.length));
+
+const loops: Annotations<History>['loops'] = {
+  /** `highest` is the highest of the votes so far. */
+  highestVote(
+    { highest, nextOperation }: { highest?: Vote; nextOperation: Operation },
+    seen: readonly Promise1b[],
+  ) {
+    const reports = seen.map(({ votes }) => votes.get(nextOperation));
+    return highest === undefined
+      ? reports.every((vote) => vote === undefined)
+      : reports.every((vote) => vote === undefined || atMost(vote.ballot, highest.ballot))
+          && reports.some(
+            (vote) =>
+              vote !== undefined
+              && same(vote.ballot, highest.ballot)
+              && identical(vote.batch, highest.batch),
+          );
+  },
+
+  /** The replica follows the state machine, request by request. */
+  executeBatch({ r, batch, app, configurations, replyCache, replies }: Executing, seen: Batch, h) {
+    const { setting } = h;
+    const { executor, constants } = r;
+    const expected = afterPrefix(h, executionOf(setting, executor).state, batch, seen.length);
+    const log = logAfter(h, r, batch);
+    return (
+      identical(
+        executionOf(setting, { ...executor, app, configurations, replyCache }).state,
+        expected,
+      )
+      && keepsWindow(setting, executor.operationsComplete, executor.configurations, configurations)
+      && areWellFormed(configurations)
+      && hasLoggedReplies(log, replyCache)
+      && replies.every(
+        ({ src, dst, msg }) =>
+          src === constants.me && msg.type === 'reply' && isLogged(log, dst, msg),
+      )
+    );
+  },
+
+  /** Only a compatible replica evicts here. */
+  'execute.step': ({ r, replyCache }: Executing, _, __, atFirst: Executing) =>
+    [...replyCache].every(([client, cached]) => identical(cached, atFirst.replyCache.get(client)))
+    && (r.constants.parameters.compatible || identical(replyCache, atFirst.replyCache)),
+
+  /** All clients stay. */
+  trimToBytes: ({ cache }: { cache: ReplyCache }, _, __, atFirst: { cache: ReplyCache }) =>
+    [...cache, ...atFirst.cache].every(([client]) =>
+      isSameOrShortened(cache.get(client), atFirst.cache.get(client)),
+    ),
+
+  /** Only the lists of requests change. */
+  'giveUpReads.step': ({ state: { proposer, election } }: { state: Replica }, _, h) =>
+    areRequested(h, proposer.requestQueue) && areRequested(h, election.receivedThisEpoch),
+};
+
+const contracts: Annotations<History>['contracts'] = {
+  /** The cache gets the client's reply. It keeps all other entries, except at most one. */
+  cacheReply: {
+    mutates: true,
+    ensures(
+      after: ReplyCache,
+      before: ReplyCache,
+      client: EndPoint,
+      latest: CachedReply,
+      _: Parameters,
+    ) {
+      const evicted = [...before.keys(), client].filter((each) => !after.has(each));
+      return (
+        [...after].every(([each, cached]) =>
+          isSameOrShortened(cached, each === client ? latest : before.get(each)),
+        ) && evicted.every((a) => evicted.every((b) => a === b))
+      );
+    },
+  },
+
+  parseCommand: {
+    reads: ['members'],
+    ensures: (
+      command: MembershipCommand | undefined,
+      { members }: Constants,
+      { client }: Request,
+    ) => command === undefined || members?.administrators.includes(client) === true,
+  },
+
+  changeMembers: {
+    reads: [
+      'constants.parameters',
+      'constants.replicas',
+      'executor.operationsComplete',
+      'executor.configurations',
+    ],
+    ensures: (
+      { configurations }: Pick<Executing, 'configurations'>,
+      { constants, executor }: MembershipContext,
+    ) =>
+      keepsWindow(constants, executor.operationsComplete, executor.configurations, configurations)
+      && (!areWellFormed(executor.configurations) || areWellFormed(configurations)),
+  },
+};
+
+/** The last two functions run only if members may change. */
+export const annotationsFor = (hasMembers: boolean): Annotations<History> => ({
+  loops,
+  contracts: hasMembers ? contracts : { cacheReply: contracts['cacheReply'] ?? {} },
+});

@@ -1,0 +1,151 @@
+/**
+ * # The history of a replicated service
+ *
+ * The state of the abstract protocol: everything that has happened, as sets of facts. Crashes and log truncation erase none
+ * of it. There may be any number of replicas, ballots and operations. Replicas are named by their indices.
+ */
+import type { Ballot } from '../../../protocol/rsl/ballot.ts';
+import type { Constants } from '../../../protocol/rsl/configuration.ts';
+import type {
+  Batch,
+  MemberConfiguration,
+  Operation,
+  ReplyCache,
+  Request,
+} from '../../../protocol/rsl/messages.ts';
+import type { Application, AppState } from '../../../spec/apps/application.ts';
+import type { Bytes } from '../../../spec/framework/bytes.ts';
+import { isMajority } from '../../framework/proof/facts.ts';
+
+/** What all replicas share. */
+export interface Setting extends Pick<Constants, 'replicas' | 'parameters' | 'members'> {
+  readonly application: Application;
+}
+
+/** An acceptor will vote in no lower ballot. */
+export interface PromiseFact {
+  readonly acceptor: number;
+  readonly ballot: Ballot;
+}
+
+export interface Proposal {
+  readonly ballot: Ballot;
+  readonly operation: Operation;
+  readonly batch: Batch;
+}
+
+/** A vote for the proposal of a ballot. */
+export interface VoteFact {
+  readonly acceptor: number;
+  readonly ballot: Ballot;
+  readonly operation: Operation;
+}
+
+/** What is the same on all replicas that have executed the operations before `operation`. */
+export interface ReplicatedState {
+  readonly operation: Operation;
+  readonly app: AppState;
+  /** Empty for compatible replicas, which do not replicate it. */
+  readonly replyCache: ReplyCache;
+  readonly configurations: readonly MemberConfiguration[] | undefined;
+}
+
+/** A state that a replica has reached. None of its operations was decided in a ballot above `reflected`. */
+export interface Execution {
+  readonly state: ReplicatedState;
+  readonly reflected: Ballot;
+}
+
+/** A request that took effect, at an index of its batch. */
+export interface LogEntry {
+  readonly before: ReplicatedState;
+  readonly index: number;
+  readonly request: Request;
+  readonly reply: Bytes;
+}
+
+/** A leader's attempt to answer reads, once it has executed all operations before `operation`. */
+export interface Round {
+  readonly ballot: Ballot;
+  readonly number: number;
+  readonly operation: Operation;
+  readonly reads: readonly Request[];
+}
+
+/** An operation that was decided before a round began. */
+export interface Precedence {
+  readonly round: Round;
+  readonly operation: Operation;
+}
+
+export interface Confirmation {
+  readonly acceptor: number;
+  readonly ballot: Ballot;
+  readonly number: number;
+}
+
+/** All reads of a round are answered from this state. */
+export interface Answer {
+  readonly round: Round;
+  readonly state: ReplicatedState;
+}
+
+export interface History {
+  readonly setting: Setting;
+  /** The state after one more request of a batch: see `stateMachine.ts`. */
+  readonly execute: (state: ReplicatedState, request: Request) => ReplicatedState;
+  /** The requests that replicas have received from their clients, and those among them that were marked as reads. */
+  readonly requests: readonly Request[];
+  readonly reads: readonly Request[];
+  readonly promises: readonly PromiseFact[];
+  readonly proposals: readonly Proposal[];
+  readonly votes: readonly VoteFact[];
+  /** The proposals that a replica has decided to execute. */
+  readonly decisions: readonly Proposal[];
+  readonly executions: readonly Execution[];
+  readonly log: readonly LogEntry[];
+  readonly rounds: readonly Round[];
+  readonly precedences: readonly Precedence[];
+  readonly confirmations: readonly Confirmation[];
+  readonly answers: readonly Answer[];
+}
+
+/** The voters of the operations from `from` up to, but not including, `until`. */
+export interface Term {
+  readonly from: Operation;
+  readonly until: Operation;
+  readonly voters: readonly number[];
+}
+
+/** A state knows the voters for one window ahead. */
+export function termsOf(
+  { parameters }: Setting,
+  { operation, configurations = [] }: ReplicatedState,
+): readonly Term[] {
+  const end = operation + parameters.maxLogLength;
+  return configurations.map(({ from, voters }, index) => ({
+    from,
+    until: Math.min(configurations[index + 1]?.from ?? end, end),
+    voters,
+  }));
+}
+
+/** Whether a majority of an operation's voters has a property. If members may change, some state must name them. */
+export function isQuorum(
+  h: History,
+  operation: Operation,
+  holds: (acceptor: number) => boolean,
+): boolean {
+  const { setting } = h;
+  if (setting.members === undefined)
+    return isMajority(
+      setting.replicas.map((_, index) => index),
+      holds,
+    );
+  return h.executions.some(({ state }) =>
+    termsOf(setting, state).some(
+      ({ from, until, voters }) =>
+        from <= operation && operation < until && isMajority(voters, holds),
+    ),
+  );
+}

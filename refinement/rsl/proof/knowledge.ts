@@ -1,0 +1,290 @@
+/**
+ * # What a replica knows, and what its packets say
+ *
+ * The link between `protocol/rsl` and the abstract protocol. Each condition is about one replica or one packet, and no step of
+ * another replica makes it false. A crash loses knowledge, but must not lose what the acceptor and the proposer have committed
+ * to: the conditions on them say that they remember *all* their promises, votes and ballots.
+ */
+import type { Ballot } from '../../../protocol/rsl/ballot.ts';
+import type { ExecutedState } from '../../../protocol/rsl/executor.ts';
+import type {
+  CachedReply,
+  MemberConfiguration,
+  Message,
+  Operation,
+  Promise1b,
+  ReplyCache,
+  Request,
+  Votes,
+} from '../../../protocol/rsl/messages.ts';
+import type { Proposer } from '../../../protocol/rsl/proposerState.ts';
+import type { Replica } from '../../../protocol/rsl/replica.ts';
+import type { EndPoint, Packet } from '../../../spec/framework/environment.ts';
+import { matchesReply } from '../../../spec/replication/service.ts';
+import { has } from '../../framework/proof/facts.ts';
+import type { Conditions } from '../../framework/proof/layeredProof.ts';
+import { atMost, below, same } from '../values.ts';
+import type { Answer, History, LogEntry } from './history.ts';
+import { hasVoted, isDecidedBefore } from './paxos.ts';
+import { areReads, hasBegun, hasConfirmed } from './reads.ts';
+import { executionOf, roundOf } from './record.ts';
+
+const senderOf = (h: History, { src }: Packet<Message>): number => h.setting.replicas.indexOf(src);
+
+const isReplicaIndex = (h: History, index: number): boolean =>
+  0 <= index && index < h.setting.replicas.length;
+
+/** From the truncation point on, `votes` has the acceptor's highest vote among those that are `included`. */
+const hasHighestVotes = (
+  h: History,
+  acceptor: number,
+  { votes, logTruncationPoint }: { votes: Votes; logTruncationPoint: Operation },
+  included: (ballot: Ballot) => boolean,
+): boolean =>
+  h.votes.every((vote) => {
+    if (vote.acceptor !== acceptor || vote.operation < logTruncationPoint || !included(vote.ballot))
+      return true;
+    const kept = votes.get(vote.operation);
+    return kept !== undefined && atMost(vote.ballot, kept.ballot);
+  });
+
+/** A promise reports the highest vote before its ballot, for each operation that it covers (R10, R11, R12). */
+const isTruthful = (h: History, acceptor: number, promise: Promise1b): boolean =>
+  has(h.promises, { acceptor, ballot: promise.ballot })
+  && [...promise.votes].every(
+    ([operation, { ballot, batch }]) =>
+      below(ballot, promise.ballot) && has(h.proposals, { ballot, operation, batch }),
+  )
+  && hasHighestVotes(h, acceptor, promise, (ballot) => below(ballot, promise.ballot));
+
+const isAnnounced = (h: History, ballot: Ballot, before: Operation): boolean =>
+  before <= 0 || isDecidedBefore(h, ballot, before);
+
+/** A proposer may have used a lower ballot, or this one if it is past phase 1. In phase 2, it knows how far. */
+const mayHaveUsed = (
+  { maxBallotSent1a, phase }: Proposer,
+  ballot: Ballot,
+  isBehind: boolean,
+): boolean =>
+  below(ballot, maxBallotSent1a)
+  || (same(ballot, maxBallotSent1a) && (phase === 0 || (phase === 2 && isBehind)));
+
+export const areRequested = (h: History, requests: readonly Request[]): boolean =>
+  requests.every((request) => has(h.requests, request));
+
+/** Whether a request of the log has this reply. */
+export const isLogged = (
+  log: readonly LogEntry[],
+  client: EndPoint,
+  { seqno, reply }: CachedReply,
+): boolean =>
+  log.some(
+    (entry) =>
+      entry.request.client === client
+      && entry.request.seqno === seqno
+      && matchesReply(reply, entry.reply),
+  );
+
+export const hasLoggedReplies = (log: readonly LogEntry[], cache: ReplyCache): boolean =>
+  [...cache].every(([client, cached]) => isLogged(log, client, cached));
+
+/** Whether a read of the round has this reply in the state of the answer. */
+export const isAnswer = (
+  h: History,
+  { round, state }: Answer,
+  client: EndPoint,
+  { seqno, reply }: CachedReply,
+): boolean =>
+  round.reads.some(
+    (read) =>
+      read.client === client
+      && read.seqno === seqno
+      && matchesReply(reply, h.setting.application.handle(state.app, read.request).reply),
+  );
+
+/** No configuration is without voters, and none has the index -1 of a stranger. */
+export const areWellFormed = (configurations: readonly MemberConfiguration[] = []): boolean =>
+  configurations.every(
+    ({ voters, learners, next }) =>
+      voters.length > 0
+      && voters.every((index) => index >= 0)
+      && learners.every((index) => index >= 0)
+      && next >= 0,
+  );
+
+/** A replica that is joining has executed nothing, and knows no members. */
+const isJoining = ({ operationsComplete, configurations }: ExecutedState): boolean =>
+  operationsComplete === 0 && configurations?.length === 0;
+
+const isReached = (h: History, e: ExecutedState): boolean =>
+  (isJoining(e) || has(h.executions, executionOf(h.setting, e)))
+  && e.operationsComplete >= 0
+  && areWellFormed(e.configurations)
+  && hasLoggedReplies(h.log, e.replyCache);
+
+type Knowledge = Conditions<[h: History, r: Replica]>;
+
+const acceptor: Knowledge = {
+  'the acceptor remembers its highest promise and vote (R8, R9)': (
+    h,
+    { constants: { index }, acceptor: { maxBallot } },
+  ) =>
+    h.promises.every((promise) => promise.acceptor !== index || atMost(promise.ballot, maxBallot))
+    && h.votes.every((vote) => vote.acceptor !== index || atMost(vote.ballot, maxBallot)),
+  'the log has only votes that were cast (R12)': (
+    h,
+    { constants: { index }, acceptor: { votes } },
+  ) =>
+    [...votes].every(
+      ([operation, { ballot, batch }]) =>
+        hasVoted(h, index, { ballot, operation }) && has(h.proposals, { ballot, operation, batch }),
+    ),
+  'the log has the highest votes from its truncation point on (R8)': (h, r) =>
+    hasHighestVotes(h, r.constants.index, r.acceptor, () => true),
+  'the acceptor has a checkpoint for each replica': (h, r) =>
+    r.acceptor.lastCheckpointed.length === h.setting.replicas.length,
+};
+
+const proposer: Knowledge = {
+  'the proposer has proposed nothing that lies ahead of it (R18)': (
+    h,
+    { constants: { index }, proposer: p },
+  ) =>
+    p.maxBallotSent1a.proposer === index
+    && h.proposals.every(
+      ({ ballot, operation }) =>
+        ballot.proposer !== index || mayHaveUsed(p, ballot, operation < p.nextOperation),
+    ),
+  'the proposer has true promises for its ballot (R19)': (
+    h,
+    { constants: { replicas }, proposer: p },
+  ) =>
+    [...p.received1bs].every(
+      ([src, promise]) =>
+        replicas.includes(src)
+        && same(promise.ballot, p.maxBallotSent1a)
+        && isTruthful(h, replicas.indexOf(src), promise),
+    ),
+  'the proposer is not behind the truncation points of its promises': (
+    _,
+    { acceptor: a, proposer: p },
+  ) =>
+    [...p.received1bs.values()].every(
+      ({ logTruncationPoint }) =>
+        (p.phase !== 1 || logTruncationPoint <= a.logTruncationPoint)
+        && (p.phase !== 2 || logTruncationPoint <= p.nextOperation),
+    ),
+  'the proposer remembers only its proposals': (
+    h,
+    { proposer: { proposed, maxBallotSent1a: ballot } },
+  ) => [...proposed].every(([operation, batch]) => has(h.proposals, { ballot, operation, batch })),
+  'a replica holds only requests of clients (R27)': (h, { proposer: p, election, reads }) =>
+    areRequested(h, p.requestQueue)
+    && areRequested(h, election.receivedEarlier)
+    && areRequested(h, election.receivedThisEpoch)
+    && areRequested(h, reads.waiting)
+    && areRequested(h, reads.round?.reads ?? []),
+};
+
+const learner: Knowledge = {
+  'the learner counts only votes that were cast': (
+    h,
+    { learner: { tallies, maxBallotSeen: ballot } },
+  ) =>
+    [...tallies].every(
+      ([operation, { voters, batch }]) =>
+        has(h.proposals, { ballot, operation, batch })
+        && [...voters].every(
+          (voter) => isReplicaIndex(h, voter) && hasVoted(h, voter, { ballot, operation }),
+        ),
+    ),
+  'what was announced to the learner is decided (R38)': (h, { learner: { chosen } }) =>
+    isAnnounced(h, chosen.ballot, chosen.before),
+};
+
+const executor: Knowledge = {
+  'the executor holds a decision for its next operation': (h, { executor: e }) =>
+    e.decided === undefined
+    || (!isJoining(e)
+      && has(h.decisions, {
+        ballot: e.decided.ballot,
+        operation: e.operationsComplete,
+        batch: e.decided.batch,
+      })),
+  'the state of the executor is in the history (R22)': (h, r) => isReached(h, r.executor),
+  'the checkpoint is in the history': (h, { executor: { checkpoint, operationsComplete } }) =>
+    checkpoint === undefined
+    || (isReached(h, checkpoint) && checkpoint.operationsComplete <= operationsComplete),
+};
+
+const reader: Knowledge = {
+  'the waiting reads are reads': (h, { reads }) => areReads(h, reads.waiting),
+  'the leader has begun no round that lies ahead of it': (
+    h,
+    { constants: { index }, proposer: p, reads },
+  ) =>
+    h.rounds.every(
+      ({ ballot, number }) =>
+        ballot.proposer !== index || mayHaveUsed(p, ballot, number <= reads.rounds),
+    ),
+  'the leader counts only confirmations of its round': (h, { constants: { index }, reads }) => {
+    const round = roundOf(reads);
+    return (
+      round === undefined
+      || (has(h.rounds, round)
+        && round.ballot.proposer === index
+        && [...(reads.round?.confirmedBy ?? [])].every(
+          (member) => isReplicaIndex(h, member) && hasConfirmed(h, member, round),
+        ))
+    );
+  },
+  'a round waits for all votes that the promises report': (_, { proposer: p, reads: { round } }) =>
+    round === undefined
+    || p.phase !== 2
+    || !same(round.ballot, p.maxBallotSent1a)
+    || [...p.received1bs.values()].every(
+      ({ votes, logTruncationPoint }) =>
+        logTruncationPoint <= round.operation
+        && [...votes.keys()].every((operation) => operation < round.operation),
+    ),
+};
+
+export const knows: Knowledge = { ...acceptor, ...proposer, ...learner, ...executor, ...reader };
+
+export const says: Conditions<[h: History, packet: Packet<Message>]> = {
+  'a promise reports the highest earlier votes (R10)': (h, packet) =>
+    packet.msg.type !== '1b' || isTruthful(h, senderOf(h, packet), packet.msg),
+  'a `2a` or `2b` has a proposal (R7)': (h, { msg }) =>
+    (msg.type !== '2a' && msg.type !== '2b')
+    || has(h.proposals, { ballot: msg.ballot, operation: msg.operation, batch: msg.batch }),
+  'a `2b` or `accepted` is a vote of its sender': (h, packet) =>
+    (packet.msg.type !== '2b' && packet.msg.type !== 'accepted')
+    || hasVoted(h, senderOf(h, packet), packet.msg),
+  'what a leader announces is decided (R38)': (h, { msg }) =>
+    (msg.type !== 'chosen' || isAnnounced(h, msg.ballot, msg.operation))
+    && (msg.type !== '2a' || isAnnounced(h, msg.ballot, msg.chosen ?? 0)),
+  'a snapshot is a state of the history (R24)': (h, { msg }) =>
+    msg.type !== 'appStateSupply'
+    || isReached(h, {
+      operationsComplete: msg.operation,
+      app: msg.app,
+      maxBallotReflected: msg.ballot,
+      replyCache: new Map(msg.replyCache),
+      configurations: msg.configurations,
+    }),
+  'a forwarded request is that of a client (R27)': (h, { msg }) =>
+    msg.type !== 'passedRequest' || has(h.requests, msg.request),
+  'a `confirm` is for a round that has begun': (h, { msg }) =>
+    msg.type !== 'confirm' || hasBegun(h, { ballot: msg.ballot, number: msg.round }),
+  'a `confirmed` is a confirmation of its sender': (h, packet) =>
+    packet.msg.type !== 'confirmed'
+    || hasConfirmed(h, senderOf(h, packet), {
+      ballot: packet.msg.ballot,
+      number: packet.msg.round,
+    }),
+  'a reply is in the log, or answers a read (R25)': (h, { dst, msg }) =>
+    msg.type !== 'reply'
+    || isLogged(h.log, dst, msg)
+    || h.answers.some((answer) => isAnswer(h, answer, dst, msg)),
+  'no replica sends a request': (_, { msg }) => msg.type !== 'request',
+};

@@ -1,0 +1,156 @@
+/**
+ * # What a step of a replica records
+ *
+ * The facts that a step adds to the history, read from its packets and from the replica's state before and after it. Recording a
+ * fact again changes nothing, so retransmissions need no special case.
+ */
+import type { ExecutedState } from '../../../protocol/rsl/executor.ts';
+import type { Message, Request } from '../../../protocol/rsl/messages.ts';
+import type { Reads } from '../../../protocol/rsl/reads.ts';
+import type { Replica } from '../../../protocol/rsl/replica.ts';
+import { withFacts } from '../../framework/proof/facts.ts';
+import type { HostStep } from '../../framework/proof/layeredProof.ts';
+import type { Execution, History, Proposal, Round, Setting, VoteFact } from './history.ts';
+import { isWithinLimit } from './paxos.ts';
+import { entriesOf } from './stateMachine.ts';
+
+type ReplicaStep = HostStep<Replica, Message>;
+
+export const executionOf = ({ parameters }: Setting, e: ExecutedState): Execution => ({
+  state: {
+    operation: e.operationsComplete,
+    app: e.app,
+    replyCache: parameters.compatible ? new Map() : e.replyCache,
+    configurations: e.configurations,
+  },
+  reflected: e.maxBallotReflected,
+});
+
+export const roundOf = ({ round, rounds }: Reads): Round | undefined =>
+  round && { ballot: round.ballot, number: rounds, operation: round.operation, reads: round.reads };
+
+/** One fact for each packet that yields one. */
+const fromSends = <Fact>(
+  { step }: ReplicaStep,
+  factOf: (msg: Message) => Fact | false,
+): readonly Fact[] =>
+  step.sends.flatMap(({ msg }) => {
+    const fact = factOf(msg);
+    return fact === false ? [] : [fact];
+  });
+
+function receivedRequests({ packet }: ReplicaStep, onlyReads: boolean): readonly Request[] {
+  if (packet?.msg.type !== 'request') return [];
+  const { seqno, request, isRead } = packet.msg;
+  const received = { client: packet.src, seqno, request };
+  return isWithinLimit(received) && (!onlyReads || isRead === true) ? [received] : [];
+}
+
+/** A leader may remember its proposal, vote for it and count that vote, all without a packet. */
+function ownProposal({ before, step: { state } }: ReplicaStep): {
+  readonly proposals: readonly Proposal[];
+  readonly votes: readonly VoteFact[];
+} {
+  const { nextOperation: operation } = before.proposer;
+  if (state.proposer.nextOperation === operation) return { proposals: [], votes: [] };
+  const { index: acceptor } = state.constants;
+  const batch = state.proposer.proposed.get(operation);
+  const vote = state.acceptor.votes.get(operation);
+  const isCounted = state.learner.tallies.get(operation)?.voters.has(acceptor) === true;
+  return {
+    proposals: [
+      ...(batch ? [{ ballot: state.proposer.maxBallotSent1a, operation, batch }] : []),
+      ...(vote ? [{ ballot: vote.ballot, operation, batch: vote.batch }] : []),
+    ],
+    votes: [
+      ...(vote ? [{ acceptor, ballot: vote.ballot, operation }] : []),
+      ...(isCounted ? [{ acceptor, ballot: state.learner.maxBallotSeen, operation }] : []),
+    ],
+  };
+}
+
+function recordPaxos(h: History, replicaStep: ReplicaStep): History {
+  const {
+    before,
+    step: { state },
+  } = replicaStep;
+  const { index: acceptor } = before.constants;
+  const { decided, operationsComplete: operation } = state.executor;
+  const own = ownProposal(replicaStep);
+  const proposals = fromSends(
+    replicaStep,
+    (msg) =>
+      msg.type === '2a' && { ballot: msg.ballot, operation: msg.operation, batch: msg.batch },
+  );
+  const votes = fromSends(
+    replicaStep,
+    (msg) =>
+      (msg.type === '2b' || msg.type === 'accepted') && {
+        acceptor,
+        ballot: msg.ballot,
+        operation: msg.operation,
+      },
+  );
+  const decides = before.executor.decided === undefined && decided !== undefined;
+  return {
+    ...h,
+    requests: withFacts(h.requests, receivedRequests(replicaStep, false)),
+    promises: withFacts(
+      h.promises,
+      fromSends(replicaStep, (msg) => msg.type === '1b' && { acceptor, ballot: msg.ballot }),
+    ),
+    proposals: withFacts(h.proposals, [...proposals, ...own.proposals]),
+    votes: withFacts(h.votes, [...votes, ...own.votes]),
+    decisions: withFacts(
+      h.decisions,
+      decides ? [{ ballot: decided.ballot, operation, batch: decided.batch }] : [],
+    ),
+  };
+}
+
+/** A state that a replica adopts or restores is in the history already. */
+function recordExecution(h: History, { before, packet, step: { state } }: ReplicaStep): History {
+  const { decided, operationsComplete } = before.executor;
+  const executes = packet === undefined && state.executor.operationsComplete > operationsComplete;
+  if (!executes || decided === undefined) return h;
+  return {
+    ...h,
+    executions: withFacts(h.executions, [executionOf(h.setting, state.executor)]),
+    log: withFacts(
+      h.log,
+      entriesOf(h, executionOf(h.setting, before.executor).state, decided.batch),
+    ),
+  };
+}
+
+function recordReads(h: History, replicaStep: ReplicaStep): History {
+  const {
+    before,
+    step: { state, sends },
+  } = replicaStep;
+  const { index: acceptor } = before.constants;
+  const [earlier, round] = [roundOf(before.reads), roundOf(state.reads)];
+  const begins = earlier === undefined && round !== undefined;
+  const answers = earlier !== undefined && round === undefined && sends.length > 0;
+  const confirmations = fromSends(
+    replicaStep,
+    (msg) => msg.type === 'confirmed' && { acceptor, ballot: msg.ballot, number: msg.round },
+  );
+  return {
+    ...h,
+    reads: withFacts(h.reads, receivedRequests(replicaStep, true)),
+    rounds: withFacts(h.rounds, begins ? [round] : []),
+    precedences: withFacts(
+      h.precedences,
+      begins ? h.decisions.map(({ operation }) => ({ round, operation })) : [],
+    ),
+    confirmations: withFacts(h.confirmations, confirmations),
+    answers: withFacts(
+      h.answers,
+      answers ? [{ round: earlier, state: executionOf(h.setting, before.executor).state }] : [],
+    ),
+  };
+}
+
+export const record = (h: History, step: ReplicaStep): History =>
+  recordPaxos(recordExecution(recordReads(h, step), step), step);
