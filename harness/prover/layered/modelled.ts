@@ -1,7 +1,16 @@
 /** # Functions of the framework that the interpreter models, in every proof */
 import { equal } from '../../../spec/framework/equal.ts';
+import { Log } from '../../../spec/framework/log.ts';
 import { clause, exists } from '../../../spec/framework/verdict.ts';
 import type { Unread } from './subject.ts';
+
+/** A subject that uses `Log` lists this entry. */
+export const LOG: Unread = {
+  name: 'Log',
+  file: 'spec/framework/log.ts',
+  assumption: 'behaves like an immutable array',
+  real: Log,
+};
 
 export const MODELLED: readonly Unread[] = [
   {

@@ -11,7 +11,7 @@ import { wireOf } from '../../../refinement/rsl/wire.ts';
 import type { Application, HandleResult } from '../../../spec/apps/application.ts';
 import { u64 } from '../../../spec/framework/bytes.ts';
 import type { EndPoint } from '../../../spec/framework/environment.ts';
-import { Log } from '../../../spec/framework/log.ts';
+import { LOG } from '../layered/modelled.ts';
 import {
   arrayOf,
   BOOLEAN,
@@ -75,12 +75,7 @@ const UNREAD: readonly Unread[] = [
     real: configurationErrors,
     model: () => [],
   },
-  {
-    name: 'Log',
-    file: 'spec/framework/log.ts',
-    assumption: 'behaves like an immutable array',
-    real: Log,
-  },
+  LOG,
 ];
 
 const UNREAD_BYTES: readonly Unread[] = [
