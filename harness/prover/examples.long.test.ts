@@ -7,32 +7,14 @@ import paxos from '../examples/provedPaxos.ts';
 import twoPhase from '../examples/provedTwoPhase.ts';
 import { runBatch } from '../search/campaign/batch.ts';
 import { campaignAt } from '../system/system.ts';
-import { gateOrSoak } from '../testing/effort.ts';
 import { proveSubject } from './proof/induction.ts';
 import { openSolver } from './smt/solver.ts';
 import { describedSubject } from './systems/described.ts';
-import { lockSubject } from './systems/lock.ts';
 
 const solver = await openSolver({ jobs: 1 });
 afterAll(() => solver.close());
 
 const SLOW = { timeout: 600_000 };
-
-describe('the lock', SLOW, () => {
-  test.each([
-    ...gateOrSoak([2, 3], [2, 3, 4, 5]).map((hosts) => [
-      hosts,
-      { durable: true, compatible: false },
-    ]),
-    [3, { durable: false, compatible: false }],
-    [3, { durable: false, compatible: true }],
-  ])('is proved with %i hosts and %o', async (hosts, mode) => {
-    const { verdict, message, condition } = await proveSubject(() => lockSubject(hosts, mode), {
-      solver,
-    });
-    expect(verdict, message ?? condition).toBe('proved');
-  });
-});
 
 for (const [system, hosts] of [
   [ring, 3],

@@ -68,10 +68,10 @@ test('a claim has every size and every combination, beyond those that the explor
     settings: { x: values, y: values, z: values },
     onlyIfAsked: ['z'],
   });
-  const { configurations, notProved } = await claimOf(system, {});
+  const { configurations, notProved } = claimOf(system, {});
   expect(new Set(configurations.map(({ name }) => name)).size).toBe(2 * 11 * 11);
   expect(notProved).toEqual(['other numbers of hosts', 'other values of z']);
-  const fixed = await claimOf(system, { hosts: 4, settings: { x: 1, y: 2, z: 3 } });
+  const fixed = claimOf(system, { hosts: 4, settings: { x: 1, y: 2, z: 3 } });
   expect(fixed.configurations.map(({ name }) => name)).toEqual(['4 hosts, x 1, y 2, z 3']);
   await expect(prove(counter({ settings: system.description.settings }))).rejects.toThrow(
     '1,331 configurations',
@@ -86,6 +86,8 @@ test.each([
   [{ settings: { size: 3 } }, 'size must be one of 1, 2'],
   [{ jobs: 0 }, 'jobs must be'],
   [{ effort: Number.NaN }, 'effort must be'],
+  [{ seed: -1 }, 'seed must be'],
+  [{ seed: 2 ** 32 }, 'seed must be'],
 ])('the options %j are rejected', async (options, message) => {
   await expect(prove(counter({ settings: { size: [1, 2] } }), options as never)).rejects.toThrow(
     message,

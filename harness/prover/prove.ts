@@ -1,9 +1,9 @@
 /** # The entry point `ironfleet/prove`: proofs in a test suite */
 import { UsageError } from '../../impl/commandLine/usageError.ts';
 import type { System } from '../system/system.ts';
-import { claimOf, type ProofSelection } from './verdict/claim.ts';
-import { type ProofSolverOptions, proveClaim } from './verdict/proveClaim.ts';
-import { formatVerdict } from './verdict/report.ts';
+import { proofOf } from './proofOf.ts';
+import type { ProofSelection } from './verdict/claim.ts';
+import type { ProofSolverOptions } from './verdict/proofSolver.ts';
 
 /** The configurations to prove, and the solver to use. See the example of {@link prove}. */
 export interface ProveOptions extends ProofSelection, ProofSolverOptions {}
@@ -14,13 +14,15 @@ const OPTIONS: readonly string[] = [
   'solver',
   'jobs',
   'effort',
+  'seed',
   'smt',
 ] satisfies (keyof ProveOptions)[];
 
 /**
  * Proves that the invariants of a described system are inductive, that no handler throws, and that the system refines
- * its specification. Resolves to the verdict, as `ironfleet prove` prints it. Otherwise rejects with an Error that shows
- * the counterexample, or why the proof is undecided. It needs the package `z3-solver`, and often a longer test timeout.
+ * its specification. It also proves the built-in lock, RSL and SHT, for any number of hosts. Resolves to the verdict, as
+ * `ironfleet prove` prints it. Otherwise rejects with an Error that shows the counterexample, or why the proof is
+ * undecided. It needs the package `z3-solver`, and often a longer test timeout.
  *
  * @example
  * const system = defineSystem({
@@ -37,8 +39,9 @@ export async function prove(system: System, options: ProveOptions = {}): Promise
   const unknown = Object.keys(options).find((name) => !OPTIONS.includes(name));
   if (unknown !== undefined)
     throw new UsageError(`prove has no option ${unknown}; it has ${OPTIONS.join(', ')}`);
-  const result = await proveClaim(await claimOf(system, options), options);
-  const report = formatVerdict(result);
-  if (result.unproved !== undefined) throw new Error(report);
+  const proof = await proofOf(system, options);
+  const verdict = await proof.run(options);
+  const report = verdict.format(false);
+  if (verdict.json.verdict !== 'proved') throw new Error(report);
   return report;
 }

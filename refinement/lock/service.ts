@@ -51,7 +51,7 @@ export const compareHost = compareFields<LockState, Host>({
 /** The initial state of the service. */
 export const initialService = (ring: readonly EndPoint[]): service.State => ({
   hosts: new Set(ring),
-  history: Log.of(...ring.slice(0, 1)),
+  history: ring[0] === undefined ? Log.of() : Log.of(ring[0]),
 });
 
 /** The state of the service after a step: every grant adds its destination to the history. */

@@ -260,6 +260,15 @@ describe('the packed package', () => {
     );
   });
 
+  test('proves the lock with a Z3 on the PATH', async () => {
+    const cli = join(projectDir, 'node_modules', 'ironfleet', 'dist', 'harness', 'cli.js');
+    const args = ['prove', 'lock', '--durable', '--solver', 'z3', '--jobs', '1'];
+    expect(await node(cli, ...args)).toMatchObject({
+      code: 0,
+      stdout: expect.stringMatching(/\nPROVED: lock, durable hosts, any number of hosts\.\n$/),
+    });
+  });
+
   test('has declaration maps that point to its sources', () => {
     const map = join(projectDir, 'node_modules', 'ironfleet', 'dist', 'impl', 'index.d.ts.map');
     const { sources } = JSON.parse(readFileSync(map, 'utf8'));

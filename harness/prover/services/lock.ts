@@ -4,7 +4,7 @@ import { RESTART } from '../../../refinement/framework/systemRefinement.ts';
 import { invariants } from '../../../refinement/lock/invariants.ts';
 import { initialHistory, lockProof } from '../../../refinement/lock/proof.ts';
 import { GRAMMAR, lockSystem, readMessage } from '../../../refinement/lock/service.ts';
-import { Log } from '../../../spec/framework/log.ts';
+import { LOG } from '../layered/modelled.ts';
 import { NATURAL, record } from '../layered/shorthands.ts';
 import type { LayeredSubject } from '../layered/subject.ts';
 import { reject } from '../symbolic/context.ts';
@@ -28,14 +28,7 @@ const lockSubject = (name: string, mode: Mode): LockSubject => ({
     return { protocol: system.protocol, history: initialHistory(system) };
   },
   wire: [{ grammar: GRAMMAR, read: readMessage }],
-  unread: [
-    {
-      name: 'Log',
-      file: 'spec/framework/log.ts',
-      assumption: 'behaves like an immutable array',
-      real: Log,
-    },
-  ],
+  unread: [LOG],
 });
 
 export const lockSubjects: readonly LockSubject[] = [

@@ -1,9 +1,7 @@
 /** # What `--suggest` adds to a verdict. The verdict and the exit code remain those of the unchanged description. */
-import { UsageError } from '../../../impl/commandLine/usageError.ts';
 import { endOutsideCalls } from '../../simulation/supervision/outsideCalls.ts';
-import type { AnyDescription } from '../../system/description.ts';
-import { openSolver } from '../smt/solver.ts';
 import type { Claim } from '../verdict/claim.ts';
+import { openProofSolver } from '../verdict/proofSolver.ts';
 import { type ClaimResult, proveClaim } from '../verdict/proveClaim.ts';
 import { type Suggestion, suggest } from './suggest.ts';
 
@@ -11,11 +9,6 @@ import { type Suggestion, suggest } from './suggest.ts';
 export async function proveOrSuggest(
   ...[claim, options, onProgress]: Parameters<typeof proveClaim>
 ): Promise<ClaimResult & { readonly suggestion?: Suggestion }> {
-  const { name, description }: { name: string; description?: AnyDescription } = claim.system;
-  if (description === undefined)
-    throw new UsageError(
-      `--suggest needs a description made with defineSystem; prove ${name} without it`,
-    );
   const result = await proveClaim(claim, options, onProgress);
   if (result.unproved === undefined) return result;
   const { outcome, counterexample } = result.unproved;
@@ -28,9 +21,9 @@ export async function proveOrSuggest(
       : 'The search needs formulas for all of the code.';
     return { ...result, suggestion: { message, hint: 'Correct the description first.' } };
   }
-  const solver = await openSolver({ program: options.solver, jobs: options.jobs });
+  const solver = await openProofSolver(options);
   try {
-    const suggestion = await suggest(description, claim.configurations, {
+    const suggestion = await suggest(claim.description, claim.configurations, {
       solver,
       effort: options.effort,
       onProgress: (note) => onProgress?.(undefined, `suggesting invariants: ${note}`),

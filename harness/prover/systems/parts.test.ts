@@ -1,10 +1,8 @@
 import { expect, test } from 'vitest';
-import { lockSystem } from '../../../refinement/lock/service.ts';
 import { counter, ZERO } from '../../testing/prover/counter.ts';
 import { realSteps } from '../proof/concrete.ts';
 import { RecordValue } from '../symbolic/values.ts';
 import { describedSubject } from './described.ts';
-import { requireUnderstood } from './lock.ts';
 import { Turn } from './turn.ts';
 
 const holds = () => true;
@@ -39,31 +37,6 @@ test.each(['actions', 'on'])('a role that inherits one of its `%s` is rejected',
   const { initial, actions, ...common } = counter({});
   const description = { ...common, hosts: { base: 1, derived: 1 }, roles };
   expect(() => describedSubject(description as never, 2, {})).toThrow('inherited handler `value`');
-});
-
-const lock = lockSystem(['a', 'b'], {
-  maxEpoch: 9,
-  retryPeriod: 1,
-  compatible: false,
-  durable: true,
-});
-const [grant] = lock.protocol.actions;
-
-test('the prover lists all parts of the lock, and a packet of a stranger leaves its ghost state alone', () => {
-  expect(() => requireUnderstood(lock)).not.toThrow();
-  const ghost = lock.begin();
-  expect(lock.hear(ghost, { src: 'x', dst: 'a', msg: { type: 'transfer', epoch: 2 } })).toBe(ghost);
-});
-
-test.each([
-  ...['sampledInvariants', 'restartInvariants', 'pairInvariants', 'lemmas'].map(
-    (part) => [part, { [part]: { holds } }] as const,
-  ),
-  ['upgrade', { protocol: { ...lock.protocol, upgrade: holds } }],
-  ['choices', { protocol: { ...lock.protocol, actions: [{ ...grant, choices: holds }] } }],
-  ['grant', { protocol: { ...lock.protocol, actions: [grant, grant] } }],
-])('a lock that gains `%s` is rejected', (name, parts) => {
-  expect(() => requireUnderstood({ ...lock, ...parts } as never)).toThrow(`\`${name}\``);
 });
 
 test('the symbolic arguments of `initial` and of handlers have the fields of the real ones', () => {

@@ -1,4 +1,4 @@
-/** # The claim to prove: a system in each of its configurations */
+/** # The claim to prove: a described system in each of its configurations */
 import { plural, showCount } from '../../../impl/commandLine/counts.ts';
 import { UsageError } from '../../../impl/commandLine/usageError.ts';
 import type { SettingValue } from '../../../protocol/framework/described/handlers.ts';
@@ -14,7 +14,10 @@ import type { Subject } from '../systems/subject.ts';
 
 /** Selects the configurations to prove. */
 export interface ProofSelection {
-  /** The numbers of hosts, counting all roles. Default: every number that the description lists. */
+  /**
+   * The numbers of hosts, counting all roles. Default: every number that the description lists. The lock, RSL and SHT
+   * are proved for any number; these are for the search that follows a failed proof.
+   */
   readonly hosts?: number | readonly number[] | undefined;
   /** Fixes these settings. The others take all their values, or only the first if they are `onlyIfAsked`. */
   readonly settings?: Readonly<Record<string, number | string | boolean | undefined>> | undefined;
@@ -32,6 +35,7 @@ export interface Configuration {
 
 export interface Claim {
   readonly system: System;
+  readonly description: AnyDescription;
   /** Fewest hosts first, so that counterexamples are small. */
   readonly configurations: readonly Configuration[];
   readonly notProved: readonly string[];
@@ -42,28 +46,19 @@ export interface Claim {
 }
 
 const MAX_CONFIGURATIONS = 1_000;
-const LOCK_HOSTS = 3;
-const LOCK_MODES = [
-  { durable: false, compatible: false },
-  { durable: true, compatible: false },
-  { durable: false, compatible: true },
-];
-const OTHER_SIZES = 'other numbers of hosts';
 
 /** Throws a UsageError if the prover cannot read this kind of system, or if the selection is invalid. */
-export async function claimOf(system: System, selection: ProofSelection): Promise<Claim> {
-  const { name, campaigns, description, exploration, hasOriginal } = Object(system);
+export function claimOf(system: System, selection: ProofSelection): Claim {
+  const { name, campaigns, description, exploration } = Object(system);
   if (!Array.isArray(campaigns))
     throw new UsageError('prove needs a system: pass it what defineSystem returns');
   if (description !== undefined && exploration !== undefined)
     return describedClaim(system, description, selection);
-  if (hasOriginal && system === (await import('../../services/lock/system.ts')).system)
-    return lockClaim(system, selection);
   const commands = exploration
     ? '`ironfleet campaign` and `ironfleet explore`'
     : '`ironfleet campaign`';
   throw new UsageError(
-    `${name} cannot be proved: the prover reads only the built-in lock and descriptions made with defineSystem; test it with ${commands}`,
+    `${name} cannot be proved: the prover reads only lock, rsl, sht and descriptions made with defineSystem; test it with ${commands}`,
   );
 }
 
@@ -93,6 +88,7 @@ function describedClaim(
   const { eventually, within, ...withoutLiveness } = original;
   return {
     system,
+    description: original,
     configurations: sizes.flatMap((hosts) =>
       combinations(varied, count).map((chosen) => {
         const settings = resolveSettings(description, { ...fixed, ...chosen });
@@ -109,7 +105,7 @@ function describedClaim(
       ...(['eventually', 'sometimes', 'implementation'] as const).flatMap((part) =>
         description[part] === undefined ? [] : `\`${part}\``,
       ),
-      OTHER_SIZES,
+      'other numbers of hosts',
       ...narrowed.map(([name]) => `other values of ${name}`),
     ],
     timedActions: [
@@ -120,39 +116,11 @@ function describedClaim(
   };
 }
 
-async function lockClaim(system: System, selection: ProofSelection): Promise<Claim> {
-  const { lockSubject } = await import('../systems/lock.ts');
-  const { COMPATIBLE_NOT_DURABLE } = await import('../../services/lock/campaign.ts');
-  const fixed = fixedSettings(system, selection, ['durable', 'compatible']);
-  const modes = LOCK_MODES.filter((mode) =>
-    Object.entries(mode).every(([name, value]) => (fixed[name] ?? value) === value),
-  );
-  if (modes.length === 0) throw new UsageError(COMPATIBLE_NOT_DURABLE);
-  return {
-    system,
-    configurations: selectedSizes(system, selection.hosts ?? LOCK_HOSTS).flatMap((hosts) =>
-      modes.map((mode) => ({
-        name: nameWith(plural(hosts, 'host'), mode),
-        hosts,
-        settings: mode,
-        campaignOptions: {
-          hosts,
-          compatible: mode.compatible,
-          settings: { durable: mode.durable },
-        },
-        subject: () => lockSubject(hosts, mode),
-      })),
-    ),
-    notProved: [
-      ...['progress', 'the implementation', OTHER_SIZES],
-      ...(modes.length < LOCK_MODES.length ? ['other modes'] : []),
-    ],
-    timedActions: [],
-    searchedSystem: () => system,
-  };
-}
-
-function selectedSizes(system: System, hosts: number | readonly number[]): readonly number[] {
+/** Sorts the numbers of hosts. Throws a UsageError if the system cannot have one of them. */
+export function selectedSizes(
+  system: System,
+  hosts: number | readonly number[],
+): readonly number[] {
   const sizes = [...new Set([hosts].flat())].sort((a, b) => a - b);
   if (sizes.length === 0) throw new UsageError('hosts must list at least one number');
   const campaign = campaignAt(system, 'protocol');
@@ -163,7 +131,8 @@ function selectedSizes(system: System, hosts: number | readonly number[]): reado
   return sizes;
 }
 
-function fixedSettings(
+/** The settings that the selection fixes. Throws a UsageError if one is not among the `names`. */
+export function fixedSettings(
   system: System,
   { settings = {} }: ProofSelection,
   names: readonly string[],

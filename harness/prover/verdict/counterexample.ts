@@ -7,6 +7,7 @@ import { explain } from '../../../spec/framework/verdict.ts';
 import { truncatedChanges } from '../../evidence/record/describedStates.ts';
 import type { BehaviourRecord, RecordedStep } from '../../evidence/record/record.ts';
 import { transcriptOf } from '../../evidence/record/transcript.ts';
+import type { CampaignFailure } from '../../search/campaign/behaviour/failure.ts';
 import { explainFailure } from '../../search/campaign/counterexamples/explainFailure.ts';
 import {
   findAction,
@@ -15,11 +16,11 @@ import {
   loadedSources,
 } from '../../search/campaign/counterexamples/sourceLocation.ts';
 import { formatStepTable } from '../../search/campaign/report.ts';
-import { campaignAt } from '../../system/system.ts';
+import { campaignAt, type System } from '../../system/system.ts';
 import type { Counterexample } from '../proof/outcome.ts';
 import { type ConcreteState, type ConcreteStep, FORGE } from '../systems/subject.ts';
 import type { Claim, Configuration } from './claim.ts';
-import { type Reachability, searchReachable } from './reachability.ts';
+import { NO_SEARCH, type Reachability, searchReachable } from './reachability.ts';
 
 export interface ExplainedCounterexample extends Reachability {
   /** True if a violation is known to be reachable. */
@@ -33,7 +34,8 @@ const MAX_VALUE_LENGTH = 2_000;
 const STRANGER_HINT = 'Strangers may send any message, so a condition on packets must check `src`.';
 const MISSING =
   'If it is, an invariant is missing: add one that excludes it. Otherwise the system is wrong.';
-const WRONG = 'The system is wrong, or the violated condition is. No further invariant can help.';
+export const WRONG =
+  'The system is wrong, or the violated condition is. No further invariant can help.';
 
 /** Shows a reachable violation if a short search finds one, and otherwise the counterexample to induction. */
 export async function explainCounterexample(
@@ -44,17 +46,11 @@ export async function explainCounterexample(
 ): Promise<ExplainedCounterexample> {
   const { state, step, violation } = counterexample;
   const title = `${claim.system.name}, ${configuration.name}`;
-  const search = step ? await searchReachable(claim, configuration) : NO_SEARCH;
-  if (search.failure !== undefined) {
-    const { text, record } = explainFailure(
-      campaignAt(claim.system, 'protocol'),
-      search.failure,
-      false,
-      true,
-    );
-    const verdict = `COUNTEREXAMPLE: ${title}: this violation is reachable.`;
-    return { ...search, isReachable: true, record, text: [text, '', verdict, WRONG].join('\n') };
-  }
+  const search = step
+    ? await searchReachable(claim.searchedSystem(), configuration.campaignOptions)
+    : NO_SEARCH;
+  if (search.failure !== undefined)
+    return explainReachable(claim.system, title, search, search.failure);
   const record = recordOf(claim.system.name, hosts, counterexample);
   const lines = [
     step ? 'All invariants hold in this state:' : 'This is an initial state:',
@@ -78,14 +74,22 @@ export async function explainCounterexample(
   return { ...search, isReachable: !step || search.isOnlyExplored, record, text: lines.join('\n') };
 }
 
-const NO_SEARCH: Reachability = {
-  states: 0,
-  behaviours: 0,
-  failure: undefined,
-  isOnlyExplored: false,
-};
+export function explainReachable(
+  system: System,
+  title: string,
+  search: Reachability,
+  failure: CampaignFailure,
+): ExplainedCounterexample {
+  const { text, record } = explainFailure(campaignAt(system, 'protocol'), failure, false, true);
+  const verdict = `COUNTEREXAMPLE: ${title}: this violation is reachable.`;
+  return { ...search, isReachable: true, record, text: [text, '', verdict, WRONG].join('\n') };
+}
 
-const adviceFor = ({ states, behaviours, isOnlyExplored }: Reachability): readonly string[] =>
+export const adviceFor = ({
+  states,
+  behaviours,
+  isOnlyExplored,
+}: Reachability): readonly string[] =>
   isOnlyExplored
     ? [
         '`ironfleet explore`, whose timers fire at any time, reaches a violation. No further invariant can help.',
@@ -122,7 +126,7 @@ const hostStep = (before: ConcreteState, { host, action, chose, after }: Concret
   ghost: truncatedChanges({ ghost: before.ghost }, { ghost: after.ghost }),
 });
 
-function recordOf(
+export function recordOf(
   system: string,
   hosts: readonly string[],
   { state, step, violation }: Counterexample,

@@ -1,25 +1,12 @@
 /** # Proves the configurations of a claim in turn, until one fails */
-import { UsageError } from '../../../impl/commandLine/usageError.ts';
 import { endOutsideCalls } from '../../simulation/supervision/outsideCalls.ts';
 import { proveSubject } from '../proof/induction.ts';
 import type { Outcome } from '../proof/outcome.ts';
-import { openSolver } from '../smt/solver.ts';
 import type { Subject } from '../systems/subject.ts';
 import type { Claim, Configuration } from './claim.ts';
 import { type ExplainedCounterexample, explainCounterexample } from './counterexample.ts';
+import { openProofSolver, type ProofSolverOptions } from './proofSolver.ts';
 import { prepareSmtFolder, withSmtFiles } from './smtFiles.ts';
-
-/** Selects the solver and its limits. */
-export interface ProofSolverOptions {
-  /** A Z3 executable, such as `z3`. Default: the package `z3-solver`. */
-  readonly solver?: string | undefined;
-  /** The number of solver processes. Default: 1. */
-  readonly jobs?: number | undefined;
-  /** Multiplies the solver's limit, which counts steps, not time. Default: 1. */
-  readonly effort?: number | undefined;
-  /** A folder for the verification conditions, as SMT-LIB files. They replace those of earlier runs. */
-  readonly smt?: string | undefined;
-}
 
 export interface ConfigurationResult {
   readonly configuration: Configuration;
@@ -37,17 +24,16 @@ export interface ClaimResult {
   readonly unproved: ConfigurationResult | undefined;
 }
 
-/** `onProgress` receives the number of finished configurations, with a fraction for the current one. */
+/** Receives the number of finished configurations, with a fraction for the current one. */
+export type OnProgress = (done: number | undefined, note: string) => void;
+
 export async function proveClaim(
   claim: Claim,
-  { solver: program, jobs = 1, effort = 1, smt }: ProofSolverOptions,
-  onProgress: (done: number | undefined, note: string) => void = () => {},
+  options: ProofSolverOptions,
+  onProgress: OnProgress = () => {},
 ): Promise<ClaimResult> {
-  if (!Number.isInteger(jobs) || jobs < 1)
-    throw new UsageError('jobs must be a whole number from 1');
-  if (!Number.isFinite(effort) || effort <= 0)
-    throw new UsageError('effort must be a positive number');
-  const solver = await openSolver({ program, jobs });
+  const { effort = 1, smt } = options;
+  const solver = await openProofSolver(options);
   const results: ConfigurationResult[] = [];
   try {
     if (smt !== undefined) prepareSmtFolder(smt);

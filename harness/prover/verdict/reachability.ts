@@ -11,10 +11,17 @@ import type { CampaignOptions } from '../../search/campaign/generation/settings.
 import { type FirstStatesResult, firstStates } from '../../search/explorer/firstStates.ts';
 import { STEP_TIMEOUT_MS } from '../../simulation/supervision/stepTimeout.ts';
 import { campaignAt, type System } from '../../system/system.ts';
-import type { Claim, Configuration } from './claim.ts';
 
 const MAX_STATES = 10_000;
-const BATCH = { seed: 1, runs: 100, patience: STEP_TIMEOUT_MS };
+const BATCH = { seed: 1, patience: STEP_TIMEOUT_MS };
+
+export interface SearchLimits {
+  /** Whether the explorer runs before the campaign. */
+  readonly explores: boolean;
+  readonly behaviours: number;
+}
+
+export const USUAL_SEARCH: SearchLimits = { explores: true, behaviours: 100 };
 
 export interface Reachability {
   readonly states: number;
@@ -24,15 +31,24 @@ export interface Reachability {
   readonly isOnlyExplored: boolean;
 }
 
+export const NO_SEARCH: Reachability = {
+  states: 0,
+  behaviours: 0,
+  failure: undefined,
+  isOnlyExplored: false,
+};
+
 export async function searchReachable(
-  claim: Claim,
-  { campaignOptions: options }: Configuration,
+  system: System,
+  options: CampaignOptions,
+  { explores, behaviours }: SearchLimits = USUAL_SEARCH,
 ): Promise<Reachability> {
-  const system = claim.searchedSystem();
-  const { explored, failure: shortest } = await exploreFirst(system, options);
+  const { explored, failure: shortest }: FirstStatesResult = explores
+    ? await exploreFirst(system, options)
+    : { explored: [] };
   const batch = shortest
     ? undefined
-    : runBatch(campaignAt(system, 'protocol'), { ...BATCH, options });
+    : runBatch(campaignAt(system, 'protocol'), { ...BATCH, runs: behaviours, options });
   const found = shortest ?? batch?.failure;
   const failure = found?.refusal.boundary === 'liveness' ? undefined : found;
   return {

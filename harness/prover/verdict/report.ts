@@ -4,13 +4,13 @@ import { plural } from '../../../impl/commandLine/counts.ts';
 import type { Proved, Undecided } from '../proof/outcome.ts';
 import type { ClaimResult, ConfigurationResult } from './proveClaim.ts';
 
-const assumptionsOf = ({ solver }: ClaimResult): readonly string[] => [
+export const assumptionsOf = ({ solver }: Pick<ClaimResult, 'solver'>): readonly string[] => [
   'the hosts compute with integers below 2^53 in magnitude, whatever clocks and strangers supply, and these never supply -0',
   'no code changes the values that the functions capture',
   `${solver} and the prover's interpreter are correct`,
 ];
 
-const section = (heading: string, items: readonly string[]): readonly string[] =>
+export const section = (heading: string, items: readonly string[]): readonly string[] =>
   items.length === 0 ? [] : [heading, ...items.map((item) => `  ${item}`)];
 
 /** The word PROVED appears only if every configuration is proved. */
@@ -79,7 +79,7 @@ function formatProved(result: ClaimResult, showsTypes: boolean): readonly string
   ];
 }
 
-const CAUSES: Readonly<Record<Undecided['cause'], string>> = {
+export const CAUSES: Readonly<Record<Undecided['cause'], string>> = {
   unsupported: 'the prover does not support this code',
   solver: 'the solver gave no result',
   mismatch: 'the formulas disagree with the real code',

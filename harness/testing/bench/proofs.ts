@@ -7,7 +7,7 @@ import { example } from './described.ts';
 import { treeCpuSeconds } from './processTree.ts';
 import { alternate } from './stats.ts';
 
-const LIMIT_SECONDS = { lock: 10, paxos: 60 };
+const LIMIT_SECONDS = { lock: 90, rsl: 90, sht: 90, paxos: 60 };
 
 async function secondsToProve(...args: readonly string[]): Promise<number> {
   const before = treeCpuSeconds();
@@ -17,26 +17,30 @@ async function secondsToProve(...args: readonly string[]): Promise<number> {
 
 export const PROOFS: Benchmark = {
   name: 'proofs',
-  title: 'Time to prove the lock and Paxos',
+  title: 'Time to prove the three services and a model of Paxos',
   method: `
-    Each figure is one run of \`ironfleet prove\` with one solver process. It includes the start of both, the inference
-    of types, and the comparison of the formulas with real steps.`,
+    Each figure is one run of \`ironfleet prove\` with one solver process. It includes the start of both, and the
+    inference of types. For the model it also includes the comparison of the formulas with real steps.`,
   async measure({ quick, runs }) {
     const hosts = quick ? '2' : '3';
-    const { lock, paxos } = await alternate(
+    const { lock, rsl, sht, paxos } = await alternate(
       {
-        lock: () => secondsToProve('lock', '--durable', '--hosts', hosts),
+        lock: () => secondsToProve('lock'),
+        rsl: () => secondsToProve('rsl'),
+        sht: () => secondsToProve('sht'),
         paxos: () => secondsToProve(example('provedPaxos'), '--hosts', hosts),
       },
       runs,
     );
     const rows = [
-      ['durable lock', lock, LIMIT_SECONDS.lock],
-      ['Paxos', paxos, LIMIT_SECONDS.paxos],
+      ['lock', lock, LIMIT_SECONDS.lock],
+      ['RSL', rsl, LIMIT_SECONDS.rsl],
+      ['SHT', sht, LIMIT_SECONDS.sht],
+      [`model of Paxos, ${hosts} hosts`, paxos, LIMIT_SECONDS.paxos],
     ];
     return [
       {
-        caption: `Seconds of processor time, with ${hosts} hosts`,
+        caption: 'Seconds of processor time',
         columns: ['system', 'proof', 'limit'],
         rows,
       },

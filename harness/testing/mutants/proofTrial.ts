@@ -1,15 +1,20 @@
 /** # A campaign and a proof of the lock. This module is loaded from a build that contains one mutant. */
 import fc from 'fast-check';
-import { proveSubject } from '../../prover/proof/induction.ts';
-import type { Outcome, Undecided } from '../../prover/proof/outcome.ts';
+import type { LayeredOutcome, LayeredUndecided } from '../../prover/layered/outcome.ts';
+import { proveLayered } from '../../prover/layered/proveLayered.ts';
+import { lockSubjects } from '../../prover/services/lock.ts';
 import type { Solver } from '../../prover/smt/solver.ts';
-import { lockSubject } from '../../prover/systems/lock.ts';
 import { lockProtocolCampaign } from '../../services/lock/campaign.ts';
+import { namesOf } from '../../simulation/names.ts';
 
 export interface ProofTrial {
   /** The violation of safety that the campaign has found. */
   readonly harm?: string | undefined;
-  readonly outcome: Outcome['verdict'] | Undecided['cause'] | 'not tried' | 'cannot start';
+  readonly outcome:
+    | LayeredOutcome['verdict']
+    | LayeredUndecided['cause']
+    | 'not tried'
+    | 'cannot start';
   readonly detail?: string;
 }
 
@@ -20,6 +25,7 @@ const CONFIGURATIONS = [
   { ...DURABLE, durable: false },
   { ...DURABLE, compatible: true, durable: false },
 ];
+const LIMITS = { maxEpoch: 1_000, retryPeriod: 3 };
 const BEHAVIOURS = 8;
 const STEPS = 200;
 
@@ -51,15 +57,20 @@ export async function tryToProve(
 ): Promise<ProofTrial> {
   const { configuration, harm } = findHarm(seed);
   if (harm === undefined && !provesAll) return { outcome: 'not tried' };
-  const { hosts, ...mode } = configuration;
+  const { hosts, compatible, durable } = configuration;
+  const subject = lockSubjects.find(
+    ({ mode }) => mode.compatible === compatible && mode.durable === durable,
+  );
+  if (subject === undefined) throw new Error('the lock has no proof for this mode');
   try {
-    const result = await proveSubject(() => lockSubject(hosts, mode), { solver });
-    return result.verdict === 'undecided'
-      ? { harm, outcome: result.cause, detail: result.message }
-      : { harm, outcome: result.verdict };
+    subject.build(namesOf(hosts), LIMITS as never);
   } catch (error) {
-    // The mutant rejects its configuration, as it did in the campaign.
+    // The mutant rejects its configuration, as it did in the campaign. A proof claims nothing about it.
     if (String(error) === harm) return { harm, outcome: 'cannot start' };
     throw error;
   }
+  const result = await proveLayered(subject, { solver });
+  return result.verdict === 'undecided'
+    ? { harm, outcome: result.cause, detail: result.message }
+    : { harm, outcome: result.verdict };
 }

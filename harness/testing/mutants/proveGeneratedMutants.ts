@@ -1,7 +1,7 @@
 /**
  * # Generated mutants of the lock, against the prover
  *
- * A mutant is harmful if a campaign finds a violation of safety. The prover must not prove it in that configuration.
+ * A mutant is harmful if a campaign finds a violation of safety. The prover must not prove it in that mode.
  */
 import { relative, resolve } from 'node:path';
 import { openSolver } from '../../prover/smt/solver.ts';

@@ -129,11 +129,12 @@ test.each([
 });
 
 test.each([
-  [['rsl'], 'rsl cannot be proved'],
-  [['sht'], 'sht cannot be proved'],
+  [['kv'], 'kv cannot be proved'],
   [['coordination'], 'test it with `ironfleet campaign`\n'],
   [['lock', '--compatible', '--durable'], 'never restart'],
   [['lock', '--hosts', '2,'], 'whole number'],
+  [['lock', '--seed', 'x'], 'whole number'],
+  [['lock', '--solver', join(folder, 'none')], 'could not be run'],
   [['lock', '--smt', MODULE], 'could not write the conditions'],
 ])('%j is refused', async (args, message) => {
   expect(await ironfleet('prove', ...args)).toEqual({

@@ -1,0 +1,51 @@
+import { readdirSync, readFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { expect, test } from 'vitest';
+import { fakeZ3 } from '../../../testing/fakeZ3.ts';
+import { ironfleet } from '../../../testing/serverProcess.ts';
+import { testFolder } from '../../../testing/testFolder.ts';
+
+const folder = testFolder();
+
+const prove = (...args: readonly string[]) => ironfleet('prove', ...args, '--jobs', '1');
+
+test('the lock is proved in all modes, and the verdict states its claim', async () => {
+  const { code, stdout } = await prove('lock', '--hosts', '2', '--show-types');
+  expect(stdout).toMatch(/B3 .*B4 .*L1\n.*L8\n.*inferred types:.*epoch.*Scope:/s);
+  expect(stdout).toContain('do not limit this claim');
+  expect(stdout).toContain('With durable hosts: all 6 actions, and restarts at any time.');
+  expect(stdout).toContain('With compatible hosts: all 3 actions, and no restarts.');
+  expect(stdout).toMatch(/Assumptions:.*Log \(spec\/framework\/log\.ts\).*Only tested.*progress/s);
+  expect(stdout).toMatch(/\nPROVED: lock, any number of hosts\.\n$/);
+  expect(code).toBe(0);
+});
+
+test('a fixed mode is proved alone, as JSON and as files', async () => {
+  const smt = join(folder, 'smt');
+  const options = ['--hosts', '2,3', '--solver', 'z3', '--seed', '7', '--smt', smt, '--json'];
+  const { code, stdout } = await prove('lock', '--compatible', ...options);
+  const mode = { settings: { compatible: true, durable: false }, verdict: 'proved' };
+  expect(JSON.parse(stdout)).toMatchObject({
+    system: 'lock',
+    verdict: 'proved',
+    anyHosts: true,
+    configurations: [
+      { ...mode, hosts: 2, conditions: expect.arrayContaining(['L1', 'L8']) },
+      { ...mode, hosts: 3 },
+    ],
+    unread: expect.arrayContaining([expect.objectContaining({ name: 'Log' })]),
+    notProved: expect.arrayContaining(['other modes']),
+  });
+  expect(readdirSync(smt)).toContainEqual(expect.stringMatching(/^lock-.*\.unsat\.smt2$/));
+  expect(code).toBe(0);
+});
+
+test('a solver that gives up leaves the proof undecided, whatever its seed', async () => {
+  const log = join(folder, 'scripts');
+  const solver = fakeZ3(folder, `cat >> ${log}; echo 'unknown (:reason-unknown "")'`);
+  const { code, stdout } = await prove('lock', '--solver', solver, '--seed', '7');
+  expect(stdout).toMatch(/^UNDECIDED: lock, .*\.ts:\d+.*Not tried: durable hosts/s);
+  expect(stdout).not.toContain('PROVED');
+  expect(readFileSync(log, 'utf8')).toContain('(set-option :smt.random_seed 7)');
+  expect(code).toBe(2);
+});

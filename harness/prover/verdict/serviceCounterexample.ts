@@ -1,0 +1,172 @@
+/** # A failed proof of a built-in service, as text and as a record for the other views */
+import { join, relative } from 'node:path';
+import { fileURLToPath } from 'node:url';
+import { plural } from '../../../impl/commandLine/counts.ts';
+import type { Packet } from '../../../spec/framework/environment.ts';
+import type { BehaviourRecord } from '../../evidence/record/record.ts';
+import {
+  formatLocation,
+  loadedSources,
+} from '../../search/campaign/counterexamples/sourceLocation.ts';
+import type {
+  FailedObligation,
+  LayeredCounterexample,
+  LayeredUndecided,
+} from '../layered/outcome.ts';
+import type { AnyPacket, ConcreteState, Fields } from '../systems/subject.ts';
+import {
+  adviceFor,
+  type ExplainedCounterexample,
+  explainReachable,
+  recordOf,
+  WRONG,
+} from './counterexample.ts';
+import { dataOf, outline, outlineChanges } from './outline.ts';
+import { NO_SEARCH, type Reachability, searchReachable } from './reachability.ts';
+import { section } from './report.ts';
+import type { ServiceClaim, Variant } from './serviceClaim.ts';
+
+/** The package's folder, whether this module runs from source or from `dist`. */
+const ROOT = fileURLToPath(
+  new URL('../../../', import.meta.url.replace(/dist\/(?=harness\/prover)/, '')),
+);
+
+/** Follows from the hosts and the settings, which are shown. */
+const CONSTANTS = ['constants'];
+
+/**
+ * Shows a reachable violation if a short search finds one, and otherwise the counterexample to induction. Returns
+ * `undefined` if there is neither.
+ */
+export async function explainFailedProof(
+  claim: ServiceClaim,
+  variant: Variant,
+  outcome: LayeredCounterexample | LayeredUndecided,
+): Promise<(ExplainedCounterexample & { readonly hosts: number }) | undefined> {
+  const title = `${claim.system.name}, ${variant.subject.name}`;
+  const isCounterexample = outcome.verdict === 'counterexample';
+  const obligation = isCounterexample ? outcome : outcome.obligation;
+  const isInitial = isCounterexample && outcome.before === undefined;
+  const isSearched = isCounterexample ? !isInitial : outcome.cause === 'unproved';
+  let search = NO_SEARCH;
+  for (const hosts of isSearched ? claim.sizes : []) {
+    const options = { ...variant.campaignOptions, hosts };
+    search = together(search, await searchReachable(claim.system, options, claim.search));
+    if (search.failure === undefined) continue;
+    const sized = `${title}, ${plural(hosts, 'host')}`;
+    const explained = explainReachable(claim.system, sized, search, search.failure);
+    const failed = obligation
+      ? [...section('The proof fails:', formatObligation(claim.system.name, obligation)), '']
+      : [];
+    return { ...explained, hosts, text: [...failed, explained.text].join('\n') };
+  }
+  if (!isCounterexample) return undefined;
+  const verdict = isInitial
+    ? [`COUNTEREXAMPLE: ${title}: an initial state has this violation.`, WRONG]
+    : [`COUNTEREXAMPLE to induction: ${title}.`, ...adviceFor(search)];
+  return {
+    ...search,
+    hosts: outcome.hosts.length,
+    isReachable: isInitial || search.isOnlyExplored,
+    record: recordOfStep(claim.system.name, outcome),
+    text: [
+      ...formatStep(outcome),
+      '',
+      ...formatObligation(claim.system.name, outcome),
+      '',
+      ...verdict,
+    ].join('\n'),
+  };
+}
+
+const together = (earlier: Reachability, later: Reachability): Reachability => ({
+  states: earlier.states + later.states,
+  behaviours: earlier.behaviours + later.behaviours,
+  failure: later.failure,
+  isOnlyExplored: earlier.isOnlyExplored || later.isOnlyExplored,
+});
+
+const located = (location: string | undefined): string =>
+  location === undefined ? '' : ` (${relative('.', location)})`;
+
+/** A proof only refers to a numbered invariant, such as `L4`. This finds its statement. */
+function locateNumbered(system: string, condition: string): string | undefined {
+  if (!/^[A-Z]\d+$/.test(condition)) return undefined;
+  for (const source of loadedSources(system)) {
+    const line = source.lines.findIndex((each) => each.trimStart().startsWith(`${condition}:`));
+    if (source.isOwn && line >= 0) return join(ROOT, formatLocation({ source, line }));
+  }
+  return undefined;
+}
+
+export function formatObligation(system: string, failed: FailedObligation): readonly string[] {
+  const { condition, conditionLocation, part, partLocation } = failed;
+  return [
+    `✗ ${condition}${located(locateNumbered(system, condition) ?? conditionLocation)}`,
+    `  in ${part}${located(partLocation)}`,
+  ];
+}
+
+function formatPacket(prefix: string, { msg }: Packet<unknown>): readonly string[] {
+  const lines = outline(prefix, msg);
+  return lines.length > 0 ? lines : [prefix];
+}
+
+function formatStep(counterexample: LayeredCounterexample): readonly string[] {
+  const { hosts, host, settings, history, before, after, part } = counterexample;
+  const state = [
+    `hosts: ${hosts.join(', ')}`,
+    ...outline('settings', settings),
+    ...outline('history', history),
+    ...outline(`state of ${host}`, before ?? after, CONSTANTS),
+  ];
+  if (before === undefined)
+    return section('This is an initial state (without empty parts):', state);
+  return [
+    ...section('The premises of the proof hold in this state (without empty parts):', state),
+    '',
+    ...section(`The real code of ${part} ran on ${host}:`, formatEffects(counterexample)),
+  ];
+}
+
+function formatEffects(counterexample: LayeredCounterexample): readonly string[] {
+  const { hosts, history, before, packet, now, choice, after, sends, nextHistory } = counterexample;
+  const nameOf = (name: string): string => (hosts.includes(name) ? name : `${name} (not a host)`);
+  const input = [
+    ...(packet ? formatPacket(`receives from ${nameOf(packet.src)}`, packet) : []),
+    ...outline('clock', now),
+    ...outline('choice', choice),
+  ];
+  if (after === undefined) return [...input, 'throws'];
+  const effects = [
+    ...outlineChanges(before, after, 'state'),
+    ...outlineChanges(history, nextHistory ?? history, 'history'),
+    ...sends.flatMap((sent) => formatPacket(`sends to ${nameOf(sent.dst)}`, sent)),
+  ];
+  return [...input, ...(effects.length > 0 ? effects : ['changes nothing, and sends nothing'])];
+}
+
+/** The states of the other hosts are not part of a counterexample, so they are empty. */
+function recordOfStep(system: string, counterexample: LayeredCounterexample): BehaviourRecord {
+  const { hosts, host, history, before, after, nextHistory = history, condition } = counterexample;
+  const stateWith = (state: unknown, ghost: unknown): ConcreteState => ({
+    hosts: hosts.map((name) => (name === host ? (dataOf(state ?? {}) as Fields) : {})),
+    ghost: dataOf(ghost),
+    packets: [],
+  });
+  const step = {
+    host: hosts.indexOf(host),
+    action: counterexample.part,
+    packet: counterexample.packet as AnyPacket | undefined,
+    chose: counterexample.choice === undefined ? [] : [counterexample.choice],
+    sends: counterexample.sends as readonly AnyPacket[],
+    after: stateWith(after ?? before, nextHistory),
+  };
+  return recordOf(system, hosts, {
+    verdict: 'counterexample',
+    condition,
+    violation: { failed: condition },
+    state: stateWith(before ?? after, history),
+    ...(before !== undefined && { step }),
+  });
+}

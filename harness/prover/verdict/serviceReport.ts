@@ -1,0 +1,174 @@
+/** # The verdict on a built-in service: what is proved, what is assumed, and what is only tested */
+import { relative } from 'node:path';
+import { plural } from '../../../impl/commandLine/counts.ts';
+import { RESTART } from '../../../refinement/framework/systemRefinement.ts';
+import { MODELLED } from '../layered/modelled.ts';
+import type { LayeredProved, LayeredUndecided } from '../layered/outcome.ts';
+import { LOSSY_SCOPE, NO_EXCEPTION, STRANGER_SCOPE } from '../systems/subject.ts';
+import type { ServiceResult, VariantResult } from './proveService.ts';
+import { assumptionsOf, CAUSES, section } from './report.ts';
+import type { ServiceClaim, Variant } from './serviceClaim.ts';
+import { formatObligation } from './serviceCounterexample.ts';
+
+const ANY_SIZE = 'Any number of hosts, and any values of the parameters and clocks.';
+const HOSTS_NOTE =
+  'The numbers of hosts that you gave do not limit this claim. Only the search after a failed proof uses them.';
+
+const assumedIn = (result: ServiceResult): readonly string[] => [
+  ...assumptionsOf(result),
+  'a packet that names a host as its sender was sent by that host',
+  'each step of a host is atomic',
+  'two majorities of the same hosts intersect, where the proof counts hosts',
+  ...result.claim.assumed,
+];
+
+function unreadIn({ variants }: ServiceClaim) {
+  const entries = [...variants.flatMap(({ subject }) => subject.unread), ...MODELLED].map(
+    ({ name, file, assumption }) => ({ name, file, assumption }),
+  );
+  return [...new Map(entries.map((entry) => [JSON.stringify(entry), entry])).values()];
+}
+
+const formatUnread = (claim: ServiceClaim): readonly string[] =>
+  unreadIn(claim).map(({ name, file, assumption }) => `${name} (${file}): ${assumption}`);
+
+const conditionsOf = ({ subject: { proof } }: Variant): readonly string[] => [
+  ...Object.keys({ ...proof.theorems, ...proof.steps }),
+  NO_EXCEPTION,
+];
+
+function formatActions({ subject }: Variant, { actions }: LayeredProved): string {
+  const count = actions.filter((name) => name !== RESTART).length;
+  const restarts = actions.includes(RESTART) ? 'restarts at any time' : 'no restarts';
+  return `With ${subject.name}: all ${plural(count, 'action')}, and ${restarts}.`;
+}
+
+/** The word PROVED appears only if every variant is proved. */
+export function formatServiceVerdict(result: ServiceResult, showsTypes: boolean): string {
+  const { claim, results, unproved } = result;
+  if (unproved === undefined) return formatProved(result, showsTypes).join('\n');
+  const { variant, outcome, counterexample } = unproved;
+  const untried = claim.variants.slice(results.length).map(({ subject }) => subject.name);
+  return [
+    ...results.slice(0, -1).map((each) => `The conditions hold with ${each.variant.subject.name}.`),
+    ...(counterexample === undefined && outcome.verdict === 'undecided'
+      ? formatUndecided(claim.system.name, variant, outcome)
+      : [counterexample?.text]),
+    ...(untried.length > 0 ? [`Not tried: ${untried.join(', ')}.`] : []),
+  ].join('\n');
+}
+
+function formatProved(result: ServiceResult, showsTypes: boolean): readonly string[] {
+  const { claim, results } = result;
+  const proofs = results.flatMap(({ variant, outcome }) =>
+    outcome.verdict === 'proved' ? { variant, outcome } : [],
+  );
+  type Proof = (typeof proofs)[number];
+  /** An item that some variants lack names those that have it. */
+  const merge = (itemsOf: (proof: Proof) => readonly string[]) =>
+    [...new Set(proofs.flatMap(itemsOf))].map((item) => {
+      const having = proofs.filter((proof) => itemsOf(proof).includes(item));
+      const names = having.map(({ variant }) => variant.subject.name);
+      return having.length === proofs.length ? item : `${item} [${names.join(', ')}]`;
+    });
+  const total = (count: 'obligations' | 'queries'): number =>
+    proofs.reduce((sum, { outcome }) => sum + outcome[count], 0);
+  const extent = proofs.length > 1 ? '' : `, ${proofs[0]?.variant.subject.name}`;
+  return [
+    ...section(
+      'These conditions hold in every behaviour, of any length:',
+      merge(({ variant }) => conditionsOf(variant)),
+    ),
+    ...section('So do the inferred types:', showsTypes ? merge((each) => each.outcome.types) : []),
+    ...section('Scope:', [
+      ANY_SIZE,
+      ...(claim.hasSelectedSizes ? [HOSTS_NOTE] : []),
+      ...proofs.map(({ variant, outcome }) => formatActions(variant, outcome)),
+      ...(claim.omitsModes ? ['The other modes are left out.'] : []),
+      LOSSY_SCOPE,
+      STRANGER_SCOPE,
+    ]),
+    ...section('Assumptions:', assumedIn(result)),
+    ...section('Code that the prover does not read, and what it assumes:', formatUnread(claim)),
+    ...section('Only tested, not proved:', claim.tested),
+    `The proof has ${plural(total('obligations'), 'obligation')}, and took ${plural(total('queries'), 'solver call')}.`,
+    '',
+    `PROVED: ${claim.system.name}${extent}, any number of hosts.`,
+  ];
+}
+
+const SERVICE_CAUSES: Readonly<Record<LayeredUndecided['cause'], string>> = {
+  ...CAUSES,
+  unproved: 'a condition has neither a proof nor a counterexample',
+  annotation: 'the proof refers to code that the protocol does not have',
+  contradiction: 'the premises of the proof contradict each other',
+};
+
+function formatUndecided(
+  system: string,
+  { subject }: Variant,
+  outcome: LayeredUndecided,
+): readonly string[] {
+  const { cause, message, hint, location, obligation } = outcome;
+  const located = location === undefined ? message : `${relative('.', location)}: ${message}`;
+  return section(`UNDECIDED: ${system}, ${subject.name}: ${SERVICE_CAUSES[cause]}.`, [
+    // The obligation says the same.
+    ...(cause === 'unproved' && obligation ? [] : [located]),
+    ...(obligation ? formatObligation(system, obligation) : []),
+    hint,
+  ]);
+}
+
+const verdictOf = ({ outcome, counterexample }: VariantResult) =>
+  counterexample ? 'counterexample' : outcome.verdict;
+
+/**
+ * Has the fields of a description's verdict. So it has a configuration for each searched number of hosts, although
+ * `anyHosts` says that a proof covers all. A counterexample has its own number.
+ */
+export const serviceVerdictJson = (result: ServiceResult) => ({
+  system: result.claim.system.name,
+  verdict: result.unproved ? verdictOf(result.unproved) : 'proved',
+  solver: result.solver,
+  anyHosts: true,
+  configurations: result.claim.variants.flatMap(({ subject: { name }, settings }, index) => {
+    const own = result.results[index];
+    const sizes = own?.counterexample ? [own.counterexample.hosts] : result.claim.sizes;
+    return sizes.map((hosts) => ({ name, hosts, settings, ...variantJson(own) }));
+  }),
+  assumptions: [...assumedIn(result), ...formatUnread(result.claim)],
+  unread: unreadIn(result.claim),
+  notProved: [...result.claim.tested, ...(result.claim.omitsModes ? ['other modes'] : [])],
+});
+
+/** Such a proof takes no random steps, so it has nothing to report about them. */
+const NO_SAMPLES = { neverTaken: [], notChecked: [], validation: { steps: 0, neverFalse: [] } };
+
+function variantJson(result: VariantResult | undefined): object {
+  if (result === undefined) return { verdict: 'not tried' };
+  const { variant, outcome, counterexample } = result;
+  const scope = [ANY_SIZE, LOSSY_SCOPE, STRANGER_SCOPE];
+  if (outcome.verdict === 'proved') {
+    return {
+      ...outcome,
+      conditions: conditionsOf(variant),
+      scope: [...scope, formatActions(variant, outcome)],
+      ...NO_SAMPLES,
+    };
+  }
+  if (counterexample === undefined) return { ...outcome, scope };
+  const failed = outcome.verdict === 'counterexample' ? outcome : outcome.obligation;
+  return {
+    verdict: 'counterexample',
+    condition: counterexample.failure?.refusal.clause ?? failed?.condition,
+    obligation: failed && {
+      part: failed.part,
+      partLocation: failed.partLocation,
+      condition: failed.condition,
+      conditionLocation: failed.conditionLocation,
+    },
+    reachability: counterexample.isReachable ? 'reachable' : 'unknown',
+    counterexample: counterexample.text.split('\n'),
+    scope,
+  };
+}
