@@ -6,8 +6,8 @@ import {
   conjuncts,
   eq,
   forall,
-  implies,
   isBelow,
+  ite,
   not,
   type Term,
   variable,
@@ -82,6 +82,7 @@ export class Obligations {
   readonly #system: SymbolicSystem;
   readonly #situation: Situation;
   readonly #lemmas: Bool;
+  readonly #anyStep: { readonly next: RecordValue; readonly premises: Bool };
   /** The premises of every action. */
   readonly #local: Bool;
   /** The formulas that are goals for a step that changes nothing. They hold by induction. */
@@ -98,18 +99,24 @@ export class Obligations {
       system.hosts.has(me.name),
       premiseOf(proof.knows, history, me.state),
     );
+    this.#anyStep = this.#buildAnyStep();
     const held = [...goalsOf(proof.lemmas, history), ...goalsOf(proof.knows, history, me.state)];
     this.#unchanged = new Set(held.flatMap(({ holds }) => conjuncts(holds)));
   }
 
   /** The abstract parts come last, so that a changed protocol fails early. */
   get builders(): readonly (() => Part)[] {
+    const { lemmas, invariants } = this.#proof;
     return [
       () => this.#initial(),
       ...this.#situation.steps.map((step) => () => this.#action(step)),
       () => this.#stableHosts(),
       ...this.#system.messages.map((message) => () => this.#stablePacket(message)),
-      () => this.#abstractStep(),
+      ...[lemmas, invariants].flatMap(Object.entries).map(
+        ([name, each]) =>
+          () =>
+            this.#abstractStep(name, each),
+      ),
       ...Object.entries(this.#proof.theorems).map(
         ([name, theorem]) =>
           () =>
@@ -153,7 +160,10 @@ export class Obligations {
       failures,
       applies: isEnabled,
     };
-    const premises = and(this.#local, implies(isFromHost, says));
+    const premises = and(
+      this.#local,
+      packet === undefined || ite(isFromHost, says, this.#system.wasDecoded(packet)),
+    );
     if (message?.isOversized || next === NO_VALUE) {
       const isStutter =
         step !== NO_VALUE
@@ -182,7 +192,7 @@ export class Obligations {
   }
 
   /** Any step of a host that follows the rules. */
-  #anyStep(): { readonly next: RecordValue; readonly premises: Bool } {
+  #buildAnyStep(): { readonly next: RecordValue; readonly premises: Bool } {
     const { history, me } = this.#situation;
     const next = this.#system.anyHistory('next.');
     const isStep = and(
@@ -195,7 +205,7 @@ export class Obligations {
   #stableHosts(): Part {
     const { history, me } = this.#situation;
     const { knows } = this.#proof;
-    const { next, premises } = this.#anyStep();
+    const { next, premises } = this.#anyStep;
     const other = this.#system.anyHost('other');
     const isOther = and(this.#system.hosts.has(other.name), not(eq(me.name, other.name)));
     return this.#part(
@@ -208,7 +218,7 @@ export class Obligations {
   #stablePacket(message: SymbolicSystem['messages'][number]): Part {
     const { says } = this.#proof;
     const packet = this.#system.anyPacket(message);
-    const { next, premises } = this.#anyStep();
+    const { next, premises } = this.#anyStep;
     const wasSent = and(
       this.#system.hosts.has(srcOf(packet)),
       premiseOf(says, this.#situation.history, packet),
@@ -223,21 +233,39 @@ export class Obligations {
     };
   }
 
-  #invariants(): Bool {
+  /** The invariants that the proof of a condition may use. */
+  #usedBy(name: string): AnyProof['invariants'] {
+    const { invariants, uses = {} } = this.#proof;
+    const [, used] = Object.entries(uses).find(([words]) => name.includes(words)) ?? [];
+    const isUsed = (other: string): boolean =>
+      other === name || (used?.some((words) => other.includes(words)) ?? true);
+    return Object.fromEntries(Object.entries(invariants).filter(([other]) => isUsed(other)));
+  }
+
+  #abstractPremises(name: string): Bool {
     return and(
       this.#lemmas,
       majoritiesIntersect(),
-      premiseOf(this.#proof.invariants, this.#situation.history),
+      premiseOf(this.#usedBy(name), this.#situation.history),
     );
   }
 
-  #abstractStep(): Part {
+  /** An invariant may also use that the earlier ones hold after the step. */
+  #abstractStep(name: string, invariant: AnyProof['invariants'][string]): Part {
     const { lemmas, invariants } = this.#proof;
-    const { next, premises } = this.#anyStep();
-    return this.#part('a step of the abstract protocol', and(premises, this.#invariants()), [
-      ...goalsOf(lemmas, next),
-      ...goalsOf(invariants, next),
-    ]);
+    const { next, premises } = this.#anyStep;
+    const names = Object.keys(invariants);
+    const isLemma = lemmas[name] === invariant;
+    const earlier = Object.entries(this.#usedBy(name)).filter(
+      ([other]) => names.indexOf(other) < names.indexOf(name),
+    );
+    const after =
+      isLemma || and(premiseOf(lemmas, next), premiseOf(Object.fromEntries(earlier), next));
+    return this.#part(
+      'a step of the abstract protocol',
+      and(premises, this.#abstractPremises(name), after),
+      goalsOf({ [name]: invariant }, next),
+    );
   }
 
   /** An unbounded array, and the premise that all its elements satisfy the conditions. */
@@ -283,8 +311,10 @@ export class Obligations {
       locate: () => locationOf(theorem),
       holds: asGoal(execute(() => isTrue(theorem, this.#situation.history, states, sent))),
     };
-    return this.#part('the theorems', and(this.#invariants(), areHosts, know, areFromHosts, say), [
-      goal,
-    ]);
+    return this.#part(
+      'the theorems',
+      and(this.#abstractPremises(name), areHosts, know, areFromHosts, say),
+      [goal],
+    );
   }
 }

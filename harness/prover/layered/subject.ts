@@ -42,6 +42,8 @@ export interface WireFormat {
   readonly grammar: Grammar;
   /** Returns a message for any bytes. */
   read(bytes: Uint8Array): unknown;
+  /** What holds for every message that it reads, beyond the type. It is assumed of the packets of strangers. */
+  readonly guarantees?: (message: never) => boolean;
 }
 
 export interface LayeredSubject {

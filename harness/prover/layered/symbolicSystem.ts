@@ -1,5 +1,5 @@
 /** # Arbitrary histories, hosts and packets of a protocol, and its steps on them */
-import { and, type Bool, lt, type Term } from '../smt/terms.ts';
+import { and, type Bool, lt, or, type Term } from '../smt/terms.ts';
 import { type Execution, execute, reject, unchecked } from '../symbolic/context.ts';
 import { iterate, mapItems } from '../symbolic/control.ts';
 import { havoc } from '../symbolic/encoding.ts';
@@ -10,6 +10,7 @@ import { fresh } from '../symbolic/unknowns.ts';
 import { Collection, kindOf, NO_VALUE, RecordValue, type Value } from '../symbolic/values.ts';
 import { joinTypes, partsOf } from '../symbolic/valueTypes.ts';
 import type { Annotations } from './annotations.ts';
+import { premiseOf } from './checks.ts';
 import { anyFacts } from './factSets.ts';
 import type { Hosts } from './hosts.ts';
 import type { InferredTypes } from './inferredTypes.ts';
@@ -164,6 +165,15 @@ export class SymbolicSystem {
 
   anyPacket({ type }: MessageType, dst: Value = fresh('dst', 'string')): RecordValue {
     return new RecordValue({ src: fresh('src', 'string'), dst, msg: havoc(type, 'msg') });
+  }
+
+  /** What some wire format guarantees of a packet. */
+  wasDecoded({ fields }: RecordValue): Bool {
+    return or(
+      ...this.#subject.wire.map(({ guarantees }) =>
+        premiseOf(guarantees && { guarantees }, fields['msg']),
+      ),
+    );
   }
 
   /** A field whose value differs from that in `before` is no constant. */

@@ -45,6 +45,7 @@ import {
   relate,
   samePrimitive,
   valueAt,
+  withEntries,
 } from './items.ts';
 import type { CollectionType, Type } from './types.ts';
 import { defined } from './unknowns.ts';
@@ -302,15 +303,21 @@ export function spreadOf(iterable: Value): Items {
 }
 
 /** Covers everything, and bounds no array. */
-export const EXACT_TYPES: TypePolicy = { covers: () => true, boundOf: () => undefined };
+const EXACT_TYPES: TypePolicy = { covers: () => true, boundOf: () => undefined };
 
-/** The items of `new Map(iterable)`, if its keys are computed. Only their type and their token are known. */
+/** The items of `new Map(iterable)`, with their token. If its keys are computed, only their type is known. */
 export function mapOfEntries(iterable: Value, entries: readonly Item[]): Items {
+  const list =
+    iterable instanceof Collection
+    && iterable.kind === 'array'
+    && new Collection('array', iterable.items);
+  if (entries.every(({ variables, key }) => variables.every((each) => each === key))) {
+    const items = withEntries('map', [], entries);
+    return list && items.length > 0 ? derived(items, () => mapToken(tokenOf(list))) : items;
+  }
   const type = typeOfValue(new Collection('map', entries), EXACT_TYPES);
-  const isArray = iterable instanceof Collection && iterable.kind === 'array';
-  return (
-    isArray ? collectionOf(type, mapToken(tokenOf(iterable))) : (havoc(type, 'map') as Collection)
-  ).items;
+  return (list ? collectionOf(type, mapToken(tokenOf(list))) : (havoc(type, 'map') as Collection))
+    .items;
 }
 
 /** The leaves of a value, which are the same for identical values, and whether it has the type. */

@@ -91,6 +91,11 @@ export interface Contract {
 export interface Annotations<History> {
   readonly loops?: Readonly<Record<string, LoopInvariant<History>>>;
   readonly contracts?: Readonly<Record<string, Contract>>;
+  /**
+   * For an invariant or a theorem, the other invariants that its proof needs, like `BY` in a TLA+ proof. Each is named by
+   * some words that only its sentence has. One without an entry may use all.
+   */
+  readonly uses?: Readonly<Record<string, readonly string[]>>;
 }
 
 export interface LayeredProof<History, Host, Message>

@@ -153,8 +153,58 @@ const contracts: Annotations<History>['contracts'] = {
   },
 };
 
+const uses: Annotations<History>['uses'] = {
+  'no request exceeds': [],
+  'or the result of a decided batch': [],
+  'executed without gaps': [],
+  'reflects decisions': ['executed without gaps'],
+  'for the next operation of a state': [],
+  'lead to the same state': ['or the result of a decided batch', 'all decisions'],
+  'name the same voters': ['executed without gaps', 'lead to the same state'],
+  'named by a state': [],
+  'one set of voters': ['named by a state', 'name the same voters'],
+  'requests of decided batches': [],
+  'a vote is for a proposal': [],
+  'promised the ballot of a proposal': [],
+  'blocks all lower ones': ['a vote is for a proposal', 'promised the ballot of a proposal'],
+  'a decided batch is chosen': ['reflects decisions'],
+  'all decisions': ['a decided batch is chosen', 'blocks all lower ones', 'one set of voters'],
+  'only reads of clients': [],
+  'that has begun is confirmed': [],
+  'before it was confirmed': [
+    'a decided batch is chosen',
+    'that has begun is confirmed',
+    'precedes a round that has begun',
+  ],
+  'precedes a round that has begun': [],
+  'have no gaps': [
+    'for the next operation of a state',
+    'reflects decisions',
+    'executed without gaps',
+  ],
+  'does not precede its round': ['before it was confirmed', 'one set of voters'],
+
+  'one batch is chosen': [
+    'a decided batch is chosen',
+    'blocks all lower ones',
+    'one set of voters',
+  ],
+  'same application state and voters': ['lead to the same state'],
+  'starts in its initial state': ['or the result of a decided batch'],
+  'that clients sent': ['requests of decided batches', 'a decided batch is chosen'],
+  'is a step of spec/replication': [
+    'requests of decided batches',
+    'a decided batch is chosen',
+    'no request exceeds',
+  ],
+  'at most once': ['requests of decided batches'],
+  'every reply is that of': ['does not precede its round', 'only reads of clients'],
+  'before the read arrived': ['does not precede its round', 'have no gaps'],
+};
+
 /** The last two functions run only if members may change. */
 export const annotationsFor = (hasMembers: boolean): Annotations<History> => ({
   loops,
+  uses,
   contracts: hasMembers ? contracts : { cacheReply: contracts['cacheReply'] ?? {} },
 });

@@ -22,6 +22,12 @@ export interface Setting extends Pick<Constants, 'replicas' | 'parameters' | 'me
   readonly application: Application;
 }
 
+/** The voters of an operation, as a replica has used them. */
+export interface Electorate {
+  readonly operation: Operation;
+  readonly voters: readonly number[];
+}
+
 /** An acceptor will vote in no lower ballot. */
 export interface PromiseFact {
   readonly acceptor: number;
@@ -97,6 +103,7 @@ export interface History {
   /** The requests that replicas have received from their clients, and those among them that were marked as reads. */
   readonly requests: readonly Request[];
   readonly reads: readonly Request[];
+  readonly electorates: readonly Electorate[];
   readonly promises: readonly PromiseFact[];
   readonly proposals: readonly Proposal[];
   readonly votes: readonly VoteFact[];
@@ -130,22 +137,23 @@ export function termsOf(
   }));
 }
 
-/** Whether a majority of an operation's voters has a property. If members may change, some state must name them. */
-export function isQuorum(
+/** The voters of an operation, if this state knows them. */
+export const votersOf = (
+  setting: Setting,
+  state: ReplicatedState,
+  operation: Operation,
+): readonly number[] | undefined =>
+  setting.members === undefined
+    ? setting.replicas.map((_, index) => index)
+    : termsOf(setting, state).find(({ from, until }) => from <= operation && operation < until)
+        ?.voters;
+
+/** Whether a majority of an operation's voters has a property. */
+export const isQuorum = (
   h: History,
   operation: Operation,
   holds: (acceptor: number) => boolean,
-): boolean {
-  const { setting } = h;
-  if (setting.members === undefined)
-    return isMajority(
-      setting.replicas.map((_, index) => index),
-      holds,
-    );
-  return h.executions.some(({ state }) =>
-    termsOf(setting, state).some(
-      ({ from, until, voters }) =>
-        from <= operation && operation < until && isMajority(voters, holds),
-    ),
+): boolean =>
+  h.electorates.some(
+    (electorate) => electorate.operation === operation && isMajority(electorate.voters, holds),
   );
-}

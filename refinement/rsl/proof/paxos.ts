@@ -28,11 +28,15 @@ const hasPromised = (h: History, acceptor: number, ballot: Ballot): boolean =>
 export const isChosen = (h: History, proposal: Proposal): boolean =>
   isQuorum(h, proposal.operation, (acceptor) => hasVoted(h, acceptor, proposal));
 
-const isBlocked = (h: History, proposal: Proposal, by: Ballot): boolean =>
+const isBlocked = (h: History, proposal: Proposal): boolean =>
   isQuorum(
     h,
     proposal.operation,
-    (acceptor) => hasPromised(h, acceptor, by) && !hasVoted(h, acceptor, proposal),
+    (acceptor) =>
+      !hasVoted(h, acceptor, proposal)
+      && h.promises.some(
+        (promise) => promise.acceptor === acceptor && below(proposal.ballot, promise.ballot),
+      ),
   );
 
 /** Whether a quorum has promised a ballot, and all its votes for an operation in lower ballots are `allowed`. */
@@ -57,9 +61,13 @@ export const hasPromisedWith = (
   );
 
 /** A quorum has promised the ballot. Its highest vote before that, if it has one, is for this batch. */
-const isSafe = (h: History, { ballot, operation, batch }: Proposal): boolean =>
+const isSafe = (
+  h: History,
+  { ballot, operation, batch }: Proposal,
+  earlier: readonly Proposal[],
+): boolean =>
   hasPromisedWith(h, ballot, operation, () => false)
-  || h.proposals.some(
+  || earlier.some(
     (highest) =>
       highest.operation === operation
       && below(highest.ballot, ballot)
@@ -117,7 +125,7 @@ export const paxos: AbstractProtocol<History> = {
         ),
       ),
     'a proposal is safe (R5)': (h, next) =>
-      added(h.proposals, next.proposals).every((proposal) => isSafe(h, proposal)),
+      added(h.proposals, next.proposals).every((proposal) => isSafe(next, proposal, h.proposals)),
     'a proposal has only requests of clients (R27)': (h, next) =>
       added(h.proposals, next.proposals).every((proposal) => isRequested(h, proposal)),
 
@@ -146,7 +154,8 @@ export const paxos: AbstractProtocol<History> = {
         (decision) =>
           has(h.proposals, decision)
           && h.executions.some(({ state }) => state.operation === decision.operation)
-          && (isChosen(h, decision) || isDecidedBefore(h, decision.ballot, decision.operation + 1)),
+          && (isChosen(next, decision)
+            || isDecidedBefore(h, decision.ballot, decision.operation + 1)),
       ),
   },
 
@@ -175,12 +184,7 @@ export const paxos: AbstractProtocol<History> = {
         (lower, higher) =>
           atMost(higher.ballot, lower.ballot)
           || haveSameBatch(lower, higher)
-          || h.proposals.some(
-            ({ ballot, operation }) =>
-              operation === lower.operation
-              && below(lower.ballot, ballot)
-              && isBlocked(h, lower, ballot),
-          ),
+          || isBlocked(h, lower),
       ),
     'a decided batch is chosen, in no higher ballot': (h) =>
       h.decisions.every(

@@ -42,6 +42,7 @@ export const initialHistory = (
   execute: (state, request) => afterRequest(setting, state, request),
   requests: [],
   reads: [],
+  electorates: [],
   promises: [],
   proposals: [],
   votes: [],
@@ -145,7 +146,7 @@ const theorems: RslProof['theorems'] = {
 export const rslProof = (hasMembers: boolean): RslProof => ({
   rules: { ...paxos.rules, ...stateMachine.rules, ...reads.rules },
   lemmas: { ...paxos.lemmas, ...stateMachine.lemmas, ...reads.lemmas },
-  invariants: { ...paxos.invariants, ...stateMachine.invariants, ...reads.invariants },
+  invariants: { ...stateMachine.invariants, ...paxos.invariants, ...reads.invariants },
   record,
   knows,
   says,

@@ -77,8 +77,8 @@ export const reads: AbstractProtocol<History> = {
           has(h.rounds, round)
           && h.executions.some((execution) => identical(execution.state, state))
           && round.operation <= state.operation
-          && isQuorum(h, state.operation, (acceptor) => hasConfirmed(h, acceptor, round))
-          && hasPromisedWith(h, round.ballot, state.operation, () => false),
+          && isQuorum(next, state.operation, (acceptor) => hasConfirmed(h, acceptor, round))
+          && hasPromisedWith(next, round.ballot, state.operation, () => false),
       ),
   },
 
@@ -88,6 +88,8 @@ export const reads: AbstractProtocol<History> = {
     'a round has only reads of clients': (h) => h.rounds.every((round) => areReads(h, round.reads)),
     'only a round that has begun is confirmed': (h) =>
       h.confirmations.every((confirmation) => hasBegun(h, confirmation)),
+    'an operation precedes a round that has begun': (h) =>
+      h.precedences.every(({ round }) => has(h.rounds, round)),
     'what precedes a round was chosen before it was confirmed': (h) =>
       h.precedences.every(({ round, operation }) =>
         h.proposals.some(

@@ -5,12 +5,12 @@
  * fact again changes nothing, so retransmissions need no special case.
  */
 import type { ExecutedState } from '../../../protocol/rsl/executor.ts';
-import type { Message, Request } from '../../../protocol/rsl/messages.ts';
+import type { Message, Operation, Request } from '../../../protocol/rsl/messages.ts';
 import type { Reads } from '../../../protocol/rsl/reads.ts';
 import type { Replica } from '../../../protocol/rsl/replica.ts';
 import { withFacts } from '../../framework/proof/facts.ts';
 import type { HostStep } from '../../framework/proof/layeredProof.ts';
-import type { Execution, History, Proposal, Round, Setting, VoteFact } from './history.ts';
+import { type Execution, type History, type Round, type Setting, votersOf } from './history.ts';
 import { isWithinLimit } from './paxos.ts';
 import { entriesOf } from './stateMachine.ts';
 
@@ -46,27 +46,40 @@ function receivedRequests({ packet }: ReplicaStep, onlyReads: boolean): readonly
   return isWithinLimit(received) && (!onlyReads || isRead === true) ? [received] : [];
 }
 
-/** A leader may remember its proposal, vote for it and count that vote, all without a packet. */
-function ownProposal({ before, step: { state } }: ReplicaStep): {
-  readonly proposals: readonly Proposal[];
-  readonly votes: readonly VoteFact[];
-} {
-  const { nextOperation: operation } = before.proposer;
-  if (state.proposer.nextOperation === operation) return { proposals: [], votes: [] };
-  const { index: acceptor } = state.constants;
-  const batch = state.proposer.proposed.get(operation);
-  const vote = state.acceptor.votes.get(operation);
-  const isCounted = state.learner.tallies.get(operation)?.voters.has(acceptor) === true;
+/** The operation for which a step may propose or vote. */
+function operationOf({ before, packet, step: { state } }: ReplicaStep): Operation | undefined {
+  if (packet?.msg.type === '2a') return packet.msg.operation;
+  const { nextOperation } = before.proposer;
+  return state.proposer.nextOperation === nextOperation ? undefined : nextOperation;
+}
+
+/** A replica may remember a proposal, vote for it and count that vote, all without a packet. */
+function remembered(
+  { constants, proposer, acceptor, learner }: Replica,
+  operation: Operation | undefined,
+): Pick<History, 'proposals' | 'votes'> {
+  if (operation === undefined) return { proposals: [], votes: [] };
+  const batch = proposer.proposed.get(operation);
+  const vote = acceptor.votes.get(operation);
+  const isCounted = learner.tallies.get(operation)?.voters.has(constants.index) === true;
   return {
     proposals: [
-      ...(batch ? [{ ballot: state.proposer.maxBallotSent1a, operation, batch }] : []),
+      ...(batch ? [{ ballot: proposer.maxBallotSent1a, operation, batch }] : []),
       ...(vote ? [{ ballot: vote.ballot, operation, batch: vote.batch }] : []),
     ],
     votes: [
-      ...(vote ? [{ acceptor, ballot: vote.ballot, operation }] : []),
-      ...(isCounted ? [{ acceptor, ballot: state.learner.maxBallotSeen, operation }] : []),
+      ...(vote ? [{ acceptor: constants.index, ballot: vote.ballot, operation }] : []),
+      ...(isCounted
+        ? [{ acceptor: constants.index, ballot: learner.maxBallotSeen, operation }]
+        : []),
     ],
   };
+}
+
+/** The history after a replica has counted the voters of an operation. */
+function withElectorate(h: History, { executor }: Replica, operation: Operation): History {
+  const voters = votersOf(h.setting, executionOf(h.setting, executor).state, operation);
+  return { ...h, electorates: withFacts(h.electorates, voters ? [{ operation, voters }] : []) };
 }
 
 function recordPaxos(h: History, replicaStep: ReplicaStep): History {
@@ -76,7 +89,7 @@ function recordPaxos(h: History, replicaStep: ReplicaStep): History {
   } = replicaStep;
   const { index: acceptor } = before.constants;
   const { decided, operationsComplete: operation } = state.executor;
-  const own = ownProposal(replicaStep);
+  const own = remembered(state, operationOf(replicaStep));
   const proposals = fromSends(
     replicaStep,
     (msg) =>
@@ -152,5 +165,18 @@ function recordReads(h: History, replicaStep: ReplicaStep): History {
   };
 }
 
-export const record = (h: History, step: ReplicaStep): History =>
-  recordPaxos(recordExecution(recordReads(h, step), step), step);
+export function record(h: History, replicaStep: ReplicaStep): History {
+  const {
+    before,
+    step: { state },
+  } = replicaStep;
+  const { nextOperation } = before.proposer;
+  const next = recordPaxos(recordExecution(recordReads(h, replicaStep), replicaStep), replicaStep);
+  if (state.proposer.nextOperation !== nextOperation)
+    return withElectorate(next, before, nextOperation);
+  const decides = before.executor.decided === undefined && state.executor.decided !== undefined;
+  const endsRound = before.reads.round !== undefined && state.reads.round === undefined;
+  return decides || endsRound
+    ? withElectorate(next, before, before.executor.operationsComplete)
+    : next;
+}

@@ -27,6 +27,7 @@ import { added, foldPrefix, identical, keeps } from '../../framework/proof/facts
 import type { AbstractProtocol } from '../../framework/proof/layeredProof.ts';
 import { atMost } from '../values.ts';
 import {
+  type Electorate,
   type Execution,
   type History,
   type LogEntry,
@@ -34,6 +35,7 @@ import {
   type ReplicatedState,
   type Setting,
   termsOf,
+  votersOf,
 } from './history.ts';
 
 /** Whether the reply cache has this request, or a later one of its client. */
@@ -159,6 +161,9 @@ export const isExecuted = (h: History, { before, index, request, reply }: LogEnt
   && !isRepeated(before, request)
   && reply === effectOf(h.setting, before, request).reply;
 
+const isNamed = (h: History, { operation, voters }: Electorate): boolean =>
+  h.executions.some(({ state }) => identical(votersOf(h.setting, state, operation), voters));
+
 /** Whether a relation holds between any two executions. */
 export const everyTwo = (h: History, holds: (a: Execution, b: Execution) => boolean): boolean =>
   h.executions.every((a) => h.executions.every((b) => holds(a, b)));
@@ -166,9 +171,17 @@ export const everyTwo = (h: History, holds: (a: Execution, b: Execution) => bool
 export const stateMachine: AbstractProtocol<History> = {
   rules: {
     'no execution is undone': (h, next) =>
-      keeps(h.executions, next.executions) && keeps(h.log, next.log),
+      keeps(h.executions, next.executions)
+      && keeps(h.log, next.log)
+      && keeps(h.electorates, next.electorates),
+    'a replica takes the voters from its state': (h, next) =>
+      added(h.electorates, next.electorates).every((electorate) => isNamed(h, electorate)),
     'a replica executes the decided batch, as every other replica would (R22)': (h, next) =>
       added(h.executions, next.executions).every((execution) => isSuccessor(h, execution)),
+    'a step executes one batch': (h, next) => {
+      const executions = added(h.executions, next.executions);
+      return executions.every((a) => executions.every((b) => identical(a, b)));
+    },
     'only a request of a decided batch takes effect': (h, next) =>
       added(h.log, next.log).every((entry) => isExecuted(h, entry)),
   },
@@ -215,6 +228,12 @@ export const stateMachine: AbstractProtocol<History> = {
               || identical(x.voters, y.voters),
           ),
         ),
+      ),
+    'the voters of an operation are named by a state': (h) =>
+      h.electorates.every((electorate) => isNamed(h, electorate)),
+    'an operation has one set of voters': (h) =>
+      h.electorates.every((a) =>
+        h.electorates.every((b) => a.operation !== b.operation || identical(a.voters, b.voters)),
       ),
     'the log has only requests of decided batches': (h) =>
       h.log.every((entry) => isExecuted(h, entry)),
