@@ -112,7 +112,10 @@ export const lockProof: LayeredProof<History, Host, Message> = {
       system.packetInvariants === invariants.packetInvariants
       && system.hostInvariants === invariants.hostInvariants
       && system.stepInvariants === invariants.stepInvariants
-      && system.systemInvariants === invariants.systemInvariants,
+      && system.systemInvariants === invariants.systemInvariants
+      && [system.sampledInvariants, system.pairInvariants, system.restartInvariants].every(
+        (table) => Object.keys(table ?? {}).length === 0,
+      ),
   },
 
   record: (h, step) => ({

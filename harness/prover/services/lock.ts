@@ -68,9 +68,14 @@ const ACTION_PARTS: PartTable<LockSystem['protocol']['actions'][number]> = {
   ...irrelevant('readsClock', 'persists', 'mayWait', 'optional'),
 };
 
-/** A refinement of the lock in this mode. Its parts are the same for all hosts and limits. */
-export const exampleOf = (mode: Mode): LockSystem =>
-  lockSystem(['a', 'b'], { maxEpoch: 1_000, retryPeriod: 3, ...mode });
+/** A refinement of the lock in this mode. The proof shows that all others have the same invariants. */
+export function exampleOf(mode: Mode): LockSystem {
+  try {
+    return lockSystem(['a', 'b'], { maxEpoch: 1_000, retryPeriod: 3, ...mode });
+  } catch (error) {
+    return reject(`a lock that throws for two hosts (${error})`, 'Correct protocol/lock/host.ts.');
+  }
+}
 
 /** Rejects a refinement with a part that campaigns check and the proof does not. */
 export function requireUnderstood(system: LockSystem): void {

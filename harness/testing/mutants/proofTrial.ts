@@ -2,6 +2,7 @@
 import fc from 'fast-check';
 import type { LayeredOutcome, LayeredUndecided } from '../../prover/layered/outcome.ts';
 import { proveLayered } from '../../prover/layered/proveLayered.ts';
+import { withTerms } from '../../prover/proof/induction.ts';
 import { lockSubjects } from '../../prover/services/lock.ts';
 import type { Solver } from '../../prover/smt/solver.ts';
 import { lockProtocolCampaign } from '../../services/lock/campaign.ts';
@@ -69,7 +70,8 @@ export async function tryToProve(
     if (String(error) === harm) return { harm, outcome: 'cannot start' };
     throw error;
   }
-  const result = await proveLayered(subject, { solver });
+  // Several mutants are tried at once, and their proofs must take turns.
+  const result = await withTerms(() => proveLayered(subject, { solver }));
   return result.verdict === 'undecided'
     ? { harm, outcome: result.cause, detail: result.message }
     : { harm, outcome: result.verdict };
