@@ -1,9 +1,10 @@
 /** # The hooks of a layered proof: unread code, contracts and loop invariants */
 import { Log } from '../../../spec/framework/log.ts';
+import { Model } from '../smt/model.ts';
 import { type Bool, cached } from '../smt/terms.ts';
 import { reject } from '../symbolic/context.ts';
 import { unsupported } from '../symbolic/control.ts';
-import { interpret } from '../symbolic/heap.ts';
+import { interpret, lift, lower } from '../symbolic/heap.ts';
 import type { DeclaredFunction, Hooks } from '../symbolic/hooks.ts';
 import { arbitrary } from '../symbolic/inputs.ts';
 import type { Type } from '../symbolic/types.ts';
@@ -118,7 +119,9 @@ export class Annotations implements Hooks {
   }
 
   #modelOf(entry: Unread): Call | undefined {
-    const { name, model, returns } = entry;
+    const { name, returns, real, example } = entry;
+    const model = (this.unrollsLoops && example) || entry.model;
+    if (model !== undefined && model === real) return undefined;
     const run: Call | undefined = model
       ? (...args) => interpret(model, ...args)
       : returns && this.#anyFunction(name, returns);
@@ -146,7 +149,8 @@ export class Annotations implements Hooks {
 
   #anyFunction(name: string, result: Type): Call {
     return (...args) => {
-      if (this.unrollsLoops) return arbitrary(result, name, 1);
+      if (this.unrollsLoops)
+        return lift(lower(arbitrary(result, name, 0), new Model(() => undefined)));
       const record = new RecordValue(Object.fromEntries(args.entries()));
       this.#types.widen(`${name} returns`, result);
       this.#types.observe(`${name} takes`, record);

@@ -3,12 +3,19 @@ import { and, type Bool, not, or } from '../smt/terms.ts';
 import { type Execution, execute, type Failure, type Locate } from '../symbolic/context.ts';
 import { interpret, reflect } from '../symbolic/heap.ts';
 import { strictEquals } from '../symbolic/operators.ts';
+import type { Type } from '../symbolic/types.ts';
 import type { Value } from '../symbolic/values.ts';
 
 export interface Goal {
   readonly name: string;
   readonly locate: Locate;
   readonly holds: Bool;
+}
+
+export interface TriedStep {
+  readonly action: string;
+  readonly message: Type | undefined;
+  readonly locate: Locate;
 }
 
 /** One part of the induction. */
@@ -18,6 +25,8 @@ export interface Part {
   readonly locate: Locate;
   /** For an action, the type of the received message. */
   readonly message?: string | undefined;
+  /** The steps in which to search for a counterexample, if an obligation is not proved. */
+  readonly steps?: () => readonly TriedStep[];
   readonly premises: Bool;
   /** Each must be impossible, given the premises and the `excluded` ones before it. */
   readonly failures: readonly Failure[];

@@ -20,7 +20,14 @@ import {
   UNLISTED,
   type Value,
 } from '../symbolic/values.ts';
-import { isTrue, locationOf, type Part, unlessFailed, withoutFailures } from './checks.ts';
+import {
+  isTrue,
+  locationOf,
+  type Part,
+  type TriedStep,
+  unlessFailed,
+  withoutFailures,
+} from './checks.ts';
 import type { InferredTypes } from './inferredTypes.ts';
 
 /** The record with only these paths. Reading another one is a failure. */
@@ -49,6 +56,8 @@ function assumable(condition: unknown, ...args: readonly Value[]): Bool {
 export class Contracts {
   /** True while code of the protocol runs, whose calls must satisfy the preconditions. */
   isInProtocol = false;
+  /** The functions that the protocol has called since this was last emptied. */
+  readonly recent = new Set<string>();
   readonly #contracts: Readonly<Record<string, Contract>>;
   readonly #types: InferredTypes;
   readonly #called = new Map<string, DeclaredFunction>();
@@ -90,6 +99,7 @@ export class Contracts {
         'Rename or move it.',
       );
     this.#called.set(name, declared);
+    if (this.isInProtocol) this.recent.add(name);
     if (this.#contracts[this.#checking.at(-1) ?? '']?.unfolds?.includes(name))
       return declared.run(...given);
     const { requires, ensures, reads, mutates } = this.#contracts[name] as Contract;
@@ -125,8 +135,9 @@ export class Contracts {
   }
 
   /** The checks of all functions that were called. */
-  *parts(): Generator<Part> {
-    for (const name of this.#called.keys()) yield this.#check(name);
+  *parts(callersOf: (name: string) => readonly TriedStep[] = () => []): Generator<Part> {
+    for (const name of this.#called.keys())
+      yield { ...this.#check(name), steps: () => callersOf(name) };
   }
 
   #check(name: string): Part {

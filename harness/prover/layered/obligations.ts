@@ -143,6 +143,7 @@ export class Obligations {
     return {
       ...this.#part(INITIAL_STATE, and(premises, hosts.has(name)), goals),
       failures: [...protocol.failures, ...failures],
+      steps: () => [{ action: INITIAL_STATE, message: undefined, locate: () => undefined }],
     };
   }
 
@@ -153,7 +154,9 @@ export class Obligations {
     const says = message?.isOversized
       ? false
       : packet === undefined || premiseOf(this.#proof.says, history, packet);
+    const steps = () => [{ action: action.name, message: message?.type, locate }];
     const part = {
+      steps,
       name: action.name,
       message: message?.name,
       locate,

@@ -3,8 +3,10 @@ import { type Solver, SolverError } from '../smt/solver.ts';
 import { TooLarge } from '../smt/terms.ts';
 import { counting } from '../symbolic/approximation.ts';
 import { Unsupported } from '../symbolic/context.ts';
+import { NO_VALUE } from '../symbolic/values.ts';
 import { Annotations } from './annotations.ts';
 import { locationOf, type Part } from './checks.ts';
+import { findCounterexample, type Suspect } from './counterexample.ts';
 import { Discharger, type Unproved } from './discharge.ts';
 import { Hosts } from './hosts.ts';
 import { InferredTypes } from './inferredTypes.ts';
@@ -31,7 +33,12 @@ const undecided = (
   location?: string,
 ): LayeredUndecided => ({ verdict: 'undecided', cause, message, hint, location });
 
-function unproved(part: Part, { goal, failure }: Unproved): LayeredUndecided {
+/** An outcome that a counterexample in one of these steps would replace. */
+interface Tentative extends LayeredUndecided {
+  readonly suspects?: readonly Suspect[];
+}
+
+function unproved(system: SymbolicSystem, part: Part, { goal, failure }: Unproved): Tentative {
   const obligation = {
     part: part.name,
     partLocation: part.locate(),
@@ -43,7 +50,18 @@ function unproved(part: Part, { goal, failure }: Unproved): LayeredUndecided {
     failure?.kind === 'unsupported'
       ? failure.hint
       : 'If it is true, add to the proof what the host must know for it, or raise --effort.';
-  return { ...undecided('unproved', message, hint, obligation.conditionLocation), obligation };
+  const types = { state: system.variablesOf('state'), history: system.variablesOf('history') };
+  const suspects = (part.steps?.() ?? []).map(({ locate, ...step }) => ({
+    ...types,
+    ...step,
+    condition: goal.name,
+    location: locate(),
+  }));
+  return {
+    ...undecided('unproved', message, hint, obligation.conditionLocation),
+    obligation,
+    suspects,
+  };
 }
 
 /** Builds all parts. Conditions may call functions with arguments that widen the types, and then all is built again. */
@@ -64,7 +82,15 @@ export async function buildParts(
     const parts = new Obligations(subject.proof, system, situation).builders.map((build) =>
       build(),
     );
-    parts.splice(1 + situation.steps.length, 0, ...annotations.contracts.parts());
+    const callersOf = (name: string) =>
+      situation.steps
+        .filter(({ result }) => result.calls.includes(name) && result.next !== NO_VALUE)
+        .map(({ result: { action, message, locate } }) => ({
+          action: action.name,
+          message: message?.type,
+          locate,
+        }));
+    parts.splice(1 + situation.steps.length, 0, ...annotations.contracts.parts(callersOf));
     if (version === types.version) return { system, parts };
   }
 }
@@ -73,9 +99,9 @@ export async function buildParts(
 async function firstFailure(
   parts: readonly Part[],
   jobs: number,
-  check: (part: Part) => Promise<LayeredUndecided | undefined>,
+  check: (part: Part) => Promise<Tentative | undefined>,
 ) {
-  const outcomes: (LayeredUndecided | undefined)[] = [];
+  const outcomes: (Tentative | undefined)[] = [];
   let next = 0;
   const work = async (): Promise<void> => {
     while (next < parts.length && !outcomes.some(Boolean)) {
@@ -112,7 +138,7 @@ async function prove(
   types: InferredTypes,
   annotations: Annotations,
   options: LayeredOptions,
-): Promise<LayeredProved | LayeredUndecided> {
+): Promise<LayeredProved | Tentative> {
   const { solver, effort = 1, onProgress = () => {} } = options;
   const discharger = new Discharger(solver, effort);
   onProgress(0, 0, 'reading the code');
@@ -121,7 +147,7 @@ async function prove(
   const failed = await firstFailure(parts, solver.jobs + 1, async (part) => {
     const result = await discharger.firstUnproved(part);
     onProgress(++done, parts.length, part.name);
-    return result && unproved(part, result);
+    return result && unproved(system, part, result);
   });
   const [unused] = annotations.unused;
   if (unused !== undefined)
@@ -161,7 +187,14 @@ export async function proveLayered(
   const types = new InferredTypes(subject.maxLengths);
   const annotations = new Annotations(subject, types, false);
   try {
-    return await withHooks(annotations, () => prove(subject, types, annotations, options));
+    const outcome = await withHooks(annotations, () => prove(subject, types, annotations, options));
+    if (outcome.verdict === 'proved') return outcome;
+    const { suspects = [], ...withoutProof } = outcome;
+    options.onProgress?.(0, 0, 'searching for a counterexample');
+    return (
+      (await findCounterexample(subject, suspects, options.solver, options.effort ?? 1))
+      ?? withoutProof
+    );
   } catch (error) {
     if (error instanceof Unsupported)
       return undecided('unsupported', error.message, error.hint, error.location);

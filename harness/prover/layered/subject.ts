@@ -32,7 +32,12 @@ export interface Unread {
   readonly model?: AnyFunction;
   /** For a function without a model: it is pure, and may return any value of this type. */
   readonly returns?: Type;
-  /** For a class whose instances are modelled as Maps. The first argument of a method is the Map. */
+  /**
+   * Read in its place in the search for a counterexample, which the real code must confirm. It may be `real` itself. Default:
+   * the model, or else a constant.
+   */
+  readonly example?: AnyFunction;
+  /** For a class whose instances are modelled as Maps. The first argument of a method is the Map. A counterexample builds Maps with bigint keys by its `from`. */
   readonly statics?: Readonly<Record<string, AnyFunction>>;
   readonly methods?: Readonly<Record<string, AnyFunction>>;
 }

@@ -43,6 +43,8 @@ export interface RecordedStep extends SymbolicStep {
   /** The argument of `record`, and its result. */
   readonly hostStep: Value;
   readonly next: Value;
+  /** The functions with contracts that it calls. */
+  readonly calls: readonly string[];
 }
 
 /** An arbitrary history and an arbitrary host, with all its steps. */
@@ -212,6 +214,8 @@ export class SymbolicSystem {
     const packet = message && this.anyPacket(message, me.name);
     let hostStep: Value = NO_VALUE;
     let next: Value = NO_VALUE;
+    const { recent } = this.#annotations.contracts;
+    recent.clear();
     this.#annotations.history = history;
     const { result, failures } = this.protocol.take(action, me.state, packet, (step) => {
       if (step === NO_VALUE || message?.isOversized) return;
@@ -224,7 +228,10 @@ export class SymbolicSystem {
       next = interpret(this.#subject.proof.record, history, hostStep);
       this.#observe('history', history, next);
     });
-    return { result: { ...result, action, message, packet, hostStep, next }, failures };
+    return {
+      result: { ...result, action, message, packet, hostStep, next, calls: [...recent] },
+      failures,
+    };
   }
 
   /** The types of the messages that an action may receive, or `undefined` for one that receives none. */

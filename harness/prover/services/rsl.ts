@@ -5,6 +5,7 @@ import {
   type MembershipOptions,
   type Parameters,
 } from '../../../protocol/rsl/configuration.ts';
+import { encodeCommand, type MembershipCommand } from '../../../protocol/rsl/membership.ts';
 import { rsl } from '../../../protocol/rsl/rsl.ts';
 import { initialHistory, rslProof } from '../../../refinement/rsl/proof/proof.ts';
 import { wireOf } from '../../../refinement/rsl/wire.ts';
@@ -74,9 +75,14 @@ const UNREAD: readonly Unread[] = [
       'rejects an empty window, no founders, and compatible replicas whose members change',
     real: configurationErrors,
     model: () => [],
+    example: configurationErrors,
   },
   LOG,
 ];
+
+/** The only command in counterexamples. */
+const COMMAND: MembershipCommand = { after: 0, voters: [0], learners: [], file: '' };
+const ENCODED_COMMAND = encodeCommand(COMMAND);
 
 const UNREAD_BYTES: readonly Unread[] = [
   {
@@ -90,6 +96,7 @@ const UNREAD_BYTES: readonly Unread[] = [
     name: 'decodeCommand',
     file: 'protocol/rsl/membership.ts',
     assumption: 'is a pure function that returns a command or nothing',
+    example: (request: string) => (request === ENCODED_COMMAND ? COMMAND : undefined),
     returns: optional(
       record({
         after: INTEGER,

@@ -25,11 +25,14 @@ export const has = <Fact>(facts: readonly Fact[], fact: Fact): boolean =>
   facts.some((each) => identical(each, fact));
 
 /** The facts after a step that records some. */
-export const withFacts = <Fact>(
+export function withFacts<Fact>(
   facts: readonly Fact[],
   recorded: readonly Fact[],
-): readonly Fact[] =>
-  recorded.length === 0 ? facts : [...facts, ...recorded.filter((fact) => !has(facts, fact))];
+): readonly Fact[] {
+  const fresh: Fact[] = [];
+  for (const fact of recorded) if (!has(facts, fact) && !has(fresh, fact)) fresh.push(fact);
+  return fresh.length === 0 ? facts : [...facts, ...fresh];
+}
 
 /** The facts that a step has recorded for the first time. */
 export const added = <Fact>(before: readonly Fact[], after: readonly Fact[]): readonly Fact[] =>

@@ -1,0 +1,176 @@
+/** # Runs the real action on a candidate, and evaluates the conditions in Node */
+import { choicesOf, guardOf, stepOf } from '../../../protocol/framework/steps.ts';
+import {
+  type FalseCondition,
+  falseGoal,
+  falsePremise,
+  firstFalse,
+} from '../../../refinement/framework/proof/conditions.ts';
+import type { HostStep } from '../../../refinement/framework/proof/layeredProof.ts';
+import { RESTART } from '../../../refinement/framework/systemRefinement.ts';
+import type { Packet } from '../../../spec/framework/environment.ts';
+import { INITIAL_STATE, OWN_NAME } from './obligations.ts';
+import type { LayeredCounterexample } from './outcome.ts';
+import type { Instance, LayeredSubject } from './subject.ts';
+
+type Fields = Readonly<Record<string, unknown>>;
+
+export interface Candidate {
+  readonly hosts: readonly string[];
+  readonly settings: unknown;
+  readonly host: string;
+  /** The fields that steps change. */
+  readonly state: Fields;
+  readonly history: Fields;
+  readonly packet: Packet<unknown> | undefined;
+  readonly now: number;
+}
+
+/** `check` is the function of the false condition, if it is one of the proof. */
+export type Confirmed = Omit<LayeredCounterexample, 'partLocation' | 'conditionLocation'> & {
+  readonly check?: object | undefined;
+};
+
+type Effect = Pick<Confirmed, 'condition' | 'check' | 'choice' | 'after' | 'sends' | 'nextHistory'>;
+
+const violationOf = ({ proof }: LayeredSubject, { table, name }: FalseCondition) => ({
+  condition: name,
+  check: proof[table]?.[name],
+});
+
+const thrown = (error: unknown): Effect => ({ condition: `no exception, but ${error}`, sends: [] });
+
+function confirmInitial(
+  subject: LayeredSubject,
+  { protocol, history }: Instance,
+  host: string,
+): Effect | undefined {
+  let after: unknown;
+  try {
+    after = protocol.init(host);
+  } catch (error) {
+    return thrown(error);
+  }
+  const failed =
+    falsePremise(subject.proof, history, after, undefined)
+    ?? firstFalse('invariants', subject.proof.invariants, history);
+  return failed && { ...violationOf(subject, failed), after, sends: [] };
+}
+
+/** The steps of the action, with their choices. */
+function stepsOf(
+  { protocol }: Instance,
+  name: string,
+  before: unknown,
+  input: Pick<Candidate, 'packet' | 'now'>,
+) {
+  if (name === RESTART)
+    return protocol.restart
+      ? [{ choice: undefined, step: { state: protocol.restart(before), sends: [] } }]
+      : [];
+  return protocol.actions
+    .filter((action) => action.name === name)
+    .flatMap((action) =>
+      [...choicesOf(action, before, input)]
+        .filter((choice) => guardOf(action, before, input, choice) === undefined)
+        .map((choice) => ({ choice, step: stepOf(action, before, input, choice) })),
+    );
+}
+
+function confirmStep(
+  subject: LayeredSubject,
+  instance: Instance,
+  action: string,
+  candidate: Candidate,
+  before: unknown,
+): Effect | undefined {
+  const { proof } = subject;
+  const { hosts, host, packet } = candidate;
+  const h = { ...(instance.history as Fields), ...candidate.history };
+  if (falsePremise(proof, h, before, packet && hosts.includes(packet.src) ? packet : undefined))
+    return undefined;
+  let steps: ReturnType<typeof stepsOf>;
+  try {
+    steps = stepsOf(instance, action, before, candidate);
+  } catch (error) {
+    return thrown(error);
+  }
+  for (const { choice, step } of steps) {
+    const hostStep: HostStep<unknown, unknown> = { action, before, packet, step };
+    const next = proof.record(h, hostStep);
+    const nextHistory = Object.fromEntries(
+      Object.keys(candidate.history).map((name) => [name, next[name]]),
+    );
+    const effect = { choice, after: step.state, sends: step.sends, nextHistory };
+    if (step.sends.some(({ src }) => src !== host)) return { ...effect, condition: OWN_NAME };
+    const failed = falseGoal(proof, h, next, host, hostStep);
+    if (failed) return { ...effect, ...violationOf(subject, failed) };
+  }
+  return undefined;
+}
+
+/** Returns `undefined` unless all premises are true and a goal is false. */
+function confirm(
+  subject: LayeredSubject,
+  part: string,
+  candidate: Candidate,
+): Confirmed | undefined {
+  const { hosts, settings, host, history, packet, now } = candidate;
+  const shown = { verdict: 'counterexample', part, hosts, settings, host, history } as const;
+  try {
+    const instance = subject.build(hosts, settings as never);
+    if (part === INITIAL_STATE) {
+      const effect = confirmInitial(subject, instance, host);
+      return effect && { ...shown, ...effect };
+    }
+    const before = { ...instance.protocol.init(host), ...candidate.state };
+    const effect = confirmStep(subject, instance, part, candidate, before);
+    return effect && { ...shown, before, packet, now, ...effect };
+  } catch {
+    // The protocol rejects the settings, or a condition is not defined for the candidate.
+    return undefined;
+  }
+}
+
+/** The value with one element less, one number set to 0, or without one field that is `undefined` in `initial`, in every way. */
+function* simplifications(value: unknown, initial?: unknown): Generator<unknown> {
+  if (typeof value === 'number' && value !== 0) yield 0;
+  if (typeof value !== 'object' || value === null) return;
+  if (Array.isArray(value)) {
+    for (const index of value.keys()) yield value.toSpliced(index, 1);
+    for (const [index, element] of value.entries())
+      for (const simpler of simplifications(element)) yield value.with(index, simpler);
+  } else if (value instanceof Set) {
+    for (const element of value) yield new Set([...value].filter((each) => each !== element));
+  } else if (value instanceof Map) {
+    for (const key of value.keys()) yield new Map([...value].filter(([each]) => each !== key));
+    for (const [key, element] of value)
+      for (const simpler of simplifications(element)) yield new Map(value).set(key, simpler);
+  } else if (Object.getPrototypeOf(value) === Object.prototype) {
+    const defaults: Fields = Object(initial);
+    for (const [name, field] of Object.entries(value)) {
+      if (name in defaults && defaults[name] === undefined && field !== undefined)
+        yield { ...value, [name]: undefined };
+      for (const simpler of simplifications(field, defaults[name]))
+        yield { ...value, [name]: simpler };
+    }
+  }
+}
+
+/** Confirms a candidate, and removes all from it that the violation does not need. */
+export function confirmAndShrink(
+  subject: LayeredSubject,
+  part: string,
+  candidate: Candidate,
+): Confirmed | undefined {
+  const confirmed = confirm(subject, part, candidate);
+  if (confirmed === undefined || part === INITIAL_STATE) return confirmed;
+  const { settings, hosts, ...changeable } = candidate;
+  const state = subject.build(hosts, settings as never).protocol.init(candidate.host);
+  for (const simpler of simplifications(changeable, { state })) {
+    const next = { ...(simpler as typeof changeable), settings, hosts };
+    if (confirm(subject, part, next)?.condition === confirmed.condition)
+      return confirmAndShrink(subject, part, next);
+  }
+  return confirmed;
+}
