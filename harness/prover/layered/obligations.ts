@@ -42,6 +42,7 @@ import type { AnyProof } from './subject.ts';
 import type { RecordedStep, Situation, SymbolicSystem } from './symbolicSystem.ts';
 
 export const INITIAL_STATE = 'the initial state';
+const ABSTRACT_STEP = 'a step of the abstract protocol';
 export const OWN_NAME = 'a host sends only under its own name';
 
 /** Whether a condition holds for every element. */
@@ -105,24 +106,28 @@ export class Obligations {
   }
 
   /** The abstract parts come last, so that a changed protocol fails early. */
-  get builders(): readonly (() => Part)[] {
-    const { lemmas, invariants } = this.#proof;
+  get parts(): readonly Part[] {
+    const { lemmas, invariants, corollaries = {}, theorems } = this.#proof;
     return [
-      () => this.#initial(),
-      ...this.#situation.steps.map((step) => () => this.#action(step)),
-      () => this.#stableHosts(),
-      ...this.#system.messages.map((message) => () => this.#stablePacket(message)),
-      ...[lemmas, invariants].flatMap(Object.entries).map(
-        ([name, each]) =>
-          () =>
-            this.#abstractStep(name, each),
-      ),
-      ...Object.entries(this.#proof.theorems).map(
-        ([name, theorem]) =>
-          () =>
-            this.#theorem(name, theorem),
-      ),
+      this.#initial(),
+      ...this.#situation.steps.map((step) => this.#action(step)),
+      this.#stableHosts(),
+      ...this.#system.messages.map((message) => this.#stablePacket(message)),
+      ...Object.entries(corollaries).map(([name, corollary]) => this.#corollary(name, corollary)),
+      ...Object.entries(lemmas).map(([name, lemma]) => this.#preserved(name, lemma, true)),
+      ...Object.keys(invariants).map((name) => this.#invariant(name)),
+      ...Object.entries(theorems).map(([name, theorem]) => this.#theorem(name, theorem)),
     ];
+  }
+
+  /** Describes the entries of `uses` that do not name exactly one condition. */
+  get unmatched(): readonly string[] {
+    const { lemmas, invariants, corollaries, theorems, uses = {} } = this.#proof;
+    const names = Object.keys({ ...lemmas, ...invariants, ...corollaries, ...theorems });
+    return Object.entries(uses)
+      .flat(2)
+      .filter((words) => names.filter((name) => name.includes(words)).length !== 1)
+      .map((words) => `"${words}" in \`uses\` is not part of exactly one condition`);
   }
 
   #part(name: string, premises: Bool, goals: readonly Goal[]): Part {
@@ -236,38 +241,58 @@ export class Obligations {
     };
   }
 
-  /** The invariants that the proof of a condition may use. */
-  #usedBy(name: string): AnyProof['invariants'] {
-    const { invariants, uses = {} } = this.#proof;
-    const [, used] = Object.entries(uses).find(([words]) => name.includes(words)) ?? [];
-    const isUsed = (other: string): boolean =>
-      other === name || (used?.some((words) => other.includes(words)) ?? true);
-    return Object.fromEntries(Object.entries(invariants).filter(([other]) => isUsed(other)));
-  }
-
-  #abstractPremises(name: string): Bool {
-    return and(
-      this.#lemmas,
-      majoritiesIntersect(),
-      premiseOf(this.#usedBy(name), this.#situation.history),
+  /** The conditions that the proof of another one uses. */
+  #usedBy(
+    name: string,
+    conditions: Readonly<Record<string, object>> = {},
+  ): readonly (readonly [string, object])[] {
+    const [, used] =
+      Object.entries(this.#proof.uses ?? {}).find(([words]) => name.includes(words)) ?? [];
+    return Object.entries(conditions).filter(
+      ([other]) => other === name || (used?.some((words) => other.includes(words)) ?? true),
     );
   }
 
-  /** An invariant may also use that the earlier ones hold after the step. */
-  #abstractStep(name: string, invariant: AnyProof['invariants'][string]): Part {
-    const { lemmas, invariants } = this.#proof;
+  #invariantsFor(name: string): Bool {
+    const used = Object.fromEntries(this.#usedBy(name, this.#proof.invariants));
+    return and(this.#lemmas, majoritiesIntersect(), premiseOf(used, this.#situation.history));
+  }
+
+  #corollary(name: string, corollary: object): Part {
     const { next, premises } = this.#anyStep;
-    const names = Object.keys(invariants);
-    const isLemma = lemmas[name] === invariant;
-    const earlier = Object.entries(this.#usedBy(name)).filter(
-      ([other]) => names.indexOf(other) < names.indexOf(name),
-    );
-    const after =
-      isLemma || and(premiseOf(lemmas, next), premiseOf(Object.fromEntries(earlier), next));
     return this.#part(
-      'a step of the abstract protocol',
-      and(premises, this.#abstractPremises(name), after),
+      ABSTRACT_STEP,
+      and(premises, this.#invariantsFor(name)),
+      goalsOf({ [name]: corollary }, this.#situation.history, next),
+    );
+  }
+
+  #preserved(name: string, invariant: object, isKnownAfter: Bool): Part {
+    const { next, premises } = this.#anyStep;
+    const corollaries = Object.fromEntries(this.#usedBy(name, this.#proof.corollaries));
+    const isStep = and(premises, premiseOf(corollaries, this.#situation.history, next));
+    return this.#part(
+      ABSTRACT_STEP,
+      and(isStep, this.#invariantsFor(name), isKnownAfter),
       goalsOf({ [name]: invariant }, next),
+    );
+  }
+
+  /** An invariant may also use that the lemmas and the earlier invariants hold after the step. */
+  #invariant(name: string): Part {
+    const { lemmas, invariants } = this.#proof;
+    const { next } = this.#anyStep;
+    const used = this.#usedBy(name, invariants);
+    const earlier = Object.fromEntries(
+      used.slice(
+        0,
+        used.findIndex(([other]) => other === name),
+      ),
+    );
+    return this.#preserved(
+      name,
+      invariants[name] as object,
+      and(premiseOf(lemmas, next), premiseOf(earlier, next)),
     );
   }
 
@@ -316,7 +341,7 @@ export class Obligations {
     };
     return this.#part(
       'the theorems',
-      and(this.#abstractPremises(name), areHosts, know, areFromHosts, say),
+      and(this.#invariantsFor(name), areHosts, know, areFromHosts, say),
       [goal],
     );
   }

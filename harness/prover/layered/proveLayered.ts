@@ -79,9 +79,8 @@ export async function buildParts(
       discharger.isObviouslyFalse(label, formula),
     );
     const { version } = types;
-    const parts = new Obligations(subject.proof, system, situation).builders.map((build) =>
-      build(),
-    );
+    const obligations = new Obligations(subject.proof, system, situation);
+    const parts = [...obligations.parts];
     const callersOf = (name: string) =>
       situation.steps
         .filter(({ result }) => result.calls.includes(name) && result.next !== NO_VALUE)
@@ -91,7 +90,8 @@ export async function buildParts(
           locate,
         }));
     parts.splice(1 + situation.steps.length, 0, ...annotations.contracts.parts(callersOf));
-    if (version === types.version) return { system, parts };
+    if (version === types.version)
+      return { system, parts, unused: [...annotations.unused, ...obligations.unmatched] };
   }
 }
 
@@ -142,14 +142,17 @@ async function prove(
   const { solver, effort = 1, onProgress = () => {} } = options;
   const discharger = new Discharger(solver, effort);
   onProgress(0, 0, 'reading the code');
-  const { system, parts } = await buildParts(subject, types, annotations, discharger);
+  const {
+    system,
+    parts,
+    unused: [unused],
+  } = await buildParts(subject, types, annotations, discharger);
   let done = 0;
   const failed = await firstFailure(parts, solver.jobs + 1, async (part) => {
     const result = await discharger.firstUnproved(part);
     onProgress(++done, parts.length, part.name);
     return result && unproved(system, part, result);
   });
-  const [unused] = annotations.unused;
   if (unused !== undefined)
     return {
       ...failed,

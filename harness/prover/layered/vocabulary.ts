@@ -1,6 +1,7 @@
 /** # Formulas for the functions of refinement/framework/proof/facts.ts */
 import {
   added,
+  ageOf,
   foldPrefix,
   has,
   identical,
@@ -15,6 +16,7 @@ import {
   eq,
   type Int,
   implies,
+  ite,
   le,
   lt,
   not,
@@ -22,12 +24,21 @@ import {
 } from '../smt/terms.ts';
 import { assume, execute, inRegion, reject } from '../symbolic/context.ts';
 import { call, iterate, split, unexpected, withInteger } from '../symbolic/control.ts';
-import { areIdentical, structurallyEqual, tokenOf } from '../symbolic/encoding.ts';
-import { all, elementAt, hasLength, type Items, isPrefix, lengthOf } from '../symbolic/items.ts';
+import { areIdentical, orderOf, structurallyEqual, tokenOf } from '../symbolic/encoding.ts';
+import {
+  all,
+  elementAt,
+  hasKey,
+  hasLength,
+  type Items,
+  isPrefix,
+  lengthOf,
+} from '../symbolic/items.ts';
 import { strictEquals } from '../symbolic/operators.ts';
 import {
   Collection,
   type FunctionValue,
+  isExpression,
   NO_VALUE,
   RecordValue,
   type Value,
@@ -85,6 +96,13 @@ function foldFormula(types: InferredTypes): FunctionValue['call'] {
     );
 }
 
+const ageFormula: FunctionValue['call'] = (map, key) =>
+  split(map, (single) =>
+    single instanceof Collection && single.kind === 'map' && isExpression(key)
+      ? ite(hasKey(single.items, key), orderOf(single).ageOf(key), -1)
+      : unexpected(single, 'a Map and a key'),
+  );
+
 export const unboundedFormulas = (types: InferredTypes): Formulas =>
   new Map<unknown, FunctionValue['call']>([
     [identical, areIdentical],
@@ -113,6 +131,7 @@ export const unboundedFormulas = (types: InferredTypes): Formulas =>
         ),
     ],
     [foldPrefix, foldFormula(types)],
+    [ageOf, ageFormula],
   ]);
 
 const haveSameContents = (a: Value, b: Value): Bool =>

@@ -65,6 +65,7 @@ function build(
 /** What the proof needs of `configurationErrors`. */
 const isValid = (_: readonly EndPoint[], { parameters, members }: Settings): boolean =>
   parameters.maxLogLength >= 1
+  && parameters.maxCachedReplies >= 1
   && (members === undefined || (members.founders >= 1 && !parameters.compatible));
 
 const UNREAD: readonly Unread[] = [
@@ -72,7 +73,7 @@ const UNREAD: readonly Unread[] = [
     name: 'configurationErrors',
     file: 'protocol/rsl/configuration.ts',
     assumption:
-      'rejects an empty window, no founders, and compatible replicas whose members change',
+      'rejects an empty window or reply cache, no founders, and compatible replicas whose members change',
     real: configurationErrors,
     model: () => [],
     example: configurationErrors,
@@ -135,11 +136,11 @@ export const rslSubjects: readonly LayeredSubject[] = [subjectOf(false), subject
 export const rslClaim = {
   assumed: [
     'the application is deterministic, mutates nothing, does not throw, and its reads change no state',
+    'an application state that is serialized and restored behaves as the original',
     'all replicas have the same list of replicas, parameters and application',
   ],
   tested: [
     'liveness',
-    'which client a full reply cache evicts',
     'bounds on memory',
     'the implementation, with its disks and its wire format',
   ],

@@ -47,6 +47,7 @@ import {
   valueAt,
   withEntries,
 } from './items.ts';
+import { type MapOrder, orders } from './mapOrder.ts';
 import type { CollectionType, Type } from './types.ts';
 import { defined } from './unknowns.ts';
 import {
@@ -167,6 +168,31 @@ function elementLeaves(token: Int, key: Expression, isKeyed: boolean): Leaves {
   return { scalar, isOf };
 }
 
+/** The ages of a Map's keys are the numbers below its size, each once. */
+function ageAxiom(age: Unknown, sort: Sort): Bool {
+  const [token, a, b] = [variable('number'), variable(sort), variable(sort)];
+  const ageOf = (key: Term): Term => apply(age, [token, key]);
+  return and(
+    forall([token, a], implies(hasAt(token, a), isBelow(ageOf(a), lengthAt(token)))),
+    forall(
+      [token, a, b],
+      implies(and(hasAt(token, a), hasAt(token, b), eq(ageOf(a), ageOf(b))), eq(a, b)),
+    ),
+  );
+}
+
+const orderAt = (token: Int): MapOrder => ({
+  size: lengthAt(token),
+  ageOf: (key) =>
+    apply(
+      shared(`age.${sortOf(key)}`, 'number', (age) => ageAxiom(age, sortOf(key))),
+      [token, key],
+    ),
+});
+
+export const orderOf = (map: Collection): MapOrder =>
+  orders.get(map.items) ?? orderAt(tokenOf(map));
+
 const KEY_SORTS = ['number', 'bigint', 'string'] as const;
 
 function entriesOf({ kind, key: keyType, element }: CollectionType, token: Int): Items {
@@ -199,6 +225,7 @@ function elementsOf(type: Type, token: Int): Items {
 function collectionOf(type: Type, token: Int): Collection {
   const { kind, key } = (type.kind === 'tuple' ? { kind: 'array' } : type) as CollectionType;
   const items = key ? entriesOf(type as CollectionType, token) : elementsOf(type, token);
+  if (kind === 'map') orders.set(items, orderAt(token));
   return new Collection(
     kind,
     derived(items, () => token),

@@ -48,6 +48,10 @@ export const keeps = <Fact>(before: readonly Fact[], after: readonly Fact[]): bo
 export const isMajority = (voters: readonly number[], holds: (voter: number) => boolean): boolean =>
   2 * voters.filter((voter) => holds(voter)).length > voters.length;
 
+/** How many keys of a Map were inserted after this one, or -1 if it is absent. */
+export const ageOf = <Key>(map: ReadonlyMap<Key, unknown>, key: Key): number =>
+  [...map.keys()].reverse().indexOf(key);
+
 /** The state after the first `count` elements of a list. Passing the same function `step` yields the same formula. */
 export const foldPrefix = <State, Element>(
   list: readonly Element[],

@@ -43,6 +43,8 @@ export interface AbstractProtocol<History> {
   readonly lemmas: Conditions<[h: History]>;
   /** The other invariants. */
   readonly invariants: Conditions<[h: History]>;
+  /** What follows for a step from the rules and the invariants. They split a proof that is too hard for the solver. */
+  readonly corollaries?: Conditions<[h: History, next: History]>;
 }
 
 export interface Link<History, Host, Message> {
@@ -92,8 +94,8 @@ export interface Annotations<History> {
   readonly loops?: Readonly<Record<string, LoopInvariant<History>>>;
   readonly contracts?: Readonly<Record<string, Contract>>;
   /**
-   * For an invariant or a theorem, the other invariants that its proof needs, like `BY` in a TLA+ proof. Each is named by
-   * some words that only its sentence has. One without an entry may use all.
+   * For an invariant or a theorem, the other invariants and the corollaries that its proof needs, like `BY` in a TLA+ proof. Each is named by
+   * some words that only its sentence has. One without an entry may use all invariants.
    */
   readonly uses?: Readonly<Record<string, readonly string[]>>;
 }

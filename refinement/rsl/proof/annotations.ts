@@ -20,13 +20,13 @@ import type {
 import type { Replica } from '../../../protocol/rsl/replica.ts';
 import type { AppState } from '../../../spec/apps/application.ts';
 import type { EndPoint, Packet } from '../../../spec/framework/environment.ts';
-import { identical, withFacts } from '../../framework/proof/facts.ts';
+import { ageOf, identical, withFacts } from '../../framework/proof/facts.ts';
 import type { Annotations } from '../../framework/proof/layeredProof.ts';
 import { atMost, same } from '../values.ts';
 import type { History } from './history.ts';
 import { areRequested, areWellFormed, hasLoggedReplies, isLogged } from './knowledge.ts';
 import { executionOf } from './record.ts';
-import { afterPrefix, entriesOf, keepsWindow } from './stateMachine.ts';
+import { afterPrefix, entriesOf, keepsWindow, remembers } from './stateMachine.ts';
 
 /** The variables of `executeBatch`. */
 interface Executing {
@@ -97,10 +97,17 @@ const loops: Annotations<History>['loops'] = {
     [...replyCache].every(([client, cached]) => identical(cached, atFirst.replyCache.get(client)))
     && (r.constants.parameters.compatible || identical(replyCache, atFirst.replyCache)),
 
-  /** All clients stay. */
-  trimToBytes: ({ cache }: { cache: ReplyCache }, _, __, atFirst: { cache: ReplyCache }) =>
-    [...cache, ...atFirst.cache].every(([client]) =>
-      isSameOrShortened(cache.get(client), atFirst.cache.get(client)),
+  /** All clients stay, in their order. */
+  trimToBytes: (
+    { cache }: { cache: ReplyCache },
+    _,
+    __,
+    { cache: before }: { cache: ReplyCache },
+  ) =>
+    [...cache, ...before].every(
+      ([client]) =>
+        isSameOrShortened(cache.get(client), before.get(client))
+        && ageOf(cache, client) === ageOf(before, client),
     ),
 
   /** Only the lists of requests change. */
@@ -108,26 +115,26 @@ const loops: Annotations<History>['loops'] = {
     areRequested(h, proposer.requestQueue) && areRequested(h, election.receivedThisEpoch),
 };
 
-const contracts: Annotations<History>['contracts'] = {
-  /** The cache gets the client's reply. It keeps all other entries, except at most one. */
+const cacheContracts: Annotations<History>['contracts'] = {
+  /** The cache gets the client's reply, and evicts in the order in which clients were last served. */
   cacheReply: {
     mutates: true,
-    ensures(
+    ensures: (
       after: ReplyCache,
       before: ReplyCache,
       client: EndPoint,
       latest: CachedReply,
-      _: Parameters,
-    ) {
-      const evicted = [...before.keys(), client].filter((each) => !after.has(each));
-      return (
-        [...after].every(([each, cached]) =>
-          isSameOrShortened(cached, each === client ? latest : before.get(each)),
-        ) && evicted.every((a) => evicted.every((b) => a === b))
-      );
-    },
+      { maxCachedReplies }: Parameters,
+    ) =>
+      [...after].every(([each, cached]) =>
+        isSameOrShortened(cached, each === client ? latest : before.get(each)),
+      )
+      && (maxCachedReplies < 1 || remembers(maxCachedReplies, before, after, client)),
   },
+};
 
+/** These functions run only if members may change. */
+const membershipContracts: Annotations<History>['contracts'] = {
   parseCommand: {
     reads: ['members'],
     ensures: (
@@ -159,8 +166,14 @@ const uses: Annotations<History>['uses'] = {
   'executed without gaps': [],
   'reflects decisions': ['executed without gaps'],
   'for the next operation of a state': [],
-  'lead to the same state': ['or the result of a decided batch', 'all decisions'],
-  'name the same voters': ['executed without gaps', 'lead to the same state'],
+  'reaches a known state': [
+    'executed without gaps',
+    'or the result of a decided batch',
+    'lead to the same state',
+    'all decisions',
+  ],
+  'lead to the same state': ['reaches a known state'],
+  'name the same voters': ['reaches a known state'],
   'named by a state': [],
   'one set of voters': ['named by a state', 'name the same voters'],
   'requests of decided batches': [],
@@ -202,9 +215,8 @@ const uses: Annotations<History>['uses'] = {
   'before the read arrived': ['does not precede its round', 'have no gaps'],
 };
 
-/** The last two functions run only if members may change. */
 export const annotationsFor = (hasMembers: boolean): Annotations<History> => ({
   loops,
   uses,
-  contracts: hasMembers ? contracts : { cacheReply: contracts['cacheReply'] ?? {} },
+  contracts: { ...cacheContracts, ...(hasMembers && membershipContracts) },
 });

@@ -60,19 +60,20 @@ export const hasPromisedWith = (
       ),
   );
 
-/** A quorum has promised the ballot. Its highest vote before that, if it has one, is for this batch. */
+/** A quorum has promised the ballot. If it has voted before, an earlier proposal of this batch is as high as its votes. */
 const isSafe = (
   h: History,
   { ballot, operation, batch }: Proposal,
   earlier: readonly Proposal[],
 ): boolean =>
-  hasPromisedWith(h, ballot, operation, () => false)
-  || earlier.some(
-    (highest) =>
-      highest.operation === operation
-      && below(highest.ballot, ballot)
-      && identical(highest.batch, batch)
-      && hasPromisedWith(h, ballot, operation, (voted) => atMost(voted, highest.ballot)),
+  hasPromisedWith(h, ballot, operation, (voted) =>
+    earlier.some(
+      (highest) =>
+        highest.operation === operation
+        && identical(highest.batch, batch)
+        && atMost(voted, highest.ballot)
+        && below(highest.ballot, ballot),
+    ),
   );
 
 /** Whether a relation holds between any two proposals for the same operation. */

@@ -29,7 +29,7 @@ import { isAnswer, isLogged, knows, says } from './knowledge.ts';
 import { everyPair, haveSameBatch, isChosen, paxos } from './paxos.ts';
 import { areReads, reads } from './reads.ts';
 import { executionOf, record } from './record.ts';
-import { afterRequest, isExecuted, isRepeated, stateMachine } from './stateMachine.ts';
+import { afterRequest, isExecuted, isRepeated, remembers, stateMachine } from './stateMachine.ts';
 
 type RslProof = LayeredProof<History, Replica, Message>;
 
@@ -65,6 +65,24 @@ function isStepOfService(h: History, { before, request, reply }: LogEntry): bool
     executed: Log.of({ ...request, reply }),
   };
   return service.next(s, t, h.setting.application) === undefined;
+}
+
+/** The cache did not have the request. Afterwards it has it, and forgets no other one too early. */
+function isNewAndRemembered(h: History, { before, request }: LogEntry): boolean {
+  const after = h.execute(before, request);
+  return (
+    !isRepeated(before, request)
+    && isRepeated(after, request)
+    && remembers(
+      h.setting.parameters.maxCachedReplies,
+      before.replyCache,
+      after.replyCache,
+      request.client,
+    )
+    && [...before.replyCache].every(
+      ([client, { seqno }]) => (after.replyCache.get(client)?.seqno ?? seqno) >= seqno,
+    )
+  );
 }
 
 const isAdministrator = ({ setting }: History, client: EndPoint): boolean =>
@@ -107,19 +125,8 @@ const theorems: RslProof['theorems'] = {
     (h) =>
       h.log.every((entry) => isAdministrator(h, entry.request.client) || isStepOfService(h, entry)),
 
-  'a request takes effect at most once while the reply cache has its client, except in compatible mode':
-    (h) =>
-      h.setting.parameters.compatible
-      || h.log.every(({ before, request }) => {
-        const after = h.execute(before, request);
-        return (
-          !isRepeated(before, request)
-          && (isRepeated(after, request) || !after.replyCache.has(request.client))
-          && [...before.replyCache].every(
-            ([client, { seqno }]) => (after.replyCache.get(client)?.seqno ?? seqno) >= seqno,
-          )
-        );
-      }),
+  'a request takes effect at most once, until `maxCachedReplies` other clients were served, except in compatible mode':
+    (h) => h.setting.parameters.compatible || h.log.every((entry) => isNewAndRemembered(h, entry)),
 
   'every reply is that of a request in the log, or of a read in a state that a replica has reached':
     (h, _, sent) =>
@@ -147,6 +154,7 @@ export const rslProof = (hasMembers: boolean): RslProof => ({
   rules: { ...paxos.rules, ...stateMachine.rules, ...reads.rules },
   lemmas: { ...paxos.lemmas, ...stateMachine.lemmas, ...reads.lemmas },
   invariants: { ...stateMachine.invariants, ...paxos.invariants, ...reads.invariants },
+  corollaries: { ...stateMachine.corollaries },
   record,
   knows,
   says,

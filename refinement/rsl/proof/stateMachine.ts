@@ -8,7 +8,7 @@
  * all states that name the voters of an operation name the same. Agreement needs that, and equal states need agreement: the two
  * are proved together, by induction over the steps.
  *
- * Which client is evicted from the reply cache, and which commands are valid, is left to the protocol's own functions. The
+ * What the reply cache stores, and which commands are valid, is left to the protocol's own functions. The
  * proof knows of them only what `annotations.ts` proves, and that they do not depend on the replica.
  */
 import type { Constants } from '../../../protocol/rsl/configuration.ts';
@@ -18,12 +18,14 @@ import type {
   Batch,
   MemberConfiguration,
   Operation,
+  ReplyCache,
   Request,
 } from '../../../protocol/rsl/messages.ts';
 // biome-ignore lint/style/noRestrictedImports: see the header
 import { cacheReply, replyOrLength } from '../../../protocol/rsl/replyCache.ts';
 import { type Bytes, u64 } from '../../../spec/framework/bytes.ts';
-import { added, foldPrefix, identical, keeps } from '../../framework/proof/facts.ts';
+import type { EndPoint } from '../../../spec/framework/environment.ts';
+import { added, ageOf, foldPrefix, identical, keeps } from '../../framework/proof/facts.ts';
 import type { AbstractProtocol } from '../../framework/proof/layeredProof.ts';
 import { atMost } from '../values.ts';
 import {
@@ -107,6 +109,26 @@ export const entriesOf = (h: History, state: ReplicatedState, batch: Batch): rea
     .filter(({ before, request }) => !isRepeated(before, request))
     .map((entry) => ({ ...entry, reply: effectOf(h.setting, entry.before, entry.request).reply }));
 
+/**
+ * The age of a client in the cache counts the other clients that were served after it, each once. Serving a client keeps that
+ * true, and evicts only clients whose age reaches `sessions`.
+ */
+export const remembers = (
+  sessions: number,
+  before: ReplyCache,
+  after: ReplyCache,
+  served: EndPoint,
+): boolean =>
+  after.has(served)
+  && ageOf(after, served) === 0
+  && [...before.keys()].every((client) => {
+    const wasCounted = before.has(served) && ageOf(before, served) < ageOf(before, client);
+    const age = ageOf(before, client) + (wasCounted ? 0 : 1);
+    return (
+      client === served || (after.has(client) ? ageOf(after, client) === age : age >= sessions)
+    );
+  });
+
 type Configurations = readonly MemberConfiguration[] | undefined;
 
 /** Executing `operation` keeps the configurations, or adds one that takes effect a window later. */
@@ -187,6 +209,15 @@ export const stateMachine: AbstractProtocol<History> = {
   },
 
   lemmas: {},
+
+  corollaries: {
+    'a step reaches a known state, or goes one operation beyond all of them': (h, next) =>
+      added(h.executions, next.executions).every(
+        ({ state }) =>
+          h.executions.some((known) => identical(known.state, state))
+          || h.executions.every((known) => known.state.operation < state.operation),
+      ),
+  },
 
   invariants: {
     'a state is the initial one, or the result of a decided batch': (h) =>
