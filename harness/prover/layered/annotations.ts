@@ -41,7 +41,7 @@ export class Annotations implements Hooks {
     this.#types = types;
     this.#formulas = isBounded
       ? BOUNDED_FORMULAS
-      : new Map([...unboundedFormulas(types), ...(subject.formulas ?? [])]);
+      : new Map([...unboundedFormulas(types, this.contracts), ...(subject.formulas ?? [])]);
   }
 
   /** Describes the annotations that have matched nothing. */
@@ -57,6 +57,10 @@ export class Annotations implements Hooks {
         .map((name) => `\`${name}\` has a loop invariant, but no such loop runs`),
       ...this.contracts.uncalled.map((name) => `\`${name}\` has a contract, but is never called`),
     ];
+  }
+
+  get isFunctionOfContents(): boolean {
+    return this.contracts.isChecking && this.contracts.isInProtocol;
   }
 
   replacementOf(real: object): Value {

@@ -6,7 +6,7 @@
  * the unknown function exists.
  */
 import type { Contract } from '../../../refinement/framework/proof/layeredProof.ts';
-import { type Bool, implies, not } from '../smt/terms.ts';
+import { type Bool, cached, implies, not } from '../smt/terms.ts';
 import { assume, context, currentOwner, execute, reject } from '../symbolic/context.ts';
 import { asBool, mutate, split, under, unexpected, unsupported } from '../symbolic/control.ts';
 import { havoc } from '../symbolic/encoding.ts';
@@ -56,6 +56,8 @@ function assumable(condition: unknown, ...args: readonly Value[]): Bool {
 export class Contracts {
   /** True while code of the protocol runs, whose calls must satisfy the preconditions. */
   isInProtocol = false;
+  /** True in the protocol's constructor. It runs only once, before the types of results are known. */
+  readsCode = false;
   /** The functions that the protocol has called since this was last emptied. */
   readonly recent = new Set<string>();
   readonly #contracts: Readonly<Record<string, Contract>>;
@@ -63,6 +65,9 @@ export class Contracts {
   readonly #called = new Map<string, DeclaredFunction>();
   /** The functions whose code is being checked, the latest last. */
   readonly #checking: string[] = [];
+  /** The contracts that the check of each contract assumes. */
+  readonly #assumed = new Map<string, Set<string>>();
+  readonly #folds = new Map<string, () => Value>();
 
   constructor(contracts: Readonly<Record<string, Contract>>, types: InferredTypes) {
     this.#contracts = contracts;
@@ -100,8 +105,9 @@ export class Contracts {
       );
     this.#called.set(name, declared);
     if (this.isInProtocol) this.recent.add(name);
-    if (this.#contracts[this.#checking.at(-1) ?? '']?.unfolds?.includes(name))
+    if (this.readsCode || this.#contracts[this.#checking.at(-1) ?? '']?.unfolds?.includes(name))
       return declared.run(...given);
+    this.#noteAssumed(name);
     const { requires, ensures, reads, mutates } = this.#contracts[name] as Contract;
     const [first, ...rest] = given;
     const visible = reads
@@ -134,15 +140,52 @@ export class Contracts {
     return undefined;
   }
 
+  /** Rejects circular reasoning, through code or through conditions. */
+  #noteAssumed(name: string): void {
+    const user = this.#checking.at(-1);
+    if (user === undefined) return;
+    cached(this.#assumed, user, () => new Set()).add(name);
+    const reached = new Set([name]);
+    for (const each of reached) for (const next of this.#assumed.get(each) ?? []) reached.add(next);
+    if (reached.has(user))
+      reject(
+        `the contract of \`${user}\`, which depends on itself`,
+        'Write a loop, or use `unfolds`.',
+      );
+  }
+
+  /** A fold is an unknown function, too. `step` applies its function to any state and element. */
+  checkFold(name: string, step: () => Value): Part {
+    this.#folds.set(name, step);
+    this.#checking.push(name);
+    try {
+      const { failures } = execute(() =>
+        this.#types.observe(`${name} returns`, this.inProtocol(true, step)),
+      );
+      return {
+        name: 'the function of a fold',
+        locate: () => undefined,
+        premises: true,
+        // Only the types of its results matter.
+        failures: failures.map((each) =>
+          each.kind === 'throws' ? { ...each, kind: 'excluded' } : each,
+        ),
+        applies: true,
+        goals: [],
+      };
+    } finally {
+      this.#checking.pop();
+    }
+  }
+
   /** The checks of all functions that were called. */
   *parts(callersOf: (name: string) => readonly TriedStep[] = () => []): Generator<Part> {
     for (const name of this.#called.keys())
       yield { ...this.#check(name), steps: () => callersOf(name) };
+    for (const [name, step] of this.#folds) yield this.checkFold(name, step);
   }
 
   #check(name: string): Part {
-    if (this.#checking.includes(name))
-      reject(`a contract for the recursive \`${name}\``, 'Write a loop.');
     const { locate } = this.#called.get(name) as DeclaredFunction;
     const { ensures } = this.#contracts[name] as Contract;
     this.#checking.push(name);

@@ -23,7 +23,7 @@ const predicates = new WeakMap<Item, (fact: Value) => Bool>();
 /** Any set of facts of a type. */
 export const anyFacts = (type: Type, name: string): Items =>
   partsOf(type).map((part) => {
-    const predicate: Unknown = { name, sort: 'boolean', isTrigger: true };
+    const predicate: Unknown = { name, sort: 'boolean', isTrigger: true, isFact: true };
     const variables: Term[] = [];
     const value = valueFrom(
       part,
@@ -33,7 +33,13 @@ export const anyFacts = (type: Type, name: string): Items =>
     const isNormal = leavesOf(value, part).leaves.map((leaf, index) =>
       eq(leaf, variables[index] as Expression),
     );
-    const item = { variables, value, guard: and(apply(predicate, variables), ...isNormal) };
+    const guard = and(apply(predicate, variables), ...isNormal);
+    // An item without a variable would be one element, at a known position.
+    const item = {
+      variables: variables.length > 0 ? variables : [variable('number')],
+      value,
+      guard,
+    };
     predicates.set(item, (fact) => {
       const { leaves, hasType } = leavesOf(fact, part);
       return and(hasType, apply(predicate, leaves));

@@ -8,7 +8,7 @@
  * an alternative would spread through all types. So it is left out at first, and becomes a failure that must be proved
  * impossible. Only if that fails does the type get it.
  */
-import { and, apply, type Bool, cached, freeIn, lt, type Unknown } from '../smt/terms.ts';
+import { apply, type Bool, cached, freeIn, lt, type Unknown } from '../smt/terms.ts';
 import { context, type Failure } from '../symbolic/context.ts';
 import { leavesOf, valueFrom } from '../symbolic/encoding.ts';
 import { sizeOf } from '../symbolic/operators.ts';
@@ -40,8 +40,6 @@ function requireImpossible(what: string, hint: string, when: Bool, position?: st
 export class InferredTypes implements TypePolicy {
   /** Counts the changes of types. */
   version = 0;
-  /** Failures of code that ran outside of its caller's context, since this was last emptied. */
-  readonly detached: Failure[] = [];
   readonly #maxLengths: Readonly<Record<string, number>>;
   readonly #slots = new Map<string, Type>();
   /** The positions that may be `undefined` or `null`. */
@@ -76,12 +74,6 @@ export class InferredTypes implements TypePolicy {
   allow(position: string): void {
     if (!this.#optional.has(position)) this.version++;
     this.#optional.add(position);
-  }
-
-  noteFailures(failures: readonly Failure[], when: Bool): void {
-    this.detached.push(
-      ...failures.map((failure) => ({ ...failure, condition: and(when, failure.condition) })),
-    );
   }
 
   covers(value: Single, { path, occurs }: Position): boolean {

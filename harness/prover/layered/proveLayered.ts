@@ -2,7 +2,7 @@
 import { type Solver, SolverError } from '../smt/solver.ts';
 import { TooLarge } from '../smt/terms.ts';
 import { counting } from '../symbolic/approximation.ts';
-import { Unsupported } from '../symbolic/context.ts';
+import { reject, Unsupported } from '../symbolic/context.ts';
 import { NO_VALUE } from '../symbolic/values.ts';
 import { Annotations } from './annotations.ts';
 import { locationOf, type Part } from './checks.ts';
@@ -64,6 +64,8 @@ function unproved(system: SymbolicSystem, part: Part, { goal, failure }: Unprove
   };
 }
 
+const MAX_ROUNDS = 10;
+
 /** Builds all parts. Conditions may call functions with arguments that widen the types, and then all is built again. */
 export async function buildParts(
   subject: LayeredSubject,
@@ -74,7 +76,7 @@ export async function buildParts(
   const hosts = new Hosts();
   counting.axiomOf = (collection, size) => majorityAxiom(hosts, collection, size);
   const system = new SymbolicSystem(subject, hosts, types, annotations);
-  for (;;) {
+  for (let round = 0; round < MAX_ROUNDS; round++) {
     const situation = await inferTypes(system, types, annotations.contracts, (label, formula) =>
       discharger.isObviouslyFalse(label, formula),
     );
@@ -93,6 +95,10 @@ export async function buildParts(
     if (version === types.version)
       return { system, parts, unused: [...annotations.unused, ...obligations.unmatched] };
   }
+  return reject(
+    'conditions whose types keep growing',
+    'Pass `foldPrefix` a function of a module or of the history.',
+  );
 }
 
 /** Checks several parts at a time, and returns the outcome of the first that fails. */

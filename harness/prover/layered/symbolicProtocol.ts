@@ -118,6 +118,7 @@ export class SymbolicProtocol {
     hosts: Collection,
     settings: Value,
   ) {
+    annotations.contracts.readsCode = true;
     const { result, failures } = execute(() => {
       const holds = isValid === undefined || isTrue(isValid, hosts, settings);
       const instance = under(holds, () =>
@@ -133,10 +134,13 @@ export class SymbolicProtocol {
         history: getProperty(instance, 'history'),
       };
     });
-    this.premises = and(
-      result.holds,
-      ...failures.filter(({ kind }) => kind === 'throws').map(({ condition }) => not(condition)),
-    );
+    annotations.contracts.readsCode = false;
+    // After code outside of the subset, it is not known whether the constructor throws.
+    const returns = failures.reduceRight<Bool>((rest, { kind, condition }) => {
+      if (kind === 'throws') return and(not(condition), rest);
+      return kind === 'excluded' ? rest : or(condition, rest);
+    }, true);
+    this.premises = and(result.holds, returns);
     this.failures = failures.filter(({ kind }) => kind !== 'throws');
     this.actions = result.actions;
     this.initialHistory = recordOf(result.history, 'a history');

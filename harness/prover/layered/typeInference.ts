@@ -21,7 +21,7 @@ export async function inferTypes(
   async function allowPossible(failures: readonly Failure[], premises: Bool): Promise<boolean> {
     const { version } = types;
     await Promise.all(
-      [...failures, ...types.detached.splice(0)].map(async ({ position, condition }) => {
+      failures.map(async ({ position, condition }) => {
         if (
           position !== undefined
           && !(await refutes(position, and(system.premises, premises, condition)))

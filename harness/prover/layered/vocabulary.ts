@@ -23,8 +23,17 @@ import {
   subtract,
 } from '../smt/terms.ts';
 import { assume, execute, inRegion, reject } from '../symbolic/context.ts';
-import { call, iterate, split, unexpected, withInteger } from '../symbolic/control.ts';
-import { areIdentical, orderOf, structurallyEqual, tokenOf } from '../symbolic/encoding.ts';
+import {
+  asBool,
+  call,
+  iterate,
+  mapItems,
+  split,
+  under,
+  unexpected,
+  withInteger,
+} from '../symbolic/control.ts';
+import { areIdentical, havoc, orderOf, structurallyEqual, tokenOf } from '../symbolic/encoding.ts';
 import {
   all,
   elementAt,
@@ -44,6 +53,7 @@ import {
   type Value,
 } from '../symbolic/values.ts';
 import { unlessFailed } from './checks.ts';
+import type { Contracts } from './contracts.ts';
 import { factsBesides, hasFact } from './factSets.ts';
 import type { InferredTypes } from './inferredTypes.ts';
 import { hasMajority } from './majorities.ts';
@@ -63,27 +73,29 @@ const ofArrays =
     withArray(first, (a) => withArray(second, (b) => run(a.items, b.items)));
 
 /** A fold is an unknown function. Where its arguments are not quantified, its definition is unfolded once. */
-function foldFormula(types: InferredTypes): FunctionValue['call'] {
+function foldFormula(types: InferredTypes, contracts: Contracts): FunctionValue['call'] {
   const names = new Map<Value, string>();
   const fold = (list: Collection, count: Int, initial: Value, step: Value): Value => {
     const name = cached(names, step, () => `fold${names.size + 1}`);
     const args = (length: Int): Value => new RecordValue({ initial, length, list: tokenOf(list) });
+    const { version } = types;
     types.observe(`${name} returns`, initial);
+    mapItems(list.items, ({ value }) => void types.observe(`${name} folds`, value));
+    const any = (slot: string): Value => havoc(types.typeOf(`${name} ${slot}`), name);
+    if (version !== types.version)
+      contracts.checkFold(name, () => call(step, any('returns'), any('folds')));
     types.observe(`${name} takes`, args(count));
     const { value: result, isClosed } = types.applyFunction(name, args(count));
     if (!isClosed) return result;
     const previous = subtract(count, 1);
-    const { result: next, failures } = execute(() => {
-      const value = call(
+    const { result: next, failures } = execute(() =>
+      call(
         step,
         types.applyFunction(name, args(previous)).value,
         elementAt(list.items, previous, NO_VALUE),
-      );
-      types.observe(`${name} returns`, value);
-      return value;
-    });
+      ),
+    );
     const isInRange = and(lt(0, count), le(count, lengthOf(list.items)));
-    types.noteFailures(failures, isInRange);
     assume(implies(le(count, 0), areIdentical(result, initial)));
     assume(implies(isInRange, unlessFailed(failures, areIdentical(result, next))));
     return result;
@@ -103,7 +115,7 @@ const ageFormula: FunctionValue['call'] = (map, key) =>
       : unexpected(single, 'a Map and a key'),
   );
 
-export const unboundedFormulas = (types: InferredTypes): Formulas =>
+export const unboundedFormulas = (types: InferredTypes, contracts: Contracts): Formulas =>
   new Map<unknown, FunctionValue['call']>([
     [identical, areIdentical],
     [has, (facts, fact) => withArray(facts, ({ items }) => hasFact(items, fact))],
@@ -115,7 +127,12 @@ export const unboundedFormulas = (types: InferredTypes): Formulas =>
             ? facts
             : withArray(
                 facts,
-                (old) => new Collection('array', [...old.items, ...factsBesides(items, [])]),
+                ({ items: old }) =>
+                  // Duplicates matter only in an array whose length is known.
+                  new Collection('array', [
+                    ...old,
+                    ...factsBesides(items, hasLength(old) ? old : []),
+                  ]),
               ),
         ),
     ],
@@ -126,11 +143,16 @@ export const unboundedFormulas = (types: InferredTypes): Formulas =>
       (voters, holds) =>
         withArray(voters, (list) =>
           hasMajority(tokenOf(list), (voter) =>
-            inRegion([voter], false, () => strictEquals(call(holds, voter), true)),
+            // Failures and assumptions concern only the voters.
+            inRegion([voter], false, () =>
+              asBool(
+                under(hasFact(list.items, voter), () => strictEquals(call(holds, voter), true)),
+              ),
+            ),
           ),
         ),
     ],
-    [foldPrefix, foldFormula(types)],
+    [foldPrefix, foldFormula(types, contracts)],
     [ageOf, ageFormula],
   ]);
 
