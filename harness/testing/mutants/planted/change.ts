@@ -1,0 +1,30 @@
+/** # Changes that are planted in a protocol, to see what the prover says */
+import { type Edit, type Patch, patch } from '../mutant.ts';
+
+export interface PlantedChange {
+  readonly name: string;
+  readonly service: 'rsl' | 'sht';
+  /** False for a refactoring, which must still be proved. */
+  readonly isBug: boolean;
+  /** The name of the subject that it concerns, if the service has several. */
+  readonly subject?: string | undefined;
+  readonly patches: readonly Patch[];
+}
+
+/** For each module of the protocol, its changes by name. */
+type ChangesByModule = Readonly<Record<string, Readonly<Record<string, Edit | readonly Edit[]>>>>;
+
+export const plant = (
+  kind: Omit<PlantedChange, 'name' | 'patches'>,
+  modules: ChangesByModule,
+): readonly PlantedChange[] =>
+  Object.entries(modules).flatMap(([module, changes]) =>
+    Object.entries(changes).map(([name, change]) => {
+      const edits = typeof change[0] === 'string' ? [change as Edit] : (change as readonly Edit[]);
+      return {
+        ...kind,
+        name,
+        patches: edits.map((edit) => patch(`protocol/${kind.service}/${module}.ts`, ...edit)),
+      };
+    }),
+  );
