@@ -7,7 +7,7 @@
  */
 import type { Contract } from '../../../refinement/framework/proof/layeredProof.ts';
 import { type Bool, cached, implies, not } from '../smt/terms.ts';
-import { assume, context, currentOwner, execute, reject } from '../symbolic/context.ts';
+import { assume, context, currentOwner, execute, mode, reject } from '../symbolic/context.ts';
 import { asBool, mutate, split, under, unexpected, unsupported } from '../symbolic/control.ts';
 import { havoc } from '../symbolic/encoding.ts';
 import type { DeclaredFunction } from '../symbolic/hooks.ts';
@@ -187,7 +187,9 @@ export class Contracts {
 
   #check(name: string): Part {
     const { locate } = this.#called.get(name) as DeclaredFunction;
-    const { ensures } = this.#contracts[name] as Contract;
+    const { ensures, needsOrder = false } = this.#contracts[name] as Contract;
+    const { keepsOrder } = mode;
+    mode.keepsOrder = needsOrder;
     this.#checking.push(name);
     try {
       const { result, failures } = execute(() =>
@@ -211,6 +213,7 @@ export class Contracts {
         goals: [goal],
       };
     } finally {
+      mode.keepsOrder = keepsOrder;
       this.#checking.pop();
     }
   }

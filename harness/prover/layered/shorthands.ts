@@ -3,6 +3,7 @@ import { constant, type Type, union } from '../symbolic/types.ts';
 
 export const INTEGER: Type = { kind: 'integer' };
 export const NATURAL: Type = { kind: 'natural' };
+export const BIGINT: Type = { kind: 'bigint' };
 export const STRING: Type = { kind: 'string' };
 export const BOOLEAN: Type = { kind: 'boolean' };
 

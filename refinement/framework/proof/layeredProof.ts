@@ -84,6 +84,8 @@ export interface Contract {
   readonly mutates?: boolean;
   /** Other functions with contracts, whose code is read while this one is checked. */
   readonly unfolds?: readonly string[];
+  /** True if its check must know that `filter` keeps the order of the elements. */
+  readonly needsOrder?: boolean;
 }
 
 /**
