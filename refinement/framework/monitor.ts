@@ -12,14 +12,14 @@ import { IDLE } from '../../protocol/framework/action.ts';
 import type { EndPoint } from '../../spec/framework/environment.ts';
 import { type HostRefinement, HostStepChecker, type ObservedStep } from './hostStep.ts';
 import { SystemMonitor, type SystemStats } from './systemMonitor.ts';
-import { RESTART, type SystemRefinement, type SystemStep } from './systemRefinement.ts';
+import { type MonitoredRefinement, RESTART, type SystemStep } from './systemRefinement.ts';
 import type { StepLocation } from './violation.ts';
 import { HostViolation, RecoveryViolation } from './violation.ts';
 import { isFrameOf } from './wire.ts';
 
 /** How a service's implementation refines its protocol, and the protocol its specification. */
 export type Refinement<Impl, State, Message, Ghost, Spec> = HostRefinement<Impl, State, Message> &
-  SystemRefinement<State, Message, Ghost, Spec>;
+  MonitoredRefinement<State, Message, Ghost, Spec>;
 
 /** The action name reported for a violation in a host's snapshot. */
 export const SAVES = 'saves';

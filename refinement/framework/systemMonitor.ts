@@ -13,7 +13,7 @@
  * violates both the specification and an invariant of its host, the invariant is reported, because it is closer to the
  * cause; the other violations are listed with it.
  */
-import type { Step } from '../../protocol/framework/action.ts';
+import { IDLE, type Step } from '../../protocol/framework/action.ts';
 import { PersistenceCheck } from '../../protocol/framework/persistenceCheck.ts';
 import { difference, showBoth } from '../../spec/framework/difference.ts';
 import type { EndPoint, Packet } from '../../spec/framework/environment.ts';
@@ -23,8 +23,9 @@ import { PacketKeys } from './packetKeys.ts';
 import { PacketSet } from './packetSet.ts';
 import {
   type GlobalState,
+  type MonitoredRefinement,
+  type ProofCheck,
   RESTART,
-  type SystemRefinement,
   type SystemStep,
 } from './systemRefinement.ts';
 import type { StepLocation } from './violation.ts';
@@ -35,6 +36,8 @@ export interface SystemStats {
   /** Steps of hosts, and how many of them were steps of the specification. */
   steps: number;
   specSteps: number;
+  /** The steps in which the conditions of a proof were evaluated, if there were any. */
+  proofSteps?: number;
   /** Distinct packets that were sent and checked. */
   packets: number;
   /** How often each action was taken. Includes restarts if the protocol allows them. */
@@ -55,7 +58,7 @@ const NO_PACKETS: readonly never[] = [];
 
 export class SystemMonitor<State, Message, Ghost, Spec> {
   readonly seen: SystemStats;
-  readonly #refinement: SystemRefinement<State, Message, Ghost, Spec>;
+  readonly #refinement: MonitoredRefinement<State, Message, Ghost, Spec>;
   readonly #sampleEvery: number;
   readonly #indexOf: ReadonlyMap<EndPoint, number>;
   readonly #states: State[];
@@ -64,6 +67,8 @@ export class SystemMonitor<State, Message, Ghost, Spec> {
   readonly #keys = new PacketKeys();
   readonly #sent = new PacketSet();
   #spec: Spec;
+  /** Dropped after the last step that it has to check. */
+  #proof: ProofCheck<State, Message> | undefined;
   /** The participant that is taking the current step, for violation reports. */
   #actor = 'the system';
   #action = 'begins';
@@ -80,7 +85,7 @@ export class SystemMonitor<State, Message, Ghost, Spec> {
 
   /** Throws a RangeError unless `sampleEvery` is at least one. */
   constructor(
-    refinement: SystemRefinement<State, Message, Ghost, Spec>,
+    refinement: MonitoredRefinement<State, Message, Ghost, Spec>,
     sampleEvery = SAMPLE_EVERY,
   ) {
     if (!(sampleEvery >= 1))
@@ -106,6 +111,8 @@ export class SystemMonitor<State, Message, Ghost, Spec> {
     this.#assertB3(refinement.init(this.#spec));
     this.#checkHosts();
     this.#checkSystem(this.#systemInvariants);
+    this.#proof = refinement.proof?.begin(protocol);
+    this.#assertB3(this.#proof?.checkState(this.#states));
   }
 
   get states(): readonly State[] {
@@ -223,8 +230,22 @@ export class SystemMonitor<State, Message, Ghost, Spec> {
       for (const packet of step.sends) this.#checkCorrespondence(packet);
     }
     if ((seen.steps + 1) % this.#sampleEvery === 0) this.#checkSystem(this.#sampledInvariants);
+    if (this.#proof && action !== IDLE) this.#checkProof(this.#proof, systemStep, newPackets);
     seen.steps++;
     seen.actions[action] = timesTaken + 1;
+  }
+
+  #checkProof(
+    proof: ProofCheck<State, Message>,
+    systemStep: SystemStep<State, Message>,
+    newPackets: readonly Packet<Message>[],
+  ): void {
+    const count = (this.seen.proofSteps ?? 0) + 1;
+    this.seen.proofSteps = count;
+    this.#assertB3(proof.checkStep(this.#actor, systemStep, newPackets));
+    const isLast = count === this.#refinement.proof?.steps;
+    if (isLast || count % this.#sampleEvery === 0) this.#assertB3(proof.checkState(this.#states));
+    if (isLast) this.#proof = undefined;
   }
 
   /** Records and checks a packet sent by a client. */
@@ -257,6 +278,7 @@ export class SystemMonitor<State, Message, Ghost, Spec> {
     this.#checkHosts();
     this.#checkSystem(this.#systemInvariants);
     this.#checkSystem(this.#sampledInvariants);
+    this.#assertB3(this.#proof?.checkState(this.#states));
   }
 
   #stateOf(host: number): State {

@@ -9,7 +9,7 @@
  * - the invariants, by their numbers.
  */
 import type { Protocol, Step } from '../../protocol/framework/action.ts';
-import type { Packet } from '../../spec/framework/environment.ts';
+import type { EndPoint, Packet } from '../../spec/framework/environment.ts';
 import type { Verdict } from '../../spec/framework/verdict.ts';
 import type { NamedInvariants } from './invariantCheck.ts';
 
@@ -40,6 +40,18 @@ export const RESTART = 'restart';
 export interface GlobalState<State, Ghost> {
   readonly states: readonly State[];
   readonly ghost: Ghost;
+}
+
+/** Evaluates the conditions of a proof on one behaviour. */
+export interface ProofCheck<State, Message> {
+  /** Evaluates the conditions on a step of the host `me`. `newPackets` are those that it sends for the first time. */
+  checkStep(
+    me: EndPoint,
+    step: SystemStep<State, Message>,
+    newPackets: readonly Packet<Message>[],
+  ): Verdict;
+  /** Evaluates the whole inductive invariant and the theorems, which is expensive. */
+  checkState(states: readonly State[]): Verdict;
 }
 
 export interface SystemRefinement<State, Message, Ghost, Spec> {
@@ -103,4 +115,14 @@ export interface SystemRefinement<State, Message, Ghost, Spec> {
   readonly promised?: readonly string[];
   /** Describes what the checks have given up on so far, if anything. */
   unchecked?(ghost: Ghost): string | undefined;
+}
+
+/** A refinement as the monitor of a behaviour uses it. */
+export interface MonitoredRefinement<State, Message, Ghost, Spec>
+  extends SystemRefinement<State, Message, Ghost, Spec> {
+  /** A proof whose conditions the monitor evaluates in the first `steps` steps, after all other checks of a step. */
+  readonly proof?: {
+    readonly steps: number;
+    begin(protocol: Protocol<State, Message>): ProofCheck<State, Message>;
+  };
 }

@@ -64,6 +64,7 @@ const ZERO_COUNTS = {
   steps: 0,
   anyStateSteps: 0,
   specSteps: 0,
+  proofSteps: 0,
   messages: 0,
   packets: 0,
   repeated: 0,
@@ -259,6 +260,7 @@ function addOutcome(
   addCounts(tally.checked, outcome.checked ?? {});
   if (outcome.exercised) tally.exercised = addExercised(tally.exercised ?? {}, outcome.exercised);
   tally.anyStateSteps += outcome.anyStateSteps;
+  tally.proofSteps += seen.proofSteps ?? 0;
   tally.requests += outcome.requests;
   for (const key of ['steps', 'specSteps', 'messages', 'packets'] as const) tally[key] += seen[key];
   if (promise !== undefined) tally[promise]++;

@@ -8,6 +8,7 @@ import { NO_FLOW_CONTROL } from '../../../impl/framework/io.ts';
 import { NO_BUDGET } from '../../../impl/rsl/parameters.ts';
 import { Replica } from '../../../impl/rsl/replica.ts';
 import { isSupply } from '../../../impl/rsl/stateTransfer.ts';
+import type { Protocol } from '../../../protocol/framework/action.ts';
 import { receivePassed, receiveRequest } from '../../../protocol/rsl/clients.ts';
 import { learnAccepted, onChosen } from '../../../protocol/rsl/learner.ts';
 import type { Message } from '../../../protocol/rsl/messages.ts';
@@ -32,6 +33,7 @@ import {
   type ReplicatedApplication,
   replicaRefinement,
 } from '../../../refinement/rsl/host.ts';
+import type { Setting } from '../../../refinement/rsl/proof/history.ts';
 import { wireOf } from '../../../refinement/rsl/wire.ts';
 import { counter } from '../../../spec/apps/counter.ts';
 import type { EndPoint } from '../../../spec/framework/environment.ts';
@@ -54,6 +56,7 @@ import { durabilityGoals, goalsOf } from './goals.ts';
 import { RslHistoryRecorder } from './historyRecorder.ts';
 import { leaderRules } from './leaderRules.ts';
 import { expectReply, IMPL_TIMING } from './liveness.ts';
+import { rslProofCheck } from './proofCheck.ts';
 import { clientsOf, oneRequestFillsBatch, WORKLOADS } from './requests.ts';
 
 const RECEIVERS = Object.fromEntries(
@@ -98,6 +101,15 @@ export function executesOnce({ parameters, clients, founders }: RslConfig): bool
   return !parameters.compatible && parameters.maxCachedReplies >= clients + others;
 }
 
+/** The proof that `ironfleet prove rsl` checks, if the configuration evaluates it. */
+const proofFor = ({ proofSteps: steps }: RslConfig, setting: Setting) =>
+  steps !== undefined && {
+    proof: {
+      steps,
+      begin: (protocol: Protocol<ProtocolReplica, Message>) => rslProofCheck(setting, protocol),
+    },
+  };
+
 /** The two levels differ in the names of participants and in the timing of replicas. */
 function simulatedSystem(
   config: RslConfig,
@@ -125,7 +137,10 @@ function simulatedSystem(
   };
   return {
     name: 'rsl',
-    refinement: replicaRefinement(replicated, replicas, parameters, members),
+    refinement: {
+      ...replicaRefinement(replicated, replicas, parameters, members),
+      ...proofFor(config, { replicas, parameters, members, application }),
+    },
     isMessage: (value): value is Message => `${Object(value).type}` in RECEIVERS,
     receivers: ({ type }) => RECEIVERS[type] ?? ONLY_IGNORED,
     nextDeadline,

@@ -1,7 +1,8 @@
 /** # Registers the replicated service with the harness */
 import { withFaultSetting } from '../../search/campaign/generation/faultSetting.ts';
+import { withProofSetting } from '../../search/campaign/generation/proofSetting.ts';
 import { withWrongSetting } from '../../search/campaign/generation/wrongSetting.ts';
-import { anyService } from '../../search/campaign/services.ts';
+import { type AnyCampaignService, anyService } from '../../search/campaign/services.ts';
 import type { System } from '../../system/system.ts';
 import { rslHostCampaign, rslProtocolCampaign } from './campaign.ts';
 import { CATALOGUE } from './catalogue.ts';
@@ -9,12 +10,18 @@ import { CALL_MODELS } from './historyRecorder.ts';
 import { REPLICA_STORES } from './stores.ts';
 import { REPLICA_TRACES } from './trace.ts';
 
+/** Small enough that the campaign loses less than 5 % of its speed. */
+const PROOF_SAMPLE = { every: 31, steps: 300 };
+
+const withSettings = (campaign: AnyCampaignService): AnyCampaignService =>
+  withProofSetting(withFaultSetting(withWrongSetting(campaign, CATALOGUE)), PROOF_SAMPLE);
+
 export const system: System = {
   name: 'rsl',
   about: 'replicas run one application, with Multi-Paxos',
   campaigns: [
-    withFaultSetting(withWrongSetting(anyService(rslHostCampaign), CATALOGUE)),
-    withFaultSetting(withWrongSetting(anyService(rslProtocolCampaign), CATALOGUE)),
+    withSettings(anyService(rslHostCampaign)),
+    withSettings(anyService(rslProtocolCampaign)),
   ],
   exploration: async () => (await import('./explorer/exploration.ts')).exploration,
   hasOriginal: true,

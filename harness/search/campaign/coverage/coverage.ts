@@ -33,6 +33,8 @@ export interface CampaignTally extends Coverage {
   /** Single steps from arbitrary states. */
   anyStateSteps: number;
   specSteps: number;
+  /** Steps in which the conditions of the system's proof were evaluated. */
+  proofSteps: number;
   messages: number;
   packets: number;
   /** Behaviours that were run twice to check determinism. */
