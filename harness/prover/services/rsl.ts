@@ -66,14 +66,13 @@ function build(
 const isValid = (_: readonly EndPoint[], { parameters, members }: Settings): boolean =>
   parameters.maxLogLength >= 1
   && parameters.maxCachedReplies >= 1
-  && (members === undefined || (members.founders >= 1 && !parameters.compatible));
+  && (members === undefined || members.founders >= 1);
 
 const UNREAD: readonly Unread[] = [
   {
     name: 'configurationErrors',
     file: 'protocol/rsl/configuration.ts',
-    assumption:
-      'rejects an empty window or reply cache, no founders, and compatible replicas whose members change',
+    assumption: 'rejects an empty window, an empty reply cache, and a service without founders',
     real: configurationErrors,
     model: () => [],
     example: configurationErrors,

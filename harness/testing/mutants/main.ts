@@ -12,6 +12,7 @@ import { KillCache } from './killCache.ts';
 import { allMutants } from './list.ts';
 import { type Mutant, withDefaultCampaign } from './mutant.ts';
 import { type MutantResult, MutantRunner } from './mutantRunner.ts';
+import { provePlanted } from './planted/provePlanted.ts';
 import { proveGeneratedMutants } from './proveGeneratedMutants.ts';
 import {
   formatCauses,
@@ -37,6 +38,7 @@ const OPTIONS = {
   led: { type: 'boolean', default: false },
   ordinary: { type: 'string', default: '' },
   prove: { type: 'string' },
+  solver: { type: 'string' },
   keep: { type: 'boolean', default: false },
   survivors: { type: 'boolean', default: false },
   json: { type: 'boolean', default: false },
@@ -62,9 +64,14 @@ Or generates mutants with mutation operators, such as < to <=, and runs campaign
                   All of impl/store, impl/resp, impl/client and impl/rsl/client runs in the campaigns
                   coordination and store, and in the tests near it
   --keep          try known survivors too, and update their list; only new survivors fail the command
-  --prove harmful|all   with --ordinary protocol/lock: run the prover on the mutants that violate safety in a
-                  campaign, or on all; the command fails if it proves a harmful one
+  --prove harmful|all   with --ordinary protocol/lock, protocol/rsl or protocol/sht: run the prover on the mutants
+                  that violate a proved property in a campaign, or on all; the command fails if it proves a harmful one
   --survivors     regenerate the whole list, survivors.txt; the same as npm run survivors
+
+Or runs the prover on the bugs and refactorings in planted/. No bug may be proved, and every refactoring must be.
+
+  --prove planted with --service, --only and --every as above
+  --solver PATH   a Z3 executable, instead of z3-solver
 `;
 
 /** False for expected survivors, and for mutants that only the coverage check kills. */
@@ -99,9 +106,13 @@ async function main(): Promise<void> {
     await regenerateSurvivors({ seed: numberOf('seed'), every });
     return;
   }
+  if (values.prove === 'planted') {
+    await provePlanted({ ...values, every });
+    return;
+  }
   if (values.prove !== undefined) {
-    const { ordinary: path, prove, json } = values;
-    await proveGeneratedMutants({ path, prove, json, seed: numberOf('seed'), every });
+    const { ordinary: path, prove, json, solver } = values;
+    await proveGeneratedMutants({ path, prove, json, solver, seed: numberOf('seed'), every });
     return;
   }
   if (values.ordinary !== '') {

@@ -1,15 +1,20 @@
-/** # A campaign and a proof of the lock. This module is loaded from a build that contains one mutant. */
+/** # A campaign and a proof of one protocol. This module is loaded from a build that contains one mutant. */
 import fc from 'fast-check';
 import type { LayeredOutcome, LayeredUndecided } from '../../prover/layered/outcome.ts';
 import { proveLayered } from '../../prover/layered/proveLayered.ts';
+import type { LayeredSubject } from '../../prover/layered/subject.ts';
 import { withTerms } from '../../prover/proof/induction.ts';
 import { lockSubjects } from '../../prover/services/lock.ts';
+import { rslSubjects } from '../../prover/services/rsl.ts';
 import type { Solver } from '../../prover/smt/solver.ts';
+import type { CampaignOptions } from '../../search/campaign/generation/settings.ts';
+import type { CampaignService } from '../../search/campaign/services.ts';
 import { lockProtocolCampaign } from '../../services/lock/campaign.ts';
-import { namesOf } from '../../simulation/names.ts';
+import { rslProtocolCampaign } from '../../services/rsl/campaign.ts';
+import { shtProtocolCampaign } from '../../services/sht/campaign.ts';
 
 export interface ProofTrial {
-  /** The violation of safety that the campaign has found. */
+  /** The violation of a proved property that the campaign has found. */
   readonly harm?: string | undefined;
   readonly outcome:
     | LayeredOutcome['verdict']
@@ -19,59 +24,115 @@ export interface ProofTrial {
   readonly detail?: string;
 }
 
-const DURABLE = { hosts: 2, compatible: false, durable: true };
-const CONFIGURATIONS = [
-  DURABLE,
-  { ...DURABLE, hosts: 3 },
-  { ...DURABLE, durable: false },
-  { ...DURABLE, compatible: true, durable: false },
-];
-const LIMITS = { maxEpoch: 1_000, retryPeriod: 3 };
-const BEHAVIOURS = 8;
-const STEPS = 200;
+/** A subject, and the campaigns that run its protocol. */
+interface Variant {
+  readonly subject: LayeredSubject;
+  readonly options: readonly CampaignOptions[];
+}
 
-function findHarm(seed: number) {
-  for (const configuration of CONFIGURATIONS) {
-    const { durable, ...options } = configuration;
-    const testCases = lockProtocolCampaign.shapes({
-      ...options,
-      steps: STEPS,
-      settings: { durable },
-    });
+interface ProvedService {
+  readonly campaign: CampaignService<unknown>;
+  readonly behaviours: number;
+  readonly variants: readonly Variant[];
+  /** The numbered invariants that follow from the proof. Default: all. */
+  readonly invariants?: RegExp;
+}
+
+const SERVICES = {
+  lock: {
+    campaign: lockProtocolCampaign,
+    behaviours: 8,
+    variants: lockSubjects.map((subject) => {
+      const { compatible, durable } = subject.mode;
+      return {
+        subject,
+        options: [2, 3].map((hosts) => ({ hosts, compatible, steps: 200, settings: { durable } })),
+      };
+    }),
+  },
+  rsl: {
+    campaign: rslProtocolCampaign,
+    behaviours: 30,
+    variants: rslSubjects.map((subject) => ({
+      subject,
+      options: [{ settings: { members: subject.name === 'changing members' } }],
+    })),
+    invariants: /^R(?:[2356789]|1[0-3]|2[3467]|38)$/,
+  },
+  sht: {
+    campaign: shtProtocolCampaign,
+    behaviours: 30,
+    variants: rslSubjects.map((subject) => ({ subject, options: [{}] })),
+    invariants: /^S(?:4|26)$/,
+  },
+} satisfies Record<string, ProvedService>;
+
+export type ServiceName = keyof typeof SERVICES;
+
+/** Returns `undefined` for a violation of something that is only tested, such as liveness or a bound on memory. */
+function harmOf(
+  { invariants }: ProvedService,
+  { boundary, clause }: { boundary: string; clause: string },
+): string | undefined {
+  const [name = ''] = clause.split(':');
+  const isProved = boundary === 'B4' || (boundary === 'B3' && (invariants?.test(name) ?? true));
+  return isProved ? `${boundary}, ${clause}` : undefined;
+}
+
+/** Throws if the mutant rejects its configuration, of which a proof claims nothing. */
+function findHarm(service: ProvedService, { options }: Variant, seed: number): string | undefined {
+  const { campaign, behaviours: numRuns } = service;
+  for (const { config, plan } of options.flatMap((each) =>
+    fc.sample(campaign.shapes(each), { seed, numRuns }),
+  )) {
+    const behaviours = campaign.behaviours(config);
     try {
-      for (const { config, plan } of fc.sample(testCases, { seed, numRuns: BEHAVIOURS })) {
-        const { refusal: violation } = lockProtocolCampaign.behaviours(config).run(plan);
-        if (violation?.boundary === 'B3' || violation?.boundary === 'B4')
-          return { configuration, harm: `${violation.boundary}, ${violation.clause}` };
-      }
+      const { refusal: violation } = behaviours.run(plan);
+      const harm = violation && harmOf(service, violation);
+      if (harm) return harm;
     } catch (error) {
-      return { configuration, harm: String(error) };
+      if (error instanceof RangeError) throw error;
+      return String(error);
     }
   }
-  return { configuration: DURABLE, harm: undefined };
+  return undefined;
+}
+
+/** Several mutants are tried at once, and their proofs must take turns. */
+const prove = (subject: LayeredSubject, solver: Solver): Promise<LayeredOutcome> =>
+  withTerms(() => proveLayered(subject, { solver }));
+
+export function proveSubjectNamed(
+  service: ServiceName,
+  name: string | undefined,
+  solver: Solver,
+): Promise<LayeredOutcome> {
+  const variants: readonly Variant[] = SERVICES[service].variants;
+  const variant = variants.find(({ subject }) => name === undefined || subject.name === name);
+  if (variant === undefined) throw new Error(`${service} has no proof for ${name}`);
+  return prove(variant.subject, solver);
 }
 
 export async function tryToProve(
+  name: ServiceName,
   solver: Solver,
   seed: number,
   provesAll: boolean,
 ): Promise<ProofTrial> {
-  const { configuration, harm } = findHarm(seed);
-  if (harm === undefined && !provesAll) return { outcome: 'not tried' };
-  const { hosts, compatible, durable } = configuration;
-  const subject = lockSubjects.find(
-    ({ mode }) => mode.compatible === compatible && mode.durable === durable,
-  );
-  if (subject === undefined) throw new Error('the lock has no proof for this mode');
+  const service: ProvedService = SERVICES[name];
+  let harm: string | undefined;
+  let harmed: Variant | undefined;
   try {
-    subject.build(namesOf(hosts), LIMITS as never);
+    harmed = service.variants.find((variant) => {
+      harm = findHarm(service, variant, seed);
+      return harm !== undefined;
+    });
   } catch (error) {
-    // The mutant rejects its configuration, as it did in the campaign. A proof claims nothing about it.
-    if (String(error) === harm) return { harm, outcome: 'cannot start' };
-    throw error;
+    return { harm: String(error), outcome: 'cannot start' };
   }
-  // Several mutants are tried at once, and their proofs must take turns.
-  const result = await withTerms(() => proveLayered(subject, { solver }));
+  const variant = harmed ?? (provesAll ? service.variants.at(-1) : undefined);
+  if (variant === undefined) return { outcome: 'not tried' };
+  const result = await prove(variant.subject, solver);
   return result.verdict === 'undecided'
     ? { harm, outcome: result.cause, detail: result.message }
     : { harm, outcome: result.verdict };

@@ -1,17 +1,17 @@
 /**
- * # Generated mutants of the lock, against the prover
+ * # Generated mutants of a protocol, against the prover
  *
- * A mutant is harmful if a campaign finds a violation of safety. The prover must not prove it in that mode.
+ * A mutant is harmful if a campaign finds a violation of a proved property. The prover must not prove it in that mode.
  */
 import { relative, resolve } from 'node:path';
 import { openSolver } from '../../prover/smt/solver.ts';
 import { PatchedBuild } from './patchedBuild.ts';
-import type { ProofTrial, tryToProve } from './proofTrial.ts';
+import type { ProofTrial, ServiceName, tryToProve } from './proofTrial.ts';
 import { type GeneratedMutantOptions, instrumentAll, ROOT } from './runGeneratedMutants.ts';
 import { formatMutant } from './survivors.ts';
 import { tryAll } from './tryAll.ts';
 
-const FOLDER = 'protocol/lock';
+const SERVICES: readonly ServiceName[] = ['lock', 'rsl', 'sht'];
 const NO_MUTANT = -1;
 
 /** The prover rejects mutable state, so each mutant gets a build in which the switches are constant. */
@@ -21,6 +21,7 @@ const switchesFor = (id: number): string =>
 interface Options extends Pick<GeneratedMutantOptions, 'path' | 'seed' | 'every' | 'json'> {
   /** `harmful` or `all`. */
   readonly prove: string;
+  readonly solver?: string | undefined;
 }
 
 interface Result extends ProofTrial {
@@ -51,21 +52,26 @@ export async function proveGeneratedMutants({
   seed,
   every,
   json,
+  solver: program,
 }: Options): Promise<void> {
-  if (relative(ROOT, resolve(path)) !== FOLDER || !['harmful', 'all'].includes(prove))
-    throw new RangeError(`--prove takes "harmful" or "all", and needs --ordinary ${FOLDER}`);
+  const folder = relative(ROOT, resolve(path));
+  const service = SERVICES.find((name) => `${folder}/`.startsWith(`protocol/${name}/`));
+  if (service === undefined || !['harmful', 'all'].includes(prove))
+    throw new RangeError(
+      '--prove takes "planted", or else "harmful" or "all" with --ordinary protocol/lock, rsl or sht',
+    );
   const build = new PatchedBuild('harness/testing/mutants/proofTrial.js');
-  const files = build.filesIn(FOLDER);
-  const solver = await openSolver();
+  const files = build.filesIn(folder);
+  const solver = await openSolver({ program });
   const run = (id: number, provesAll: boolean) =>
     build.withSources(instrumentAll(files, switchesFor(id)).sources, async ({ href }) => {
       const trial: { tryToProve: typeof tryToProve } = await import(href);
-      return trial.tryToProve(solver, seed, provesAll);
+      return trial.tryToProve(service, solver, seed, provesAll);
     });
   try {
     const control = await run(NO_MUTANT, true);
     if (control.harm || control.outcome !== 'proved')
-      throw new Error(`the lock fails without a mutant: ${JSON.stringify(control)}`);
+      throw new Error(`${service} fails without a mutant: ${JSON.stringify(control)}`);
     await tryAll(
       instrumentAll(files).all.filter(({ id }) => id % every === 0),
       () => ({

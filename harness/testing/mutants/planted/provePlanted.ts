@@ -6,10 +6,10 @@
 import type { LayeredOutcome } from '../../../prover/layered/outcome.ts';
 import { openSolver } from '../../../prover/smt/solver.ts';
 import { PatchedBuild } from '../patchedBuild.ts';
+import type { proveSubjectNamed } from '../proofTrial.ts';
 import { tryAll } from '../tryAll.ts';
 import type { PlantedChange } from './change.ts';
 import { rsl } from './rsl.ts';
-import type { proveChanged } from './trial.ts';
 
 export const PLANTED_CHANGES: readonly PlantedChange[] = [...rsl];
 
@@ -63,12 +63,12 @@ export async function provePlanted({
     (change) => change.name.includes(only) && (service === '' || change.service === service),
   ).filter((_, index) => index % every === 0);
   if (selected.length === 0) throw new RangeError('there is no such change');
-  const build = new PatchedBuild('harness/testing/mutants/planted/trial.js');
+  const build = new PatchedBuild('harness/testing/mutants/proofTrial.js');
   const solver = await openSolver({ program, jobs: 2 });
   const run = (change: PlantedChange): Promise<Result> =>
     build.with(change.patches, async ({ href }) => {
-      const trial: { proveChanged: typeof proveChanged } = await import(href);
-      const outcome = await trial.proveChanged(change, solver);
+      const trial: { proveSubjectNamed: typeof proveSubjectNamed } = await import(href);
+      const outcome = await trial.proveSubjectNamed(change.service, change.subject, solver);
       return { outcome, complaint: complaintOf(change, outcome) };
     });
   try {

@@ -1,4 +1,5 @@
 /** # Bugs and refactorings of `protocol/rsl`. Several bugs act only where no campaign goes. */
+import { patch } from '../mutant.ts';
 import { type PlantedChange, plant } from './change.ts';
 
 const FIXED = { service: 'rsl', subject: 'fixed replicas' } as const;
@@ -275,10 +276,38 @@ const refactorings = plant(
   },
 );
 
+/** The change of the manual's page on these proofs, without and with the repair of its proof. */
+const ANNOUNCES_AGAIN = patch(
+  'protocol/rsl/retry.ts',
+  "'2a', ballot, operation, batch }",
+  "'2a', ballot, operation, batch, chosen: r.proposer.toldChosen }",
+);
+const REPAIR = patch(
+  'refinement/rsl/proof/knowledge.ts',
+  'const proposer: Knowledge = {',
+  'const proposer: Knowledge = { announced: (h, { proposer: p }) => isAnnounced(h, p.maxBallotSent1a, p.toldChosen),',
+);
+
+const manual: readonly PlantedChange[] = [
+  {
+    ...FIXED,
+    name: 'announces again, which the proof does not justify',
+    isBug: true,
+    patches: [ANNOUNCES_AGAIN],
+  },
+  {
+    ...FIXED,
+    name: 'announces again, with a repaired proof',
+    isBug: false,
+    patches: [ANNOUNCES_AGAIN, REPAIR],
+  },
+];
+
 export const rsl: readonly PlantedChange[] = [
   ...agreement,
   ...execution,
   ...reads,
   ...members,
   ...refactorings,
+  ...manual,
 ];
