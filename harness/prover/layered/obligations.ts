@@ -334,15 +334,12 @@ export class Obligations {
     const index = host.variables[0] as Term;
     const areHosts = forall([index], eq(host.guard, isBelow(index, hosts.count)));
     const areFromHosts = all(sent.items, ({ value }) => hosts.has(srcOf(value as RecordValue)));
-    const goal = {
-      name,
-      locate: () => locationOf(theorem),
-      holds: asGoal(execute(() => isTrue(theorem, this.#situation.history, states, sent))),
-    };
-    return this.#part(
-      'the theorems',
-      and(this.#invariantsFor(name), areHosts, know, areFromHosts, say),
-      [goal],
+    // A theorem may call the specification, whose loops are obligations of their own.
+    const { result: holds, failures } = execute(() =>
+      isTrue(theorem, this.#situation.history, states, sent),
     );
+    const goal = { name, locate: () => locationOf(theorem), holds };
+    const premises = and(this.#invariantsFor(name), areHosts, know, areFromHosts, say);
+    return { ...this.#part('the theorems', premises, [goal]), failures };
   }
 }
