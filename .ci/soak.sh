@@ -19,6 +19,7 @@ add_random_jobs() {
   for service in store lock; do add_campaign $service --level program --runs 3 $upgrade; done
   queue+=(
     "node dist/harness/testing/differential/main.js --seed $((seed % 1000000 * 400)) --count 400"
+    "node dist/harness/testing/differential/main.js --loops --seed $((seed % 1000000 * 200)) --count 200"
     "$cli induction rsl --states 500 --seed $seed"
     "env TEST_SEED=$seed $vitest --project quick --maxWorkers 1"
   )

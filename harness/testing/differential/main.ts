@@ -2,7 +2,10 @@
 import { Command } from 'commander';
 import { showCount } from '../../../impl/commandLine/counts.ts';
 import { wholeNumber } from '../../commands/cli/keyValueArguments.ts';
+import { compareRandomProgram } from '../../prover/layered/testing/comparePrograms.ts';
+import { randomProgram } from '../../prover/layered/testing/loopPrograms.ts';
 import { openSolver } from '../../prover/smt/solver.ts';
+import { Random } from '../../simulation/random.ts';
 import { compareCheckers } from './compare.ts';
 import { compareProver, UNPROVABLE } from './compareProver.ts';
 import { generate } from './generate.ts';
@@ -12,6 +15,7 @@ const {
   count,
   print,
   prover,
+  loops,
 } = new Command('npm run differential --')
   .description(
     'compare the explorer with a naive search and with campaigns, on random descriptions',
@@ -20,20 +24,25 @@ const {
   .option('--count <number>', 'how many descriptions', wholeNumber(1), 2_000)
   .option('--print', 'print the first description as a module and exit')
   .option('--prover', 'compare the prover with the explorer instead')
+  .option('--loops', "compare the prover's approximations with Node instead, on random programs")
   .parse()
-  .opts<{ seed: number; count: number; print?: true; prover?: true }>();
+  .opts<{ seed: number; count: number; print?: true; prover?: true; loops?: true }>();
 
-if (print) {
+if (print && loops) {
+  const { source, invariant = '' } = randomProgram(new Random(first));
+  process.stdout.write(`${source}\n${invariant}\n`);
+} else if (print) {
   const head = "import { defineSystem } from 'ironfleet/harness';\nconst observe = () => true;";
   process.stdout.write(
     `${head}\nexport default defineSystem((() => {\n${generate(first, prover && UNPROVABLE).source}\n})());\n`,
   );
 } else {
-  const solver = prover && (await openSolver());
+  const solver = (prover ?? loops) && (await openSolver());
+  const compareWithSolver = loops ? compareRandomProgram : compareProver;
   const counts = new Map<string, number>();
   for (let seed = first; seed < first + count; seed++) {
     const { outcomes, disagreement } = await (solver
-      ? compareProver(seed, solver)
+      ? compareWithSolver(seed, solver)
       : compareCheckers(seed));
     const kind = disagreement && `DISAGREEMENT: ${disagreement.split(':')[0]}`;
     for (const name of kind ? [kind] : outcomes) counts.set(name, (counts.get(name) ?? 0) + 1);

@@ -1,0 +1,134 @@
+/** # Programs and inputs on which an approximation is easily wrong */
+import type { Solver } from '../../smt/solver.ts';
+import { compareProgram, type ProgramComparison } from './comparePrograms.ts';
+import type { Program } from './loopPrograms.ts';
+
+const INPUT = {
+  n: 2,
+  xs: [3, 1, 3],
+  rows: [
+    { id: 0, cells: [1, 2] },
+    { id: 1, cells: [] },
+    { id: 0, cells: [1, 2] },
+  ],
+  m: new Map([
+    [2, 5],
+    [1, 7],
+  ]),
+  keys: new Set([1, 2]),
+  big: new Map([[1n, 5n]]),
+};
+
+const COUNTING = '({ xs }) => { let a = 0; for (const x of xs) a++; return a; }';
+const COUNTING_DOWN = '({ n }) => { let a = 0, k = n; while (k > 0) { k--; a++; } return a; }';
+
+export const CORNERS = {
+  'a variable that a loop changes': { source: COUNTING },
+  'a type that grows in each iteration': {
+    source: `({ xs }) => {
+      let tag = 'a';
+      for (const x of xs) tag = tag === 'a' ? 'b' : tag === 'b' ? 'c' : 'd';
+      return tag;
+    }`,
+  },
+  'a field that changes through another': {
+    source: `({ xs }) => {
+      let s = { x: 0, y: 0, z: 4 };
+      for (const x of xs) s = { ...s, x: s.y, y: 1 };
+      return [s.x, s.z];
+    }`,
+  },
+  'an array that a loop fills on a condition': {
+    source: '({ xs }) => { const r = []; for (const x of xs) if (x > 1) r.push(x); return r; }',
+  },
+  'an array that a loop fills until it breaks': {
+    source: `({ xs }) => {
+      const r = [];
+      for (const x of xs) { r.push(x); if (x === 3) break; }
+      return r;
+    }`,
+  },
+  'a Set that a loop fills and reads': {
+    source: `({ xs }) => {
+      const seen = new Set(), repeated = [];
+      for (const x of xs) { if (seen.has(x)) repeated.push(x); seen.add(x); }
+      return repeated;
+    }`,
+  },
+  'an element that returns': {
+    source: '({ xs }) => { for (const x of xs) if (x > 0) return x; return 0; }',
+  },
+  'no element that returns': {
+    source: '({ xs }) => { for (const x of xs) if (x > 9) return x; return 0; }',
+  },
+  'an exception after an exit': {
+    source: `({ xs }) => {
+      for (const x of xs) { if (x === 3) return x; if (x === 1) throw new Error('skipped'); }
+    }`,
+  },
+  'a loop that changes its own Map': {
+    source: `({ m }) => {
+      const own = new Map(m);
+      for (const [k, v] of own) own.set(k, v + 1);
+      return own.get(1);
+    }`,
+  },
+  'an invariant that is false at first': { source: COUNTING, invariant: '({ a }) => a > 3' },
+  'an invariant that an iteration breaks': { source: COUNTING, invariant: '({ a }) => a === 0' },
+  'an invariant over the elements so far': {
+    source: COUNTING,
+    invariant: '({ a }, seen) => a === seen.length',
+  },
+  'an invariant of a loop that breaks': {
+    source: '({ xs }) => { let a = 0; for (const x of xs) { if (x === 1) break; a++; } return a; }',
+    invariant: '({ a }, seen) => a === seen.length && seen.every((x) => x !== 1)',
+  },
+  'an invariant of `while`': {
+    source: COUNTING_DOWN,
+    invariant: '({ a, k, n }) => k >= 0 && a + k === n',
+  },
+  'the index in `reduce` over a concatenation': {
+    source: "({ xs }) => [0, ...xs].reduce((tag, _, i) => (i === 1 ? 'hit' : tag), 'miss')",
+  },
+  'the key in `forEach` over an extended Map': {
+    source: `({ m }) => {
+      const keys = new Set();
+      new Map([['a', 0], ...m]).forEach((_, key) => { keys.add(key === 1); });
+      return keys.has(true);
+    }`,
+  },
+  'known elements after sorting': {
+    source: `({ xs }) => [{ k: 9, own: true }, { k: 8, own: true }, ...xs.map((k) => ({ k, own: false }))]
+      .sort((a, b) => a.k - b.k).filter(({ own }) => own)[0].k`,
+  },
+  'the first element after sorting': { source: '({ xs }) => xs.toSorted((a, b) => a - b)[0]' },
+  'a comparator that is never called': {
+    source: '({ xs }) => xs.slice(0, 1).toSorted((a, b) => a.none.k - b).length',
+  },
+  'the size of a Set': { source: '({ keys, m }) => [keys.size, m.size]' },
+  'a size for each element': {
+    source: '({ rows }) => rows.map(({ cells }) => cells.filter((x) => x > 0).length)',
+  },
+  'the least and the greatest': { source: '({ xs }) => [Math.min(...xs), Math.max(...xs)]' },
+  'equal objects that are not the same': { source: '({ rows }) => rows[0] === rows[2]' },
+  'an object that is read twice': { source: '({ rows }) => rows[0] === rows[0]' },
+  'objects that are compared for each element': {
+    source: '({ rows }) => rows.map((row) => row === rows[0])',
+  },
+  'Sets with the same elements in another order': {
+    source:
+      '({ keys }) => identical(new Set([...keys].sort((a, b) => b - a)), new Set([...keys].sort((a, b) => a - b)))',
+  },
+  'a Map and its copy': { source: '({ m }) => identical(new Map([...m]), m)' },
+  'arrays from two branches': {
+    source: '({ n, xs }) => identical(n > 5 ? xs : xs.slice(1), xs)',
+  },
+  'a fact that a list already has': { source: '({ xs }) => withFacts(xs, [1]).length' },
+  bigints: { source: '({ big }) => [...big].map(([key, value]) => value - key + 1n)' },
+  'a remainder': { source: '({ n, xs }) => [n % xs.length, (n + 1) % xs.length]' },
+} satisfies Record<string, Program>;
+
+export type CornerName = keyof typeof CORNERS;
+
+export const compareCorner = (name: CornerName, solver: Solver): Promise<ProgramComparison> =>
+  compareProgram(CORNERS[name], [INPUT], solver);

@@ -1,0 +1,427 @@
+/** # Changes of the toy protocol or of its proof that must not be proved */
+import type { LocalAction } from '../../../../protocol/framework/action.ts';
+import { COUNT, decode, messages } from '../../../../refinement/framework/formats.ts';
+import { foldPrefix, isMajority } from '../../../../refinement/framework/proof/facts.ts';
+import { clause } from '../../../../spec/framework/verdict.ts';
+import type { Solver } from '../../smt/solver.ts';
+import type { LayeredOutcome } from '../outcome.ts';
+import { proveLayered } from '../proveLayered.ts';
+import { INTEGER } from '../shorthands.ts';
+import {
+  type History,
+  type Host,
+  type Message,
+  PROOF,
+  receive,
+  summarize,
+  type ToyChanges,
+  toySubject,
+} from './toy.ts';
+
+interface Flaw extends ToyChanges {
+  /** Matches what `summaryOf` returns. */
+  readonly expected: RegExp;
+}
+
+/** The verdict or its cause, and the obligation or the message. */
+export function summaryOf(outcome: LayeredOutcome): string {
+  if (outcome.verdict === 'proved') return 'proved';
+  if (outcome.verdict === 'counterexample')
+    return `counterexample: ${outcome.part}: ${outcome.condition}`;
+  const { cause, obligation, message } = outcome;
+  return cause === 'unproved'
+    ? `${cause}: ${obligation?.part}: ${obligation?.condition}`
+    : `${cause}: ${message}`;
+}
+
+/** A further action, which changes these fields. */
+const extra = (change: (host: Host) => Partial<Host>): LocalAction<Host, Message> => ({
+  ...summarize,
+  name: 'extra',
+  step: (host) => ({ state: { ...host, ...change(host) }, sends: [] }),
+});
+
+const isLatest = (h: History, sender: string, latest: number): boolean =>
+  h.announced.every(({ host, value }) => host !== sender || value <= latest);
+
+const FALSE_CONDITIONS = {
+  'a false rule': {
+    add: { rules: { small: (_h, next) => next.announced.every(({ value }) => value < 1_000) } },
+    expected: /^counterexample: announce: small$/,
+  },
+  'a false condition on steps': {
+    add: { steps: { still: (_h, { before, step }) => before.best <= step.state.best } },
+    expected: /^counterexample: summarize: still$/,
+  },
+  'knowledge that is false at first': {
+    add: { knows: { started: (_h, { count }) => count > 0 } },
+    expected: /^counterexample: the initial state: started$/,
+  },
+  'knowledge that a step falsifies': {
+    add: { knows: { small: (_h, { count }) => count < 1_000 } },
+    expected: /^counterexample: announce: small$/,
+  },
+  'knowledge that another host falsifies': {
+    add: { knows: { latest: (h, { count }) => h.announced.every(({ value }) => value <= count) } },
+    expected: /: a step of another host: latest$/,
+  },
+  'a packet that says something false': {
+    add: { says: { small: (_h, { msg }) => msg.value < 1_000 } },
+    expected: /^counterexample: announce: small$/,
+  },
+  'a packet that a later step falsifies': {
+    add: {
+      knows: { own: (h, { me, count }) => isLatest(h, me, count) },
+      says: { latest: (h, { src, msg }) => isLatest(h, src, msg.value) },
+    },
+    expected: /: a step after the sending: latest$/,
+  },
+  'a false lemma': {
+    add: { lemmas: { small: (h) => h.announced.every(({ value }) => value !== 1_000) } },
+    expected: /: a step of the abstract protocol: small$/,
+  },
+  'a false invariant': {
+    add: { invariants: { small: (h) => h.announced.every(({ value }) => value !== 1_000) } },
+    expected: /: a step of the abstract protocol: small$/,
+  },
+  'two false invariants that imply each other': {
+    add: {
+      invariants: {
+        first: (h) => h.announced.every(({ value }) => value < 1_000),
+        second: (h) => h.announced.every(({ value }) => value <= 999),
+      },
+    },
+    expected: /: a step of the abstract protocol: first$/,
+  },
+  'an invariant that is false at first': {
+    add: { invariants: { started: (h) => h.announced.some(({ value }) => value > 0) } },
+    expected: /^counterexample: the initial state: started$/,
+  },
+  'a false theorem about hosts': {
+    add: { theorems: { idle: (_h, hosts) => hosts.every(({ best }) => best === 0) } },
+    expected: /: the theorems: idle$/,
+  },
+  'a false theorem about two hosts': {
+    add: {
+      theorems: { agree: (_h, hosts) => hosts.every((a) => hosts.every((b) => a.best === b.best)) },
+    },
+    expected: /: the theorems: agree$/,
+  },
+  'a false theorem about packets': {
+    add: { theorems: { silent: (_h, _hosts, sent) => sent.length === 0 } },
+    expected: /: the theorems: silent$/,
+  },
+  'a theorem that throws': {
+    add: { theorems: { partial: (_h, hosts) => (hosts[1] as Host).best >= 0 } },
+    expected: /: the theorems: partial$/,
+  },
+  'a theorem that needs more than half of the hosts to be all of them': {
+    add: {
+      theorems: {
+        unanimous: (_h, hosts) =>
+          2 * hosts.map(({ best }) => best).filter((best) => best > 0).length <= hosts.length
+          || hosts.every(({ best }) => best > 0),
+      },
+    },
+    expected: /: the theorems: unanimous$/,
+  },
+  'a theorem that needs two halves to intersect': {
+    add: {
+      theorems: {
+        halves({ hosts }) {
+          const indices = hosts.map((_, index) => index);
+          const isHalf = (part: readonly number[]): boolean => 2 * part.length >= indices.length;
+          return !isHalf(indices.filter((i) => i < 1)) || !isHalf(indices.filter((i) => i >= 1));
+        },
+      },
+    },
+    expected: /: the theorems: halves$/,
+  },
+  'a theorem that overlooks duplicates of a fact': {
+    proof: {
+      record: (h, { step: { state } }) =>
+        state.count > 0
+          ? { ...h, announced: [...h.announced, { host: state.me, value: state.count }] }
+          : h,
+    },
+    add: {
+      theorems: {
+        once: ({ announced, hosts }) =>
+          announced.filter(({ host, value }) => host === hosts[0] && value === 1).length <= 1,
+      },
+    },
+    expected: /: the theorems: once$/,
+  },
+} satisfies Record<string, Flaw>;
+
+const WITH_RESET = messages<Message>([
+  ['announce', { value: COUNT }],
+  ['reset', { value: COUNT }],
+]);
+
+const reset: typeof receive = {
+  ...receive,
+  name: 'reset',
+  guard: (_host, { packet }) => clause('it is a reset', packet.msg.type === 'reset'),
+  step: (host) => ({ state: { ...host, best: -1 }, sends: [] }),
+};
+
+const local = (name: string, changes: Partial<typeof summarize>): typeof summarize => ({
+  ...summarize,
+  ...changes,
+  name,
+});
+
+const guarded = (guard: typeof receive.guard): typeof receive => ({ ...receive, guard });
+
+const WRONG_PROTOCOLS = {
+  'a forged sender': {
+    actions: [
+      local('forge', {
+        step: (state) => ({
+          state,
+          sends: state.hosts.map((src) => ({ src, dst: src, msg: { type: 'invalid', value: 0 } })),
+        }),
+      }),
+    ],
+    expected: /^counterexample: forge: a host sends only under its own name$/,
+  },
+  'trust in a stranger': {
+    actions: [guarded((_host, { packet }) => clause('any', packet.msg.type === 'announce'))],
+    expected: /^counterexample: receive: what it has received was announced$/,
+  },
+  'a restart that forgets': {
+    restart: (host) => ({ ...host, count: 0 }),
+    expected: /^counterexample: restart: counts grow$/,
+  },
+  'a wrong step with 100 hosts': {
+    actions: [extra(({ hosts, best }) => ({ best: hosts.length < 100 ? best : -1 }))],
+    expected: /: extra: its maximum was announced$/,
+  },
+  'a wrong step at one time': {
+    actions: [
+      local('late', {
+        step: (host, { now }) => ({
+          state: now === 77_777 ? { ...host, best: -1 } : host,
+          sends: [],
+        }),
+      }),
+    ],
+    expected: /^counterexample: late: its maximum was announced$/,
+  },
+  'a wrong step for the last choice': {
+    actions: [
+      local('choose', {
+        choices: ({ best }) => [best, 0, -1],
+        step: (host, { choice }) => ({ state: { ...host, best: choice as number }, sends: [] }),
+      }),
+    ],
+    expected: /^counterexample: choose: its maximum was announced$/,
+  },
+  'a step that throws': {
+    actions: [
+      extra(({ count }) => {
+        if (count === 1_000) throw new Error('too many');
+        return {};
+      }),
+    ],
+    expected: /^counterexample: extra: no exception, but Error: too many$/,
+  },
+  'a field that becomes undefined': {
+    actions: [extra(({ received, me }) => ({ best: received.get(me) as number }))],
+    expected: /: extra: its maximum was announced$/,
+  },
+  'a new message of the wire format': {
+    actions: [reset],
+    subject: {
+      wire: [
+        {
+          grammar: WITH_RESET.grammar,
+          read: (bytes) => decode(WITH_RESET, bytes) ?? { type: 'invalid', value: 0 },
+        },
+      ],
+    },
+    expected: /^counterexample: reset: its maximum was announced$/,
+  },
+  'a new message that only hosts send': {
+    actions: [
+      reset,
+      local('sendReset', {
+        step: (state) => ({
+          state,
+          sends: [{ src: state.me, dst: state.me, msg: { type: 'reset', value: 0 } }],
+        }),
+      }),
+    ],
+    expected: /: reset: its maximum was announced$/,
+  },
+  'a new message that never arrives': {
+    actions: [reset],
+    expected: /^contradiction: The premises of reset /,
+  },
+  'an action that is never enabled': {
+    actions: [local('extra', { guard: ({ count }) => clause('never', count < 0) })],
+    expected: /^contradiction: The premises of extra /,
+  },
+  'contradictory settings': {
+    subject: { isValid: (hosts) => hosts.length < 1 },
+    expected: /^contradiction: /,
+  },
+  'code outside of the subset': {
+    actions: [extra(() => ({ count: Math.random() }))],
+    expected: /^unsupported: the built-in function `random`$/,
+  },
+  'code outside of the subset on one path': {
+    actions: [extra(({ count }) => ({ count: count > 1_000 ? count * count : count }))],
+    expected: /^unproved: extra: never non-linear or bitwise arithmetic$/,
+  },
+  'a class that is not listed as unread': {
+    actions: [extra(() => ({ count: new Uint8Array(1).length }))],
+    expected: /^unsupported: a class$/,
+  },
+  'a constructor whose check is outside of the subset': {
+    firstCount({ stride }) {
+      if (stride > 9 && !(stride * stride > 0)) throw new Error('impossible');
+      return stride > 9 ? -1 : 0;
+    },
+    expected: /: the initial state: /,
+  },
+  'a constructor that sorts': {
+    firstCount: (_settings, hosts) => (hosts.slice(1).toSorted().length > 0 ? -1 : 0),
+    expected: /: the initial state: /,
+  },
+} satisfies Record<string, Flaw>;
+
+const { successor } = PROOF.contracts;
+
+const isSame = (a: object, b: object): boolean => a === b;
+const firstKey = (fields: object): string | undefined => Object.keys(fields)[0];
+const positive = (value: number): number | undefined => (value > 0 ? value : undefined);
+const outer = (value: number): number => inner(value);
+const inner = (value: number): number => value;
+const append = (list: readonly number[], value: number): readonly number[] => [...list, value];
+const unlessLarge = (total: number | undefined, value: number) => (value > 9 ? undefined : total);
+
+const WRONG_ANNOTATIONS = {
+  'a loop invariant that is false at first': {
+    add: {
+      loops: {
+        maximum: ({ best }: Host, _seen: never, h: History) =>
+          h.announced.some(({ value }) => value === best),
+      },
+    },
+    expected: /^unproved: summarize: never a loop invariant that is false at first$/,
+  },
+  'a loop invariant that an iteration breaks': {
+    add: { loops: { maximum: ({ best }: Host) => best === 0 } },
+    expected: /^unproved: summarize: never an iteration that breaks the loop invariant$/,
+  },
+  'a loop without its invariant': {
+    proof: { loops: {} },
+    expected: /^unproved: summarize: its maximum was announced$/,
+  },
+  'a false precondition': {
+    add: {
+      contracts: {
+        successor: {
+          ...successor,
+          requires: (host: Host) => successor.requires(host) && host.count > 0,
+        },
+      },
+    },
+    expected: /^unproved: announce: never a call of `successor` against its precondition$/,
+  },
+  'a false postcondition': {
+    add: {
+      contracts: {
+        successor: { ...successor, ensures: (next: number, host: Host) => next > host.count + 1 },
+      },
+    },
+    expected: /: the contract of `successor`: its postcondition$/,
+  },
+  'a contract that omits a field': {
+    add: { contracts: { successor: { ...successor, reads: ['count'] } } },
+    expected: /`settings`, a field that the contract does not list$/,
+  },
+  'a contract of a function that compares objects': {
+    add: {
+      contracts: { isSame: {} },
+      theorems: { copy: () => [{ id: 1 }].every((a) => isSame(a, a) === isSame(a, { ...a })) },
+    },
+    expected: /the contract of `isSame`/,
+  },
+  'a contract of a function that sees the order of fields': {
+    add: {
+      contracts: { firstKey: {} },
+      theorems: { order: () => firstKey({ a: 0, b: 0 }) === firstKey({ b: 0, a: 0 }) },
+    },
+    expected: /the contract of `firstKey`/,
+  },
+  'two contracts that assume each other': {
+    add: {
+      contracts: {
+        outer: { ensures: (_result: number, value: number) => value !== 1_000 },
+        inner: {
+          ensures: (_result: number, value: number) => [outer(value)].length > 0 && value !== 1_000,
+        },
+      },
+      theorems: {
+        never: (_h, hosts) => hosts.every(({ count }) => outer(count) < 0 || count !== 1_000),
+      },
+    },
+    expected: /^unsupported: .*depends on itself$/,
+  },
+  'a constructor that gets `undefined` from a function with a contract': {
+    firstCount: ({ stride }) => (positive(stride) === undefined ? -1 : 0),
+    add: { contracts: { positive: {} } },
+    expected: /: the initial state: its count is not negative$/,
+  },
+  'a fold under a quantifier': {
+    add: {
+      theorems: {
+        empty: (_h, hosts) =>
+          hosts.every(({ count }) => foldPrefix([count], 1, [], append).length === 0),
+      },
+    },
+    expected: /: the theorems: empty$/,
+  },
+  'a fold that may yield `undefined`': {
+    add: {
+      theorems: {
+        defined: (_h, hosts) =>
+          hosts.every(({ count }) => foldPrefix([count], 1, 0, unlessLarge) !== undefined),
+      },
+    },
+    expected: /: the theorems: defined$/,
+  },
+  'a majority whose condition has an assumption': {
+    add: { theorems: { large: () => isMajority([0], (voter) => voter >> 1 > 9) } },
+    expected: /: the theorems: large$/,
+  },
+  'a loop invariant that matches nothing': {
+    add: { loops: { minimum: () => true } },
+    expected: /^annotation: `minimum` has a loop invariant, but no such loop runs\.$/,
+  },
+  'a contract that matches nothing': {
+    add: { contracts: { predecessor: {} } },
+    expected: /^annotation: `predecessor` has a contract, but is never called\.$/,
+  },
+  'a renamed function': {
+    proof: { loops: { highest: PROOF.loops.maximum } },
+    expected: /^annotation: `highest` has a loop invariant/,
+  },
+  'an entry of the unread code that matches nothing': {
+    subject: { unread: [{ name: 'maximum', file: 'other.ts', assumption: '', returns: INTEGER }] },
+    expected: /^annotation: `maximum` of other.ts is listed as unread, but is never used\.$/,
+  },
+} satisfies Record<string, Flaw>;
+
+export type FlawName = keyof typeof FLAWS;
+
+export const FLAWS = { ...FALSE_CONDITIONS, ...WRONG_PROTOCOLS, ...WRONG_ANNOTATIONS };
+
+/** The toy's proof needs far less than the usual effort, and false obligations use all that they get. */
+const EFFORT = 0.02;
+
+export const proveToy = (changes: ToyChanges, solver: Solver): Promise<LayeredOutcome> =>
+  proveLayered(toySubject(changes), { solver, effort: EFFORT });

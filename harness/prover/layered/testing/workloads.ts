@@ -1,0 +1,79 @@
+/** # Settings and clients under which every action of the built-in services occurs */
+import { COMPATIBLE, DEFAULT } from '../../../../protocol/rsl/configuration.ts';
+import { encodeCommand } from '../../../../protocol/rsl/membership.ts';
+import type { Replica } from '../../../../protocol/rsl/replica.ts';
+import type { Workload } from './realSteps.ts';
+
+export const LOCK_WORKLOAD: Workload = {
+  settings: [{ maxEpoch: 50, retryPeriod: 3 }],
+  load: 0.05,
+  request: (_host, now, random) => ({
+    src: 'stranger',
+    msg: random.pick([{ type: 'transfer', epoch: now }, { type: 'invalid' }]),
+  }),
+};
+
+/** With the first, leaders change before they have repeated lost proposals, which leaves gaps. */
+const TIMINGS = [
+  { baselineViewTimeout: 60, retryPeriod: 500, maxBatchSize: 1 },
+  { baselineViewTimeout: 300, retryPeriod: 40, maxBatchSize: 2 },
+];
+
+/** Small limits keep the states small. */
+const rslSettings = (modes: readonly object[]) =>
+  modes.flatMap((mode) =>
+    TIMINGS.map((timing) => ({
+      initial: '',
+      parameters: {
+        ...mode,
+        maxLogLength: 4,
+        maxBatchDelay: 2,
+        maxCachedReplies: 2,
+        heartbeatPeriod: 40,
+        ...timing,
+      },
+    })),
+  );
+
+const NOT_DURABLE = { ...DEFAULT, durable: false };
+
+export const RSL_WORKLOAD: Workload = {
+  settings: rslSettings([DEFAULT, NOT_DURABLE, COMPATIBLE]),
+  load: 0.08,
+  request(_replica, now, random) {
+    const request = random.pick(['r', 'x', 'y']);
+    const isRead = request === 'r' && random.happens(0.8);
+    return {
+      src: random.pick(['alice', 'bob', 'carol']),
+      msg: { type: 'request', seqno: Math.floor(now / 100), request, ...(isRead && { isRead }) },
+    };
+  },
+};
+
+const VOTERS = [
+  [0, 1],
+  [0, 2],
+  [1, 2],
+  [0, 1, 2],
+];
+
+export const MEMBERS_WORKLOAD: Workload = {
+  settings: [1, 2, 3].flatMap((founders) =>
+    rslSettings([DEFAULT]).map((settings) => ({
+      ...settings,
+      members: { founders, administrators: ['admin'] },
+    })),
+  ),
+  load: RSL_WORKLOAD.load,
+  request(replica: Replica, now, random) {
+    const last = replica.executor.configurations?.at(-1);
+    if (last === undefined || random.happens(0.6))
+      return RSL_WORKLOAD.request(replica as never, now, random);
+    const members =
+      last.next < 3
+        ? { voters: last.voters, learners: [...last.learners, last.next] }
+        : { voters: random.pick(VOTERS), learners: [] };
+    const request = encodeCommand({ after: last.number, file: '', ...members });
+    return { src: 'admin', msg: { type: 'request', seqno: now, request } };
+  },
+};
