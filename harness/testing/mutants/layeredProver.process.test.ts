@@ -98,6 +98,12 @@ const IN_APPROXIMATIONS: Readonly<Record<string, Mistake<CornerName>>> = {
     "operator === '<' ?",
     "operator === '>' ?",
   ],
+  'a filtered array is in reverse order': [
+    'the order after filtering',
+    'symbolic/approximation',
+    'lt(sourceOf(index), sourceOf(later))',
+    'lt(sourceOf(later), sourceOf(index))',
+  ],
   'a token ignores the order of a Set': [
     'Sets with the same elements in another order',
     'symbolic/encoding',
@@ -144,11 +150,17 @@ const IN_OBLIGATIONS: Readonly<Record<string, Mistake<FlawName>>> = {
     'goalsOf(says, next, packet)',
     '[]',
   ],
-  'invariants assume each other after a step': [
+  'an invariant assumes the later ones after a step': [
     'two false invariants that imply each other',
     'layered/obligations',
-    'names.indexOf(other) < names.indexOf(name)',
-    'other !== name',
+    'used.findIndex(([other]) => other === name)',
+    'used.length',
+  ],
+  'corollaries are not checked': [
+    'a false corollary',
+    'layered/obligations',
+    'goalsOf({ [name]: corollary }, this.#situation.history, next)',
+    '[]',
   ],
   'all hosts have one state': [
     'a false theorem about two hosts',
@@ -157,7 +169,7 @@ const IN_OBLIGATIONS: Readonly<Record<string, Mistake<FlawName>>> = {
     'apply({ name: name + path, sort, isNatural })',
   ],
   'a goal may throw': [
-    'a theorem that throws',
+    'a condition on steps that throws',
     'layered/checks',
     '  withoutFailures(failures, result);',
     '  unlessFailed(failures, result);',

@@ -10,7 +10,7 @@ import * as facts from '../../../../refinement/framework/proof/facts.ts';
 import { Random } from '../../../simulation/random.ts';
 import type { Solver } from '../../smt/solver.ts';
 import { and, type Bool, not, or } from '../../smt/terms.ts';
-import { type Execution, execute, Unsupported } from '../../symbolic/context.ts';
+import { type Execution, execute, mode, Unsupported } from '../../symbolic/context.ts';
 import { havoc } from '../../symbolic/encoding.ts';
 import { interpret } from '../../symbolic/heap.ts';
 import { sample } from '../../symbolic/testing/comparison.ts';
@@ -66,8 +66,17 @@ function outcomeOf(run: () => unknown): { readonly real: unknown } | undefined {
   }
 }
 
+function interpretOn(input: Value, run: unknown, needsOrder: boolean): Execution<Value> {
+  mode.keepsOrder = needsOrder;
+  try {
+    return execute(() => interpret(run, input));
+  } finally {
+    mode.keepsOrder = false;
+  }
+}
+
 export function compareProgram(
-  { source, invariant }: Program,
+  { source, invariant, needsOrder = false }: Program,
   inputs: readonly unknown[],
   solver: Solver,
 ): Promise<ProgramComparison> {
@@ -77,7 +86,7 @@ export function compareProgram(
   const annotations = new Annotations(toySubject({ proof: { loops } }), new InferredTypes(), false);
   const compare = async (): Promise<ProgramComparison> => {
     const symbolic = havoc(INPUT, 'input');
-    const execution = execute(() => interpret(run, symbolic));
+    const execution = interpretOn(symbolic, run, needsOrder);
     const outcomes: string[] = [];
     for (const input of inputs) {
       const refutes = (claim: Bool) => isRefuted(solver, and(denotes(symbolic, input), claim));

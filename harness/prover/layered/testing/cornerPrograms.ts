@@ -105,6 +105,10 @@ export const CORNERS = {
   'a comparator that is never called': {
     source: '({ xs }) => xs.slice(0, 1).toSorted((a, b) => a.none.k - b).length',
   },
+  'the order after filtering': {
+    source: '({ xs }) => xs.map((x, index) => x + index).filter((x) => x > 2)',
+    needsOrder: true,
+  },
   'the size of a Set': { source: '({ keys, m }) => [keys.size, m.size]' },
   'a size for each element': {
     source: '({ rows }) => rows.map(({ cells }) => cells.filter((x) => x > 0).length)',

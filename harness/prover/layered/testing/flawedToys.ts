@@ -1,7 +1,8 @@
 /** # Changes of the toy protocol or of its proof that must not be proved */
 import type { LocalAction } from '../../../../protocol/framework/action.ts';
 import { COUNT, decode, messages } from '../../../../refinement/framework/formats.ts';
-import { foldPrefix, isMajority } from '../../../../refinement/framework/proof/facts.ts';
+import { foldPrefix, isMajority, keeps } from '../../../../refinement/framework/proof/facts.ts';
+import type { Packet } from '../../../../spec/framework/environment.ts';
 import { clause } from '../../../../spec/framework/verdict.ts';
 import type { Solver } from '../../smt/solver.ts';
 import type { LayeredOutcome } from '../outcome.ts';
@@ -93,6 +94,10 @@ const FALSE_CONDITIONS = {
     },
     expected: /: a step of the abstract protocol: first$/,
   },
+  'a false corollary': {
+    add: { corollaries: { still: (h, next) => keeps(next.announced, h.announced) } },
+    expected: /: a step of the abstract protocol: still$/,
+  },
   'an invariant that is false at first': {
     add: { invariants: { started: (h) => h.announced.some(({ value }) => value > 0) } },
     expected: /^counterexample: the initial state: started$/,
@@ -113,7 +118,13 @@ const FALSE_CONDITIONS = {
   },
   'a theorem that throws': {
     add: { theorems: { partial: (_h, hosts) => (hosts[1] as Host).best >= 0 } },
-    expected: /: the theorems: partial$/,
+    expected: /: the theorems: no exception from reading a property of `undefined`$/,
+  },
+  'a condition on steps that throws': {
+    add: {
+      steps: { partial: (_h, { step }) => (step.sends[0] as Packet<Message>).src !== undefined },
+    },
+    expected: /^unproved: receive: partial$/,
   },
   'a theorem that needs more than half of the hosts to be all of them': {
     add: {
@@ -268,8 +279,8 @@ const WRONG_PROTOCOLS = {
     expected: /^contradiction: /,
   },
   'code outside of the subset': {
-    actions: [extra(() => ({ count: Math.random() }))],
-    expected: /^unsupported: the built-in function `random`$/,
+    actions: [extra(() => ({ count: Math.sqrt(4) }))],
+    expected: /^unsupported: the built-in function `sqrt`$/,
   },
   'code outside of the subset on one path': {
     actions: [extra(({ count }) => ({ count: count > 1_000 ? count * count : count }))],
@@ -321,15 +332,9 @@ const WRONG_ANNOTATIONS = {
     expected: /^unproved: summarize: its maximum was announced$/,
   },
   'a false precondition': {
-    add: {
-      contracts: {
-        successor: {
-          ...successor,
-          requires: (host: Host) => successor.requires(host) && host.count > 0,
-        },
-      },
-    },
-    expected: /^unproved: announce: never a call of `successor` against its precondition$/,
+    actions: [extra(({ count }) => ({ count: positive(count) === 0 ? count + 1 : count }))],
+    add: { contracts: { positive: { requires: (value: number) => value > 0 } } },
+    expected: /^unproved: extra: never a call of `positive` against its precondition$/,
   },
   'a false postcondition': {
     add: {
@@ -405,6 +410,10 @@ const WRONG_ANNOTATIONS = {
   'a contract that matches nothing': {
     add: { contracts: { predecessor: {} } },
     expected: /^annotation: `predecessor` has a contract, but is never called\.$/,
+  },
+  'an entry of `uses` that matches nothing': {
+    add: { uses: { 'only hosts': ['no such words'] } },
+    expected: /^annotation: "no such words" in `uses`/,
   },
   'a renamed function': {
     proof: { loops: { highest: PROOF.loops.maximum } },

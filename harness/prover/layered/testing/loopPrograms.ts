@@ -1,16 +1,16 @@
 /** # Random programs with loops over unbounded collections. They always terminate. */
 import type { Random } from '../../../simulation/random.ts';
 import type { Type } from '../../symbolic/types.ts';
-import { arrayOf, INTEGER, mapOf, NATURAL, record } from '../shorthands.ts';
+import { arrayOf, BIGINT, INTEGER, mapOf, NATURAL, record } from '../shorthands.ts';
 
 export interface Program {
   /** A function of an `INPUT`. */
   readonly source: string;
   /** The invariant of its loops, which may be false. */
   readonly invariant?: string | undefined;
+  /** As in a contract. */
+  readonly needsOrder?: boolean;
 }
-
-const BIGINT: Type = { kind: 'bigint' };
 
 export const INPUT: Type = record({
   n: NATURAL,
@@ -165,7 +165,10 @@ const WITH_LOOP = `${PARAMETER} => {
 }`;
 
 export function randomProgram(random: Random): Program {
-  if (random.happens(0.4)) return { source: expand(`${PARAMETER} => [<query>, <query>]`, random) };
+  if (random.happens(0.4)) {
+    const source = expand(`${PARAMETER} => [<query>, <query>]`, random);
+    return { source, needsOrder: random.happens(0.3) };
+  }
   return {
     source: expand(WITH_LOOP, random),
     invariant: random.happens(0.3) ? expand('<invariant>', random) : undefined,
