@@ -104,6 +104,9 @@ const SERVICE_CAUSES: Readonly<Record<LayeredUndecided['cause'], string>> = {
   contradiction: 'the premises of the proof contradict each other',
 };
 
+const NOT_REACHED =
+  'A short search reached no violation. The condition may still be false, with more hosts or larger collections.';
+
 function formatUndecided(
   system: string,
   { subject }: Variant,
@@ -115,6 +118,7 @@ function formatUndecided(
     // The obligation says the same.
     ...(cause === 'unproved' && obligation ? [] : [located]),
     ...(obligation ? formatObligation(system, obligation) : []),
+    ...(cause === 'unproved' ? [NOT_REACHED] : []),
     hint,
   ]);
 }

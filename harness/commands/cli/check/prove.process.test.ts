@@ -129,6 +129,7 @@ test.each([
 });
 
 test.each([
+  [['rsl', '--durable'], '--durable is an option of lock; rsl does not have it'],
   [['kv'], 'kv cannot be proved'],
   [['coordination'], 'test it with `ironfleet campaign`\n'],
   [['lock', '--compatible', '--durable'], 'never restart'],

@@ -20,6 +20,16 @@ test('the lock is proved in all modes, and the verdict states its claim', async 
   expect(code).toBe(0);
 });
 
+test.each([
+  ['rsl', /With fixed replicas: all \d+ actions.*With changing members: all \d+ actions/s],
+])('%s is proved', { timeout: 1_200_000 }, async (name, scope) => {
+  const { code, stdout } = await prove(name);
+  expect(stdout).toMatch(new RegExp(`\\nPROVED: ${name}, .*any number of hosts\\.\\n$`));
+  expect(stdout).toMatch(scope);
+  expect(stdout).toMatch(/Assumptions:.*does not read.*Only tested.*the implementation/s);
+  expect(code).toBe(0);
+});
+
 test('a fixed mode is proved alone, as JSON and as files', async () => {
   const smt = join(folder, 'smt');
   const options = ['--hosts', '2,3', '--solver', 'z3', '--seed', '7', '--smt', smt, '--json'];

@@ -1,0 +1,65 @@
+import { expect, test } from 'vitest';
+import type { PacketInput } from '../../../protocol/framework/action.ts';
+import { accept, type Host, type Message } from '../../../protocol/lock/host.ts';
+import { system } from '../../services/lock/system.ts';
+import { exampleOf, requireUnderstood } from '../services/lock.ts';
+import { proveService } from './proveService.ts';
+import { serviceClaimOf, type Variant } from './serviceClaim.ts';
+import { formatServiceVerdict, serviceVerdictJson } from './serviceReport.ts';
+
+const claim = await serviceClaimOf(system, { hosts: 2, settings: { compatible: true } });
+const [real] = claim.variants;
+
+const skipsAnEpoch = {
+  ...accept,
+  step(h: Host, input: PacketInput<Message>) {
+    const { state, sends } = accept.step(h, input);
+    const skipped = h.constants.parameters.maxEpoch === 77_777 ? 1 : 0;
+    return { state: { ...state, epoch: state.epoch + skipped }, sends };
+  },
+};
+
+async function proveWith(changes: Partial<Variant>) {
+  const variants = [{ ...real, ...changes }];
+  const search = { explores: false, behaviours: 5 };
+  const result = await proveService({ ...claim, variants, search }, { solver: 'z3' });
+  return { result, text: formatServiceVerdict(result, false), json: serviceVerdictJson(result) };
+}
+
+const subject: Variant['subject'] = {
+  ...real.subject,
+  build(hosts, settings) {
+    const { protocol, history } = real.subject.build(hosts, settings);
+    return { protocol: { ...protocol, actions: [protocol.actions[0], skipsAnEpoch] }, history };
+  },
+};
+
+test('a counterexample shows the state, the packet and what the real action did', async () => {
+  const { result, text, json } = await proveWith({ subject });
+  expect(text).toMatch(/history: .*state of .*receives from .*transfer.*state\.epoch: .* → /s);
+  expect(text).toMatch(/✗ L\d \(refinement\/lock\/\w+\.ts:\d+\)\n +in accept.*\.ts:\d+\)/);
+  expect(text).toMatch(/COUNTEREXAMPLE to induction: lock.*may be unreachable/s);
+  expect(json).toMatchObject({
+    verdict: 'counterexample',
+    configurations: [{ condition: expect.stringMatching(/^L\d$/), reachability: 'unknown' }],
+  });
+  expect(result.unproved.counterexample.record.steps).toHaveLength(1);
+});
+
+test('a failed proof is followed by a search, which reaches a violation', async () => {
+  const campaignOptions = { settings: { wrong: 'grants-to-itself' } };
+  const { result, text, json } = await proveWith({ subject, campaignOptions });
+  expect(text).toMatch(
+    /^The proof fails:\n +✗ L.*in accept.*2 hosts: this violation is reachable/s,
+  );
+  expect(json.configurations).toMatchObject([{ hosts: 2, reachability: 'reachable' }]);
+  expect(result.unproved.counterexample.failure).toMatchObject({ service: 'lock' });
+});
+
+test('a part that the proof would overlook leaves it undecided', async () => {
+  const { text, json } = await proveWith({
+    requireUnderstood: () => requireUnderstood({ ...exampleOf(real.settings), forget() {} }),
+  });
+  expect(text).toMatch(/^UNDECIDED: lock.*`forget`.*Extend refinement/s);
+  expect(json).toMatchObject({ verdict: 'undecided', configurations: [{ cause: 'unsupported' }] });
+});
