@@ -40,3 +40,14 @@ function sumStatFields(...numbers: readonly number[]): number {
 export const treeCpuSeconds = (): number => sumStatFields(14, 15, 16, 17) / TICKS_PER_SECOND;
 
 export const treeResidentBytes = (): number => sumStatFields(24) * PAGE_BYTES;
+
+/** The sum of the peak resident sizes of a process and its live descendants. */
+export const treePeakBytes = (root: string): number =>
+  processTree(root)
+    .flatMap((pid) =>
+      unlessExited(() => {
+        const status = readFileSync(`/proc/${pid}/status`, 'latin1');
+        return [Number(/^VmHWM:\s*(\d+) kB/m.exec(status)?.[1] ?? 0) * 1_024];
+      }),
+    )
+    .reduce((sum, each) => sum + each, 0);

@@ -1,49 +1,136 @@
-/** # The cost of proofs */
+/** # The cost of proofs, and whether their verdicts depend on the solver */
 import { execFile } from 'node:child_process';
-import { promisify } from 'node:util';
 import { CLI } from '../serverProcess.ts';
-import type { Benchmark } from './benchmark.ts';
+import type { Benchmark, BenchOptions, Row, Table } from './benchmark.ts';
 import { example } from './described.ts';
-import { treeCpuSeconds } from './processTree.ts';
-import { alternate } from './stats.ts';
+import { findPeers, formatMissing } from './peers.ts';
+import { treeCpuSeconds, treePeakBytes } from './processTree.ts';
+import { summariseField } from './stats.ts';
 
-const LIMIT_SECONDS = { lock: 90, rsl: 90, sht: 90, paxos: 60 };
+const MAX_MEGABYTES = 2_000;
+const SAMPLE_MS = 100;
 
-async function secondsToProve(...args: readonly string[]): Promise<number> {
+interface Subject {
+  readonly name: string;
+  readonly args: readonly string[];
+  readonly maxSeconds: number;
+}
+
+const SERVICES: readonly Subject[] = [
+  { name: 'lock', args: ['lock'], maxSeconds: 90 },
+  { name: 'RSL', args: ['rsl'], maxSeconds: 90 },
+  { name: 'SHT', args: ['sht'], maxSeconds: 90 },
+];
+
+const paxosModel = (hosts: number): Subject => ({
+  name: `model of Paxos, ${hosts} hosts`,
+  args: [example('provedPaxos'), '--hosts', `${hosts}`],
+  maxSeconds: 60,
+});
+
+const SOLVERS = [
+  { name: 'z3-solver', args: [] },
+  { name: 'z3', args: ['--solver', 'z3'] },
+];
+
+interface ProofRun {
+  readonly verdict: string;
+  readonly seconds: number;
+  readonly megabytes: number;
+}
+
+/** Runs `ironfleet prove` with one solver process. Throws if it ends without a verdict. */
+async function prove(args: readonly string[]): Promise<ProofRun> {
+  const command = [CLI, 'prove', ...args, '--jobs', '1', '--json'];
   const before = treeCpuSeconds();
-  await promisify(execFile)(process.execPath, [CLI, 'prove', ...args, '--jobs', '1']);
-  return treeCpuSeconds() - before;
+  let bytes = 0;
+  const output = await new Promise<string>((resolve, reject) => {
+    const child = execFile(process.execPath, command, (error, stdout) => {
+      clearInterval(sampler);
+      if (stdout.startsWith('{')) resolve(stdout);
+      else reject(error ?? new Error(`prove ${args.join(' ')} printed no verdict`));
+    });
+    const sampler = setInterval(() => {
+      bytes = Math.max(bytes, treePeakBytes(`${child.pid}`));
+    }, SAMPLE_MS);
+  });
+  const { verdict } = JSON.parse(output);
+  return { verdict, seconds: treeCpuSeconds() - before, megabytes: bytes / 1e6 };
+}
+
+const COST_COLUMNS = ['processor seconds', 'limit', 'ratio', 'peak MB', 'limit', 'ratio'];
+
+/** The ratios are those of the worst run. */
+function costsOf(runs: readonly ProofRun[], { maxSeconds }: Subject): Row {
+  const seconds = summariseField(runs, 'seconds');
+  const megabytes = summariseField(runs, 'megabytes');
+  return [
+    seconds,
+    maxSeconds,
+    { ratio: seconds.max / maxSeconds },
+    megabytes,
+    MAX_MEGABYTES,
+    { ratio: megabytes.max / MAX_MEGABYTES },
+  ];
+}
+
+async function measureCosts({ quick, runs }: BenchOptions): Promise<Table> {
+  const rows: Row[] = [];
+  for (const subject of [...SERVICES, paxosModel(quick ? 2 : 3)]) {
+    const all: ProofRun[] = [];
+    while (all.length < runs) {
+      const run = await prove(subject.args);
+      if (run.verdict !== 'proved') throw new Error(`${subject.name}: ${run.verdict}, not proved`);
+      all.push(run);
+    }
+    rows.push([subject.name, ...costsOf(all, subject)]);
+  }
+  return { caption: 'The cost of a proof', columns: ['system', ...COST_COLUMNS], rows };
+}
+
+/** `runs` are in the order of their seeds, from 1. */
+function formatVerdicts(runs: readonly ProofRun[]): string {
+  const others = runs.flatMap(({ verdict }, index) =>
+    verdict === 'proved' ? [] : [`${verdict.toUpperCase()} with seed ${index + 1}`],
+  );
+  return others.length === 0 ? 'all proved' : others.join(', ');
+}
+
+async function compareSolvers(seeds: number): Promise<Table> {
+  const { missing } = await findPeers(['Z3']);
+  if (missing.length > 0) throw new Error(formatMissing(missing));
+  const rows: Row[] = [];
+  for (const subject of SERVICES) {
+    for (const solver of SOLVERS) {
+      const runs: ProofRun[] = [];
+      for (let seed = 1; seed <= seeds; seed++) {
+        const run = await prove([...subject.args, ...solver.args, '--seed', `${seed}`]);
+        console.log(`${subject.name}, ${solver.name}, seed ${seed}: ${run.verdict}`);
+        runs.push(run);
+      }
+      rows.push([subject.name, solver.name, formatVerdicts(runs), ...costsOf(runs, subject)]);
+    }
+  }
+  return {
+    caption: `Verdicts and costs with the solver's seeds 1 to ${seeds}`,
+    columns: ['system', 'solver', 'verdicts', ...COST_COLUMNS],
+    rows,
+  };
 }
 
 export const PROOFS: Benchmark = {
   name: 'proofs',
+  parameters: 'SEEDS',
   title: 'Time to prove the three services and a model of Paxos',
   method: `
     Each figure is one run of \`ironfleet prove\` with one solver process. It includes the start of both, and the
-    inference of types. For the model it also includes the comparison of the formulas with real steps.`,
-  async measure({ quick, runs }) {
-    const hosts = quick ? '2' : '3';
-    const { lock, rsl, sht, paxos } = await alternate(
-      {
-        lock: () => secondsToProve('lock'),
-        rsl: () => secondsToProve('rsl'),
-        sht: () => secondsToProve('sht'),
-        paxos: () => secondsToProve(example('provedPaxos'), '--hosts', hosts),
-      },
-      runs,
-    );
-    const rows = [
-      ['lock', lock, LIMIT_SECONDS.lock],
-      ['RSL', rsl, LIMIT_SECONDS.rsl],
-      ['SHT', sht, LIMIT_SECONDS.sht],
-      [`model of Paxos, ${hosts} hosts`, paxos, LIMIT_SECONDS.paxos],
-    ];
-    return [
-      {
-        caption: 'Seconds of processor time',
-        columns: ['system', 'proof', 'limit'],
-        rows,
-      },
-    ];
+    inference of types. For the model it also includes the comparison of the formulas with real steps. Memory is the sum
+    of the peak resident sizes of both processes. A ratio compares the worst run with the limit.
+
+    With \`proofs=5\`, each service is proved with five seeds of the solver, both by the package z3-solver and by the
+    executable \`z3\`.`,
+  async measure(options) {
+    const [seeds] = options.numbers;
+    return [await (seeds === undefined ? measureCosts(options) : compareSolvers(Math.ceil(seeds)))];
   },
 };
