@@ -17,12 +17,22 @@ test('the reading order includes all protocol and invariant modules', () => {
   expect(new Set(readingOrder).size).toBe(readingOrder.length);
 });
 
+test('the comment on a rule of a proof becomes prose before that rule', () => {
+  const module = moduleAt('refinement/rsl/proof/paxos.ts');
+  const { text } = module;
+  const section = sectionsOf(module).find(
+    ({ doc }) => doc && text.slice(doc.start, doc.end).includes('Phase 2a'),
+  );
+  expect(text.slice(section?.code.start)).toMatch(/^'a replica proposes/);
+});
+
 test.each(readingOrder)('the page of %s contains every source line exactly once', (path) => {
   const { text, header, imports } = moduleAt(path);
   const sections = sectionsOf(moduleAt(path));
   const spans = [
     ...(header ? [header] : []),
-    ...imports,
+    // The imports are one block, with the comments between them.
+    ...imports.slice(0, 1).map(({ start }) => ({ start, end: imports.at(-1)?.end ?? start })),
     ...sections.flatMap(({ doc, code }) => (doc ? [doc, code] : [code])),
   ].sort((a, b) => a.start - b.start);
   let end = 0;

@@ -95,7 +95,18 @@ export function sectionsOf(module: ParsedModule): readonly Section[] {
       sections.push({ ...(name !== undefined && isNew && { name }), ...(doc && { doc }), code });
     }
   }
-  return sections;
+  const conditionDocs = module.declarations.flatMap((each) => each.conditionDocs);
+  return sections.flatMap((section) => splitAt(conditionDocs, section, module.text));
+}
+
+/** Starts a section at each of these doc comments that is within the code, so that it becomes prose. */
+function splitAt(docs: readonly Span[], section: Section, text: string): readonly Section[] {
+  const { start, end } = section.code;
+  const doc = docs.find((each) => start < each.start && each.end < end);
+  if (doc === undefined) return [section];
+  const before = { start, end: text.slice(0, doc.start).trimEnd().length };
+  const rest = { doc, code: { start: skipWhitespace(text, doc.end), end } };
+  return [{ ...section, code: before }, ...splitAt(docs, rest, text)];
 }
 
 const skipWhitespace = (text: string, from: number): number =>

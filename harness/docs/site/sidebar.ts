@@ -39,19 +39,24 @@ function entryItem({ title, path }: Entry): SidebarItem {
   };
 }
 
-const LEVELS = { spec: 'Specification', protocol: 'Protocol', refinement: 'Invariants' };
+const GROUPS = {
+  Specification: /^spec\//,
+  Protocol: /^protocol\//,
+  Invariants: /^refinement\/(?!.*\bproof\b)/,
+  Proof: /^refinement\/.*\bproof\b/,
+};
 
-/** A longer chapter is grouped by level. */
+/** A longer chapter is grouped. */
 const MAX_UNGROUPED_MODULES = 10;
 
 function chapterItem({ title, paths }: Chapter): SidebarItem {
-  const levels = Object.entries(LEVELS).map(([level, text]) => ({
+  const groups = Object.entries(GROUPS).map(([text, pattern]) => ({
     text,
-    items: paths.filter((path) => path.startsWith(`${level}/`)).map(pageItem),
+    items: paths.filter((path) => pattern.test(path)).map(pageItem),
   }));
   return {
     text: title,
     collapsed: true,
-    items: paths.length > MAX_UNGROUPED_MODULES ? levels : paths.map(pageItem),
+    items: paths.length > MAX_UNGROUPED_MODULES ? groups : paths.map(pageItem),
   };
 }

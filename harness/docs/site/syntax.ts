@@ -22,6 +22,8 @@ export interface Declaration extends Span {
   readonly entries: readonly ObjectMember[];
   /** The methods nested in it that have a doc comment, such as message handlers. */
   readonly methods: readonly ObjectMember[];
+  /** The doc comments of its properties that are named by a sentence, such as the rules of a proof. */
+  readonly conditionDocs: readonly Span[];
 }
 
 /** A property or method of an object literal, such as an invariant keyed by its number. */
@@ -92,6 +94,9 @@ export function parseModule(path: string, text: string): ParsedModule {
         methods: methodsIn(declared)
           .map((entry) => ({ ...entry, ...docBefore(entry) }))
           .filter(({ doc }) => doc !== undefined),
+        conditionDocs: nodesIn(declared['declarations'])
+          .flatMap((each) => conditionsIn(each['init']))
+          .flatMap((condition) => docBefore(condition).doc ?? []),
       };
     });
   return {
@@ -143,6 +148,17 @@ function entriesOf({ declarations }: AstNode): readonly ObjectMember[] {
     nameOf(key).map((name) => ({ name, start, end })),
   );
 }
+
+/** The properties with a sentence as their key, in an object literal and in those that it has as values. */
+const conditionsIn = (literal: unknown): readonly AstNode[] =>
+  nodesIn(literal)
+    .filter(({ type }) => type === 'ObjectExpression')
+    .flatMap(({ properties }) => nodesIn(properties))
+    .flatMap((property) =>
+      nodesIn(property['key']).some(({ value }) => typeof value === 'string' && value.includes(' '))
+        ? [property]
+        : conditionsIn(property['value']),
+    );
 
 const methodsIn = (node: AstNode): readonly ObjectMember[] => [
   ...(node['method'] === true

@@ -17,7 +17,14 @@ import type { SiteContext } from './siteContext.ts';
 import { addressOf, filesIn, HOME, modulesIn, PAGES, ROOT, read, Sources } from './sources.ts';
 
 /** Every module in these folders gets a page, so that identifiers can link to it. */
-const LEVELS = ['spec', 'protocol', 'refinement/lock', 'refinement/rsl', 'refinement/sht'];
+const LEVELS = [
+  'spec',
+  'protocol',
+  'refinement/framework/proof',
+  'refinement/lock',
+  'refinement/rsl',
+  'refinement/sht',
+];
 
 /** The site shows these as diagrams, inside the pages that link to them. */
 const isCounterexample = (path: string): boolean =>
