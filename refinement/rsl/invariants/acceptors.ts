@@ -18,6 +18,7 @@
 import type { Acceptor } from '../../../protocol/rsl/acceptor.ts';
 import type { Promise1b } from '../../../protocol/rsl/messages.ts';
 import { clause, forAll, mismatch, type Verdict } from '../../../spec/framework/verdict.ts';
+import { reportsOnlyLowerVotes } from '../definitions.ts';
 import type { RslGhost } from '../ghost.ts';
 import { atMost, below, same, sameBatch, sameVote } from '../values.ts';
 import {
@@ -115,9 +116,7 @@ export const acceptors: RslInvariants = {
    * A promise reports only votes in lower ballots. IronFleet: `Vote1bMessageIsFromEarlierBallot`.
    */
   R11: everyMessage('1b', (promise) =>
-    forAll(promise.votes.values(), ({ ballot }) =>
-      clause('a promise reports only votes in lower ballots', below(ballot, promise.ballot)),
-    ),
+    clause('a promise reports only votes in lower ballots', reportsOnlyLowerVotes(promise)),
   ),
 
   /**

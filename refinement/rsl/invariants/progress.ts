@@ -15,7 +15,8 @@
  *
  * R28 follows `Protocol/RSL/CommonProof/{Actions,LogTruncationPoint}.i.dfy`. R34 is new.
  */
-import { clause, forAll } from '../../../spec/framework/verdict.ts';
+import { clause } from '../../../spec/framework/verdict.ts';
+import { promisesCover } from '../definitions.ts';
 import { atMost } from '../values.ts';
 import { configurationInForce } from './members.ts';
 import { everyLocalStep, everyStep, type RslInvariants } from './terms.ts';
@@ -77,11 +78,9 @@ export const progress: RslInvariants = {
     const { proposer, acceptor } = after;
     if (proposer === before || proposer.phase !== 2) return undefined;
     return (
-      forAll(proposer.received1bs.values(), ({ logTruncationPoint }) =>
-        clause(
-          'every promise covers the next operation of the leader',
-          logTruncationPoint <= proposer.nextOperation,
-        ),
+      clause(
+        'every promise covers the next operation of the leader',
+        promisesCover(proposer, proposer.nextOperation),
       )
       ?? (before.phase === 2
         ? clause('a leader skips no operation', proposer.nextOperation <= before.nextOperation + 1)

@@ -12,6 +12,7 @@
 import type { Ballot } from '../../../protocol/rsl/ballot.ts';
 import type { Proposer } from '../../../protocol/rsl/proposerState.ts';
 import { clause, forAll, type Verdict } from '../../../spec/framework/verdict.ts';
+import { promisesCover } from '../definitions.ts';
 import type { RslGhost } from '../ghost.ts';
 import { supporters } from '../operation.ts';
 import { atMost, below, same, sameVotes } from '../values.ts';
@@ -73,11 +74,9 @@ export const proposers: RslInvariants = {
    * `ProposerLogTruncationPointAlwaysBeyondThatOfAllReceived1bs`.
    */
   R16: everyReplica(['proposer', 'acceptor'], ({ proposer, acceptor }) =>
-    forAll(proposer.received1bs.values(), (promise) =>
-      clause(
-        'the log begins no earlier than in any collected promise',
-        promise.logTruncationPoint <= acceptor.logTruncationPoint,
-      ),
+    clause(
+      'the log begins no earlier than in any collected promise',
+      promisesCover(proposer, acceptor.logTruncationPoint),
     ),
   ),
 
