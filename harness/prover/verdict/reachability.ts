@@ -21,7 +21,7 @@ export interface SearchLimits {
   readonly behaviours: number;
 }
 
-export const USUAL_SEARCH: SearchLimits = { explores: true, behaviours: 100 };
+export const DEFAULT_SEARCH: SearchLimits = { explores: true, behaviours: 100 };
 
 export interface Reachability {
   readonly states: number;
@@ -41,7 +41,7 @@ export const NO_SEARCH: Reachability = {
 export async function searchReachable(
   system: System,
   options: CampaignOptions,
-  { explores, behaviours }: SearchLimits = USUAL_SEARCH,
+  { explores, behaviours }: SearchLimits = DEFAULT_SEARCH,
 ): Promise<Reachability> {
   const { explored, failure: shortest }: FirstStatesResult = explores
     ? await exploreFirst(system, options)
