@@ -84,13 +84,19 @@ const UNREAD: readonly Unread[] = [
 const COMMAND: MembershipCommand = { after: 0, voters: [0], learners: [], file: '' };
 const ENCODED_COMMAND = encodeCommand(COMMAND);
 
+/** The proof covers any encoding of numbers. */
+const encodeNatural = (_: number): string => '';
+
 const UNREAD_BYTES: readonly Unread[] = [
   {
     name: 'u64',
     file: 'spec/framework/bytes.ts',
-    assumption: 'is a pure function that returns bytes',
+    assumption: 'is a pure function that returns bytes, and throws only for a negative number',
     real: u64,
-    returns: STRING,
+    model: (n: number) => {
+      if (n < 0) throw new RangeError('a negative number');
+      return encodeNatural(n);
+    },
   },
   {
     name: 'decodeCommand',
@@ -126,6 +132,7 @@ const subjectOf = (hasMembers: boolean): LayeredSubject => ({
     [handle, record({ state: STRING, reply: STRING })],
     [reads, BOOLEAN],
     [minCachedReplies, optional(INTEGER)],
+    [encodeNatural, STRING],
   ],
   maxLengths: { configurations: 2 },
 });

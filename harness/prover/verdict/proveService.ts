@@ -25,6 +25,9 @@ export interface ServiceResult {
   readonly unproved: VariantResult | undefined;
 }
 
+/** About this part of a proof's time passes before its first obligation is proved. */
+const READING_SHARE = 0.25;
+
 /** Waits for the other proofs in this process, because they share the interpreter. */
 const proveVariant = (variant: Variant, options: LayeredOptions): Promise<LayeredOutcome> =>
   withTerms(() => {
@@ -50,7 +53,10 @@ export async function proveService(
           smt === undefined ? solver : withSmtFiles(solver, smt, `${claim.system.name}, ${name}`),
         effort,
         onProgress: (done, total, note) =>
-          onProgress(index + done / Math.max(1, total), `${name}: ${note}`),
+          onProgress(
+            index + READING_SHARE + ((1 - READING_SHARE) * done) / Math.max(1, total),
+            `${name}: ${note}`,
+          ),
       });
       if (outcome.verdict === 'proved') {
         results.push({ variant, outcome });

@@ -152,10 +152,16 @@ const membershipContracts: Annotations<History>['contracts'] = {
       'executor.configurations',
     ],
     ensures: (
-      { configurations }: Pick<Executing, 'configurations'>,
+      { configurations, answer }: Pick<Executing, 'configurations'> & { answer: number },
       { constants, executor }: MembershipContext,
     ) =>
-      keepsWindow(constants, executor.operationsComplete, executor.configurations, configurations)
+      answer >= 0
+      && keepsWindow(
+        constants,
+        executor.operationsComplete,
+        executor.configurations,
+        configurations,
+      )
       && (!areWellFormed(executor.configurations) || areWellFormed(configurations)),
   },
 };
