@@ -23,6 +23,7 @@ import type { EndPoint, Packet } from '../../../spec/framework/environment.ts';
 import { matchesReply } from '../../../spec/replication/service.ts';
 import { has } from '../../framework/proof/facts.ts';
 import type { Conditions } from '../../framework/proof/layeredProof.ts';
+import { promisesCover, reportsOnlyLowerVotes } from '../definitions.ts';
 import { atMost, below, same } from '../values.ts';
 import type { Answer, History, LogEntry } from './history.ts';
 import { hasVoted, isDecidedBefore } from './paxos.ts';
@@ -51,9 +52,9 @@ const hasHighestVotes = (
 /** A promise reports the highest vote before its ballot, for each operation that it covers (R10, R11, R12). */
 const isTruthful = (h: History, acceptor: number, promise: Promise1b): boolean =>
   has(h.promises, { acceptor, ballot: promise.ballot })
-  && [...promise.votes].every(
-    ([operation, { ballot, batch }]) =>
-      below(ballot, promise.ballot) && has(h.proposals, { ballot, operation, batch }),
+  && reportsOnlyLowerVotes(promise)
+  && [...promise.votes].every(([operation, { ballot, batch }]) =>
+    has(h.proposals, { ballot, operation, batch }),
   )
   && hasHighestVotes(h, acceptor, promise, (ballot) => below(ballot, promise.ballot));
 
@@ -146,7 +147,7 @@ const acceptor: Knowledge = {
 };
 
 const proposer: Knowledge = {
-  'the proposer has proposed nothing that lies ahead of it (R18)': (
+  'the proposer has proposed nothing that lies ahead of it (R4, R18)': (
     h,
     { constants: { index }, proposer: p },
   ) =>
@@ -155,7 +156,7 @@ const proposer: Knowledge = {
       ({ ballot, operation }) =>
         ballot.proposer !== index || mayHaveUsed(p, ballot, operation < p.nextOperation),
     ),
-  'the proposer has true promises for its ballot (R19)': (
+  'the proposer has true promises for its ballot (R21)': (
     h,
     { constants: { replicas }, proposer: p },
   ) =>
@@ -165,16 +166,13 @@ const proposer: Knowledge = {
         && same(promise.ballot, p.maxBallotSent1a)
         && isTruthful(h, replicas.indexOf(src), promise),
     ),
-  'the proposer is not behind the truncation points of its promises': (
+  'the proposer is not behind the truncation points of its promises (R16, R34)': (
     _,
     { acceptor: a, proposer: p },
   ) =>
-    [...p.received1bs.values()].every(
-      ({ logTruncationPoint }) =>
-        (p.phase !== 1 || logTruncationPoint <= a.logTruncationPoint)
-        && (p.phase !== 2 || logTruncationPoint <= p.nextOperation),
-    ),
-  'the proposer remembers only its proposals': (
+    (p.phase !== 1 || promisesCover(p, a.logTruncationPoint))
+    && (p.phase !== 2 || promisesCover(p, p.nextOperation)),
+  'the proposer remembers only its proposals (R4)': (
     h,
     { proposer: { proposed, maxBallotSent1a: ballot } },
   ) => [...proposed].every(([operation, batch]) => has(h.proposals, { ballot, operation, batch })),
@@ -187,7 +185,7 @@ const proposer: Knowledge = {
 };
 
 const learner: Knowledge = {
-  'the learner counts only votes that were cast': (
+  'the learner counts only votes that were cast (R23)': (
     h,
     { learner: { tallies, maxBallotSeen: ballot } },
   ) =>
@@ -203,7 +201,7 @@ const learner: Knowledge = {
 };
 
 const executor: Knowledge = {
-  'the executor holds a decision for its next operation': (h, { executor: e }) =>
+  'the executor holds a decision for its next operation (R24)': (h, { executor: e }) =>
     e.decided === undefined
     || (!isJoining(e)
       && has(h.decisions, {
@@ -211,8 +209,8 @@ const executor: Knowledge = {
         operation: e.operationsComplete,
         batch: e.decided.batch,
       })),
-  'the state of the executor is in the history (R22)': (h, r) => isReached(h, r.executor),
-  'the checkpoint is in the history': (h, { executor: { checkpoint, operationsComplete } }) =>
+  'the state of the executor is in the history (R22, R25)': (h, r) => isReached(h, r.executor),
+  'the checkpoint is in the history (R22)': (h, { executor: { checkpoint, operationsComplete } }) =>
     checkpoint === undefined
     || (isReached(h, checkpoint) && checkpoint.operationsComplete <= operationsComplete),
 };
@@ -227,7 +225,10 @@ const reader: Knowledge = {
       ({ ballot, number }) =>
         ballot.proposer !== index || mayHaveUsed(p, ballot, number <= reads.rounds),
     ),
-  'the leader counts only confirmations of its round': (h, { constants: { index }, reads }) => {
+  'the leader counts only confirmations of its round (R37)': (
+    h,
+    { constants: { index }, reads },
+  ) => {
     const round = roundOf(reads);
     return (
       round === undefined
@@ -263,7 +264,7 @@ export const says: Conditions<[h: History, packet: Packet<Message>]> = {
   'what a leader announces is decided (R38)': (h, { msg }) =>
     (msg.type !== 'chosen' || isAnnounced(h, msg.ballot, msg.operation))
     && (msg.type !== '2a' || isAnnounced(h, msg.ballot, msg.chosen ?? 0)),
-  'a snapshot is a state of the history (R24)': (h, { msg }) =>
+  'a snapshot is a state of the history (R22)': (h, { msg }) =>
     msg.type !== 'appStateSupply'
     || isReached(h, {
       operationsComplete: msg.operation,
@@ -282,7 +283,7 @@ export const says: Conditions<[h: History, packet: Packet<Message>]> = {
       ballot: packet.msg.ballot,
       number: packet.msg.round,
     }),
-  'a reply is in the log, or answers a read (R25)': (h, { dst, msg }) =>
+  'a reply is in the log, or answers a read (R26)': (h, { dst, msg }) =>
     msg.type !== 'reply'
     || isLogged(h.log, dst, msg)
     || h.answers.some((answer) => isAnswer(h, answer, dst, msg)),

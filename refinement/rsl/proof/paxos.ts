@@ -150,7 +150,7 @@ export const paxos: AbstractProtocol<History> = {
      * A learner decides the next operation of its state. Either it has counted a quorum, or the operation was decided before, in
      * no higher ballot.
      */
-    'a decided proposal is chosen, or repeats an earlier decision (R38)': (h, next) =>
+    'a decided proposal is chosen, or repeats an earlier decision (R24, R38)': (h, next) =>
       added(h.decisions, next.decisions).every(
         (decision) =>
           has(h.proposals, decision)
@@ -187,7 +187,7 @@ export const paxos: AbstractProtocol<History> = {
           || haveSameBatch(lower, higher)
           || isBlocked(h, lower),
       ),
-    'a decided batch is chosen, in no higher ballot': (h) =>
+    'a decided batch is chosen, in no higher ballot (R24)': (h) =>
       h.decisions.every(
         (decision) =>
           has(h.proposals, decision)

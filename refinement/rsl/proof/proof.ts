@@ -142,7 +142,7 @@ const theorems: RslProof['theorems'] = {
           ),
       ),
 
-  'that state has every operation that was decided before the read arrived (R37)': (h) =>
+  'that state has every operation that was decided before the read arrived': (h) =>
     h.answers.every(({ round, state }) =>
       h.precedences.every(
         (earlier) => !identical(earlier.round, round) || earlier.operation < state.operation,

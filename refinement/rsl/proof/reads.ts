@@ -60,7 +60,7 @@ export const reads: AbstractProtocol<History> = {
       ),
 
     /** An acceptor confirms a round after it has begun, unless it has voted in a higher ballot. */
-    'a replica confirms no ballot below its votes': (h, next) =>
+    'a replica confirms no ballot below its votes (R37)': (h, next) =>
       added(h.confirmations, next.confirmations).every(
         (confirmation) =>
           hasBegun(h, confirmation)
@@ -71,7 +71,7 @@ export const reads: AbstractProtocol<History> = {
       ),
 
     /** The leader answers once a quorum has confirmed, and its state has all that it may have to wait for. */
-    'reads are answered from a confirmed state (R37)': (h, next) =>
+    'reads are answered from a confirmed state': (h, next) =>
       added(h.answers, next.answers).every(
         ({ round, state }) =>
           has(h.rounds, round)

@@ -196,7 +196,7 @@ export const stateMachine: AbstractProtocol<History> = {
       keeps(h.executions, next.executions)
       && keeps(h.log, next.log)
       && keeps(h.electorates, next.electorates),
-    'a replica takes the voters from its state': (h, next) =>
+    'a replica takes the voters from its state (R35)': (h, next) =>
       added(h.electorates, next.electorates).every((electorate) => isNamed(h, electorate)),
     'a replica executes the decided batch, as every other replica would (R22)': (h, next) =>
       added(h.executions, next.executions).every((execution) => isSuccessor(h, execution)),
@@ -250,7 +250,7 @@ export const stateMachine: AbstractProtocol<History> = {
       ),
     'the same operations lead to the same state': (h) =>
       everyTwo(h, (a, b) => a.state.operation !== b.state.operation || identical(a.state, b.state)),
-    'all states name the same voters for an operation (R35)': (h) =>
+    'all states name the same voters for an operation': (h) =>
       everyTwo(h, (a, b) =>
         termsOf(h.setting, a.state).every((x) =>
           termsOf(h.setting, b.state).every(
