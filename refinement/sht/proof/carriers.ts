@@ -30,8 +30,6 @@ export const isSameCarrier = (a: Carrier, b: Carrier): boolean =>
 export const carrierOf = ({ initial, moves }: Carriers, key: Key): Carrier =>
   moves.findLast(({ range }) => contains(range, key))?.carrier ?? initial;
 
-export const singleCarrier = (initial: Carrier): Carriers => ({ initial, moves: [] });
-
 export const withCarrier = (
   { initial, moves }: Carriers,
   range: KeyRange,
@@ -42,15 +40,9 @@ export const boundsOfCarriers = ({ moves }: Carriers): readonly Bound[] =>
   moves.flatMap(({ range }) => [range.low, range.high]);
 
 export const carrierContracts: Readonly<Record<string, Contract>> = {
-  carrierOf: {},
-
-  singleCarrier: {
-    ensures: (result: Carriers, carrier: Carrier) =>
-      everyKey(
-        () => boundsOfCarriers(result),
-        (key) => isSameCarrier(carrierOf(result, key), carrier),
-      ),
-    unfolds: ['carrierOf'],
+  carrierOf: {
+    ensures: (carrier: Carrier, { initial, moves }: Carriers) =>
+      moves.length > 0 || isSameCarrier(carrier, initial),
   },
 
   withCarrier: {

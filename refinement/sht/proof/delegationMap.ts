@@ -8,6 +8,7 @@
  */
 import { type DelegationMap, FIRST_KEY } from '../../../protocol/sht/delegationMap.ts';
 import { KEY_INF, type Key, type KeyRange } from '../../../protocol/sht/keys.ts';
+import type { OwnedRange } from '../../../protocol/sht/messages.ts';
 import type { EndPoint } from '../../../spec/framework/environment.ts';
 import type { Contract } from '../../framework/proof/layeredProof.ts';
 import { contains, ownerAt } from '../definitions.ts';
@@ -42,11 +43,20 @@ function keepsOwner(merged: DelegationMap, ranges: DelegationMap, key: Key): boo
   return ranges[first]?.owner === owner && ownerAt(merged, key) === owner;
 }
 
-const unfolds = ['isWellFormed', 'ownerAt'];
+const unfolds = ['isWellFormed'];
 
 export const delegationMapContracts: Readonly<Record<string, Contract>> = {
   isWellFormed: {},
-  ownerAt: {},
+
+  ownerAt: {
+    requires: canLookUp,
+    ensures: (owner: EndPoint, map: DelegationMap, key: Key) =>
+      map.some(
+        (range, index) =>
+          range.low <= key && range.owner === owner && isBetween(map, key, index, index),
+      ),
+    unfolds,
+  },
 
   singleOwnerMap: {
     ensures: (map: DelegationMap, owner: EndPoint) =>
@@ -56,7 +66,8 @@ export const delegationMapContracts: Readonly<Record<string, Contract>> = {
 
   rangeIndexOf: {
     requires: canLookUp,
-    ensures: (index: number, map: DelegationMap, key: Key) => isBetween(map, key, index, index),
+    ensures: (index: number, map: DelegationMap, key: Key) =>
+      isBetween(map, key, index, index) && (map[index] as OwnedRange).low <= key,
     unfolds,
   },
 
@@ -82,6 +93,7 @@ export const delegationMapContracts: Readonly<Record<string, Contract>> = {
         (key) => ownerAt(result, key) === (contains(range, key) ? owner : ownerAt(map, key)),
       ),
     unfolds,
+    needsOrder: true,
   },
 
   mergeAdjacent: {
@@ -93,6 +105,7 @@ export const delegationMapContracts: Readonly<Record<string, Contract>> = {
         (key) => keepsOwner(merged, ranges, key),
       ),
     unfolds,
+    needsOrder: true,
   },
 };
 

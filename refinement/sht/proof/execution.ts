@@ -5,14 +5,17 @@
  * times. It must have received them, and must own their keys.
  *
  * The rules restate `next` of `spec/sht/service.ts` for a log that is a set of rows with times: the value of a key is
- * that of its latest set.
+ * that of its latest set. `specification.ts` proves that they imply `next` itself.
  */
 import type { EndPoint } from '../../../spec/framework/environment.ts';
+import { OrderedMap } from '../../../spec/framework/orderedMap.ts';
 import { type Key, requestWasSent, type Value } from '../../../spec/sht/service.ts';
 import { added, keeps } from '../../framework/proof/facts.ts';
 import type { AbstractProtocol } from '../../framework/proof/layeredProof.ts';
 import { type Execution, type History, isHost, owns } from './history.ts';
 import { everyKey, isKey, keysOf } from './keys.ts';
+
+type Table = History['table'];
 
 /** Whether a key that had the value `initial` has `value` after those rows that are not later than `time`. */
 function isValueAt(
@@ -31,9 +34,6 @@ function isValueAt(
     || rows.some((row) => setsKey(row) && row.reply === value && isLatest(row))
   );
 }
-
-const echoesSet = ({ request, reply }: Execution): boolean =>
-  request.type === 'get' || reply === request.value;
 
 /** Distinct rows have distinct times. Between one client and one server, both sequence numbers increase with time. */
 function areOrdered(a: Execution, b: Execution): boolean {
@@ -57,30 +57,42 @@ const newRows = (h: History, next: History): readonly Execution[] =>
 const keysOfRows = (rows: readonly Execution[]): readonly Key[] =>
   rows.map(({ request }) => request.key);
 
-const mayExecute = (h: History, me: EndPoint, { server, request }: Execution): boolean =>
+export const mayExecute = (h: History, me: EndPoint, { server, request }: Execution): boolean =>
   server === me && isKey(request.key) && owns(h, me, request.key);
 
+/** A set returns its value. A get returns the value that its key has after the earlier rows, which start from `table`. */
+export const haveRightReplies = (rows: readonly Execution[], table: Table): boolean =>
+  rows.every(({ time, request, reply }) =>
+    request.type === 'set'
+      ? reply === request.value
+      : isValueAt(rows, time, request.key, table.get(request.key), reply),
+  );
+
+/** The rows up to a time lead from one table to the other. */
+export const leadTo = (
+  rows: readonly Execution[],
+  time: number,
+  before: Table,
+  after: Table,
+): boolean =>
+  everyKey(
+    () => [...keysOf(before), ...keysOf(after), ...keysOfRows(rows)],
+    (key) => isValueAt(rows, time, key, before.get(key), after.get(key)),
+  );
+
 /** What the specification says of its log and its table. */
-export const linearizability = {
-  'a request is executed by a server, which received it from that client under that number': (
-    h: History,
-  ) =>
-    h.executions.every(
-      (row) => isHost(h, row.server) && requestWasSent(row, h.requests) === undefined,
-    ),
+const linearizability = {
+  'only hosts execute requests, and only for keys': (h: History) =>
+    h.executions.every(({ server, request }) => isHost(h, server) && isKey(request.key)),
 
-  'the reply to a set is the value set': (h: History) => h.executions.every(echoesSet),
+  'an executed request was received from that client under that number': (h: History) =>
+    h.executions.every((row) => requestWasSent(row, h.requests) === undefined),
 
-  'a reply is the value of the latest set of its key': ({ executions }: History) =>
-    executions.every(({ time, request, reply }) =>
-      isValueAt(executions, time, request.key, undefined, reply),
-    ),
+  'a get returns the value of the latest set of its key, and a set its own': (h: History) =>
+    haveRightReplies(h.executions, OrderedMap.empty()),
 
-  'only executed sets change the table': ({ executions, table, clock }: History) =>
-    everyKey(
-      () => [...keysOf(table), ...keysOfRows(executions)],
-      (key) => isValueAt(executions, clock, key, undefined, table.get(key)),
-    ),
+  'only executed sets change the table': (h: History) =>
+    leadTo(h.executions, h.clock, OrderedMap.empty(), h.table),
 
   'a request takes effect at most once, and each reply has its own number': ({
     executions,
@@ -101,21 +113,11 @@ export const execution: AbstractProtocol<History> = {
     'a host executes only requests that it has received': (h, next) =>
       newRows(h, next).every((row) => requestWasSent(row, next.requests) === undefined),
 
-    'a host replies with the value that the key then has': (h, next) => {
-      const rows = newRows(h, next);
-      return rows.every((row) => {
-        const { key } = row.request;
-        return echoesSet(row) && isValueAt(rows, row.time, key, h.table.get(key), row.reply);
-      });
-    },
+    'a host replies with the value that the key then has': (h, next) =>
+      haveRightReplies(newRows(h, next), h.table),
 
-    'only the sets of a step change the table': (h, next) => {
-      const rows = newRows(h, next);
-      return everyKey(
-        () => [...keysOf(h.table), ...keysOf(next.table), ...keysOfRows(rows)],
-        (key) => isValueAt(rows, next.clock, key, h.table.get(key), next.table.get(key)),
-      );
-    },
+    'only the sets of a step change the table': (h, next) =>
+      leadTo(newRows(h, next), next.clock, h.table, next.table),
 
     'a host uses new sequence numbers for each request and each reply': (h, next) =>
       newRows(h, next).every((row) => next.executions.every((other) => areOrdered(other, row))),

@@ -8,13 +8,7 @@ import type { Bound, Key, Value } from '../../../protocol/sht/keys.ts';
 import type { EndPoint, Packet } from '../../../spec/framework/environment.ts';
 import { OrderedMap } from '../../../spec/framework/orderedMap.ts';
 import type { ExecutedRequest, RequestMessage } from '../../../spec/sht/service.ts';
-import {
-  boundsOfCarriers,
-  type Carrier,
-  type Carriers,
-  carrierOf,
-  singleCarrier,
-} from './carriers.ts';
+import { boundsOfCarriers, type Carrier, type Carriers, carrierOf } from './carriers.ts';
 import { keysOf } from './keys.ts';
 
 /** How many delegations from one host to another have reached each stage. They are numbered from 1. */
@@ -45,11 +39,11 @@ export interface History {
 
 /** The first host owns all keys, as if it had sent them to itself in a delegation with number 0. */
 export function initialHistory(hosts: readonly EndPoint[]): History {
-  const first = hosts[0] as EndPoint;
+  const [first = ''] = hosts;
   return {
     hosts,
     channels: new Map(),
-    carriers: singleCarrier({ src: first, dst: first, seqno: 0 }),
+    carriers: { initial: { src: first, dst: first, seqno: 0 }, moves: [] },
     table: OrderedMap.empty(),
     requests: [],
     executions: [],
@@ -58,6 +52,10 @@ export function initialHistory(hosts: readonly EndPoint[]): History {
 }
 
 export const isHost = (h: History, id: EndPoint): boolean => h.hosts.includes(id);
+
+/** The prover quantifies over names here, not over their indices. */
+export const everyHost = (h: History, holds: (host: EndPoint) => boolean): boolean =>
+  h.hosts.every((host) => holds(host));
 
 export const channelOf = (h: History, src: EndPoint, dst: EndPoint): Channel =>
   h.channels.get(src)?.get(dst) ?? { sent: 0, accepted: 0, adopted: 0 };

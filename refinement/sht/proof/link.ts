@@ -12,14 +12,31 @@ import type { Content, Message, SingleMessage } from '../../../protocol/sht/mess
 import type { Peer } from '../../../protocol/sht/singleDelivery.ts';
 import type { EndPoint, Packet } from '../../../spec/framework/environment.ts';
 import { Log } from '../../../spec/framework/log.ts';
-import { replyWasExecuted, type State } from '../../../spec/sht/service.ts';
+import { replyWasExecuted } from '../../../spec/sht/service.ts';
 import { has } from '../../framework/proof/facts.ts';
 import type { Conditions } from '../../framework/proof/layeredProof.ts';
-import { contains, hasNoGaps, lastSent, ownerAt, peerOf, shareNoKey } from '../definitions.ts';
+import {
+  contains,
+  hasNoGaps,
+  isEmpty,
+  lastSent,
+  ownerAt,
+  peerOf,
+  shareNoKey,
+} from '../definitions.ts';
 import { singlesIn } from '../sentMessages.ts';
 import { type Carrier, carrierOf, isSameCarrier } from './carriers.ts';
+import { ofType, replyIn } from './contents.ts';
 import { isWellFormed } from './delegationMap.ts';
-import { boundsOf, channelOf, type History, isAdopted, isHost, owns } from './history.ts';
+import {
+  boundsOf,
+  channelOf,
+  everyHost,
+  type History,
+  isAdopted,
+  isHost,
+  owns,
+} from './history.ts';
 import { boundsOfMap, everyKey, isKey, keysOf } from './keys.ts';
 import { requestsIn } from './record.ts';
 
@@ -29,10 +46,12 @@ export const lastProcessed = (host: Host, src: EndPoint): number =>
 
 /** A delegation was sent. Until it is adopted, it is the carrier of exactly its range, and has those values (S6). */
 function isDelegation(h: History, carrier: Carrier, content: Content): boolean {
-  if (content.type !== 'delegate') return false;
-  const { range, table } = content;
+  const delegation = ofType(content, 'delegate');
+  if (delegation === undefined) return false;
+  const { range, table } = delegation;
   return (
     carrier.seqno <= channelOf(h, carrier.src, carrier.dst).sent
+    && range.low <= range.high
     && everyKey(
       () => [range.low, range.high, ...keysOf(table), ...boundsOf(h)],
       (key) =>
@@ -43,13 +62,6 @@ function isDelegation(h: History, carrier: Carrier, content: Content): boolean {
   );
 }
 
-/** The state of the specification, but with its log in any order. */
-const serviceOf = (h: History): State => ({
-  servers: new Set(h.hosts),
-  map: h.table,
-  executed: Log.from(h.executions),
-});
-
 /** If a message is a reply, the log has it. */
 export function isLogged(
   h: History,
@@ -57,8 +69,10 @@ export function isLogged(
   dst: EndPoint,
   { seqno, content }: SingleMessage,
 ): boolean {
-  if (content.type !== 'reply' && content.type !== 'done') return true;
-  return replyWasExecuted({ src, dst, msg: { ...content, seqno } }, serviceOf(h)) === undefined;
+  const reply = replyIn(content);
+  if (reply === undefined) return true;
+  const state = { servers: new Set([src]), map: h.table, executed: Log.from(h.executions) };
+  return replyWasExecuted({ src, dst, msg: { ...reply, seqno } }, state) === undefined;
 }
 
 /** Hosts send each other only delegations (S21). */
@@ -100,14 +114,14 @@ export const knows: Conditions<[h: History, host: Host]> = {
     ),
 
   'a host counts the delegations that it has sent (S12, S19)': (h, host) =>
-    h.hosts.every((dst) => {
+    everyHost(h, (dst) => {
       const peer = peerOf(host, dst);
       const { sent, accepted } = channelOf(h, host.constants.me, dst);
       return lastSent(peer) === sent && peer.acked <= accepted;
     }),
 
   'a host counts the delegations that it has accepted and adopted': (h, host) =>
-    h.hosts.every((src) => {
+    everyHost(h, (src) => {
       const { accepted, adopted } = channelOf(h, src, host.constants.me);
       return peerOf(host, src).accepted === accepted && lastProcessed(host, src) === adopted;
     }),
@@ -139,6 +153,7 @@ export const knows: Conditions<[h: History, host: Host]> = {
       ({ range, recipient }) =>
         isHost(h, recipient)
         && recipient !== me
+        && !isEmpty(range)
         && everyKey(
           () => [range.low, ...boundsOf(h)],
           (key) => !contains(range, key) || owns(h, me, key),

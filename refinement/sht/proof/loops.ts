@@ -4,14 +4,18 @@
  * For the loops of `protocol/sht` whose results matter, except those of the delegation map.
  */
 import type { Host } from '../../../protocol/sht/host.ts';
-import type { SingleMessage } from '../../../protocol/sht/messages.ts';
+import type { Content, Message, Request, SingleMessage } from '../../../protocol/sht/messages.ts';
 import type { Peer } from '../../../protocol/sht/singleDelivery.ts';
-import type { EndPoint } from '../../../spec/framework/environment.ts';
-import { lastSent, peerOf } from '../definitions.ts';
-import { execution } from './execution.ts';
+import type { EndPoint, Packet } from '../../../spec/framework/environment.ts';
+import { identical } from '../../framework/proof/facts.ts';
+import type { Contract } from '../../framework/proof/layeredProof.ts';
+import { hasNoGaps, lastSent, peerOf } from '../definitions.ts';
+import { singlesIn } from '../sentMessages.ts';
+import { ofType, replyIn } from './contents.ts';
+import { haveRightReplies, leadTo, mayExecute } from './execution.ts';
 import type { History } from './history.ts';
-import { knows } from './link.ts';
-import { type Batch, recordBatch } from './record.ts';
+import { isLogged } from './link.ts';
+import { type Batch, executionsOfBatch } from './record.ts';
 
 interface Eviction {
   readonly h: Host;
@@ -19,37 +23,94 @@ interface Eviction {
 }
 
 interface Serving extends Batch {
-  /** The host before the step, and now. */
+  /** The host before the step, after it has made room for the client, and now. */
   readonly h: Host;
+  readonly admitted: Host;
   readonly state: Host;
   readonly src: EndPoint;
   /** The client's delivery state before the first request. */
   readonly peer: Peer;
 }
 
+type Packets = readonly Packet<Message>[];
+type Answers = readonly SingleMessage[];
+
 interface Packing {
-  readonly answers: readonly SingleMessage[];
+  readonly src: EndPoint;
+  readonly dst: EndPoint;
+  readonly answers: Answers;
+  readonly packets: Packets;
   readonly first: number;
 }
 
-/** Each request so far was accepted and has one answer (S17). The step could end here. */
-function isServing(variables: Serving, seen: readonly unknown[], history: History): boolean {
-  const { h: before, state, src, peer, seqno, requests } = variables;
-  const { accepted, acked, unacked } = peerOf(state, src);
-  const next = recordBatch(history, before, state, src, { seqno, requests });
+/** Each request so far was accepted and has one answer (S17). The other peers are as they were. */
+function hasServed({ state, admitted, src, peer }: Serving, count: number): boolean {
+  const now = state.peers.get(src);
   return (
     state.received === undefined
-    && state.peers.has(src)
-    && acked === peer.acked
-    && accepted === peer.accepted + seen.length
-    && unacked.length === peer.unacked.length + seen.length
-    && Object.values(execution.rules).every((rule) => rule(history, next, before.constants.me))
-    && Object.values(knows).every((holds) => holds(next, state))
+    && now !== undefined
+    && now.acked === peer.acked
+    && now.accepted === peer.accepted + count
+    && now.unacked.length === peer.unacked.length + count
+    && hasNoGaps(now)
+    && [...admitted.peers].every(([id]) => state.peers.has(id))
+    && [...state.peers].every(([id, each]) => id === src || identical(each, admitted.peers.get(id)))
   );
 }
 
+/** Whether an answer that is a reply has the key of a get, or confirms a set. */
+function fits(answer: Content, request: Request | undefined): boolean {
+  const reply = ofType(answer, 'reply');
+  if (reply !== undefined) return request?.type === 'get' && request.key === reply.key;
+  return answer.type !== 'done' || request?.type === 'set';
+}
+
+/** The requests so far were executed as the rules say, on the host's own table. */
+function hasExecuted(variables: Serving, history: History): boolean {
+  const { h: before, state, src, peer, seqno, requests } = variables;
+  const { me } = before.constants;
+  const { unacked } = peerOf(state, src);
+  const rows = executionsOfBatch(history, before, state, src, { seqno, requests });
+  return (
+    rows.every((row) => mayExecute(history, me, row))
+    && haveRightReplies(rows, before.table)
+    && leadTo(rows, history.clock + unacked.length, before.table, state.table)
+    && unacked.every((answer) =>
+      answer.seqno <= lastSent(peer)
+        ? isLogged(history, me, src, answer)
+        : fits(answer.content, requests[peer.accepted + answer.seqno - lastSent(peer) - seqno]),
+    )
+  );
+}
+
+/** Whether a message is no reply, or one of the answers. */
+function isAmong(answers: Answers, { seqno, content }: SingleMessage): boolean {
+  const reply = replyIn(content);
+  return (
+    reply === undefined
+    || answers.some((answer) => answer.seqno === seqno && identical(replyIn(answer.content), reply))
+  );
+}
+
+/** Whether packets have only the replies among these answers, each under its own number. */
+const arePacked = (packets: Packets, src: EndPoint, dst: EndPoint, answers: Answers): boolean =>
+  packets.every(
+    (packet) =>
+      packet.src === src
+      && packet.dst === dst
+      && packet.msg.type === 'answer'
+      && singlesIn(packet).every((msg) => isAmong(answers, msg)),
+  );
+
+export const packingContract: Contract = {
+  requires: (_src: EndPoint, _dst: EndPoint, answers: Answers) =>
+    answers.every(({ seqno }, index) => seqno - index === answers[0]?.seqno),
+  ensures: arePacked,
+};
+
 export const loops = {
-  'serve.step': isServing,
+  'serve.step': (variables: Serving, seen: readonly unknown[], history: History) =>
+    hasServed(variables, seen.length) && hasExecuted(variables, history),
 
   /** No client so far has used a number above `highest`. */
   evictClientsIfFull: ({ h, highest }: Eviction, seen: readonly (readonly [EndPoint, Peer])[]) =>
@@ -61,6 +122,6 @@ export const loops = {
 
   acknowledge: ({ index }: { readonly index: number }) => index >= 0,
 
-  packAnswers: ({ answers, first }: Packing) =>
-    first === 0 || (first > 0 && first < answers.length),
+  packAnswers: ({ packets, src, dst, answers, first }: Packing) =>
+    (first === 0 || (first > 0 && first < answers.length)) && arePacked(packets, src, dst, answers),
 };

@@ -9,11 +9,11 @@
 import type { EndPoint } from '../../../spec/framework/environment.ts';
 import type { AbstractProtocol } from '../../framework/proof/layeredProof.ts';
 import { carrierOf, isSameCarrier } from './carriers.ts';
-import { boundsOf, channelOf, type History, isHost, owns } from './history.ts';
+import { boundsOf, channelOf, everyHost, type History, isHost, owns } from './history.ts';
 import { everyKey } from './keys.ts';
 
 const everyChannel = (h: History, holds: (src: EndPoint, dst: EndPoint) => boolean): boolean =>
-  h.hosts.every((src) => h.hosts.every((dst) => holds(src, dst)));
+  everyHost(h, (src) => everyHost(h, (dst) => holds(src, dst)));
 
 export const ownership: AbstractProtocol<History> = {
   rules: {

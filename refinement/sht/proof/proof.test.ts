@@ -1,3 +1,4 @@
+import fc from 'fast-check';
 import { expect, test } from 'vitest';
 import type { ShtConfig } from '../../../harness/services/sht/configuration.ts';
 import { shtProtocol } from '../../../harness/services/sht/hosts.ts';
@@ -10,6 +11,7 @@ import type { Packet } from '../../../spec/framework/environment.ts';
 import { falseGoal, firstFalse } from '../../framework/proof/conditions.ts';
 import { RESTART } from '../../framework/systemRefinement.ts';
 import { initialHistory, shtProof } from './proof.ts';
+import { isSortedCopy, sortedByTime } from './specification.ts';
 
 const STEPS = 500;
 const THEOREM_INTERVAL = 50;
@@ -34,9 +36,10 @@ function checkBehaviour(config: ShtConfig, seed: number): readonly string[] {
       sent.push(...act.step.sends);
       if (actions.push(act.action) % THEOREM_INTERVAL !== 0) return;
       expect(firstFalse('lemmas', shtProof.lemmas, h)).toBeUndefined();
+      expect(firstFalse('invariants', shtProof.invariants, h)).toBeUndefined();
       expect(firstFalse('theorems', shtProof.theorems, h, hosts, sent)).toBeUndefined();
       const { executed, map } = ghost.history.state;
-      const log = h.executions.toSorted((a, b) => a.time - b.time);
+      const log = sortedByTime(h.executions);
       expect(log.map(({ time: _, ...row }) => row)).toEqual([...executed]);
       expect([...h.table]).toEqual([...map]);
     },
@@ -52,4 +55,12 @@ test('the conditions hold on real steps, and the history is the state of the spe
   );
   const all = sht({ hosts: ['a'] }, DEFAULT).actions.map(({ name }) => name);
   expect(new Set(actions)).toEqual(new Set([...all, RESTART]));
+});
+
+test('`sortedByTime` returns what the prover assumes of it', () => {
+  const rows = fc.array(fc.record({ time: fc.integer({ min: -5, max: 12 }), seqno: fc.nat() }));
+  fc.assert(
+    fc.property(rows, (each) => isSortedCopy(sortedByTime(each), each)),
+    { seed: 1 },
+  );
 });

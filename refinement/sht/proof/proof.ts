@@ -11,10 +11,12 @@
  * 4. `execution.ts`: how requests take effect
  * 5. `record.ts`: which abstract step each action of a host is
  * 6. `link.ts`: what hosts know and what packets say
+ * 7. `specification.ts`: why the history is a state of the specification
  *
  * Look these up when you need them:
  *
  * - `keys.ts`: the quantifier over keys
+ * - `contents.ts`: the contents of messages, by type
  * - `carriers.ts`: the last delegation of each key
  * - `delegationMap.ts`: the contracts of the delegation map
  * - `loops.ts`: loop invariants
@@ -33,9 +35,10 @@ import { delegationMapContracts, delegationMapLoops } from './delegationMap.ts';
 import { execution } from './execution.ts';
 import type { History } from './history.ts';
 import { knows, says } from './link.ts';
-import { loops } from './loops.ts';
+import { loops, packingContract } from './loops.ts';
 import { ownership } from './ownership.ts';
 import { record } from './record.ts';
+import { specificationLoops } from './specification.ts';
 import { theorems } from './theorems.ts';
 
 export { initialHistory } from './history.ts';
@@ -48,6 +51,27 @@ export const shtProof: LayeredProof<History, Host, Message> = {
   record,
   knows,
   says,
-  loops: { ...loops, ...delegationMapLoops },
-  contracts: { ...carrierContracts, ...delegationMapContracts },
+  loops: { ...loops, ...delegationMapLoops, ...specificationLoops },
+  contracts: {
+    ...carrierContracts,
+    ...delegationMapContracts,
+    packAnswers: packingContract,
+    indexOfTime: {},
+  },
+  uses: {
+    'only hosts execute': [],
+    'was received from': [],
+    'a get returns': ['only hosts execute', 'only executed sets'],
+    'only executed sets': [],
+    'at most once': [],
+    claim: [],
+    'in flight': [],
+    'reachable state': [
+      'only hosts execute',
+      'a get returns',
+      'only executed sets',
+      'at most once',
+    ],
+    'every reply': ['was received from', 'at most once'],
+  },
 };

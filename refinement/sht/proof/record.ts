@@ -14,6 +14,7 @@ import type { HostStep } from '../../framework/proof/layeredProof.ts';
 import { lastSent, peerOf } from '../definitions.ts';
 import { singlesIn } from '../sentMessages.ts';
 import { withCarrier } from './carriers.ts';
+import { ofType } from './contents.ts';
 import { type Channel, channelOf, type Execution, type History, isHost, owns } from './history.ts';
 import { isKey } from './keys.ts';
 
@@ -26,19 +27,30 @@ function advance(h: History, src: EndPoint, dst: EndPoint, stage: keyof Channel)
 }
 
 function recordDelegation(h: History, packet: Packet<Message> | undefined): History {
-  if (packet?.msg.type !== 'single' || packet.msg.content.type !== 'delegate') return h;
+  if (packet?.msg.type !== 'single') return h;
+  const delegation = ofType(packet.msg.content, 'delegate');
+  if (delegation === undefined) return h;
   const { src, dst } = packet;
-  const carrier = { src, dst, seqno: packet.msg.seqno };
-  const carriers = withCarrier(h.carriers, packet.msg.content.range, carrier);
+  const carriers = withCarrier(h.carriers, delegation.range, { src, dst, seqno: packet.msg.seqno });
   return { ...advance(h, src, dst, 'sent'), carriers };
+}
+
+/** The request of the specification that a content is, if any. */
+function requestsOf(content: Content | undefined): readonly Request[] {
+  const get = ofType(content, 'get');
+  if (get !== undefined) return [{ type: 'get', key: get.key }];
+  const set = ofType(content, 'set');
+  return set === undefined ? [] : [{ type: 'set', key: set.key, value: set.value }];
 }
 
 /** The gets and sets in a packet, as messages of the specification. */
 export const requestsIn = (packet: Packet<Message>): readonly Packet<RequestMessage>[] =>
-  singlesIn(packet).flatMap(({ seqno, content: request }) =>
-    request.type === 'get' || request.type === 'set'
-      ? [{ src: packet.src, dst: packet.dst, msg: { type: 'request', seqno, request } }]
-      : [],
+  singlesIn(packet).flatMap(({ seqno, content }) =>
+    requestsOf(content).map((request) => ({
+      src: packet.src,
+      dst: packet.dst,
+      msg: { type: 'request', seqno, request },
+    })),
   );
 
 const recordRequests = (h: History, packet: Packet<Message>): History => ({
@@ -49,14 +61,14 @@ const recordRequests = (h: History, packet: Packet<Message>): History => ({
 /** A request took effect if its answer is `reply` or `done`. `done` stands for a reply with the value that was set. */
 function executionOf(
   row: Pick<Execution, 'client' | 'server' | 'seqno' | 'time'>,
-  request: Content | undefined,
+  content: Content | undefined,
   { seqno: replySeqno, content: answer }: SingleMessage,
 ): readonly Execution[] {
-  if (request?.type !== 'get' && request?.type !== 'set') return [];
-  if (answer.type === 'reply') return [{ ...row, request, reply: answer.value, replySeqno }];
-  return answer.type === 'done' && request.type === 'set'
-    ? [{ ...row, request, reply: request.value, replySeqno }]
-    : [];
+  return requestsOf(content).flatMap((request) => {
+    const isDone = answer.type === 'done' && request.type === 'set';
+    const reply = isDone ? request : ofType(answer, 'reply');
+    return reply === undefined ? [] : [{ ...row, request, reply: reply.value, replySeqno }];
+  });
 }
 
 /** The table with the values that a host now has for its keys. */
@@ -88,28 +100,30 @@ export interface Batch {
   readonly requests: readonly Request[];
 }
 
-/** A host has served some requests of a batch. Its new answers belong to the newly accepted requests, in order. */
-export function recordBatch(
+/** The requests of a batch that a host has executed. Its new answers belong to the newly accepted requests, in order. */
+export function executionsOfBatch(
   h: History,
   before: Host,
   after: Host,
   client: EndPoint,
   { seqno: first, requests }: Batch,
-): History {
-  const server = before.constants.me;
+): readonly Execution[] {
   const old = peerOf(before, client);
-  const { unacked } = peerOf(after, client);
-  const executions = unacked.flatMap((answer, index) => {
+  return peerOf(after, client).unacked.flatMap((answer, index) => {
     const seqno = old.accepted + answer.seqno - lastSent(old);
-    const row = { client, server, seqno, time: h.clock + index };
+    const row = { client, server: before.constants.me, seqno, time: h.clock + index };
     return seqno > old.accepted ? executionOf(row, requests[seqno - first], answer) : [];
   });
-  const ask: Message = { type: 'ask', seqno: first, arrived: 0, requests };
+}
+
+function recordBatch(h: History, { before, packet, step }: HostStep<Host, Message>): History {
+  if (packet?.msg.type !== 'ask') return h;
+  const executions = executionsOfBatch(h, before, step.state, packet.src, packet.msg);
   return {
-    ...recordRequests(h, { src: client, dst: server, msg: ask }),
-    table: tableWith(h, after),
+    ...recordRequests(h, packet),
+    table: tableWith(h, step.state),
     executions: withFacts(h.executions, executions),
-    clock: h.clock + unacked.length,
+    clock: h.clock + peerOf(step.state, packet.src).unacked.length,
   };
 }
 
@@ -125,8 +139,5 @@ export function record(h: History, hostStep: HostStep<Host, Message>): History {
   }
   if (action === 'shard' || action === 'delegate') return recordDelegation(h, step.sends[0]);
   if (action === 'get' || action === 'set') return recordReply(h, hostStep);
-  if (action === 'serve' && packet?.msg.type === 'ask') {
-    return recordBatch(h, before, step.state, packet.src, packet.msg);
-  }
-  return h;
+  return action === 'serve' ? recordBatch(h, hostStep) : h;
 }

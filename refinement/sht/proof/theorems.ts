@@ -10,12 +10,12 @@ import type { Content, Message, SingleMessage } from '../../../protocol/sht/mess
 import type { EndPoint, Packet } from '../../../spec/framework/environment.ts';
 import type { LayeredProof } from '../../framework/proof/layeredProof.ts';
 import { contains, ownerAt, peerOf } from '../definitions.ts';
-import { singlesIn } from '../sentMessages.ts';
 import { carrierOf, isSameCarrier } from './carriers.ts';
-import { linearizability } from './execution.ts';
+import { ofType } from './contents.ts';
 import { boundsOf, type History } from './history.ts';
 import { boundsOfMap, everyKey, keysOf } from './keys.ts';
-import { isLogged, lastProcessed } from './link.ts';
+import { lastProcessed } from './link.ts';
+import { corresponds, isReachable } from './specification.ts';
 
 type Packets = readonly Packet<Message>[];
 
@@ -34,13 +34,15 @@ const everyInFlight = (
   sent: Packets,
   holds: (delegation: InFlight) => boolean,
 ): boolean =>
-  sent.every(
-    ({ src, dst, msg }) =>
-      msg.type !== 'single'
-      || msg.content.type !== 'delegate'
+  sent.every(({ src, dst, msg }) => {
+    if (msg.type !== 'single') return true;
+    const delegation = ofType(msg.content, 'delegate');
+    return (
+      delegation === undefined
       || hosts.every((host) => host.constants.me !== dst || msg.seqno <= lastProcessed(host, src))
-      || holds({ ...msg.content, src, dst, seqno: msg.seqno }),
-  );
+      || holds({ ...delegation, src, dst, seqno: msg.seqno })
+    );
+  });
 
 /** The message with a number that is pending at its recipient, or that is not yet accepted and will be resent. */
 function retained(sender: Host, recipient: Host, seqno: number): SingleMessage | undefined {
@@ -55,16 +57,11 @@ function retained(sender: Host, recipient: Host, seqno: number): SingleMessage |
 /** Whether the recipient of a key's last delegation claims the key, or either host retains the delegation. */
 function isRetained(h: History, hosts: readonly Host[], key: Key): boolean {
   const { src, dst, seqno } = carrierOf(h.carriers, key);
-  const hasKey = (msg: SingleMessage | undefined): boolean =>
-    msg?.content.type === 'delegate' && contains(msg.content.range, key);
-  return hosts.some(
-    (recipient) =>
-      recipient.constants.me === dst
-      && (claims(recipient, key)
-        || hosts.some(
-          (sender) => sender.constants.me === src && hasKey(retained(sender, recipient, seqno)),
-        )),
-  );
+  const sender = hosts[h.hosts.indexOf(src)];
+  const recipient = hosts[h.hosts.indexOf(dst)];
+  if (sender === undefined || recipient === undefined) return false;
+  const delegation = ofType(retained(sender, recipient, seqno)?.content, 'delegate');
+  return claims(recipient, key) || (delegation !== undefined && contains(delegation.range, key));
 }
 
 const boundsOfHosts = (hosts: readonly Host[]): readonly Bound[] =>
@@ -90,13 +87,12 @@ export const theorems: LayeredProof<History, Host, Message>['theorems'] = {
       ),
     ),
 
-  'no two delegations in flight share a key': (_, hosts, sent) =>
-    everyInFlight(hosts, sent, (a) =>
-      everyInFlight(hosts, sent, (b) =>
-        everyKey(
-          () => [a.range.low, b.range.low],
-          (key) => !contains(a.range, key) || !contains(b.range, key) || isSameCarrier(a, b),
-        ),
+  'a key is in at most one delegation in flight, which is its last one': (h, hosts, sent) =>
+    everyInFlight(hosts, sent, (delegation) =>
+      everyKey(
+        () => [delegation.range.low, ...boundsOf(h)],
+        (key) =>
+          !contains(delegation.range, key) || isSameCarrier(delegation, carrierOf(h.carriers, key)),
       ),
     ),
 
@@ -129,10 +125,9 @@ export const theorems: LayeredProof<History, Host, Message>['theorems'] = {
       ),
     ),
 
-  'every reply that a host sends, individually or in a batch, is in the log': (h, _, sent) =>
-    sent.every((packet) =>
-      singlesIn(packet).every((msg) => isLogged(h, packet.src, packet.dst, msg)),
-    ),
+  'the table and the log are a reachable state of the specification, so no request takes effect twice':
+    isReachable,
 
-  ...linearizability,
+  'every reply, individual or batched, is in the log, and the log has only requests that were received':
+    (h, _, sent) => corresponds(h, sent),
 };

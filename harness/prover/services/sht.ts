@@ -1,0 +1,96 @@
+/** # The sharded hash table as the subject of a proof */
+import {
+  DEFAULT,
+  type Parameters,
+  type ShtConfiguration,
+} from '../../../protocol/sht/configuration.ts';
+import type { Content, Message } from '../../../protocol/sht/messages.ts';
+import { sht } from '../../../protocol/sht/sht.ts';
+import { isKey } from '../../../refinement/sht/proof/keys.ts';
+import { initialHistory, shtProof } from '../../../refinement/sht/proof/proof.ts';
+import { GRAMMAR, readMessage } from '../../../refinement/sht/wire.ts';
+import type { EndPoint } from '../../../spec/framework/environment.ts';
+import type { Parameter } from '../../../spec/framework/parameter.ts';
+import { PARAMETERS } from '../../../spec/sht/parameters.ts';
+import { LOG } from '../layered/modelled.ts';
+import {
+  arrayOf,
+  BOOLEAN,
+  mapOf,
+  optional,
+  parametersLike,
+  record,
+  STRING,
+} from '../layered/shorthands.ts';
+import type { LayeredSubject } from '../layered/subject.ts';
+import { shtFormulas } from './shtFormulas.ts';
+import { shtUnread } from './shtUnread.ts';
+
+/** A misconfigured host overrides all parameters here. That includes overriding some, since the others may be equal. */
+export interface Settings extends Omit<ShtConfiguration, 'hosts'> {
+  readonly misconfigured?: ReadonlyMap<EndPoint, Parameters> | undefined;
+  readonly parameters: Parameters;
+}
+
+const SETTINGS = record({
+  parameters: parametersLike(DEFAULT),
+  misconfigured: optional(mapOf(STRING, parametersLike(DEFAULT))),
+  administrators: optional(arrayOf(STRING)),
+  aliases: optional(mapOf(STRING, STRING)),
+  durable: BOOLEAN,
+});
+
+const ROWS = Object.entries(PARAMETERS) as [keyof typeof PARAMETERS, Parameter][];
+
+const areValid = (hosts: readonly EndPoint[], parameters: Parameters): boolean =>
+  parameters.maxPeers >= hosts.length
+  && ROWS.every(
+    ([name, { least = 1, original = 0, originalRule }]) =>
+      parameters[name] >= least
+      && (!parameters.compatible || originalRule === undefined || parameters[name] <= original),
+  );
+
+/** The proof does not depend on it. It keeps counterexamples among the settings that `sht` accepts. */
+const isValid = (hosts: readonly EndPoint[], { parameters, misconfigured }: Settings): boolean =>
+  areValid(hosts, parameters)
+  && [...(misconfigured ?? [])].every(([, each]) => areValid(hosts, each));
+
+const hasValidKey = (content: Content): boolean =>
+  (content.type !== 'get' && content.type !== 'set') || isKey(content.key);
+
+function hasValidKeys(msg: Message): boolean {
+  if (msg.type === 'ask') return msg.requests.every(hasValidKey);
+  return msg.type !== 'single' || hasValidKey(msg.content);
+}
+
+export const shtSubjects: readonly LayeredSubject[] = [
+  {
+    name: 'all modes',
+    proof: shtProof,
+    settings: SETTINGS,
+    isValid,
+    build: (hosts, { parameters, ...configuration }: Settings) => ({
+      protocol: sht({ hosts, ...configuration }, parameters),
+      history: initialHistory(hosts),
+    }),
+    wire: [
+      { grammar: GRAMMAR, read: (bytes) => readMessage(bytes, false), guarantees: hasValidKeys },
+    ],
+    unread: [...shtUnread, LOG],
+    formulas: shtFormulas,
+  },
+];
+
+export const shtClaim = {
+  assumed: [
+    'the key of a get or a set has 64 bits, as the wire format guarantees',
+    'only durable hosts restart, with the state that `restartHost` returns',
+  ],
+  tested: [
+    'liveness: requests are answered, and moves finish',
+    'bounds on memory and messages',
+    'the contents of redirects, rejections and status replies',
+    'only administrators move keys',
+    'the implementation, with its disk',
+  ],
+};

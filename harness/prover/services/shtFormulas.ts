@@ -1,0 +1,88 @@
+/** # Formulas for the quantifiers and other helpers of the hash table's proof */
+
+import { FIRST_KEY } from '../../../protocol/sht/delegationMap.ts';
+import { KEY_INF } from '../../../protocol/sht/keys.ts';
+import { ofType } from '../../../refinement/sht/proof/contents.ts';
+import { everyHost, isHost } from '../../../refinement/sht/proof/history.ts';
+import { everyKey, isKey } from '../../../refinement/sht/proof/keys.ts';
+import { isSortedCopy, sortedByTime } from '../../../refinement/sht/proof/specification.ts';
+import { isTrue } from '../layered/checks.ts';
+import {
+  and,
+  apply,
+  type Bool,
+  type Expression,
+  eq,
+  forall,
+  le,
+  not,
+  type Sort,
+  type Term,
+  type Unknown,
+  variable,
+} from '../smt/terms.ts';
+import { assume } from '../symbolic/context.ts';
+import { split, unexpected } from '../symbolic/control.ts';
+import { havoc } from '../symbolic/encoding.ts';
+import { hooks } from '../symbolic/hooks.ts';
+import { callMethod, getProperty } from '../symbolic/members.ts';
+import { strictEquals } from '../symbolic/operators.ts';
+import { Collection, isBigInteger, merge, type Value } from '../symbolic/values.ts';
+import { typeOfValue } from '../symbolic/valueTypes.ts';
+
+/** Whether `holds` is true for all values of a sort that are in a domain. */
+function forAll(sort: Sort, isInDomain: (value: Term) => Bool, holds: Value): Value {
+  const value = variable(sort);
+  const domain = new Collection('array', [{ variables: [value], guard: isInDomain(value), value }]);
+  return callMethod(domain, 'every', holds);
+}
+
+function newKeyPredicate(): Unknown {
+  const axioms: Bool[] = [];
+  const predicate: Unknown = { name: 'isKey', sort: 'boolean', isTrigger: true, axioms };
+  const key = variable('bigint');
+  const isInRange = and(le(FIRST_KEY, key), not(le(KEY_INF, key)));
+  axioms.push(forall([key], eq(apply(predicate, [key]), isInRange)));
+  return predicate;
+}
+
+/** Terms last for one proof, so each has its own predicate. */
+const keyPredicates = new WeakMap<object, Unknown>();
+
+/** `isKey` as a predicate. It is the trigger of `everyKey`, which thus applies to each value that is known to be a key. */
+function keyFormula(key: Expression): Bool {
+  const proof = hooks.current as object;
+  const predicate = keyPredicates.get(proof) ?? newKeyPredicate();
+  keyPredicates.set(proof, predicate);
+  return apply(predicate, [key]);
+}
+
+/** `ofType`, for each kind of content by itself. */
+const narrow = (content: Value, type: Value): Value =>
+  split(content, (single) =>
+    single === undefined
+      ? undefined
+      : merge(strictEquals(getProperty(single, 'type'), type), single, undefined),
+  );
+
+/** Every finite set of rows has a sorted copy. */
+function anySortedCopy(rows: Value): Value {
+  const sorted = havoc(
+    typeOfValue(rows, { covers: () => true, boundOf: () => undefined }),
+    'sorted',
+  );
+  assume(isTrue(isSortedCopy, sorted, rows));
+  return sorted;
+}
+
+export const shtFormulas = new Map<unknown, (...args: Value[]) => Value>([
+  [everyKey, (_, holds) => forAll('bigint', keyFormula, holds)],
+  [
+    isKey,
+    (key) =>
+      split(key, (each) => (isBigInteger(each) ? keyFormula(each) : unexpected(each, 'a bigint'))),
+  ],
+  [ofType, narrow],
+  [sortedByTime, anySortedCopy],
+  [everyHost, (h, holds) => forAll('string', (name) => isTrue(isHost, h, name), holds)],
+]);
