@@ -15,13 +15,13 @@ const CAUGHT_BY_VALIDATION: Readonly<Record<string, Mistake>> = {
   'a universal formula is true': [
     'two elements of an unbounded Set',
     'smt/terms',
-    'includes(each)) return body;',
-    'includes(each)) return body; else return true;',
+    '  return bound.reduce(',
+    '  return bound.length > 0 || bound.reduce(',
   ],
   'a natural number is at least any other': [
     'an invariant',
     'smt/terms',
-    '!isTerm(a) && a <= 0 && ',
+    "typeof a === 'number' && a <= 0 && ",
     '',
   ],
   'the script says that natural numbers are 0': ['an invariant', 'smt/script', '`(<= 0 ', '`(= 0 '],
@@ -46,8 +46,8 @@ const CAUGHT_BY_VALIDATION: Readonly<Record<string, Mistake>> = {
   '`a <= b` compares `b` with itself': [
     'an invariant',
     'symbolic/operators',
-    'return le(a, b);',
-    'return le(b, b);',
+    'isInteger(b)) return le(a, b);',
+    'isInteger(b)) return le(b, b);',
   ],
   '`choose` takes the first option': [
     'choose in a handler',

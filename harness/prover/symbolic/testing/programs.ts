@@ -86,6 +86,7 @@ const GRAMMAR: Readonly<Record<string, string>> = {
     [$int, $int] ¦ [...$array, $int] ¦ [...$array, ...$array] ¦ ($bool ? $array : $array) ¦ $array.concat($int, $array)
     $array.map($function) ¦ $array.filter($predicate) ¦ $array.filter($predicate) ¦ $array.flatMap((v) => $array)
     $array.flatMap((v, w) => $bool ? $array : v) ¦ $array.slice($int) ¦ $array.slice($optional, $int) ¦ $array.with($int, $int)
+    $arrays.flat() ¦ $array.toSpliced($int, 1) ¦ [...Log.from($array)]
     $array.toSorted($comparator) ¦ $array.toReversed() ¦ [...$array.keys()] ¦ [...$array.values()] ¦ [...$log]
     [...$map.keys()] ¦ [...$map.values()] ¦ [...$set] ¦ [...$set.keys()] ¦ Array.from($set.values(), $function)
     Array.from({ length: x.small }, (_, v) => $int) ¦ $records.map((r) => r.b) ¦ ($arrays[$int] ?? $array)
