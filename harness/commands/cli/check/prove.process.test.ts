@@ -130,6 +130,7 @@ test.each([
 
 test.each([
   [['rsl', '--durable'], '--durable is an option of lock; rsl does not have it'],
+  [['sht', '--suggest'], '--suggest needs a description'],
   [['kv'], 'kv cannot be proved'],
   [['coordination'], 'test it with `ironfleet campaign`\n'],
   [['lock', '--compatible', '--durable'], 'never restart'],

@@ -22,6 +22,7 @@ test('the lock is proved in all modes, and the verdict states its claim', async 
 
 test.each([
   ['rsl', /With fixed replicas: all \d+ actions.*With changing members: all \d+ actions/s],
+  ['sht', /all \d+ actions, and restarts/],
 ])('%s is proved', { timeout: 1_200_000 }, async (name, scope) => {
   const { code, stdout } = await prove(name);
   expect(stdout).toMatch(new RegExp(`\\nPROVED: ${name}, .*any number of hosts\\.\\n$`));
