@@ -11,7 +11,7 @@ import { REPLICA_STORES } from './stores.ts';
 import { REPLICA_TRACES } from './trace.ts';
 
 /** Small enough that the campaign loses less than 5 % of its speed. */
-const PROOF_SAMPLE = { every: 31, steps: 300 };
+const PROOF_SAMPLE = { every: 101, steps: 300 };
 
 const withSettings = (campaign: AnyCampaignService): AnyCampaignService =>
   withProofSetting(withFaultSetting(withWrongSetting(campaign, CATALOGUE)), PROOF_SAMPLE);

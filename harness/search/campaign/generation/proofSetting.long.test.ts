@@ -18,8 +18,8 @@ const countEvaluating = (settings: CampaignSettings): number =>
   sample(settings).filter(({ config }) => 'proofSteps' in Object(config)).length;
 
 test('by default a few behaviours evaluate the conditions, and none of a wrong protocol', () => {
-  expect(countEvaluating({})).toBeGreaterThan(2);
-  expect(countEvaluating({})).toBeLessThan(20);
+  expect(countEvaluating({})).toBeGreaterThan(0);
+  expect(countEvaluating({})).toBeLessThan(8);
   expect(countEvaluating({ wrong: WRONG })).toBe(0);
   expect(countEvaluating({ proofSteps: 0 })).toBe(0);
   expect(countEvaluating({ proofSteps: 10 })).toBe(200);
