@@ -6,6 +6,7 @@ import type { LayeredSubject } from '../../prover/layered/subject.ts';
 import { withTerms } from '../../prover/proof/induction.ts';
 import { lockSubjects } from '../../prover/services/lock.ts';
 import { rslSubjects } from '../../prover/services/rsl.ts';
+import { shtSubjects } from '../../prover/services/sht.ts';
 import type { Solver } from '../../prover/smt/solver.ts';
 import type { CampaignOptions } from '../../search/campaign/generation/settings.ts';
 import type { CampaignService } from '../../search/campaign/services.ts';
@@ -62,7 +63,7 @@ const SERVICES = {
   sht: {
     campaign: shtProtocolCampaign,
     behaviours: 30,
-    variants: rslSubjects.map((subject) => ({ subject, options: [{}] })),
+    variants: shtSubjects.map((subject) => ({ subject, options: [{}] })),
     invariants: /^S(?:4|26)$/,
   },
 } satisfies Record<string, ProvedService>;

@@ -10,8 +10,9 @@ import type { proveSubjectNamed } from '../proofTrial.ts';
 import { tryAll } from '../tryAll.ts';
 import type { PlantedChange } from './change.ts';
 import { rsl } from './rsl.ts';
+import { sht } from './sht.ts';
 
-export const PLANTED_CHANGES: readonly PlantedChange[] = [...rsl];
+export const PLANTED_CHANGES: readonly PlantedChange[] = [...rsl, ...sht];
 
 interface Selection {
   readonly service: string;

@@ -279,8 +279,8 @@ const refactorings = plant(
 /** The change of the manual's page on these proofs, without and with the repair of its proof. */
 const ANNOUNCES_AGAIN = patch(
   'protocol/rsl/retry.ts',
-  "'2a', ballot, operation, batch }",
-  "'2a', ballot, operation, batch, chosen: r.proposer.toldChosen }",
+  'return { state: afterRetry(r, now), sends };',
+  "sends.push(...toMembers(r, { type: 'chosen', ballot, operation: r.proposer.toldChosen })); return { state: afterRetry(r, now), sends };",
 );
 const REPAIR = patch(
   'refinement/rsl/proof/knowledge.ts',
