@@ -12,7 +12,7 @@ import type { OwnedRange } from '../../../protocol/sht/messages.ts';
 import type { EndPoint } from '../../../spec/framework/environment.ts';
 import type { Contract } from '../../framework/proof/layeredProof.ts';
 import { contains, ownerAt } from '../definitions.ts';
-import { boundsOfMap, everyKey } from './keys.ts';
+import { boundsOfMap, everyKey, KEYS } from './keys.ts';
 
 /** The first range starts at the first key (S1), and the lower bounds increase. */
 export const isWellFormed = (map: DelegationMap): boolean =>
@@ -60,7 +60,7 @@ export const delegationMapContracts: Readonly<Record<string, Contract>> = {
 
   singleOwnerMap: {
     ensures: (map: DelegationMap, owner: EndPoint) =>
-      isWellFormed(map) && ownsRange(map, { low: FIRST_KEY, high: KEY_INF }, owner),
+      isWellFormed(map) && ownsRange(map, KEYS, owner),
     unfolds,
   },
 

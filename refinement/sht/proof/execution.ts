@@ -12,8 +12,9 @@ import { OrderedMap } from '../../../spec/framework/orderedMap.ts';
 import { type Key, requestWasSent, type Value } from '../../../spec/sht/service.ts';
 import { added, keeps } from '../../framework/proof/facts.ts';
 import type { AbstractProtocol } from '../../framework/proof/layeredProof.ts';
+import { contains } from '../definitions.ts';
 import { type Execution, type History, isHost, owns } from './history.ts';
-import { everyKey, isKey, keysOf } from './keys.ts';
+import { everyKey, isKey, KEYS, keysOf } from './keys.ts';
 
 type Table = History['table'];
 
@@ -83,7 +84,7 @@ export const leadTo = (
 /** What the specification says of its log and its table. */
 const linearizability = {
   'only hosts execute requests, and only for keys': (h: History) =>
-    h.executions.every(({ server, request }) => isHost(h, server) && isKey(request.key)),
+    h.executions.every(({ server, request }) => isHost(h, server) && contains(KEYS, request.key)),
 
   'an executed request was received from that client under that number': (h: History) =>
     h.executions.every((row) => requestWasSent(row, h.requests) === undefined),

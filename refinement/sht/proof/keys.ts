@@ -5,10 +5,19 @@
  * of a table. So Node can evaluate a statement about all keys exactly, on a few of them.
  */
 import { FIRST_KEY } from '../../../protocol/sht/delegationMap.ts';
-import { type Bound, KEY_INF, type Key, type Value } from '../../../protocol/sht/keys.ts';
+import {
+  type Bound,
+  KEY_INF,
+  type Key,
+  type KeyRange,
+  type Value,
+} from '../../../protocol/sht/keys.ts';
 import type { OwnedRange } from '../../../protocol/sht/messages.ts';
 import type { OrderedMap } from '../../../spec/framework/orderedMap.ts';
 
+export const KEYS: KeyRange = { low: FIRST_KEY, high: KEY_INF };
+
+/** The solver applies each statement about all keys to the values that a formula passes to this function. */
 export const isKey = (key: bigint): boolean => FIRST_KEY <= key && key < KEY_INF;
 
 /**

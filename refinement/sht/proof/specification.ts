@@ -23,6 +23,7 @@ import { singlesIn } from '../sentMessages.ts';
 import { replyIn } from './contents.ts';
 import { leadTo } from './execution.ts';
 import type { Execution, History } from './history.ts';
+import { isKey } from './keys.ts';
 
 /** The prover knows only that the result satisfies `isSortedCopy`. */
 export const sortedByTime = (rows: readonly Execution[]): readonly Execution[] =>
@@ -39,6 +40,7 @@ export function isSortedCopy(sorted: readonly Execution[], rows: readonly Execut
   return (
     sorted.every((row) => has(rows, row))
     && rows.every(({ time }) => times[indexOfTime(times, time)] === time)
+    && times.every((time, index) => indexOfTime(times, time) === index)
     && times.every((a, i) => times.every((b, j) => i >= j || a < b))
   );
 }
@@ -83,8 +85,13 @@ interface Replay {
 export const specificationLoops = {
   /** The table has the sets before the current row. */
   requestsAreExecuted({ t, map, index }: Replay, _: unknown, h: History): boolean {
-    const time = t.executed.at(index)?.time ?? h.clock;
-    return index >= 0 && leadTo(h.executions, time - 1, OrderedMap.empty(), map);
+    const row = t.executed.at(index);
+    const time = row?.time ?? h.clock;
+    return (
+      index >= 0
+      && (row === undefined || isKey(row.request.key))
+      && leadTo([...t.executed], time - 1, OrderedMap.empty(), map)
+    );
   },
 
   seqnosIncrease: ({ index, earlier }: { readonly index: number; readonly earlier: number }) =>
