@@ -237,6 +237,12 @@ export class CandidateSearch {
       hold(proof.lemmas, h),
       hold(proof.knows, h, before),
       packet === undefined || implies(isFromHost, hold(proof.says, h, packet)),
+      packet === undefined
+        || or(
+          ...this.#subject.wire.map(({ guarantees }) =>
+            hold(guarantees ? { guarantees } : {}, packet.fields['msg']),
+          ),
+        ),
       ...[state, history, packet].map(hasSortedKeys),
       not(occurs(failures, ['unsupported', 'excluded'])),
     );

@@ -87,6 +87,10 @@ function confirmStep(
   const { proof } = subject;
   const { hosts, host, packet } = candidate;
   const h = { ...(instance.history as Fields), ...candidate.history };
+  const isDecodable =
+    packet === undefined
+    || subject.wire.some(({ guarantees }) => guarantees?.(packet.msg as never) ?? true);
+  if (!isDecodable) return undefined;
   if (falsePremise(proof, h, before, packet && hosts.includes(packet.src) ? packet : undefined))
     return undefined;
   let steps: ReturnType<typeof stepsOf>;
