@@ -2,11 +2,17 @@ import { afterAll, expect, test } from 'vitest';
 import { gateOrSoak } from '../../testing/effort.ts';
 import { lockSubjects } from '../services/lock.ts';
 import { rslSubjects } from '../services/rsl.ts';
+import { shtSubjects } from '../services/sht.ts';
 import { openSolver } from '../smt/solver.ts';
 import type { LayeredSubject } from './subject.ts';
 import { compareSteps } from './testing/compareSteps.ts';
 import { sampleSteps, type Workload } from './testing/realSteps.ts';
-import { LOCK_WORKLOAD, MEMBERS_WORKLOAD, RSL_WORKLOAD } from './testing/workloads.ts';
+import {
+  LOCK_WORKLOAD,
+  MEMBERS_WORKLOAD,
+  RSL_WORKLOAD,
+  SHT_WORKLOAD,
+} from './testing/workloads.ts';
 
 const solver = await openSolver();
 afterAll(() => solver.close());
@@ -31,6 +37,7 @@ const CASES = gateOrSoak<readonly Case[]>(DURABLE_LOCK, [
   ...LOCK_CASES,
   { subject: fixed, workload: RSL_WORKLOAD, behaviours: 60 },
   { subject: changing, workload: MEMBERS_WORKLOAD, behaviours: 30, disabled: ['requestState'] },
+  ...shtSubjects.map((subject) => ({ subject, workload: SHT_WORKLOAD, behaviours: 16 })),
 ]);
 
 /** The results of functions with contracts are not known exactly, so some wrong results remain possible. */

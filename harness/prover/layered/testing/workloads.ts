@@ -2,7 +2,10 @@
 import { COMPATIBLE, DEFAULT } from '../../../../protocol/rsl/configuration.ts';
 import { encodeCommand } from '../../../../protocol/rsl/membership.ts';
 import type { Replica } from '../../../../protocol/rsl/replica.ts';
-import type { Workload } from './realSteps.ts';
+import * as shtParameters from '../../../../protocol/sht/configuration.ts';
+import type { Host } from '../../../../protocol/sht/host.ts';
+import type { Content, Message, Request } from '../../../../protocol/sht/messages.ts';
+import { HOSTS, type Workload } from './realSteps.ts';
 
 export const LOCK_WORKLOAD: Workload = {
   settings: [{ maxEpoch: 50, retryPeriod: 3 }],
@@ -75,5 +78,44 @@ export const MEMBERS_WORKLOAD: Workload = {
         : { voters: random.pick(VOTERS), learners: [] };
     const request = encodeCommand({ after: last.number, file: '', ...members });
     return { src: 'admin', msg: { type: 'request', seqno: now, request } };
+  },
+};
+
+const SHT_LIMITS = { maxDelegationKeys: 1, maxPeers: 3, maxValueBytes: 2, resendPeriod: 20 };
+
+export const SHT_WORKLOAD: Workload = {
+  settings: [shtParameters.DEFAULT, shtParameters.COMPATIBLE].flatMap((mode) =>
+    [true, false].map((durable) => ({
+      parameters: { ...mode, ...SHT_LIMITS },
+      misconfigured: undefined,
+      administrators: durable ? ['alice'] : undefined,
+      aliases: undefined,
+      durable,
+    })),
+  ),
+  load: 0.1,
+  request(host: Host, _now, random) {
+    const src = random.pick(['alice', 'alice', 'alice', 'bob', 'carol', 'dave', 'erin']);
+    const key = BigInt(random.below(4));
+    const seqno = (host.peers.get(src)?.accepted ?? host.forgotten) + random.pick([0, 1, 1, 1, 2]);
+    const requests: Request[] = [
+      { type: 'get', key },
+      { type: 'set', key, value: random.pick(['x', 'y', 'too long', undefined]) },
+    ];
+    const range = { low: key, high: key + BigInt(random.below(3)) };
+    const content = random.pick<Content>([
+      ...requests,
+      { type: 'shard', range, recipient: random.pick(HOSTS) },
+      { type: 'statusRequest', from: key, samples: 1 },
+      { type: 'shard', range: { low: -1n, high: key }, recipient: random.pick(HOSTS) },
+      { type: 'done' },
+    ]);
+    const other = random.pick<Message>([
+      { type: 'ask', seqno, arrived: 0, requests },
+      { type: 'ack', seqno },
+      { type: 'numbersRequest' },
+      { type: 'invalid' },
+    ]);
+    return { src, msg: random.happens(0.7) ? { type: 'single', seqno, dst: '', content } : other };
   },
 };
