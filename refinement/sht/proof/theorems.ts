@@ -12,7 +12,7 @@ import type { LayeredProof } from '../../framework/proof/layeredProof.ts';
 import { contains, ownerAt, peerOf } from '../definitions.ts';
 import { carrierOf, isSameCarrier } from './carriers.ts';
 import { ofType } from './contents.ts';
-import { boundsOf, type History } from './history.ts';
+import { boundsOf, type History, isHost } from './history.ts';
 import { boundsOfMap, everyKey, keysOf } from './keys.ts';
 import { lastProcessed } from './link.ts';
 import { corresponds, isReachable } from './specification.ts';
@@ -57,11 +57,15 @@ function retained(sender: Host, recipient: Host, seqno: number): SingleMessage |
 /** Whether the recipient of a key's last delegation claims the key, or either host retains the delegation. */
 function isRetained(h: History, hosts: readonly Host[], key: Key): boolean {
   const { src, dst, seqno } = carrierOf(h.carriers, key);
-  const sender = hosts[h.hosts.indexOf(src)];
-  const recipient = hosts[h.hosts.indexOf(dst)];
-  if (sender === undefined || recipient === undefined) return false;
-  const delegation = ofType(retained(sender, recipient, seqno)?.content, 'delegate');
-  return claims(recipient, key) || (delegation !== undefined && contains(delegation.range, key));
+  const holdsAt = (name: EndPoint, holds: (host: Host) => boolean): boolean =>
+    isHost(h, name) && hosts.every((host) => host.constants.me !== name || holds(host));
+  const hasKey = (msg: SingleMessage | undefined): boolean => {
+    const delegation = ofType(msg?.content, 'delegate');
+    return delegation !== undefined && contains(delegation.range, key);
+  };
+  return holdsAt(dst, (recipient) =>
+    holdsAt(src, (sender) => claims(recipient, key) || hasKey(retained(sender, recipient, seqno))),
+  );
 }
 
 const boundsOfHosts = (hosts: readonly Host[]): readonly Bound[] =>
