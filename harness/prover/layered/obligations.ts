@@ -59,6 +59,7 @@ export function stepGoals(
   me: Value,
   hostStep: Value,
   next: Value,
+  inClaim = <Result>(run: () => Result): Result => run(),
 ): readonly Goal[] {
   const step = getProperty(hostStep, 'step');
   const sends = getProperty(step, 'sends');
@@ -70,7 +71,7 @@ export function stepGoals(
   return [
     { name: OWN_NAME, locate: () => undefined, holds: asGoal(execute(() => every(sends, isOwn))) },
     ...goalsOf(proof.rules, h, next, me),
-    ...goalsOf(proof.steps, h, hostStep, next),
+    ...inClaim(() => goalsOf(proof.steps, h, hostStep, next)),
     ...goalsOf(proof.knows, next, getProperty(step, 'state')),
     ...goalsBy(proof.says, (says) => every(sends, (packet) => isTrue(says, next, packet))),
   ];
@@ -187,7 +188,9 @@ export class Obligations {
         goals: [{ name, locate, holds: isStutter && message?.isOversized === true }],
       };
     }
-    const goals = execute(() => stepGoals(this.#proof, history, me.name, hostStep, next)).result;
+    const goals = execute(() =>
+      stepGoals(this.#proof, history, me.name, hostStep, next, (run) => this.#system.inClaim(run)),
+    ).result;
     const isOpen = (conjunct: Bool): boolean => !this.#unchanged.has(conjunct);
     return {
       ...part,
@@ -336,7 +339,7 @@ export class Obligations {
     const areFromHosts = all(sent.items, ({ value }) => hosts.has(srcOf(value as RecordValue)));
     // A theorem may call the specification, whose loops are obligations of their own.
     const { result: holds, failures } = execute(() =>
-      isTrue(theorem, this.#situation.history, states, sent),
+      system.inClaim(() => isTrue(theorem, this.#situation.history, states, sent)),
     );
     const goal = { name, locate: () => locationOf(theorem), holds };
     const premises = and(this.#invariantsFor(name), areHosts, know, areFromHosts, say);

@@ -169,6 +169,14 @@ export class SymbolicSystem {
     return new RecordValue({ src: fresh('src', 'string'), dst, msg: havoc(type, 'msg') });
   }
 
+  /**
+   * Runs code that is part of the claim, so that its calls must satisfy the preconditions. In other conditions such a call
+   * has an unspecified result, which serves the induction as well as the real one.
+   */
+  inClaim<Result>(run: () => Result): Result {
+    return this.#annotations.contracts.inProtocol(true, run);
+  }
+
   /** What some wire format guarantees of a packet. */
   wasDecoded({ fields }: RecordValue): Bool {
     return or(
@@ -225,7 +233,7 @@ export class SymbolicSystem {
         ({ value }) => void this.#types.observe('message', getProperty(value, 'msg')),
       );
       hostStep = new RecordValue({ action: action.name, before: me.state, packet, step });
-      next = interpret(this.#subject.proof.record, history, hostStep);
+      next = this.inClaim(() => interpret(this.#subject.proof.record, history, hostStep));
       this.#observe('history', history, next);
     });
     return {

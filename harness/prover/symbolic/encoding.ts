@@ -246,7 +246,11 @@ function describe(value: Value, leaves: Leaves, path: string): Bool {
 }
 
 function describeSingle(value: Single, leaves: Leaves, path: string): Bool {
-  if (value instanceof Collection) return eq(leaves.scalar(`${path}#`, 'number'), tokenOf(value));
+  if (value instanceof Collection) {
+    // The token of the enclosing collection would miss later changes.
+    value.owner = undefined;
+    return eq(leaves.scalar(`${path}#`, 'number'), tokenOf(value));
+  }
   if (value instanceof RecordValue)
     return and(
       ...Object.entries(value.fields).map(([name, field]) =>

@@ -17,7 +17,8 @@ const HOSTS_NOTE =
 const assumedIn = (result: ServiceResult): readonly string[] => [
   ...assumptionsOf(result),
   'a packet that names a host as its sender was sent by that host',
-  'each step of a host is atomic, terminates, and makes one of the choices that its action lists',
+  'each step of a host is atomic, and makes one of the choices that its action lists',
+  'loops and functions terminate',
   'the operands of `>>` are below 2^31',
   'two majorities of the same hosts intersect, where the proof counts hosts',
   ...result.claim.assumed,

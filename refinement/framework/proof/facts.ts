@@ -5,10 +5,19 @@
  * exactly. The prover has a formula for each of these functions.
  */
 
+/** A persistent tree counts as a Map. */
+function kindOf(value: object): string {
+  if (Array.isArray(value)) return 'array';
+  if (!(Symbol.iterator in value)) return 'record';
+  if (value instanceof Set) return 'set';
+  return 'get' in value ? 'map' : 'log';
+}
+
 /** Structural equality that also compares the order of Maps and Sets. No pure function distinguishes identical values. */
 export function identical<T>(a: T, b: T): boolean {
   if (a === b) return true;
   if (typeof a !== 'object' || typeof b !== 'object' || a === null || b === null) return false;
+  if (kindOf(a) !== kindOf(b)) return false;
   if (Symbol.iterator in a && Symbol.iterator in b) {
     const others = Array.isArray(b) ? b : [...(b as Iterable<unknown>)];
     let index = 0;

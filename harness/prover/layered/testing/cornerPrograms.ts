@@ -22,6 +22,11 @@ const INPUT = {
 const COUNTING = '({ xs }) => { let a = 0; for (const x of xs) a++; return a; }';
 const COUNTING_DOWN = '({ n }) => { let a = 0, k = n; while (k > 0) { k--; a++; } return a; }';
 
+interface Corner extends Program {
+  /** True if the program must be outside of the subset. */
+  readonly isRejected?: true;
+}
+
 export const CORNERS = {
   'a variable that a loop changes': { source: COUNTING },
   'a type that grows in each iteration': {
@@ -64,6 +69,11 @@ export const CORNERS = {
   'an exception after an exit': {
     source: `({ xs }) => {
       for (const x of xs) { if (x === 3) return x; if (x === 1) throw new Error('skipped'); }
+    }`,
+  },
+  'an endless loop after an exit': {
+    source: `({ xs }) => {
+      for (const x of xs) { if (x === 3) return x; for (let i = 2; i !== x; i++); }
     }`,
   },
   'a loop that changes its own Map': {
@@ -127,10 +137,20 @@ export const CORNERS = {
   'arrays from two branches': {
     source: '({ n, xs }) => identical(n > 5 ? xs : xs.slice(1), xs)',
   },
+  'an element that changes after a comparison': {
+    source: `({ xs }) => {
+      const inner = [], a = [inner], b = xs.slice(0, 1).map(() => []);
+      const before = identical(a, b);
+      inner.push(1);
+      return [before, identical(a, b)];
+    }`,
+    isRejected: true,
+  },
+  'a Set and its array': { source: '({ keys }) => identical([...keys], keys)' },
   'a fact that a list already has': { source: '({ xs }) => withFacts(xs, [1]).length' },
   bigints: { source: '({ big }) => [...big].map(([key, value]) => value - key + 1n)' },
   'a remainder': { source: '({ n, xs }) => [n % xs.length, (n + 1) % xs.length]' },
-} satisfies Record<string, Program>;
+} satisfies Record<string, Corner>;
 
 export type CornerName = keyof typeof CORNERS;
 

@@ -310,6 +310,7 @@ const firstKey = (fields: object): string | undefined => Object.keys(fields)[0];
 const positive = (value: number): number | undefined => (value > 0 ? value : undefined);
 const outer = (value: number): number => inner(value);
 const inner = (value: number): number => value;
+const signOf = (value: number): string => (value > 0 ? 'positive' : 'other');
 const append = (list: readonly number[], value: number): readonly number[] => [...list, value];
 const unlessLarge = (total: number | undefined, value: number) => (value > 9 ? undefined : total);
 
@@ -375,6 +376,13 @@ const WRONG_ANNOTATIONS = {
       },
     },
     expected: /^unsupported: .*depends on itself$/,
+  },
+  'a theorem that calls a function against its precondition': {
+    add: {
+      contracts: { signOf: { requires: (value: number) => value > 0 } },
+      theorems: { sign: () => signOf(0) === 'positive' },
+    },
+    expected: /: the theorems: never a call of `signOf` against its precondition$/,
   },
   'a constructor that gets `undefined` from a function with a contract': {
     firstCount: ({ stride }) => (positive(stride) === undefined ? -1 : 0),
