@@ -38,6 +38,9 @@ add_fixed_jobs() {
     "$covering sht --runs 600"
     "$mutants --ordinary protocol/rsl --every 10"
     "$mutants --ordinary protocol/sht --every 10"
+    "$mutants --ordinary protocol/rsl --prove harmful"
+    "$mutants --ordinary protocol/sht --prove harmful"
+    "$mutants --prove planted"
     "env TEST_SOAK=1 $vitest --maxWorkers 1 $(grep -rl --include='*.test.ts' 'gateOrSoak(' harness refinement | xargs)"
   )
 }
