@@ -87,6 +87,10 @@ export const lastSent = ({ acked, unacked }: Peer): number => acked + unacked.le
 export const hasNoGaps = ({ acked, unacked }: Pick<Peer, 'acked' | 'unacked'>): boolean =>
   unacked.every(({ seqno }, index) => seqno === acked + 1 + index);
 
-/** Whether no two orders have a key in common. */
-export const shareNoKey = (orders: readonly ShardCommand[]): boolean =>
-  orders.every((a, i) => orders.every((b, j) => i === j || !overlap(a.range, b.range)));
+/** Whether a range, that of the order at `index`, has no key in common with the other orders. */
+export const sharesNoKey = (
+  orders: readonly ShardCommand[],
+  range: KeyRange,
+  index: number,
+): boolean =>
+  orders.every((other, otherIndex) => otherIndex === index || !overlap(other.range, range));

@@ -13,7 +13,7 @@ import type { Host } from '../../../protocol/sht/host.ts';
 import type { KeyRange } from '../../../protocol/sht/keys.ts';
 import type { ShardCommand } from '../../../protocol/sht/messages.ts';
 import { clause, forAll } from '../../../spec/framework/verdict.ts';
-import { isAdministrator, isEmpty, overlap, ownsAll, resolveAlias } from '../definitions.ts';
+import { isAdministrator, isEmpty, ownsAll, resolveAlias, sharesNoKey } from '../definitions.ts';
 import { rangesChanged, waitingAt } from '../keyLocations.ts';
 import {
   everyContent,
@@ -67,12 +67,7 @@ export const orders: ShtInvariants = {
             'the host owns the keys of its orders',
             ownsAll(delegationMap, order.range, constants.me),
           )
-          ?? clause(
-            'orders have no key in common',
-            orders.every(
-              (other, otherIndex) => otherIndex === index || !overlap(other.range, order.range),
-            ),
-          ),
+          ?? clause('orders have no key in common', sharesNoKey(orders, order.range, index)),
       ),
     ),
   ],

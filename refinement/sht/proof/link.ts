@@ -22,7 +22,7 @@ import {
   lastSent,
   ownerAt,
   peerOf,
-  shareNoKey,
+  sharesNoKey,
 } from '../definitions.ts';
 import { singlesIn } from '../sentMessages.ts';
 import { type Carrier, carrierOf, isSameCarrier } from './carriers.ts';
@@ -161,7 +161,8 @@ export const knows: Conditions<[h: History, host: Host]> = {
     ),
 
   'orders share no key, and a compatible host has none (S18)': (_, { constants, orders }) =>
-    shareNoKey(orders) && (!constants.parameters.compatible || orders.length === 0),
+    orders.every(({ range }, index) => sharesNoKey(orders, range, index))
+    && (!constants.parameters.compatible || orders.length === 0),
 
   'a host never reuses the sequence numbers of an executed request (S17)': (h, host) =>
     h.executions.every(
