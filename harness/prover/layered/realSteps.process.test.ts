@@ -35,7 +35,7 @@ const [fixed, changing] = rslSubjects;
 
 const CASES = gateOrSoak<readonly Case[]>(DURABLE_LOCK, [
   ...LOCK_CASES,
-  { subject: fixed, workload: RSL_WORKLOAD, behaviours: 60 },
+  { subject: fixed, workload: RSL_WORKLOAD, behaviours: 30 },
   { subject: changing, workload: MEMBERS_WORKLOAD, behaviours: 30, disabled: ['requestState'] },
   ...shtSubjects.map((subject) => ({ subject, workload: SHT_WORKLOAD, behaviours: 16 })),
 ]);
@@ -47,7 +47,7 @@ test.each(CASES)(
   'the formulas of $subject.name allow real steps of every action, and exclude wrong ones',
   { timeout: 1_800_000 },
   async ({ subject, workload, behaviours, disabled = [] }) => {
-    const steps = sampleSteps(subject, workload, { seed: 1, behaviours, count: 2 });
+    const steps = sampleSteps(subject, workload, { seed: 1, behaviours, count: 2, disabled });
     const { disagreements, notCompared, imprecise } = await compareSteps(subject, steps, solver);
     expect(disagreements).toEqual([]);
     expect(notCompared).toEqual(disabled);

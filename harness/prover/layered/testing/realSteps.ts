@@ -32,6 +32,7 @@ export interface RealStep {
 
 export const HOSTS: readonly EndPoint[] = ['a', 'b', 'c'];
 
+const MAX_BEHAVIOURS = 1_000;
 const LENGTH = 1_500;
 const PHASE_LENGTH = 150;
 /** Optional actions and restarts would prevent progress if they were taken whenever they are enabled. */
@@ -105,7 +106,10 @@ export const isStutter = ({ before, step }: RealStep): boolean =>
 
 export interface Sampling {
   readonly seed: number;
+  /** More follow while an action has no step. */
   readonly behaviours: number;
+  /** The actions that the settings of the subject disable. */
+  readonly disabled?: readonly string[];
   /** The number of steps of each action. */
   readonly count: number;
 }
@@ -114,12 +118,15 @@ export interface Sampling {
 export function sampleSteps(
   subject: LayeredSubject,
   workload: Workload,
-  { seed, behaviours, count }: Sampling,
+  { seed, behaviours, count, disabled = [] }: Sampling,
 ): readonly RealStep[] {
   const random = new Random(seed);
   const samples = new Map<string, { readonly rank: number; readonly step: RealStep }[]>();
-  for (let index = 0; index < behaviours; index++) {
-    for (const step of behaviour(subject, workload, seed * behaviours + index)) {
+  const { actions } = subject.build(HOSTS, workload.settings[0] as never).protocol;
+  const isComplete = (): boolean =>
+    actions.every(({ name }) => samples.has(name) || disabled.includes(name));
+  for (let index = 0; index < (isComplete() ? behaviours : MAX_BEHAVIOURS); index++) {
+    for (const step of behaviour(subject, workload, seed * MAX_BEHAVIOURS + index)) {
       const rank = random.fraction() + Number(isStutter(step));
       const ranked = [...(samples.get(step.action) ?? []), { rank, step }];
       samples.set(step.action, ranked.sort((a, b) => a.rank - b.rank).slice(0, count));
