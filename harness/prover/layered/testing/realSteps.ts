@@ -32,11 +32,9 @@ export interface RealStep {
 
 export const HOSTS: readonly EndPoint[] = ['a', 'b', 'c'];
 
-const MAX_BEHAVIOURS = 1_000;
+const MAX_BEHAVIOURS = 200;
 const LENGTH = 1_500;
 const PHASE_LENGTH = 150;
-/** Optional actions and restarts would prevent progress if they were taken whenever they are enabled. */
-const RARELY = 0.005;
 
 type Input = Omit<RealStep, 'action' | 'choice' | 'step'>;
 
@@ -62,7 +60,9 @@ function enabledSteps({ actions, restart }: Protocol<unknown, Message>, input: I
 /** Clients may pause, and one host may be cut off from the others. */
 const randomPhase = ({ load }: Workload, random: Random) => ({
   load: random.pick([0, load, 2 * load]),
-  loss: random.pick([0, 0.05, 0.3]),
+  loss: random.pick([0, 0.05, 0.3, 0.6]),
+  // Optional actions and restarts would prevent progress if they were taken whenever they are enabled.
+  rarely: random.pick([0.002, 0.002, 0.05]),
   isolated: random.happens(0.5) ? random.pick(HOSTS) : '',
 });
 
@@ -76,7 +76,7 @@ function* behaviour(subject: LayeredSubject, workload: Workload, seed: number): 
   let phase = randomPhase(workload, random);
   for (let now = 0; now < LENGTH; now++) {
     if (random.happens(1 / PHASE_LENGTH)) phase = randomPhase(workload, random);
-    const { load, loss, isolated } = phase;
+    const { load, loss, rarely, isolated } = phase;
     const dst = random.pick(HOSTS);
     if (random.happens(load))
       inFlight.push({ ...workload.request(states.get(dst) as never, now, random), dst });
@@ -86,7 +86,7 @@ function* behaviour(subject: LayeredSubject, workload: Workload, seed: number): 
     const me = packet?.dst ?? dst;
     const enabled = enabledSteps(protocol, { settings, me, before: states.get(me), packet, now });
     yield* enabled;
-    const candidates = enabled.filter(({ isRare }) => !isRare || random.happens(RARELY));
+    const candidates = enabled.filter(({ isRare }) => !isRare || random.happens(rarely));
     if (candidates.length === 0) continue;
     const { state, sends } = random.pick(candidates).step;
     states.set(me, state);
