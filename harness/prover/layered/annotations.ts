@@ -133,6 +133,11 @@ export class Annotations implements Hooks {
       run
       && ((...args) => {
         this.#used.add(entry);
+        if (entry.isForConstructor && !this.contracts.readsCode)
+          reject(
+            `a call of \`${name}\` outside of the constructor`,
+            'It is not read. Call a function that the prover can read.',
+          );
         return run(...args);
       })
     );

@@ -15,13 +15,24 @@ export const arrayOf = (element: Type): Type => ({ kind: 'array', element });
 export const mapOf = (key: Type, element: Type): Type => ({ kind: 'map', key, element });
 export const optional = (type: Type): Type => union([constant(undefined), type]);
 
-/** Any natural numbers and booleans, under the names that these parameters have. */
-export const parametersLike = (parameters: object): Type =>
+/** A record with a type for every field of `Settings`, so that a new setting, even an optional one, does not compile without. */
+export const settingsOf = <Settings>(fields: Readonly<Record<keyof Settings, Type>>): Type =>
+  record(fields);
+
+function typeOfParameter(name: string, value: unknown): Type {
+  if (typeof value === 'boolean') return BOOLEAN;
+  if (Number.isSafeInteger(value) && (value as number) >= 0) return NATURAL;
+  throw new TypeError(
+    `The parameter \`${name}\` is no natural number or boolean. State its type in harness/prover/services.`,
+  );
+}
+
+/** Any natural numbers and booleans, under the names that these parameters have. None may be optional. */
+export const parametersLike = <Parameters extends object>(
+  parameters: Parameters & Required<Parameters>,
+): Type =>
   record(
     Object.fromEntries(
-      Object.entries(parameters).map(([name, value]) => [
-        name,
-        typeof value === 'boolean' ? BOOLEAN : NATURAL,
-      ]),
+      Object.entries(parameters).map(([name, value]) => [name, typeOfParameter(name, value)]),
     ),
   );

@@ -30,6 +30,8 @@ export interface Unread {
   readonly real?: object;
   /** For a function: simpler code, which is read in its place. */
   readonly model?: AnyFunction;
+  /** True if the model holds only where the protocol's constructor checks its settings. */
+  readonly isForConstructor?: boolean;
   /** For a function without a model: it is pure, and may return any value of this type. */
   readonly returns?: Type;
   /**

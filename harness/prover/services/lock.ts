@@ -5,7 +5,7 @@ import { invariants } from '../../../refinement/lock/invariants.ts';
 import { initialHistory, lockProof } from '../../../refinement/lock/proof.ts';
 import { GRAMMAR, lockSystem, readMessage } from '../../../refinement/lock/service.ts';
 import { LOG } from '../layered/modelled.ts';
-import { NATURAL, record } from '../layered/shorthands.ts';
+import { NATURAL, settingsOf } from '../layered/shorthands.ts';
 import type { LayeredSubject } from '../layered/subject.ts';
 import { reject } from '../symbolic/context.ts';
 import { covered, irrelevant, type PartTable, requireListed } from '../systems/parts.ts';
@@ -22,7 +22,7 @@ const lockSubject = (name: string, mode: Mode): LockSubject => ({
   name,
   mode,
   proof: lockProof,
-  settings: record({ maxEpoch: NATURAL, retryPeriod: NATURAL }),
+  settings: settingsOf<Limits>({ maxEpoch: NATURAL, retryPeriod: NATURAL }),
   build(hosts, limits: Limits) {
     const system = lockSystem(hosts, { ...limits, ...mode });
     return { protocol: system.protocol, history: initialHistory(system) };

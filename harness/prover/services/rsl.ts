@@ -22,12 +22,16 @@ import {
   parametersLike,
   record,
   STRING,
+  settingsOf,
 } from '../layered/shorthands.ts';
 import type { Instance, LayeredSubject, Unread } from '../layered/subject.ts';
 
 interface Settings {
-  /** The application's first state. The protocol does not look into states, so a string can stand for any. */
+  /** The application's first state. A string stands for any: see `rslClaim`. */
   readonly initial: string;
+  /** Whether the application lacks these optional functions. */
+  readonly lacksReads?: boolean;
+  readonly lacksMinimum?: boolean;
   readonly parameters: Parameters;
   readonly members?: MembershipOptions;
 }
@@ -39,22 +43,27 @@ const handle = (state: string, request: string): HandleResult<string> => ({
   reply: state,
 });
 const minCachedReplies = (): number => 0;
+const serialize = (state: string): string => state;
+const deserialize = (bytes: string): string => bytes;
 
-const applicationOf = (initial: string): Application<string> => ({
-  name: 'register',
+const applicationOf = ({
   initial,
-  handle,
-  reads,
-  minCachedReplies,
-  serialize: (state) => state,
-  deserialize: (bytes) => bytes,
-});
+  lacksReads,
+  lacksMinimum,
+}: Omit<Settings, 'parameters'>): Application =>
+  ({
+    name: 'register',
+    initial,
+    handle,
+    reads: lacksReads ? undefined : reads,
+    minCachedReplies: lacksMinimum ? undefined : minCachedReplies,
+    serialize,
+    deserialize,
+  }) as Application;
 
-function build(
-  replicas: readonly EndPoint[],
-  { initial, parameters, members }: Settings,
-): Instance {
-  const application = applicationOf(initial) as Application;
+function build(replicas: readonly EndPoint[], settings: Settings): Instance {
+  const { parameters, members } = settings;
+  const application = applicationOf(settings);
   const protocol = rsl(application, replicas, parameters, members);
   return {
     protocol,
@@ -72,9 +81,11 @@ const UNREAD: readonly Unread[] = [
   {
     name: 'configurationErrors',
     file: 'protocol/rsl/configuration.ts',
-    assumption: 'rejects an empty window, an empty reply cache, and a service without founders',
+    assumption:
+      'only makes the constructor throw, at least for an empty window, an empty reply cache, and no founders',
     real: configurationErrors,
     model: () => [],
+    isForConstructor: true,
     example: configurationErrors,
   },
   LOG,
@@ -114,24 +125,31 @@ const UNREAD_BYTES: readonly Unread[] = [
   },
 ];
 
-const MEMBERS = record({ founders: NATURAL, administrators: arrayOf(STRING) });
+const MEMBERS = settingsOf<MembershipOptions>({
+  founders: NATURAL,
+  administrators: arrayOf(STRING),
+});
 
 const subjectOf = (hasMembers: boolean): LayeredSubject => ({
   name: hasMembers ? 'changing members' : 'fixed replicas',
   proof: rslProof(hasMembers),
   settings: record({
     initial: STRING,
+    lacksReads: BOOLEAN,
+    lacksMinimum: BOOLEAN,
     parameters: parametersLike(DEFAULT),
     ...(hasMembers && { members: MEMBERS }),
   }),
   isValid,
   build,
-  wire: [true, false].map((compatible) => wireOf(applicationOf('') as Application, compatible)),
+  wire: [true, false].map((compatible) => wireOf(applicationOf({ initial: '' }), compatible)),
   unread: hasMembers ? [...UNREAD, ...UNREAD_BYTES] : UNREAD,
   parameters: [
     [handle, record({ state: STRING, reply: STRING })],
     [reads, BOOLEAN],
     [minCachedReplies, optional(INTEGER)],
+    [serialize, STRING],
+    [deserialize, optional(STRING)],
     [encodeNatural, STRING],
   ],
   maxLengths: { configurations: 2 },
@@ -142,6 +160,7 @@ export const rslSubjects: readonly LayeredSubject[] = [subjectOf(false), subject
 export const rslClaim = {
   assumed: [
     'the application is deterministic, mutates nothing, does not throw, and its reads change no state',
+    'the protocol only stores application states and passes them on, so strings can stand for them',
     'an application state that is serialized and restored behaves as the original',
     'all replicas have the same list of replicas, parameters and application',
   ],

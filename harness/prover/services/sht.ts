@@ -19,8 +19,8 @@ import {
   mapOf,
   optional,
   parametersLike,
-  record,
   STRING,
+  settingsOf,
 } from '../layered/shorthands.ts';
 import type { LayeredSubject } from '../layered/subject.ts';
 import { shtFormulas } from './shtFormulas.ts';
@@ -32,7 +32,7 @@ export interface Settings extends Omit<ShtConfiguration, 'hosts'> {
   readonly parameters: Parameters;
 }
 
-const SETTINGS = record({
+const SETTINGS = settingsOf<Settings>({
   parameters: parametersLike(DEFAULT),
   misconfigured: optional(mapOf(STRING, parametersLike(DEFAULT))),
   administrators: optional(arrayOf(STRING)),

@@ -1,10 +1,8 @@
 /** # Formulas for the quantifiers and other helpers of the hash table's proof */
 
-import { FIRST_KEY } from '../../../protocol/sht/delegationMap.ts';
-import { KEY_INF } from '../../../protocol/sht/keys.ts';
 import { ofType } from '../../../refinement/sht/proof/contents.ts';
 import { everyHost, isHost } from '../../../refinement/sht/proof/history.ts';
-import { everyKey, isKey } from '../../../refinement/sht/proof/keys.ts';
+import { everyKey, isKey, KEYS } from '../../../refinement/sht/proof/keys.ts';
 import { isSortedCopy, sortedByTime } from '../../../refinement/sht/proof/specification.ts';
 import { isTrue } from '../layered/checks.ts';
 import {
@@ -41,7 +39,7 @@ function newKeyPredicate(): Unknown {
   const axioms: Bool[] = [];
   const predicate: Unknown = { name: 'isKey', sort: 'boolean', isTrigger: true, axioms };
   const key = variable('bigint');
-  const isInRange = and(le(FIRST_KEY, key), not(le(KEY_INF, key)));
+  const isInRange = and(le(KEYS.low, key), not(le(KEYS.high, key)));
   axioms.push(forall([key], eq(apply(predicate, [key]), isInRange)));
   return predicate;
 }

@@ -76,8 +76,9 @@ export const shtUnread: readonly Unread[] = [
   {
     name: 'configurationErrors',
     file: 'protocol/sht/configuration.ts',
-    assumption: 'finds no error in valid settings, and changes nothing',
+    assumption: 'only makes the constructor throw, at least for parameters outside of their bounds',
     real: configurationErrors,
     model: () => [],
+    isForConstructor: true,
   },
 ];

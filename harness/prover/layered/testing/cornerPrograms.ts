@@ -76,6 +76,14 @@ export const CORNERS = {
       for (const x of xs) { if (x === 3) return x; for (let i = 2; i !== x; i++); }
     }`,
   },
+  'a search that reads what its loop fills': {
+    source: `({ xs, n }) => {
+      let i = 0;
+      const out = [];
+      if (n > 5) for (const x of xs) { out.push(x); while (i < n && out.includes(i)) i++; }
+      return i;
+    }`,
+  },
   'a loop that changes its own Map': {
     source: `({ m }) => {
       const own = new Map(m);

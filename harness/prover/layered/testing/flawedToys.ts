@@ -42,6 +42,8 @@ const extra = (change: (host: Host) => Partial<Host>): LocalAction<Host, Message
   step: (host) => ({ state: { ...host, ...change(host) }, sends: [] }),
 });
 
+const errorsOf = (count: number): readonly string[] => (count > 9 ? ['too large'] : []);
+
 const isLatest = (h: History, sender: string, latest: number): boolean =>
   h.announced.every(({ host, value }) => host !== sender || value <= latest);
 
@@ -426,6 +428,22 @@ const WRONG_ANNOTATIONS = {
   'a renamed function': {
     proof: { loops: { highest: PROOF.loops.maximum } },
     expected: /^annotation: `highest` has a loop invariant/,
+  },
+  'a step that calls the unread check of the settings': {
+    actions: [extra(({ count }) => ({ count: errorsOf(count).length > 0 ? -1 : count }))],
+    subject: {
+      unread: [
+        {
+          name: 'errorsOf',
+          file: '',
+          assumption: '',
+          real: errorsOf,
+          model: () => [],
+          isForConstructor: true,
+        },
+      ],
+    },
+    expected: /^unsupported: a call of `errorsOf` outside of the constructor$/,
   },
   'an entry of the unread code that matches nothing': {
     subject: { unread: [{ name: 'maximum', file: 'other.ts', assumption: '', returns: INTEGER }] },
