@@ -144,6 +144,17 @@ describe('rsl: reads', () => {
     expect(take(startRound, r, NOW).state.reads.round?.operation).toBe(5);
   });
 
+  test('start although the promises report the largest window of votes', () => {
+    const vote = { ballot: BALLOT, batch: [] };
+    const votes = new Map(Array.from({ length: 65_536 }, (_, operation) => [operation, vote]));
+    const received1bs = new Map(REPLICAS.map((each) => [each, promise1b(BALLOT, 0, votes)]));
+    const r = leader(
+      { waiting: [read('x', 1)] },
+      { proposer: { ...LEADER_PARTS.proposer, received1bs } },
+    );
+    expect(take(startRound, r, NOW).state.reads.round?.operation).toBe(65_536);
+  });
+
   test('are not confirmed by a member that has promised a higher ballot', () => {
     const r = replica({ acceptor: { maxBallot: ballot(1, 2) } });
     expect(packetGuard(confirm, r, 'b', { type: 'confirm', ballot: BALLOT, round: 1 })).toEqual({

@@ -91,7 +91,9 @@ export const receiveRead = (application: Application): RoleReceiver<ReadContext>
 /** The first operation that this leader has not proposed, and for which no promise reports a vote. */
 function firstUnproposed({ nextOperation, received1bs }: Proposer): Operation {
   const voted = [...received1bs.values()].flatMap(({ votes }) => [...votes.keys()]);
-  return Math.max(nextOperation, ...voted.map((operation) => operation + 1));
+  let first = nextOperation;
+  for (const operation of voted) first = Math.max(first, operation + 1);
+  return first;
 }
 
 /** Starts a round for all pending reads: requests confirmation from all members that this replica still leads. */

@@ -42,7 +42,7 @@ const thrown = (error: unknown): Effect => ({ condition: `no exception, but ${er
 
 function confirmInitial(
   subject: LayeredSubject,
-  { protocol, history }: Instance,
+  { protocol, initialHistory }: Instance,
   host: string,
 ): Effect | undefined {
   let after: unknown;
@@ -51,6 +51,7 @@ function confirmInitial(
   } catch (error) {
     return thrown(error);
   }
+  const history = initialHistory();
   const failed =
     falsePremise(subject.proof, history, after, undefined)
     ?? firstFalse('invariants', subject.proof.invariants, history);
@@ -86,7 +87,7 @@ function confirmStep(
 ): Effect | undefined {
   const { proof } = subject;
   const { hosts, host, packet } = candidate;
-  const h = { ...(instance.history as Fields), ...candidate.history };
+  const h = { ...(instance.initialHistory() as Fields), ...candidate.history };
   const isDecodable =
     packet === undefined
     || subject.wire.some(({ guarantees }) => guarantees?.(packet.msg as never) ?? true);

@@ -13,8 +13,8 @@ export type AnyFunction = (...args: any[]) => unknown;
 /** The system for one list of hosts and one choice of settings. */
 export interface Instance {
   readonly protocol: Protocol<any, any>;
-  /** The initial history. */
-  readonly history: unknown;
+  /** It may call `init`. Unlike the constructor, it must not throw. */
+  initialHistory(): unknown;
 }
 // biome-ignore-end lint/suspicious/noExplicitAny: see above
 

@@ -105,7 +105,7 @@ function actionsOf(protocol: Value): readonly SymbolicAction[] {
 export class SymbolicProtocol {
   /** The settings are valid, and the constructor does not throw. */
   readonly premises: Bool;
-  /** The constructor's other failures. */
+  /** The constructor's other failures, and those of the initial history. */
   readonly failures: readonly Failure[];
   readonly actions: readonly SymbolicAction[];
   readonly initialHistory: RecordValue;
@@ -127,13 +127,11 @@ export class SymbolicProtocol {
       const protocol = getProperty(instance, 'protocol');
       if (getProperty(protocol, 'hosts') !== hosts)
         reject('a protocol with other hosts than it was given', 'Keep the list as it is.');
-      return {
-        holds,
-        protocol,
-        actions: actionsOf(protocol),
-        history: getProperty(instance, 'history'),
-      };
+      return { holds, instance, protocol, actions: actionsOf(protocol) };
     });
+    const history = execute(() =>
+      annotations.contracts.inProtocol(true, () => callMethod(result.instance, 'initialHistory')),
+    );
     annotations.contracts.readsCode = false;
     // After code outside of the subset, it is not known whether the constructor throws.
     const returns = failures.reduceRight<Bool>((rest, { kind, condition }) => {
@@ -141,9 +139,9 @@ export class SymbolicProtocol {
       return kind === 'excluded' ? rest : or(condition, rest);
     }, true);
     this.premises = and(result.holds, returns);
-    this.failures = failures.filter(({ kind }) => kind !== 'throws');
+    this.failures = [...failures.filter(({ kind }) => kind !== 'throws'), ...history.failures];
     this.actions = result.actions;
-    this.initialHistory = recordOf(result.history, 'a history');
+    this.initialHistory = recordOf(history.result, 'a history');
     this.#protocol = result.protocol;
     this.#annotations = annotations;
   }

@@ -1,7 +1,7 @@
 /** # Arbitrary histories, hosts and packets of a protocol, and its steps on them */
 import { and, type Bool, lt, or, type Term } from '../smt/terms.ts';
 import { type Execution, execute, reject, unchecked } from '../symbolic/context.ts';
-import { iterate, mapItems } from '../symbolic/control.ts';
+import { iterate, mapItems, split, unsupported } from '../symbolic/control.ts';
 import { havoc } from '../symbolic/encoding.ts';
 import { interpret } from '../symbolic/heap.ts';
 import { getProperty } from '../symbolic/members.ts';
@@ -199,6 +199,14 @@ export class SymbolicSystem {
       if (field !== before.fields[name]) this.#types.observe(`${root}.${name}`, field);
   }
 
+  #observeSent(packet: Value): void {
+    this.#types.observe('message', getProperty(packet, 'msg'));
+    split(packet, (single) => {
+      if (single instanceof RecordValue && Object.keys(single.fields).length === 3) return undefined;
+      return unsupported('a packet with other fields than `src`, `dst` and `msg`', 'Put them in `msg`.');
+    });
+  }
+
   /** The initial state of a host. The types cover it, and the initial history. */
   init(me: Term): Execution<RecordValue> {
     return execute(() => {
@@ -228,10 +236,7 @@ export class SymbolicSystem {
     const { result, failures } = this.protocol.take(action, me.state, packet, (step) => {
       if (step === NO_VALUE || message?.isOversized) return;
       this.#observe('state', me.state, getProperty(step, 'state'));
-      mapItems(
-        iterate(getProperty(step, 'sends')),
-        ({ value }) => void this.#types.observe('message', getProperty(value, 'msg')),
-      );
+      mapItems(iterate(getProperty(step, 'sends')), ({ value }) => void this.#observeSent(value));
       hostStep = new RecordValue({ action: action.name, before: me.state, packet, step });
       next = this.inClaim(() => interpret(this.#subject.proof.record, history, hostStep));
       this.#observe('history', history, next);

@@ -25,7 +25,7 @@ const lockSubject = (name: string, mode: Mode): LockSubject => ({
   settings: settingsOf<Limits>({ maxEpoch: NATURAL, retryPeriod: NATURAL }),
   build(hosts, limits: Limits) {
     const system = lockSystem(hosts, { ...limits, ...mode });
-    return { protocol: system.protocol, history: initialHistory(system) };
+    return { protocol: system.protocol, initialHistory: () => initialHistory(system) };
   },
   wire: [{ grammar: GRAMMAR, read: readMessage }],
   unread: [LOG],

@@ -67,7 +67,7 @@ function build(replicas: readonly EndPoint[], settings: Settings): Instance {
   const protocol = rsl(application, replicas, parameters, members);
   return {
     protocol,
-    history: initialHistory({ replicas, parameters, members, application }, protocol),
+    initialHistory: () => initialHistory({ replicas, parameters, members, application }, protocol),
   };
 }
 

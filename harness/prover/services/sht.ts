@@ -71,7 +71,7 @@ export const shtSubjects: readonly LayeredSubject[] = [
     isValid,
     build: (hosts, { parameters, ...configuration }: Settings) => ({
       protocol: sht({ hosts, ...configuration }, parameters),
-      history: initialHistory(hosts),
+      initialHistory: () => initialHistory(hosts),
     }),
     wire: [
       { grammar: GRAMMAR, read: (bytes) => readMessage(bytes, false), guarantees: hasValidKeys },

@@ -29,8 +29,8 @@ async function proveWith(changes: Partial<Variant>) {
 const subject: Variant['subject'] = {
   ...real.subject,
   build(hosts, settings) {
-    const { protocol, history } = real.subject.build(hosts, settings);
-    return { protocol: { ...protocol, actions: [protocol.actions[0], skipsAnEpoch] }, history };
+    const { protocol, initialHistory } = real.subject.build(hosts, settings);
+    return { protocol: { ...protocol, actions: [protocol.actions[0], skipsAnEpoch] }, initialHistory };
   },
 };
 

@@ -10,7 +10,8 @@ import { assumptionsOf, CAUSES, section } from './report.ts';
 import type { ServiceClaim, Variant } from './serviceClaim.ts';
 import { formatObligation } from './serviceCounterexample.ts';
 
-const ANY_SIZE = 'Any number of hosts, and any values of the parameters and clocks.';
+const ANY_SIZE =
+  "Any number of hosts and any parameters that the protocol's constructor accepts, and any clocks.";
 const HOSTS_NOTE =
   'The numbers of hosts that you gave do not limit this claim. Only the search after a failed proof uses them.';
 
@@ -18,8 +19,8 @@ const assumedIn = (result: ServiceResult): readonly string[] => [
   ...assumptionsOf(result),
   'a packet that names a host as its sender was sent by that host',
   'each step of a host is atomic, and makes one of the choices that its action lists',
-  'loops and functions terminate',
-  'the operands of `>>` are below 2^31',
+  'loops and functions terminate, and memory and the call stack suffice',
+  'the operands of any `>>` are below 2^31',
   'two majorities of the same hosts intersect, where the proof counts hosts',
   ...result.claim.assumed,
 ];

@@ -71,6 +71,12 @@ const loops: Annotations<History>['loops'] = {
           );
   },
 
+  /** `first` is past all operations so far. */
+  firstUnproposed: (
+    { first, nextOperation }: { first: Operation; nextOperation: Operation },
+    seen: readonly Operation[],
+  ) => nextOperation <= first && seen.every((operation) => operation < first),
+
   /** The replica follows the state machine, request by request. */
   executeBatch({ r, batch, app, configurations, replyCache, replies }: Executing, seen: Batch, h) {
     const { setting } = h;

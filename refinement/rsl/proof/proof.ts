@@ -128,7 +128,7 @@ const theorems: RslProof['theorems'] = {
   'a request takes effect at most once, until `maxCachedReplies` other clients were served, except in compatible mode':
     (h) => h.setting.parameters.compatible || h.log.every((entry) => isNewAndRemembered(h, entry)),
 
-  'every reply is that of a request in the log, or of a read in a state that a replica has reached':
+  'every reply is that of a request in the log, or of a read in a state that a replica has reached, or is its length':
     (h, _, sent) =>
       sent.every(
         ({ dst, msg }) =>
@@ -142,7 +142,7 @@ const theorems: RslProof['theorems'] = {
           ),
       ),
 
-  'that state has every operation that was decided before the read arrived': (h) =>
+  'the state of a read has every operation that was decided before the read arrived': (h) =>
     h.answers.every(({ round, state }) =>
       h.precedences.every(
         (earlier) => !identical(earlier.round, round) || earlier.operation < state.operation,

@@ -199,6 +199,17 @@ const WRONG_PROTOCOLS = {
     ],
     expected: /^counterexample: forge: a host sends only under its own name$/,
   },
+  'a packet with a further field': {
+    actions: [
+      local('mark', {
+        step: (state) => ({
+          state,
+          sends: [{ src: state.me, dst: state.me, msg: { type: 'invalid', value: 0 }, isUrgent: true }],
+        }),
+      }),
+    ],
+    expected: /^unsupported: .*a packet with other fields/,
+  },
   'trust in a stranger': {
     actions: [guarded((_host, { packet }) => clause('any', packet.msg.type === 'announce'))],
     expected: /^counterexample: receive: what it has received was announced$/,

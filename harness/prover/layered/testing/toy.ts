@@ -164,7 +164,7 @@ export function toySubject(changes: ToyChanges = {}): LayeredSubject {
       });
       return {
         protocol: { name: 'toy', hosts, actions, init, restart, describe: ({ type }) => type },
-        history: { hosts, announced: [] },
+        initialHistory: () => ({ hosts, announced: [] }),
       };
     },
     wire: [{ grammar: FORMAT.grammar, read: (bytes) => decode(FORMAT, bytes) ?? INVALID }],

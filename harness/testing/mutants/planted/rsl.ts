@@ -175,8 +175,8 @@ const reads = plant(
       ],
       'confirms below its promise': ['!isBelow(ballot, acceptor.maxBallot))', 'true)'],
       'a round does not wait for reported votes': [
-        'voted.map((operation) => operation + 1)',
-        'voted',
+        'Math.max(first, operation + 1)',
+        'Math.max(first, operation)',
       ],
       'round 1000 has the number of the last one': [
         'const rounds = reads.rounds + 1;',
@@ -276,6 +276,29 @@ const refactorings = plant(
   },
 );
 
+/** These act only for some applications or settings. */
+const settings = plant(
+  { ...FIXED, isBug: true },
+  {
+    reads: {
+      'takes any request for a read if the application has no `reads`': [
+        'application.reads?.(request) === true',
+        'application.reads?.(request) !== false',
+      ],
+    },
+    executor: {
+      'starts with the serialized initial state': [
+        'app: application.initial,',
+        'app: application.serialize(application.initial),',
+      ],
+      'cannot start unless it is durable': [
+        '  const initial: ExecutedState = {',
+        "if (!durable) throw new RangeError('not durable'); const initial: ExecutedState = {",
+      ],
+    },
+  },
+);
+
 /** The change of the manual's page on these proofs, without and with the repair of its proof. */
 const ANNOUNCES_AGAIN = patch(
   'protocol/rsl/retry.ts',
@@ -308,6 +331,7 @@ export const rsl: readonly PlantedChange[] = [
   ...execution,
   ...reads,
   ...members,
+  ...settings,
   ...refactorings,
   ...manual,
 ];

@@ -61,6 +61,9 @@ const ownership = plant(BUG, {
 });
 
 const delegationMap = plant(BUG, {
+  keys: {
+    'keys end at 2⁶³': ['KEY_INF: Bound = 1n << 64n', 'KEY_INF: Bound = 1n << 63n'],
+  },
   delegationMap: {
     '`assign` loses the range after': ['    ...after,\n', ''],
     '`assign` has two ranges with one bound': ['each.low > high)', 'each.low >= high)'],
