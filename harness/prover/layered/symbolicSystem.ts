@@ -202,8 +202,12 @@ export class SymbolicSystem {
   #observeSent(packet: Value): void {
     this.#types.observe('message', getProperty(packet, 'msg'));
     split(packet, (single) => {
-      if (single instanceof RecordValue && Object.keys(single.fields).length === 3) return undefined;
-      return unsupported('a packet with other fields than `src`, `dst` and `msg`', 'Put them in `msg`.');
+      if (single instanceof RecordValue && Object.keys(single.fields).length === 3)
+        return undefined;
+      return unsupported(
+        'a packet with other fields than `src`, `dst` and `msg`',
+        'Put them in `msg`.',
+      );
     });
   }
 

@@ -23,7 +23,8 @@ const isPartOf = (part: Table, table: Table): boolean =>
 const ORDERED_MAP: Unread = {
   name: 'OrderedMap',
   file: 'spec/framework/orderedMap.ts',
-  assumption: 'behaves like an immutable Map, and no code expects its keys in the order of insertion',
+  assumption:
+    'behaves like an immutable Map, and no code expects its keys in the order of insertion',
   real: OrderedMap,
   statics: {
     empty: (): Table => new Map(),

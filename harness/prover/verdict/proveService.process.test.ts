@@ -30,7 +30,10 @@ const subject: Variant['subject'] = {
   ...real.subject,
   build(hosts, settings) {
     const { protocol, initialHistory } = real.subject.build(hosts, settings);
-    return { protocol: { ...protocol, actions: [protocol.actions[0], skipsAnEpoch] }, initialHistory };
+    return {
+      protocol: { ...protocol, actions: [protocol.actions[0], skipsAnEpoch] },
+      initialHistory,
+    };
   },
 };
 

@@ -204,7 +204,9 @@ const WRONG_PROTOCOLS = {
       local('mark', {
         step: (state) => ({
           state,
-          sends: [{ src: state.me, dst: state.me, msg: { type: 'invalid', value: 0 }, isUrgent: true }],
+          sends: [
+            { src: state.me, dst: state.me, msg: { type: 'invalid', value: 0 }, isUrgent: true },
+          ],
         }),
       }),
     ],
