@@ -57,13 +57,13 @@ const CORRESPONDS = 'B4 (packets match specification)';
 const refines = (h: History, next: History): boolean =>
   equal(specOf(h), specOf(next)) || h.system.next(specOf(h), specOf(next)) === undefined;
 
-const knows = byNumber(
+const hostInvariants = byNumber(
   ofHost,
   ({ holds }, h: History, host: Host) =>
     holds(host, ghostOf(h), indexOf(h, host), undefined) === undefined,
 );
 
-const says: Conditions<[h: History, packet: Packet<Message>]> = {
+const packetInvariants: Conditions<[h: History, packet: Packet<Message>]> = {
   ...byNumber(ofPacket, ({ dependsOn: types, holds }, h: History, packet: Packet<Message>) => {
     if (!types.includes(packet.msg.type)) return true;
     const sender = senderOf(packet, ghostOf(h));
@@ -79,11 +79,11 @@ type Theorem = (h: History, hosts: readonly Host[], sent: readonly Packet<Messag
 
 /** Each statement about a state of the system, with its quantifier. */
 const theorems: readonly { readonly number: string; readonly holds: Theorem }[] = [
-  ...Object.entries(knows).map(([number, isKnown]) => ({
+  ...Object.entries(hostInvariants).map(([number, isKnown]) => ({
     number,
     holds: (h: History, hosts: readonly Host[]) => hosts.every((host) => isKnown(h, host)),
   })),
-  ...Object.entries(says).map(([number, isSaid]) => ({
+  ...Object.entries(packetInvariants).map(([number, isSaid]) => ({
     number,
     holds: (h: History, _hosts: readonly Host[], sent: readonly Packet<Message>[]) =>
       sent.every((packet) => isSaid(h, packet)),
@@ -123,8 +123,8 @@ export const lockProof: LayeredProof<History, Host, Message> = {
     system: h.system,
   }),
 
-  knows,
-  says,
+  hostInvariants,
+  packetInvariants,
 
   steps: {
     ...byNumber(
@@ -135,7 +135,7 @@ export const lockProof: LayeredProof<History, Host, Message> = {
     // Campaigns check the packets of strangers, too, and pass them to `hear`.
     'packets of strangers violate nothing, and leave the history unchanged': (h, { packet }) =>
       packet === undefined
-      || (Object.values(says).every((isSaid) => isSaid(h, packet))
+      || (Object.values(packetInvariants).every((isSaid) => isSaid(h, packet))
         && equal(h.system.hear(ghostOf(h), packet), ghostOf(h))),
   },
 

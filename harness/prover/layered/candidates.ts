@@ -161,7 +161,7 @@ export class CandidateSearch {
 
   *#problems(target: Target): Generator<Problem> {
     const protocol = this.#protocol;
-    const { lemmas, invariants, knows } = this.#subject.proof;
+    const { lemmas, invariants, hostInvariants } = this.#subject.proof;
     const { result: initial, failures } = execute(() => protocol.init(this.#me));
     const isBuilt = and(
       protocol.premises,
@@ -181,7 +181,7 @@ export class CandidateSearch {
       const goals = [
         ...goalsOf(lemmas, first),
         ...goalsOf(invariants, first),
-        ...goalsOf(knows, first, initial),
+        ...goalsOf(hostInvariants, first, initial),
       ];
       yield {
         violations: [
@@ -235,8 +235,8 @@ export class CandidateSearch {
     const isFromHost = or(...this.#hosts.map((host) => eq(src, host)));
     const premises = and(
       hold(proof.lemmas, h),
-      hold(proof.knows, h, before),
-      packet === undefined || implies(isFromHost, hold(proof.says, h, packet)),
+      hold(proof.hostInvariants, h, before),
+      packet === undefined || implies(isFromHost, hold(proof.packetInvariants, h, packet)),
       packet === undefined
         || or(
           ...this.#subject.wire.map(({ guarantees }) =>

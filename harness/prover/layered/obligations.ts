@@ -72,8 +72,10 @@ export function stepGoals(
     { name: OWN_NAME, locate: () => undefined, holds: asGoal(execute(() => every(sends, isOwn))) },
     ...goalsOf(proof.rules, h, next, me),
     ...inClaim(() => goalsOf(proof.steps, h, hostStep, next)),
-    ...goalsOf(proof.knows, next, getProperty(step, 'state')),
-    ...goalsBy(proof.says, (says) => every(sends, (packet) => isTrue(says, next, packet))),
+    ...goalsOf(proof.hostInvariants, next, getProperty(step, 'state')),
+    ...goalsBy(proof.packetInvariants, (holds) =>
+      every(sends, (packet) => isTrue(holds, next, packet)),
+    ),
   ];
 }
 
@@ -99,10 +101,13 @@ export class Obligations {
     this.#local = and(
       this.#lemmas,
       system.hosts.has(me.name),
-      premiseOf(proof.knows, history, me.state),
+      premiseOf(proof.hostInvariants, history, me.state),
     );
     this.#anyStep = this.#buildAnyStep();
-    const held = [...goalsOf(proof.lemmas, history), ...goalsOf(proof.knows, history, me.state)];
+    const held = [
+      ...goalsOf(proof.lemmas, history),
+      ...goalsOf(proof.hostInvariants, history, me.state),
+    ];
     this.#unchanged = new Set(held.flatMap(({ holds }) => conjuncts(holds)));
   }
 
@@ -136,7 +141,7 @@ export class Obligations {
   }
 
   #initial(): Part {
-    const { lemmas, invariants, knows } = this.#proof;
+    const { lemmas, invariants, hostInvariants } = this.#proof;
     const { hosts, protocol, premises } = this.#system;
     const { name } = this.#situation.me;
     const { initialHistory: first } = protocol;
@@ -144,7 +149,7 @@ export class Obligations {
     const goals = [
       ...goalsOf(lemmas, first),
       ...goalsOf(invariants, first),
-      ...goalsOf(knows, first, state),
+      ...goalsOf(hostInvariants, first, state),
     ];
     return {
       ...this.#part(INITIAL_STATE, and(premises, hosts.has(name)), goals),
@@ -157,9 +162,9 @@ export class Obligations {
     const { action, message, packet, isEnabled, step, hostStep, next, locate } = result;
     const { history, me } = this.#situation;
     const isFromHost = packet !== undefined && this.#system.hosts.has(srcOf(packet));
-    const says = message?.isOversized
+    const isTruthful = message?.isOversized
       ? false
-      : packet === undefined || premiseOf(this.#proof.says, history, packet);
+      : packet === undefined || premiseOf(this.#proof.packetInvariants, history, packet);
     const steps = () => [{ action: action.name, message: message?.type, locate }];
     const part = {
       steps,
@@ -171,7 +176,7 @@ export class Obligations {
     };
     const premises = and(
       this.#local,
-      packet === undefined || ite(isFromHost, says, this.#system.wasDecoded(packet)),
+      packet === undefined || ite(isFromHost, isTruthful, this.#system.wasDecoded(packet)),
     );
     if (message?.isOversized || next === NO_VALUE) {
       const isStutter =
@@ -215,30 +220,30 @@ export class Obligations {
 
   #stableHosts(): Part {
     const { history, me } = this.#situation;
-    const { knows } = this.#proof;
+    const { hostInvariants } = this.#proof;
     const { next, premises } = this.#anyStep;
     const other = this.#system.anyHost('other');
     const isOther = and(this.#system.hosts.has(other.name), not(eq(me.name, other.name)));
     return this.#part(
       'a step of another host',
-      and(premises, isOther, premiseOf(knows, history, other.state)),
-      goalsOf(knows, next, other.state),
+      and(premises, isOther, premiseOf(hostInvariants, history, other.state)),
+      goalsOf(hostInvariants, next, other.state),
     );
   }
 
   #stablePacket(message: SymbolicSystem['messages'][number]): Part {
-    const { says } = this.#proof;
+    const { packetInvariants } = this.#proof;
     const packet = this.#system.anyPacket(message);
     const { next, premises } = this.#anyStep;
     const wasSent = and(
       this.#system.hosts.has(srcOf(packet)),
-      premiseOf(says, this.#situation.history, packet),
+      premiseOf(packetInvariants, this.#situation.history, packet),
     );
     return {
       ...this.#part(
         'a step after the sending',
         and(premises, wasSent),
-        goalsOf(says, next, packet),
+        goalsOf(packetInvariants, next, packet),
       ),
       message: message.name,
     };
@@ -302,7 +307,7 @@ export class Obligations {
   /** An unbounded array, and the premise that all its elements satisfy the conditions. */
   #allOf(
     items: readonly Item[],
-    conditions: AnyProof['knows' | 'says'],
+    conditions: AnyProof['hostInvariants' | 'packetInvariants'],
   ): readonly [Collection, Bool] {
     const array = new Collection('array', items);
     const { history } = this.#situation;
@@ -331,9 +336,9 @@ export class Obligations {
     );
     const [states, know] = this.#allOf(
       arity > 1 ? [{ ...host, count: hosts.count }] : [],
-      this.#proof.knows,
+      this.#proof.hostInvariants,
     );
-    const [sent, say] = this.#allOf(arity > 2 ? packets : [], this.#proof.says);
+    const [sent, say] = this.#allOf(arity > 2 ? packets : [], this.#proof.packetInvariants);
     const index = host.variables[0] as Term;
     const areHosts = forall([index], eq(host.guard, isBelow(index, hosts.count)));
     const areFromHosts = all(sent.items, ({ value }) => hosts.has(srcOf(value as RecordValue)));

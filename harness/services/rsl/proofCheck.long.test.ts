@@ -92,7 +92,7 @@ test('a condition refuses a wrong protocol, unless a numbered invariant fails in
     simulate({ ...service, refinement: each }, 7, STEPS);
   expect(run(refinement)).toThrow(/B3 .* promise\n +✗ R9\n/);
   expect(run(withoutInvariants)).toThrow(
-    /B3 .* promise\n +✗ a promise reports the highest earlier votes \(R10\)\n +from +`says` of the proof/,
+    /B3 .* promise\n +✗ a promise reports the highest earlier votes \(R10\)\n +from +`packetInvariants` of the proof/,
   );
 });
 

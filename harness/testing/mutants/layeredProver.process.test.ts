@@ -135,19 +135,19 @@ const IN_OBLIGATIONS: Readonly<Record<string, Mistake<FlawName>>> = {
   'the packets of strangers say what is true': [
     'trust in a stranger',
     'layered/obligations',
-    'ite(isFromHost, says, this.#system.wasDecoded(packet))',
-    'says',
+    'ite(isFromHost, isTruthful, this.#system.wasDecoded(packet))',
+    'isTruthful',
   ],
   'what other hosts know is not checked': [
     'knowledge that another host falsifies',
     'layered/obligations',
-    'goalsOf(knows, next, other.state)',
+    'goalsOf(hostInvariants, next, other.state)',
     '[]',
   ],
   'packets in flight are not checked': [
     'a packet that a later step falsifies',
     'layered/obligations',
-    'goalsOf(says, next, packet)',
+    'goalsOf(packetInvariants, next, packet)',
     '[]',
   ],
   'an invariant assumes the later ones after a step': [

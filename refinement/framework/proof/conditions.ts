@@ -9,7 +9,14 @@ import type { Conditions, HostStep, LayeredProof } from './layeredProof.ts';
 
 /** A condition that is false, and the table that has it. */
 export interface FalseCondition {
-  readonly table: 'rules' | 'lemmas' | 'invariants' | 'knows' | 'says' | 'steps' | 'theorems';
+  readonly table:
+    | 'rules'
+    | 'lemmas'
+    | 'invariants'
+    | 'hostInvariants'
+    | 'packetInvariants'
+    | 'steps'
+    | 'theorems';
   readonly name: string;
 }
 
@@ -24,18 +31,18 @@ export function firstFalse<Args extends readonly unknown[]>(
 
 /** What the local part assumes. `packet` is the received one, if a host has sent it. */
 export const falsePremise = <History, Host, Message>(
-  { lemmas, knows, says }: LayeredProof<History, Host, Message>,
+  { lemmas, hostInvariants, packetInvariants }: LayeredProof<History, Host, Message>,
   h: History,
   host: Host,
   packet: Packet<Message> | undefined,
 ): FalseCondition | undefined =>
   firstFalse('lemmas', lemmas, h)
-  ?? firstFalse('knows', knows, h, host)
-  ?? (packet && firstFalse('says', says, h, packet));
+  ?? firstFalse('hostInvariants', hostInvariants, h, host)
+  ?? (packet && firstFalse('packetInvariants', packetInvariants, h, packet));
 
 /** What the local part proves of a step of `me`, which leads from `h` to `next`. */
 export function falseGoal<History, Host, Message>(
-  { rules, steps, knows, says }: LayeredProof<History, Host, Message>,
+  { rules, steps, hostInvariants, packetInvariants }: LayeredProof<History, Host, Message>,
   h: History,
   next: History,
   me: EndPoint,
@@ -45,7 +52,8 @@ export function falseGoal<History, Host, Message>(
   let failed =
     firstFalse('rules', rules, h, next, me)
     ?? firstFalse('steps', steps, h, hostStep, next)
-    ?? firstFalse('knows', knows, next, state);
-  for (const packet of sends) failed ??= firstFalse('says', says, next, packet);
+    ?? firstFalse('hostInvariants', hostInvariants, next, state);
+  for (const packet of sends)
+    failed ??= firstFalse('packetInvariants', packetInvariants, next, packet);
   return failed;
 }

@@ -51,9 +51,9 @@ export interface Link<History, Host, Message> {
   /** Returns the history after a step. */
   record(h: History, step: HostStep<Host, Message>): History;
   /** They hold for every host. */
-  readonly knows: Conditions<[h: History, host: Host]>;
+  readonly hostInvariants: Conditions<[h: History, host: Host]>;
   /** They hold for every packet that a host has sent. Packets of clients and strangers are arbitrary. */
-  readonly says: Conditions<[h: History, packet: Packet<Message>]>;
+  readonly packetInvariants: Conditions<[h: History, packet: Packet<Message>]>;
   /** They hold for every step. `h` is the history before it. */
   readonly steps?: Conditions<[h: History, step: HostStep<Host, Message>, next: History]>;
 }

@@ -13,8 +13,8 @@ const EMPTY: CountingProof = {
   rules: {},
   lemmas: {},
   invariants: {},
-  knows: {},
-  says: {},
+  hostInvariants: {},
+  packetInvariants: {},
   theorems: {},
 };
 
@@ -34,10 +34,13 @@ function follow(tables: Partial<CountingProof>, steps: number, count: number) {
 
 const isEarly = { 'it is early': (h: number) => h < 2 };
 
-test.each(['rules', 'steps', 'knows'])('`%s` are evaluated in each of the first steps', (table) => {
-  expect(follow({ [table]: isEarly }, 1, 9).seen.proofSteps).toBe(1);
-  expect(() => follow({ [table]: isEarly }, 9, 3)).toThrow(`\`${table}\` of the proof`);
-});
+test.each(['rules', 'steps', 'hostInvariants'])(
+  '`%s` are evaluated in each of the first steps',
+  (table) => {
+    expect(follow({ [table]: isEarly }, 1, 9).seen.proofSteps).toBe(1);
+    expect(() => follow({ [table]: isEarly }, 9, 3)).toThrow(`\`${table}\` of the proof`);
+  },
+);
 
 test.each(['lemmas', 'invariants', 'theorems'])(
   '`%s` are evaluated at first, periodically, and at the end',
@@ -62,8 +65,10 @@ test('what other hosts know and what earlier packets say must stay true', () => 
     packet: undefined,
     step: { state: a, sends },
   });
-  const knows = { 'b knows that it is early': (h: number, host: Host) => host !== b || h < 2 };
-  for (const tables of [{ knows }, { says: isEarly }]) {
+  const hostInvariants = {
+    'b knows that it is early': (h: number, host: Host) => host !== b || h < 2,
+  };
+  for (const tables of [{ hostInvariants }, { packetInvariants: isEarly }]) {
     const monitor = new ProofMonitor({ ...EMPTY, ...tables }, 0);
     expect(monitor.checkStep('a', stepOf([packet]), [packet])).toBeUndefined();
     expect(monitor.checkState([a, b])).toBeUndefined();

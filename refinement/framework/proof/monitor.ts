@@ -38,11 +38,12 @@ export class ProofMonitor<History, Host, Message> implements ProofCheck<Host, Me
   }
 
   checkState(hosts: readonly Host[]): Verdict {
-    const { lemmas, invariants, knows, says, theorems } = this.#proof;
+    const { lemmas, invariants, hostInvariants, packetInvariants, theorems } = this.#proof;
     const h = this.#history;
     let failed = firstFalse('lemmas', lemmas, h) ?? firstFalse('invariants', invariants, h);
-    for (const host of hosts) failed ??= firstFalse('knows', knows, h, host);
-    for (const packet of this.#sent) failed ??= firstFalse('says', says, h, packet);
+    for (const host of hosts) failed ??= firstFalse('hostInvariants', hostInvariants, h, host);
+    for (const packet of this.#sent)
+      failed ??= firstFalse('packetInvariants', packetInvariants, h, packet);
     return verdictOf(failed ?? firstFalse('theorems', theorems, h, hosts, this.#sent));
   }
 }

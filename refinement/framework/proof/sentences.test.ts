@@ -3,7 +3,15 @@ import { expect, test } from 'vitest';
 import { rslProof } from '../../rsl/proof/proof.ts';
 import { shtProof } from '../../sht/proof/proof.ts';
 
-const TABLES = ['rules', 'lemmas', 'invariants', 'knows', 'says', 'steps', 'theorems'] as const;
+const TABLES = [
+  'rules',
+  'lemmas',
+  'invariants',
+  'hostInvariants',
+  'packetInvariants',
+  'steps',
+  'theorems',
+] as const;
 
 /** A quoted key of several words, whose value is a function. */
 const CONDITION = /^ +(['"])(.+ .+)\1:\s+(?:\(|[a-z]\w*[,(])/gm;

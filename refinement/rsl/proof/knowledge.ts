@@ -250,9 +250,15 @@ const reader: Knowledge = {
     ),
 };
 
-export const knows: Knowledge = { ...acceptor, ...proposer, ...learner, ...executor, ...reader };
+export const hostInvariants: Knowledge = {
+  ...acceptor,
+  ...proposer,
+  ...learner,
+  ...executor,
+  ...reader,
+};
 
-export const says: Conditions<[h: History, packet: Packet<Message>]> = {
+export const packetInvariants: Conditions<[h: History, packet: Packet<Message>]> = {
   'a promise reports the highest earlier votes (R10)': (h, packet) =>
     packet.msg.type !== '1b' || isTruthful(h, senderOf(h, packet), packet.msg),
   'a `2a` or `2b` has a proposal (R7)': (h, { msg }) =>

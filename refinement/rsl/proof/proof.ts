@@ -25,7 +25,7 @@ import { has, identical } from '../../framework/proof/facts.ts';
 import type { LayeredProof } from '../../framework/proof/layeredProof.ts';
 import { annotationsFor } from './annotations.ts';
 import type { History, LogEntry, Setting } from './history.ts';
-import { isAnswer, isLogged, knows, says } from './knowledge.ts';
+import { hostInvariants, isAnswer, isLogged, packetInvariants } from './knowledge.ts';
 import { everyPair, haveSameBatch, isChosen, paxos } from './paxos.ts';
 import { areReads, reads } from './reads.ts';
 import { executionOf, record } from './record.ts';
@@ -156,8 +156,8 @@ export const rslProof = (hasMembers: boolean): RslProof => ({
   invariants: { ...stateMachine.invariants, ...paxos.invariants, ...reads.invariants },
   corollaries: { ...stateMachine.corollaries },
   record,
-  knows,
-  says,
+  hostInvariants,
+  packetInvariants,
   ...annotationsFor(hasMembers),
   theorems,
 });

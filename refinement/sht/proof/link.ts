@@ -84,7 +84,7 @@ const isTrue = (h: History, src: EndPoint, dst: EndPoint, msg: SingleMessage): b
 const everyPeer = ({ peers }: Host, holds: (peer: Peer, id: EndPoint) => boolean): boolean =>
   [...peers].every(([id, peer]) => holds(peer, id));
 
-export const says: Conditions<[h: History, packet: Packet<Message>]> = {
+export const packetInvariants: Conditions<[h: History, packet: Packet<Message>]> = {
   'a delegation carries its keys, and a reply is in the log': (h, { src, dst, msg }) =>
     msg.type !== 'single' || isTrue(h, src, dst, msg),
 
@@ -98,7 +98,7 @@ export const says: Conditions<[h: History, packet: Packet<Message>]> = {
   'only clients send batches (S21)': (_, { msg }) => msg.type !== 'ask',
 };
 
-export const knows: Conditions<[h: History, host: Host]> = {
+export const hostInvariants: Conditions<[h: History, host: Host]> = {
   'the delegation map is well formed (S1)': (_, host) => isWellFormed(host.delegationMap),
 
   'a host claims exactly the keys that it owns': (h, { constants: { me }, delegationMap }) =>

@@ -34,7 +34,7 @@ import { carrierContracts } from './carriers.ts';
 import { delegationMapContracts, delegationMapLoops } from './delegationMap.ts';
 import { execution } from './execution.ts';
 import type { History } from './history.ts';
-import { knows, says } from './link.ts';
+import { hostInvariants, packetInvariants } from './link.ts';
 import { loops, packingContract } from './loops.ts';
 import { ownership } from './ownership.ts';
 import { record } from './record.ts';
@@ -49,8 +49,8 @@ export const shtProof: LayeredProof<History, Host, Message> = {
   lemmas: { ...ownership.lemmas, ...execution.lemmas },
   invariants: { ...ownership.invariants, ...execution.invariants },
   record,
-  knows,
-  says,
+  hostInvariants,
+  packetInvariants,
   loops: { ...loops, ...delegationMapLoops, ...specificationLoops },
   contracts: {
     ...carrierContracts,

@@ -57,25 +57,29 @@ const FALSE_CONDITIONS = {
     expected: /^counterexample: summarize: still$/,
   },
   'knowledge that is false at first': {
-    add: { knows: { started: (_h, { count }) => count > 0 } },
+    add: { hostInvariants: { started: (_h, { count }) => count > 0 } },
     expected: /^counterexample: the initial state: started$/,
   },
   'knowledge that a step falsifies': {
-    add: { knows: { small: (_h, { count }) => count < 1_000 } },
+    add: { hostInvariants: { small: (_h, { count }) => count < 1_000 } },
     expected: /^counterexample: announce: small$/,
   },
   'knowledge that another host falsifies': {
-    add: { knows: { latest: (h, { count }) => h.announced.every(({ value }) => value <= count) } },
+    add: {
+      hostInvariants: {
+        latest: (h, { count }) => h.announced.every(({ value }) => value <= count),
+      },
+    },
     expected: /: a step of another host: latest$/,
   },
   'a packet that says something false': {
-    add: { says: { small: (_h, { msg }) => msg.value < 1_000 } },
+    add: { packetInvariants: { small: (_h, { msg }) => msg.value < 1_000 } },
     expected: /^counterexample: announce: small$/,
   },
   'a packet that a later step falsifies': {
     add: {
-      knows: { own: (h, { me, count }) => isLatest(h, me, count) },
-      says: { latest: (h, { src, msg }) => isLatest(h, src, msg.value) },
+      hostInvariants: { own: (h, { me, count }) => isLatest(h, me, count) },
+      packetInvariants: { latest: (h, { src, msg }) => isLatest(h, src, msg.value) },
     },
     expected: /: a step after the sending: latest$/,
   },

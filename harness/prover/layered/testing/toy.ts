@@ -100,13 +100,13 @@ export const PROOF = {
     action === 'announce'
       ? { ...h, announced: withFacts(h.announced, [{ host: state.me, value: state.count }]) }
       : h,
-  knows: {
+  hostInvariants: {
     'its count is not negative': (_h, { count }) => count >= 0,
     'what it has received was announced': (h, { received }) =>
       [...received].every(([host, value]) => has(h.announced, { host, value })),
     'its maximum was announced': (h, { best }) => best === 0 || isAnnounced(h, best),
   },
-  says: {
+  packetInvariants: {
     'its number was announced': (h, { src, msg }) =>
       msg.type !== 'announce' || has(h.announced, { host: src, value: msg.value }),
   },
