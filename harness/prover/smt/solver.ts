@@ -156,8 +156,13 @@ class SolverPool implements Solver {
   }
 }
 
-/** `push` selects Z3's incremental core. That skips the default tactics, some of which have timeouts by the clock. */
+/**
+ * `push` selects Z3's incremental core. That skips the default tactics, some of which have timeouts by the clock. Options
+ * outlive a context, so those that a script may set are reset.
+ */
 const commandsFor = ({ script, symbols, effort }: Query): string => `(push 1)
+(set-option :smt.random_seed 0)
+(set-option :smt.mbqi true)
 ${script}
 (set-option :rlimit ${Math.min(MAX_EFFORT, Math.max(1, Math.ceil(effort)))})
 (check-sat)

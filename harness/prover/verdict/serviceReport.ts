@@ -17,6 +17,7 @@ const HOSTS_NOTE =
 
 const assumedIn = (result: ServiceResult): readonly string[] => [
   ...assumptionsOf(result),
+  'the formulas that stand for helpers of the proof, such as `identical`, are right',
   'a packet that names a host as its sender was sent by that host',
   'each step of a host is atomic, and makes one of the choices that its action lists',
   'loops and functions terminate, and memory and the call stack suffice',

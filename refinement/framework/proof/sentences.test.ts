@@ -7,6 +7,7 @@ const TABLES = [
   'rules',
   'lemmas',
   'invariants',
+  'corollaries',
   'hostInvariants',
   'packetInvariants',
   'steps',

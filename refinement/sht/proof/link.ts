@@ -2,7 +2,7 @@
  * # What hosts know and what packets say
  *
  * Why hosts behave as if their channels were reliable, and as if they shared one table. Between hosts, the sequence
- * numbers of `singleDelivery.ts` are the counters of the channels. Towards a client, they are at least those of its
+ * numbers of `protocol/sht/singleDelivery.ts` are the counters of the channels. Towards a client, they are at least those of its
  * rows in the log, even after the client was forgotten.
  *
  * Numbers such as S4 refer to the invariants of `../invariants.ts` that a condition corresponds to.

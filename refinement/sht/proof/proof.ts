@@ -2,7 +2,7 @@
  * # The proof of the sharded hash table
  *
  * For any hosts, each with any parameters, `protocol/sht` keeps every key in exactly one place, and its gets and sets
- * refine the one table of `spec/sht/service.ts`. `framework/proof/layeredProof.ts` explains the method. Read the modules
+ * refine the one table of `spec/sht/service.ts`. `refinement/framework/proof/layeredProof.ts` explains the method. Read the modules
  * in this order:
  *
  * 1. `theorems.ts`: what is proved
