@@ -18,6 +18,8 @@ export interface Query {
   readonly symbols: readonly string[];
   /** Z3's `rlimit`. */
   readonly effort: number;
+  /** Z3's random seed. Default: 0. */
+  readonly seed?: number;
   /** A proof consists of the `proof` queries that were unsatisfiable. */
   readonly purpose: 'proof' | 'counterexample' | 'validation';
 }
@@ -157,12 +159,17 @@ class SolverPool implements Solver {
 }
 
 /**
- * `push` selects Z3's incremental core. That skips the default tactics, some of which have timeouts by the clock. Options
- * outlive a context, so those that a script may set are reset.
+ * `push` selects Z3's incremental core. That skips the default tactics, some of which have timeouts by the clock. Older
+ * versions ignore a seed after it. Options outlive a context, so the one that a script may set is reset.
  */
-const commandsFor = ({ script, symbols, effort }: Query): string => `(push 1)
-(set-option :smt.random_seed 0)
+const commandsFor = ({
+  script,
+  symbols,
+  effort,
+  seed = 0,
+}: Query): string => `(set-option :smt.random_seed ${seed})
 (set-option :smt.mbqi true)
+(push 1)
 ${script}
 (set-option :rlimit ${Math.min(MAX_EFFORT, Math.max(1, Math.ceil(effort)))})
 (check-sat)

@@ -36,6 +36,5 @@ const withSeed = (solver: Solver, seed: number): Solver => ({
   name: solver.name,
   jobs: solver.jobs,
   close: () => solver.close(),
-  check: (query) =>
-    solver.check({ ...query, script: `(set-option :smt.random_seed ${seed})\n${query.script}` }),
+  check: (query) => solver.check({ ...query, seed: (seed + (query.seed ?? 0)) % (MAX_SEED + 1) }),
 });
