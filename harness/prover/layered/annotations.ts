@@ -17,6 +17,12 @@ import { BOUNDED_FORMULAS, unboundedFormulas } from './vocabulary.ts';
 
 type Call = FunctionValue['call'];
 
+export interface UnusedAnnotation {
+  readonly message: string;
+  /** A function whose location is that of the annotation, or close to it. */
+  readonly near?: object | undefined;
+}
+
 const withoutExtension = (path: string): string =>
   path.replaceAll('\\', '/').replace(/\.[jt]s(?::\d+)?$/, '');
 
@@ -44,18 +50,26 @@ export class Annotations implements Hooks {
       : new Map([...unboundedFormulas(types, this.contracts), ...(subject.formulas ?? [])]);
   }
 
-  /** Describes the annotations that have matched nothing. */
-  get unused(): readonly string[] {
+  /** The annotations that have matched nothing. */
+  get unused(): readonly UnusedAnnotation[] {
     const { unread, proof } = this.#subject;
+    const { loops = {}, contracts = {} } = proof;
     const isUnused = (annotation: Unread | string): boolean => !this.#used.has(annotation);
     return [
-      ...unread
+      ...unread.filter(isUnused).map(({ name, file }) => ({
+        message: `\`${name}\` of ${file} is listed as unread, but is never used`,
+        near: this.#subject.build,
+      })),
+      ...Object.keys(loops)
         .filter(isUnused)
-        .map(({ name, file }) => `\`${name}\` of ${file} is listed as unread, but is never used`),
-      ...Object.keys(proof.loops ?? {})
-        .filter(isUnused)
-        .map((name) => `\`${name}\` has a loop invariant, but no such loop runs`),
-      ...this.contracts.uncalled.map((name) => `\`${name}\` has a contract, but is never called`),
+        .map((name) => ({
+          message: `\`${name}\` has a loop invariant, but no such loop runs`,
+          near: loops[name],
+        })),
+      ...this.contracts.uncalled.map((name) => ({
+        message: `\`${name}\` has a contract, but is never called`,
+        near: contracts[name]?.ensures ?? contracts[name]?.requires,
+      })),
     ];
   }
 

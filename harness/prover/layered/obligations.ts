@@ -1,4 +1,5 @@
 /** # The parts of the induction: see refinement/framework/proof/layeredProof.ts */
+
 import {
   and,
   apply,
@@ -26,6 +27,7 @@ import {
   type RecordValue,
   type Value,
 } from '../symbolic/values.ts';
+import type { UnusedAnnotation } from './annotations.ts';
 import {
   asGoal,
   asPremise,
@@ -126,14 +128,14 @@ export class Obligations {
     ];
   }
 
-  /** Describes the entries of `uses` that do not name exactly one condition. */
-  get unmatched(): readonly string[] {
+  /** The entries of `uses` that do not name exactly one condition. */
+  get unmatched(): readonly UnusedAnnotation[] {
     const { lemmas, invariants, corollaries, theorems, uses = {} } = this.#proof;
     const names = Object.keys({ ...lemmas, ...invariants, ...corollaries, ...theorems });
     return Object.entries(uses)
       .flat(2)
       .filter((words) => names.filter((name) => name.includes(words)).length !== 1)
-      .map((words) => `"${words}" in \`uses\` is not part of exactly one condition`);
+      .map((words) => ({ message: `"${words}" in \`uses\` is not part of exactly one condition` }));
   }
 
   #part(name: string, premises: Bool, goals: readonly Goal[]): Part {

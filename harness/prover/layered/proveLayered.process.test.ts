@@ -43,6 +43,7 @@ test('a counterexample shows a real step, and names the lines of action and cond
 test.each([
   ['code outside of the subset', 'Math.sqrt(4)'],
   ['code outside of the subset on one path', 'count * count'],
+  ['a renamed function', 'maximum: ({ best }'],
 ] as const)('%s is named with its file and line', async (name, code) => {
   const { location } = (await proveToy(FLAWS[name], solver)) as LayeredUndecided;
   expect(lineAt(location)).toContain(code);

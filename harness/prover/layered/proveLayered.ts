@@ -164,9 +164,9 @@ async function prove(
       ...failed,
       ...undecided(
         'annotation',
-        `${unused}.`,
+        `${unused.message}.`,
         'If the function has a new name, use it in the proof. Otherwise remove the entry.',
-        locationOf(subject.proof.record),
+        locationOf(unused.near ?? subject.proof.record),
       ),
     };
   if (failed) return failed;
