@@ -214,7 +214,7 @@ const WRONG_PROTOCOLS = {
         }),
       }),
     ],
-    expected: /^unsupported: .*a packet with other fields/,
+    expected: /^unproved: mark: never a packet with other fields/,
   },
   'trust in a stranger': {
     actions: [guarded((_host, { packet }) => clause('any', packet.msg.type === 'announce'))],
