@@ -21,6 +21,8 @@ add_random_jobs() {
     "node dist/harness/testing/differential/main.js --seed $((seed % 1000000 * 400)) --count 400"
     "node dist/harness/testing/differential/main.js --loops --seed $((seed % 1000000 * 200)) --count 200"
     "$cli induction rsl --states 500 --seed $seed"
+    "$mutants --ordinary protocol/rsl --prove harmful --every 50 --seed $seed"
+    "$mutants --ordinary protocol/sht --prove harmful --every 50 --seed $seed"
     "env TEST_SEED=$seed $vitest --project quick --maxWorkers 1"
   )
 }
@@ -38,8 +40,6 @@ add_fixed_jobs() {
     "$covering sht --runs 600"
     "$mutants --ordinary protocol/rsl --every 10"
     "$mutants --ordinary protocol/sht --every 10"
-    "$mutants --ordinary protocol/rsl --prove harmful"
-    "$mutants --ordinary protocol/sht --prove harmful"
     "$mutants --prove planted"
     "env TEST_SOAK=1 $vitest --maxWorkers 1 $(grep -rl --include='*.test.ts' 'gateOrSoak(' harness refinement | xargs)"
   )

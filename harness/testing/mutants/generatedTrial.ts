@@ -7,6 +7,7 @@
 import fc from 'fast-check';
 import { loadSystem } from '../../registry/load.ts';
 import type { BehaviourOutcome } from '../../search/campaign/behaviour/behaviourRun.ts';
+import type { CampaignOptions } from '../../search/campaign/generation/settings.ts';
 import type { TestCase } from '../../search/campaign/services.ts';
 import type { Level } from '../../simulation/simulatedLevel.ts';
 import { campaignAt } from '../../system/system.ts';
@@ -18,6 +19,7 @@ export interface BehaviourSample {
   readonly level: Level;
   readonly seed: number;
   readonly count: number;
+  readonly options?: CampaignOptions;
   /** The step budget for one mutant. */
   readonly maxSteps: number;
 }
@@ -31,6 +33,8 @@ export interface GeneratedMutantJob {
     readonly behaviours: readonly number[];
     /** A short behaviour that runs unmutated afterwards, and must pass. */
     readonly control: number;
+    /** Only a violation with one of these prefixes kills the mutant. Default: any. */
+    readonly prefixes?: readonly string[] | undefined;
   };
 }
 
@@ -55,7 +59,10 @@ export async function runJob({
   const isFirstJob = !testCaseCache.has(key);
   const testCases =
     testCaseCache.get(key)
-    ?? fc.sample(service.shapes({}), { seed: sample.seed, numRuns: sample.count });
+    ?? fc.sample(service.shapes(sample.options ?? {}), {
+      seed: sample.seed,
+      numRuns: sample.count,
+    });
   testCaseCache.set(key, testCases);
   const run: Run = (index) => {
     const { config, plan } = testCases[index] as TestCase<unknown>;
@@ -65,7 +72,7 @@ export async function runJob({
   if (trial === undefined) return measureCoverage(run, testCases.length, sample.level);
   // Programs may share their modules, which must not be loaded with a mutant active.
   if (isFirstJob && sample.level === 'program') run(trial.control);
-  const violation = tryToKill(run, trial.mutant, trial.behaviours, sample.maxSteps);
+  const violation = tryToKill(run, trial, sample.maxSteps);
   // Corrupt shared state would make all later mutants appear killed. Throwing makes them run in a new thread.
   if (run(trial.control).refusal !== undefined) {
     throw new Error('the mutant has changed a value that all behaviours share');
@@ -101,21 +108,22 @@ function measureCoverage(run: Run, count: number, level: Level): MutantCoverage 
 
 function tryToKill(
   run: Run,
-  mutant: number,
-  behaviours: readonly number[],
+  { mutant, behaviours, prefixes = [''] }: NonNullable<GeneratedMutantJob['trial']>,
   maxSteps: number,
 ): string | undefined {
+  const kills = (text: string): boolean => prefixes.some((prefix) => text.startsWith(prefix));
   try {
     let steps = 0;
     for (const index of behaviours) {
       if (steps >= maxSteps) break;
       const { refusal: violation, seen } = withMutant(mutant, () => run(index));
-      if (violation !== undefined) return `${violation.boundary}, ${violation.clause}`;
+      const text = violation && `${violation.boundary}, ${violation.clause}`;
+      if (text !== undefined && kills(text)) return text;
       steps += seen.steps;
     }
   } catch (error) {
     // A mutant that crashes a checker also counts as killed.
-    return String(error);
+    if (kills(String(error))) return String(error);
   }
   return undefined;
 }

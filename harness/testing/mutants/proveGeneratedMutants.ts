@@ -3,16 +3,92 @@
  *
  * A mutant is harmful if a campaign finds a violation of a proved property. The prover must not prove it in that mode.
  */
-import { relative, resolve } from 'node:path';
-import { openSolver } from '../../prover/smt/solver.ts';
+import { readFileSync } from 'node:fs';
+import { join, relative, resolve } from 'node:path';
+import { ALLOWED } from '../../../refinement/framework/systemMonitor.ts';
+import type { LayeredSubject } from '../../prover/layered/subject.ts';
+import { lockSubjects } from '../../prover/services/lock.ts';
+import { rslSubjects } from '../../prover/services/rsl.ts';
+import { shtSubjects } from '../../prover/services/sht.ts';
+import type { CampaignOptions } from '../../search/campaign/generation/settings.ts';
+import type { GeneratedMutant } from './generatedMutants.ts';
+import { applyPatch, patch } from './mutant.ts';
 import { PatchedBuild } from './patchedBuild.ts';
-import type { ProofTrial, ServiceName, tryToProve } from './proofTrial.ts';
-import { type GeneratedMutantOptions, instrumentAll, ROOT } from './runGeneratedMutants.ts';
+import { PROOF_TRIAL, type ProofResult, proveInThread, type ServiceName } from './proofTrial.ts';
+import {
+  type GeneratedMutantOptions,
+  instrumentAll,
+  measureSamples,
+  ROOT,
+  type SampledBehaviours,
+  tryToKill,
+} from './runGeneratedMutants.ts';
 import { formatMutant } from './survivors.ts';
+import { MutantThread } from './thread.ts';
 import { tryAll } from './tryAll.ts';
 
-const SERVICES: readonly ServiceName[] = ['lock', 'rsl', 'sht'];
+/** A subject, and the options of a campaign that runs its protocol. */
+interface Variant {
+  readonly subject: LayeredSubject;
+  readonly options: CampaignOptions;
+}
+
+interface ProvedService {
+  readonly variants: readonly Variant[];
+  /** The numbered invariants that follow from the proof. Default: all. */
+  readonly invariants?: readonly string[];
+}
+
+const PROOF_STEPS = 300;
+
+const SERVICES: Readonly<Record<ServiceName, ProvedService>> = {
+  lock: {
+    variants: lockSubjects.map((subject) => {
+      const { compatible, durable } = subject.mode;
+      return { subject, options: { compatible, steps: 200, settings: { durable } } };
+    }),
+  },
+  rsl: {
+    variants: rslSubjects.map((subject) => {
+      const members = subject.name === 'changing members';
+      return { subject, options: { settings: { members, proofSteps: PROOF_STEPS } } };
+    }),
+    invariants: 'R2 R3 R5 R6 R7 R8 R9 R10 R11 R12 R13 R23 R24 R26 R27 R38'.split(' '),
+  },
+  sht: {
+    variants: shtSubjects.map((subject) => ({
+      subject,
+      options: { settings: { proofSteps: PROOF_STEPS } },
+    })),
+    invariants: ['S4', 'S26'],
+  },
+};
+
+const SAMPLE = { level: 'protocol', count: 30, maxSteps: 10_000 } as const;
 const NO_MUTANT = -1;
+
+/** The prefixes of the violations that the proof excludes. A `RangeError` may be a rejected configuration. */
+function harmsOf(
+  invariants: ProvedService['invariants'],
+  { proof }: LayeredSubject,
+): readonly string[] {
+  const { rules, lemmas, hostInvariants, packetInvariants, steps, theorems } = proof;
+  const conditions = [rules, lemmas, hostInvariants, packetInvariants, steps, theorems];
+  const clauses = [
+    ALLOWED,
+    ...(invariants?.map((number) => `${number}:`) ?? ['']),
+    ...[...conditions, proof.invariants].flatMap((table) => Object.keys(table ?? {})),
+  ];
+  return ['B4', 'TypeError', ...clauses.map((clause) => `B3, ${clause}`)];
+}
+
+/** A behaviour ends at its first violation, so the other numbered invariants would hide harm. */
+function withOnlyInvariants(numbers: readonly string[]): readonly [file: string, source: string] {
+  const all = '.flatMap((module) => Object.entries(module))';
+  const some = `${all}.filter(([number]) => ${JSON.stringify(numbers)}.includes(number))`;
+  const file = 'refinement/framework/invariantTables.ts';
+  return [file, applyPatch(patch(file, all, some), readFileSync(join(ROOT, file), 'utf8'))];
+}
 
 /** The prover rejects mutable state, so each mutant gets a build in which the switches are constant. */
 const switchesFor = (id: number): string =>
@@ -24,19 +100,24 @@ interface Options extends Pick<GeneratedMutantOptions, 'path' | 'seed' | 'every'
   readonly solver?: string | undefined;
 }
 
-interface Result extends ProofTrial {
+interface Result {
   readonly mutant: string;
+  /** The violation of a proved property that a campaign has found. */
+  readonly harm: string | undefined;
+  /** Absent if no proof was tried. */
+  readonly proof: ProofResult | undefined;
   readonly complaint: string | undefined;
 }
 
-function complaintOf({ harm, outcome, detail }: ProofTrial): string | undefined {
-  if (outcome === 'mismatch') return detail;
-  return harm && outcome === 'proved' ? `is proved, but violates ${harm}` : undefined;
+function complaintOf(harm: string | undefined, proof: ProofResult | undefined): string | undefined {
+  if (proof?.cause === 'mismatch' || proof?.verdict === 'crashed') return proof.detail;
+  return harm && proof?.verdict === 'proved' ? `is proved, but violates ${harm}` : undefined;
 }
 
 function formatResults(results: readonly Result[]): string {
   const kinds = results.map(
-    ({ harm, outcome }) => `${harm ? 'harmful' : 'no harm seen'}: ${outcome}`,
+    ({ harm, proof }) =>
+      `${harm ? 'harmful' : 'no harm seen'}: ${proof?.cause ?? proof?.verdict ?? 'not tried'}`,
   );
   return [
     ...results.flatMap(({ mutant, complaint }) => (complaint ? `✗ ${mutant}: ${complaint}` : [])),
@@ -46,45 +127,66 @@ function formatResults(results: readonly Result[]): string {
   ].join('\n');
 }
 
-export async function proveGeneratedMutants({
-  path,
-  prove,
-  seed,
-  every,
-  json,
-  solver: program,
-}: Options): Promise<void> {
+/** For each subject, the behaviours of its campaign. */
+async function sampleBehaviours(main: URL, service: ServiceName, seed: number) {
+  const behaviours = new Map<LayeredSubject, SampledBehaviours>();
+  for (const { subject, options } of SERVICES[service].variants)
+    behaviours.set(subject, await measureSamples(main, [{ ...SAMPLE, service, seed, options }]));
+  return behaviours;
+}
+
+export async function proveGeneratedMutants(options: Options): Promise<void> {
+  const { path, prove, seed, every, json, solver } = options;
   const folder = relative(ROOT, resolve(path));
-  const service = SERVICES.find((name) => `${folder}/`.startsWith(`protocol/${name}/`));
+  const names = Object.keys(SERVICES) as ServiceName[];
+  const service = names.find((name) => `${folder}/`.startsWith(`protocol/${name}/`));
   if (service === undefined || !['harmful', 'all'].includes(prove))
     throw new RangeError(
       '--prove takes "planted", or else "harmful" or "all" with --ordinary protocol/lock, rsl or sht',
     );
-  const build = new PatchedBuild('harness/testing/mutants/proofTrial.js');
-  const files = build.filesIn(folder);
-  const solver = await openSolver({ program });
-  const run = (id: number, provesAll: boolean) =>
-    build.withSources(instrumentAll(files, switchesFor(id)).sources, async ({ href }) => {
-      const trial: { tryToProve: typeof tryToProve } = await import(href);
-      return trial.tryToProve(service, solver, seed, provesAll);
-    });
-  try {
-    const control = await run(NO_MUTANT, true);
-    if (control.harm || control.outcome !== 'proved')
-      throw new Error(`${service} fails without a mutant: ${JSON.stringify(control)}`);
+  const proofs = new PatchedBuild(PROOF_TRIAL);
+  const files = proofs.filesIn(folder);
+  const proveMutant = (id: number, subject: LayeredSubject | undefined) =>
+    proofs.withSources(instrumentAll(files, switchesFor(id)).sources, (main) =>
+      proveInThread(main, { service, subject: subject?.name, solver }),
+    );
+  const { invariants, variants } = SERVICES[service];
+  const widest = variants.at(-1)?.subject;
+  const control = await proveMutant(NO_MUTANT, widest);
+  if (control.verdict !== 'proved')
+    throw new Error(`${service} is not proved without a mutant: ${control.detail}`);
+
+  const { all, sources } = instrumentAll(files);
+  if (invariants) sources.set(...withOnlyInvariants(invariants));
+  const campaigns = new PatchedBuild('harness/testing/mutants/generatedTrial.js');
+  let triedProofs = 0;
+  await campaigns.withSources(sources, async (main) => {
+    const behaviours = await sampleBehaviours(main, service, seed);
+    async function findHarm(thread: MutantThread, mutant: GeneratedMutant) {
+      for (const [subject, samples] of behaviours) {
+        const harms = harmsOf(invariants, subject);
+        const harm = await tryToKill(thread, main, mutant, samples, harms);
+        if (harm !== undefined) return { harm, subject };
+      }
+      return { harm: undefined, subject: prove === 'all' ? widest : undefined };
+    }
+    const createRunner = () => {
+      const thread = new MutantThread();
+      const run = async (each: GeneratedMutant): Promise<Result> => {
+        const { harm, subject } = await findHarm(thread, each);
+        const proof = subject && (await proveMutant(each.id, subject));
+        if (proof !== undefined) triedProofs++;
+        const mutant = `${each.file}:${each.line} ${formatMutant(each)}`;
+        return { mutant, harm, proof, complaint: complaintOf(harm, proof) };
+      };
+      return { run, close: () => thread.terminate() };
+    };
     await tryAll(
-      instrumentAll(files).all.filter(({ id }) => id % every === 0),
-      () => ({
-        async run(each): Promise<Result> {
-          const trial = await run(each.id, prove === 'all');
-          const mutant = `${each.file}:${each.line} ${formatMutant(each)}`;
-          return { mutant, ...trial, complaint: complaintOf(trial) };
-        },
-        async close() {},
-      }),
+      all.filter(({ id }) => (id + seed) % every === 0),
+      createRunner,
       (results) => (json ? JSON.stringify : formatResults)([...results.values()]),
     );
-  } finally {
-    solver.close();
-  }
+  });
+  if (triedProofs === 0)
+    throw new RangeError('no mutant is harmful, so no proof was tried; lower --every');
 }

@@ -190,7 +190,7 @@ export function instrumentAll(files: readonly string[], switches?: string) {
 }
 
 /** For each selected service and level, a sample of behaviours and the mutants that they reach. */
-type SampledBehaviours = readonly (readonly [BehaviourSample, MutantCoverage])[];
+export type SampledBehaviours = readonly (readonly [BehaviourSample, MutantCoverage])[];
 
 async function hostSamples(
   path: string,
@@ -224,7 +224,7 @@ const programSamples = ({
     (each) => ['', each.service].includes(service) && ['', each.level].includes(level),
   ).map((each) => ({ ...each, seed }));
 
-async function measureSamples(
+export async function measureSamples(
   main: URL,
   samples: readonly BehaviourSample[],
 ): Promise<SampledBehaviours> {
@@ -238,23 +238,25 @@ async function measureSamples(
   return measured;
 }
 
-async function tryToKill(
+/** With `prefixes`, other violations and crashes of the thread do not count. */
+export async function tryToKill(
   thread: MutantThread,
   main: URL,
   { id }: GeneratedMutant,
   all: SampledBehaviours,
+  prefixes?: readonly string[],
 ): Promise<string | undefined> {
   for (const [sample, { byMutant, shortest }] of all) {
     const behaviours = byMutant.get(id);
     if (behaviours === undefined) continue;
     const job: GeneratedMutantJob = {
       sample,
-      trial: { mutant: id, behaviours, control: shortest },
+      trial: { mutant: id, behaviours, control: shortest, prefixes },
     };
     // A mutant that crashes the thread also counts as killed.
     const violation = await thread
       .run<string | undefined>(main, job, TIMEOUT_SECONDS)
-      .catch(String);
+      .catch((error) => (prefixes === undefined ? String(error) : undefined));
     if (violation !== undefined) return violation;
   }
   return undefined;

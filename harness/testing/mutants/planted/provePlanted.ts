@@ -3,10 +3,8 @@
  *
  * No bug may be proved, and every refactoring must be. The summary counts the bugs that have a counterexample.
  */
-import type { LayeredOutcome } from '../../../prover/layered/outcome.ts';
-import { openSolver } from '../../../prover/smt/solver.ts';
 import { PatchedBuild } from '../patchedBuild.ts';
-import type { proveSubjectNamed } from '../proofTrial.ts';
+import { PROOF_TRIAL, type ProofResult, proveInThread } from '../proofTrial.ts';
 import { tryAll } from '../tryAll.ts';
 import type { PlantedChange } from './change.ts';
 import { rsl } from './rsl.ts';
@@ -22,18 +20,15 @@ interface Selection {
 }
 
 interface Result {
-  readonly outcome: LayeredOutcome;
+  readonly outcome: ProofResult;
   readonly complaint: string | undefined;
 }
 
-function describe(outcome: LayeredOutcome): string {
-  if (outcome.verdict === 'proved') return 'proved';
-  return outcome.verdict === 'counterexample'
-    ? `counterexample: ${outcome.part}: ${outcome.condition}`
-    : `undecided: ${outcome.message}`;
-}
+const describe = ({ verdict, detail }: ProofResult): string =>
+  detail === undefined ? verdict : `${verdict}: ${detail}`;
 
-function complaintOf({ isBug }: PlantedChange, { verdict }: LayeredOutcome): string | undefined {
+function complaintOf({ isBug }: PlantedChange, { verdict }: ProofResult): string | undefined {
+  if (verdict === 'crashed') return 'the prover crashes';
   if (isBug === (verdict !== 'proved')) return undefined;
   return isBug ? 'a bug is proved' : 'a refactoring is not proved';
 }
@@ -54,27 +49,16 @@ function formatResults(results: ReadonlyMap<PlantedChange, Result>): string {
   ].join('\n');
 }
 
-export async function provePlanted({
-  service,
-  only,
-  every,
-  solver: program,
-}: Selection): Promise<void> {
+export async function provePlanted({ service, only, every, solver }: Selection): Promise<void> {
   const selected = PLANTED_CHANGES.filter(
     (change) => change.name.includes(only) && (service === '' || change.service === service),
   ).filter((_, index) => index % every === 0);
   if (selected.length === 0) throw new RangeError('there is no such change');
-  const build = new PatchedBuild('harness/testing/mutants/proofTrial.js');
-  const solver = await openSolver({ program, jobs: 2 });
-  const run = (change: PlantedChange): Promise<Result> =>
-    build.with(change.patches, async ({ href }) => {
-      const trial: { proveSubjectNamed: typeof proveSubjectNamed } = await import(href);
-      const outcome = await trial.proveSubjectNamed(change.service, change.subject, solver);
-      return { outcome, complaint: complaintOf(change, outcome) };
-    });
-  try {
-    await tryAll(selected, () => ({ run, async close() {} }), formatResults);
-  } finally {
-    solver.close();
-  }
+  const build = new PatchedBuild(PROOF_TRIAL);
+  const run = async (change: PlantedChange): Promise<Result> => {
+    const job = { service: change.service, subject: change.subject, solver };
+    const outcome = await build.with(change.patches, (main) => proveInThread(main, job));
+    return { outcome, complaint: complaintOf(change, outcome) };
+  };
+  await tryAll(selected, () => ({ run, async close() {} }), formatResults);
 }
