@@ -12,7 +12,7 @@ import { type Collection, FunctionValue, RecordValue, type Value } from '../symb
 import { isTrue } from './checks.ts';
 import { Contracts } from './contracts.ts';
 import type { InferredTypes } from './inferredTypes.ts';
-import type { LayeredSubject, Unread } from './subject.ts';
+import type { AnyFunction, LayeredSubject, Unread } from './subject.ts';
 import { BOUNDED_FORMULAS, unboundedFormulas } from './vocabulary.ts';
 
 type Call = FunctionValue['call'];
@@ -23,8 +23,15 @@ export interface UnusedAnnotation {
   readonly near?: object | undefined;
 }
 
+const MODEL_HINT = 'Add a model to its entry in the list of unread code.';
+
 const withoutExtension = (path: string): string =>
   path.replaceAll('\\', '/').replace(/\.[jt]s(?::\d+)?$/, '');
+
+const callModel = (name: string, model: AnyFunction, args: readonly Value[]): Value =>
+  args.length > model.length
+    ? unsupported(`an argument of \`${name}\` that its model lacks`, MODEL_HINT)
+    : interpret(model, ...args);
 
 export class Annotations implements Hooks {
   readonly unrollsLoops: boolean;
@@ -66,6 +73,14 @@ export class Annotations implements Hooks {
           message: `\`${name}\` has a loop invariant, but no such loop runs`,
           near: loops[name],
         })),
+      ...Object.values(contracts).flatMap(({ unfolds = [], ensures }) =>
+        unfolds
+          .filter((name) => !this.contracts.has(name))
+          .map((name) => ({
+            message: `\`${name}\` in \`unfolds\` has no contract`,
+            near: ensures,
+          })),
+      ),
       ...this.contracts.uncalled.map((name) => ({
         message: `\`${name}\` has a contract, but is never called`,
         near: contracts[name]?.ensures ?? contracts[name]?.requires,
@@ -120,7 +135,8 @@ export class Annotations implements Hooks {
     const entry = this.#subject.unread.find(({ methods = {} }) => Object.hasOwn(methods, name));
     if (entry === undefined) return undefined;
     this.#used.add(entry);
-    return new FunctionValue((...args) => interpret(entry.methods?.[name], collection, ...args));
+    const model = entry.methods?.[name] as AnyFunction;
+    return new FunctionValue((...args) => callModel(name, model, [collection, ...args]));
   }
 
   loopInvariant(
@@ -140,8 +156,9 @@ export class Annotations implements Hooks {
     const { name, returns, real, example } = entry;
     const model = (this.unrollsLoops && example) || entry.model;
     if (model !== undefined && model === real) return undefined;
+    const mayIgnoreArguments = this.unrollsLoops || entry.isForConstructor;
     const run: Call | undefined = model
-      ? (...args) => interpret(model, ...args)
+      ? (...args) => (mayIgnoreArguments ? interpret(model, ...args) : callModel(name, model, args))
       : returns && this.#anyFunction(name, returns);
     return (
       run
@@ -159,13 +176,12 @@ export class Annotations implements Hooks {
 
   #classOf(entry: Unread): FunctionValue {
     const { name, statics = {} } = entry;
-    const hint = 'Add a model to its entry in the list of unread code.';
-    const value = new FunctionValue(() => unsupported(`a call of \`${name}\``, hint));
+    const value = new FunctionValue(() => unsupported(`a call of \`${name}\``, MODEL_HINT));
     value.get = (member) => {
       this.#used.add(entry);
       return Object.hasOwn(statics, member)
-        ? new FunctionValue((...args) => interpret(statics[member], ...args))
-        : unsupported(`\`${name}.${member}\``, hint);
+        ? new FunctionValue((...args) => callModel(member, statics[member] as AnyFunction, args))
+        : unsupported(`\`${name}.${member}\``, MODEL_HINT);
     };
     return value;
   }

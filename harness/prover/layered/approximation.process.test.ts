@@ -10,7 +10,7 @@ afterAll(() => solver.close());
 test.each(Object.keys(CORNERS) as CornerName[])('Node’s result is possible: %s', async (name) => {
   const { outcomes, disagreement } = await compareCorner(name, solver);
   expect(disagreement).toBeUndefined();
-  expect(outcomes).toContain('isRejected' in CORNERS[name] ? 'outside the subset' : 'returns');
+  expect(outcomes).toContain(CORNERS[name].outcome ?? 'returns');
 });
 
 test('the solver never refutes Node on random programs, and often a wrong result', async () => {

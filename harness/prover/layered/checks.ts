@@ -1,6 +1,12 @@
 /** # Proof obligations, and the formulas of conditions */
 import { and, type Bool, not, or } from '../smt/terms.ts';
-import { type Execution, execute, type Failure, type Locate } from '../symbolic/context.ts';
+import {
+  type Execution,
+  execute,
+  type Failure,
+  inProof,
+  type Locate,
+} from '../symbolic/context.ts';
 import { interpret, reflect } from '../symbolic/heap.ts';
 import { strictEquals } from '../symbolic/operators.ts';
 import type { Type } from '../symbolic/types.ts';
@@ -57,7 +63,7 @@ export const unlessFailed = (failures: readonly Failure[], holds: Bool): Bool =>
   );
 
 export const isTrue = (condition: unknown, ...args: readonly unknown[]): Bool =>
-  strictEquals(interpret(condition, ...args), true);
+  inProof(() => strictEquals(interpret(condition, ...args), true));
 
 export const asPremise = ({ result, failures }: Execution<Bool>): Bool =>
   unlessFailed(failures, result);

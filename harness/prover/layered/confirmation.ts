@@ -9,6 +9,10 @@ import {
 import type { HostStep } from '../../../refinement/framework/proof/layeredProof.ts';
 import { RESTART } from '../../../refinement/framework/systemRefinement.ts';
 import type { Packet } from '../../../spec/framework/environment.ts';
+import {
+  RERUN_STEP_TIMEOUT_MS,
+  withinProcessorTime,
+} from '../../simulation/supervision/stepTimeout.ts';
 import { INITIAL_STATE, OWN_NAME } from './obligations.ts';
 import type { LayeredCounterexample } from './outcome.ts';
 import type { Instance, LayeredSubject } from './subject.ts';
@@ -122,7 +126,7 @@ function confirm(
 ): Confirmed | undefined {
   const { hosts, settings, host, history, packet, now } = candidate;
   const shown = { verdict: 'counterexample', part, hosts, settings, host, history } as const;
-  try {
+  const run = (): Confirmed | undefined => {
     const instance = subject.build(hosts, settings as never);
     if (part === INITIAL_STATE) {
       const effect = confirmInitial(subject, instance, host);
@@ -131,8 +135,11 @@ function confirm(
     const before = { ...instance.protocol.init(host), ...candidate.state };
     const effect = confirmStep(subject, instance, part, candidate, before);
     return effect && { ...shown, before, packet, now, ...effect };
+  };
+  try {
+    return withinProcessorTime(RERUN_STEP_TIMEOUT_MS, run);
   } catch {
-    // The protocol rejects the settings, or a condition is not defined for the candidate.
+    // The protocol rejects the settings, a condition is not defined for the candidate, or a loop does not end.
     return undefined;
   }
 }

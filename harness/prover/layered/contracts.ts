@@ -7,12 +7,20 @@
  */
 import type { Contract } from '../../../refinement/framework/proof/layeredProof.ts';
 import { type Bool, cached, implies, not } from '../smt/terms.ts';
-import { assume, context, currentOwner, execute, mode, reject } from '../symbolic/context.ts';
+import {
+  assume,
+  assumeIfRun,
+  context,
+  currentOwner,
+  execute,
+  mode,
+  reject,
+} from '../symbolic/context.ts';
 import { asBool, mutate, split, under, unexpected, unsupported } from '../symbolic/control.ts';
 import { havoc } from '../symbolic/encoding.ts';
 import type { DeclaredFunction } from '../symbolic/hooks.ts';
 import { getProperty } from '../symbolic/members.ts';
-import { isNullish } from '../symbolic/operators.ts';
+import { strictEquals } from '../symbolic/operators.ts';
 import {
   Collection,
   HAS_MORE_FIELDS,
@@ -67,6 +75,8 @@ export class Contracts {
   readonly #checking: string[] = [];
   /** The contracts that the check of each contract assumes. */
   readonly #assumed = new Map<string, Set<string>>();
+  /** The functions whose check assumes that a loop ends. Their postconditions hold only for calls that really run. */
+  readonly #mayNotReturn = new Set<string>();
   readonly #folds = new Map<string, () => Value>();
 
   constructor(contracts: Readonly<Record<string, Contract>>, types: InferredTypes) {
@@ -105,10 +115,13 @@ export class Contracts {
       );
     this.#called.set(name, declared);
     if (this.isInProtocol) this.recent.add(name);
-    if (this.readsCode || this.#contracts[this.#checking.at(-1) ?? '']?.unfolds?.includes(name))
-      return declared.run(...given);
-    this.#noteAssumed(name);
     const { requires, ensures, reads, mutates } = this.#contracts[name] as Contract;
+    const isUnfolded = this.#contracts[this.#checking.at(-1) ?? '']?.unfolds?.includes(name);
+    // Outside of its precondition, the unknown function need not be the real one.
+    if (isUnfolded && requires)
+      reject(`unfolding \`${name}\`, which has a precondition`, 'Remove one of the two.');
+    if (this.readsCode || isUnfolded) return declared.run(...given);
+    this.#noteAssumed(name);
     const [first, ...rest] = given;
     const visible = reads
       ? restricted(
@@ -130,10 +143,12 @@ export class Contracts {
         not(isAllowed),
       );
     const { value } = this.#types.applyFunction(name, record);
+    // For the calls of a proof, the verdict lists it as an assumption that they return.
+    const learn = this.#mayNotReturn.has(name) && !context.isInProof ? assumeIfRun : assume;
     if (ensures)
       under(
         isAllowed,
-        () => void assume(this.inProtocol(false, () => assumable(ensures, value, ...args))),
+        () => void learn(this.inProtocol(false, () => assumable(ensures, value, ...args))),
       );
     if (!mutates) return value;
     if (value instanceof Collection) mutate(first as Collection, value.items);
@@ -199,6 +214,11 @@ export class Contracts {
             : unexpected(record, 'arguments'),
         ),
       );
+      if (failures.some(({ needsToRun }) => needsToRun) && !this.#mayNotReturn.has(name)) {
+        this.#mayNotReturn.add(name);
+        // Earlier calls have assumed too much, and must be interpreted again.
+        this.#types.version++;
+      }
       const goal = {
         name: 'its postcondition',
         locate: () => ensures && locationOf(ensures),
@@ -235,7 +255,7 @@ export class Contracts {
         unsupported(
           `a result of \`${name}\`, which mutates its argument`,
           'Return nothing.',
-          not(isNullish(returned)),
+          not(strictEquals(returned, undefined)),
         );
       const result = changed ?? returned;
       this.#types.observe(`${name} returns`, result);

@@ -43,18 +43,17 @@ function isMajorityWith(set: Term, list: Int, holds: (member: Term) => Bool): Bo
 
 /** Whether more than half of a list has a property. */
 export function hasMajority(list: Int, holds: (member: Term) => Bool): Bool {
-  const [set, same] = [variable('number'), variable('number')];
+  const set = variable('number');
+  const same = variable('number');
   return exists([set, same], and(isMajorityWith(set, same, holds), samePrimitive(same, list)));
 }
 
 /** The pigeonhole principle. */
 export function majoritiesIntersect(): Bool {
-  const [a, b, list, member] = Array.from({ length: 4 }, () => variable('number')) as [
-    Term,
-    Term,
-    Term,
-    Term,
-  ];
+  const a = variable('number');
+  const b = variable('number');
+  const list = variable('number');
+  const member = variable('number');
   const shared = exists(
     [member],
     and(apply(IS_MEMBER, [a, member]), apply(IS_MEMBER, [b, member])),

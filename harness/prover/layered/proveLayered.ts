@@ -49,7 +49,7 @@ function unproved(system: SymbolicSystem, part: Part, { goal, failure }: Unprove
   const hint =
     failure?.kind === 'unsupported'
       ? failure.hint
-      : 'If it is true, add to the proof what the host must know for it, or raise --effort.';
+      : 'If it is true, add what the host must know for it, give a new loop an invariant, or raise --effort.';
   const types = { state: system.variablesOf('state'), history: system.variablesOf('history') };
   const suspects = (part.steps?.() ?? []).map(({ locate, ...step }) => ({
     ...types,

@@ -13,11 +13,18 @@ export const record = (fields: Readonly<Record<string, Type>>): Type => ({
 });
 export const arrayOf = (element: Type): Type => ({ kind: 'array', element });
 export const mapOf = (key: Type, element: Type): Type => ({ kind: 'map', key, element });
-export const optional = (type: Type): Type => union([constant(undefined), type]);
+
+/** A type that includes `undefined`. The field exists only for the compiler. */
+type Optional = Type & { readonly isOptional: true };
+
+export const optional = (type: Type): Optional => union([constant(undefined), type]) as Optional;
+
+type TypesOf<Settings> = {
+  readonly [Name in keyof Settings]-?: undefined extends Settings[Name] ? Optional : Type;
+};
 
 /** A record with a type for every field of `Settings`, so that a new setting, even an optional one, does not compile without. */
-export const settingsOf = <Settings>(fields: Readonly<Record<keyof Settings, Type>>): Type =>
-  record(fields);
+export const settingsOf = <Settings>(fields: TypesOf<Settings>): Type => record(fields);
 
 function typeOfParameter(name: string, value: unknown): Type {
   if (typeof value === 'boolean') return BOOLEAN;

@@ -6,6 +6,7 @@ import {
   type Execution,
   execute,
   type Failure,
+  inProof,
   type Locate,
   reject,
 } from '../symbolic/context.ts';
@@ -130,7 +131,9 @@ export class SymbolicProtocol {
       return { holds, instance, protocol, actions: actionsOf(protocol) };
     });
     const history = execute(() =>
-      annotations.contracts.inProtocol(true, () => callMethod(result.instance, 'initialHistory')),
+      annotations.contracts.inProtocol(true, () =>
+        inProof(() => callMethod(result.instance, 'initialHistory')),
+      ),
     );
     annotations.contracts.readsCode = false;
     // After code outside of the subset, it is not known whether the constructor throws.

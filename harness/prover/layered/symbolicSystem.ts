@@ -1,6 +1,6 @@
 /** # Arbitrary histories, hosts and packets of a protocol, and its steps on them */
 import { and, type Bool, lt, or, type Term } from '../smt/terms.ts';
-import { type Execution, execute, reject, unchecked } from '../symbolic/context.ts';
+import { type Execution, execute, inProof, reject, unchecked } from '../symbolic/context.ts';
 import { iterate, mapItems, split, unsupported } from '../symbolic/control.ts';
 import { havoc } from '../symbolic/encoding.ts';
 import { interpret } from '../symbolic/heap.ts';
@@ -242,7 +242,8 @@ export class SymbolicSystem {
       this.#observe('state', me.state, getProperty(step, 'state'));
       mapItems(iterate(getProperty(step, 'sends')), ({ value }) => void this.#observeSent(value));
       hostStep = new RecordValue({ action: action.name, before: me.state, packet, step });
-      next = this.inClaim(() => interpret(this.#subject.proof.record, history, hostStep));
+      const { record } = this.#subject.proof;
+      next = this.inClaim(() => inProof(() => interpret(record, history, hostStep)));
       this.#observe('history', history, next);
     });
     return {

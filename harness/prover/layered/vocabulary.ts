@@ -22,7 +22,7 @@ import {
   not,
   subtract,
 } from '../smt/terms.ts';
-import { assume, execute, inRegion, reject } from '../symbolic/context.ts';
+import { assume, execute, inProof, inRegion, reject } from '../symbolic/context.ts';
 import {
   asBool,
   call,
@@ -43,7 +43,7 @@ import {
   isPrefix,
   lengthOf,
 } from '../symbolic/items.ts';
-import { strictEquals } from '../symbolic/operators.ts';
+import { isTruthy } from '../symbolic/operators.ts';
 import {
   Collection,
   type FunctionValue,
@@ -82,15 +82,16 @@ function foldFormula(types: InferredTypes, contracts: Contracts): FunctionValue[
     types.observe(`${name} returns`, initial);
     mapItems(list.items, ({ value }) => void types.observe(`${name} folds`, value));
     const any = (slot: string): Value => havoc(types.typeOf(`${name} ${slot}`), name);
+    const stepOf = (state: Value, element: Value): Value =>
+      inProof(() => call(step, state, element));
     if (version !== types.version)
-      contracts.checkFold(name, () => call(step, any('returns'), any('folds')));
+      contracts.checkFold(name, () => stepOf(any('returns'), any('folds')));
     types.observe(`${name} takes`, args(count));
     const { value: result, isClosed } = types.applyFunction(name, args(count));
     if (!isClosed) return result;
     const previous = subtract(count, 1);
     const { result: next, failures } = execute(() =>
-      call(
-        step,
+      stepOf(
         types.applyFunction(name, args(previous)).value,
         elementAt(list.items, previous, NO_VALUE),
       ),
@@ -115,6 +116,22 @@ const ageFormula: FunctionValue['call'] = (map, key) =>
       : unexpected(single, 'a Map and a key'),
   );
 
+/** Duplicates matter only in an array whose length is known. */
+const union = (old: Items, recorded: Items): Items =>
+  hasLength(old)
+    ? recorded.reduce((facts: Items, item) => facts.concat(factsBesides([item], facts)), old)
+    : [...old, ...factsBesides(recorded, [])];
+
+function majorityFormula(voters: Collection, holds: Value): Bool {
+  mapItems(voters.items, ({ value }) => withInteger(value, (voter) => voter));
+  return hasMajority(tokenOf(voters), (voter) =>
+    // Failures and assumptions concern only the voters.
+    inRegion([voter], false, () =>
+      asBool(under(hasFact(voters.items, voter), () => isTruthy(call(holds, voter)))),
+    ),
+  );
+}
+
 export const unboundedFormulas = (types: InferredTypes, contracts: Contracts): Formulas =>
   new Map<unknown, FunctionValue['call']>([
     [identical, areIdentical],
@@ -125,40 +142,20 @@ export const unboundedFormulas = (types: InferredTypes, contracts: Contracts): F
         withArray(recorded, ({ items }) =>
           items.length === 0
             ? facts
-            : withArray(
-                facts,
-                ({ items: old }) =>
-                  // Duplicates matter only in an array whose length is known.
-                  new Collection('array', [
-                    ...old,
-                    ...factsBesides(items, hasLength(old) ? old : []),
-                  ]),
-              ),
+            : withArray(facts, ({ items: old }) => new Collection('array', union(old, items))),
         ),
     ],
     [added, ofArrays((before, after) => new Collection('array', factsBesides(after, before)))],
     [keeps, ofArrays((before, after) => all(factsBesides(before, after), () => false))],
-    [
-      isMajority,
-      (voters, holds) =>
-        withArray(voters, (list) =>
-          hasMajority(tokenOf(list), (voter) =>
-            // Failures and assumptions concern only the voters.
-            inRegion([voter], false, () =>
-              asBool(
-                under(hasFact(list.items, voter), () => strictEquals(call(holds, voter), true)),
-              ),
-            ),
-          ),
-        ),
-    ],
+    [isMajority, (voters, holds) => withArray(voters, (list) => majorityFormula(list, holds))],
     [foldPrefix, foldFormula(types, contracts)],
     [ageOf, ageFormula],
   ]);
 
 const haveSameContents = (a: Value, b: Value): Bool =>
   structurallyEqual(a, b, (x, y) => {
-    const [left, right] = [iterate(x), iterate(y)];
+    const left = iterate(x);
+    const right = iterate(y);
     return and(eq(lengthOf(left), lengthOf(right)), isPrefix(left, right, haveSameContents));
   });
 

@@ -5,9 +5,10 @@ import { invariants } from '../../../refinement/lock/invariants.ts';
 import { initialHistory, lockProof } from '../../../refinement/lock/proof.ts';
 import { GRAMMAR, lockSystem, readMessage } from '../../../refinement/lock/service.ts';
 import { LOG } from '../layered/modelled.ts';
-import { NATURAL, settingsOf } from '../layered/shorthands.ts';
+import { NATURAL, optional, settingsOf } from '../layered/shorthands.ts';
 import type { LayeredSubject } from '../layered/subject.ts';
 import { reject } from '../symbolic/context.ts';
+import { constant } from '../symbolic/types.ts';
 import { covered, irrelevant, type PartTable, requireListed } from '../systems/parts.ts';
 
 type Mode = Required<Pick<Parameters, 'compatible' | 'durable'>>;
@@ -18,13 +19,19 @@ export interface LockSubject extends LayeredSubject {
   readonly mode: Mode;
 }
 
+const LIMITS = { maxEpoch: NATURAL, retryPeriod: NATURAL };
+const WITHOUT_RESTARTS = settingsOf<Omit<Parameters, 'compatible'>>({
+  ...LIMITS,
+  durable: optional(constant(false)),
+});
+
 const lockSubject = (name: string, mode: Mode): LockSubject => ({
   name,
   mode,
   proof: lockProof,
-  settings: settingsOf<Limits>({ maxEpoch: NATURAL, retryPeriod: NATURAL }),
-  build(hosts, limits: Limits) {
-    const system = lockSystem(hosts, { ...limits, ...mode });
+  settings: mode.durable ? settingsOf<Limits>(LIMITS) : WITHOUT_RESTARTS,
+  build(hosts, settings: Limits) {
+    const system = lockSystem(hosts, { ...mode, ...settings });
     return { protocol: system.protocol, initialHistory: () => initialHistory(system) };
   },
   wire: [{ grammar: GRAMMAR, read: readMessage }],

@@ -25,6 +25,8 @@ import {
   settingsOf,
 } from '../layered/shorthands.ts';
 import type { Instance, LayeredSubject, Unread } from '../layered/subject.ts';
+import { withRecord } from '../symbolic/members.ts';
+import { HAS_MORE_FIELDS, RecordValue, UNLISTED, type Value } from '../symbolic/values.ts';
 
 interface Settings {
   /** The application's first state. A string stands for any: see `rslClaim`. */
@@ -46,20 +48,25 @@ const minCachedReplies = (): number => 0;
 const serialize = (state: string): string => state;
 const deserialize = (bytes: string): string => bytes;
 
+/** To the prover, the result has further members that no code may read. */
+const withUnknownMembers = (members: object): Application => members as Application;
+
+const markAsPartial = (members: Value): Value =>
+  withRecord(members, ({ fields }) => new RecordValue({ ...fields, [HAS_MORE_FIELDS]: UNLISTED }));
+
 const applicationOf = ({
   initial,
   lacksReads,
   lacksMinimum,
 }: Omit<Settings, 'parameters'>): Application =>
-  ({
-    name: 'register',
+  withUnknownMembers({
     initial,
     handle,
     reads: lacksReads ? undefined : reads,
     minCachedReplies: lacksMinimum ? undefined : minCachedReplies,
     serialize,
     deserialize,
-  }) as Application;
+  });
 
 function build(replicas: readonly EndPoint[], settings: Settings): Instance {
   const { parameters, members } = settings;
@@ -115,7 +122,7 @@ const UNREAD_BYTES: readonly Unread[] = [
     assumption: 'is a pure function that returns a command or nothing',
     example: (request: string) => (request === ENCODED_COMMAND ? COMMAND : undefined),
     returns: optional(
-      record({
+      settingsOf<MembershipCommand>({
         after: INTEGER,
         voters: arrayOf(INTEGER),
         learners: arrayOf(INTEGER),
@@ -145,13 +152,14 @@ const subjectOf = (hasMembers: boolean): LayeredSubject => ({
   wire: [true, false].map((compatible) => wireOf(applicationOf({ initial: '' }), compatible)),
   unread: hasMembers ? [...UNREAD, ...UNREAD_BYTES] : UNREAD,
   parameters: [
-    [handle, record({ state: STRING, reply: STRING })],
+    [handle, settingsOf<HandleResult<string>>({ state: STRING, reply: STRING })],
     [reads, BOOLEAN],
     [minCachedReplies, optional(INTEGER)],
     [serialize, STRING],
     [deserialize, optional(STRING)],
     [encodeNatural, STRING],
   ],
+  formulas: new Map([[withUnknownMembers, markAsPartial]]),
   maxLengths: { configurations: 2 },
 });
 

@@ -37,7 +37,7 @@ const SETTINGS = settingsOf<Settings>({
   misconfigured: optional(mapOf(STRING, parametersLike(DEFAULT))),
   administrators: optional(arrayOf(STRING)),
   aliases: optional(mapOf(STRING, STRING)),
-  durable: BOOLEAN,
+  durable: optional(BOOLEAN),
 });
 
 const ROWS = Object.entries(PARAMETERS) as [keyof typeof PARAMETERS, Parameter][];

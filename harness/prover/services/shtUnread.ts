@@ -24,7 +24,7 @@ const ORDERED_MAP: Unread = {
   name: 'OrderedMap',
   file: 'spec/framework/orderedMap.ts',
   assumption:
-    'behaves like an immutable Map, and no code expects its keys in the order of insertion',
+    'behaves like an immutable Map; no code mixes up the two, or expects the order of insertion',
   real: OrderedMap,
   statics: {
     empty: (): Table => new Map(),
@@ -54,7 +54,8 @@ export const shtUnread: readonly Unread[] = [
   {
     name: 'withEntry',
     file: 'spec/framework/insertionOrderMap.ts',
-    assumption: 'returns a copy of a Map with one entry changed',
+    assumption:
+      'returns a copy of a Map with one entry changed; no code depends on the position of a key that was removed before',
     real: withEntry,
     model: (map: ReadonlyMap<string, unknown>, key: string, value: unknown) =>
       value === undefined

@@ -3,7 +3,12 @@ import fc from 'fast-check';
 import { expect, onTestFinished, test } from 'vitest';
 import { Random } from '../../simulation/random.ts';
 import { Model } from './model.ts';
-import { approximations, simplifyGoal, withDefinitions } from './quantifiers.ts';
+import {
+  approximations,
+  propagateConjuncts,
+  simplifyGoal,
+  withDefinitions,
+} from './quantifiers.ts';
 import { Script } from './script.ts';
 import { openSolver } from './solver.ts';
 import {
@@ -216,6 +221,24 @@ test('constructors, substitution and `conjuncts` keep the meaning', () => {
     if (isTerm(formula)) unfolded++;
   }
   expect(unfolded).toBeGreaterThan(30 * FORMULAS);
+});
+
+test('`propagateConjuncts` keeps the meaning of true and of false formulas', () => {
+  let simplified = 0;
+  for (let index = 0; index < 50 * FORMULAS; index++) {
+    const builder = new Builder(index);
+    const random = new Random(index);
+    const atoms = Array.from({ length: 3 }, () => builder.trueFormula());
+    const literal = () => (random.happens(0.7) ? random.pick(atoms) : not(random.pick(atoms)));
+    const x = variable('number');
+    const quantified = forall([x], or(not(eq(x, 1)), ite(literal(), literal(), lt(x, 0))));
+    const formula = and(literal(), or(and(literal(), literal()), literal()), quantified);
+    const model = new Model(builder.interpret, DOMAIN);
+    const result = propagateConjuncts(formula);
+    expect(model.holds(result), `formula ${index}`).toBe(model.holds(formula));
+    if (result !== and(...conjuncts(formula))) simplified++;
+  }
+  expect(simplified).toBeGreaterThan(10 * FORMULAS);
 });
 
 test('a goal that is false in a model is never proved, and scripts mean what their terms mean', async () => {

@@ -1,9 +1,9 @@
 /** # Constant containers whose keys are objects */
 import { or } from '../smt/terms.ts';
-import { unsupported } from './control.ts';
+import { split, throws, unsupported } from './control.ts';
 import { isBuiltIn } from './members.ts';
 import { strictEquals } from './operators.ts';
-import { FunctionValue, Opaque, type Value } from './values.ts';
+import { FunctionValue, isPrimitive, Opaque, type Value } from './values.ts';
 
 /** An object of which only one method may be called. */
 function withMethod(what: string, name: string, call: FunctionValue['call']): Opaque {
@@ -17,7 +17,11 @@ function withMethod(what: string, name: string, call: FunctionValue['call']): Op
 export function liftContainer(real: object, lift: (element: unknown) => Value): Opaque | undefined {
   const prototype = Object.getPrototypeOf(real);
   if (prototype === WeakMap.prototype && isBuiltIn(prototype.set, 'set')) {
-    const cache: Opaque = withMethod('a WeakMap', 'set', () => cache);
+    const cache: Opaque = withMethod('a WeakMap', 'set', (key) =>
+      split(key, (single) =>
+        isPrimitive(single) ? throws('a primitive key of a WeakMap') : cache,
+      ),
+    );
     return cache;
   }
   if (prototype !== Set.prototype || !isBuiltIn(prototype.has, 'has')) return undefined;

@@ -77,6 +77,10 @@ interface Leaves {
 
 const nameOf = (part: Type): string => String(groupOf(part));
 
+/** Other names are quoted, so that `{ 'a.b': 0, a: { b: 1 } }` has two paths. */
+const pathOf = (path: string, field: string): string =>
+  `${path}.${/^\w+$/.test(field) ? field : JSON.stringify(field)}`;
+
 const leavesFrom = (leaf: Leaves['scalar']): Leaves => ({
   scalar: leaf,
   isOf: (path, part) => leaf(`${path}?${nameOf(part)}`, 'boolean') as Bool,
@@ -96,7 +100,7 @@ function decode(type: Type, leaves: Leaves, path: string): Value {
     case 'record':
       return new RecordValue(
         Object.fromEntries(
-          type.fields.map(([name, field]) => [name, decode(field, leaves, `${path}.${name}`)]),
+          type.fields.map(([name, field]) => [name, decode(field, leaves, pathOf(path, name))]),
         ),
       );
     case 'union': {
@@ -170,7 +174,9 @@ function elementLeaves(token: Int, key: Expression, isKeyed: boolean): Leaves {
 
 /** The ages of a Map's keys are the numbers below its size, each once. */
 function ageAxiom(age: Unknown, sort: Sort): Bool {
-  const [token, a, b] = [variable('number'), variable(sort), variable(sort)];
+  const token = variable('number');
+  const a = variable(sort);
+  const b = variable(sort);
   const ageOf = (key: Term): Term => apply(age, [token, key]);
   return and(
     forall([token, a], implies(hasAt(token, a), isBelow(ageOf(a), lengthAt(token)))),
@@ -254,7 +260,7 @@ function describeSingle(value: Single, leaves: Leaves, path: string): Bool {
   if (value instanceof RecordValue)
     return and(
       ...Object.entries(value.fields).map(([name, field]) =>
-        describe(field, leaves, `${path}.${name}`),
+        describe(field, leaves, pathOf(path, name)),
       ),
     );
   return !isExpression(value) || eq(leaves.scalar(path, sortOf(value)), value);
@@ -380,7 +386,7 @@ export function leavesOf(
         return and(
           guard,
           ...each.fields.map(([name, field]) =>
-            encode(single.fields[name], field, `${path}.${name}`, applies),
+            encode(single.fields[name], field, pathOf(path, name), applies),
           ),
         );
       }),

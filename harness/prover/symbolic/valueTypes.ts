@@ -1,5 +1,5 @@
 /** # The types of symbolic values, and their least upper bounds */
-import { and, type Bool, casesOf, exists, sortOf } from '../smt/terms.ts';
+import { and, areSame, type Bool, casesOf, exists, sortOf } from '../smt/terms.ts';
 import { reject } from './context.ts';
 import { isFixed } from './items.ts';
 import { type CollectionType, constant, type Type, union } from './types.ts';
@@ -8,6 +8,7 @@ import {
   Collection,
   FunctionValue,
   isExpression,
+  Opaque,
   RecordValue,
   type Single,
   Union,
@@ -50,6 +51,7 @@ function typeAt(value: Value, policy: TypePolicy, { path, occurs }: Position): T
 
 function typeOfSingle(value: Single, policy: TypePolicy, position: Position): Type {
   if (value instanceof FunctionValue) reject('a function as data', 'Store data in its place.');
+  if (value instanceof Opaque && value.hasTerms) reject(value.what, value.hint);
   if (value instanceof Collection) return typeOfCollection(value, policy, position);
   if (value instanceof RecordValue) {
     const fields = Object.entries(value.fields).map(
@@ -111,9 +113,6 @@ export function joinTypes(types: readonly Type[]): Type {
   return areSame(parts, partsOf(first)) ? first : union(parts);
 }
 
-const areSame = (a: readonly unknown[], b: readonly unknown[]): boolean =>
-  a.length === b.length && a.every((each, index) => each === b[index]);
-
 const asArray = (type: Type): CollectionType =>
   type.kind === 'tuple'
     ? { kind: 'array', element: joinTypes(type.parts), upTo: type.parts.length }
@@ -134,7 +133,8 @@ function joinInGroup(a: Type, b: Type): Type {
   }
   if (a.kind !== 'tuple' && !('element' in a))
     return b.kind === 'integer' && a.kind === 'natural' ? b : a;
-  const [x, y] = [asArray(a), asArray(b)];
+  const x = asArray(a);
+  const y = asArray(b);
   const element = joinTypes([x.element, y.element]);
   const key = x.key && y.key && joinTypes([x.key, y.key]);
   const upTo = x.upTo === undefined || y.upTo === undefined ? undefined : Math.max(x.upTo, y.upTo);

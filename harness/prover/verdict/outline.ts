@@ -92,7 +92,8 @@ export function outline(
 
 /** Shows what differs between two records. A list that has only grown shows its new elements. */
 export function outlineChanges(before: unknown, after: unknown, path: string): readonly string[] {
-  const [old, current] = [before, after].map(dataOf);
+  const old = dataOf(before);
+  const current = dataOf(after);
   if (kindOf(old) === 'record' && kindOf(current) === 'record') {
     return Object.keys({ ...Object(old), ...Object(current) }).flatMap((name) =>
       outlineChanges(Object(old)[name], Object(current)[name], `${path}.${name}`),

@@ -8,6 +8,7 @@ import {
   formatLocation,
   loadedSources,
 } from '../../search/campaign/counterexamples/sourceLocation.ts';
+import type { CampaignOptions } from '../../search/campaign/generation/settings.ts';
 import type {
   FailedObligation,
   LayeredCounterexample,
@@ -51,7 +52,7 @@ export async function explainFailedProof(
   let search = NO_SEARCH;
   for (const hosts of isSearched ? claim.sizes : []) {
     const options = { ...variant.campaignOptions, hosts };
-    search = together(search, await searchReachable(claim.system, options, claim.search));
+    search = together(search, await searchIfRunnable(claim, options));
     if (search.failure === undefined) continue;
     const sized = `${title}, ${plural(hosts, 'host')}`;
     const explained = explainReachable(claim.system, sized, search, search.failure);
@@ -77,6 +78,19 @@ export async function explainFailedProof(
       ...verdict,
     ].join('\n'),
   };
+}
+
+/** Code that does not have its declared types may crash the simulator. The failed proof must still be shown. */
+async function searchIfRunnable(
+  claim: ServiceClaim,
+  options: CampaignOptions,
+): Promise<Reachability> {
+  try {
+    return await searchReachable(claim.system, options, claim.search);
+  } catch (error) {
+    if (error instanceof TypeError) return NO_SEARCH;
+    throw error;
+  }
 }
 
 const together = (earlier: Reachability, later: Reachability): Reachability => ({

@@ -11,7 +11,7 @@ import type { ServiceClaim, Variant } from './serviceClaim.ts';
 import { formatObligation } from './serviceCounterexample.ts';
 
 const ANY_SIZE =
-  "Any number of hosts and any parameters that the protocol's constructor accepts, and any clocks.";
+  "Any number of hosts, any clocks, and any settings with natural numbers that the protocol's constructor accepts.";
 const HOSTS_NOTE =
   'The numbers of hosts that you gave do not limit this claim. Only the search after a failed proof uses them.';
 
@@ -20,7 +20,10 @@ const assumedIn = (result: ServiceResult): readonly string[] => [
   'the formulas that stand for helpers of the proof, such as `identical`, are right',
   'a packet that names a host as its sender was sent by that host',
   'each step of a host is atomic, and makes one of the choices that its action lists',
-  'loops and functions terminate, and memory and the call stack suffice',
+  "the protocol's loops end, in a function with a contract for all arguments that it allows",
+  'memory and the call stack suffice',
+  'the constants of modules have the same values in every process',
+  'an optional setting that is absent has the same effect as `undefined`',
   'the operands of any `>>` are below 2^31',
   'two majorities of the same hosts intersect, where the proof counts hosts',
   ...result.claim.assumed,

@@ -82,7 +82,7 @@ export interface Contract {
   readonly reads?: readonly string[];
   /** True if it mutates its first argument. Then `result` is the new value, and `args` has the old one. */
   readonly mutates?: boolean;
-  /** Other functions with contracts, whose code is read while this one is checked. */
+  /** Other functions with contracts, whose code is read while this one is checked. They may have no precondition. */
   readonly unfolds?: readonly string[];
   /** True if its check must know that `filter` keeps the order of the elements. */
   readonly needsOrder?: boolean;

@@ -96,6 +96,11 @@ export const isWithinLimit = ({ request }: Request): boolean => request.length <
 const isRequested = (h: History, { batch }: Proposal): boolean =>
   batch.every((request) => has(h.requests, request));
 
+const areForProposals = (votes: History['votes'], proposals: History['proposals']): boolean =>
+  votes.every(({ ballot, operation }) =>
+    proposals.some((proposal) => proposal.operation === operation && same(proposal.ballot, ballot)),
+  );
+
 export const paxos: AbstractProtocol<History> = {
   rules: {
     'no request, promise, proposal, vote or decision is undone': (h, next) =>
@@ -140,11 +145,7 @@ export const paxos: AbstractProtocol<History> = {
           ),
       ),
     'a vote is for a proposal (R7)': (h, next) =>
-      added(h.votes, next.votes).every(({ ballot, operation }) =>
-        next.proposals.some(
-          (proposal) => proposal.operation === operation && same(proposal.ballot, ballot),
-        ),
-      ),
+      areForProposals(added(h.votes, next.votes), next.proposals),
 
     /**
      * A learner decides the next operation of its state. Either it has counted a quorum, or the operation was decided before, in
@@ -169,12 +170,7 @@ export const paxos: AbstractProtocol<History> = {
 
   invariants: {
     'no request exceeds the limit': (h) => h.requests.every(isWithinLimit),
-    'a vote is for a proposal (R7)': (h) =>
-      h.votes.every(({ ballot, operation }) =>
-        h.proposals.some(
-          (proposal) => proposal.operation === operation && same(proposal.ballot, ballot),
-        ),
-      ),
+    'a vote is for a proposal (R7)': (h) => areForProposals(h.votes, h.proposals),
     'a quorum has promised the ballot of a proposal': (h) =>
       h.proposals.every(({ ballot, operation }) =>
         isQuorum(h, operation, (acceptor) => hasPromised(h, acceptor, ballot)),

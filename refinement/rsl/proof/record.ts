@@ -142,7 +142,8 @@ function recordReads(h: History, replicaStep: ReplicaStep): History {
     step: { state, sends },
   } = replicaStep;
   const { index: acceptor } = before.constants;
-  const [earlier, round] = [roundOf(before.reads), roundOf(state.reads)];
+  const earlier = roundOf(before.reads);
+  const round = roundOf(state.reads);
   const begins = earlier === undefined && round !== undefined;
   const answers = earlier !== undefined && round === undefined && sends.length > 0;
   const confirmations = fromSends(

@@ -23,8 +23,8 @@ const COUNTING = '({ xs }) => { let a = 0; for (const x of xs) a++; return a; }'
 const COUNTING_DOWN = '({ n }) => { let a = 0, k = n; while (k > 0) { k--; a++; } return a; }';
 
 interface Corner extends Program {
-  /** True if the program must be outside of the subset. */
-  readonly isRejected?: true;
+  /** Default: `returns`. */
+  readonly outcome?: 'throws' | 'outside the subset';
 }
 
 export const CORNERS = {
@@ -152,8 +152,46 @@ export const CORNERS = {
       inner.push(1);
       return [before, identical(a, b)];
     }`,
-    isRejected: true,
+    outcome: 'outside the subset',
   },
+  'a field with a dot in its name': {
+    source: `({ xs }) => {
+      let last;
+      for (const x of xs) last = { 'a.b': 0, a: { b: 1 } };
+      return last === undefined ? 0 : last.a.b - last['a.b'];
+    }`,
+  },
+  'quotients in a variable of a loop': {
+    source: `({ n, xs }) => {
+      const half = n / 2, third = n / 3, quarter = n / 4;
+      let share = half;
+      for (const x of xs) share = x === 9 ? quarter : x === 3 ? third : share;
+      return [share < 1, share > 0];
+    }`,
+    outcome: 'outside the subset',
+  },
+  'a closure in the initializer of a loop': {
+    source: `({ n }) => {
+      for (let i = 0, first = () => i; i < n; i++) if (first() !== i) return true;
+      return false;
+    }`,
+  },
+  'a comparator that returns a bigint': {
+    source: '({ xs }) => xs.map((x) => (x > 1 ? 1n : 2n)).sort((a, b) => a - b).length',
+    outcome: 'throws',
+  },
+  'a comparator with a side effect': {
+    source: `({ xs }) => {
+      let hasMetItself = false;
+      [0, ...xs].sort((a, b) => { if (a === 0 && b === 0) hasMetItself = true; return 0; });
+      return hasMetItself;
+    }`,
+    outcome: 'outside the subset',
+  },
+  'a shift of a number below 32 bits': { source: '({ n }) => (0 - n - 2147483648) >> 1' },
+  'a fact that is recorded twice': { source: '({ n }) => withFacts([], [n, 2]).length' },
+  'a majority of strings': { source: "() => isMajority(['a'], () => true)" },
+  'a majority with a truthy condition': { source: '({ xs }) => !isMajority(xs, () => 1)' },
   'a Set and its array': { source: '({ keys }) => identical([...keys], keys)' },
   'a fact that a list already has': { source: '({ xs }) => withFacts(xs, [1]).length' },
   bigints: { source: '({ big }) => [...big].map(([key, value]) => value - key + 1n)' },

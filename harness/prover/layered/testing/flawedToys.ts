@@ -3,8 +3,10 @@ import type { LocalAction } from '../../../../protocol/framework/action.ts';
 import { COUNT, decode, messages } from '../../../../refinement/framework/formats.ts';
 import { foldPrefix, isMajority, keeps } from '../../../../refinement/framework/proof/facts.ts';
 import type { Packet } from '../../../../spec/framework/environment.ts';
+import { Log } from '../../../../spec/framework/log.ts';
 import { clause } from '../../../../spec/framework/verdict.ts';
 import type { Solver } from '../../smt/solver.ts';
+import { LOG } from '../modelled.ts';
 import type { LayeredOutcome } from '../outcome.ts';
 import { proveLayered } from '../proveLayered.ts';
 import { INTEGER } from '../shorthands.ts';
@@ -191,7 +193,28 @@ const local = (name: string, changes: Partial<typeof summarize>): typeof summari
 
 const guarded = (guard: typeof receive.guard): typeof receive => ({ ...receive, guard });
 
+const cache = new WeakMap<object, number>();
+
 const WRONG_PROTOCOLS = {
+  'a prefix by a comparison that is not reflexive': {
+    actions: [
+      extra(({ count }) => {
+        const log = Log.of(1);
+        return { count: log.isPrefixOf(log.append(2), (a, b) => a < b) ? -1 : count };
+      }),
+    ],
+    subject: { unread: [LOG] },
+    expected: /: extra: never a comparison that is not reflexive$/,
+  },
+  'a number as the key of a WeakMap': {
+    actions: [
+      extra(({ count }) => {
+        cache.set(count as never, 0);
+        return {};
+      }),
+    ],
+    expected: /: extra: no exception/,
+  },
   'a forged sender': {
     actions: [
       local('forge', {
@@ -333,6 +356,39 @@ const signOf = (value: number): string => (value > 0 ? 'positive' : 'other');
 const append = (list: readonly number[], value: number): readonly number[] => [...list, value];
 const unlessLarge = (total: number | undefined, value: number) => (value > 9 ? undefined : total);
 
+const zero = (_: number): number => 0;
+
+const scale = (value: number, factor = 1): number => value * factor;
+
+function put(list: number[], value: number): null {
+  list.push(value);
+  return null;
+}
+
+function countTo(end: number): number {
+  let count = 1;
+  while (count !== end) count++;
+  return count;
+}
+
+function countBoxed(hosts: readonly string[]): number {
+  const box = { list: [1] };
+  for (const _ of hosts);
+  return box.list.length;
+}
+
+const recordUnlessNegative: typeof PROOF.record = (h, hostStep) => {
+  while (hostStep.step.state.count < 0);
+  return PROOF.record(h, hostStep);
+};
+
+const FORGE = local('extra', {
+  step: (host) => ({
+    state: host,
+    sends: [{ src: host.me, dst: host.me, msg: { type: 'announce', value: -1 } }],
+  }),
+});
+
 const WRONG_ANNOTATIONS = {
   'a loop invariant that is false at first': {
     add: {
@@ -366,7 +422,7 @@ const WRONG_ANNOTATIONS = {
   },
   'a contract that omits a field': {
     add: { contracts: { successor: { ...successor, reads: ['count'] } } },
-    expected: /`settings`, a field that the contract does not list$/,
+    expected: /`settings`, a field that the proof does not list$/,
   },
   'a contract of a function that compares objects': {
     add: {
@@ -430,6 +486,98 @@ const WRONG_ANNOTATIONS = {
     add: { theorems: { large: () => isMajority([0], (voter) => voter >> 1 > 9) } },
     expected: /: the theorems: large$/,
   },
+  'a contract that unfolds a function outside of its precondition': {
+    actions: [extra(({ count }) => ({ count: zero(count) - 1 }))],
+    add: {
+      contracts: {
+        signOf: { requires: (value: number) => value > 0 },
+        zero: { unfolds: ['signOf'], ensures: (result: number) => signOf(result) !== 'positive' },
+      },
+    },
+    expected: /^unsupported: unfolding `signOf`, which has a precondition$/,
+  },
+  'a loop invariant that changes a variable': {
+    actions: [extra(({ hosts }) => ({ count: 0 - countBoxed(hosts) }))],
+    add: { loops: { countBoxed: ({ box }: { box: { list: number[] } }) => box.list.pop() !== 0 } },
+    expected: /^unsupported: a side effect in the code of a proof$/,
+  },
+  'a `record` that hides a packet': {
+    actions: [FORGE],
+    proof: {
+      record(h, hostStep) {
+        if (hostStep.action === 'extra') (hostStep.step.sends as unknown[]).pop();
+        return PROOF.record(h, hostStep);
+      },
+    },
+    expected: /^unsupported: a side effect in the code of a proof$/,
+  },
+  'a `record` that does not return for a bad step': {
+    actions: [extra(({ count }) => ({ count: count === 0 ? -1 : count }))],
+    proof: { record: recordUnlessNegative },
+    expected: /^unproved: .*: never a loop of the proof that may not end$/,
+  },
+  'a counterexample that does not return once it is shrunk': {
+    actions: [extra(({ count }) => ({ count: count - 1 }))],
+    proof: { record: recordUnlessNegative },
+    expected: /^counterexample: extra: counts grow$/,
+  },
+  'a theorem that does not return if it is false': {
+    add: {
+      theorems: {
+        still(_h, hosts) {
+          while (hosts.some(({ count }) => count > 0));
+          return hosts.every(({ count }) => count === 0);
+        },
+      },
+    },
+    expected: /^unsupported: a loop of the proof that may not end$/,
+  },
+  'a theorem about numbers that `>>` cannot take': {
+    add: { theorems: { small: (_h, hosts) => hosts.every(({ count }) => count >> 1 < 2 ** 30) } },
+    expected: /: the theorems: never `>>` of a number beyond 32 bits$/,
+  },
+  'a mutating function that returns `null`': {
+    actions: [extra(({ count }) => ({ count: put([], count) === undefined ? count : -1 }))],
+    add: { contracts: { put: { mutates: true } } },
+    expected: /^counterexample: extra: /,
+  },
+  'the postcondition of a call that `some` skips': {
+    actions: [
+      extra(({ hosts, count }) => ({
+        count: hosts.some((_, index) => countTo(1 - index) === 1) && hosts.length > 1 ? -1 : count,
+      })),
+    ],
+    add: {
+      contracts: {
+        countTo: { ensures: (result: number, end: number) => end >= 1 && result === end },
+      },
+      loops: { countTo: ({ count }: Host) => count >= 1 },
+    },
+    expected: /^(?:counterexample|unproved): extra: /,
+  },
+  'a loop over a fact that may be repeated': {
+    add: {
+      theorems: {
+        alone({ announced }) {
+          const positions: number[] = [];
+          let count = 0;
+          for (const { host, value } of announced) {
+            count++;
+            if (host === 'a' && value === 1) positions.push(count);
+          }
+          return positions.every((a) => positions.every((b) => a === b));
+        },
+      },
+    },
+    expected: /: the theorems: alone$/,
+  },
+  'an argument that the model of unread code ignores': {
+    actions: [extra(({ count }) => ({ count: scale(count, -1) }))],
+    subject: {
+      unread: [{ name: 'scale', file: '', assumption: '', real: scale, model: (n: number) => n }],
+    },
+    expected: /: extra: never an argument of `scale` that its model lacks$/,
+  },
   'a loop invariant that matches nothing': {
     add: { loops: { minimum: () => true } },
     expected: /^annotation: `minimum` has a loop invariant, but no such loop runs\.$/,
@@ -441,6 +589,15 @@ const WRONG_ANNOTATIONS = {
   'an entry of `uses` that matches nothing': {
     add: { uses: { 'only hosts': ['no such words'] } },
     expected: /^annotation: "no such words" in `uses`/,
+  },
+  'an entry of `unfolds` that matches nothing': {
+    add: { contracts: { successor: { ...successor, unfolds: ['predecessor'] } } },
+    expected: /^annotation: `predecessor` in `unfolds` has no contract\.$/,
+  },
+  'a renamed variable': {
+    add: { loops: { maximum: ({ count }: Host) => count >= 0 } },
+    expected:
+      /^unsupported: `count` in the invariant of `maximum`, whose loop has no such variable$/,
   },
   'a renamed function': {
     proof: { loops: { highest: PROOF.loops.maximum } },

@@ -113,6 +113,10 @@ const execution = plant(
         '= executeBatch(r, application, batch)',
         '= executeBatch(r, application, r.executor.operationsComplete === 1000 ? batch.slice(1) : batch)',
       ],
+      'limits an application that can be limited': [
+        'application.handle(app, request)',
+        '(application.limitedTo?.(1) ?? application).handle(app, request)',
+      ],
       'executes a repeated request again': [
         '!parameters.compatible && isSettled(',
         'seqno !== 1000 && !parameters.compatible && isSettled(',
