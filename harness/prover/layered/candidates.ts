@@ -4,34 +4,13 @@
  * Interprets one action again, for a few hosts and small collections. Loops are unrolled and quantifiers become finite, so the
  * solver finds models. A model is only a candidate: `confirmation.ts` runs the real code on it.
  */
-import { Model } from '../smt/model.ts';
-import { withDefinitions } from '../smt/quantifiers.ts';
-import { Script } from '../smt/script.ts';
-import type { Solver } from '../smt/solver.ts';
-import {
-  and,
-  type Bool,
-  eq,
-  type Int,
-  implies,
-  isTerm,
-  ite,
-  le,
-  lt,
-  not,
-  or,
-  subterms,
-  type Term,
-} from '../smt/terms.ts';
-import { STARTS_WITH, STRING_LENGTH } from '../symbolic/approximation.ts';
-import { execute, type Failure } from '../symbolic/context.ts';
-import { interpret, lift, lower } from '../symbolic/heap.ts';
+import { and, type Bool, eq, implies, not, or, type Term } from '../smt/terms.ts';
+import { execute } from '../symbolic/context.ts';
+import { interpret, lift } from '../symbolic/heap.ts';
 import { arbitrary } from '../symbolic/inputs.ts';
 import { type CollectionType, constant, type Type, union } from '../symbolic/types.ts';
 import {
-  alternativesOf,
   Collection,
-  isBigInteger,
   itemOf,
   NO_VALUE,
   newRecord,
@@ -42,6 +21,7 @@ import type { Annotations } from './annotations.ts';
 import { asGoal, type Goal, goalsOf, isTrue } from './checks.ts';
 import type { Candidate } from './confirmation.ts';
 import { INITIAL_STATE, stepGoals } from './obligations.ts';
+import { anyValue, type Bounds, hasSortedKeys, occurs, type SmallModels } from './smallModels.ts';
 import type { LayeredSubject } from './subject.ts';
 import { SymbolicProtocol } from './symbolicProtocol.ts';
 
@@ -56,30 +36,7 @@ export interface Target {
   readonly condition: string;
 }
 
-export interface Bounds {
-  readonly hosts: number;
-  readonly entries: number;
-  readonly facts: number;
-}
-
 const HOST_NAMES = ['a', 'b', 'c'];
-/** For the strings that a model invents. Like the names of hosts, they have length 1. */
-const OTHER_STRINGS = [...'xyzuvwpqstklmnefghij'];
-/** Small numbers are easier to read, so they are tried first. */
-const MAX_NUMBERS = [9, 2 ** 40];
-const EFFORT = 10_000_000;
-
-function anyValue(type: Type, name: string, bounds: Bounds): Value {
-  if (type.kind === 'record')
-    return newRecord(
-      Object.fromEntries(
-        type.fields.map(([field, part]) => [field, anyValue(part, `${name}.${field}`, bounds)]),
-      ),
-      false,
-    );
-  const mayBePerHost = type.kind === 'array' && type.element.kind === 'integer';
-  return arbitrary(type, name, mayBePerHost ? bounds.hosts : bounds.entries);
-}
 
 function anyFacts({ element }: CollectionType, name: string, bounds: Bounds): Value {
   const facts = Array.from({ length: bounds.facts }, (_, index) =>
@@ -91,46 +48,6 @@ function anyFacts({ element }: CollectionType, name: string, bounds: Bounds): Va
   return new Collection('array', facts);
 }
 
-/** A Map with bigint keys stands for a sorted one. */
-function hasSortedKeys(value: Value): Bool {
-  return and(
-    ...alternativesOf(value).flatMap(({ value: single }) => {
-      if (single instanceof RecordValue) return Object.values(single.fields).map(hasSortedKeys);
-      if (!(single instanceof Collection)) return [];
-      return single.items.map(({ guard, key, value: element }, index, items) => {
-        const isSorted = !isBigInteger(key) || not(le(key, (items[index - 1]?.key ?? -1n) as Term));
-        return and(implies(guard, isSorted), hasSortedKeys(element));
-      });
-    }),
-  );
-}
-
-/** Gives the unknown functions of strings their real values. An invented string has length 1. */
-function stringAxioms(formula: Bool): Bool {
-  const terms = subterms(formula);
-  const strings = [
-    ...new Set(terms.flatMap(({ args }) => args.filter((arg) => typeof arg === 'string'))),
-  ];
-  return and(
-    ...terms.map((term) => {
-      const [text, prefix] = term.args as [Term | string, Term | string];
-      if (term.unknown === STRING_LENGTH)
-        return eq(
-          term,
-          strings.reduce<Int>((length, each) => ite(eq(text, each), each.length, length), 1),
-        );
-      if (term.unknown !== STARTS_WITH || isTerm(prefix)) return true;
-      return eq(
-        term,
-        or(...strings.filter((each) => each.startsWith(prefix)).map((each) => eq(text, each))),
-      );
-    }),
-  );
-}
-
-const occurs = (failures: readonly Failure[], kinds: readonly Failure['kind'][]): Bool =>
-  or(...failures.filter(({ kind }) => kinds.includes(kind)).map(({ condition }) => condition));
-
 /** The formulas of a violation, the most specific first, and the values to read from a model. */
 interface Problem {
   readonly violations: readonly Bool[];
@@ -139,14 +56,21 @@ interface Problem {
 
 export class CandidateSearch {
   readonly #subject: LayeredSubject;
+  readonly #models: SmallModels;
   readonly #bounds: Bounds;
   readonly #hosts: readonly string[];
   readonly #settings: Value;
   readonly #me: Value;
   readonly #protocol: SymbolicProtocol;
 
-  constructor(subject: LayeredSubject, annotations: Annotations, bounds: Bounds) {
+  constructor(
+    subject: LayeredSubject,
+    annotations: Annotations,
+    models: SmallModels,
+    bounds: Bounds,
+  ) {
     this.#subject = subject;
+    this.#models = models;
     this.#bounds = bounds;
     this.#hosts = HOST_NAMES.slice(0, bounds.hosts);
     this.#settings = arbitrary(subject.settings, 'settings', 1);
@@ -258,69 +182,13 @@ export class CandidateSearch {
     };
   }
 
-  async *candidates(target: Target, solver: Solver, effort: number): AsyncGenerator<Candidate> {
+  async *candidates(target: Target): AsyncGenerator<Candidate> {
     for (const { violations, values } of this.#problems(target)) {
       for (const violation of violations) {
-        for (const max of MAX_NUMBERS) {
-          const model = await solve(
-            solver,
-            `a counterexample for ${target.action}`,
-            violation,
-            max,
-            effort,
-          );
-          if (model === undefined) continue;
-          const real = lower(new RecordValue(values), model, (collection, entries) =>
-            this.#sortedMap(collection, entries),
-          );
+        const label = `a counterexample for ${target.action}`;
+        for await (const real of this.#models.valuesFor(label, violation, new RecordValue(values)))
           yield { ...(real as Omit<Candidate, 'hosts'>), hosts: this.#hosts };
-        }
       }
     }
   }
-
-  #sortedMap({ items }: Collection, entries: Iterable<unknown>): unknown {
-    const { real } = this.#subject.unread.find(({ methods }) => methods !== undefined) ?? {};
-    return real && items.some(({ key }) => isBigInteger(key))
-      ? Reflect.apply(Reflect.get(real, 'from'), real, [entries])
-      : undefined;
-  }
-}
-
-async function solve(
-  solver: Solver,
-  label: string,
-  formula: Bool,
-  max: number,
-  effort: number,
-): Promise<Model | undefined> {
-  if (formula === false) return undefined;
-  const complete = withDefinitions(formula);
-  const isInRange = (term: Term): Bool => {
-    const { unknown, args, sort } = term;
-    if (unknown === undefined || args.length > 0 || unknown.search || unknown.axioms) return true;
-    if (sort === 'bigint') return and(le(-1n, term), le(term, BigInt(max)));
-    // A parameter may have to be the largest number, which stands for no limit.
-    const limit = unknown.name.startsWith('settings') ? Number.MAX_SAFE_INTEGER : max;
-    return sort !== 'number' || and(le(0, term), not(lt(limit, term)));
-  };
-  const script = new Script(
-    and(complete, stringAxioms(complete), ...subterms(complete).map(isInRange)),
-  );
-  const symbols = [...script.constants.values()];
-  const answer = await solver.check({
-    label,
-    script: script.text,
-    symbols,
-    purpose: 'counterexample',
-    effort: effort * EFFORT,
-  });
-  if (answer.status !== 'sat') return undefined;
-  const values = script.decode(
-    answer.values,
-    (number) => OTHER_STRINGS[number - 1] ?? `s${number}`,
-  );
-  return new Model(
-    (unknown) => values.get(unknown) ?? (unknown.sort === 'string' ? 'o' : undefined),
-  );
 }

@@ -1,4 +1,5 @@
 /** # Proof obligations, and the formulas of conditions */
+import type { Contract } from '../../../refinement/framework/proof/layeredProof.ts';
 import { and, type Bool, not, or } from '../smt/terms.ts';
 import {
   type Execution,
@@ -11,6 +12,7 @@ import { interpret, reflect } from '../symbolic/heap.ts';
 import { strictEquals } from '../symbolic/operators.ts';
 import type { Type } from '../symbolic/types.ts';
 import type { Value } from '../symbolic/values.ts';
+import type { AnyFunction } from './subject.ts';
 
 export interface Goal {
   readonly name: string;
@@ -24,6 +26,14 @@ export interface TriedStep {
   readonly locate: Locate;
 }
 
+/** A function with a contract, and the type of the record of its arguments. */
+export interface TriedCall {
+  readonly name: string;
+  readonly real: AnyFunction;
+  readonly contract: Contract;
+  readonly takes: Type;
+}
+
 /** One part of the induction. */
 export interface Part {
   /** The name of an action, or a phrase. */
@@ -33,6 +43,8 @@ export interface Part {
   readonly message?: string | undefined;
   /** The steps in which to search for a counterexample, if an obligation is not proved. */
   readonly steps?: () => readonly TriedStep[];
+  /** Likewise, for the check of a contract. */
+  readonly call?: TriedCall;
   readonly premises: Bool;
   /** Each must be impossible, given the premises and the `excluded` ones before it. */
   readonly failures: readonly Failure[];

@@ -14,7 +14,7 @@ import {
   withinProcessorTime,
 } from '../../simulation/supervision/stepTimeout.ts';
 import { INITIAL_STATE, OWN_NAME } from './obligations.ts';
-import type { LayeredCounterexample } from './outcome.ts';
+import type { StepCounterexample } from './outcome.ts';
 import type { Instance, LayeredSubject } from './subject.ts';
 
 type Fields = Readonly<Record<string, unknown>>;
@@ -31,7 +31,7 @@ export interface Candidate {
 }
 
 /** `check` is the function of the false condition, if it is one of the proof. */
-export type Confirmed = Omit<LayeredCounterexample, 'partLocation' | 'conditionLocation'> & {
+export type Confirmed = Omit<StepCounterexample, 'partLocation' | 'conditionLocation'> & {
   readonly check?: object | undefined;
 };
 

@@ -37,6 +37,11 @@ import {
   withoutFailures,
 } from './checks.ts';
 import type { InferredTypes } from './inferredTypes.ts';
+import type { AnyFunction } from './subject.ts';
+
+export const POSTCONDITION = 'its postcondition';
+
+export const partNameOf = (name: string): string => `the contract of \`${name}\``;
 
 /** The record with only these paths. Reading another one is a failure. */
 function restricted(value: Value, paths: readonly (readonly string[])[]): Value {
@@ -107,8 +112,8 @@ export class Contracts {
   }
 
   call(declared: DeclaredFunction, given: readonly Value[]): Value {
-    const { name, isConstant } = declared;
-    if (!isConstant || (this.#called.get(name) ?? declared) !== declared)
+    const { name, real } = declared;
+    if (real === undefined || (this.#called.get(name) ?? declared) !== declared)
       reject(
         `a contract for \`${name}\`, which is not one function of a module`,
         'Rename or move it.',
@@ -195,8 +200,15 @@ export class Contracts {
 
   /** The checks of all functions that were called. */
   *parts(callersOf: (name: string) => readonly TriedStep[] = () => []): Generator<Part> {
-    for (const name of this.#called.keys())
-      yield { ...this.#check(name), steps: () => callersOf(name) };
+    for (const [name, { real }] of this.#called) {
+      const call = {
+        name,
+        real: real as AnyFunction,
+        contract: this.#contracts[name] as Contract,
+        takes: this.#types.typeOf(`${name} takes`),
+      };
+      yield { ...this.#check(name), steps: () => callersOf(name), call };
+    }
     for (const [name, step] of this.#folds) yield this.checkFold(name, step);
   }
 
@@ -220,12 +232,12 @@ export class Contracts {
         this.#types.version++;
       }
       const goal = {
-        name: 'its postcondition',
+        name: POSTCONDITION,
         locate: () => ensures && locationOf(ensures),
         holds: asBool(result),
       };
       return {
-        name: `the contract of \`${name}\``,
+        name: partNameOf(name),
         locate,
         premises: true,
         failures,

@@ -3,55 +3,67 @@ import type { Solver } from '../smt/solver.ts';
 import { TooLarge } from '../smt/terms.ts';
 import { Unsupported } from '../symbolic/context.ts';
 import { Annotations } from './annotations.ts';
-import { type Bounds, CandidateSearch, type Target } from './candidates.ts';
-import { locationOf } from './checks.ts';
+import { findCallCounterexample } from './callCounterexample.ts';
+import { CandidateSearch, type Target } from './candidates.ts';
+import { locationOf, type TriedCall } from './checks.ts';
 import { confirmAndShrink } from './confirmation.ts';
 import { InferredTypes } from './inferredTypes.ts';
-import type { LayeredCounterexample } from './outcome.ts';
+import type { LayeredCounterexample, StepCounterexample } from './outcome.ts';
 import { withHooks } from './session.ts';
+import { type Bounds, SmallModels } from './smallModels.ts';
 import type { LayeredSubject } from './subject.ts';
 
-export interface Suspect extends Target {
+interface Suspect extends Target {
   readonly location: string | undefined;
 }
 
-const BOUNDS: readonly Bounds[] = [
-  { hosts: 2, entries: 1, facts: 2 },
+const SMALLEST: Bounds = { hosts: 2, entries: 1, facts: 2 };
+const LARGER: readonly Bounds[] = [
   { hosts: 2, entries: 2, facts: 3 },
   { hosts: 3, entries: 2, facts: 3 },
 ];
 
-/** Tries the steps in their order, with ever larger collections. */
+/** Where an obligation that is not proved may be violated. */
+export interface Suspects {
+  readonly steps: readonly Suspect[];
+  readonly call?: TriedCall | undefined;
+}
+
+/** Tries the steps in their order, with ever larger collections. A call is tried before the larger ones, which take long. */
 export async function findCounterexample(
   subject: LayeredSubject,
-  suspects: readonly Suspect[],
+  { steps, call }: Suspects,
   solver: Solver,
   effort: number,
 ): Promise<LayeredCounterexample | undefined> {
+  if (steps.length === 0 && call === undefined) return undefined;
   const annotations = new Annotations(subject, new InferredTypes(), true);
-  const search = async (): Promise<LayeredCounterexample | undefined> => {
-    for (const bounds of BOUNDS) {
-      const candidates = new CandidateSearch(subject, annotations, bounds);
-      for (const suspect of suspects) {
-        for await (const candidate of candidates.candidates(suspect, solver, effort)) {
-          const confirmed = confirmAndShrink(subject, suspect.action, candidate);
-          if (confirmed === undefined) continue;
-          const { check, ...shown } = confirmed;
-          return {
-            ...shown,
-            partLocation: suspect.location,
-            conditionLocation: check && locationOf(check),
-          };
-        }
+  const models = new SmallModels(subject, solver, effort);
+  const inSteps = (bounds: Bounds) => async (): Promise<StepCounterexample | undefined> => {
+    const candidates = new CandidateSearch(subject, annotations, models, bounds);
+    for (const suspect of steps) {
+      for await (const candidate of candidates.candidates(suspect)) {
+        const confirmed = confirmAndShrink(subject, suspect.action, candidate);
+        if (confirmed === undefined) continue;
+        const { check, ...shown } = confirmed;
+        const conditionLocation = check && locationOf(check);
+        return { ...shown, partLocation: suspect.location, conditionLocation };
       }
     }
     return undefined;
   };
-  try {
-    return suspects.length === 0 ? undefined : await withHooks(annotations, search);
-  } catch (error) {
-    // The obligation stays unproved.
-    if (error instanceof Unsupported || error instanceof TooLarge) return undefined;
-    throw error;
-  }
+  const inCall = async () => call && findCallCounterexample(call, models);
+  return withHooks(annotations, async () => {
+    for (const search of [inSteps(SMALLEST), inCall, ...LARGER.map(inSteps)]) {
+      const found = await search().catch(ignoreUnsupported);
+      if (found) return found;
+    }
+    return undefined;
+  });
+}
+
+/** The obligation stays unproved. */
+function ignoreUnsupported(error: unknown): undefined {
+  if (error instanceof Unsupported || error instanceof TooLarge) return undefined;
+  throw error;
 }

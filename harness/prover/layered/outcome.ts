@@ -4,6 +4,8 @@ import type { Undecided } from '../proof/outcome.ts';
 
 export type LayeredOutcome = LayeredProved | LayeredCounterexample | LayeredUndecided;
 
+export type LayeredCounterexample = StepCounterexample | CallCounterexample;
+
 export interface LayeredProved {
   readonly verdict: 'proved';
   /** The names of the actions, with `restart`. */
@@ -28,7 +30,7 @@ export interface FailedObligation {
  * The real action was run on this state and input. Node found all premises true, and the condition false. The state may
  * be unreachable.
  */
-export interface LayeredCounterexample extends FailedObligation {
+export interface StepCounterexample extends FailedObligation {
   readonly verdict: 'counterexample';
   readonly hosts: readonly string[];
   readonly host: string;
@@ -44,6 +46,15 @@ export interface LayeredCounterexample extends FailedObligation {
   readonly after?: unknown;
   readonly sends: readonly Packet<unknown>[];
   readonly nextHistory?: Readonly<Record<string, unknown>>;
+}
+
+/** The real function was called with these arguments, which satisfy its precondition. No host may ever pass them. */
+export interface CallCounterexample extends FailedObligation {
+  readonly verdict: 'counterexample';
+  readonly callee: string;
+  readonly args: readonly unknown[];
+  /** Absent if it threw. For a function that mutates its first argument, the new value of that. */
+  readonly result?: unknown;
 }
 
 export interface LayeredUndecided extends Omit<Undecided, 'cause'> {

@@ -1,7 +1,7 @@
 import { readFileSync } from 'node:fs';
 import { afterAll, expect, test } from 'vitest';
 import { openSolver, type Solver, SolverError } from '../smt/solver.ts';
-import type { LayeredCounterexample, LayeredUndecided } from './outcome.ts';
+import type { LayeredUndecided, StepCounterexample } from './outcome.ts';
 import { FLAWS, proveToy, summaryOf } from './testing/flawedToys.ts';
 import { type Host, type Message, receive } from './testing/toy.ts';
 
@@ -28,7 +28,7 @@ test.each(Object.entries(FLAWS))('✗ %s', async (_, flaw) => {
 test('a counterexample shows a real step, and names the lines of action and condition', async () => {
   const outcome = await proveToy(FLAWS['trust in a stranger'], solver);
   const { hosts, before, packet, after, partLocation, conditionLocation } =
-    outcome as LayeredCounterexample;
+    outcome as StepCounterexample;
   expect(hosts).not.toContain(packet?.src);
   const input = {
     packet: packet as NonNullable<typeof packet> & { msg: Message },

@@ -6,7 +6,7 @@ import { reject, Unsupported } from '../symbolic/context.ts';
 import { NO_VALUE } from '../symbolic/values.ts';
 import { Annotations } from './annotations.ts';
 import { locationOf, type Part } from './checks.ts';
-import { findCounterexample, type Suspect } from './counterexample.ts';
+import { findCounterexample, type Suspects } from './counterexample.ts';
 import { Discharger, type Unproved } from './discharge.ts';
 import { Hosts } from './hosts.ts';
 import { InferredTypes } from './inferredTypes.ts';
@@ -33,9 +33,9 @@ const undecided = (
   location?: string,
 ): LayeredUndecided => ({ verdict: 'undecided', cause, message, hint, location });
 
-/** An outcome that a counterexample in one of these steps would replace. */
+/** An outcome that a counterexample would replace. */
 interface Tentative extends LayeredUndecided {
-  readonly suspects?: readonly Suspect[];
+  readonly suspects?: Suspects;
 }
 
 function unproved(system: SymbolicSystem, part: Part, { goal, failure }: Unproved): Tentative {
@@ -51,7 +51,7 @@ function unproved(system: SymbolicSystem, part: Part, { goal, failure }: Unprove
       ? failure.hint
       : 'If it is true, add what the host must know for it, give a new loop an invariant, or raise --effort.';
   const types = { state: system.variablesOf('state'), history: system.variablesOf('history') };
-  const suspects = (part.steps?.() ?? []).map(({ locate, ...step }) => ({
+  const steps = (part.steps?.() ?? []).map(({ locate, ...step }) => ({
     ...types,
     ...step,
     condition: goal.name,
@@ -60,7 +60,7 @@ function unproved(system: SymbolicSystem, part: Part, { goal, failure }: Unprove
   return {
     ...undecided('unproved', message, hint, obligation.conditionLocation),
     obligation,
-    suspects,
+    suspects: { steps, call: part.call },
   };
 }
 
@@ -198,7 +198,7 @@ export async function proveLayered(
   try {
     const outcome = await withHooks(annotations, () => prove(subject, types, annotations, options));
     if (outcome.verdict === 'proved') return outcome;
-    const { suspects = [], ...withoutProof } = outcome;
+    const { suspects = { steps: [] }, ...withoutProof } = outcome;
     options.onProgress?.(0, 0, 'searching for a counterexample');
     return (
       (await findCounterexample(subject, suspects, options.solver, options.effort ?? 1))

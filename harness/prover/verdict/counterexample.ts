@@ -26,7 +26,8 @@ export interface ExplainedCounterexample extends Reachability {
   /** True if a violation is known to be reachable. */
   readonly isReachable: boolean;
   readonly text: string;
-  readonly record: BehaviourRecord;
+  /** Absent if it is no behaviour, but a call of one function. */
+  readonly record?: BehaviourRecord;
 }
 
 const MAX_VALUE_LENGTH = 2_000;

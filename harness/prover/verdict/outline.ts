@@ -90,6 +90,10 @@ export function outline(
   return isEmpty(shown) ? [] : linesOf([`${label}:`, shown], LINE_WIDTH);
 }
 
+/** Shows a value under a label, even its empty parts. */
+export const outlineWhole = (label: string, value: unknown): readonly string[] =>
+  linesOf([`${label}:`, dataOf(value)], LINE_WIDTH);
+
 /** Shows what differs between two records. A list that has only grown shows its new elements. */
 export function outlineChanges(before: unknown, after: unknown, path: string): readonly string[] {
   const old = dataOf(before);

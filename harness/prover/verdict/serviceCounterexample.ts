@@ -10,9 +10,11 @@ import {
 } from '../../search/campaign/counterexamples/sourceLocation.ts';
 import type { CampaignOptions } from '../../search/campaign/generation/settings.ts';
 import type {
+  CallCounterexample,
   FailedObligation,
   LayeredCounterexample,
   LayeredUndecided,
+  StepCounterexample,
 } from '../layered/outcome.ts';
 import type { AnyPacket, ConcreteState, Fields } from '../systems/subject.ts';
 import {
@@ -22,7 +24,7 @@ import {
   recordOf,
   WRONG,
 } from './counterexample.ts';
-import { dataOf, outline, outlineChanges } from './outline.ts';
+import { dataOf, outline, outlineChanges, outlineWhole } from './outline.ts';
 import { NO_SEARCH, type Reachability, searchReachable } from './reachability.ts';
 import { section } from './report.ts';
 import type { ServiceClaim, Variant } from './serviceClaim.ts';
@@ -34,6 +36,9 @@ const ROOT = fileURLToPath(
 
 /** Follows from the hosts and the settings, which are shown. */
 const CONSTANTS = ['constants'];
+
+const CONTRACT_ADVICE =
+  'Correct the function. If no host can pass these arguments, exclude them in `requires` of its contract.';
 
 /**
  * Shows a reachable violation if a short search finds one, and otherwise the counterexample to induction. Returns
@@ -47,7 +52,7 @@ export async function explainFailedProof(
   const title = `${claim.system.name}, ${variant.subject.name}`;
   const isCounterexample = outcome.verdict === 'counterexample';
   const obligation = isCounterexample ? outcome : outcome.obligation;
-  const isInitial = isCounterexample && outcome.before === undefined;
+  const isInitial = isCounterexample && 'host' in outcome && outcome.before === undefined;
   const isSearched = isCounterexample ? !isInitial : outcome.cause === 'unproved';
   let search = NO_SEARCH;
   for (const hosts of isSearched ? claim.sizes : []) {
@@ -62,6 +67,12 @@ export async function explainFailedProof(
     return { ...explained, hosts, text: [...failed, explained.text].join('\n') };
   }
   if (!isCounterexample) return undefined;
+  const failed = ['', ...formatObligation(claim.system.name, outcome), ''];
+  if ('callee' in outcome) {
+    const verdict = `COUNTEREXAMPLE to a contract: ${title}.`;
+    const text = [...formatCall(outcome), ...failed, verdict, CONTRACT_ADVICE].join('\n');
+    return { ...search, hosts: claim.sizes[0] as number, isReachable: search.isOnlyExplored, text };
+  }
   const verdict = isInitial
     ? [`COUNTEREXAMPLE: ${title}: an initial state has this violation.`, WRONG]
     : [`COUNTEREXAMPLE to induction: ${title}.`, ...adviceFor(search)];
@@ -70,13 +81,7 @@ export async function explainFailedProof(
     hosts: outcome.hosts.length,
     isReachable: isInitial || search.isOnlyExplored,
     record: recordOfStep(claim.system.name, outcome),
-    text: [
-      ...formatStep(outcome),
-      '',
-      ...formatObligation(claim.system.name, outcome),
-      '',
-      ...verdict,
-    ].join('\n'),
+    text: [...formatStep(outcome), ...failed, ...verdict].join('\n'),
   };
 }
 
@@ -126,7 +131,15 @@ function formatPacket(prefix: string, { msg }: Packet<unknown>): readonly string
   return lines.length > 0 ? lines : [prefix];
 }
 
-function formatStep(counterexample: LayeredCounterexample): readonly string[] {
+function formatCall(counterexample: CallCounterexample): readonly string[] {
+  const { callee, args, result } = counterexample;
+  return section(`The real code of ${callee} ran, with arguments that satisfy its precondition:`, [
+    ...args.flatMap((arg, index) => outlineWhole(`argument ${index + 1}`, arg)),
+    ...('result' in counterexample ? outlineWhole('result', result) : ['throws']),
+  ]);
+}
+
+function formatStep(counterexample: StepCounterexample): readonly string[] {
   const { hosts, host, settings, history, before, after, part } = counterexample;
   const state = [
     `hosts: ${hosts.join(', ')}`,
@@ -143,7 +156,7 @@ function formatStep(counterexample: LayeredCounterexample): readonly string[] {
   ];
 }
 
-function formatEffects(counterexample: LayeredCounterexample): readonly string[] {
+function formatEffects(counterexample: StepCounterexample): readonly string[] {
   const { hosts, history, before, packet, now, choice, after, sends, nextHistory } = counterexample;
   const nameOf = (name: string): string => (hosts.includes(name) ? name : `${name} (not a host)`);
   const input = [
@@ -161,7 +174,7 @@ function formatEffects(counterexample: LayeredCounterexample): readonly string[]
 }
 
 /** The states of the other hosts are not part of a counterexample, so they are empty. */
-function recordOfStep(system: string, counterexample: LayeredCounterexample): BehaviourRecord {
+function recordOfStep(system: string, counterexample: StepCounterexample): BehaviourRecord {
   const { hosts, host, history, before, after, nextHistory = history, condition } = counterexample;
   const stateWith = (state: unknown, ghost: unknown): ConcreteState => ({
     hosts: hosts.map((name) => (name === host ? (dataOf(state ?? {}) as Fields) : {})),

@@ -88,32 +88,28 @@ async function measureCosts({ quick, runs }: BenchOptions): Promise<Table> {
   return { caption: 'The cost of a proof', columns: ['system', ...COST_COLUMNS], rows };
 }
 
-/** `runs` are in the order of their seeds, from 1. */
-function formatVerdicts(runs: readonly ProofRun[]): string {
-  const others = runs.flatMap(({ verdict }, index) =>
-    verdict === 'proved' ? [] : [`${verdict.toUpperCase()} with seed ${index + 1}`],
-  );
-  return others.length === 0 ? 'all proved' : others.join(', ');
-}
-
 async function compareSolvers(seeds: number): Promise<Table> {
   const { missing } = await findPeers(['Z3']);
   if (missing.length > 0) throw new Error(formatMissing(missing));
   const rows: Row[] = [];
+  const unproved: string[] = [];
   for (const subject of SERVICES) {
     for (const solver of SOLVERS) {
       const runs: ProofRun[] = [];
       for (let seed = 1; seed <= seeds; seed++) {
         const run = await prove([...subject.args, ...solver.args, '--seed', `${seed}`]);
-        console.log(`${subject.name}, ${solver.name}, seed ${seed}: ${run.verdict}`);
+        const result = `${subject.name}, ${solver.name}, seed ${seed}: ${run.verdict}`;
+        console.log(result);
+        if (run.verdict !== 'proved') unproved.push(result);
         runs.push(run);
       }
-      rows.push([subject.name, solver.name, formatVerdicts(runs), ...costsOf(runs, subject)]);
+      rows.push([subject.name, solver.name, ...costsOf(runs, subject)]);
     }
   }
+  if (unproved.length > 0) throw new Error(unproved.join('; '));
   return {
-    caption: `Verdicts and costs with the solver's seeds 1 to ${seeds}`,
-    columns: ['system', 'solver', 'verdicts', ...COST_COLUMNS],
+    caption: `The cost of a proof, with the solver's seeds 1 to ${seeds}`,
+    columns: ['system', 'solver', ...COST_COLUMNS],
     rows,
   };
 }
@@ -128,7 +124,7 @@ export const PROOFS: Benchmark = {
     of the peak resident sizes of both processes. A ratio compares the worst run with the limit.
 
     With \`proofs=5\`, each service is proved with five seeds of the solver, both by the package z3-solver and by the
-    executable \`z3\`.`,
+    executable \`z3\`. The benchmark fails unless every run is a proof.`,
   async measure(options) {
     const [seeds] = options.numbers;
     return [await (seeds === undefined ? measureCosts(options) : compareSolvers(Math.ceil(seeds)))];

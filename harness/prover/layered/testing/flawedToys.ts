@@ -418,7 +418,7 @@ const WRONG_ANNOTATIONS = {
         successor: { ...successor, ensures: (next: number, host: Host) => next > host.count + 1 },
       },
     },
-    expected: /: the contract of `successor`: its postcondition$/,
+    expected: /^counterexample: the contract of `successor`: its postcondition$/,
   },
   'a contract that omits a field': {
     add: { contracts: { successor: { ...successor, reads: ['count'] } } },
