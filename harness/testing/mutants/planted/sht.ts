@@ -66,7 +66,7 @@ const delegationMap = plant(BUG, {
   },
   delegationMap: {
     '`assign` loses the range after': ['    ...after,\n', ''],
-    '`assign` has two ranges with one bound': ['each.low > high)', 'each.low >= high)'],
+    '`assign` has two ranges with one bound': ['each.low < low)', 'each.low <= low)'],
     '`assign` loses a range of the next key': ['each.low > high)', 'each.low > high + 1n)'],
     '`assign` continues with the owner of the lower bound': [
       'owner: ownerOf(map, high)',
