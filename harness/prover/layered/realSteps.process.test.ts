@@ -7,12 +7,7 @@ import { openSolver } from '../smt/solver.ts';
 import type { LayeredSubject } from './subject.ts';
 import { compareSteps } from './testing/compareSteps.ts';
 import { sampleSteps, type Workload } from './testing/realSteps.ts';
-import {
-  LOCK_WORKLOAD,
-  MEMBERS_WORKLOAD,
-  RSL_WORKLOAD,
-  SHT_WORKLOAD,
-} from './testing/workloads.ts';
+import { lockWorkload, MEMBERS_WORKLOAD, RSL_WORKLOAD, SHT_WORKLOAD } from './testing/workloads.ts';
 
 const solver = await openSolver();
 afterAll(() => solver.close());
@@ -27,23 +22,28 @@ interface Case {
 
 const LOCK_CASES = lockSubjects.map((subject) => ({
   subject,
-  workload: LOCK_WORKLOAD,
+  workload: lockWorkload(subject.mode.durable),
   behaviours: 2,
 }));
 const DURABLE_LOCK = LOCK_CASES.filter(({ subject }) => subject.mode.durable);
 const [fixed, changing] = rslSubjects;
 
-const CASES = gateOrSoak<readonly Case[]>(DURABLE_LOCK, [
+const CASES: readonly Case[] = [
   ...LOCK_CASES,
   { subject: fixed, workload: RSL_WORKLOAD, behaviours: 30 },
   { subject: changing, workload: MEMBERS_WORKLOAD, behaviours: 30, disabled: ['requestState'] },
   ...shtSubjects.map((subject) => ({ subject, workload: SHT_WORKLOAD, behaviours: 16 })),
-]);
+];
+
+test.each(CASES)('the workload of $subject.name has all its settings', ({ subject, workload }) => {
+  const names = subject.settings.fields.map(([name]) => name).sort();
+  for (const settings of workload.settings) expect(Object.keys(settings).sort()).toEqual(names);
+});
 
 /** The results of functions with contracts are not known exactly, so some wrong results remain possible. */
 const MAX_IMPRECISE = 0.25;
 
-test.each(CASES)(
+test.each(gateOrSoak<readonly Case[]>(DURABLE_LOCK, CASES))(
   'the formulas of $subject.name allow real steps of every action, and exclude wrong ones',
   { timeout: 1_800_000 },
   async ({ subject, workload, behaviours, disabled = [] }) => {

@@ -7,14 +7,18 @@ import type { Host } from '../../../../protocol/sht/host.ts';
 import type { Content, Message, Request } from '../../../../protocol/sht/messages.ts';
 import { HOSTS, type Workload } from './realSteps.ts';
 
-export const LOCK_WORKLOAD: Workload = {
-  settings: [{ maxEpoch: 50, retryPeriod: 3 }],
+const LOCK_LIMITS = { maxEpoch: 50, retryPeriod: 3 };
+
+export const lockWorkload = (isDurable: boolean): Workload => ({
+  settings: isDurable
+    ? [LOCK_LIMITS]
+    : [false, undefined].map((durable) => ({ ...LOCK_LIMITS, durable })),
   load: 0.05,
   request: (_host, now, random) => ({
     src: 'stranger',
     msg: random.pick([{ type: 'transfer', epoch: now }, { type: 'invalid' }]),
   }),
-};
+});
 
 /** With the first, leaders change before they have repeated lost proposals, which leaves gaps. */
 const TIMINGS = [
@@ -25,8 +29,10 @@ const TIMINGS = [
 /** Small limits keep the states small. */
 const rslSettings = (modes: readonly object[]) =>
   modes.flatMap((mode) =>
-    TIMINGS.map((timing) => ({
+    TIMINGS.map((timing, index) => ({
       initial: '',
+      lacksReads: false,
+      lacksMinimum: index === 0,
       parameters: {
         ...mode,
         maxLogLength: 4,
