@@ -26,16 +26,18 @@ async function proveWith(changes: Partial<Variant>) {
   return { result, text: formatServiceVerdict(result, false), json: serviceVerdictJson(result) };
 }
 
-const subject: Variant['subject'] = {
+const subjectWith = (action): Variant['subject'] => ({
   ...real.subject,
   build(hosts, settings) {
     const { protocol, initialHistory } = real.subject.build(hosts, settings);
     return {
-      protocol: { ...protocol, actions: [protocol.actions[0], skipsAnEpoch] },
+      protocol: { ...protocol, actions: [protocol.actions[0], action] },
       initialHistory,
     };
   },
-};
+});
+
+const subject = subjectWith(skipsAnEpoch);
 
 test('a counterexample shows the state, the packet and what the real action did', async () => {
   const { result, text, json } = await proveWith({ subject });
@@ -47,6 +49,25 @@ test('a counterexample shows the state, the packet and what the real action did'
     configurations: [{ condition: expect.stringMatching(/^L\d$/), reachability: 'unknown' }],
   });
   expect(result.unproved.counterexample.record.steps).toHaveLength(1);
+});
+
+const laterEpoch = ({ epoch }: Host): number => (epoch === 7 ? epoch : epoch + 1);
+
+test('a violated contract shows the arguments and the result of a real call', async () => {
+  const asksLater = {
+    ...accept,
+    step: (h: Host, input: PacketInput<Message>) => [accept.step(h, input), laterEpoch(h)][0],
+  };
+  const ensures = (later: number, { epoch }: Host) => later > epoch;
+  const { text, json } = await proveWith({
+    subject: {
+      ...subjectWith(asksLater),
+      proof: { ...real.subject.proof, contracts: { laterEpoch: { reads: ['epoch'], ensures } } },
+    },
+  });
+  expect(text).toMatch(/of laterEpoch ran.*\n +argument 1: \{epoch: 7\}\n +result: 7\n/);
+  expect(text).toMatch(/✗ its postcondition \(.*\.ts:\d+\).*COUNTEREXAMPLE to a contract: lock/s);
+  expect(json).toMatchObject({ verdict: 'counterexample' });
 });
 
 test('a failed proof is followed by a search, which reaches a violation', async () => {
