@@ -10,6 +10,7 @@ import {
 import { LIMITS, type StoreLimits } from '../../../spec/apps/store.ts';
 import { encodeManagement } from '../../../spec/apps/storeMessages.ts';
 import { SnapshotReader } from './snapshot.ts';
+import { Spool } from './spool.ts';
 
 /** Without a value, it deletes the key. */
 type Write = readonly [key: string, value?: string | undefined];
@@ -54,7 +55,10 @@ async function readWhileWriting(
     request.type === 'changes'
       ? execute({ ...request, since: store.changes.skipForgotten('p/', request.since) })
       : undefined;
-  const { revision, entries } = await new SnapshotReader({ ask, poll }, 'p/').read(() => {});
+  const spool = new Spool({ append: (bytes) => () => bytes }, { blockBytes: 8, pendingBytes: 250 });
+  const snapshot = await new SnapshotReader({ ask, poll }, 'p/', spool).read(() => {});
+  const { revision } = snapshot;
+  const entries = [...snapshot.entries];
   const expected = [...new Map(history.slice(0, revision).map(([key, value]) => [key, value]))];
   expect(entries.map(({ key, value }) => [`${key}`, `${value}`])).toEqual(
     expected.filter(([key, value]) => key.startsWith('p/') && value !== undefined).sort(),

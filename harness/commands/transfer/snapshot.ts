@@ -1,11 +1,12 @@
 /**
  * # Reading a store at one revision
  *
- * The store keeps no old values, and may change between two pages. So the reader keeps a copy in memory, and applies
- * the store's changes to it after each page. After the last page, the copy equals the store at one revision.
+ * The store keeps no old values, and may change between two pages. So the reader keeps a copy in a spool on disk, and
+ * applies the store's changes to it after each page. After the last page, the copy equals the store at one revision.
  *
  * Changes lack times to live and long values, so these are read afterwards. That fails if the key has changed again.
- * The reader then advances to a later revision, and reads such keys in the same batch as that revision.
+ * The reader then advances to a later revision, and reads such keys in the same batch as that revision. Only
+ * these *drafts* are in memory. They override the spool, and move there when they are complete.
  */
 import type { ChangeMessage, StoreReply, UserRequest } from '../../../impl/apps/storeMessages.ts';
 import type { SubmitOptions } from '../../../impl/client/caller.ts';
@@ -14,11 +15,14 @@ import { errorOf, type StoreRequests } from '../../../impl/store/client/storeReq
 import { pollPastForgotten } from '../../../impl/store/client/storeWatch.ts';
 import { MAX_LIST_LENGTH } from '../../../spec/apps/storeMessages.ts';
 import { type Entry, inBatches, showKey, TransferError } from './entry.ts';
+import type { Spool } from './spool.ts';
 
 export interface Snapshot {
   readonly revision: number;
   /** In byte order of their keys. */
-  readonly entries: readonly Entry[];
+  readonly entries: Iterable<Entry>;
+  /** The number of keys in all pages. It differs from the number of entries if clients wrote. */
+  readonly keysRead: number;
 }
 
 interface Draft {
@@ -30,6 +34,11 @@ interface Draft {
 type Requests = Pick<StoreRequests, 'ask' | 'poll'>;
 type Read = { readonly type: 'ttl' | 'get'; readonly key: Buffer };
 
+interface Contended {
+  readonly key: Buffer;
+  readonly lacksValue: boolean;
+}
+
 /** How many later revisions the reader tries after the last page. */
 const MAX_ROUNDS = 20;
 /** The last rounds also read the most recently changed keys, in a batch that delays other clients more. */
@@ -39,21 +48,27 @@ const TRY_LATER = 'export when there are fewer writes, or use `ironfleet backup`
 const STATUS = { type: 'status' } as const;
 
 const nameOf = (key: Buffer): string => key.toString('latin1');
-const keyBytes = ({ key }: Draft): number => key.length;
+const keyBytes = ({ key }: Pick<Draft, 'key'>): number => key.length;
 
 export class SnapshotReader {
   readonly #requests: Requests;
   readonly #options: SubmitOptions | undefined;
   readonly #prefix: string;
+  readonly #spool: Spool;
+  /** The entries that lack their value or time to live. */
   readonly #drafts = new Map<string, Draft>();
-  /** The drafts that lack their value or time to live. */
-  readonly #incomplete = new Set<Draft>();
+  /** The names of the latest keys that were set, oldest first. */
+  #recent: readonly string[] = [];
+  /** The first key of the next page; `undefined` after the last page. */
+  #next: Buffer | undefined;
   #revision = 0;
 
-  constructor(requests: Requests, prefix: string, options?: SubmitOptions) {
+  constructor(requests: Requests, prefix: string, spool: Spool, options?: SubmitOptions) {
     this.#requests = requests;
     this.#options = options;
     this.#prefix = prefix;
+    this.#spool = spool;
+    this.#next = Buffer.from(prefix);
   }
 
   /** `onPage` receives the number of keys read so far, and the number in the whole store. */
@@ -66,43 +81,59 @@ export class SnapshotReader {
       limit: MAX_LIST_LENGTH,
       keysOnly: false,
     } as const;
-    let from = Buffer.from(this.#prefix);
-    for (;;) {
-      const { entries, more } = await this.#expect('entries', { ...range, from });
+    let keysRead = 0;
+    while (this.#next !== undefined) {
+      const { entries, more } = await this.#expect('entries', { ...range, from: this.#next });
       for (const [key, value] of entries) this.#set(key, value);
-      await this.#advance([]);
-      onPage(this.#drafts.size, total);
       const last = entries.at(-1);
-      if (!more || last === undefined) break;
-      from = Buffer.concat([last[0], Buffer.of(0)]);
+      this.#next = more && last ? Buffer.concat([last[0], Buffer.of(0)]) : undefined;
+      await this.#advance([]);
+      keysRead += entries.length;
+      onPage(keysRead, total);
     }
-    const contended = new Map<string, Draft>();
-    for (let round = 0; round < MAX_ROUNDS && this.#incomplete.size > 0; round++) {
-      for (const draft of this.#incomplete) contended.set(nameOf(draft.key), { ...draft });
+    const contended = new Map<string, Contended>();
+    for (let round = 0; round < MAX_ROUNDS && this.#drafts.size > 0; round++) {
+      for (const [name, { key, value }] of this.#drafts)
+        contended.set(name, { key, lacksValue: value === undefined });
       const [batch = []] =
         round < MAX_ROUNDS - WIDE_ROUNDS.count
           ? inBatches(contended.values(), keyBytes)
           : inBatches(this.#withRecent(contended), keyBytes, WIDE_ROUNDS.keys);
       await this.#advance(batch);
     }
-    const entries = [...this.#drafts.keys()].sort().map((name) => {
-      const { key, value, ttl } = this.#drafts.get(name) as Draft;
-      if (value !== undefined) return { key, value, ttl };
-      throw new TransferError(`the long value of ${showKey(key)} changes too often; ${TRY_LATER}`);
-    });
-    return { revision: this.#revision, entries };
+    for (const { key, value, ttl } of this.#drafts.values()) {
+      if (value === undefined)
+        throw new TransferError(
+          `the long value of ${showKey(key)} changes too often; ${TRY_LATER}`,
+        );
+      this.#spool.set({ key, value, ttl });
+    }
+    return { revision: this.#revision, entries: this.#spool.entries(), keysRead };
   }
 
-  *#withRecent(contended: ReadonlyMap<string, Draft>): Generator<Draft> {
+  *#withRecent(contended: ReadonlyMap<string, Contended>): Generator<Contended> {
     yield* contended.values();
-    for (const [name, draft] of [...this.#drafts].reverse()) if (!contended.has(name)) yield draft;
+    for (const name of this.#recent.toReversed())
+      if (!contended.has(name)) yield { key: Buffer.from(name, 'latin1'), lacksValue: false };
+  }
+
+  /** Adds the keys of the drafts to the recent ones, and forgets the oldest. */
+  #rememberDrafts(): void {
+    const names = [
+      ...this.#recent.filter((name) => !this.#drafts.has(name)),
+      ...this.#drafts.keys(),
+    ];
+    const [newest = []] = inBatches(names.reverse(), ({ length }) => length, WIDE_ROUNDS.keys);
+    this.#recent = newest.toReversed();
   }
 
   /** Advances the copy to the store's current revision. The `contended` keys are read at exactly that revision. */
-  async #advance(contended: readonly Draft[]): Promise<void> {
+  async #advance(contended: readonly Contended[]): Promise<void> {
     const reads = [
       ...contended.map(({ key }) => ({ type: 'ttl', key }) as const),
-      ...contended.flatMap(({ key, value }) => (value ? [] : [{ type: 'get', key } as const])),
+      ...contended.flatMap(({ key, lacksValue }) =>
+        lacksValue ? [{ type: 'get', key } as const] : [],
+      ),
     ];
     const { status, replies } = await this.#readWithStatus(reads);
     await this.#forEachChange(this.#revision, status.revision, (change) => this.#apply(change));
@@ -112,7 +143,8 @@ export class SnapshotReader {
       if (draft) fill(draft, replies[index]);
     }
     if (status.expiring === 0)
-      for (const draft of this.#incomplete) draft.ttl = Number.POSITIVE_INFINITY;
+      for (const draft of this.#drafts.values()) draft.ttl = Number.POSITIVE_INFINITY;
+    this.#rememberDrafts();
     await this.#completeDrafts();
   }
 
@@ -143,17 +175,19 @@ export class SnapshotReader {
   }
 
   #apply(change: ChangeMessage): void {
+    // A later page will have this change.
+    if (this.#next !== undefined && this.#next.compare(change.key) <= 0) return;
     // A view would keep its whole reply in memory.
     const key = Buffer.from(change.key);
     if (change.type === 'set') this.#set(key, Buffer.from(change.value));
     else if (change.type === 'setLong') this.#set(key, undefined);
-    else this.#delete(nameOf(key));
+    else this.#delete(key);
   }
 
   /** Skips keys that have changed since the copy's revision, because their times to live belong to later values. */
   async #readTtls(): Promise<void> {
     // The newest keys are the most likely to disappear.
-    const withoutTtl = [...this.#incomplete].filter(({ ttl }) => ttl === 'unknown').reverse();
+    const withoutTtl = [...this.#drafts.values()].filter(({ ttl }) => ttl === 'unknown').reverse();
     const changed = new Set<string>();
     let checked = this.#revision;
     for (const batch of inBatches(withoutTtl, keyBytes)) {
@@ -169,7 +203,7 @@ export class SnapshotReader {
 
   async #completeDrafts(): Promise<void> {
     await this.#readTtls();
-    for (const draft of this.#incomplete) {
+    for (const [name, draft] of this.#drafts) {
       const { key } = draft;
       if (draft.value === undefined) {
         const watched = [{ type: 'unchanged', key, since: this.#revision }] as const;
@@ -180,22 +214,23 @@ export class SnapshotReader {
         });
         fill(draft, replies[0]);
       }
-      if (draft.value !== undefined && draft.ttl !== 'unknown') this.#incomplete.delete(draft);
+      const { value, ttl } = draft;
+      if (value === undefined || ttl === 'unknown') continue;
+      this.#spool.set({ key, value, ttl });
+      this.#drafts.delete(name);
     }
   }
 
   #set(key: Buffer, value: Buffer | undefined): void {
     const name = nameOf(key);
-    const draft: Draft = { key, value, ttl: 'unknown' };
-    this.#delete(name);
-    this.#drafts.set(name, draft);
-    this.#incomplete.add(draft);
+    // The order of the drafts is that of their changes.
+    this.#drafts.delete(name);
+    this.#drafts.set(name, { key, value, ttl: 'unknown' });
   }
 
-  #delete(name: string): void {
-    const draft = this.#drafts.get(name);
-    if (draft) this.#incomplete.delete(draft);
-    this.#drafts.delete(name);
+  #delete(key: Buffer): void {
+    this.#drafts.delete(nameOf(key));
+    this.#spool.delete(key);
   }
 
   async #ask(request: UserRequest): Promise<StoreReply> {

@@ -9,6 +9,7 @@ import {
   rmSync,
   statSync,
 } from 'node:fs';
+import { tmpdir } from 'node:os';
 import { dirname } from 'node:path';
 import { pipeline } from 'node:stream/promises';
 import { plural, showCount } from '../../../../impl/commandLine/counts.ts';
@@ -16,11 +17,13 @@ import { printWarning } from '../../../../impl/commandLine/typedPath.ts';
 import { UsageError } from '../../../../impl/commandLine/usageError.ts';
 import { flushDirectory } from '../../../../impl/storage/nodeDisk.ts';
 import { prepareFile } from '../../../../impl/storage/outputFile.ts';
-import { inBatches } from '../../transfer/entry.ts';
+import { type Entry, inBatches } from '../../transfer/entry.ts';
 import { exportLines } from '../../transfer/jsonLines.ts';
-import { rollbackError, SnapshotReader } from '../../transfer/snapshot.ts';
+import { ScratchFile } from '../../transfer/scratchFile.ts';
+import { rollbackError, type Snapshot, SnapshotReader } from '../../transfer/snapshot.ts';
+import { Spool } from '../../transfer/spool.ts';
 import { type ServiceTarget, waitForDrain, warnOfPattern } from './storeCommand.ts';
-import { runTransfer, URL_START } from './storeTransfer.ts';
+import { runTransfer, type Transfer, URL_START } from './storeTransfer.ts';
 import type { ExitCode } from './useService.ts';
 
 export interface ExportFlags {
@@ -40,49 +43,81 @@ export function exportKeys(
       'An export takes no URL; give the service file, and then the file to write',
     );
   if (file !== '-') requireWritable(file, overwrite);
-  return runTransfer(
-    target,
-    'Could not export',
-    quiet,
-    async ({ requests, options, progress, stopProgress }) => {
-      const { rollbacks } = requests.client;
-      const { count } = rollbacks;
-      const { revision, entries } = await new SnapshotReader(requests, prefix, options).read(
-        (keys, total) =>
-          progress(
-            'Reading',
-            prefix === '' && total > 0 ? keys / total : undefined,
-            plural(keys, 'key'),
-          ),
-      );
-      if (rollbacks.count !== count) throw rollbackError();
-      stopProgress();
-      function* chunks(): Generator<string> {
-        let written = 0;
-        for (const lines of inBatches(
-          exportLines(revision, prefix, entries),
-          ({ length }) => length,
-        )) {
-          options.signal?.throwIfAborted();
-          // A bar would mix with the lines, or with the output of the pipe's reader.
-          if (file !== '-')
-            progress('Writing', written / (entries.length + 1), plural(written, 'line'));
-          yield lines.join('');
-          written += lines.length;
-        }
-      }
-      await (file === '-' ? print(chunks()) : save(chunks(), file));
-      stopProgress();
-      if (entries.length === 0) warnOfPattern({ prefix });
-      const unknown = entries.filter(({ ttl }) => ttl === 'unknown').length;
+  return runTransfer(target, 'Could not export', quiet, async (transfer) => {
+    const scratch = new ScratchFile(scratchFolder(file), (warning) => {
+      transfer.stopProgress();
+      printWarning(warning);
+    });
+    try {
+      const snapshot = await readSnapshot(transfer, prefix, new Spool(scratch));
+      const { keys, unknown } = await writeSnapshot(transfer, snapshot, prefix, file);
+      if (keys === 0) warnOfPattern({ prefix });
       if (unknown > 0)
         printWarning(
           `${showCount(unknown)} of the keys changed before their times to live could be read; an import needs --unknown-ttl`,
         );
       if (!quiet)
-        process.stderr.write(`Exported ${plural(entries.length, 'key')} at revision ${revision}\n`);
-    },
+        process.stderr.write(`Exported ${plural(keys, 'key')} at revision ${snapshot.revision}\n`);
+    } finally {
+      scratch.close();
+    }
+  });
+}
+
+/** Prefers the disk that gets the export, because the folder for temporary files may be in memory. */
+function scratchFolder(file: string): string {
+  if (file === '-') return tmpdir();
+  const existing = statSync(file, { throwIfNoEntry: false });
+  if (existing === undefined) return dirname(file);
+  return existing.isFile() ? dirname(realpathSync(file)) : tmpdir();
+}
+
+async function readSnapshot(
+  { requests, options, progress, stopProgress }: Transfer,
+  prefix: string,
+  spool: Spool,
+): Promise<Snapshot> {
+  const { rollbacks } = requests.client;
+  const { count } = rollbacks;
+  const snapshot = await new SnapshotReader(requests, prefix, spool, options).read((keys, total) =>
+    progress('Reading', prefix === '' && total > 0 ? keys / total : undefined, plural(keys, 'key')),
   );
+  if (rollbacks.count !== count) throw rollbackError();
+  stopProgress();
+  return snapshot;
+}
+
+/** Returns the number of keys, and how many of them have an unknown time to live. */
+async function writeSnapshot(
+  { options, progress, stopProgress }: Transfer,
+  { revision, entries, keysRead }: Snapshot,
+  prefix: string,
+  file: string,
+) {
+  const counts = { keys: 0, unknown: 0 };
+  function* counted(): Generator<Entry> {
+    for (const entry of entries) {
+      counts.keys++;
+      if (entry.ttl === 'unknown') counts.unknown++;
+      yield entry;
+    }
+  }
+  function* chunks(): Generator<string> {
+    let written = 0;
+    for (const lines of inBatches(
+      exportLines(revision, prefix, counted()),
+      ({ length }) => length,
+    )) {
+      options.signal?.throwIfAborted();
+      // A bar would mix with the lines, or with the output of the pipe's reader.
+      if (file !== '-') progress('Writing', written / (keysRead + 1), plural(written, 'line'));
+      yield lines.join('');
+      written += lines.length;
+    }
+  }
+  await (file === '-' ? print(chunks()) : save(chunks(), file));
+  stopProgress();
+  return counts;
 }
 
 function requireWritable(file: string, overwrite: boolean): void {
