@@ -76,6 +76,41 @@ test.each([
   });
 });
 
+/** The start of a bbolt database: the header of page 0, the magic number, the version and the page size. */
+const BBOLT = Buffer.from('00000000000000000400000000000000edda0ced0200000000100000', 'hex');
+const ARRAY = /^this is a JSON array.*`jq -c '\.\[\]' FILE > keys\.jsonl`/;
+
+test.each([
+  [
+    'a snapshot of etcd',
+    Buffer.concat([BBOLT], 4096),
+    /^this is a snapshot of etcd.*etcdutl snapshot restore.*etcdctl get "" --prefix -w json/,
+  ],
+  [
+    'a dump of Redis',
+    Buffer.from('REDIS0010\xfa\tredis-ver', 'latin1'),
+    /^this is a dump of Redis.*--dbfilename/,
+  ],
+  ['an array', Buffer.from('[{"key":"a","value":"b"}]'), ARRAY],
+  ['an empty array', Buffer.from('[]\n'), ARRAY],
+  ['an indented array in UTF-16', Buffer.from('\ufeff[\r\n  {\r\n', 'utf16le'), ARRAY],
+  [
+    'an indented object',
+    Buffer.from('{\n  "key": "a",\n  "value": "b"\n}'),
+    /^this is indented JSON.*`jq -c \. FILE/,
+  ],
+])('names %s, and the command that converts it', async (_, bytes, message) => {
+  expect(await read([...bytes].map((byte) => Buffer.of(byte)))).toEqual({
+    entries: [],
+    error: expect.stringMatching(message),
+  });
+});
+
+test('reads the output of etcdctl if it is indented', async () => {
+  const { entries } = await read([Buffer.from(JSON.stringify(JSON.parse(ETCD), undefined, 2))]);
+  expect(entries).toHaveLength(2);
+});
+
 test('rejects the output of etcdctl with --limit', async () => {
   const { error } = await read([Buffer.from(ETCD.replace('"count":2', '"more":true,"count":3'))]);
   expect(error).toContain('etcd counted 3 keys, but the input has 2');

@@ -4,6 +4,7 @@ import { stripBom, utf16EncodingOf } from '../../../impl/commandLine/userFile.ts
 import { type EntryParser, type Source, type SourceEntry, TransferError } from './entry.ts';
 import { EtcdJsonParser, isEtcdJson } from './etcdJson.ts';
 import { JsonLinesParser } from './jsonLines.ts';
+import { describeBinaryFormat, describeTextFormat } from './otherFormats.ts';
 
 const START_BYTES = 64;
 
@@ -14,9 +15,7 @@ export async function* textSource(input: AsyncIterable<Buffer>, warn: Warn): Sou
   let parser: EntryParser | undefined;
   try {
     for await (const chunk of toUtf8(withWholeStart(input))) {
-      parser ??= isEtcdJson(chunk.toString())
-        ? new EtcdJsonParser(emit, warn)
-        : new JsonLinesParser(emit);
+      parser ??= parserFor(chunk.toString(), emit, warn);
       parser.write(chunk);
       yield entries.splice(0);
     }
@@ -26,6 +25,13 @@ export async function* textSource(input: AsyncIterable<Buffer>, warn: Warn): Sou
     throw error;
   }
   yield entries;
+}
+
+function parserFor(start: string, emit: (entry: SourceEntry) => void, warn: Warn): EntryParser {
+  if (isEtcdJson(start)) return new EtcdJsonParser(emit, warn);
+  const format = describeTextFormat(start);
+  if (format !== undefined) throw new TransferError(format);
+  return new JsonLinesParser(emit);
 }
 
 /** Joins the first chunks, since a pipe may deliver single bytes. Yields at least one chunk. */
@@ -54,6 +60,8 @@ async function* toUtf8(input: AsyncIterable<Buffer>): AsyncGenerator<Buffer> {
 type Converter = (chunk?: Buffer) => Buffer;
 
 function converterFor(start: Buffer): Converter {
+  const format = describeBinaryFormat(start);
+  if (format !== undefined) throw new TransferError(format);
   const encoding = utf16EncodingOf(start);
   const decoder = encoding && new TextDecoder(encoding, { fatal: true });
   return (chunk) => {
