@@ -14,6 +14,8 @@ export interface SourceEntry extends Entry {
   readonly position: string;
   /** The value is empty, perhaps only because the source omits values. */
   readonly mayLackValue?: boolean;
+  /** Why the key cannot be imported, if the source knows that. Its value was then not read. */
+  readonly problem?: string;
 }
 
 /** Yields entries in groups, as they arrive. */
@@ -41,14 +43,11 @@ type Located = Pick<SourceEntry, 'key' | 'position'>;
 export const entryError = ({ key, position }: Located, problem: string): TransferError =>
   new TransferError(`${position}, key ${showKey(key)}: ${problem}`);
 
-/** Throws if no store accepts a key or a value of this length. */
-export function checkLength(entry: Located, part: 'key' | 'value', length: number): void {
+/** Returns the problem if no store accepts a key or a value of this length. */
+export function lengthProblem(part: 'key' | 'value', length: number): string | undefined {
   const limit = LIMITS[`${part}Bytes`];
-  if (length <= limit) return;
-  throw entryError(
-    entry,
-    `the ${part} has ${plural(length, 'byte')}; the limit is ${showBytes(limit)}`,
-  );
+  if (length <= limit) return undefined;
+  return `the ${part} has ${plural(length, 'byte')}; the limit is ${showBytes(limit)}`;
 }
 
 /** A server executes a batch in one step, so larger batches would delay its other clients. */

@@ -12,9 +12,9 @@ import { UsageError } from '../../../impl/commandLine/usageError.ts';
 import { addressOf, clientCertificateOf, explainPermanentError } from '../../queue/redisLink.ts';
 import { loadIoredis } from '../../queue/redisPackages.ts';
 import {
-  checkLength,
   entryError,
   inBatches,
+  lengthProblem,
   type Source,
   type SourceEntry,
   showKey,
@@ -27,6 +27,9 @@ const MAX_NAMED_KEYS = 10;
 /** Replies of PTTL. */
 const NO_TTL = -1;
 const NO_KEY = -2;
+
+/** The user may run the command, but not with this key. */
+const KEY_DENIED = /^NOPERM .*permissions to access/;
 
 export class RedisSource {
   /** The URL without user and password. */
@@ -98,7 +101,8 @@ export class RedisSource {
     return total;
   }
 
-  async *entries(prefix: string): Source {
+  /** With `yieldsAllTypes`, a key that is not a string is an entry with a problem, and is not {@link omitted}. */
+  async *entries(prefix: string, yieldsAllTypes: boolean): Source {
     const pattern = `${prefix.replace(/[\\*?[\]]/g, '\\$&')}*`;
     let cursor = '0';
     do {
@@ -106,7 +110,8 @@ export class RedisSource {
         this.#redis.scanBuffer(cursor, 'MATCH', pattern, 'COUNT', SCAN_COUNT),
       );
       cursor = next.toString();
-      const strings = await this.#onlyStrings(keys);
+      const { strings, others } = await this.#byType(keys, yieldsAllTypes);
+      yield others;
       // The lengths bound the memory for values.
       const lengths = await this.#pipeline(strings, (pipeline, key) => pipeline.strlen(key));
       const sized = strings.map((key, index) => ({
@@ -114,8 +119,13 @@ export class RedisSource {
         length: Number(lengths[index]),
       }));
       for (const batch of inBatches(sized, ({ length }) => length)) {
-        for (const each of batch) checkLength(each, 'value', each.length);
-        yield await this.#read(batch.map(({ key }) => key));
+        const fitting: Buffer[] = [];
+        for (const { key, length } of batch) {
+          const problem = lengthProblem('value', length);
+          if (problem === undefined) fitting.push(key);
+          else yield [this.#unread(key, problem)];
+        }
+        yield await this.#read(fitting);
       }
     } while (cursor !== '0');
   }
@@ -124,16 +134,30 @@ export class RedisSource {
     this.#redis.disconnect();
   }
 
-  async #onlyStrings(keys: readonly Buffer[]): Promise<readonly Buffer[]> {
-    const types = await this.#pipeline(keys, (pipeline, key) => pipeline.type(key));
+  async #byType(keys: readonly Buffer[], yieldsAllTypes: boolean) {
+    const types = await this.#pipeline(keys, (pipeline, key) => pipeline.type(key), KEY_DENIED);
+    const strings: Buffer[] = [];
+    const others: SourceEntry[] = [];
     for (const [index, key] of keys.entries()) {
-      const type = `${types[index]}`;
-      if (type === 'string' || type === 'none') continue;
-      const omitted = this.#omitted.get(type) ?? { count: 0, names: [] };
-      if (omitted.count++ < MAX_NAMED_KEYS) omitted.names.push(showKey(key));
-      this.#omitted.set(type, omitted);
+      const type = types[index];
+      if (type === 'none') continue;
+      if (type === 'string') strings.push(key);
+      else if (type instanceof Error) others.push(this.#unread(key, this.#explain(type)));
+      else if (yieldsAllTypes)
+        others.push(this.#unread(key, `its type is ${type}, and the store holds only strings`));
+      else this.#omit(key, `${type}`);
     }
-    return keys.filter((_, index) => types[index] === 'string');
+    return { strings, others };
+  }
+
+  #omit(key: Buffer, type: string): void {
+    const omitted = this.#omitted.get(type) ?? { count: 0, names: [] };
+    if (omitted.count++ < MAX_NAMED_KEYS) omitted.names.push(showKey(key));
+    this.#omitted.set(type, omitted);
+  }
+
+  #unread(key: Buffer, problem: string): SourceEntry {
+    return { ...this.#locate(key), value: Buffer.of(), ttl: Number.POSITIVE_INFINITY, problem };
   }
 
   /** Omits the keys that have expired or were deleted since the scan. */
@@ -153,14 +177,16 @@ export class RedisSource {
     });
   }
 
-  /** Sends the same commands for each key, in one round trip. */
+  /** Sends the same commands for each key, in one round trip. An error that matches `tolerated` is returned. */
   async #pipeline(
     keys: readonly Buffer[],
     add: (pipeline: ChainableCommander, key: Buffer) => ChainableCommander,
+    tolerated?: RegExp,
   ): Promise<readonly unknown[]> {
     const replies = (await this.#reply(keys.reduce(add, this.#redis.pipeline()).exec())) ?? [];
     return replies.map(([error, reply], index) => {
       if (error === null) return reply;
+      if (tolerated?.test(error.message)) return error;
       const key = keys[Math.floor((index * keys.length) / replies.length)] as Buffer;
       throw entryError(this.#locate(key), this.#explain(error));
     });

@@ -63,6 +63,13 @@ const ID_LENGTH = 37;
 /** Extracts the holder's published value from the value of a lock's key. */
 export const holderValue = (value: Buffer): Buffer => value.subarray(ID_LENGTH);
 
+/** What `randomUUID` returns, and a space. */
+const ID = /^[\da-f]{8}-[\da-f]{4}-4[\da-f]{3}-[89ab][\da-f]{3}-[\da-f]{12} $/;
+
+/** True if a lock's key could have this value. */
+export const isLockValue = (value: Buffer): boolean =>
+  ID.test(value.toString('latin1', 0, ID_LENGTH));
+
 /** A claim renews a held lock. `acquire` also takes a free lock, and `enqueue` also waits for another holder. */
 type ClaimMode = 'renew' | 'acquire' | 'enqueue';
 

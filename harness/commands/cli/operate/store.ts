@@ -30,6 +30,9 @@ const STORES = [
   $ ironfleet kv watch My.IronRSLStore.service.txt session/
 
 Services of type IronRSLKV can only get, set and delete, and store only text.
+
+Setting or deleting the key of a held lock breaks the lock: another client may acquire it before the
+holder notices.
 ${EXIT_CODES}, 4 if the key has no value, 5 if a
 condition does not hold, and 6 if the changes to watch have been discarded.`,
   },
@@ -195,8 +198,10 @@ function registerWatch(group: Command): void {
 
 const EXPORT_HELP = `
 The export has the keys and values of one revision, even while clients write. Each time to live is
-what remained when it was read, during the export. The command holds all exported keys in memory.
-Users and their rights are not exported.
+what remained when it was read, during the export. Users and their rights are not exported.
+
+The command collects the keys in a temporary file of about the export's size. That file is in the
+export's folder, or in TMPDIR if the export goes to standard output, a pipe or a device.
 
 The last line marks the export as complete. The file is replaced only after that line is on disk.
 
@@ -223,13 +228,21 @@ The input is an export, lines such as {"key":"colour","value":"blue","ttlMs":300
 etcdctl get -w json. Existing keys get the new value and time to live; no key is deleted. Times to
 live count from the import.
 
+A held lock is never changed. If the input has that lock too, it is skipped with a warning; any other
+value for it cannot be imported. The import recognises the locks of the client library, and those of
+redis-py with a timeout. To protect other locks, add --if-missing.
+
+A key also cannot be imported if it or its value is too long, if it expires in over 100 years, if the
+user lacks the right, or if it has a time to live and clients change it without pause. The import
+stops there, unless --skip-invalid is given. Malformed input and a full store always stop it.
+
 An import is not atomic, but it is safe to repeat. A file is checked first, so an invalid one changes
 nothing. A pipe is imported up to its first error. The exit code is 1 if the import is incomplete.
 
 Redis needs the package ioredis, and a URL such as redis://USER:PASSWORD@HOST:PORT/DATABASE. The
 password may be in REDISCLI_AUTH instead. For TLS, write rediss://, and append ?cert=FILE&key=FILE for
 a client certificate. Redis is not read at one instant, so stop its writers first. Keys that are not
-strings are counted by type, and ten of each type are named.
+strings are counted by type, and ten of each type are named; --skip-invalid lists them all.
 
 Examples:
   $ ironfleet kv import My.IronRSLStore.service.txt config.jsonl
@@ -252,6 +265,10 @@ function registerImport(group: Command): void {
       parseUnknownTtl,
     )
     .option('--strings-only', 'succeed even if Redis has keys of other types')
+    .option(
+      '--skip-invalid',
+      'skip the keys that cannot be imported, and list them on standard error',
+    )
     .option('--quiet', 'print no progress and no summary')
     .addHelpText('after', IMPORT_HELP)
     .action(async (service: string, source: string | undefined, flags: Flags & ImportFlags) => {

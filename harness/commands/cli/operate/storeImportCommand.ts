@@ -55,10 +55,11 @@ export async function importKeys(
     `Could not import all of ${input.name}`,
     quiet,
     async (transfer) => {
-      const [groups, total] = await input.open(transfer, (warning) => {
+      importer.warn = (warning) => {
         transfer.stopProgress();
         printWarning(terminalLine(warning));
-      });
+      };
+      const [groups, total] = await input.open(transfer, importer.warn);
       let done = 0;
       for await (const entries of groups) {
         await importer.write(entries, transfer.requests, transfer.options);
@@ -67,6 +68,8 @@ export async function importKeys(
       }
     },
   ).finally(input.close);
+  const { lockWarning } = importer;
+  if (lockWarning !== undefined) printWarning(lockWarning);
   if (code !== 0) process.stderr.write(`${importer.summary}\n`);
   else if (!quiet) printReport(importer.summary);
   return code;
@@ -111,9 +114,12 @@ function fileInput(file: string, importer: Importer): Input {
   };
 }
 
-function redisInput(redis: RedisSource, { prefix = '', stringsOnly }: ImportFlags): Input {
+function redisInput(
+  redis: RedisSource,
+  { prefix = '', stringsOnly, skipInvalid = false }: ImportFlags,
+): Input {
   async function* entries(warn: Warn): Source {
-    yield* redis.entries(prefix);
+    yield* redis.entries(prefix, skipInvalid);
     for (const keys of redis.omitted) warn(`Skipped ${keys}`);
     if (redis.omitted.length > 0 && !stringsOnly)
       throw new TransferError(

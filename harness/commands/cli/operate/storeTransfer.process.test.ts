@@ -1,7 +1,8 @@
 import { spawnSync } from 'node:child_process';
-import { readdirSync, readFileSync, writeFileSync } from 'node:fs';
+import { mkdtempSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { beforeAll, beforeEach, expect, onTestFinished, test } from 'vitest';
+import { StoreClient } from '../../../../impl/store/client/storeClient.ts';
 import { CLI } from '../../../testing/serverProcess.ts';
 import { ironfleet } from '../../../testing/servers/commandLine.ts';
 import { RedisServer } from '../../../testing/servers/redisServer.ts';
@@ -134,6 +135,13 @@ test('names the first line that is denied or does not fit', async () => {
     failure(/line 2, .*limit of 1.0 MiB.*\nImported 1 key\n/),
   );
   expect(await exported('d/')).toHaveLength(4);
+  expect(await importLines(lines, '--skip-invalid')).toMatchObject({
+    code: 0,
+    stdout: 'Imported 4 keys, of which 3 existed; skipped 1 that cannot be imported\n',
+    stderr: expect.stringMatching(
+      /^WARNING - Skipped line 4, key 'secret\/1': .*may not write.*\n$/,
+    ),
+  });
 });
 
 test('a lease of etcd needs a decision', async () => {
@@ -191,4 +199,68 @@ test('imports the strings of Redis, names its other keys, and never prints its p
   expect(entries).toHaveLength(1_501);
   expect(entries.at(-1)).toEqual({ key: 'r[x]/timed', base64: '/w==', ttlMs: ABOUT_A_DAY });
   expect((await from('1%2Fhunter', 2, '--strings-only')).code).toBe(0);
+});
+
+test('skips and lists the keys of Redis that cannot be imported', async () => {
+  const redis = await RedisServer.start();
+  onTestFinished(() => redis.stop());
+  const { client } = redis;
+  await client.mset('s/good', 'v', 's/secret', 'v');
+  await client.set('s/late', 'v', 'PXAT', Date.UTC(9999, 0));
+  await client.setrange('s/long', 64 * 2 ** 20, 'x');
+  await client.lpush('s/list', 'job');
+  await client.call('ACL', 'SETUSER', 'ann', 'on', '>pw', '+@all', '~s/good', '~s/l*');
+  expect(await kv('import', redis.url, '--prefix', 's/late')).toMatchObject(
+    failure(/key 's\/late': the time to live .*--skip-invalid/),
+  );
+  const url = redis.url.replace('//', '//ann:pw@');
+  const { code, stdout, stderr } = await kv('import', url, '--skip-invalid');
+  expect([code, stdout]).toEqual([0, 'Imported 1 key; skipped 4 that cannot be imported\n']);
+  expect(stderr.trim().split('\n').sort()).toEqual([
+    expect.stringMatching(/Skipped database 0, key 's\/late': the time to live/),
+    expect.stringMatching(/Skipped database 0, key 's\/list': its type is list/),
+    expect.stringMatching(/Skipped database 0, key 's\/long': the value has 67,108,865 bytes/),
+    expect.stringMatching(/Skipped database 0, key 's\/secret': NOPERM/),
+  ]);
+  expect(await exported('s/')).toEqual([{ key: 's/good', value: 'v' }]);
+});
+
+test('an earlier export leaves the current holder of a lock', async () => {
+  const store = await StoreClient.connect(open.serviceFile);
+  onTestFinished(() => store.close());
+  const file = join(directory, 'locks.jsonl');
+  const earlier = await store.lock('l/report', { ttl: DAY, value: 'earlier' });
+  await kv('export', file, '--prefix', 'l/');
+  await earlier.release();
+  await store.lock('l/report', { ttl: 10 * DAY, value: 'current' });
+  expect(await kv('import', file)).toEqual({
+    code: 0,
+    stdout: 'Imported 0 keys; skipped 1 lock\n',
+    stderr: "WARNING - Skipped line 2, key 'l/report': it is a lock that is held\n",
+  });
+  expect(`${await store.holder('l/report')}`).toBe('current');
+  expect(await store.ttl('l/report')).toBeGreaterThan(9 * DAY);
+});
+
+test('exports more keys than its heap holds, and leaves no temporary file', async () => {
+  const store = await StoreClient.connect(open.serviceFile);
+  onTestFinished(() => store.close());
+  const entries = Array.from({ length: 150_000 }, (_, index) => ({
+    key: `m/${1_000_000 + index}`,
+    value: `value ${index}`,
+  }));
+  for (let start = 0; start < entries.length; start += 10_000) {
+    const part = entries.slice(start, start + 10_000);
+    await store.transaction({
+      operations: part.map((each) => ({ type: 'set' as const, ...each })),
+    });
+  }
+  const folder = mkdtempSync(join(directory, 'large'));
+  const file = join(folder, 'keys.jsonl');
+  const args = kvArguments('export', file, '--prefix', 'm/', '--timeout', '60');
+  expect(spawnSync(process.execPath, ['--max-old-space-size=48', CLI, ...args]).status).toBe(0);
+  expect(
+    readFileSync(file, 'utf8').includes(toLines([...entries, { end: true, keys: 150_000 }])),
+  ).toBe(true);
+  expect(readdirSync(folder)).toEqual(['keys.jsonl']);
 });
