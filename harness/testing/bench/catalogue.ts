@@ -27,6 +27,7 @@ import { GUIDED_SEARCH } from './search.ts';
 import { HASH_TABLE, HASH_TABLE_TLS } from './sht.ts';
 import { MOVING_KEYS } from './shtMove.ts';
 import { TRACES } from './traces.ts';
+import { TRANSFER } from './transfer.ts';
 import { WATCHES } from './watching.ts';
 
 export const RESULT_PAGES: readonly Page[] = [
@@ -50,6 +51,7 @@ export const RESULT_PAGES: readonly Page[] = [
       'Described systems': [DESCRIBED],
       'Key-value store': [WRITES_IN_MEMORY, WRITES_ON_DISK, READS, REDIS_PORT, TRACES],
       'Watches and expiry': [WATCHES, EXPIRY, CONTENDED_LOCK],
+      'Export and import': [TRANSFER],
       'Leader failover': [FAILOVER],
       'Replacing a replica': [REPLACING],
       'Hash table': [HASH_TABLE],
