@@ -14,7 +14,9 @@ by a number in their names, not by a clock. Other files, and the backups of othe
 To restore a backup, create a new service with \`ironfleet create-certs\`, and add restore=FILE to the command that
 starts each of its servers. The option may stay: it is ignored once the server has written its state. A server that
 started without the backup, or with a different one, is rejected by the others. A restored store derives its next
-revision from the clock, so that fencing tokens keep growing and watchers get an error.
+revision from the clock, so that fencing tokens keep growing and watchers get an error. It lacks the locks that
+were acquired after the backup, so keep clients away until the longest time to live of a lock has passed since the
+old servers stopped.
 
 Examples:
   $ ironfleet backup /var/lib/kv kv.backup
