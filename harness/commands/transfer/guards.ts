@@ -10,7 +10,7 @@ import type { Condition, StoreReply, UserRequest } from '../../../impl/apps/stor
 import { MAX_TTL } from '../../../spec/apps/storeMessages.ts';
 import { namesHolder } from './lockValues.ts';
 
-export type Ask = (request: UserRequest) => Promise<StoreReply>;
+export type Send = (request: UserRequest) => Promise<StoreReply>;
 
 export interface Guard {
   readonly condition: Condition;
@@ -27,11 +27,11 @@ const isPermanent = (key: Buffer): Condition => ({ type: 'outlasts', key, ttl: M
 
 /** Returns the lengths of the keys that exist. If the read is denied, none exists, and the write reports the denial. */
 export async function readLengths(
-  ask: Ask,
+  send: Send,
   keys: readonly Buffer[],
 ): Promise<ReadonlyMap<Buffer, number>> {
   const operations = keys.map((key) => ({ type: 'length', key }) as const);
-  const reply = await ask({ type: 'transaction', conditions: [], operations, otherwise: [] });
+  const reply = await send({ type: 'transaction', conditions: [], operations, otherwise: [] });
   const lengths = new Map<Buffer, number>();
   for (const [index, each] of reply.type === 'committed' ? reply.replies.entries() : [])
     if (each.type === 'number') lengths.set(keys[index] as Buffer, Number(each.number));
@@ -40,7 +40,7 @@ export async function readLengths(
 
 /** Omits the keys that are missing or could not be read. Those may be written only {@link ifMissing}. */
 export async function readGuards(
-  ask: Ask,
+  send: Send,
   keys: readonly Buffer[],
 ): Promise<ReadonlyMap<Buffer, Guard | 'lock'>> {
   const guards = new Map<Buffer, Guard | 'lock'>();
@@ -51,7 +51,11 @@ export async function readGuards(
     operations: [],
     otherwise: [{ type: 'get' as const, key }],
   }));
-  const reply = await ask({ type: 'batch', watched: [], requests: [{ type: 'status' }, ...reads] });
+  const reply = await send({
+    type: 'batch',
+    watched: [],
+    requests: [{ type: 'status' }, ...reads],
+  });
   const [status, ...replies] = reply.type === 'batched' ? reply.replies : [];
   if (status?.type !== 'status') return guards;
   for (const [index, key] of keys.entries()) {

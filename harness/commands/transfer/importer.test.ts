@@ -54,11 +54,13 @@ function createStore() {
         position: `line ${index + 1}`,
       }));
       let step = 0;
-      const ask = async (request: UserRequest) => {
+      const send = async (request: UserRequest) => {
         before(step++);
         return execute(request);
       };
-      const error = await importer.write(entries, { ask }).catch(({ message }: Error) => message);
+      const error = await importer
+        .write(entries, { ask: send })
+        .catch(({ message }: Error) => message);
       return { summary: importer.summary, warnings, error, lockWarning: importer.lockWarning };
     },
   };

@@ -13,7 +13,7 @@ import { isLockValue } from '../../../impl/store/client/lock.ts';
 import { errorOf, type StoreRequests } from '../../../impl/store/client/storeRequests.ts';
 import { MAX_TTL } from '../../../spec/apps/storeMessages.ts';
 import { entryError, inBatches, lengthProblem, type SourceEntry } from './entry.ts';
-import { type Ask, type Guard, ifMissing, readGuards, readLengths } from './guards.ts';
+import { type Guard, ifMissing, readGuards, readLengths, type Send } from './guards.ts';
 import { namesHolder } from './lockValues.ts';
 
 export interface ImportRules {
@@ -153,20 +153,20 @@ export class Importer {
     this.#skip(entry, this.#invalid(entry, problem));
   }
 
-  async #writeBatch(batch: readonly Write[], ask: Ask): Promise<void> {
+  async #writeBatch(batch: readonly Write[], send: Send): Promise<void> {
     const keys = this.#rules.ifMissing ? [] : batch.map(({ key }) => key);
-    const lengths = keys.length > 0 ? await readLengths(ask, keys) : new Map<Buffer, number>();
+    const lengths = keys.length > 0 ? await readLengths(send, keys) : new Map<Buffer, number>();
     // The existing values may be read and compared, so they count towards the size.
     const withExisting = (write: Write) => entryBytes(write) + (lengths.get(write.key) ?? 0);
     for (const part of inBatches(batch, withExisting)) {
       const existing = part.map(({ key }) => key).filter((key) => lengths.has(key));
-      let failed = await this.#attempt(part, existing, ask);
+      let failed = await this.#attempt(part, existing, send);
       for (let attempts = 1; failed.length > 0 && attempts < MAX_ATTEMPTS; attempts++) {
         const retried = this.#lastOfEachKey(failed);
         failed = await this.#attempt(
           retried,
           retried.map(({ key }) => key),
-          ask,
+          send,
         );
       }
       for (const write of failed)
@@ -185,9 +185,9 @@ export class Importer {
   async #attempt(
     writes: readonly Write[],
     mayExist: readonly Buffer[],
-    ask: Ask,
+    send: Send,
   ): Promise<readonly Write[]> {
-    const guards = await readGuards(ask, mayExist);
+    const guards = await readGuards(send, mayExist);
     const guarded: GuardedWrite[] = [];
     for (const write of writes) {
       const guard = guards.get(write.key) ?? ifMissing(write.key);
@@ -195,15 +195,15 @@ export class Importer {
       else if (namesHolder(write.value))
         this.#skip(write, { count: 'locks', problem: 'it is a lock that is held' });
       else {
-        if (!this.#rules.skipInvalid) await this.#submit(guarded, ask);
+        if (!this.#rules.skipInvalid) await this.#submit(guarded, send);
         this.#reject(write, 'the store has a held lock of this name; wait for its release');
       }
     }
-    return this.#submit(guarded, ask);
+    return this.#submit(guarded, send);
   }
 
   /** Returns the writes whose conditions failed, unless their keys are to be kept. */
-  async #submit(batch: readonly GuardedWrite[], ask: Ask): Promise<readonly Write[]> {
+  async #submit(batch: readonly GuardedWrite[], send: Send): Promise<readonly Write[]> {
     const [first] = batch;
     if (first === undefined) return [];
     const counts = this.#counts;
@@ -212,7 +212,7 @@ export class Importer {
     );
     const request = { type: 'batch', watched, requests: batch.map(transactionOf) } as const;
     counts.inFlight = batch.length;
-    const reply = await ask(request);
+    const reply = await send(request);
     counts.inFlight = 0;
     if (reply.type === 'batched')
       return reply.holds ? this.#count(batch, reply.replies) : batch.map(([write]) => write);
@@ -226,8 +226,8 @@ export class Importer {
     }
     // The store denies a batch as a whole. Bisection finds the key.
     const middle = batch.length >> 1;
-    const failed = await this.#submit(batch.slice(0, middle), ask);
-    return [...failed, ...(await this.#submit(batch.slice(middle), ask))];
+    const failed = await this.#submit(batch.slice(0, middle), send);
+    return [...failed, ...(await this.#submit(batch.slice(middle), send))];
   }
 
   async #count(
