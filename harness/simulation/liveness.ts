@@ -3,9 +3,10 @@
  *
  * Safety is checked at every step. Progress can be required only under assumptions: from some point on, the network
  * delivers in time, clocks run correctly, and hosts step when they are due. Once the network has healed in this way, a
- * service may guarantee progress within a time bound.
+ * service may guarantee progress within a time bound. A check of availability lets some faults stay.
  */
 import { LivenessViolation } from '../../refinement/framework/violation.ts';
+import type { Packet } from '../../spec/framework/environment.ts';
 import type { SimulatedClient } from './clients/client.ts';
 
 /** The conditions at the start of a liveness check. */
@@ -18,6 +19,15 @@ export interface HealedConditions {
   readonly latency: number;
   /** A host that is due starts within this many milliseconds, and runs until it has no more work. */
   readonly reaction: number;
+  /** For checks that make random choices. */
+  readonly seed?: number;
+}
+
+/** Faults that stay for the duration of a check. Hosts are named by their indices. */
+export interface LastingFaults {
+  /** True if all packets in this direction are lost. */
+  readonly isCut: (from: number, to: number) => boolean;
+  readonly slowDisk?: { readonly host: number; readonly flushMs: number } | undefined;
 }
 
 /** A running check of one liveness property. */
@@ -32,6 +42,11 @@ export interface LivenessCheck<Payload> {
   story?(): readonly string[];
   /** A client that takes part for the duration of the check. */
   readonly client?: SimulatedClient<Payload>;
+  readonly faults?: LastingFaults;
+  /** If set, the property is violated already, in this way. */
+  readonly failure?: string | undefined;
+  /** Called for each packet that is sent over a working link. */
+  observePacket?(packet: Packet<Payload>): void;
   /** Called after each step of a host. */
   observe(host: number, action: string): void;
   /** Briefly describes each condition that is still unmet. Empty when the check has passed. */
@@ -57,12 +72,13 @@ export function livenessViolation<Payload>(
 ): LivenessViolation {
   const { bound } = check;
   const missing = check.waitsFor();
-  const names = missing.join(', ');
+  const names = missing.join(', ') || 'all hosts';
   const property = check.lawFor?.(missing[0] ?? '') ?? check.law;
-  const failed =
+  const timeout =
     busyAt === undefined
       ? `${names}: not within ${bound} ms of virtual time`
       : `a host always has something to do at ${busyAt} ms, so no time passes; still missing: ${names}`;
+  const failed = check.failure ?? timeout;
   const location = { host: names, step, action: 'wait' };
   const violation = new LivenessViolation(location, { failed: property, because: [{ failed }] });
   violation.story = check.story?.() ?? [];

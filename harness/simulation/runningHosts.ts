@@ -77,12 +77,15 @@ const encodingClient = <Message>(
 };
 
 function encodingCheck<Message>(
-  { client, after, ...check }: LivenessCheck<Message>,
+  { client, after, observePacket, ...check }: LivenessCheck<Message>,
   codec: Codec<Message>,
 ): LivenessCheck<Uint8Array> {
   return {
     ...check,
     ...(client && { client: encodingClient(client, codec) }),
+    ...(observePacket && {
+      observePacket: (packet) => observePacket({ ...packet, msg: codec.decode(packet.msg) }),
+    }),
     ...(after && { after: (healed) => encodingCheck(after(healed), codec) }),
   };
 }

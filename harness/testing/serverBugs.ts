@@ -45,8 +45,8 @@ export const SERVER_BUGS = {
   },
   'rsl-admin does not wait for servers that start': {
     file: 'harness/commands/cli/operate/rslAdminCommand.ts',
-    find: 'await waitUntilServing(administrator, signal)',
-    replace: 'await administrator.survey()',
+    find: 'await waitUntilServing(administrator, signal);\n    const leaving',
+    replace: 'await administrator.survey();\n    const leaving',
   },
   'rsl-admin waits for a leader that an idle service does not replace': {
     file: 'impl/rsl/client/changeMembers.ts',

@@ -162,10 +162,10 @@ export class ServerLink implements HandshakeListener {
   }
 
   /** Requests a new hello from the server. Returns false if it is not connected. */
-  greet(): boolean {
+  greet(request: Hello = {}): boolean {
     const connection = this.#connection;
     if (!connection?.isReady) return false;
-    connection.writer.write(encodeHello(this.#context.greeting));
+    connection.writer.write(encodeHello({ ...this.#context.greeting, ...request }));
     return true;
   }
 

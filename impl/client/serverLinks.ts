@@ -110,8 +110,8 @@ export class ServerLinks implements ClientNetwork {
   }
 
   /** Requests a new hello from a server. Returns false if it is not connected. */
-  requestHello(server: number): boolean {
-    return this.#links[server]?.greet() ?? false;
+  requestHello(server: number, request?: Hello): boolean {
+    return this.#links[server]?.greet(request) ?? false;
   }
 
   send(server: number, message: Uint8Array): boolean {

@@ -11,7 +11,7 @@
  *   record is on disk. Until then it counts as still in the network. One flush covers all packets that arrived during
  *   the previous flush, and packets that need no record are received meanwhile.
  * - *Spontaneous steps.* The host writes the record itself, within the step, before it changes any state. This blocks
- *   on the disk, so it is for rare steps.
+ *   on the disk, so it is for rare steps. For a frequent one, the host sends itself a packet.
  *
  * After a restart the host loads the latest snapshot, then replays all later records in order. B5 checks that the
  * result matches the protocol's restart step.

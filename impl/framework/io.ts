@@ -71,6 +71,8 @@ export interface FlowControl {
   isGone?(server: EndPoint): boolean;
   /** True if another server accepts proposals that also announce chosen operations; see `impl/rsl/proposer.ts`. */
   takesChosen?(server: EndPoint): boolean;
+  /** True if another server accepts link reports and decisions; see `impl/rsl/links.ts` and `impl/rsl/catchUp.ts`. */
+  takesLinks?(server: EndPoint): boolean;
   /**
    * Allows packets already sent to a server to be delayed a few milliseconds for batching. A later send to it cancels
    * the delay.
@@ -161,6 +163,12 @@ export interface Host {
   readonly leader?: EndPoint | undefined;
   /** True if only the leader needs this relayed request. */
   isForLeader?(request: Uint8Array): boolean;
+  /** Returns why a request to this host would not be answered now. Absent if the host cannot tell. */
+  readonly notReadyReason?: (() => string | undefined) | undefined;
+  /** The servers with which the host exchanges no messages, in either direction or both. */
+  readonly unreachable?: readonly EndPoint[];
+  /** Makes another server the leader with one of the next steps. Returns the reason if that is not possible. */
+  transferLeadership?(successor: EndPoint): string | undefined;
   /** The status reported to administrators. */
   status?(): HostStatus;
   /** A snapshot of the service. Present only if each host holds the complete state. */

@@ -1,7 +1,7 @@
 /**
  * # Building a server's hellos and checking those of other servers
  *
- * All servers of a service must run with the same parameters. A server with different ones is rejected. A server that
+ * All servers of a service must run with the same parameters, except for timeouts and the like. A server with different ones is rejected. A server that
  * sends no hello, like the original's, is accepted. Both cases are logged.
  */
 import type { EndPoint } from '../../spec/framework/environment.ts';
@@ -26,6 +26,10 @@ export interface HostInfo {
   status?(): HostStatus | undefined;
   /** Named gauges, for all clients. */
   health?(): Readonly<Record<string, number>>;
+  /** The names of the servers that it does not reach, for all clients. */
+  unreachable?(): readonly string[] | undefined;
+  /** Called at an administrator's request. Returns the reason if it is not possible. */
+  transferLeadership?(successor: EndPoint): string | undefined;
 }
 
 /** Request versions, for running alongside servers of earlier releases. */
@@ -53,6 +57,7 @@ export class HelloExchange {
   /** True to send servers a hello on connecting. Otherwise hellos are only sent in reply. */
   readonly initiates: boolean;
   readonly #parameters: NamedParameters;
+  readonly #tunable: readonly string[];
   readonly #log: RateLimitedLog;
   readonly #limits: TransportLimits;
   readonly #known: KnownService;
@@ -73,7 +78,9 @@ export class HelloExchange {
     limits: TransportLimits,
     known: KnownService,
     warn: (line: string) => void,
+    tunable: readonly string[] = [],
   ) {
+    this.#tunable = tunable;
     this.initiates = parameters['compatible'] !== true;
     this.#parameters = parameters;
     this.#limits = limits;
@@ -108,22 +115,30 @@ export class HelloExchange {
 
   #refreshForClients(): void {
     this.#healthAt = performance.now();
-    this.#toClients = this.#encode({ health: this.host.health?.(), starts: this.starts });
+    this.#toClients = this.#encode({
+      health: this.host.health?.(),
+      unreachable: this.host.unreachable?.(),
+      starts: this.starts,
+    });
   }
 
-  /** Returns the encoded hello for a peer. An administrator's is never cached. */
-  helloFor({
-    endPoint,
-    server,
-  }: {
-    readonly endPoint: EndPoint;
-    readonly server: ServerIdentity | undefined;
-  }): readonly Uint8Array[] {
+  /** Returns the encoded hello for a peer, in answer to `request` if there is one. An administrator's is never cached. */
+  helloFor(
+    {
+      endPoint,
+      server,
+    }: {
+      readonly endPoint: EndPoint;
+      readonly server: ServerIdentity | undefined;
+    },
+    { successor }: Hello = {},
+  ): readonly Uint8Array[] {
     if (server !== undefined) return this.#toServers;
     const status = this.#known.isAdministrator(endPoint) ? this.host.status?.() : undefined;
     if (status !== undefined) {
       return this.#encode({
         status: { ...status },
+        transferRefusal: successor && this.host.transferLeadership?.(successor),
         health: this.host.health?.(),
         starts: this.starts,
       });
@@ -148,6 +163,7 @@ export class HelloExchange {
       takesReads: this.initiates,
       takesAsks: this.initiates,
       takesRelayed: this.initiates,
+      takesLinks: this.initiates,
       takesNews: true,
     };
   }
@@ -177,7 +193,8 @@ export class HelloExchange {
     this.#missingHelloTimers.delete(server.endPoint);
     const versionMismatch = this.#checkVersion(hello);
     const mismatch =
-      versionMismatch ?? parameterMismatch(this.#parameters, this.#withoutVersion(hello));
+      versionMismatch
+      ?? parameterMismatch(this.#parameters, this.#withoutVersion(hello), this.#tunable);
     const rejection = mismatch ?? this.#checkStores(server, hello);
     if (rejection === undefined) return undefined;
     const advice =

@@ -174,6 +174,10 @@ export class TransportPeer implements ConnectionListener, DiallerOwner {
     return this.#hello === undefined || this.#hello.takesChosen === true;
   }
 
+  get takesLinks(): boolean {
+    return this.#hello?.takesLinks === true;
+  }
+
   /** The connection for relayed messages, if the server accepts them. */
   get relayConnection(): PeerConnection | undefined {
     const acceptsRelayed = this.#hello?.takesRelayed === true && this.#rejection === undefined;
@@ -386,7 +390,7 @@ export class TransportPeer implements ConnectionListener, DiallerOwner {
       return;
     }
     const rejection = this.server && helloExchange.checkHello(this.server, hello);
-    connection.sendHello(helloExchange.helloFor(this));
+    connection.sendHello(helloExchange.helloFor(this, hello));
     if (this.server === undefined) {
       if (hello.wantsRelay) this.relaying ??= 'wanted';
       if (hello.isServerClient) this.#context.serverClients?.add(this.endPoint);

@@ -122,6 +122,19 @@ export function countReachable(
   return { others: others.length, reached, needed };
 }
 
+/** The names of the other servers that the transport or the host does not reach. */
+export const unreachableServers = (
+  { service, reached }: Pick<Reachability, 'service' | 'reached'>,
+  me: EndPoint,
+  host: Pick<Host, 'unreachable'> | undefined,
+): readonly string[] =>
+  service.servers
+    .filter(
+      ({ endPoint }) =>
+        endPoint !== me && (!reached.has(endPoint) || host?.unreachable?.includes(endPoint)),
+    )
+    .map(({ friendlyName }) => friendlyName);
+
 export function formatReachable({ others, reached, needed }: ReachableCount): string {
   const line = `Connected to ${reached} of ${plural(others, 'other server')}`;
   if (needed === undefined) return line;

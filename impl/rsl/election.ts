@@ -2,16 +2,17 @@
  * # The election
  *
  * Elects a leader. At the end of an epoch, a replica suspects the leader if a request from an earlier epoch is still
- * pending. When a quorum suspects the leader, the replicas move to the next view. With dynamic membership they also
+ * pending. When a quorum suspects the leader, the replicas move to a later view: see `failover.ts`. With dynamic membership they also
  * move on when the leader is removed, and a leader starts a new ballot for a new configuration. A replica that suspects
  * the leader forwards its pending requests, because a client may not reach all replicas.
  *
  * Follows Impl/RSL/ElectionModel.i.dfy of IronFleet.
  */
-import type { FlowControl, Io } from '../framework/io.ts';
+import type { Io } from '../framework/io.ts';
 import { FIRST_VIEW, isBelow, isSame } from './ballot.ts';
 import type { Batch, Request } from './batch.ts';
 import { boundedSum, type Constants } from './constants.ts';
+import type { Links } from './links.ts';
 import { type Ballot, type CachedReply, marshal } from './messages.ts';
 import type { BackPressure } from './pendingRequests.ts';
 import { PendingRequests } from './pendingRequests.ts';
@@ -20,13 +21,28 @@ import type { ReplicaState, RequestList } from './replicaState.ts';
 import { BYTES_PER_MILLISECOND } from './retry.ts';
 import type { RoleContext } from './roleContext.ts';
 
+/** A leader that executes other requests may leave one pending for this many epochs. */
+const MAX_EPOCHS_UNDER_LOAD = 8;
+
 export class Election {
   view: Ballot = FIRST_VIEW;
   readonly suspectors = new Set<number>();
+  /** The other suspectors that have not repeated their suspicion since the latest one was added. */
+  readonly unconfirmed = new Set<number>();
   epochEnd = 0;
   epochLength: number;
   readonly waiting: PendingRequests;
+  /**
+   * True if the last epoch ended with an old request pending, and the leader is not merely busy. Only then does the
+   * suspicion last.
+   */
+  isOverdue = false;
   readonly #constants: Constants;
+  /** True if anything was executed in this epoch. */
+  #hasProgressed = false;
+  /** The oldest request at the end of the last epoch, and how many more epochs have ended with it. */
+  #oldest: Request | undefined;
+  #oldestEpochs = 0;
 
   constructor(constants: Constants, backPressure: BackPressure) {
     this.#constants = constants;
@@ -45,6 +61,7 @@ export class Election {
   /** Removes the pending requests that an executed batch settles. */
   removeExecuted({ requests }: Batch): void {
     for (const { client, seqno } of requests) this.waiting.settle(client, seqno);
+    this.#onProgress();
   }
 
   /** Removes the pending requests that an adopted reply cache settles. */
@@ -53,6 +70,16 @@ export class Election {
       const latest: CachedReply | undefined = cache.get(client);
       if (latest !== undefined) this.waiting.settle(client, latest.seqno);
     });
+    this.#onProgress();
+  }
+
+  #onProgress(): void {
+    this.#hasProgressed = true;
+    this.isOverdue &&= this.#isStarving;
+  }
+
+  get #isStarving(): boolean {
+    return this.#oldestEpochs >= MAX_EPOCHS_UNDER_LOAD && this.#oldest === this.waiting.oldest;
   }
 
   /** Enters a view, and starts an epoch twice as long as the last. */
@@ -60,6 +87,10 @@ export class Election {
     const { parameters } = this.#constants;
     this.view = view;
     this.suspectors.clear();
+    this.unconfirmed.clear();
+    this.isOverdue = false;
+    this.#hasProgressed = false;
+    this.#oldestEpochs = 0;
     this.epochLength = boundedSum(this.epochLength, this.epochLength, parameters);
     this.epochEnd = boundedSum(now, this.epochLength, parameters);
     this.waiting.startEpoch();
@@ -69,15 +100,28 @@ export class Election {
   observeView(from: number, view: Ballot, suspicious: boolean, now: number): boolean {
     const isLater = isBelow(this.view, view);
     if (isLater) this.enterView(view, now);
-    if (suspicious && isSame(view, this.view)) this.suspectors.add(from);
+    if (suspicious && isSame(view, this.view)) this.addSuspector(from);
     return isLater;
+  }
+
+  addSuspector(replica: number): void {
+    if (!this.suspectors.has(replica)) {
+      for (const earlier of this.suspectors) this.unconfirmed.add(earlier);
+      this.unconfirmed.delete(this.#constants.index);
+      this.suspectors.add(replica);
+    }
+    this.unconfirmed.delete(replica);
   }
 
   /** Starts the next epoch. `isHealthy` is true if the leader is making progress. */
   endEpoch(isHealthy: boolean, now: number): void {
     const { index, parameters } = this.#constants;
     if (isHealthy) this.epochLength = parameters.baselineViewTimeout;
-    else this.suspectors.add(index);
+    else this.addSuspector(index);
+    this.#oldestEpochs = this.#oldest === this.waiting.oldest ? this.#oldestEpochs + 1 : 0;
+    this.#oldest = this.waiting.oldest;
+    this.isOverdue = !isHealthy && (!this.#hasProgressed || this.#isStarving);
+    this.#hasProgressed = false;
     this.epochEnd = boundedSum(now, this.epochLength, parameters);
     this.waiting.startEpoch();
   }
@@ -87,17 +131,20 @@ export class Election {
 export interface ElectionContext extends RoleContext {
   readonly election: Election;
   readonly proposer: Proposer;
+  readonly links: Links;
   readonly acceptor: { readonly lastCheckpointed: readonly number[]; readonly voteBytes: number };
 }
 
 /**
  * The local time at which to end the epoch. The protocol allows any time after `epochEnd`. A new leader re-proposes the
- * entire log and must not be replaced meanwhile, so the delay grows with the log's size.
+ * entire log and must not be replaced meanwhile, so the delay grows with the log's size. It also grows with the
+ * measured round trips and flushes.
  */
-export const epochDeadline = ({ election, acceptor, constants }: ElectionContext): number =>
-  constants.parameters.compatible
-    ? election.epochEnd
-    : election.epochEnd + Math.floor(acceptor.voteBytes / BYTES_PER_MILLISECOND);
+export const epochDeadline = (r: ElectionContext): number =>
+  r.constants.parameters.compatible
+    ? r.election.epochEnd
+    : r.election.epochEnd
+      + Math.floor(r.acceptor.voteBytes / BYTES_PER_MILLISECOND + r.links.voteAllowanceMs);
 
 /** Ends the epoch, and suspects the leader if a request from an earlier epoch is still pending. */
 export function endEpoch(r: ElectionContext, io: Io, now: number): string {
@@ -110,12 +157,10 @@ export function endEpoch(r: ElectionContext, io: Io, now: number): string {
 
 /**
  * If a request has waited too long, forwards all pending requests to the leader, and the oldest to the other replicas,
- * so that they suspect the leader too. With dynamic membership, the leader gets them even if none is overdue. Replicas
- * that are ahead are skipped, because they may have executed some already.
+ * so that they suspect the leader too. With dynamic membership, the leader gets them even if none is overdue.
  */
 function forwardRequests(r: ElectionContext, io: Io): void {
-  const { constants, election, membership, acceptor, executor } = r;
-  const { operationsComplete } = executor;
+  const { election, membership } = r;
   const { earlier, earlierCount, new: latest } = election.waiting;
   const pending = [...earlier, ...latest];
   if (earlierCount === 0 && !membership.mayChange) return;
@@ -128,74 +173,24 @@ function forwardRequests(r: ElectionContext, io: Io): void {
     return message;
   };
   for (const replica of membership.recipients) {
-    const checkpoint = acceptor.lastCheckpointed[membership.indices.get(replica) ?? 0] ?? 0;
-    if (replica === constants.me || checkpoint > operationsComplete) continue;
+    if (!mayForwardTo(r, membership.indices.get(replica) ?? 0)) continue;
     for (const request of replica === leader ? pending : oldest) {
       io.send(replica, messageOf(request));
     }
   }
 }
 
-/** The part of a replica used by the actions that only speed up failover. */
-interface FastFailoverContext extends ElectionContext {
-  readonly flow: Pick<FlowControl, 'isGone'>;
-  nextHeartbeat: number;
-}
+/** True for another member that is not ahead. One that is ahead may have executed some requests already. */
+export const mayForwardTo = (r: ElectionContext, replica: number): boolean =>
+  replica !== r.constants.index
+  && r.membership.members.has(replica)
+  && (r.acceptor.lastCheckpointed[replica] ?? 0) <= r.executor.operationsComplete;
 
-function scheduleHeartbeatNow(r: FastFailoverContext, now: number): void {
-  r.nextHeartbeat = boundedSum(now, 0, r.constants.parameters);
-}
-
-/** True if the leader's process has exited and this replica does not suspect it yet. */
-export function maySuspectEarly(r: FastFailoverContext): boolean {
-  const { index, parameters } = r.constants;
-  const { suspectors, view } = r.election;
-  if (suspectors.has(index) || parameters.compatible) return false;
-  const leader = r.membership.replicas[view.proposer];
-  return leader !== undefined && r.flow.isGone?.(leader) === true;
-}
-
-export function suspectEarly(r: FastFailoverContext, io: Io): string {
-  r.election.suspectors.add(r.constants.index);
-  scheduleHeartbeatNow(r, io.readClock());
-  return 'suspectEarly';
-}
-
-/** Called before shutdown. A leader enters the next view, so that the others follow without a timeout. */
-export function handOver(r: FastFailoverContext, io: Io): string {
-  const { index, parameters } = r.constants;
-  if (!isLeading(r) || parameters.compatible || !hasNextView(r)) return 'idle';
-  const next = r.membership.nextView(r.election.view);
-  if (next.proposer === index) return 'idle';
-  const now = io.readClock();
-  r.election.enterView(next, now);
-  r.proposer.stepDown();
-  scheduleHeartbeatNow(r, now);
-  return 'handOver';
-}
-
-const isLeading = ({ proposer, election }: ElectionContext): boolean =>
+export const isLeading = ({ proposer, election }: ElectionContext): boolean =>
   proposer.phase === 2 && isSame(election.view, proposer.maxBallotSent1a);
 
-const hasNextView = ({ election, constants }: ElectionContext): boolean =>
+export const hasNextView = ({ election, constants }: ElectionContext): boolean =>
   election.view.seqno < constants.parameters.maxInteger;
-
-/** True if a next view exists, and either a quorum suspects the leader or the leader has been removed. */
-export const mayChangeView = ({
-  election: { view, suspectors },
-  executor,
-  membership,
-  constants,
-}: ElectionContext): boolean =>
-  (membership.isQuorum(executor.operationsComplete, suspectors)
-    || membership.isRemoved(view.proposer))
-  && view.seqno < constants.parameters.maxInteger;
-
-export function changeView(r: ElectionContext, io: Io): string {
-  r.election.enterView(r.membership.nextView(r.election.view), io.readClock());
-  r.proposer.stepDown();
-  return 'changeView';
-}
 
 /**
  * True if this replica leads and is a voter for the next operation, but its promises are not a quorum of that

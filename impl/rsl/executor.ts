@@ -1,8 +1,8 @@
 /**
  * # The executor
  *
- * Applies decided operations to the service, in order. The replica that proposed an operation sends its replies. Every
- * replica caches them, to answer retries.
+ * Applies decided operations to the service, in order. The replica that proposed an operation sends its replies, and so
+ * does one that has forwarded the requests. Every replica caches them, to answer retries.
  *
  * Follows Impl/RSL/ExecutorModel.i.dfy of IronFleet.
  */
@@ -15,9 +15,11 @@ import { marshal, u64 } from '../framework/marshal.ts';
 import { youngCopy } from '../framework/youngCopy.ts';
 import { isBelow, isSame, NO_BALLOT } from './ballot.ts';
 import type { Batch } from './batch.ts';
+import { type CatchUp, firstNeeded } from './catchUp.ts';
 import type { MemberConfiguration } from './configuration.ts';
 import type { Election } from './election.ts';
 import { updateFastestQuorum } from './fastestQuorum.ts';
+import type { Forwarding } from './forwarding.ts';
 import { type LearnerContext, voteLookahead } from './learner.ts';
 import type { Ballot, ReplyOrLength, Vote } from './messages.ts';
 import type { Proposer } from './proposer.ts';
@@ -45,6 +47,8 @@ export interface ExecutorContext extends LearnerContext {
   readonly executor: Executor;
   readonly election: Election;
   readonly proposer: Proposer;
+  readonly catchUp: CatchUp;
+  readonly forwarding: Forwarding;
   readonly service: ServiceClass;
   readonly flow: FlowControl;
   readonly counters: {
@@ -63,7 +67,7 @@ const EMPTY_REPLY = new Uint8Array(0);
 
 /** Deciding and executing also use the replica's own votes. */
 interface DecisionContext extends ExecutorContext {
-  readonly acceptor: { votes: Map<number, Vote> };
+  readonly acceptor: { votes: Map<number, Vote>; readonly lastCheckpointed: readonly number[] };
 }
 
 /** True if the next operation is chosen and not yet decided here. */
@@ -71,14 +75,15 @@ export const mayDecide = (r: DecisionContext): boolean =>
   r.executor.decided === undefined && nextChosenValue(r) !== undefined;
 
 /**
- * Returns the next operation's value if a quorum has voted for it, or if this replica has voted for it and the leader
- * has announced it as chosen.
+ * Returns the next operation's value if a quorum has voted for it, if this replica has voted for it and the leader has
+ * announced it as chosen, or if another replica has executed it.
  */
 function nextChosenValue({
   membership,
   learner,
   acceptor,
   executor,
+  catchUp,
 }: DecisionContext): Vote | undefined {
   const { operationsComplete: next } = executor;
   const tally = learner.tallies.get(next);
@@ -86,9 +91,10 @@ function nextChosenValue({
     return { batch: tally.batch, ballot: learner.maxBallotSeen };
   }
   const { ballot, before } = learner.chosen;
-  if (next >= before || !membership.hasJoined) return undefined;
-  const vote = acceptor.votes.get(next);
-  return vote !== undefined && isSame(vote.ballot, ballot) ? vote : undefined;
+  const vote = next < before && membership.hasJoined ? acceptor.votes.get(next) : undefined;
+  if (vote !== undefined && isSame(vote.ballot, ballot)) return vote;
+  const fetched = catchUp.nextFetched;
+  return fetched?.operation === next ? fetched : undefined;
 }
 
 export function decide(r: DecisionContext): string {
@@ -110,7 +116,7 @@ export function execute(r: DecisionContext, io: Io): string {
   const { batch, ballot } = e.decided;
   const { compatible } = constants.parameters;
   if (compatible) executeAsOriginal(r, io, batch);
-  else executeOnce(r, batch, ballot.proposer === constants.index ? io : undefined);
+  else executeOnce(r, batch, io, ballot.proposer === constants.index);
   const operation = e.operationsComplete;
   r.journal?.onExecuted(operation, batch);
   e.operationsComplete++;
@@ -121,6 +127,8 @@ export function execute(r: DecisionContext, io: Io): string {
   // Cancel any incoming snapshot: a replica that can execute was only slow, and does not need one.
   r.flow.losePieces?.();
   r.earlyVotes.deliver(e.operationsComplete, e.operationsComplete + voteLookahead(r));
+  if (!compatible) r.catchUp.onExecuted({ ballot, operation, batch }, firstNeeded(r));
+  r.forwarding.onExecuted(batch);
   r.election.removeExecuted(batch);
   r.proposer.onExecuted(operation, batch);
   if (e.operationsComplete % RENEWAL_OPERATIONS === 0) renewMaps(r);
@@ -140,13 +148,19 @@ function renewMaps({ executor, acceptor, learner, proposer, election }: Decision
 
 /** Re-executes a batch during recovery. */
 export function replayBatch(r: ExecutorContext, batch: Batch): void {
-  executeOnce(r, batch, undefined);
+  executeOnce(r, batch, undefined, false);
   r.executor.operationsComplete++;
   r.noteProgress();
 }
 
-/** Executes the requests that are not settled. Sends replies only if `io` is given. */
-function executeOnce(r: ExecutorContext, { requests }: Batch, io: Io | undefined): void {
+/** Executes the requests that are not settled. Replies to all of them if `isProposer`, else to the forwarded ones. */
+function executeOnce(
+  r: ExecutorContext,
+  { requests }: Batch,
+  io: Io | undefined,
+  isProposer: boolean,
+): void {
+  const mayReply = io !== undefined && (isProposer || r.forwarding.forwarded.size > 0);
   const { replyCache } = r.executor;
   const { parameters } = r.constants;
   for (const entry of requests) {
@@ -162,7 +176,8 @@ function executeOnce(r: ExecutorContext, { requests }: Batch, io: Io | undefined
       cacheReply(replyCache, client, latest, parameters, r.executor.app.minCachedReplies);
     }
     // If a settled request is not the client's latest, the client does not wait for an answer.
-    if (io === undefined || latest.seqno !== seqno) continue;
+    if (!mayReply || latest.seqno !== seqno) continue;
+    if (!isProposer && !r.forwarding.owesReply(client, seqno)) continue;
     io.send(client, latest.message);
     r.observer.replySent?.(client, seqno);
   }

@@ -1,27 +1,44 @@
 /**
  * # Heartbeats
  *
- * A heartbeat announces a replica's view, whether it suspects the leader, and its checkpoint. One is due every
- * heartbeat period, or earlier after significant progress. An idle replica with nothing new to announce delays its
- * heartbeats, to save CPU time.
+ * A heartbeat announces a replica's view, whether it suspects the leader, its checkpoint and its links. One is due every
+ * heartbeat period, and earlier after significant progress or any other change. An idle replica delays its heartbeats,
+ * to save CPU time.
  */
 import type { Io } from '../framework/io.ts';
 import { boundedSum } from './constants.ts';
-import type { Election } from './election.ts';
+import { scheduleHeartbeatNow } from './failover.ts';
+import { type ForwardingContext, updateForwarding } from './forwarding.ts';
+import { IDLE_HEARTBEAT_PERIODS } from './links.ts';
 import { type Ballot, marshal } from './messages.ts';
 import { mayAnnounceChosen, type ProposerContext } from './proposer.ts';
+import { type ReadinessContext, updateReadiness } from './readiness.ts';
+import { BYTES_PER_MILLISECOND } from './retry.ts';
 import { isSignificantProgress, stableCheckpoint } from './snapshot.ts';
 
-/** Periods between heartbeats when idle. Must be low enough that others do not consider the replica down. */
-export const IDLE_HEARTBEAT_PERIODS = 4;
-
 /** The part of a replica that sends heartbeats. */
-export interface HeartbeatContext extends ProposerContext {
-  readonly election: Election;
-  /** The local time at which the next heartbeat is due. */
-  nextHeartbeat: number;
-  /** The election state announced in the last heartbeat. */
-  told: { readonly view: Ballot; readonly suspicious: boolean } | undefined;
+export type HeartbeatContext = ProposerContext &
+  ForwardingContext &
+  ReadinessContext & {
+    /** What the last heartbeat announced. `links` is the version of the links. */
+    told:
+      | { readonly view: Ballot; readonly suspicious: boolean; readonly links: number }
+      | undefined;
+  };
+
+/**
+ * Updates the links, and everything that depends on them or on the time. The leader gets extra time to re-propose a long
+ * log, and for the flushes that block it while it takes over.
+ */
+export function updateLinks(r: HeartbeatContext, now: number): void {
+  if (r.constants.parameters.compatible) return;
+  const { links, acceptor } = r;
+  const { proposer: leader } = r.election.view;
+  const isEstablished = links.heartbeatOf(leader)?.report?.hasLeader === true;
+  const takeoverMs = isEstablished ? 0 : links.voteAllowanceMs;
+  links.update(now, { leader, ms: acceptor.voteBytes / BYTES_PER_MILLISECOND + takeoverMs });
+  updateForwarding(r);
+  updateReadiness(r);
 }
 
 const announcedCheckpoint = ({ acceptor, constants }: HeartbeatContext): number =>
@@ -32,24 +49,34 @@ export const needsEarlyHeartbeat = (r: HeartbeatContext): boolean =>
   isSignificantProgress(stableCheckpoint(r) - announcedCheckpoint(r), r)
   && !r.constants.parameters.compatible;
 
-/** The time of the next regular heartbeat. */
+/** True if the view, this replica's suspicion or its links have changed since the last heartbeat. */
+const hasNews = ({ constants, election, links, told }: HeartbeatContext): boolean =>
+  told !== undefined
+  && (told.view !== election.view
+    || told.suspicious !== election.suspectors.has(constants.index)
+    || told.links !== links.version);
+
+/** The time of the next heartbeat. */
 export function heartbeatTime(r: HeartbeatContext): number {
-  const { heartbeatPeriod } = r.constants.parameters;
+  const { heartbeatPeriod, compatible } = r.constants.parameters;
+  if (compatible) return r.nextHeartbeat;
+  if (hasNews(r)) return Number.NEGATIVE_INFINITY;
   return isIdle(r)
     ? r.nextHeartbeat + (IDLE_HEARTBEAT_PERIODS - 1) * heartbeatPeriod
     : r.nextHeartbeat;
 }
 
-function isIdle(r: HeartbeatContext): boolean {
-  const { constants, election, executor, told: announced } = r;
-  return (
-    executor.operationsComplete === announcedCheckpoint(r)
-    && announced?.view === election.view
-    && announced.suspicious === election.suspectors.has(constants.index)
-    && election.waiting.isEmpty
-    && !mayAnnounceChosen(r)
-    && !constants.parameters.compatible
-  );
+/** A suspicion that others share is repeated without delay, because it may end the view. */
+const isIdle = (r: HeartbeatContext): boolean =>
+  r.told !== undefined
+  && r.executor.operationsComplete === announcedCheckpoint(r)
+  && r.election.waiting.isEmpty
+  && !(r.told.suspicious && r.election.suspectors.size > 1)
+  && !mayAnnounceChosen(r);
+
+export function expediteHeartbeat(r: HeartbeatContext, now: number): string {
+  scheduleHeartbeatNow(r, now);
+  return 'expediteHeartbeat';
 }
 
 /** Sends a heartbeat to all members, including this replica. */
@@ -57,13 +84,22 @@ export function sendHeartbeat(r: HeartbeatContext, io: Io, now = io.readClock())
   const { constants, election, executor, acceptor, journal } = r;
   const { parameters, index } = constants;
   const checkpoint = stableCheckpoint(r);
-  if (journal !== undefined)
+  if (journal !== undefined) {
     journal.announcedStaleCheckpoint = checkpoint < executor.operationsComplete;
+    journal.expireSends();
+  }
   const { view } = election;
   const suspicious = election.suspectors.has(index);
   r.nextHeartbeat = boundedSum(now, parameters.heartbeatPeriod, parameters);
-  r.told = { view, suspicious };
+  r.told = { view, suspicious, links: r.links.version };
   if (!parameters.compatible) acceptor.recordCheckpoint(index, checkpoint);
-  r.broadcast(io, marshal({ type: 'heartbeat', view, suspicious, checkpoint }));
+  const heartbeat = { type: 'heartbeat', view, suspicious, checkpoint } as const;
+  const plain = marshal(heartbeat);
+  const reporting = parameters.compatible
+    ? plain
+    : marshal({ ...heartbeat, report: r.links.report(now, r.readiness.hasLeader) });
+  for (const replica of r.membership.recipients) {
+    io.send(replica, r.flow.takesLinks?.(replica) === true ? reporting : plain);
+  }
   return 'sendHeartbeat';
 }

@@ -58,8 +58,7 @@ export class Membership {
   readonly #progress: ExecutorProgress;
   readonly #administrators: ReadonlySet<EndPoint>;
   readonly #flow: FlowControl;
-  /** Indices of the members of the current and the next configuration. */
-  #members: ReadonlySet<number> = new Set();
+  #members: ReadonlySet<number>;
   #inForce: MemberConfiguration | undefined;
   /** The operation at which the next configuration takes effect. */
   #nextFrom = Number.POSITIVE_INFINITY;
@@ -76,12 +75,18 @@ export class Membership {
     this.#administrators = new Set(members?.administrators);
     this.replicas = [...constants.replicas];
     this.indices = new Map(constants.places);
+    this.#members = new Set(constants.replicas.keys());
     this.recipients = this.replicas;
     this.sources = this.indices;
     this.others = this.#othersOf(this.indices);
     if (members === undefined) return;
     this.adopt(initialConfigurations(constants, members));
     this.refresh();
+  }
+
+  /** Indices of the members of the current and the next configuration. */
+  get members(): ReadonlySet<number> {
+    return this.#members;
   }
 
   get mayChange(): boolean {

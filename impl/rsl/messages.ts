@@ -90,6 +90,27 @@ const STATE = { ballot: BALLOT, operation: u64, app: byteArray(Number.MAX_SAFE_I
 const CACHE_ENTRY = pair(CLIENT, CACHED_REPLY);
 const FULL_CACHE_ENTRY = pair(CLIENT, REPLY);
 
+const HEARTBEAT = { view: BALLOT, suspicious: FLAG, checkpoint: u64 };
+
+/** For the failure detector; see `links.ts`. */
+const LINK_REPORT = tuple({
+  /** The sender's clock. */
+  sentAt: u64,
+  /** The longest interval between its heartbeats, in milliseconds. */
+  period: u64,
+  /** How long its packets wait for the disk, in milliseconds. */
+  diskMs: u64,
+  /** Whether it leads or has a link to the leader, and that leader is working. */
+  hasLeader: FLAG,
+  /** By replica index. `echo` is that replica's latest `sentAt` plus the time since it arrived, or 0. */
+  links: array(tuple({ status: u64, echo: u64 })),
+});
+export type LinkReport = CodecValue<typeof LINK_REPORT>;
+
+/** The chosen batch of an operation, and a ballot that is at least the one in which it was chosen. */
+const DECISION = tuple({ ballot: BALLOT, operation: u64, batch: BATCH });
+export type Decision = CodecValue<typeof DECISION>;
+
 /** All messages in order of case number, starting with the original's. */
 const MESSAGE = taggedUnion({
   request: { seqno: u64, request: REQUEST_BYTES },
@@ -97,7 +118,7 @@ const MESSAGE = taggedUnion({
   '1b': { ballot: BALLOT, logTruncationPoint: u64, votes: array(pair(u64, VOTE)) },
   '2a': { ballot: BALLOT, operation: u64, batch: BATCH },
   '2b': { ballot: BALLOT, operation: u64, batch: BATCH },
-  heartbeat: { view: BALLOT, suspicious: FLAG, checkpoint: u64 },
+  heartbeat: HEARTBEAT,
   reply: { seqno: u64, reply: REPLY_BYTES },
   appStateRequest: { ballot: BALLOT, operation: u64 },
   appStateSupply: STATE,
@@ -119,6 +140,12 @@ const MESSAGE = taggedUnion({
   accepted: { ballot: BALLOT, operation: u64 },
   /** Announces that the proposals of `ballot` before `operation` are chosen. */
   chosen: { ballot: BALLOT, operation: u64 },
+  heartbeatWithReport: { ...HEARTBEAT, report: LINK_REPORT },
+  /** Executed operations, for a replica that has missed them; see `catchUp.ts`. */
+  decisions: { decisions: array(DECISION) },
+  /** From a replica to itself, to have a record written in the background; see `backgroundWrites.ts`. */
+  checkpoint: { operation: u64 },
+  truncate: { operation: u64 },
 });
 type WireMessage = CodecValue<typeof MESSAGE>;
 
@@ -144,6 +171,15 @@ export interface Proposal {
   readonly chosen?: number | undefined;
 }
 
+export interface Heartbeat {
+  readonly type: 'heartbeat';
+  readonly view: Ballot;
+  readonly suspicious: boolean;
+  readonly checkpoint: number;
+  /** Absent in the messages of earlier releases, and in those to them. */
+  readonly report?: LinkReport | undefined;
+}
+
 interface ClientRequest {
   readonly type: 'request';
   readonly seqno: number;
@@ -163,11 +199,13 @@ export type Message =
           | 'replyLength'
           | 'appStateSupply'
           | `supply${string}`
+          | `heartbeat${string}`
           | '2a'
           | 'proposal';
       }
     >
   | Proposal
+  | Heartbeat
   | ClientRequest
   | ({ readonly type: 'reply' } & CachedReply)
   | StateSupply;
@@ -183,6 +221,10 @@ export function marshal(msg: Message): Uint8Array {
     const wireMessage =
       chosen === undefined ? msg : ({ ...msg, type: 'proposal', chosen } as const);
     return write(MESSAGE, wireMessage, msg.batch.bytes);
+  }
+  if (msg.type === 'heartbeat') {
+    const { report } = msg;
+    return write(MESSAGE, report ? { ...msg, type: 'heartbeatWithReport', report } : msg);
   }
   if (msg.type !== 'appStateSupply') return write(MESSAGE, msg);
   const header = marshalSupplyHeader(msg, msg.app.length);
@@ -281,6 +323,8 @@ export function parse(
       return { ...msg, type: 'reply' };
     case 'proposal':
       return { ...msg, type: '2a' };
+    case 'heartbeatWithReport':
+      return { ...msg, type: 'heartbeat' };
     case 'supplyWithWholeReplies':
     case 'supplyWithReplies':
     case 'supplyWithMembers':
@@ -291,6 +335,13 @@ export function parse(
 }
 
 export const PROPOSAL_CASE = 19;
+
+const CHECKPOINT_CASE = 24;
+const TRUNCATE_CASE = 25;
+
+/** True if the case number is that of a message that a replica sends to itself for its disk. */
+export const isBackgroundWrite = (bytes: Uint8Array): boolean =>
+  bytes[CASE_OFFSET] === CHECKPOINT_CASE || bytes[CASE_OFFSET] === TRUNCATE_CASE;
 
 /** Message types by case number. */
 const PROPOSAL_OR_VOTE: Readonly<Record<number, '2a' | '2b'>> = {

@@ -18,6 +18,8 @@ interface Entry {
   readonly request: Request;
   /** The epoch in which the request arrived. */
   readonly epoch: number;
+  /** Requests are numbered from 1 as they arrive. */
+  readonly arrival: number;
   previous: Entry | undefined;
   next: Entry | undefined;
   /** Neighbours in the client's list, by sequence number. */
@@ -40,6 +42,7 @@ export class PendingRequests {
   /** The first entry of the current epoch. */
   #firstNew: Entry | undefined;
   #epoch = 0;
+  #arrivals = 0;
   #earlierCount = 0;
   #newCount = 0;
 
@@ -67,6 +70,24 @@ export class PendingRequests {
     return this.#first === undefined;
   }
 
+  get oldest(): Request | undefined {
+    return this.#first?.request;
+  }
+
+  /** The arrival number of the newest request, or 0. */
+  get newest(): number {
+    return this.#last?.arrival ?? 0;
+  }
+
+  /** The requests with higher arrival numbers, oldest first. */
+  arrivedAfter(arrival: number): readonly Request[] {
+    const requests: Request[] = [];
+    for (let entry = this.#last; entry && entry.arrival > arrival; entry = entry.previous) {
+      requests.push(entry.request);
+    }
+    return requests.reverse();
+  }
+
   /** Adds a request to the current epoch, unless it is a duplicate or the limit is reached. */
   add(request: Request): void {
     const client = this.#clients.get(request.client);
@@ -76,6 +97,7 @@ export class PendingRequests {
     const entry: Entry = {
       request,
       epoch: this.#epoch,
+      arrival: ++this.#arrivals,
       previous: this.#last,
       next: undefined,
       lower,

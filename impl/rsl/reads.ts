@@ -13,6 +13,7 @@ import type { Request } from './batch.ts';
 import { enqueueRequest, type RequestContext, retainBytes } from './clientRequests.ts';
 import { boundedSum } from './constants.ts';
 import { applyRequest, type ExecutorContext } from './executor.ts';
+import type { Links } from './links.ts';
 import { type Ballot, type Message, marshal, marshalReply } from './messages.ts';
 import { type BackPressure, type ClientLoad, REQUEST_COST } from './pendingRequests.ts';
 import { hasPromiseQuorum, type ProposerContext } from './proposer.ts';
@@ -95,7 +96,7 @@ const costOf = ({ request }: Request): number => request.length + REQUEST_COST;
 /** The part of a replica that serves reads. */
 export type ReadContext = RequestContext &
   ProposerContext &
-  ExecutorContext & { readonly reads: Reads };
+  ExecutorContext & { readonly reads: Reads; readonly links: Links };
 
 /** Queues a request as a read. Returns `undefined` if it has to go through the log instead. */
 export function handleRead(
@@ -181,6 +182,10 @@ function giveUpAfterStepDown(r: ReadContext, io: Io): string {
   io.readClock();
   return giveUpReads(r);
 }
+
+/** The local time at which to give up the round. The protocol allows any time after its deadline. A round also waits for earlier proposals. */
+export const roundDeadline = ({ reads, links }: ReadContext): number =>
+  (reads.round?.deadline ?? Number.POSITIVE_INFINITY) + links.voteAllowanceMs;
 
 /** Turns all pending reads into ordinary requests. */
 export function giveUpReads(r: ReadContext): string {

@@ -9,9 +9,20 @@
  */
 import type { Io, ReceivedPacket } from '../framework/io.ts';
 import { handle1a, repeatVotes, vote } from './acceptor.ts';
+import { completeCheckpoint, completeTruncation } from './backgroundWrites.ts';
+import { type CatchUpContext, receiveDecisions, supplyDecisions } from './catchUp.ts';
 import { handleForwardedRequest, handleRequest } from './clientRequests.ts';
+import { onForwarded } from './forwarding.ts';
+import { type HeartbeatContext, updateLinks } from './heartbeat.ts';
 import { learn, learnAccepted } from './learner.ts';
-import { CASE_OFFSET, isRequest, type Message, PROPOSAL_CASE, parse } from './messages.ts';
+import {
+  CASE_OFFSET,
+  isBackgroundWrite,
+  isRequest,
+  type Message,
+  PROPOSAL_CASE,
+  parse,
+} from './messages.ts';
 import { collectPromise } from './proposer.ts';
 import { collectConfirmation, confirm, handleRead, type ReadContext } from './reads.ts';
 import {
@@ -24,6 +35,8 @@ import {
 
 /** The part of a replica that receives packets: the contexts of all roles. */
 export type ReceiveContext = ReadContext &
+  HeartbeatContext &
+  CatchUpContext &
   StateTransferContext & {
     readonly counters: {
       /** Packets from non-members that are not requests. They are dropped without being parsed. */
@@ -42,7 +55,8 @@ export function receive(r: ReceiveContext, io: Io): string {
   if (packet === undefined) return 'idle';
   const { src, bytes } = packet;
   const { indices, sources } = r.membership;
-  const allowedSenders = isForAcceptor(bytes) ? indices : sources;
+  r.links.disk.onReceived(bytes, r.links.now);
+  const allowedSenders = isForAcceptor(bytes) || isBackgroundWrite(bytes) ? indices : sources;
   const from = r.unwritten.has(bytes) ? undefined : allowedSenders.get(src);
   if (from === undefined && !isRequest(bytes)) {
     r.counters.uncalledFor++;
@@ -83,6 +97,7 @@ function handleReplicaMessage(
   msg: Message,
 ): string {
   const { src } = packet;
+  r.links.onPacket(from);
   switch (msg.type) {
     case '1a':
       return handle1a(r, io, src, msg.ballot);
@@ -101,32 +116,43 @@ function handleReplicaMessage(
     case 'startingPhase2':
       return requestState(r, io, msg);
     case 'appStateRequest':
-      return supplyState(r, io, src, msg);
+      return supplyDecisions(r, io, src, msg) ?? supplyState(r, io, src, msg);
+    case 'decisions':
+      return receiveDecisions(r, msg);
     case 'appStateSupply':
       return adoptState(r, msg, r.preparedStates.get(packet.bytes));
     case 'voteRequest':
       return repeatVotes(r, io, src, msg.operation);
     case 'passedRequest':
+      onForwarded(r, from);
       return handleForwardedRequest(r, msg.request);
     case 'confirm':
       return confirm(r, io, src, msg);
     case 'confirmed':
       return collectConfirmation(r, from, msg);
+    case 'checkpoint':
+      return completeCheckpoint(r, src, msg.operation);
+    case 'truncate':
+      return completeTruncation(r, src, msg.operation);
     default:
       return 'ignore';
   }
 }
 
-/** Records the sender's liveness and checkpoint, and follows it into a later view. */
+/** Records the sender's links and checkpoint, and follows it into a later view. */
 function handleHeartbeat(
-  { election, proposer, acceptor, retry }: ReceiveContext,
+  r: ReceiveContext,
   io: Io,
   from: number,
-  { view, suspicious, checkpoint }: Message & { type: 'heartbeat' },
+  heartbeat: Message & { type: 'heartbeat' },
 ): string {
+  const { election, proposer, acceptor, retry } = r;
+  const { view, suspicious, checkpoint } = heartbeat;
   const now = io.readClock();
-  retry.onHeartbeat(from, now);
+  retry.onHeartbeat(from, now, heartbeat.report?.period);
   if (election.observeView(from, view, suspicious, now)) proposer.stepDown();
   acceptor.recordCheckpoint(from, checkpoint);
+  r.links.onHeartbeat(from, heartbeat, now);
+  updateLinks(r, now);
   return 'onHeartbeat';
 }

@@ -2,7 +2,7 @@ import { expect, test } from 'vitest';
 import { RunningReplicas } from '../../harness/testing/rsl/runningReplicas.ts';
 import { CounterService } from '../apps/counter.ts';
 import { EMPTY_BATCH } from './batch.ts';
-import { IDLE_HEARTBEAT_PERIODS } from './heartbeat.ts';
+import { IDLE_HEARTBEAT_PERIODS } from './links.ts';
 import { type Message, marshal } from './messages.ts';
 import { COMPATIBLE, DEFAULT, type Parameters } from './parameters.ts';
 import { Replica } from './replica.ts';
@@ -17,10 +17,10 @@ test('a replica that has nothing to do sleeps', () => {
   const cluster = new RunningReplicas(3, DEFAULT, CounterService);
   cluster.settle();
   cluster.advance(1_000);
-  // One second has two or three rounds of heartbeats, and one epoch.
+  // One second has five rounds of heartbeats, and one epoch.
   const steps = cluster.steps.length;
   cluster.advance(1_000);
-  expect(cluster.steps.length - steps).toBeLessThan(3 * 15);
+  expect(cluster.steps.length - steps).toBeLessThan(3 * 25);
   expect(cluster.count('idle')).toBe(0);
   for (const replica of cluster.hosts) {
     expect(replica.nextDeadline()).toBeGreaterThan(cluster.now);

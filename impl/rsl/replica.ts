@@ -21,33 +21,48 @@ import {
   type WakeReason,
 } from '../framework/io.ts';
 import { Acceptor, truncate } from './acceptor.ts';
+import {
+  backgroundRecord,
+  beginCheckpoint,
+  beginTruncation,
+  mayBeginCheckpoint,
+} from './backgroundWrites.ts';
 import { isSame } from './ballot.ts';
+import { CatchUp, fetchTime, requestDecisions } from './catchUp.ts';
 import type { MemberConfiguration } from './configuration.ts';
 import { type Constants, constantsOf } from './constants.ts';
 import { EarlyVotes } from './earlyVotes.ts';
-import {
-  changeView,
-  Election,
-  endEpoch,
-  epochDeadline,
-  handOver,
-  leadAnew,
-  mayChangeView,
-  mayLeadAnew,
-  maySuspectEarly,
-  suspectEarly,
-} from './election.ts';
+import { Election, endEpoch, epochDeadline, leadAnew, mayLeadAnew } from './election.ts';
 import { decide, Executor, execute, mayDecide, mayExecute } from './executor.ts';
 import {
+  changeView,
+  followPromise,
+  handOver,
+  mayChangeView,
+  mayFollowPromise,
+  mayResetEpoch,
+  maySuspectEarly,
+  resetEpoch,
+  staleSuspector,
+  suspectEarly,
+  transferLeadership,
+  transferObstacle,
+  withdrawSuspicion,
+} from './failover.ts';
+import { Forwarding, forwardPending, mayForward } from './forwarding.ts';
+import {
+  expediteHeartbeat,
   type HeartbeatContext,
   heartbeatTime,
   needsEarlyHeartbeat,
   sendHeartbeat,
+  updateLinks,
 } from './heartbeat.ts';
 import { Journal } from './journal.ts';
 import { Learner } from './learner.ts';
+import { Links } from './links.ts';
 import { Membership, type MembershipOptions } from './membership.ts';
-import { CASE_OFFSET, isRequest, READ_CASE } from './messages.ts';
+import { CASE_OFFSET, isBackgroundWrite, isRequest, READ_CASE } from './messages.ts';
 import type { Parameters } from './parameters.ts';
 import { BackPressure } from './pendingRequests.ts';
 import {
@@ -65,7 +80,8 @@ import {
   startPhase1,
   startPhase2,
 } from './proposer.ts';
-import { giveUpReads, nextReadAction, Reads } from './reads.ts';
+import { notReadyReason, Readiness } from './readiness.ts';
+import { giveUpReads, nextReadAction, Reads, roundDeadline } from './reads.ts';
 import { parsePacket, type ReceiveContext, receive } from './receiving.ts';
 import { mustBeLogged, Recovery, viewAfterRestart } from './recovery.ts';
 import type { ReplicaState } from './replicaState.ts';
@@ -74,11 +90,9 @@ import type { ReplicaAction } from './roleContext.ts';
 import {
   isSignificantProgress,
   maySaveSnapshot,
-  mayTakeCheckpoint,
   restoreSnapshot,
   saveSnapshot,
   stableCheckpoint,
-  takeCheckpoint,
 } from './snapshot.ts';
 import { isSupply, prepareState } from './stateTransfer.ts';
 import { type ReplicaSummary, summarize } from './summary.ts';
@@ -137,6 +151,11 @@ export class Replica implements DurableHost, ReplicaState {
   readonly earlyVotes: EarlyVotes;
   readonly executor: Executor;
   readonly reads: Reads;
+  readonly links: Links;
+  readonly catchUp: CatchUp;
+  readonly forwarding = new Forwarding();
+  readonly readiness = new Readiness();
+  successor: number | undefined;
   readonly preparedStates = new WeakMap<Uint8Array, Service>();
   readonly unwritten = new WeakSet<Uint8Array>();
   readonly journal: Journal | undefined;
@@ -171,6 +190,10 @@ export class Replica implements DurableHost, ReplicaState {
     this.backPressure = new BackPressure(this.#clientFlowControl(flow));
     this.reads = new Reads(this.backPressure);
     this.retry = new Retry(constants);
+    this.links = new Links(constants, this.membership, flow, () => {
+      this.retry.failedTries = 0;
+    });
+    this.catchUp = new CatchUp(parameters);
     this.proposer = new Proposer(constants);
     this.election = new Election(constants, this.backPressure);
     this.acceptor = new Acceptor(constants, this.membership);
@@ -191,7 +214,9 @@ export class Replica implements DurableHost, ReplicaState {
       epochDeadline(this),
       compatible ? Number.POSITIVE_INFINITY : retryTime(this),
       batchTime(this),
-      this.reads.round?.deadline ?? Number.POSITIVE_INFINITY,
+      roundDeadline(this),
+      this.links.deadline,
+      fetchTime(this),
     );
   }
 
@@ -201,6 +226,31 @@ export class Replica implements DurableHost, ReplicaState {
 
   leave(io: Io): string {
     return handOver(this, io);
+  }
+
+  transferLeadership(successor: EndPoint): string | undefined {
+    const index = this.membership.indices.get(successor) ?? -1;
+    const obstacle = transferObstacle(this, index);
+    if (obstacle === undefined) this.successor = index;
+    return obstacle;
+  }
+
+  /** Absent in compatible mode, where a replica has no failure detector. */
+  get notReadyReason(): (() => string | undefined) | undefined {
+    return this.constants.parameters.compatible ? undefined : () => notReadyReason(this);
+  }
+
+  get unreachable(): readonly EndPoint[] {
+    const { others, indices } = this.membership;
+    return others.filter((other) => !this.links.works(indices.get(other) ?? -1));
+  }
+
+  get pendingCheckpoint(): number | undefined {
+    return this.journal?.pendingCheckpoint?.operation;
+  }
+
+  get forwarded(): ReadonlyMap<EndPoint, number> {
+    return this.forwarding.forwarded;
   }
 
   snapshot(): ReplicaSummary {
@@ -241,6 +291,10 @@ export class Replica implements DurableHost, ReplicaState {
       requestsQueued: this.proposer.requestQueue.length,
       votesKept: this.acceptor.votes.size,
       repliesKept: this.executor.replyCache.size,
+      ...(!this.constants.parameters.compatible && {
+        sinceProgressSeconds: (this.links.now - this.readiness.progressAt) / 1000,
+        roundTripSeconds: this.links.roundTripMs / 1000,
+      }),
     };
   }
 
@@ -253,14 +307,26 @@ export class Replica implements DurableHost, ReplicaState {
     return this.proposer.phase === 2 && isRequest(bytes) ? this.membership.others : [];
   }
 
-  recordOf({ src, bytes }: ReceivedPacket): RecordParts | undefined {
-    if (this.journal === undefined || !mustBeLogged(this, bytes)) return undefined;
+  recordOf(packet: ReceivedPacket): RecordParts | undefined {
+    const record = this.#recordOf(packet);
+    if (record !== undefined) this.links.disk.onLogged(packet.bytes, this.links.now);
+    return record;
+  }
+
+  #recordOf({ src, bytes }: ReceivedPacket): RecordParts | undefined {
+    if (this.journal === undefined) return undefined;
+    if (isBackgroundWrite(bytes) && src === this.constants.me) {
+      return backgroundRecord(this, parsePacket(this, bytes));
+    }
+    if (!mustBeLogged(this, bytes)) return undefined;
     if (!this.membership.indices.has(src)) {
       if (this.membership.mayChange) this.unwritten.add(bytes);
       return undefined;
     }
     // Recovery stops at a record that it cannot parse, so a malformed packet must not become one.
-    if (parsePacket(this, bytes) === undefined) return undefined;
+    const msg = parsePacket(this, bytes);
+    if (msg === undefined) return undefined;
+    if (msg.type === '2a') this.journal.onProposalLogged(msg.operation);
     if (isSupply(bytes)) this.retry.isSnapshotPending = true;
     return [bytes];
   }
@@ -307,7 +373,10 @@ export class Replica implements DurableHost, ReplicaState {
 
   /** Returns the highest-priority action that is due immediately, if any. */
   #urgentAction(): ReplicaAction<Replica> | undefined {
+    if (staleSuspector(this) !== undefined) return withdrawSuspicion;
     if (mayChangeView(this)) return changeView;
+    if (mayFollowPromise(this)) return followPromise;
+    if (this.successor !== undefined) return transferLeadership;
     if (mayStartPhase1(this)) return startPhase1;
     if (mayStartPhase2(this) && !this.#mustExecuteFirst()) return startPhase2;
     if (mayExecute(this)) return execute;
@@ -315,9 +384,11 @@ export class Replica implements DurableHost, ReplicaState {
     const next = nextReadAction(this) ?? nextProposal(this);
     if (next !== undefined) return next;
     if (mayLeadAnew(this)) return leadAnew;
-    if (mayTakeCheckpoint(this)) return takeCheckpoint;
     if (maySaveSnapshot(this)) return saveSnapshot;
-    if (this.#shouldTruncate()) return truncate;
+    if (mayBeginCheckpoint(this)) return beginCheckpoint;
+    if (this.#shouldTruncate()) return this.journal === undefined ? truncate : beginTruncation;
+    if (mayResetEpoch(this)) return resetEpoch;
+    if (mayForward(this)) return forwardPending;
     if (maySuspectEarly(this)) return suspectEarly;
     return needsEarlyHeartbeat(this) ? sendHeartbeat : undefined;
   }
@@ -336,6 +407,7 @@ export class Replica implements DurableHost, ReplicaState {
    * is short. A long log slows failover, because a new leader receives and re-proposes all logs.
    */
   #shouldTruncate(): boolean {
+    if (this.journal !== undefined && this.journal.truncation !== 'unsent') return false;
     const { quorumCheckpoint, logTruncationPoint, voteBytes } = this.acceptor;
     const operations = quorumCheckpoint - logTruncationPoint;
     if (voteBytes > MAX_LOG_BYTES / 2) return operations > 0;
@@ -349,10 +421,15 @@ export class Replica implements DurableHost, ReplicaState {
   #runTimedAction(io: Io): string {
     const now = io.readClock();
     if (now >= batchTime(this)) return proposeBatch(this, io, now);
+    updateLinks(this, now);
+    // What follows from the links comes first, so that the next heartbeat announces it.
+    if (this.#urgentAction() !== undefined) return 'idle';
     if (now >= heartbeatTime(this)) {
+      if (now < this.nextHeartbeat) return expediteHeartbeat(this, now);
       return mayAnnounceChosen(this) ? announceChosen(this, io) : sendHeartbeat(this, io, now);
     }
-    if (this.reads.round && now >= this.reads.round.deadline) return giveUpReads(this);
+    if (now >= roundDeadline(this)) return giveUpReads(this);
+    if (now >= fetchTime(this)) return requestDecisions(this, io, now);
     if (now >= epochDeadline(this)) return endEpoch(this, io, now);
     const { compatible } = this.constants.parameters;
     return !compatible && now >= retryTime(this) ? retry(this, io, now) : 'idle';

@@ -7,7 +7,7 @@ import type { EndPoint } from '../../spec/framework/environment.ts';
 import type { Service } from '../apps/service.ts';
 import type { Batch, Request } from './batch.ts';
 import type { MemberConfiguration } from './configuration.ts';
-import type { Ballot, CachedReply, Promise1b, Vote } from './messages.ts';
+import type { Ballot, CachedReply, Decision, Promise1b, Vote } from './messages.ts';
 
 /** A read-only map keyed by operation number. `Map` implements it. */
 export interface OperationMap<T> {
@@ -87,4 +87,8 @@ export interface ReplicaState {
         }
       | undefined;
   };
+  readonly catchUp: { readonly log: readonly Decision[]; readonly fetched: readonly Decision[] };
+  /** The operation of the checkpoint that is being written. */
+  readonly pendingCheckpoint: number | undefined;
+  readonly forwarded: ReadonlyMap<EndPoint, number>;
 }

@@ -2,12 +2,11 @@
  * # Retries
  *
  * A replica with outstanding work that sees no progress for a retry period resends its messages, or requests what it
- * has missed: first votes, then a snapshot.
+ * has missed: first votes, then another replica's state.
  *
  * The protocol allows a retry at any time from `time` on. The implementation backs off exponentially, and waits longer
- * the more bytes are in transit, because resending would make a slow transfer slower. The back-off is reset by a
- * heartbeat from a replica that had been silent, for instance because it was down. With nothing outstanding, the timer
- * is off.
+ * the more bytes are in transit and the longer votes take, because resending would make a slow transfer slower.
+ * The back-off is reset when a link works again. With nothing outstanding, the timer is off.
  */
 import type { EndPoint } from '../../spec/framework/environment.ts';
 import type { FlowControl, Io } from '../framework/io.ts';
@@ -15,6 +14,7 @@ import type { Acceptor } from './acceptor.ts';
 import { isSame, NO_BALLOT } from './ballot.ts';
 import { boundedSum, type Constants } from './constants.ts';
 import type { Learner } from './learner.ts';
+import type { Links } from './links.ts';
 import { type Ballot, marshal } from './messages.ts';
 import type { Proposer } from './proposer.ts';
 import type { RoleContext } from './roleContext.ts';
@@ -33,11 +33,11 @@ export class Retry {
   view: Ballot = NO_BALLOT;
   operation = 0;
   tries = 0;
-  /** The back-off exponent: retries since the last progress, or since a silent replica came back. */
+  /** The back-off exponent: retries since the last progress, or since a link was restored. */
   failedTries = 0;
   readonly #livenessTimeout: number;
-  /** Indexed by replica. */
-  readonly #lastHeartbeatAt: number[];
+  /** By replica, until when its latest heartbeat counts as recent. */
+  readonly #aliveUntil: number[];
   readonly #minStateInterval: number;
   /** Snapshot requests sent since the last snapshot arrived. */
   #stateRequests = 0;
@@ -53,17 +53,18 @@ export class Retry {
   constructor({ replicas, parameters }: Constants) {
     this.#minStateInterval = PERIODS_BETWEEN_STATES * parameters.retryPeriod;
     this.#livenessTimeout = MAX_MISSED_HEARTBEATS * parameters.heartbeatPeriod;
-    this.#lastHeartbeatAt = replicas.map(() => Number.NEGATIVE_INFINITY);
+    this.#aliveUntil = replicas.map(() => Number.NEGATIVE_INFINITY);
   }
 
-  onHeartbeat(from: number, now: number): void {
-    if (now - (this.#lastHeartbeatAt[from] ?? now) > this.#livenessTimeout) this.failedTries = 0;
-    this.#lastHeartbeatAt[from] = now;
+  /** `intervalMs` is the longest interval between the sender's heartbeats, if it reports one. */
+  onHeartbeat(from: number, now: number, intervalMs = 0): void {
+    if (!this.isAlive(from, now)) this.failedTries = 0;
+    this.#aliveUntil[from] = now + Math.max(this.#livenessTimeout, 2 * intervalMs);
   }
 
-  /** True if the replica has sent a heartbeat recently. */
+  /** True if the replica has sent a heartbeat recently. Unlike a link's timeout, this one runs during a pause. */
   isAlive(index: number, now: number): boolean {
-    return now - (this.#lastHeartbeatAt[index] ?? now) <= this.#livenessTimeout;
+    return now <= (this.#aliveUntil[index] ?? now);
   }
 
   /** Picks the replica to request a snapshot from: round-robin, with the leader last because it is the busiest. */
@@ -85,6 +86,11 @@ export class Retry {
     this.#stateRequests = 0;
   }
 
+  /** The last request did not cost a snapshot, so the next one need not wait. */
+  onDecisionsReceived(): void {
+    this.#stateRequestedAt = Number.NEGATIVE_INFINITY;
+  }
+
   get nextStateRequestAt(): number {
     // Each retry sets `time` to the future. If it is before the last request, the clock was set back: do not wait.
     if (this.#stateRequestedAt > this.time) return this.time;
@@ -100,6 +106,7 @@ interface RetryContext extends RoleContext {
   readonly election: { readonly view: Ballot };
   readonly acceptor: Acceptor;
   readonly learner: Learner;
+  readonly links: Links;
   readonly flow: FlowControl;
 }
 
@@ -142,7 +149,8 @@ export function retryTime(r: RetryContext): number {
   if (flow.isReceivingLong || state.isSnapshotPending) return Number.POSITIVE_INFINITY;
   const periods = 2 ** Math.min(state.failedTries, MAX_DOUBLINGS) - 1;
   const { retryPeriod } = constants.parameters;
-  const time = Math.max(state.time, state.notBefore) + periods * retryPeriod;
+  const time =
+    Math.max(state.time, state.notBefore) + periods * retryPeriod + r.links.voteAllowanceMs;
   if (proposer.phase === 1) return time + r.acceptor.voteBytes / BYTES_PER_MILLISECOND;
   if (isStateRequestTurn(r)) return Math.max(time, state.nextStateRequestAt);
   return time + outstandingBytes(r) / BYTES_PER_MILLISECOND;
@@ -203,15 +211,20 @@ function repeat2a(r: RetryContext, io: Io): string {
 }
 
 function requestSnapshot(
-  { retry: state, election, executor, membership }: RetryContext,
+  { retry: state, election, executor, membership, links, acceptor }: RetryContext,
   io: Io,
   now: number,
 ): string {
   const leader = membership.replicas[election.view.proposer];
   const { others, indices } = membership;
-  // Some of the peers that a joining replica knows may have been removed long ago.
-  const alive = others.filter((other) => state.isAlive(indices.get(other) ?? -1, now));
-  const candidates = membership.hasJoined || alive.length === 0 ? others : alive;
+  const indexOf = (other: EndPoint): number => indices.get(other) ?? -1;
+  const reachable = others.filter(
+    (other) => state.isAlive(indexOf(other), now) && links.works(indexOf(other)),
+  );
+  const ahead = reachable.filter(
+    (other) => (acceptor.lastCheckpointed[indexOf(other)] ?? 0) > executor.operationsComplete,
+  );
+  const candidates = [ahead, reachable].find(({ length }) => length > 0) ?? others;
   const source = state.nextStateSource(now, candidates, leader);
   const operation = executor.operationsComplete + 1;
   const msg = marshal({ type: 'appStateRequest', ballot: election.view, operation });

@@ -1,5 +1,5 @@
 /**
- * # Snapshots and checkpoints of a durable replica
+ * # Snapshots of a durable replica
  *
  * A snapshot holds all durable state, in chunks: the acceptor's promise and votes, the proposer's highest ballot, the
  * latest checkpoint with its reply cache, and the configurations if membership is dynamic. The service's own chunks
@@ -62,20 +62,14 @@ interface RestoreContext extends SnapshotContext {
 }
 
 /** Captures the current state. The chunks are encoded lazily. */
-export function createSnapshot({
-  executor,
-  acceptor,
-  proposer,
-}: SnapshotContext): Iterator<SnapshotChunk> {
+export const createSnapshot = (r: SnapshotContext): Iterator<SnapshotChunk> =>
+  withAcceptorState(r, captureExecutor(r.executor));
+
+/** Captures the part of a snapshot that belongs to a checkpoint. */
+export function captureExecutor(executor: Executor): Iterator<SnapshotChunk> {
   const { operationsComplete, maxBallotReflected, configurations } = executor;
-  const { maxBallot: promised, logTruncationPoint } = acceptor;
-  const started = proposer.maxBallotSent1a;
-  const votes = acceptor.votesFrom(logTruncationPoint);
   const replies = [...executor.replyCache];
-  const app = snapshotOf(executor.app);
   const generateChunks = function* (): Generator<Chunk> {
-    yield { type: 'ballots', started, promised, logTruncationPoint };
-    for (const [operation, vote] of votes) yield { type: 'vote', operation, ...vote };
     for (const group of inGroups(replies, CHUNK_BYTES, ([, { message }]) => message.length)) {
       yield {
         type: 'replies',
@@ -85,15 +79,34 @@ export function createSnapshot({
     if (configurations !== undefined) yield { type: 'members', configurations };
     yield { type: 'executed', operationsComplete, maxBallotReflected };
   };
-  const replicaChunks = generateChunks();
-  return {
-    next() {
-      const chunk = replicaChunks.next();
-      return chunk.done ? app.next() : { done: false, value: encodeChunk(chunk.value) };
-    },
-    return: () => app.return?.() ?? { done: true, value: undefined },
-  };
+  return prepend(generateChunks(), snapshotOf(executor.app));
 }
+
+/** Completes a snapshot with the current ballots and votes. */
+function withAcceptorState(
+  { acceptor, proposer }: SnapshotContext,
+  checkpoint: Iterator<SnapshotChunk>,
+): Iterator<SnapshotChunk> {
+  const { maxBallot: promised, logTruncationPoint } = acceptor;
+  const started = proposer.maxBallotSent1a;
+  const votes = acceptor.votesFrom(logTruncationPoint);
+  const generateChunks = function* (): Generator<Chunk> {
+    yield { type: 'ballots', started, promised, logTruncationPoint };
+    for (const [operation, vote] of votes) yield { type: 'vote', operation, ...vote };
+  };
+  return prepend(generateChunks(), checkpoint);
+}
+
+const prepend = (
+  chunks: Iterator<Chunk>,
+  rest: Iterator<SnapshotChunk>,
+): Iterator<SnapshotChunk> => ({
+  next() {
+    const chunk = chunks.next();
+    return chunk.done ? rest.next() : { done: false, value: encodeChunk(chunk.value) };
+  },
+  return: () => rest.return?.() ?? { done: true, value: undefined },
+});
 
 /** A long batch is not copied. */
 function encodeChunk(chunk: Chunk): SnapshotChunk {
@@ -153,10 +166,6 @@ export function restoreSnapshot(r: RestoreContext, chunks: Iterable<Uint8Array>)
 
 const malformedSnapshot = (): RangeError => new RangeError('this is not a valid replica snapshot');
 
-// Checkpoints. A durable replica announces only progress that survives a crash: its latest checkpoint. It takes one
-// after advancing a quarter of the window, or after announcing a stale one. When the write-ahead log has grown long, it
-// saves a snapshot at the latest checkpoint.
-
 /** The progress that a replica may announce: its checkpoint if it is durable, or else all that it has executed. */
 export const stableCheckpoint = ({ executor }: Pick<RoleContext, 'executor'>): number =>
   executor.checkpoint ?? executor.operationsComplete;
@@ -167,32 +176,20 @@ export const isSignificantProgress = (
   { constants }: Pick<RoleContext, 'constants'>,
 ): boolean => operations >= constants.parameters.maxLogLength / 4;
 
-export function mayTakeCheckpoint(r: SnapshotContext): boolean {
-  const { journal, executor, acceptor, constants } = r;
-  const { operationsComplete } = executor;
-  if (journal === undefined || operationsComplete === executor.checkpoint) return false;
-  const unannounced = operationsComplete - (acceptor.lastCheckpointed[constants.index] ?? 0);
-  return (
-    (journal.announcedStaleCheckpoint
-      || isSignificantProgress(unannounced, r)
-      || journal.needsSnapshot)
-    && journal.storage.isQuiet
-  );
-}
-
-export function takeCheckpoint({ journal, executor }: SnapshotContext): string {
-  const { operationsComplete, maxBallotReflected } = executor;
-  journal?.writeCheckpoint(operationsComplete, maxBallotReflected);
-  executor.checkpoint = operationsComplete;
-  return 'takeCheckpoint';
-}
-
-/** True if a snapshot is due. Call only once the current state is checkpointed. */
-export const maySaveSnapshot = ({ journal }: RoleContext): boolean =>
-  journal?.needsSnapshot === true && journal.storage.isQuiet;
+/** True if a snapshot is due, and the state of the latest checkpoint is at hand: captured, or still the current one. */
+export const maySaveSnapshot = ({ journal, executor }: RoleContext): boolean =>
+  journal?.needsSnapshot === true
+  && journal.pendingCheckpoint === undefined
+  && (journal.captured !== undefined || executor.operationsComplete === executor.checkpoint)
+  && journal.storage.isQuiet;
 
 /** Starts saving a snapshot. For the protocol, this is a stuttering step. */
 export function saveSnapshot(r: SnapshotContext): string {
-  r.journal?.saveSnapshot(createSnapshot(r), r.acceptor.votes);
+  const { journal } = r;
+  if (journal === undefined) return 'idle';
+  const { captured } = journal;
+  journal.captured = undefined;
+  const chunks = captured === undefined ? createSnapshot(r) : withAcceptorState(r, captured);
+  journal.saveSnapshot(chunks, r.acceptor.votes);
   return 'idle';
 }

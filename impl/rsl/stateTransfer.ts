@@ -188,6 +188,8 @@ export function adoptState(
   const app = prepared ?? restore(r, msg.app);
   if (app === undefined) return 'ignore';
   r.journal?.onStateAdopted();
+  r.catchUp.clear();
+  r.forwarding.forwarded.clear();
   executor.app = app;
   executor.operationsComplete = msg.operation;
   executor.maxBallotReflected = msg.ballot;

@@ -45,6 +45,7 @@ export async function openPorts(settings: ServerSettings, wait: StartWait): Prom
       // Nor do they support newer requests.
       ...(requestsVersion > 1 && { [REQUESTS_VERSION]: requestsVersion }),
     },
+    tunable: settings.tunableOptions,
     warn: log,
   };
   const { transport, listen } = Transport.prepare({

@@ -4,7 +4,7 @@
  * With `http=`, a server exposes four endpoints over plain HTTP, without authentication:
  *
  *     /livez      whether the process has started and is responsive
- *     /readyz     whether it can serve
+ *     /readyz     whether a request to it would be answered
  *     /status     its state, as JSON
  *     /metrics    its metrics, in the Prometheus text format
  *
@@ -18,7 +18,11 @@ import { createServer, type IncomingMessage, type ServerResponse } from 'node:ht
 import { RELEASE, VERSION } from '../commandLine/version.ts';
 import type { Host } from '../framework/io.ts';
 import { listenAt, type PortAddress } from '../network/extraPort.ts';
-import { countReachable, formatReachable } from '../network/reachabilityReport.ts';
+import {
+  countReachable,
+  formatReachable,
+  unreachableServers,
+} from '../network/reachabilityReport.ts';
 import type { Transport } from '../network/transport.ts';
 import { type Health, healthOf } from './health.ts';
 import type { Metrics } from './metrics.ts';
@@ -91,9 +95,14 @@ export class ServerMonitor {
     if (this.#signal.aborted) return 'This server is stopping';
     if (this.#host === undefined) return STARTING;
     const reach = this.#reached();
-    return reach?.needed === undefined || reach.reached >= reach.needed
-      ? undefined
-      : formatReachable(reach);
+    const shortfall =
+      reach?.needed !== undefined && reach.reached < reach.needed
+        ? formatReachable(reach)
+        : undefined;
+    if (this.#host.notReadyReason === undefined) return shortfall;
+    // A server that reaches only the leader is ready, too.
+    const reason = this.#host.notReadyReason();
+    return reason && (shortfall ?? reason);
   }
 
   #reached() {
@@ -103,7 +112,7 @@ export class ServerMonitor {
 
   #status(): object {
     const { service, me } = this.#settings;
-    const { reached } = this.#transport;
+    const unreachable = unreachableServers(this.#transport, me.endPoint, this.#host);
     const waitsFor = this.#notReadyReason();
     return {
       service: service.friendlyName,
@@ -114,9 +123,9 @@ export class ServerMonitor {
       pid: process.pid,
       isReady: waitsFor === undefined,
       ...(waitsFor !== undefined && { waitsFor }),
-      servers: this.#transport.service.servers.map(({ friendlyName, endPoint }) => ({
+      servers: this.#transport.service.servers.map(({ friendlyName }) => ({
         name: friendlyName,
-        isReached: endPoint === me.endPoint || reached.has(endPoint),
+        isReached: !unreachable.includes(friendlyName),
       })),
       ...this.#health(),
     };

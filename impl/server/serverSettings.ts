@@ -37,6 +37,8 @@ export interface ServerSettings extends CommonOptions {
    * servers do not compare parameters.
    */
   readonly sharedOptions?: NamedParameters;
+  /** Those among them in which servers may differ after all, and which a restart may change. */
+  readonly tunableOptions?: readonly string[];
   /** See {@link ServiceClass.requestsVersion}. */
   readonly requestsVersion?: number | undefined;
   /** The value that {@link ServerExtension.minCachedReplies} reaches once all servers are upgraded. */

@@ -2,7 +2,7 @@
  * # Options that must be equal on all servers
  *
  * These options set protocol parameters. They are derived from the parameter table, and servers compare them when they
- * connect.
+ * connect, except for the tunable ones.
  */
 import {
   isNew,
@@ -64,14 +64,25 @@ export function withOptions<Parameters>(
   return { ...base, ...Object.fromEntries(overrides.map(({ key, name }) => [name, values[key]])) };
 }
 
-/** Returns the parameters by option name, as servers announce them to each other. */
+/** The names of the options in which servers may differ. */
+export const tunableOptions = (table: ParameterTable): readonly string[] =>
+  optionsIn(table)
+    .filter(({ row }) => row.isTunable)
+    .map(({ key }) => key);
+
+/**
+ * Returns the parameters by option name, as servers announce them to each other. Earlier releases compare all that they
+ * know, tunable or not, and reject any other.
+ */
 export function asOptions<Name extends string>(
   parameters: { readonly compatible: boolean } & Readonly<Record<NoInfer<Name>, number>>,
   table: ParameterTable<Name>,
 ): NamedParameters {
   const announced = optionsIn(table)
     .map(({ key, name, row }) => ({ key, row, value: parameters[name as Name] }))
-    .filter(({ row, value }) => row.since === undefined || value !== row.default);
+    .filter(
+      ({ row, value }) => row.since === undefined || (value !== row.default && !row.isTunable),
+    );
   return {
     compatible: parameters.compatible,
     ...Object.fromEntries(announced.map(({ key, value }) => [key, value])),

@@ -21,6 +21,7 @@ import {
   requireSameIdentity,
   type SavedSnapshot,
   type StoreIdentity,
+  type TunableParameters,
   VERSIONED_FORMAT,
   writeManifest,
 } from './manifest.ts';
@@ -103,12 +104,12 @@ export class DurableStore implements Storage {
    */
   static open(
     disk: Disk,
-    identity: StoreIdentity,
+    { tunable, ...identity }: StoreIdentity & TunableParameters,
     newId: string,
     options: Partial<DurableStoreOptions> = {},
   ): DurableStore {
     const existing = openManifest(disk);
-    if (existing !== undefined) requireSameIdentity(existing, identity);
+    if (existing !== undefined) requireSameIdentity(existing, identity, tunable);
     const format = Math.max(existing?.format ?? 1, identity.format ?? 1);
     const manifest = { id: newId, logs: [], ...existing, ...identity, format };
     return new DurableStore(disk, manifest, existing === undefined, {

@@ -93,7 +93,11 @@ const OWN_FOLDER_ADVICE = 'give each server a folder of its own';
  * Throws a {@link UsageError} that describes the first mismatch. Parameters that the store lacks were added by a later
  * release, and are accepted.
  */
-export function requireSameIdentity(stored: StoreIdentity, expected: StoreIdentity): void {
+export function requireSameIdentity(
+  stored: StoreIdentity,
+  expected: StoreIdentity,
+  tunable: readonly string[] = [],
+): void {
   const [theirs, ours] = [stored, expected].map(({ name, host }) => name ?? host);
   if (stored.service !== expected.service) {
     throw new UsageError(
@@ -105,7 +109,7 @@ export function requireSameIdentity(stored: StoreIdentity, expected: StoreIdenti
     throw new UsageError(`The store belongs to ${theirs}, not to ${ours}; ${OWN_FOLDER_ADVICE}`);
   }
   const differing = Object.keys(stored.parameters).find(
-    (name) => stored.parameters[name] !== expected.parameters[name],
+    (name) => stored.parameters[name] !== expected.parameters[name] && !tunable.includes(name),
   );
   if (differing === undefined) return;
   const [storedText, expectedText] = [stored, expected].map(({ parameters }) => {
@@ -116,6 +120,11 @@ export function requireSameIdentity(stored: StoreIdentity, expected: StoreIdenti
     `The store was made ${storedText}, and the server is started ${expectedText}; this cannot be changed while there `
       + 'is state',
   );
+}
+
+export interface TunableParameters {
+  /** The names of the parameters that may change from one start to the next. */
+  readonly tunable?: readonly string[] | undefined;
 }
 
 /** Replaces the manifest. The files that it names must be on disk. */

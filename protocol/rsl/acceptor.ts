@@ -60,7 +60,7 @@ export interface Acceptor {
 }
 
 /** The part of a replica that the acceptor's actions use. */
-interface AcceptorContext extends MembershipContext {
+export interface AcceptorContext extends MembershipContext {
   readonly acceptor: Acceptor;
   readonly learner: Learner;
 }
@@ -213,7 +213,7 @@ export const quorumCheckpoint = ({ lastCheckpointed }: Acceptor, quorum: number)
   [...lastCheckpointed].sort((a, b) => b - a)[quorum - 1] ?? 0;
 
 /** The latest checkpoint that a quorum has reached. If members may change, the quorum depends on the operation. */
-function latestCheckpoint(r: AcceptorContext): Operation {
+export function latestCheckpoint(r: AcceptorContext): Operation {
   const { lastCheckpointed } = r.acceptor;
   if (r.executor.configurations === undefined) {
     return quorumCheckpoint(r.acceptor, r.constants.quorum);

@@ -6,7 +6,7 @@
  * ## Departures from IronFleet
  *
  * Follows `Protocol/RSL/{Configuration,Parameters,Constants}.i.dfy`. New are the limits on the bytes of a batch and
- * of replies, the retry period, `durable`, `compatible` and `members`.
+ * of replies and the catch-up log, the retry period, `durable`, `compatible` and `members`.
  */
 import type { EndPoint } from '../../spec/framework/environment.ts';
 import { parameterErrors } from '../../spec/framework/parameter.ts';

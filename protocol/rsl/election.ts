@@ -14,7 +14,7 @@
  * too. It does not forward them immediately, because if no client reaches the leader, another replica should lead.
  *
  * Two actions are only optimisations. A leader that is about to stop hands over: it begins the next view itself. And a
- * replica that has reason to believe that the leader has crashed suspects it immediately.
+ * replica that has reason to believe that the leader has failed suspects it immediately. `failover.ts` has more.
  *
  * ## Departures from IronFleet
  *
@@ -62,16 +62,19 @@ export interface Election {
 }
 
 /** The part of a replica that the election's actions use. */
-interface ElectionContext extends MembershipContext {
+export interface ElectionContext extends MembershipContext {
   readonly election: Election;
   readonly acceptor: Pick<Acceptor, 'lastCheckpointed'>;
 }
 
-interface HeartbeatContext extends ElectionContext {
+export interface HeartbeatContext extends ElectionContext {
   readonly nextHeartbeat: number;
 }
 
-const withHeartbeatDue = <Replica extends HeartbeatContext>(now: number, r: Replica): Replica => ({
+export const withHeartbeatDue = <Replica extends HeartbeatContext>(
+  now: number,
+  r: Replica,
+): Replica => ({
   ...r,
   nextHeartbeat: boundedSum(now, 0, r.constants.parameters),
 });
@@ -89,8 +92,14 @@ export const initElection = (
 });
 
 /** All requests that are not yet executed, oldest first. */
+export const pendingOf = (e: Election): readonly Request[] => [
+  ...e.receivedEarlier,
+  ...e.receivedThisEpoch,
+];
+
+/** As many of them as one list may hold. */
 const pendingRequests = (e: Election, { parameters }: Constants): readonly Request[] =>
-  bounded([...e.receivedEarlier, ...e.receivedThisEpoch], parameters);
+  bounded(pendingOf(e), parameters);
 
 /** Begins a view, with an epoch that is twice as long as the last one. */
 function enterView(
@@ -160,22 +169,27 @@ export const startEpoch: RoleAction<ElectionContext> = {
 
 /**
  * The replicas to which pending requests are forwarded at the end of an epoch: all, if this one suspects the leader.
- * Otherwise only the leader, and only if members may change, because clients may then not know a new leader. A replica
- * that is ahead of this one is skipped: it may have executed a request and evicted the reply, and would execute it
- * again.
+ * Otherwise only the leader, and only if members may change, because clients may then not know a new leader.
  */
 function forwardTargets(r: ElectionContext): readonly EndPoint[] {
-  const { constants, election, acceptor, executor } = r;
+  const { constants, election } = r;
   if (constants.parameters.compatible) return [];
   const isSuspicious = election.receivedEarlier.length > 0;
   return constants.replicas.filter(
     (_, index) =>
-      index !== constants.index
-      && isMemberAt(r, index)
-      && (acceptor.lastCheckpointed[index] ?? 0) <= executor.operationsComplete
+      mayForwardTo(r, index)
       && (isSuspicious || (index === election.view.proposer && constants.members !== undefined)),
   );
 }
+
+/**
+ * Whether requests may be forwarded to a replica. One that is ahead is skipped: it may have executed a request and
+ * evicted the reply, and would execute it again.
+ */
+export const mayForwardTo = (r: ElectionContext, index: number): boolean =>
+  index !== r.constants.index
+  && isMemberAt(r, index)
+  && (r.acceptor.lastCheckpointed[index] ?? 0) <= r.executor.operationsComplete;
 
 /** Sends all pending requests to the leader, and the oldest one to the others. */
 export function forwardRequests(
@@ -183,7 +197,7 @@ export function forwardRequests(
   to: readonly EndPoint[],
 ): readonly Packet<Message>[] {
   const { constants, election } = r;
-  const requests = [...election.receivedEarlier, ...election.receivedThisEpoch];
+  const requests = pendingOf(election);
   const leader = constants.replicas[election.view.proposer];
   return to.flatMap((replica) =>
     (replica === leader ? requests : requests.slice(0, 1)).map((request) =>
@@ -214,7 +228,7 @@ export const suspect: RoleAction<ElectionContext> = {
 };
 
 /**
- * Suspects the leader before the epoch ends, because it seems to have crashed. An immediate heartbeat informs the
+ * Suspects the leader before the epoch ends, because it seems to have failed. An immediate heartbeat informs the
  * others. If the leader is alive after all, this costs only time.
  */
 export const suspectEarly: RoleAction<HeartbeatContext> = {
@@ -231,17 +245,18 @@ export const suspectEarly: RoleAction<HeartbeatContext> = {
   },
 };
 
-/** Begins the next view: a quorum suspects the leader, or the leader is no longer a member. */
+/** Whether a quorum suspects the leader, or the leader is no longer a member. */
+export const isViewOver = (r: ElectionContext): boolean =>
+  isQuorum(r, r.executor.operationsComplete, r.election.suspectors)
+  || isRemoved(r, r.election.view.proposer);
+
+/** The view is over, so the next one begins. */
 export const changeView: RoleAction<ElectionContext & { readonly proposer: Proposer }> = {
   name: 'changeView',
   takes: 'nothing',
   readsClock: true,
   guard: (r) =>
-    clause(
-      'a quorum suspects the leader, or it is removed',
-      isQuorum(r, r.executor.operationsComplete, r.election.suspectors)
-        || isRemoved(r, r.election.view.proposer),
-    ) ?? hasNextView(r),
+    clause('a quorum suspects the leader, or it is removed', isViewOver(r)) ?? hasNextView(r),
   step: (r, { now }) => enterViewStep(r, nextView(r, r.election.view), now),
 };
 
@@ -254,11 +269,11 @@ export function nextView(r: MembershipContext, view: Ballot): Ballot {
 }
 
 /** Whether the number of the next view is within the limit. */
-const hasNextView = ({ constants, election }: ElectionContext): Verdict =>
+export const hasNextView = ({ constants, election }: ElectionContext): Verdict =>
   clause('there is a next view', election.view.seqno < constants.parameters.maxInteger);
 
 /** The step in which a replica enters a view on its own. */
-const enterViewStep = <Replica extends ElectionContext & { readonly proposer: Proposer }>(
+export const enterViewStep = <Replica extends ElectionContext & { readonly proposer: Proposer }>(
   r: Replica,
   view: Ballot,
   now: number,
@@ -272,7 +287,7 @@ const enterViewStep = <Replica extends ElectionContext & { readonly proposer: Pr
 });
 
 /** Whether this replica leads the current view and proposes. */
-const leads = ({ election, proposer }: ProposerContext): Verdict =>
+export const leads = ({ election, proposer }: ProposerContext): Verdict =>
   clause(
     'this replica leads and proposes',
     proposer.phase === 2 && isSame(election.view, proposer.maxBallotSent1a),

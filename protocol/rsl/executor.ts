@@ -2,7 +2,7 @@
  * # The executor
  *
  * Runs the application: executes the decided operations in order. The replica that proposed an operation replies to its
- * clients. The others only cache the replies, for clients that retry.
+ * clients, and so does one that has forwarded their requests. The others only cache the replies, for clients that retry.
  *
  * A replica that crashes goes back to its latest *checkpoint*, the last state that it has saved. So it reports only
  * checkpoints to the others. If a quorum reported operations that a crash can undo, their votes would be dropped and
@@ -21,6 +21,7 @@ import type { EndPoint, Packet } from '../../spec/framework/environment.ts';
 import { clause } from '../../spec/framework/verdict.ts';
 import type { Acceptor } from './acceptor.ts';
 import { type Ballot, higherOf, isSame, NO_BALLOT } from './ballot.ts';
+import { afterExecuting, type CatchUp } from './catchUp.ts';
 import type { Constants, Parameters } from './configuration.ts';
 import { type Election, removeExecuted } from './election.ts';
 import { forgetBefore, type Learner } from './learner.ts';
@@ -80,6 +81,9 @@ interface NotifiedRoles {
   readonly learner: Learner;
   readonly election: Election;
   readonly proposer: Proposer;
+  readonly acceptor: Acceptor;
+  readonly catchUp: CatchUp;
+  readonly forwarded: ReadonlyMap<EndPoint, number>;
 }
 
 export function initExecutor(
@@ -97,7 +101,7 @@ export function initExecutor(
   return { ...initial, decided: undefined, checkpoint: durable ? initial : undefined };
 }
 
-const executedStateOf = ({ configurations, ...e }: Executor): ExecutedState => ({
+export const executedStateOf = ({ configurations, ...e }: Executor): ExecutedState => ({
   app: e.app,
   operationsComplete: e.operationsComplete,
   maxBallotReflected: e.maxBallotReflected,
@@ -119,11 +123,12 @@ export const stableCheckpoint = ({ checkpoint, operationsComplete }: Executor): 
 interface DecisionContext extends ExecutorContext {
   readonly learner: Learner;
   readonly acceptor: Acceptor;
+  readonly catchUp: CatchUp;
 }
 
 /**
- * Returns the batch and ballot of the next operation, if it is known to be chosen: either a quorum has voted for it, or
- * this replica has voted for it in a ballot whose leader announced it as chosen.
+ * Returns the batch and ballot of the next operation, if it is known to be chosen: a quorum has voted for it, or this
+ * replica has voted for it in a ballot whose leader announced it as chosen, or another replica has executed it.
  */
 function chosenNext(r: DecisionContext): Vote | undefined {
   const { operationsComplete: next } = r.executor;
@@ -134,7 +139,9 @@ function chosenNext(r: DecisionContext): Vote | undefined {
   }
   const vote = r.acceptor.votes.get(next);
   const isChosen = next < chosen.before && vote !== undefined && isSame(vote.ballot, chosen.ballot);
-  return isChosen && hasJoined(r) ? vote : undefined;
+  if (isChosen && hasJoined(r)) return vote;
+  const fetched = r.catchUp.fetched.at(0);
+  return fetched?.operation === next ? { ballot: fetched.ballot, batch: fetched.batch } : undefined;
 }
 
 /** The batch of the next operation is chosen, so this replica can execute it. */
@@ -192,20 +199,40 @@ export const execute = (
       decided: undefined,
       checkpoint: r.executor.checkpoint,
     };
+    const decision = { ballot, operation: r.executor.operationsComplete, batch };
     const state = {
       ...r,
       executor,
+      catchUp: afterExecuting({ ...r, executor }, decision),
+      forwarded: forgetForwarded(r, batch),
       learner: forgetBefore(r.learner, operationsComplete),
       election: removeExecuted(r.election, batch),
       proposer: forgetProposed(forgetRequested(r.proposer, r.constants, batch), operationsComplete),
     };
-    return { state, sends: shouldReply(r.constants, ballot) ? replies : [] };
+    return { state, sends: shouldReply(r.constants, ballot) ? replies : owedReplies(r, replies) };
   },
 });
 
 /** Whether this replica replies to the clients: if it proposed the batch, or is compatible. */
 const shouldReply = ({ index, parameters }: Constants, ballot: Ballot): boolean =>
   parameters.compatible || ballot.proposer === index;
+
+/** The replies to the requests that this replica has forwarded. */
+const owedReplies = (
+  { forwarded }: NotifiedRoles,
+  replies: readonly Packet<Message>[],
+): readonly Packet<Message>[] =>
+  replies.filter(({ dst, msg }) => msg.type === 'reply' && msg.seqno <= (forwarded.get(dst) ?? -1));
+
+/** Forgets the clients whose forwarded requests are all executed. */
+function forgetForwarded(r: NotifiedRoles, batch: Batch): NotifiedRoles['forwarded'] {
+  if (r.forwarded.size === 0) return r.forwarded;
+  const forwarded = new Map(r.forwarded);
+  for (const { client, seqno } of batch) {
+    if ((forwarded.get(client) ?? Infinity) <= seqno) forwarded.delete(client);
+  }
+  return forwarded;
+}
 
 /** Returns the new application state, reply cache and configurations, and the replies. */
 function executeBatch(r: ExecutorContext, application: Application, batch: Batch) {
@@ -250,8 +277,13 @@ function executeBatch(r: ExecutorContext, application: Application, batch: Batch
   return { app, replyCache, configurations, replies };
 }
 
+/** The part of a replica that takes checkpoints. */
+export interface CheckpointContext extends ExecutorContext {
+  readonly pendingCheckpoint: ExecutedState | undefined;
+}
+
 /** Saves the state, so that a crash does not undo what has been executed. */
-export const takeCheckpoint: RoleAction<ExecutorContext> = {
+export const takeCheckpoint: RoleAction<CheckpointContext> = {
   name: 'takeCheckpoint',
   takes: 'nothing',
   readsClock: false,
@@ -262,7 +294,11 @@ export const takeCheckpoint: RoleAction<ExecutorContext> = {
       e.operationsComplete > (e.checkpoint?.operationsComplete ?? e.operationsComplete),
     ),
   step: (r) => ({
-    state: { ...r, executor: { ...r.executor, checkpoint: executedStateOf(r.executor) } },
+    state: {
+      ...r,
+      executor: { ...r.executor, checkpoint: executedStateOf(r.executor) },
+      pendingCheckpoint: undefined,
+    },
     sends: [],
   }),
 };

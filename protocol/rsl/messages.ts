@@ -6,8 +6,9 @@
  *
  * ## Departures from IronFleet
  *
- * Follows `Protocol/RSL/{Types,Message}.i.dfy`. New are `accepted`, `chosen`, `voteRequest`, `passedRequest`, `confirm`
- * and `confirmed`, the `chosen` field of `2a`, and the reply cache and configurations in `appStateSupply`.
+ * Follows `Protocol/RSL/{Types,Message}.i.dfy`. New are `accepted`, `chosen`, `voteRequest`, `passedRequest`, `confirm`,
+ * `confirmed`, `decisions`, `checkpoint` and `truncate`, the `chosen` field of `2a`, and the reply cache and
+ * configurations in `appStateSupply`.
  */
 import type { AppState } from '../../spec/apps/application.ts';
 import type { Bytes } from '../../spec/framework/bytes.ts';
@@ -134,6 +135,8 @@ export type Message =
       /** The members; absent if replicas are fixed. */
       readonly configurations?: readonly MemberConfiguration[] | undefined;
     }
+  /** The other answer to such a request: the batches of consecutive executed operations. See `catchUp.ts`. */
+  | { readonly type: 'decisions'; readonly decisions: readonly CastVote[] }
   /** Requests the votes for this operation and all later ones. */
   | { readonly type: 'voteRequest'; readonly operation: Operation }
   /** A pending request, forwarded by another replica: see `election.ts`. */
@@ -142,6 +145,10 @@ export type Message =
   | { readonly type: 'confirm'; readonly ballot: Ballot; readonly round: number }
   /** The answer, which counts for this round only. */
   | { readonly type: 'confirmed'; readonly ballot: Ballot; readonly round: number }
+  /** From a replica to itself: its state before this operation becomes its checkpoint. See `backgroundWrites.ts`. */
+  | { readonly type: 'checkpoint'; readonly operation: Operation }
+  /** From a replica to itself: its votes before this operation are dropped. */
+  | { readonly type: 'truncate'; readonly operation: Operation }
   /** Malformed bytes. No replica sends them. */
   | { readonly type: 'invalid' };
 
@@ -223,8 +230,16 @@ export function describe(msg: Message): string {
     case 'appStateRequest':
     case 'appStateSupply':
       return `${msg.type}(${showBallot(msg.ballot)} ${msg.operation})`;
+    case 'decisions': {
+      const decisions = msg.decisions.map(
+        ({ operation, batch }) => `${operation}: ${showBatch(batch)}`,
+      );
+      return `decisions(${decisions.join(', ')})`;
+    }
     case 'voteRequest':
-      return `voteRequest(${msg.operation})`;
+    case 'checkpoint':
+    case 'truncate':
+      return `${msg.type}(${msg.operation})`;
     case 'passedRequest':
       return `passedRequest(${showBatch([msg.request])})`;
     case 'accepted':

@@ -11,13 +11,21 @@
  * early if its checkpoint has advanced, and counts its own checkpoint immediately, not when its heartbeat arrives.
  */
 import type { Application } from '../../spec/apps/application.ts';
+import type { EndPoint } from '../../spec/framework/environment.ts';
 import { clause } from '../../spec/framework/verdict.ts';
 import type { LocalAction } from '../framework/action.ts';
 import { type Acceptor, initAcceptor, recordCheckpoint, restartAcceptor } from './acceptor.ts';
 import { type Ballot, FIRST_VIEW, higherOf, isSame } from './ballot.ts';
+import { type CatchUp, initCatchUp } from './catchUp.ts';
 import { boundedSum, type Constants, replicaIndex } from './configuration.ts';
 import { type Election, initElection, nextView, observeView } from './election.ts';
-import { type Executor, initExecutor, restartExecutor, stableCheckpoint } from './executor.ts';
+import {
+  type ExecutedState,
+  type Executor,
+  initExecutor,
+  restartExecutor,
+  stableCheckpoint,
+} from './executor.ts';
 import { initLearner, type Learner } from './learner.ts';
 import { initialConfigurations, toMembers } from './membership.ts';
 import type { Message } from './messages.ts';
@@ -38,6 +46,11 @@ export interface Replica {
   readonly learner: Learner;
   readonly executor: Executor;
   readonly reads: Reads;
+  readonly catchUp: CatchUp;
+  /** The state that is being written as the next checkpoint: see `backgroundWrites.ts`. */
+  readonly pendingCheckpoint: ExecutedState | undefined;
+  /** For each client, the last request that this replica has forwarded and not executed: see `failover.ts`. */
+  readonly forwarded: ReadonlyMap<EndPoint, number>;
 }
 
 export const initReplica = (constants: Constants, application: Application): Replica => ({
@@ -50,6 +63,9 @@ export const initReplica = (constants: Constants, application: Application): Rep
   learner: initLearner(),
   executor: initExecutor(application, constants.parameters, initialConfigurations(constants)),
   reads: initReads(),
+  catchUp: initCatchUp(),
+  pendingCheckpoint: undefined,
+  forwarded: new Map(),
 });
 
 /**
@@ -69,6 +85,9 @@ export function restartReplica(r: Replica): Replica {
     learner: initLearner(),
     executor,
     reads: initReads(),
+    catchUp: initCatchUp(),
+    pendingCheckpoint: undefined,
+    forwarded: new Map(),
   };
 }
 

@@ -6,7 +6,8 @@
  *
  * - A leader repeats its `1a` or `2a`, and the others answer with their `1b` or `2b` again.
  * - Any other replica requests votes.
- * - If that does not help, the votes may be dropped already. Then the replica requests a snapshot from another one.
+ * - If that does not help, the votes may be dropped already. Then the replica requests the state of another one, which
+ *   answers with the missing operations or a snapshot.
  *
  * ## Departures from IronFleet
  *
@@ -17,6 +18,7 @@ import type { EndPoint, Packet } from '../../spec/framework/environment.ts';
 import { clause, exists, type Verdict } from '../../spec/framework/verdict.ts';
 import type { Acceptor } from './acceptor.ts';
 import { type Ballot, isSame, NO_BALLOT } from './ballot.ts';
+import type { StateSource } from './catchUp.ts';
 import { boundedSum } from './configuration.ts';
 import type { Election } from './election.ts';
 import type { Executor } from './executor.ts';
@@ -171,11 +173,6 @@ export const requestVotes: RoleAction<RetryContext> = {
     };
   },
 };
-
-/** The replica from which to request a snapshot. */
-export interface StateSource {
-  readonly ask: EndPoint;
-}
 
 /** Requests a snapshot from one replica, chosen nondeterministically. */
 export const requestSnapshot: RoleAction<RetryContext, StateSource> = {

@@ -19,11 +19,14 @@
  * 9. `replyCache.ts`: why a request is executed only once
  * 10. `clients.ts`: what replicas do with requests
  * 11. `reads.ts`: how the leader answers read-only requests
- * 12. `stateTransfer.ts`: how a replica that is far behind catches up
- * 13. `election.ts`: when another replica leads
- * 14. `retry.ts`: what is sent again because the network loses messages
- * 15. `membership.ts`: how replicas are added and removed
- * 16. `replica.ts`: all roles together, and what survives a crash
+ * 12. `catchUp.ts`: how a replica gets the operations that it has missed
+ * 13. `stateTransfer.ts`: how a replica that is far behind catches up
+ * 14. `election.ts`: when another replica leads
+ * 15. `failover.ts`: how that is fast, also if only some links work
+ * 16. `retry.ts`: what is sent again because the network loses messages
+ * 17. `membership.ts`: how replicas are added and removed
+ * 18. `replica.ts`: all roles together, and what survives a crash
+ * 19. `backgroundWrites.ts`: how a replica keeps working while its disk is slow
  *
  * Look these up when you need them:
  *
@@ -44,6 +47,13 @@ import type { EndPoint } from '../../spec/framework/environment.ts';
 import { clause } from '../../spec/framework/verdict.ts';
 import { type Action, type PacketAction, type Protocol, unchanged } from '../framework/action.ts';
 import { promise, repeatPromise, repeatVotes, truncateLog, vote } from './acceptor.ts';
+import {
+  beginCheckpoint,
+  beginTruncation,
+  completeCheckpoint,
+  completeTruncation,
+} from './backgroundWrites.ts';
+import { receiveDecisions, requestDecisions, supplyDecisions } from './catchUp.ts';
 import { answerFromCache, receivePassed, receiveRequest } from './clients.ts';
 import {
   type Constants,
@@ -54,6 +64,14 @@ import {
 } from './configuration.ts';
 import { changeView, handOver, leadAnew, startEpoch, suspect, suspectEarly } from './election.ts';
 import { decide, execute, takeCheckpoint } from './executor.ts';
+import {
+  expediteHeartbeat,
+  followPromise,
+  forwardPending,
+  nominate,
+  resetEpoch,
+  withdrawSuspicion,
+} from './failover.ts';
 import { learn, learnAccepted, onChosen } from './learner.ts';
 import { describe, type Message } from './messages.ts';
 import { announceChosen } from './proposal.ts';
@@ -101,12 +119,15 @@ export const RECEIVED_BY: Readonly<
   chosen: [onChosen],
   heartbeat: [onHeartbeat],
   startingPhase2: [requestState],
-  appStateRequest: [supplyState],
+  appStateRequest: [supplyState, supplyDecisions],
   appStateSupply: [adoptState],
+  decisions: [receiveDecisions],
   voteRequest: [repeatVotes],
   passedRequest: [receivePassed],
   confirm: [confirm],
   confirmed: [collectConfirmation],
+  checkpoint: [completeCheckpoint],
+  truncate: [completeTruncation],
   invalid: [],
 };
 
@@ -120,12 +141,20 @@ export const ignore: PacketAction<Replica, Message> = {
       'no other action takes the packet',
       RECEIVED_BY[input.packet.msg.type].every(
         (action) =>
-          (r.constants.parameters.compatible && NOT_COMPATIBLE.has(action))
-          || action.guard(r, input) !== undefined,
+          !isAvailable(action, r.constants.parameters) || action.guard(r, input) !== undefined,
       ),
     ),
   step: (r) => unchanged(r),
 };
+
+const FAILOVER: readonly Action<Replica, Message>[] = [
+  withdrawSuspicion,
+  nominate,
+  followPromise,
+  resetEpoch,
+  expediteHeartbeat,
+  forwardPending,
+];
 
 /** Actions that compatible replicas do not take, because IronFleet does not have them. */
 const NOT_COMPATIBLE = new Set<Action<Replica, Message>>([
@@ -146,11 +175,29 @@ const NOT_COMPATIBLE = new Set<Action<Replica, Message>>([
   learnAccepted,
   onChosen,
   announceChosen,
+  requestDecisions,
+  supplyDecisions,
+  receiveDecisions,
+  ...FAILOVER,
 ]);
+
+/** Actions that need a disk. */
+const ONLY_DURABLE = new Set<Action<Replica, Message>>([
+  takeCheckpoint,
+  beginCheckpoint,
+  completeCheckpoint,
+  beginTruncation,
+  completeTruncation,
+]);
+
+const isAvailable = (
+  action: Action<Replica, Message>,
+  { compatible, durable }: Parameters,
+): boolean => !(compatible && NOT_COMPATIBLE.has(action)) && (durable || !ONLY_DURABLE.has(action));
 
 const actionsFor = (
   application: Application,
-  { compatible, durable }: Parameters,
+  parameters: Parameters,
   members: MembershipOptions | undefined,
 ): readonly Action<Replica, Message>[] => {
   const all: readonly Action<Replica, Message>[] = [
@@ -179,13 +226,16 @@ const actionsFor = (
     requestVotes,
     requestSnapshot,
     takeCheckpoint,
-    ...(compatible ? [] : [receiveRead(application), answerReads(application)]),
+    ...(parameters.compatible ? [] : [receiveRead(application), answerReads(application)]),
     startRound,
     giveUpReads,
+    ...FAILOVER,
+    requestDecisions,
+    beginCheckpoint,
+    beginTruncation,
   ];
   return all
-    .filter((action) => !compatible || !NOT_COMPATIBLE.has(action))
-    .filter((action) => durable || action !== takeCheckpoint)
+    .filter((action) => isAvailable(action, parameters))
     .filter((action) => members !== undefined || action !== leadAnew);
 };
 

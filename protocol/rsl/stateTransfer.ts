@@ -1,7 +1,7 @@
 /**
  * # State transfer
  *
- * Acceptors drop their votes for operations that a quorum has executed. A replica that still needs them has fallen too
+ * A replica may have missed more operations than the others keep: see `catchUp.ts`. Then it has fallen too
  * far behind, and copies a snapshot of another replica's state instead. It requests one from a single replica at a
  * time, because a snapshot may be large: see `retry.ts`.
  *
@@ -15,6 +15,7 @@
  */
 import { clause } from '../../spec/framework/verdict.ts';
 import { isBelow } from './ballot.ts';
+import { initCatchUp } from './catchUp.ts';
 import { removeSettled } from './election.ts';
 import type { Executor } from './executor.ts';
 import { forgetBefore } from './learner.ts';
@@ -103,6 +104,8 @@ export const adoptState: RoleReceiver<Replica> = fromReplica('appStateSupply', {
       state: {
         ...r,
         executor,
+        catchUp: initCatchUp(),
+        forwarded: new Map(),
         learner: forgetBefore(r.learner, operation),
         election: compatible ? r.election : removeSettled(r.election, adopted),
         proposer: forgetProposed(proposer, operation),

@@ -4,9 +4,9 @@
  * All checks of running replicas: that bytes follow the wire format (B0), that each step is a step of the protocol
  * (B1), and the checks of the protocol itself (B3, B4).
  *
- * The protocol has two nondeterministic choices, which are inferred from what a replica does. The replica from which it
- * requests a state is the destination of its message. The clients that a compatible replica evicts are those missing
- * from its reply cache afterwards.
+ * Some nondeterministic choices of the protocol are inferred from what a replica does. Its packets show from which
+ * replica it requests a state, and what it forwards. The clients that a compatible replica evicts are those missing from
+ * its reply cache afterwards.
  */
 
 import type { ServiceClass } from '../../impl/apps/service.ts';
@@ -16,10 +16,11 @@ import type {
   MembershipOptions,
   Parameters as ProtocolParameters,
 } from '../../protocol/rsl/configuration.ts';
+import type { Forwarding } from '../../protocol/rsl/failover.ts';
 import type { Message } from '../../protocol/rsl/messages.ts';
 import type { Replica } from '../../protocol/rsl/replica.ts';
 import type { EvictionChoice } from '../../protocol/rsl/replyCache.ts';
-import type { StateSource } from '../../protocol/rsl/retry.ts';
+import type { StateSource } from '../../protocol/rsl/catchUp.ts';
 import type { Application } from '../../spec/apps/application.ts';
 import type { EndPoint } from '../../spec/framework/environment.ts';
 import type { State } from '../../spec/replication/service.ts';
@@ -74,10 +75,9 @@ export const replicaRefinement = (
   compare: withDecodedDifferences(application, replicaComparison(application)),
   decode: (diff) => withDecodedFields(application, diff),
   choiceOf: ({ action, before, sends, impl }) => {
-    if (action === 'requestSnapshot') return stateSourceChoice(sends);
     return parameters.compatible && action === 'execute'
       ? evictionChoice(before, impl.executor.replyCache)
-      : undefined;
+      : choiceFromSends({ action, before, sends });
   },
 });
 
@@ -102,6 +102,24 @@ export const messageReaders = (
   readAsImpl: readerOf(service, application, compatible),
   invalid: INVALID,
 });
+
+/** Infers the choices that a step's packets show. */
+export function choiceFromSends({
+  action,
+  before,
+  sends,
+}: Omit<NondeterministicStep<unknown, Replica, Message>, 'impl'>):
+  | StateSource
+  | Forwarding
+  | undefined {
+  if (action === 'requestSnapshot') return stateSourceChoice(sends);
+  const [first] = sends;
+  if (action !== 'forwardPending' || first === undefined) return undefined;
+  const { receivedEarlier, receivedThisEpoch } = before.election;
+  const skip = receivedEarlier.length + receivedThisEpoch.length - sends.length;
+  const isChoice = skip >= 0 && before.constants.replicas.includes(first.dst);
+  return isChoice ? { to: first.dst, skip } : undefined;
+}
 
 /** Infers the replica from which a state was requested. */
 export function stateSourceChoice(

@@ -39,6 +39,15 @@ function abstractMessage(
     case '2a':
     case '2b':
       return { ...msg, batch: abstractBatch(msg.batch) };
+    case 'heartbeat': {
+      const { report: _, ...heartbeat } = msg;
+      return heartbeat;
+    }
+    case 'decisions':
+      return {
+        ...msg,
+        decisions: msg.decisions.map((each) => ({ ...each, batch: abstractBatch(each.batch) })),
+      };
     case 'appStateSupply':
       return abstractSupply(msg, service, application);
     case 'passedRequest':

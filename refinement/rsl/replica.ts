@@ -15,6 +15,7 @@ import type * as impl from '../../impl/rsl/messages.ts';
 import type { ReplicaState } from '../../impl/rsl/replicaState.ts';
 import type { Acceptor } from '../../protocol/rsl/acceptor.ts';
 import type { Ballot } from '../../protocol/rsl/ballot.ts';
+import type { CatchUp, Decision } from '../../protocol/rsl/catchUp.ts';
 import type { Election } from '../../protocol/rsl/election.ts';
 import type { Executor } from '../../protocol/rsl/executor.ts';
 import type { ChosenPrefix, Learner, VoteTally } from '../../protocol/rsl/learner.ts';
@@ -148,6 +149,20 @@ const compareElection = compareFields<ReplicaState['election'], Election>({
   receivedEarlier: listComparison(compareRequest),
 });
 
+const compareReads = compareFields<ReplicaState['reads'], Reads>({
+  waiting: listComparison(compareRequest),
+  rounds: same,
+  round: compareOptional(
+    compareFields<NonNullable<ReplicaState['reads']['round']>, ReadRound>({
+      ballot: sameBallot,
+      reads: listComparison(compareRequest),
+      operation: same,
+      confirmedBy: compareSets,
+      deadline: same,
+    }),
+  ),
+});
+
 /** Wraps a comparison so that it caches equal pairs. */
 type Memoiser = <A extends object, E extends object>(compare: Comparison<A, E>) => Comparison<A, E>;
 
@@ -202,19 +217,6 @@ function buildReplicaComparison(
     // A running replica has the state of its checkpoint only on disk.
     checkpoint: (actual, expected) => same(actual, expected?.operationsComplete),
   });
-  const compareReads = compareFields<Parts['reads'], Reads>({
-    waiting: listComparison(compareRequest),
-    rounds: same,
-    round: compareOptional(
-      compareFields<NonNullable<Parts['reads']['round']>, ReadRound>({
-        ballot: sameBallot,
-        reads: listComparison(compareRequest),
-        operation: same,
-        confirmedBy: compareSets,
-        deadline: same,
-      }),
-    ),
-  });
   return compareFields<ReplicaState, Replica>({
     constants: 'constant',
     nextHeartbeat: same,
@@ -225,7 +227,23 @@ function buildReplicaComparison(
     learner: compareLearner,
     executor: compareExecutor,
     reads: compareReads,
+    catchUp: catchUpComparison(memoise, compareBatch),
+    pendingCheckpoint: (actual, expected) => same(actual, expected?.operationsComplete),
+    forwarded: mapComparison(same),
   });
+}
+
+function catchUpComparison(
+  memoise: Memoiser,
+  compareBatch: Comparison<batch.Batch, Batch>,
+): Comparison<Parts['catchUp'], CatchUp> {
+  const compareDecision = compareFields<impl.Decision, Decision>({
+    ballot: sameBallot,
+    operation: same,
+    batch: compareBatch,
+  });
+  const compareDecisions = listComparison(memoise(compareDecision));
+  return compareFields({ log: compareDecisions, fetched: compareDecisions });
 }
 
 const promiseComparison = (

@@ -17,11 +17,11 @@ import { summaryComparison } from '../framework/comparison.ts';
 import type { Refinement } from '../framework/monitor.ts';
 import type { RslGhost } from './ghost.ts';
 import {
+  choiceFromSends,
   type HostParameters,
   messageReaders,
   protocolParameters,
   type ReplicatedApplication,
-  stateSourceChoice,
 } from './host.ts';
 import { rslRefinement } from './service.ts';
 
@@ -80,10 +80,10 @@ export const summaryRefinement = (
     ...rslRefinement(application, replicas, protocolParameters(parameters), members),
     ...messageReaders(replicated, parameters),
     compare: compareSummary,
-    choiceOf: ({ action, before, sends }) => {
-      if (action === 'requestSnapshot') return stateSourceChoice(sends);
-      return parameters.compatible && action === 'execute' ? lruEvictionChoice(before) : undefined;
-    },
+    choiceOf: (step) =>
+      parameters.compatible && step.action === 'execute'
+        ? lruEvictionChoice(step.before)
+        : choiceFromSends(step),
   };
 };
 

@@ -4,6 +4,9 @@
  * The definition of the wire format (B0): the fields of each type of message in their order, and the longest valid
  * length of each. Bytes that are too long, or are not exactly one message, are `invalid`.
  *
+ * A heartbeat may carry a report for the failure detector. The protocol allows any output of that detector, so the
+ * report must be well-formed but is not part of the message.
+ *
  * ## Departures from IronFleet
  *
  * Follows `Impl/RSL/PacketParsing.i.dfy` and `Impl/RSL/CTypes.i.dfy`, where the limits are a predicate beside the
@@ -12,6 +15,7 @@
 import type { Ballot } from '../../protocol/rsl/ballot.ts';
 import type {
   CachedReply,
+  CastVote,
   MemberConfiguration,
   Message,
   Operation,
@@ -122,6 +126,24 @@ const CONFIGURATIONS = list(
   }),
 );
 
+const HEARTBEAT = { view: BALLOT, suspicious: FLAG, checkpoint: COUNT };
+
+const HEARTBEAT_WITH_REPORT = {
+  ...HEARTBEAT,
+  report: record({
+    sentAt: COUNT,
+    period: COUNT,
+    diskMs: COUNT,
+    hasLeader: FLAG,
+    links: list(record({ status: COUNT, echo: COUNT })),
+  }),
+};
+
+const withoutReport = (msg: Message): Message =>
+  msg.type === 'heartbeat'
+    ? { type: msg.type, view: msg.view, suspicious: msg.suspicious, checkpoint: msg.checkpoint }
+    : msg;
+
 /** If there are several votes for one operation, the first wins. */
 function firstVotes(votes: readonly (Vote & { readonly operation: Operation })[]): Votes {
   const first = new Map<Operation, Vote>();
@@ -161,7 +183,7 @@ function casesOf({ deserialize, serialize }: Application, compatible: boolean): 
     ['1b', { ballot: BALLOT, logTruncationPoint: COUNT, votes }],
     ['2a', proposal],
     ['2b', proposal],
-    ['heartbeat', { view: BALLOT, suspicious: FLAG, checkpoint: COUNT }],
+    ['heartbeat', HEARTBEAT],
     ['reply', { seqno: COUNT, reply: REPLY }],
     ['appStateRequest', { ballot: BALLOT, operation: COUNT }],
     ['appStateSupply', { ...supply, replyCache: UNIT }],
@@ -186,6 +208,10 @@ function casesOf({ deserialize, serialize }: Application, compatible: boolean): 
     ['2a', { ballot: BALLOT, operation: COUNT, chosen: COUNT, batch }],
     ['accepted', { ballot: BALLOT, operation: COUNT }],
     ['chosen', { ballot: BALLOT, operation: COUNT }],
+    ['heartbeat', HEARTBEAT_WITH_REPORT],
+    ['decisions', { decisions: list(record<CastVote>(proposal)) }],
+    ['checkpoint', { operation: COUNT }],
+    ['truncate', { operation: COUNT }],
   ];
 }
 
@@ -207,7 +233,7 @@ export function wireOf(application: Application, compatible: boolean): RslWireFo
   );
   return {
     grammar: format.grammar,
-    read: (content) => decode(format, content) ?? INVALID,
+    read: (content) => withoutReport(decode(format, content) ?? INVALID),
     write: (msg) => encode(format, msg),
   };
 }

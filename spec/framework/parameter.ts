@@ -29,6 +29,8 @@ export interface Parameter {
    * releases.
    */
   readonly since?: string;
+  /** Whether it affects only timing or cost. Then servers may differ in it, and a restart may change it. */
+  readonly isTunable?: true;
   /** Whether only campaigns set it. */
   readonly isForTests?: true;
 }

@@ -1,8 +1,8 @@
 /**
  * # Parameters of the replicated service
  *
- * All replicas of a service must have the same parameters. Protocol and implementation both take them from here, so
- * campaigns and checkers run with the values of real servers.
+ * All replicas of a service must have the same parameters, except for the tunable ones. Protocol and implementation both
+ * take them from here, so campaigns and checkers run with the values of real servers.
  *
  * ## Departures from IronFleet
  *
@@ -21,6 +21,12 @@ import {
 
 /** The maximum number of requests in a batch on the wire. */
 export const MAX_BATCH_ON_WIRE = 100;
+
+/**
+ * How the catch-up log is measured: the bytes that each decision and each request count in addition to their content,
+ * and the number of messages in which a full log is sent.
+ */
+export const CATCH_UP_COST = { decision: 256, request: 64, messagesPerLog: 8 } as const;
 
 export const PARAMETERS = {
   /** The window: how many operations may be proposed beyond those that a quorum has durably executed. */
@@ -47,19 +53,35 @@ export const PARAMETERS = {
   maxBatchDelay: ms('how long a batch waits to fill while others are in flight', 10, {
     name: 'batchDelay',
     least: 0,
+    isTunable: true,
   }),
   /**
    * About how long a request may wait before a replica suspects the leader, in milliseconds. It
-   * doubles with each new leader.
+   * doubles with each new leader, until one makes progress.
    */
-  baselineViewTimeout: ms('timeout for a leader to execute a request', 1_000, {
-    name: 'viewTimeout',
-  }),
-  heartbeatPeriod: ms('interval between heartbeats', 100, { name: 'heartbeat' }),
+  baselineViewTimeout: ms(
+    'timeout for a leader to execute a request; a silent one is\nreplaced after three quarters of it',
+    1_000,
+    { name: 'viewTimeout', isTunable: true },
+  ),
+  heartbeatPeriod: ms('interval between heartbeats', 100, { name: 'heartbeat', isTunable: true }),
   retryPeriod: ms('time without progress before messages are resent', 100, {
     name: 'retry',
     originalWords: 'never',
+    isTunable: true,
   }),
+  maxCatchUpBytes: bytes(
+    'bytes of executed operations kept for replicas that lag;\none that has missed more gets a snapshot',
+    32 * 1024 * 1024,
+    {
+      name: 'catchUpBytes',
+      least: 0,
+      most: 1024 * 1024 * 1024,
+      originalWords: 'none',
+      since: '0.4',
+      isTunable: true,
+    },
+  ),
   maxInteger: count('upper bound of all counters', NO_LIMIT, { isForTests: true }),
   maxCachedReplies: count(
     'clients whose latest reply is kept; an upgraded\nstore keeps at least 20000',

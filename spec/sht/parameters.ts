@@ -84,6 +84,7 @@ export const PARAMETERS = {
   ),
   resendPeriod: ms('time before unacknowledged messages to a host are resent', 1_000, {
     name: 'resend',
+    isTunable: true,
   }),
   maxResent: count('messages that are sent again to one peer at a time', 64, {
     name: 'resent',

@@ -17,6 +17,7 @@ import type * as impl from '../../../impl/rsl/messages.ts';
 import type { Parameters } from '../../../impl/rsl/parameters.ts';
 import { Replica } from '../../../impl/rsl/replica.ts';
 import { EncodedReply } from '../../../impl/rsl/replyCache.ts';
+import type { Decision } from '../../../protocol/rsl/catchUp.ts';
 import type { Batch, Message, Promise1b, Request, Votes } from '../../../protocol/rsl/messages.ts';
 import type { Replica as State } from '../../../protocol/rsl/replica.ts';
 import { ofBytes } from '../../../refinement/framework/byteStrings.ts';
@@ -54,8 +55,12 @@ const SWITCH_HOST_RATE = 0.1;
 /** The possible clock readings. */
 const CLOCKS = [0, 1, 2, 4, 20] as const;
 
-/** All peers accept proposals that also announce which operations are chosen. */
-const CURRENT_RELEASE_FLOW = { ...NO_FLOW_CONTROL, takesChosen: () => true };
+/** All peers accept the messages of this release. */
+const CURRENT_RELEASE_FLOW = {
+  ...NO_FLOW_CONTROL,
+  takesChosen: () => true,
+  takesLinks: () => true,
+};
 
 interface SmallSystem {
   readonly config: SmallConfig;
@@ -281,6 +286,7 @@ export function replicaFromState(
     r.executor.replyCache.set(client, new EncodedReply(seqno, cached));
   }
   loadReads(r, state);
+  loadCatchUp(r, state);
   const { decided } = executor;
   r.executor.decided = decided && { ballot: decided.ballot, batch: toImplBatch(decided.batch) };
   return r;
@@ -303,7 +309,8 @@ function loadProposer({ proposer: p }: Replica, { constants, proposer, executor 
   }
 }
 
-function loadElection({ election: e }: Replica, { election }: State): void {
+function loadElection({ election: e }: Replica, { election, constants }: State): void {
+  e.isOverdue = election.suspectors.has(constants.index);
   e.view = election.view;
   e.epochEnd = election.epochEnd;
   e.epochLength = election.epochLength;
@@ -322,6 +329,20 @@ function loadAcceptor({ acceptor: a }: Replica, { acceptor }: State): void {
   for (const [index, checkpoint] of acceptor.lastCheckpointed.entries()) {
     a.recordCheckpoint(index, checkpoint);
   }
+}
+
+function loadCatchUp(
+  { catchUp: c, forwarding }: Replica,
+  { catchUp, executor, forwarded }: State,
+): void {
+  const toImpl = (decision: Decision) => ({ ...decision, batch: toImplBatch(decision.batch) });
+  // The implementation's log has no gaps, and ends with the last executed operation.
+  const first = executor.operationsComplete - catchUp.log.length;
+  for (const [offset, decision] of catchUp.log.entries()) {
+    if (decision.operation === first + offset) c.onExecuted(toImpl(decision), 0);
+  }
+  c.onFetched(catchUp.fetched.map(toImpl));
+  for (const [client, seqno] of forwarded) forwarding.forwarded.set(client, seqno);
 }
 
 function loadReads({ reads: r }: Replica, { reads }: State): void {

@@ -28,7 +28,9 @@ const OUT_OF_RANGE_RATE = 0.1;
 const LARGEST = Number.MAX_SAFE_INTEGER;
 const HUGE = [LARGEST, 2 ** 53, 2 ** 64, Number.MAX_VALUE] as const;
 
-const MESSAGE_TYPE_COUNT = 17;
+const ZEROS = '\x00'.repeat(8);
+
+const MESSAGE_TYPE_COUNT = 18;
 
 export function forgedMessage(context: RslForgeryContext, random: Random): Message {
   const { replicas, application, inBytes = false } = context;
@@ -38,25 +40,18 @@ export function forgedMessage(context: RslForgeryContext, random: Random): Messa
   const operation = random.happens(OUT_OF_RANGE_RATE) ? huge : random.below(MAX_OPERATION);
   const seqno = random.below(MAX_SEQNO);
   const batch = randomBatch(random, clients);
-  const checkpoint = operation;
-  const logTruncationPoint = operation;
   switch (random.below(inBytes ? MESSAGE_TYPE_COUNT - 1 : MESSAGE_TYPE_COUNT)) {
     case 0:
-      return {
-        type: 'request',
-        seqno,
-        request: '\x00'.repeat(8),
-        ...(seqno % 2 === 0 && { isRead: true }),
-      };
+      return { type: 'request', seqno, request: ZEROS, ...(seqno % 2 === 0 && { isRead: true }) };
     case 1:
-      return { type: 'reply', seqno, reply: seqno % 2 === 0 ? 8 : '\x00'.repeat(8) };
+      return { type: 'reply', seqno, reply: seqno % 2 === 0 ? 8 : ZEROS };
     case 2:
       return { type: '1a', ballot };
     case 3:
       return {
         type: '1b',
         ballot,
-        logTruncationPoint,
+        logTruncationPoint: operation,
         votes: randomVotes(random, ballot, clients),
       };
     case 4:
@@ -70,9 +65,14 @@ export function forgedMessage(context: RslForgeryContext, random: Random): Messa
     case 5:
       return { type: '2b', ballot, operation, batch };
     case 6:
-      return { type: 'heartbeat', view: ballot, suspicious: random.happens(0.5), checkpoint };
+      return {
+        type: 'heartbeat',
+        view: ballot,
+        suspicious: random.happens(0.5),
+        checkpoint: operation,
+      };
     case 7:
-      return { type: 'startingPhase2', ballot, logTruncationPoint };
+      return { type: 'startingPhase2', ballot, logTruncationPoint: operation };
     case 8:
       return { type: 'appStateRequest', ballot, operation };
     case 9: {
@@ -81,9 +81,9 @@ export function forgedMessage(context: RslForgeryContext, random: Random): Messa
       return { type: 'appStateSupply', ballot, operation, app, replyCache };
     }
     case 10:
-      return { type: 'voteRequest', operation };
+      return { type: random.pick(['voteRequest', 'checkpoint', 'truncate'] as const), operation };
     case 11: {
-      const request = { client: random.pick(clients), seqno, request: '\x00'.repeat(8) };
+      const request = { client: random.pick(clients), seqno, request: ZEROS };
       return { type: 'passedRequest', request };
     }
     case 12:
@@ -94,6 +94,8 @@ export function forgedMessage(context: RslForgeryContext, random: Random): Messa
       return { type: 'accepted', ballot, operation };
     case 15:
       return { type: 'chosen', ballot, operation };
+    case 16:
+      return { type: 'decisions', decisions: [{ ballot, operation, batch }] };
     default:
       return { type: 'invalid' };
   }
@@ -113,7 +115,7 @@ const randomBatch = (random: Random, clients: readonly EndPoint[]): Batch =>
   Array.from({ length: random.below(3) }, () => ({
     client: random.pick(clients),
     seqno: random.below(MAX_SEQNO),
-    request: '\x00'.repeat(8),
+    request: ZEROS,
   }));
 
 const randomVotes = (

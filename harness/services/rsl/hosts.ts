@@ -9,7 +9,15 @@ import { NO_BUDGET } from '../../../impl/rsl/parameters.ts';
 import { Replica } from '../../../impl/rsl/replica.ts';
 import { isSupply } from '../../../impl/rsl/stateTransfer.ts';
 import type { Protocol } from '../../../protocol/framework/action.ts';
+import { truncateLog } from '../../../protocol/rsl/acceptor.ts';
+import {
+  receiveDecisions,
+  requestDecisions,
+  supplyDecisions,
+} from '../../../protocol/rsl/catchUp.ts';
 import { receivePassed, receiveRequest } from '../../../protocol/rsl/clients.ts';
+import { takeCheckpoint } from '../../../protocol/rsl/executor.ts';
+import { followPromise, forwardPending, nominate } from '../../../protocol/rsl/failover.ts';
 import { learnAccepted, onChosen } from '../../../protocol/rsl/learner.ts';
 import type { Message } from '../../../protocol/rsl/messages.ts';
 import { announceChosen } from '../../../protocol/rsl/proposal.ts';
@@ -38,9 +46,11 @@ import { wireOf } from '../../../refinement/rsl/wire.ts';
 import { counter } from '../../../spec/apps/counter.ts';
 import type { EndPoint } from '../../../spec/framework/environment.ts';
 import type { State } from '../../../spec/replication/service.ts';
+import { CATCH_UP_COST } from '../../../spec/rsl/parameters.ts';
 import { disabledKey } from '../../search/campaign/coverage/coverage.ts';
 import { watchGoals } from '../../search/campaign/coverage/goals.ts';
 import { LINK_FAULTS } from '../../simulation/faults/faults.ts';
+import type { BoundedLiveness } from '../../simulation/liveness.ts';
 import { HEX_STRANGERS, hexClientName, hexHostNames } from '../../simulation/names.ts';
 import { runningHosts } from '../../simulation/runningHosts.ts';
 import type { SimulatedSystem } from '../../simulation/service.ts';
@@ -48,6 +58,7 @@ import type { Level } from '../../simulation/simulatedLevel.ts';
 import { checkApplication } from '../apps/guidedTrials.ts';
 import { administratorsOf } from './administrator.ts';
 import { arbitraryReplicas } from './arbitraryReplicas.ts';
+import { withAvailability } from './availability.ts';
 import { rslCallers } from './callers.ts';
 import { clausesFor, hasNoReads } from './clauses.ts';
 import { type ApplicationName, type RslConfig, replicasOf } from './configuration.ts';
@@ -109,6 +120,16 @@ const proofFor = ({ proofSteps: steps }: RslConfig, setting: Setting) =>
       begin: (protocol: Protocol<ProtocolReplica, Message>) => rslProofCheck(setting, protocol),
     },
   };
+
+function expectProgress(
+  { application, availability }: RslConfig,
+  isImpl: boolean,
+  clientName: (index: number) => EndPoint,
+  states: readonly ProtocolReplica[],
+): BoundedLiveness<Message> {
+  const liveness = expectReply(application, clientName(1), states, isImpl ? IMPL_TIMING : {});
+  return availability ? withAvailability(liveness, clientName(2), states) : liveness;
+}
 
 /** The two levels differ in the names of participants and in the timing of replicas. */
 function simulatedSystem(
@@ -178,9 +199,9 @@ function simulatedSystem(
     // The liveness theorem does not apply if counters can reach `maxInteger`.
     ...(checksLiveness && {
       expect: (states: readonly ProtocolReplica[]) =>
-        expectReply(name, clientName(1), states, isImpl ? IMPL_TIMING : {}),
+        expectProgress(config, isImpl, clientName, states),
     }),
-    never: impossible(config),
+    never: [...impossible(config), ...(isImpl ? blockingWrites(config) : [])],
     clauses: clausesFor(config),
     showSpec: ({ executed }) => `${executed.length} executed`,
   };
@@ -205,6 +226,20 @@ const READ_ACTIONS = [
 /** The actions that require votes sent only to the leader. */
 const LEADER_VOTE_ACTIONS = [learnAccepted, onChosen, announceChosen].map(({ name }) => name);
 
+/** The actions that running replicas replace with writes in the background. */
+const blockingWrites = ({ parameters }: RslConfig): readonly string[] =>
+  parameters.durable ? [takeCheckpoint.name, truncateLog.name] : [];
+
+/** The actions that need another replica. */
+const NEED_PEERS = [
+  requestDecisions,
+  supplyDecisions,
+  receiveDecisions,
+  forwardPending,
+  followPromise,
+  nominate,
+];
+
 /** The actions and faults that cannot occur in this configuration. */
 export function impossible(config: RslConfig): readonly string[] {
   const { replicas, parameters } = config;
@@ -219,11 +254,15 @@ export function impossible(config: RslConfig): readonly string[] {
           adoptState.name,
           requestSnapshot.name,
           receivePassed.name,
+          ...NEED_PEERS.map(({ name }) => name),
         ]
       : []),
     // Only the original broadcasts state requests. With two replicas a quorum needs both, so a leader never starts
     // ahead of the other.
     ...(replicas <= 2 || !compatible ? [requestState.name] : []),
+    ...(parameters.maxCatchUpBytes < CATCH_UP_COST.decision
+      ? [supplyDecisions.name, receiveDecisions.name]
+      : []),
     // A window of one operation has no gaps.
     ...(maxLogLength === 1 ? [fillGap.name] : []),
     ...(oneRequestFillsBatch(parameters) ? [startBatchTimer.name] : []),

@@ -5,6 +5,7 @@
  * time.
  */
 import { handOver } from '../../../protocol/rsl/election.ts';
+import { nominate } from '../../../protocol/rsl/failover.ts';
 import type { Message } from '../../../protocol/rsl/messages.ts';
 import type { Replica } from '../../../protocol/rsl/replica.ts';
 import type { SystemStep } from '../../../refinement/framework/systemRefinement.ts';
@@ -20,7 +21,7 @@ export function leaderRules(
 ): Verdict {
   if (isStopping && !before.constants.parameters.compatible) {
     const mayHandOver = handOver.guard(before, { now: 0, choice: undefined }) === undefined;
-    return clause(HANDS_OVER, action === handOver.name || !mayHandOver);
+    return clause(HANDS_OVER, action === handOver.name || action === nominate.name || !mayHandOver);
   }
   // If the first operation were lost with its leader, the second would settle requests that were never executed.
   // Only a gap before a voted operation is filled immediately.

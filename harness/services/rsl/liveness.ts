@@ -4,7 +4,7 @@
  * IronFleet's liveness theorem states that a request which a client keeps sending to a live quorum is eventually
  * answered. A simulation needs a deadline. This module derives one from the parameters, and from the replicas' timers
  * at the time when the theorem's assumptions start to hold. The bound is not tight, but a protocol that is not live
- * exceeds every bound.
+ * exceeds every bound. `availability.ts` has a property with a fixed bound, under faults that stay.
  *
  * Notation: a packet is delivered within L. A replica with an enabled spontaneous action starts within R, and continues
  * until it is idle. A is the client's retry period, H the idle heartbeat period, B the initial epoch length, W the
@@ -15,7 +15,7 @@
  *   propagates (N), followed by 1a, 1b and 2a (3L + 3R) and, if a replica lags, three messages of state transfer (3L +
  *   3R). Then follow rounds of at most W operations. In each round the leader may wait for a batch to fill; the
  *   operations are voted on, executed and persisted; and their checkpoints propagate and advance the window (batch
- *   delay + 2L + 3R + N). The rounds must cover the operations already in the window, all pending requests, and ours. A
+ *   delay + 4L + 5R + N, since a durable replica sends itself two packets for that). The rounds must cover the operations already in the window, all pending requests, and ours. A
  *   batch that is cut by the byte limit exceeds that limit together with the next batch, so there are at most 2 · bytes
  *   / limit such batches. The last round ends with the reply (L). If another leader proposed the request, no other
  *   replica replies, and the client must retry once (A + 2L + R).
@@ -64,7 +64,7 @@
  * decide. Nor is there one for a replica that was removed, or whose known members are all silent: it never learns of
  * the others.
  */
-import { IDLE_HEARTBEAT_PERIODS } from '../../../impl/rsl/heartbeat.ts';
+import { IDLE_HEARTBEAT_PERIODS } from '../../../impl/rsl/links.ts';
 import { MAX_DOUBLINGS, PERIODS_BETWEEN_STATES } from '../../../impl/rsl/retry.ts';
 import { type Ballot, compareBallots, NO_BALLOT } from '../../../protocol/rsl/ballot.ts';
 import { type Parameters, quorumOf } from '../../../protocol/rsl/configuration.ts';
@@ -210,7 +210,7 @@ function expectQuiescence(
 }
 
 /** Formats one status line per replica. */
-const formatReplicas = (
+export const formatReplicas = (
   states: readonly Replica[],
   { live }: HealedConditions,
 ): readonly string[] =>
@@ -321,7 +321,7 @@ function serviceTime(live: readonly Replica[], parameters: Parameters, times: Ti
   const cut = Math.floor((2 * bytes) / maxBatchBytes);
   const batches = Math.min(waiting.size + 1, Math.ceil((waiting.size + 1) / maxBatchSize) + cut);
   const rounds = 1 + Math.ceil(batches / maxLogLength);
-  const round = maxBatchDelay + 2 * L + 3 * R + propagation;
+  const round = maxBatchDelay + 4 * L + 5 * R + propagation;
   return propagation + 6 * (L + R) + rounds * round + L + period + 2 * L + R;
 }
 

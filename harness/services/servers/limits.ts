@@ -121,6 +121,8 @@ const REPLICA = {
     'rsl/requestQueue batchbytes=', [30, 500], 'bytes > this.#maxBytes'),
   cachedBytes: limit('a cached reply is reduced to its length',
     'rsl/replyCache cachedbytes=', [40, 400], 'this.#bytes <= maxBytes', { condition: 'this.#bytes > maxBytes' }),
+  catchUpBytes: limit('the catch-up log drops an operation that a replica lacks',
+    'rsl/catchUp catchupbytes=', [0, 2_000], 'oldest.operation >= needed', { condition: 'oldest.operation >= needed && this.#bytes > this.#parameters.maxCatchUpBytes' }),
   logBytes: limit('a leader waits because its log is full',
     'rsl/proposer MAX_LOG_BYTES', [3_000, 10_000], 'acceptor.voteBytes + proposer.proposedBytes > MAX_LOG_BYTES'),
   shortLogBytes: limit('a log is truncated early because of its size',

@@ -70,6 +70,11 @@ export class SimulatedFlow implements FlowControl {
     return Math.floor(this.#clock / OLD_RELEASE_FOR_MS) % OLD_RELEASE_EVERY !== 0;
   }
 
+  /** Like {@link takesChosen}, until the network heals. */
+  takesLinks(): boolean {
+    return this.#isHealed || this.takesChosen();
+  }
+
   connect(): boolean {
     return (
       this.#clock >= STEADY_AFTER_MS

@@ -17,6 +17,7 @@ import { MEMORY } from './memory.ts';
 import { METRICS } from './metrics.ts';
 import { MUTANTS } from './mutants.ts';
 import { JOINING, REPLACING } from './newReplicas.ts';
+import { PARTITIONS } from './partitions.ts';
 import { COORDINATION, PROGRAMS, SERVER_PROGRAMS } from './programs.ts';
 import { PROOFS } from './proofs.ts';
 import { QUEUE } from './queue.ts';
@@ -52,7 +53,7 @@ export const RESULT_PAGES: readonly Page[] = [
       'Key-value store': [WRITES_IN_MEMORY, WRITES_ON_DISK, READS, REDIS_PORT, TRACES],
       'Watches and expiry': [WATCHES, EXPIRY, CONTENDED_LOCK],
       'Export and import': [TRANSFER],
-      'Leader failover': [FAILOVER],
+      'Leader failover': [FAILOVER, PARTITIONS],
       'Replacing a replica': [REPLACING],
       'Hash table': [HASH_TABLE],
       'More cores': [CORES],

@@ -62,7 +62,7 @@ async function storeFailover(signal: NodeJS.Signals): Promise<number> {
 }
 
 /** Repeats a request until any attempt has succeeded. */
-const withRetries = (request: () => Promise<unknown>): Promise<unknown> => {
+export const withRetries = (request: () => Promise<unknown>): Promise<unknown> => {
   let timer: NodeJS.Timeout;
   return new Promise((resolve) => {
     const attempt = (): void => void request().then(resolve, () => {});

@@ -1,5 +1,5 @@
 /**
- * # A TCP proxy that throttles or resets connections
+ * # A TCP proxy that throttles, delays, holds or resets connections
  *
  * Forwards real connections to an address. The simulator does not model bandwidth, so behaviour that depends on it is
  * tested through this proxy.
@@ -15,27 +15,43 @@ interface SocketPair {
   readonly accepted: Socket;
 }
 
+/** The state of a link, which may change at any time. */
+export interface LinkConditions {
+  /** Like TCP over a link that drops packets, a cut holds data back and closes nothing. */
+  isCut(): boolean;
+  /** In each direction. */
+  delayMs(): number;
+}
+
+/** Returns the conditions of a connection, given the first bytes from its client. */
+type ConditionsOf = (firstBytes: Buffer) => LinkConditions;
+
+/** How often held data checks whether the cut has ended. */
+const CUT_POLL_MS = 20;
+
 export class FaultyProxy {
   /** Counts both directions. */
   bytesForwarded = 0;
   readonly #server: Server;
   readonly #target: SocketAddress;
+  readonly #conditionsOf: ConditionsOf | undefined;
   readonly #pairs = new Set<SocketPair>();
   #bytesPerSecond = Number.POSITIVE_INFINITY;
 
-  private constructor(server: Server, target: SocketAddress) {
+  private constructor(server: Server, target: SocketAddress, conditionsOf?: ConditionsOf) {
+    this.#conditionsOf = conditionsOf;
     this.#server = server;
     this.#target = target;
     server.on('connection', (accepted) => this.#accept(accepted));
   }
 
   /** Listens on an ephemeral loopback port. */
-  static async open(target: SocketAddress): Promise<FaultyProxy> {
+  static async open({ host, port }: SocketAddress, conditionsOf?: ConditionsOf): Promise<FaultyProxy> {
     // A peer may have closed its sending side and still be reading.
     const server = createServer({ allowHalfOpen: true });
     server.listen(0, '127.0.0.1');
     await once(server, 'listening');
-    return new FaultyProxy(server, target);
+    return new FaultyProxy(server, { host, port }, conditionsOf);
   }
 
   get port(): number {
@@ -65,8 +81,18 @@ export class FaultyProxy {
     const dialled = dial({ ...this.#target, allowHalfOpen: true });
     const pair = { accepted, dialled };
     this.#pairs.add(pair);
-    this.#forward(accepted, dialled);
-    this.#forward(dialled, accepted);
+    const conditionsOf = this.#conditionsOf;
+    if (conditionsOf === undefined) {
+      this.#forward(accepted, dialled);
+      this.#forward(dialled, accepted);
+    } else {
+      accepted.once('data', (firstBytes) => {
+        const conditions = conditionsOf(firstBytes);
+        accepted.pause().unshift(firstBytes);
+        forwardUnder(conditions, accepted, dialled);
+        forwardUnder(conditions, dialled, accepted);
+      });
+    }
     for (const socket of [accepted, dialled]) {
       socket.setNoDelay(true);
       socket.on('error', () => {}); // A 'close' event follows, which closes both sockets.
@@ -89,4 +115,20 @@ export class FaultyProxy {
     });
     from.on('end', () => to.end());
   }
+}
+
+/** Forwards data in order, each chunk after the link's delay and once the link is not cut. */
+function forwardUnder(conditions: LinkConditions, from: Socket, to: Socket): void {
+  let last: Promise<void> = Promise.resolve();
+  const later = (action: () => void): void => {
+    const due = performance.now() + conditions.delayMs();
+    last = last.then(async () => {
+      if (due > performance.now()) await sleep(due - performance.now());
+      while (conditions.isCut() && !to.destroyed) await sleep(CUT_POLL_MS);
+      if (to.writable) action();
+    });
+  };
+  from.on('data', (chunk) => later(() => to.write(chunk)));
+  from.on('end', () => later(() => to.end()));
+  from.resume();
 }

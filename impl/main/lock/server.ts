@@ -57,6 +57,7 @@ export async function runLockServer(
         ...(data !== undefined && { durable: true }),
       },
       sharedOptions: { compatible, retry },
+      tunableOptions: ['retry'],
       createHost: (announce, _, storage) =>
         new LockHost(me.endPoint, ring, lock, announce, storage),
     },

@@ -27,7 +27,7 @@ import { resolveInitialService, restoreWarnings } from '../../rsl/restoreBackup.
 import { type Surroundings, serve } from '../../server/serve.ts';
 import type { ServerArguments } from '../../server/serverArguments.ts';
 import type { RequestObserver } from '../../server/serverSettings.ts';
-import { asOptions } from '../../server/sharedOptions.ts';
+import { asOptions, tunableOptions } from '../../server/sharedOptions.ts';
 import { announceStart, commonSettings, waitForFiles } from '../../server/start.ts';
 import {
   checkStateBytes,
@@ -112,6 +112,7 @@ export async function runRslServer(
       parameters: data === undefined ? parameters : { ...parameters, durable: true },
       members,
       sharedOptions: { ...asOptions(parameters, PARAMETERS), ...(restored && { restored }) },
+      tunableOptions: tunableOptions(PARAMETERS),
       requestsVersion: serviceClass.requestsVersion,
       quorum: Math.floor(service.servers.length / 2) + 1,
       heartbeatMs: parameters.heartbeatPeriod,
@@ -124,12 +125,7 @@ export async function runRslServer(
         (safeguard ? KEY_DELETED_LINES : SAFEGUARD_OFF_LINES).forEach(print);
       },
       createHost: (announce, flow, storage, requests) => {
-        const warnings = new RateLimitedLog(announce);
-        const stateTooLarge = (reason: string): void =>
-          warnings.line(
-            'WARNING - A replica has fallen behind and cannot catch up, because the state of the '
-              + `service is too large to be handed over: ${reason}`,
-          );
+        const stateTooLarge = warnOfLargeState(announce);
         const leads = (): void => announce(LEADER_LINE);
         const logger = progress ? progressLogger(service, announce) : undefined;
         const observer = { ...combineObservers(logger, requests), stateTooLarge, leads };
@@ -144,6 +140,15 @@ export async function runRslServer(
     },
     surroundings,
   );
+}
+
+function warnOfLargeState(print: (line: string) => void): (reason: string) => void {
+  const warnings = new RateLimitedLog(print);
+  return (reason) =>
+    warnings.line(
+      'WARNING - A replica has fallen behind and cannot catch up, because the state of the '
+        + `service is too large to be handed over: ${reason}`,
+    );
 }
 
 /** Printed when a replica becomes the leader. */

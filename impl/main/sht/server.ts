@@ -11,7 +11,7 @@ import type { ServiceIdentity } from '../../identity/identity.ts';
 import { respSettings } from '../../resp/options.ts';
 import { type Surroundings, serve } from '../../server/serve.ts';
 import type { ServerArguments } from '../../server/serverArguments.ts';
-import { asOptions } from '../../server/sharedOptions.ts';
+import { asOptions, tunableOptions } from '../../server/sharedOptions.ts';
 import { announceStart, commonSettings, waitForFiles } from '../../server/start.ts';
 import {
   checkStateBytes,
@@ -83,6 +83,7 @@ export async function runShtServer(
         ...(data !== undefined && { durable: true }),
       },
       sharedOptions: asOptions(parameters, PARAMETERS),
+      tunableOptions: tunableOptions(PARAMETERS),
       beforeReady: (print) => print('IronFleet program started.'),
       createHost: (_, flow, storage) =>
         new PacedHost(me.endPoint, configuration, parameters, flow, storage),

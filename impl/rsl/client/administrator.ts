@@ -1,5 +1,6 @@
 /** # An administrator of a replicated service */
 import { type AdministratorOptions, requireAdministrator } from '../../client/caller.ts';
+import { StuckError } from '../../client/errors.ts';
 import { UsageError } from '../../commandLine/usageError.ts';
 import { parse, u64 } from '../../framework/marshal.ts';
 import { systemTimers } from '../../framework/timers.ts';
@@ -20,6 +21,9 @@ import type { MemberSurvey } from './memberStatus.ts';
 import { ImpossibleMembersError } from './memberSteps.ts';
 
 const TIMEOUT_MS = 10_000;
+
+/** The interval between two status polls while the leadership is transferred. */
+const TRANSFER_POLL_MS = 100;
 
 /**
  * Adds, removes and replaces the servers of a replicated service.
@@ -96,6 +100,38 @@ export class RslAdministrator {
       throw new UsageError('Only administrators change members: give a key');
     if (change.joining !== undefined) this.#links.meet(change.joining);
     return changeMembers(this, change, { timeout: this.timeout, ...options });
+  }
+
+  /**
+   * Makes the server with this index the leader, and returns the status once it leads. Throws a StuckError with the
+   * reason if it does not lead within the timeout, and the signal's reason on abort.
+   */
+  async transferLeadership(successor: number, signal?: AbortSignal): Promise<MemberSurvey> {
+    if (this.key === undefined) {
+      throw new UsageError('Only administrators transfer the leadership: pass a key');
+    }
+    for (const startedAt = this.now(); ; await this.pause(TRANSFER_POLL_MS)) {
+      signal?.throwIfAborted();
+      const survey = await this.survey();
+      const target = survey.servers.get(successor);
+      if (target === undefined || !serversByIndex(survey.service).has(successor)) {
+        throw new UsageError(
+          `${survey.service.friendlyName} has no member with index ${successor}`,
+        );
+      }
+      if (target.status?.leads) return survey;
+      const leader = [...survey.servers.values()].find(({ status }) => status?.leads);
+      const refusal =
+        leader === undefined
+          ? 'no server leads'
+          : await this.#links.requestTransfer(leader.server, target.server);
+      if (this.now() - startedAt < this.timeout) continue;
+      const problem = `${target.server.friendlyName} does not lead`;
+      throw new StuckError(
+        this.timeout,
+        refusal === undefined ? problem : `${problem}: ${refusal}`,
+      );
+    }
   }
 
   /**

@@ -57,7 +57,7 @@ test.for([
     servers[0].send(replyMessage(0, ''));
     await sent();
     void submit({ reads });
-    expect([await sent(999), await sent(1)]).toEqual([expected, 'request0 request1 request2']);
+    expect([await sent(499), await sent(1)]).toEqual([expected, 'request0 request1 request2']);
   },
 );
 

@@ -30,6 +30,11 @@ import {
 export interface SessionLimits extends WindowLimits {
   /** Time without a reply after which requests are resent to all servers. */
   readonly retryMs: number;
+  /**
+   * A shorter time for the first retry of short requests. The other servers then have them by the time they replace a
+   * silent leader.
+   */
+  readonly firstRetryMs?: number | undefined;
   /** Time without a message from any server after which connections are replaced. */
   readonly silenceMs: number;
 }
@@ -91,6 +96,7 @@ export class RslSession implements NetworkListener {
   readonly #network: ServerConnections;
   readonly #requests: RequestWindow;
   readonly #silenceMs: number;
+  readonly #firstRetryMs: number;
   readonly #timers: Timers;
   readonly #links: Link[] = [];
   /** The start of the retry timeout: the last reply, moved forward by idle time and by long messages in transit. */
@@ -107,6 +113,7 @@ export class RslSession implements NetworkListener {
     this.#network = network;
     this.#requests = new RequestWindow(limits);
     this.#silenceMs = limits.silenceMs;
+    this.#firstRetryMs = limits.firstRetryMs ?? limits.retryMs;
     this.#renewalMs = limits.silenceMs;
     this.#timers = timers;
     this.#alarm = new Alarm(timers, () => this.#wake());
@@ -338,8 +345,13 @@ export class RslSession implements NetworkListener {
     }
   }
 
+  get #timeoutMs(): number {
+    const isShort = this.#requests.bytesInFlight <= LONG_MESSAGE_BYTES;
+    return isShort ? this.guess.timeoutFrom(this.#firstRetryMs) : this.guess.timeoutMs;
+  }
+
   #isOverdue(now: number): boolean {
-    return this.#requests.inFlight > 0 && now >= this.#progressAt + this.guess.timeoutMs;
+    return this.#requests.inFlight > 0 && now >= this.#progressAt + this.#timeoutMs;
   }
 
   /** Schedules {@link #wake} no later than the next deadline. */
@@ -349,7 +361,7 @@ export class RslSession implements NetworkListener {
       firstDeadline,
       firstOvertaken + this.guess.trialMs,
       this.guess.suspicionDeadline,
-      inFlight > 0 ? this.#progressAt + this.guess.timeoutMs : NEVER,
+      inFlight > 0 ? this.#progressAt + this.#timeoutMs : NEVER,
     );
     this.#alarm.set(due);
   }

@@ -20,7 +20,7 @@ function fixture(options) {
       ),
   };
   const connect = vi.fn(() => network);
-  const client = RslClient.over(connect, timers, options);
+  const client = RslClient.over(connect, timers, { retry: 1_000, ...options });
   const [listener] = connect.mock.lastCall;
   listener.greeted(0);
   for (const server of [0, 1, 2]) listener.connected(server);
@@ -129,6 +129,20 @@ test('each outage renews the connections after five seconds, without counting id
     expect(network.renew).toHaveBeenCalledTimes(3);
     after(100_000);
   }
+});
+
+test.for([
+  [0, 500],
+  [2 ** 16, 1_000],
+])('by default, a request of %d bytes to a silent leader is resent after %d ms', ([bytes, ms]) => {
+  const { submit, after } = fixture({ retry: undefined });
+  submit({}, Buffer.alloc(bytes));
+  expect([after(ms - 1), after(1), after(999), after(1)]).toEqual([
+    'a1',
+    'a1 b1 c1',
+    '',
+    'a1 b1 c1',
+  ]);
 });
 
 test('a long transfer to a follower does not postpone a retry', () => {

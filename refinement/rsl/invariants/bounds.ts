@@ -13,6 +13,7 @@
  */
 import type { Request } from '../../../protocol/rsl/messages.ts';
 import { clause, forAll } from '../../../spec/framework/verdict.ts';
+import { CATCH_UP_COST } from '../../../spec/rsl/parameters.ts';
 import {
   every,
   everyMessage,
@@ -45,6 +46,18 @@ export const bounds: RslInvariants = {
       clause(
         'there are no more votes than operations in the window',
         votes.size <= parameters.maxLogLength,
+      ),
+    ),
+    every('catchUp', ({ log }, { setting: { parameters } }) =>
+      clause(
+        'the catch-up log has at most maxCatchUpBytes bytes',
+        sum(
+          log.map(
+            ({ batch }) =>
+              CATCH_UP_COST.decision
+              + sum(batch.map(({ request }) => CATCH_UP_COST.request + request.length)),
+          ),
+        ) <= parameters.maxCatchUpBytes,
       ),
     ),
     everyValue(

@@ -3,7 +3,7 @@
  *
  * A replica never changes its configuration (R1). It suspects a leader and ends a view only for a reason, and only then
  * do its epochs become longer (R29). Otherwise views could keep changing although no request is waiting, and epochs
- * could stay long forever. A leader may also hand over at any time, and other replicas may believe that it has crashed;
+ * could stay long forever. A leader may also hand over at any time, and other replicas may believe that it has failed;
  * the protocol does not limit how often. `protocol/rsl/election.ts` explains what an epoch is.
  *
  * R31 supports R29: replicas follow others into their views, so each view in a message must have a leader.
@@ -39,8 +39,8 @@ export const elections: RslInvariants = {
 
   /**
    * A replica suspects a leader only if an old request waits or the leader seems to have crashed, and ends
-   * a view only if it leads or a quorum suspects the leader. Only then do epochs become longer. IronFleet:
-   * `EpochLength`.
+   * a view only if it leads, a quorum suspects the leader, or it has promised a later one. Only then do epochs become
+   * longer. IronFleet: `EpochLength`.
    */
   R29: [
     every('election', ({ view, epochLength, suspectors }, { setting, marks }, me) => {
@@ -65,6 +65,7 @@ export const elections: RslInvariants = {
       const before = replica.election;
       const after = step.state.election;
       if (!same(before.view, after.view)) {
+        if (same(after.view, replica.acceptor.maxBallot)) return undefined;
         const mayEndView =
           setting.members === undefined
             ? before.suspectors.size >= majority
@@ -82,6 +83,9 @@ export const elections: RslInvariants = {
       }
       const hasWaited = before.receivedEarlier.length > 0;
       const suspects = !before.suspectors.has(host) && after.suspectors.has(host);
+      const isResetByProgress =
+        same(replica.executor.maxBallotReflected, before.view)
+        && after.epochLength === setting.parameters.baselineViewTimeout;
       const beginsEpoch = before.epochEnd !== after.epochEnd;
       return (
         clause(
@@ -97,7 +101,7 @@ export const elections: RslInvariants = {
         )
         ?? clause(
           'the epoch length is kept if a request of an earlier epoch waits',
-          implies(hasWaited, after.epochLength === before.epochLength),
+          implies(hasWaited, after.epochLength === before.epochLength || isResetByProgress),
         )
       );
     }),

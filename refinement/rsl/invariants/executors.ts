@@ -5,8 +5,8 @@
  * the decided batches in their order and nothing else (R22). Therefore all replies are those of one state machine
  * (R25, R26). A replica may forget an operation only after a majority has a later checkpoint (R15, R17).
  *
- * The replica in whose ballot an operation was decided replies to its clients (R32). The others cache the replies for
- * clients that retry.
+ * The replica in whose ballot an operation was decided replies to its clients (R32), and so may one that has forwarded
+ * their requests. The others cache the replies for clients that retry.
  *
  * ## Departures from IronFleet
  *
@@ -15,6 +15,7 @@
  * is part of the replicated state here. R15 and R17 are about checkpoints, because a crash undoes what a replica has
  * executed since. R32 is new; in IronFleet every replica replies.
  */
+import type { Decision } from '../../../protocol/rsl/catchUp.ts';
 import type { ExecutedState } from '../../../protocol/rsl/executor.ts';
 import type { CachedReply, Operation } from '../../../protocol/rsl/messages.ts';
 import type { Replica } from '../../../protocol/rsl/replica.ts';
@@ -38,6 +39,7 @@ import {
   everyEntry,
   everyLocalStep,
   everyMessage,
+  everyReplica,
   everySender,
   everyValue,
   type RslInvariants,
@@ -127,6 +129,29 @@ const isSameProgress = (a: ExecutedState, b: ExecutedState): boolean =>
   && a.maxBallotReflected === b.maxBallotReflected
   && a.configurations === b.configurations;
 
+/** R24 for one decision. */
+function wasChosen({ operation, ...decided }: Decision, ghost: RslGhost): Verdict {
+  const { votes } = ghost.operation(operation);
+  return clause(
+    'a decided value was chosen in its ballot or a lower one',
+    votes.some(
+      ({ ballot, batch, by }) =>
+        atMost(ballot, decided.ballot)
+        && sameBatch(batch, decided.batch)
+        && ghost.isQuorum(by, operation),
+    )
+      || mismatch(
+        `the voters for operation ${operation}`,
+        decided,
+        supporters(votes, decided),
+        'a quorum for',
+      ),
+  );
+}
+
+const wereChosen = (decisions: readonly Decision[], ghost: RslGhost): Verdict =>
+  forAll(decisions, (decision) => wasChosen(decision, ghost));
+
 export const executors: RslInvariants = {
   /**
    * Logs are truncated only where a majority has a later checkpoint. IronFleet:
@@ -199,6 +224,15 @@ export const executors: RslInvariants = {
       ({ checkpoint }) => checkpoint,
       (checkpoint, ghost) => checkpoint && followsFromChosen(checkpoint, ghost),
     ),
+    everyReplica(['pendingCheckpoint', 'executor'], ({ pendingCheckpoint: pending, executor }) =>
+      clause(
+        'a pending checkpoint is after the last one, and not ahead of the executor',
+        pending === undefined
+          || (durableProgress(executor) < pending.operationsComplete
+            && pending.operationsComplete <= executor.operationsComplete),
+      ),
+    ),
+    every('pendingCheckpoint', (pending, ghost) => pending && followsFromChosen(pending, ghost)),
     everyMessage('appStateSupply', ({ app, operation, ballot, configurations, ...msg }, ghost) =>
       followsFromChosen(
         {
@@ -234,25 +268,16 @@ export const executors: RslInvariants = {
   ),
 
   /** A decided value was chosen. IronFleet: `DecidedOperationWasChosen`. */
-  R24: every('executor', ({ decided, operationsComplete: next }, ghost) => {
-    if (decided === undefined) return undefined;
-    const { votes } = ghost.operation(next);
-    return clause(
-      'a decided value was chosen in its ballot or a lower one',
-      votes.some(
-        ({ ballot, batch, by }) =>
-          atMost(ballot, decided.ballot)
-          && sameBatch(batch, decided.batch)
-          && ghost.isQuorum(by, next),
-      )
-        || mismatch(
-          `the voters for operation ${next}`,
-          decided,
-          supporters(votes, decided),
-          'a quorum for',
-        ),
-    );
-  }),
+  R24: [
+    every(
+      'executor',
+      ({ decided, operationsComplete: operation }, ghost) =>
+        decided && wasChosen({ ...decided, operation }, ghost),
+    ),
+    everyValue('catchUp', ({ log }) => log, wereChosen),
+    everyValue('catchUp', ({ fetched }) => fetched, wereChosen),
+    everyMessage('decisions', ({ decisions }, ghost) => wereChosen(decisions, ghost)),
+  ],
 
   /**
    * Every stored reply is the reply to a chosen request. IronFleet: `ReplyInReplyCacheIsAllowed`.
@@ -280,8 +305,8 @@ export const executors: RslInvariants = {
   ),
 
   /**
-   * A replica replies to all clients of its own proposals, and to no others when it executes a
-   * batch.
+   * A replica replies to all clients of its own proposals. When it executes other batches, it replies
+   * only to clients whose requests it has forwarded.
    */
   R32: everyLocalStep('executor', ({ host, before, step: { state, sends } }, { setting }) => {
     const { decided, operationsComplete } = before.executor;
@@ -291,7 +316,7 @@ export const executors: RslInvariants = {
     if (!setting.parameters.compatible && decided.ballot.proposer !== host) {
       return clause(
         'a replica that executes the proposal of another sends no replies',
-        sends.length === 0,
+        sends.every(({ dst }) => before.forwarded.has(dst)),
       );
     }
     // If a client has several requests in the batch, only the last is cached and needs a reply.

@@ -33,13 +33,13 @@ export const members: RslInvariants = {
   ),
 
   /** A replica that is joining neither leads nor decides. */
-  R36: everyReplica(['proposer', 'executor'], ({ proposer, executor }) => {
+  R36: everyReplica(['proposer', 'executor', 'catchUp'], ({ proposer, executor, catchUp }) => {
     const isJoining = executor.configurations?.length === 0;
     return (
       clause('a replica that is joining does not lead', implies(isJoining, proposer.phase === 0))
       ?? clause(
         'a replica that is joining decides nothing',
-        implies(isJoining, executor.decided === undefined),
+        implies(isJoining, executor.decided === undefined && catchUp.fetched.length === 0),
       )
     );
   }),

@@ -6,6 +6,7 @@
  * to: the conditions on them say that they remember *all* their promises, votes and ballots.
  */
 import type { Ballot } from '../../../protocol/rsl/ballot.ts';
+import type { Decision } from '../../../protocol/rsl/catchUp.ts';
 import type { ExecutedState } from '../../../protocol/rsl/executor.ts';
 import type {
   CachedReply,
@@ -123,6 +124,9 @@ const isReached = (h: History, e: ExecutedState): boolean =>
   && areWellFormed(e.configurations)
   && hasLoggedReplies(h.log, e.replyCache);
 
+const areDecided = (h: History, decisions: readonly Decision[]): boolean =>
+  decisions.every(({ ballot, operation, batch }) => has(h.decisions, { ballot, operation, batch }));
+
 type Knowledge = Conditions<[h: History, r: Replica]>;
 
 const acceptor: Knowledge = {
@@ -213,6 +217,13 @@ const executor: Knowledge = {
   'the checkpoint is in the history (R22)': (h, { executor: { checkpoint, operationsComplete } }) =>
     checkpoint === undefined
     || (isReached(h, checkpoint) && checkpoint.operationsComplete <= operationsComplete),
+  'the pending checkpoint is in the history (R22)': (h, { pendingCheckpoint: pending, executor }) =>
+    pending === undefined
+    || (isReached(h, pending) && pending.operationsComplete <= executor.operationsComplete),
+  'the catch-up log has only decisions (R24)': (h, { catchUp, executor }) =>
+    areDecided(h, catchUp.log)
+    && areDecided(h, catchUp.fetched)
+    && (catchUp.fetched.length === 0 || !isJoining(executor)),
 };
 
 const reader: Knowledge = {
@@ -279,6 +290,8 @@ export const packetInvariants: Conditions<[h: History, packet: Packet<Message>]>
       replyCache: new Map(msg.replyCache),
       configurations: msg.configurations,
     }),
+  'what a replica supplies from its log is decided (R24)': (h, { msg }) =>
+    msg.type !== 'decisions' || areDecided(h, msg.decisions),
   'a forwarded request is that of a client (R27)': (h, { msg }) =>
     msg.type !== 'passedRequest' || has(h.requests, msg.request),
   'a `confirm` is for a round that has begun': (h, { msg }) =>

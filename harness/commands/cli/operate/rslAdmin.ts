@@ -4,7 +4,9 @@ import { addKeyValueArguments } from '../keyValueArguments.ts';
 export function register(program: Command): void {
   const admin = program
     .command('rsl-admin')
-    .description('list the members of a replicated service, and change them while it runs')
+    .description(
+      'list the members of a replicated service, and change them or the leader while it runs',
+    )
     .addHelpText('after', RSL_ADMIN_HELP);
   const service = { service: 'the service file, which lists the servers; an old one will do' };
   const show = admin
@@ -37,6 +39,14 @@ export function register(program: Command): void {
   addKeyValueArguments(replace, { ...service, ...server }, async (args) => {
     const command = await import('./rslAdminCommand.ts');
     process.exitCode = await command.replace(args);
+  });
+  const lead = admin
+    .command('lead')
+    .description('make a server the leader')
+    .addHelpText('after', LEAD_HELP);
+  addKeyValueArguments(lead, { ...service, ...server }, async (args) => {
+    const command = await import('./rslAdminCommand.ts');
+    process.exitCode = await command.lead(args);
   });
 }
 
@@ -80,6 +90,16 @@ that starts it. The new server first receives the state, and then becomes a vote
 export const SHOW_HELP = `${OPTIONS}, to see more details${TIMEOUT}
 
 The exit code is 0, or 1 if a member did not report its status, and 2 for wrong usage.`;
+
+const LEAD_HELP = `${OPTIONS}${TIMEOUT}
+
+The leader hands over once the server is up to date and reaches a majority. Requests pause for about half
+a second. The server leads until it fails or is stopped.
+
+Example:
+  $ ironfleet rsl-admin lead My.IronRSLKV.service.txt server2 key=My.IronRSLKV.admin1.private.txt
+
+The exit code is 0 when the server leads; 1 if it does not within the timeout; and 2 for wrong usage.`;
 
 export const ADD_HELP = `${OPTIONS}${ADDRESS}${TIMEOUT}${STALL_TIMEOUT}
 ${NEW_SERVER}

@@ -83,6 +83,24 @@ export function replace(args: readonly string[]): Promise<ExitCode> {
   return change(path, options, { old, address: requireAddress(options) });
 }
 
+export function lead(args: readonly string[]): Promise<ExitCode> {
+  const keys = Object.keys(SHOW_OPTIONS);
+  const [path = '', name = '', ...rest] = positionalsFirst(args, [SERVICE_FILE, SERVER], keys);
+  const options = parseKeyValues(rest, SHOW_OPTIONS);
+  const service = readServiceIdentity(path);
+  requireReplicated(service);
+  requireKey(service, options, 'choose its leader');
+  return administrate(service, options, async (administrator, signal) => {
+    const cluster = await waitUntilServing(administrator, signal);
+    const index = resolveServer(name, cluster.service, 'server');
+    await administrator.transferLeadership(index, signal);
+    const hasLed = cluster.servers.get(index)?.status?.leads === true;
+    const leader = nameOf(cluster, index);
+    printReport(hasLed ? `Nothing to do: ${leader} leads` : `Done: ${leader} leads`);
+    return 0;
+  });
+}
+
 function requireAddress({
   addr,
   port,

@@ -83,6 +83,11 @@ function showStoreUsage(bytes: number, { storeBudgetBytes: budget }: Health): st
   return budget === undefined ? showBytes(bytes) : `${showBytes(bytes)} of ${showBytes(budget)}`;
 }
 
+function describeUnreachable(hello: ServerHealth['told']): string {
+  const names = hello?.unreachable ?? [];
+  return names.length === 0 ? '' : `cannot reach ${names.join(', ')}`;
+}
+
 export function describeStatus(
   { friendlyName, serviceType }: ServiceIdentity,
   servers: readonly ServerHealth[],
@@ -105,7 +110,7 @@ export function describeStatus(
     });
     const release = error === undefined ? describeRelease(hello?.version, ownRelease) : '';
     const cause = hello?.refusal === undefined ? 'not reached' : 'rejects clients';
-    const problem = error === undefined ? '' : `${cause}: ${error}`;
+    const problem = error === undefined ? describeUnreachable(hello) : `${cause}: ${error}`;
     table.push([server.friendlyName, release, ...cells, problem].map(terminalLine));
   }
   const count = `${reachable.length} of ${plural(servers.length, 'server')} answer`;
@@ -126,7 +131,9 @@ export const statusJson = (
     servers: servers.map(({ server, trouble: error, told: hello }) => ({
       name: server.friendlyName,
       address: hostAndPort(server),
-      ...(error === undefined ? { release: hello?.version, ...hello?.health } : { error }),
+      ...(error === undefined
+        ? { release: hello?.version, ...hello?.health, unreachable: hello?.unreachable }
+        : { error }),
     })),
   });
 

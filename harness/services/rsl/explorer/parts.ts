@@ -88,7 +88,27 @@ const NO_VIEW_CHANGES: OmittedActions = {
   because: 'the leader is never replaced',
 };
 
-export const PARTS: readonly RslPart[] = [
+/** Left out of every part. */
+const NO_OPTIMISATIONS: OmittedActions = {
+  actions: [
+    'withdrawSuspicion',
+    'nominate',
+    'followPromise',
+    'resetEpoch',
+    'expediteHeartbeat',
+    'forwardPending',
+    'requestDecisions',
+    'supplyDecisions',
+    'receiveDecisions',
+    'beginCheckpoint',
+    'completeCheckpoint',
+    'beginTruncation',
+    'completeTruncation',
+  ],
+  because: 'they only save time, and are left to campaigns and the proof',
+};
+
+const CORE_PARTS: readonly RslPart[] = [
   {
     name: 'agreement',
     about: 'leaders that know nothing of one another propose different values',
@@ -382,6 +402,11 @@ export const PARTS: readonly RslPart[] = [
     network: 'reliable',
   },
 ];
+
+export const PARTS: readonly RslPart[] = CORE_PARTS.map((part) => ({
+  ...part,
+  without: [...part.without, NO_OPTIMISATIONS],
+}));
 
 export const partOf = (name: string): RslPart | undefined =>
   PARTS.find((part) => part.name === name);

@@ -59,6 +59,7 @@ const SMALL = {
   baselineViewTimeout: 20,
   heartbeatPeriod: 1,
   retryPeriod: 1,
+  maxCatchUpBytes: 1_000,
 } as const satisfies Partial<Parameters>;
 
 /** Clocks read either zero or this time, at which every timer has expired. */

@@ -1,6 +1,7 @@
 /** # Mutants of the replica implementation, grouped by the boundary that must kill them */
 
 import type { Mutant, ServiceMutant } from '../../../../testing/mutants/mutant.ts';
+import { availability } from './availability.ts';
 import { blackBox } from './blackBox.ts';
 import { durable } from './durable.ts';
 import { library } from './library.ts';
@@ -19,5 +20,5 @@ export const replicaMutants: readonly ServiceMutant[] = [
   ...killedAt('B2', order),
   ...killedAt('B5', durable),
   ...killedAt('B7', blackBox, library),
-  ...killedAt('liveness', liveness),
+  ...killedAt('liveness', liveness, availability),
 ];

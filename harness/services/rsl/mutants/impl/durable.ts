@@ -60,8 +60,8 @@ export const durable: readonly ServiceMutant[] = [
   }),
   ...bugsIn(JOURNAL, BAD_RECOVERY, {
     'assumes that it has voted for every executed batch': [
-      '=> !isSameBatch(',
-      '=> batch.bytes.length === 0 && !isSameBatch(',
+      '|| !isSameBatch(',
+      '|| batch.bytes.length === 0 && !isSameBatch(',
     ],
   }),
   ...bugsIn(EXECUTOR, BAD_RECOVERY, {

@@ -12,7 +12,7 @@ import { PROGRESS, QUIESCENT } from '../../mistakes/builders.ts';
 import {
   ACCEPTOR,
   CONFIGURATION,
-  ELECTION,
+  FAILOVER,
   HEARTBEAT,
   IN_FLIGHT,
   LEARNER,
@@ -78,10 +78,10 @@ export const clocks: readonly ServiceMutant[] = [
       "  if (!voteFor(r, msg)) return 'ignore';\n  io.readClock();\n",
     ],
   }),
-  ...bugsIn(ELECTION, killedBy('the action reads the clock'), {
+  ...bugsIn(FAILOVER, killedBy('the action reads the clock'), {
     'does not read the clock where it changes its view': [
-      'nextView(r.election.view), io.readClock());',
-      'nextView(r.election.view), r.election.epochEnd);',
+      'view, io.readClock());\n  return isSame(',
+      'view, r.election.epochEnd);\n  return isSame(',
     ],
   }),
   ...bugsIn(REPLICA, killedBy('a host that is woken by a packet receives it'), {

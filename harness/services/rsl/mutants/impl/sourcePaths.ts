@@ -2,12 +2,15 @@
 
 export const ACCEPTOR = 'impl/rsl/acceptor.ts';
 export const BALLOT = 'impl/rsl/ballot.ts';
+export const CATCH_UP = 'impl/rsl/catchUp.ts';
 export const CLIENTS = 'impl/rsl/clientRequests.ts';
 export const CONFIGURATION = 'impl/rsl/configuration.ts';
 export const CONSTANTS = 'impl/rsl/constants.ts';
 export const ELECTION = 'impl/rsl/election.ts';
 export const END_POINTS = 'impl/framework/endPoints.ts';
 export const EXECUTOR = 'impl/rsl/executor.ts';
+export const FAILOVER = 'impl/rsl/failover.ts';
+export const FORWARDING = 'impl/rsl/forwarding.ts';
 export const HEARTBEAT = 'impl/rsl/heartbeat.ts';
 export const JOURNAL = 'impl/rsl/journal.ts';
 export const LEARNER = 'impl/rsl/learner.ts';

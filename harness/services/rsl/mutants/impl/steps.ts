@@ -11,6 +11,7 @@ import {
   ACCEPTOR,
   BALLOT,
   ELECTION,
+  FAILOVER,
   HEARTBEAT,
   IN_FLIGHT,
   PROPOSER,
@@ -77,7 +78,7 @@ export const steps: readonly ServiceMutant[] = [
       'const isLater = !isBelow(view, this.view);',
     ],
   }),
-  ...bugsIn(ELECTION, killedBy(HANDS_OVER, { compatible: false }), {
+  ...bugsIn(FAILOVER, killedBy(HANDS_OVER, { compatible: false }), {
     'does not hand over while requests are queued': [
       "if (next.proposer === index) return 'idle';",
       "if (next.proposer === index || r.proposer.requestQueue.length > 0) return 'idle';",

@@ -1,0 +1,53 @@
+/** # Mutants that are live, but unavailable while the network half works */
+import { killedBy, patch, type ServiceMutant } from '../../../../testing/mutants/mutant.ts';
+import { AVAILABLE, PROPORTIONAL, STABLE } from '../../availability.ts';
+import { CATCH_UP, FAILOVER, FORWARDING } from './sourcePaths.ts';
+
+const OPTIONS = { hosts: 5, settings: { availability: true } } as const;
+
+/** Only a pending request raises suspicion, at the end of an epoch. */
+const IGNORES_SILENCE = patch(
+  FAILOVER,
+  'return r.membership.hasJoined && !isQuorumConnected(r, leader);',
+  'return false;',
+);
+
+export const availability: readonly ServiceMutant[] = [
+  {
+    name: 'quorum-loss: lets replicas lead in turn, also those that reach no majority',
+    patches: [
+      IGNORES_SILENCE,
+      patch(
+        FAILOVER,
+        'r.constants.parameters.compatible ? next : (bestNextView(r) ?? next)',
+        'next',
+      ),
+    ],
+    ...killedBy([AVAILABLE], OPTIONS),
+  },
+  {
+    name: 'view-timeout-stays-long: waits out a long epoch after earlier changes of view',
+    patches: [
+      IGNORES_SILENCE,
+      patch(FAILOVER, '&& isSame(executor.maxBallotReflected, election.view)', '&& false'),
+    ],
+    ...killedBy([AVAILABLE], OPTIONS),
+  },
+  {
+    name: 'cut-follower-copies-state: answers every request for its state with a snapshot',
+    patches: [
+      patch(CATCH_UP, 'if (decisions.length === 0) return undefined;', 'return undefined;'),
+    ],
+    ...killedBy([PROPORTIONAL, AVAILABLE], OPTIONS),
+  },
+  {
+    name: 'never withdraws a suspicion, so that links that flap in turn depose a leader',
+    patches: [patch(FAILOVER, 'if (suspectors.size === 0 ||', 'if (suspectors.size >= 0 ||')],
+    ...killedBy([STABLE], { ...OPTIONS, hosts: 3 }),
+  },
+  {
+    name: 'forwards requests only over its own link to the leader',
+    patches: [patch(FORWARDING, 'if (links.works(leader)) return leader;', 'return leader;')],
+    ...killedBy([AVAILABLE], OPTIONS),
+  },
+];

@@ -1,0 +1,66 @@
+import { expect, test } from 'vitest';
+import { MemoryStorage } from '../../harness/testing/hosts/memoryStorage.ts';
+import { RunningReplicas } from '../../harness/testing/rsl/runningReplicas.ts';
+import { CounterService } from '../apps/counter.ts';
+import { batchOf } from './batch.ts';
+import { isBackgroundWrite } from './messages.ts';
+import { DEFAULT } from './parameters.ts';
+
+const increment = (seqno) => ({ type: 'request', seqno, request: new Uint8Array(8) });
+
+function durableReplicas(parameters = DEFAULT) {
+  const storages = new Map(['a0', 'b0', 'c0'].map((id) => [id, new MemoryStorage()]));
+  const optionsOf = (id) => ({ storage: storages.get(id) });
+  const cluster = new RunningReplicas(3, parameters, CounterService, optionsOf);
+  cluster.settle();
+  const write = (from, to) => {
+    for (let seqno = from; seqno <= to; seqno++) {
+      cluster.send('01', 'a0', increment(seqno));
+      cluster.settle();
+    }
+  };
+  return { cluster, storages, write };
+}
+
+test('once it leads, no step of a replica waits for the disk', () => {
+  const { cluster, storages, write } = durableReplicas();
+  for (const storage of storages.values()) storage.snapshotThreshold = 100;
+  for (const { journal } of cluster.hosts) journal.write = () => expect.unreachable();
+  write(1, 600);
+  cluster.advance(500);
+  expect(cluster.hosts[0].acceptor.logTruncationPoint).toBeGreaterThan(500);
+  expect(storages.get('a0').snapshotCount).toBeGreaterThan(2);
+  expect(cluster.restart(0).executor.operationsComplete).toBe(600);
+});
+
+test('a lost packet to itself is sent again', () => {
+  const { cluster, write } = durableReplicas({ ...DEFAULT, maxLogLength: 4 });
+  cluster.isLost = ({ bytes }) => isBackgroundWrite(bytes);
+  write(1, 5);
+  expect(cluster.hosts[0].executor).toMatchObject({ operationsComplete: 4, checkpoint: 0 });
+  cluster.isLost = () => false;
+  cluster.advance(1_000);
+  expect(cluster.hosts[0].executor).toMatchObject({ operationsComplete: 5, checkpoint: 5 });
+});
+
+test('a proposal that is logged before a checkpoint does not replace an executed batch', () => {
+  const { cluster } = durableReplicas();
+  const batchWith = (client) => batchOf([{ client, seqno: 1, request: new Uint8Array(8) }]);
+  const vote = (seqno, client) => ({
+    ballot: { seqno, proposer: 0 },
+    operation: 0,
+    batch: batchWith(client),
+  });
+  // The last replica votes in ballot 2, and learns that the same batch is chosen in ballot 4.
+  cluster.send('a0', 'c0', { type: '2a', ...vote(2, '01') });
+  for (const voter of ['a0', 'b0']) cluster.send(voter, 'c0', { type: '2b', ...vote(4, '01') });
+  cluster.isLost = ({ dst }) => dst !== 'c0';
+  cluster.settle([2]);
+  // A late proposal of ballot 3 reaches its disk just before the checkpoint does.
+  cluster.isLost = ({ dst, bytes }) => {
+    if (isBackgroundWrite(bytes)) cluster.send('a0', 'c0', { type: '2a', ...vote(3, '02') });
+    return dst !== 'c0';
+  };
+  cluster.advance(500, [2]);
+  expect([...cluster.restart(2).executor.replyCache.keys()]).toEqual(['01']);
+});

@@ -1,0 +1,68 @@
+import { expect, test } from 'vitest';
+import { PartitionedReplicas } from '../../harness/testing/rsl/partitionedReplicas.ts';
+import { CATCH_UP_COST } from '../../spec/rsl/parameters.ts';
+
+/** The size of a decision with one increment. */
+const SIZE = CATCH_UP_COST.decision + CATCH_UP_COST.request + 8;
+
+/** The last of three replicas has executed one operation, misses `count`, and is connected again. */
+function afterMissing(count, parameters) {
+  const cluster = new PartitionedReplicas(3, parameters);
+  cluster.write(0);
+  cluster.advance(500);
+  cluster.isolate(2);
+  for (let written = 0; written < count; written++) cluster.write(0);
+  cluster.advance(1_000);
+  cluster.heal();
+  cluster.advance(1_000);
+  expect(cluster.hosts[2].executor.app.serialize()).toEqual(
+    cluster.hosts[0].executor.app.serialize(),
+  );
+  return cluster;
+}
+
+test('a replica that has missed many windows gets them from the log, in several messages', () => {
+  const cluster = afterMissing(2_000, { maxCatchUpBytes: 2_400 * SIZE });
+  expect(cluster.count('supplyState')).toBe(0);
+  expect(cluster.count('receiveDecisions')).toBe(Math.ceil(2_000 / 300));
+});
+
+test.for([
+  [600, 0],
+  [601, 1],
+])('with room for 600 decisions, missing %d takes %d snapshots', ([count, snapshots]) => {
+  const cluster = afterMissing(count, { maxCatchUpBytes: 600 * SIZE });
+  expect(cluster.count('adoptState')).toBe(snapshots);
+});
+
+test('the log keeps only what a member may lack', () => {
+  const cluster = afterMissing(600);
+  cluster.write(0);
+  expect(cluster.hosts[0].catchUp.log.map(({ operation }) => operation)).toEqual([601]);
+});
+
+test('old entries of the log keep no larger buffer alive', () => {
+  const cluster = new PartitionedReplicas(3, { maxLogLength: 4 });
+  cluster.isolate(2);
+  for (let count = 0; count < 20; count++) cluster.write(0);
+  const [{ batch }] = cluster.hosts[0].catchUp.log;
+  expect(batch.bytes.buffer.byteLength).toBe(batch.bytes.length);
+  expect(batch.requests).toMatchObject([{ client: '01', seqno: 1 }]);
+});
+
+test('a follower without a link to the leader follows the log of another, and is quiet when idle', () => {
+  const cluster = new PartitionedReplicas(3);
+  cluster.write(0);
+  cluster.advance(500);
+  cluster.cutLink(0, 2);
+  for (let count = 0; count < 50; count++) {
+    cluster.write(0);
+    cluster.advance(100);
+  }
+  cluster.advance(500);
+  expect(cluster.hosts[2].executor.operationsComplete).toBe(51);
+  expect(cluster.count('supplyState')).toBe(0);
+  const requests = cluster.count('requestDecisions');
+  cluster.advance(5_000);
+  expect(cluster.count('requestDecisions')).toBe(requests);
+});

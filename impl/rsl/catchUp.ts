@@ -1,0 +1,227 @@
+/**
+ * # Catching up from the log
+ *
+ * Keeps the executed batches that another member may lack, and sends them instead of a snapshot. A lagging replica
+ * requests the next ones as soon as it has executed the last. One without a link to the leader follows a neighbour's log.
+ */
+import type { EndPoint } from '../../spec/framework/environment.ts';
+import { CATCH_UP_COST } from '../../spec/rsl/parameters.ts';
+import type { FlowControl, Io } from '../framework/io.ts';
+import { isBelow } from './ballot.ts';
+import { BATCH, type Batch, type Request } from './batch.ts';
+import type { Links } from './links.ts';
+import { type Ballot, type Decision, type Message, marshal } from './messages.ts';
+import type { Parameters } from './parameters.ts';
+import { PERIODS_BETWEEN_STATES, type Retry } from './retry.ts';
+import type { RoleContext } from './roleContext.ts';
+
+/** A batch in memory of its own. Others are views of larger buffers, which a long log must not keep alive. */
+class CompactBatch implements Batch {
+  readonly bytes: Uint8Array;
+
+  constructor({ bytes }: Batch) {
+    this.bytes = 2 * bytes.length > bytes.buffer.byteLength ? bytes : new Uint8Array(bytes);
+  }
+
+  get requests(): readonly Request[] {
+    return BATCH.read({ bytes: this.bytes, at: 0 })?.requests ?? [];
+  }
+}
+
+interface LogEntry extends Decision {
+  readonly size: number;
+}
+
+function sizeOf({ requests }: Batch): number {
+  let size = CATCH_UP_COST.decision + requests.length * CATCH_UP_COST.request;
+  for (const { request } of requests) size += request.length;
+  return size;
+}
+
+export class CatchUp {
+  /** True from the arrival of decisions until no neighbour is known to be ahead. */
+  isFetching = false;
+  /** The local time before which no further decisions are requested. */
+  notBefore = Number.NEGATIVE_INFINITY;
+  readonly #parameters: Parameters;
+  /** The log is `#entries` from `#start` on. Its operations are consecutive. */
+  #entries: (LogEntry | undefined)[] = [];
+  #start = 0;
+  #bytes = 0;
+  /** In reverse order, so that the next one is last. */
+  #fetched: Decision[] = [];
+
+  constructor(parameters: Parameters) {
+    this.#parameters = parameters;
+  }
+
+  get log(): readonly Decision[] {
+    return this.#entries.filter((entry) => entry !== undefined);
+  }
+
+  get fetched(): readonly Decision[] {
+    return this.#fetched.toReversed();
+  }
+
+  get nextFetched(): Decision | undefined {
+    return this.#fetched.at(-1);
+  }
+
+  /** Adds an executed decision. Drops those before `needed`, and the oldest ones beyond the size limit. */
+  onExecuted({ ballot, operation, batch }: Decision, needed: number): void {
+    this.#fetched.pop();
+    const entries = this.#entries;
+    const size = sizeOf(batch);
+    entries.push({ ballot, operation, batch, size });
+    this.#bytes += size;
+    for (let oldest = entries[this.#start]; oldest !== undefined; oldest = entries[this.#start]) {
+      if (oldest.operation >= needed && this.#bytes <= this.#parameters.maxCatchUpBytes) break;
+      this.#bytes -= oldest.size;
+      entries[this.#start++] = undefined;
+    }
+    // Entries get older than a window only while a member lags.
+    const index = entries.length - 1 - this.#parameters.maxLogLength;
+    const aged = index < this.#start ? undefined : entries[index];
+    if (aged !== undefined) entries[index] = { ...aged, batch: new CompactBatch(aged.batch) };
+    if (2 * this.#start < entries.length) return;
+    this.#entries = entries.slice(this.#start);
+    this.#start = 0;
+  }
+
+  /** The decisions from an operation on that fit into one message. Empty if the log lacks that operation. */
+  messageFrom(operation: number): readonly Decision[] {
+    const offset = operation - (this.#entries[this.#start]?.operation ?? Number.POSITIVE_INFINITY);
+    const maxBytes = Math.floor(this.#parameters.maxCatchUpBytes / CATCH_UP_COST.messagesPerLog);
+    const decisions: Decision[] = [];
+    let bytes = 0;
+    while (offset >= 0) {
+      const entry = this.#entries[this.#start + offset + decisions.length];
+      bytes += entry?.size ?? 0;
+      if (entry === undefined || (bytes > maxBytes && decisions.length > 0)) break;
+      decisions.push(entry);
+    }
+    return decisions;
+  }
+
+  onFetched(decisions: readonly Decision[]): void {
+    this.#fetched = decisions.toReversed();
+    this.isFetching = true;
+  }
+
+  /** Called when a snapshot is adopted. */
+  clear(): void {
+    this.#entries = [];
+    this.#start = 0;
+    this.#bytes = 0;
+    this.#fetched = [];
+    this.notBefore = Number.NEGATIVE_INFINITY;
+  }
+}
+
+/** The part of a replica that catches up, or helps another one to. */
+export interface CatchUpContext extends RoleContext {
+  readonly catchUp: CatchUp;
+  readonly links: Links;
+  readonly retry: Retry;
+  readonly flow: FlowControl;
+  readonly acceptor: { readonly lastCheckpointed: readonly number[] };
+  readonly election: { readonly view: Ballot };
+  readonly forwarding: { readonly forwarded: { readonly size: number } };
+  readonly executor: RoleContext['executor'] & { readonly maxBallotReflected: Ballot };
+}
+
+/** The first operation that another member may lack. */
+export function firstNeeded({
+  constants,
+  membership,
+  acceptor,
+}: Pick<CatchUpContext, 'constants' | 'membership' | 'acceptor'>): number {
+  let first = Number.POSITIVE_INFINITY;
+  for (const member of membership.members) {
+    if (member !== constants.index) first = Math.min(first, acceptor.lastCheckpointed[member] ?? 0);
+  }
+  return first;
+}
+
+/** Answers a request for the state with decisions. Returns `undefined` if that takes a snapshot. */
+export function supplyDecisions(
+  r: CatchUpContext,
+  io: Io,
+  src: EndPoint,
+  { ballot, operation }: Message & { type: 'appStateRequest' },
+): string | undefined {
+  const isAllowed = operation > 1 && !isBelow(ballot, r.executor.maxBallotReflected);
+  if (!isAllowed || r.flow.takesLinks?.(src) !== true) return undefined;
+  const decisions = r.catchUp.messageFrom(operation - 1);
+  if (decisions.length === 0) return undefined;
+  io.send(src, marshal({ type: 'decisions', decisions }));
+  return 'supplyDecisions';
+}
+
+export function receiveDecisions(
+  { catchUp, executor, membership, retry }: CatchUpContext,
+  { decisions }: Message & { type: 'decisions' },
+): string {
+  catchUp.notBefore = Number.NEGATIVE_INFINITY;
+  retry.onDecisionsReceived();
+  const first = decisions.findIndex(({ operation }) => operation === executor.operationsComplete);
+  if (first < 0 || !membership.hasJoined) return 'ignore';
+  catchUp.onFetched(decisions.slice(first));
+  return 'receiveDecisions';
+}
+
+const checkpointOf = ({ acceptor }: CatchUpContext, replica: number): number =>
+  acceptor.lastCheckpointed[replica] ?? 0;
+
+/** The neighbour with the latest checkpoint, among those that keep a log. Ties go to one with a link to the leader. */
+function bestSource(r: CatchUpContext): number | undefined {
+  const { links, election } = r;
+  const rank = (replica: number): number =>
+    2 * checkpointOf(r, replica) + Number(links.linksOf(replica)?.has(election.view.proposer));
+  let best: number | undefined;
+  for (const replica of r.membership.sources.values()) {
+    if (links.heartbeatOf(replica)?.report === undefined) continue;
+    if (best === undefined || rank(replica) > rank(best)) best = replica;
+  }
+  return best;
+}
+
+const isAhead = (r: CatchUpContext, replica: number): boolean =>
+  checkpointOf(r, replica) > r.executor.operationsComplete;
+
+/**
+ * The local time at which to request decisions. A replica without a link to the leader also polls while it owes replies,
+ * because checkpoints are announced late.
+ */
+export function fetchTime(r: CatchUpContext): number {
+  const { catchUp, links, flow } = r;
+  const isCutOff = !links.works(r.election.view.proposer);
+  if (!isCutOff && !catchUp.isFetching) return Number.POSITIVE_INFINITY;
+  const source = bestSource(r);
+  const isPolling = isCutOff && r.forwarding.forwarded.size > 0;
+  if (source === undefined || !(isPolling || isAhead(r, source))) {
+    catchUp.isFetching = false;
+    return Number.POSITIVE_INFINITY;
+  }
+  // The answer would be a snapshot, or one is arriving. Retries take care of those.
+  const awaitsSnapshot =
+    r.executor.operationsComplete === 0 || flow.isReceivingLong || r.retry.isSnapshotPending;
+  return awaitsSnapshot ? Number.POSITIVE_INFINITY : catchUp.notBefore;
+}
+
+/** Polls in each heartbeat period. */
+const POLLS_PER_PERIOD = 4;
+
+export function requestDecisions(r: CatchUpContext, io: Io, now: number): string {
+  const { retryPeriod, heartbeatPeriod } = r.constants.parameters;
+  const source = bestSource(r) ?? -1;
+  // A neighbour that is ahead will answer, maybe with a snapshot. Another one answers only if it has executed more.
+  const waitMs = isAhead(r, source)
+    ? PERIODS_BETWEEN_STATES * retryPeriod
+    : Math.ceil(heartbeatPeriod / POLLS_PER_PERIOD);
+  r.catchUp.notBefore = now + waitMs + r.links.roundTripMs;
+  const operation = r.executor.operationsComplete + 1;
+  const request = marshal({ type: 'appStateRequest', ballot: r.election.view, operation });
+  io.send(r.membership.replicas[source] ?? '', request);
+  return 'requestDecisions';
+}

@@ -1,0 +1,190 @@
+import { describe, expect, test } from 'vitest';
+import { PartitionedReplicas } from '../../harness/testing/rsl/partitionedReplicas.ts';
+import { parse } from './messages.ts';
+import { DEFAULT } from './parameters.ts';
+
+const viewChanges = (cluster) => cluster.count('changeView') + cluster.count('nominate');
+const onlyLinksOf = (hub) => (from, to) => from !== hub && to !== hub;
+
+test('a silent leader is replaced after three quarters of the view timeout, without a request', () => {
+  const cluster = new PartitionedReplicas(3);
+  cluster.isolate(0);
+  cluster.advance(500);
+  expect(viewChanges(cluster)).toBe(0);
+  cluster.advance(250);
+  expect(cluster.hosts[1].leads).toBe(true);
+});
+
+test('a longer view timeout also lets a leader be silent for longer', () => {
+  const cluster = new PartitionedReplicas(3, { baselineViewTimeout: 4_000 });
+  cluster.isolate(0);
+  cluster.advance(2_700);
+  expect(viewChanges(cluster)).toBe(0);
+  cluster.advance(300);
+  expect(cluster.hosts[1].leads).toBe(true);
+});
+
+describe('the scenarios of the Omni-Paxos paper', () => {
+  test.for([1, 2, 3, 4])('quorum loss: only replica %d reaches a majority, and leads', (hub) => {
+    const cluster = new PartitionedReplicas(5);
+    cluster.isCut = onlyLinksOf(hub);
+    expect(cluster.write(hub)).toBeLessThan(1_000);
+    expect(cluster.leaders).toEqual([hub]);
+  });
+
+  test('constrained election: the only candidate has missed operations', () => {
+    const cluster = new PartitionedReplicas(5);
+    cluster.write(0);
+    cluster.advance(500);
+    cluster.isolate(4);
+    for (let count = 0; count < 600; count++) cluster.write(0);
+    cluster.advance(1_000);
+    cluster.isCut = (from, to) => from === 0 || to === 0 || onlyLinksOf(4)(from, to);
+    expect(cluster.write(4)).toBeLessThan(1_200);
+    expect(cluster.hosts[4].executor.operationsComplete).toBe(602);
+    expect(cluster.count('supplyState')).toBe(0);
+  });
+
+  test('chained: both ends are answered, and the leader stays', () => {
+    const cluster = new PartitionedReplicas(3);
+    cluster.write(0);
+    cluster.advance(500);
+    cluster.cutLink(0, 2);
+    cluster.advance(1_000);
+    const times = [2, 0, 2, 0, 2].map((contact) => cluster.write(contact));
+    expect(Math.max(...times)).toBeLessThan(2 * DEFAULT.heartbeatPeriod);
+    cluster.advance(10_000);
+    expect([cluster.leaders, viewChanges(cluster)]).toEqual([[0], 0]);
+  });
+});
+
+test.for([
+  ['receives', (_, to) => to === 0],
+  ['sends', (from) => from === 0],
+])('a leader that %s nothing is replaced', ([, isCut]) => {
+  const cluster = new PartitionedReplicas(3);
+  cluster.isCut = isCut;
+  expect(cluster.write(1)).toBeLessThan(1_000);
+});
+
+test('followers that are cut off in turn, and come back, depose no leader', () => {
+  const cluster = new PartitionedReplicas(3);
+  for (const follower of [1, 2, 1, 2]) {
+    for (const cut of [() => cluster.cutLink(0, follower), () => cluster.isolate(follower)]) {
+      cut();
+      cluster.advance(3_000);
+      cluster.heal();
+      cluster.advance(100);
+    }
+  }
+  expect(cluster.count('suspectEarly')).toBeGreaterThan(3);
+  expect([cluster.leaders, viewChanges(cluster)]).toEqual([[0], 0]);
+});
+
+test('a replica that loses its links one by one begins no view with an old suspicion', () => {
+  const cluster = new PartitionedReplicas(3);
+  cluster.cutLink(0, 2);
+  cluster.advance(2_000);
+  cluster.isCut = (from, to) => [from, to].includes(0) && from + to > 0;
+  cluster.advance(300);
+  // The leader has the last replica back, which the isolated one never learns.
+  cluster.isolate(1);
+  cluster.advance(3_000);
+  cluster.heal();
+  cluster.advance(1_000);
+  expect([cluster.leaders, viewChanges(cluster)]).toEqual([[0], 0]);
+});
+
+test('replicas that were all paused suspect no one', () => {
+  const cluster = new PartitionedReplicas(3);
+  cluster.now += 60_000;
+  cluster.step(1, 'deadline');
+  cluster.advance(1_000);
+  expect(cluster.count('suspectEarly')).toBe(0);
+});
+
+test('the epoch grows with each view, and is reset by the first executed operation', () => {
+  const cluster = new PartitionedReplicas(3);
+  for (const leader of [0, 1]) {
+    cluster.isolate(leader);
+    cluster.advance(800);
+  }
+  const epochs = () => [0, 2].map((index) => cluster.hosts[index].election.epochLength);
+  expect(Math.min(...epochs())).toBeGreaterThan(DEFAULT.baselineViewTimeout);
+  cluster.write(2);
+  cluster.advance(DEFAULT.heartbeatPeriod);
+  expect(epochs()).toEqual([DEFAULT.baselineViewTimeout, DEFAULT.baselineViewTimeout]);
+});
+
+test('a leader that answers heartbeats but executes nothing is still replaced', () => {
+  const cluster = new PartitionedReplicas(3);
+  cluster.isLost = ({ src, bytes }) =>
+    src === 'a0' && ['2a', '2b'].includes(parse(bytes, false).type);
+  expect(cluster.write(1)).toBeLessThan(5_000);
+  expect(cluster.leaders).toEqual([1]);
+});
+
+test('a follower forwards a request that only it has, and replies', () => {
+  const cluster = new PartitionedReplicas(3);
+  expect(cluster.write(2)).toBeLessThan(900);
+  expect([cluster.hosts[2].forwarded.size, viewChanges(cluster)]).toEqual([0, 0]);
+});
+
+describe('a leader hands over', () => {
+  test('to the first replica that it reaches, when it stops', () => {
+    const cluster = new PartitionedReplicas(5);
+    cluster.isolate(1);
+    cluster.advance(1_000);
+    const io = { receive() {}, readClock: () => cluster.now, send() {} };
+    expect(cluster.hosts[0].leave(io)).toBe('nominate');
+    cluster.settle();
+    expect(cluster.leaders).toEqual([2]);
+  });
+
+  test('to the replica that an administrator names', () => {
+    const cluster = new PartitionedReplicas(3);
+    expect(cluster.hosts[0].transferLeadership('c0')).toBeUndefined();
+    cluster.settle();
+    expect(cluster.leaders).toEqual([2]);
+  });
+
+  test('to no replica that could not lead', () => {
+    const cluster = new PartitionedReplicas(5);
+    cluster.isCut = (from, to) =>
+      [from, to].includes(1) || ([from, to].includes(2) && ![from, to].includes(0));
+    cluster.advance(1_000);
+    const [leader, follower] = cluster.hosts;
+    expect(['a0', 'b0', 'c0', 'ff'].map((id) => leader.transferLeadership(id))).toEqual([
+      'that server leads already',
+      'the leader does not reach that server',
+      'that server does not reach a majority',
+      'that server does not vote',
+    ]);
+    expect(follower.transferLeadership('d0')).toBe('this server does not lead');
+  });
+});
+
+describe('readiness', () => {
+  const reasons = (cluster) => cluster.hosts.map((replica) => replica.notReadyReason());
+
+  test('holds wherever a route to a working leader exists', () => {
+    const cluster = new PartitionedReplicas(3);
+    cluster.cutLink(0, 2);
+    cluster.advance(1_000);
+    expect(reasons(cluster)).toEqual([undefined, undefined, undefined]);
+    expect(cluster.hosts.map(({ unreachable }) => unreachable)).toEqual([['c0'], [], ['a0']]);
+  });
+
+  test('ends without a majority, and the time since the last progress grows', () => {
+    const cluster = new PartitionedReplicas(3);
+    expect(cluster.hosts[0].amounts.sinceProgressSeconds).toBe(0);
+    cluster.isCut = () => true;
+    cluster.advance(5_000);
+    expect(reasons(cluster)).toEqual([
+      'No leader is elected yet',
+      'This server reaches no leader',
+      'This server reaches no leader',
+    ]);
+    expect(cluster.hosts[0].amounts.sinceProgressSeconds).toBeGreaterThan(4);
+  });
+});

@@ -1,0 +1,211 @@
+/**
+ * # Failover
+ *
+ * Turns the failure detector's output into suspicions and the choice of the next leader. `protocol/rsl/failover.ts`
+ * has the rules, and explains why they keep the service available.
+ */
+import type { FlowControl, Io } from '../framework/io.ts';
+import { isBelow, isSame } from './ballot.ts';
+import { boundedSum } from './constants.ts';
+import { type ElectionContext, hasNextView, isLeading } from './election.ts';
+import { LINK } from './links.ts';
+import type { Ballot } from './messages.ts';
+
+/** The part of a replica that replaces a failed leader. */
+export interface FailoverContext extends ElectionContext {
+  readonly flow: Pick<FlowControl, 'isGone'>;
+  readonly acceptor: ElectionContext['acceptor'] & { readonly maxBallot: Ballot };
+  readonly executor: ElectionContext['executor'] & { readonly maxBallotReflected: Ballot };
+  nextHeartbeat: number;
+}
+
+/** True if a replica has working links to a majority, and this one has a working link to it. */
+export function isQuorumConnected(
+  { links, membership, executor }: ElectionContext,
+  replica: number,
+): boolean {
+  if (links.allWork) return true;
+  if (!links.works(replica)) return false;
+  const linked = links.linksOf(replica);
+  return linked === undefined || membership.isQuorum(executor.operationsComplete, linked);
+}
+
+/** True if the leader's process has exited, or it is not quorum-connected as far as this replica can tell. */
+export function hasLeaderFailed(r: FailoverContext): boolean {
+  const { proposer: leader } = r.election.view;
+  const endPoint = r.membership.replicas[leader];
+  if (endPoint !== undefined && r.flow.isGone?.(endPoint) === true) return true;
+  return r.membership.hasJoined && !isQuorumConnected(r, leader);
+}
+
+/** True if the leader has failed and this replica does not suspect it yet. */
+export function maySuspectEarly(r: FailoverContext): boolean {
+  const { index, parameters } = r.constants;
+  return !r.election.suspectors.has(index) && !parameters.compatible && hasLeaderFailed(r);
+}
+
+export function suspectEarly(r: FailoverContext, io: Io): string {
+  r.election.addSuspector(r.constants.index);
+  scheduleHeartbeatNow(r, io.readClock());
+  return 'suspectEarly';
+}
+
+export function scheduleHeartbeatNow(
+  r: Pick<FailoverContext, 'constants' | 'nextHeartbeat'>,
+  now: number,
+): void {
+  r.nextHeartbeat = boundedSum(now, 0, r.constants.parameters);
+}
+
+function isStaleSuspicion(r: FailoverContext, suspector: number): boolean {
+  const { constants, election, links } = r;
+  if (suspector === constants.index) return !election.isOverdue && !hasLeaderFailed(r);
+  const trusted = links.trustedViewOf(suspector);
+  return (
+    links.statusOf(suspector) === LINK.silent
+    || (trusted !== undefined && isSame(trusted, election.view))
+  );
+}
+
+/** A replica whose suspicion no longer holds, if any. Otherwise suspicions of different times would add up to a quorum. */
+export function staleSuspector(r: FailoverContext): number | undefined {
+  const { suspectors } = r.election;
+  if (suspectors.size === 0 || r.constants.parameters.compatible) return undefined;
+  for (const suspector of suspectors) if (isStaleSuspicion(r, suspector)) return suspector;
+  return undefined;
+}
+
+export function withdrawSuspicion(r: FailoverContext): string {
+  r.election.suspectors.delete(staleSuspector(r) ?? -1);
+  return 'withdrawSuspicion';
+}
+
+/** The views after the current one in which each voter leads next, in order. */
+function nextViews({ election, membership }: ElectionContext): readonly Ballot[] {
+  const views = [membership.nextView(election.view)];
+  for (;;) {
+    const view = membership.nextView(views.at(-1) ?? election.view);
+    if (views.some(({ proposer }) => proposer === view.proposer)) return views;
+    views.push(view);
+  }
+}
+
+/** True if a replica is so far behind another one that it would have to catch up before it could answer. */
+function isLagging({ acceptor, constants }: ElectionContext, replica: number): boolean {
+  const { lastCheckpointed } = acceptor;
+  const distance = Math.max(...lastCheckpointed) - (lastCheckpointed[replica] ?? 0);
+  return distance > 2 * constants.parameters.maxLogLength;
+}
+
+/** The first of the next views whose leader is quorum-connected. Prefers a leader that is new and up to date. */
+function bestNextView(r: ElectionContext): Ballot | undefined {
+  const views = nextViews(r).filter(({ proposer }) => isQuorumConnected(r, proposer));
+  const isPreferred = ({ proposer }: Ballot): boolean =>
+    proposer !== r.election.view.proposer && !isLagging(r, proposer);
+  return views.find(isPreferred) ?? views[0];
+}
+
+/**
+ * True if a quorum suspects the leader at the same time. An earlier suspicion counts only once it is repeated: the link
+ * to its sender may have failed since, which is noticed only after a timeout.
+ */
+function isSuspectedByQuorum({ election, executor, membership, constants }: ElectionContext) {
+  const { suspectors, unconfirmed } = election;
+  if (!membership.isQuorum(executor.operationsComplete, suspectors)) return false;
+  if (unconfirmed.size === 0 || constants.parameters.compatible) return true;
+  const confirmed = [...suspectors].filter((suspector) => !unconfirmed.has(suspector));
+  return membership.isQuorum(executor.operationsComplete, new Set(confirmed));
+}
+
+/**
+ * True if a next view exists, and either a quorum suspects the leader or the leader has been removed. A replica that
+ * is not quorum-connected leaves the change to others: they might never learn of its view, until it deposed their leader.
+ */
+export function mayChangeView(r: ElectionContext): boolean {
+  const isOver = isSuspectedByQuorum(r) || r.membership.isRemoved(r.election.view.proposer);
+  if (!isOver || !hasNextView(r)) return false;
+  return isQuorumConnected(r, r.constants.index) && bestNextView(r) !== undefined;
+}
+
+function enterView({ election, proposer }: ElectionContext, view: Ballot, now: number): void {
+  election.enterView(view, now);
+  proposer.stepDown();
+}
+
+export function changeView(r: ElectionContext, io: Io): string {
+  const next = r.membership.nextView(r.election.view);
+  const view = r.constants.parameters.compatible ? next : (bestNextView(r) ?? next);
+  enterView(r, view, io.readClock());
+  return isSame(view, next) ? 'changeView' : 'nominate';
+}
+
+/** Called before shutdown. A leader enters the next view, so that the others follow without a timeout. */
+export function handOver(r: FailoverContext, io: Io): string {
+  const { index, parameters } = r.constants;
+  if (!isLeading(r) || parameters.compatible || !hasNextView(r)) return 'idle';
+  const next = r.membership.nextView(r.election.view);
+  if (next.proposer === index) return 'idle';
+  const best = bestNextView(r) ?? next;
+  const now = io.readClock();
+  if (best.proposer !== index && !isSame(best, next)) {
+    enterView(r, best, now);
+    return 'nominate';
+  }
+  enterView(r, next, now);
+  scheduleHeartbeatNow(r, now);
+  return 'handOver';
+}
+
+/** The part of a replica that hands over at an administrator's request. */
+export interface TransferContext extends ElectionContext {
+  /** The replica that is to lead instead of this one. */
+  successor: number | undefined;
+}
+
+const viewLedBy = (r: ElectionContext, replica: number | undefined): Ballot | undefined =>
+  nextViews(r).find(({ proposer }) => proposer === replica);
+
+/** Returns why this replica cannot hand over to that one now, or `undefined` if it can. */
+export function transferObstacle(r: ElectionContext, successor: number): string | undefined {
+  if (r.constants.parameters.compatible) return 'the servers run with compatible=true';
+  if (!isLeading(r) || !hasNextView(r)) return 'this server does not lead';
+  if (successor === r.constants.index) return 'that server leads already';
+  if (viewLedBy(r, successor) === undefined) return 'that server does not vote';
+  if (!r.links.works(successor)) return 'the leader does not reach that server';
+  if (!isQuorumConnected(r, successor)) return 'that server does not reach a majority';
+  return isLagging(r, successor) ? 'that server has not caught up' : undefined;
+}
+
+/** Hands over to `successor`, unless that has become impossible since the request. */
+export function transferLeadership(r: TransferContext, io: Io): string {
+  const { successor = -1 } = r;
+  r.successor = undefined;
+  const view = viewLedBy(r, successor);
+  if (view === undefined || transferObstacle(r, successor) !== undefined) return 'idle';
+  enterView(r, view, io.readClock());
+  return 'nominate';
+}
+
+export const mayFollowPromise = ({ election, acceptor, constants }: FailoverContext): boolean =>
+  isBelow(election.view, acceptor.maxBallot) && !constants.parameters.compatible;
+
+export function followPromise(r: FailoverContext, io: Io): string {
+  enterView(r, r.acceptor.maxBallot, io.readClock());
+  return 'followPromise';
+}
+
+/** True if the epoch is longer than the first, although the leader has made progress. */
+export const mayResetEpoch = ({ election, executor, constants }: FailoverContext): boolean =>
+  election.epochLength > constants.parameters.baselineViewTimeout
+  && isSame(executor.maxBallotReflected, election.view)
+  && !constants.parameters.compatible;
+
+export function resetEpoch(
+  { election, constants: { parameters } }: FailoverContext,
+  io: Io,
+): string {
+  election.epochLength = parameters.baselineViewTimeout;
+  const end = boundedSum(io.readClock(), election.epochLength, parameters);
+  election.epochEnd = Math.min(election.epochEnd, end);
+  return 'resetEpoch';
+}

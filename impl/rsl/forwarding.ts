@@ -1,0 +1,112 @@
+/**
+ * # Forwarding requests to the leader
+ *
+ * A client may reach a follower but not the leader. The follower forwards a request once it has waited for half a view
+ * timeout, and replies when it has executed it. Normally the leader has the request by then, and nothing is forwarded.
+ *
+ * A follower without a link to the leader forwards immediately, through a neighbour that has one.
+ */
+import type { EndPoint } from '../../spec/framework/environment.ts';
+import type { Io } from '../framework/io.ts';
+import type { Batch, Request } from './batch.ts';
+import { type ElectionContext, mayForwardTo } from './election.ts';
+import { marshal } from './messages.ts';
+import type { BackPressure } from './pendingRequests.ts';
+import { BYTES_PER_MILLISECOND } from './retry.ts';
+
+/** How often the wait doubles while the same request stays pending. */
+const MAX_DOUBLINGS = 2;
+
+export class Forwarding {
+  /** For each client, the last of its requests that were forwarded and are not executed yet. */
+  readonly forwarded = new Map<EndPoint, number>();
+  /** True while requests are pending that came from a replica without a link to the leader. */
+  isRelaying = false;
+  /** True if the oldest request has waited too long. */
+  isDue = false;
+  /** The replica that has the pending requests up to this arrival number. */
+  nextHop: number | undefined;
+  sentUpTo = 0;
+  /** The oldest pending request, the running time since which it waits, and how often it was forwarded. */
+  oldest: Request | undefined;
+  waitingSince = 0;
+  tries = 0;
+
+  /** True if this replica must reply to a request that it executes. */
+  owesReply(client: EndPoint, seqno: number): boolean {
+    return seqno <= (this.forwarded.get(client) ?? -1);
+  }
+
+  onExecuted({ requests }: Batch): void {
+    if (this.forwarded.size === 0) return;
+    for (const { client, seqno } of requests) {
+      if ((this.forwarded.get(client) ?? Infinity) <= seqno) this.forwarded.delete(client);
+    }
+  }
+}
+
+export interface ForwardingContext extends ElectionContext {
+  readonly forwarding: Forwarding;
+  readonly backPressure: Pick<BackPressure, 'total'>;
+}
+
+/** The leader if the link to it works, or else a neighbour with a link to it. Returns `undefined` on the leader. */
+export function nextHop({ constants, election, links, membership }: ElectionContext) {
+  const { proposer: leader } = election.view;
+  if (leader === constants.index) return undefined;
+  if (links.works(leader)) return leader;
+  for (const replica of membership.sources.values()) {
+    const isNeighbour = replica !== constants.index && links.works(replica);
+    if (isNeighbour && links.linksOf(replica)?.has(leader)) return replica;
+  }
+  return undefined;
+}
+
+/** Checks how long the oldest request has waited. Call it after each update of the links. */
+export function updateForwarding(r: ForwardingContext): void {
+  const { forwarding: state, election, links, constants } = r;
+  const { oldest } = election.waiting;
+  if (oldest === undefined) state.isRelaying = false;
+  if (oldest !== state.oldest) {
+    Object.assign(state, { oldest, waitingSince: links.now, tries: 0, isDue: false });
+  }
+  const timeoutMs =
+    (constants.parameters.baselineViewTimeout / 2) * 2 ** Math.min(state.tries, MAX_DOUBLINGS)
+    + links.voteAllowanceMs
+    + r.backPressure.total / BYTES_PER_MILLISECOND;
+  if (oldest !== undefined && links.now - state.waitingSince >= timeoutMs) state.isDue = true;
+}
+
+/** Call for a request that another replica has forwarded. */
+export function onForwarded(
+  { forwarding, election, links }: ForwardingContext,
+  from: number,
+): void {
+  if (links.linksOf(from)?.has(election.view.proposer) === false) forwarding.isRelaying = true;
+}
+
+export function mayForward(r: ForwardingContext): boolean {
+  const { forwarding: state, election, links } = r;
+  const { waiting } = election;
+  const isEager = state.isRelaying || !links.works(election.view.proposer);
+  if (waiting.isEmpty || !(isEager || state.isDue || state.tries > 0)) return false;
+  const to = nextHop(r);
+  if (to === undefined || !mayForwardTo(r, to)) return false;
+  return state.isDue || to !== state.nextHop || (isEager && waiting.newest > state.sentUpTo);
+}
+
+/** Forwards the requests that the next hop lacks, or all if the oldest has waited too long. */
+export function forwardPending(r: ForwardingContext, io: Io): string {
+  const { forwarding: state, election, membership, links } = r;
+  const to = nextHop(r);
+  const recipient = membership.replicas[to ?? -1] ?? '';
+  const after = state.isDue || to !== state.nextHop ? 0 : state.sentUpTo;
+  for (const request of election.waiting.arrivedAfter(after)) {
+    state.forwarded.set(request.client, request.seqno);
+    io.send(recipient, marshal({ type: 'passedRequest', request }));
+  }
+  if (after === 0) state.waitingSince = links.now;
+  if (state.isDue) state.tries++;
+  Object.assign(state, { nextHop: to, sentUpTo: election.waiting.newest, isDue: false });
+  return 'forwardPending';
+}
