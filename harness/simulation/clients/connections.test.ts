@@ -76,6 +76,27 @@ describe('simulated connections', () => {
     expect(events).toEqual(['drained 0']);
   });
 
+  test('report that they have drained even if the client sent more while they were full', () => {
+    const { events, connections } = setUp();
+    connections.connect(0);
+    while (connections.send(0, Uint8Array.of(1)));
+    connections.takeSent();
+    expect(connections.send(0, Uint8Array.of(2))).toBe(false);
+    connections.drain();
+    expect(events.at(-1)).toBe('drained 0');
+  });
+
+  test('stay open but deliver nothing once they are silent', () => {
+    const { connections } = setUp();
+    connections.connect(0);
+    connections.enqueueToClient(0, message(1));
+    connections.silence(0);
+    connections.enqueueToClient(0, message(2));
+    connections.enqueueToHost(0, message(3));
+    expect([connections.toClient(0), connections.toHost(0)]).toEqual([[], []]);
+    expect(connections.open).toEqual([0]);
+  });
+
   test('report a rejection only when all hosts have rejected the client', () => {
     const { events, connections } = setUp();
     connections.deliverHello(0, { refusal: 'full' });

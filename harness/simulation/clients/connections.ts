@@ -28,6 +28,8 @@ interface Connection {
   isFull: boolean;
   /** True if the client has requested a replacement for this connection. */
   isStuck: boolean;
+  /** True if the connection stays open but delivers nothing. */
+  isSilent: boolean;
   hello: Hello | undefined;
   /** The number of times it has been opened. */
   generation: number;
@@ -73,6 +75,7 @@ export class SimulatedConnections implements ClientNetwork {
       toClient: [],
       isFull: false,
       isStuck: false,
+      isSilent: false,
       hello: undefined,
       generation: 0,
     }));
@@ -91,7 +94,7 @@ export class SimulatedConnections implements ClientNetwork {
     if (!connection.isOpen) return true;
     this.#sent.push({ host, message, isToMember: this.isMember(host) });
     const sent = this.#sent.filter((each) => each.host === host).length;
-    connection.isFull = connection.toHost.length + sent >= CAPACITY;
+    connection.isFull ||= connection.toHost.length + sent >= CAPACITY;
     return !connection.isFull;
   }
 
@@ -180,6 +183,14 @@ export class SimulatedConnections implements ClientNetwork {
     this.listener?.disconnected(host);
   }
 
+  /** Stops all delivery over the connection to a host, without notifying the client. */
+  silence(host: number): void {
+    const connection = this.#at(host);
+    connection.isSilent = true;
+    connection.toHost.length = 0;
+    connection.toClient.length = 0;
+  }
+
   /** Delivers a host's hello. If it rejects the client, the connection is closed. */
   deliverHello(host: number, hello: Hello): void {
     this.#at(host).hello = hello;
@@ -198,13 +209,13 @@ export class SimulatedConnections implements ClientNetwork {
 
   /** Puts a message in flight, unless the connection has broken meanwhile. */
   enqueueToHost(host: number, message: FramedPacket): void {
-    const { isOpen, toHost } = this.#at(host);
-    if (isOpen) toHost.push(message);
+    const { isOpen, isSilent, toHost } = this.#at(host);
+    if (isOpen && !isSilent) toHost.push(message);
   }
 
   enqueueToClient(host: number, message: FramedPacket): void {
-    const { isOpen, toClient } = this.#at(host);
-    if (isOpen) toClient.push(message);
+    const { isOpen, isSilent, toClient } = this.#at(host);
+    if (isOpen && !isSilent) toClient.push(message);
   }
 
   /** The messages in flight to a host, the oldest first. */
@@ -246,7 +257,7 @@ export class SimulatedConnections implements ClientNetwork {
 
   #drop(host: number): void {
     const connection = this.#at(host);
-    Object.assign(connection, { isOpen: false, isFull: false, isStuck: false });
+    Object.assign(connection, { isOpen: false, isFull: false, isStuck: false, isSilent: false });
     connection.toHost.length = 0;
     connection.toClient.length = 0;
     this.#sent = this.#sent.filter((each) => each.host !== host);
