@@ -63,11 +63,13 @@ export class RequestTimeoutError extends RequestError {
   readonly asked: readonly string[];
 
   /** `unreachable` lists the currently disconnected servers, each with the reason. */
-  constructor(afterMs: number, contacted: readonly string[], unreachable: readonly string[]) {
-    const source =
-      contacted.length > 0
-        ? `from ${contacted.join(', ')}`
-        : 'because no server could be contacted';
+  constructor(
+    afterMs: number,
+    contacted: readonly string[],
+    unreachable: readonly string[],
+    whyUnsent = 'because no server could be contacted',
+  ) {
+    const source = contacted.length > 0 ? `from ${contacted.join(', ')}` : whyUnsent;
     const missing = unreachable.length > 0 ? ` (no connection with ${unreachable.join(', ')})` : '';
     super(
       `No reply within ${afterMs} ms ${source}${missing}: ${describeFate(contacted.length > 0)}`,

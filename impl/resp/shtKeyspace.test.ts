@@ -11,6 +11,10 @@ test('concurrent commands are batched into one message to the host', () => {
   const keys = new ShtKeyspace(ShtClient.over(HOST_NAMES, hosts.network('01'), timers));
   timers.pass(30);
   const [writer, reader] = [keys.connect(), keys.connect()];
+  // The first write confirms the owner, with a status request.
+  writer.execute({ type: 'set', key: '0', value: '' }, () => {});
+  timers.pass(50);
+  hosts.sent.length = 0;
   const replies: unknown[] = [];
   const record = (reply: unknown): unknown => replies.push(reply);
   for (let key = 0; key < 50; key++) {
@@ -18,7 +22,7 @@ test('concurrent commands are batched into one message to the host', () => {
     reader.execute({ type: 'get', key: `${key + 50}` }, record);
   }
   timers.pass(30);
-  expect(hosts.sent).toMatchObject([{ message: { type: 'ask', seqno: 1 } }]);
+  expect(hosts.sent).toMatchObject([{ message: { type: 'ask', seqno: 3 } }]);
   expect(hosts.seqnosSent).toHaveLength(100);
   expect(replies).toHaveLength(100);
   expect(new Set(replies.map((reply) => (reply as { type: string }).type))).toEqual(

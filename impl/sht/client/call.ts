@@ -3,7 +3,7 @@
  *
  * A get or a set as its caller sees it: an operation that is settled once. The call is sent to the presumed owner of
  * the key, and follows redirects one host at a time. A redirect means that the call had no effect, so there is at most
- * one host at which it can take effect.
+ * one host at which a set can take effect. A get may be abandoned at one host and sent to another: see `router.ts`.
  */
 import type { Abortable } from '../../client/abortListeners.ts';
 import {
@@ -15,7 +15,7 @@ import {
 } from '../../client/errors.ts';
 import type { ListNode } from '../../client/linkedList.ts';
 import { AnswerLostError, CutOffError, RefusedError, UnansweredError } from './errors.ts';
-import { REASONS, type ShtReply, valueIn } from './messages.ts';
+import { KIND, kindOf, REASONS, type ShtReply, valueIn } from './messages.ts';
 import type { QueuedRequest, RequestRejection, ShtOutcome } from './requestQueue.ts';
 
 /** The part of the client that a call needs. */
@@ -25,6 +25,8 @@ export interface ShtCallContext {
   storeBytesOf?(host: number): number | undefined;
   /** Lists the disconnected hosts, each with the reason. */
   troubles(): readonly string[];
+  /** Returns the index of the host that the call is waiting for. */
+  presumedOwnerOf?(call: ShtCall): number;
   /** Called when the call's current host redirects it to the end point `owner`. */
   redirected(call: ShtCall, owner: string): void;
   /** Called when the call is settled. */
@@ -58,6 +60,10 @@ export class ShtCall implements QueuedRequest, Abortable {
   openEntry: ListNode<ShtCall> | undefined;
   /** The index of the host that the call was last routed to. */
   host = 0;
+  /** True while the call is waiting or in flight in the session with `host`. */
+  isQueued = false;
+  /** The number of calls that the client made before this one. */
+  serial = 0;
   /** How often it was redirected. */
   redirects = 0;
   /** True until the call is settled. */
@@ -83,11 +89,27 @@ export class ShtCall implements QueuedRequest, Abortable {
     return this.#isInFlight;
   }
 
+  get isWrite(): boolean {
+    return kindOf(this.content) !== KIND.get;
+  }
+
+  /** True if the call may be sent to another host, because no write would then take effect twice. */
+  get isMovable(): boolean {
+    return !this.#isInFlight || !this.isWrite;
+  }
+
+  /** Called when the call has been taken out of the session with `host`. */
+  abandoned(): void {
+    this.isQueued = false;
+    this.#isInFlight = false;
+  }
+
   sent(): void {
     this.#isInFlight = true;
   }
 
   ended(outcome: ShtOutcome): void {
+    this.isQueued = false;
     this.#isInFlight = false;
     if (!this.isOpen) return;
     if (outcome.type === 'reply' || outcome.type === 'done') {
@@ -138,7 +160,9 @@ export class ShtCall implements QueuedRequest, Abortable {
 
   timedOut(): void {
     const sentTo = this.#isInFlight ? [this.#context.nameOf(this.host)] : [];
-    this.fail(new RequestTimeoutError(this.#timeout, sentTo, this.#context.troubles()));
+    const owner = this.#context.nameOf(this.#context.presumedOwnerOf?.(this) ?? this.host);
+    const whyUnsent = `while waiting for ${owner}, the last known owner of key ${this.key}`;
+    this.fail(new RequestTimeoutError(this.#timeout, sentTo, this.#context.troubles(), whyUnsent));
   }
 
   abort(): void {

@@ -1,8 +1,9 @@
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { Redis } from 'ioredis';
 import { afterAll, afterEach, beforeAll, describe, expect, test } from 'vitest';
-import { killServers } from '../../../harness/testing/serverProcess.ts';
+import { freePorts, ironfleet, killServers } from '../../../harness/testing/serverProcess.ts';
 import { TestService } from '../../../harness/testing/servers/testService.ts';
 import { ServiceUnreachableError } from '../../client/errors.ts';
 import { readCredentials } from '../../identity/identity.ts';
@@ -79,6 +80,37 @@ describe('a program that uses the table over TLS', () => {
     }
   });
 });
+
+test.each(['killed', 'paused'] as const)(
+  'keys of other hosts are served while the first is %s',
+  async (fault) => {
+    const table = await TestService.create('IronSHT', join(directory, fault));
+    const ports = await freePorts(table.count);
+    const [first] = await table.startAll((number) => [`resp=${ports[number - 1]}`]);
+    const stale = await ShtClient.connect(table.serviceFile);
+    const administrator = await ShtAdministrator.connect(table.serviceFile);
+    const redis = new Redis({ port: ports[1] ?? 0, host: '127.0.0.1' });
+    try {
+      await administrator.arrange([{ range: { low: 100n, high: 300n }, recipient: 1 }]);
+      await administrator.arrange([{ range: { low: 200n, high: 300n }, recipient: 2 }]);
+      if (fault === 'killed') await first?.stop('SIGKILL');
+      else first?.pause();
+      await stale.set(250, Buffer.from('library'));
+      expect(await redis.get('250')).toBe('library');
+      expect(await redis.set('150', 'redis')).toBe('OK');
+      const { stdout } = await ironfleet('sht', 'get', table.serviceFile, '150');
+      expect(stdout.trim()).toBe('redis');
+      await expect(stale.set(50, undefined, { timeout: 300 })).rejects.toMatchObject({
+        fate: 'never sent',
+        message: expect.stringMatching(/server1 .*the last known owner of key 50/),
+      });
+    } finally {
+      redis.disconnect();
+      stale.close();
+      administrator.close();
+    }
+  },
+);
 
 describe('connecting', () => {
   test('fails if no host is running', async () => {

@@ -166,8 +166,9 @@ describe('a client of a hash table whose hosts are in compatible mode', () => {
   });
 
   test('does not mistake a later request’s redirect for the answer to a discarded set', async () => {
-    const { client, settled, move } = setUp();
+    const { client, settled, get, move } = setUp();
     move(0n, 9n, 0, 1);
+    await get(9); // After an answer, writes need no probe.
     const long = client.set(1, Buffer.alloc(1024));
     const short = client.set(1, Buffer.from('short'));
     const read = client.get(1);
@@ -187,16 +188,17 @@ describe('a client of a hash table whose hosts are in compatible mode', () => {
 
   test('continues if a lost answer is never resent', async () => {
     const { timers, hosts, client, settled, get } = setUp({}, { neverAgain: true });
-    const lost = settled(client.set(4, Buffer.from('x')));
-    const next = settled(client.set(6, Buffer.from('y')));
-    while (hosts.effects.length === 0) timers.pass(1);
+    await get(3); // After an answer, writes need no probe.
+    const lost = client.set(4, Buffer.from('x'));
+    const next = client.set(6, Buffer.from('y'));
+    while (hosts.effects.length === 1) timers.pass(1);
     hosts.connectionsOf(CLIENT_ID).disconnect(0);
     hosts.connectionsOf(CLIENT_ID).connect(0);
-    expect(await lost).toMatchObject({ name: 'AnswerLostError', fate: 'unknown' });
-    expect(await next).toBeUndefined();
+    expect(await settled(lost)).toMatchObject({ name: 'AnswerLostError', fate: 'unknown' });
+    expect(await settled(next)).toBeUndefined();
     expect(await get(4)).toBe('x');
     expect(await get(5)).toBeUndefined();
-    expect([...hosts.effects].map(({ request }) => request.key)).toEqual([4n, 6n, 4n, 5n]);
+    expect([...hosts.effects].map(({ request }) => request.key)).toEqual([3n, 4n, 6n, 4n, 5n]);
   });
 });
 

@@ -26,7 +26,8 @@ describe.each([
   });
 
   test('times out without leaving a gap in the sequence numbers', async () => {
-    const { timers, hosts, client, settled, get } = setUp({ inFlight: 1, timeout: 500 });
+    const { timers, hosts, client, settled, get, set } = setUp({ inFlight: 1, timeout: 500 });
+    await set(1, 'confirms the owner');
     hosts.pause(0, true);
     const errors = [settled(client.set(1, Buffer.from('x'))), settled(client.get(1))];
     expect((await Promise.all(errors)).map((each) => (each as RequestError).fate)).toEqual([
@@ -85,7 +86,8 @@ describe.each([
   });
 
   test('retries promptly when answers are missing', async () => {
-    const { timers, hosts, client, settled } = setUp({}, { parameters: { maxResent: 2 } });
+    const { timers, hosts, client, settled, set } = setUp({}, { parameters: { maxResent: 2 } });
+    await set(1, 'confirms the owner');
     const sets = Array.from({ length: 9 }, (_, key) => client.set(key, Buffer.from(`${key}`)));
     timers.pass(11);
     hosts.connectionsOf(CLIENT_ID).disconnect(0);

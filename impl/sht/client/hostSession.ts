@@ -102,6 +102,7 @@ export class HostSession {
   #isRenewing = false;
   /** True if the host closed the last connection because it has no capacity for the client. */
   #wasRejected = false;
+  #answeredAt = Number.NEGATIVE_INFINITY;
 
   /** `host` is the host's index in the network, and `dst` its end point. */
   constructor(
@@ -136,6 +137,20 @@ export class HostSession {
     return this.#kind.isOriginal;
   }
 
+  get isConnected(): boolean {
+    return this.#connected;
+  }
+
+  /** True if requests are waiting or in flight. */
+  get hasPending(): boolean {
+    return this.#queue.inFlight > 0 || this.#queue.waiting > 0;
+  }
+
+  /** The time at which the latest new answer arrived. */
+  get answeredAt(): number {
+    return this.#answeredAt;
+  }
+
   /** The value of `storebytes=`, if the host has reported it. */
   get storeBytes(): number | undefined {
     return this.#hello.health?.['storeBudgetBytes'];
@@ -165,6 +180,16 @@ export class HostSession {
     }
     this.#queue.add(request);
     this.#pumpSoon();
+  }
+
+  /** True if the host's hello rules out the request. */
+  rejects({ content }: QueuedRequest): boolean {
+    return rejectionOf(content, this.#hello) !== undefined;
+  }
+
+  /** Cancels a request. If it is in flight, it may still take effect, but its outcome is discarded. */
+  abandon(request: QueuedRequest): void {
+    this.#queue.abandon(request);
   }
 
   /** Cancels a request, unless it is already in flight. */
@@ -258,6 +283,7 @@ export class HostSession {
       }
     }
     this.#acks.accept(last, bytes, now);
+    this.#answeredAt = now;
     this.#kind.onAnswers();
     this.#alarm.set(this.#acks.due);
     const { oldest } = this.#queue;

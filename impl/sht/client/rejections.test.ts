@@ -76,7 +76,7 @@ describe('when a host rejects the client', () => {
 
   test('the first request fails as not executed', async () => {
     const { timers, hosts, client, get, set } = setUp();
-    const first = client.set(1, Buffer.from('x')).catch((error: RequestError) => error);
+    const first = client.get(1).catch((error: RequestError) => error);
     timers.pass(0);
     expect(hosts.sent.at(-1)?.message).toMatchObject({ type: 'ask', seqno: 1 });
     hosts.connectionsOf(CLIENT_ID).deliverHello(0, { refusal: 'it is full' });

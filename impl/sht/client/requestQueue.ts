@@ -118,6 +118,10 @@ export class ShtRequestQueue {
     return this.#inFlight.length;
   }
 
+  get waiting(): number {
+    return this.#waiting.length;
+  }
+
   get bytesInFlight(): number {
     return this.#bytes;
   }
@@ -171,6 +175,15 @@ export class ShtRequestQueue {
   /** Removes a waiting request. One in flight stays, because its sequence number cannot be skipped. */
   withdraw(request: QueuedRequest): void {
     this.#waiting.delete(request.entry);
+  }
+
+  /** Withdraws a request. If it is in flight, it is still sent, but its outcome is discarded. */
+  abandon(request: QueuedRequest): void {
+    this.withdraw(request);
+    for (let seqno = this.oldest; seqno < this.next; seqno++) {
+      if (this.#inFlight.at(seqno) !== request) continue;
+      this.#inFlight.replace(seqno, { content: request.content, ended() {} });
+    }
   }
 
   /** Removes and returns all waiting requests. */
