@@ -26,6 +26,8 @@
  *   retry period (A), since a request may overtake the last acknowledgement (L), and then a round trip (2L + R), or two
  *   if the host first replies with the sequence number to start from. That is C = A + 5L + 2R. The client sets a key
  *   and then gets it: 2(n + 1)C.
+ *
+ * This assumes that all hosts run. `availability.ts` states what holds while some stay down or silent.
  */
 import { plural } from '../../../impl/commandLine/counts.ts';
 import { isOverBudget } from '../../../protocol/sht/budget.ts';

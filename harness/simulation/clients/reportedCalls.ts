@@ -44,6 +44,8 @@ interface CallViolation {
 export interface ExecutedRequest {
   readonly client: EndPoint;
   readonly request: Bytes;
+  /** True for a read that the library may issue by itself, or repeat. It is not counted. */
+  readonly isRepeatable?: boolean;
 }
 
 /** Callbacks that record the result of a call. */
@@ -113,7 +115,7 @@ export class ReportedCalls {
   /** Records that a request took effect. Ignores requests from senders other than the programs. */
   recordEffect(effect: ExecutedRequest): void {
     const { client } = effect;
-    if (!this.programs.has(client)) return;
+    if (!this.programs.has(client) || effect.isRepeatable) return;
     const count = this.#countOf(effect);
     count.tookEffect++;
     this.#checkCounts(client, count);

@@ -13,6 +13,7 @@ import {
   REQUESTS_COMPLETE,
 } from '../../../../testing/mutants/clauses.ts';
 import { bugsIn, killedBy, patch, type ServiceMutant } from '../../../../testing/mutants/mutant.ts';
+import { AVAILABLE } from '../../availability.ts';
 import { FREQUENT_MOVES } from '../../mistakes/builders.ts';
 
 const CALL = 'impl/sht/client/call.ts';
@@ -20,6 +21,8 @@ const CLIENT = 'impl/sht/client/client.ts';
 const SESSION = 'impl/sht/client/hostSession.ts';
 const ERRORS = 'impl/client/errors.ts';
 const KINDS = 'impl/sht/client/hostKinds.ts';
+const PROBER = 'impl/sht/client/prober.ts';
+const ROUTER = 'impl/sht/client/router.ts';
 const REQUEST_QUEUE = 'impl/sht/client/requestQueue.ts';
 
 /** All clients use one key, so that few anomalies go unobserved. */
@@ -129,6 +132,12 @@ export const library: readonly ServiceMutant[] = [
       'const sentTo = false ?',
     ],
   }),
+  ...bugsIn(CALL, killedBy(LINEARIZABLE, FREQUENT_MOVES), {
+    'client library: sends a write that is in flight to another host': [
+      'return !this.#isInFlight || !this.isWrite;',
+      'return true;',
+    ],
+  }),
   ...bugsIn(ERRORS, killedBy(LINEARIZABLE), {
     'client library: reports not executed for an abandoned request': [
       "(sent ? 'unknown' : 'never sent')",
@@ -165,6 +174,31 @@ export const staleOwners: readonly ServiceMutant[] = [
       ['    this.#owners.applyRedirect(call.key, owner);\n', ''],
       ['    this.#learner.learn(from, call.key);\n', ''],
       ['this.#sendTo(call, owner);', 'this.#sendTo(call, this.#owners.ownerOf(call.key));'],
+    ],
+  }),
+];
+
+export const unavailable: readonly ServiceMutant[] = [
+  ...bugsIn(ROUTER, killedBy(AVAILABLE), {
+    // Sends every call to the presumed owner, and never probes.
+    'table-needs-first-host': ['if (this.#probers.length === 1) {', 'if (true) {'],
+    'client library: leaves a get with a silent former owner': [
+      'call.isQueued && call.isMovable && ',
+      'call.isQueued && !call.isInFlight && ',
+    ],
+    'client library: serves keys in the order of their searches': [
+      'if (owner === host) this.#onClaimed(search, host);',
+      'if (search !== this.#searches.values().next().value) continue;\n      if (owner === host) this.#onClaimed(search, host);',
+    ],
+  }),
+  ...bugsIn(PROBER, killedBy(AVAILABLE), {
+    'client library: sends a write to a silent former owner': [
+      'if (!call.isWrite) return true;',
+      'return true;',
+    ],
+    'client library: notices only hosts that are disconnected': [
+      ' || this.#answersAtStall === this.#session.counters.answers',
+      '',
     ],
   }),
 ];
