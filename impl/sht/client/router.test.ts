@@ -205,6 +205,12 @@ test('a client that keeps writing learns of a move before the former owner stops
   expect(await set(150, 'second')).toBeUndefined();
 });
 
+test('a status request does not block the acknowledgement that opens the window for it', async () => {
+  const { set, written } = setUp({ parameters: { maxUnacked: 1 } });
+  for (let round = 0; round < 30; round++) expect(await set(1, `${round}`)).toBeUndefined();
+  expect(written()).toHaveLength(30);
+});
+
 test('a client finds an owner beyond the first page of a status', async () => {
   const { get, set, move, stop } = setUp({ parameters: { maxOrders: 1000 } });
   for (let low = 0n; low < 140n; low++) move(10n * low, 10n * low + 5n, 0, 1);
