@@ -30,6 +30,13 @@ const CONTENDED: CampaignOptions = { hosts: 1, settings: { keys: 1, clients: 6 }
 
 const ORIGINAL: CampaignOptions = { ...CONTENDED, compatible: true };
 
+/** Short behaviours with moves, in which hosts have capacity for all keys and clients. */
+const OUTAGES: CampaignOptions = {
+  ...FREQUENT_MOVES,
+  steps: 300,
+  settings: { ...FREQUENT_MOVES.settings, clients: 6, peers: 100, storeBytes: 2 ** 30 },
+};
+
 const LINEARIZABLE = ['the history is linearizable', AT_MOST_ONCE, NO_EFFECT_IF_UNEXECUTED];
 
 /** For mutants that match an answer to the wrong request. */
@@ -132,12 +139,6 @@ export const library: readonly ServiceMutant[] = [
       'const sentTo = false ?',
     ],
   }),
-  ...bugsIn(CALL, killedBy(LINEARIZABLE, FREQUENT_MOVES), {
-    'client library: sends a write that is in flight to another host': [
-      'return !this.#isInFlight || !this.isWrite;',
-      'return true;',
-    ],
-  }),
   ...bugsIn(ERRORS, killedBy(LINEARIZABLE), {
     'client library: reports not executed for an abandoned request': [
       "(sent ? 'unknown' : 'never sent')",
@@ -182,6 +183,8 @@ export const unavailable: readonly ServiceMutant[] = [
   ...bugsIn(ROUTER, killedBy(AVAILABLE), {
     // Sends every call to the presumed owner, and never probes.
     'table-needs-first-host': ['if (this.#probers.length === 1) {', 'if (true) {'],
+  }),
+  ...bugsIn(ROUTER, killedBy(AVAILABLE, OUTAGES), {
     'client library: leaves a get with a silent former owner': [
       'call.isQueued && call.isMovable && ',
       'call.isQueued && !call.isInFlight && ',
@@ -191,7 +194,7 @@ export const unavailable: readonly ServiceMutant[] = [
       'if (search !== this.#searches.values().next().value) continue;\n      if (owner === host) this.#onClaimed(search, host);',
     ],
   }),
-  ...bugsIn(PROBER, killedBy(AVAILABLE), {
+  ...bugsIn(PROBER, killedBy(AVAILABLE, OUTAGES), {
     'client library: sends a write to a silent former owner': [
       'if (!call.isWrite) return true;',
       'return true;',
