@@ -1,7 +1,7 @@
 /**
  * # Probing one host
  *
- * Tracks whether a host responds and which keys it has recently claimed, and asks it for the owners of keys. At most
+ * Tracks whether a host responds and which keys it has recently claimed, and queries it for the owners of keys. At most
  * one probe is outstanding, so probes neither pile up at a dead host nor crowd out the calls to a healthy one.
  */
 import type { ShtCall } from './call.ts';
@@ -157,7 +157,10 @@ export class Prober {
   }
 
   /** If the answer is lost, the keys stay queued until the next probe is requested. */
-  #ask(content: Uint8Array, toResult: (outcome: ShtOutcome) => ProbeResult | undefined): void {
+  #sendProbe(
+    content: Uint8Array,
+    toResult: (outcome: ShtOutcome) => ProbeResult | undefined,
+  ): void {
     this.#isProbing = true;
     const ended = (outcome: ShtOutcome): void => {
       const result = toResult(outcome);
@@ -171,7 +174,7 @@ export class Prober {
   #requestStatus(key: bigint): void {
     const from = key < this.#firstPageEnd ? KEY_ZERO : key;
     const sentAt = this.#hosts.timers.now();
-    this.#ask(statusRequest(from, 0), (status) => {
+    this.#sendProbe(statusRequest(from, 0), (status) => {
       if (status.type !== 'status') return undefined;
       if (from === KEY_ZERO) this.#firstPageEnd = status.until;
       const claims = this.#claimsOf(status, from, sentAt);
@@ -203,7 +206,7 @@ export class Prober {
 
   #requestValue(key: bigint): void {
     const wasIdle = !this.#hasAnsweredRecently(this.#hosts.timers.now());
-    this.#ask(getRequest(key), (answer) => {
+    this.#sendProbe(getRequest(key), (answer) => {
       if (answer.type !== 'reply' && answer.type !== 'redirect') return undefined;
       this.cancel(key);
       const owner = answer.type === 'reply' ? this.#host : this.#hosts.numberOf(answer.owner);

@@ -172,7 +172,7 @@ describe.each(KINDS)('with hosts that %s', (_, running) => {
     expect(await settled(client.set(150, undefined))).toMatchObject({ name: 'UnknownOwnerError' });
   });
 
-  test('while all hosts answer, only the owner is asked, and only the first write waits', async () => {
+  test('while all hosts answer, only the owner is contacted, and only the first write waits', async () => {
     const { timers, hosts, client, get, set } = setUp({ ...running, delay: 0 });
     await get(1);
     expect(hosts.seqnosSent).toHaveLength(1);
