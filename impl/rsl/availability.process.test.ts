@@ -46,7 +46,9 @@ test('status, readiness and the leadership follow the links', async () => {
   links.isCut = (one, other) => one === 1 && other === 2;
   await vi.waitFor(async () => {
     const { stdout } = await ironfleet('status', service.serviceFile);
-    expect(stdout).toMatch(/server2 .* cannot reach \S*server3\n.*server3 .* cannot reach \S*server2\n/);
+    expect(stdout).toMatch(
+      /server2 .* cannot reach \S*server3\n.*server3 .* cannot reach \S*server2\n/,
+    );
   }, PATIENT);
   await store.set('key', 'chained');
   expect(await statuses()).toMatchObject([0, 1, 0].map((leads) => ({ leads, isReady: true })));
@@ -66,7 +68,13 @@ test('status, readiness and the leadership follow the links', async () => {
 
 test('a rolling restart changes the timeouts, and no other shared option', async () => {
   const { service, servers, store, start } = await startStore();
-  const tuned = ['viewtimeout=2000', 'heartbeat=250', 'retry=500', 'batchdelay=5', 'catchupbytes=1M'];
+  const tuned = [
+    'viewtimeout=2000',
+    'heartbeat=250',
+    'retry=500',
+    'batchdelay=5',
+    'catchupbytes=1M',
+  ];
   for (const index of [0, 1, 2]) {
     await servers[index].stop();
     await store.set('key', `${index}`);
@@ -74,7 +82,9 @@ test('a rolling restart changes the timeouts, and no other shared option', async
   }
   expect(`${await store.get('key')}`).toBe('2');
   await servers[0].stop();
-  const { stderr } = await service.start(1, [`data=${join(service.directory, 'data0')}`, 'window=8'])
-    .ended;
+  const { stderr } = await service.start(1, [
+    `data=${join(service.directory, 'data0')}`,
+    'window=8',
+  ]).ended;
   expect(stderr).toContain('this cannot be changed while there is state');
 });

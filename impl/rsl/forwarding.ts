@@ -72,7 +72,7 @@ export function updateForwarding(r: ForwardingContext): void {
   }
   const timeoutMs =
     (constants.parameters.baselineViewTimeout / 2) * 2 ** Math.min(state.tries, MAX_DOUBLINGS)
-    + links.voteAllowanceMs
+    + (state.tries === 0 ? links.roundTripMs : links.voteAllowanceMs)
     + r.backPressure.total / BYTES_PER_MILLISECOND;
   if (oldest !== undefined && links.now - state.waitingSince >= timeoutMs) state.isDue = true;
 }

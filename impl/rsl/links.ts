@@ -214,7 +214,9 @@ export class Links {
     }
     this.deadline = clock + Math.ceil(timeLeft);
     this.roundTripMs = this.#forMajority(roundTrips);
-    this.voteAllowanceMs = ROUND_TRIPS_PER_TIMEOUT * this.#forMajority(voteDelays);
+    // If links are cut, the leader's majority may not be the fastest one.
+    const voteDelay = this.allWork ? this.#forMajority(voteDelays) : Math.max(...voteDelays);
+    this.voteAllowanceMs = ROUND_TRIPS_PER_TIMEOUT * voteDelay;
   }
 
   /** The report for a heartbeat that is sent at this clock reading. */

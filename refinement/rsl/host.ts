@@ -12,6 +12,7 @@
 import type { ServiceClass } from '../../impl/apps/service.ts';
 import type { Parameters } from '../../impl/rsl/parameters.ts';
 import type { ReplicaState } from '../../impl/rsl/replicaState.ts';
+import type { StateSource } from '../../protocol/rsl/catchUp.ts';
 import type {
   MembershipOptions,
   Parameters as ProtocolParameters,
@@ -20,7 +21,6 @@ import type { Forwarding } from '../../protocol/rsl/failover.ts';
 import type { Message } from '../../protocol/rsl/messages.ts';
 import type { Replica } from '../../protocol/rsl/replica.ts';
 import type { EvictionChoice } from '../../protocol/rsl/replyCache.ts';
-import type { StateSource } from '../../protocol/rsl/catchUp.ts';
 import type { Application } from '../../spec/apps/application.ts';
 import type { EndPoint } from '../../spec/framework/environment.ts';
 import type { State } from '../../spec/replication/service.ts';

@@ -90,7 +90,11 @@ async function inFreshCluster<Cluster extends WiredCluster, Result>(
   return result;
 }
 
-const compare = (count: number, runs: number, measure: (cluster: WiredCluster) => Promise<number>) =>
+const compare = (
+  count: number,
+  runs: number,
+  measure: (cluster: WiredCluster) => Promise<number>,
+) =>
   alternate(
     {
       store: () => inFreshCluster(startWiredStore(count), measure),
@@ -154,7 +158,9 @@ export const PARTITIONS: Benchmark = {
     const rows = [
       [
         'pause at quorum loss',
-        ...(await compare(SERVERS, runs, (cluster) => pauseDuring(cluster, QUORUM_LOSS, SERVERS - 1))),
+        ...(await compare(SERVERS, runs, (cluster) =>
+          pauseDuring(cluster, QUORUM_LOSS, SERVERS - 1),
+        )),
       ],
       [
         `longest pause in ${faults} faults`,

@@ -59,7 +59,9 @@ export async function startWiredStore(
     store,
     target: { ...target, pids },
     leader: () =>
-      pollLeader(async () => (await Promise.all(ports.map((_, index) => leads(index)))).indexOf(true)),
+      pollLeader(async () =>
+        (await Promise.all(ports.map((_, index) => leads(index)))).indexOf(true),
+      ),
     term: async () => servers.flatMap(({ stdout }) => stdout.split(LEADER_LINE)).length,
     set: () => store.set('key', 'value'),
     get: () => store.get('key'),
@@ -102,7 +104,8 @@ export async function startWiredEtcd(count: number): Promise<WiredCluster> {
     links,
     pids: members.map(({ child }) => child.pid ?? 0),
     leader,
-    term: async () => Math.max(...(await statuses()).map((status) => Number(status?.raftTerm ?? 0))),
+    term: async () =>
+      Math.max(...(await statuses()).map((status) => Number(status?.raftTerm ?? 0))),
     set: () =>
       withRetries(() => Promise.any(clients.map((each) => each.set('key', Buffer.from('value'))))),
     get: async () => first?.get('key'),

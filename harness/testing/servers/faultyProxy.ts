@@ -46,7 +46,10 @@ export class FaultyProxy {
   }
 
   /** Listens on an ephemeral loopback port. */
-  static async open({ host, port }: SocketAddress, conditionsOf?: ConditionsOf): Promise<FaultyProxy> {
+  static async open(
+    { host, port }: SocketAddress,
+    conditionsOf?: ConditionsOf,
+  ): Promise<FaultyProxy> {
     // A peer may have closed its sending side and still be reading.
     const server = createServer({ allowHalfOpen: true });
     server.listen(0, '127.0.0.1');
