@@ -8,7 +8,10 @@ import type { RequestError } from './errors.ts';
 export interface ClientOptions {
   /** Default request timeout, in milliseconds: 30,000. `Infinity` waits indefinitely, as the original does. */
   readonly timeout?: number | undefined;
-  /** Time without any reply after which requests are resent to every server, in milliseconds. Default: 1000. */
+  /**
+   * Time without any reply after which requests are resent to every server, in milliseconds. Default: 1000, and 500 for
+   * the first retry of a short request to a replicated service.
+   */
   readonly retry?: number | undefined;
 }
 

@@ -24,7 +24,7 @@ export const option = <T>(
 
 export type ServerOptionTable = Readonly<Record<string, ServerOption>>;
 
-interface Layout {
+export interface Layout {
   /** The column where descriptions start. */
   readonly column: number;
   /** The line width. */

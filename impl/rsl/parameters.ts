@@ -1,4 +1,4 @@
-/** # Parameters of a replicated service, which are equal on all its replicas */
+/** # Parameters of a replicated service */
 import { bytes, NO_LIMIT, type ParameterTable } from '../../spec/framework/parameter.ts';
 import * as protocol from '../../spec/rsl/parameters.ts';
 import { DEFAULT_STATE_BYTES } from '../apps/service.ts';
@@ -8,7 +8,7 @@ export type { Parameters } from '../../spec/rsl/parameters.ts';
 /** The value of `maxStateBytes` for a state without a size limit. */
 export const NO_BUDGET = NO_LIMIT;
 
-/** The protocol's parameters, plus the state's size limit. All servers of a service must agree on them. */
+/** The protocol's parameters, plus the state's size limit. Servers may differ only in the tunable ones. */
 export interface ServiceParameters extends protocol.Parameters {
   /** Maximum size of the service's state, as the service itself measures it. */
   readonly maxStateBytes: number;

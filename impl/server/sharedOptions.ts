@@ -11,7 +11,13 @@ import {
   type ParameterTable,
 } from '../../spec/framework/parameter.ts';
 import { flag, wholeNumber } from '../commandLine/keyValue.ts';
-import { option, type ServerOption } from '../commandLine/optionHelp.ts';
+import {
+  type Layout,
+  option,
+  optionHelp,
+  type ServerOption,
+  type ServerOptionTable,
+} from '../commandLine/optionHelp.ts';
 import { byteCount, milliseconds } from '../commandLine/quantity.ts';
 import { UsageError } from '../commandLine/usageError.ts';
 import type { NamedParameters } from '../network/hello.ts';
@@ -69,6 +75,22 @@ export const tunableOptions = (table: ParameterTable): readonly string[] =>
   optionsIn(table)
     .filter(({ row }) => row.isTunable)
     .map(({ key }) => key);
+
+/** Returns the help for the options that servers must agree on, and then for the `tunable` ones. */
+export function sharedOptionsHelp(
+  options: ServerOptionTable,
+  tunable: readonly string[],
+  layout: Layout,
+): string {
+  const helpFor = (isTunable: boolean): string => {
+    const selected = Object.entries(options).filter(([key]) => tunable.includes(key) === isTunable);
+    return optionHelp(Object.fromEntries(selected), layout);
+  };
+  return `${helpFor(false)}
+
+Options that may differ between servers, so that a rolling restart can change them:
+${helpFor(true)}`;
+}
 
 /**
  * Returns the parameters by option name, as servers announce them to each other. Earlier releases compare all that they

@@ -1,4 +1,4 @@
-/** # Host parameters, which must be the same on all hosts of a service. */
+/** # Host parameters, of which only the tunable ones may differ within a service. */
 export {
   COMPATIBLE,
   DEFAULT,

@@ -29,7 +29,7 @@
  * network has lost, and votes that go to the proposer only (see `learner.ts`).
  */
 import type { EndPoint } from '../../spec/framework/environment.ts';
-import { clause, exists } from '../../spec/framework/verdict.ts';
+import { clause, exists, type Verdict } from '../../spec/framework/verdict.ts';
 import { type Ballot, isBelow, isSame, NO_BALLOT } from './ballot.ts';
 import { type Constants, isReplica } from './configuration.ts';
 import { type Learner, recordChosen } from './learner.ts';
@@ -237,18 +237,20 @@ function countBeyond({ lastCheckpointed }: Acceptor, operation: Operation): numb
 const minQuorumSize = ({ constants, executor }: AcceptorContext): number =>
   executor.configurations === undefined ? constants.quorum : 1;
 
+export const mayTruncate = (r: AcceptorContext): Verdict =>
+  clause(
+    'a quorum has executed operations that the log still has',
+    countBeyond(r.acceptor, r.acceptor.logTruncationPoint) >= minQuorumSize(r)
+      && latestCheckpoint(r) > r.acceptor.logTruncationPoint,
+  );
+
 /** Drops votes for operations that a quorum has executed, with results that no crash undoes. */
 export const truncateLog: RoleAction<AcceptorContext> = {
   name: 'truncateLog',
   takes: 'nothing',
   readsClock: false,
   persists: true,
-  guard: (r) =>
-    clause(
-      'a quorum has executed operations that the log still has',
-      countBeyond(r.acceptor, r.acceptor.logTruncationPoint) >= minQuorumSize(r)
-        && latestCheckpoint(r) > r.acceptor.logTruncationPoint,
-    ),
+  guard: (r) => mayTruncate(r),
   step: (r) => ({
     state: { ...r, acceptor: withLogFrom(r.acceptor, latestCheckpoint(r)) },
     sends: [],

@@ -12,15 +12,16 @@
  *
  * IronFleet's replicas have no disk.
  */
+import type { EndPoint } from '../../spec/framework/environment.ts';
 import { clause } from '../../spec/framework/verdict.ts';
-import { type AcceptorContext, latestCheckpoint, truncateLog, withLogFrom } from './acceptor.ts';
-import { type CheckpointContext, executedStateOf, takeCheckpoint } from './executor.ts';
+import { type AcceptorContext, latestCheckpoint, mayTruncate, withLogFrom } from './acceptor.ts';
+import { type CheckpointContext, executedStateOf, mayTakeCheckpoint } from './executor.ts';
 import type { MembershipContext } from './membership.ts';
 import { send } from './messages.ts';
 import { fromReplica } from './receiving.ts';
 import type { RoleAction, RoleReceiver } from './role.ts';
 
-const isSelf = ({ constants }: MembershipContext, src: string): boolean => src === constants.me;
+const isSelf = ({ constants }: MembershipContext, src: EndPoint): boolean => src === constants.me;
 
 /** Fixes the state for the next checkpoint. If one is pending already, only its packet is sent again. */
 export const beginCheckpoint: RoleAction<CheckpointContext> = {
@@ -28,7 +29,7 @@ export const beginCheckpoint: RoleAction<CheckpointContext> = {
   takes: 'nothing',
   readsClock: false,
   optional: true,
-  guard: takeCheckpoint.guard,
+  guard: (r) => mayTakeCheckpoint(r),
   step: (r) => {
     const pendingCheckpoint = r.pendingCheckpoint ?? executedStateOf(r.executor);
     const operation = pendingCheckpoint.operationsComplete;
@@ -62,7 +63,7 @@ export const beginTruncation: RoleAction<AcceptorContext> = {
   takes: 'nothing',
   readsClock: false,
   optional: true,
-  guard: truncateLog.guard,
+  guard: (r) => mayTruncate(r),
   step: (r) => ({
     state: r,
     sends: [

@@ -121,6 +121,8 @@ describe.each(RUNS)('%s in the compatible preset', (_, config) => {
       for (const { r, packets, now } of situationsOf(config, seed)) {
         for (const packet of packets) {
           if (!ORIGINAL_MESSAGE_TYPES.has(packet.msg.type)) continue;
+          // The original's 2a has no such field.
+          if ('chosen' in packet.msg) continue;
           const expected = originalReceive(r, packet, now);
           expectEqual(outcomes(r, now, packet), expected);
           if (!equal(expected[0]?.state, r)) effective++;

@@ -287,11 +287,11 @@ export const enterViewStep = <Replica extends ElectionContext & { readonly propo
 });
 
 /** Whether this replica leads the current view and proposes. */
-export const leads = ({ election, proposer }: ProposerContext): Verdict =>
-  clause(
-    'this replica leads and proposes',
-    proposer.phase === 2 && isSame(election.view, proposer.maxBallotSent1a),
-  );
+export const isLeading = ({ election, proposer }: ProposerContext): boolean =>
+  proposer.phase === 2 && isSame(election.view, proposer.maxBallotSent1a);
+
+const leads = (r: ProposerContext): Verdict =>
+  clause('this replica leads and proposes', isLeading(r));
 
 /**
  * The leader is about to stop, so it begins the next view itself. The others follow when they receive its heartbeat,

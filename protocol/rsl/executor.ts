@@ -18,7 +18,7 @@
 import type { Application, AppState } from '../../spec/apps/application.ts';
 import { u64 } from '../../spec/framework/bytes.ts';
 import type { EndPoint, Packet } from '../../spec/framework/environment.ts';
-import { clause } from '../../spec/framework/verdict.ts';
+import { clause, type Verdict } from '../../spec/framework/verdict.ts';
 import type { Acceptor } from './acceptor.ts';
 import { type Ballot, higherOf, isSame, NO_BALLOT } from './ballot.ts';
 import { afterExecuting, type CatchUp } from './catchUp.ts';
@@ -282,17 +282,19 @@ export interface CheckpointContext extends ExecutorContext {
   readonly pendingCheckpoint: ExecutedState | undefined;
 }
 
+export const mayTakeCheckpoint = ({ executor: e }: ExecutorContext): Verdict =>
+  clause(
+    'there is progress since the last checkpoint',
+    e.operationsComplete > (e.checkpoint?.operationsComplete ?? e.operationsComplete),
+  );
+
 /** Saves the state, so that a crash does not undo what has been executed. */
 export const takeCheckpoint: RoleAction<CheckpointContext> = {
   name: 'takeCheckpoint',
   takes: 'nothing',
   readsClock: false,
   persists: true,
-  guard: ({ executor: e }) =>
-    clause(
-      'there is progress since the last checkpoint',
-      e.operationsComplete > (e.checkpoint?.operationsComplete ?? e.operationsComplete),
-    ),
+  guard: (r) => mayTakeCheckpoint(r),
   step: (r) => ({
     state: {
       ...r,

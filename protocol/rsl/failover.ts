@@ -34,8 +34,8 @@ import {
   enterViewStep,
   type HeartbeatContext,
   hasNextView,
+  isLeading,
   isViewOver,
-  leads,
   mayForwardTo,
   pendingOf,
   withHeartbeatDue,
@@ -89,7 +89,7 @@ export const nominate: RoleAction<ProposerContext & ElectionContext, ReplicaChoi
   guard: (r, { choice: { replica } }) =>
     clause(
       'the view is over, or its leader hands over to another replica',
-      isViewOver(r) || (leads(r) === undefined && replica !== r.constants.index),
+      isViewOver(r) || (isLeading(r) && replica !== r.constants.index),
     )
     ?? hasNextView(r)
     ?? clause('the candidate is a voter', isVoter(r, replica)),

@@ -64,6 +64,16 @@ export const EXEMPT: readonly Exemption<RslConfig>[] = [
     where: hasFixedMembers,
   },
   {
+    clause: 'this replica knows the members',
+    action: 'receiveDecisions',
+    because: 'a replica that is joining is answered with a snapshot',
+  },
+  {
+    clause: 'the candidate is a voter',
+    because: 'all replicas vote',
+    where: hasFixedMembers,
+  },
+  {
     clause: 'the state says who the members are, if these may change',
     because: 'every state includes the members in that case',
   },

@@ -18,7 +18,7 @@ describe('forged messages', () => {
   test('cover every message type', () => {
     const random = new Random(1);
     const types = Array.from({ length: 600 }, () => forgedMessage(context, random).type);
-    expect(new Set(types).size).toBe(17);
+    expect(new Set(types).size).toBe(20);
   });
 
   test('include unknown proposers and huge ballots', () => {

@@ -44,26 +44,33 @@ const COMPATIBLE_WITH_GAPS: RslConfig = {
   },
 };
 const CHANGING = withReads({ ...serviceOf(4, { maxLogLength: 2 }), founders: 2 });
+const CHANGING_VIEWS = withReads({
+  ...serviceOf(4, { maxLogLength: 2, baselineViewTimeout: 5 }),
+  founders: 3,
+});
 
 /** The seeds are chosen so that each group of behaviours takes all actions. */
 const BEHAVIOURS: Readonly<Record<string, readonly { config: RslConfig; seed: number }[]>> = {
   'fixed replicas': [
-    { config: withReads(FIXED), seed: 7 },
-    { config: withReads(FIXED), seed: 49 },
-    { config: withGaps(FIXED), seed: 54 },
+    { config: withReads(FIXED), seed: 26 },
+    { config: withReads(FIXED), seed: 33 },
+    { config: withGaps(FIXED), seed: 30 },
+    { config: withGaps(FIXED), seed: 104 },
   ],
   'durable replicas': [
-    { config: withReads(DURABLE), seed: 22 },
-    { config: withReads(DURABLE), seed: 28 },
-    { config: withGaps(DURABLE), seed: 8 },
+    { config: withReads(DURABLE), seed: 49 },
+    { config: withReads(DURABLE), seed: 162 },
+    { config: withGaps(DURABLE), seed: 10 },
+    { config: withGaps(DURABLE), seed: 67 },
   ],
   'compatible replicas': [
     { config: withReads(COMPATIBLE), seed: 4 },
+    { config: COMPATIBLE_WITH_GAPS, seed: 1 },
     { config: COMPATIBLE_WITH_GAPS, seed: 15 },
   ],
   'changing members': [
-    { config: CHANGING, seed: 1 },
-    { config: CHANGING, seed: 40 },
+    ...[5, 40, 81, 145, 178].map((seed) => ({ config: CHANGING, seed })),
+    { config: CHANGING_VIEWS, seed: 3 },
   ],
 };
 

@@ -13,7 +13,7 @@ import { MAX_MESSAGE_BYTES } from '../../lock/messages.ts';
 import { type Surroundings, serve } from '../../server/serve.ts';
 import type { ServerArguments } from '../../server/serverArguments.ts';
 import { announceStart, commonSettings, waitForFiles } from '../../server/start.ts';
-import { OPTIONS } from './serverOptions.ts';
+import { OPTIONS, TUNABLE } from './serverOptions.ts';
 
 export type { ServerArguments as LockServerArguments } from '../../server/serverArguments.ts';
 
@@ -57,7 +57,7 @@ export async function runLockServer(
         ...(data !== undefined && { durable: true }),
       },
       sharedOptions: { compatible, retry },
-      tunableOptions: ['retry'],
+      tunableOptions: TUNABLE,
       createHost: (announce, _, storage) =>
         new LockHost(me.endPoint, ring, lock, announce, storage),
     },

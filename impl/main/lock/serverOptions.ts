@@ -16,11 +16,13 @@ export const OWN = {
   hold: option(milliseconds(0), 'MS', 'how long to keep the lock before it is granted', '0'),
 };
 
-/** Options that must be equal on all servers of a service. */
+/** Options that servers compare when they connect. Only those in `TUNABLE` may differ. */
 export const SHARED = {
   compatible: option(flag, 'BOOL', 'grant once and forget, as the original does', 'false'),
   retry: option(milliseconds(1), 'MS', 'how long to wait before an offer is repeated', '200'),
 };
+
+export const TUNABLE = ['retry'];
 
 export const OPTIONS = { ...OWN, ...SHARED };
 

@@ -2,6 +2,8 @@
 
 import { optionHelp } from '../../commandLine/optionHelp.ts';
 import { UNITS_HELP } from '../../commandLine/quantity.ts';
+import { PARAMETERS } from '../../rsl/parameters.ts';
+import { sharedOptionsHelp, tunableOptions } from '../../server/sharedOptions.ts';
 import { ORIGINAL, OTHERS, SHARED } from './serverOptions.ts';
 
 const LAYOUT = { column: 20 };
@@ -16,7 +18,7 @@ ${optionHelp(OTHERS, LAYOUT)}
 
 Options that must be equal on all replicas of a service, or they reject each other. The brackets
 show the default, followed by the default with compatible=true:
-${optionHelp(SHARED, LAYOUT)}
+${sharedOptionsHelp(SHARED, tunableOptions(PARAMETERS), LAYOUT)}
 
 ${UNITS_HELP}
 
@@ -24,14 +26,14 @@ Start it once for each server of the service, in any order, with that server's p
 It prints [[READY]] when it listens, and then how many of the others it is connected with, and
 whether they are enough to serve. Control-C stops it.
 
-The service is available while more than half of its replicas run. A client need reach only one of
-these; if that one does not lead, each request takes a second or two. With compatible=true a client
-must reach the leader, or more than half of all replicas.
+The service is available while a replica has working links to a majority. A client need reach only
+that replica; if it does not lead, each request takes about half a second. With compatible=true a
+client must reach the leader, or more than half of all replicas.
 
 With data= the same command restarts a replica, and it keeps its private key. Otherwise its
 promises are only in memory, so a replica that has stopped must never be started again: safeguard=true
 enforces that. When too few replicas are left, create a new service; it starts in its initial state.
-A replica that lags behind receives a snapshot from another, including the cached replies. A
+A replica that lags by more than catchupbytes= receives a snapshot, including the cached replies. A
 state within storebytes= always fits; one without such a limit may have 384 MiB.
 
 A server exits when it runs out of memory, and the others soon after it; without data= the state is

@@ -46,7 +46,7 @@ export const OTHERS = {
   ...RESP_OPTIONS,
 };
 
-/** Options that must be equal on all replicas of a service. */
+/** Options that must be equal on all replicas of a service, unless they are tunable. */
 export const SHARED = sharedOptions(
   PARAMETERS,
   'behave exactly like the original, to form a cluster with it',

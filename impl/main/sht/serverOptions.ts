@@ -19,7 +19,7 @@ export const OTHERS = {
   data: option(text, 'DIR', 'store the table in this folder; restart with the same command'),
 };
 
-/** Options that must be the same on all hosts of a service. */
+/** Options that must be the same on all hosts of a service, unless they are tunable. */
 export const SHARED = sharedOptions(
   PARAMETERS,
   'behave like the original IronFleet, to share keys with it',

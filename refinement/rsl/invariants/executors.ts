@@ -149,8 +149,11 @@ function wasChosen({ operation, ...decided }: Decision, ghost: RslGhost): Verdic
   );
 }
 
+/** Every replica has durably executed a forgotten operation, so no decision on it can have an effect. */
 const wereChosen = (decisions: readonly Decision[], ghost: RslGhost): Verdict =>
-  forAll(decisions, (decision) => wasChosen(decision, ghost));
+  forAll(decisions, (decision) =>
+    ghost.hasForgotten(decision.operation) ? undefined : wasChosen(decision, ghost),
+  );
 
 export const executors: RslInvariants = {
   /**

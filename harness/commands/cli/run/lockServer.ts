@@ -1,7 +1,8 @@
 import type { Command } from 'commander';
 import { NARROW, optionHelp } from '../../../../impl/commandLine/optionHelp.ts';
-import { OWN, SERVER_KEYS, SHARED } from '../../../../impl/main/lock/serverOptions.ts';
+import { OWN, SERVER_KEYS, SHARED, TUNABLE } from '../../../../impl/main/lock/serverOptions.ts';
 import { serverArguments } from '../../../../impl/server/serverArguments.ts';
+import { sharedOptionsHelp } from '../../../../impl/server/sharedOptions.ts';
 import { addKeyValueArguments } from '../keyValueArguments.ts';
 
 const HELP = `
@@ -9,7 +10,7 @@ Options (keys in any case):
 ${optionHelp(OWN, NARROW)}
 
 Options that must match on all servers of a service, or they reject each other:
-${optionHelp(SHARED, NARROW)}
+${sharedOptionsHelp(SHARED, TUNABLE, NARROW)}
 
 Times may have a unit: 500ms, 10s, 5m.
 

@@ -3,6 +3,8 @@ import { optionHelp } from '../../../../impl/commandLine/optionHelp.ts';
 import { UNITS_HELP } from '../../../../impl/commandLine/quantity.ts';
 import { ORIGINAL, OTHERS, SHARED } from '../../../../impl/main/sht/serverOptions.ts';
 import { serverArguments } from '../../../../impl/server/serverArguments.ts';
+import { sharedOptionsHelp, tunableOptions } from '../../../../impl/server/sharedOptions.ts';
+import { PARAMETERS } from '../../../../impl/sht/parameters.ts';
 import { addKeyValueArguments } from '../keyValueArguments.ts';
 
 export function register(program: Command): void {
@@ -34,7 +36,7 @@ ${optionHelp(OTHERS, LAYOUT)}
 
 Options that must match on all hosts of a service, or they reject each other. The brackets show
 the default, and then the default with compatible=true:
-${optionHelp(SHARED, LAYOUT)}
+${sharedOptionsHelp(SHARED, tunableOptions(PARAMETERS), LAYOUT)}
 
 ${UNITS_HELP}
 

@@ -1,5 +1,7 @@
 import { describe, expect, test } from 'vitest';
+import { rsl } from '../../../../protocol/rsl/rsl.ts';
 import { RESTART } from '../../../../refinement/framework/systemRefinement.ts';
+import { counter } from '../../../../spec/apps/counter.ts';
 import { exploreInstance, hasCounterexample } from '../../../search/explorer/exploreInstance.ts';
 import { CLIENT_SENDS } from '../../../search/explorer/hosts/hostSteps.ts';
 import {
@@ -7,10 +9,11 @@ import {
   summary,
   systemReportJson,
 } from '../../../search/explorer/results/systemReport.ts';
+import { PARAMETERS } from '../../../testing/rsl/rslReplicas.ts';
 import { INSTANCES, rslInstance, sizeProblem } from './exploration.ts';
 import { type InstanceSize, sizeOf, validateSize } from './instance.ts';
 import { refinementOf, rslModel } from './model.ts';
-import { PARTS, partOf, type RslPart } from './parts.ts';
+import { NO_OPTIMISATIONS, PARTS, partOf, type RslPart } from './parts.ts';
 
 const partNamed = (name: string): RslPart => partOf(name) as RslPart;
 
@@ -28,7 +31,7 @@ const SMALL: Readonly<Record<string, InstanceSize>> = {
 
 // The invariants are checked exhaustively by `ironfleet explore rsl`, not here.
 describe('the parts of a replicated service', () => {
-  test('together cover every action that changes state, including restart', () => {
+  test('together cover restart and every action that changes state, except optimisations', () => {
     const taken = new Set<string>();
     for (const part of PARTS) {
       const instance = rslInstance({ part, size: SMALL[part.name] ?? part.sizes[0] });
@@ -45,17 +48,18 @@ describe('the parts of a replicated service', () => {
     }
     const names = refinementOf(partNamed('service'), sizeOf(2, 1, 1)).protocol.actions;
     const all = [...names.map(({ name }) => name), RESTART, CLIENT_SENDS].filter(
-      (name) => name !== 'ignore',
+      (name) => name !== 'ignore' && !NO_OPTIMISATIONS.actions.includes(name),
     );
     expect([...taken].sort()).toEqual(all.sort());
   });
 
   test('omit only actions that exist, each with a reason', () => {
+    const allActions = rsl(counter, ['a'], PARAMETERS).actions.map(({ name }) => name);
     for (const part of PARTS) {
       const [instance] = part.sizes;
       const names = refinementOf(part, instance).protocol.actions.map(({ name }) => name);
       // Not all replicas are durable, and the original has fewer actions.
-      const possible = [...names, 'takeCheckpoint', 'suspectEarly', 'handOver'];
+      const possible = [...names, ...allActions];
       for (const { actions, because, except = () => [] } of part.without) {
         expect(possible).toEqual(expect.arrayContaining([...actions]));
         expect(because).not.toBe('');

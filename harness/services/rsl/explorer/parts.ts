@@ -89,7 +89,7 @@ const NO_VIEW_CHANGES: OmittedActions = {
 };
 
 /** Left out of every part. */
-const NO_OPTIMISATIONS: OmittedActions = {
+export const NO_OPTIMISATIONS: OmittedActions = {
   actions: [
     'withdrawSuspicion',
     'nominate',

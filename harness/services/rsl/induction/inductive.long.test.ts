@@ -60,11 +60,11 @@ describe('the invariants of the replicated service', () => {
 
   test.each([
     ['R3', 'R8', 'vote'],
-    ['R4', 'R3', 'proposeBatch'],
+    ['R4', 'R5', 'repeat2a'],
     ['R18', 'R19', 'promise'],
     ['R21', 'R5', 'proposeBatch'],
     ['R23', 'R24', 'decide'],
-    ['R24', 'R22', 'execute'],
+    ['R24', 'B4', 'execute'],
     ['R25', 'B4', 'answerFromCache'],
   ])('are not inductive without %s: %s is then broken by %s', (missing, broken, action) => {
     const others = (all: readonly string[]) => all.filter((other) => other !== missing);

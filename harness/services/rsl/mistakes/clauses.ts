@@ -50,6 +50,13 @@ const INVARIANTS_BY_ACTION: Readonly<Record<string, string>> = {
   changeView: 'R29 R30',
   leadAnew: 'R29 R30',
   handOver: 'R29 R30',
+  nominate: 'R29 R30',
+  followPromise: 'R28 R29',
+  resetEpoch: 'R29',
+  receiveDecisions: 'R24',
+  beginCheckpoint: 'R22',
+  completeCheckpoint: 'R17 R28',
+  completeTruncation: 'R15 R30',
   receiveRead: 'R26 R30',
   startRound: 'R30 R37',
   confirm: 'R37',
@@ -62,6 +69,14 @@ const READ_ACTIONS =
 
 /** Without some clauses a leader proposes until its log is full, so a long log would take minutes. */
 const SHORT_LOG: CampaignOptions = { settings: { window: 7 } };
+
+/** Few operations are executed, so that the small numbers in forged messages matter. */
+const STALLED: CampaignOptions = {
+  hosts: 2,
+  steps: 200,
+  compatible: false,
+  settings: { members: false, durable: true, clients: 1 },
+};
 
 /** Campaign options that expose a deletion which is otherwise rarely seen, or that cheaply confirm a survivor. */
 const OPTIONS_BY_CLAUSE: Readonly<Record<string, CampaignOptions>> = {
@@ -76,6 +91,13 @@ const OPTIONS_BY_CLAUSE: Readonly<Record<string, CampaignOptions>> = {
     settings: { members: false, viewTimeout: 1_000, clients: 6, window: 7, batch: 1 },
   },
   'learnAccepted its ballot is not below the highest seen': RAPID_ELECTIONS,
+  'completeTruncation the sender is a replica': STALLED,
+  'receiveDecisions the sender is a replica': STALLED,
+  'nominate there is a next view': {
+    hosts: 2,
+    compatible: false,
+    settings: { members: false, maxInteger: 2, viewTimeout: 5 },
+  },
   'handOver there is a next view': {
     hosts: 2,
     compatible: false,
@@ -85,7 +107,7 @@ const OPTIONS_BY_CLAUSE: Readonly<Record<string, CampaignOptions>> = {
 
 /** Actions that only resend a message or request one. No invariant limits how often they happen. */
 const RETRY_ACTIONS =
-  /^(repeatVotes|startBatchTimer|requestState|supplyState|repeat1a|repeat2a|requestVotes|requestSnapshot)$/;
+  /^(repeatVotes|startBatchTimer|requestState|supplyState|repeat1a|repeat2a|requestVotes|requestSnapshot|requestDecisions|supplyDecisions|forwardPending|expediteHeartbeat)$/;
 
 /** Clauses whose deletion causes no violation. */
 const SURVIVORS: readonly Exemption<RslConfig>[] = [
@@ -138,6 +160,21 @@ const SURVIVORS: readonly Exemption<RslConfig>[] = [
   {
     clause: 'it does not suspect the leader yet',
     because: 'it only announces its suspicion again',
+  },
+  { clause: 'that replica suspects the leader', because: 'it removes nothing' },
+  { clause: 'the candidate is a voter', because: 'a leader that does not vote only costs time' },
+  { clause: 'the epoch is longer than the first', because: 'it keeps the length that it has' },
+  { clause: 'the log begins before this operation', because: 'a log never grows backwards' },
+  { clause: 'one of them is for the next operation', because: 'it executes only the next one' },
+  {
+    clause: 'the sender is a replica',
+    action: 'completeCheckpoint',
+    because: 'any packet may complete a checkpoint, since the step waits for the disk',
+  },
+  {
+    clause: 'a quorum has executed operations that the log still has',
+    action: 'beginTruncation',
+    because: 'the packet then truncates nothing',
   },
   { clause: 'the previous operation is executed', because: 'it decides the same again' },
   { clause: 'more is chosen than this replica knows', because: 'it records only increases' },
