@@ -1,6 +1,6 @@
 import { join } from 'node:path';
-import { expect, onTestFinished, test, vi } from 'vitest';
-import { freePorts, ironfleet } from '../../harness/testing/serverProcess.ts';
+import { afterEach, expect, onTestFinished, test, vi } from 'vitest';
+import { freePorts, ironfleet, killServers } from '../../harness/testing/serverProcess.ts';
 import { TestService } from '../../harness/testing/servers/testService.ts';
 import { wire } from '../../harness/testing/servers/wiredService.ts';
 import { testFolder } from '../../harness/testing/testFolder.ts';
@@ -9,6 +9,8 @@ import { StoreClient } from '../store/client/storeClient.ts';
 const PATIENT = { timeout: 60_000, interval: 100 };
 /** Long enough that a busy machine causes no change of leader. */
 const CALM = 'viewtimeout=3000';
+
+afterEach(killServers);
 
 async function startStore() {
   const service = await TestService.create('IronRSLStore', testFolder(), { administrators: 1 });

@@ -22,6 +22,7 @@ const assumedIn = (result: ServiceResult): readonly string[] => [
   'each step of a host is atomic, and makes one of the choices that its action lists',
   "the protocol's loops end, in a function with a contract for all arguments that it allows",
   'memory and the call stack suffice',
+  'all hosts have the same settings',
   'the constants of modules have the same values in every process',
   'an optional setting that is absent has the same effect as `undefined`',
   'the operands of any `>>` are below 2^31',

@@ -2,7 +2,8 @@
  * # The durable part of a replica
  *
  * It is the acceptor, the executor with its reply cache and members, and the highest ballot started. The other roles
- * are volatile, so the copy is given their decisions: which batch to execute, and where to truncate the log.
+ * are volatile, so the copy is given their decisions: which batch to execute, which requests were forwarded, and where to
+ * truncate the log.
  */
 import type { ServiceClass } from '../../../../impl/apps/service.ts';
 import { NO_STORAGE } from '../../../../impl/framework/durable.ts';
@@ -58,12 +59,15 @@ export function replicaPart(
     parse: (bytes) => code.parse(bytes, false),
     beginStep() {
       const { decided } = executor;
+      const forwarded = decided && [...original.forwarded];
       const { logTruncationPoint: logStart } = acceptor;
       return (action): Replay<Replica> | undefined => {
         if (DURABLE_ACTIONS.has(action)) return (copy, io) => copy.step(io, 'packet');
         if (action === 'execute')
           return (copy, io) => {
             copy.executor.decided = decided;
+            copy.forwarding.forwarded.clear();
+            for (const entry of forwarded ?? []) copy.forwarding.forwarded.set(...entry);
             return code.execute(copy, io);
           };
         const { maxBallotSent1a } = proposer;
