@@ -117,8 +117,8 @@ export class ServerProcess {
   }
 }
 
-/** Below the ephemeral port range. */
-const PORTS = { first: 10_000, end: 32_000 };
+/** Below the ephemeral port range, and above the ports that `fetch` blocks. */
+const PORTS = { first: 10_096, end: 32_000 };
 /** Parallel test workers use every 16th port, each at its own offset. */
 const LANES = 16;
 const lane = Number(process.env['VITEST_POOL_ID'] ?? 0) % LANES;

@@ -186,7 +186,10 @@ export const mayForwardTo = (r: ElectionContext, replica: number): boolean =>
   && r.membership.members.has(replica)
   && (r.acceptor.lastCheckpointed[replica] ?? 0) <= r.executor.operationsComplete;
 
-export const isLeading = ({ proposer, election }: ElectionContext): boolean =>
+export const isLeading = ({
+  proposer,
+  election,
+}: Pick<ElectionContext, 'proposer'> & { readonly election: Pick<Election, 'view'> }): boolean =>
   proposer.phase === 2 && isSame(election.view, proposer.maxBallotSent1a);
 
 export const hasNextView = ({ election, constants }: ElectionContext): boolean =>

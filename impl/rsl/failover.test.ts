@@ -2,6 +2,7 @@ import { describe, expect, test } from 'vitest';
 import { PartitionedReplicas } from '../../harness/testing/rsl/partitionedReplicas.ts';
 import { parse } from './messages.ts';
 import { DEFAULT } from './parameters.ts';
+import { mayAnnounceChosen } from './proposer.ts';
 
 const viewChanges = (cluster) => cluster.count('changeView') + cluster.count('nominate');
 const onlyLinksOf = (hub) => (from, to) => from !== hub && to !== hub;
@@ -187,4 +188,14 @@ describe('readiness', () => {
     ]);
     expect(cluster.hosts[0].amounts.sinceProgressSeconds).toBeGreaterThan(4);
   });
+});
+
+test('a leader announces nothing as chosen once it has executed a decision of a higher ballot', () => {
+  const cluster = new PartitionedReplicas(3);
+  cluster.write(0);
+  const [leader] = cluster.hosts;
+  leader.proposer.toldChosen = 0;
+  expect(mayAnnounceChosen(leader)).toBe(true);
+  leader.executor.maxBallotReflected = { seqno: 9, proposer: 1 };
+  expect(mayAnnounceChosen(leader)).toBe(false);
 });

@@ -27,12 +27,11 @@ import {
   beginTruncation,
   mayBeginCheckpoint,
 } from './backgroundWrites.ts';
-import { isSame } from './ballot.ts';
 import { CatchUp, fetchTime, requestDecisions } from './catchUp.ts';
 import type { MemberConfiguration } from './configuration.ts';
 import { type Constants, constantsOf } from './constants.ts';
 import { EarlyVotes } from './earlyVotes.ts';
-import { Election, endEpoch, epochDeadline, leadAnew, mayLeadAnew } from './election.ts';
+import { Election, endEpoch, epochDeadline, isLeading, leadAnew, mayLeadAnew } from './election.ts';
 import { decide, Executor, execute, mayDecide, mayExecute } from './executor.ts';
 import {
   changeView,
@@ -142,7 +141,7 @@ export class Replica implements DurableHost, ReplicaState {
   readonly counters = new Counters();
   readonly backPressure: BackPressure;
   nextHeartbeat = 0;
-  told: HeartbeatContext['told'];
+  announced: HeartbeatContext['announced'];
   readonly retry: Retry;
   readonly proposer: Proposer;
   readonly election: Election;
@@ -456,9 +455,6 @@ export function statusOf(r: ProposerContext) {
     ...(last && { members: withoutFile(last) }),
   };
 }
-
-const isLeading = ({ proposer, election }: ProposerContext): boolean =>
-  proposer.phase === 2 && isSame(election.view, proposer.maxBallotSent1a);
 
 const withoutFile = ({
   file: _,

@@ -14,7 +14,7 @@ import { renderPage, renderResults } from './render.ts';
 
 const SAVED_RUN = 'dist/harness/testing/bench/run.json';
 /** For each benchmark of the pages. One that is selected by name has no limit. */
-const TIMEOUT_MS = 300_000;
+const TIMEOUT_MS = 600_000;
 
 const listOf = (benchmarks: readonly Benchmark[]): string =>
   benchmarks
@@ -26,7 +26,7 @@ const listOf = (benchmarks: readonly Benchmark[]): string =>
 
 const HELP = `Usage: npm run bench -- [OPTIONS] [NAME[=NUMBER,…] …]
 
-Without a name, measures for about 20 minutes and writes ${RESULT_PAGES.map(({ file }) => file).join(' and\n')}. With names, only prints the results. Use an idle Linux machine.
+Without a name, measures for about 25 minutes and writes ${RESULT_PAGES.map(({ file }) => file).join(' and\n')}. With names, only prints the results. Use an idle Linux machine.
 The exit code is 1 if a benchmark could not be measured.
 
   --quick   only try that the benchmarks work, and write no file

@@ -153,7 +153,7 @@ export const PARTITIONS: Benchmark = {
     including the leader. They are measured once. Saturation is ${SATURATING.clients} clients with ${SATURATING.inFlight} writes in flight each.
     Lower is better.`,
   peers: ['etcd'],
-  async measure({ quick, runs, numbers: [seconds = quick ? 1 : 60] }) {
+  async measure({ quick, runs, numbers: [seconds = quick ? 1 : 20] }) {
     const faults = quick ? 1 : FAULTS;
     const rows = [
       [

@@ -188,11 +188,13 @@ const learnerMutations = [
     'decides when one fewer than a quorum has voted': asIf('decide', (r) =>
       withQuorum(r, (quorum) => quorum - 1),
     ),
+    'decides in no ballot': mutateDecision({ ballot: NO_BALLOT }),
+    'decides on nothing': mutateDecision({ batch: [] }),
+  }),
+  ...mutationGroup(killedBy(['R24', ...STUCK.clauses]), {
     'decides the operation after before the one before it': asIf('decide', ({ executor }) => ({
       executor: { ...executor, operationsComplete: executor.operationsComplete + 1 },
     })),
-    'decides in no ballot': mutateDecision({ ballot: NO_BALLOT }),
-    'decides on nothing': mutateDecision({ batch: [] }),
   }),
   ...mutationGroup(STUCK, { 'waits for the votes of more than all': never('decide') }),
 ];

@@ -4,6 +4,7 @@ import type { Replica } from '../../../../protocol/rsl/replica.ts';
 import { type Mutation, mutations } from '../../../search/campaign/generation/mutation.ts';
 import type { CampaignOptions } from '../../../search/campaign/generation/settings.ts';
 import type { ProtocolChange } from '../../../simulation/mutation/protocolChanges.ts';
+import { AVAILABLE } from '../availability.ts';
 
 export type RslMutation = Mutation<Replica, Message>;
 export type RslChange = ProtocolChange<Replica, Message>;
@@ -46,7 +47,7 @@ export const QUIESCENT =
   'once nobody asks for more, nothing waits anywhere and views end no more, in time';
 
 /** Which of them applies depends on the configuration. */
-export const PROGRESS: readonly string[] = [ANSWERED, CAUGHT_UP, ANSWERED_VIA_ANY];
+export const PROGRESS: readonly string[] = [ANSWERED, CAUGHT_UP, ANSWERED_VIA_ANY, AVAILABLE];
 
 /** The violation of a protocol that makes no progress. */
 export const STUCK = { refusedBy: 'liveness', clauses: [...PROGRESS, QUIESCENT] } as const;
@@ -55,6 +56,9 @@ export const WRONG_REPLY = {
   refusedBy: 'B4',
   clauses: ['what a server replies was executed'],
 } as const;
+
+/** Violated if a restart keeps state that the actions do not declare as durable. */
+export const DECLARED = 'an action that changes what a restart keeps declares it';
 
 export const STALE_READ = 'a reply to a read is right in a state since the read was sent';
 

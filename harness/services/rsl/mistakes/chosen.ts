@@ -6,6 +6,7 @@ import type { CampaignOptions } from '../../../search/campaign/generation/settin
 import { asIf, misreads, never, sends } from '../../../simulation/mutation/protocolChanges.ts';
 import { PROPOSE, votesAlwaysGoToLeader } from '../voteRouting.ts';
 import {
+  DECLARED,
   killedBy,
   mutationGroup,
   type RslChange,
@@ -72,7 +73,7 @@ const tallyMutations = [
     },
   ),
   ...mutationGroup(
-    killedBy('R23', { compatible: false, settings: { members: false, durable: true } }),
+    killedBy(['R23', DECLARED], { compatible: false, settings: { members: false, durable: true } }),
     {
       'counts its own vote before it is on disk': asIf(PROPOSE, (r) =>
         withParameters(r, () => ({ durable: false })),

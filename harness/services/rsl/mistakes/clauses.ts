@@ -32,7 +32,7 @@ const INVARIANTS_BY_ACTION: Readonly<Record<string, string>> = {
   receiveRequest: 'R33',
   receivePassed: 'R27 R33',
   startPhase1: 'R4 R18 R20 R36',
-  collectPromise: 'R21',
+  collectPromise: 'R21 R34',
   startPhase2: 'R4',
   proposeVoted: 'R4 R5 R15 R35',
   proposeBatch: 'R4 R5 R15 R35',
@@ -87,6 +87,7 @@ const OPTIONS_BY_CLAUSE: Readonly<Record<string, CampaignOptions>> = {
   'fillGap a later operation waits': SHORT_LOG,
   'learnAccepted the sender is a replica': {
     hosts: 2,
+    steps: 200,
     compatible: false,
     settings: { members: false, viewTimeout: 1_000, clients: 6, window: 7, batch: 1 },
   },
@@ -141,11 +142,6 @@ const SURVIVORS: readonly Exemption<RslConfig>[] = [
     clause: 'it is the first promise from its sender',
     action: 'collectPromise',
     because: 'a repeated promise reports all votes that still matter',
-  },
-  {
-    clause: 'the proposer is in phase 1',
-    action: 'collectPromise',
-    because: 'a late promise matters only if its log begins later, which is seldom so',
   },
   {
     clause: 'the proposer is in phase 2',

@@ -142,6 +142,17 @@ const pendingRequests = [
     {
       'passes no requests on': silent('startEpoch suspect'),
       'tells only the leader of a request that waits too long': forwardsOnlyToLeader,
+    },
+  ),
+  ...mutationGroup(
+    {
+      ...killedBy([], { hosts: 3, compatible }),
+      survives: {
+        class: 'masked',
+        reason: 'a failed replica is seldom ahead of all that live; a unit test kills it',
+      },
+    },
+    {
       'passes no requests on while it is behind a replica that has failed':
         forwardsNothingWhileBehind,
     },

@@ -200,7 +200,7 @@ const batchAsIf = (change: Parameters<typeof withParameters>[1]): RslChange =>
   asIf('proposeBatch', (r) => withParameters(r, change));
 
 const batchMutations = [
-  ...mutationGroup(killedBy('R30'), {
+  ...mutationGroup(killedBy(['R30', ...STUCK.clauses]), {
     'batch: has more requests than it may': batchAsIf(({ maxBatchSize }) => ({
       maxBatchSize: maxBatchSize + 1,
     })),

@@ -9,10 +9,14 @@ import {
   restarts,
   sends,
 } from '../../../simulation/mutation/protocolChanges.ts';
-import { killedBy, mutationGroup, type RslChange, STUCK, withCampaign } from './builders.ts';
-
-/** Violated if a restart keeps state that the actions do not declare as durable. */
-const DECLARED = 'an action that changes what a restart keeps declares it';
+import {
+  DECLARED,
+  killedBy,
+  mutationGroup,
+  type RslChange,
+  STUCK,
+  withCampaign,
+} from './builders.ts';
 
 const mutateSupply = (
   change: (state: Message & { type: 'appStateSupply' }, request: Message | undefined) => object,
@@ -71,20 +75,22 @@ const restartMutations = [
       }),
     ),
   }),
-  ...mutationGroup(killedBy(['R15', 'R17', 'R22', 'R24', DECLARED], { hosts: 3, ...DURABLE }), {
-    'restart: an executor executes the last operation of its checkpoint again':
-      executorAfterRestart(({ checkpoint }) => ({
-        operationsComplete: Math.max(0, (checkpoint?.operationsComplete ?? 0) - 1),
-      })),
-    'restart: an executor forgets what it executed last, but not that it did': executorAfterRestart(
-      ({ operationsComplete }) => ({ operationsComplete }),
-    ),
-    'restart: an executor goes on with the decision that it had': executorAfterRestart(
-      ({ decided }) => ({
-        decided,
-      }),
-    ),
-  }),
+  ...mutationGroup(
+    killedBy(['R15', 'R17', 'R22', 'R24', DECLARED, ...STUCK.clauses], { hosts: 3, ...DURABLE }),
+    {
+      'restart: an executor executes the last operation of its checkpoint again':
+        executorAfterRestart(({ checkpoint }) => ({
+          operationsComplete: Math.max(0, (checkpoint?.operationsComplete ?? 0) - 1),
+        })),
+      'restart: an executor forgets what it executed last, but not that it did':
+        executorAfterRestart(({ operationsComplete }) => ({ operationsComplete })),
+      'restart: an executor goes on with the decision that it had': executorAfterRestart(
+        ({ decided }) => ({
+          decided,
+        }),
+      ),
+    },
+  ),
 ];
 
 const reportsCheckpoint = (checkpoint: (executor: Replica['executor']) => number): RslChange =>

@@ -7,6 +7,7 @@
 import { mutantsOfBothLevels } from '../../../testing/mutants/bothLevels.ts';
 import { patch, type ServiceMutant } from '../../../testing/mutants/mutant.ts';
 import { MUTATIONS } from '../mistakes.ts';
+import { IGNORES_SILENCE } from './impl/availability.ts';
 import { ELECTION, PROPOSER as RUNNING } from './impl/sourcePaths.ts';
 
 const MEMBERSHIP = 'protocol/rsl/membership.ts';
@@ -142,7 +143,9 @@ const startsPhase2At = (expression: string) => [
   patch(RUNNING, 'Math.max(logTruncationPoint, from)', expression),
 ];
 
+/** The failure detector would mask the bug. */
 const ONLY_THE_LEADER = [
+  IGNORES_SILENCE,
   patch(
     ELECTION,
     'const oldest = earlierCount > 0 ? pending.slice(0, 1) : [];',
@@ -157,5 +160,4 @@ export const bothLevels = mutantsOfBothLevels(MUTATIONS, {
     'Math.min(logTruncationPoint, r.executor.operationsComplete)',
   ),
   'tells only the leader of a request that waits too long': ONLY_THE_LEADER,
-  'members: tells only the leader of a request that waits too long': ONLY_THE_LEADER,
 });

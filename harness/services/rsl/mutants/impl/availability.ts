@@ -6,7 +6,7 @@ import { CATCH_UP, FAILOVER, FORWARDING } from './sourcePaths.ts';
 const OPTIONS = { hosts: 5, settings: { availability: true } } as const;
 
 /** Only a pending request raises suspicion, at the end of an epoch. */
-const IGNORES_SILENCE = patch(
+export const IGNORES_SILENCE = patch(
   FAILOVER,
   'return r.membership.hasJoined && !isQuorumConnected(r, leader);',
   'return false;',
@@ -48,6 +48,10 @@ export const availability: readonly ServiceMutant[] = [
   {
     name: 'forwards requests only over its own link to the leader',
     patches: [patch(FORWARDING, 'if (links.works(leader)) return leader;', 'return leader;')],
-    ...killedBy([AVAILABLE], OPTIONS),
+    ...killedBy([], OPTIONS),
+    survives: {
+      class: 'masked',
+      reason: 'at the end of an epoch, a replica passes its oldest request to all others',
+    },
   },
 ];

@@ -4,7 +4,7 @@
  * These insert or replace code in ways that no mutation operator does. All other mutants of steps are generated.
  */
 import { INITIAL_STATE, SENDS, STATE, unless } from '../../../../testing/mutants/clauses.ts';
-import { bugsIn, killedBy, type ServiceMutant } from '../../../../testing/mutants/mutant.ts';
+import { bugsIn, killedBy, patch, type ServiceMutant } from '../../../../testing/mutants/mutant.ts';
 import { HANDS_OVER, ONE_IN_FLIGHT } from '../../leaderRules.ts';
 import { READ_CAMPAIGN } from '../../mistakes/reads.ts';
 import {
@@ -41,16 +41,21 @@ export const steps: readonly ServiceMutant[] = [
     }\n`,
     ],
   }),
-  ...bugsIn(
-    PROPOSER,
-    killedBy([STATE, SENDS, unless('more is chosen than it has told')], {}, 'arbitrary states'),
-    {
-      'announces its proposals as chosen though a higher ballot decided': [
+  {
+    name: 'announces its proposals as chosen though a higher ballot decided',
+    patches: [
+      patch(
+        PROPOSER,
         'isBelow(proposer.maxBallotSent1a, executor.maxBallotReflected) ? 0 : executor',
         'executor',
-      ],
+      ),
+    ],
+    ...killedBy([], {}, 'arbitrary states'),
+    survives: {
+      class: 'masked',
+      reason: 'the leader nearly always learns of the higher ballot first; a unit test kills it',
     },
-  ),
+  },
   ...bugsIn(
     TRANSFER,
     killedBy(

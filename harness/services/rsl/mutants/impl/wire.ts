@@ -251,7 +251,10 @@ export const encoding: readonly ServiceMutant[] = [
 export const wrongContents: readonly ServiceMutant[] = [
   ...bugsIn(MESSAGES, killedBy(SENDS), {
     'writes a ballot the wrong way round': swapsBallot('write'),
-    'writes a heartbeat the wrong way round': writes('heartbeat', SWAPPED_HEARTBEAT),
+    'writes a heartbeat the wrong way round': [
+      '    const { report } = msg;\n',
+      `    const { report } = msg;\n    msg = ${SWAPPED_HEARTBEAT};\n`,
+    ],
     'writes startingPhase2 as a state request': writes(
       'startingPhase2',
       "{ type: 'appStateRequest', ballot: msg.ballot, operation: msg.logTruncationPoint }",
