@@ -3,6 +3,7 @@ import { expect, test } from 'vitest';
 import { arbitraryReplicas } from '../harness/services/rsl/arbitraryReplicas.ts';
 import { rslProtocolCampaign } from '../harness/services/rsl/campaign.ts';
 import { rslProtocol } from '../harness/services/rsl/hosts.ts';
+import { serviceOf } from '../harness/services/rsl/testing/services.ts';
 import { arbitraryHosts } from '../harness/services/sht/arbitraryHosts.ts';
 import { shtHostCampaign } from '../harness/services/sht/campaign.ts';
 import { shtProtocol } from '../harness/services/sht/hosts.ts';
@@ -21,6 +22,9 @@ const BEHAVIOURS = 12;
 const configsOf = (campaign) =>
   fc.sample(campaign.shapes({}), { seed: 1, numRuns: 100 }).map(({ config }) => config);
 const [RSL_CONFIGS, SHT_CONFIGS] = [rslProtocolCampaign, shtHostCampaign].map(configsOf);
+const DURABLE = rslProtocol(serviceOf(3));
+
+const withSeeds = (protocols) => [...protocols.slice(0, BEHAVIOURS).entries()];
 
 /**
  * Each row has a name, a generator of running hosts with their protocol states, protocols that cover all states, and
@@ -30,14 +34,15 @@ const HOSTS = [
   [
     'replica',
     (random) => arbitraryReplicas({ service: CounterService, application: counter }, random),
-    RSL_CONFIGS.map(rslProtocol),
+    // The last two have pending checkpoints.
+    [...withSeeds(RSL_CONFIGS.map(rslProtocol)), ...withSeeds([DURABLE, DURABLE])],
     undefined,
   ],
   // A host only receives what was sent to itself.
   [
     'host of the hash table',
     (random) => arbitraryHosts(random.pick(SHT_CONFIGS), random),
-    SHT_CONFIGS.map(shtProtocol),
+    withSeeds(SHT_CONFIGS.map(shtProtocol)),
     /^received\.(dst|msg\.dst)$/,
   ],
 ];
@@ -55,7 +60,7 @@ test.each(HOSTS)(
   (_, generate, protocols, ignoredPaths) => {
     const random = new Random(1);
     const alterations = new ValueMutator();
-    for (const [seed, protocol] of protocols.slice(0, BEHAVIOURS).entries()) {
+    for (const [seed, protocol] of protocols) {
       simulate(protocol, seed, 400, { act: ({ step: { state } }) => alterations.learn(state) });
     }
     const fields = new Set();

@@ -48,11 +48,6 @@ export const SERVER_BUGS = {
     find: 'await waitUntilServing(administrator, signal);\n    const leaving',
     replace: 'await administrator.survey();\n    const leaving',
   },
-  'rsl-admin waits for a leader that an idle service does not replace': {
-    file: 'impl/rsl/client/changeMembers.ts',
-    find: 'await admin.probe(cluster);',
-    replace: '',
-  },
 } as const satisfies Readonly<Record<string, Patch>>;
 
 /** Bugs in the store's clock, watches and locks. */

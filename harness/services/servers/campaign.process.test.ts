@@ -81,16 +81,6 @@ const REPRODUCTIONS = {
     faults: ALL_SERVERS.map((server) => fault('powerCut', server, 100, 100)),
     expected: /exit code 2: ERROR - The members of Main cannot change/,
   },
-  'rsl-admin waits for a leader that an idle service does not replace': {
-    // With this seed server2 is stopped first. Then server1 hands over to it, before the change takes effect.
-    tls: true,
-    trace: false,
-    seed: 9,
-    option: 'window=256',
-    calls: [call('operator', 300, 'replace')],
-    faults: [fault('crash', 'server3', 400, 100), fault('stop', 'server1', 1_200, 100)],
-    expected: /operator replace server2 by server4\s+✗ every call ends/,
-  },
 };
 
 function violationOf(
@@ -130,6 +120,13 @@ test.for(Object.entries(SERVER_BUGS))(
     );
   },
 );
+
+test('rsl-admin replaces a server of an idle service whose leader is stopped during the change', () => {
+  const faults = [fault('crash', 'server3', 400, 100), fault('stop', 'server1', 1_200, 100)];
+  const calls = [call('operator', 300, 'replace')];
+  const options = { tls: true, trace: false, seed: 9, option: 'window=256' };
+  expect(violationOf({ ...options, faults, calls })).toBeUndefined();
+});
 
 test('the operator waits for a store that is unreachable for longer than a client tries to connect', () => {
   const faults = [fault('crash', 'server1', 100, 11_000)];
