@@ -21,7 +21,7 @@ export type HeartbeatContext = ProposerContext &
   ForwardingContext &
   ReadinessContext & {
     /** What the last heartbeat announced. `links` is the version of the links. */
-    announced:
+    told:
       | { readonly view: Ballot; readonly suspicious: boolean; readonly links: number }
       | undefined;
   };
@@ -50,7 +50,7 @@ export const needsEarlyHeartbeat = (r: HeartbeatContext): boolean =>
   && !r.constants.parameters.compatible;
 
 /** True if the view, this replica's suspicion or its links have changed since the last heartbeat. */
-const hasNews = ({ constants, election, links, announced }: HeartbeatContext): boolean =>
+const hasNews = ({ constants, election, links, told: announced }: HeartbeatContext): boolean =>
   announced !== undefined
   && (announced.view !== election.view
     || announced.suspicious !== election.suspectors.has(constants.index)
@@ -68,10 +68,10 @@ export function heartbeatTime(r: HeartbeatContext): number {
 
 /** A suspicion that others share is repeated without delay, because it may end the view. */
 const isIdle = (r: HeartbeatContext): boolean =>
-  r.announced !== undefined
+  r.told !== undefined
   && r.executor.operationsComplete === announcedCheckpoint(r)
   && r.election.waiting.isEmpty
-  && !(r.announced.suspicious && r.election.suspectors.size > 1)
+  && !(r.told.suspicious && r.election.suspectors.size > 1)
   && !mayAnnounceChosen(r);
 
 export function expediteHeartbeat(r: HeartbeatContext, now: number): string {
@@ -91,7 +91,7 @@ export function sendHeartbeat(r: HeartbeatContext, io: Io, now = io.readClock())
   const { view } = election;
   const suspicious = election.suspectors.has(index);
   r.nextHeartbeat = boundedSum(now, parameters.heartbeatPeriod, parameters);
-  r.announced = { view, suspicious, links: r.links.version };
+  r.told = { view, suspicious, links: r.links.version };
   if (!parameters.compatible) acceptor.recordCheckpoint(index, checkpoint);
   const heartbeat = { type: 'heartbeat', view, suspicious, checkpoint } as const;
   const plain = marshal(heartbeat);

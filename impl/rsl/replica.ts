@@ -141,7 +141,7 @@ export class Replica implements DurableHost, ReplicaState {
   readonly counters = new Counters();
   readonly backPressure: BackPressure;
   nextHeartbeat = 0;
-  announced: HeartbeatContext['announced'];
+  told: HeartbeatContext['told'];
   readonly retry: Retry;
   readonly proposer: Proposer;
   readonly election: Election;
