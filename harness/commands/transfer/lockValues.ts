@@ -2,7 +2,7 @@
  * # Recognising the keys of locks
  *
  * The store does not mark a lock: it is a key with a time to live, whose value identifies the holder. So an import
- * recognises a lock by that value. The tokens of other lock libraries cannot be told from data.
+ * recognises a lock by that value. The tokens of other lock libraries look like data.
  */
 import { isLockValue } from '../../../impl/store/client/lock.ts';
 
