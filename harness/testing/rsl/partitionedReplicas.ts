@@ -16,7 +16,8 @@ export class PartitionedReplicas extends RunningReplicas {
   constructor(count: number, parameters: Partial<Parameters> = {}) {
     super(count, { ...DEFAULT, ...parameters }, CounterService, () => ({ flow: CURRENT_RELEASE }));
     this.isLost = ({ src, dst }) => {
-      const [from, to] = [this.ids.indexOf(src), this.ids.indexOf(dst)];
+      const from = this.ids.indexOf(src);
+      const to = this.ids.indexOf(dst);
       return from >= 0 && to >= 0 && from !== to && this.isCut(from, to);
     };
     this.advance(1_000);

@@ -33,7 +33,7 @@ export class FaultyProxy {
   /** Counts both directions. */
   bytesForwarded = 0;
   readonly #server: Server;
-  readonly #target: SocketAddress;
+  #target: SocketAddress;
   readonly #conditionsOf: ConditionsOf | undefined;
   readonly #pairs = new Set<SocketPair>();
   #bytesPerSecond = Number.POSITIVE_INFINITY;
@@ -68,6 +68,11 @@ export class FaultyProxy {
       accepted.resetAndDestroy();
       dialled.resetAndDestroy();
     }
+  }
+
+  /** Forwards new connections to another address. Open ones stay as they are. */
+  redirect(target: SocketAddress): void {
+    this.#target = target;
   }
 
   /** Limits the bandwidth of each connection, in each direction. */
