@@ -48,4 +48,9 @@ describe('an option derived from the parameter table', () => {
       viewsahead: 3,
     });
   });
+
+  test('is announced if it is new and tunable, so that a joining server is told its value', () => {
+    const table = { ...TABLE, viewsAhead: { ...TABLE.viewsAhead, isTunable: true } } as const;
+    expect(asOptions({ ...BASE, viewsAhead: 3 }, table)).toHaveProperty('viewsahead', 3);
+  });
 });

@@ -93,8 +93,8 @@ ${helpFor(true)}`;
 }
 
 /**
- * Returns the parameters by option name, as servers announce them to each other. Earlier releases compare all that they
- * know, tunable or not, and reject any other.
+ * Returns the parameters by option name, as servers announce them to each other and to an administrator. Earlier releases
+ * reject a name that they do not know, so a later parameter is omitted while it has its default.
  */
 export function asOptions<Name extends string>(
   parameters: { readonly compatible: boolean } & Readonly<Record<NoInfer<Name>, number>>,
@@ -103,7 +103,7 @@ export function asOptions<Name extends string>(
   const announced = optionsIn(table)
     .map(({ key, name, row }) => ({ key, row, value: parameters[name as Name] }))
     .filter(
-      ({ row, value }) => row.since === undefined || (value !== row.default && !row.isTunable),
+      ({ row, value }) => row.since === undefined || value !== row.default,
     );
   return {
     compatible: parameters.compatible,
