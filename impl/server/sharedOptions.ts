@@ -102,9 +102,7 @@ export function asOptions<Name extends string>(
 ): NamedParameters {
   const announced = optionsIn(table)
     .map(({ key, name, row }) => ({ key, row, value: parameters[name as Name] }))
-    .filter(
-      ({ row, value }) => row.since === undefined || value !== row.default,
-    );
+    .filter(({ row, value }) => row.since === undefined || value !== row.default);
   return {
     compatible: parameters.compatible,
     ...Object.fromEntries(announced.map(({ key, value }) => [key, value])),
