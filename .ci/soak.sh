@@ -20,9 +20,11 @@ add_random_jobs() {
   queue+=(
     "node dist/harness/testing/differential/main.js --seed $((seed % 1000000 * 400)) --count 400"
     "node dist/harness/testing/differential/main.js --loops --seed $((seed % 1000000 * 200)) --count 200"
+    "node dist/harness/testing/differential/main.js --variants --seed $((seed % 1000000 * 300)) --count 300"
     "$cli induction rsl --states 500 --seed $seed"
     "$mutants --ordinary protocol/rsl --prove harmful --every 50 --seed $seed"
     "$mutants --ordinary protocol/sht --prove harmful --every 50 --seed $seed"
+    "$mutants --prove planted --every 12 --seed $seed"
     "env TEST_SEED=$seed $vitest --project quick --maxWorkers 1"
   )
 }
@@ -40,7 +42,6 @@ add_fixed_jobs() {
     "$covering sht --runs 600"
     "$mutants --ordinary protocol/rsl --every 10"
     "$mutants --ordinary protocol/sht --every 10"
-    "$mutants --prove planted"
     "env TEST_SOAK=1 $vitest --maxWorkers 1 $(grep -rl --include='*.test.ts' 'gateOrSoak(' harness refinement | xargs)"
   )
 }

@@ -70,7 +70,7 @@ Or generates mutants with mutation operators, such as < to <=, and runs campaign
 
 Or runs the prover on the bugs and refactorings in planted/. No bug may be proved, and every refactoring must be.
 
-  --prove planted with --service, --only and --every as above
+  --prove planted with --service, --only, --every and --seed as above
   --solver PATH   a Z3 executable, instead of z3-solver
 `;
 
@@ -107,7 +107,7 @@ async function main(): Promise<void> {
     return;
   }
   if (values.prove === 'planted') {
-    await provePlanted({ ...values, every });
+    await provePlanted({ ...values, every, seed: numberOf('seed') });
     return;
   }
   if (values.prove !== undefined) {

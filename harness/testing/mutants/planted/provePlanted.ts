@@ -16,6 +16,8 @@ interface Selection {
   readonly service: string;
   readonly only: string;
   readonly every: number;
+  /** Consecutive seeds select all of the changes in turn. */
+  readonly seed: number;
   readonly solver?: string | undefined;
 }
 
@@ -49,10 +51,16 @@ function formatResults(results: ReadonlyMap<PlantedChange, Result>): string {
   ].join('\n');
 }
 
-export async function provePlanted({ service, only, every, solver }: Selection): Promise<void> {
+export async function provePlanted({
+  service,
+  only,
+  every,
+  seed,
+  solver,
+}: Selection): Promise<void> {
   const selected = PLANTED_CHANGES.filter(
     (change) => change.name.includes(only) && (service === '' || change.service === service),
-  ).filter((_, index) => index % every === 0);
+  ).filter((_, index) => (index + seed - 1) % every === 0);
   if (selected.length === 0) throw new RangeError('there is no such change');
   const build = new PatchedBuild(PROOF_TRIAL);
   const run = async (change: PlantedChange): Promise<Result> => {
