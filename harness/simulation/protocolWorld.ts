@@ -9,6 +9,7 @@
 
 import { fromJson, toJson, UnreadableError } from '../../impl/framework/json.ts';
 import type { Step } from '../../protocol/framework/action.ts';
+import { actionOfHandler } from '../../protocol/framework/described/names.ts';
 import { stepOf } from '../../protocol/framework/steps.ts';
 import type { MonitorStats } from '../../refinement/framework/monitor.ts';
 import { SystemMonitor } from '../../refinement/framework/systemMonitor.ts';
@@ -207,7 +208,10 @@ export class ProtocolWorld<State, Message, Ghost, Spec> extends SimWorld<Message
     clock: number,
     move: ActionChoice,
   ): EnabledAction<State, Message> | undefined {
-    const { action, choice } = move;
+    const { choice } = move;
+    // A failure file of an earlier release has the plain name of a handler such as `idle`.
+    const isKnown = this.protocol.actions.some(({ name }) => name === move.action);
+    const action = isKnown ? move.action : actionOfHandler(move.action);
     const state = this.stateOf(host);
     try {
       if (!('choice' in move)) this.#scheduler.enumerateChoices(action, state, packet, clock);

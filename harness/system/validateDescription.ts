@@ -5,6 +5,7 @@
  * and far from their cause, or never. Each `check` function returns an error message, or `undefined` if its input is
  * valid.
  */
+
 import { closest } from '../../impl/commandLine/spelling.ts';
 import { findNonPlainField } from '../../impl/framework/json.ts';
 import { formatThrown, hostContextOf } from '../../protocol/framework/described/handlerRunner.ts';
@@ -13,11 +14,19 @@ import {
   clockBounds,
   durableFields,
 } from '../../protocol/framework/described/handlers.ts';
+import { entryOf } from '../../protocol/framework/described/names.ts';
 import { channelsOf, NETWORK_KINDS } from '../../protocol/framework/described/network.ts';
+import { GENERAL_INVARIANTS } from '../../refinement/framework/viewRefinement.ts';
 import { show } from '../../spec/framework/difference.ts';
 import { kindOf } from '../../spec/framework/kind.ts';
-import { fieldKind, namedFields, PLAIN_KINDS } from '../../spec/framework/support/fieldKind.ts';
+import {
+  fieldKind,
+  type NamedField,
+  namedFields,
+  PLAIN_KINDS,
+} from '../../spec/framework/support/fieldKind.ts';
 import type { Field, Messages } from '../../spec/framework/support/messages.ts';
+import { STRANGERS } from '../simulation/faults/strangers.ts';
 import {
   type AnyDescription,
   type AnyHostProgram,
@@ -50,6 +59,7 @@ export function validateDescription(description: AnyDescription): AnyDescription
       ?? checkGhost(system)
       ?? checkMessages(system.messages)
       ?? checkNames(system)
+      ?? checkReservedNames(system)
       ?? (roles && checkHostNames(system))
       ?? checkInitialStates(system),
   );
@@ -95,7 +105,7 @@ function checkRole(role: string, roles: Readonly<Record<string, AnyHostProgram>>
   const program = roles[role] as AnyHostProgram;
   const path = `roles.${role}`;
   const afterIn = ({ actions }: AnyHostProgram, name: string): unknown =>
-    Object(actions?.[name]).after;
+    Object(entryOf(actions, name)).after;
   return (
     checkForm(path, program, 'record')
     ?? checkKeys(path, program, ['initial'], ROLE_PARTS)
@@ -107,7 +117,7 @@ function checkRole(role: string, roles: Readonly<Record<string, AnyHostProgram>>
     ?? checkActions(program, `${path}.`)
     ?? firstProblem(Object.keys(program.actions ?? {}), (name) =>
       Object.values(roles).some(
-        (other) => other?.actions?.[name] && afterIn(other, name) !== afterIn(program, name),
+        (other) => entryOf(other?.actions, name) && afterIn(other, name) !== afterIn(program, name),
       )
         ? `two roles have an action \`${name}\`, with a different \`after\`; rename one`
         : undefined,
@@ -120,6 +130,8 @@ function checkHostNames(system: AnyDescription): Problem {
   const names = hostNames(system, Math.max(...sizesOf(system)));
   const invalid = names.find((name) => !/^[A-Za-z][\w-]*$/.test(name));
   if (invalid !== undefined) return `the name of a role must be one word, not "${invalid}"`;
+  const stranger = system.strangers && names.find((name) => STRANGERS.includes(name));
+  if (stranger) return `campaigns have a stranger called ${stranger}; rename that role`;
   const duplicate = names.find(
     (name, index) => names.indexOf(name) < index || (system.clients && /^client\d+$/.test(name)),
   );
@@ -298,12 +310,12 @@ function checkNames(system: AnyDescription): string | undefined {
   const problem = firstProblem(collects, (type) => {
     if (!types.includes(type))
       return `\`collects\` has \`${type}\`, which \`messages\` does not list`;
-    return type in on
+    return Object.hasOwn(on, type)
       ? `\`${type}\` is collected, so \`on\` can have no handler for it`
       : undefined;
   });
   if (problem !== undefined) return problem;
-  const taken = new Set(['ignore', ...Object.keys(on), ...collects]);
+  const taken = new Set([...Object.keys(on), ...collects]);
   for (const [part, names] of Object.entries({ actions, timers })) {
     for (const name of Object.keys(names)) {
       if (taken.has(name))
@@ -312,6 +324,16 @@ function checkNames(system: AnyDescription): string | undefined {
     }
   }
   return undefined;
+}
+
+/** Finds the few names that would not be plain keys. */
+function checkReservedNames(system: AnyDescription): Problem {
+  const { messages, actions, timers, invariants = {} } = system;
+  const tables = [messages, ...Object.values(messages), actions, timers, system.roles];
+  if (tables.some((table) => Object.hasOwn(table ?? {}, '__proto__')))
+    return '`__proto__` cannot be a name, because JavaScript gives it a meaning; choose another';
+  const general = GENERAL_INVARIANTS.find((name) => Object.hasOwn(invariants, name));
+  return general && `every system has an invariant "${general}"; give yours another name`;
 }
 
 /** Checks the results of `clocks` and `impossible`, if they are functions. */
@@ -372,7 +394,8 @@ function checkInitialStates(system: AnyDescription): string | undefined {
     durable = contexts.map((context) => durableFields(system, context));
     states = contexts.map((context) => {
       const set = (timer: string): undefined => {
-        if (programOf(system, context).timers?.[timer] === undefined) unhandledTimer ??= timer;
+        if (entryOf(programOf(system, context).timers, timer) === undefined)
+          unhandledTimer ??= timer;
       };
       return initial({ ...context, set, cancel: set, choose: ([first]) => first as never });
     });
@@ -433,13 +456,18 @@ export function checkMessages(messages: Messages): string | undefined {
     if (Object.hasOwn(fields, 'type')) {
       return `\`messages.${type}\` has a field \`type\`, and each message has one already; rename it`;
     }
-    for (const { name, field } of namedFields(fields)) {
-      const problem = checkField(`messages.${type}.${name}`, field);
-      if (problem !== undefined) return problem;
-    }
+    const problem = checkFields(`messages.${type}`, namedFields(fields));
+    if (problem !== undefined) return problem;
   }
   return undefined;
 }
+
+const checkFields = (path: string, fields: readonly NamedField[]): Problem =>
+  firstProblem(fields, ({ name, field, isOptional }) =>
+    isOptional && name in Object.prototype
+      ? `\`${path}.${name}\` cannot be optional, because every object inherits that name; rename it`
+      : checkField(`${path}.${name}`, field),
+  );
 
 function checkField(path: string, field: Field): string | undefined {
   if (Array.isArray(field) && field.length === 1 && suggestKind(field[0]) === field[0]) {
@@ -455,10 +483,7 @@ function checkField(path: string, field: Field): string | undefined {
       case 'map':
         return checkField(`${path}.map[0]`, kind.key) ?? checkField(`${path}.map[1]`, kind.of);
       case 'record':
-        for (const each of kind.fields) {
-          const problem = checkField(`${path}.${each.name}`, each.field);
-          if (problem !== undefined) return problem;
-        }
+        return checkFields(path, kind.fields);
     }
     return undefined;
   } catch (error) {

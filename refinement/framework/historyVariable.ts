@@ -4,7 +4,8 @@
  * A history variable, as in Abadi and Lamport's "The Existence of Refinement Mappings": it records the past for the
  * checks. Handlers cannot read it, so it does not change what hosts do.
  */
-import { formatThrown, HandlerError } from '../../protocol/framework/described/handlerRunner.ts';
+import { HandlerError } from '../../protocol/framework/described/handlerArguments.ts';
+import { formatThrown } from '../../protocol/framework/described/handlerRunner.ts';
 import type { Configuration } from '../../protocol/framework/described/handlers.ts';
 import type { Packet } from '../../spec/framework/environment.ts';
 import { equal } from '../../spec/framework/equal.ts';

@@ -14,7 +14,7 @@ import timers from 'node:timers';
 import promisedTimers from 'node:timers/promises';
 import { promiseHooks } from 'node:v8';
 import type { CallObserver } from '../../../impl/framework/runningHost.ts';
-import { HandlerError } from '../../../protocol/framework/described/handlerRunner.ts';
+import { HandlerError } from '../../../protocol/framework/described/handlerArguments.ts';
 
 const TIMER_HINT = 'set a timer with `set`, and add its handler to `timers`';
 const SYNC_HINT = 'do the work synchronously, or set a timer with `set`';

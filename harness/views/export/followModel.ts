@@ -7,8 +7,10 @@
  * The trace specifies which host took which action, and which packet it received. The rest is inferred: the clock
  * advances until the action is enabled, and nondeterministic choices are resolved to match the model's next state.
  */
+
 import { storedActionNames } from '../../../impl/trace/storedActionNames.ts';
 import { type Action, IDLE } from '../../../protocol/framework/action.ts';
+import { handlerOfAction } from '../../../protocol/framework/described/names.ts';
 import { choicesOf, guardOf, type StepInput, stepOf } from '../../../protocol/framework/steps.ts';
 import { RESTART } from '../../../refinement/framework/systemRefinement.ts';
 import type { Difference } from '../../../spec/framework/difference.ts';
@@ -83,7 +85,7 @@ export class ModelFollower<Payload, P extends SimPacket<Payload>> {
       return undefined;
     }
     const declared = storedActionNames(protocol.name).decode(name);
-    const action = protocol.actions.find((each) => each.name === declared);
+    const action = protocol.actions.find((each) => handlerOfAction(each.name) === declared);
     if (action === undefined) {
       const known = protocol.actions.map((each) => each.name);
       return `hosts have no action ${name}, only ${known.join(', ')}`;
@@ -108,7 +110,7 @@ export class ModelFollower<Payload, P extends SimPacket<Payload>> {
     }
     // A handler without effect is not a protocol step, and leaves the host unchanged.
     const isHandled = candidates.some(
-      ({ msg }) => Object(this.#world.messageOf(msg)).type === action.name,
+      ({ msg }) => Object(this.#world.messageOf(msg)).type === handlerOfAction(action.name),
     );
     return isHandled && this.#disabledReason === NOT_SENT
       ? undefined

@@ -1,8 +1,8 @@
-/** # The iteration order of Sets and Maps, which `equal` ignores and a program can read */
+/** # The iteration order of Sets, Maps and records, which `equal` ignores and a program can read */
 import { equal } from '../../../spec/framework/equal.ts';
 import { kindOf } from '../../../spec/framework/kind.ts';
 
-/** Whether all Sets and Maps in two equal values iterate in the same order. */
+/** Whether all Sets, Maps and records in two equal values iterate in the same order. */
 export function hasSameOrder(a: unknown, b: unknown): boolean {
   if (a === b) return true;
   const kind = kindOf(a);
@@ -13,5 +13,8 @@ export function hasSameOrder(a: unknown, b: unknown): boolean {
   }
   if (kind !== 'array' && kind !== 'record') return true;
   const other = b as Readonly<Record<string, unknown>>;
-  return Object.entries(a as object).every(([key, part]) => hasSameOrder(part, other[key]));
+  const keys = Object.keys(other);
+  return Object.entries(a as object).every(
+    ([key, part], index) => key === keys[index] && hasSameOrder(part, other[key]),
+  );
 }

@@ -4,10 +4,12 @@
  * Searches the modules that this process has loaded for their names. This needs no index, and finds a user's system
  * wherever it is.
  */
+
 import { existsSync, readFileSync } from 'node:fs';
 import { Session } from 'node:inspector';
 import { dirname, join, relative, sep } from 'node:path';
 import { fileURLToPath } from 'node:url';
+import { handlerOfAction } from '../../../../protocol/framework/described/names.ts';
 import {
   type BoundaryViolation,
   RecoveryViolation,
@@ -61,7 +63,7 @@ const quoted = (text: string): string => `(['"\`])${escaped(text)}\\1`;
 /** Finds the definition of an action in the protocol. */
 export const findAction = (sources: readonly Source[], action: string): SourceLine | undefined =>
   find(sources, new RegExp(`\\bname: ${quoted(action)}`), /^protocol/)
-  ?? findHandler(action, sources);
+  ?? findHandler(handlerOfAction(action), sources);
 
 /** Finds the line where the implementation returns the action's name. */
 export const findHostAction = (
@@ -77,13 +79,16 @@ export const findHostAction = (
 const keyOrString = (text: string): RegExp =>
   new RegExp(`${quoted(text)}|(?:^|[{,])\\s*${escaped(text)}(?:: (?:async )?\\w*(?: =>)?)? ?\\(`);
 
-/** Finds a string literal, such as the name of a clause. In a user's code it may also be an unquoted key. */
-const findText = (sources: readonly Source[], text: string): SourceLine | undefined =>
-  find(
-    sources.filter(({ isBuiltIn }) => !isBuiltIn),
-    keyOrString(text),
-    EXAMPLES,
-  ) ?? find(sources, new RegExp(quoted(text)), /^(?!impl)/);
+/** Finds a string literal, such as the name of a clause. In a user's code, the key of a function comes first. */
+function findText(sources: readonly Source[], text: string): SourceLine | undefined {
+  const own = sources.filter(({ isBuiltIn }) => !isBuiltIn);
+  const key = `(?:^|[{,])\\s*(?:${quoted(text)}|${escaped(text)})`;
+  return (
+    find(own, new RegExp(`${key}(?:\\(|:\\s*(?:$|\\(|\\w+ =>))`), EXAMPLES)
+    ?? find(own, keyOrString(text), EXAMPLES)
+    ?? find(sources, new RegExp(quoted(text)), /^(?!impl)/)
+  );
+}
 
 /**
  * Finds the innermost clause of a violation that appears in the sources. For a liveness violation, `awaited` names the

@@ -6,6 +6,7 @@
  * coverage goal. An item that is impossible in a behaviour is not counted there, so it is not reported as missed if it
  * is impossible in all of them.
  */
+import { entryOf } from '../../../../protocol/framework/described/names.ts';
 import { formatBoundary } from '../../../../refinement/framework/violation.ts';
 import type { FaultCounts } from '../../../simulation/faults/faults.ts';
 import type { ExerciseCounts } from './gaps.ts';
@@ -71,7 +72,7 @@ export function addCounts(
   into: Record<string, number>,
   from: Readonly<Record<string, number>>,
 ): void {
-  for (const [name, count] of Object.entries(from)) into[name] = (into[name] ?? 0) + count;
+  for (const [name, count] of Object.entries(from)) into[name] = (entryOf(into, name) ?? 0) + count;
 }
 
 /**

@@ -18,6 +18,7 @@ import type {
   Timeout,
 } from '../../../../protocol/framework/described/handlerRunner.ts';
 import type { Collected } from '../../../../protocol/framework/described/handlers.ts';
+import { actionOfHandler } from '../../../../protocol/framework/described/names.ts';
 import type { ChannelGuarantees } from '../../../../protocol/framework/described/network.ts';
 import { choicesOf, guardOf, stepOf } from '../../../../protocol/framework/steps.ts';
 import { RESTART } from '../../../../refinement/framework/systemRefinement.ts';
@@ -87,6 +88,8 @@ export interface DescribedMove {
   /** A fingerprint of what checks observe besides the hosts' states: time and replies. 0 if there are neither. */
   readonly observedHi: number;
   readonly observedLo: number;
+  /** True if the handler has chosen to defer its message or to miss a quorum. Nothing happens then. */
+  readonly isBlocked: boolean;
   /** A violation if the move depends on the order of elements. */
   readonly refusal: Verdict;
 }
@@ -254,7 +257,9 @@ export class DescribedMoves {
   /** Hosts do not accept every message from a client. */
   #isAccepted(packet: Packet<AnyMessage>): boolean {
     const { hosts, init } = this.#protocol;
-    const action = this.#packetActions.find(({ name }) => name === packet.msg.type);
+    const action = this.#packetActions.find(
+      ({ name }) => name === actionOfHandler(packet.msg.type),
+    );
     if (action === undefined || !hosts.includes(packet.dst)) return false;
     return guardOf(action, init(packet.dst), { packet, now: 0 }, undefined) === undefined;
   }
@@ -307,6 +312,7 @@ export class DescribedMoves {
       needs: NONE,
       observedHi: sends[0]?.hi ?? 0,
       observedLo: sends[0]?.lo ?? 0,
+      isBlocked: false,
       refusal: undefined,
     };
   }
@@ -385,7 +391,9 @@ export class DescribedMoves {
     for (const action of packet === undefined ? this.#localActions : this.#packetActions) {
       for (const choice of choicesOf(action, state, input)) {
         if (guardOf(action, state, input, choice) !== undefined) continue;
-        const step = stepOf(action, state, input, choice);
+        const step: HandlerStep = stepOf(action, state, input, choice);
+        // Such a step matters only for fairness.
+        if (step.isBlocked && !this.#options.separate) continue;
         insert(moves, this.#createMove(action.name, host, packet, choice, step, state));
       }
     }
@@ -442,6 +450,7 @@ export class DescribedMoves {
           : NONE,
       observedHi,
       observedLo,
+      isBlocked: step.isBlocked === true,
       refusal: undefined,
     };
   }

@@ -1,0 +1,41 @@
+/**
+ * # The names in a description
+ *
+ * A description may call its handlers what it likes. Checkers, traces and reports recognise the kind of a step by the
+ * name of its action. So a handler never gets the name of a built-in kind, and only those names mean anything to them.
+ */
+
+/** The steps that are not handlers. */
+export const BUILT_IN_STEPS: readonly string[] = [
+  'restart',
+  'saves',
+  'idle',
+  'ignore',
+  'ignores',
+  'time passes',
+  'network loses',
+  'client sends',
+  'a stranger sends',
+];
+
+const SUFFIX = ' (handler)';
+
+/** Actions are also keys of plain objects, which inherit some names. */
+const isReserved = (name: string): boolean =>
+  name.endsWith(SUFFIX) || BUILT_IN_STEPS.includes(name) || name in Object.prototype;
+
+/** The action that runs the handler of this name. Different names have different actions. */
+export const actionOfHandler = (name: string): string => (isReserved(name) ? name + SUFFIX : name);
+
+/** The inverse of {@link actionOfHandler}. */
+export const handlerOfAction = (action: string): string =>
+  action.endsWith(SUFFIX) ? action.slice(0, -SUFFIX.length) : action;
+
+/** Looks up a name that the description has chosen. What every object inherits is no entry. */
+export function entryOf<Entry>(
+  table: Readonly<Record<string, Entry>> | undefined,
+  name: string,
+): Entry | undefined {
+  const entry = table?.[name];
+  return entry === Reflect.get(Object.prototype, name) ? undefined : entry;
+}
