@@ -22,7 +22,7 @@ const Z3 = { solver: 'z3' };
 
 test('a system that is defined in a test is proved with the package', async () => {
   const verdict = await prove(counter({ eventually: { impossible: () => false } }));
-  expect(verdict).toMatch(/hold in every behaviour.*even.*2\^53.*z3-solver 5/s);
+  expect(verdict).toMatch(/hold in every behaviour.*even.*counters.*2\^48.*z3-solver 5/s);
   expect(verdict).toMatch(
     /Not proved: `eventually`, other numbers of hosts.\n\nPROVED: counter, 1 host.$/,
   );
@@ -47,7 +47,29 @@ test('a liveness violation does not make a state reachable, and a timer is point
     actions: { add: { after: 100, do: add } },
     eventually: { impossible: () => false },
   });
-  await expect(prove(system, Z3)).rejects.toThrow(/may be unreachable.*timers fire at any time/s);
+  await expect(prove(system, Z3)).rejects.toThrow(
+    /complete search of 3 states.*an invariant is missing.*timers fire at any time/s,
+  );
+});
+
+test('a violation that a search reaches is the answer, even outside the subset', async () => {
+  const add = ({ state, update }) => update({ count: Math.round(state.count + 1.5) });
+  await expect(prove(counter({ ...never(4), actions: { add } }), Z3)).rejects.toThrow(
+    'this violation is reachable',
+  );
+});
+
+test('an incomplete search leaves open whether a state is reachable', async () => {
+  await expect(prove(counter(never(3)), Z3)).rejects.toThrow('may be unreachable');
+});
+
+test('a change of captured data by code that the prover cannot read is noticed', async () => {
+  const steps = [2, 4];
+  const system = counter({
+    actions: { add: ({ state, update }) => update({ count: state.count + steps[0] }) },
+    sometimes: { any: () => steps.copyWithin(0, 1).length > 0 },
+  });
+  await expect(prove(system, Z3)).rejects.toThrow('changing the captured value `steps`');
 });
 
 test("a stranger's packet is shown as its own step", async () => {
@@ -58,7 +80,7 @@ test("a stranger's packet is shown as its own step", async () => {
     on: { ping() {} },
     packetInvariants: { rare: ({ msg }) => msg.n !== 123_457 },
   });
-  await expect(prove(system, Z3)).rejects.toThrow(/0 +stranger\d* +sends ping\(n 123457\) to a/);
+  await expect(prove(system, Z3)).rejects.toThrow(/0 +stranger#\d* +sends ping\(n 123457\) to a/);
 });
 
 test('a claim has every size and every combination, beyond those that the explorer takes', async () => {

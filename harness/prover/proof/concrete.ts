@@ -66,20 +66,29 @@ export const stateViolations = (global: Embedded): readonly Violated[] => [
   ...check(global.refinement.systemInvariants, global),
 ];
 
-export function packetViolations(
+/** The packets that form a pair with the one at index `i` as its first. */
+export const partnersOf = (
   { channels }: Subject,
+  packets: readonly AnyPacket[],
+  i: number,
+): readonly AnyPacket[] =>
+  packets.filter(
+    (second, j) =>
+      channels === undefined
+      || (channels.isInOrder && isSameChannel(packets[i] as AnyPacket, second) ? i < j : i !== j),
+  );
+
+export function packetViolations(
+  subject: Subject,
   global: Embedded,
   packets: readonly AnyPacket[],
 ): readonly Violated[] {
   const { packetInvariants, pairInvariants } = global.refinement;
-  return packets.flatMap((first, i) => [
+  return packets.flatMap((first, index) => [
     ...check(packetInvariants, first, global),
-    ...packets.flatMap((second, j) => {
-      const isPair =
-        channels === undefined
-        || (channels.isInOrder && isSameChannel(first, second) ? i < j : i !== j);
-      return isPair ? check(pairInvariants, first, second, global) : [];
-    }),
+    ...partnersOf(subject, packets, index).flatMap((second) =>
+      check(pairInvariants, first, second, global),
+    ),
   ]);
 }
 
@@ -197,9 +206,12 @@ export function realSteps(
 }
 
 /** Returns `undefined` if the real code does not return. On a busy machine it may be run several times. */
-export function unlessHanging<Result>(run: () => Result): Result | undefined {
+export function unlessHanging<Result>(
+  run: () => Result,
+  maxMs = STEP_TIMEOUT_MS,
+): Result | undefined {
   try {
-    return withinProcessorTime(STEP_TIMEOUT_MS, run);
+    return withinProcessorTime(maxMs, run);
   } catch (error) {
     if (!(error instanceof NonTerminationError)) throw error;
     return undefined;

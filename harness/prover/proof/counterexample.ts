@@ -100,10 +100,15 @@ function situationIn(
 /** Looks for a violation of the goals of this name, with collections of these sizes. */
 export async function findCandidate(
   queries: Queries,
-  { hypothesis, transition, label }: Obligation,
+  unbounded: Obligation,
   name: string,
   sizes: readonly number[],
 ): Promise<Candidate | Undecided | undefined> {
+  const { hypothesis, transition, label } = unbounded;
+  // Only these formulas may unroll a loop. Its limit is then no reason to give up.
+  const unrolled = ({ failures }: Goal) => failures.filter(({ isUnrolled }) => isUnrolled);
+  const ownGoals = name === WELL_TYPED ? [unbounded.typeGoal] : unbounded.goals;
+  const mayBeLong = ownGoals.some((goal) => unrolled(goal).length > 0);
   for (const size of sizes) {
     const obligation = hypothesis.bounded(size).obligation(transition);
     const goals =
@@ -111,8 +116,13 @@ export async function findCandidate(
         ? [obligation.typeGoal]
         : obligation.goals.filter((goal) => goal.name === name);
     for (const staysInSubset of [true, false]) {
-      const violations = goals.map(({ premise, conclusion, failures }) =>
-        and(premise, not(conclusion), eq(anyFailure(failures, 'unsupported'), !staysInSubset)),
+      const violations = goals.map((goal) =>
+        and(
+          goal.premise,
+          not(goal.conclusion),
+          eq(anyFailure(goal.failures, 'unsupported'), !staysInSubset),
+          mayBeLong || not(anyFailure(unrolled(goal))),
+        ),
       );
       const model = await smallModel(
         queries,
@@ -123,7 +133,7 @@ export async function findCandidate(
       if (!model || !goal) continue;
       const failure = goal.failures.find(
         ({ kind, condition }) =>
-          (staysInSubset || kind === 'unsupported') && model.holds(condition),
+          (staysInSubset ? kind !== 'overflow' : kind === 'unsupported') && model.holds(condition),
       );
       if (staysInSubset && transition)
         return { situation: situationIn(model, obligation, transition, goal), failure };

@@ -5,11 +5,12 @@ import {
   counter,
   type Parts,
   proveDescription,
+  type State,
   ZERO,
 } from '../../testing/prover/counter.ts';
 import { PAIRS } from '../../testing/prover/pairs.ts';
 import { openSolver, type Solver, SolverError } from '../smt/solver.ts';
-import { REFINES } from '../systems/subject.ts';
+import { NO_EXCEPTION, REFINES } from '../systems/subject.ts';
 
 const solver = await openSolver();
 afterAll(() => solver.close());
@@ -88,7 +89,8 @@ describe('code outside the subset is named with its file and line', () => {
     while (n > 1) n = n % 2 === 0 ? Math.floor(n / 2) : 3 * n + 1;
     return n;
   }
-  const started = new Set<string>();
+  const order = [0, 1];
+  const lastOf = (list: number[]): number => list.reverse()[0];
   const limits = { seen: [0] };
   const announce = ({ me, send }) => send(me, { type: 'value', n: 0 });
 
@@ -146,15 +148,12 @@ describe('code outside the subset is named with its file and line', () => {
       { actions: { copy: ({ state, update }) => update({ seen: state.n + take(tickets) }) } },
     ],
     [
-      'a change in the first call of `initial`',
-      /captured/,
-      'started.add(me)',
+      'a change by a helper, on a path that no behaviour takes',
+      /captured value `order`/,
+      'list.reverse()',
       {
-        initial({ me }) {
-          if (started.has(me)) return ZERO;
-          started.add(me);
-          return { ...ZERO, seen: 1 };
-        },
+        ...far(() => order[0]),
+        sometimes: { late: ({ hosts }) => hosts[0].state.n > 1_000 && lastOf(order) > 0 },
       },
     ],
     [
@@ -188,8 +187,8 @@ describe('code outside the subset is named with its file and line', () => {
       },
     ],
     [
-      'an unknown method after defer',
-      /`clear`/,
+      'a change of a collection after defer',
+      /shared/,
       'cache.clear()',
       {
         actions: { announce },
@@ -202,8 +201,8 @@ describe('code outside the subset is named with its file and line', () => {
       },
     ],
     [
-      'an unknown method without a second quorum',
-      /`clear`/,
+      'a change of a collection without a second quorum',
+      /shared/,
       'cache.clear()',
       {
         collects: ['value'],
@@ -241,6 +240,24 @@ describe('code outside the subset is named with its file and line', () => {
     expect(readFileSync(file, 'utf8').split('\n')[line - 1]).toContain(code);
   });
 
+  test('all places are reported in one run, each with its own advice', async () => {
+    const outcome = await prove({
+      actions: {
+        first: ({ update }) => update({ seen: Date.now() * 0 }),
+        second({ state, update }) {
+          if (`${state.word}`.endsWith('w')) update({ seen: Math.round(state.n) });
+        },
+      },
+      ...always(({ n }) => n < 1_000 || n * 0.125 < n),
+    });
+    const findings = [outcome, ...Object(outcome).others].map(
+      ({ message, hint }) => `${message} ${hint}`,
+    );
+    for (const expected of [/`now`.*timeout/, /`endsWith`/, /`round`.*floor/, /floating.*integers/])
+      expect(findings).toContainEqual(expect.stringMatching(expected));
+    expect(findings).toHaveLength(4);
+  });
+
   test('a local copy may change, and so may data that the proof does not read', async () => {
     const vectors = { add: (a: number, b: number) => a + b };
     const sizeWithZero = (cache: Set<number>) => cache.add(0).size;
@@ -269,4 +286,157 @@ test.each<[string, string, Solver['check']]>([
   const faulty = { name: 'faulty', jobs: 1, check, close() {} };
   const outcome = await proveDescription(PAIRS['an invariant'].wrong, faulty);
   expect(outcome).toMatchObject({ verdict: 'undecided', cause });
+});
+
+describe('ranges of numbers', () => {
+  const setting = (next: (state: State) => number, first = 1): Parts => ({
+    initial: () => ({ ...ZERO, seen: first }),
+    actions: {
+      next: ({ state, choose, update }) =>
+        update({ seen: choose([true, false]) ? first : next(state) }),
+    },
+    ...always(({ seen }) => seen >= 0),
+  });
+  const fromStranger = (limit: number): Parts => ({
+    strangers: true,
+    messages: { value: { n: 'number' } } as never,
+    on: {
+      value({ message: { n }, update }) {
+        if (Number.isSafeInteger(n) && n >= 0 && n <= limit) update({ n });
+      },
+    },
+    ...always(({ n }) => n >= 0),
+  });
+
+  test.each<[string, number, Parts]>([
+    ['a capped product', 48, setting(({ seen }) => Math.min(2 * seen, 60_000))],
+    ['a sum with a small number', 48, setting(({ seen, n }) => seen + (n % 100))],
+    ['a multiple of a counter', 40, setting(({ n }) => 1_000 * n + 1)],
+    ["a stranger's number with a bound", 48, fromStranger(1_000)],
+  ])('%s is proved, if counters stay below 2^%i', async (_, counterBits, parts) => {
+    expect(await prove(parts)).toMatchObject({ verdict: 'proved', counterBits });
+  });
+
+  test.each<[string, RegExp, Parts]>([
+    ['a number that doubles', /product/, setting(({ seen }) => 2 * seen)],
+    ['a number that is added to itself', /sum/, setting(({ seen }) => seen + seen)],
+    ['a sum of a counter in each step', /sum/, setting(({ seen, n }) => seen + n)],
+    ['a counter that starts near the limit', /sum/, setting(({ seen }) => seen + 1, 2 ** 53 - 1e6)],
+    ['a counter that a stranger sets', /sum/, fromStranger(Number.MAX_SAFE_INTEGER)],
+  ])('%s may overflow', async (_, operation, parts) => {
+    expect(await prove(parts)).toMatchObject({
+      cause: 'overflow',
+      message: expect.stringMatching(operation),
+      location: expect.stringMatching(/(?:process\.test|counter)\.[jt]s:\d/),
+    });
+  });
+});
+
+describe('a vacuous proof', () => {
+  const view = ({ hosts }) => hosts[0].state.n;
+
+  test.each<[string, RegExp, object]>([
+    ['a misspelt field', /`sen`.*mean `seen`/, always((state) => !(state.sen > state.n))],
+    ['a misspelt field with a default', /`sen`/, always((state) => (state.sen ?? 0) <= state.n)],
+    [
+      'a field of the wrong record',
+      /`seen`.*name, state/,
+      { invariants: { safe: ({ hosts }) => !hosts[0].seen } },
+    ],
+    [
+      'a view without `return`',
+      /`spec.view`/,
+      {
+        spec: {
+          view: ({ hosts }) => {
+            hosts[0].state.n;
+          },
+          next: { never: () => false },
+        },
+      },
+    ],
+    [
+      'a relation without `return`',
+      /relation/,
+      {
+        spec: {
+          view,
+          next: (before, after) => {
+            after < before;
+          },
+        },
+      },
+    ],
+  ])('is refused for %s', async (_, text, parts) => {
+    const outcome = Object(await prove(parts));
+    expect(outcome, JSON.stringify(outcome)).toMatchObject({ cause: 'vacuous' });
+    expect(`${outcome.message} ${outcome.hint}`).toMatch(text);
+  });
+
+  test('is not suspected of optional fields, or of a relation that throws', async () => {
+    const isWithin = (n: number, { margin = 0 } = {}) => n >= -margin;
+    const next = (before, after) => {
+      if (after < before) throw new Error('it shrinks');
+    };
+    const outcome = await prove({
+      actions: { announce: ({ me, send }) => send(me, { type: 'parts' }) },
+      packetInvariants: { short: ({ msg }) => !msg.list && isWithin(0) },
+      spec: { view, next },
+    });
+    expect(outcome, JSON.stringify(outcome)).toMatchObject({ verdict: 'proved' });
+  });
+
+  test('names the conditions that cannot be false', async () => {
+    const outcome = await prove({
+      actions: { copy: ({ state, update }) => update({ seen: state.n }) },
+      invariants: {
+        trivial: ({ hosts: [{ state }] }) => state.seen <= state.n || state.seen > 0,
+        safe: ({ hosts: [{ state }] }) => state.seen <= state.n,
+      },
+    });
+    expect(outcome).toMatchObject({ verdict: 'proved', tautologies: ['trivial'] });
+  });
+});
+
+test('a counterexample may need as many elements as a constant allows', async () => {
+  const outcome = await prove({
+    actions: {
+      add({ state: { list }, update }) {
+        if (list.length <= 20) update({ list: [...list, 0] });
+      },
+    },
+    ...always(({ list }) => list.length <= 20),
+  });
+  expect(Object(outcome).step?.after.hosts[0].list, JSON.stringify(outcome)).toHaveLength(21);
+});
+
+test.each([
+  [1_000, 'counterexample'],
+  [-1, 'proved'],
+])('`choose` takes any element of an unbounded Set, also %i', async (avoided, verdict) => {
+  const outcome = await prove({
+    actions: {
+      add: ({ state, update }) => update({ set: new Set(state.set).add(state.n) }),
+      pick({ state, choose, update }) {
+        if (state.set.size > 0) update({ seen: choose([...state.set]) });
+      },
+    },
+    ...always(
+      ({ n, seen, set }) => seen <= n && seen !== avoided && [...set].every((each) => each <= n),
+    ),
+  });
+  expect(outcome, JSON.stringify(outcome)).toMatchObject({ verdict });
+});
+
+test.each<[string, (turn) => unknown]>([
+  ['a second argument of `update`', ({ update }) => update({ seen: 0 }, { n: 0 })],
+  ['a third argument of `send`', ({ me, send }) => send(me, { type: 'parts' }, { type: 'parts' })],
+  ['`defer` in an action', ({ defer }) => defer()],
+  ['a quorum by an undeclared field', ({ quorum }) => quorum(1, { type: 'value', m: 0 })],
+])('%s is an exception in the formulas, too', async (_, misuse) => {
+  const late = (turn) => {
+    if (turn.state.n === 1_000) misuse(turn);
+  };
+  const outcome = await prove({ collects: ['value'], actions: { late } });
+  expect(outcome, JSON.stringify(outcome)).toMatchObject({ condition: NO_EXCEPTION });
 });

@@ -3,14 +3,20 @@
  *
  * 1. Infer types from random behaviours, and widen them until every step keeps them.
  * 2. Prove each obligation, or find a counterexample that the real code confirms.
- * 3. Compare the formulas with the real code.
+ * 3. Show that no number overflows, and that the checks say something.
+ * 4. Compare the formulas with the real code.
  */
+
+import type { AnyNode } from 'acorn';
+import { hasAlternation } from '../smt/quantifiers.ts';
 import { type Solver, SolverError } from '../smt/solver.ts';
-import { clearTerms, depthOf, TooLarge } from '../smt/terms.ts';
-import { liftCaptured, rejectDuplicateKeys, rejectMutations } from '../symbolic/captures.ts';
+import { and, clearTerms, depthOf, not, subterms, TooLarge } from '../smt/terms.ts';
+import { CapturedData, functionsIn, rejectDuplicateKeys } from '../symbolic/captures.ts';
 import { type Failure, reject, Unsupported } from '../symbolic/context.ts';
+import { type FieldRead, fieldReads } from '../symbolic/fieldReads.ts';
 import { clearHeap } from '../symbolic/heap.ts';
 import { modelOf } from '../symbolic/inputs.ts';
+import { nestingOf } from '../symbolic/types.ts';
 import {
   CORRESPONDS,
   type ConcreteState,
@@ -27,22 +33,39 @@ import {
   mismatch,
   outsideSubset,
 } from './counterexample.ts';
-import { type Goal, Hypothesis, type Obligation, WELL_TYPED } from './obligations.ts';
-import type { Counterexample, Outcome, Undecided } from './outcome.ts';
+import {
+  type Goal,
+  Hypothesis,
+  necessary,
+  type Obligation,
+  sufficient,
+  WELL_TYPED,
+} from './obligations.ts';
+import type { Counterexample, Outcome, Proved, Undecided } from './outcome.ts';
 import { negationOf, Queries } from './queries.ts';
-import { formatTypes, inferTypes, initialStates, type Sample, sampleSteps } from './samples.ts';
-import { inputsOf, validate } from './validation.ts';
+import { proveRanges } from './ranges.ts';
+import { formatTypes, inferTypes, type Sample, sampleSteps, statesOf } from './samples.ts';
+import { withOtherUnsupported } from './subsetScan.ts';
+import { findMisspelling, findTautologies } from './vacuity.ts';
+import { inputsOf, packetGoals, validate } from './validation.ts';
 
-interface ProofOptions {
+export interface ProofOptions {
   readonly solver: Solver;
   /** A factor for the solver's resource limit. */
   readonly effort?: number | undefined;
+  /** What the functions captured before they first ran. By default, what they capture when the proof begins. */
+  readonly captured?: CapturedData | undefined;
   onProgress?(done: number, total: number): void;
 }
 
 const MAX_WIDENINGS = 60;
 /** The search for a counterexample goes on after an undecided goal, but not after this many. */
 const MAX_UNDECIDED = 3;
+/** Quantifiers that are nested this deeply have too many instances to list them. */
+const DEEP_QUANTIFIERS = 3;
+/** The sizes of collections in the last search for a counterexample, and how many elements nested ones may have. */
+const DEFAULT_LARGE_SIZE = 12;
+const MAX_ELEMENTS = 300;
 
 const solverLimit = (message: string, hint: string): Undecided => ({
   verdict: 'undecided',
@@ -59,6 +82,9 @@ async function decide(
 ): Promise<Candidate | Undecided | undefined> {
   const { facts, label } = obligation;
   const negation = negationOf(facts, [goal]);
+  const isDeep = depthOf(facts) >= DEEP_QUANTIFIERS;
+  if (isDeep && (await queries.refutesDirectly(`${label}: ${goal.name}`, facts, negation)))
+    return undefined;
   for (const [attempts, sizes] of [
     [2, [1, 2]],
     [undefined, [3, 6]],
@@ -71,16 +97,38 @@ async function decide(
   const failure = goal.failures.find(({ kind }) => kind === 'unsupported');
   if (failure && !(await queries.refutes(label, facts, failure.condition, 2, 'counterexample')))
     return outsideSubset(failure.what, failure.hint, failure.locate());
-  return solverLimit(
-    `The solver found neither a proof nor a small counterexample for "${goal.name}" and ${label}.`,
-    'Replace a `some` inside an `every` by a lookup with `get` or `has`, or raise --effort.',
+  const candidate = await findCandidate(
+    queries,
+    obligation,
+    goal.name,
+    largerSizes(obligation, goal),
+  );
+  return (
+    candidate
+    ?? solverLimit(
+      `The solver found neither a proof nor a small counterexample for "${goal.name}" and ${label}.`,
+      hasAlternation(facts)
+        ? 'Replace a `some` inside an `every` by a lookup with `get` or `has`, or raise --effort.'
+        : 'If the condition holds, state why as a further invariant, or raise --effort.',
+    )
   );
 }
 
-const statesOf = (subject: Subject, samples: readonly Sample[]): ConcreteState[] => [
-  ...initialStates(subject),
-  ...samples.map(({ step }) => step.after),
-];
+/** Sizes of collections that exceed the constants in a goal, such as the capacity of a queue. */
+function largerSizes(
+  { hypothesis, facts }: Obligation,
+  { premise, conclusion }: Goal,
+): readonly number[] {
+  const { hosts, ghost, packets } = hypothesis.types;
+  const nesting = Math.max(1, ...[...hosts, ghost, ...packets.values()].map(nestingOf));
+  const constants = subterms(and(facts, premise, not(conclusion)))
+    .flatMap(({ args }) => args)
+    .filter((each) => typeof each === 'number');
+  const sizes = [DEFAULT_LARGE_SIZE, ...constants.map((each) => Math.abs(each) + 2)].filter(
+    (size) => size >= DEFAULT_LARGE_SIZE && size ** nesting <= MAX_ELEMENTS,
+  );
+  return sizes.length === 0 ? [] : [...new Set([DEFAULT_LARGE_SIZE, Math.max(...sizes)])];
+}
 
 /** If a state has no type, because it holds a fraction for example, finds the line that has put it there. */
 function findUnsupportedData(subject: Subject, samples: readonly Sample[]): Undecided | undefined {
@@ -146,12 +194,37 @@ export async function establishTypes(
   );
 }
 
+/**
+ * The invariants with quantifiers that follow from the later ones in any state, as a guarantee often does. No step needs
+ * to be shown to keep them, which can be much harder.
+ */
+async function impliedInvariants(
+  hypothesis: Hypothesis,
+  queries: Queries,
+): Promise<readonly string[]> {
+  const { invariants } = hypothesis;
+  const implied: string[] = [];
+  for (const [index, invariant] of invariants.slice(0, -1).entries()) {
+    const goal = { ...invariant, premise: true, conclusion: sufficient(invariant), others: [] };
+    if (invariant.name === NO_EXCEPTION || depthOf(goal.conclusion) < 2) continue;
+    const facts = and(...invariants.slice(index + 1).map(necessary));
+    const label = `any state: ${invariant.name}`;
+    if (await queries.refutes(label, facts, negationOf(facts, [goal]), 1))
+      implied.push(invariant.name);
+  }
+  // A packet invariant may have the same name.
+  const others = packetGoals(hypothesis).map(({ name }) => name);
+  return implied.filter((name) => !others.includes(name) && ![REFINES, CORRESPONDS].includes(name));
+}
+
 async function discharge(
   queries: Queries,
   obligation: Obligation,
+  implied: readonly string[],
   isCancelled: () => boolean,
 ): Promise<Counterexample | Undecided | undefined> {
-  const { facts, goals, label } = obligation;
+  const { facts, label } = obligation;
+  const goals = obligation.goals.filter(({ name }) => !implied.includes(name));
   const simple = goals.filter(({ conclusion }) => depthOf(conclusion) === 0);
   const areSimpleProved = await queries.refutes(label, facts, negationOf(facts, simple), 1);
   for (const goal of goals) {
@@ -167,6 +240,7 @@ async function discharge(
 async function dischargeAll(
   queries: Queries,
   obligations: readonly Obligation[],
+  implied: readonly string[],
   { solver, onProgress }: ProofOptions,
 ): Promise<Counterexample | Undecided | undefined> {
   const started: ReturnType<typeof discharge>[] = [];
@@ -176,7 +250,7 @@ async function dischargeAll(
     for (const index of obligations.keys()) {
       onProgress?.(index, obligations.length);
       for (const obligation of obligations.slice(started.length, index + 4 * solver.jobs - 3)) {
-        started.push(discharge(queries, obligation, () => isFinished));
+        started.push(discharge(queries, obligation, implied, () => isFinished));
         started.at(-1)?.catch(() => {});
       }
       const result = await started[index];
@@ -190,10 +264,7 @@ async function dischargeAll(
   }
 }
 
-async function prove(subject: Subject, options: ProofOptions): Promise<Outcome> {
-  const queries = new Queries(options.solver, options.effort);
-  const { closures, notChecked } = liftCaptured(subject.code ?? []);
-  rejectDuplicateKeys(closures);
+function initialCounterexample(subject: Subject): Counterexample | undefined {
   // If a check hangs, the interpreter names its loop.
   const violations = unlessHanging(() => subject.concrete.initial.map(initialViolations));
   for (const [index, initial] of subject.concrete.initial.entries()) {
@@ -205,15 +276,34 @@ async function prove(subject: Subject, options: ProofOptions): Promise<Outcome> 
         state: { ...subject.concrete.project(initial), packets: [] },
       };
   }
-  const samples = sampleSteps(subject);
+  return undefined;
+}
+
+async function proveByInduction(
+  subject: Subject,
+  samples: readonly Sample[],
+  queries: Queries,
+  options: ProofOptions & { readonly captured: CapturedData },
+): Promise<Counterexample | Undecided | Omit<Proved, 'notChecked'>> {
+  const reads = new Map<AnyNode, FieldRead>();
+  fieldReads.current = reads;
   const hypothesis = await establishTypes(subject, samples, queries);
   if ('verdict' in hypothesis) return hypothesis;
   const obligations = [undefined, ...subject.transitions].map((transition) =>
     hypothesis.obligation(transition),
   );
-  const failure = await dischargeAll(queries, obligations, options);
+  const implied = await impliedInvariants(hypothesis, queries);
+  const failure = await dischargeAll(queries, obligations, implied, options);
+  fieldReads.current = undefined;
+  if (failure?.verdict === 'undecided' && failure.cause === 'unsupported') return failure;
+  options.captured.requireUnchanged(() => subject.symbolic.runUnproved(hypothesis.state));
   if (failure) return failure;
-  rejectMutations(closures);
+  const empty = subject.symbolic.findEmptyCheck(hypothesis.state);
+  if (empty) return { verdict: 'undecided', cause: 'vacuous', ...empty };
+  const misspelling = findMisspelling(reads.values(), hypothesis);
+  if (misspelling) return misspelling;
+  const counterBits = await proveRanges(obligations, queries);
+  if (typeof counterBits !== 'number') return counterBits;
   const names = obligations.flatMap(({ goals }) => goals.map(({ name }) => name));
   const general = [REFINES, CORRESPONDS, NO_EXCEPTION];
   const conditions = [...new Set(names)].sort(
@@ -221,6 +311,12 @@ async function prove(subject: Subject, options: ProofOptions): Promise<Outcome> 
   );
   const validation = await validate(hypothesis, samples, conditions, queries);
   if ('verdict' in validation) return validation;
+  const tautologies = await findTautologies(
+    validation.neverFalse,
+    hypothesis,
+    obligations,
+    queries,
+  );
   const taken = new Set([FORGE, ...samples.map(({ transition }) => transition.action)]);
   const neverTaken = [...new Set(subject.transitions.map(({ action }) => action))].filter(
     (action) => !taken.has(action),
@@ -230,9 +326,30 @@ async function prove(subject: Subject, options: ProofOptions): Promise<Outcome> 
     conditions,
     types: formatTypes(subject, hypothesis.types),
     neverTaken,
-    notChecked,
     validation,
+    tautologies,
+    counterBits,
   };
+}
+
+async function prove(subject: Subject, options: ProofOptions): Promise<Outcome> {
+  const queries = new Queries(options.solver, options.effort);
+  const { captured = new CapturedData(subject.code) } = options;
+  const { closures, notChecked } = functionsIn(subject.code);
+  rejectDuplicateKeys(closures);
+  const atFirst = initialCounterexample(subject);
+  if (atFirst) return atFirst;
+  const samples = sampleSteps(subject);
+  const outcome = await proveByInduction(subject, samples, queries, { ...options, captured }).catch(
+    (error) => {
+      if (!(error instanceof Unsupported)) throw error;
+      return outsideSubset(error.message, error.hint, error.location);
+    },
+  );
+  if (outcome.verdict === 'proved') return { ...outcome, notChecked };
+  return outcome.verdict === 'undecided' && outcome.cause === 'unsupported'
+    ? withOtherUnsupported(outcome, subject, samples, queries)
+    : outcome;
 }
 
 let queue: Promise<unknown> = Promise.resolve();
@@ -259,6 +376,7 @@ export function withTerms<Result>(task: () => Promise<Result>): Promise<Result |
         'Try fewer hosts, or simpler loops.',
       );
     } finally {
+      fieldReads.current = undefined;
       clearTerms();
       clearHeap();
     }

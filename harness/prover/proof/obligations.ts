@@ -25,10 +25,11 @@ import { haveTypes, type SystemTypes } from './samples.ts';
 
 export const WELL_TYPED = 'states and packets keep their types';
 
+/** Overflows are ruled out separately, in `ranges.ts`. */
 export const anyFailure = (failures: readonly Failure[], kind?: Failure['kind']): Bool =>
   or(
     ...failures
-      .filter((each) => (kind ?? each.kind) === each.kind)
+      .filter((each) => (kind ?? each.kind) === each.kind && each.kind !== 'overflow')
       .map(({ condition }) => condition),
   );
 
@@ -145,19 +146,22 @@ export class Hypothesis {
 
   /** What is required of two packets in flight. If they share an in-order channel, `first` is the earlier. */
   ofPair(first: Value, second: Value, state: SymbolicState): readonly Condition[] {
-    const {
-      symbolic: { pairInvariants },
-      channels,
-    } = this.subject;
+    const { pairInvariants } = this.subject.symbolic;
     if (pairInvariants === undefined) return [];
-    const [a, b] = [first, second] as [RecordValue, RecordValue];
-    const isOrdered =
-      channels?.isInOrder === true
-      && and(...['src', 'dst'].map((end) => samePrimitive(a.fields[end], b.fields[end])));
     return [
       ...pairInvariants(first, second, state),
-      ...pairInvariants(second, first, state).map(when(not(isOrdered))),
+      ...pairInvariants(second, first, state).map(when(not(this.areOrdered(first, second)))),
     ];
+  }
+
+  /** Whether two packets share an in-order channel. */
+  areOrdered(first: Value, second: Value): Bool {
+    const { channels } = this.subject;
+    const [a, b] = [first, second] as [RecordValue, RecordValue];
+    return (
+      channels?.isInOrder === true
+      && and(...['src', 'dst'].map((end) => samePrimitive(a.fields[end], b.fields[end])))
+    );
   }
 }
 

@@ -1,6 +1,7 @@
 /** # The outcome of a proof for one number of hosts and one choice of settings */
+
 import type { Violation } from '../../../spec/framework/verdict.ts';
-import type { ConcreteState, ConcreteStep } from '../systems/subject.ts';
+import type { ConcreteState, ConcreteStep, Finding } from '../systems/subject.ts';
 
 export type Outcome = Proved | Counterexample | Undecided;
 
@@ -20,6 +21,10 @@ export interface Proved {
     /** The conditions that were true in all of these steps. */
     readonly neverFalse: readonly string[];
   };
+  /** The conditions that no state of the inferred types can make false. */
+  readonly tautologies: readonly string[];
+  /** The proof assumes that counters change by less than 2 to this power. */
+  readonly counterBits: number;
 }
 
 /** The real code has confirmed it. */
@@ -32,13 +37,10 @@ export interface Counterexample {
   readonly step?: ConcreteStep;
 }
 
-export interface Undecided {
+export interface Undecided extends Finding {
   readonly verdict: 'undecided';
-  /** `mismatch` means that the formulas disagree with the real code. */
-  readonly cause: 'unsupported' | 'solver' | 'mismatch';
-  readonly message: string;
-  /** What to do instead. */
-  readonly hint: string;
-  /** `file:line`, with an absolute path. */
-  readonly location?: string | undefined;
+  /** `mismatch` means that the formulas disagree with the real code, and `vacuous` that a check is always true. */
+  readonly cause: 'unsupported' | 'solver' | 'mismatch' | 'overflow' | 'vacuous';
+  /** Further code outside the subset. */
+  readonly others?: readonly Finding[];
 }

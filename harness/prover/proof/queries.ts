@@ -1,14 +1,16 @@
 /** # Queries to the solver */
+
 import { createHash } from 'node:crypto';
 import { Model } from '../smt/model.ts';
 import { approximations, simplifyGoal, withDefinitions } from '../smt/quantifiers.ts';
 import { Script } from '../smt/script.ts';
 import type { Answer, Query, Solver } from '../smt/solver.ts';
-import { and, type Bool, cached, conjuncts, not, or } from '../smt/terms.ts';
+import { and, type Bool, cached, conjuncts, not, or, temporaryTerms } from '../smt/terms.ts';
 import type { Goal } from './obligations.ts';
 
 /** The solver's resource limit for one query: about a minute. */
 const RESOURCE_LIMIT = 30_000_000;
+const SHORT_ATTEMPT = 0.2;
 
 /** Satisfiable with the facts if one of the goals does not follow from them. */
 export const negationOf = (facts: Bool, goals: readonly Goal[]): Bool =>
@@ -42,12 +44,27 @@ export class Queries {
     purpose: Query['purpose'] = 'proof',
   ): Promise<boolean> {
     if (and(facts, negation) === false) return true;
-    let count = 0;
-    for (const formula of approximations(facts, negation)) {
-      if ((await this.#check(label, new Script(formula), purpose)).status === 'unsat') return true;
-      if (++count >= attempts) break;
+    const temporarily = temporaryTerms();
+    const formulas = approximations(facts, negation);
+    for (let count = 0; count < attempts; count++) {
+      const script = temporarily(() => {
+        const { done, value } = formulas.next();
+        return done ? undefined : new Script(value, true);
+      });
+      if (script === undefined) break;
+      if ((await this.#check(label, script, purpose)).status === 'unsat') return true;
     }
     return false;
+  }
+
+  /** As `refutes`, in one short attempt that leaves the quantifiers to the solver. */
+  async refutesDirectly(label: string, facts: Bool, negation: Bool): Promise<boolean> {
+    const formula = withDefinitions(and(facts, negation));
+    if (formula === false) return true;
+    const effort = Math.ceil(this.#effort * SHORT_ATTEMPT);
+    return (
+      (await this.#check(label, new Script(formula, true), 'proof', effort)).status === 'unsat'
+    );
   }
 
   /** Returns a model of a formula about bounded collections, if the solver finds one. */
@@ -64,14 +81,12 @@ export class Queries {
     label: string,
     { text: script, constants }: Script,
     purpose: Query['purpose'],
+    effort = this.#effort,
   ): Promise<Answer> {
     const symbols = purpose === 'counterexample' ? [...constants.values()] : [];
-    const key = createHash('sha256')
-      .update(`${purpose} ${this.#effort}`)
-      .update(script)
-      .digest('hex');
+    const key = createHash('sha256').update(`${purpose} ${effort}`).update(script).digest('hex');
     return cached(this.#answers, key, () =>
-      this.#solver.check({ label, script, symbols, purpose, effort: this.#effort }),
+      this.#solver.check({ label, script, symbols, purpose, effort }),
     );
   }
 }

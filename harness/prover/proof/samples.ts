@@ -1,9 +1,11 @@
 /** # Random behaviours, and the types that their states and packets have */
+
 import { RESTART } from '../../../refinement/framework/systemRefinement.ts';
 import { Random } from '../../simulation/random.ts';
 import { forgedMessage } from '../../system/forgedMessage.ts';
 import { FOREIGN_STRING } from '../smt/script.ts';
 import { and, type Bool } from '../smt/terms.ts';
+import { usesJson } from '../symbolic/captures.ts';
 import { lift } from '../symbolic/heap.ts';
 import { all, type Items } from '../symbolic/items.ts';
 import { constant, formatType, hasType, inferType, type Type, union } from '../symbolic/types.ts';
@@ -24,6 +26,11 @@ export interface Sample extends Situation {
 
 export const initialStates = ({ concrete }: Subject): readonly ConcreteState[] =>
   concrete.initial.map((each) => ({ ...concrete.project(each), packets: [] }));
+
+export const statesOf = (subject: Subject, samples: readonly Sample[]): ConcreteState[] => [
+  ...initialStates(subject),
+  ...samples.flatMap(({ step }) => (step.hasThrown ? [] : step.after)),
+];
 
 export const pickOne =
   (random: Random) =>
@@ -114,9 +121,10 @@ export interface SystemTypes {
 
 /** Hosts of one role share the types of their fields, except for fields that a host never changes. */
 export function inferTypes(
-  { hosts, roles, messages }: Subject,
+  { hosts, roles, messages, code }: Subject,
   states: readonly ConcreteState[],
 ): SystemTypes {
+  const orderedFrom = usesJson(code) ? 0 : Number.POSITIVE_INFINITY;
   const statesByHost = hosts.map((_, host) => [
     ...new Set(states.map((state) => state.hosts[host] ?? {})),
   ]);
@@ -130,6 +138,7 @@ export function inferTypes(
       roles.find((names) => names.includes(me))?.flatMap((peer) => valuesOf(peer, field)) ?? [],
       roles,
       field,
+      orderedFrom,
     );
   };
   const packets = [...new Set(states.flatMap((state) => state.packets))];
@@ -145,11 +154,13 @@ export function inferTypes(
       states.map(({ ghost }) => ghost),
       roles,
       'ghost',
+      orderedFrom,
     ),
     packets: new Map(
       Object.keys(messages).flatMap((type) => {
         const sent = packets.filter(({ msg }) => msg.type === type);
-        return sent.length > 0 ? [[type, inferType(sent, roles, type)]] : [];
+        // The fields of a packet and of its message have no order.
+        return sent.length > 0 ? [[type, inferType(sent, roles, type, orderedFrom + 2)]] : [];
       }),
     ),
   };

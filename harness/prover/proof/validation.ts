@@ -5,10 +5,12 @@
  * have a false goal for each real violation. In reachable states every condition is true, and so is a wrong translation
  * to `true`. So states are disturbed until each condition has been false, and then the solver must fail to prove it.
  */
+
 import { equal } from '../../../spec/framework/equal.ts';
 import { Random } from '../../simulation/random.ts';
 import type { Model } from '../smt/model.ts';
 import { and, cached, eq, subterms } from '../smt/terms.ts';
+import { mayCount } from '../symbolic/captures.ts';
 import { reject } from '../symbolic/context.ts';
 import { lower } from '../symbolic/heap.ts';
 import { modelOf } from '../symbolic/inputs.ts';
@@ -18,6 +20,7 @@ import { Collection, tuple } from '../symbolic/values.ts';
 import {
   type AnyPacket,
   type Condition,
+  chosenValueOf,
   FORGE,
   NO_EXCEPTION,
   type Subject,
@@ -33,7 +36,6 @@ import {
 } from './concrete.ts';
 import { findFalsifying, mismatch } from './counterexample.ts';
 import {
-  anyFailure,
   type Goal,
   type Hypothesis,
   necessary,
@@ -63,10 +65,12 @@ export function inputsOf(
   for (const [host, fields] of state.hosts.entries()) inputs.set(`host${host}`, fields);
   const picks = [...step.picks];
   const used = [...step.used];
+  const chose = [...step.chose];
   for (const { input, guard, quorum } of choices) {
     if (picks.length === 0 || !modelOf(inputs, step).holds(guard)) continue;
     const [pick] = picks.splice(0, quorum?.length ?? 1);
     inputs.set(input, quorum ? true : pick);
+    inputs.set(chosenValueOf(input), chose.shift());
     for (const [index, { from, message }] of used.splice(0, quorum?.length ?? 0).entries()) {
       inputs.set(`${input}.${index}`, {
         src: from,
@@ -79,7 +83,7 @@ export function inputsOf(
 }
 
 /** The claims that any packets satisfy their invariants in any state. A step may be unable to falsify these invariants. */
-function packetGoals(hypothesis: Hypothesis): readonly Goal[] {
+export function packetGoals(hypothesis: Hypothesis): readonly Goal[] {
   const { types, state, anyPacket } = hypothesis;
   const anyPackets = (input: string) =>
     Array.from(types.packets.keys(), (type) => anyPacket(type, input));
@@ -130,9 +134,11 @@ class Validation {
   readonly #hypothesis: Hypothesis;
   readonly #packetGoals: readonly Goal[];
   readonly #situations: Situations;
+  readonly #isDense: boolean;
 
   constructor(hypothesis: Hypothesis, samples: readonly Sample[]) {
     this.#hypothesis = hypothesis;
+    this.#isDense = mayCount(hypothesis.subject.code);
     this.#packetGoals = packetGoals(hypothesis);
     this.#situations = new Situations(hypothesis, samples);
   }
@@ -177,7 +183,7 @@ class Validation {
   #compare(obligation: Obligation, sample: Trial): string | undefined {
     const { ofState, ofPackets, violated } = sample;
     const inputs = inputsOf(obligation, sample);
-    const model = modelOf(inputs, sample.step);
+    const model = modelOf(inputs, sample.step, this.#isDense);
     const wasViolated = [...ofState, ...ofPackets];
     const assumed = obligation.assumptions.find(
       (each) => !wasViolated.includes(each.name) && !model.holds(necessary(each)),
@@ -185,7 +191,10 @@ class Validation {
     if (assumed) return `assume more than "${assumed.name}"`;
     if (
       wasViolated.includes(NO_EXCEPTION)
-      || model.holds(anyFailure(obligation.step.failures, 'unsupported'))
+      || obligation.step.failures.some(
+        ({ kind, condition }) =>
+          (kind === 'unsupported' || kind === 'overflow') && model.holds(condition),
+      )
     )
       return undefined;
     this.steps++;
@@ -249,6 +258,7 @@ class Validation {
       const model = modelOf(
         new Map([...inputs, ['first', others[0]], ['second', others[1]]]),
         step,
+        this.#isDense,
       );
       if (!model.holds(goal.premise) || model.holds(goal.conclusion)) continue;
       cached(this.falsified, goal.name, () => ({ obligation, goal, model }));

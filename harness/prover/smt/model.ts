@@ -15,7 +15,7 @@ import {
 
 export const DEFAULTS = { boolean: false, number: 0, bigint: 0n, string: '' };
 
-type Interpretation = (unknown: Unknown, args: readonly Constant[]) => unknown;
+type Interpretation = (unknown: Unknown, args: readonly Constant[], model: Model) => unknown;
 
 const comparedWith = new WeakMap<Term, readonly Expression[]>();
 
@@ -76,7 +76,7 @@ export class Model {
     }
     if (unknown?.search) return this.#search(unknown.search);
     const values = args.map((arg) => this.evaluate(arg));
-    const value = unknown ? this.#interpret(unknown, values) : withArgs(term, values);
+    const value = unknown ? this.#interpret(unknown, values, this) : withArgs(term, values);
     return typeof value === sort ? (value as Constant) : DEFAULTS[sort];
   }
 

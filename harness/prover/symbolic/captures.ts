@@ -1,11 +1,12 @@
-/** # Checks on the user's functions that do not depend on the paths that the interpreter takes */
+/** # The functions of a description, and the data that they capture */
+
 import type { AnyNode, ObjectExpression, Property } from 'acorn';
 import { contentsOf } from '../../simulation/mutation/contents.ts';
-import { context, execute, reject, Unsupported } from './context.ts';
+import { context, execute, type Locate, reject, scan, Unsupported } from './context.ts';
 import { isModule, lift, reflect, variableIn, wasRead } from './heap.ts';
 import { MODELS } from './library.ts';
 import type { Closure } from './reflection.ts';
-import { childrenOf, findNode } from './syntax.ts';
+import { childrenOf, findNode, namesIn } from './syntax.ts';
 import { Opaque } from './values.ts';
 
 function capturedValue({ scopes }: Closure, name: string): unknown {
@@ -13,19 +14,23 @@ function capturedValue({ scopes }: Closure, name: string): unknown {
   return scope && variableIn(scope, name)?.value;
 }
 
+function namesUsedBy({ node }: Closure): readonly string[] {
+  const nodes = [node as AnyNode];
+  for (const each of nodes) nodes.push(...childrenOf(each));
+  return [...new Set(nodes.flatMap((each) => (each.type === 'Identifier' ? each.name : [])))];
+}
+
 /** The captured values, and the members of captured modules, whose names occur in a function. */
-function mentionedBy(closure: Closure): readonly unknown[] {
-  const nodes = [closure.node as AnyNode];
-  for (const node of nodes) nodes.push(...childrenOf(node));
-  const names = [
-    ...new Set(nodes.flatMap((node) => (node.type === 'Identifier' ? node.name : []))),
-  ];
+function mentionedBy(closure: Closure): readonly (readonly [name: string, value: unknown])[] {
+  const names = namesUsedBy(closure);
   return names.flatMap((name) => {
     const value = capturedValue(closure, name);
     const object = Object(value);
     return isModule(object)
-      ? names.filter((member) => Object.hasOwn(object, member)).map((member) => object[member])
-      : [value];
+      ? names
+          .filter((member) => Object.hasOwn(object, member))
+          .map((member) => [member, object[member]] as const)
+      : [[name, value] as const];
   });
 }
 
@@ -38,11 +43,8 @@ interface VisitedFunctions {
   readonly notChecked: readonly string[];
 }
 
-/**
- * Lifts the data that the functions within these values capture, before they first run. Afterwards, the change in
- * `if (!seen.has(me)) seen.add(me)` would have happened, and would look unreachable.
- */
-export function liftCaptured(roots: readonly unknown[]): VisitedFunctions {
+/** The functions within these values, and those that they mention. */
+export function functionsIn(roots: readonly unknown[]): VisitedFunctions {
   const found = new Set(roots);
   const closures: Closure[] = [];
   let isTruncated = false;
@@ -56,14 +58,88 @@ export function liftCaptured(roots: readonly unknown[]): VisitedFunctions {
       const closure = reflect().closureOf(real);
       if (closure === undefined) continue;
       closures.push(closure);
-      for (const value of mentionedBy(closure)) found.add(value);
+      for (const [, value] of mentionedBy(closure)) found.add(value);
     } catch (error) {
       // The interpreter rejects this function if it is called.
       if (!(error instanceof Unsupported)) throw error;
     }
   }
-  const rest = `duplicate keys and mutations of captured values beyond the first ${MAX_VISITED_FUNCTIONS} functions`;
+  const rest = `duplicate keys and changes of captured values beyond the first ${MAX_VISITED_FUNCTIONS} functions`;
   return { closures, notChecked: isTruncated ? [rest] : [] };
+}
+
+/** Only the text of a record needs the order of its keys to be known. */
+export const usesJson = (roots: readonly unknown[]): boolean =>
+  functionsIn(roots).closures.some((closure) => namesUsedBy(closure).includes('JSON'));
+
+/** Whether the code may loop over numbers that are neither keys nor indices of a collection. */
+export const mayCount = (roots: readonly unknown[]): boolean =>
+  functionsIn(roots).closures.some(({ node }) =>
+    findNode(
+      node as AnyNode,
+      (each) => each.type === 'ForStatement' || namesIn(each).includes('Array'),
+    ),
+  );
+
+/** The keys and values of an object, in order. */
+const partsOf = (object: unknown): readonly unknown[] => (contentsOf(object)?.entries ?? []).flat();
+
+interface Capture {
+  readonly name: string;
+  readonly locate: Locate;
+  /** The value and each object within it, with the parts that they had. */
+  readonly contents: ReadonlyMap<unknown, readonly unknown[]>;
+}
+
+/** The data that functions capture, as it is before they run. A proof holds only if what it has read stays like that. */
+export class CapturedData {
+  readonly #captures = new Map<unknown, Capture>();
+
+  constructor(roots: readonly unknown[]) {
+    for (const closure of functionsIn(roots).closures) {
+      for (const [name, value] of mentionedBy(closure)) {
+        if (typeof value !== 'object' || this.#captures.has(value) || lift(value) instanceof Opaque)
+          continue;
+        const contents = new Map<unknown, readonly unknown[]>([[value, partsOf(value)]]);
+        for (const parts of contents.values()) {
+          for (const part of parts) {
+            const isData = typeof part === 'object' && !(lift(part) instanceof Opaque);
+            if (isData && !contents.has(part)) contents.set(part, partsOf(part));
+          }
+        }
+        const locate = () => closure.source.locate(closure.node);
+        this.#captures.set(value, { name, locate, contents });
+      }
+    }
+  }
+
+  /**
+   * Rejects a change of the data that the interpreter has read. `interpretOthers` runs the functions that the proof
+   * ignores, such as coverage goals. That finds a change on any of their paths; a comparison finds all that have happened.
+   */
+  requireUnchanged(interpretOthers: () => void): void {
+    const read = [...this.#captures].flatMap(([value, capture]) => (wasRead(value) ? capture : []));
+    const rejectChange = ({ name }: Capture, locate: Locate): never =>
+      execute(() => {
+        context.locate = locate;
+        return reject(
+          `changing the captured value \`${name}\``,
+          'Change a copy, or make it a field of the state.',
+        );
+      }).result;
+    for (const { target, location } of read.length > 0 ? scan(interpretOthers) : []) {
+      const isTarget = (object: unknown): boolean =>
+        target !== undefined && lift(object) === target;
+      const changed = read.find(({ contents }) => [...contents.keys()].some(isTarget));
+      if (changed) rejectChange(changed, () => location);
+    }
+    const isSame = (a: readonly unknown[], b: readonly unknown[]): boolean =>
+      a.length === b.length && a.every((part, index) => Object.is(part, b[index]));
+    for (const capture of read) {
+      for (const [object, parts] of capture.contents)
+        if (!isSame(parts, partsOf(object))) rejectChange(capture, capture.locate);
+    }
+  }
 }
 
 function rejectAt({ source }: Closure, node: AnyNode, what: string, hint: string): void {
@@ -77,49 +153,6 @@ const constantKey = (key: AnyNode, isComputed: boolean): string | undefined => {
   if (key.type === 'Literal') return String(key.value);
   return key.type === 'Identifier' && !isComputed ? key.name : undefined;
 };
-
-/** For `table.rows[index]`, the captured `table`, its `rows`, and `undefined` for the unknown element. */
-function capturedPath(closure: Closure, node: AnyNode): readonly unknown[] {
-  if (node.type === 'Identifier') {
-    const isCaptured = closure.source.bindings.isCaptured(node, closure.node as AnyNode);
-    return isCaptured ? [capturedValue(closure, node.name)] : [];
-  }
-  if (node.type !== 'MemberExpression') return [];
-  const path = capturedPath(closure, node.object);
-  const key = constantKey(node.property, node.computed);
-  return [...path, key === undefined ? undefined : Object(path.at(-1))[key]];
-}
-
-const MUTATING_METHOD =
-  /^(?:add|set|delete|clear|push|pop|shift|unshift|splice|sort|reverse|fill|copyWithin)$/;
-
-/** The captured objects that an expression mutates, or whose parts it mutates. */
-function mutatedBy(closure: Closure, node: AnyNode): readonly unknown[] {
-  const ownersOf = (member: AnyNode) => capturedPath(closure, member).slice(0, -1);
-  if (node.type === 'AssignmentExpression') return ownersOf(node.left);
-  if (
-    node.type === 'UpdateExpression'
-    || (node.type === 'UnaryExpression' && node.operator === 'delete')
-  )
-    return ownersOf(node.argument);
-  if (node.type !== 'CallExpression' || node.callee.type !== 'MemberExpression') return [];
-  const method = constantKey(node.callee.property, node.callee.computed) ?? '';
-  const owners = MUTATING_METHOD.test(method) ? ownersOf(node.callee) : [];
-  // An own method, as in `vectors.add(a, b)`, is one of the user's functions.
-  return Object.hasOwn(Object(owners.at(-1)), method) ? [] : owners;
-}
-
-/**
- * Rejects a mutation of captured data that the interpreter has read. The interpreter itself misses one in `sometimes`,
- * and one that has already happened, as when `defineSystem` calls `initial`. Aliases are not followed.
- */
-export function rejectMutations(closures: readonly Closure[]): void {
-  const isUsed = (value: unknown): boolean => wasRead(value) && !isModule(Object(value));
-  for (const closure of closures) {
-    const node = findNode(closure.node as AnyNode, (each) => mutatedBy(closure, each).some(isUsed));
-    if (node) rejectAt(closure, node, 'changing a captured value', 'Make it a field of the state.');
-  }
-}
 
 function duplicateIn({ properties }: ObjectExpression): readonly [string, Property] | undefined {
   const keys = new Set<string | undefined>();

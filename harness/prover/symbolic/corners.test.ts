@@ -89,6 +89,22 @@ test.each(
   const f = new Function('v', 'return v + 1') ¦ f(a)
   const { max } = Math, text = '😀', f = (v) => max(v, text.length) ¦ f(a)
   const p = {}, l = [p, {}, p] ¦ l[a] === p
+  { const p = { ...x.row }, q = p; if (a > 0) q.a = b; q.c = 1; return [p, x.row]; }
+  { const p = a > 0 ? { c: 1 } : { c: 2 }; p.c += b; return Object.assign(p, { d: a }); }
+  ({ constructor: a }).constructor
+  [Array(3).fill(a), new Array(x.n).fill(b), [...Array(x.small)], Array(a, b)]
+  Array(a).fill(0)
+  { const l = [...x.list]; return [l.splice(a, b, 7), l]; }
+  [Math.max(-1, ...x.map.keys()), Math.min(...x.list), x.list.reduce((v, w) => Math.max(v, w), a)]
+  [JSON.stringify({ a, b }) === JSON.stringify({ b, a }), JSON.stringify([a]) === JSON.stringify(x.list)]
+  { for (const v of x.list) if (v > a) return v; }
+  { for (const v of x.set) if (v > a) return true; return false; }
+  { for (let i = 0; i < x.list.length; i++) for (let j = 0; j < i; j++) if (x.list[i] === x.list[j]) return true; }
+  { let n = -1; for (let i = x.list.length - 1; i >= 0; i--) if (x.list[i] > a) { n = i; break; } return n; }
+  { const l = [a]; for (let i = a; i <= b; i++) l.push(i); return [l, l.length]; }
+  { let n = -Infinity, c = false; for (const [k, v] of x.map) { if (k > n) n = k; if (v > a) c = true; } return [n, c]; }
+  { const m = new Map(x.map); for (const k of x.set) if ((m.get(k) ?? 0) > a) m.delete(k); else m.set(k, b); return m; }
+  { const m = new Map(); for (const [k, v] of x.map) if (v > (m.get(k) ?? 0)) m.set(k, v); return m; }
 `),
 )('agrees with Node: %s', (row) => {
   expect(refusalOf(row)).toBeUndefined();
@@ -144,12 +160,26 @@ test.each(
   { const l = [a]; l.length = 0; return l; } → another type
   { const keys = x.smallSet.keys(); return [...keys, ...keys]; } → iterator
   { const s = new Set(), keys = s.keys(); s.add(a); return [...keys]; } → iterator
-  { let n = 0; x.list.forEach(() => n++); return n; } → side effect
+  { let n = 0; x.list.forEach(() => n++); return n; } → depend on each other
+  { let n = 0; for (const v of x.list) n = v; return n; } → depend on each other
+  { let n = 0; for (const v of x.list) if (v > n + 1) n = v; return n; } → depend on each other
+  { let n = 0; for (const v of x.list) if (v > n && v !== n + 2) n = v; return n; } → depend on each other
+  { let n = 0; const l = []; for (const v of x.list) { l.push(n); n = Math.max(n, v); } } → depend on each other
+  { const m = new Map(); for (const k of x.set) m.set(k, m.has(k - 1)); return m; } → depend on each other
+  { const m = new Map(x.map); for (const k of x.set) m.set(a, k); return m; } → depend on each other
+  { const s = new Set(); for (const v of x.list) if (!s.has(v)) s.add(v + 1); return s; } → depend on each other
+  { let n = 0; for (const v of x.list) { if (v > a) break; n = Math.max(n, v); } return n; } → leaving this loop
   { let n = 0; return [...x.smallSet].map(() => n++); } → side effect
-  { for (const v of x.list) return v; } → leaving a loop
+  { for (const v of x.set) return v; } → leaving this loop
   { while (a > 0) a++; } → without a bound
   (function f() { return f(); })() → recursion
   { x.row.a = 1; } → assignment to a property
+  { const p = { a }, q = a > 0 ? p : { a: 1 }; p.a = 2; return q; } → shared
+  { const p = {}; if (a > 0) p.c = 1; return p; } → under a condition
+  Array(2).map(() => 1) → holes
+  JSON.stringify(a) === '1' → JSON.stringify
+  JSON.stringify(x.row) === JSON.stringify(x.rows[0]) → any order
+  JSON.stringify(x.set) === JSON.stringify(x.map) → a Set
   { const c = 1; c = 2; } → constant
   { { const c = a, a = 1; } } → before its declaration
   { switch (a) { case 0: let c = 1; case 1: return c; } } → before its declaration

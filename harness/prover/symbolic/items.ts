@@ -158,7 +158,7 @@ const isKeyedByVariable = ({ variables, key }: Item): boolean =>
   variables.length === 1 && key === variables[0];
 
 /** The elements of an item that have this key. */
-function entriesAt(item: Item, key: Value): Items {
+export function entriesAt(item: Item, key: Value): Items {
   if (!isKeyedByVariable(item)) {
     const entry = renamed(item);
     return [{ ...entry, guard: and(entry.guard, samePrimitive(entry.key, key)) }];
@@ -290,7 +290,7 @@ export function equalValues(a: Value, b: Value): Bool {
 }
 
 /** A syntactic test that implies equality. */
-function isIdentical(a: Value, b: Value): boolean {
+export function isIdentical(a: Value, b: Value): boolean {
   const pairwise = <T>(
     xs: readonly T[],
     ys: readonly T[],

@@ -66,10 +66,10 @@ function widen(summary: Summary, value: Value): Summary {
   return 'type' in summary && type === before ? summary : { type };
 }
 
-const read = (cell: Cell): Value =>
+export const read = (cell: Cell): Value =>
   cell instanceof Collection ? new Collection(cell.kind, cell.items) : cell.value;
 
-function write(cell: Cell, value: Value): void {
+export function write(cell: Cell, value: Value): void {
   if (cell instanceof Collection) cell.items = (value as Collection).items;
   else cell.value = value;
 }

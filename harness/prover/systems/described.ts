@@ -1,4 +1,5 @@
 /** # A described system as the subject of a proof */
+
 import { handlerProtocol } from '../../../protocol/framework/described/handlerProtocol.ts';
 import {
   formatThrown,
@@ -6,7 +7,9 @@ import {
   hostContextOf,
 } from '../../../protocol/framework/described/handlerRunner.ts';
 import type { SettingValue, TimedAction } from '../../../protocol/framework/described/handlers.ts';
+import { actionOfHandler, entryOf } from '../../../protocol/framework/described/names.ts';
 import { formatChannels } from '../../../protocol/framework/described/network.ts';
+import { QUORUM_ORDER } from '../../../protocol/framework/described/quorum.ts';
 import { RESTART } from '../../../refinement/framework/systemRefinement.ts';
 import {
   type Requirements,
@@ -33,7 +36,6 @@ import { messageTypes } from './messageTypes.ts';
 import { covered, irrelevant, type PartTable, requireListed } from './parts.ts';
 import {
   type ConcreteSystem,
-  FORGE,
   LOSSY_SCOPE,
   restartScope,
   STRANGER_SCOPE,
@@ -65,6 +67,12 @@ const ACTION_PARTS: PartTable<Extract<TimedAction<never, never, never>, { after:
 const programsOf = (system: AnyDescription): readonly AnyHostProgram[] =>
   Object.values(system.roles ?? { system });
 
+/** Whether a proof can use `pairInvariants`. */
+export const allowsPairs = (
+  { strangers, collects = [] }: AnyDescription,
+  isLossy: boolean,
+): boolean => isLossy || !(strangers || collects.length > 0);
+
 function requireUnderstood(system: AnyDescription, isLossy: boolean): void {
   requireListed('a description', system, DESCRIPTION_PARTS);
   requireListed('a `spec`', system.spec, SPEC_PARTS);
@@ -76,7 +84,7 @@ function requireUnderstood(system: AnyDescription, isLossy: boolean): void {
     for (const part of ['actions', 'on'] as const) {
       const listed = Object.keys(program[part] ?? {});
       const inherited = Object.keys(system[part] ?? {}).find(
-        (name) => program[part]?.[name] !== undefined && !listed.includes(name),
+        (name) => entryOf<unknown>(program[part], name) !== undefined && !listed.includes(name),
       );
       if (inherited !== undefined)
         reject(
@@ -91,7 +99,7 @@ function requireUnderstood(system: AnyDescription, isLossy: boolean): void {
       '`collects` together with `strangers`',
       'Keep the senders in a Set of the state, after checking `from`.',
     );
-  if (pairInvariants && !isLossy && (strangers || collects.length > 0)) {
+  if (pairInvariants && !allowsPairs(system, isLossy)) {
     reject(
       '`pairInvariants` with `collects` or `strangers` on a network that is not lossy',
       'Keep received messages in the state, and make strangers a role.',
@@ -121,13 +129,12 @@ function transitionsOf(
       on = {},
       durable,
     } = programOf(system, hostContextOf(configuration, me));
-    const reserved = [RESTART, FORGE].find(
-      (name) => name in { ...actions, ...timers, ...on } || system.collects?.includes(name),
-    );
-    if (reserved) reject(`an action named \`${reserved}\``, 'Rename it.');
     return [
-      ...Object.keys({ ...actions, ...timers }).map((action) => ({ host, action })),
-      ...Object.keys(on).map((type) => ({ host, action: type, type })),
+      ...Object.keys({ ...actions, ...timers }).map((name) => ({
+        host,
+        action: actionOfHandler(name),
+      })),
+      ...Object.keys(on).map((type) => ({ host, action: actionOfHandler(type), type })),
       ...(durable ? [{ host, action: RESTART }] : []),
     ];
   });
@@ -194,6 +201,42 @@ function concreteSystem(
   };
 }
 
+/** The functions of a description that run in the checks of its protocol. */
+export const codeOf = (system: AnyDescription): readonly unknown[] => [
+  ...programsOf(system).flatMap(({ initial, actions, timers, on, durable }) => [
+    initial,
+    actions,
+    timers,
+    on,
+    durable,
+  ]),
+  system.ghost,
+  system.spec,
+  system.invariants,
+  system.packetInvariants,
+  system.pairInvariants,
+  system.initially,
+  system.network,
+  system.sometimes,
+  system.eventually,
+  system.exploreWhile,
+];
+
+const fixedFieldsOf = (
+  system: AnyDescription,
+  configuration: AnyConfiguration,
+): Subject['fixedFields'] =>
+  [
+    ['name', 'state'],
+    ['name', 'before', 'after'],
+    ['src', 'dst', 'msg'],
+    ['from', 'message'],
+    Object.keys(snapshotOf(configuration, [], 0, system.ghost)),
+    Object.keys(configuration),
+    Object.keys(configuration.settings),
+    Object.keys(configuration.roles ?? configuration),
+  ].filter(({ length }) => length > 0);
+
 export function describedSubject(
   description: AnyDescription,
   size: number,
@@ -217,6 +260,7 @@ export function describedSubject(
       restartScope(durable !== undefined),
       ...(durable && initials.length > 1 ? ['A restart may choose anew in `initial`.'] : []),
       ...(Object.keys(timers).length > 0 ? ['Timers may fire at any time.'] : []),
+      ...(collects.length > 0 ? [QUORUM_ORDER] : []),
       ...(strangers ? [STRANGER_SCOPE] : []),
     ],
     roles: Object.values(roles),
@@ -225,29 +269,8 @@ export function describedSubject(
     channels,
     collects: collects.map(String),
     transitions: strangers ? withStrangers(transitions, hosts, messages) : transitions,
-    code: [
-      ...programsOf(system).flatMap((each) => [
-        each.initial,
-        each.actions,
-        each.timers,
-        each.on,
-        each.durable,
-      ]),
-      ...[
-        system.ghost,
-        system.spec,
-        system.invariants,
-        system.packetInvariants,
-        system.pairInvariants,
-      ],
-      ...[
-        system.initially,
-        system.network,
-        system.sometimes,
-        system.eventually,
-        system.exploreWhile,
-      ],
-    ],
+    code: codeOf(system),
+    fixedFields: fixedFieldsOf(system, configuration),
     concrete: concreteSystem(system, configuration, initials, choicesByHost),
     symbolic: new SymbolicDescription(system, configuration, choicesByHost),
   };

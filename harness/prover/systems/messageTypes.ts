@@ -5,7 +5,6 @@ import {
   namedFields,
 } from '../../../spec/framework/support/fieldKind.ts';
 import type { Field, Messages } from '../../../spec/framework/support/messages.ts';
-import { reject } from '../symbolic/context.ts';
 import { constant, type Type, union } from '../symbolic/types.ts';
 import { Opaque } from '../symbolic/values.ts';
 
@@ -20,10 +19,6 @@ const fractionalKeys = (kind: 'set' | 'map'): Opaque =>
     kind === 'set' ? new Set() : new Map(),
   );
 
-/** In a message without such a field, the framework would find the inherited property. */
-const ownName = (name: string): string =>
-  name in {} ? reject(`a field named \`${name}\``, 'Rename it.') : name;
-
 /** The messages in normal form, by type. `number` is the type of numeric fields. */
 export function messageTypes(messages: Messages, number: Type): ReadonlyMap<string, Type> {
   const recordOf = (fields: readonly NamedField[]): Type =>
@@ -31,7 +26,7 @@ export function messageTypes(messages: Messages, number: Type): ReadonlyMap<stri
       fields
         .reduce<(readonly [string, Type])[][]>(
           (variants, { name, field, isOptional }) => [
-            ...variants.map((each) => [...each, [ownName(name), typeOf(field)] as const]),
+            ...variants.map((each) => [...each, [name, typeOf(field)] as const]),
             ...(isOptional ? variants : []),
           ],
           [[]],

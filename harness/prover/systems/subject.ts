@@ -4,6 +4,7 @@
  * A system in one configuration, given twice: as the refinement that campaigns run, and as the same functions applied to
  * symbolic values. The first confirms counterexamples, and the second is compared with it.
  */
+
 import type { ChannelGuarantees } from '../../../protocol/framework/described/network.ts';
 import type {
   GlobalState,
@@ -67,7 +68,9 @@ export interface Subject {
   readonly collects: readonly string[];
   readonly transitions: readonly Transition[];
   /** The user's functions, or tables of them. */
-  readonly code?: readonly unknown[];
+  readonly code: readonly unknown[];
+  /** The fields of the records that the framework passes to them, other than states and messages. */
+  readonly fixedFields: readonly (readonly string[])[];
   readonly concrete: ConcreteSystem;
   readonly symbolic: SymbolicSystem;
 }
@@ -114,6 +117,9 @@ export interface Choice {
   readonly quorum?: Items;
 }
 
+/** The name of the input that holds the option which a call of `choose` has returned. */
+export const chosenValueOf = (input: string): string => `${input}.value`;
+
 export interface SymbolicStep {
   readonly isEnabled: Bool;
   readonly after: SymbolicState;
@@ -132,6 +138,15 @@ export interface SymbolicInput {
   anyPacket(type: string, input: string): RecordValue | undefined;
 }
 
+/** A problem in the user's code. */
+export interface Finding {
+  readonly message: string;
+  /** What to do instead. */
+  readonly hint: string;
+  /** `file:line`, with an absolute path. */
+  readonly location?: string | undefined;
+}
+
 export interface SymbolicSystem {
   /** The step into any initial state. */
   initial(): SymbolicStep;
@@ -140,6 +155,10 @@ export interface SymbolicSystem {
   packetInvariants(packet: Value, state: SymbolicState): readonly Condition[];
   pairInvariants?(first: Value, second: Value, state: SymbolicState): readonly Condition[];
   correspondence(packet: Value, state: SymbolicState): readonly Condition[];
+  /** Interprets the functions that are no part of the claim, for their side effects. */
+  runUnproved(state: SymbolicState): void;
+  /** After all of the above have been used, finds a part of the specification that checks nothing. */
+  findEmptyCheck(state: SymbolicState): Finding | undefined;
 }
 
 /** Adds the transitions for the packets of strangers. */

@@ -1,26 +1,32 @@
 /** # A description on symbolic values. It mirrors refinement/framework/viewRefinement.ts. */
+
+import type { AnyNode } from 'acorn';
 import {
   type ChoiceIndices,
   hostContextOf,
 } from '../../../protocol/framework/described/handlerRunner.ts';
 import { durableFields } from '../../../protocol/framework/described/handlers.ts';
+import { handlerOfAction } from '../../../protocol/framework/described/names.ts';
 import { RESTART } from '../../../refinement/framework/systemRefinement.ts';
 import { snapshotOf } from '../../../refinement/framework/viewRefinement.ts';
 import type { AnyDescription } from '../../system/description.ts';
 import { type AnyConfiguration, programOf } from '../../system/roles.ts';
 import { and, type Bool, not, or } from '../smt/terms.ts';
-import { context, type Execution, execute, reject } from '../symbolic/context.ts';
+import { context, type Execution, execute, recovering, reject } from '../symbolic/context.ts';
 import { asBool, branch, split, stored, throws, under } from '../symbolic/control.ts';
-import { interpret, lift } from '../symbolic/heap.ts';
-import { equalValues, type Items, isBounded } from '../symbolic/items.ts';
+import { foldExactly } from '../symbolic/exactLoops.ts';
+import { interpret, lift, reflect } from '../symbolic/heap.ts';
+import { equalValues, type Items, isSingle } from '../symbolic/items.ts';
 import { isTruthy, strictEquals } from '../symbolic/operators.ts';
 import { THROW_WITH_EFFECT } from '../symbolic/statements.ts';
-import { Opaque, RecordValue, type Value } from '../symbolic/values.ts';
+import { childrenOf } from '../symbolic/syntax.ts';
+import { NO_VALUE, Opaque, RecordValue, type Value } from '../symbolic/values.ts';
 import { messageTypes } from './messageTypes.ts';
 import {
   CORRESPONDS,
   type Condition,
   condition,
+  type Finding,
   NO_EXCEPTION,
   REFINES,
   type SymbolicInput,
@@ -43,17 +49,14 @@ const evaluateAll = (checks: object = {}, ...args: readonly unknown[]): readonly
     condition(name, () => strictEquals(interpret(holds, ...args), true)),
   );
 
-/** The clauses of a relation. */
-function clausesOf(relation: object = {}): readonly ((...args: readonly unknown[]) => Bool)[] {
-  if (typeof relation === 'function')
-    return [(...args) => strictEquals(interpret(relation, ...args), undefined)];
-  const checks: unknown[] = [];
-  for (const name in relation) checks.push(Reflect.get(relation, name));
-  return checks.map(
-    (holds) =>
-      (...args) =>
-        strictEquals(interpret(holds, ...args), true),
-  );
+/** Whether a function has a `return` with a value, or an expression as its body. */
+function returnsValue(callee: object): boolean {
+  const returns = (node: AnyNode): boolean =>
+    node.type === 'ReturnStatement'
+      ? Boolean(node.argument)
+      : !('params' in node) && childrenOf(node).some(returns);
+  const body = reflect().closureOf(callee)?.node.body;
+  return body?.type !== 'BlockStatement' || returns(body);
 }
 
 /** For each host, the choices that it makes in the initial states that `initially` allows. */
@@ -64,6 +67,8 @@ export class SymbolicDescription implements SymbolicSystem {
   readonly #system: AnyDescription;
   readonly #configuration: AnyConfiguration;
   readonly #initialChoices: InitialChoicesByHost;
+  /** The relations that are functions, and whether each has been seen to be able to fail. */
+  readonly #relations = new Map<object, boolean>();
   readonly #views = new WeakMap<SymbolicState, Execution<Value>>();
 
   constructor(
@@ -92,7 +97,7 @@ export class SymbolicDescription implements SymbolicSystem {
       };
     });
     const conditions = () =>
-      clausesOf(spec?.initial).map((holds) =>
+      this.#clausesOf(spec?.initial).map((holds) =>
         condition(REFINES, () => holds(this.#view(result.after), this.#configuration)),
       );
     return { ...result, failures, sends: [], choices: [], conditions };
@@ -116,7 +121,7 @@ export class SymbolicDescription implements SymbolicSystem {
       .filter(({ kind, what }) => kind === 'unsupported' || what === THROW_WITH_EFFECT)
       .map((failure) => ({ ...failure, hint: `${failure.hint} ${BLOCKED_HINT}` }));
     const conditions = () =>
-      clausesOf(this.#system.spec?.next).map((holds) =>
+      this.#clausesOf(this.#system.spec?.next).map((holds) =>
         condition(REFINES, () => {
           const before = this.#view(state);
           const next = this.#view(after);
@@ -149,11 +154,67 @@ export class SymbolicDescription implements SymbolicSystem {
   }
 
   correspondence(packet: Value, state: SymbolicState): readonly Condition[] {
-    return clausesOf(this.#system.spec?.packets).map((holds) =>
+    return this.#clausesOf(this.#system.spec?.packets).map((holds) =>
       condition(CORRESPONDS, () =>
         holds(packet, this.#view(state), { ...this.#configuration, time: 0 }),
       ),
     );
+  }
+
+  runUnproved(state: SymbolicState): void {
+    const { sometimes, eventually, exploreWhile, spec } = this.#system;
+    const snapshot = this.#snapshot(state);
+    const run = (callee: unknown, ...args: readonly unknown[]) =>
+      callee && recovering(() => execute(() => interpret(callee, ...args)), undefined);
+    for (const goal of Object.values({ ...sometimes })) run(goal, snapshot);
+    for (const goal of Object.values({ ...eventually })) run(goal, snapshot, snapshot);
+    run(exploreWhile, snapshot, NO_VALUE);
+    run(spec?.show, this.#executeView(state).result);
+  }
+
+  findEmptyCheck(state: SymbolicState): Finding | undefined {
+    const { spec } = this.#system;
+    const findingAt = (callee: object, message: string, hint: string): Finding => {
+      const closure = reflect().closureOf(callee);
+      return { message, hint, location: closure?.source.locate(closure.node) };
+    };
+    const hasSteps = typeof spec?.next === 'function' || Object.keys(spec?.next ?? {}).length > 0;
+    if (spec && hasSteps && this.#executeView(state).result === undefined)
+      return findingAt(
+        spec.view,
+        '`spec.view` is always `undefined`, so `spec.next` checks nothing.',
+        'Return the view.',
+      );
+    const [empty] =
+      [...this.#relations].find(([each, mayFail]) => !mayFail && !returnsValue(each)) ?? [];
+    return (
+      empty
+      && findingAt(
+        empty,
+        'This relation returns nothing, which means that it holds.',
+        "Return a verdict, or write it as a table: `{ 'a sentence': (…) => condition }`.",
+      )
+    );
+  }
+
+  #clausesOf(relation: object = {}): readonly ((...args: readonly unknown[]) => Bool)[] {
+    if (typeof relation !== 'function') {
+      const checks: unknown[] = [];
+      for (const name in relation) checks.push(Reflect.get(relation, name));
+      return checks.map(
+        (holds) =>
+          (...args) =>
+            strictEquals(interpret(holds, ...args), true),
+      );
+    }
+    const holds = (...args: readonly unknown[]): Bool => {
+      const start = context.failures.length;
+      const verdict = interpret(relation, ...args);
+      const mayThrow = context.failures.slice(start).some(({ kind }) => kind === 'throws');
+      if (!this.#relations.get(relation)) this.#relations.set(relation, mayThrow);
+      return strictEquals(verdict, undefined);
+    };
+    return [holds];
   }
 
   #constantsOf(host: number) {
@@ -177,7 +238,7 @@ export class SymbolicDescription implements SymbolicSystem {
       interpret(programOf(this.#system, this.#constantsOf(host)).initial, turn.startArgument()),
     );
     if (state instanceof RecordValue) return state;
-    const { what, hint } = context.failures[0] ?? {
+    const { what, hint } = context.failures.find(({ kind }) => kind !== 'overflow') ?? {
       what: 'an initial state whose fields vary',
       hint: 'Return one plain object.',
     };
@@ -206,11 +267,11 @@ export class SymbolicDescription implements SymbolicSystem {
       if (this.#system.initially) turn.requireChoices(this.#initialChoices[host] ?? []);
       return new RecordValue({ ...fields, ...Object.fromEntries(durable) });
     }
-    const handler = (type === undefined ? { ...program.actions, ...program.timers } : program.on)?.[
-      action
-    ];
+    const name = handlerOfAction(action);
+    const handlers = type === undefined ? { ...program.actions, ...program.timers } : program.on;
+    const handler = handlers?.[name];
     const result = interpret(
-      typeof handler === 'object' && handler === program.actions?.[action] ? handler.do : handler,
+      typeof handler === 'object' && handler === program.actions?.[name] ? handler.do : handler,
       turn.handlerArgument(before, input),
     );
     throws('returning a value from a handler', not(strictEquals(result, undefined)));
@@ -252,13 +313,11 @@ export class SymbolicDescription implements SymbolicSystem {
           ),
         ),
       );
-    if (sent && !isBounded(sends))
-      reject(
-        '`ghost.sent` with an unbounded number of packets in one step',
-        'Send one packet in each step, or use `ghost.changed`.',
-      );
     return (sent ? sends : []).reduce(
-      (ghost, { guard, value }) => record(ghost, guard, sent, value),
+      (ghost, item) =>
+        isSingle(item)
+          ? record(ghost, item.guard, sent, item.value)
+          : foldExactly(item, ghost, (total, { value }) => this.#callGhost(sent, total, value)),
       record(state.ghost, isChanged, changed, change),
     );
   }

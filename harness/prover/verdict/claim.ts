@@ -1,7 +1,9 @@
 /** # The claim to prove: a described system in each of its configurations */
+
 import { plural, showCount } from '../../../impl/commandLine/counts.ts';
 import { UsageError } from '../../../impl/commandLine/usageError.ts';
 import type { SettingValue } from '../../../protocol/framework/described/handlers.ts';
+import { actionOfHandler } from '../../../protocol/framework/described/names.ts';
 import type { CampaignOptions } from '../../search/campaign/generation/settings.ts';
 import { combinations, countCombinations, nameWith } from '../../search/explorer/combinations.ts';
 import { defineSystem, resolveSettings, variedSettings } from '../../system/defineSystem.ts';
@@ -111,7 +113,7 @@ function describedClaim(
     timedActions: [
       ...Object.keys(timers),
       ...Object.keys(actions).filter((name) => typeof actions[name] === 'object'),
-    ],
+    ].map(actionOfHandler),
     searchedSystem: () => defineSystem(withoutLiveness as never),
   };
 }

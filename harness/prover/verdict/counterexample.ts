@@ -20,7 +20,7 @@ import { campaignAt, type System } from '../../system/system.ts';
 import type { Counterexample } from '../proof/outcome.ts';
 import { type ConcreteState, type ConcreteStep, FORGE } from '../systems/subject.ts';
 import type { Claim, Configuration } from './claim.ts';
-import { NO_SEARCH, type Reachability, searchReachable } from './reachability.ts';
+import type { Reachability } from './reachability.ts';
 
 export interface ExplainedCounterexample extends Reachability {
   /** True if a violation is known to be reachable. */
@@ -35,24 +35,44 @@ const MAX_VALUE_LENGTH = 2_000;
 const STRANGER_HINT = 'Strangers may send any message, so a condition on packets must check `src`.';
 const MISSING =
   'If it is, an invariant is missing: add one that excludes it. Otherwise the system is wrong.';
+const UNREACHABLE =
+  'No behaviour takes this step, so an invariant is missing: add one that excludes its state.';
 export const WRONG =
   'The system is wrong, or the violated condition is. No further invariant can help.';
 
-/** Shows a reachable violation if a short search finds one, and otherwise the counterexample to induction. */
-export async function explainCounterexample(
+/** Shows the violation that a search has reached, if it has. */
+export function explainSearch(
+  { system }: Claim,
+  configuration: Configuration,
+  search: Reachability,
+): ExplainedCounterexample | undefined {
+  const title = `${system.name}, ${configuration.name}`;
+  if (search.failure !== undefined) return explainReachable(system, title, search, search.failure);
+  if (search.exploredViolation === undefined) return undefined;
+  const verdict = `COUNTEREXAMPLE: ${title}: the explorer, whose timers fire at any time, reaches this violation.`;
+  return {
+    ...search,
+    isReachable: true,
+    text: [search.exploredViolation, '', verdict, WRONG].join('\n'),
+  };
+}
+
+/** Shows a counterexample to induction, after a search that has found no violation. */
+export function explainCounterexample(
   claim: Claim,
   configuration: Configuration,
   hosts: readonly string[],
   counterexample: Counterexample,
-): Promise<ExplainedCounterexample> {
+  search: Reachability,
+): ExplainedCounterexample {
   const { state, step, violation } = counterexample;
   const title = `${claim.system.name}, ${configuration.name}`;
-  const search = step
-    ? await searchReachable(claim.searchedSystem(), configuration.campaignOptions)
-    : NO_SEARCH;
-  if (search.failure !== undefined)
-    return explainReachable(claim.system, title, search, search.failure);
-  const record = recordOf(claim.system.name, hosts, counterexample);
+  const record = recordOf(
+    claim.system.name,
+    hosts,
+    counterexample,
+    search.isExhaustive ? UNREACHABLE : undefined,
+  );
   const lines = [
     step ? 'All invariants hold in this state:' : 'This is an initial state:',
     ...hosts.map((name, index) => `  ${name}: ${show(state.hosts[index], MAX_VALUE_LENGTH)}`),
@@ -72,7 +92,7 @@ export async function explainCounterexample(
         ]
       : []),
   ];
-  return { ...search, isReachable: !step || search.isOnlyExplored, record, text: lines.join('\n') };
+  return { ...search, isReachable: !step, record, text: lines.join('\n') };
 }
 
 export function explainReachable(
@@ -86,19 +106,24 @@ export function explainReachable(
   return { ...search, isReachable: true, record, text: [text, '', verdict, WRONG].join('\n') };
 }
 
-export const adviceFor = ({
+export function adviceFor({
   states,
   behaviours,
-  isOnlyExplored,
-}: Reachability): readonly string[] =>
-  isOnlyExplored
-    ? [
-        '`ironfleet explore`, whose timers fire at any time, reaches a violation. No further invariant can help.',
-      ]
-    : [
-        `The state may be unreachable: ${states > 0 ? `${showCount(states)} explored states and ` : ''}${plural(behaviours, 'random behaviour')} had no violation.`,
-        MISSING,
-      ];
+  exploredViolation,
+  isExhaustive,
+}: Reachability): readonly string[] {
+  if (exploredViolation !== undefined)
+    return [
+      '`ironfleet explore`, whose timers fire at any time, reaches a violation. No further invariant can help.',
+    ];
+  if (isExhaustive)
+    return [`A complete search of ${plural(states, 'state')} found no violation.`, UNREACHABLE];
+  const explored = states > 0 ? `${showCount(states)} explored states and ` : '';
+  return [
+    `The state may be unreachable: ${explored}${plural(behaviours, 'random behaviour')} had no violation.`,
+    MISSING,
+  ];
+}
 
 const formatEnvironment = ({ ghost, packets }: ConcreteState): readonly string[] => [
   ...(ghost === undefined ? [] : [`ghost: ${show(ghost, MAX_VALUE_LENGTH)}`]),
@@ -131,6 +156,7 @@ export function recordOf(
   system: string,
   hosts: readonly string[],
   { state, step, violation }: Counterexample,
+  advice = `The state before it may be unreachable.\n${MISSING}`,
 ): BehaviourRecord {
   const forged = step?.action === FORGE ? step.packet : undefined;
   const received = forged ? undefined : step?.packet;
@@ -147,7 +173,7 @@ export function recordOf(
     dependsOn: [],
   };
   const [heading, ...note] = step
-    ? ['The step violates:', 'The state before it may be unreachable.', MISSING]
+    ? ['The step violates:', advice]
     : ['The initial state violates:'];
   return {
     system,

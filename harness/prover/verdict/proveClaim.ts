@@ -1,16 +1,35 @@
 /** # Proves the configurations of a claim in turn, until one fails */
+
 import { endOutsideCalls } from '../../simulation/supervision/outsideCalls.ts';
-import { proveSubject } from '../proof/induction.ts';
+import { validateDescription } from '../../system/validateDescription.ts';
+import { type ProofOptions, proveSubject, withTerms } from '../proof/induction.ts';
 import type { Outcome } from '../proof/outcome.ts';
+import { CapturedData } from '../symbolic/captures.ts';
+import { codeOf } from '../systems/described.ts';
 import type { Subject } from '../systems/subject.ts';
 import type { Claim, Configuration } from './claim.ts';
-import { type ExplainedCounterexample, explainCounterexample } from './counterexample.ts';
+import {
+  type ExplainedCounterexample,
+  explainCounterexample,
+  explainSearch,
+} from './counterexample.ts';
 import { openProofSolver, type ProofSolverOptions } from './proofSolver.ts';
+import {
+  DEFAULT_SEARCH,
+  FIRST_SEARCH,
+  NO_SEARCH,
+  type Reachability,
+  type SearchLimits,
+  searchReachable,
+} from './reachability.ts';
 import { prepareSmtFolder, withSmtFiles } from './smtFiles.ts';
 
 export interface ConfigurationResult {
   readonly configuration: Configuration;
-  readonly outcome: Outcome;
+  /** Only a `verdict` if a search has found the violation. */
+  readonly outcome:
+    | Outcome
+    | { readonly verdict: 'counterexample'; readonly condition?: undefined };
   /** Empty if the prover rejected the description before it had a subject. */
   readonly scope: readonly string[];
   readonly counterexample?: ExplainedCounterexample;
@@ -27,6 +46,64 @@ export interface ClaimResult {
 /** Receives the number of finished configurations, with a fraction for the current one. */
 export type OnProgress = (done: number | undefined, note: string) => void;
 
+/** A violation that a search has reached is the answer, whatever a proof would say. */
+function violationFound(
+  claim: Claim,
+  configuration: Configuration,
+  search: Reachability,
+): ConfigurationResult | undefined {
+  const counterexample = explainSearch(claim, configuration, search);
+  return (
+    counterexample && {
+      configuration,
+      outcome: { verdict: 'counterexample' },
+      scope: [],
+      counterexample,
+    }
+  );
+}
+
+async function proveConfiguration(
+  claim: Claim,
+  configuration: Configuration,
+  options: ProofOptions,
+  onNote: (note: string) => void,
+): Promise<ConfigurationResult> {
+  const search = (limits: SearchLimits) =>
+    searchReachable(claim.searchedSystem(), configuration.campaignOptions, limits);
+  onNote('searching for a violation');
+  const atOnce = violationFound(claim, configuration, await search(FIRST_SEARCH));
+  if (atOnce) return atOnce;
+  onNote('reading the code');
+  let subject: Subject | undefined;
+  const createSubject = (): Subject => {
+    subject = configuration.subject();
+    return subject;
+  };
+  const outcome = await proveSubject(createSubject, options);
+  const result = { configuration, outcome, scope: subject?.scope ?? [] };
+  if (outcome.verdict === 'proved') return result;
+  // Code outside the subset may hang, or be impure.
+  if (
+    outcome.verdict === 'undecided'
+    && (outcome.cause === 'unsupported' || outcome.cause === 'vacuous')
+  )
+    return result;
+  options.solver.close();
+  onNote('not proved; searching for a reachable violation');
+  const found = 'state' in outcome && !outcome.step ? NO_SEARCH : await search(DEFAULT_SEARCH);
+  const reached = violationFound(claim, configuration, found);
+  if (reached || outcome.verdict === 'undecided') return reached ?? result;
+  const counterexample = explainCounterexample(
+    claim,
+    configuration,
+    subject?.hosts ?? [],
+    outcome,
+    found,
+  );
+  return { ...result, counterexample };
+}
+
 export async function proveClaim(
   claim: Claim,
   options: ProofSolverOptions,
@@ -37,32 +114,24 @@ export async function proveClaim(
   const results: ConfigurationResult[] = [];
   try {
     if (smt !== undefined) prepareSmtFolder(smt);
+    const captured = await withTerms(
+      async () => new CapturedData(codeOf(validateDescription(claim.description))),
+    );
     for (const [index, configuration] of claim.configurations.entries()) {
       const { name } = configuration;
-      let subject: Subject | undefined;
-      const createSubject = (): Subject => {
-        subject = configuration.subject();
-        return subject;
-      };
-      onProgress(index, `${name}: reading the code`);
-      const outcome = await proveSubject(createSubject, {
+      const proofOptions = {
         solver:
           smt === undefined ? solver : withSmtFiles(solver, smt, `${claim.system.name}, ${name}`),
         effort,
-        onProgress: (done, total) =>
+        captured: captured instanceof CapturedData ? captured : undefined,
+        onProgress: (done: number, total: number) =>
           onProgress(index + done / Math.max(1, total), `${name}: ${done} of ${total} checks`),
-      });
-      const result = { configuration, outcome, scope: subject?.scope ?? [] };
-      if (outcome.verdict === 'counterexample') {
-        solver.close();
-        onProgress(undefined, `${name}: a counterexample; searching for a reachable violation`);
-        const hosts = subject?.hosts ?? [];
-        const counterexample = await explainCounterexample(claim, configuration, hosts, outcome);
-        results.push({ ...result, counterexample });
-      } else {
-        results.push(result);
-      }
-      if (outcome.verdict !== 'proved') break;
+      };
+      const result = await proveConfiguration(claim, configuration, proofOptions, (note) =>
+        onProgress(index, `${name}: ${note}`),
+      );
+      results.push(result);
+      if (result.outcome.verdict !== 'proved') break;
     }
   } finally {
     solver.close();

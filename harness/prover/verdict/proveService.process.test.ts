@@ -21,7 +21,7 @@ const skipsAnEpoch = {
 
 async function proveWith(changes: Partial<Variant>) {
   const variants = [{ ...real, ...changes }];
-  const search = { explores: false, behaviours: 5 };
+  const search = { states: 0, behaviours: 5 };
   const result = await proveService({ ...claim, variants, search }, { solver: 'z3' });
   return { result, text: formatServiceVerdict(result, false), json: serviceVerdictJson(result) };
 }

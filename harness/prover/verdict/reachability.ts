@@ -1,74 +1,99 @@
 /**
  * # The search for a reachable violation
  *
- * A counterexample to induction may start in an unreachable state. A violation that the explorer or a campaign reaches
- * shows that no further invariant can help. The limits are counts, so the result is the same on every machine.
+ * A short search comes before a proof, and a longer one after a proof that fails. A violation that the explorer or a
+ * campaign reaches is the answer: no further invariant can help. The limits are counts, so the result is the same on every
+ * machine, unless the description is so slow that a time limit ends the search.
  */
+
 import { UsageError } from '../../../impl/commandLine/usageError.ts';
 import { runBatch } from '../../search/campaign/batch.ts';
 import type { CampaignFailure } from '../../search/campaign/behaviour/failure.ts';
+import { timeLimit } from '../../search/campaign/counterexamples/shrink.ts';
 import type { CampaignOptions } from '../../search/campaign/generation/settings.ts';
 import { type FirstStatesResult, firstStates } from '../../search/explorer/firstStates.ts';
 import { STEP_TIMEOUT_MS } from '../../simulation/supervision/stepTimeout.ts';
 import { campaignAt, type System } from '../../system/system.ts';
+import { unlessHanging } from '../proof/concrete.ts';
 
-const MAX_STATES = 10_000;
-const BATCH = { seed: 1, patience: STEP_TIMEOUT_MS };
+const MAX_MS_PER_STATE = 5;
+/** Reached only if the invariants read a long history in each step. */
+const MAX_CAMPAIGN_SECONDS = 30;
+const BATCH = { seed: 1, patience: STEP_TIMEOUT_MS, shrinkSignal: { aborted: false } };
 
 export interface SearchLimits {
-  /** Whether the explorer runs before the campaign. */
-  readonly explores: boolean;
+  /** How many states the explorer visits before the campaign, if any. */
+  readonly states: number;
   readonly behaviours: number;
+  /** The length of each behaviour. By default, that of a campaign. */
+  readonly steps?: number;
 }
 
-export const DEFAULT_SEARCH: SearchLimits = { explores: true, behaviours: 100 };
+export const DEFAULT_SEARCH: SearchLimits = { states: 10_000, behaviours: 100 };
+export const FIRST_SEARCH: SearchLimits = { states: 1_000, behaviours: 5, steps: 100 };
 
 export interface Reachability {
   readonly states: number;
   readonly behaviours: number;
   readonly failure: CampaignFailure | undefined;
-  /** True if the explorer found a violation that the simulator, whose timers wait, could not repeat. */
-  readonly isOnlyExplored: boolean;
+  /** The report of a violation that the explorer found, and that the simulator, whose timers wait, could not repeat. */
+  readonly exploredViolation?: string | undefined;
+  /** True if the explorer has visited every reachable state. */
+  readonly isExhaustive: boolean;
 }
 
 export const NO_SEARCH: Reachability = {
   states: 0,
   behaviours: 0,
   failure: undefined,
-  isOnlyExplored: false,
+  isExhaustive: false,
 };
 
 export async function searchReachable(
   system: System,
   options: CampaignOptions,
-  { explores, behaviours }: SearchLimits = DEFAULT_SEARCH,
+  { states: maxStates, behaviours, steps }: SearchLimits = DEFAULT_SEARCH,
 ): Promise<Reachability> {
-  const { explored, failure: shortest }: FirstStatesResult = explores
-    ? await exploreFirst(system, options)
-    : { explored: [] };
+  const first = maxStates > 0 ? await exploreFirst(system, options, maxStates) : NOT_EXPLORED;
+  // The interpreter names the code that hangs or is impure.
+  if (first === undefined || first.impurity !== undefined) return NO_SEARCH;
+  const { explored, failure: shortest, report, isExhaustive = false } = first;
+  const request = { ...BATCH, runs: behaviours, options: { ...options, ...(steps && { steps }) } };
   const batch = shortest
     ? undefined
-    : runBatch(campaignAt(system, 'protocol'), { ...BATCH, runs: behaviours, options });
+    : runBatch(campaignAt(system, 'protocol'), {
+        ...request,
+        signal: timeLimit(MAX_CAMPAIGN_SECONDS),
+      });
   const found = shortest ?? batch?.failure;
   const failure = found?.refusal.boundary === 'liveness' ? undefined : found;
   return {
     states: explored.reduce((sum, { states }) => sum + states, 0),
     behaviours: batch?.tally.behaviours ?? 0,
     failure,
-    isOnlyExplored: failure === undefined && explored.some(({ isRefused }) => isRefused),
+    exploredViolation: failure === undefined ? report : undefined,
+    // The explorer forges no messages.
+    isExhaustive: isExhaustive && 'description' in system && !Object(system.description).strangers,
   };
 }
 
-async function exploreFirst(system: System, options: CampaignOptions): Promise<FirstStatesResult> {
+const NOT_EXPLORED: FirstStatesResult = { explored: [] };
+
+/** Returns `undefined` if a function does not return. */
+async function exploreFirst(
+  system: System,
+  options: CampaignOptions,
+  maxStates: number,
+): Promise<FirstStatesResult | undefined> {
   const exploration = await system.exploration?.();
-  if (exploration === undefined) return { explored: [] };
+  if (exploration === undefined) return NOT_EXPLORED;
   try {
-    return firstStates(exploration, campaignAt(system, 'protocol'), options, {
-      maxStates: MAX_STATES,
-    });
+    const explore = () =>
+      firstStates(exploration, campaignAt(system, 'protocol'), options, { maxStates });
+    return unlessHanging(explore, Math.max(STEP_TIMEOUT_MS, maxStates * MAX_MS_PER_STATE));
   } catch (error) {
     // The explorer rejects some systems that campaigns run, such as one with an unlisted number of hosts.
-    if (error instanceof UsageError) return { explored: [] };
+    if (error instanceof UsageError) return NOT_EXPLORED;
     throw error;
   }
 }

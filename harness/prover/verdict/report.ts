@@ -1,14 +1,27 @@
 /** # The verdict of a proof: its exact claim, its assumptions, and what it leaves out */
+
 import { relative } from 'node:path';
 import { plural } from '../../../impl/commandLine/counts.ts';
 import type { Proved, Undecided } from '../proof/outcome.ts';
+import { STRANGER_SCOPE } from '../systems/subject.ts';
 import type { ClaimResult, ConfigurationResult } from './proveClaim.ts';
 
-export const assumptionsOf = ({ solver }: Pick<ClaimResult, 'solver'>): readonly string[] => [
-  'the hosts compute with integers below 2^53 in magnitude, whatever clocks and strangers supply, and these never supply -0',
-  'no code changes the values that the functions capture',
-  `${solver} and the prover's interpreter are correct`,
-];
+export const trustInProver = (solver: string): string =>
+  `${solver} and the prover's interpreter are correct`;
+
+function assumptionsOf({ solver, results }: ClaimResult): readonly string[] {
+  const bits = results.flatMap(({ outcome }) =>
+    outcome.verdict === 'proved' ? outcome.counterBits : [],
+  );
+  const counters = `counters, which change by at most a constant in a step, change by less than 2^${Math.min(...bits)} in all`;
+  return [
+    ...(bits.length > 0 ? [counters] : []),
+    ...(results.some(({ scope }) => scope.includes(STRANGER_SCOPE))
+      ? ['strangers never send -0']
+      : []),
+    trustInProver(solver),
+  ];
+}
 
 export const section = (heading: string, items: readonly string[]): readonly string[] =>
   items.length === 0 ? [] : [heading, ...items.map((item) => `  ${item}`)];
@@ -63,7 +76,13 @@ function formatProved(result: ClaimResult, showsTypes: boolean): readonly string
     `The formulas agreed with the real code in ${plural(steps, 'step')}.`,
     ...section(
       'Never false in these steps, so compared less well:',
-      merge(({ validation }) => validation.neverFalse),
+      merge(({ validation, tautologies }) =>
+        validation.neverFalse.filter((name) => !tautologies.includes(name)),
+      ),
+    ),
+    ...section(
+      'No state of the inferred types can make these false; check that they say what you mean:',
+      merge(({ tautologies }) => tautologies),
     ),
     ...section(
       'No random behaviour took these actions; check that they can happen:',
@@ -83,13 +102,18 @@ export const CAUSES: Readonly<Record<Undecided['cause'], string>> = {
   unsupported: 'the prover does not support this code',
   solver: 'the solver gave no result',
   mismatch: 'the formulas disagree with the real code',
+  overflow: 'a number may overflow',
+  vacuous: 'the proof would say nothing',
 };
 
-const formatUndecided = (title: string, { cause, message, hint, location }: Undecided): string =>
-  section(`UNDECIDED: ${title}: ${CAUSES[cause]}.`, [
-    location === undefined ? message : `${relative('.', location)}: ${message}`,
-    hint,
-  ]).join('\n');
+const formatUndecided = (title: string, outcome: Undecided): string =>
+  section(
+    `UNDECIDED: ${title}: ${CAUSES[outcome.cause]}.`,
+    [outcome, ...(outcome.others ?? [])].flatMap(({ message, hint, location }) => [
+      location === undefined ? message : `${relative('.', location)}: ${message}`,
+      hint,
+    ]),
+  ).join('\n');
 
 export const verdictJson = (result: ClaimResult) => ({
   system: result.claim.system.name,

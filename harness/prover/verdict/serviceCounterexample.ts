@@ -71,7 +71,12 @@ export async function explainFailedProof(
   if ('callee' in outcome) {
     const verdict = `COUNTEREXAMPLE to a contract: ${title}.`;
     const text = [...formatCall(outcome), ...failed, verdict, CONTRACT_ADVICE].join('\n');
-    return { ...search, hosts: claim.sizes[0] as number, isReachable: search.isOnlyExplored, text };
+    return {
+      ...search,
+      hosts: claim.sizes[0] as number,
+      isReachable: search.exploredViolation !== undefined,
+      text,
+    };
   }
   const verdict = isInitial
     ? [`COUNTEREXAMPLE: ${title}: an initial state has this violation.`, WRONG]
@@ -79,7 +84,7 @@ export async function explainFailedProof(
   return {
     ...search,
     hosts: outcome.hosts.length,
-    isReachable: isInitial || search.isOnlyExplored,
+    isReachable: isInitial || search.exploredViolation !== undefined,
     record: recordOfStep(claim.system.name, outcome),
     text: [...formatStep(outcome), ...failed, ...verdict].join('\n'),
   };
@@ -102,7 +107,8 @@ const together = (earlier: Reachability, later: Reachability): Reachability => (
   states: earlier.states + later.states,
   behaviours: earlier.behaviours + later.behaviours,
   failure: later.failure,
-  isOnlyExplored: earlier.isOnlyExplored || later.isOnlyExplored,
+  exploredViolation: earlier.exploredViolation ?? later.exploredViolation,
+  isExhaustive: false,
 });
 
 const located = (location: string | undefined): string =>

@@ -6,7 +6,7 @@ import { MODELLED } from '../layered/modelled.ts';
 import type { LayeredProved, LayeredUndecided } from '../layered/outcome.ts';
 import { LOSSY_SCOPE, NO_EXCEPTION, STRANGER_SCOPE } from '../systems/subject.ts';
 import type { ServiceResult, VariantResult } from './proveService.ts';
-import { assumptionsOf, CAUSES, section } from './report.ts';
+import { CAUSES, section, trustInProver } from './report.ts';
 import type { ServiceClaim, Variant } from './serviceClaim.ts';
 import { formatObligation } from './serviceCounterexample.ts';
 
@@ -16,7 +16,9 @@ const HOSTS_NOTE =
   'The numbers of hosts that you gave do not limit this claim. Only the search after a failed proof uses them.';
 
 const assumedIn = (result: ServiceResult): readonly string[] => [
-  ...assumptionsOf(result),
+  'the hosts compute with integers below 2^53 in magnitude, whatever clocks and strangers supply, and these never supply -0',
+  'no code changes the values that the functions capture',
+  trustInProver(result.solver),
   'the formulas that stand for helpers of the proof, such as `identical`, are right',
   'a packet that names a host as its sender was sent by that host',
   'each step of a host is atomic, and makes one of the choices that its action lists',

@@ -56,6 +56,7 @@ const GRAMMAR: Readonly<Record<string, string>> = {
     ($array.length + 0) ¦ ($map.size + 0) ¦ ($set.size + 0) ¦ $log.length ¦ $array.indexOf($int) ¦ $array.lastIndexOf($int)
     $array.findIndex($predicate) ¦ $array.findLastIndex($predicate) ¦ $records.indexOf(r)
     $array.reduce((w, v) => v - w + $int, $int) ¦ $array.reduce((w, v, i) => w - v + i)
+    $array.reduce((w, v) => Math.$extremum(w, v), $int) ¦ l.splice($int, x.small, $int).length
     (i++) ¦ (--i) ¦ (i += $int) ¦ ($effect, $int) ¦ l.push($int) ¦ (({ a, c = $int }) => a + c)($record)
     (function down(v) { return v <= 0 ? w : down(v - 1) + 1; })(x.small)`,
   optional: `o ¦ x.list[v] ¦ x.map.get(v) ¦ x.smallMap.get(w) ¦ undefined ¦ null
@@ -73,7 +74,8 @@ const GRAMMAR: Readonly<Record<string, string>> = {
     ($string in $record) ¦ Object.hasOwn($record, $string) ¦ ($record === r) ¦ Object.keys($record).includes($string)
     Array.isArray($any) ¦ Number.isInteger($any) ¦ Number.isSafeInteger($optional) ¦ $log.isPrefixOf($log)
     equal($array, $array) ¦ equal($map, $map) ¦ equal($set, $set) ¦ equal($record, $record) ¦ equal($any, $any)
-    (clause('holds', $bool)?.failed === 'holds') ¦ m.delete($int) ¦ s.delete($int) ¦ (x.text === $string)`,
+    (clause('holds', $bool)?.failed === 'holds') ¦ m.delete($int) ¦ s.delete($int) ¦ (x.text === $string)
+    (JSON.stringify($array) === JSON.stringify($array)) ¦ (JSON.stringify($record) === JSON.stringify({ a: v, b: 0 }))`,
   string: `x.host ¦ x.host ¦ 'a' ¦ 'c' ¦ ''
     x.text ¦ (typeof $any) ¦ ($string + $string) ¦ \`\${x.small}-\${$bool}\` ¦ ($bool ? $string : $string) ¦ ($string || 'b')`,
   predicate: `(v) => v $compare w ¦ (v) => v > 0 ¦ (v, w) => v $compare w ¦ Boolean ¦ (v) => x.rows[v].a > 0
@@ -90,6 +92,7 @@ const GRAMMAR: Readonly<Record<string, string>> = {
     $array.toSorted($comparator) ¦ $array.toReversed() ¦ [...$array.keys()] ¦ [...$array.values()] ¦ [...$log]
     [...$map.keys()] ¦ [...$map.values()] ¦ [...$set] ¦ [...$set.keys()] ¦ Array.from($set.values(), $function)
     Array.from({ length: x.small }, (_, v) => $int) ¦ $records.map((r) => r.b) ¦ ($arrays[$int] ?? $array)
+    Array(x.small).fill($int) ¦ new Array(x.n).fill(v) ¦ [...Array(x.n).keys()] ¦ [...$array].fill($int)
     Object.values({ b: $int, [$string]: $int, 1: v }) ¦ (([, ...l]) => l)($array) ¦ ((...l) => l)($int, ...x.pair)`,
   comparator:
     '(v, w) => v - w ¦ (v, w) => w - v ¦ (v, w) => v % 2 - w % 2 ¦ (v, w) => v < w ? -1 : 1',
@@ -111,6 +114,7 @@ const GRAMMAR: Readonly<Record<string, string>> = {
   record: `r ¦ r ¦ x.row ¦ ({ b: v, a: w })
     ({ a: $int, b: $int }) ¦ ({ ...$record, [$string]: $int }) ¦ ({ ...($bool && { c: $int }), ...$record })
     ($bool ? $record : $record) ¦ $records[$int] ¦ ($records.at($int) ?? r) ¦ (({ c, ...r }) => r)($record)
+    ((r) => { if ($bool) r.a = $int; r.c = r.b++; return r; })({ ...$record }) ¦ Object.assign({ c: v }, $record)
     Object.fromEntries(Object.entries($record).map(([key, v]) => [key, v + w]))`,
   records: `x.rows ¦ [r, { a: v, b: 1 }]
     [$record, ...$records] ¦ $array.map((v) => $record) ¦ $records.filter(({ a: v }) => $bool) ¦ $records.toSorted((p, q) => p.a - q.a)`,
@@ -124,11 +128,23 @@ const GRAMMAR: Readonly<Record<string, string>> = {
     $target.push($int, $int) ¦ $target.unshift($int) ¦ $target.pop() ¦ $target.shift() ¦ $target.reverse() ¦ $target.sort($comparator)
     $target[x.small] = $int ¦ $target[0]++ ¦ m.set($int, $int) ¦ m.delete($int) ¦ s.add($int) ¦ s.delete($int) ¦ $bool && ($effect)
     $array.forEach((v, w) => { $statement }) ¦ $map.forEach((v, w) => { $statement }) ¦ $set.forEach((v) => { $statement })
+    r.a = $int ¦ r.b += 1 ¦ $target.splice($int) ¦ s.clear() ¦ m.clear()
     $array.$quantifier((v) => ($effect, $bool)) ¦ $array.findLast((v) => ($effect, $bool))`,
   body: `$statement ¦ if ($bool) $jump $statement
     $statement if ($bool) { $statement $jump } $statement ¦ if ($bool) { if ($bool) $jump } else { $body } $effect;
     switch ($int) { case 0: $jump case 1: $effect; } $body ¦ if ($bool) f = () => v; $body`,
+  /** What the iterations of a loop over unbounded data may do. */
+  independent: `l.push(v); ¦ s.add(v); ¦ m.set(v, w); ¦ i = Math.$extremum(i, v); ¦ if (v $compare i) i = v; ¦ return w;
+    if ($bool) { $independent } ¦ if (v $compare w) { $independent } ¦ $independent $independent ¦ if (!s.has(v)) s.add($int);
+    if (m.has(v)) m.delete(v); ¦ m.set(v, (m.get(v) ?? 0) + $int); ¦ m.set($int, v); ¦ if (v >= i) i = v + 1;
+    if (v $compare $int) { $effect; $jump } ¦ if (v $compare $int) return $bool; ¦ if (v $compare w) break; ¦ if (v < 0) continue;`,
+  unbounded: `for (const v of x.list) { $independent } ¦ for (const [v, w] of x.map) { $independent }
+    for (const v of x.set) { $independent } ¦ for (const [v, w] of x.map) { $independent } ¦ x.map.forEach((w, v) => { $effect; });
+    for (let v = w; v $compare x.n; v++) { $independent } ¦ for (let v = x.list.length - 1; v >= 0; v--) { $independent }
+    { let c = x.flag; for (const v of $array) { if ($bool) c = $flag; } o = Number(c); }`,
+  flag: 'true ¦ false ¦ !c ¦ c || v > 0',
   statement: `$effect;
+    $unbounded ¦ $unbounded ¦ $unbounded
     $effect; ¦ $effect; ¦ $effect; ; $effect; ¦ if ($bool) { $statement } ¦ if ($any) { $statement } else { $statement }
     if ($bool) { $statement return [i, l, $any]; } ¦ if ($bool && x.flag) throw new Error();
     for (const v of $array) { $body } ¦ for (const [v, w] of $map) { $body } ¦ for (let v = 0; v < 2; v++) { $body }
@@ -137,7 +153,7 @@ const GRAMMAR: Readonly<Record<string, string>> = {
     switch ($int) { case 0: $statement case $int: $statement break; default: $statement case 2: $statement }
     { const [c = 1, d = c] = $array; { let v = c, w = d; $statement } } ¦ { const c = $array; $statement o = c[0]; }
     (() => { g(v); if ($bool) g(1); function g(w) { $statement } })();`,
-  program: `return $any; ¦ return $any; ¦ $statement return { i, o, r, l, k, n, m, s, f: f(1) }; ¦ $statement $statement return [i, l, m, s, $any];`,
+  program: `$unbounded return [i, o, l, m, s]; ¦ return $any; ¦ return $any; ¦ $statement return { i, o, r, l, k, n, m, s, f: f(1) }; ¦ $statement $statement return [i, l, m, s, $any];`,
   keyed:
     'new Map(), s = new Set([w]) ¦ new Map(x.map), s = new Set(x.set) ¦ new Map(x.smallMap), s = new Set(x.smallSet)',
   list: '[v, 2] ¦ [v, 2] ¦ [...x.list] ¦ [...x.smallSet]',

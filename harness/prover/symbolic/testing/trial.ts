@@ -4,7 +4,7 @@ import { equal } from '../../../../spec/framework/equal.ts';
 import { Log } from '../../../../spec/framework/log.ts';
 import { clause, exists } from '../../../../spec/framework/verdict.ts';
 import { Random } from '../../../simulation/random.ts';
-import { clearTerms } from '../../smt/terms.ts';
+import { clearTerms, TooLarge } from '../../smt/terms.ts';
 import { execute, Unsupported } from '../context.ts';
 import { interpret } from '../heap.ts';
 import { arbitrary } from '../inputs.ts';
@@ -89,7 +89,7 @@ export function runTrial(seed: number): readonly string[] {
       );
       outcomes.push(...checkType(execution.result, comparisons));
     } catch (cause) {
-      if (!(cause instanceof Unsupported))
+      if (!(cause instanceof Unsupported || cause instanceof TooLarge))
         throw new Error(`seed ${seed}, maxSize ${maxSize}: ${source}`, { cause });
     } finally {
       clearTerms();
