@@ -19,7 +19,16 @@ export interface Literal {
 /** The negation of a fact, and the fact. */
 export type Atom = readonly [Literal, Literal];
 
-const COST = { literal: 10, lookup: 1, offset: 2, unrelated: 3, size: 2, modulo: 18, distinct: 10 };
+const COST = {
+  literal: 10,
+  lookup: 1,
+  offset: 2,
+  unrelated: 3,
+  size: 2,
+  modulo: 18,
+  distinct: 10,
+  majority: 6,
+};
 /** Each comparison with its negation. Weaker ones cost more. */
 const COMPARISONS = {
   '===': [
@@ -37,6 +46,8 @@ const COMPARISONS = {
 } as const;
 const MAX_OPERANDS = 120;
 const MAX_ATOMS = 640;
+/** The variable for the index of an element. */
+export const POSITION = 'position';
 const UNDEFINED: Type = { kind: 'constant', value: undefined };
 
 export const quote = (value: unknown): string =>
@@ -61,6 +72,14 @@ export const fieldTypes = (types: readonly Type[], name: string): readonly Type[
     ),
   );
 
+export const keysOf = (types: readonly Type[]): readonly Type[] =>
+  alternatives(types.flatMap((type) => ('key' in type && type.key) || []));
+
+export const elementsOf = (types: readonly Type[]): readonly Type[] =>
+  alternatives(
+    types.flatMap((type) => ('element' in type ? type.element : 'parts' in type ? type.parts : [])),
+  );
+
 function commonFields(types: readonly Type[]): readonly string[] {
   const records = types.flatMap((type) =>
     type.kind === 'record' ? [type.fields.map(([name]) => name)] : [],
@@ -76,7 +95,7 @@ const isNullish = (type: Type): boolean =>
 const isOptional = ({ types }: Operand): boolean => types.some(isNullish);
 
 /** The kind that all values have, apart from `undefined` and `null`. */
-function kindOf(types: readonly Type[]): string | undefined {
+export function kindOf(types: readonly Type[]): string | undefined {
   const synonyms: Record<string, string> = { integer: 'number', natural: 'number', tuple: 'array' };
   const [kind, other] = new Set(
     types
@@ -121,12 +140,8 @@ export class Grammar {
           ),
         );
     const call = (method: string) => (key: string) => `${text}${dot}${method}(${key})`;
-    const keyTypes = alternatives(types.flatMap((type) => ('key' in type && type.key) || []));
-    const elements = alternatives(
-      types.flatMap((type) =>
-        'element' in type ? type.element : 'parts' in type ? type.parts : [],
-      ),
-    );
+    const keyTypes = keysOf(types);
+    const elements = elementsOf(types);
     const fields = commonFields(types);
     switch (kindOf(types)) {
       case 'record':
@@ -156,22 +171,55 @@ export class Grammar {
           ...(kindOf(types) === 'array'
             ? lookups(elements, call('includes'), [{ kind: 'boolean' }])
             : []),
+          ...keys
+            .filter((key) => key.text === POSITION && kindOf(types) === 'array')
+            .flatMap((key) =>
+              part({
+                text: `${text}${dot === '.' ? '' : dot}[${key.text}]`,
+                types: [...elements, UNDEFINED],
+                cost: cost + COST.lookup,
+              }),
+            ),
         ];
       default:
         return [operand];
     }
   }
 
-  /** The atoms about the parts of the `roots`, cheapest first. `groups` are the lists of hosts, by their source text. */
+  /** The Sets, Maps and arrays among the fields of an operand, at any depth. */
+  collectionsOf(operand: Operand): readonly Operand[] {
+    const { text, types } = operand;
+    const kind = isOptional(operand) ? undefined : kindOf(types);
+    if (kind !== 'record')
+      return kind === 'set' || kind === 'map' || kind === 'array' ? [operand] : [];
+    const fields = commonFields(types);
+    return (this.#isTable(fields) ? [] : fields).flatMap((field) =>
+      this.collectionsOf({
+        ...operand,
+        text: member(text, field),
+        types: fieldTypes(types, field),
+        field,
+      }),
+    );
+  }
+
+  /**
+   * The atoms about the parts of the `roots`, cheapest first. `groups` are the lists of hosts, by their source text.
+   * `voters` has the types of the states in those lists that may have a majority.
+   */
   atomsOf(
     roots: readonly Operand[],
     groups: ReadonlyMap<string, readonly string[]>,
+    voters: ReadonlyMap<string, readonly Type[]> = new Map(),
   ): readonly Atom[] {
     const keys = roots.flatMap((root) => this.partsOf(root));
     const operands = roots
       .flatMap((root) => this.partsOf(root, keys))
       .sort((a, b) => a.cost - b.cost)
       .slice(0, MAX_OPERANDS);
+    const majorities = [...voters].flatMap(([list, types]) =>
+      this.#majorities(list, { text: 'state', types, cost: 0 }, keys),
+    );
     return operands
       .flatMap((a, index) => [
         ...this.#tests(a),
@@ -179,8 +227,38 @@ export class Grammar {
         ...(groups.has('hosts') ? turnTests(a) : []),
         ...operands.slice(index + 1).flatMap((b) => (isRelated(a, b) ? comparisons(a, b) : [])),
       ])
+      .concat(majorities)
       .sort(([, a], [, b]) => a.cost - b.cost)
       .slice(0, MAX_ATOMS);
+  }
+
+  /** That most hosts in a list have a flag, or have or have reached the value of one of the `keys`. */
+  #majorities(list: string, state: Operand, keys: readonly Operand[]): readonly Atom[] {
+    const majority = (condition: string, { field, cost }: Operand, key?: Operand): Atom => {
+      const text = `${list}.filter(({ state }) => ${condition}).length`;
+      const count = { text, types: [], cost: cost + (key?.cost ?? 0), ...(field && { field }) };
+      const [isMajority, isMinority] = compare(
+        `2 * ${text}`,
+        '<=',
+        `${list}.length`,
+        [count],
+        COST.majority,
+      );
+      return [{ ...isMinority, cost: isMinority.cost + COST.distinct }, isMajority];
+    };
+    const values = keys.filter(({ types }) => ['number', 'string'].includes(kindOf(types) ?? ''));
+    return this.partsOf(state, values).flatMap((part) => {
+      if (kindOf(part.types) === 'boolean')
+        return isOptional(part) ? [] : [majority(part.text, part)];
+      return values
+        .filter((key) => key.types.length > 0 && isRelated(part, key))
+        .flatMap((key) => [
+          majority(`${part.text} === ${key.text}`, part, key),
+          ...(isNumber(part) && isNumber(key)
+            ? [majority(`${part.text} >= ${key.text}`, part, key)]
+            : []),
+        ]);
+    });
   }
 
   #isTable(fields: readonly string[]): boolean {

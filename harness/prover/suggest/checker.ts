@@ -1,4 +1,5 @@
 /** # Counterexamples to induction, for a description with further clauses as invariants */
+
 import { type AnySnapshot, snapshotOf } from '../../../refinement/framework/viewRefinement.ts';
 import type { AnyConfiguration } from '../../system/roles.ts';
 import { type Goal, type Hypothesis, necessary, type Obligation } from '../proof/obligations.ts';
@@ -10,6 +11,7 @@ import { isTruthy } from '../symbolic/operators.ts';
 import { itemOf, type Value } from '../symbolic/values.ts';
 import { type AnyPacket, condition, type SymbolicState } from '../systems/subject.ts';
 import type { Clause, Pool, Predicate, Rows } from './pool.ts';
+import { pairsOf } from './pool.ts';
 import { compile } from './source.ts';
 
 /** The size of unbounded collections during the search. The proof afterwards has no such limit. */
@@ -37,6 +39,7 @@ export const snapshotIn = (
 
 export class Checker {
   readonly #configuration: AnyConfiguration;
+  readonly #hypothesis: Hypothesis;
   readonly #pool: Pool;
   readonly #queries: Queries;
   /** The one that failed last comes first. */
@@ -44,7 +47,7 @@ export class Checker {
   /** The sets of clauses for which an obligation had no counterexample. */
   readonly #kept = new Map<Obligation, (readonly Clause[])[]>();
   readonly #predicates = new Map<Clause, Predicate>();
-  readonly #formulas = new Map<SymbolicState, Map<Value, Map<Clause, Bool>>>();
+  readonly #formulas = new Map<SymbolicState | Value, Map<Value, Map<Clause, Bool>>>();
 
   constructor(
     configuration: AnyConfiguration,
@@ -53,6 +56,7 @@ export class Checker {
     queries: Queries,
   ) {
     this.#configuration = configuration;
+    this.#hypothesis = hypothesis;
     this.#pool = pool;
     this.#queries = queries;
     this.#obligations = hypothesis.subject.transitions.map((each) =>
@@ -84,7 +88,7 @@ export class Checker {
     const violations = [...(kept.length > 0 ? [] : goals), ...this.#goalsOf(obligation, open)].map(
       (goal) => {
         const others = goal.others.map((each) => itemOf(each));
-        const premise = and(goal.premise, this.#ofPackets(clauses, state, others));
+        const premise = and(goal.premise, this.#ofPackets(clauses, state, others, used));
         const violated = goals.includes(goal) ? goal.name : undefined;
         return { violated, others, formula: negationOf(facts, [{ ...goal, premise }]) };
       },
@@ -98,21 +102,19 @@ export class Checker {
       history.push(clauses);
       return undefined;
     }
-    const rowsOf = ({ hosts, ghost }: SymbolicState, packets: Items): Rows =>
-      this.#pool.rowsOf(
-        snapshotIn(this.#configuration, {
-          hosts: hosts.map((host) => lower(host, model)),
-          ghost: lower(ghost, model),
-        }),
-        [...packets, ...found.others]
-          .filter(({ guard }) => model.holds(guard))
-          .map(({ value }) => lower(value, model) as AnyPacket),
-      );
+    const rowsOf = ({ hosts, ghost }: SymbolicState, items: Items): Rows => {
+      const packets = items
+        .filter(({ guard }) => model.holds(guard))
+        .map(({ value }) => lower(value, model) as AnyPacket);
+      const real = { hosts: hosts.map((host) => lower(host, model)), ghost: lower(ghost, model) };
+      const pairs = pairsOf(hypothesis.subject, packets);
+      return this.#pool.rowsOf(snapshotIn(this.#configuration, real), packets, pairs);
+    };
     return {
       label,
       violated: found.violated,
-      before: rowsOf(state, used),
-      after: found.violated ? new Map() : rowsOf(step.after, step.sends),
+      before: rowsOf(state, [...used, ...found.others]),
+      after: found.violated ? new Map() : rowsOf(step.after, [...found.others, ...step.sends]),
     };
   }
 
@@ -140,33 +142,74 @@ export class Checker {
           ...goal,
           others: [packet],
           premise,
-          conclusion: this.#formula(clauses, after, packet),
+          conclusion: and(
+            this.#formula(clauses, after, packet),
+            ...sends.map(({ guard, value }) =>
+              implies(guard, this.#ofPair(clauses, packet, value)),
+            ),
+          ),
         };
       }),
     ];
   }
 
-  #ofPackets(clauses: readonly Clause[], state: SymbolicState, packets: Items): Bool {
+  /** The clauses about each of the packets, and about its pairs with those before it. */
+  #ofPackets(
+    clauses: readonly Clause[],
+    state: SymbolicState,
+    packets: Items,
+    earlier: Items = [],
+  ): Bool {
+    const isLossy = this.#hypothesis.subject.channels === undefined;
     return and(
-      ...packets.map(({ guard, value }) => implies(guard, this.#formula(clauses, state, value))),
+      ...packets.map(({ guard, value }, index) =>
+        implies(
+          guard,
+          and(
+            this.#formula(clauses, state, value),
+            ...[...earlier, ...packets.slice(0, isLossy ? index + 1 : index)].map((other) =>
+              implies(other.guard, this.#ofPair(clauses, other.value, value)),
+            ),
+          ),
+        ),
+      ),
+    );
+  }
+
+  #ofPair(clauses: readonly Clause[], first: Value, second: Value): Bool {
+    const inOrder = (a: Value, b: Value): Bool => this.#evaluate(clauses, 2, a, b, [a, b]);
+    return and(
+      inOrder(first, second),
+      or(this.#hypothesis.areOrdered(first, second), inOrder(second, first)),
     );
   }
 
   /** The clauses about a packet or, without one, about the hosts. */
   #formula(clauses: readonly Clause[], state: SymbolicState, packet?: Value): Bool {
+    const args = [...(packet ? [packet] : []), snapshotIn(this.#configuration, state)];
+    return this.#evaluate(clauses, args.length - 1, state, packet, args);
+  }
+
+  /** The clauses about this number of packets. The two keys determine the arguments. */
+  #evaluate(
+    clauses: readonly Clause[],
+    packets: number,
+    outerKey: SymbolicState | Value,
+    innerKey: Value,
+    args: readonly unknown[],
+  ): Bool {
     const formulas = cached(
-      cached(this.#formulas, state, () => new Map()),
-      packet,
+      cached(this.#formulas, outerKey, () => new Map()),
+      innerKey,
       () => new Map<Clause, Bool>(),
     );
-    const args = [...(packet ? [packet] : []), snapshotIn(this.#configuration, state)];
     const evaluate = (clause: Clause): Bool => {
       const predicate = cached(this.#predicates, clause, () => compile<Predicate>(clause.source));
       return condition('', () => isTruthy(interpret(predicate, ...args))).result;
     };
     return and(
       ...clauses
-        .filter(({ template }) => (template.type === undefined) === (packet === undefined))
+        .filter(({ template }) => template.types.length === packets)
         .map((clause) => cached(formulas, clause, () => evaluate(clause))),
     );
   }

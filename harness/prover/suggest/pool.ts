@@ -5,9 +5,11 @@
  * gives one row of truth values for each binding of a template's variables. A clause that is false in one row and true
  * in all accepted rows is a hitting set of their differences.
  */
+
 import type { AnySnapshot } from '../../../refinement/framework/viewRefinement.ts';
+import { partnersOf } from '../proof/concrete.ts';
 import { cached } from '../smt/terms.ts';
-import type { AnyPacket } from '../systems/subject.ts';
+import type { AnyPacket, Subject } from '../systems/subject.ts';
 import type { Literal } from './atoms.ts';
 import { compile, conjunction, type Disjunction, functionSource } from './source.ts';
 import type { Template } from './templates.ts';
@@ -22,7 +24,13 @@ const WORD_BITS = 30;
 type Row = readonly number[];
 /** The rows of one state. */
 export type Rows = ReadonlyMap<Template, readonly Row[]>;
+export type PacketPair = readonly [first: AnyPacket, second: AnyPacket];
 export type Predicate = (...args: readonly unknown[]) => boolean;
+
+export const pairsOf = (subject: Subject, packets: readonly AnyPacket[]): readonly PacketPair[] =>
+  packets.flatMap((first, index) =>
+    partnersOf(subject, packets, index).map((second) => [first, second] as const),
+  );
 
 const bitOf = (row: Row, atom: number): number =>
   ((row[(atom / WORD_BITS) | 0] as number) >> (atom % WORD_BITS)) & 1;
@@ -104,13 +112,20 @@ export class Pool {
       );
   }
 
-  rowsOf(snapshot: AnySnapshot, packets: readonly AnyPacket[]): Rows {
+  /** Without a snapshot, only the pairs have rows. */
+  rowsOf(
+    snapshot: AnySnapshot | undefined,
+    packets: readonly AnyPacket[],
+    pairs: readonly PacketPair[] = [],
+  ): Rows {
     return new Map(
       Array.from(this.#evaluators, ([template, evaluate]) => {
         this.#emitted = [];
         try {
-          if (template.type === undefined) evaluate(snapshot);
-          else for (const packet of packets) evaluate(packet, snapshot);
+          const { length } = template.types;
+          if (length === 2) for (const pair of pairs) evaluate(...pair);
+          else if (length === 1) for (const packet of packets) evaluate(packet, snapshot);
+          else if (snapshot) evaluate(snapshot);
         } catch (error) {
           // The types do not cover states after an exception, or with other numbers of hosts.
           if (!(error instanceof TypeError)) throw error;

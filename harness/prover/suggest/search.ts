@@ -21,17 +21,25 @@ export class Search {
   readonly #check: (clauses: Clauses) => Promise<Step | undefined>;
   /** All counterexamples so far. They are tried before the solver. */
   readonly #steps: Step[] = [];
-  #remaining: number;
+  readonly #mayContinue: () => boolean;
 
-  constructor(pool: Pool, check: (clauses: Clauses) => Promise<Step | undefined>, limit: number) {
+  constructor(
+    pool: Pool,
+    check: (clauses: Clauses) => Promise<Step | undefined>,
+    mayContinue: () => boolean,
+  ) {
     this.#pool = pool;
     this.#check = check;
-    this.#remaining = limit;
+    this.#mayContinue = mayContinue;
+  }
+
+  get counterexamples(): number {
+    return this.#steps.length;
   }
 
   async run(): Promise<{ readonly clauses: Clauses } | { readonly deadEnd: DeadEnd }> {
     let clauses: Clauses = [];
-    while (this.#remaining-- > 0) {
+    while (this.#mayContinue()) {
       const step = this.#recall(clauses) ?? (await this.#discover(clauses));
       if (step === undefined) return { clauses: await this.#minimize(clauses) };
       const clause = this.#strongest(this.#pool.excluding(step.before));
@@ -79,7 +87,7 @@ export class Search {
 
   /** Removes all clauses that no known step needs, the most expensive first, until the solver finds no further step. */
   async #minimize(inductive: Clauses): Promise<Clauses> {
-    while (this.#remaining-- > 0) {
+    while (this.#mayContinue()) {
       const clauses = inductive
         .toSorted((a, b) => b.cost - a.cost)
         .reduce(

@@ -1,6 +1,7 @@
 /** # Invariants as source text */
+
 import { cached } from '../smt/terms.ts';
-import { type Literal, quote } from './atoms.ts';
+import { type Literal, POSITION, quote } from './atoms.ts';
 import type { Template, Variable } from './templates.ts';
 
 /** One of the literals holds, for all values of the template's variables. */
@@ -10,6 +11,9 @@ export interface Disjunction {
 }
 
 const LINE_WIDTH = 84;
+
+/** The parts of a description, by the number of packets that their invariants are about. */
+export const TABLES = ['invariants', 'packetInvariants', 'pairInvariants'] as const;
 
 const indent = (lines: readonly string[]): readonly string[] => lines.map((line) => `  ${line}`);
 const mentions = (lines: readonly string[], name: string): boolean =>
@@ -30,25 +34,37 @@ function arrow(
   return [`(${parameters}) => {`, ...indent([...statements, ...last]), '}'];
 }
 
-const variablesIn = ({ variables }: Template, body: readonly string[]): readonly Variable[] =>
-  variables.filter(
-    ({ name }) => mentions(body, name) || (name === 'host' && mentions(body, 'next')),
+function variablesIn({ variables }: Template, body: readonly string[]): readonly Variable[] {
+  const text = [...body, ...variables.flatMap(({ isMember, list = '' }) => (isMember ? list : []))];
+  return variables.filter(
+    ({ name, isMember }) =>
+      isMember || mentions(text, name) || (name === 'host' && mentions(body, 'next')),
   );
+}
 
 /** The function that evaluates `body` for all values of the variables that it mentions. */
 export function functionSource(template: Template, body: readonly string[]): string {
   let statements = [] as readonly string[];
   let result = body;
-  for (const { name, list, declaration = [] } of variablesIn(template, body).toReversed()) {
+  for (const { name, list, isMember, declaration = [] } of variablesIn(
+    template,
+    body,
+  ).toReversed()) {
     statements = [...declaration, ...statements];
     if (list === undefined) continue;
-    const index = mentions(statements, 'index') ? ', index' : '';
-    result = enclose(`${list}.every(`, arrow(name + index, statements, result), ')');
+    const index = isMember ? POSITION : 'index';
+    const parameters = mentions([...statements, ...(isMember ? result : [])], index)
+      ? `${name}, ${index}`
+      : name;
+    result = enclose(`${list}.every(`, arrow(parameters, statements, result), ')');
     statements = [];
   }
+  if (template.types.length === 2 && body.join() === 'false')
+    return arrow('first, second', [], template.exemptions).join('\n');
   statements = [...template.exemptions.map((each) => `if (${each}) return true;`), ...statements];
+  if (template.types.length === 2) return arrow('first, second', statements, result).join('\n');
   const patterns = [
-    template.type === undefined ? [] : ['src', 'dst', 'msg'],
+    template.types.length === 0 ? [] : ['src', 'dst', 'msg'],
     ['hosts', 'roles', 'settings', 'ghost'],
   ]
     .map((names) => names.filter((name) => mentions([...statements, ...result], name)))
@@ -68,7 +84,7 @@ export function conjunction(clauses: readonly Disjunction[]): readonly string[] 
   });
 }
 
-const listed = (words: readonly string[]): string =>
+export const listed = (words: readonly string[]): string =>
   new Intl.ListFormat('en-GB').format(new Set(words));
 
 function nameOf(template: Template, clauses: readonly Disjunction[]): string {
@@ -77,9 +93,17 @@ function nameOf(template: Template, clauses: readonly Disjunction[]): string {
     .flatMap(({ field }) => field ?? []);
   const nouns = variablesIn(template, conjunction(clauses)).flatMap(({ noun }) => noun ?? []);
   const topic = listed(fields.map((field) => `\`${field}\``));
-  const messages = `\`${template.type}\` messages`;
-  if (clauses.some(({ literals }) => literals.length === 0)) return `no ${messages} are sent`;
-  if (template.type !== undefined)
+  const types = template.types.map((type) => `\`${type}\``);
+  const messages = `${listed(types)} messages`;
+  const isImpossible = clauses.some(({ literals }) => literals.length === 0);
+  if (types.length === 2) {
+    const two = types[0] === types[1] ? `two ${messages}` : messages;
+    return isImpossible
+      ? `${two} are never in flight together`
+      : `${two} have consistent ${topic || 'routes'}`;
+  }
+  if (types.length === 1 && isImpossible && nouns.length === 0) return `no ${messages} are sent`;
+  if (types.length === 1)
     return `${messages} ${topic ? `agree with ${topic}` : 'keep to their route'}`;
   return `${listed(nouns) || 'the system'} ${nouns.length > 1 ? 'have' : 'has'} consistent ${topic}`;
 }
@@ -94,21 +118,23 @@ export function descriptionSource(
     const loops = variablesIn(clause.template, conjunction([clause])).flatMap(({ name, list }) =>
       list ? [name, list] : [],
     );
-    cached(entries, JSON.stringify([clause.template.type, loops]), () => []).push(clause);
+    cached(entries, JSON.stringify([clause.template.types, loops]), () => []).push(clause);
   }
   const names = new Set(taken);
-  const parts = { invariants: [] as string[], packetInvariants: [] as string[] };
+  const parts = TABLES.map((): string[] => []);
   for (const entry of entries.values()) {
     const { template } = entry[0] as Disjunction;
     let name = nameOf(template, entry);
     for (let count = 2; names.has(name); count++) name = `${nameOf(template, entry)} (${count})`;
     names.add(name);
-    parts[template.type === undefined ? 'invariants' : 'packetInvariants'].push(
+    parts[template.types.length]?.push(
       ...enclose(`${quote(name)}: `, [functionSource(template, conjunction(entry))], ','),
     );
   }
-  return Object.entries(parts)
-    .flatMap(([part, lines]) => (lines.length > 0 ? [`${part}: {`, ...indent(lines), '},'] : []))
+  return parts
+    .flatMap((lines, index) =>
+      lines.length > 0 ? [`${TABLES[index]}: {`, ...indent(lines), '},'] : [],
+    )
     .join('\n');
 }
 

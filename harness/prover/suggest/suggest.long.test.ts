@@ -36,14 +36,71 @@ const counter = (skipped: number, name = 'the fields never differ') =>
     invariants: { [name]: ({ hosts }) => !hosts[0].state.hasDiffered },
   }).description;
 
+const vote = defineSystem({
+  name: 'vote',
+  messages: { vote: { side: ['left', 'right'] } },
+  initial: () => ({ voted: '', decided: '' }),
+  actions: {
+    cast({ state, hosts, choose, send, update }) {
+      if (state.voted !== '') return;
+      const side = choose(['left', 'right']);
+      update({ voted: side });
+      send(hosts, { type: 'vote', side });
+    },
+    decide({ choose, quorum, update }) {
+      const side = choose(['left', 'right']);
+      quorum(2, { type: 'vote', side });
+      update({ decided: side });
+    },
+  },
+  collects: ['vote'],
+  invariants: {
+    agreement: ({ hosts }) =>
+      ['left', 'right'].some((side) => hosts.every(({ state }) => state.decided !== side)),
+  },
+}).description;
+
+const movingKeys = defineSystem({
+  name: 'keys',
+  network: 'reliable',
+  messages: { move: { key: 'number' } },
+  initial: ({ me, hosts }) => ({
+    owned: new Set(me === hosts[0] ? [0, 1] : []),
+    used: new Set<number>(),
+  }),
+  actions: {
+    use({ state: { owned, used }, choose, update }) {
+      if (owned.size > 0) update({ used: new Set(used).add(choose([...owned])) });
+    },
+    give({ state, next, choose, send, update }) {
+      if (state.owned.size === 0) return;
+      const key = choose([...state.owned]);
+      const without = (keys) => new Set([...keys].filter((each) => each !== key));
+      update({ owned: without(state.owned), used: without(state.used) });
+      send(next, { type: 'move', key });
+    },
+  },
+  on: {
+    move: ({ state, message, update }) => update({ owned: new Set(state.owned).add(message.key) }),
+  },
+  invariants: {
+    'one host uses a key': ({ hosts }) =>
+      hosts.every((a) =>
+        hosts.every((b) => a === b || [...a.state.used].every((key) => !b.state.used.has(key))),
+      ),
+  },
+}).description;
+
 test.each([
   ['the repaired ring', { ...inductiveRing.description, invariants: {}, packetInvariants: {} }],
   ['two-phase commit', twoPhase.description],
+  ['a vote, by counting hosts', vote],
+  ['moving keys, by their members and pairs of packets', movingKeys],
 ])('a few suggested invariants prove %s', async (_, description) => {
   const suggestion = await suggestFor(description, 3);
   if (!('source' in suggestion)) throw new Error(suggestion.message);
-  const { invariants, packetInvariants } = compile<AnyDescription>(`{${suggestion.source}}`);
-  expect(Object.keys({ ...invariants, ...packetInvariants }).length).toBeLessThanOrEqual(10);
+  const tables = Object.values(compile<AnyDescription>(`{${suggestion.source}}`));
+  expect(tables.flatMap(Object.keys).length).toBeLessThanOrEqual(10);
   expect(suggestion.source.split('\n').length).toBeLessThan(90);
   expect(suggestion.source).not.toMatch(/'[abc]'|[3-9]/);
 });
@@ -78,5 +135,5 @@ test('a suggestion is repeatable, and avoids the names that are taken', async ()
 });
 
 test('the search ends at its limit', async () => {
-  expect(await suggestFor(counter(-1), 1, 0.002)).toEqual(failure('limit'));
+  expect(await suggestFor(counter(-1), 1, 0.002)).toEqual(failure('limit. It tried clauses'));
 });

@@ -4,6 +4,7 @@
  * Nothing in this folder is trusted. Its result is source text, which is compiled, added to the description, and proved
  * like invariants that were written by hand.
  */
+
 import { setImmediate } from 'node:timers/promises';
 import { plural } from '../../../impl/commandLine/counts.ts';
 import type { SettingValue } from '../../../protocol/framework/described/handlers.ts';
@@ -18,13 +19,13 @@ import { Queries } from '../proof/queries.ts';
 import { initialStates, sampleSteps } from '../proof/samples.ts';
 import type { Solver } from '../smt/solver.ts';
 import { cached } from '../smt/terms.ts';
-import { describedSubject } from '../systems/described.ts';
+import { allowsPairs, describedSubject } from '../systems/described.ts';
 import type { AnyPacket } from '../systems/subject.ts';
 import { Checker, snapshotIn } from './checker.ts';
-import { type Clause, MAX_LITERALS, Pool } from './pool.ts';
+import { type Clause, MAX_LITERALS, Pool, pairsOf } from './pool.ts';
 import { type DeadEnd, Search } from './search.ts';
-import { compile, descriptionSource } from './source.ts';
-import { type Topology, templatesOf } from './templates.ts';
+import { compile, descriptionSource, listed, TABLES } from './source.ts';
+import { type Template, type Topology, templatesOf } from './templates.ts';
 
 interface Selected {
   readonly hosts: number;
@@ -46,7 +47,12 @@ const BEHAVIOURS = 80;
 const CHECKED_STEPS = 4_000;
 /** The pool sees about this many packets of a configuration's behaviours, each with one state. */
 const MAX_PACKETS = 30_000;
+const MAX_PAIRS = 100_000;
 const MAX_ROUNDS = 400;
+/** With the proofs before and after it, a hopeless search ends within two minutes. */
+const MAX_SEARCH_MS = 75_000;
+/** A query of the search gets this share of the solver's limit, so that it cannot outlast the search by much. */
+const QUERY_EFFORT = 0.25;
 const MAX_CONFIGURATIONS = 16;
 const BY_HAND = 'Write an invariant that excludes the counterexample, then try --suggest again.';
 
@@ -57,7 +63,7 @@ function sampled(description: AnyDescription, { hosts, settings }: Selected, beh
 }
 type Sampled = ReturnType<typeof sampled>;
 
-function topologyOf(runs: readonly Sampled[]): Topology {
+function topologyOf(system: AnyDescription, runs: readonly Sampled[]): Topology {
   const routes = new Map<string, { from: number; to: number; size: number }[]>();
   for (const {
     configuration: { hosts, roles },
@@ -71,7 +77,13 @@ function topologyOf(runs: readonly Sampled[]): Topology {
       });
   }
   const byType = [...routes.values()];
+  const networks = runs.map(({ subject }) => subject.channels);
+  const order = networks.some((each) => each?.isInOrder) ? 'ordered' : 'unordered';
   return {
+    pairs:
+      !system.strangers && networks.every((each) => allowsPairs(system, each === undefined))
+        ? order
+        : 'none',
     isRing: byType.some((all) => all.every(({ from, to, size }) => to === (from + 1) % size)),
     hasLeader: byType.some((all) => all.every(({ from, to }) => from === 0 || to === 0)),
   };
@@ -109,6 +121,19 @@ async function acceptSamples(
   }
 }
 
+/** Only a step that sends a packet makes new pairs. */
+function acceptPairs(pool: Pool, { subject, samples }: Sampled): void {
+  const sending = samples.flatMap(({ step }) =>
+    step.sends.length > 0 && !step.hasThrown ? step : [],
+  );
+  const share = MAX_PAIRS / sending.reduce((sum, { after }) => sum + after.packets.length ** 2, 1);
+  const random = new Random(1);
+  for (const { after } of sending) {
+    if (random.happens(share))
+      pool.accept(pool.rowsOf(undefined, [], pairsOf(subject, after.packets)));
+  }
+}
+
 function violationIn({ samples, subject }: Sampled): Failure | undefined {
   for (const { step } of samples.slice(0, CHECKED_STEPS)) {
     const [violated] = step.violations();
@@ -121,13 +146,27 @@ function violationIn({ samples, subject }: Sampled): Failure | undefined {
   return undefined;
 }
 
-const explain = (deadEnd: DeadEnd): Failure =>
-  deadEnd === 'limit'
-    ? { message: 'The search has reached its limit.', hint: `${BY_HAND} Or raise --effort.` }
+function explain(
+  deadEnd: DeadEnd,
+  templates: readonly Template[],
+  counterexamples: number,
+): Failure {
+  const facts = templates.reduce((sum, { atoms }) => sum + atoms.length, 0);
+  const subjects = templates.flatMap(({ types, variables }) => [
+    ['hosts', 'packets', 'pairs of packets'][types.length] as string,
+    ...variables.flatMap(({ isMember, noun = '' }) => (isMember ? noun : [])),
+  ]);
+  const tried = `It tried clauses of up to ${MAX_LITERALS} out of ${plural(facts, 'fact')} about ${listed(subjects)}, on ${plural(counterexamples, 'counterexample')} to induction.`;
+  return deadEnd === 'limit'
+    ? {
+        message: `The search has reached its limit. ${tried}`,
+        hint: `${BY_HAND} Or raise --effort.`,
+      }
     : {
-        message: `No clauses of up to ${MAX_LITERALS} simple facts keep ${deadEnd.label} from violating "${deadEnd.violated}". The system may be wrong, or need ghost state, or an invariant about quorums, all entries of a collection, or pairs of packets.`,
-        hint: BY_HAND,
+        message: `The search cannot keep ${deadEnd.label} from violating "${deadEnd.violated}". ${tried}`,
+        hint: `The system may be wrong, or need ghost state. ${BY_HAND}`,
       };
+}
 
 async function findSource(
   description: AnyDescription,
@@ -135,6 +174,7 @@ async function findSource(
   { solver, effort = 1, onProgress }: SuggestOptions,
 ): Promise<Suggestion> {
   const system = validateDescription(description);
+  const deadline = performance.now() + Math.max(1, effort) * MAX_SEARCH_MS;
   const queries = new Queries(solver, effort);
   const runs = [];
   for (const each of selected) {
@@ -152,10 +192,15 @@ async function findSource(
     .slice(0, 1)
     .map((hosts) => sampled(description, { ...last, hosts }));
   const all = [...runs, ...larger.filter((run) => violationIn(run) === undefined)];
-  const pool = new Pool(templatesOf(system, runs, topologyOf(all)));
-  for (const run of all) await acceptSamples(pool, run);
+  const templates = templatesOf(system, runs, topologyOf(system, all));
+  const pool = new Pool(templates);
+  for (const run of all) {
+    await acceptSamples(pool, run);
+    acceptPairs(pool, run);
+  }
+  const shortQueries = new Queries(solver, effort * QUERY_EFFORT);
   const checkers = runs.map(
-    ({ configuration, hypothesis }) => new Checker(configuration, hypothesis, pool, queries),
+    ({ configuration, hypothesis }) => new Checker(configuration, hypothesis, pool, shortQueries),
   );
   let count = 0;
   const check = async (clauses: readonly Clause[]) => {
@@ -166,8 +211,14 @@ async function findSource(
     }
     return undefined;
   };
-  const result = await new Search(pool, check, effort * MAX_ROUNDS).run();
-  if ('deadEnd' in result) return explain(result.deadEnd);
+  let rounds = 0;
+  const search = new Search(
+    pool,
+    check,
+    () => rounds++ < effort * MAX_ROUNDS && performance.now() < deadline,
+  );
+  const result = await search.run();
+  if ('deadEnd' in result) return explain(result.deadEnd, templates, search.counterexamples);
   const taken = Object.keys({
     ...system.invariants,
     ...system.packetInvariants,
@@ -178,12 +229,12 @@ async function findSource(
 
 /** The description's own entries come last, so none can be replaced. */
 function withSource(description: AnyDescription, source: string): AnyDescription {
-  const { invariants, packetInvariants } = compile<AnyDescription>(`{${source}}`);
-  return {
-    ...description,
-    invariants: { ...invariants, ...description.invariants },
-    packetInvariants: { ...packetInvariants, ...description.packetInvariants },
-  };
+  const added = compile<AnyDescription>(`{${source}}`);
+  const tables = TABLES.filter((name) => added[name]).map((name) => [
+    name,
+    { ...added[name], ...description[name] },
+  ]);
+  return { ...description, ...Object.fromEntries(tables) };
 }
 
 /** Looks for invariants with which all `selected` configurations can be proved. Those with few hosts come first. */

@@ -1,4 +1,5 @@
 /** # Templates: what an invariant may be about, such as any two hosts, or a packet with its sender and receiver */
+
 import type { SettingValue } from '../../../protocol/framework/described/handlers.ts';
 import type { AnyDescription } from '../../system/description.ts';
 import type { AnyConfiguration } from '../../system/roles.ts';
@@ -7,12 +8,16 @@ import { constant, type Type } from '../symbolic/types.ts';
 import {
   type Atom,
   alternatives,
+  elementsOf,
   fieldTypes,
   Grammar,
   groupOf,
   isNumber,
+  keysOf,
+  kindOf,
   member,
   type Operand,
+  POSITION,
   quote,
 } from './atoms.ts';
 
@@ -24,12 +29,14 @@ export interface Variable {
   readonly declaration?: readonly string[];
   /** What the name of an invariant calls it. */
   readonly noun?: string;
+  /** True if its list may be empty, so that it matters even to a clause that does not mention it. */
+  readonly isMember?: boolean;
   readonly roots: readonly Operand[];
 }
 
 export interface Template {
-  /** The type of the message, for a packet invariant. */
-  readonly type?: string;
+  /** The types of the messages: one for a packet invariant, and two for a pair invariant. */
+  readonly types: readonly string[];
   /** Conditions under which the invariant says nothing. */
   readonly exemptions: readonly string[];
   readonly variables: readonly Variable[];
@@ -50,12 +57,14 @@ interface Group {
   readonly states: readonly Type[];
 }
 
-/** What the packets of random behaviours show about a system without roles. */
+/** What is known of a system's network. Rings and leaders show in the packets of a system without roles. */
 export interface Topology {
   /** Messages of some type go only to the next host. */
   readonly isRing: boolean;
   /** Messages of some type go only to the first host, or come only from it. */
   readonly hasLeader: boolean;
+  /** Whether pair invariants are possible, and whether the order of the two packets may matter. */
+  readonly pairs: 'none' | 'unordered' | 'ordered';
 }
 
 function groupsOf(
@@ -172,63 +181,136 @@ function endsOf(
   );
 }
 
+/** For each collection in the roots, a variable that ranges over its keys or elements. */
+const membersOf = (grammar: Grammar, roots: readonly Operand[]): readonly Variable[] =>
+  roots
+    .flatMap((root) => grammar.collectionsOf(root))
+    .flatMap(({ text, types, field = '' }) => {
+      const kind = kindOf(types);
+      const name = kind === 'map' ? 'key' : 'element';
+      const member = {
+        text: name,
+        types: kind === 'array' ? elementsOf(types) : keysOf(types),
+        cost: 1,
+        field,
+      };
+      if (member.types.length === 0) return [];
+      const position: Operand = { text: POSITION, types: [{ kind: 'natural' }], cost: 1 };
+      return {
+        name,
+        list: kind === 'array' ? text : `[...${text}${kind === 'map' ? '.keys()' : ''}]`,
+        noun: `each ${name} of \`${field}\``,
+        isMember: true,
+        roots: kind === 'array' ? [member, position] : [member],
+      };
+    });
+
+/** The types of the packets that hosts send, by the type of their message. */
+const packetsOf = (system: AnyDescription, typed: readonly TypedConfiguration[]) =>
+  Object.keys(system.messages)
+    .map((type) => ({ type, packets: typed.flatMap(({ types }) => types.packets.get(type) ?? []) }))
+    .filter(({ packets }) => packets.length > 0);
+
+const packetRoots = (packets: readonly Type[], prefix = ''): readonly Operand[] =>
+  ['msg', 'src', 'dst'].map((name) => ({
+    text: prefix + name,
+    types: fieldTypes(packets, name),
+    cost: 0,
+  }));
+
+const forMessage = (template: Template, { strangers }: AnyDescription, type: string): Template => ({
+  ...template,
+  types: [type],
+  exemptions: [
+    `msg.type !== ${quote(type)}`,
+    ...(strangers ? ['hosts.every(({ name }) => name !== src)'] : []),
+  ],
+});
+
+/** The hosts that any invariant may name: the only one of a role, or the first. */
+const fixedHosts = (
+  { counts }: AnyDescription,
+  groups: readonly Group[],
+  hasLeader: boolean,
+): readonly Operand[] =>
+  groups.flatMap((group) => {
+    if (group.isSingle || hasLeader) return rootsOf(`${group.list}[0]`, group, 0);
+    return counts ? [] : nameOf('hosts[0]', group, 4);
+  });
+
+/** These read no state, so only the packets that a step sends can violate them. */
+function pairTemplates(
+  sent: ReturnType<typeof packetsOf>,
+  grammar: Grammar,
+  isOrdered: boolean,
+): readonly Template[] {
+  return sent.flatMap((first, index) =>
+    sent.slice(isOrdered ? 0 : index).map((second) => ({
+      types: [first.type, second.type],
+      exemptions: [
+        `first.msg.type !== ${quote(first.type)} || second.msg.type !== ${quote(second.type)}`,
+      ],
+      variables: [],
+      atoms: grammar.atomsOf(
+        [...packetRoots(first.packets, 'first.'), ...packetRoots(second.packets, 'second.')],
+        new Map(),
+      ),
+    })),
+  );
+}
+
 export function templatesOf(
   system: AnyDescription,
   typed: readonly TypedConfiguration[],
-  { isRing, hasLeader }: Topology,
+  { isRing, hasLeader, pairs }: Topology,
 ): readonly Template[] {
   const groups = groupsOf(system, typed);
   const lists = listsOf(groups);
   const grammar = new Grammar(groups.flatMap(({ names }) => names));
   const crowds = groups.filter(({ isSingle }) => !isSingle);
+  const voters = new Map(crowds.map(({ list, states }) => [list, states]));
   const rings = isRing ? groups : [];
-  const shared = [
-    ...groups.flatMap((group) =>
-      group.isSingle || hasLeader
-        ? rootsOf(`${group.list}[0]`, group, 0)
-        : system.counts
-          ? []
-          : nameOf('hosts[0]', group, 4),
-    ),
-    ...sharedRoots(typed),
-  ];
+  const shared = [...fixedHosts(system, groups, hasLeader), ...sharedRoots(typed)];
   const highest = new Map(
     crowds.flatMap((group) => maxima(grammar, group)).map((each) => [each.name, each]),
   );
   const template = (own: readonly Variable[], roots: readonly Operand[] = []): Template => ({
+    types: [],
     exemptions: [],
     variables: [...highest.values(), ...own],
     atoms: grammar.atomsOf(
       [...roots, ...[...own, ...highest.values()].flatMap((each) => each.roots), ...shared],
       lists,
+      voters,
     ),
   });
-  const ofHosts = crowds.flatMap((group, index) =>
-    crowds
-      .slice(index)
-      .map((other) =>
-        template([
-          every('host', group, 0),
-          ...rings.map(() => successor('next', 'index', rootsOf('next', group, 1))),
-          every('other', other, 1),
-        ]),
+  const anyHost = (cost: number) =>
+    crowds.length > 0 ? crowds.map((group) => [every('host', group, cost)]) : [[]];
+  const ofHosts = crowds.flatMap((group, index) => {
+    const host = every('host', group, 0);
+    const next = rings.map(() => successor('next', 'index', rootsOf('next', group, 1)));
+    return [
+      ...crowds.slice(index).map((other) => template([host, ...next, every('other', other, 1)])),
+      ...membersOf(grammar, host.roots).flatMap((member) =>
+        crowds.map((other) => template([host, member, every('other', other, 1)])),
       ),
-  );
-  const ofPackets = Object.keys(system.messages).flatMap((type) => {
-    const packets = typed.flatMap(({ types }) => types.packets.get(type) ?? []);
-    if (packets.length === 0) return [];
-    const ends = endsOf(packets, crowds, isRing);
-    const roots = ['msg', 'src', 'dst'].map((text) => ({
-      text,
-      types: fieldTypes(packets, text),
-      cost: 0,
-    }));
-    const exemptions = [
-      `msg.type !== ${quote(type)}`,
-      ...(system.strangers ? ['hosts.every(({ name }) => name !== src)'] : []),
     ];
-    const bystanders = crowds.length > 0 ? crowds.map((group) => [every('host', group, 3)]) : [[]];
-    return bystanders.map((host) => ({ ...template([...ends, ...host], roots), type, exemptions }));
   });
-  return [...(crowds.length > 0 ? ofHosts : [template([])]), ...ofPackets];
+  const ofShared = membersOf(grammar, shared).flatMap((member) =>
+    anyHost(1).map((host) => template([member, ...host])),
+  );
+  const sent = packetsOf(system, typed);
+  const ofPackets = sent.flatMap(({ type, packets }) => {
+    const ends = endsOf(packets, crowds, isRing);
+    const roots = packetRoots(packets);
+    return [[], ...membersOf(grammar, roots).map((member) => [member])]
+      .flatMap((member) => anyHost(3).map((host) => template([...ends, ...member, ...host], roots)))
+      .map((each) => forMessage(each, system, type));
+  });
+  return [
+    ...(crowds.length > 0 ? ofHosts : [template([])]),
+    ...ofShared,
+    ...ofPackets,
+    ...(pairs === 'none' ? [] : pairTemplates(sent, grammar, pairs === 'ordered')),
+  ];
 }
