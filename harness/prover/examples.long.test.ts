@@ -3,6 +3,7 @@ import ring from '../examples/inductiveRing.ts';
 import alternatingBit from '../examples/provedAlternatingBit.ts';
 import fencing from '../examples/provedFencing.ts';
 import hashTable from '../examples/provedHashTable.ts';
+import multiPaxos from '../examples/provedMultiPaxos.ts';
 import paxos from '../examples/provedPaxos.ts';
 import twoPhase from '../examples/provedTwoPhase.ts';
 import { runBatch } from '../search/campaign/batch.ts';
@@ -20,6 +21,7 @@ for (const [system, hosts] of [
   [ring, 3],
   [twoPhase, 3],
   [paxos, 3],
+  [multiPaxos, 5],
   [fencing, 4],
   [hashTable, 3],
   [alternatingBit, 2],
