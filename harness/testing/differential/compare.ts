@@ -53,9 +53,11 @@ export function load({ source }: GeneratedDescription) {
     snapshots.add(serialise({ hosts, time }));
     return true;
   };
-  const description: Untyped = compileFunction(`'use strict';\n${source}`, ['observe'])(observe);
-  return { description, snapshots };
+  return { description: compile(source, observe), snapshots };
 }
+
+export const compile = (source: string, observe: (snapshot: Untyped) => boolean): Untyped =>
+  compileFunction(`'use strict';\n${source}`, ['observe'])(observe);
 
 /** `explored` is absent if the explorer reports a function that is not pure. */
 async function explore(generated: GeneratedDescription, keepOrder = false) {

@@ -1,6 +1,7 @@
 import { expect, onTestFinished, test } from 'vitest';
 import { openSolver } from '../../prover/smt/solver.ts';
 import { compareProver } from './compareProver.ts';
+import { compareVariants } from './metamorphic.ts';
 
 test('the explorer finds no violation of what is proved of random descriptions', async () => {
   const solver = await openSolver();
@@ -16,4 +17,16 @@ test('the explorer finds no violation of what is proved of random descriptions',
   }
   for (const outcome of ['proved', 'counterexample', 'violated at first'])
     expect(seen.filter((each) => each === outcome).length, outcome).toBeGreaterThanOrEqual(3);
+}, 900_000);
+
+test("the prover's verdict does not depend on names", async () => {
+  const solver = await openSolver();
+  onTestFinished(() => solver.close());
+  for (const seed of [0, 3, 6]) {
+    const { disagreement } = await compareVariants(seed, solver);
+    expect(
+      disagreement,
+      `npm run differential -- --variants --prover --seed ${seed} --count 1`,
+    ).toBeUndefined();
+  }
 }, 900_000);

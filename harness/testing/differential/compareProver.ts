@@ -38,7 +38,10 @@ const PROPERTIES: Readonly<Record<string, readonly Predicate[]>> = {
     ({ hosts }) => hosts.every(({ state }: Untyped) => !state.f || state.n > 0),
     ({ hosts }) => hosts[0].state.n >= hosts.at(-1).state.n,
     ({ hosts }) => !hosts.at(-1).state.f,
-    ({ hosts: [{ state }] }) => !state.s?.has(1) && state.m?.get(0) !== true && state.n < 3,
+    ({ hosts: [{ state }] }) => {
+      const { s, m, n } = { s: undefined, m: undefined, ...state };
+      return !s?.has(1) && m?.get(0) !== true && n < 3;
+    },
     ({ hosts, ghost }) => ghost <= Math.max(...hosts.map(({ state }: Untyped) => state.n)),
   ],
   packet: [

@@ -1,6 +1,7 @@
 import { expect, test } from 'vitest';
 import { gateOrSoak } from '../effort.ts';
 import { compareCheckers } from './compare.ts';
+import { compareVariants } from './metamorphic.ts';
 
 const MIN_DESCRIPTIONS = gateOrSoak(100, 400);
 
@@ -17,6 +18,22 @@ const OUTCOMES = [
   'a campaign finds a violation of liveness',
   'a campaign finds a violation of a feature reported as unchecked',
 ];
+
+test('verdicts depend neither on names nor on the kind of a table, and more options remove no violation', async () => {
+  const seen = new Set<string>();
+  for (let seed = 0; seed < gateOrSoak(90, 300); seed++) {
+    const { outcomes, disagreement } = await compareVariants(seed);
+    expect(
+      disagreement,
+      `npm run differential -- --variants --seed ${seed} --print`,
+    ).toBeUndefined();
+    for (const outcome of outcomes) seen.add(outcome);
+  }
+  for (const relation of ['other names', 'fewer options', 'a Map for a record']) {
+    for (const verdict of ['holds', 'violated', 'liveness violated'])
+      expect(seen).toContain(`${relation}: ${verdict}`);
+  }
+});
 
 test('the explorer agrees with a naive search and with campaigns on random descriptions', async () => {
   const seen = new Set<string>();

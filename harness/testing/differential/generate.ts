@@ -35,6 +35,8 @@ const FEATURES = {
   throws: 0.02,
   sortsHosts: 0.03,
   moduleState: 0.02,
+  /** Only the delivery of a request reaches the goal of `eventually`, and its handler may defer it. */
+  request: 0.05,
 };
 
 export type Feature = keyof typeof FEATURES;
@@ -45,13 +47,22 @@ export interface GeneratedDescription {
   readonly features: ReadonlySet<Feature>;
 }
 
-export function generate(seed: number, without: readonly Feature[] = []): GeneratedDescription {
+export function generate(
+  seed: number,
+  without: readonly Feature[] = [],
+  needed: readonly Feature[] = [],
+): GeneratedDescription {
   const random = new Random(seed);
   const names = Object.keys(FEATURES) as Feature[];
   const features = new Set(names.filter((name) => random.happens(FEATURES[name])));
   for (const name of without) features.delete(name);
+  for (const name of needed) features.add(name);
   if (features.has('watchdog')) features.add('timers').add('eventually');
   if (!features.has('clocks')) features.delete('wallClock');
+  if (features.has('request')) {
+    features.add('eventually').delete('silent');
+    features.delete('watchdog');
+  }
   if (features.has('silent')) {
     for (const name of ['quorum', 'defer', 'clients', 'strangers'] as const) features.delete(name);
   }
@@ -61,6 +72,8 @@ export function generate(seed: number, without: readonly Feature[] = []): Genera
 const NETWORKS = ["'lossy'", "'lossy'", "'reliable'", "'in order'", "['reliable', 'in order']"];
 const DELAYS = [30, 50, 100, 150, 400];
 const TIMERS = ['t', 'u'];
+const SUBMIT =
+  "(h) => { if (h.state.left < 0) return; h.update({ left: -1 }); h.send(h.hosts.at(-1), { type: 'p', v: 1 }); }";
 const EXPIRE = '(h) => { h.update({ f: true }); }';
 
 /** The type of the message that a handler receives; the empty string for actions and timers. */
@@ -144,10 +157,11 @@ class DescriptionWriter {
       has('after') && has('watchdog') && `expire: { after: ${this.#delays[2]}, do: ${EXPIRE} }`,
       has('after') && `slow: { after: ${this.#delays[0]}, do: ${handler('')} }`,
       has('after') && this.#maybe(0.4, `slower: { after: ${this.#delays[1]}, do: ${handler('')} }`),
+      has('request') && `submit: ${SUBMIT}`,
       has('quorum') && `decide: (h) => { ${this.#quorum()} }`,
     ];
     const on = [
-      this.#maybe(0.9, `p: ${handler('p')}`),
+      has('request') ? `p: ${this.#serve()}` : this.#maybe(0.9, `p: ${handler('p')}`),
       this.#maybe(0.7, `q: ${handler('q')}`),
       has('clients')
         && `get: (h) => { ${this.#update('p')} h.send(h.from, { type: 'ok', v: ${this.#pick('h.message.v', 'h.message.v', 'h.state.n')} }); }`,
@@ -171,6 +185,14 @@ class DescriptionWriter {
       ],
       ',\n',
     );
+  }
+
+  #serve(): string {
+    const isBusy = this.#pick(
+      this.#condition('p'),
+      this.#has('choose') && 'h.choose([true, false])',
+    );
+    return `(h) => { if (${isBusy}) return h.defer(); h.update({ f: true }); }`;
   }
 
   #initial(): string {
@@ -256,13 +278,17 @@ class DescriptionWriter {
       this.#has('set')
         && `s: new Set(${this.#pick(`[...h.state.s, ${value}]`, `[...h.state.s, ${value}]`, `[${value}, ...h.state.s]`, trigger === 'q' && '[...h.state.s, ...h.message.s]')})`,
       this.#has('map') && `m: new Map(h.state.m).set(${value}, h.state.f)`,
-      this.#has('record') && `r: { ...h.state.r, ['k' + ${value}]: 1 }`,
+      this.#has('record')
+        && `r: { ${this.#pick(`...h.state.r, ['k' + ${value}]: 1`, `['k' + ${value}]: 1, ...h.state.r`)} }`,
     ];
     const change = this.#pick(
       `n: ${this.#pick(value, '(h.state.n + 1) % 3', 'Math.min(h.state.n + 1, 2)')}`,
-      !this.#has('watchdog') && `f: ${this.#pick('true', 'true', 'false', '!h.state.f')}`,
+      !this.#has('watchdog')
+        && !this.#has('request')
+        && `f: ${this.#pick('true', 'true', 'false', '!h.state.f')}`,
       ...collections,
       ...collections,
+      this.#has('readsOrder') && (collections[2] ?? false),
     );
     return `h.update({ ${change} });`;
   }
@@ -289,7 +315,11 @@ class DescriptionWriter {
 
   #quorum(): string {
     const size = this.#pick('1', 'Math.min(2, h.hosts.length)');
-    const pattern = this.#pick('', ', v: 0', ', v: h.state.n');
+    const pattern = this.#pick(
+      '',
+      ', v: 0',
+      this.#has('choose') ? ', v: h.choose([0, 1])' : ', v: h.state.n',
+    );
     const change = this.#pick(
       'f: true',
       'n: Math.max(0, ...votes.map(({ message }) => message.v))',
@@ -328,7 +358,7 @@ class DescriptionWriter {
       has('packetInvariant')
         && `packetInvariants: { current: ({ src, msg }, { hosts }) => msg.type !== '${this.#pick('p', 'vote')}' || hosts.every(({ name, state }) => name !== src || ${this.#pick('msg.v <= state.n', '!state.f')}) }`,
       has('eventually')
-        && `eventually: { goal: ({ hosts }, then) => ${has('watchdog') ? 'hosts.at(-1).state.f' : goal} }`,
+        && `eventually: { goal: ({ hosts }, then) => ${has('watchdog') || has('request') ? 'hosts.at(-1).state.f' : goal} }`,
       bound !== '' && `exploreWhile: (${parameters}) => ${bound}`,
     ];
   }

@@ -1,4 +1,5 @@
 /** # `npm run differential`: compares the checkers on many random descriptions */
+
 import { Command } from 'commander';
 import { showCount } from '../../../impl/commandLine/counts.ts';
 import { wholeNumber } from '../../commands/cli/keyValueArguments.ts';
@@ -9,6 +10,9 @@ import { Random } from '../../simulation/random.ts';
 import { compareCheckers } from './compare.ts';
 import { compareProver, UNPROVABLE } from './compareProver.ts';
 import { generate } from './generate.ts';
+import { compareVariants, variantsOf } from './metamorphic.ts';
+
+type Flag = 'print' | 'prover' | 'loops' | 'variants';
 
 const {
   seed: first,
@@ -16,6 +20,7 @@ const {
   print,
   prover,
   loops,
+  variants,
 } = new Command('npm run differential --')
   .description(
     'compare the explorer with a naive search and with campaigns, on random descriptions',
@@ -25,25 +30,31 @@ const {
   .option('--print', 'print the first description as a module and exit')
   .option('--prover', 'compare the prover with the explorer instead')
   .option('--loops', "compare the prover's approximations with Node instead, on random programs")
+  .option('--variants', 'compare each checker with itself instead, on variants of a description')
   .parse()
-  .opts<{ seed: number; count: number; print?: true; prover?: true; loops?: true }>();
+  .opts<{ seed: number; count: number } & Partial<Record<Flag, true>>>();
 
 if (print && loops) {
   const { source, invariant = '' } = randomProgram(new Random(first));
   process.stdout.write(`${source}\n${invariant}\n`);
 } else if (print) {
   const head = "import { defineSystem } from 'ironfleet/harness';\nconst observe = () => true;";
-  process.stdout.write(
-    `${head}\nexport default defineSystem((() => {\n${generate(first, prover && UNPROVABLE).source}\n})());\n`,
-  );
+  const system = (source: string): string => `defineSystem((() => {\n${source}\n})());\n`;
+  const pair = variants && variantsOf(first, prover);
+  const original = pair?.original ?? generate(first, prover && UNPROVABLE).source;
+  process.stdout.write(`${head}\nexport default ${system(original)}`);
+  if (pair) process.stdout.write(`export const variant = ${system(pair.variant)}`);
 } else {
   const solver = (prover ?? loops) && (await openSolver());
-  const compareWithSolver = loops ? compareRandomProgram : compareProver;
+  const compare = (seed: number) => {
+    if (variants) return compareVariants(seed, solver);
+    return solver
+      ? (loops ? compareRandomProgram : compareProver)(seed, solver)
+      : compareCheckers(seed);
+  };
   const counts = new Map<string, number>();
   for (let seed = first; seed < first + count; seed++) {
-    const { outcomes, disagreement } = await (solver
-      ? compareWithSolver(seed, solver)
-      : compareCheckers(seed));
+    const { outcomes, disagreement } = await compare(seed);
     const kind = disagreement && `DISAGREEMENT: ${disagreement.split(':')[0]}`;
     for (const name of kind ? [kind] : outcomes) counts.set(name, (counts.get(name) ?? 0) + 1);
     if (disagreement === undefined) continue;

@@ -231,7 +231,7 @@ class Search {
       if (this.#system.clocks && now - host.since < (action.after ?? 0)) continue;
       const turn = `${host.name} ${name}`;
       const effects = this.#effects(action.do ?? action, world, host);
-      const enabled = effects.filter((effect) => hasEffect(host, effect));
+      const enabled = effects.filter((effect) => !effect.isBlocked && hasEffect(host, effect));
       for (const effect of enabled) yield this.#step(world, host, effect, { turn }, action.after);
       // If a host can choose to do nothing, doing so counts as its turn.
       if (enabled.length > 0 && enabled.length < effects.length) yield [{ turn }, world];
@@ -272,14 +272,17 @@ class Search {
       return;
     }
     const effects = this.#effects(on[packet.msg.type] ?? (() => {}), world, host, packet);
-    for (const effect of effects) {
+    for (const effect of effects.filter(({ isBlocked }) => !isBlocked)) {
       const isNoStep = !once && !hasEffect(host, effect) && effect.timersSet.length === 0;
       yield this.#step(rest, host, effect, { ...label, isNoStep });
     }
-    if (effects.length === 0 && !isReliable) yield [{ ...label, isNoStep: true }, world];
+    // If a host can choose to defer a message, doing so counts as its delivery.
+    const deferring = effects.filter(({ isBlocked }) => isBlocked).length;
+    if (deferring > 0 && (deferring < effects.length || !isReliable))
+      yield [{ ...label, isNoStep: true }, world];
   }
 
-  /** Returns all possible effects of a handler, except those that defer or lack a quorum. */
+  /** Returns all possible effects of a handler, including those that defer or lack a quorum. */
   #effects(
     handler: Untyped,
     world: World,
@@ -292,8 +295,9 @@ class Search {
       const repeated = runHandler(handler, host, context, replay(indices), packet);
       if (resultOf(effect) !== resultOf(repeated)) throw new SearchAborted('impure');
       return effect;
-    }).filter(({ isBlocked }) => !isBlocked);
-    if (effects.some(({ hasThrown }) => hasThrown)) throw new SearchAborted('violated');
+    });
+    if (effects.some(({ hasThrown, isBlocked }) => hasThrown && !isBlocked))
+      throw new SearchAborted('violated');
     return effects;
   }
 
