@@ -60,6 +60,44 @@ test('the verdict reports a handler that compares objects by identity', async ()
   expect(verdict).toContain('the identity of objects, which the handler `pick` compares');
 });
 
+test('the verdict reports a comparison by identity that the explored states never satisfy', async () => {
+  const { verdict } = await exploreDescription({
+    hosts: 1,
+    initial: () => ({ mine: { id: 1 }, best: { id: 0 } }),
+    actions: {
+      pick: ({ state, choose, update }) => update({ best: choose([{ id: 1 }, state.mine]) }),
+    },
+    invariants: { apart: ({ hosts: [{ state }] }) => state.best !== state.mine },
+  });
+  expect(verdict).toContain('the identity of objects, which "apart" of `invariants` compares');
+});
+
+test.each([
+  [[undefined, undefined], Array(2)],
+  [Array(2), [undefined, undefined]],
+])('a hole in an array is not taken for `undefined`: %#', async (first, second) => {
+  const countOf = (votes) => votes.filter(() => true).length;
+  const { found } = await exploreDescription({
+    hosts: 1,
+    initial: () => ({ votes: first, round: 0 }),
+    actions: { go: ({ choose, update }) => update({ votes: choose([first, second]), round: 1 }) },
+    invariants: { same: ({ hosts }) => countOf(hosts[0].state.votes) === countOf(first) },
+  });
+  expect(found.counterexample).toBeDefined();
+});
+
+test.each([
+  ['isOpen', []],
+  ['isOpne', ['`spec.view` changes']],
+])('a view of the field %s leaves the goals %j unmet', async (field, goals) => {
+  const { unmet } = await exploreDescription({
+    initial: () => ({ isOpen: false }),
+    actions: { open: ({ update }) => update({ isOpen: true }) },
+    spec: { view: ({ hosts }) => hosts[0].state[field], next: { opens: (_, isOpen) => isOpen } },
+  });
+  expect(unmet).toEqual(goals);
+});
+
 test('the verdict reports that invariants were turned off', async () => {
   expect((await exploreDescription(door(), { invariants: false })).verdict).toContain(
     '--no-invariants',

@@ -124,13 +124,12 @@ function checkedFunction<Part>(
     const callNumber = sample?.();
     if (callNumber) {
       const input = [a, b, c].filter((argument) => argument !== undefined);
-      const repeatUnshared = () => call(deepCopy(a), deepCopy(b), deepCopy(c));
       purity?.check(callNumber, {
         name,
         input,
         result,
         repeat: () => call(a, b, c),
-        repeatUnshared,
+        repeatWithStates: (copy) => call(...copy([a, b, c] as const)),
       });
     }
     return result;
@@ -180,7 +179,7 @@ export const checkHandlers =
       input: packet ? { me, state, from: packet.src, message: packet.msg } : { me, state },
       result: effectOf(outcome),
       repeat: () => effectOf(rerun(packet)),
-      repeatUnshared: () => effectOf(rerun(packet, deepFreeze(deepCopy(state)))),
+      repeatWithStates: (copy) => effectOf(rerun(packet, deepFreeze(copy(state)))),
       repeatWithCopy: packet && (() => effectOf(rerun({ ...packet, msg: deepCopy(packet.msg) }))),
     });
   };

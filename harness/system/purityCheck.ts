@@ -10,11 +10,13 @@
  *
  * This is a test and not a proof: state that changes no result in these calls is not found.
  */
+
 import { UsageError } from '../../impl/commandLine/usageError.ts';
 import { formatThrown } from '../../protocol/framework/described/handlerRunner.ts';
 import { difference, show, showBoth } from '../../spec/framework/difference.ts';
 import { equal } from '../../spec/framework/equal.ts';
 import { fingerprint } from '../../spec/framework/support/fingerprint.ts';
+import { deepCopy, sharedCopy } from '../simulation/mutation/contents.ts';
 
 /** A call of a function of the description. */
 export interface FunctionCall {
@@ -23,8 +25,8 @@ export interface FunctionCall {
   readonly input: unknown;
   readonly result: unknown;
   repeat(): unknown;
-  /** Repeats the call with a copy of the states in which no two parts are the same object. */
-  readonly repeatUnshared?: (() => unknown) | undefined;
+  /** Repeats the call with copies of the states. */
+  readonly repeatWithStates?: ((copy: <T>(value: T) => T) => unknown) | undefined;
   /** Repeats the call with a copy of the message, if it receives one. */
   readonly repeatWithCopy?: (() => unknown) | undefined;
 }
@@ -110,8 +112,7 @@ export class PurityCheck {
     }
     for (const { call } of this.#savedCalls) {
       this.#compare(call, call.repeat, 'when it is called again later', HIDDEN_STATE_ADVICE);
-      const unshared = this.#effort.checksIdentity && call.repeatUnshared;
-      if (unshared && differ(call.result, resultOf(unshared))) {
+      if (this.#effort.checksIdentity && comparesIdentity(call)) {
         this.gaps.add(`the identity of objects, which ${call.name} compares`);
       }
       if (call.repeatWithCopy === undefined) continue;
@@ -135,6 +136,16 @@ export class PurityCheck {
 }
 
 const MAX_INPUT_LENGTH = 300;
+
+/** An explored state stands for all equal ones. They range from sharing no objects to sharing all that they can. */
+const comparesIdentity = ({ result, repeatWithStates: repeat }: FunctionCall): boolean =>
+  repeat !== undefined
+  && [deepCopy, sharedCopy].some((copy) =>
+    differ(
+      result,
+      resultOf(() => repeat(copy)),
+    ),
+  );
 
 function resultOf(repeat: () => unknown): unknown {
   try {

@@ -72,3 +72,23 @@ export function mapParts<T>(value: T, replace: (part: unknown) => unknown): T {
 
 /** An equal value that shares no object with this one, except for byte arrays. */
 export const deepCopy = <T>(value: T): T => mapParts(value, deepCopy);
+
+/** An equal value in which all parts with the same entries, in the same order, are one object. */
+export function sharedCopy<T>(root: T): T {
+  const ids = new Map<unknown, number>();
+  const idOf = (value: unknown): number | string => {
+    if (Object.is(value, -0)) return '-0';
+    if (!ids.has(value)) ids.set(value, ids.size);
+    return ids.get(value) as number;
+  };
+  const copies = new Map<string, unknown>();
+  const copyOf = (value: unknown): unknown => {
+    const contents = contentsOf(value);
+    if (contents === undefined) return value;
+    const entries = contents.entries.map(([key, part]) => [copyOf(key), copyOf(part)] as const);
+    const description = `${idOf(Object.getPrototypeOf(value))} ${entries.flat().map(idOf)}`;
+    if (!copies.has(description)) copies.set(description, contents.make(entries));
+    return copies.get(description);
+  };
+  return copyOf(root) as T;
+}

@@ -2,7 +2,7 @@
 import { equal } from '../../../spec/framework/equal.ts';
 import { kindOf } from '../../../spec/framework/kind.ts';
 
-/** Whether all Sets, Maps and records in two equal values iterate in the same order. */
+/** Whether all Sets, Maps and records in two equal values iterate in the same order, and arrays have the same holes. */
 export function hasSameOrder(a: unknown, b: unknown): boolean {
   if (a === b) return true;
   const kind = kindOf(a);
@@ -14,7 +14,9 @@ export function hasSameOrder(a: unknown, b: unknown): boolean {
   if (kind !== 'array' && kind !== 'record') return true;
   const other = b as Readonly<Record<string, unknown>>;
   const keys = Object.keys(other);
-  return Object.entries(a as object).every(
-    ([key, part], index) => key === keys[index] && hasSameOrder(part, other[key]),
+  const entries = Object.entries(a as object);
+  return (
+    entries.length === keys.length
+    && entries.every(([key, part], index) => key === keys[index] && hasSameOrder(part, other[key]))
   );
 }

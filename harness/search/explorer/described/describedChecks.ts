@@ -5,6 +5,7 @@
  * the time. They see neither timers nor packets in flight, so many system states look the same to them.
  * Recent results are therefore cached.
  */
+
 import type { HandlerHostState } from '../../../../protocol/framework/described/handlerRunner.ts';
 import type { Configuration } from '../../../../protocol/framework/described/handlers.ts';
 import { isUndecided } from '../../../../refinement/framework/clientCalls.ts';
@@ -14,6 +15,7 @@ import type {
   SystemRefinement,
 } from '../../../../refinement/framework/systemRefinement.ts';
 import { snapshotOf, type ViewGhost } from '../../../../refinement/framework/viewRefinement.ts';
+import { equal } from '../../../../spec/framework/equal.ts';
 import type { Fingerprint } from '../../../../spec/framework/support/fingerprint.ts';
 import type { AnyMessage } from '../../../../spec/framework/support/messages.ts';
 import { forAll, type Verdict } from '../../../../spec/framework/verdict.ts';
@@ -78,6 +80,7 @@ class FingerprintCache<Value> {
 export class DescribedChecks {
   /** The violation of the specification, if any, in the last call of {@link memoryAfter}. */
   violation: Verdict;
+  hasViewChanged = false;
   /** What could not be checked, each as a noun phrase. */
   readonly gaps = new Set<string>();
   readonly goals: GoalTracker<[globalState: DescribedGlobalState]>;
@@ -129,8 +132,8 @@ export class DescribedChecks {
     const { prints } = this.#moves;
     if (isUndecided(calls)) this.gaps.add(TOO_MANY_HISTORIES);
     const order = this.#moves.orderOf('view', [
-      view,
-      calls?.explanations?.map(({ state }) => state),
+      view ?? null,
+      calls?.explanations?.map(({ state }) => state ?? null) ?? null,
     ]);
     const parts = [view, calls, world, error, callsError];
     if (history !== undefined) parts.push(history, this.#moves.orderOf('ghost', history));
@@ -209,6 +212,7 @@ export class DescribedChecks {
         ? step.sends.reduce(refinement.hear, ghost)
         : refinement.act(ghost, { host, action, before: value, packet: packet?.value, step });
     this.violation = checkSpecStep(refinement, refinement.spec(ghost), refinement.spec(next));
+    this.hasViewChanged ||= !equal(next.view, ghost.view);
     const isSame =
       next.view === ghost.view
       && next.snapshot.ghost === ghost.snapshot.ghost

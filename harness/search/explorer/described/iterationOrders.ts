@@ -42,7 +42,13 @@ export class IterationOrders {
     const kind = kindOf(value);
     let hash = 0;
     if (kind === 'array') {
-      for (const item of value as readonly unknown[]) hash = (mix(hash) + this.hash(item)) | 0;
+      const items = value as readonly unknown[];
+      for (let index = 0; index < items.length; index++) {
+        const item = items[index];
+        // A hole equals `undefined`, but `every` and `map` skip it.
+        const itemHash = item === undefined ? 1 + Number(index in items) : this.hash(item);
+        hash = (mix(hash) + itemHash) | 0;
+      }
       return hash;
     }
     const { entries = [], hasNoOrder = false } = contentsOf(value) ?? {};
