@@ -59,6 +59,18 @@ test('a violation that a search reaches is the answer, even outside the subset',
   );
 });
 
+test('a search is complete although a Set is filled in different orders', async () => {
+  const system = counter({
+    ...never(3),
+    initial: () => ({ count: 0, seen: new Set() }),
+    actions: {
+      add: ({ state, choose, update }) =>
+        update({ count: (state.count + 2) % 6, seen: new Set(state.seen).add(choose([1, 2])) }),
+    },
+  });
+  await expect(prove(system, Z3)).rejects.toThrow(/A complete search.*an invariant is missing/s);
+});
+
 test('an incomplete search leaves open whether a state is reachable', async () => {
   await expect(prove(counter(never(3)), Z3)).rejects.toThrow('may be unreachable');
 });

@@ -356,6 +356,16 @@ describe('a vacuous proof', () => {
       },
     ],
     [
+      'a callback in the view that returns nothing',
+      /view/,
+      {
+        spec: {
+          view: ({ hosts }) => hosts.map(({ state }) => void state.n),
+          next: { grows: (before, after) => after[0] > before[0] },
+        },
+      },
+    ],
+    [
       'a relation without `return`',
       /relation/,
       {

@@ -20,7 +20,7 @@ import { equalValues, type Items, isSingle } from '../symbolic/items.ts';
 import { isTruthy, strictEquals } from '../symbolic/operators.ts';
 import { THROW_WITH_EFFECT } from '../symbolic/statements.ts';
 import { childrenOf } from '../symbolic/syntax.ts';
-import { NO_VALUE, Opaque, RecordValue, type Value } from '../symbolic/values.ts';
+import { Collection, NO_VALUE, Opaque, RecordValue, type Value } from '../symbolic/values.ts';
 import { messageTypes } from './messageTypes.ts';
 import {
   CORRESPONDS,
@@ -57,6 +57,18 @@ function returnsValue(callee: object): boolean {
       : !('params' in node) && childrenOf(node).some(returns);
   const body = reflect().closureOf(callee)?.node.body;
   return body?.type !== 'BlockStatement' || returns(body);
+}
+
+/** What a function without `return` gives, also as the callback of `map`. */
+function hasOnlyUndefined(value: Value): boolean {
+  const parts =
+    value instanceof RecordValue
+      ? Object.values(value.fields)
+      : value instanceof Collection
+          && value.items.every((item) => isSingle(item) && item.guard === true)
+        ? value.items.map((item) => item.value)
+        : [];
+  return value === undefined || (parts.length > 0 && parts.every(hasOnlyUndefined));
 }
 
 /** For each host, the choices that it makes in the initial states that `initially` allows. */
@@ -179,7 +191,7 @@ export class SymbolicDescription implements SymbolicSystem {
       return { message, hint, location: closure?.source.locate(closure.node) };
     };
     const hasSteps = typeof spec?.next === 'function' || Object.keys(spec?.next ?? {}).length > 0;
-    if (spec && hasSteps && this.#executeView(state).result === undefined)
+    if (spec && hasSteps && hasOnlyUndefined(this.#executeView(state).result))
       return findingAt(
         spec.view,
         '`spec.view` is always `undefined`, so `spec.next` checks nothing.',

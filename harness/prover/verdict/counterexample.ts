@@ -88,7 +88,7 @@ export function explainCounterexample(
     ...(step?.action === FORGE ? [STRANGER_HINT] : []),
     ...(step && claim.timedActions.includes(step.action)
       ? [
-          `The proof lets timers fire at any time, so the handler of ${step.action} must check the state itself.`,
+          `The proof lets timers fire at any time. If ${step.action} relies on its delay, it must check the state instead.`,
         ]
       : []),
   ];

@@ -17,7 +17,8 @@ import { campaignAt, type System } from '../../system/system.ts';
 import { unlessHanging } from '../proof/concrete.ts';
 
 const MAX_MS_PER_STATE = 5;
-/** Reached only if the invariants read a long history in each step. */
+/** These are reached only if states grow with each step, or the invariants read a long history. */
+const MAX_EXPLORER_SECONDS = 10;
 const MAX_CAMPAIGN_SECONDS = 30;
 const BATCH = { seed: 1, patience: STEP_TIMEOUT_MS, shrinkSignal: { aborted: false } };
 
@@ -88,9 +89,15 @@ async function exploreFirst(
   const exploration = await system.exploration?.();
   if (exploration === undefined) return NOT_EXPLORED;
   try {
-    const explore = () =>
-      firstStates(exploration, campaignAt(system, 'protocol'), options, { maxStates });
-    return unlessHanging(explore, Math.max(STEP_TIMEOUT_MS, maxStates * MAX_MS_PER_STATE));
+    const explore = (keepsOrder: boolean) => {
+      const limits = { maxStates, maxSeconds: MAX_EXPLORER_SECONDS, keepsOrder };
+      return unlessHanging(
+        () => firstStates(exploration, campaignAt(system, 'protocol'), options, limits),
+        Math.max(STEP_TIMEOUT_MS, maxStates * MAX_MS_PER_STATE),
+      );
+    };
+    const merged = explore(false);
+    return merged?.lacksOnlyOrders ? explore(true) : merged;
   } catch (error) {
     // The explorer rejects some systems that campaigns run, such as one with an unlisted number of hosts.
     if (error instanceof UsageError) return NOT_EXPLORED;
