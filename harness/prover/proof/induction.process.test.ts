@@ -360,7 +360,7 @@ describe('a vacuous proof', () => {
       /view/,
       {
         spec: {
-          view: ({ hosts }) => hosts.map(({ state }) => void state.n),
+          view: ({ hosts }) => hosts.map(() => undefined),
           next: { grows: (before, after) => after[0] > before[0] },
         },
       },
