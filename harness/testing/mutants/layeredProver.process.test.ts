@@ -95,8 +95,8 @@ const IN_APPROXIMATIONS: Readonly<Record<string, Mistake<CornerName>>> = {
   'the least element is the greatest': [
     'the least and the greatest',
     'symbolic/approximation',
-    "operator === '<' ?",
-    "operator === '>' ?",
+    "operator === '<' ? le(",
+    "operator === '>' ? le(",
   ],
   'a filtered array is in reverse order': [
     'the order after filtering',

@@ -24,7 +24,7 @@ writeFileSync(
     initial: () => ({ n: 0 }),
     actions: {
       tell({ state, settings: { wrong }, hosts, next, send }) {
-        const n = wrong === 'root' ? Math.sqrt(state.n * state.n) : 2;
+        const n = wrong === 'root' ? 2 + Math.sqrt(state.n % 2) : 2;
         send(next, { type: 'ping', n: wrong === 'odd' && hosts.length === 2 ? 1 : n });
       },
     },
@@ -86,7 +86,7 @@ test('a weak invariant gives a counterexample to induction, as a table and a pag
   const { code, stdout } = await prove('--wrong', 'weak', '--report', folder);
   const step = 'receives ping(n 1) from a, sets n = 1';
   expect(stdout).toContain(step);
-  expect(stdout).toMatch(/✗ no host has 1.*may be unreachable.*Not tried: 1 more/s);
+  expect(stdout).toMatch(/✗ no host has 1.*an invariant is missing.*Not tried: 1 more/s);
   expect(stdout).not.toMatch(/PROVED|timers|Written/);
   expect(readFileSync(join(folder, 'report.html'), 'utf8')).toContain(step);
   expect(code).toBe(1);
