@@ -157,7 +157,8 @@ export class Hypothesis {
   /** Whether two packets share an in-order channel. */
   areOrdered(first: Value, second: Value): Bool {
     const { channels } = this.subject;
-    const [a, b] = [first, second] as [RecordValue, RecordValue];
+    const a = first as RecordValue;
+    const b = second as RecordValue;
     return (
       channels?.isInOrder === true
       && and(...['src', 'dst'].map((end) => samePrimitive(a.fields[end], b.fields[end])))

@@ -280,8 +280,8 @@ export async function proveRanges(
 ): Promise<number | Undecided> {
   const [maxBits] = COUNTER_BITS;
   if (hasOnlyCounters(obligations)) return maxBits;
-  const usual = new Ranges(obligations, queries, 1);
-  if ((await usual.areInductive()) && !(await usual.findOverflow(maxBits))) return maxBits;
+  const uniform = new Ranges(obligations, queries, 1);
+  if ((await uniform.areInductive()) && !(await uniform.findOverflow(maxBits))) return maxBits;
   const ranges = new Ranges(obligations, queries, 0);
   await ranges.makeInductive();
   let failing: Obligation | undefined;
