@@ -34,6 +34,8 @@ export interface ProgramSystem<Scenario extends AnyScenario> {
     kinds: readonly FaultKind[] | undefined,
     options: CampaignOptions,
   ): readonly string[];
+  /** Defined if the programs have probes. Returns those that are coverage goals. */
+  probeGoals?(scenario: Scenario): readonly string[];
   /** One-time setup, which each thread would otherwise repeat before its first behaviour. */
   prepare?(signal: CancelSignal): Coroutine<void>;
   worldConfig(scenario: Scenario, seed: number, signal: CancelSignal): Coroutine<WorldConfig>;
@@ -72,6 +74,8 @@ export interface ProgramsRun {
   readonly violation?: BoundaryViolation | undefined;
   /** Set with `hasCoverage`, unless there was a violation. */
   readonly coverage?: WorldCoverage | undefined;
+  /** The probes that were hit. Set with `instrumentation`, unless there was a violation. */
+  readonly probes?: readonly string[] | undefined;
   /** With `reportsSilentSteps`: the checked steps, and the silent steps between them. */
   readonly trace: readonly ProgramStep[];
 }

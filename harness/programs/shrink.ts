@@ -12,6 +12,7 @@ import { type CampaignFailure, serialiseViolation } from '../search/campaign/beh
 import { unlessStopped } from '../search/campaign/search.ts';
 import type { ShrinkOptions } from '../search/campaign/services.ts';
 import type { Plan } from '../simulation/faults/plan.ts';
+import { pinned } from './aimedFaults.ts';
 import { behavioursOf, hangs, run, runCached } from './behaviour.ts';
 import { CAUSES } from './difference.ts';
 import type { ProgramSystem, ProgramsRun, ScenarioShrinker } from './programSystem.ts';
@@ -94,6 +95,7 @@ class GreedyShrinker<Scenario extends AnyScenario> implements ScenarioShrinker<S
   }
 
   shrink(): void {
+    this.try({ faults: pinned(this.scenario.faults, this.run.checker.steps) } as Partial<Scenario>);
     if (this.violation.boundary !== 'B7')
       this.scenario = {
         ...this.scenario,

@@ -90,24 +90,16 @@ export interface MachineConfig {
   readonly script?: unknown;
 }
 
-/** Replaces the first match of a regular expression in each module whose path ends with `file`. */
-export interface SourceEdit {
-  readonly file: string;
-  readonly pattern: string;
-  readonly replacement: string;
-}
-
-/**
- * Edited modules get `import.meta.probes`: the result of `createProbes(argument, shell)`, which `module` exports.
- * `import.meta.configure(callback)` calls back at once or, with `sharesModules`, in each program after loading.
- */
+/** Connects the probes of this project's own programs; see `impl/framework/probes.ts`. */
 export interface Instrumentation {
+  /** Exports `createListener(argument, shell)`, which returns the listener of one process. */
   readonly module: string;
   readonly argument: unknown;
-  /** Must be the same in all behaviours, because compiled modules are cached. */
-  readonly edits: readonly SourceEdit[];
-  /** A main module whose programs are not edited. */
-  readonly except?: string | undefined;
+  /**
+   * Path prefixes of modules that keep no state of a process. If all its imports are such too, a module is evaluated
+   * once for all programs and behaviours. It must have no monkey patch or `export let`.
+   */
+  readonly stateless: readonly string[];
 }
 
 export interface WorldConfig {
@@ -128,8 +120,6 @@ export interface WorldConfig {
    */
   readonly shared?: readonly string[];
   readonly instrumentation?: Instrumentation | undefined;
-  /** Extends `shared` to all modules. They must have no state of a program, monkey patch, `export let` or top-level `await`. */
-  readonly sharesModules?: boolean;
   /** Set for a setup run, as opposed to a behaviour: the program whose files it prepares. */
   readonly prepares?: string;
   /** Turns on function coverage for the rest of the thread's life. */
@@ -184,6 +174,8 @@ export type WorldRequest =
   | { readonly until: number }
   /** Returns the coverage. */
   | { readonly cover: true }
+  /** Returns the probes that have been hit. */
+  | { readonly probes: true }
   /** Returns the files of the machine with this index. */
   | { readonly save: number }
   /** Checks for leaked patches. Sent at the end of a behaviour. */
@@ -215,6 +207,7 @@ export interface WorldReply {
   readonly events: number;
   readonly saved?: SavedFiles | undefined;
   readonly coverage?: WorldCoverage;
+  readonly probes?: readonly string[];
   /** True if the thread retains so much memory that it should be replaced. */
   readonly needsRecycling?: boolean;
   /** Whether a program needs native code or much memory, so that the behaviour has to be repeated in a child process. */

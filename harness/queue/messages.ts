@@ -35,6 +35,7 @@ const announcement = subject.extend({
 export type Announcement = z.infer<typeof announcement>;
 
 const count = z.number().min(0).or(z.nan());
+const tables = z.record(z.string(), z.record(z.string(), count));
 
 /** Both sides run the same code, so only a corrupt or forged result fails this check. */
 const batchResult = z.object({
@@ -47,7 +48,7 @@ const batchResult = z.object({
         ]),
       ),
     )
-    .extend({ exercised: z.record(z.string(), z.record(z.string(), count)).optional() }),
+    .extend({ exercised: tables.optional(), aimed: tables.optional() }),
   failure: failureSchema.optional(),
   others: z.array(failureSchema).optional(),
   reached: z
@@ -94,6 +95,7 @@ const batchJob = z.looseObject({
   seed: z.int(),
   runs: z.int().min(1).max(1_000_000),
   repeatsFirst: z.boolean().optional(),
+  aimed: tables.optional(),
 });
 
 export const encodeMessage = (message: Announcement | WorkerMessage | QueueJob): string =>

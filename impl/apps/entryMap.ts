@@ -11,7 +11,9 @@
  *
  * Copying a long value would block the service, so it remains a view into its request, which contains little else.
  */
+
 import { RECORD_MARK } from '../../spec/apps/storeMessages.ts';
+import { Limit } from '../framework/probes.ts';
 import {
   bufferOf,
   endOfField,
@@ -31,7 +33,12 @@ import { runToCompletion, StateTooLargeError } from './snapshots.ts';
 export const ENTRY_BYTES = 100;
 
 /** The size of a snapshot chunk in bytes, unless a single entry is larger. */
-export const CHUNK_BYTES = 64 * 1024;
+export const CHUNK_BYTES = new Limit(64 * 1024, {
+  name: 'entryChunkBytes',
+  scope: 'replica',
+  small: [1, 200],
+  goal: 'a snapshot has several chunks of entries',
+});
 
 export interface EntryMapOptions {
   /** The encoding of keys. */
@@ -216,6 +223,7 @@ export class EntryMap {
       batch.push(entry);
       bytes += this.#sizeOf(...entry);
       if (bytes < pieceBytes) continue;
+      CHUNK_BYTES.hit();
       yield this.#write(batch, bytes);
       batch = [];
       bytes = 0;

@@ -14,7 +14,8 @@ export type StoredValue = ByteString | Buffer;
 
 /** Keeps the view if the value is long and fills at least half of its buffer; otherwise copies it to a string. */
 export function toStoredValue(bytes: Buffer): StoredValue {
-  const canShareBuffer = bytes.length >= LONG_BYTES && bytes.buffer.byteLength <= 2 * bytes.length;
+  const canShareBuffer =
+    bytes.length >= LONG_BYTES.value && bytes.buffer.byteLength <= 2 * bytes.length;
   return canShareBuffer ? bytes : bytes.toString('latin1');
 }
 

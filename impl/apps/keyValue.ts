@@ -61,7 +61,7 @@ export class KeyValueService implements Service {
   readonly #entries: EntryMap;
 
   /** Creates an empty map. `pieceBytes` is the size of a snapshot's chunks. */
-  constructor(limits: KeyValueLimits = ORIGINAL_LIMITS, pieceBytes = CHUNK_BYTES) {
+  constructor(limits: KeyValueLimits = ORIGINAL_LIMITS, pieceBytes = CHUNK_BYTES.value) {
     this.#limits = limits;
     const { keys, stateBytes } = limits;
     this.#entries = new EntryMap({ keysAs: 'utf8', keys, stateBytes, pieceBytes });
@@ -88,7 +88,7 @@ export class KeyValueService implements Service {
   }
 
   /** Returns a service class with custom limits and snapshot chunk size. */
-  static within(limits = ORIGINAL_LIMITS, chunkBytes = CHUNK_BYTES): ServiceClass<KeyValueService> {
+  static within(limits = ORIGINAL_LIMITS, chunkBytes?: number): ServiceClass<KeyValueService> {
     return defineServiceClass(
       KeyValueService.serviceName,
       (stateBytes) =>

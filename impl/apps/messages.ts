@@ -256,7 +256,7 @@ export class MessageReader {
 
   /** Reads a field as a stored value. A short one needs no view. */
   storedValue(): StoredValue {
-    return this.#bytes.length < LONG_BYTES ? this.string() : toStoredValue(this.field());
+    return this.#bytes.length < LONG_BYTES.value ? this.string() : toStoredValue(this.field());
   }
 
   /** Consumes `length` bytes and returns their start offset, or fails if too few remain. */

@@ -4,16 +4,22 @@
  * A store's keys in lexicographic order, for range queries. They are split into blocks, so that an insertion or
  * deletion moves only a few keys. This costs about 12 bytes per key on top of the store's map.
  */
+import { Limit } from '../framework/probes.ts';
 
 /** The maximum number of keys per block. Must be even. */
-const MAX_BLOCK_SIZE = 512;
+const MAX_BLOCK_SIZE = new Limit(512, {
+  name: 'blockSize',
+  scope: 'store',
+  small: [2, 4],
+  goal: 'a block of ordered keys is split',
+});
 
 export class OrderedKeys {
   readonly #maxBlockSize: number;
   /** No block is empty. */
   readonly #blocks: string[][] = [];
 
-  constructor(maxBlockSize = MAX_BLOCK_SIZE) {
+  constructor(maxBlockSize = MAX_BLOCK_SIZE.value) {
     this.#maxBlockSize = maxBlockSize;
   }
 
@@ -34,6 +40,7 @@ export class OrderedKeys {
     const position = lowerBound(block, key);
     block.splice(position, 0, key);
     if (block.length <= maxBlockSize) return;
+    MAX_BLOCK_SIZE.hit();
     // Keep blocks full when keys are added in ascending order.
     const isLast = position === maxBlockSize && index === blocks.length - 1;
     blocks.splice(index + 1, 0, block.splice(isLast ? maxBlockSize : maxBlockSize / 2));

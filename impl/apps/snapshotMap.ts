@@ -5,12 +5,18 @@
  * a snapshot is open, writes go to a new layer above the ones that it reads. Once no snapshot needs the lower layers,
  * each write moves a few entries down, until a single layer remains.
  */
+import { Limit } from '../framework/probes.ts';
 
 /** A tombstone, which hides an entry of a lower layer. */
 const DELETED = Symbol('deleted');
 
 /** Entries moved down per write. Must exceed 1, so that the upper layer empties. */
-const MOVES_PER_WRITE = 8;
+const MOVES_PER_WRITE = new Limit(8, {
+  name: 'movesPerWrite',
+  scope: 'replica',
+  small: [1],
+  goal: 'the layers of a map are merged by several writes',
+});
 
 interface Layer<K, V> {
   readonly entries: LargeMap<K, V | typeof DELETED>;
@@ -140,7 +146,7 @@ export class SnapshotMap<K, V extends {}> {
   /** Moves some entries of the newest layer down, and removes the layer when it has none left. */
   #moveDown(): void {
     this.#moving ??= (this.#layers.at(-1) as Layer<K, V>).entries.entries();
-    for (let count = 0; count < MOVES_PER_WRITE; count++) {
+    for (let count = 0; !MOVES_PER_WRITE.isReachedBy(count); count++) {
       const { done, value } = this.#moving.next();
       if (done) {
         this.#layers.pop();
@@ -164,7 +170,12 @@ export class SnapshotMap<K, V extends {}> {
 }
 
 /** The maximum number of entries per part. Doubling a map to this size takes about 0.1 s. */
-const MAX_PART_SIZE = 2 ** 20;
+const MAX_PART_SIZE = new Limit(2 ** 20, {
+  name: 'mapPartSize',
+  scope: 'replica',
+  small: [2, 5],
+  goal: 'a map has several parts',
+});
 
 /**
  * A map split into several built-in maps of bounded size. A built-in map holds at most 2²⁴ entries and blocks whenever
@@ -176,7 +187,7 @@ export class LargeMap<K, V> {
   readonly #parts: Map<K, V>[] = [new Map()];
   #size = 0;
 
-  constructor(maxPartSize = MAX_PART_SIZE) {
+  constructor(maxPartSize = MAX_PART_SIZE.value) {
     this.#maxPartSize = maxPartSize;
   }
 
@@ -240,6 +251,7 @@ export class LargeMap<K, V> {
   /** Returns a part that is not full, adding one if necessary. */
   #partWithSpace(): Map<K, V> {
     for (const part of this.#parts) if (part.size < this.#maxPartSize) return part;
+    MAX_PART_SIZE.hitIf(this.#parts.length > 0);
     const part = new Map<K, V>();
     this.#parts.push(part);
     return part;

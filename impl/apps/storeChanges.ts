@@ -9,17 +9,55 @@
  * One request can write more than the budget. So the keys of forgotten changes are kept for longer, within a second budget.
  * They are not part of the replicated state, and no request reads them. Only the server does, for its watchers.
  */
+
+import { DEFAULT_LIMITS } from '../../spec/apps/store.ts';
 import type { ChangeLimits } from '../../spec/apps/storeChanges.ts';
 import type { ChangeMessage } from '../../spec/apps/storeMessages.ts';
+import { Limit, Tap } from '../framework/probes.ts';
 import { ENTRY_BYTES } from './entryMap.ts';
 import { type ByteString, bytesOf, type StoredValue } from './fields.ts';
+import { MAX_LIST_LENGTH } from './messages.ts';
 import type { SentReply } from './storeMessages.ts';
+
+export const CHANGES_BYTES = new Limit(DEFAULT_LIMITS.changesBytes, {
+  name: 'changesBytes',
+  scope: 'storeReplies',
+  small: [400, 1_500, 4_000],
+  goal: 'the store forgets a change',
+});
+export const CHANGED_VALUE_BYTES = new Limit(DEFAULT_LIMITS.changedValueBytes, {
+  name: 'changedValueBytes',
+  scope: 'storeReplies',
+  small: [200, 600],
+  goal: 'a change omits a long value',
+});
+
+/** The size of a page of keys or changes. */
+export const RANGE_ENTRIES = new Limit(MAX_LIST_LENGTH, {
+  name: 'rangeEntries',
+  scope: 'storeReplies',
+  small: [1, 3],
+  goal: 'a page of changes has all the entries that it may have',
+});
+export const RANGE_BYTES = new Limit(1024 * 1024, {
+  name: 'rangeBytes',
+  scope: 'storeReplies',
+  small: [20, 300],
+  goal: 'a page of changes has all the bytes that it may have',
+});
+
+export const CHANGE_KEPT = new Tap<[change: ChangeMessage]>('changeKept');
 
 const TYPES = ['set', 'setLong', 'deleted', 'expired'] as const;
 const HEADER_BYTES = 5;
 
 /** The key of a forgotten change is truncated to this length. */
-const MAX_FORGOTTEN_KEY_BYTES = 256;
+const MAX_FORGOTTEN_KEY_BYTES = new Limit(256, {
+  name: 'forgottenKeyBytes',
+  scope: 'store',
+  small: [1, 2],
+  goal: 'the key of a forgotten change is truncated',
+});
 
 export class StoreChanges {
   /** The revision of the latest change. */
@@ -54,7 +92,7 @@ export class StoreChanges {
   note(key: ByteString, value: StoredValue | undefined): void {
     const revision = this.revision + 1;
     if (value === undefined) this.keep({ type: 'deleted', revision, key });
-    else if (value.length > this.#limits.changedValueBytes)
+    else if (CHANGED_VALUE_BYTES.hitIf(value.length > this.#limits.changedValueBytes))
       this.keep({ type: 'setLong', revision, key });
     else this.keep({ type: 'set', revision, key, value: value.toString('latin1') });
   }
@@ -68,6 +106,7 @@ export class StoreChanges {
 
   /** Appends the next change. */
   keep(change: ChangeMessage): void {
+    CHANGE_KEPT.emit(change);
     const { type, key } = change;
     const value = type === 'set' ? change.value : '';
     const offset = this.#beginChange(type, key.length, value.length);
@@ -90,7 +129,7 @@ export class StoreChanges {
   #endChange(revision: number): void {
     this.revision = revision;
     this.#bytes += this.#bytesOf(this.#end() - 1);
-    while (this.#bytes > this.#limits.changesBytes) this.#forgetOldest();
+    while (CHANGES_BYTES.hitIf(this.#bytes > this.#limits.changesBytes)) this.#forgetOldest();
   }
 
   /** Once the budget is used, this runs for every write. So it copies the key without making a string of it. */
@@ -102,7 +141,7 @@ export class StoreChanges {
         this.#forgottenKeysAfter(this.forgotten) ?? new StoreChanges(this.#limits, false);
       const type = readType(buffer, start);
       const keyLength = buffer.readUInt32BE(start + 1);
-      const length = Math.min(keyLength, MAX_FORGOTTEN_KEY_BYTES);
+      const length = MAX_FORGOTTEN_KEY_BYTES.clamp(keyLength);
       const offset = keys.#beginChange(type === 'set' ? 'setLong' : type, length, 0);
       for (let index = 0; index < length; index++)
         keys.#buffer[offset + index] = buffer[start + HEADER_BYTES + index] as number;
@@ -122,7 +161,7 @@ export class StoreChanges {
   skipForgotten(prefix: ByteString, since: number): number {
     const keys = since < this.forgotten ? this.#forgottenKeysAfter(since) : undefined;
     if (keys === undefined) return since;
-    const truncated = prefix.slice(0, MAX_FORGOTTEN_KEY_BYTES);
+    const truncated = prefix.slice(0, MAX_FORGOTTEN_KEY_BYTES.value);
     for (let index = keys.#indexAfter(since); index < keys.#end(); index++)
       if (hasPrefix(keys.#buffer, keys.#start(index), truncated)) return since;
     return this.forgotten;
@@ -136,7 +175,7 @@ export class StoreChanges {
       type: type === 'setLong' ? ('set' as const) : type,
       revision,
       key: bytesOf(key),
-      isTruncated: key.length === MAX_FORGOTTEN_KEY_BYTES,
+      isTruncated: key.length === MAX_FORGOTTEN_KEY_BYTES.value,
     }));
   }
 
@@ -181,7 +220,10 @@ export class StoreChanges {
       if (!hasPrefix(this.#buffer, this.#start(index), prefix)) continue;
       const revision = this.revision - (this.#end() - 1 - index);
       bytes += this.#bytesOf(index);
-      if (changes.length >= rangeEntries || (changes.length > 0 && bytes > rangeBytes)) {
+      if (
+        RANGE_ENTRIES.hitIf(changes.length >= rangeEntries)
+        || (changes.length > 0 && RANGE_BYTES.hitIf(bytes > rangeBytes))
+      ) {
         return { type: 'changed', revision: revision - 1, changes };
       }
       changes.push(readChange(this.#buffer, this.#start(index), this.#start(index + 1), revision));

@@ -10,8 +10,10 @@
  *
  * Messages sent in one synchronous run of the program are coalesced into a single write.
  */
+
 import type { Socket } from 'node:net';
 import type { RateLimitedLog } from '../commandLine/rateLimitedLog.ts';
+import { Limit } from '../framework/probes.ts';
 import type { Timers } from '../framework/timers.ts';
 import { describe, type ServerIdentity } from '../identity/identity.ts';
 import { encodeFrame } from '../network/frame.ts';
@@ -38,7 +40,12 @@ import type { NetworkListener } from './network.ts';
 export const MAX_MESSAGE = 24 + 0x800_0000;
 
 /** `send` signals backpressure once this many bytes are unsent. */
-const HIGH_WATER_MARK = 1024 * 1024;
+const HIGH_WATER_MARK = new Limit(1024 * 1024, {
+  name: 'highWaterMark',
+  scope: 'server',
+  small: [100, 1_000],
+  goal: 'the outbox of a client library is full',
+});
 
 const [MIN_REDIAL_MS, MAX_REDIAL_MS] = DEFAULT_LIMITS.redialMs;
 
@@ -113,6 +120,8 @@ export class ServerLink implements HandshakeListener {
   #connection: Connection | undefined;
   #outbox: Uint8Array[] = [];
   #outboxBytes = 0;
+  /** True if `send` has signalled backpressure for a message in the outbox. */
+  #owesDrain = false;
   #opening: Pick<PendingConnection, 'fail'> | undefined;
   #dialledAt = 0;
   #cancelRedial: (() => void) | undefined;
@@ -152,7 +161,9 @@ export class ServerLink implements HandshakeListener {
     if (this.#outbox.length === 0) queueMicrotask(() => this.#flush());
     this.#outbox.push(message);
     this.#outboxBytes += message.length;
-    return this.#outboxBytes + connection.writer.backlog < HIGH_WATER_MARK;
+    const isFull = HIGH_WATER_MARK.isReachedBy(this.#outboxBytes + connection.writer.backlog);
+    this.#owesDrain ||= isFull;
+    return !isFull;
   }
 
   /** Stops redialling a server that is no longer a member. An existing connection stays open. */
@@ -338,6 +349,7 @@ export class ServerLink implements HandshakeListener {
     this.#cancelHelloTimeout();
     this.#outbox = [];
     this.#outboxBytes = 0;
+    this.#owesDrain = false;
     connection.socket.destroy();
     if (connection.isReady) this.#context.listener.disconnected(this.#index);
   }
@@ -352,7 +364,9 @@ export class ServerLink implements HandshakeListener {
     const messages = this.#outbox;
     this.#outbox = [];
     this.#outboxBytes = 0;
-    this.#connection?.writer.write(messages);
+    if (this.#owesDrain) this.#connection?.writer.writeAndDrain(messages);
+    else this.#connection?.writer.write(messages);
+    this.#owesDrain = false;
   }
 }
 

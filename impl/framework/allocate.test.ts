@@ -11,10 +11,10 @@ import {
 const filled = (length: number): Uint8Array => allocatePadded(length).fill(7);
 
 test('each layer wraps a long payload without copying it', () => {
-  const value = filled(LONG_BYTES);
+  const value = filled(LONG_BYTES.value);
   const inner = allocateAround(value, 10, 5);
   const outer = allocateAround(inner, 3, 0);
-  expect([inner.length, outer.length]).toEqual([LONG_BYTES + 15, LONG_BYTES + 18]);
+  expect([inner.length, outer.length]).toEqual([LONG_BYTES.value + 15, LONG_BYTES.value + 18]);
   expect([inner.buffer, outer.buffer]).toEqual([value.buffer, value.buffer]);
   outer.fill(1, 0, 13).fill(2, -5);
   copyInto(value, outer, 13);
@@ -22,7 +22,7 @@ test('each layer wraps a long payload without copying it', () => {
 });
 
 test('padding is handed out only once, so bytes in use are never overwritten', () => {
-  const value = filled(LONG_BYTES);
+  const value = filled(LONG_BYTES.value);
   const first = allocateAround(value, 10, 0);
   const second = allocateAround(value, 10, 0);
   expect(first.buffer).toBe(value.buffer);
@@ -32,7 +32,7 @@ test('padding is handed out only once, so bytes in use are never overwritten', (
 });
 
 test('keepOnly frees the rest of a message for use as padding', () => {
-  const message = filled(LONG_BYTES + 24);
+  const message = filled(LONG_BYTES.value + 24);
   const request = message.subarray(24);
   expect(allocateAround(request, 30, 0).buffer).not.toBe(message.buffer);
   keepOnly(request);
@@ -42,9 +42,9 @@ test('keepOnly frees the rest of a message for use as padding', () => {
 test('a new buffer is allocated if the payload is short, unpadded, or needs more padding', () => {
   for (const [bytes, before, after] of [
     [filled(100), 1, 0],
-    [new Uint8Array(LONG_BYTES), 1, 0],
-    [filled(LONG_BYTES), PADDING_BYTES + 1, 0],
-    [filled(LONG_BYTES), 0, PADDING_BYTES + 1],
+    [new Uint8Array(LONG_BYTES.value), 1, 0],
+    [filled(LONG_BYTES.value), PADDING_BYTES + 1, 0],
+    [filled(LONG_BYTES.value), 0, PADDING_BYTES + 1],
   ] as const) {
     const around = allocateAround(bytes, before, after);
     expect(around.buffer).not.toBe(bytes.buffer);

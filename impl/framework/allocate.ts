@@ -8,29 +8,45 @@
  * are allocated with padding on both sides. A message that carries one is built around it without copying: each layer
  * writes its header into the padding.
  */
+import { Limit, ProcessLocal } from './probes.ts';
 
 /** Also the maximum amount of memory that one short array keeps alive. */
-const SLAB_BYTES = 64 * 1024;
+const SLAB_BYTES = new Limit(64 * 1024, {
+  name: 'slabBytes',
+  scope: 'memory',
+  small: [16_384],
+  goal: 'the pool of messages needs another slab',
+});
 /** Longer arrays are allocated individually. */
-const MAX_POOLED_BYTES = 16 * 1024;
+const MAX_POOLED_BYTES = new Limit(16 * 1024, {
+  name: 'pooledBytes',
+  scope: 'memory',
+  small: [0, 100],
+  goal: 'a message is too long for the pool',
+});
 
-let slab = new ArrayBuffer(SLAB_BYTES);
-let used = 0;
+const POOL = new ProcessLocal(() => ({ slab: new ArrayBuffer(SLAB_BYTES.value), used: 0 }));
 
 /** Returns `length` zeroed bytes. */
 export function allocate(length: number): Uint8Array {
-  if (length > MAX_POOLED_BYTES) return new Uint8Array(length);
-  if (used + length > SLAB_BYTES) {
-    slab = new ArrayBuffer(SLAB_BYTES);
-    used = 0;
+  if (MAX_POOLED_BYTES.isExceededBy(length)) return new Uint8Array(length);
+  const pool = POOL.value;
+  if (SLAB_BYTES.isExceededBy(pool.used + length)) {
+    pool.slab = new ArrayBuffer(SLAB_BYTES.value);
+    pool.used = 0;
   }
-  const bytes = new Uint8Array(slab, used, length);
-  used = (used + length + 7) & ~7;
+  const bytes = new Uint8Array(pool.slab, pool.used, length);
+  pool.used = (pool.used + length + 7) & ~7;
   return bytes;
 }
 
 /** The length from which avoiding a copy pays off. */
-export const LONG_BYTES = 1024 * 1024;
+export const LONG_BYTES = new Limit(1024 * 1024, {
+  name: 'longBytes',
+  scope: 'replicaServer',
+  small: [600, 2_000],
+  goal: 'a long message is sent in chunks',
+});
 
 /** Spare bytes on each side of a long payload. */
 export const PADDING_BYTES = 64 * 1024;
@@ -40,7 +56,7 @@ const inUse = new WeakMap<ArrayBufferLike, { from: number; to: number }>();
 
 /** Returns `length` uninitialised bytes, with padding if there are at least `LONG_BYTES`. */
 export function allocatePadded(length: number): Buffer {
-  if (length < LONG_BYTES) return Buffer.allocUnsafe(length);
+  if (length < LONG_BYTES.value) return Buffer.allocUnsafe(length);
   const bytes = Buffer.from(
     new ArrayBuffer(PADDING_BYTES + length + PADDING_BYTES),
     PADDING_BYTES,
@@ -61,7 +77,7 @@ export function keepOnly({ buffer, byteOffset, length }: Uint8Array, isNew = fal
  */
 export function allocateAround(bytes: Uint8Array, before: number, after: number): Uint8Array {
   const { buffer, byteOffset, length } = bytes;
-  const used = length < LONG_BYTES ? undefined : inUse.get(buffer);
+  const used = length < LONG_BYTES.value ? undefined : inUse.get(buffer);
   const from = byteOffset - before;
   const size = before + length + after;
   const isFree =
@@ -83,4 +99,4 @@ export function copyInto(value: Uint8Array, target: Uint8Array, offset: number):
 }
 
 /** True if a message is long enough to be sent in chunks. */
-export const isLong = ({ length }: Uint8Array): boolean => length >= LONG_BYTES;
+export const isLong = ({ length }: Uint8Array): boolean => LONG_BYTES.isReachedBy(length);

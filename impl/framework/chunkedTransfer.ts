@@ -10,9 +10,11 @@
  *
  *     magic (7 bytes), kind (1), transfer id (8), chunk index or number of chunks received (8)
  */
+
 import type { EndPoint } from '../../spec/framework/environment.ts';
 import type { ChunkedMessage, Io, ReceivedPacket } from './io.ts';
 import { nonce } from './nonce.ts';
+import { Limit } from './probes.ts';
 
 /** Sends a message in chunks, or as a single packet if `io` does not support chunks. */
 export function sendChunked(
@@ -102,7 +104,12 @@ const RATE_CHANGE_FACTOR = 1.25;
 const MAX_QUEUEING_DELAY_MS = 20;
 
 /** A frame holds up to this much of one chunk, or of several short ones. */
-const FRAME_PAYLOAD_BYTES = 64 * 1024;
+const FRAME_PAYLOAD_BYTES = new Limit(64 * 1024, {
+  name: 'transferFrameBytes',
+  scope: 'replicaServer',
+  small: [100, 1_000],
+  goal: 'a state is transferred in several frames',
+});
 
 /** How long chunks are processed before yielding to the event loop. */
 const TIME_SLICE_MS = 1;
@@ -328,10 +335,11 @@ class ChunkedMessageTransfer implements Transfer {
   /** Returns the next frame's payload, which is empty after the last chunk. */
   #nextParts(): readonly Uint8Array[] {
     const parts: Uint8Array[] = [];
-    for (let freeBytes = FRAME_PAYLOAD_BYTES; freeBytes > 0; ) {
+    for (let freeBytes = FRAME_PAYLOAD_BYTES.value; freeBytes > 0; ) {
       const next = this.#rest ?? this.#nextChunk();
       if (next === undefined) break;
-      this.#rest = next.length > freeBytes ? next.subarray(freeBytes) : undefined;
+      const isCut = FRAME_PAYLOAD_BYTES.hitIf(next.length > freeBytes);
+      this.#rest = isCut ? next.subarray(freeBytes) : undefined;
       parts.push(next.subarray(0, freeBytes));
       freeBytes -= next.length;
     }

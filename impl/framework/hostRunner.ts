@@ -8,10 +8,12 @@
  *
  * Follows the loops in the Main of each service of IronFleet, which spin.
  */
+
 import type { EndPoint } from '../../spec/framework/environment.ts';
 import { sendChunked } from './chunkedTransfer.ts';
 import type { ChunkedMessage, Host, Io, ReceivedPacket, WakeReason } from './io.ts';
 import { OrderedIo } from './orderedIo.ts';
+import { Limit, Tap } from './probes.ts';
 
 /** Carries a host's packets. Implementations should buffer sent packets until `flush`. */
 export interface HostNetwork extends Omit<Io, 'readClock'> {
@@ -68,8 +70,20 @@ export const monotonicClock = (): number => Math.floor(performance.now());
  * Limits on steps per turn, so that packets and deadlines cannot starve each other. A step takes a few microseconds, so
  * signals and sockets do not wait long.
  */
-const MAX_PACKETS = 512;
-const MAX_DEADLINES = 512;
+const MAX_PACKETS = new Limit(512, {
+  name: 'packetsPerTurn',
+  scope: 'server',
+  small: [1, 3],
+  goal: 'a host leaves packets for its next turn',
+});
+const MAX_DEADLINES = new Limit(512, {
+  name: 'deadlinesPerTurn',
+  scope: 'server',
+  small: [1, 2],
+  goal: 'a host leaves due steps for its next turn',
+});
+
+export const STEP_TAKEN = new Tap<[action: string]>('stepTaken');
 
 /** The longest time that a timer can be set to. */
 const MAX_TIMEOUT = 2 ** 31 - 1;
@@ -202,7 +216,7 @@ class HostRunner {
   }
 
   #deliverPackets(): void {
-    for (let count = 0; count < MAX_PACKETS && this.#network.waiting > 0; count++) {
+    for (let count = 0; this.#network.waiting > 0 && !MAX_PACKETS.isReachedBy(count); count++) {
       this.#step('packet');
     }
   }
@@ -214,7 +228,7 @@ class HostRunner {
     // Read the clock once. Steps that become due meanwhile run in the next turn.
     const now = this.#clock();
     for (let count = 0; deadline <= now; count++) {
-      if (count === MAX_DEADLINES) return true;
+      if (MAX_DEADLINES.isReachedBy(count)) return true;
       const isLowPriority = this.#host.isPatient === true;
       this.#step('deadline');
       if (isLowPriority) return true;
@@ -230,6 +244,7 @@ class HostRunner {
   #takeStep(step: (io: Io) => string): void {
     this.#io.beginStep();
     const action = step(this.#io);
+    STEP_TAKEN.emit(action);
     if (this.#recorder && !this.#recorder.hasStopped) {
       this.#recorder.endStep(action, this.#host.snapshot());
     }

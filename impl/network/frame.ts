@@ -9,6 +9,7 @@
  */
 
 import { allocatePadded } from '../framework/allocate.ts';
+import { Limit } from '../framework/probes.ts';
 
 const HEADER_BYTES = 8;
 const EMPTY: Uint8Array = new Uint8Array(0);
@@ -23,13 +24,23 @@ export const MAX_PAYLOAD = 64 * 1024 * 1024;
  * Shorter payloads are copied into one buffer, and longer ones are passed to the socket uncopied. Copying this much
  * takes a few microseconds, less than the overhead of writing several buffers.
  */
-const MAX_COPIED_BYTES = 64 * 1024;
+const MAX_COPIED_BYTES = new Limit(64 * 1024, {
+  name: 'copiedBytes',
+  scope: 'server',
+  small: [40, 500],
+  goal: 'a payload is sent without a copy',
+});
 /** Up to this length, a loop is faster than a native copy. */
 const MAX_LOOP_COPY_BYTES = 32;
 /** Once the buffer of a partial frame reaches this size, the full frame is allocated. */
 const FULL_ALLOCATION_BYTES = 16 * 1024 * 1024;
 /** A buffer of packed frames is finished once it reaches this size. */
-const BATCH_BYTES = 256 * 1024;
+const BATCH_BYTES = new Limit(256 * 1024, {
+  name: 'frameBatchBytes',
+  scope: 'server',
+  small: [50, 500],
+  goal: 'frames are sent in several buffers',
+});
 
 /** One payload as a frame, header and payload in one array. */
 export function encodeFrame(payload: Uint8Array): Uint8Array {
@@ -49,9 +60,9 @@ export function joinFrames(payloads: readonly Uint8Array[]): Uint8Array[] {
   let size = 0;
   for (let index = 0; index < payloads.length; index++) {
     const payload = payloads[index] as Uint8Array;
-    const isLong = payload.length > MAX_COPIED_BYTES;
+    const isLong = MAX_COPIED_BYTES.isExceededBy(payload.length);
     size += isLong ? HEADER_BYTES : HEADER_BYTES + payload.length;
-    if (!isLong && size < BATCH_BYTES) continue;
+    if (!isLong && !BATCH_BYTES.isReachedBy(size)) continue;
     buffers.push(packFrames(payloads, first, index + 1, Buffer.allocUnsafe(size)));
     if (isLong) buffers.push(payload);
     first = index + 1;
@@ -71,7 +82,7 @@ export function joinFramesIn(
   let size = 0;
   for (const { length } of payloads) size += HEADER_BYTES + length;
   // `packFrames` leaves out long payloads.
-  if (size === 0 || size > Math.min(memory.length, MAX_COPIED_BYTES)) return undefined;
+  if (size === 0 || size > Math.min(memory.length, MAX_COPIED_BYTES.value)) return undefined;
   return packFrames(payloads, 0, payloads.length, memory.subarray(0, size));
 }
 
@@ -100,7 +111,7 @@ function packFrames(
     const payload = payloads[index] ?? EMPTY;
     writeLength(buffer, offset, payload.length);
     offset += HEADER_BYTES;
-    if (payload.length > MAX_COPIED_BYTES) continue;
+    if (payload.length > MAX_COPIED_BYTES.value) continue;
     copy(payload, 0, payload.length, buffer, offset);
     offset += payload.length;
   }

@@ -11,12 +11,15 @@
  * If the inboxes exceed their total limit, peers are evicted and lose all queued frames: clients before servers, and
  * the largest first.
  */
+
 import type { EndPoint } from '../../spec/framework/environment.ts';
 import { isLong } from '../framework/allocate.ts';
 import { Fifo } from '../framework/fifo.ts';
 import type { FlowControl, ReceivedPacket } from '../framework/io.ts';
+import { Limit } from '../framework/probes.ts';
 import {
   FRAME_OVERHEAD,
+  INBOX_BYTES,
   perClient,
   type TransportCounters,
   type TransportLimits,
@@ -50,7 +53,12 @@ export interface Inbox {
  * Maximum frames delivered from one peer per turn. A burst of requests is then answered in one write, and writes
  * dominate the cost when many peers have many requests in flight. Flooding peers still get equal shares.
  */
-const FRAMES_PER_TURN = 16;
+const FRAMES_PER_TURN = new Limit(16, {
+  name: 'framesPerTurn',
+  scope: 'server',
+  small: [1, 2],
+  goal: 'an inbox gets a short turn',
+});
 
 /** A message counts as long once this much of it is buffered. Frames of chunked messages are shorter. */
 const LONG_BYTES = 128 * 1024;
@@ -164,10 +172,11 @@ export class Inboxes implements FlowControl {
     const current = this.#currentSender;
     if (current !== undefined) {
       if (this.#framesLeft > 0) return current;
+      FRAMES_PER_TURN.hit();
       this.#endTurn();
     }
     this.#currentSender = this.#readyQueue.shift();
-    this.#framesLeft = FRAMES_PER_TURN;
+    this.#framesLeft = FRAMES_PER_TURN.value;
     return this.#currentSender;
   }
 
@@ -184,7 +193,7 @@ export class Inboxes implements FlowControl {
     const { inboxBytes } = this.#limits;
     const maxBytes =
       inbox.sender.standing === 'client' ? perClient(inboxBytes, this.#limits) : inboxBytes;
-    return inbox.cost >= maxBytes;
+    return INBOX_BYTES.hitIf(inbox.cost >= maxBytes);
   }
 
   /** Queues `frames`, and records the bytes buffered for the connection's incomplete frame. */

@@ -11,7 +11,7 @@ const decode = (frame: Uint8Array): ChunkFrame => decodeChunk(frame) as ChunkFra
 /** Two servers, with a connection that can break. */
 class Pair {
   readonly inboxes = new Inboxes(DEFAULT_LIMITS, newCounters());
-  readonly receiver = new LongReceiver('a', this.inboxes, 4 * LONG_BYTES, (frame) =>
+  readonly receiver = new LongReceiver('a', this.inboxes, 4 * LONG_BYTES.value, (frame) =>
     this.#answers.push(frame),
   );
   #connection = this.#connect();
@@ -58,9 +58,9 @@ const bytesOf = (length: number, seed: number): Uint8Array => {
 
 test('long messages arrive in order, and resume after a broken connection', async () => {
   const pair = new Pair();
-  const messages = [bytesOf(2 * LONG_BYTES, 3), bytesOf(LONG_BYTES, 5)];
+  const messages = [bytesOf(2 * LONG_BYTES.value, 3), bytesOf(LONG_BYTES.value, 5)];
   for (const message of messages) pair.sender.send(message);
-  expect(pair.sender.queuedBytes).toBe(LONG_BYTES);
+  expect(pair.sender.queuedBytes).toBe(LONG_BYTES.value);
   await pair.deliver(2);
   pair.break();
   for (const message of messages) {
@@ -70,12 +70,12 @@ test('long messages arrive in order, and resume after a broken connection', asyn
   }
   await pair.deliver(3);
   expect(pair.sender.isBusy).toBe(false);
-  expect(pair.bytesWritten).toBeLessThan(4.5 * LONG_BYTES);
+  expect(pair.bytesWritten).toBeLessThan(4.5 * LONG_BYTES.value);
 });
 
 test('after a body is sent ahead, the message needs only its prefix and suffix', async () => {
   const pair = new Pair();
-  const request = bytesOf(LONG_BYTES, 3);
+  const request = bytesOf(LONG_BYTES.value, 3);
   let isDelivered = false;
   pair.sender.sendAhead(request, () => {
     isDelivered = true;
@@ -92,8 +92,8 @@ test('after a body is sent ahead, the message needs only its prefix and suffix',
 
 test('discarding an unused body unblocks the next message', async () => {
   const pair = new Pair();
-  const discard = pair.sender.sendAhead(bytesOf(LONG_BYTES, 3), () => {});
-  const message = bytesOf(LONG_BYTES, 5);
+  const discard = pair.sender.sendAhead(bytesOf(LONG_BYTES.value, 3), () => {});
+  const message = bytesOf(LONG_BYTES.value, 5);
   pair.sender.send(message);
   await pair.deliver(20);
   expect(pair.inboxes.waiting).toBe(0);
@@ -106,9 +106,9 @@ test('a message does not wait for unused bodies, such as those of retried reques
   const pair = new Pair();
   const delivered: number[] = [];
   for (const seed of [1, 2, 3])
-    pair.sender.sendAhead(bytesOf(LONG_BYTES, seed), () => delivered.push(seed));
+    pair.sender.sendAhead(bytesOf(LONG_BYTES.value, seed), () => delivered.push(seed));
   await pair.deliver(30);
-  const messages = [bytesOf(LONG_BYTES, 5), bytesOf(LONG_BYTES, 7)];
+  const messages = [bytesOf(LONG_BYTES.value, 5), bytesOf(LONG_BYTES.value, 7)];
   for (const message of messages) pair.sender.send(message);
   for (const message of messages) {
     await pair.deliver(30);
@@ -122,7 +122,7 @@ test('unused bodies do not time out one after another', async () => {
   const pair = new Pair();
   const released: number[] = [];
   const [discard] = [1, 2, 3].map((seed) =>
-    pair.sender.sendAhead(bytesOf(LONG_BYTES, seed), () => released.push(seed)),
+    pair.sender.sendAhead(bytesOf(LONG_BYTES.value, seed), () => released.push(seed)),
   );
   await pair.deliver(30);
   discard();

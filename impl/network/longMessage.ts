@@ -23,13 +23,19 @@ import {
   type Transfer,
   type TransferFrame,
 } from '../framework/chunkedTransfer.ts';
+import { Limit } from '../framework/probes.ts';
 import type { Inbox, Inboxes, InboxOwner } from './inboxes.ts';
 
 /** This many leading bytes of a client's message are not sent ahead, because its header will be overwritten. */
 export const HEADER_RESERVE = 64;
 
 /** Small enough that a frame typically arrives in one read, and is copied only once. */
-const FRAME_PAYLOAD_BYTES = 16 * 1024 - 32;
+const FRAME_PAYLOAD_BYTES = new Limit(16 * 1024 - 32, {
+  name: 'chunkBytes',
+  scope: 'replicaServer',
+  small: [300, 1_000],
+  goal: 'a long message has several chunks',
+});
 
 /** A transfer whose body is known now, and whose enclosing message may be supplied later. */
 class LongMessage implements Transfer {
@@ -76,7 +82,8 @@ class LongMessage implements Transfer {
       return { kind: 'begin', parts: [encodeU64(length)] };
     }
     if (this.#offset < length) {
-      const chunk = this.body.subarray(this.#offset, this.#offset + FRAME_PAYLOAD_BYTES);
+      FRAME_PAYLOAD_BYTES.hitIf(this.#offset > 0);
+      const chunk = this.body.subarray(this.#offset, this.#offset + FRAME_PAYLOAD_BYTES.value);
       this.#offset += chunk.length;
       return { kind: 'chunk', parts: [chunk] };
     }
@@ -191,7 +198,12 @@ export class LongSender {
 }
 
 /** A confirmation is sent after this many bytes, which is less than the sender's window. */
-const CONFIRM_INTERVAL_BYTES = 128 * 1024;
+const CONFIRM_INTERVAL_BYTES = new Limit(128 * 1024, {
+  name: 'confirmBytes',
+  scope: 'replicaServer',
+  small: [200],
+  goal: 'a part of a long message is confirmed',
+});
 
 /** An incomplete message is discarded after this long without a frame. Exceeds the sender's stall timeout. */
 const EXPIRY_MS = 60_000;
@@ -253,8 +265,8 @@ export class LongReceiver implements InboxOwner {
     this.#expiryTimer?.refresh();
     const expectsMore =
       this.#buffer !== undefined && this.#offset < this.#buffer.byteLength - PADDING_BYTES;
-    if (isNew && expectsMore && this.#offset - this.#confirmedOffset < CONFIRM_INTERVAL_BYTES)
-      return;
+    const unconfirmed = this.#offset - this.#confirmedOffset;
+    if (isNew && expectsMore && !CONFIRM_INTERVAL_BYTES.isReachedBy(unconfirmed)) return;
     this.#confirmedOffset = this.#offset;
     const confirmation = encodeChunk('confirm', transfer, this.#frameCount);
     if (this.#inbox !== undefined && this.#inboxes.isFull(this.#inbox) && kind !== 'end') {

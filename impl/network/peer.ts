@@ -32,6 +32,7 @@ import { isRelayFrame } from './relayFrames.ts';
 import type { ServerClients } from './serverClients.ts';
 import {
   FRAME_OVERHEAD,
+  OUTBOX_BYTES,
   perClient,
   type TransportCounters,
   type TransportLimits,
@@ -221,6 +222,7 @@ export class TransportPeer implements ConnectionListener, DiallerOwner {
     const reserveSharedCapacity = () =>
       this.server === undefined && this.#context.takeSpareRoom(cost);
     if (this.queued >= this.#limit && !reserveSharedCapacity()) {
+      OUTBOX_BYTES.hitIf(this.server !== undefined);
       this.#context.counters.droppedQueueFull++;
       return false;
     }

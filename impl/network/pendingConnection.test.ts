@@ -3,7 +3,7 @@ import { PassThrough } from 'node:stream';
 import { afterEach, beforeEach, expect, test, vi } from 'vitest';
 import { type HandshakeListener, PendingConnection } from './pendingConnection.ts';
 import { DEFAULT_LIMITS } from './transportLimits.ts';
-import { unfinishedHandshakes } from './unfinishedHandshakes.ts';
+import { UNFINISHED_HANDSHAKES } from './unfinishedHandshakes.ts';
 
 beforeEach(() => void vi.useFakeTimers());
 afterEach(() => void vi.useRealTimers());
@@ -26,9 +26,9 @@ function abandonHandshake(listener: Partial<HandshakeListener> = {}) {
 test('an abandoned handshake with a slow server is completed before closing', () => {
   const { socket, unref } = abandonHandshake();
   vi.advanceTimersByTime(29_000);
-  expect([unref.mock.calls.length, unfinishedHandshakes.size]).toEqual([0, 1]);
+  expect([unref.mock.calls.length, UNFINISHED_HANDSHAKES.value.size]).toEqual([0, 1]);
   vi.advanceTimersByTime(200_000); // A program with other things to do waits for longer.
-  expect([unref.mock.calls.length, unfinishedHandshakes.size]).toEqual([1, 0]);
+  expect([unref.mock.calls.length, UNFINISHED_HANDSHAKES.value.size]).toEqual([1, 0]);
   expect([socket.destroyed, socket.writableEnded]).toEqual([false, false]);
   socket.emit('secureConnect');
   expect(socket.writableEnded).toBe(true);
@@ -47,7 +47,7 @@ test('a refused connection does not keep the process alive', () => {
   );
   socket.destroy();
   socket.emit('close');
-  expect([failed.mock.calls.length, vi.getTimerCount(), unfinishedHandshakes.size]).toEqual([
+  expect([failed.mock.calls.length, vi.getTimerCount(), UNFINISHED_HANDSHAKES.value.size]).toEqual([
     1, 0, 0,
   ]);
 });
@@ -61,7 +61,7 @@ test('an abandoned handshake eventually times out', () => {
 test('a server that survives broken handshakes does not keep the process alive', () => {
   const { socket, unref } = abandonHandshake({ survivesBrokenHandshakes: true });
   vi.advanceTimersByTime(1);
-  expect([unref.mock.calls.length, unfinishedHandshakes.size, socket.destroyed]).toEqual([
+  expect([unref.mock.calls.length, UNFINISHED_HANDSHAKES.value.size, socket.destroyed]).toEqual([
     1,
     0,
     false,

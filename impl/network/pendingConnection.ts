@@ -16,7 +16,7 @@ import { closeGracefully } from './gracefulClose.ts';
 import { encodeHello, type Hello, HelloReader, isHello, MAX_HELLO_FRAME } from './hello.ts';
 import { isOutOfDescriptors, raiseLimitAdvice } from './openFiles.ts';
 import type { PeerRejectionReason, TransportLimits } from './transportLimits.ts';
-import { unfinishedHandshakes } from './unfinishedHandshakes.ts';
+import { UNFINISHED_HANDSHAKES } from './unfinishedHandshakes.ts';
 
 /** A socket whose peer is known. Any bytes already read from it are in `reader`. */
 export interface IdentifiedSocket {
@@ -149,9 +149,9 @@ export class PendingConnection {
       : ORIGINAL_TIMEOUTS;
     const release = (): void => {
       socket.unref();
-      unfinishedHandshakes.delete(socket);
+      UNFINISHED_HANDSHAKES.value.delete(socket);
     };
-    unfinishedHandshakes.add(socket);
+    UNFINISHED_HANDSHAKES.value.add(socket);
     const timers = [
       setTimeout(() => socket.destroy(), finishMs).unref(),
       setTimeout(release, holdMs),
@@ -161,7 +161,7 @@ export class PendingConnection {
     socket.once(completionEvent, () => closeGracefully(socket, this.#limits));
     socket.once('close', () => {
       timers.forEach(clearTimeout);
-      unfinishedHandshakes.delete(socket);
+      UNFINISHED_HANDSHAKES.value.delete(socket);
     });
   }
 

@@ -16,12 +16,18 @@
 import type { EndPoint } from '../../spec/framework/environment.ts';
 import { allocate } from '../framework/allocate.ts';
 import type { Host } from '../framework/io.ts';
+import { Limit } from '../framework/probes.ts';
 import type { ServerIdentity } from '../identity/identity.ts';
 import type { PeerConnection } from './connection.ts';
 import type { Gate } from './gate.ts';
 import type { Inbox, Inboxes } from './inboxes.ts';
 import { decodeRelayed, encodeRelayed, type RelayedMessage } from './relayFrames.ts';
-import { FRAME_OVERHEAD, type TransportCounters, type TransportLimits } from './transportLimits.ts';
+import {
+  CLIENT_OUTBOX_BYTES,
+  FRAME_OVERHEAD,
+  type TransportCounters,
+  type TransportLimits,
+} from './transportLimits.ts';
 
 /** Delay before flushing again when a connection was full. */
 const RETRY_MS = 1;
@@ -105,6 +111,7 @@ export class Relay {
     const { endPoint } = client;
     for (const bytes of messages) outbox.add({ client: endPoint, bytes, isReply: false });
     if (outbox.cost + leader.queued >= limits.clientOutboxBytes) {
+      CLIENT_OUTBOX_BYTES.hit();
       connection.hold();
       this.#held.add(connection);
     }
@@ -230,7 +237,12 @@ function copyIfSmall(part: Uint8Array, frame: Uint8Array): Uint8Array {
 }
 
 /** Target size of a frame. The last message may exceed it. */
-const FRAME_BYTES = 256 * 1024;
+const FRAME_BYTES = new Limit(256 * 1024, {
+  name: 'relayFrameBytes',
+  scope: 'replicaServer',
+  small: [100, 500],
+  goal: 'a relay frame is full',
+});
 
 export class RelayOutbox {
   #messages: RelayedMessage[] = [];
@@ -252,7 +264,7 @@ export class RelayOutbox {
 
   /** Removes the oldest messages and encodes them as one frame. */
   takeFrame(): Uint8Array {
-    const messages = this.#cost <= FRAME_BYTES ? this.#messages : this.#takeBatch();
+    const messages = this.#cost <= FRAME_BYTES.value ? this.#messages : this.#takeBatch();
     if (messages === this.#messages) this.clear();
     return encodeRelayed(messages);
   }
@@ -266,7 +278,7 @@ export class RelayOutbox {
     let count = 0;
     let cost = 0;
     for (const message of this.#messages) {
-      if (cost >= FRAME_BYTES) break;
+      if (FRAME_BYTES.isReachedBy(cost)) break;
       cost += costOf(message);
       count++;
     }

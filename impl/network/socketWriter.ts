@@ -5,16 +5,23 @@
  * previous one, so that progress is observable. That matters on a slow link, where a live peer may not reply for a long
  * time.
  */
+
 import type { Socket } from 'node:net';
 import { TLSSocket } from 'node:tls';
 import { Fifo } from '../framework/fifo.ts';
+import { Limit, ProcessLocal } from '../framework/probes.ts';
 import { framesOfParts, joinFrames, joinFramesIn } from './frame.ts';
 
 /**
  * Slices start at the minimum size, and double up to the maximum while the kernel accepts each within {@link FAST_MS}.
  * A link of 1 MB/s carries four minimum-size slices per second.
  */
-const MIN_SLICE_BYTES = 256 * 1024;
+const MIN_SLICE_BYTES = new Limit(256 * 1024, {
+  name: 'sliceBytes',
+  scope: 'server',
+  small: [200, 1_000],
+  goal: 'a socket is written in slices',
+});
 const MAX_SLICE_BYTES = 4 * 1024 * 1024;
 const FAST_MS = 100;
 
@@ -25,7 +32,7 @@ const BUFFER_FILL_MS = 100;
  * Reusable buffer for writes that are likely to complete synchronously. Allocating and freeing memory for each write
  * can cost more than the write itself.
  */
-let sharedBuffer = newSharedBuffer();
+const SHARED = new ProcessLocal(() => ({ buffer: newSharedBuffer() }));
 
 function newSharedBuffer(): Uint8Array {
   return Buffer.allocUnsafeSlow(64 * 1024);
@@ -47,7 +54,7 @@ export class SocketWriter {
   readonly #slices = new Fifo<Uint8Array>();
   #queuedBytes = 0;
   /** Size of the next slice. */
-  #sliceBytes = MIN_SLICE_BYTES;
+  #sliceBytes = MIN_SLICE_BYTES.value;
   #writtenAt = 0;
   /** True while a slice is being written. */
   #isBusy = false;
@@ -86,13 +93,19 @@ export class SocketWriter {
 
   /** Writes each message as one frame. */
   write(payloads: readonly Uint8Array[]): void {
-    const frames = this.#expectsSyncWrite() ? joinFramesIn(sharedBuffer, payloads) : undefined;
+    const shared = SHARED.value;
+    const frames = this.#expectsSyncWrite() ? joinFramesIn(shared.buffer, payloads) : undefined;
     if (frames === undefined) {
       this.#writeBuffers(joinFrames(payloads));
       return;
     }
     this.#socket.write(frames);
-    if (this.#socket.writableLength > 0) sharedBuffer = newSharedBuffer();
+    if (this.#socket.writableLength > 0) shared.buffer = newSharedBuffer();
+  }
+
+  /** Like `write`, but always calls `onDrained` afterwards. */
+  writeAndDrain(payloads: readonly Uint8Array[]): void {
+    this.#enqueue(joinFrames(payloads));
   }
 
   /** True if a write is likely to complete synchronously, which never happens over TLS. */
@@ -110,7 +123,7 @@ export class SocketWriter {
     if (first === undefined) return;
     let size = 0;
     for (const buffer of buffers) size += buffer.length;
-    if (this.#isBusy || size > MIN_SLICE_BYTES) {
+    if (this.#isBusy || MIN_SLICE_BYTES.isExceededBy(size)) {
       this.#enqueue(buffers);
     } else if (buffers.length === 1) {
       this.#socket.write(first);
@@ -129,8 +142,8 @@ export class SocketWriter {
 
   #enqueue(buffers: readonly Uint8Array[]): void {
     for (const buffer of buffers) {
-      for (let offset = 0; offset < buffer.length; offset += MIN_SLICE_BYTES) {
-        this.#slices.push(buffer.subarray(offset, offset + MIN_SLICE_BYTES));
+      for (let offset = 0; offset < buffer.length; offset += MIN_SLICE_BYTES.value) {
+        this.#slices.push(buffer.subarray(offset, offset + MIN_SLICE_BYTES.value));
       }
       this.#queuedBytes += buffer.length;
     }
@@ -138,7 +151,7 @@ export class SocketWriter {
     this.#isBusy = true;
     this.#busySince = this.#now();
     this.#measuredBytes = 0;
-    this.#sliceBytes = MIN_SLICE_BYTES;
+    this.#sliceBytes = MIN_SLICE_BYTES.value;
     this.#writeSlice();
   }
 
@@ -168,7 +181,9 @@ export class SocketWriter {
     }
     this.#lastProgressAt = this.#now();
     const isFast = this.#lastProgressAt - this.#writtenAt < FAST_MS;
-    this.#sliceBytes = isFast ? Math.min(2 * this.#sliceBytes, MAX_SLICE_BYTES) : MIN_SLICE_BYTES;
+    this.#sliceBytes = isFast
+      ? Math.min(2 * this.#sliceBytes, MAX_SLICE_BYTES)
+      : MIN_SLICE_BYTES.value;
     if (this.#lastProgressAt - this.#busySince >= BUFFER_FILL_MS) this.#measuredBytes += size;
     if (this.#isBusy) {
       this.#writeSlice();

@@ -30,7 +30,7 @@ test("a leader's vote is not dropped behind its proposal of the longest request"
     counters,
     new Inboxes(DEFAULT_LIMITS, counters),
   );
-  for (const length of [MAX_LOG_BYTES, MAX_REQUEST_BYTES, 100]) loopback.send({ length });
+  for (const length of [MAX_LOG_BYTES.value, MAX_REQUEST_BYTES, 100]) loopback.send({ length });
   expect(counters.droppedQueueFull).toBe(0);
 });
 
@@ -38,7 +38,7 @@ test('copies of a long request do not hold back the one that was sent ahead', ()
   const [inboxes, callbacks] = [new Inboxes(DEFAULT_LIMITS, newCounters()), []];
   inboxes.share = (_, onShared) => callbacks.push(onShared) > 0;
   const putCopy = () =>
-    inboxes.put(inboxes.open('client', 'client', {}), [new Uint8Array(LONG_BYTES)], 0);
+    inboxes.put(inboxes.open('client', 'client', {}), [new Uint8Array(LONG_BYTES.value)], 0);
   putCopy();
   putCopy();
   expect(inboxes.waiting).toBe(0);

@@ -4,6 +4,7 @@
  * Every resource that a peer can consume has a limit here. The protocols tolerate loss, so messages beyond a limit are
  * dropped and counted instead of blocking.
  */
+import { Limit } from '../framework/probes.ts';
 import { MAX_PAYLOAD } from './frame.ts';
 
 export interface TransportLimits {
@@ -78,6 +79,27 @@ export interface ClientLimit {
 /** Bytes charged per queued frame in addition to its payload. Also bounds the number of empty frames. */
 export const FRAME_OVERHEAD = 64;
 
+export const INBOX_BYTES = new Limit(256 * 1024, {
+  name: 'inboxBytes',
+  scope: 'server',
+  small: [100, 1_000],
+  goal: 'an inbox is full',
+});
+
+export const OUTBOX_BYTES = new Limit(16 * 1024 * 1024, {
+  name: 'outboxBytes',
+  scope: 'replicaServer',
+  small: [3_000, 10_000],
+  goal: 'the outbox for a server is full',
+});
+
+export const CLIENT_OUTBOX_BYTES = new Limit(1024 * 1024, {
+  name: 'clientOutboxBytes',
+  scope: 'replicaServer',
+  small: [300, 2_000],
+  goal: 'a relay holds back a client',
+});
+
 /**
  * With these defaults, a thousand flooding clients fill their inboxes without reaching `heldBytes`, so none is
  * disconnected. Only long frames or many connections per client exceed it.
@@ -85,11 +107,11 @@ export const FRAME_OVERHEAD = 64;
 export const DEFAULT_LIMITS: TransportLimits = {
   payloadBytes: MAX_PAYLOAD,
   clientPayloadBytes: MAX_PAYLOAD,
-  inboxBytes: 256 * 1024,
+  inboxBytes: INBOX_BYTES.standard,
   heldBytes: 384 * 1024 * 1024,
-  outboxBytes: 16 * 1024 * 1024,
+  outboxBytes: OUTBOX_BYTES.standard,
   loopbackBytes: 384 * 1024 * 1024,
-  clientOutboxBytes: 1024 * 1024,
+  clientOutboxBytes: CLIENT_OUTBOX_BYTES.standard,
   clientsOutboxBytes: 256 * 1024 * 1024,
   clients: 1000,
   connectionsPerPeer: 4,
@@ -109,7 +131,13 @@ export const DEFAULT_LIMITS: TransportLimits = {
  * longest payload still fits.
  */
 export function limitsWith(overrides: Partial<TransportLimits> = {}): TransportLimits {
-  const limits = { ...DEFAULT_LIMITS, ...overrides };
+  const limits = {
+    ...DEFAULT_LIMITS,
+    inboxBytes: INBOX_BYTES.value,
+    outboxBytes: OUTBOX_BYTES.value,
+    clientOutboxBytes: CLIENT_OUTBOX_BYTES.value,
+    ...overrides,
+  };
   const maxPayload = Math.max(limits.payloadBytes, limits.clientPayloadBytes, MAX_PAYLOAD);
   const heldBytes = DEFAULT_LIMITS.heldBytes + maxPayload - MAX_PAYLOAD;
   return { ...limits, heldBytes: overrides.heldBytes ?? heldBytes };

@@ -5,6 +5,7 @@
  * `undefined` is the null reply, and an array is an array. In protocol 2, a map is sent as an array of its keys and
  * values, and `null` as the null array.
  */
+import { Limit } from '../framework/probes.ts';
 
 export type RespVersion = 2 | 3;
 
@@ -86,10 +87,20 @@ export interface ReplySink {
 }
 
 /** Longer strings are written directly. Shorter ones are buffered, since copying them is cheaper than a write. */
-const MAX_COPY_BYTES = 16 * 1024;
+const MAX_COPY_BYTES = new Limit(16 * 1024, {
+  name: 'respCopiedBytes',
+  scope: 'server',
+  small: [2, 100],
+  goal: 'a Redis value is sent without a copy',
+});
 
 /** The buffer is flushed when it reaches this size. */
-const FLUSH_BYTES = 64 * 1024;
+const FLUSH_BYTES = new Limit(64 * 1024, {
+  name: 'respFlushBytes',
+  scope: 'server',
+  small: [4, 40],
+  goal: 'Redis replies are sent in parts',
+});
 
 /** Encodes replies, buffering them in a string with one character per byte. */
 export class ReplyWriter {
@@ -111,7 +122,7 @@ export class ReplyWriter {
   /** Part of the reply may stay buffered until {@link flush}. */
   write(reply: RespReply): void {
     this.#add(reply);
-    if (this.#text.length >= FLUSH_BYTES) this.flush();
+    if (FLUSH_BYTES.isReachedBy(this.#text.length)) this.flush();
   }
 
   flush(): void {
@@ -136,7 +147,7 @@ export class ReplyWriter {
 
   #addBytes(bytes: Uint8Array): void {
     this.#text += `$${bytes.length}\r\n`;
-    if (bytes.length < MAX_COPY_BYTES) {
+    if (!MAX_COPY_BYTES.isReachedBy(bytes.length)) {
       const { buffer, byteOffset, length } = bytes;
       this.#text += `${Buffer.from(buffer, byteOffset, length).toString('latin1')}\r\n`;
       return;

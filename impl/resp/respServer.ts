@@ -4,10 +4,12 @@
  * With `resp=`, a server accepts Redis commands on a separate port and submits them to its service. Any server can do
  * so: it need not be the leader or own the key.
  */
+
 import { createServer, type Server, type Socket } from 'node:net';
 import { createServer as createTlsServer } from 'node:tls';
 import { UsageError } from '../commandLine/usageError.ts';
 import { VERSION } from '../commandLine/version.ts';
+import { Limit } from '../framework/probes.ts';
 import { listenAt } from '../network/extraPort.ts';
 import { limitWarner } from '../network/limitWarner.ts';
 import { DEFAULT_LIMITS } from '../network/transportLimits.ts';
@@ -38,9 +40,15 @@ const LIMITS = {
   silentMs: 300_000,
   /** How long requests may take to be answered once the server stops, in milliseconds. */
   closingMs: 1000,
-  /** The total bytes that all connections may buffer. The service has copies of some of them. */
-  heldBytes: 256 * 1024 * 1024,
 };
+
+/** The total bytes that all connections may buffer. The service has copies of some of them. */
+const MAX_BUFFERED_BYTES = new Limit(256 * 1024 * 1024, {
+  name: 'respHeldBytes',
+  scope: 'rejections',
+  small: [30_000, 700_000],
+  goal: 'the Redis client with the largest buffers is disconnected',
+});
 
 const LOADING = new ErrorReply('LOADING Redis is loading the dataset in memory');
 
@@ -55,7 +63,7 @@ export class RespServer implements ConnectionOwner {
   unready: ErrorReply | undefined = LOADING;
   readonly maxClients: number;
   readonly storeBytes: number | undefined;
-  readonly maxBufferedBytes = LIMITS.heldBytes;
+  readonly maxBufferedBytes = MAX_BUFFERED_BYTES.value;
   readonly onLimit: (text: string) => void;
   readonly #settings: RespSettings;
   readonly #keys: KeyspaceOwner;
@@ -142,6 +150,7 @@ export class RespServer implements ConnectionOwner {
 
   /** Frees a tenth of the budget, so that the connections are not sorted for every request. */
   #evictLargest(): void {
+    MAX_BUFFERED_BYTES.hit();
     const limit = this.maxBufferedBytes;
     const target = 0.9 * limit;
     for (const connection of this.#connections.values()) connection.refund();

@@ -8,13 +8,20 @@
  * case a client retries, so they do not evict other scans. Scans waiting at the same key share a position, so clients
  * that only ever read the first page need just one.
  */
+
 import { createHash, randomBytes } from 'node:crypto';
+import { Limit } from '../framework/probes.ts';
 
 /** The cursor that starts a scan, and that marks its end. */
 export const NO_CURSOR = '0';
 
 /** The memory budget in bytes, once for active and once for consumed positions. */
-const MAX_COST = 16 * 1024 * 1024;
+const MAX_COST = new Limit(16 * 1024 * 1024, {
+  name: 'cursorBytes',
+  scope: 'rejections',
+  small: [100, 200, 300],
+  goal: 'a server forgets the cursor of a scan',
+});
 
 /** The overhead of a position besides its key, in bytes. The budget thus allows about 100,000 scans. */
 export const POSITION_COST = 128;
@@ -31,7 +38,7 @@ export class ScanCursors {
   /** Prevents cursors from another server or an earlier run from being mistaken for ours. */
   readonly #secret = randomBytes(16);
 
-  constructor(maxCost = MAX_COST) {
+  constructor(maxCost = MAX_COST.value) {
     this.#active = new PositionCache(maxCost);
     this.#consumed = new PositionCache(maxCost);
   }
@@ -71,6 +78,7 @@ class PositionCache {
     this.#positions.set(cursor, position);
     this.#cost += position.key.length + POSITION_COST;
     if (this.#cost <= this.#maxCost) return;
+    MAX_COST.hit();
     // Evict in bulk, because a Map is slow to find its oldest entry after deletions.
     for (const oldest of this.#positions.keys()) {
       if (this.#cost <= this.#maxCost / 2) break;

@@ -4,11 +4,13 @@
  * To execute Redis commands, a server acts as a client. Requests to itself go straight to its inbox. Requests to other
  * servers, such as the leader, use ordinary client connections.
  */
+
 import { setTimeout as sleep } from 'node:timers/promises';
 import { InProcessLink } from '../client/inProcessLink.ts';
 import type { ClientNetwork, NetworkListener } from '../client/network.ts';
 import { ServerLinks } from '../client/serverLinks.ts';
 import { UsageError } from '../commandLine/usageError.ts';
+import { Knob, Limit } from '../framework/probes.ts';
 import { systemTimers } from '../framework/timers.ts';
 import type { PrivateIdentity } from '../identity/identity.ts';
 import { createProof } from '../identity/proof.ts';
@@ -29,13 +31,22 @@ import { type StoreClients, StoreKeyspace } from './storeKeyspace.ts';
 type NetworkFactory = (listener: NetworkListener) => ClientNetwork;
 
 /** A replica accepts about this many concurrent requests per client; more would only wait. */
-const MAX_IN_FLIGHT = 1024;
+const MAX_IN_FLIGHT = new Knob(1024, {
+  name: 'respLibraryInFlight',
+  scope: 'replicaServer',
+  small: [1, 2],
+});
 
 /** The number of write transactions that may be in flight concurrently. */
 const TRANSACTION_CLIENTS = 2;
 
 /** How long subscribers wait for this server's replica to catch up with the leader, and how often they check; in milliseconds. */
-const CATCH_UP_MS = 10_000;
+const CATCH_UP_MS = new Limit(10_000, {
+  name: 'catchUpMs',
+  scope: 'rejections',
+  small: [0, 50],
+  goal: 'a server gives up waiting for the keys of forgotten changes',
+});
 const CHECK_MS = 50;
 
 type OpenKeyspace = (
@@ -53,14 +64,14 @@ const KEYSPACES: Readonly<Record<string, OpenKeyspace>> = {
   IronRSLKV: async (connect) => new KeyValueKeyspace(await storeClients(connect)),
   async IronSHT(connect, { service }) {
     const endPoints = service.servers.map(({ endPoint }) => endPoint);
-    const options = { inFlight: MAX_IN_FLIGHT };
+    const options = { inFlight: MAX_IN_FLIGHT.value };
     return new ShtKeyspace(ShtClient.over(endPoints, await connect(), systemTimers, options));
   },
 };
 
 async function storeClients(connect: () => Promise<NetworkFactory>): Promise<StoreClients> {
   const client = async (): Promise<RslClient> =>
-    RslClient.over(await connect(), systemTimers, { inFlight: MAX_IN_FLIGHT });
+    RslClient.over(await connect(), systemTimers, { inFlight: MAX_IN_FLIGHT.value });
   const singles = Array.from({ length: TRANSACTION_CLIENTS }, client);
   const [reader, writer, ...others] = await Promise.all([client(), client(), ...singles]);
   return { reader, writer, singles: others };
@@ -112,7 +123,11 @@ async function* keyEvents(
     } catch (error) {
       if (!(error instanceof ChangesForgottenError) || forgottenEvents === undefined) throw error;
       let events = forgottenEvents(since);
-      for (let waited = 0; events === undefined && waited < CATCH_UP_MS; waited += CHECK_MS) {
+      for (
+        let waited = 0;
+        events === undefined && !CATCH_UP_MS.isReachedBy(waited);
+        waited += CHECK_MS
+      ) {
         await sleep(CHECK_MS, undefined, { signal, ref: false });
         events = forgottenEvents(since);
       }

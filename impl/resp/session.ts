@@ -4,7 +4,9 @@
  * The state that commands read and change: the connection's login, subscriptions and pending transaction, and the
  * state that all connections share.
  */
+
 import { MAX_LIST_LENGTH } from '../apps/messages.ts';
+import { Limit } from '../framework/probes.ts';
 import type { Logins } from './logins.ts';
 import type { Notifications, Subscriber } from './notifications.ts';
 import type { Password } from './password.ts';
@@ -93,14 +95,19 @@ export type RedisCommand = (ConnectionCommand | DataCommand) & {
 };
 
 /** The memory budget for a connection's queued commands and watched keys. */
-export const MAX_TRANSACTION_BYTES = 32 * 1024 * 1024;
+export const MAX_TRANSACTION_BYTES = new Limit(32 * 1024 * 1024, {
+  name: 'transactionBytes',
+  scope: 'rejections',
+  small: [300, 900, 1_500],
+  goal: 'a Redis transaction is too large',
+});
 
 const QUEUED = new StatusReply('QUEUED');
 export const NOT_ALLOWED_IN_TRANSACTION = new ErrorReply(
   'ERR Command not allowed inside a transaction',
 );
 export const TRANSACTION_TOO_LARGE = new ErrorReply(
-  `ERR a transaction has at most ${MAX_LIST_LENGTH} commands, ${MAX_LIST_LENGTH} watched keys and ${MAX_TRANSACTION_BYTES} bytes`,
+  `ERR a transaction has at most ${MAX_LIST_LENGTH} commands, ${MAX_LIST_LENGTH} watched keys and ${MAX_TRANSACTION_BYTES.standard} bytes`,
 );
 
 /** The next transaction of a connection. Its words are copies: a short word must not keep a large buffer in memory. */
@@ -116,7 +123,7 @@ export class RedisTransaction {
   add(command: RedisCommand, words: Words, cost: number): RespReply {
     const { queue = [] } = this;
     if (!command.isQueued) return this.#abort(NOT_ALLOWED_IN_TRANSACTION);
-    if (queue.length >= MAX_LIST_LENGTH || this.bytes + cost > MAX_TRANSACTION_BYTES)
+    if (queue.length >= MAX_LIST_LENGTH || MAX_TRANSACTION_BYTES.isExceededBy(this.bytes + cost))
       return this.#abort(TRANSACTION_TOO_LARGE);
     queue.push({ command, words: words.map((word) => Buffer.from(word)) });
     this.bytes += cost;

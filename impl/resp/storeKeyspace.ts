@@ -176,7 +176,7 @@ interface MergedTransaction {
 /** Adds a group to its user's last transaction, or starts a new one if that is full. */
 function merge(transactions: MergedTransaction[], { asked, operations, user }: RequestGroup): void {
   const last = transactions.findLast((transaction) => transaction.user === user);
-  if (last === undefined || last.operations >= MAX_GROUP_OPERATIONS) {
+  if (last === undefined || last.operations >= MAX_GROUP_OPERATIONS.value) {
     transactions.push({ requests: [...asked], operations, user });
     return;
   }

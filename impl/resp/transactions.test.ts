@@ -15,7 +15,7 @@ const ADD = {
 test.for(
   Object.keys(ADD).flatMap((kind) => [
     [kind, MAX_LIST_LENGTH, 0],
-    [kind, 1, MAX_TRANSACTION_BYTES - WORD_COST - 1],
+    [kind, 1, MAX_TRANSACTION_BYTES.value - WORD_COST - 1],
   ]),
 )('a transaction has space for %s: %d, after %d bytes', async ([kind, count, bytes]) => {
   const transaction = Object.assign(new RedisTransaction(), {

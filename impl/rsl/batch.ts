@@ -87,7 +87,7 @@ export const batchOf = (requests: readonly Request[]): Batch => ({
 
 /** Avoids copying the first long request by encoding the others around it. */
 function writeBatch(requests: readonly Request[]): Uint8Array {
-  const index = requests.findIndex(({ request }) => request.length >= LONG_BYTES);
+  const index = requests.findIndex(({ request }) => request.length >= LONG_BYTES.value);
   const longRequest = requests[index];
   if (longRequest === undefined) return write(REQUESTS, requests);
   const trailingBytes = requests

@@ -4,9 +4,11 @@
  * Keeps the executed batches that another member may lack, and sends them instead of a snapshot. A lagging replica
  * requests the next ones as soon as it has executed the last. One without a link to the leader follows a neighbour's log.
  */
+
 import type { EndPoint } from '../../spec/framework/environment.ts';
 import { CATCH_UP_COST } from '../../spec/rsl/parameters.ts';
 import type { FlowControl, Io } from '../framework/io.ts';
+import { Probe } from '../framework/probes.ts';
 import { isBelow } from './ballot.ts';
 import { BATCH, type Batch, type Request } from './batch.ts';
 import type { Links } from './links.ts';
@@ -14,6 +16,11 @@ import { type Ballot, type Decision, type Message, marshal } from './messages.ts
 import type { Parameters } from './parameters.ts';
 import { PERIODS_BETWEEN_STATES, type Retry } from './retry.ts';
 import type { RoleContext } from './roleContext.ts';
+
+const NEEDED_DROPPED = new Probe(
+  'replica',
+  'the catch-up log drops an operation that a replica lacks',
+);
 
 /** A batch in memory of its own. Others are views of larger buffers, which a long log must not keep alive. */
 class CompactBatch implements Batch {
@@ -76,6 +83,7 @@ export class CatchUp {
     this.#bytes += size;
     for (let oldest = entries[this.#start]; oldest !== undefined; oldest = entries[this.#start]) {
       if (oldest.operation >= needed && this.#bytes <= this.#parameters.maxCatchUpBytes) break;
+      NEEDED_DROPPED.hitIf(oldest.operation >= needed);
       this.#bytes -= oldest.size;
       entries[this.#start++] = undefined;
     }

@@ -12,6 +12,7 @@ import type { EndPoint } from '../../spec/framework/environment.ts';
 import type { Service, ServiceClass } from '../apps/service.ts';
 import type { FlowControl, Io } from '../framework/io.ts';
 import { marshal, u64 } from '../framework/marshal.ts';
+import { Limit, Probe, Tap } from '../framework/probes.ts';
 import { youngCopy } from '../framework/youngCopy.ts';
 import { isBelow, isSame, NO_BALLOT } from './ballot.ts';
 import type { Batch } from './batch.ts';
@@ -24,6 +25,13 @@ import { type LearnerContext, voteLookahead } from './learner.ts';
 import type { Ballot, ReplyOrLength, Vote } from './messages.ts';
 import type { Proposer } from './proposer.ts';
 import { cacheReply, EncodedReply, ReplyCache } from './replyCache.ts';
+
+export const STORE_FULL = new Probe('replica', 'a value does not fit into the store');
+export const UNCACHED_REPLY = new Probe('replica', 'a reply is too long to be cached');
+
+export const REQUEST_EXECUTED = new Tap<
+  [service: ServiceClass, app: Service, request: Uint8Array, reply: Uint8Array]
+>('requestExecuted');
 
 export class Executor {
   app: Service;
@@ -131,11 +139,16 @@ export function execute(r: DecisionContext, io: Io): string {
   r.forwarding.onExecuted(batch);
   r.election.removeExecuted(batch);
   r.proposer.onExecuted(operation, batch);
-  if (e.operationsComplete % RENEWAL_OPERATIONS === 0) renewMaps(r);
+  if (RENEWAL_OPERATIONS.hitIf(e.operationsComplete % RENEWAL_OPERATIONS.value === 0)) renewMaps(r);
   return 'execute';
 }
 
-const RENEWAL_OPERATIONS = 128;
+const RENEWAL_OPERATIONS = new Limit(128, {
+  name: 'renewal',
+  scope: 'replica',
+  small: [1, 5],
+  goal: 'a replica copies its maps',
+});
 
 /** Copies the maps that change with every request; `impl/framework/youngCopy.ts` explains why. */
 function renewMaps({ executor, acceptor, learner, proposer, election }: DecisionContext): void {
@@ -179,6 +192,7 @@ function executeOnce(
     if (!mayReply || latest.seqno !== seqno) continue;
     if (!isProposer && !r.forwarding.owesReply(client, seqno)) continue;
     io.send(client, latest.message);
+    UNCACHED_REPLY.hitIf(latest.length > parameters.maxCachedBytes);
     r.observer.replySent?.(client, seqno);
   }
 }
@@ -205,7 +219,8 @@ export function applyRequest(
   try {
     const rejectedBefore = app.requestsRefused;
     reply = app.handleRequest(request);
-    if (app.requestsRefused !== rejectedBefore) counters.writesRefused++;
+    REQUEST_EXECUTED.emit(service, app, request, reply);
+    if (STORE_FULL.hitIf(app.requestsRefused !== rejectedBefore)) counters.writesRefused++;
   } catch (cause) {
     throw serviceFailure(service, client, request, cause);
   }

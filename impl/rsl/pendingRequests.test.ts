@@ -4,7 +4,7 @@ import { NO_FLOW_CONTROL } from '../framework/io.ts';
 import type { Request } from './batch.ts';
 import {
   BackPressure,
-  MAX_CLIENT_LOAD,
+  MAX_CLIENT_REQUESTS,
   MAX_LOAD,
   PendingRequests,
   REQUEST_COST,
@@ -128,7 +128,7 @@ function setUp() {
 
 test('a client with 256 pending requests is paused once, until half are settled', () => {
   const { held, calls, waiting, add } = setUp();
-  for (let seqno = 1; seqno < MAX_CLIENT_LOAD.requests; seqno++) add('01', seqno);
+  for (let seqno = 1; seqno < MAX_CLIENT_REQUESTS.value; seqno++) add('01', seqno);
   add('02', 1);
   expect(calls).toEqual([]);
   add('01', 256);
@@ -156,9 +156,12 @@ test('a client with 64 MiB pending is paused until half is settled', () => {
 test('above the total limit, clients that add requests are paused until the total halves', () => {
   const { held, waiting, backPressure, add } = setUp();
   const requestBytes = 32 * MIB - REQUEST_COST;
-  const clients = Array.from({ length: MAX_LOAD / (32 * MIB) }, (_, index) => `${index + 10}`);
+  const clients = Array.from(
+    { length: MAX_LOAD.value / (32 * MIB) },
+    (_, index) => `${index + 10}`,
+  );
   for (const client of clients) add(client, 1, requestBytes);
-  expect([held.size, backPressure.total]).toEqual([0, MAX_LOAD]);
+  expect([held.size, backPressure.total]).toEqual([0, MAX_LOAD.value]);
   add('98', 1);
   add('99', 1);
   expect(held).toEqual(new Set(['98', '99']));

@@ -10,6 +10,7 @@
 
 import type { EndPoint } from '../../spec/framework/environment.ts';
 import type { FlowControl } from '../framework/io.ts';
+import { Limit } from '../framework/probes.ts';
 import { youngCopy } from '../framework/youngCopy.ts';
 import type { Request } from './batch.ts';
 import type { RequestList } from './replicaState.ts';
@@ -229,16 +230,32 @@ export interface ClientLoad {
   cost: number;
 }
 
-export const MAX_CLIENT_LOAD: Readonly<ClientLoad> = { requests: 256, cost: 64 * 1024 * 1024 };
+export const MAX_CLIENT_REQUESTS = new Limit(256, {
+  name: 'clientLoad',
+  scope: 'replica',
+  small: [2, 4],
+  goal: 'a replica holds back one client',
+});
+export const MAX_CLIENT_COST = new Limit(64 * 1024 * 1024, {
+  name: 'clientLoadBytes',
+  scope: 'replica',
+  small: [600, 2_000],
+  goal: 'a replica holds back one client because of its bytes',
+});
 
 /** The limit for all clients together, in bytes. */
-export const MAX_LOAD = 256 * 1024 * 1024;
+export const MAX_LOAD = new Limit(256 * 1024 * 1024, {
+  name: 'load',
+  scope: 'replica',
+  small: [2_000, 6_000],
+  goal: 'a replica holds back all clients',
+});
 
 /** Overhead charged per request, in bytes. It bounds the number of short requests. */
 export const REQUEST_COST = 256;
 
 const isBelowLowWaterMark = ({ requests, cost }: ClientLoad): boolean =>
-  2 * requests <= MAX_CLIENT_LOAD.requests && 2 * cost <= MAX_CLIENT_LOAD.cost;
+  2 * requests <= MAX_CLIENT_REQUESTS.value && 2 * cost <= MAX_CLIENT_COST.value;
 
 export class BackPressure {
   readonly #flow: FlowControl;
@@ -265,10 +282,10 @@ export class BackPressure {
   /** Call after adding a request of this cost to `load`. */
   onAdded(client: EndPoint, load: ClientLoad, cost: number): void {
     this.#total += cost;
-    if (this.#total > MAX_LOAD) this.#isOverloaded = true;
+    if (MAX_LOAD.isExceededBy(this.#total)) this.#isOverloaded = true;
     const isOverLimit =
-      load.requests >= MAX_CLIENT_LOAD.requests || load.cost >= MAX_CLIENT_LOAD.cost;
-    if (!isOverLimit && this.#total <= MAX_LOAD) return;
+      MAX_CLIENT_REQUESTS.isReachedBy(load.requests) || MAX_CLIENT_COST.isReachedBy(load.cost);
+    if (!isOverLimit && this.#total <= MAX_LOAD.value) return;
     if (!this.#held.has(client)) this.#flow.hold(client);
     this.#held.set(client, load);
   }
@@ -279,7 +296,7 @@ export class BackPressure {
     if (this.#held.size === 0) return;
     if (!this.#isOverloaded) {
       if (isBelowLowWaterMark(load)) this.#release(client);
-    } else if (2 * this.#total <= MAX_LOAD) {
+    } else if (2 * this.#total <= MAX_LOAD.value) {
       this.#isOverloaded = false;
       for (const [heldClient, heldLoad] of this.#held)
         if (isBelowLowWaterMark(heldLoad)) this.#release(heldClient);

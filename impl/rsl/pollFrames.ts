@@ -10,12 +10,25 @@
  * reply they mean that the server holds the next poll already: from the reply's revision, with the next id. So a client
  * that misses a reply accepts no later one.
  */
+import { Limit, Probe } from '../framework/probes.ts';
+
+export const POLL_FRAME = new Probe('storeServer', 'a poll or its reply is sent');
 
 /** How long a server holds a poll while there is no change. */
-export const POLL_MS = 2_000;
+export const POLL_MS = new Limit(2_000, {
+  name: 'pollMs',
+  scope: 'rejections',
+  small: [200, 400],
+  goal: 'a poll times out',
+});
 
 /** The maximum number of replies in a stream. The client reserves as many ids. */
-export const STREAM_LENGTH = 16;
+export const STREAM_LENGTH = new Limit(16, {
+  name: 'streamLength',
+  scope: 'storeServer',
+  small: [2, 4],
+  goal: 'a stream of changes has all the replies that it may have',
+});
 
 /** Servers that know this version of the store's requests also serve streams. */
 export const STREAM_VERSION = 4;
@@ -35,6 +48,7 @@ export function pollFrame(id: number, message: Uint8Array, isStream = false): Ui
   frame.set(isStream ? STREAM_MAGIC : POLL_MAGIC);
   frame.writeUInt32BE(id >>> 0, POLL_MAGIC.length);
   frame.set(message, HEADER_BYTES);
+  POLL_FRAME.hit();
   return frame;
 }
 

@@ -98,7 +98,7 @@ test('a leader sleeps while its next batch is blocked', () => {
 
 test('nothing is proposed while the log exceeds its size limit', () => {
   const { cluster, leader } = clusterWithLeader();
-  const half = MAX_LOG_BYTES / 2;
+  const half = MAX_LOG_BYTES.value / 2;
   cluster.send('01', 'a0', request(1, half));
   cluster.settle();
   cluster.send('02', 'a0', request(1, half));
@@ -106,10 +106,10 @@ test('nothing is proposed while the log exceeds its size limit', () => {
   expect(cluster.replies().length).toBe(2);
   cluster.send('03', 'a0', request(1));
   cluster.settle();
-  expect(leader.acceptor.voteBytes).toBeGreaterThan(MAX_LOG_BYTES);
+  expect(leader.acceptor.voteBytes).toBeGreaterThan(MAX_LOG_BYTES.value);
   expect([cluster.replies().length, leader.proposer.requestQueue.length]).toEqual([0, 1]);
   // With the next heartbeats the log is truncated.
   cluster.advance(DEFAULT.heartbeatPeriod + 1);
-  expect(leader.acceptor.voteBytes).toBeLessThan(MAX_LOG_BYTES);
+  expect(leader.acceptor.voteBytes).toBeLessThan(MAX_LOG_BYTES.value);
   expect(cluster.replies().length).toBe(1);
 });

@@ -4,7 +4,7 @@ import { StoreService } from '../apps/store.ts';
 import { encodeRequest } from '../apps/storeMessages.ts';
 import type { Request } from './batch.ts';
 import { DEFAULT } from './parameters.ts';
-import { BackPressure, MAX_CLIENT_LOAD } from './pendingRequests.ts';
+import { BackPressure, MAX_CLIENT_REQUESTS } from './pendingRequests.ts';
 import { Reads } from './reads.ts';
 
 const read = (client: string, seqno: number): Request => ({
@@ -21,12 +21,12 @@ test('a client with too many pending reads is paused until they are answered', (
   });
   const reads = new Reads(backPressure);
   reads.add(read('02', 1));
-  for (let seqno = 1; seqno < MAX_CLIENT_LOAD.requests; seqno++) reads.add(read('01', seqno));
+  for (let seqno = 1; seqno < MAX_CLIENT_REQUESTS.value; seqno++) reads.add(read('01', seqno));
   expect(calls).toEqual([]);
   reads.start({ ballot: { seqno: 1, proposer: 0 }, operation: 0, deadline: 1 });
   reads.add(read('01', 999));
   expect(calls).toEqual(['hold 01']);
-  expect(reads.takeRound()).toHaveLength(MAX_CLIENT_LOAD.requests);
+  expect(reads.takeRound()).toHaveLength(MAX_CLIENT_REQUESTS.value);
   expect(calls).toEqual(['hold 01', 'release 01']);
   expect(reads.takeAll()).toEqual([read('01', 999)]);
   expect(backPressure.total).toBe(0);

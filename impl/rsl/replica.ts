@@ -8,6 +8,7 @@
  * Follows Impl/RSL/ReplicaModel.i.dfy of IronFleet; departs from it in that actions are not scheduled round-robin, and
  * in that it sleeps when idle.
  */
+
 import type { EndPoint } from '../../spec/framework/environment.ts';
 import type { Service, ServiceClass } from '../apps/service.ts';
 import { snapshotOf } from '../apps/snapshots.ts';
@@ -20,6 +21,7 @@ import {
   type ServiceState,
   type WakeReason,
 } from '../framework/io.ts';
+import { Limit, Tap } from '../framework/probes.ts';
 import { Acceptor, truncate } from './acceptor.ts';
 import {
   backgroundRecord,
@@ -97,7 +99,12 @@ import { isSupply, prepareState } from './stateTransfer.ts';
 import { type ReplicaSummary, summarize } from './summary.ts';
 
 /** A log of at most this size is quick to send and re-propose. */
-const SHORT_LOG_BYTES = 1024 * 1024;
+const SHORT_LOG_BYTES = new Limit(1024 * 1024, {
+  name: 'shortLogBytes',
+  scope: 'replica',
+  small: [100, 1_000],
+  goal: 'a log is truncated early because of its size',
+});
 
 /** Callbacks for requests, replies, leadership and failed state transfers. */
 export type ReplicaObserver = ReceiveContext['observer'];
@@ -409,10 +416,10 @@ export class Replica implements DurableHost, ReplicaState {
     if (this.journal !== undefined && this.journal.truncation !== 'unsent') return false;
     const { quorumCheckpoint, logTruncationPoint, voteBytes } = this.acceptor;
     const operations = quorumCheckpoint - logTruncationPoint;
-    if (voteBytes > MAX_LOG_BYTES / 2) return operations > 0;
+    if (voteBytes > MAX_LOG_BYTES.value / 2) return operations > 0;
     const { compatible } = this.constants.parameters;
     if (!compatible && this.executor.operationsComplete < quorumCheckpoint) return false;
-    const isEager = this.journal === undefined || voteBytes > SHORT_LOG_BYTES;
+    const isEager = this.journal === undefined || SHORT_LOG_BYTES.isExceededBy(voteBytes);
     return isEager ? operations > 0 : isSignificantProgress(operations, this);
   }
 
@@ -460,3 +467,8 @@ const withoutFile = ({
   file: _,
   ...members
 }: MemberConfiguration): Omit<MemberConfiguration, 'file'> => members;
+
+/** A server has created its host. */
+export const REPLICA_CREATED = new Tap<
+  [replica: Replica, args: Readonly<ConstructorParameters<typeof Replica>>, service: string]
+>('replicaCreated');

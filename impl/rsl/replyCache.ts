@@ -8,9 +8,12 @@
  */
 
 import type { EndPoint } from '../../spec/framework/environment.ts';
+import { Limit, Probe } from '../framework/probes.ts';
 import { MAX_COPIED_ENTRIES } from '../framework/youngCopy.ts';
 import { type CachedReply, marshalReply, type ReplyOrLength, replyIn } from './messages.ts';
 import type { Parameters } from './parameters.ts';
+
+const BODY_DROPPED = new Probe('replica', 'a cached reply is reduced to its length');
 
 /** A reply that is ready to send. It shares no memory with the array it was created from. */
 export class EncodedReply implements CachedReply {
@@ -44,7 +47,12 @@ export class EncodedReply implements CachedReply {
 }
 
 /** A short reply keeps a slab of 64 KiB alive. A cache with more entries than this copies new replies out of their slabs. */
-const POOLED_REPLIES = 1024;
+const POOLED_REPLIES = new Limit(1024, {
+  name: 'pooledReplies',
+  scope: 'replica',
+  small: [0, 1],
+  goal: 'a cached reply is copied out of its slab',
+});
 
 export class ReplyCache extends Map<EndPoint, EncodedReply> {
   /** The clients whose replies still have a body, oldest first. */
@@ -53,7 +61,7 @@ export class ReplyCache extends Map<EndPoint, EncodedReply> {
   #bytes = 0;
 
   override set(client: EndPoint, latest: EncodedReply): this {
-    if (this.size > POOLED_REPLIES) latest.unpool();
+    if (POOLED_REPLIES.isExceededBy(this.size)) latest.unpool();
     this.#untrack(client);
     if (latest.hasBody) {
       this.#withBody.add(client);
@@ -68,7 +76,7 @@ export class ReplyCache extends Map<EndPoint, EncodedReply> {
   }
 
   youngCopy(): ReplyCache {
-    if (this.size > MAX_COPIED_ENTRIES) return this;
+    if (MAX_COPIED_ENTRIES.isExceededBy(this.size)) return this;
     const copy = new ReplyCache();
     for (const [client, latest] of this) copy.set(client, latest);
     return copy;
@@ -86,6 +94,7 @@ export class ReplyCache extends Map<EndPoint, EncodedReply> {
     if (this.#bytes <= maxBytes) return;
     for (const client of this.#withBody) {
       if (this.#bytes <= maxBytes) return;
+      BODY_DROPPED.hit();
       this.dropBody(client);
     }
   }

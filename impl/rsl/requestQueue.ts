@@ -6,13 +6,22 @@
  */
 
 import type { EndPoint } from '../../spec/framework/environment.ts';
+import { Limit, Probe } from '../framework/probes.ts';
 import { youngCopy } from '../framework/youngCopy.ts';
 import type { Batch, Request } from './batch.ts';
 import type { Parameters } from './parameters.ts';
 import type { RequestList } from './replicaState.ts';
 
+const FULL_BY_REQUESTS = new Probe('replica', 'a batch has all the requests that it may have');
+const FULL_BY_BYTES = new Probe('replica', 'a batch has all the bytes that it may have');
+
 /** The number of consumed slots above which the array may be compacted. */
-const COMPACTION_THRESHOLD = 1024;
+const COMPACTION_THRESHOLD = new Limit(1024, {
+  name: 'compaction',
+  scope: 'replica',
+  small: [0],
+  goal: 'the queue of requests is compacted',
+});
 
 export class RequestQueue implements RequestList {
   readonly #maxSize: number;
@@ -67,7 +76,10 @@ export class RequestQueue implements RequestList {
     // Allows garbage collection. `fill` is slow here.
     for (let index = this.#head; index < end; index++) this.#items[index] = undefined;
     this.#head = end;
-    if (this.length === 0 || (this.#head > COMPACTION_THRESHOLD && this.#head > this.length)) {
+    if (
+      this.length === 0
+      || (this.#head > this.length && COMPACTION_THRESHOLD.isExceededBy(this.#head))
+    ) {
       this.#items = this.#items.slice(this.#head);
       this.#head = 0;
     }
@@ -89,10 +101,11 @@ export class RequestQueue implements RequestList {
       const request = this.at(this.#batchSize);
       if (request === undefined) return;
       const bytes = this.#batchBytes + request.request.length;
-      if (this.#batchSize > 0 && bytes > this.#maxBytes) return;
+      if (this.#batchSize > 0 && FULL_BY_BYTES.hitIf(bytes > this.#maxBytes)) return;
       this.#batchSize++;
       this.#batchBytes = bytes;
     }
+    FULL_BY_REQUESTS.hit();
   }
 }
 

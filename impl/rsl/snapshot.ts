@@ -5,6 +5,7 @@
  * latest checkpoint with its reply cache, and the configurations if membership is dynamic. The service's own chunks
  * follow.
  */
+
 import type { ServiceClass } from '../apps/service.ts';
 import { restoreFrom, snapshotOf } from '../apps/snapshots.ts';
 import { LONG_BYTES } from '../framework/allocate.ts';
@@ -21,6 +22,7 @@ import {
   tuple,
   u64,
 } from '../framework/marshal.ts';
+import { Limit } from '../framework/probes.ts';
 import { inGroups } from '../framework/snapshotChunks.ts';
 import type { Acceptor } from './acceptor.ts';
 import { BATCH, EMPTY_BATCH } from './batch.ts';
@@ -31,7 +33,12 @@ import { EncodedReply, ReplyCache } from './replyCache.ts';
 import type { RoleContext } from './roleContext.ts';
 
 /** Target size of a chunk of cached replies. */
-const CHUNK_BYTES = 256 * 1024;
+const CHUNK_BYTES = new Limit(256 * 1024, {
+  name: 'replyChunkBytes',
+  scope: 'replica',
+  small: [20],
+  goal: 'a snapshot has several chunks of replies',
+});
 
 const BYTES = byteArray(Number.POSITIVE_INFINITY);
 
@@ -70,11 +77,12 @@ export function captureExecutor(executor: Executor): Iterator<SnapshotChunk> {
   const { operationsComplete, maxBallotReflected, configurations } = executor;
   const replies = [...executor.replyCache];
   const generateChunks = function* (): Generator<Chunk> {
-    for (const group of inGroups(replies, CHUNK_BYTES, ([, { message }]) => message.length)) {
+    for (const group of inGroups(replies, CHUNK_BYTES.value, ([, { message }]) => message.length)) {
       yield {
         type: 'replies',
         replies: group.map(([client, { message }]) => ({ client, message })),
       };
+      CHUNK_BYTES.hitIf(group.length < replies.length);
     }
     if (configurations !== undefined) yield { type: 'members', configurations };
     yield { type: 'executed', operationsComplete, maxBallotReflected };
@@ -110,7 +118,8 @@ const prepend = (
 
 /** A long batch is not copied. */
 function encodeChunk(chunk: Chunk): SnapshotChunk {
-  if (chunk.type !== 'vote' || chunk.batch.bytes.length < LONG_BYTES) return marshal(CHUNK, chunk);
+  if (chunk.type !== 'vote' || chunk.batch.bytes.length < LONG_BYTES.value)
+    return marshal(CHUNK, chunk);
   const { bytes } = chunk.batch;
   const start = marshal(CHUNK, { ...chunk, batch: EMPTY_BATCH });
   const length = marshal(u64, bytes.length);

@@ -5,8 +5,10 @@
  * is therefore determined before the options are validated, and errors that Node would print itself are intercepted
  * here.
  */
+
 import { findLogStyle, formatLogLine, type LogStyle } from '../commandLine/logLine.ts';
 import { terminalLine, terminalText } from '../commandLine/terminalText.ts';
+import { ProcessLocal } from '../framework/probes.ts';
 import { externalLogStyle } from './optionSources.ts';
 
 /** Returns the log style from the arguments, the environment or the configuration file. */
@@ -27,12 +29,12 @@ export function usageErrorText(style: LogStyle, message: string): string {
   return `ERROR - ${lines.join('\n')}\n`;
 }
 
-let isLogging = false;
+const HANDLERS = new ProcessLocal(() => ({ areInstalled: false }));
 
 /** Installs handlers that print uncaught exceptions and Node's warnings in this style. */
 export function logErrorsOfProcess(style: LogStyle): void {
-  if (style === 'plain' || isLogging) return;
-  isLogging = true;
+  if (style === 'plain' || HANDLERS.value.areInstalled) return;
+  HANDLERS.value.areInstalled = true;
   process.on('uncaughtException', (error) => {
     const text = error instanceof Error ? `${error.stack}` : String(error);
     process.stderr.write(errorText(style, text));

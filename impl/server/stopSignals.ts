@@ -7,8 +7,10 @@
  * A closed terminal sends SIGHUP. Programs started with `nohup` must survive it, but Node resets the inherited "ignore"
  * disposition. So `nohup` is detected by stdin, stdout and stderr all being redirected away from the terminal.
  */
+
 import { constants } from 'node:os';
 import { isatty } from 'node:tty';
+import { ProcessLocal } from '../framework/probes.ts';
 
 const SIGNALS = ['SIGINT', 'SIGTERM', 'SIGHUP'] as const;
 export type StopSignal = (typeof SIGNALS)[number];
@@ -20,15 +22,17 @@ export type StopSignal = (typeof SIGNALS)[number];
 const DEBOUNCE_MS = 250;
 
 /** This state is global, because signals are process-wide. */
-const stop = new AbortController();
-let isInstalled = false;
-let isGraceful = false;
-let firstSignalAt = Number.NEGATIVE_INFINITY;
+const STATE = new ProcessLocal(() => ({
+  stop: new AbortController(),
+  isInstalled: false,
+  isGraceful: false,
+  firstSignalAt: Number.NEGATIVE_INFINITY,
+}));
 
 /** Terminates the process on the first signal, unless the program has called {@link stopSignal}. */
 export function exitOnSignals(): void {
-  if (isInstalled) return;
-  isInstalled = true;
+  if (STATE.value.isInstalled) return;
+  STATE.value.isInstalled = true;
   const terminals = [0, 1, 2].filter((descriptor) => isatty(descriptor));
   for (const signal of SIGNALS) {
     const isIgnored = signal === 'SIGHUP' && terminals.length === 0;
@@ -50,22 +54,23 @@ export function exitOnSignals(): void {
  */
 export function stopSignal(): AbortSignal {
   exitOnSignals();
-  isGraceful = true;
-  return stop.signal;
+  STATE.value.isGraceful = true;
+  return STATE.value.stop.signal;
 }
 
 /** True if a graceful shutdown has been requested. */
-export const isStopping = (): boolean => stop.signal.aborted;
+export const isStopping = (): boolean => STATE.value.stop.signal.aborted;
 
 /** The exit code that a shell reports for a process killed by this signal. */
 export const exitCodeOf = (signal: StopSignal): number => 128 + constants.signals[signal];
 
 function onSignal(signal: StopSignal): void {
   const now = performance.now();
-  if (isGraceful && !stop.signal.aborted) {
-    firstSignalAt = now;
-    stop.abort(signal);
-  } else if (now - firstSignalAt > DEBOUNCE_MS) {
+  const state = STATE.value;
+  if (state.isGraceful && !state.stop.signal.aborted) {
+    state.firstSignalAt = now;
+    state.stop.abort(signal);
+  } else if (now - state.firstSignalAt > DEBOUNCE_MS) {
     // Let other handlers run first, such as a progress bar that restores the cursor.
     setImmediate(terminateBy, signal);
   }

@@ -10,6 +10,7 @@
  * Follows Impl/SHT/{CMessage,PacketParsing}.i.dfy of IronFleet; added cases come after the original ones. Unlike there,
  * a number above `Number.MAX_SAFE_INTEGER` makes a message malformed, unless it is a key.
  */
+
 import type { Bytes } from '../../spec/framework/bytes.ts';
 import type { EndPoint } from '../../spec/framework/environment.ts';
 import { allocate } from '../framework/allocate.ts';
@@ -26,6 +27,7 @@ import {
   u64,
   u64Exact,
 } from '../framework/marshal.ts';
+import { Limit } from '../framework/probes.ts';
 import { PackedEntries, type TableEntries } from './packedEntries.ts';
 
 /** 0n … 2⁶⁴−1. */
@@ -140,7 +142,12 @@ const ENTRY: Codec<readonly [Key, Value]> = {
 };
 
 /** At least this many entries stay packed in the message, provided that they fill half of its underlying buffer. */
-const MIN_PACKED_ENTRIES = 64;
+const MIN_PACKED_ENTRIES = new Limit(64, {
+  name: 'packedEntries',
+  scope: 'table',
+  small: [1, 2],
+  goal: 'the entries of a move stay packed',
+});
 
 const ENTRY_ARRAY = array(ENTRY);
 const ENTRIES: Codec<TableEntries> = {
@@ -150,10 +157,11 @@ const ENTRIES: Codec<TableEntries> = {
     const length = u64.read(input) ?? 0;
     const fillsHalfOfBuffer = bytes.buffer.byteLength <= 2 * (bytes.length - offset);
     if (
-      length >= MIN_PACKED_ENTRIES
+      length >= MIN_PACKED_ENTRIES.value
       && length * ENTRY.minSize <= bytes.length - offset
       && fillsHalfOfBuffer
     ) {
+      MIN_PACKED_ENTRIES.hit();
       return PackedEntries.read(input, length);
     }
     input.at = offset;

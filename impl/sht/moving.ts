@@ -8,13 +8,17 @@
  * Follows NextShard and NextDelegate of Impl/SHT/HostModel.i.dfy of IronFleet. Adds chunks, administrators, and a
  * reason for each rejected command.
  */
+
 import type { EndPoint } from '../../spec/framework/environment.ts';
 import type { Io } from '../framework/io.ts';
+import { Probe } from '../framework/probes.ts';
 import type { DelegationMap } from './delegationMap.ts';
 import type { SendingHost } from './hostView.ts';
 import type { Content, Key, KeyRange, Reason, ShardCommand, Value } from './messages.ts';
 import { PackedEntries, type TableEntries } from './packedEntries.ts';
 import type { Table } from './table.ts';
+
+const AWAITS_ACKNOWLEDGEMENT = new Probe('table', 'a move waits for an acknowledgement');
 
 /** The part of a host that is needed to move keys. */
 export interface MovingHost extends SendingHost {
@@ -110,9 +114,8 @@ export function nextCommandIndex(h: MovingHost): number | undefined {
   const { maxDelegationsUnderWay } = constants.parameters;
   const index = orders.findIndex(({ recipient }) => {
     const inFlight = peers.get(recipient)?.unacked.length ?? 0;
-    return (
-      inFlight < maxDelegationsUnderWay && h.mayTell(recipient) && h.links.isConnected(recipient)
-    );
+    if (AWAITS_ACKNOWLEDGEMENT.hitIf(inFlight >= maxDelegationsUnderWay)) return false;
+    return h.mayTell(recipient) && h.links.isConnected(recipient);
   });
   return index < 0 ? undefined : index;
 }

@@ -4,6 +4,7 @@
  * A point-in-time copy of a host's durable state, encoded lazily in chunks. Only data that changes while the snapshot
  * is being written is copied, so the host does not stall however many keys and peers it has.
  */
+
 import type { EndPoint } from '../../spec/framework/environment.ts';
 import { endPoint } from '../framework/endPoints.ts';
 import {
@@ -17,6 +18,7 @@ import {
   tuple,
   u64,
 } from '../framework/marshal.ts';
+import { Limit } from '../framework/probes.ts';
 import { inGroups } from '../framework/snapshotChunks.ts';
 import { DelegationMap } from './delegationMap.ts';
 import type { PeerState, PendingMessage } from './hostState.ts';
@@ -71,7 +73,12 @@ const CHUNK = taggedUnion({
 type Chunk = CodecValue<typeof CHUNK>;
 
 /** The approximate size of a chunk. */
-const CHUNK_BYTES = 64 * 1024;
+const CHUNK_BYTES = new Limit(64 * 1024, {
+  name: 'tableChunkBytes',
+  scope: 'table',
+  small: [1],
+  goal: 'a snapshot has several chunks of the table',
+});
 
 /** The approximate minimum size of an item in a chunk. */
 const ITEM_BYTES = 64;
@@ -90,16 +97,22 @@ export function snapshotOf(h: DurableShtState): Iterator<Uint8Array> {
   const table = h.table.snapshot();
   const chunks = function* (): Generator<Chunk> {
     yield { type: 'host', numDelegations, waiting };
-    for (const ranges of inGroups(owners, CHUNK_BYTES, () => ITEM_BYTES)) {
+    for (const ranges of inGroups(owners, CHUNK_BYTES.value, () => ITEM_BYTES)) {
       yield { type: 'owners', ranges };
     }
     yield { type: 'orders', orders };
     if (forgotten > 0) yield { type: 'forgotten', last: forgotten };
-    for (const group of inGroups(peers, CHUNK_BYTES, peerSize)) {
+    for (const group of inGroups(peers, CHUNK_BYTES.value, peerSize)) {
       yield { type: 'peers', peers: group.map(([id, peer]) => ({ id, ...stateOf(peer) })) };
     }
-    for (const entries of inGroups(table, CHUNK_BYTES, ([, value]) => ITEM_BYTES + value.length)) {
+    let chunkCount = 0;
+    for (const entries of inGroups(
+      table,
+      CHUNK_BYTES.value,
+      ([, value]) => ITEM_BYTES + value.length,
+    )) {
       yield { type: 'entries', delegation: { type: 'delegate', range: ALL_KEYS, entries } };
+      CHUNK_BYTES.hitIf(chunkCount++ > 0);
     }
   };
   return marshalChunks(chunks());

@@ -9,6 +9,7 @@
  * A key is stored and compared as two 32-bit halves, because a `bigint` would be a heap object. An entry therefore
  * takes about twenty bytes besides its value.
  */
+import { Limit, Probe } from '../framework/probes.ts';
 import { type Bound, KEY_INF, type Key, type Value } from './messages.ts';
 import { PackedEntries, type TableEntries } from './packedEntries.ts';
 
@@ -106,12 +107,21 @@ export function keyOf(halves: Uint32Array, index: number): Key {
 export const ENTRY_BYTES = 64;
 
 /** The maximum number of entries in a block. */
-const BLOCK_CAPACITY = 256;
-/** Adjacent blocks are merged if they have at most this many entries together, or if one is empty. */
-const MERGE_THRESHOLD = BLOCK_CAPACITY / 2;
+const BLOCK_CAPACITY = new Limit(256, {
+  name: 'tableBlockSize',
+  scope: 'table',
+  small: [2, 4],
+  goal: 'a block of the table is split',
+});
+
+const CUT_BY_BYTES = new Probe('table', 'a move is cut off by its bytes');
+const BLOCKS_MERGED = new Probe('table', 'two blocks of the table are merged');
+const BLOCKS_DROPPED = new Probe('table', 'a move removes whole blocks of the table');
+const BLOCKS_INSERTED = new Probe('table', 'a move inserts whole blocks into the table');
+const BLOCK_COPIED = new Probe('table', 'a block of the table is copied for a snapshot');
 
 export class Table implements Iterable<readonly [Key, Value]> {
-  readonly #blocks: Block[] = [newBlock(BLOCK_CAPACITY, 0)];
+  readonly #blocks: Block[] = [newBlock(BLOCK_CAPACITY.value, 0)];
   #snapshots = 0;
   /**
    * For each block, the halves of a bound that is at most its first key and above all keys of earlier blocks. The array
@@ -147,7 +157,7 @@ export class Table implements Iterable<readonly [Key, Value]> {
     }
     const block = this.#writableBlockAt(this.#blockIndex);
     this.#size++;
-    if (block.values.length < BLOCK_CAPACITY) {
+    if (!BLOCK_CAPACITY.isReachedBy(block.values.length)) {
       insert(block, this.#entryIndex, value);
       return;
     }
@@ -155,7 +165,7 @@ export class Table implements Iterable<readonly [Key, Value]> {
     const leftCount = block.values.length;
     if (
       this.#entryIndex < leftCount
-      || (this.#entryIndex === leftCount && leftCount < BLOCK_CAPACITY)
+      || (this.#entryIndex === leftCount && leftCount < BLOCK_CAPACITY.value)
     ) {
       insert(block, this.#entryIndex, value);
     } else {
@@ -183,7 +193,8 @@ export class Table implements Iterable<readonly [Key, Value]> {
     }
     const { length } = entries;
     for (let index = 0; index < length; index++) this.#valueBytes += entries.lengthAt(index);
-    const added = packedBlocks(entries, BLOCK_CAPACITY, this.#snapshots);
+    const added = packedBlocks(entries, BLOCK_CAPACITY.value, this.#snapshots);
+    BLOCKS_INSERTED.hitIf(added.length > 1);
     this.#size += length;
     this.#insertBlocks(added);
   }
@@ -204,7 +215,7 @@ export class Table implements Iterable<readonly [Key, Value]> {
     const blockIndex = this.#blockIndex;
     const index = this.#entryIndex;
     const { values, halves } = this.#blockAt(blockIndex);
-    const after = newBlock(BLOCK_CAPACITY, this.#snapshots);
+    const after = newBlock(BLOCK_CAPACITY.value, this.#snapshots);
     if (index < values.length) {
       const left = this.#writableBlockAt(blockIndex);
       after.halves.set(halves.subarray(2 * index, 2 * values.length));
@@ -263,7 +274,10 @@ export class Table implements Iterable<readonly [Key, Value]> {
     for (const entry of this.within(low, high)) {
       const [key, value] = entry;
       bytes += value.length;
-      if (entries.length > 0 && (entries.length === maxKeys || bytes > maxBytes)) {
+      if (
+        entries.length > 0
+        && (entries.length === maxKeys || CUT_BY_BYTES.hitIf(bytes > maxBytes))
+      ) {
         return { entries, next: key };
       }
       entries.push(entry);
@@ -286,7 +300,8 @@ export class Table implements Iterable<readonly [Key, Value]> {
       this.#trim(last, 0, to);
       this.#trim(first, from, this.#blockAt(first).values.length);
       for (let blockIndex = first + 1; blockIndex < last; blockIndex++)
-        this.#subtractFromTotals(blockIndex, 0, BLOCK_CAPACITY);
+        this.#subtractFromTotals(blockIndex, 0, BLOCK_CAPACITY.value);
+      BLOCKS_DROPPED.hitIf(last > first + 1);
       this.#drop(first + 1, last);
     }
     this.#merge(first);
@@ -345,6 +360,7 @@ export class Table implements Iterable<readonly [Key, Value]> {
   #copyIfShared(blockIndex: number): Block {
     const block = this.#blockAt(blockIndex);
     if (block.since === this.#snapshots) return block;
+    BLOCK_COPIED.hit();
     const { halves, values, packed } = block;
     const writable = {
       halves: halves.slice(),
@@ -410,11 +426,11 @@ export class Table implements Iterable<readonly [Key, Value]> {
    */
   #split(blockIndex: number, index: number): Block {
     const left = this.#writableBlockAt(blockIndex);
-    const right = newBlock(BLOCK_CAPACITY, this.#snapshots);
+    const right = newBlock(BLOCK_CAPACITY.value, this.#snapshots);
     const leftCount =
-      index === BLOCK_CAPACITY && blockIndex === this.#blocks.length - 1
-        ? BLOCK_CAPACITY
-        : BLOCK_CAPACITY / 2;
+      index === BLOCK_CAPACITY.value && blockIndex === this.#blocks.length - 1
+        ? BLOCK_CAPACITY.value
+        : BLOCK_CAPACITY.value / 2;
     right.halves.set(left.halves.subarray(2 * leftCount));
     right.values.push(...left.values.splice(leftCount));
     const count = this.#blocks.length;
@@ -426,9 +442,9 @@ export class Table implements Iterable<readonly [Key, Value]> {
     this.#lowerBounds.copyWithin(2 * blockIndex + 4, 2 * blockIndex + 2, 2 * count);
     // The new block's lower bound is its first key, or the key about to be inserted if it is empty.
     this.#lowerBounds[2 * blockIndex + 2] =
-      leftCount < BLOCK_CAPACITY ? (right.halves[0] as number) : searchHigh;
+      leftCount < BLOCK_CAPACITY.value ? (right.halves[0] as number) : searchHigh;
     this.#lowerBounds[2 * blockIndex + 3] =
-      leftCount < BLOCK_CAPACITY ? (right.halves[1] as number) : searchLow;
+      leftCount < BLOCK_CAPACITY.value ? (right.halves[1] as number) : searchLow;
     this.#blocks.splice(blockIndex + 1, 0, right);
     return right;
   }
@@ -459,13 +475,15 @@ export class Table implements Iterable<readonly [Key, Value]> {
     if (blockIndex > 0) this.#mergeNext(blockIndex - 1);
   }
 
+  /** Merges a block with the next if together they fill at most half a block, or if one is empty. */
   #mergeNext(blockIndex: number): void {
     const left = this.#blockAt(blockIndex);
     const right = this.#blocks[blockIndex + 1];
     const leftCount = left.values.length;
     if (right === undefined) return;
-    const isSparse = leftCount + right.values.length <= MERGE_THRESHOLD;
+    const isSparse = leftCount + right.values.length <= BLOCK_CAPACITY.value / 2;
     if (!isSparse && leftCount > 0 && right.values.length > 0) return;
+    BLOCKS_MERGED.hit();
     const writable = this.#writableBlockAt(blockIndex);
     writable.halves.set(right.halves.subarray(0, 2 * right.values.length), 2 * leftCount);
     for (let index = 0; index < right.values.length; index++)

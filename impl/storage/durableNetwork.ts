@@ -4,16 +4,23 @@
  * Wraps the network so that a packet is delivered only once its record is on disk. Between the host's turns, it writes
  * snapshots in small chunks.
  */
+
 import type { EndPoint } from '../../spec/framework/environment.ts';
 import { sendChunked } from '../framework/chunkedTransfer.ts';
 import type { DurableHost } from '../framework/durable.ts';
 import type { HostNetwork } from '../framework/hostRunner.ts';
 import type { ChunkedMessage, ReceivedPacket } from '../framework/io.ts';
+import { Limit } from '../framework/probes.ts';
 import type { DurableStore } from './durableStore.ts';
 import { WriteAheadQueue } from './writeAhead.ts';
 
 /** How much of a snapshot is written at a time. */
-const SNAPSHOT_WRITE_BYTES = 256 * 1024;
+const SNAPSHOT_WRITE_BYTES = new Limit(256 * 1024, {
+  name: 'snapshotWriteBytes',
+  scope: 'disk',
+  small: [20, 100, 1_000],
+  goal: 'a snapshot is written between steps',
+});
 
 /** After each snapshot flush, the disk is left to the log for this multiple of the flush time, up to a maximum. */
 const PAUSE_FACTOR = 2;
@@ -106,7 +113,8 @@ export class DurableNetwork implements HostNetwork {
     clearTimeout(this.#timer);
     this.#timer = setTimeout(() => {
       this.#lastSnapshotWriteAt = performance.now();
-      if (this.#store.writeSnapshot(SNAPSHOT_WRITE_BYTES)) this.#scheduleSnapshotWrite(0);
+      const hasMore = this.#store.writeSnapshot(SNAPSHOT_WRITE_BYTES.value);
+      if (SNAPSHOT_WRITE_BYTES.hitIf(hasMore)) this.#scheduleSnapshotWrite(0);
     }, pause);
   }
 }

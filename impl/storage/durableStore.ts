@@ -13,6 +13,7 @@
 
 import { crc32 } from 'node:zlib';
 import type { DurableHost, RecordParts, SnapshotChunk, Storage } from '../framework/durable.ts';
+import { Limit, Probe } from '../framework/probes.ts';
 import { type Disk, type DiskFile, type DiskSteps, runSteps, runStepsSync } from './disk.ts';
 import { encodeEntry } from './entries.ts';
 import { firstLineOf, LogWriter, NEW_LOG } from './log.ts';
@@ -39,10 +40,22 @@ export interface DurableStoreOptions {
   readonly longLogBytes: number;
 }
 
-const DEFAULT_OPTIONS: DurableStoreOptions = { longLogBytes: 64 * 1024 * 1024 };
+const LONG_LOG_BYTES = new Limit(64 * 1024 * 1024, {
+  name: 'longLogBytes',
+  scope: 'disk',
+  small: [200, 2_000, 8_000],
+  goal: 'a long log is replaced by a snapshot',
+});
+
+const SNAPSHOT_BEGINS = new Probe('disk', 'a snapshot begins');
 
 /** A snapshot is also due beyond this number of logs. Each start adds one. */
-const MAX_LOGS = 100;
+const MAX_LOGS = new Limit(100, {
+  name: 'logs',
+  scope: 'disk',
+  small: [2, 3],
+  goal: 'the logs of many starts are replaced by a snapshot',
+});
 
 /** How many starts the manifest lists. A client that has missed more assumes that the data is a copy. */
 const MAX_STARTS = 32;
@@ -113,7 +126,7 @@ export class DurableStore implements Storage {
     const format = Math.max(existing?.format ?? 1, identity.format ?? 1);
     const manifest = { id: newId, logs: [], ...existing, ...identity, format };
     return new DurableStore(disk, manifest, existing === undefined, {
-      ...DEFAULT_OPTIONS,
+      longLogBytes: LONG_LOG_BYTES.value,
       ...options,
     });
   }
@@ -248,13 +261,14 @@ export class DurableStore implements Storage {
     // A state restored from a backup is not in any record, so it needs a snapshot.
     if (state === undefined && parameters['restored'] !== undefined) return true;
     return (
-      this.#bytesBefore + this.#current.bytes >= this.#snapshotThresholdBytes
-      || this.#manifest.logs.length > MAX_LOGS
+      LONG_LOG_BYTES.hitIf(this.#bytesBefore + this.#current.bytes >= this.#snapshotThresholdBytes)
+      || MAX_LOGS.isExceededBy(this.#manifest.logs.length)
     );
   }
 
   save(chunks: Iterator<SnapshotChunk>, done: () => void = () => {}): void {
     if (!this.isQuiet) throw new Error('A snapshot can be saved only while the storage is quiet');
+    SNAPSHOT_BEGINS.hit();
     this.#attempt(() => {
       this.#pendingSnapshot?.writer.abandon();
       this.#pendingSnapshot = undefined;
@@ -397,7 +411,12 @@ export class DurableStore implements Storage {
 }
 
 /** Snapshot bytes per flush. Kept small, so that log flushes are not delayed for long. */
-const FLUSH_BYTES = 1024 * 1024;
+const FLUSH_BYTES = new Limit(1024 * 1024, {
+  name: 'flushBytes',
+  scope: 'disk',
+  small: [20, 20, 500],
+  goal: 'a snapshot is flushed in parts',
+});
 
 const EMPTY = new Uint8Array(0);
 
@@ -447,7 +466,7 @@ export class SnapshotWriter {
     const end = this.bytes + bytes;
     while (this.bytes < end && !this.#isWritten) this.#writePart(bytes);
     const isLast = this.#isWritten;
-    if (!isLast && this.#unflushed < FLUSH_BYTES) return true;
+    if (!isLast && !FLUSH_BYTES.isReachedBy(this.#unflushed)) return true;
     this.#isFlushing = true;
     this.#file.flush((error) => {
       this.#isFlushing = false;

@@ -22,9 +22,11 @@
  *
  * A log may be padded with zeros after its last entry.
  */
+
 import { crc32 } from 'node:zlib';
 import { LONG_BYTES } from '../framework/allocate.ts';
 import type { RecordParts } from '../framework/durable.ts';
+import { Limit } from '../framework/probes.ts';
 import type { Disk } from './disk.ts';
 import { damaged } from './manifest.ts';
 
@@ -54,7 +56,7 @@ export function encodeEntry(
   const lengths = records.map((parts) => parts.reduce((sum, { length }) => sum + length, 0));
   const tableEnd = HEADER_BYTES + FIXED_BYTES + 4 * lengths.length;
   const total = lengths.reduce((sum, length) => sum + length, tableEnd);
-  const isLong = total >= LONG_BYTES;
+  const isLong = total >= LONG_BYTES.value;
   const bytes = Buffer.allocUnsafe(isLong ? tableEnd : total);
   bytes.writeUInt32LE(total - HEADER_BYTES, 4);
   bytes.writeUIntLE(number, HEADER_BYTES, 6);
@@ -78,7 +80,12 @@ export function encodeEntry(
 }
 
 /** The size of the read buffer. */
-const WINDOW_BYTES = 1024 * 1024;
+const WINDOW_BYTES = new Limit(1024 * 1024, {
+  name: 'readBytes',
+  scope: 'disk',
+  small: [16, 300],
+  goal: 'an entry is longer than one read of its file',
+});
 const EMPTY = Buffer.alloc(0);
 
 /**
@@ -144,7 +151,8 @@ export class EntryReader {
   #load(length: number): number {
     const offset = this.#offset - this.#windowOffset;
     if (offset + length <= this.#window.length) return offset;
-    const bytes = this.#disk.read(this.#name, this.#offset, Math.max(length, WINDOW_BYTES));
+    const size = WINDOW_BYTES.isExceededBy(length) ? length : WINDOW_BYTES.value;
+    const bytes = this.#disk.read(this.#name, this.#offset, size);
     this.#window = Buffer.from(bytes.buffer, bytes.byteOffset, bytes.length);
     this.#windowOffset = this.#offset;
     return 0;

@@ -10,17 +10,29 @@
  *
  * The queue has no timers; the host's runner calls `write` after each turn.
  */
+
 import type { DurableHost, RecordParts } from '../framework/durable.ts';
 import { Fifo } from '../framework/fifo.ts';
 import type { ReceivedPacket } from '../framework/io.ts';
+import { Limit } from '../framework/probes.ts';
 import type { DurableStore } from './durableStore.ts';
 import { cutPart, lengthOf } from './longRecords.ts';
 
 /** The queue is full when this many packets are waiting. */
-const MAX_HELD = 16_384;
+const MAX_HELD = new Limit(16_384, {
+  name: 'heldPackets',
+  scope: 'server',
+  small: [1, 3],
+  goal: 'the write-ahead queue is full',
+});
 
 /** Records of at least this size are written in parts. The queue is also full when this many bytes are waiting. */
-const LONG_BYTES = 16 * 1024 * 1024;
+const LONG_BYTES = new Limit(16 * 1024 * 1024, {
+  name: 'longRecordBytes',
+  scope: 'server',
+  small: [400, 2_000],
+  goal: 'a record is written in parts',
+});
 /** Each part has `LONG_BYTES / PARTS` bytes. */
 const PARTS = 4;
 
@@ -50,7 +62,11 @@ export class WriteAheadQueue {
   /** Called when packets are ready after a flush. */
   onReady: () => void = () => {};
 
-  constructor(host: Pick<DurableHost, 'recordOf'>, store: DurableStore, longBytes = LONG_BYTES) {
+  constructor(
+    host: Pick<DurableHost, 'recordOf'>,
+    store: DurableStore,
+    longBytes = LONG_BYTES.value,
+  ) {
     this.#host = host;
     this.#store = store;
     this.#longBytes = longBytes;
@@ -63,7 +79,7 @@ export class WriteAheadQueue {
 
   /** True if the caller should stop pushing packets. */
   get isFull(): boolean {
-    return this.#heldBytes >= this.#longBytes || this.#held.length >= MAX_HELD;
+    return this.#heldBytes >= this.#longBytes || MAX_HELD.isReachedBy(this.#held.length);
   }
 
   /** Queues an incoming packet. */
@@ -74,7 +90,10 @@ export class WriteAheadQueue {
       return;
     }
     const length = lengthOf(record);
-    (length < this.#longBytes ? this.#held : this.#long).push({ packet, record });
+    (LONG_BYTES.hitIf(length >= this.#longBytes) ? this.#long : this.#held).push({
+      packet,
+      record,
+    });
     this.#heldBytes += length;
   }
 

@@ -56,7 +56,7 @@ test('a change answers only the polls for its key, and the others time out', () 
     'changed3',
     'batched',
   ]);
-  expect([after(POLL_MS - 1), after(1), vi.getTimerCount()]).toEqual(['', 'changed4', 0]);
+  expect([after(POLL_MS.value - 1), after(1), vi.getTimerCount()]).toEqual(['', 'changed4', 0]);
 });
 
 test('a release costs one read and one reply, however many wait for the lock', () => {
@@ -169,7 +169,10 @@ test('waiters that poll at the same time get their own answers', () => {
     );
     watchers.add(value, 0, encodeRequest({ type: 'turn', key: 'k', ticket }), undefined);
   }
-  expect([write({ type: 'delete', key: 'k' }), after(POLL_MS)]).toEqual(['holder3', 'ticket']);
+  expect([write({ type: 'delete', key: 'k' }), after(POLL_MS.value)]).toEqual([
+    'holder3',
+    'ticket',
+  ]);
 });
 
 test('once all polls are answered, writes cost the watchers nothing', () => {
@@ -177,7 +180,7 @@ test('once all polls are answered, writes cost the watchers nothing', () => {
   const currentStore = vi.fn(() => store);
   const watchers = new Watchers(network, currentStore);
   watchers.add('client', 0, encodeRequest(changes('')), undefined);
-  after(POLL_MS);
+  after(POLL_MS.value);
   currentStore.mockClear();
   watchers.check();
   expect(currentStore).not.toHaveBeenCalled();

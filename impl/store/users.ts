@@ -1,4 +1,5 @@
 /** # The users of a store, for its administrators */
+
 import { randomBytes, scrypt, timingSafeEqual } from 'node:crypto';
 import {
   decodeManagementReply,
@@ -12,6 +13,7 @@ import {
 import type { EndPoint } from '../../spec/framework/environment.ts';
 import type { Text } from '../apps/messages.ts';
 import { RequestRefusedError } from '../client/errors.ts';
+import { Knob } from '../framework/probes.ts';
 import type { RslClient, SubmitOptions } from '../rsl/client/client.ts';
 
 export type Access = Right['type'];
@@ -147,10 +149,13 @@ export class StoreUsers {
   }
 }
 
-/** Hashes a password with scrypt, using Node's default cost parameters. */
+/** Node's default. */
+const SCRYPT_COST = new Knob(16_384, { name: 'scryptCost', scope: 'cost', small: [2] });
+
+/** Hashes a password with scrypt. */
 const hashOf = (password: Text, salt: string): Promise<string> =>
   new Promise((resolve, reject) =>
-    scrypt(password, salt, 32, { N: 16_384, r: 8, p: 1 }, (error, hash) =>
+    scrypt(password, salt, 32, { N: SCRYPT_COST.value, r: 8, p: 1 }, (error, hash) =>
       error ? reject(error) : resolve(`scrypt:${salt}:${hash.toString('hex')}`),
     ),
   );

@@ -29,11 +29,11 @@ async function repliesTo(values, shouldFollow, lostReply = 0) {
   const request = encodeRequest({ type: 'changes', prefix: 'k', since: 0 });
   const stream = polls.stream(0, request, undefined, shouldFollow);
   for (const value of values) {
-    vi.advanceTimersByTime(POLL_MS / 2);
+    vi.advanceTimersByTime(POLL_MS.value / 2);
     store.handleRequest(encodeRequest({ type: 'set', key: 'k', value }));
     watchers.check();
   }
-  vi.advanceTimersByTime(3 * POLL_MS);
+  vi.advanceTimersByTime(3 * POLL_MS.value);
   expect(vi.getTimerCount()).toBe(0);
   const replies = [];
   for (let reply = await stream; reply; reply = await reply.next)
@@ -52,8 +52,8 @@ test('a stream delivers each change, and ends when there are no more', async () 
 });
 
 test('a stream is bounded in replies and in bytes', async () => {
-  const { replies, sent } = await repliesTo('x'.repeat(2 * STREAM_LENGTH), always);
-  expect([replies.length, sent]).toEqual([STREAM_LENGTH, STREAM_LENGTH]);
+  const { replies, sent } = await repliesTo('x'.repeat(2 * STREAM_LENGTH.value), always);
+  expect([replies.length, sent]).toEqual([STREAM_LENGTH.value, STREAM_LENGTH.value]);
   expect(await repliesTo(['a', 'b'.repeat(2_000), 'c'], always)).toEqual({
     replies: [[1], [2]],
     sent: 2,

@@ -10,6 +10,7 @@
  * A poll can skip forgotten changes of other keys. An ordinary read cannot, because replicas would answer it
  * differently.
  */
+
 import type { EndPoint } from '../../spec/framework/environment.ts';
 import type { ByteString } from '../apps/fields.ts';
 import type { StoreStateMachine } from '../apps/store.ts';
@@ -21,22 +22,55 @@ import {
   keyPoll,
 } from '../apps/storeMessages.ts';
 import { Fifo } from '../framework/fifo.ts';
+import { Limit } from '../framework/probes.ts';
 import type { Transport } from '../network/transport.ts';
 import { POLL_MS, pollFrame, STREAM_LENGTH } from '../rsl/pollFrames.ts';
 
-const LIMITS = {
-  /** Maximum number of held polls. */
-  perClient: 10_000,
-  total: 100_000,
-  /** Maximum size of a held poll. */
-  bytes: 1_024,
-  /** Budget for polls over these limits, which are queued only to skip forgotten changes. */
-  excessBytes: 16 * 1024 * 1024,
-  /** A longer reply ends a stream. */
-  streamedBytes: 1_024,
-  /** How long to answer polls before yielding to the replica. */
-  turnMs: 2,
-};
+/** Maximum number of held polls. */
+const MAX_POLLS = new Limit(100_000, {
+  name: 'polls',
+  scope: 'storeServer',
+  small: [1, 3],
+  goal: 'a server holds all the polls that it may',
+});
+const MAX_CLIENT_POLLS = new Limit(10_000, {
+  name: 'clientPolls',
+  scope: 'rejections',
+  small: [1],
+  goal: 'a server holds all the polls that one client may have',
+});
+
+/** Maximum size of a held poll. */
+const MAX_POLL_BYTES = new Limit(1_024, {
+  name: 'pollBytes',
+  scope: 'rejections',
+  small: [18],
+  goal: 'a poll is too long to be held',
+});
+
+/** Budget for polls over these limits, which are queued only to skip forgotten changes. */
+const MAX_EXCESS_BYTES = new Limit(16 * 1024 * 1024, {
+  name: 'excessPollBytes',
+  scope: 'rejections',
+  small: [1, 300],
+  goal: 'a server queues no more polls beyond its limits',
+});
+
+/** A longer reply ends a stream. */
+const MAX_STREAMED_BYTES = new Limit(1_024, {
+  name: 'streamedBytes',
+  scope: 'storeServer',
+  small: [50],
+  goal: 'a long reply ends a stream of changes',
+});
+
+/** How long to answer polls before yielding to the replica. */
+const TURN_MS = new Limit(2, {
+  name: 'pollTurnMs',
+  scope: 'storeServer',
+  small: [0],
+  goal: 'polls are answered in several turns',
+});
 
 /** Makes the client fall back to ordinary reads. */
 const POLL_REJECTED = encodeReply({ type: 'full' });
@@ -56,7 +90,7 @@ interface Poll {
   readonly isForKey: boolean;
   /** Set if the poll waits for its turn in the queue of the key `prefix`. It reads no changes, so `since` is infinite. */
   readonly ticket?: number;
-  /** The poll's share of `LIMITS.excessBytes`. If non-zero, the poll is answered without waiting. */
+  /** The poll's share of `MAX_EXCESS_BYTES`. If non-zero, the poll is answered without waiting. */
   readonly excessBytes: number;
   /** Advances past revisions that have no change with the prefix. */
   since: number;
@@ -95,10 +129,12 @@ export class Watchers {
   ): void {
     const count = this.#counts.get(client) ?? 0;
     const mayWait =
-      message.length <= LIMITS.bytes && count < LIMITS.perClient && this.#count < LIMITS.total;
+      !MAX_POLL_BYTES.isExceededBy(message.length)
+      && !MAX_CLIENT_POLLS.isReachedBy(count)
+      && !MAX_POLLS.isReachedBy(this.#count);
     if (!mayWait) this.#network.reportLimit?.(limitWarning(message.length, count));
     const excessBytes = mayWait ? 0 : message.length + POLL_OVERHEAD;
-    const isWithinBudget = this.#excessBytes + excessBytes <= LIMITS.excessBytes;
+    const isWithinBudget = !MAX_EXCESS_BYTES.isExceededBy(this.#excessBytes + excessBytes);
     const watched = isWithinBudget ? parseWatch(message, user) : undefined;
     const forgotten = this.#store()?.changes.forgotten ?? 0;
     if (watched === undefined || (!mayWait && watched.since >= forgotten)) {
@@ -107,8 +143,8 @@ export class Watchers {
       this.#counts.set(client, count + 1);
       this.#count++;
       this.#excessBytes += excessBytes;
-      const deadline = mayWait ? performance.now() + POLL_MS : 0;
-      const lastId = isStream && mayWait ? id + STREAM_LENGTH - 1 : id;
+      const deadline = mayWait ? performance.now() + POLL_MS.value : 0;
+      const lastId = isStream && mayWait ? id + STREAM_LENGTH.value - 1 : id;
       this.#due.push({ client, id, lastId, ...watched, excessBytes, deadline });
     }
     this.#answerSoon();
@@ -177,9 +213,9 @@ export class Watchers {
     this.#sweep ??= setTimeout(() => {
       this.#sweep = undefined;
       const now = performance.now();
-      this.#wakeIf(({ deadline }) => deadline <= now);
+      this.#wakeIf(({ deadline }) => POLL_MS.hitIf(deadline <= now));
       this.#answer();
-    }, POLL_MS / 4);
+    }, POLL_MS.value / 4);
   }
 
   #answerSoon(): void {
@@ -204,7 +240,7 @@ export class Watchers {
       if (reply === undefined) this.#release(poll);
       else if (mayWait && isUnchanged(poll, reply)) this.#park(poll);
       else this.#send(poll, reply, startedAt);
-      if (performance.now() - startedAt >= LIMITS.turnMs) break;
+      if (TURN_MS.isReachedBy(performance.now() - startedAt)) break;
     }
     this.#network.flush();
     if (this.#due.length > 0) this.#answerSoon();
@@ -212,7 +248,8 @@ export class Watchers {
 
   /** A stream continues only after a short reply that has changes, up to the latest one. */
   #send(poll: Poll, bytes: Uint8Array, now: number): void {
-    const mayContinue = poll.id < poll.lastId && bytes.length <= LIMITS.streamedBytes;
+    STREAM_LENGTH.hitIf(poll.id + 1 === poll.lastId);
+    const mayContinue = poll.id < poll.lastId && !MAX_STREAMED_BYTES.isExceededBy(bytes.length);
     const reply = mayContinue ? decodeReply(bytes) : undefined;
     const continues =
       reply?.type === 'changed'
@@ -222,7 +259,7 @@ export class Watchers {
     if (continues) {
       poll.id++;
       poll.since = reply.revision;
-      poll.deadline = now + POLL_MS;
+      poll.deadline = now + POLL_MS.value;
       this.#park(poll);
     } else this.#release(poll);
   }
@@ -260,9 +297,9 @@ export class Watchers {
 
 /** Names the limit that keeps a poll from being held. */
 function limitWarning(bytes: number, heldForClient: number): string {
-  let limit = `${LIMITS.total} per server`;
-  if (heldForClient >= LIMITS.perClient) limit = `${LIMITS.perClient} per client`;
-  if (bytes > LIMITS.bytes) limit = `${LIMITS.bytes} bytes each`;
+  let limit = `${MAX_POLLS.value} per server`;
+  if (heldForClient >= MAX_CLIENT_POLLS.value) limit = `${MAX_CLIENT_POLLS.value} per client`;
+  if (bytes > MAX_POLL_BYTES.value) limit = `${MAX_POLL_BYTES.value} bytes each`;
   return `Watches exceed the limit of ${limit}: their clients fall back to periodic reads`;
 }
 

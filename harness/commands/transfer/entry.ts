@@ -1,5 +1,7 @@
 /** # The entries that exports and imports transfer */
+
 import { plural, showBytes } from '../../../impl/commandLine/counts.ts';
+import { Limit } from '../../../impl/framework/probes.ts';
 import { LIMITS } from '../../../spec/apps/store.ts';
 
 export interface Entry {
@@ -51,19 +53,25 @@ export function lengthProblem(part: 'key' | 'value', length: number): string | u
 }
 
 /** A server executes a batch in one step, so larger batches would delay its other clients. */
-const BATCH = { items: 1_000, bytes: 1024 * 1024 };
+export const BATCH_ITEMS = new Limit(1_000, {
+  name: 'batchKeys',
+  scope: 'transfer',
+  small: [1, 2, 4],
+  goal: 'a batch of keys is exported or imported',
+});
+const BATCH_BYTES = 1024 * 1024;
 
 /** Splits items into batches, in order. An item that exceeds the size is a batch of its own. */
 export function* inBatches<Item>(
   items: Iterable<Item>,
   bytesOf: (item: Item) => number,
-  maxItems = BATCH.items,
+  maxItems = BATCH_ITEMS.value,
 ): Generator<readonly Item[]> {
   let batch: Item[] = [];
   let bytes = 0;
   for (const item of items) {
     const size = bytesOf(item);
-    if (batch.length === maxItems || (batch.length > 0 && bytes + size > BATCH.bytes)) {
+    if (batch.length === maxItems || (batch.length > 0 && bytes + size > BATCH_BYTES)) {
       yield batch;
       batch = [];
       bytes = 0;

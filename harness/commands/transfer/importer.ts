@@ -5,6 +5,7 @@
  * transactions is in flight at a time, so the entries of a key take effect in order. Each transaction has a condition
  * that protects locks; see `guards.ts`.
  */
+
 import type { StoreOperation, StoreReply, Transaction } from '../../../impl/apps/storeMessages.ts';
 import type { SubmitOptions } from '../../../impl/client/caller.ts';
 import { plural, showBytes, showCount } from '../../../impl/commandLine/counts.ts';
@@ -12,7 +13,7 @@ import type { Warn } from '../../../impl/commandLine/typedPath.ts';
 import { isLockValue } from '../../../impl/store/client/lock.ts';
 import { errorOf, type StoreRequests } from '../../../impl/store/client/storeRequests.ts';
 import { MAX_TTL } from '../../../spec/apps/storeMessages.ts';
-import { entryError, inBatches, lengthProblem, type SourceEntry } from './entry.ts';
+import { BATCH_ITEMS, entryError, inBatches, lengthProblem, type SourceEntry } from './entry.ts';
 import { type Guard, ifMissing, readGuards, readLengths, type Send } from './guards.ts';
 import { namesHolder } from './lockValues.ts';
 
@@ -211,6 +212,7 @@ export class Importer {
       since === undefined ? [] : [{ type: 'unchanged', key, since } as const],
     );
     const request = { type: 'batch', watched, requests: batch.map(transactionOf) } as const;
+    BATCH_ITEMS.hit();
     counts.inFlight = batch.length;
     const reply = await send(request);
     counts.inFlight = 0;

@@ -8,14 +8,23 @@
  * The reader then advances to a later revision, and reads such keys in the same batch as that revision. Only
  * these *drafts* are in memory. They override the spool, and move there when they are complete.
  */
+
 import type { ChangeMessage, StoreReply, UserRequest } from '../../../impl/apps/storeMessages.ts';
 import type { SubmitOptions } from '../../../impl/client/caller.ts';
+import { Limit } from '../../../impl/framework/probes.ts';
 import { prefixEnd } from '../../../impl/store/client/storeClient.ts';
 import { errorOf, type StoreRequests } from '../../../impl/store/client/storeRequests.ts';
 import { pollPastForgotten } from '../../../impl/store/client/storeWatch.ts';
 import { MAX_LIST_LENGTH } from '../../../spec/apps/storeMessages.ts';
 import { type Entry, inBatches, showKey, TransferError } from './entry.ts';
 import type { Spool } from './spool.ts';
+
+const PAGE_KEYS = new Limit(MAX_LIST_LENGTH, {
+  name: 'pageKeys',
+  scope: 'transfer',
+  small: [2, 3, 6],
+  goal: 'an export reads a page',
+});
 
 export interface Snapshot {
   readonly revision: number;
@@ -78,11 +87,12 @@ export class SnapshotReader {
     const range = {
       type: 'range',
       to: prefixEnd(this.#prefix),
-      limit: MAX_LIST_LENGTH,
+      limit: PAGE_KEYS.value,
       keysOnly: false,
     } as const;
     let keysRead = 0;
     while (this.#next !== undefined) {
+      PAGE_KEYS.hit();
       const { entries, more } = await this.#expect('entries', { ...range, from: this.#next });
       for (const [key, value] of entries) this.#set(key, value);
       const last = entries.at(-1);

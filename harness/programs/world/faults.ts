@@ -7,6 +7,7 @@
 import { Random } from '../../simulation/random.ts';
 import type { Fault, FaultKind } from '../scenario.ts';
 import type { ProgramStep } from '../worldMessages.ts';
+import { Aims } from './aims.ts';
 import { hashOf } from './core/hash.ts';
 import type { ProgramWorld, SimProgram, WorldFaults, WorldMachine } from './core/simProgram.ts';
 import type { Tcp } from './io/tcp.ts';
@@ -17,7 +18,10 @@ const LOSES_ALL = 1;
 
 export class ScenarioFaults implements WorldFaults {
   readonly encountered = new Set<FaultKind>();
+  /** How often each probe has been hit. */
+  readonly hits = new Map<string, number>();
   readonly #world: ProgramWorld;
+  readonly #aims: Aims;
   #injected: Fault[] = [];
   /** Faults that trigger when their program sends or writes, each with the number of writes so far. */
   readonly #armed = new Map<Fault, number>();
@@ -30,7 +34,9 @@ export class ScenarioFaults implements WorldFaults {
 
   constructor(world: ProgramWorld) {
     this.#world = world;
+    this.#aims = new Aims(world.config.faults);
     for (const fault of world.config.faults) {
+      if (fault.aim) continue;
       if (fault.after) {
         this.#triggers.add(new Trigger(fault, fault.after));
         continue;
@@ -69,11 +75,22 @@ export class ScenarioFaults implements WorldFaults {
     for (const [fault] of this.#armedOn(machine)) if (fault.fromStart) this.#armed.set(fault, 0);
   }
 
-  mark({ config }: WorldMachine, event: string): void {
-    if (this.#triggers.size > 0) this.#marks.push(machineEvent(config.name, event));
+  mark(program: SimProgram, probe: string): void {
+    const world = this.#world;
+    const { machine } = program;
+    const count = (this.hits.get(probe) ?? 0) + 1;
+    this.hits.set(probe, count);
+    if (world.time > world.config.healsAt) return;
+    if (this.#triggers.size > 0) this.#marks.push(machineEvent(machine.config.name, probe));
+    const hit = { probe, machine: machine.config.name, count, time: world.time };
+    const fault = this.#aims.onHit(hit, program === machine.program);
+    if (fault === undefined) return;
+    world.endStep(machine);
+    this.#inject(fault);
   }
 
   afterStep(step: ProgramStep): void {
+    for (const fault of this.#aims.afterStep(step)) this.#inject(fault);
     if (this.#world.time > this.#world.config.healsAt) this.#triggers.clear();
     if (this.#triggers.size === 0) return;
     const events = [...this.#marks.splice(0), ...eventsOf(step)];

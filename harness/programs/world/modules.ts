@@ -5,10 +5,11 @@ import { isBuiltin } from 'node:module';
 import { dirname, join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import vm from 'node:vm';
+import * as probes from '../../../impl/framework/probes.ts';
 import { mariadb, postgres, redis } from '../databases/definitions.ts';
 import type { AnyProgramsDescription } from '../description.ts';
 import { observe } from '../observe.ts';
-import type { SourceEdit, StartupOptions } from '../worldMessages.ts';
+import type { Instrumentation, StartupOptions } from '../worldMessages.ts';
 import { asSimulator, computeOnce } from './core/caller.ts';
 import { builtIn, NativePromise, perProgram, replace, running } from './core/seams.ts';
 import type { ProgramModules, SimProgram } from './core/simProgram.ts';
@@ -29,10 +30,19 @@ import { Shell } from './shell.ts';
 /** Marks the file of a package that programs share. */
 const SHARED_PREFIX = 'shared:';
 
-/** The modules of all worlds with `sharesModules`, by file. */
-const sharedExports = new Map<string, Exports>();
-/** What these modules have passed to `import.meta.configure`. */
-const sharedConfigurators: (() => void)[] = [];
+/** Matches those packages, and the built-in modules of which programs have no instance of their own. */
+const SHARED_BY_ALL = /^(?:shared:|node:(?!module$|console$))/;
+
+/** Instrumented programs get the world's own instance of this module, whose listener follows the running program. */
+const PROBES = fileURLToPath(new URL('../../../impl/framework/probes.js', import.meta.url));
+const PROBE_EXPORTS: Exports = { __esModule: true, ...probes };
+
+/** The stateless modules of all behaviours in this thread. Programs with other replacements have other instances. */
+interface StatelessModules {
+  /** By file: the module and all that it imports, or `undefined` if one of them may have state. */
+  readonly graphs: Map<string, readonly string[] | undefined>;
+  readonly exports: Map<string, Exports>;
+}
 
 function resolveSpecifier(specifier: string, parent: string, mode: 'import' | 'require'): string {
   if (specifier === HARNESS) return HARNESS;
@@ -56,32 +66,17 @@ const importedFile = (specifier: string, parent: string): string =>
   running.program?.modules.hooks?.resolvedId(specifier, parent)
   ?? resolveSpecifier(specifier, parent, 'import');
 
-function editsOf(file: string): readonly SourceEdit[] {
-  const { program } = running;
-  const instrumentation = program?.world.config.instrumentation;
-  if (!instrumentation || program?.command.file === instrumentation.except) return [];
-  return computeOnce(`edits ${file}`, () =>
-    instrumentation.edits.filter((edit) => file.endsWith(edit.file)),
-  );
-}
-
-const applyEdit = (source: string, { pattern, replacement }: SourceEdit): string =>
-  source.replace(new RegExp(pattern), replacement);
-
 const compileCached = (
   file: string,
   source = running.program?.modules.hooks?.sources.get(file),
-): CompiledModule => {
-  const edits = editsOf(file);
-  const key = edits.length > 0 ? `edited ${file}` : file;
-  return computeOnce(source === undefined ? key : `${key} ${source}`, () =>
+): CompiledModule =>
+  computeOnce(source === undefined ? file : `${file} ${source}`, () =>
     compile(
       file,
       (specifier) => (running.program as SimProgram).modules.dynamicImport(specifier, file),
-      edits.length > 0 ? edits.reduce(applyEdit, javaScriptOf(file, source)) : source,
+      source,
     ),
   );
-};
 
 function importsOf(file: string): readonly string[] {
   if (!isCode(file)) return [];
@@ -123,19 +118,32 @@ function isAsyncModule(file: string): boolean {
   return cache.get(file) === true;
 }
 
+/** Returns a module and all that it imports, if all their paths have one of the prefixes. */
+function statelessGraphOf(file: string, prefixes: readonly string[]): string[] | undefined {
+  const graph = new Set([file]);
+  for (const each of graph) {
+    const isListed = prefixes.some((prefix) => each.startsWith(prefix));
+    if (!isListed || (isCode(each) && compileCached(each).hasTopLevelAwait)) return undefined;
+    for (const imported of importsOf(each)) if (!SHARED_BY_ALL.test(imported)) graph.add(imported);
+  }
+  return [...graph];
+}
+
 export class Modules implements ProgramModules {
   readonly descriptions = new Map<string, AnyProgramsDescription>();
   /** True until the main module has finished evaluating. */
   isLoading = false;
   hooks: ImportHooks | undefined;
+  listener: probes.ProbeListener | undefined;
   readonly #program: SimProgram;
   readonly #Module: ModuleClass;
   /** The originals of the functions that `require` hooks replace. */
   readonly #unhooked: readonly unknown[];
   readonly #namespaces = new Map<unknown, Exports>();
   readonly #loading = new Map<string, Promise<void>>();
-  #probes: unknown;
-  #configured = 0;
+  #stateless: StatelessModules | undefined;
+  /** The stateless modules that this program would have loaded by now. */
+  readonly #imported = new Set<string>();
 
   constructor(program: SimProgram) {
     this.#program = program;
@@ -152,6 +160,8 @@ export class Modules implements ProgramModules {
   /** Runs the main module and returns its exports. */
   async runMain(file: string): Promise<Exports> {
     this.isLoading = true;
+    const { instrumentation } = this.#program.world.config;
+    if (instrumentation) this.#listen(instrumentation);
     const { startup } = this.#program.command;
     const parent = join(this.#program.folder, '[options of Node]');
     if (startup) this.#preload(startup, parent);
@@ -162,7 +172,6 @@ export class Modules implements ProgramModules {
     }
     const id = this.hooks ? await this.hooks.link(urlOf(file), undefined) : file;
     await this.#evaluate(id, []);
-    this.#configureShared();
     this.isLoading = false;
     return this.#load(id);
   }
@@ -218,11 +227,9 @@ export class Modules implements ProgramModules {
       ? await this.hooks.link(specifier, parent)
       : resolveSpecifier(specifier, parent, 'import');
     // Node reads a new module in its thread pool, so other callbacks run meanwhile.
-    const { sharesModules } = this.#program.world.config;
-    if (isCode(file) && !sharesModules && !(file in this.#Module._cache))
+    if (isCode(file) && !this.#imported.has(file) && !(file in this.#Module._cache))
       await new NativePromise<void>((done) => this.#program.pool.submit('import', () => {}, done));
     await this.#evaluate(file, []);
-    this.#configureShared();
     const exports = this.#import(file, false);
     const names = Object.keys(exports);
     const module = new vm.SyntheticModule(names, () => {
@@ -263,11 +270,9 @@ export class Modules implements ProgramModules {
     if (file.startsWith(SHARED_PREFIX))
       return computeOnce(file, () => loadShared<Exports>(file.slice(SHARED_PREFIX.length)));
     if (file.endsWith('.node')) return loadNative(this.#program, file);
-    if (!this.#program.world.config.sharesModules)
-      return (this.#Module._cache[file] ?? this.#run(file, parent)).exports;
-    // The copy has values instead of getters, which makes calls between modules faster.
-    if (!sharedExports.has(file)) sharedExports.set(file, { ...this.#run(file, parent).exports });
-    return sharedExports.get(file) as Exports;
+    if (file === PROBES && this.#stateless) return PROBE_EXPORTS;
+    const stateless = this.#loadStateless(file, parent);
+    return stateless ?? (this.#Module._cache[file] ?? this.#run(file, parent)).exports;
   }
 
   #run(file: string, parent: CommonJsModule | null | undefined): CommonJsModule {
@@ -308,7 +313,6 @@ export class Modules implements ProgramModules {
       },
       resolve: (specifier: string) => asSimulator(() => import.meta.resolve(specifier, meta.url)),
     };
-    if (editsOf(filename).length > 0) this.#instrument(meta, module);
     const topLevel = (body: () => Promise<Exports>): void => {
       module.done = body().then(
         (bindings) =>
@@ -325,40 +329,38 @@ export class Modules implements ProgramModules {
     run(undefined, localRequire, module, name, folder, load, meta, topLevel);
   }
 
-  #instrument(meta: object, module: CommonJsModule): void {
-    if (!this.#program.world.config.sharesModules) {
-      Object.assign(meta, {
-        probes: this.#loadProbes(),
-        configure: (apply: () => void) => apply(),
-      });
-      return;
-    }
-    const configure = (apply: () => void) =>
-      sharedConfigurators.push(() => {
-        apply();
-        Object.assign(sharedExports.get(module.filename) ?? {}, module.exports);
-      });
-    Object.defineProperties(meta, {
-      probes: { get: () => ((running.program?.modules ?? this) as Modules).#loadProbes() },
-      configure: { value: configure },
-    });
-  }
-
-  #configureShared(): void {
-    if (!this.#program.world.config.sharesModules) return;
-    while (this.#configured < sharedConfigurators.length)
-      sharedConfigurators[this.#configured++]?.();
-  }
-
-  #loadProbes(): unknown {
-    if (this.#probes) return this.#probes;
-    const { module = '', argument } = this.#program.world.config.instrumentation ?? {};
-    const create = this.#load(module)['createProbes'] as (
+  #listen({ module, argument, stateless }: Instrumentation): void {
+    const key = `stateless ${JSON.stringify([stateless, this.#program.command.replace])}`;
+    this.#stateless = computeOnce(key, () => ({ graphs: new Map(), exports: new Map() }));
+    const create = this.#load(module)['createListener'] as (
       argument: unknown,
       shell: Shell,
-    ) => unknown;
-    this.#probes ??= create(argument, new Shell(this.#program));
-    return this.#probes;
+    ) => probes.ProbeListener;
+    this.listener = create(argument, new Shell(this.#program));
+    probes.setProbeListener(this.listener);
+  }
+
+  /** Evaluating a module again makes new classes, and then V8's inline caches miss in all of its functions. */
+  #loadStateless(file: string, parent?: CommonJsModule | null): Exports | undefined {
+    if (this.#stateless === undefined) return undefined;
+    const { graphs, exports } = this.#stateless;
+    const { stateless = [] } = this.#program.world.config.instrumentation ?? {};
+    if (!graphs.has(file)) graphs.set(file, statelessGraphOf(file, stateless));
+    const graph = graphs.get(file);
+    if (graph === undefined) return undefined;
+    if (!this.#imported.has(file)) for (const each of graph) this.#imported.add(each);
+    if (exports.has(file)) return exports.get(file);
+    // What a module computes while it loads must not depend on the limits of the first behaviour.
+    const listener = probes.probeListener();
+    probes.setProbeListener(undefined);
+    try {
+      const loaded = (this.#Module._cache[file] ?? this.#run(file, parent)).exports;
+      // The copy has values instead of getters, which makes calls between modules faster.
+      exports.set(file, loaded['__esModule'] ? { __esModule: true, ...loaded } : loaded);
+    } finally {
+      probes.setProbeListener(listener);
+    }
+    return exports.get(file);
   }
 
   /** In a CommonJS package, `import` is compiled to `require` in production, so `require` hooks must see it. */

@@ -66,10 +66,9 @@ export class Shell {
     });
   }
 
-  /** Reports an event for which a fault may be waiting. */
-  mark(event: string): void {
-    const { world, machine, isTerminated } = this.#program;
-    if (!isTerminated) world.faults.mark(machine, event);
+  /** Reports a probe, for which a fault may be waiting. */
+  mark(probe: string): void {
+    if (!this.#program.isTerminated) this.#program.world.faults.mark(this.#program, probe);
   }
 
   /** Cuts the power of machines, which lose all that they have not flushed. On its own machine, the script survives. */

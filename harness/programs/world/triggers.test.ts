@@ -12,7 +12,7 @@ test('an aimed fault hits the machine that marked the event, even if a power cut
     machines,
     runExternalStep: ({ config }) => victims.push(config.name),
   });
-  faults.mark(machines[1], 'takes startPhase1');
+  faults.mark({ machine: machines[1] }, 'takes startPhase1');
   faults.afterStep({ program: 'client', time: 10, output: [], sent: [] });
   expect(victims).toEqual(['server2']);
 });

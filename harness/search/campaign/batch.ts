@@ -17,6 +17,7 @@ import { determinismViolation, findNondeterminism } from './behaviour/determinis
 import { type CampaignFailure, serialiseViolation, violationKey } from './behaviour/failure.ts';
 import type { NewCoverage } from './corpusGuide.ts';
 import { behavioursIfValid, shrinkAll, simplify, timeLimit } from './counterexamples/shrink.ts';
+import { addAimCounts } from './coverage/aims.ts';
 import { addCounts, addCoverage, type CampaignTally, emptyCoverage } from './coverage/coverage.ts';
 import { addExercised } from './coverage/gaps.ts';
 import { type SearchRequest, search, unlessStopped } from './search.ts';
@@ -259,6 +260,7 @@ function addOutcome(
   const { seen, promise, testimony } = outcome;
   addCounts(tally.checked, outcome.checked ?? {});
   if (outcome.exercised) tally.exercised = addExercised(tally.exercised ?? {}, outcome.exercised);
+  if (outcome.aimed) tally.aimed = addAimCounts(tally.aimed ?? {}, outcome.aimed);
   tally.anyStateSteps += outcome.anyStateSteps;
   tally.proofSteps += seen.proofSteps ?? 0;
   tally.requests += outcome.requests;
@@ -285,5 +287,6 @@ export function addTally(into: CampaignTally, from: CampaignTally): void {
     into[key] += from[key];
   addCounts(into.checked, from.checked);
   if (from.exercised) into.exercised = addExercised(into.exercised ?? {}, from.exercised);
+  if (from.aimed) into.aimed = addAimCounts(into.aimed ?? {}, from.aimed);
   addCoverage(into, from);
 }

@@ -41,7 +41,7 @@ const namesOf = (type: string, { fields }: tables.MessageTable[string]): readonl
 const replyBranch = (request: string, context: string, reply: string): string =>
   `${request}${context} is answered with ${reply}`;
 const conditionBranch = (type: string, holds: boolean, isLong = false): string =>
-  `the condition "${type}" is ${holds}${isLong ? ` for values of ${LONG_BYTES} bytes` : ''}`;
+  `the condition "${type}" is ${holds}${isLong ? ` for values of ${LONG_BYTES.value} bytes` : ''}`;
 const restoredReadBranch = (type: string): string => `${type} reads a restored store`;
 const changeBranch = (type: string): string => `changes lists one of the type ${type}`;
 const executionBranch = (type: string): string => `${type} is executed`;
@@ -131,7 +131,8 @@ function replyBranches(exchange: HandledRequest, isRestored: boolean): readonly 
     // If a conjunction of several conditions fails, the reply does not identify the false one.
     for (const each of partReply.holds || part.conditions.length === 1 ? part.conditions : []) {
       const { length } = entries.get(each.key) ?? '';
-      const isLong = each.type === 'is' && length >= LONG_BYTES && each.value.length === length;
+      const isLong =
+        each.type === 'is' && length >= LONG_BYTES.value && each.value.length === length;
       branches.push(conditionBranch(each.type, partReply.holds, isLong));
     }
     const arm = partReply.holds ? 'operations' : 'otherwise';

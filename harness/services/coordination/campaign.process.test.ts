@@ -59,8 +59,8 @@ test('an isolated holder is detected if it counts its time from a late reply', (
 test('sessions detect a slow subscriber that stays connected and misses notifications', () => {
   const patch = {
     file: 'impl/resp/connection.ts',
-    find: '> MAX_BACKLOG) {',
-    replace: '> MAX_BACKLOG) { return;',
+    find: 'this.#socket.writableLength)) {',
+    replace: 'this.#socket.writableLength)) { return;',
   };
   return SERVER.with([patch], async (url) => {
     const programs = coordinationPrograms({ server: fileURLToPath(url) });

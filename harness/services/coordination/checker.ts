@@ -19,7 +19,7 @@ import { Random } from '../../simulation/random.ts';
 import { checkApplication } from '../apps/guidedTrials.ts';
 import { clockRates } from '../servers/timeScenario.ts';
 import { ADMIN, CLIENTS, type LibraryCall } from './deployment.ts';
-import { GOALS, limitGoalsMetIn, UNMET_GOALS } from './goals.ts';
+import { GOALS, UNMET_GOALS } from './goals.ts';
 import { RESILIENCE, SAFETY, TIMELINESS } from './properties.ts';
 import type { CoordinationScenario } from './scenario.ts';
 import { type ObservedCall, Timeline } from './timeline.ts';
@@ -167,7 +167,7 @@ export class CoordinationChecker extends ProgramChecker {
     ]);
     return {
       checked: {},
-      sometimes: { ...UNMET_GOALS, ...Object.fromEntries(goals), ...limitGoalsMetIn(this.steps) },
+      sometimes: { ...UNMET_GOALS, ...Object.fromEntries(goals) },
       promise: 'kept',
       testimony: this.#historyStats,
     };

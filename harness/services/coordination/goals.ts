@@ -1,12 +1,13 @@
 /** # Coverage goals of coordination campaigns */
+import { STORE_FULL } from '../../../impl/rsl/executor.ts';
 import type { FaultKind } from '../../programs/scenario.ts';
-import type { ProgramStep } from '../../programs/worldMessages.ts';
-import { LIMITS, SESSION_LIMITS } from '../servers/limits.ts';
+import { probeGoalsIn } from '../../simulation/smallLimits.ts';
+import { DEPLOYMENTS } from '../servers/deployments.ts';
+import { scopesOf } from '../servers/limits.ts';
 import { SESSION_GOALS } from '../servers/sessions/check.ts';
-import { limitsReachedIn } from '../servers/sessions/history.ts';
 import { DENIED, FORGOTTEN, GAVE_UP, type LibraryCall } from './deployment.ts';
 import { isAcquired } from './properties.ts';
-import { COMMON_LIMITS, OUTAGE_MS, USED_FAULTS } from './scenario.ts';
+import { OUTAGE_MS, USED_FAULTS } from './scenario.ts';
 import type { ObservedCall, Timeline } from './timeline.ts';
 
 interface Goal {
@@ -77,18 +78,15 @@ export const GOALS: Readonly<Record<string, Goal>> = {
 
 export const EARLY_WRITE = 'a key is written before the store has revisions';
 
-const LIMIT_GOALS = Object.values({ ...COMMON_LIMITS, ...SESSION_LIMITS }).map(({ goal }) => goal);
+/** No checker here allows for a full store. */
+export const PROBE_GOALS = probeGoalsIn([...scopesOf(DEPLOYMENTS.store), 'rejections']).filter(
+  (goal) => goal !== STORE_FULL.goal,
+);
 
 /** Each behaviour reports the goals of both kinds of scenario. */
 export const UNMET_GOALS: Readonly<Record<string, boolean>> = Object.fromEntries(
-  [...Object.keys({ ...GOALS, ...SESSION_GOALS }), EARLY_WRITE, ...LIMIT_GOALS].map((goal) => [
-    goal,
-    false,
-  ]),
+  [...Object.keys({ ...GOALS, ...SESSION_GOALS }), EARLY_WRITE].map((goal) => [goal, false]),
 );
-
-export const limitGoalsMetIn = (steps: readonly ProgramStep[]): Readonly<Record<string, boolean>> =>
-  Object.fromEntries(steps.flatMap(limitsReachedIn).map((name) => [LIMITS[name]?.goal, true]));
 
 /** Buffers fill and requests time out only with faults. */
 export const unreachableGoals = (kinds = USED_FAULTS): readonly string[] => [
@@ -96,5 +94,5 @@ export const unreachableGoals = (kinds = USED_FAULTS): readonly string[] => [
     GOALS[name]?.needs?.every((kind) => !kinds.includes(kind)),
   ),
   ...(kinds.includes('partition') ? [] : [EARLY_WRITE]),
-  ...(USED_FAULTS.every((kind) => kinds.includes(kind)) ? [] : LIMIT_GOALS),
+  ...(USED_FAULTS.every((kind) => kinds.includes(kind)) ? [] : PROBE_GOALS),
 ];

@@ -1,10 +1,9 @@
 /** # The machines of both kinds of scenario. A script is named by its path from `scripts`, without an extension. */
 import * as servers from '../servers/deployments.ts';
-import { limitOptions } from '../servers/limits.ts';
 import type { ServerScenario } from '../servers/scenario.ts';
 import type { KeysScript } from '../servers/scripts/keys.ts';
 import type { ScriptConfig } from '../servers/scripts/script.ts';
-import { localOptions } from '../servers/serverOptions.ts';
+import { limitOptions, localOptions } from '../servers/serverOptions.ts';
 import { SESSION_CLIENTS } from '../servers/sessions/history.ts';
 import { ADMIN, CLIENTS, keyFile, SERVERS, serviceFile } from './deployment.ts';
 import type { CoordinationScenario } from './scenario.ts';
@@ -21,7 +20,6 @@ interface Deployment {
   /** Creates the files with which all machines start. */
   readonly keys: Machine;
   readonly machines: readonly Machine[];
-  readonly probes: string;
 }
 
 const SHARED = '../../servers/scripts';
@@ -40,7 +38,6 @@ export function lockDeployment(scenario: CoordinationScenario): Deployment {
       })),
       ...[...clients, ADMIN].map((name) => ({ name, script: 'client', config: scenario })),
     ],
-    probes: `${SHARED}/probes`,
   };
 }
 
@@ -84,6 +81,5 @@ export function sessionDeployment({ setup, calls, healsAt, latency }: ServerScen
         config: configOf(name),
       })),
     ],
-    probes: `${SHARED}/sessionProbes`,
   };
 }

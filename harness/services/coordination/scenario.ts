@@ -8,8 +8,14 @@
 import { z } from 'zod';
 import { ANY_SCENARIO, FAULTS, type Fault, type FaultKind } from '../../programs/scenario.ts';
 import type { Random } from '../../simulation/random.ts';
+import {
+  type LimitChoice,
+  randomLimits,
+  type SmallLimits,
+  smallLimits,
+} from '../../simulation/smallLimits.ts';
 import { DEPLOYMENTS } from '../servers/deployments.ts';
-import { type LIMITS, limitsOf, randomLimits, type SmallLimits } from '../servers/limits.ts';
+import { limitsIn, scopesOf } from '../servers/limits.ts';
 import {
   ADMIN,
   AREAS,
@@ -51,8 +57,7 @@ export const scenario = z.strictObject({
     hasData: z.boolean(),
     /** The clients that connect with `relay`. */
     relayed: z.array(z.string()),
-    /** The limits that are lowered, by their names in `../servers/limits.ts`. */
-    limits: z.record(z.string(), z.int().min(0)),
+    limits: smallLimits,
   }),
   /** The seed of a request sequence with which the state machine is also checked alone (B6). */
   applicationSeed: z.int().optional(),
@@ -68,14 +73,11 @@ export const START_MS = 300;
 /** This budget for changes has room for the keys of all changes in flight. */
 export const SMALL_CHANGES_BYTES = 4_000;
 
-const without = (limits: typeof LIMITS, names: readonly string[]): typeof LIMITS =>
-  Object.fromEntries(Object.entries(limits).filter(([name]) => !names.includes(name)));
+const without = (choices: readonly LimitChoice[], names: readonly string[]) =>
+  choices.filter(({ name }) => !names.includes(name));
 
-/** No checker here allows for a full store. The others are read when modules are loaded, which happens only once. */
-const FIXED_LIMITS = ['storeBytes', 'slabBytes', 'entryChunkBytes'];
-
-/** The limits that all scenarios may lower. */
-export const COMMON_LIMITS = without(limitsOf(DEPLOYMENTS.store, undefined), FIXED_LIMITS);
+/** The limits that all scenarios may lower. No checker here allows for a full store. */
+export const COMMON_LIMITS = without(limitsIn(scopesOf(DEPLOYMENTS.store)), ['storeBytes']);
 
 /** The history of a store has the pages of a listing, and its model knows only their default size. */
 const LOCK_LIMITS = without(COMMON_LIMITS, ['rangeEntries', 'rangeBytes']);

@@ -6,7 +6,7 @@ import { DEPLOYMENTS } from '../servers/deployments.ts';
 import type { ServerScenario } from '../servers/scenario.ts';
 import { ServerChecker } from '../servers/serverChecker.ts';
 import { sessionHistoryOf } from '../servers/sessions/history.ts';
-import { EARLY_WRITE, limitGoalsMetIn, UNMET_GOALS } from './goals.ts';
+import { EARLY_WRITE, UNMET_GOALS } from './goals.ts';
 
 export class SessionChecker extends ServerChecker {
   constructor(scenario: ServerScenario) {
@@ -24,7 +24,6 @@ export class SessionChecker extends ServerChecker {
       ...summary,
       sometimes: {
         ...Object.fromEntries(goals),
-        ...limitGoalsMetIn(this.steps),
         [EARLY_WRITE]: events.some(({ type }) => type === 'unnumbered'),
       },
     };

@@ -1,8 +1,9 @@
 /** # Short scenarios of users, Redis transactions and subscriptions, with the clients and the checker of `campaign store` */
 import type { Random } from '../../simulation/random.ts';
+import { randomLimits } from '../../simulation/smallLimits.ts';
 import { randomAimedFaults } from '../servers/aimedFaults.ts';
 import { DEPLOYMENTS } from '../servers/deployments.ts';
-import { LIMITS, randomLimits, SESSION_LIMITS, STORAGE } from '../servers/limits.ts';
+import { limitsIn } from '../servers/limits.ts';
 import type { ServerScenario } from '../servers/scenario.ts';
 import { ROUND_MS, Rounds } from '../servers/sessionScenario.ts';
 import { FOCUSES, type Focus } from '../servers/sessions/randomActions.ts';
@@ -11,13 +12,15 @@ import { COMMON_LIMITS, START_MS, USED_FAULTS } from './scenario.ts';
 
 const ROUNDS = 6;
 
-/** The limits of these modules are lowered more often, because the commands in focus reach them. */
-const MODULES_IN_FOCUS: Partial<Record<Focus, RegExp>> = {
-  transaction: /resp\/session/,
-  commands: /storeConnection|replyCache/,
-  list: /listing|scanCursors/,
-  listen: /resp\/connection|storeChanges|serveRedisClients/,
+/** These limits are lowered more often, because the commands in focus reach them. */
+const LIMITS_IN_FOCUS: Partial<Record<Focus, RegExp>> = {
+  transaction: /^transaction/,
+  commands: /^(?:group|merged|slowRequests|cachedBytes)/,
+  list: /^(?:listed|cursor)/,
+  listen: /^(?:resp(?:InFlight|Expected|Library)|backlog|unsent|change|range|forgotten|catchUpMs)/,
 };
+
+const REJECTING_LIMITS = limitsIn(['rejections']);
 
 export function randomSessionScenario(
   random: Random,
@@ -32,15 +35,15 @@ export function randomSessionScenario(
       ? 'users'
       : random.pick(['password', 'none'] as const);
   const data = random.happens(0.2);
-  const inFocus = Object.entries(LIMITS).filter(([, { module }]) =>
-    MODULES_IN_FOCUS[focus]?.test(module),
+  const inFocus = [...COMMON_LIMITS, ...REJECTING_LIMITS].filter(({ name }) =>
+    LIMITS_IN_FOCUS[focus]?.test(name),
   );
   const limits = random.happens(0.75)
     ? {
         ...randomLimits(random, COMMON_LIMITS, random.pick([0.1, 0.3])),
-        ...randomLimits(random, SESSION_LIMITS, 0.25),
-        ...randomLimits(random, Object.fromEntries(inFocus), 0.35),
-        ...(data && randomLimits(random, STORAGE, 0.6)),
+        ...randomLimits(random, REJECTING_LIMITS, 0.25),
+        ...randomLimits(random, inFocus, 0.35),
+        ...(data && randomLimits(random, limitsIn(['disk']), 0.6)),
       }
     : {};
   const hasSlowReaders = 'backlog' in limits || 'unsentBytes' in limits;

@@ -1,6 +1,8 @@
 /** # Registers the replicated service with the harness */
+
 import { withFaultSetting } from '../../search/campaign/generation/faultSetting.ts';
 import { withProofSetting } from '../../search/campaign/generation/proofSetting.ts';
+import { withSmallLimits } from '../../search/campaign/generation/smallLimits.ts';
 import { withWrongSetting } from '../../search/campaign/generation/wrongSetting.ts';
 import { type AnyCampaignService, anyService } from '../../search/campaign/services.ts';
 import type { System } from '../../system/system.ts';
@@ -20,7 +22,11 @@ export const system: System = {
   name: 'rsl',
   about: 'replicas run one application, with Multi-Paxos',
   campaigns: [
-    withSettings(anyService(rslHostCampaign)),
+    withSmallLimits(
+      withSettings(anyService(rslHostCampaign)),
+      ['memory', 'replica', 'store'],
+      (config) => !config['availability'],
+    ),
     withSettings(anyService(rslProtocolCampaign)),
   ],
   exploration: async () => (await import('./explorer/exploration.ts')).exploration,

@@ -4,38 +4,17 @@
  * A request, an answer or a change of role lasts milliseconds, and a fault at a random time seldom falls there. These
  * faults wait for the event. Times are in milliseconds.
  */
-import { FAULTS, type Fault, type FaultKind } from '../../programs/scenario.ts';
+import { POLL_FRAME } from '../../../impl/rsl/pollFrames.ts';
+import { randomAimedFault } from '../../programs/aimedFaults.ts';
+import { FAULT_KINDS, FAULTS, type Fault, type FaultKind } from '../../programs/scenario.ts';
 import type { Random } from '../../simulation/random.ts';
-import { CLIENTS, type ServiceDeployment, serverNames } from './deployments.ts';
+import { CLIENTS, OPERATOR, type ServiceDeployment, serverNames } from './deployments.ts';
 import type { ServerScenario } from './scenario.ts';
 import type { ScheduledCall } from './scheduledCall.ts';
 
 const SERVER = '^server\\d+';
-const SERVER_START = 'the start of a server';
 
 type Events = Readonly<Record<string, string>>;
-
-const REPLICA_EVENTS: Events = {
-  'a change of view': 'takes changeView',
-  'the start of an election': 'takes startPhase1',
-  'a promise': 'takes promise',
-  'the start of a leader': 'takes startPhase2',
-  'a handover': 'takes handOver',
-  'a state transfer': 'takes adoptState',
-};
-
-const SERVER_EVENTS: Readonly<Record<string, Events>> = {
-  IronRSLKV: REPLICA_EVENTS,
-  IronRSLStore: REPLICA_EVENTS,
-  IronLock: { 'the arrival of the lock': '.*I hold the lock' },
-  IronSHT: { 'the arrival of keys': 'takes adopt' },
-};
-
-const serverEventsOf = ({ type }: ServiceDeployment): Events => ({
-  ...SERVER_EVENTS[type],
-  'the start of a snapshot': 'begins a snapshot',
-  [SERVER_START]: '\\[\\[READY',
-});
 
 /** The events of a call. A poll frame is a poll at the client, and its answer at the server. */
 const callEventsOf = ({ type, operations }: ServiceDeployment, client: string): Events => ({
@@ -44,12 +23,12 @@ const callEventsOf = ({ type, operations }: ServiceDeployment, client: string): 
     'the sending of an answer': `${SERVER} sends to ${client}$`,
     'the arrival of an answer': `^${client} reply`,
   }),
-  ...(type === 'IronRSLStore' && { 'a poll': `^(?:${client}|server\\d+) writes a poll frame` }),
+  ...(type === 'IronRSLStore' && { 'a poll': `^(?:${client}|server\\d+) ${POLL_FRAME.goal}` }),
 });
 
-/** The names of the events at which faults are aimed. */
+/** The names of the events of calls at which faults are aimed. */
 export const aimsOf = (served: ServiceDeployment): readonly string[] =>
-  Object.keys({ ...serverEventsOf(served), ...callEventsOf(served, '') });
+  Object.keys(callEventsOf(served, ''));
 
 /** A power cut is rare, because the server then waits for its lease until the episode is over. */
 const SERVER_FAULTS: readonly FaultKind[] = [
@@ -57,6 +36,14 @@ const SERVER_FAULTS: readonly FaultKind[] = [
   ...(['pause', 'pause', 'partition', 'partition', 'cut', 'reset'] as const),
 ];
 const CLIENT_FAULTS: readonly FaultKind[] = ['reset', 'reset', 'partition', 'pause'];
+
+/** Every fault that can begin at any time. */
+const PROBE_FAULTS = [
+  ...SERVER_FAULTS,
+  ...FAULT_KINDS.filter(
+    (kind) => !SERVER_FAULTS.includes(kind) && !FAULTS[kind].needs && kind !== 'drift',
+  ),
+];
 
 const AT_LEADER = {
   name: 'a step of a server',
@@ -69,7 +56,7 @@ const AT_LEADER = {
 export const canAim = (kinds: readonly FaultKind[]): boolean =>
   SERVER_FAULTS.some((kind) => kinds.includes(kind));
 
-/** Returns about `count` faults for the calls before `until` and for the servers' changes of role. */
+/** Returns about `count` faults for the calls and probes before `until`, and one for each task of the operator. */
 export function randomAimedFaults(
   random: Random,
   served: ServiceDeployment,
@@ -84,16 +71,20 @@ export function randomAimedFaults(
   >,
 ): readonly Fault[] {
   const servers = serverNames(setup.servers);
-  const groups = byKind(calls.filter(({ at }) => from <= at && at < until));
+  const due = calls.filter(({ at }) => from <= at && at < until);
+  const groups = byKind(due);
+  const clients = Object.keys(CLIENTS).filter((name) =>
+    calls.some(({ client }) => client === name),
+  );
+  const isPossible = (kind: FaultKind): boolean =>
+    kinds.includes(kind) && (setup.data || !FAULTS[kind].mayKill);
   const randomFault = (
     choices: readonly FaultKind[],
     program: string,
     at: number,
     after: Fault['after'],
   ): Fault[] => {
-    const possible = choices.filter(
-      (kind) => kinds.includes(kind) && (setup.data || !FAULTS[kind].mayKill),
-    );
+    const possible = choices.filter(isPossible);
     if (possible.length === 0) return [];
     const kind = random.pick(possible);
     const duration = FAULTS[kind].isInstant ? 0 : random.pick([30, 300, 1_200]);
@@ -101,22 +92,16 @@ export function randomAimedFaults(
   };
   const randomDelay = (): number => (random.happens(0.5) ? 0 : random.below(3 * latency + 1));
 
-  const aimAtServer = (): Fault[] => {
-    const [name, text] = random.pick(Object.entries(serverEventsOf(served)));
-    const event = `${SERVER} ${text}`;
-    const after = {
-      name,
-      event,
-      count: 1,
-      delay: randomDelay(),
-      ...(random.happens(0.75) && { victim: event }),
-    };
-    const at = from + random.below(0.8 * (until - from));
-    const aimed = randomFault(SERVER_FAULTS, random.pick(servers), at, after);
-    if (!(name in REPLICA_EVENTS) && name !== SERVER_START) return aimed;
+  const aimAtProbe = (at: number): Fault[] => {
+    const possible = PROBE_FAULTS.filter(isPossible);
+    if (possible.length === 0) return [];
+    const kind = random.pick(possible);
+    const victims = [...servers, ...(FAULTS[kind].hasPeer || kind === 'pause' ? clients : [])];
     // Roles change only when the leader goes, and only a stopped server starts.
-    const causes = name === 'a handover' ? (['stop'] as const) : (['stop', 'crash'] as const);
-    return [...randomFault(causes, random.pick(servers), at, AT_LEADER), ...aimed];
+    const cause = random.happens(0.4)
+      ? randomFault(['stop', 'crash'], random.pick(servers), at, AT_LEADER)
+      : [];
+    return [...cause, randomAimedFault(random, kind, victims, at)];
   };
 
   const aimAtCall = (): Fault[] => {
@@ -139,22 +124,12 @@ export function randomAimedFaults(
     return randomFault(SERVER_FAULTS, random.pick(servers), at, { ...after, victim });
   };
 
-  const aimAtTransfer = ({ op, at }: ScheduledCall): Fault[] => {
-    if (op !== 'transfer' || at < from || at >= until) return [];
-    return randomFault(SERVER_FAULTS, random.pick(servers), at, {
-      ...AT_LEADER,
-      name: 'a page of an export or import',
-      event: 'transfers keys',
-      count: 1 + random.below(8),
-      delay: randomDelay(),
-    });
-  };
-
+  const randomTime = (): number => from + random.below(0.8 * (until - from));
   return [
     ...Array.from({ length: count }, () =>
-      groups.length > 0 && random.happens(0.5) ? aimAtCall() : aimAtServer(),
+      groups.length > 0 && random.happens(0.35) ? aimAtCall() : aimAtProbe(randomTime()),
     ),
-    ...calls.map(aimAtTransfer),
+    ...due.map(({ client, at }) => (client === OPERATOR ? aimAtProbe(at) : [])),
   ].flat();
 }
 

@@ -1,6 +1,5 @@
-import { fileURLToPath } from 'node:url';
 import { expect, test } from 'vitest';
-import { PatchedBuild } from '../../../dist/harness/testing/mutants/patchedBuild.js';
+import { withPatchedServers } from '../../../dist/harness/testing/mutants/patchedServers.js';
 import { behavioursOf, run } from '../../programs/behaviour.ts';
 import { RARE_BUGS, SERVER_BUGS, STORE_BUGS } from '../../testing/serverBugs.ts';
 import { ironfleet } from '../../testing/servers/commandLine.ts';
@@ -83,33 +82,24 @@ const REPRODUCTIONS = {
   },
 };
 
-function violationOf(
-  { faults = [], calls = [], seed = 1, healsAt = 6_000, ...options },
-  mainModules,
-) {
+function scenarioOf({ faults = [], calls = [], healsAt = 6_000, ...options }) {
   const { tls = false, trace = true, option = 'window=8' } = options;
-  const config = scenario.parse({
+  return scenario.parse({
     latency: 1,
     healsAt,
     faults,
     calls: calls.map((each, id) => ({ ...each, id })),
     setup: { servers: 3, tls, data: true, trace, option, ...options.setup },
   });
-  return run(serverPrograms('store', CHECKERS, mainModules), config, seed, undefined).violation
-    ?.message;
 }
 
-const BUILDS = {
-  cli: new PatchedBuild('harness/cli.js'),
-  client: new PatchedBuild('harness/services/servers/scripts/client.js'),
-};
-
-function violationWithPatch(patch, behaviour) {
-  const main = patch.file.startsWith('impl/store/client/') ? 'client' : 'cli';
-  return BUILDS[main].with([patch], async (url) =>
-    violationOf(behaviour, { [main]: fileURLToPath(url) }),
-  );
+function violationOf({ seed = 1, ...behaviour }, mainModules) {
+  const programs = serverPrograms('store', CHECKERS, mainModules);
+  return run(programs, scenarioOf(behaviour), seed, undefined).violation?.message;
 }
+
+const violationWithPatch = (patch, behaviour) =>
+  withPatchedServers([patch], (modules) => violationOf(behaviour, modules));
 
 test.for(Object.entries(SERVER_BUGS))(
   'reports a violation with the bug, and none without it: %s',
@@ -313,4 +303,30 @@ test('a behaviour with a new signature and an export is the same in each run', (
   expect(first.refusal).toBeUndefined();
   expect(first.sometimes['a server is replaced']).toBeTruthy();
   expect(second.digest).toBe(first.digest);
+});
+
+test('no state survives a crash: a behaviour is the same if each process evaluates its own modules', () => {
+  const programs = serverPrograms('store', CHECKERS);
+  const unshared = {
+    ...programs,
+    *worldConfig(...args) {
+      const config = yield* programs.worldConfig(...args);
+      return { ...config, instrumentation: { ...config.instrumentation, stateless: [] } };
+    },
+  };
+  const config = scenarioOf({
+    ...TIMED,
+    setup: { limits: { ...SMALL.setup.limits, slabBytes: 16_384 } },
+    faults: [
+      ...TIMED.faults,
+      fault('crash', 'server2', 800, 30),
+      fault('stop', 'server1', 1_200, 30),
+    ],
+  });
+  const [first, again, separate] = [programs, programs, unshared].map((each) =>
+    behavioursOf(each, config).run({ seed: 1 }, { digest: true }),
+  );
+  expect(first.refusal).toBeUndefined();
+  expect(first.sometimes['a server recovers its data']).toBe(true);
+  expect([again.digest, separate.digest]).toEqual([first.digest, first.digest]);
 });

@@ -15,8 +15,8 @@ import {
   type StoreRequest,
 } from '../../../spec/apps/storeMessages.ts';
 import type { ClientCall, EncodedCall, EncodedHistory } from '../../programs/history.ts';
+import type { SmallLimits } from '../../simulation/smallLimits.ts';
 import { COUNTERS, KEYS, type ServiceDeployment, TTL_KEYS } from './deployments.ts';
-import type { SmallLimits } from './limits.ts';
 import type { ScriptReply, ScriptRequest } from './scripts/script.ts';
 
 /** The entries of an export. Each is a read at some time during the command. */

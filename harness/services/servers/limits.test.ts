@@ -1,16 +1,31 @@
 import { readdirSync, readFileSync } from 'node:fs';
 import { expect, test } from 'vitest';
+import { declaredKnobs, declaredProbes } from '../../../impl/framework/probes.ts';
 import { PARAMETERS } from '../../../impl/rsl/parameters.ts';
-import { LIMITS } from './limits.ts';
-import { SERVER_EDITS } from './serverEdits.ts';
+import './limits.ts';
+import { LIMIT_OPTIONS } from './serverOptions.ts';
 
-const pathOf = (file: string): URL => new URL(`../../../${file}`, import.meta.url);
+const IMPL = new URL('../../../impl/', import.meta.url).pathname;
+const SOURCES = readdirSync(IMPL, { recursive: true })
+  .filter((file) => /^[\w/]+\.ts$/.test(file))
+  .map((file) => [file.slice(0, -3), readFileSync(IMPL + file, 'utf8')]);
 
-test('each edit finds its code; if not, update its row in limits.ts or instrumentation.ts', () => {
-  const stale = SERVER_EDITS.filter(
-    ({ file, pattern }) => !new RegExp(pattern).test(readFileSync(pathOf(`dist${file}`), 'utf8')),
-  );
-  expect(stale).toEqual([]);
+const countOf = (pattern) => SOURCES.flatMap(([, text]) => text.match(pattern) ?? []).length;
+
+test('campaigns know every limit and probe, each by a name of its own', () => {
+  expect(declaredKnobs()).toHaveLength(countOf(/new (?:Limit|Knob)\(/g));
+  // `Limit` creates one more.
+  expect(declaredProbes()).toHaveLength(countOf(/new (?:Limit|Probe)\(/g) - 1);
+});
+
+test('the small values of a limit are below its standard value', () => {
+  const wrong = declaredKnobs().filter(({ small, standard }) => Math.max(...small) >= standard);
+  expect(wrong).toEqual([]);
+});
+
+test('no server sets a listener for probes', () => {
+  const setters = SOURCES.filter(([, text]) => text.includes('setProbeListener'));
+  expect(setters.map(([module]) => module)).toEqual(['framework/probes']);
 });
 
 /** The limits that no behaviour lowers, by reason. */
@@ -20,11 +35,17 @@ const NOT_LOWERED = {
     network/hello:MAX_INCOMPLETE resp/shtKeyspace:MAX_KEY resp/words:MAX_TOKEN_BYTES rsl/batch:MAX_BATCH_SIZE
     rsl/batch:MAX_CLIENT_BYTES rsl/client/memberLinks:MAX_INITIAL_SEQNO rsl/messages:MAX_COMPATIBLE_VOTES
     storage/backup:MAX_HEADER_BYTES storage/folderLock:MAX_SOCKET_PATH_BYTES storage/peerStores:MAX_ID_LENGTH
-    storage/recovery:MAX_FIRST_LINE store/client/storeClient:MAX_LIST_LIMIT store/setup:MAX_TIME`,
+    storage/recovery:MAX_FIRST_LINE store/client/storeClient:MAX_LIST_LIMIT store/setup:MAX_TIME
+    apps/messages:MAX_LIST_LENGTH apps/storeMessages:MAX_KEY_BYTES apps/storeMessages:MAX_VALUE_BYTES
+    apps/storeMessages:MAX_REPLIES_BYTES sht/messages:MAX_STATUS_RANGES sht/messages:MAX_SAMPLES
+    sht/messages:MAX_BATCH_REQUESTS sht/messages:MAX_END_POINT_BYTES sht/batchedRequests:MAX_ANSWER_BYTES
+    apps/messages:MAX_ELEMENTS sht/client/client:MAX_KEY`,
   'rejects or disconnects a client, whose calls must succeed in a campaign': `
     network/connection:MAX_HELLOS resp/certificate:MAX_FILE_BYTES
     resp/connectionCommands:MAX_NAME_LENGTH resp/glob:MAX_PATTERN_BYTES resp/glob:MAX_COMPARISONS
-    resp/requestReader:MAX_LINE_BYTES resp/scripts:MAX_TRIES resp/serverCommands:MAX_PARAMETERS`,
+    resp/requestReader:MAX_LINE_BYTES resp/scripts:MAX_TRIES resp/serverCommands:MAX_PARAMETERS
+    sht/pacedHost:MAX_IGNORED_RESETS sht/pacedHost:MAX_TRACKED_CLIENTS sht/client/requestQueue:MAX_HANG_UPS
+    sht/client/administrator:MAX_POLL_ATTEMPTS sht/client/originalMoves:MAX_PROBED_KEYS`,
   'a guarantee ends there': `
     storage/durableStore:MAX_STARTS store/client/storeWatch:MAX_TRACKED_REVISIONS cachedreplies=`,
   'small already, or chosen by the scenario': `
@@ -32,35 +53,28 @@ const NOT_LOWERED = {
     network/frame:MAX_LOOP_COPY_BYTES resp/listing:MAX_COUNT resp/logins:MAX_RUNNING resp/storeConnection:MAX_TRIES
     rsl/client/leaderGuess:MAX_TIMEOUT_FACTOR rsl/client/leaderGuess:MAX_DOUBLINGS rsl/proposer:MAX_EMPTY_POLLS
     rsl/election:MAX_EPOCHS_UNDER_LOAD rsl/forwarding:MAX_DOUBLINGS
-    rsl/retry:MAX_DOUBLINGS rsl/retry:MAX_MISSED_HEARTBEATS store/client/storeWatch:MAX_UNANSWERED_POLLS window=`,
+    rsl/retry:MAX_DOUBLINGS rsl/retry:MAX_MISSED_HEARTBEATS store/client/storeWatch:MAX_UNANSWERED_POLLS window=
+    sht/client/arrange:MAX_COMMANDS_PER_ROUND`,
   'needs a slow link': `
-    network/inboxes:LONG_BYTES network/socketWriter:MAX_SLICE_BYTES`,
+    network/inboxes:LONG_BYTES network/socketWriter:MAX_SLICE_BYTES sht/host:LONG_ANSWER_BYTES`,
   'shortens a text or a sample': `
     resp/replies:MAX_ECHOED_BYTES rsl/client/memberLinks:MAX_SAMPLES storage/backup:MAX_ERROR_LENGTH`,
 };
 
 test('each limit is small in some behaviours, or NOT_LOWERED says why not', () => {
-  const constants = ['storage', 'rsl', 'network', 'store', 'resp']
-    .flatMap((folder) =>
-      readdirSync(pathOf(`impl/${folder}`), { recursive: true }).map((file) => `${folder}/${file}`),
-    )
-    .filter((file) => /^[\w/]+\.ts$/.test(file))
-    .flatMap((file) =>
-      [
-        ...readFileSync(pathOf(`impl/${file}`), 'utf8').matchAll(
-          /const (MAX_\w+|LONG_\w*BYTES|\w+_THRESHOLD)(?<!_MS) =/g,
-        ),
-      ].map(([, name]) => `${file.slice(0, -3)}:${name}`),
-    );
+  const constants = SOURCES.filter(([module]) =>
+    /^(?:apps|storage|rsl|sht|network|store|resp)\//.test(module),
+  ).flatMap(([module, text]) =>
+    [...text.matchAll(/const (MAX_\w+|LONG_\w*BYTES|\w+_THRESHOLD)(?<!_MS) = (?!new )/g)].map(
+      ([, name]) => `${module}:${name}`,
+    ),
+  );
   const options = Object.values(PARAMETERS).flatMap(({ name, takes }) =>
     name && takes !== 'ms' ? `${name.toLowerCase()}=` : [],
   );
   const known = [
-    ...Object.values(NOT_LOWERED).flatMap((names) => names.split(/\s+/)),
-    ...Object.values(LIMITS).flatMap(({ module, declaredIn = module, constant }) => [
-      constant,
-      `${declaredIn}:${constant}`,
-    ]),
+    ...Object.values(NOT_LOWERED).flatMap((names) => names.trim().split(/\s+/)),
+    ...LIMIT_OPTIONS.map(({ option }) => option),
   ];
   expect([...constants, ...options].filter((name) => !known.includes(name))).toEqual([]);
 });

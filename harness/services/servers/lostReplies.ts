@@ -4,20 +4,11 @@
  * A server may then repeat a read of a Redis client, but never a write. The reply must be too long for the reply cache,
  * and its connection must break while it is in flight.
  */
+
+import { UNCACHED_REPLY } from '../../../impl/rsl/executor.ts';
 import type { Random } from '../../simulation/random.ts';
-import { COUNTERS, KEYS, type ServiceDeployment } from './deployments.ts';
+import { COUNTERS, KEYS, type ServiceDeployment, serverNames } from './deployments.ts';
 import type { ServerScenario, ServerScenarioOptions } from './scenario.ts';
-
-/** A replica marks this event. */
-export const UNCACHED_REPLY = 'sends a reply that it does not cache';
-
-const AFTER_REPLY = {
-  name: 'a reply that is not cached',
-  event: UNCACHED_REPLY,
-  victim: UNCACHED_REPLY,
-  count: 1,
-  delay: 0,
-};
 
 const CLIENTS = ['redis1', 'redis2', 'redis3'];
 const ROUNDS = 3;
@@ -45,7 +36,14 @@ export function withLostReplies(random: Random, scenario: ServerScenario): Serve
         { client, at, id: ++id, op: 'get', key, together: true },
       );
     }
-    faults.push({ kind: 'reset', program: 'server1', at, for: 0, by: 0, after: AFTER_REPLY });
+    const aim = {
+      from: at,
+      probe: UNCACHED_REPLY.goal,
+      target: 'machine' as const,
+      victims: [...serverNames(scenario.setup.servers)],
+      timing: 'after' as const,
+    };
+    faults.push({ kind: 'reset', program: 'server1', at, for: 0, by: 0, aim });
   }
   const kept = Object.entries(scenario.setup.limits ?? {}).filter(
     ([name]) => !SPLITTING_LIMITS.test(name),

@@ -1,6 +1,8 @@
-/** # The options with which the operator starts servers. `limits.ts` has those that lower a budget. */
+/** # The options with which the operator starts servers. */
+
 import { RECORDS } from '../../programs/worldMessages.ts';
 import type { Random } from '../../simulation/random.ts';
+import type { LimitChoice, SmallLimits } from '../../simulation/smallLimits.ts';
 import {
   type DeployedServiceName,
   dataFolder,
@@ -11,6 +13,20 @@ import type { ServerSetup } from './scenario.ts';
 import { RESP_FILES, SERVER_PASSWORD } from './sessions/history.ts';
 
 export const CONFIG_FILE = 'server.conf';
+
+/** The limits that are options. */
+export const LIMIT_OPTIONS: readonly (LimitChoice & { readonly option: string })[] = [
+  { name: 'storeBytes', option: 'storebytes=', scope: 'replica', small: [20_000] },
+  { name: 'batch', option: 'batch=', scope: 'replica', small: [1, 2] },
+  { name: 'batchBytes', option: 'batchbytes=', scope: 'replica', small: [30, 500] },
+  { name: 'cachedBytes', option: 'cachedbytes=', scope: 'replica', small: [40, 400] },
+  { name: 'catchUpBytes', option: 'catchupbytes=', scope: 'replica', small: [0, 2_000] },
+  { name: 'delegationBytes', option: 'delegationbytes=', scope: 'table', small: [1, 300] },
+  { name: 'delegations', option: 'underway=', scope: 'table', small: [1] },
+];
+
+export const limitOptions = (small: SmallLimits = {}): readonly string[] =>
+  LIMIT_OPTIONS.flatMap(({ name, option }) => (name in small ? `${option}${small[name]}` : []));
 
 /** No check depends on these options. `|` separates the values of one. */
 const COMMON = ['verbose=true', 'log=text|json', 'startwait=2h', 'maxclients=500'];

@@ -1,6 +1,5 @@
-import { fileURLToPath } from 'node:url';
 import { expect, test } from 'vitest';
-import { PatchedBuild } from '../../../dist/harness/testing/mutants/patchedBuild.js';
+import { withPatchedServers } from '../../../dist/harness/testing/mutants/patchedServers.js';
 import { run } from '../../programs/behaviour.ts';
 import { REPLICA_STORES } from '../rsl/stores.ts';
 import { REPLICA_TRACES } from '../rsl/trace.ts';
@@ -54,8 +53,7 @@ test('detects a server that notifies without the rights of the user', async () =
     find: 'onReply, user.key)',
     replace: 'onReply)',
   };
-  const build = new PatchedBuild('harness/cli.js');
-  expect(
-    await build.with([patch], async (url) => violationOf({ cli: fileURLToPath(url) })),
-  ).toMatch(/B7[\s\S]*__keyspace@0__:a set\s+but +bob may not read "a"/);
+  expect(await withPatchedServers([patch], violationOf)).toMatch(
+    /B7[\s\S]*__keyspace@0__:a set\s+but +bob may not read "a"/,
+  );
 });

@@ -7,9 +7,8 @@ import { CONDITIONS, MANAGEMENT, REQUESTS } from '../../../spec/apps/storeMessag
 import { FAULT_KINDS } from '../../programs/scenario.ts';
 import { Random } from '../../simulation/random.ts';
 import { DEPLOYMENTS } from './deployments.ts';
-import { limitOptions } from './limits.ts';
 import { EPISODE_MS } from './scenario.ts';
-import { localOptions } from './serverOptions.ts';
+import { limitOptions, localOptions } from './serverOptions.ts';
 import { randomVariant } from './variants.ts';
 
 const scenariosOf = (name) =>
@@ -86,12 +85,9 @@ test.for([
   ['store', REPLICA_KEYS],
   ['sht', TABLE_KEYS],
   ['lock', LOCK_KEYS],
-])(
-  'servers of %s get every option; add a new one to serverOptions.ts or limits.ts',
-  ([name, keys]) => {
-    // All servers share the code of the Redis port.
-    const shared = STORE.flatMap(optionsOf).filter((key) => key.startsWith('resp'));
-    const used = [...shared, ...(name === 'store' ? STORE : scenariosOf(name)).flatMap(optionsOf)];
-    expect(unused(keys, used).sort()).toEqual(Object.keys(UNUSED_OPTIONS));
-  },
-);
+])('servers of %s get every option; add a new one to serverOptions.ts', ([name, keys]) => {
+  // All servers share the code of the Redis port.
+  const shared = STORE.flatMap(optionsOf).filter((key) => key.startsWith('resp'));
+  const used = [...shared, ...(name === 'store' ? STORE : scenariosOf(name)).flatMap(optionsOf)];
+  expect(unused(keys, used).sort()).toEqual(Object.keys(UNUSED_OPTIONS));
+});

@@ -1,8 +1,9 @@
 /** # Variants of a scenario: with small limits, with aimed faults, or calm. Times are in milliseconds. */
 import type { Random } from '../../simulation/random.ts';
+import type { SmallLimits } from '../../simulation/smallLimits.ts';
 import { randomAimedFaults } from './aimedFaults.ts';
 import { KEYS, OPERATOR, type ServiceDeployment } from './deployments.ts';
-import { limitsOf, randomServerLimits, type SmallLimits } from './limits.ts';
+import { limitsIn, randomServerLimits, scopesOf } from './limits.ts';
 import { canLoseReplies, withLostReplies } from './lostReplies.ts';
 import { BUSY_CLIENTS, CALM_FROM_MS } from './pauseCheck.ts';
 import {
@@ -58,7 +59,9 @@ export function randomVariant(
     const count = Math.ceil((until - from) / (isOnlyAimed ? 750 : 2_000));
     faults.push(...randomAimedFaults(random, served, base, { kinds, from, until, count }));
   }
-  const limits = isSmall ? { ...randomServerLimits(random, limitsOf(served, earlier)) } : {};
+  const limits = isSmall
+    ? { ...randomServerLimits(random, limitsIn(scopesOf(served, earlier))) }
+    : {};
   // The model of sessions has no budget.
   if (hasSessions) delete limits['storeBytes'];
   const tuning = earlier === undefined && random.happens(0.3) && randomTuning(random, served);

@@ -34,17 +34,19 @@ const compiledPath = (file: string): string => file.replace(/\.ts$/, '.js');
 export class PatchedBuild {
   readonly #folder = mkdtempSync(join(tmpdir(), 'ironfleet-mutants-'));
   readonly #main: string;
+  readonly #others: readonly string[];
   /** Maps each module of the program to its importers. */
   readonly #importers = new Map<string, string[]>();
   #count = 0;
 
-  /** `main` is the program's compiled entry point, relative to `dist`. */
-  constructor(main: string) {
+  /** `main` is the program's compiled entry point, relative to `dist`. The `others` are copied along with it. */
+  constructor(main: string, ...others: readonly string[]) {
     process.once('exit', () => rmSync(this.#folder, { recursive: true, force: true }));
     symlinkSync(join(ROOT, 'package.json'), join(this.#folder, 'package.json'));
     symlinkSync(join(ROOT, 'node_modules'), join(this.#folder, 'node_modules'));
     this.#main = main;
-    this.#importers.set(main, []);
+    this.#others = others;
+    for (const module of [main, ...others]) this.#importers.set(module, []);
     for (const module of this.#importers.keys()) {
       for (const [, , path] of readFileSync(join(DIST, module), 'utf8').matchAll(IMPORT)) {
         const imported = join(dirname(module), path as string);
@@ -84,7 +86,7 @@ export class PatchedBuild {
     const changed = new Map<string, string>();
     for (const [file, source] of sources)
       changed.set(compiledPath(file), await compile(file, source));
-    const copied = this.#dependents([...changed.keys(), this.#main]);
+    const copied = this.#dependents([...changed.keys(), this.#main, ...this.#others]);
     try {
       for (const directory of new Set([...copied].map(dirname))) {
         mkdirSync(join(folder, directory), { recursive: true });

@@ -7,6 +7,7 @@
  * Follows Services/RSL/Program.cs of IronFleet, with its arguments and its output; departs from it in the options that
  * it adds, in that it fails with an exit code, and in that invalid arguments do not cause the key to be deleted.
  */
+
 import { MAX_REQUEST_BYTES } from '../../../spec/apps/application.ts';
 import { REPLY_CACHE } from '../../../spec/apps/store.ts';
 import type { EndPoint } from '../../../spec/framework/environment.ts';
@@ -22,7 +23,7 @@ import { deleteKeyFile } from '../../identity/keyFile.ts';
 import { respSettings } from '../../resp/options.ts';
 import type { MembershipOptions } from '../../rsl/membership.ts';
 import { NO_BUDGET, PARAMETERS, type ServiceParameters } from '../../rsl/parameters.ts';
-import { Replica, type ReplicaObserver } from '../../rsl/replica.ts';
+import { REPLICA_CREATED, Replica, type ReplicaObserver } from '../../rsl/replica.ts';
 import { resolveInitialService, restoreWarnings } from '../../rsl/restoreBackup.ts';
 import { type Surroundings, serve } from '../../server/serve.ts';
 import type { ServerArguments } from '../../server/serverArguments.ts';
@@ -129,13 +130,16 @@ export async function runRslServer(
         const leads = (): void => announce(LEADER_LINE);
         const logger = progress ? progressLogger(service, announce) : undefined;
         const observer = { ...combineObservers(logger, requests), stateTooLarge, leads };
-        return new Replica(me.endPoint, replicas, parameters, initial.serviceClass, {
-          flow,
-          observer,
-          longestMessage,
-          members,
-          ...(storage && { storage }),
-        });
+        const args = [
+          me.endPoint,
+          replicas,
+          parameters,
+          initial.serviceClass,
+          { flow, observer, longestMessage, members, ...(storage && { storage }) },
+        ] as const;
+        const replica = new Replica(...args);
+        REPLICA_CREATED.emit(replica, args, service.friendlyName);
+        return replica;
       },
     },
     surroundings,

@@ -6,6 +6,7 @@
  * Follows IronSHTServer/Program.cs of IronFleet, with the same arguments and output. Adds options, and an exit code on
  * failure.
  */
+
 import type { EndPoint } from '../../../spec/framework/environment.ts';
 import type { ServiceIdentity } from '../../identity/identity.ts';
 import { respSettings } from '../../resp/options.ts';
@@ -21,7 +22,7 @@ import {
 } from '../../server/stateBudget.ts';
 import type { Configuration } from '../../sht/configuration.ts';
 import { MAX_END_POINT_BYTES } from '../../sht/messages.ts';
-import { PacedHost } from '../../sht/pacedHost.ts';
+import { PacedHost, SHT_HOST_CREATED } from '../../sht/pacedHost.ts';
 import { PARAMETERS, type Parameters } from '../../sht/parameters.ts';
 import { parseServerOptions } from './serverOptions.ts';
 
@@ -85,8 +86,12 @@ export async function runShtServer(
       sharedOptions: asOptions(parameters, PARAMETERS),
       tunableOptions: tunableOptions(PARAMETERS),
       beforeReady: (print) => print('IronFleet program started.'),
-      createHost: (_, flow, storage) =>
-        new PacedHost(me.endPoint, configuration, parameters, flow, storage),
+      createHost: (_, flow, storage) => {
+        const args = [me.endPoint, configuration, parameters, flow, storage] as const;
+        const host = new PacedHost(...args);
+        SHT_HOST_CREATED.emit(host, args);
+        return host;
+      },
     },
     surroundings,
   );

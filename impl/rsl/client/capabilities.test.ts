@@ -134,7 +134,7 @@ test.for([KvClient, CounterClient])(
 );
 
 test.for([
-  ['a timeout', () => vi.advanceTimersByTime(2 * POLL_MS), 'poll0 poll0'],
+  ['a timeout', () => vi.advanceTimersByTime(2 * POLL_MS.value), 'poll0 poll0'],
   ['a lost connection', ({ servers }) => servers[0].stop(), 'poll1 stream1'],
   ['an abort', ({ stop }) => stop.abort(), ''],
   ['closing', ({ client }) => client.close(), ''],
@@ -151,7 +151,7 @@ test.for([
 });
 
 test.for([
-  [true, STREAM_LENGTH],
+  [true, STREAM_LENGTH.value],
   [false, 1],
 ])(
   'if the server continues a stream (%s), the client follows it for %d replies',
@@ -163,12 +163,12 @@ test.for([
     } = await connect([{ knowsRequests: STREAM_VERSION }]);
     const [stream, stop] = [client.stream(BYTES), new AbortController()];
     other.socket.destroy();
-    await vi.advanceTimersByTimeAsync(POLL_MS);
+    await vi.advanceTimersByTimeAsync(POLL_MS.value);
     const { id } = readPoll(server.received[0]);
     void client.poll(BYTES, stop.signal);
     stop.abort();
     expect(await sent()).toBe('stream0');
-    for (let index = 0; index <= STREAM_LENGTH; index++)
+    for (let index = 0; index <= STREAM_LENGTH.value; index++)
       server.send(pollFrame(id + index, Buffer.of(index), continues));
     const replies = [];
     for (let reply = await stream; reply; reply = await reply.next) replies.push(...reply.message);

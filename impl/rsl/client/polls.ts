@@ -50,7 +50,7 @@ export class Polls {
     signal?: AbortSignal,
     shouldFollow?: () => boolean,
   ): PollStream {
-    this.#lastId = (this.#lastId + STREAM_LENGTH) >>> 0;
+    this.#lastId = (this.#lastId + STREAM_LENGTH.value) >>> 0;
     const id = this.#lastId;
     this.#unsent.set(id, pollFrame(id, request, shouldFollow !== undefined));
     this.#alarm.set(this.#timers.now());
@@ -59,14 +59,14 @@ export class Polls {
         const settle = (frame?: PollFrame): void => {
           cancel();
           this.#pending.delete(id + index);
-          const continues = frame?.isStream && index + 1 < STREAM_LENGTH && shouldFollow?.();
+          const continues = frame?.isStream && index + 1 < STREAM_LENGTH.value && shouldFollow?.();
           const next = continues ? expect(index + 1) : undefined;
           if (signal) this.#aborts.remove(signal, pending);
           // Copy, because the frame is a view of a larger receive buffer.
           resolve(frame && { message: Buffer.from(frame.message), next });
         };
         const pending = { server, settle, abort: () => settle() };
-        const cancel = this.#timers.after(2 * POLL_MS, pending.abort);
+        const cancel = this.#timers.after(2 * POLL_MS.value, pending.abort);
         this.#pending.set(id + index, pending);
         if (signal) this.#aborts.add(signal, pending);
       });

@@ -7,9 +7,25 @@
  * A read bypasses the log only if no logged request is in flight, and logged requests wait for such reads. So requests
  * take effect in order.
  */
+
 import { LinkedList, type ListNode } from '../../client/linkedList.ts';
 import { NumberedQueue } from '../../client/numberedQueue.ts';
+import { Limit } from '../../framework/probes.ts';
 import { requestMessage, setSeqno } from './messages.ts';
+
+/** The defaults of a client's options. */
+export const MAX_IN_FLIGHT = new Limit(128, {
+  name: 'inFlight',
+  scope: 'replicaServer',
+  small: [1, 2],
+  goal: 'a client library has too many requests in flight',
+});
+export const MAX_IN_FLIGHT_BYTES = new Limit(32 * 1024 * 1024, {
+  name: 'inFlightBytes',
+  scope: 'replicaServer',
+  small: [50, 500],
+  goal: 'a client library has too many bytes in flight',
+});
 
 export interface WindowLimits {
   /** Maximum number of requests in flight. The rest are queued. */
@@ -140,8 +156,8 @@ export class RequestWindow {
       if (request.waiter.signal?.aborted) continue;
       const bytes = this.#bytesInFlight + request.message.length;
       const count = this.#inFlight;
-      if (count >= this.#limits.inFlight) break;
-      if (count > 0 && bytes > this.#limits.inFlightBytes) break;
+      if (MAX_IN_FLIGHT.hitIf(count >= this.#limits.inFlight)) break;
+      if (count > 0 && MAX_IN_FLIGHT_BYTES.hitIf(bytes > this.#limits.inFlightBytes)) break;
       const isRead = mayRead && request.reads && this.#readsInFlight === count;
       if (!isRead && this.#readsInFlight > 0) break;
       this.#waiting.delete(entry);

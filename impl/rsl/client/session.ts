@@ -17,6 +17,7 @@
 
 import type { NetworkListener, ServerConnections } from '../../client/network.ts';
 import { Alarm, inTransitUntil } from '../../client/retry.ts';
+import { Limit } from '../../framework/probes.ts';
 import type { Timers } from '../../framework/timers.ts';
 import { LeaderGuess } from './leaderGuess.ts';
 import { readReply, toReadMessage } from './messages.ts';
@@ -26,6 +27,14 @@ import {
   type SessionRequest,
   type WindowLimits,
 } from './requestWindow.ts';
+
+/** The default of a client's `timeout`. */
+export const REQUEST_TIMEOUT_MS = new Limit(30_000, {
+  name: 'requestMs',
+  scope: 'rejections',
+  small: [150],
+  goal: 'a request times out',
+});
 
 export interface SessionLimits extends WindowLimits {
   /** Time without a reply after which requests are resent to all servers. */
@@ -72,7 +81,12 @@ export interface SessionCounters {
 }
 
 /** A message of this many bytes takes a while to be sent over a slow connection. */
-const LONG_MESSAGE_BYTES = 64 * 1024;
+const LONG_MESSAGE_BYTES = new Limit(64 * 1024, {
+  name: 'longRequestBytes',
+  scope: 'replicaServer',
+  small: [200],
+  goal: 'a client library sends a long request',
+});
 
 const NEVER = Number.POSITIVE_INFINITY;
 
@@ -221,7 +235,7 @@ export class RslSession implements NetworkListener {
         by: server,
         asked: request.asked,
         tookMs: now - request.sentAt,
-        isLong: request.message.length > LONG_MESSAGE_BYTES,
+        isLong: LONG_MESSAGE_BYTES.isExceededBy(request.message.length),
       };
       this.guess.onFirstReply(answer, now, this.#isAvailable);
       this.#route();
@@ -339,14 +353,14 @@ export class RslSession implements NetworkListener {
     this.#admit();
     this.#setAlarm();
     for (const [request, reason] of failed) {
-      if (reason === 'timeout') this.counters.timeouts++;
+      if (REQUEST_TIMEOUT_MS.hitIf(reason === 'timeout')) this.counters.timeouts++;
       else this.counters.overtaken++;
       request.waiter.failed(reason);
     }
   }
 
   get #timeoutMs(): number {
-    const isShort = this.#requests.bytesInFlight <= LONG_MESSAGE_BYTES;
+    const isShort = this.#requests.bytesInFlight <= LONG_MESSAGE_BYTES.value;
     return isShort ? this.guess.timeoutFrom(this.#firstRetryMs) : this.guess.timeoutMs;
   }
 

@@ -8,8 +8,10 @@
  *     set     u64 1, u64 key, optional value
  *     reply   u64 2, u64 key, optional value
  */
+
 import type { EndPoint } from '../../../spec/framework/environment.ts';
 import { type ReadCursor, u64, u64Exact } from '../../framework/marshal.ts';
+import { Limit } from '../../framework/probes.ts';
 import {
   type Bound,
   CONTENT,
@@ -228,7 +230,12 @@ const clampBound = (value: Bound): Bound =>
 // Short replies share one copy, which is much faster.
 
 /** Small enough for Node to allocate the copy from its buffer pool. */
-const MAX_SHARED_COPY_BYTES = 4000;
+const MAX_SHARED_COPY_BYTES = new Limit(4000, {
+  name: 'sharedCopyBytes',
+  scope: 'table',
+  small: [0, 10],
+  goal: 'a client copies the answers of one message in several parts',
+});
 
 /** Offsets within a request or a reply. */
 const KEY_OFFSET = 8;
@@ -283,8 +290,9 @@ export class ReplyCopier {
 
   take(from: number, to: number): ReplyBytes {
     if (this.#copy === undefined || to > this.#to) {
+      MAX_SHARED_COPY_BYTES.hitIf(this.#copy !== undefined);
       this.#from = from;
-      this.#to = Math.max(to, Math.min(from + MAX_SHARED_COPY_BYTES, this.#message.length));
+      this.#to = Math.max(to, Math.min(from + MAX_SHARED_COPY_BYTES.value, this.#message.length));
       this.#copy = Buffer.allocUnsafe(this.#to - from);
       this.#copy.set(this.#message.subarray(from, this.#to));
     }

@@ -5,8 +5,10 @@
  * settled. The sequence numbers in flight have no gaps. Requests are sent in that order, once per connection, except
  * for retries.
  */
+
 import { LinkedList, type ListNode } from '../../client/linkedList.ts';
 import { NumberedQueue } from '../../client/numberedQueue.ts';
+import { Limit } from '../../framework/probes.ts';
 import type { Hello } from '../../network/hello.ts';
 import {
   getRequest,
@@ -75,7 +77,12 @@ export interface InFlightLimits {
  * Limits the expected size of the outstanding answers. A host stops accepting requests when about this much is
  * unacknowledged.
  */
-const MAX_EXPECTED_ANSWER_BYTES = 4 * 1024 * 1024;
+const MAX_EXPECTED_ANSWER_BYTES = new Limit(4 * 1024 * 1024, {
+  name: 'expectedAnswerBytes',
+  scope: 'table',
+  small: [1, 100],
+  goal: 'a client narrows its window for long answers',
+});
 
 /** Every host accepts messages of this length, in bytes. */
 const SAFE_MESSAGE_BYTES = 1024 * 1024;
@@ -208,8 +215,9 @@ export class ShtRequestQueue {
   /** Assigns sequence numbers to waiting requests, as far as the limits allow. */
   admit(maxInFlight: number): void {
     const answersThatFit = Math.floor(
-      MAX_EXPECTED_ANSWER_BYTES / Math.max(this.#recentAnswerBytes, 1),
+      MAX_EXPECTED_ANSWER_BYTES.value / Math.max(this.#recentAnswerBytes, 1),
     );
+    MAX_EXPECTED_ANSWER_BYTES.hitIf(answersThatFit < this.#limits.inFlight);
     const window = Math.min(maxInFlight, this.#limits.inFlight, Math.max(answersThatFit, 1));
     for (let next = this.#waiting.first; next !== undefined; next = this.#waiting.first) {
       if (this.inFlight >= window) return;

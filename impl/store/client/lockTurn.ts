@@ -42,7 +42,7 @@ export class LockTurn {
       this.#poll = undefined;
       if (polled?.type === 'holder') return polled;
       // The polled server may be partitioned. An ordinary read finds the leader, as a renewal does.
-      if (polled?.type === 'ticket' && timers.now() - leaderSeenAt < 2 * POLL_MS) continue;
+      if (polled?.type === 'ticket' && timers.now() - leaderSeenAt < 2 * POLL_MS.value) continue;
       try {
         const reply = await requests.ask(request, { timeout: Number.POSITIVE_INFINITY, signal });
         if (reply.type === 'holder') return reply;

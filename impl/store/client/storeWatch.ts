@@ -240,11 +240,11 @@ export class Watches {
    */
   #checkLeader(since: number): void {
     const now = this.#requests.client.timers.now();
-    if (now - this.#checkedAt < POLL_MS) return;
+    if (now - this.#checkedAt < POLL_MS.value) return;
     this.#checkedAt = now;
     const { rollbacks } = this.#requests.client;
     const { count } = rollbacks;
-    this.#requests.expect('status', { type: 'status' }, { timeout: 2 * POLL_MS }).then(
+    this.#requests.expect('status', { type: 'status' }, { timeout: 2 * POLL_MS.value }).then(
       ({ revision }) => {
         if (revision < since && rollbacks.count === count) rollbacks.count++;
       },

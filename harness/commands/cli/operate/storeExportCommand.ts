@@ -1,4 +1,5 @@
 /** # The command `ironfleet kv export` */
+
 import { randomUUID } from 'node:crypto';
 import {
   createWriteStream,
@@ -17,7 +18,7 @@ import { printWarning } from '../../../../impl/commandLine/typedPath.ts';
 import { UsageError } from '../../../../impl/commandLine/usageError.ts';
 import { flushDirectory } from '../../../../impl/storage/nodeDisk.ts';
 import { prepareFile } from '../../../../impl/storage/outputFile.ts';
-import { type Entry, inBatches } from '../../transfer/entry.ts';
+import { BATCH_ITEMS, type Entry, inBatches } from '../../transfer/entry.ts';
 import { exportLines } from '../../transfer/jsonLines.ts';
 import { ScratchFile } from '../../transfer/scratchFile.ts';
 import { rollbackError, type Snapshot, SnapshotReader } from '../../transfer/snapshot.ts';
@@ -112,6 +113,7 @@ async function writeSnapshot(
       // A bar would mix with the lines, or with the output of the pipe's reader.
       if (file !== '-') progress('Writing', written / (keysRead + 1), plural(written, 'line'));
       yield lines.join('');
+      BATCH_ITEMS.hit();
       written += lines.length;
     }
   }

@@ -5,6 +5,7 @@
  * calls them. `harness/programs/world/world.ts` and `harness/programs/world/supervisedProgram.ts` assemble the implementations.
  */
 
+import type { ProbeListener } from '../../../../impl/framework/probes.ts';
 import type { Random } from '../../../simulation/random.ts';
 import type { AnyProgramsDescription } from '../../description.ts';
 import type { Fault, FaultKind } from '../../scenario.ts';
@@ -132,6 +133,8 @@ export interface JobDuration {
 /** The module loader of a program. */
 export interface ProgramModules {
   readonly descriptions: Map<string, AnyProgramsDescription>;
+  /** Set before the main module loads, if the world is instrumented. */
+  readonly listener: ProbeListener | undefined;
   /** Set by the first call of `module.register`. */
   readonly hooks: HookResults | undefined;
   /** Implements `import()`, which must resolve to a V8 module object. */
@@ -275,8 +278,8 @@ export interface WorldFaults {
   ): Fault | undefined;
   /** Called before each change to the disk. If that triggers a fault, the program's step ends here. */
   beforeWrite(program: SimProgram): void;
-  /** Reports an event of the current step, for which a fault may be waiting. */
-  mark(machine: WorldMachine, event: string): void;
+  /** Reports a probe that the current step has hit. If that triggers a crash, the program's step ends here. */
+  mark(program: SimProgram, probe: string): void;
   /** Injects a power cut that loses all unflushed changes. Call it between steps. */
   cutPower(machine: WorldMachine, duration: number): void;
 }

@@ -11,6 +11,7 @@ import { constants } from 'node:os';
 import { resolve } from 'node:path';
 import { Readable, Writable } from 'node:stream';
 import util from 'node:util';
+import { setProbeListener } from '../../../../impl/framework/probes.ts';
 import { OBSERVER } from '../../observe.ts';
 import { HOME } from '../../worldMessages.ts';
 import { switchPatches } from '../core/patches.ts';
@@ -31,7 +32,9 @@ export function switchTo(next: SimProgram | undefined): void {
     process.exitCode = next?.exitCode;
   }
   running.program = undefined;
-  switchPatches(next?.world.config.sharesModules ? undefined : next);
+  // This project's own programs patch nothing.
+  switchPatches(next?.world.config.instrumentation ? undefined : next);
+  setProbeListener(next?.modules.listener);
   running.program = next;
 }
 

@@ -25,6 +25,7 @@ import {
 } from '../../../simulation/supervision/stepTimeout.ts';
 import type { SimWorld, StepReport } from '../../../simulation/world.ts';
 import type { SimPacket, WorldEvent } from '../../../simulation/worldEvent.ts';
+import type { AimCounts } from '../coverage/coverage.ts';
 import type { ExerciseCounts } from '../coverage/gaps.ts';
 import type { CampaignOptions } from '../generation/settings.ts';
 import {
@@ -48,6 +49,7 @@ export interface BehaviourOutcome {
   readonly checked?: Readonly<Partial<Record<Boundary, number>>>;
   /** Coverage counts of described programs, if the behaviour is part of a campaign. */
   readonly exercised?: ExerciseCounts | undefined;
+  readonly aimed?: AimCounts | undefined;
   /** The number of requests checked against the application that the hosts run (B6). */
   readonly requests: number;
   /** The result of checking the client history, or `undefined` if there were no clients. */

@@ -443,6 +443,8 @@ export function simplify(
 ): unknown {
   if (equal(value, defaults)) return value;
   if (accepts(defaults)) return defaults;
+  // An optional record may be needed only in part.
+  if (isRecord(value) && defaults === undefined) return simplify(value, {}, accepts);
   if (isRecord(value) && isRecord(defaults)) {
     let simple = value;
     for (const name of new Set([...Object.keys(defaults), ...Object.keys(value)])) {

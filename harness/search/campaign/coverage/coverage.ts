@@ -52,7 +52,12 @@ export interface CampaignTally extends Coverage {
   undecided: number;
   /** Only for described programs. */
   exercised?: ExerciseCounts;
+  /** Only for programs with probes. */
+  aimed?: AimCounts;
 }
+
+/** How often a fault was injected at a probe, by probe and by kind of fault. */
+export type AimCounts = Record<string, Record<string, number>>;
 
 export const emptyCoverage = (): Coverage => ({
   actions: {},

@@ -12,7 +12,10 @@ import type { StopFlag } from './stopFlag.ts';
 
 /** A batch to run. Plain data: equal jobs produce equal results wherever they run. */
 export interface BatchJob
-  extends Pick<BatchRequest, 'options' | 'seed' | 'runs' | 'known' | 'again' | 'repeatsFirst'> {
+  extends Pick<
+    BatchRequest,
+    'options' | 'seed' | 'runs' | 'known' | 'again' | 'aimed' | 'repeatsFirst'
+  > {
   /** The name of a built-in system, or the absolute path of a user's module. */
   readonly system: string;
   readonly level: Level;

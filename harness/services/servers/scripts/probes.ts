@@ -1,23 +1,114 @@
-/** # What instrumented modules call, as `import.meta.probes`; see `../instrumentation.ts` */
+/** # The listener for the probes of one simulated process; see `impl/framework/probes.ts` */
+import { UNNUMBERED_WRITE } from '../../../../impl/apps/store.ts';
+import { CHANGE_KEPT } from '../../../../impl/apps/storeChanges.ts';
+import { STEP_TAKEN } from '../../../../impl/framework/hostRunner.ts';
+import type { Knob, Probe, ProbeListener, Tap } from '../../../../impl/framework/probes.ts';
+import { REQUEST_EXECUTED } from '../../../../impl/rsl/executor.ts';
+import { REPLICA_CREATED } from '../../../../impl/rsl/replica.ts';
+import { SHT_HOST_CREATED } from '../../../../impl/sht/pacedHost.ts';
 import type { Shell } from '../../../programs/world/shell.ts';
-import type { SmallLimits } from '../limits.ts';
-import { createTwinProbes } from '../twins/probes.ts';
-import { createTransferProbes } from './transferProbes.ts';
+import type { SmallLimits } from '../../../simulation/smallLimits.ts';
+import { reportStates } from '../twins/agreement.ts';
+import { attachTwin, type TwinContext } from '../twins/hostTwin.ts';
+import { replicaPart } from '../twins/replicaPart.ts';
+import { Twin } from '../twins/serviceTwin.ts';
+import { shtPart } from '../twins/shtPart.ts';
+import { observe, pick } from './script.ts';
+import { transferListener } from './transferProbes.ts';
 
-export function createProbes(limits: SmallLimits, shell: Shell) {
-  const reached = new Set<string>();
-  const { isObserved, ...twins } = createTwinProbes(shell);
-  return {
-    limits,
-    reach(name: string, isReached: boolean): void {
-      if (!isReached || !isObserved() || !(name in limits) || reached.has(name)) return;
-      reached.add(name);
-      shell.addOutput({ type: 'note', text: `reaches the limit ${name} of ${limits[name]}` });
-    },
-    mark(event: string): void {
-      if (isObserved()) shell.mark(event);
-    },
-    ...twins,
-    transfer: createTransferProbes(shell),
-  };
+export interface ProbeConfig {
+  readonly limits: SmallLimits;
+  /** Which copies are rebuilt from snapshots and compared: none, services, or whole hosts too. */
+  readonly twins: 'none' | 'services' | 'hosts';
+  /** Whether replicas report their changes, for `../sessions/linearize.ts`. */
+  readonly reportsChanges: boolean;
+}
+
+export const createListener = (config: ProbeConfig, shell: Shell): ProbeListener =>
+  new Listener(config, shell);
+
+class Listener implements ProbeListener {
+  readonly #shell: Shell;
+  readonly #limits: Map<string, number>;
+  /** The small limits that this process has not reached yet. */
+  readonly #unreached: Set<string>;
+  /** By name, because a mutant has its own copies of the taps. */
+  readonly #handlers = new Map<string, (...args: never) => void>();
+  readonly #onTransfer: ((probe: Probe) => void) | undefined;
+  #isObserved = true;
+
+  constructor({ limits, twins, reportsChanges }: ProbeConfig, shell: Shell) {
+    this.#shell = shell;
+    this.#limits = new Map(Object.entries(limits));
+    this.#unreached = new Set(this.#limits.keys());
+    this.#onTransfer = transferListener(shell);
+    this.#on(STEP_TAKEN, (action) => shell.mark(`takes ${action}`));
+    if (twins !== 'none') this.#attachTwins(twins === 'hosts');
+    if (reportsChanges) this.#reportChanges();
+  }
+
+  valueFor({ name, scope, small, standard }: Knob): number {
+    if ((scope === 'cost' || scope === 'transfer') && !this.#limits.has(name))
+      this.#limits.set(name, pick(small) ?? standard);
+    return this.#limits.get(name) ?? standard;
+  }
+
+  onProbe(probe: Probe): void {
+    if (!this.#isObserved) return;
+    const { goal, limit, scope } = probe;
+    if (limit !== undefined && this.#unreached.delete(limit)) {
+      const text = `reaches the limit ${limit} of ${this.#limits.get(limit)}`;
+      this.#shell.addOutput({ type: 'note', text });
+    }
+    if (scope === 'transfer') this.#onTransfer?.(probe);
+    this.#shell.mark(goal);
+  }
+
+  onTap(name: string, args: readonly unknown[]): void {
+    if (this.#isObserved) this.#handlers.get(name)?.(...(args as never));
+  }
+
+  #on<Args extends readonly unknown[]>(
+    { name }: Tap<Args>,
+    handler: (...args: Args) => void,
+  ): void {
+    this.#handlers.set(name, handler);
+  }
+
+  #attachTwins(includesHosts: boolean): void {
+    const context: TwinContext = {
+      report: (output) => this.#shell.addOutput(output),
+      unobserved: (run) => {
+        const wasObserved = this.#isObserved;
+        this.#isObserved = false;
+        try {
+          return run();
+        } finally {
+          this.#isObserved = wasObserved;
+        }
+      },
+    };
+    const twin = new Twin(context.report);
+    this.#on(REQUEST_EXECUTED, (...args) => context.unobserved(() => twin.onExecuted(...args)));
+    if (!includesHosts) return;
+    this.#on(REPLICA_CREATED, (replica, args, service) => {
+      // Only a durable host is ever rebuilt.
+      if (replica.journal) attachTwin(replica, replicaPart(replica, args), context);
+      reportStates(replica, service, context);
+    });
+    this.#on(SHT_HOST_CREATED, (host, args) => {
+      if (host.storage) attachTwin(host, shtPart(host, args), context);
+    });
+  }
+
+  /** No client could collect these changes, since a store with a small budget forgets some within one request. */
+  #reportChanges(): void {
+    this.#on(CHANGE_KEPT, ({ revision, type, key }) => {
+      const change = { revision, type: type === 'setLong' ? 'set' : type, key } as const;
+      observe(this.#shell, { type: 'executed', change });
+    });
+    this.#on(UNNUMBERED_WRITE, (key, value) =>
+      observe(this.#shell, { type: 'unnumbered', key, value: value?.toString('latin1') }),
+    );
+  }
 }

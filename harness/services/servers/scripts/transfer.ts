@@ -21,7 +21,7 @@ import {
   retryUntilSuccess,
   type ScriptConfig,
 } from './script.ts';
-import { PAGE_SIGNAL, type TransferPlan, transferEnvironment } from './transferProbes.ts';
+import { type Interruption, PAGE_SIGNAL, transferEnvironment } from './transferProbes.ts';
 
 export interface TransferOperator {
   task(text: string, work: () => Promise<unknown>): Promise<void>;
@@ -240,12 +240,11 @@ export class Transfer {
     );
   }
 
-  #run(verb: string, args: readonly string[], interruption?: TransferPlan['interruption']) {
+  #run(verb: string, args: readonly string[], interruption?: Interruption) {
     const { cli, served } = this.#script;
-    const plan = { pageKeys: 2 + randomBelow(5), batchKeys: 1 + randomBelow(4), interruption };
     return this.#shell.run(this.#shell.name, {
       ...commandOf(cli, ['kv', verb, serviceFile(served, this.#service), FILE, ...args]),
-      env: transferEnvironment(plan),
+      env: transferEnvironment(interruption),
     });
   }
 

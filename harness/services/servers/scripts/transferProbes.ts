@@ -1,10 +1,10 @@
-/** # The probes in `kv export` and `kv import`: small pages and batches, and an interruption at a given batch */
+/** # The operator's hold on `kv export` and `kv import`: a signal before each page, or an interruption at a batch */
+import type { Probe } from '../../../../impl/framework/probes.ts';
 import type { Shell } from '../../../programs/world/shell.ts';
 
-export interface TransferPlan {
-  readonly pageKeys: number;
-  readonly batchKeys: number;
-  readonly interruption: { readonly signal: NodeJS.Signals; readonly batch: number } | undefined;
+export interface Interruption {
+  readonly signal: NodeJS.Signals;
+  readonly batch: number;
 }
 
 /** An export that is not to be interrupted sends this to the operator before each page. */
@@ -12,27 +12,22 @@ export const PAGE_SIGNAL = 'SIGUSR2';
 
 const VARIABLE = 'TRANSFER_PLAN';
 
-export const transferEnvironment = (plan: TransferPlan) => ({ [VARIABLE]: JSON.stringify(plan) });
+export const transferEnvironment = (interruption: Interruption | undefined) => ({
+  [VARIABLE]: JSON.stringify({ interruption }),
+});
 
 /** Returns `undefined` unless the operator has given this process a plan. */
-export function createTransferProbes(shell: Shell) {
+export function transferListener(shell: Shell): ((probe: Probe) => void) | undefined {
   // The report of a crash lists the unset variables that its program has read.
   const text = process.argv.includes('kv') ? process.env[VARIABLE] : undefined;
   if (text === undefined) return undefined;
-  const { pageKeys, batchKeys, interruption }: TransferPlan = JSON.parse(text);
+  const { interruption }: { interruption?: Interruption } = JSON.parse(text);
+  const verb = process.argv.includes('export') ? 'export' : 'import';
   let batches = 0;
-  return {
-    pageKeys,
-    batchKeys,
-    onPage(): void {
-      shell.mark('transfers keys');
-      if (!interruption) shell.signal(shell.name, PAGE_SIGNAL);
-    },
-    onBatch(verb: string): void {
-      shell.mark('transfers keys');
-      if (++batches !== interruption?.batch) return;
-      shell.addOutput({ type: 'note', text: `interrupts the ${verb} at batch ${batches}` });
-      setImmediate(() => process.kill(process.pid, interruption.signal));
-    },
+  return ({ limit }) => {
+    if (limit === 'pageKeys' && !interruption) shell.signal(shell.name, PAGE_SIGNAL);
+    if (limit !== 'batchKeys' || ++batches !== interruption?.batch) return;
+    shell.addOutput({ type: 'note', text: `interrupts the ${verb} at batch ${batches}` });
+    setImmediate(() => process.kill(process.pid, interruption.signal));
   };
 }

@@ -87,7 +87,7 @@ export interface SessionHistory {
   readonly events: readonly (SessionEvent & { readonly client: string; readonly step: number })[];
 }
 
-export const limitsReachedIn = ({ output }: ProgramStep): readonly string[] =>
+const limitsReachedIn = ({ output }: ProgramStep): readonly string[] =>
   output.flatMap(
     (each) => (each.type === 'note' && /^reaches the limit (\w+)/.exec(each.text)?.[1]) || [],
   );

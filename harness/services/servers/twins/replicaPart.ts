@@ -8,20 +8,11 @@
 import type { ServiceClass } from '../../../../impl/apps/service.ts';
 import { NO_STORAGE } from '../../../../impl/framework/durable.ts';
 import { NO_FLOW_CONTROL } from '../../../../impl/framework/io.ts';
-import type { execute } from '../../../../impl/rsl/executor.ts';
-import type { Message, marshal, parse } from '../../../../impl/rsl/messages.ts';
-import type { Replica } from '../../../../impl/rsl/replica.ts';
-import type { createSnapshot } from '../../../../impl/rsl/snapshot.ts';
+import { execute } from '../../../../impl/rsl/executor.ts';
+import { type Message, marshal, parse } from '../../../../impl/rsl/messages.ts';
+import { Replica } from '../../../../impl/rsl/replica.ts';
+import { createSnapshot } from '../../../../impl/rsl/snapshot.ts';
 import { type DurablePart, type Facts, offlineIo, type Replay } from './hostTwin.ts';
-
-/** The server's own code, which may have been patched. */
-export interface ReplicaCode {
-  readonly Replica: typeof Replica;
-  readonly createSnapshot: typeof createSnapshot;
-  readonly execute: typeof execute;
-  readonly marshal: typeof marshal;
-  readonly parse: typeof parse;
-}
 
 /** The actions that a packet and the durable state determine. */
 const DURABLE_ACTIONS = new Set([
@@ -37,9 +28,8 @@ export const replicatedFacts = ({ executor }: Replica): Facts => ({
 });
 
 export function replicaPart(
-  code: ReplicaCode,
   original: Replica,
-  [me, replicas, parameters, service, options]: ConstructorParameters<typeof Replica>,
+  [me, replicas, parameters, service, options]: Readonly<ConstructorParameters<typeof Replica>>,
 ): DurablePart<Replica> {
   const { acceptor, executor, proposer, membership } = original;
   // The initial state may come from a backup, which a restart does not read again.
@@ -49,14 +39,14 @@ export function replicaPart(
   const meet = () => new Map(Array.from(membership.indices, ([id, index]) => [index, id]));
   return {
     createEmpty: () =>
-      new code.Replica(me, replicas, parameters, withoutBackup, {
+      new Replica(me, replicas, parameters, withoutBackup, {
         flow: { ...NO_FLOW_CONTROL, meet },
         storage: NO_STORAGE,
         members: options?.members,
       }),
-    snapshot: () => code.createSnapshot(original),
-    factsOf: (replica) => factsOf(code, replica),
-    parse: (bytes) => code.parse(bytes, false),
+    snapshot: () => createSnapshot(original),
+    factsOf,
+    parse: (bytes) => parse(bytes, false),
     beginStep() {
       const { decided } = executor;
       const forwarded = decided && [...original.forwarded];
@@ -68,7 +58,7 @@ export function replicaPart(
             copy.executor.decided = decided;
             copy.forwarding.forwarded.clear();
             for (const entry of forwarded ?? []) copy.forwarding.forwarded.set(...entry);
-            return code.execute(copy, io);
+            return execute(copy, io);
           };
         const { maxBallotSent1a } = proposer;
         const { logTruncationPoint } = acceptor;
@@ -83,12 +73,12 @@ export function replicaPart(
   };
 }
 
-function factsOf(code: ReplicaCode, replica: Replica): Facts {
+function factsOf(replica: Replica): Facts {
   const { acceptor, executor, proposer, membership } = replica;
   const [src = ''] = membership.sources.keys();
-  const io = offlineIo({ src, bytes: code.marshal(VOTE_REQUEST) });
+  const io = offlineIo({ src, bytes: marshal(VOTE_REQUEST) });
   // This request changes nothing. The method of the prototype bypasses the twin.
-  code.Replica.prototype.step.call(replica, io, 'packet');
+  Replica.prototype.step.call(replica, io, 'packet');
   return {
     'the promised ballot': acceptor.maxBallot,
     'the highest ballot started': proposer.maxBallotSent1a,

@@ -18,6 +18,8 @@ import { printable } from './hostTwin.ts';
 const REQUESTS_PER_ROUND = 12;
 const SHOWN_BYTES = 60;
 
+const CLAUSE = 'a service that is rebuilt from its snapshot behaves like the original';
+
 interface Round {
   readonly original: Service;
   readonly calls: (readonly [request: Uint8Array, reply: Uint8Array])[];
@@ -33,21 +35,22 @@ export class Twin {
     this.#report = report;
   }
 
-  /** Executes a request on the original, and returns its reply. */
-  execute(service: ServiceClass, original: Service, request: Uint8Array): Uint8Array {
-    if (this.#round?.original !== original) this.#round = this.#begin(service, original);
+  /** Called after the original has executed a request. */
+  onExecuted(
+    service: ServiceClass,
+    original: Service,
+    request: Uint8Array,
+    reply: Uint8Array,
+  ): void {
     const round = this.#round;
-    const reply = original.handleRequest(request);
-    if (round.calls.push([Buffer.from(request), Buffer.from(reply)]) < REQUESTS_PER_ROUND)
-      return reply;
-    this.#round = undefined;
-    const detail = differencesOf(round);
-    if (detail.length > 0) {
-      const clause = 'a service that is rebuilt from its snapshot behaves like the original';
-      this.#report({ type: 'refused', clause, detail });
-    } else if (this.#rounds === 2)
-      this.#report({ type: 'note', text: 'agrees with its rebuilt copy' });
-    return reply;
+    if (round?.original === original) {
+      if (round.calls.push([Buffer.from(request), Buffer.from(reply)]) < REQUESTS_PER_ROUND) return;
+      const detail = differencesOf(round);
+      if (detail.length > 0) this.#report({ type: 'refused', clause: CLAUSE, detail });
+      else if (this.#rounds === 2)
+        this.#report({ type: 'note', text: 'agrees with its rebuilt copy' });
+    }
+    this.#round = this.#begin(service, original);
   }
 
   /** Alternates between the chunks that a replica saves and the state that it sends to another. */

@@ -5,24 +5,15 @@
  */
 import { NO_STORAGE } from '../../../../impl/framework/durable.ts';
 import { NO_FLOW_CONTROL } from '../../../../impl/framework/io.ts';
-import type { parse } from '../../../../impl/sht/messages.ts';
-import type { delegate } from '../../../../impl/sht/moving.ts';
-import type { PacedHost } from '../../../../impl/sht/pacedHost.ts';
-import type { snapshotOf } from '../../../../impl/sht/snapshot.ts';
+import { parse } from '../../../../impl/sht/messages.ts';
+import { delegate } from '../../../../impl/sht/moving.ts';
+import { PacedHost } from '../../../../impl/sht/pacedHost.ts';
+import { snapshotOf } from '../../../../impl/sht/snapshot.ts';
 import type { DurablePart, Replay } from './hostTwin.ts';
 
-/** The server's own code, which may have been patched. */
-export interface ShtCode {
-  readonly PacedHost: typeof PacedHost;
-  readonly snapshotOf: typeof snapshotOf;
-  readonly delegate: typeof delegate;
-  readonly parse: typeof parse;
-}
-
 export function shtPart(
-  code: ShtCode,
   original: PacedHost,
-  [me, configuration, parameters]: ConstructorParameters<typeof PacedHost>,
+  [me, configuration, parameters]: Readonly<ConstructorParameters<typeof PacedHost>>,
 ): DurablePart<PacedHost> {
   // A host preserves its peers for only one snapshot at a time, and may be saving one.
   const peersNow = () =>
@@ -31,9 +22,8 @@ export function shtPart(
       ([id, peer]) => [id, { ...peer, unacked: [...peer.unacked] }] as const,
     );
   return {
-    createEmpty: () =>
-      new code.PacedHost(me, configuration, parameters, NO_FLOW_CONTROL, NO_STORAGE),
-    snapshot: () => (original.isBusy ? undefined : code.snapshotOf({ ...original, peersNow })),
+    createEmpty: () => new PacedHost(me, configuration, parameters, NO_FLOW_CONTROL, NO_STORAGE),
+    snapshot: () => (original.isBusy ? undefined : snapshotOf({ ...original, peersNow })),
     factsOf: (host) => ({
       'the owners of the keys': host.delegationMap.ranges,
       'the entries': host.table,
@@ -43,14 +33,14 @@ export function shtPart(
       'the shard commands': host.orders,
       'the number of delegations': host.numDelegations,
     }),
-    parse: (bytes) => code.parse(bytes, false),
+    parse: (bytes) => parse(bytes, false),
     beginStep(wake) {
       const { orders, isBusy } = original;
       return (action): Replay<PacedHost> | undefined => {
         if (isBusy || wake === 'packet') return (copy, io) => copy.step(io, wake);
         if (action !== 'delegate') return undefined;
         const index = orders.findIndex((order, each) => order !== original.orders[each]);
-        return (copy, io) => code.delegate(copy, io, index);
+        return (copy, io) => delegate(copy, io, index);
       };
     },
   };

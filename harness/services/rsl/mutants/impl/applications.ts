@@ -236,8 +236,8 @@ export const store: readonly ServiceMutant[] = [
       "{ type: 'aborted', holds: true, index",
     ],
     'store: does not list the keys at which a restore paused': [
-      'this.#orderedKeys.add(key);\n      if (++added % KEYS_PER_STEP === 0) yield;',
-      'if (++added % KEYS_PER_STEP === 0) yield;\n      else this.#orderedKeys.add(key);',
+      'this.#orderedKeys.add(key);\n      if (KEYS_PER_STEP.hitIf(++added % KEYS_PER_STEP.value === 0)) yield;',
+      'if (KEYS_PER_STEP.hitIf(++added % KEYS_PER_STEP.value === 0)) yield;\n      else this.#orderedKeys.add(key);',
     ],
     'store: does not count restored timers that run': [
       ['  version = 1;', '  version = 1;\n  uncounted = 0;'],

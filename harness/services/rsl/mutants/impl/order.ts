@@ -97,9 +97,6 @@ export const clocks: readonly ServiceMutant[] = [
 
 const DEFAULT = { compatible: false } as const;
 
-/** Lowers the log's byte limit, to imitate large requests. */
-const SHORT_LOG = patch(PROPOSER, 'MAX_LOG_BYTES = 64 * 1024 * 1024', 'MAX_LOG_BYTES = 400');
-
 /**
  * Every step of these mutants refines the protocol, which does not specify when an action is taken. Only the liveness
  * check kills them.
@@ -114,14 +111,13 @@ export const liveness: readonly ServiceMutant[] = [
   {
     name: 'counts bytes of votes that it has forgotten all at once',
     clauses: [...PROGRESS, QUIESCENT],
-    patches: [SHORT_LOG, patch(ACCEPTOR, '      this.voteBytes = 0;\n', '')],
+    patches: [patch(ACCEPTOR, '      this.voteBytes = 0;\n', '')],
   },
   {
     name: 'counts bytes of the proposals of a view that is over',
     clauses: [...PROGRESS, QUIESCENT],
     options: DEFAULT,
     patches: [
-      SHORT_LOG,
       patch(
         PROPOSER,
         '    this.proposed.clear();\n    this.requestsInFlight = 0;\n    this.proposedBytes = 0;\n',

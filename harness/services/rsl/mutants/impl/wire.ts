@@ -159,7 +159,7 @@ export const chunking: readonly ServiceMutant[] = [
       'this.#unconfirmed.splice(0)',
     ],
     'drops the part of a chunk that overflows its frame': [
-      'next.length > freeBytes ? next.subarray(freeBytes) : undefined',
+      'isCut ? next.subarray(freeBytes) : undefined',
       'undefined',
     ],
   }),
@@ -275,8 +275,8 @@ export const wrongContents: readonly ServiceMutant[] = [
     },
     {
       'writes the next messages over the last ones': [
-        'slab = new ArrayBuffer(SLAB_BYTES);\n    used = 0;',
-        'used = 0;',
+        'pool.slab = new ArrayBuffer(SLAB_BYTES.value);\n    pool.used = 0;',
+        'pool.used = 0;',
       ],
     },
   ),

@@ -11,18 +11,8 @@ import {
   unless,
 } from '../../../../testing/mutants/clauses.ts';
 import { bugsIn, killedBy, patch, type ServiceMutant } from '../../../../testing/mutants/mutant.ts';
-import {
-  BLOCKS,
-  DEFAULT_MODE,
-  MESSAGES,
-  MOVING,
-  PEER,
-  PROCESSING,
-  RECEIVING,
-  TABLE,
-} from './sourcePaths.ts';
+import { BLOCKS, DEFAULT_MODE, MOVING, PEER, PROCESSING, RECEIVING, TABLE } from './sourcePaths.ts';
 
-const SMALL_BLOCKS = patch(TABLE, 'const BLOCK_CAPACITY = 256;', 'const BLOCK_CAPACITY = 4;');
 const MANY_KEYS = { settings: { keys: 40 } } as const;
 
 /** Killed at B1. */
@@ -84,7 +74,6 @@ export const steps: readonly ServiceMutant[] = [
     clauses: [STATE],
     options: MANY_KEYS,
     patches: [
-      SMALL_BLOCKS,
       patch(TABLE, '      this.#trim(first, from, this.#blockAt(first).values.length);\n', ''),
     ],
   },
@@ -92,18 +81,13 @@ export const steps: readonly ServiceMutant[] = [
     name: 'table: joins blocks and forgets the second one',
     clauses: [STATE, SENDS],
     options: MANY_KEYS,
-    patches: [
-      SMALL_BLOCKS,
-      patch(TABLE, '      writable.values.push(valueAt(right, index));\n', ';\n'),
-    ],
+    patches: [patch(TABLE, '      writable.values.push(valueAt(right, index));\n', ';\n')],
   },
   {
     name: 'table: indexes packed entries off by one',
     clauses: [STATE, SENDS],
     options: MANY_KEYS,
     patches: [
-      SMALL_BLOCKS,
-      patch(MESSAGES, 'const MIN_PACKED_ENTRIES = 64;', 'const MIN_PACKED_ENTRIES = 1;'),
       patch(BLOCKS, 'block.packed = { entries, from,', 'block.packed = { entries, from: from + 1,'),
     ],
   },

@@ -1,0 +1,96 @@
+/**
+ * # Small limits in campaigns of hosts
+ *
+ * Some behaviours lower the limits of the hosts' data structures, and report the probes that they hit as coverage goals.
+ */
+import { z } from 'zod';
+import {
+  type ProbeListener,
+  type ProbeScope,
+  probeListener,
+  setProbeListener,
+} from '../../../../impl/framework/probes.ts';
+import { Random } from '../../../simulation/random.ts';
+import {
+  knobsIn,
+  probeGoalsIn,
+  randomLimits,
+  smallLimits,
+} from '../../../simulation/smallLimits.ts';
+import type { Behaviours } from '../behaviour/behaviour.ts';
+import type { BehaviourOutcome } from '../behaviour/behaviourRun.ts';
+import type { AnyCampaignService } from '../services.ts';
+import { fixesNothing } from './settings.ts';
+
+/** The share of behaviours with small limits. */
+const SHARE = 0.6;
+
+/** Shrinking removes a limit by making it `undefined`. */
+const limitedConfig = z.looseObject({
+  limits: z.record(z.string(), smallLimits.valueType.optional()).optional(),
+});
+
+/** `mayLower` excludes configurations whose checks assume the standard limits. */
+export function withSmallLimits(
+  service: AnyCampaignService,
+  scopes: readonly ProbeScope[],
+  mayLower: (config: Readonly<Record<string, unknown>>) => boolean = () => true,
+): AnyCampaignService {
+  const choices = knobsIn(scopes);
+  const goals = probeGoalsIn(scopes);
+  return {
+    ...service,
+    never: (options) => [
+      ...(service.never?.(options) ?? []),
+      ...(fixesNothing(options) ? [] : goals),
+    ],
+    shapes: (options) =>
+      service.shapes(options).map((testCase) => {
+        const config = limitedConfig.parse(testCase.config);
+        // The behaviour itself draws from the plain seed.
+        const random = new Random(~testCase.plan.seed);
+        if (!random.happens(SHARE) || !mayLower(config)) return testCase;
+        return { ...testCase, config: { ...config, limits: randomLimits(random, choices) } };
+      }),
+    behaviours(config) {
+      const { limits, ...rest } = limitedConfig.parse(config);
+      const behaviours = service.behaviours(rest);
+      return limits ? lowered(behaviours, new Map(Object.entries(limits)), goals) : behaviours;
+    },
+  };
+}
+
+function lowered(
+  behaviours: Behaviours,
+  limits: ReadonlyMap<string, number | undefined>,
+  goals: readonly string[],
+): Behaviours {
+  const listening =
+    <Args extends unknown[]>(run: (...args: Args) => BehaviourOutcome) =>
+    (...args: Args): BehaviourOutcome => {
+      const hit = new Set<string>();
+      const listener: ProbeListener = {
+        valueFor: ({ name, standard }) => limits.get(name) ?? standard,
+        onProbe: ({ goal }) => hit.add(goal),
+        onTap() {},
+      };
+      const previous = probeListener();
+      setProbeListener(listener);
+      try {
+        const outcome = run(...args);
+        const met = Object.fromEntries(goals.map((goal) => [goal, hit.has(goal)]));
+        return { ...outcome, sometimes: { ...outcome.sometimes, ...met } };
+      } finally {
+        setProbeListener(previous);
+      }
+    };
+  const { run, replay, drive, changed, beside } = behaviours;
+  return {
+    ...behaviours,
+    run: listening(run),
+    replay: listening(replay),
+    ...(drive && { drive: listening(drive) }),
+    ...(changed && { changed: (change) => lowered(changed(change), limits, goals) }),
+    ...(beside && { beside: (steps) => lowered(beside(steps), limits, goals) }),
+  };
+}

@@ -1,0 +1,69 @@
+/**
+ * # Limits that are small in some behaviours
+ *
+ * A behaviour has a few hundred requests, which reach no limit of a real server. So campaigns lower some of the knobs
+ * that the implementation declares; see `impl/framework/probes.ts`.
+ */
+import { z } from 'zod';
+import {
+  declaredKnobs,
+  declaredProbes,
+  type Knob,
+  type ProbeScope,
+} from '../../impl/framework/probes.ts';
+import type { Random } from './random.ts';
+
+/** The values of a behaviour's lowered limits, by name. */
+export const smallLimits = z.record(z.string(), z.int().min(0));
+export type SmallLimits = Readonly<z.infer<typeof smallLimits>>;
+
+export type LimitChoice = Pick<Knob, 'name' | 'scope' | 'small'>;
+
+/** The modules of these scopes must have been loaded. The order does not depend on theirs. */
+export const knobsIn = (scopes: readonly ProbeScope[]): readonly LimitChoice[] =>
+  declaredKnobs()
+    .filter(({ scope }) => scopes.includes(scope))
+    .sort((a, b) => (a.name < b.name ? -1 : 1));
+
+export const probeGoalsIn = (scopes: readonly ProbeScope[]): readonly string[] =>
+  declaredProbes()
+    .flatMap(({ scope, goal }) => (scopes.includes(scope) ? goal : []))
+    .sort();
+
+/** Other limits take effect only when these are reached. */
+const PREREQUISITES = ['longLogBytes', 'snapshotWriteBytes', 'longBytes', 'changesBytes'];
+
+/** Lowers a random subset, because one small limit may keep another from being reached. */
+export const randomLimits = (
+  random: Random,
+  choices: readonly LimitChoice[],
+  share = random.pick([0.3, 0.6]),
+): SmallLimits =>
+  Object.fromEntries(
+    choices
+      .filter(({ name }) => random.happens(PREREQUISITES.includes(name) ? 0.75 : share))
+      .map(({ name, small }) => [name, random.pick(small)]),
+  );
+
+/** Tries to do without all small limits, then without each of some parts of them. `stillFails` runs a behaviour. */
+export function shrinkLimits(
+  small: SmallLimits,
+  stillFails: (fewer: SmallLimits) => boolean,
+  partCounts = [1, 4],
+): void {
+  let kept = Object.entries(small);
+  for (const count of partCounts) {
+    const before = kept;
+    for (let part = 0; part < count; part++) {
+      const fewer = kept.filter(
+        (each) => Math.floor((count * before.indexOf(each)) / before.length) !== part,
+      );
+      if (fewer.length < kept.length && stillFails(Object.fromEntries(fewer))) kept = fewer;
+    }
+  }
+}
+
+export const formatLimits = (small: SmallLimits = {}): string =>
+  Object.entries(small)
+    .map(([name, value]) => `, ${name} ${value}`)
+    .join('');

@@ -1,0 +1,28 @@
+/** # The programs of a server campaign with a mutant patched in */
+import { fileURLToPath } from 'node:url';
+import type { MainModules } from '../../services/servers/campaign.ts';
+import type { Patch } from './mutant.ts';
+import { PatchedBuild } from './patchedBuild.ts';
+
+const SCRIPTS = 'services/servers/scripts';
+
+/** The twins must run the patched code too. */
+const build = new PatchedBuild(
+  'harness/cli.js',
+  `harness/${SCRIPTS}/client.js`,
+  `harness/${SCRIPTS}/probes.js`,
+);
+
+export const withPatchedServers = <Result>(
+  patches: readonly Patch[],
+  run: (modules: MainModules) => Result,
+): Promise<Result> =>
+  build.with(patches, async (cli) => {
+    const scriptPath = (name: string): string =>
+      fileURLToPath(new URL(`${SCRIPTS}/${name}.js`, cli));
+    return run({
+      cli: fileURLToPath(cli),
+      client: scriptPath('client'),
+      probes: scriptPath('probes'),
+    });
+  });
