@@ -1,6 +1,7 @@
 import fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import { runBatch } from '../search/campaign/batch.ts';
+import { violationKey } from '../search/campaign/behaviour/failure.ts';
 import { vacuityOf } from '../search/campaign/coverage/coverage.ts';
 import { exploreInstance } from '../search/explorer/exploreInstance.ts';
 import { defineSystem } from './defineSystem.ts';
@@ -253,4 +254,13 @@ describe('in a test suite', () => {
     expect(errorInstance.message).toContain('all are low');
     expect(numShrinks).toBe(0);
   });
+});
+
+test('a violation names each unmet liveness property once', () => {
+  const eventually = { 'each job is done': () => false, 'nobody waits': () => false };
+  const { refusal } = run(counting({ eventually, within: 100 })).failure;
+  expect(refusal.clause).toBe('each job is done: not within 100 ms of virtual time');
+  for (const name of Object.keys(eventually)) expect(refusal.message.split(name)).toHaveLength(2);
+  const earlier = refusal.clause.replace(': ', ': each job is done, nobody waits: ');
+  expect(violationKey({ ...refusal, clause: earlier })).toBe(violationKey(refusal));
 });

@@ -156,3 +156,29 @@ describe('a violation', () => {
     expect(message.length).toBeLessThan(400);
   });
 });
+
+describe('no clause is printed twice', () => {
+  const failed = 'each job is done';
+
+  test('in a liveness property of a description', () => {
+    const violation = new LivenessViolation(
+      { host: failed, step: 9, action: 'wait' },
+      { failed, because: [{ failed: `${failed}: not within 10 ms` }] },
+    );
+    expect(violation.clause).toBe('each job is done: not within 10 ms');
+    expect(
+      violation.message,
+    ).toBe(`liveness (progress under fairness): violation at step 9, the deadline
+  ✗ each job is done
+    ✗ not within 10 ms`);
+  });
+
+  test('in an invariant that returns a clause of its own name', () => {
+    const { clause, message } = new RuntimeViolation(
+      { host: 'a', step: 9, action: 'run' },
+      { failed, because: [{ failed, details: () => ['job 3'] }] },
+    );
+    expect(clause).toBe(failed);
+    expect(message).toMatch(/run\n {2}✗ each job is done\n {4}job 3$/);
+  });
+});

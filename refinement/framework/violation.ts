@@ -5,7 +5,7 @@
  * action, the failed clause and the field that differs. The violation of B7 is in `linearizability.ts`.
  */
 import { type Difference, showBoth } from '../../spec/framework/difference.ts';
-import { explain, type Violation } from '../../spec/framework/verdict.ts';
+import { explain, type Violation, withoutRepetition } from '../../spec/framework/verdict.ts';
 
 /** The names of the checks: the boundaries between levels, liveness, and the runtime rules for simulated programs. */
 export const BOUNDARIES = {
@@ -67,7 +67,7 @@ export abstract class BoundaryViolation extends Error {
   constructor(location: StepLocation, violation: Violation, difference?: Difference) {
     super();
     this.place = location;
-    this.refusal = violation;
+    this.refusal = withoutRepetition(violation);
     this.difference = difference;
   }
 
@@ -89,7 +89,9 @@ export abstract class BoundaryViolation extends Error {
   override get message(): string {
     const { host, step, action, about } = this.place;
     const isDeadline = this.boundary === 'liveness' && action === 'wait';
-    const subject = isDeadline ? `the deadline for ${host}` : `${host} ${action}`;
+    // A description's liveness property waits for itself, and the next line names it.
+    const deadline = host === this.refusal.failed ? 'the deadline' : `the deadline for ${host}`;
+    const subject = isDeadline ? deadline : `${host} ${action}`;
     const heading = `${formatBoundary(this.boundary, { name: this.between })}: violation at step ${step}, ${subject}`;
     const lines = [heading, explain(this.refusal, '  ')];
     if (about !== undefined) lines.push(`    about     ${about}`);

@@ -66,6 +66,9 @@ export const failureSchema = z.strictObject({
 
 export type CampaignFailure = z.infer<typeof failureSchema>;
 
+/** Failure files of earlier releases name a liveness property twice. */
+const REPEATED_CLAUSE = /^(.+): \1(?:, .*)?(?=: not within )/;
+
 /**
  * Identifies a violation by its boundary and clause. All determinism violations share a key, because runs can differ in
  * many ways.
@@ -75,7 +78,7 @@ export const violationKey = (
 ): string =>
   refusal === undefined || refusal.boundary === 'determinism'
     ? 'determinism'
-    : `${refusal.boundary}: ${refusal.clause}`;
+    : `${refusal.boundary}: ${refusal.clause.replace(REPEATED_CLAUSE, '$1')}`;
 
 export const serialiseViolation = ({
   boundary,

@@ -3,7 +3,7 @@
 import { showCount } from '../../../../impl/commandLine/counts.ts';
 import { formatBoundary } from '../../../../refinement/framework/violation.ts';
 import { show } from '../../../../spec/framework/difference.ts';
-import { explain, type Violation } from '../../../../spec/framework/verdict.ts';
+import { explain, type Violation, withoutRepetition } from '../../../../spec/framework/verdict.ts';
 import { verdictLine } from '../../campaign/verdictLine.ts';
 import type { Exploration, SearchBound } from '../engine/breadthFirst.ts';
 import type { Behaviour, BehaviourStep, Model } from '../engine/model.ts';
@@ -74,7 +74,7 @@ export function violationReport<State, Label>(
   const subject = length === 0 ? 'the initial state' : `step ${length}`;
   return [
     '',
-    verdictLine({ boundary, subject, clause: clausePath(violation).join(': ') }),
+    verdictLine({ boundary, subject, clause: clausePath(withoutRepetition(violation)).join(': ') }),
     explain(violation, '  '),
     '',
     ...formatBehaviour(model, counterexample.behaviour),
