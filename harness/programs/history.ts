@@ -1,5 +1,9 @@
 /** # The history of client calls, and the anomalies that would explain why it is not linearizable */
-import { CallHistory, type CallModel } from '../../refinement/framework/linearizability.ts';
+import {
+  CallHistory,
+  type CallModel,
+  type HistoryCall,
+} from '../../refinement/framework/linearizability.ts';
 import type { Bytes } from '../../spec/framework/bytes.ts';
 
 /** A client's call, with the steps of its invocation and its response. */
@@ -30,18 +34,20 @@ type TimeOf = (step: number) => number;
 
 export function historyOf({ newModel, calls }: EncodedHistory, timeOf: TimeOf): CallHistory {
   const history = new CallHistory(newModel());
-  for (const { original, request, reply } of calls) {
-    const completed = reply === undefined ? undefined : timeOf(original.endStep ?? 0);
-    history.add({
-      client: original.client,
-      invoked: timeOf(original.startStep),
-      completed,
-      request,
-      reply,
-    });
-  }
+  for (const call of calls) history.add(historyCallOf(call, timeOf));
   return history;
 }
+
+export const historyCallOf = (
+  { original, request, reply }: EncodedCall,
+  timeOf: TimeOf,
+): HistoryCall => ({
+  client: original.client,
+  invoked: timeOf(original.startStep),
+  completed: reply === undefined ? undefined : timeOf(original.endStep ?? 0),
+  request,
+  reply,
+});
 
 export interface Explanation {
   readonly original: ClientCall;

@@ -1,15 +1,29 @@
 /** # Base class of the checkers for the steps of programs */
-import { RuntimeViolation, type StepLocation } from '../../refinement/framework/violation.ts';
+import type { HistoryCall } from '../../refinement/framework/linearizability.ts';
+import {
+  type BoundaryViolation,
+  RuntimeViolation,
+  type StepLocation,
+} from '../../refinement/framework/violation.ts';
 import { show } from '../../spec/framework/difference.ts';
 import type { BehaviourOutcome } from '../search/campaign/behaviour/behaviourRun.ts';
 import type { AddCount } from '../search/campaign/coverage/gaps.ts';
 import type { HistoryCheckStats } from '../simulation/clients/historyRecorder.ts';
+import {
+  type Cause,
+  type ClientPeriod,
+  explainContact,
+  formatMoment,
+  formatTime,
+  type ServerRoles,
+} from './causes.ts';
 import type { ObservationContext } from './description.ts';
 import {
   type ClientCall,
   type EncodedCall,
   type EncodedHistory,
   findExplanations,
+  historyCallOf,
   historyOf,
 } from './history.ts';
 import type { ProgramStep, SavedFiles, StepOutput } from './worldMessages.ts';
@@ -45,6 +59,8 @@ export abstract class ProgramChecker {
   causes: readonly number[] = [];
   /** Keyed by client name and call number. */
   protected readonly calls = new Map<string, ClientCall>();
+  /** Set if the programs are the servers of one service and its clients. */
+  protected readonly roles: ServerRoles | undefined;
 
   /**
    * Called when the world reaches `time`. Returns the latest time for the next call, or `undefined` to end the
@@ -113,7 +129,52 @@ export abstract class ProgramChecker {
     violation.story = [...detail, ...(lines.length > 0 ? ['It printed last:'] : []), ...lines].map(
       (line) => `    ${line}`,
     );
+    const { program: client = '', time = 0, received } = this.steps.at(-1) ?? {};
+    // A client that fails on a packet may be reporting its server's mistake.
+    if (received !== undefined && !this.roles?.isServer(client))
+      this.addContact(violation, { client, from: time, until: time });
     return violation;
+  }
+
+  #addCause(violation: BoundaryViolation, { lines, steps }: Cause): void {
+    violation.story = [...violation.story, ...lines.map((line) => `  ${line}`)];
+    this.causes = [...this.causes, ...steps];
+  }
+
+  /** Adds to a violation which servers the client was in contact with, and what last happened to them. */
+  protected addContact(violation: BoundaryViolation, period: ClientPeriod): void {
+    if (this.roles) this.#addCause(violation, explainContact(this.steps, this.roles, period));
+  }
+
+  /** Adds to a violation the model's explanation of the reply to `violating`, if it has one. */
+  protected addDiagnosis(
+    violation: BoundaryViolation,
+    { newModel, calls }: EncodedHistory,
+    violating: ClientCall | undefined,
+    related: readonly (ClientCall | undefined)[] = [],
+  ): void {
+    const history = calls.map((call) => historyCallOf(call, (step) => this.steps[step]?.time ?? 0));
+    const subject = history[calls.findIndex(({ original }) => original === violating)];
+    if (subject === undefined) return;
+    const steps: number[] = [];
+    const cite = (call: HistoryCall, end: 'startStep' | 'endStep'): string => {
+      const step = calls[history.indexOf(call)]?.original[end] ?? 0;
+      steps.push(step);
+      return formatMoment(this.steps, step);
+    };
+    const diagnosis = newModel().diagnose?.(
+      history,
+      subject,
+      {
+        start: (call) => cite(call, 'startStep'),
+        end: (call) => cite(call, 'endStep'),
+        time: formatTime,
+      },
+      history.filter((_, index) => related.includes(calls[index]?.original)),
+    );
+    if (diagnosis === undefined) return;
+    this.#addCause(violation, { lines: diagnosis.lines, steps });
+    if (diagnosis.period) this.addContact(violation, diagnosis.period);
   }
 
   /** Checks that the clients' history is linearizable. */
@@ -130,10 +191,14 @@ export abstract class ProgramChecker {
     const callInvokedAt = (
       client: string | undefined,
       time: number | undefined,
-    ): ClientCall | undefined =>
-      callHistory.calls.find(
-        ({ original }) => original.client === client && timeOf(original.startStep) === time,
-      )?.original;
+      completed?: number,
+    ): ClientCall | undefined => {
+      const candidates = callHistory.calls
+        .map(({ original }) => original)
+        .filter((call) => call.client === client && timeOf(call.startStep) === time);
+      // A client may start several calls in one step.
+      return candidates.find(({ endStep }) => timeOf(endStep) === completed) ?? candidates[0];
+    };
     const table = partitions.get(violation.place.about ?? '');
     const callInRow = (row: number): ClientCall | undefined => {
       const client = clients[table?.client[row] ?? -1];
@@ -141,7 +206,7 @@ export abstract class ProgramChecker {
       const endsWithRow = ({ original }: EncodedCall): boolean =>
         original.client === client && timeOf(original.endStep) === table?.completed[row];
       return (
-        callInvokedAt(client, table?.invoked[row])
+        callInvokedAt(client, table?.invoked[row], table?.completed[row])
         ?? callHistory.calls.findLast(endsWithRow)?.original
       );
     };
@@ -163,6 +228,7 @@ export abstract class ProgramChecker {
         return `    ${index === 0 ? 'The replies are as if' : 'or as if'} ${call} ${anomaly}`;
       }),
     ];
+    this.addDiagnosis(violation, callHistory, last, shown);
     throw violation;
   }
 }

@@ -90,6 +90,32 @@ export interface CallModel extends PrintableMachine {
    * one.
    */
   judgeTogether?(partitions: ReadonlyMap<string, CallTable>): CrossPartitionViolation | undefined;
+
+  /**
+   * Explains the violation at one of the calls, if the model knows how. The calls are in order of invocation, and
+   * `related` are those that the violation lists.
+   */
+  diagnose?(
+    calls: readonly HistoryCall[],
+    violating: HistoryCall,
+    cite: Citations,
+    related: readonly HistoryCall[],
+  ): Diagnosis | undefined;
+}
+
+/** Formats the times that a diagnosis refers to. */
+export interface Citations {
+  start(call: HistoryCall): string;
+  end(call: HistoryCall): string;
+  time(time: number): string;
+}
+
+/** What led to a violation. */
+export interface Diagnosis {
+  /** A heading, and indented lines. */
+  readonly lines: readonly string[];
+  /** Set if the rest of the explanation lies between this client and its servers. */
+  readonly period?: { readonly client: string; readonly from: number; readonly until: number };
 }
 
 export interface CrossPartitionViolation extends OrderViolation {

@@ -25,7 +25,10 @@ const SERVER = new PatchedBuild('harness/services/coordination/scripts/server.js
 
 test.for([
   ['time is taken from a client', /the gate rejects a client's privileged request/],
-  ['the leader ticks only once a second', /promptly/],
+  [
+    'the leader ticks only once a second',
+    /promptly[\s\S]*last sent .* to server\d[\s\S]*server\d at .*: becomes the leader/,
+  ],
 ])('random behaviours detect the bug: %s', ([name, expected]) =>
   SERVER.with([STORE_BUGS[name]], async (url) => {
     const programs = coordinationPrograms({ server: fileURLToPath(url) });
@@ -53,6 +56,31 @@ test('an isolated holder is detected if it counts its time from a late reply', (
       violation ??= run(patched, scenario, seed, undefined).violation;
     }
     expect(violation?.message).toMatch(/a lock has one holder at a time/);
+    expect(violation?.message).toMatch(
+      /How (client\d) lost[\s\S]*the key expired; no call deleted it[\s\S]*\1 at .*: is cut off/,
+    );
+  });
+});
+
+test('a lock whose key expires early is explained, and the steps cited are causes', () => {
+  const { file, find, replace } = STORE_BUGS['time is taken from the wall clock'];
+  const patch = { file, find, replace: replace.replace('Date.now()', '8 * this.#timers.now()') };
+  return SERVER.with([patch], async (url) => {
+    const programs = coordinationPrograms({ server: fileURLToPath(url) });
+    for (let seed = 0; seed < 200; seed++) {
+      const { violation, checker } = run(
+        programs,
+        randomScenario(new Random(seed)),
+        seed,
+        undefined,
+      );
+      if (!violation?.clause.startsWith('a lock has one holder')) continue;
+      expect(violation.message).toMatch(/vanished before its time[\s\S]*becomes the leader/);
+      for (const [, step] of violation.message.matchAll(/\(step (\d+)\)/g))
+        expect(checker.causes).toContain(Number(step));
+      return;
+    }
+    expect.unreachable('no behaviour had two holders');
   });
 });
 
@@ -70,7 +98,9 @@ test('sessions detect a slow subscriber that stays connected and misses notifica
       if (scenario.setup.limits.backlog > 1_000)
         ({ violation } = run(programs, scenario, seed, undefined));
     }
-    expect(violation?.message).toMatch(/a subscriber misses no notification/);
+    expect(violation?.message).toMatch(
+      /a subscriber misses no notification[\s\S]*call +P?SUBSCRIBE[\s\S]*last received .* from server1/,
+    );
   });
 });
 

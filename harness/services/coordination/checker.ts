@@ -4,7 +4,6 @@
  * Every call and every program ends soon after the last fault. The calls have the properties of `properties.ts`, and
  * their requests are linearizable. Some behaviours begin by comparing the state machine with its specification.
  */
-import { showCount } from '../../../impl/commandLine/counts.ts';
 import { LEADER_LINE } from '../../../impl/main/rsl/server.ts';
 import {
   type BoundaryViolation,
@@ -12,15 +11,18 @@ import {
   RuntimeViolation,
 } from '../../../refinement/framework/violation.ts';
 import { StoreCalls } from '../../../refinement/rsl/histories/store.ts';
+import { formatMoment } from '../../programs/causes.ts';
+import type { EncodedHistory } from '../../programs/history.ts';
 import { type CheckSummary, ProgramChecker } from '../../programs/programChecker.ts';
 import type { ProgramStep, StepOutput } from '../../programs/worldMessages.ts';
 import type { HistoryCheckStats } from '../../simulation/clients/historyRecorder.ts';
 import { Random } from '../../simulation/random.ts';
 import { checkApplication } from '../apps/guidedTrials.ts';
+import { SERVER_ROLES } from '../servers/serverChecker.ts';
 import { clockRates } from '../servers/timeScenario.ts';
 import { ADMIN, CLIENTS, type LibraryCall } from './deployment.ts';
 import { GOALS, UNMET_GOALS } from './goals.ts';
-import { RESILIENCE, SAFETY, TIMELINESS } from './properties.ts';
+import { type Counterexample, overdue, RESILIENCE, SAFETY, TIMELINESS } from './properties.ts';
 import type { CoordinationScenario } from './scenario.ts';
 import { type ObservedCall, Timeline } from './timeline.ts';
 
@@ -30,6 +32,7 @@ const RECOVERY_MS = 30_000;
 const MAX_STEPS = 50_000;
 
 export class CoordinationChecker extends ProgramChecker {
+  protected override readonly roles = SERVER_ROLES;
   readonly #timeline: Timeline;
   /** Keyed like `calls`. */
   readonly #pending = new Map<string, ObservedCall>();
@@ -109,8 +112,15 @@ export class CoordinationChecker extends ProgramChecker {
     const stuck = [...this.#pending.values()].filter(
       ({ client }) => client === ADMIN || this.#running.has(client),
     );
-    if (stuck.length > 0)
-      throw this.#violation(LivenessViolation, 'every call ends once the network works', stuck);
+    // The oldest call is the offending one, since the others may be waiting for it.
+    if (stuck[0]) {
+      const counterexample = overdue(stuck[0], time, stuck.toReversed());
+      throw this.#violation(
+        LivenessViolation,
+        'every call ends once the network works',
+        counterexample,
+      );
+    }
     const [host = ADMIN] = this.#running;
     const failed = 'a program ends when it has closed its client';
     throw new LivenessViolation({ host, step: this.steps.length, action: 'wait' }, { failed });
@@ -119,17 +129,20 @@ export class CoordinationChecker extends ProgramChecker {
   finish(): void {
     this.#checkProperties();
     // Shrinking ends behaviours early.
-    if (!this.#isOver) return;
+    if (this.#isOver) this.#historyStats = this.checkHistory(this.#history());
+  }
+
+  #history(): EncodedHistory {
     const { fastest } = clockRates(this.#timeline.faults);
     const { changedValueBytes } = this.#timeline.scenario.coordination.limits;
-    this.#historyStats = this.checkHistory({
+    return {
       newModel: () => new StoreCalls(1 / fastest, changedValueBytes),
       calls: [...this.calls.values()].map((original) => ({
         original,
         request: (original.request as LibraryCall).value ?? '',
         reply: original.reply as string | undefined,
       })),
-    });
+    };
   }
 
   #checkProperties(): void {
@@ -147,16 +160,29 @@ export class CoordinationChecker extends ProgramChecker {
   #violation(
     Violation: typeof RuntimeViolation | typeof LivenessViolation,
     failed: string,
-    calls: readonly ObservedCall[],
+    counterexample: Counterexample,
   ): BoundaryViolation {
+    const calls = 'due' in counterexample ? counterexample.calls : counterexample;
     this.causes = calls.flatMap(({ steps }) => steps);
     const violation = new Violation(this.locationOf(this.causes.at(-1) ?? 0), { failed });
-    const showTime = (time: number) =>
-      Number.isFinite(time) ? `${showCount(Math.round(time))} ms` : 'the end';
+    const moment = (step?: number) =>
+      step === undefined ? 'the end' : formatMoment(this.steps, step);
     violation.story = calls.map(
-      ({ client, text, start, end }) =>
-        `    ${client}, from ${showTime(start)} to ${showTime(end)}: ${text}`,
+      ({ client, text, steps: [start, end] }) =>
+        `    ${client}, from ${moment(start)} to ${moment(end)}: ${text}`,
     );
+    const last = calls.at(-1) as ObservedCall;
+    if ('due' in counterexample) {
+      const { client, due } = counterexample;
+      this.addContact(violation, { client, from: last.start, until: due });
+    } else if (last.op === 'isHeld') {
+      // The history records the same check as a request.
+      const check = [...this.calls.values()].find(
+        ({ startStep, text }) =>
+          startStep === last.steps[0] && text?.startsWith(`message isHeld of lock "${last.key}"`),
+      );
+      this.addDiagnosis(violation, this.#history(), check);
+    }
     return violation;
   }
 

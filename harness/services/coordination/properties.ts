@@ -9,9 +9,22 @@ import { AREAS, DENIED, FORGOTTEN, GAVE_UP, IDLE_PREFIX, READS, WRITES } from '.
 import { DRIFT_PERCENT, OUTAGE_MS, SMALL_CHANGES_BYTES } from './scenario.ts';
 import type { ObservedCall, Timeline } from './timeline.ts';
 
-type Properties = Readonly<
-  Record<string, (timeline: Timeline) => Iterable<readonly ObservedCall[]>>
->;
+/** A counterexample in which a client waited in vain for its servers, from the start of the last call until `due`. */
+export interface Overdue {
+  readonly calls: readonly ObservedCall[];
+  readonly client: string;
+  readonly due: number;
+}
+
+export type Counterexample = readonly ObservedCall[] | Overdue;
+
+type Properties = Readonly<Record<string, (timeline: Timeline) => Iterable<Counterexample>>>;
+
+export const overdue = (
+  { client }: ObservedCall,
+  due: number,
+  calls: readonly ObservedCall[],
+): Overdue => ({ calls, client, due });
 
 const SLOWEST = 1 / (1 - DRIFT_PERCENT / 100);
 
@@ -145,7 +158,7 @@ export const SAFETY: Properties = {
           .callsOf('set')
           .some(({ key, start }) => key.startsWith(IDLE_PREFIX) && start < watch.end);
       if (changesBytes === undefined || (isIdle && changesBytes >= SMALL_CHANGES_BYTES))
-        yield [watch];
+        yield overdue(watch, watch.end, [watch]);
     }
   },
 };
@@ -155,14 +168,15 @@ export const TIMELINESS: Properties = {
   *'a request is answered promptly'(timeline) {
     for (const call of timeline.callsOf(...WRITES, ...READS, 'tryLock', 'release', 'grant')) {
       const due = call.start + timeline.promptMs;
-      if (timeline.isCalm(call.client, due) && !(call.isAnswered && call.end <= due)) yield [call];
+      if (timeline.isCalm(call.client, due) && !(call.isAnswered && call.end <= due))
+        yield overdue(call, due, [call]);
     }
   },
   *'a watcher sees a write promptly'(timeline) {
     for (const [watch, write, due] of unseenWrites(timeline, (client) =>
       timeline.notificationMs(client),
     ))
-      if (isUndisturbed(timeline, watch, due)) yield [watch, write];
+      if (isUndisturbed(timeline, watch, due)) yield overdue(watch, due, [watch, write]);
   },
   *'the remaining time to live of a key decreases'(timeline) {
     for (const read of timeline.callsOf('ttl').filter(({ reply }) => typeof reply === 'number')) {
@@ -192,7 +206,8 @@ export const TIMELINESS: Properties = {
       if (write?.ttl === undefined || !hasWritten(write)) continue;
       const isExtended = timeline.callsOf('expire', 'persist').some(({ key }) => key === read.key);
       const due = write.end + SLOWEST * write.ttl + timeline.promptMs;
-      if (!isExtended && read.start > due && timeline.isCalm(read.client, due)) yield [write, read];
+      if (!isExtended && read.start > due && timeline.isCalm(read.client, due))
+        yield overdue(read, read.end, [write, read]);
     }
   },
   *'a client that waits sends few packets'(timeline) {
@@ -226,7 +241,7 @@ export const TIMELINESS: Properties = {
         Math.max(waiter.start, ...blockers.map((other) => blocksUntil(timeline, other)))
         + timeline.notificationMs(waiter.client);
       if (waiter.end > due && isAcquired(waiter) && isUndisturbed(timeline, waiter, waiter.end))
-        yield [...blockers, waiter];
+        yield overdue(waiter, due, [...blockers, waiter]);
     }
   },
 };
@@ -243,15 +258,16 @@ export const RESILIENCE: Properties = {
         ({ program, kind }) => program === client && ['pause', 'crash'].includes(kind),
       );
       const due = start + SLOWEST * (timeout + (call.op === 'watch' ? holdMs : 0)) + promptMs;
-      if (!isStopped && Math.min(call.end, now) > due) yield [call];
+      if (!isStopped && Math.min(call.end, now) > due) yield overdue(call, due, [call]);
     }
   },
   *'requests and watches go on while one server is cut off'(timeline) {
     const { faults, now } = timeline;
     if (!faults.every((fault) => fault.for === OUTAGE_MS && !timeline.isSlowed)) return;
     for (const call of timeline.callsOf(...WRITES, ...READS, 'release'))
-      if (Math.min(call.end, now) > call.start + FAILOVER_MS) yield [call];
-    for (const [watch, write] of unseenWrites(timeline, () => FAILOVER_MS))
-      if (grantsFor(timeline, watch).length === 0) yield [watch, write];
+      if (Math.min(call.end, now) > call.start + FAILOVER_MS)
+        yield overdue(call, call.start + FAILOVER_MS, [call]);
+    for (const [watch, write, due] of unseenWrites(timeline, () => FAILOVER_MS))
+      if (grantsFor(timeline, watch).length === 0) yield overdue(watch, due, [watch, write]);
   },
 };

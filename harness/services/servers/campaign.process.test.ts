@@ -155,11 +155,14 @@ const EXPECTED_VIOLATIONS = {
   'a new leader counts time that it has not seen': EARLY,
   'a timer starts at the stale time': /B7/,
   'the leader ticks only once a second': LATE,
-  'a watcher skips what came while it reconnected': /watchers get every acknowledged write/,
-  'a watcher gets a change twice': /once, and in order/,
+  'a watcher skips what came while it reconnected':
+    /watchers get every acknowledged write[\s\S]*missed +the set of "1" by library2[\s\S]*library1 at 950 ms .*: is cut off/,
+  'a watcher gets a change twice':
+    /once, and in order[\s\S]*got +revision \d+[\s\S]*library1 last received .* from server\d/,
   'a server skips the change that wakes a poll':
-    /library1 watch\s+✗ every call ends|a watch goes on until/,
-  'a holder that slept does not notice': /a lock is held/,
+    /(?:library1 watch\s+✗ every call ends|a watch goes on until)[\s\S]*library1 last sent .* to server\d/,
+  'a holder that slept does not notice':
+    /a lock is held[\s\S]*time to live of 200 ms\s+lost +the key expired[\s\S]*library2 at .*: is paused for 400 ms/,
   'a token does not grow':
     /the fencing token that \w+ got for lock "18"\s+expected +\d+\s+actual +1\n/,
 };
@@ -256,7 +259,9 @@ test('a calm behaviour bounds the pause of a client', () => {
       calls: [call('library2', 1_100, 'set', '1')],
       faults: [fault('pause', 'server1', 1_000, 1_000)],
     }),
-  ).toMatch(/a planned change of servers delays a call by at most 520 ms/);
+  ).toMatch(
+    /a planned change of servers delays a call by at most 520 ms[\s\S]*server1 at 1,000 ms \(step \d+\): is paused/,
+  );
 });
 
 test('a relayed client reconnects promptly throughout a rolling restart', () => {

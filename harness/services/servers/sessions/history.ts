@@ -133,6 +133,9 @@ export class SessionFault extends Error {
   }
 }
 
+/** A violation by a watch or a subscription. Its client took the first of the steps. */
+export class StreamFault extends SessionFault {}
+
 /** Formats a request or a reply on one line, and shortens the padding of long values. */
 export const format = (value: unknown): string =>
   `${JSON.stringify(value, (_, each) => (each instanceof RegExp ? `${each}` : each))}`.replace(

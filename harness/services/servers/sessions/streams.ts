@@ -4,7 +4,7 @@
  * Both must deliver the store's changes once and in order. Rights apply at some time between a change and its
  * delivery. The clients themselves check that the end of a stream is not lost: they wait for it.
  */
-import { type Change, format, SessionFault, type SessionHistory } from './history.ts';
+import { type Change, format, type SessionHistory, StreamFault } from './history.ts';
 import { matchesGlob, type RedisSession, type Subscription } from './redisSession.ts';
 import { type Accounts, denialReason, formatRights, type Timeline } from './rights.ts';
 
@@ -30,6 +30,9 @@ export const NO_WRONG_DENIAL = 'a user is denied nothing that its rights allow';
 
 type Event = SessionHistory['events'][number];
 
+const formatChange = ({ revision, key, type, value }: Change): string =>
+  `revision ${revision}: "${key}" ${type}${value === undefined ? '' : ` to ${format(value)}`}`;
+
 /** Checks the watch that an event starts, and adds the values that it saw to the log. */
 export function checkWatch(
   { history, log, accounts, reach }: StreamContext,
@@ -44,10 +47,10 @@ export function checkWatch(
     const versions = accounts.during(from, event.step);
     const reasons = versions.map((each) => denialReason(each, user, { range: { prefix } }));
     const fault = (clause: string, ...detail: readonly string[]) =>
-      new SessionFault(
+      new StreamFault(
         clause,
-        [event.step, latestStep],
-        [`watch     of "${prefix}", after revision ${since}`, ...detail],
+        [event.step, latestStep, start.step, next?.step],
+        [`watch     of "${prefix}" from step ${start.step}, after revision ${since}`, ...detail],
       );
     if (event.type === 'forgotten' && !('changesBytes' in history.limits))
       throw fault('a watch goes on while the store has its changes');
@@ -56,14 +59,14 @@ export function checkWatch(
     if (event.type === 'denied' && since > start.since) reach(STREAM_GOALS[0]);
     if (event.type !== 'change') continue;
     const { revision, type, key, value } = event.change;
-    const actual = `actual    ${format(event.change)}`;
+    const actual = `actual    ${formatChange(event.change)}`;
     if (reasons.every(Boolean)) throw fault(NO_LEAK, actual, `but       ${reasons[0]}`);
     const isNext = next?.revision === revision && next.type === type && next.key === key;
     if (!isNext || ![undefined, value].includes(next.value))
       throw fault(
         'a watcher gets each change of its keys once, and in order',
         actual,
-        `expected  ${format(next ?? 'no change')}`,
+        `expected  ${next ? `${formatChange(next)}, executed in step ${next.step}` : 'no change'}`,
       );
     log[revision - 1] = { ...next, value };
     since = revision;
@@ -154,16 +157,20 @@ export function checkSubscriber(
     if (next.length === 0) {
       const actual = `actual    ${text}`;
       if (hidden)
-        throw new SessionFault(
+        throw new StreamFault(
           NO_LEAK,
           [step, hidden.change.step],
           [actual, `but       ${denialReasons(hidden)[0]}`],
         );
-      const expected = missed && `${missed.text}, for revision ${missed.change.revision}`;
-      throw new SessionFault(
+      const expected =
+        missed
+        && `${missed.text}, for revision ${missed.change.revision}, executed in step ${missed.change.step}`;
+      const { start } = (missed ?? all.findLast(fits))?.subscription ?? {};
+      const call = start ? [`call      ${start.text}, in step ${start.startStep}`] : [];
+      throw new StreamFault(
         clauseFor(all.findLastIndex(fits), Math.max(...positions)),
-        [step, missed?.change.step],
-        [actual, `expected  ${expected ?? 'no message'}`],
+        [step, missed?.change.step, start?.startStep],
+        [...call, actual, `expected  ${expected ?? 'no message'}`],
       );
     }
     positions = next;
