@@ -47,6 +47,7 @@ export const RANGE_BYTES = new Limit(1024 * 1024, {
 });
 
 export const CHANGE_KEPT = new Tap<[change: ChangeMessage]>('changeKept');
+export const REVISIONS_SKIPPED = new Tap<[from: number, to: number]>('revisionsSkipped');
 
 const TYPES = ['set', 'setLong', 'deleted', 'expired'] as const;
 const HEADER_BYTES = 5;
@@ -99,6 +100,7 @@ export class StoreChanges {
 
   /** Continues at a higher revision, and forgets all changes. */
   skipTo(revision: number): void {
+    REVISIONS_SKIPPED.emit(this.revision, revision);
     this.revision = revision;
     this.#first = this.#end();
     this.#bytes = 0;

@@ -150,7 +150,7 @@ export class StoreUsers {
 }
 
 /** Node's default. */
-const SCRYPT_COST = new Knob(16_384, { name: 'scryptCost', scope: 'cost', small: [2] });
+export const SCRYPT_COST = new Knob(16_384, { name: 'scryptCost', scope: 'cost', small: [2] });
 
 /** Hashes a password with scrypt. */
 const hashOf = (password: Text, salt: string): Promise<string> =>

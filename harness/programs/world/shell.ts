@@ -43,6 +43,10 @@ export class Shell {
     return this.waitForExit(name);
   }
 
+  isRunning(name: string): boolean {
+    return this.#machine(name).program?.isTerminated === false;
+  }
+
   /** Resolves when the machine's program is no longer running. */
   waitForExit(name: string): Promise<void> {
     const { program } = this.#machine(name);

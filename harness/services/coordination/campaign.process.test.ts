@@ -1,3 +1,4 @@
+import { SHARED } from './machines.ts';
 import { fileURLToPath } from 'node:url';
 import { expect, test } from 'vitest';
 import { PatchedBuild } from '../../../dist/harness/testing/mutants/patchedBuild.js';
@@ -5,14 +6,13 @@ import { behavioursOf, run } from '../../programs/behaviour.ts';
 import { Random } from '../../simulation/random.ts';
 import { STORE_BUGS } from '../../testing/serverBugs.ts';
 import { coordinationPrograms } from './campaign.ts';
-import { randomScenario } from './scenario.ts';
-import { randomSessionScenario } from './sessionScenario.ts';
+import { randomLockScenario, randomSessionScenario } from './scenario.ts';
 
 test('a behaviour does not depend on those that used its modules before', () => {
   const programs = coordinationPrograms();
   const digestOf = (seed) => {
-    const scenario = (seed > 2 ? randomSessionScenario : randomScenario)(new Random(seed));
-    if (seed === 2) Object.assign(scenario.coordination, { hasUsers: true, hasData: true });
+    const scenario = (seed > 2 ? randomSessionScenario : randomLockScenario)(new Random(seed));
+    if (seed === 2) Object.assign(scenario.setup, { data: true });
     const { refusal, digest } = behavioursOf(programs, scenario).run({ seed }, { digest: true });
     expect(refusal).toBeUndefined();
     return digest;
@@ -34,7 +34,7 @@ test.for([
     const programs = coordinationPrograms({ server: fileURLToPath(url) });
     let violation: Error | undefined;
     for (let seed = 0; seed < 200 && !violation; seed++)
-      ({ violation } = run(programs, randomScenario(new Random(seed)), seed, undefined));
+      ({ violation } = run(programs, randomLockScenario(new Random(seed)), seed, undefined));
     expect(violation?.message).toMatch(expected);
   }),
 );
@@ -45,13 +45,13 @@ test('an isolated holder is detected if it counts its time from a late reply', (
     find: 'this.#renewedAt = sentAt;',
     replace: 'this.#renewedAt = this.#now;',
   };
-  const client = new PatchedBuild('harness/services/coordination/scripts/client.js');
+  const client = new PatchedBuild('harness/services/servers/scripts/lockClient.js');
   return client.with([patch], async (url) => {
-    const [correct, patched] = [{}, { client: fileURLToPath(url) }].map(coordinationPrograms);
+    const [correct, patched] = [{}, { [`${SHARED}/lockClient`]: fileURLToPath(url) }].map(coordinationPrograms);
     let violation: Error | undefined;
     for (let seed = 0; seed < 200; seed++) {
-      const scenario = randomScenario(new Random(seed));
-      if (!scenario.calls.some(({ holdMs }) => holdMs === 1_000)) continue;
+      const scenario = randomLockScenario(new Random(seed));
+      if (!scenario.calls.some(({ library }) => library?.holdMs === 1_000)) continue;
       expect(run(correct, scenario, seed, undefined).violation).toBeUndefined();
       violation ??= run(patched, scenario, seed, undefined).violation;
     }
@@ -70,7 +70,7 @@ test('a lock whose key expires early is explained, and the steps cited are cause
     for (let seed = 0; seed < 200; seed++) {
       const { violation, checker } = run(
         programs,
-        randomScenario(new Random(seed)),
+        randomLockScenario(new Random(seed)),
         seed,
         undefined,
       );

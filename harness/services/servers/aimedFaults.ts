@@ -37,6 +37,9 @@ const SERVER_FAULTS: readonly FaultKind[] = [
 ];
 const CLIENT_FAULTS: readonly FaultKind[] = ['reset', 'reset', 'partition', 'pause'];
 
+/** The faults that a probe may trigger on a client. */
+const CLIENT_VICTIMS: readonly FaultKind[] = [...CLIENT_FAULTS, 'cut', 'delay', 'split', 'halfOpen'];
+
 /** Every fault that can begin at any time. */
 const PROBE_FAULTS = [
   ...SERVER_FAULTS,
@@ -45,7 +48,7 @@ const PROBE_FAULTS = [
   ),
 ];
 
-const AT_LEADER = {
+export const AT_LEADER = {
   name: 'a step of a server',
   event: SERVER,
   count: 1,
@@ -96,7 +99,7 @@ export function randomAimedFaults(
     const possible = PROBE_FAULTS.filter(isPossible);
     if (possible.length === 0) return [];
     const kind = random.pick(possible);
-    const victims = [...servers, ...(FAULTS[kind].hasPeer || kind === 'pause' ? clients : [])];
+    const victims = [...servers, ...(CLIENT_VICTIMS.includes(kind) ? clients : [])];
     // Roles change only when the leader goes, and only a stopped server starts.
     const cause = random.happens(0.4)
       ? randomFault(['stop', 'crash'], random.pick(servers), at, AT_LEADER)
@@ -139,7 +142,7 @@ function byKind(calls: readonly ScheduledCall[]): readonly (readonly ScheduledCa
   for (const call of calls) {
     const protocol = CLIENTS[call.client];
     if (protocol === undefined || call.op === 'probe') continue;
-    const kind = `${protocol} ${call.op}`;
+    const kind = `${protocol} ${call.library?.op ?? call.op}`;
     groups.set(kind, [...(groups.get(kind) ?? []), call]);
   }
   return [...groups.values()];

@@ -5,6 +5,7 @@
  * and its connection must break while it is in flight.
  */
 
+import { nextId } from './scenario.ts';
 import { UNCACHED_REPLY } from '../../../impl/rsl/executor.ts';
 import type { Random } from '../../simulation/random.ts';
 import { COUNTERS, KEYS, type ServiceDeployment, serverNames } from './deployments.ts';
@@ -25,15 +26,15 @@ export const canLoseReplies = (
 export function withLostReplies(random: Random, scenario: ServerScenario): ServerScenario {
   const calls = [...scenario.calls];
   const faults = [...scenario.faults];
-  let id = calls.reduce((max, call) => Math.max(max, call.id), 0);
+  let id = nextId(calls);
   for (let round = 0; round < ROUNDS; round++) {
     const at = Math.floor((round * scenario.healsAt + random.below(scenario.healsAt)) / ROUNDS);
     for (const client of CLIENTS) {
       const key = random.pick(KEYS);
       calls.push(
-        { client, at, id: ++id, op: 'set', key, bytes: CACHED_BYTES },
-        { client, at, id: ++id, op: 'increment', key: random.pick(COUNTERS), together: true },
-        { client, at, id: ++id, op: 'get', key, together: true },
+        { client, at, id: id++, op: 'set', key, bytes: CACHED_BYTES },
+        { client, at, id: id++, op: 'increment', key: random.pick(COUNTERS), together: true },
+        { client, at, id: id++, op: 'get', key, together: true },
       );
     }
     const aim = {

@@ -1,4 +1,5 @@
 /** A client's call or an operator's task in a scenario of servers. Times are in milliseconds. */
+import { lockAction } from './locks/calls.ts';
 import { z } from 'zod';
 import { COORDINATION, OPERATIONS, TASKS } from './deployments.ts';
 import { sessionAction } from './sessions/actions.ts';
@@ -6,9 +7,11 @@ import { sessionAction } from './sessions/actions.ts';
 export const scheduledCall = z.strictObject({
   client: z.string(),
   at: z.number().min(0).max(1e9),
-  op: z.enum([...OPERATIONS, ...COORDINATION, ...TASKS, 'probe', 'session']),
+  op: z.enum([...OPERATIONS, ...COORDINATION, ...TASKS, 'probe', 'session', 'library']),
   /** What a `session` call does. */
   action: sessionAction.optional(),
+  /** What a `library` call of a lock client does. */
+  library: lockAction.optional(),
   key: z.string().max(100).optional(),
   /** Makes the value that it writes unique. */
   id: z.int().min(0),

@@ -1,4 +1,4 @@
-/** # Variants of a scenario: with small limits, with aimed faults, or calm. Times are in milliseconds. */
+/** # The workload of a server campaign: its groups of clients, small limits and aimed faults. Times are in milliseconds. */
 import type { Random } from '../../simulation/random.ts';
 import type { SmallLimits } from '../../simulation/smallLimits.ts';
 import { randomAimedFaults } from './aimedFaults.ts';
@@ -8,13 +8,18 @@ import { canLoseReplies, withLostReplies } from './lostReplies.ts';
 import { BUSY_CLIENTS, CALM_FROM_MS } from './pauseCheck.ts';
 import {
   EPISODE_MS,
+  hasStoreFeatures,
+  nextId,
   randomScenario,
   type ServerScenario,
   type ServerScenarioOptions,
 } from './scenario.ts';
 import type { ScheduledCall } from './scheduledCall.ts';
 import { randomTuning } from './serverOptions.ts';
-import { canHaveSessions, randomSessionScenario } from './sessionScenario.ts';
+import { ROUND_MS, roundTimes, withSessions } from './sessions/workload.ts';
+import type { SessionSetup } from './sessions/actions.ts';
+import { withLockClients } from './locks/workload.ts';
+import { canLiveLong, TERM_MS, TERMS, withLongLives } from './longLife.ts';
 
 /** Lengths on both sides of the small limits. */
 const VALUE_BYTES = [100, 200, 201, 600, 601, 1_000, 3_000];
@@ -38,40 +43,45 @@ export const plannedTasks = (
     ? []
     : tasks.filter((task) => task === 'restart' || task === 'replace');
 
-export function randomVariant(
-  random: Random,
-  served: ServiceDeployment,
-  options: ServerScenarioOptions,
-): ServerScenario {
-  const { kinds, duration, earlier } = options;
-  const hasSessions = canHaveSessions(served, options) && random.happens(0.4);
-  const base = (hasSessions ? randomSessionScenario : randomScenario)(random, served, options);
+/** The groups of clients in a behaviour of the store. Each has keys and an oracle of its own. */
+const STORE_GROUPS = [
+  ...[['keys'], ['keys'], ['sessions']],
+  ...[['keys', 'locks'], ['keys', 'locks'], ['sessions', 'locks'], ['keys', 'sessions', 'locks']],
+] as const;
+
+type ClientGroup = (typeof STORE_GROUPS)[number][number];
+
+export const allowsLongLives = (served: ServiceDeployment, { kinds, servers, tasks, earlier, duration }: ServerScenarioOptions): boolean =>
+  served.type.startsWith('IronRSL') && canLiveLong(kinds, servers) && !tasks?.length && earlier === undefined && duration === EPISODE_MS;
+
+export function randomVariant(random: Random, served: ServiceDeployment, options: ServerScenarioOptions): ServerScenario {
   if (plannedTasks(served, options).length > 0 && random.happens(0.15))
     return randomCalmScenario(random, served, options);
+  const groups: readonly ClientGroup[] = served.type === 'IronRSLStore' ? random.pick(STORE_GROUPS) : ['keys'];
+  const isLongLived = allowsLongLives(served, options) && random.happens(0.2);
+  const clientKinds = groups.includes('keys') ? served.clientKinds : (['monitor', 'stranger'] as const);
+  const fixed = isLongLived && { tasks: [], servers: options.servers ?? 3 };
+  let scenario = randomScenario(random, { ...served, clientKinds }, { ...options, ...fixed });
+  if (isLongLived) scenario = withLongLives(random, scenario, options.kinds);
+  scenario = withSetup(random, served, scenario, options, groups);
+  scenario = withUsers(random, scenario, options, groups, isLongLived);
+  return isLongLived ? scenario : withAimedFaults(random, served, scenario, options);
+}
+
+/** Adds small limits with the calls that reach them, further options, and a login. */
+function withSetup(random: Random, served: ServiceDeployment, base: ServerScenario, options: ServerScenarioOptions, groups: readonly ClientGroup[]): ServerScenario {
+  const { kinds, earlier } = options;
   const isSmall = random.happens(0.8);
-  // Random faults often stop the service, and then there are few events to aim at.
-  const isOnlyAimed = random.happens(0.4);
-  const faults = base.faults.filter(
-    ({ kind, fromStart }) => !isOnlyAimed || fromStart || kind === 'jump' || kind === 'drift',
-  );
-  for (let from = 0; from < duration; from += AIM_INTERVAL_MS) {
-    const until = Math.min(duration, from + EPISODE_MS);
-    const count = Math.ceil((until - from) / (isOnlyAimed ? 750 : 2_000));
-    faults.push(...randomAimedFaults(random, served, base, { kinds, from, until, count }));
-  }
-  const limits = isSmall
-    ? { ...randomServerLimits(random, limitsIn(scopesOf(served, earlier))) }
-    : {};
-  // The model of sessions has no budget.
-  if (hasSessions) delete limits['storeBytes'];
+  const limits = isSmall ? { ...randomServerLimits(random, limitsIn(scopesOf(served, earlier))) } : {};
+  const isAlone = groups.every((group) => group === 'keys');
+  // The other oracles do not allow for a full store.
+  if (!isAlone) delete limits['storeBytes'];
   const tuning = earlier === undefined && random.happens(0.3) && randomTuning(random, served);
+  const sessions = !isAlone && randomLogin(random, earlier);
+  const hasBurst = isSmall && groups.includes('keys');
   const variant = {
     ...base,
-    faults,
-    calls:
-      isSmall && !hasSessions
-        ? withBurst(random, served, base).map((call) => withLongValue(random, call, limits))
-        : base.calls,
+    calls: hasBurst ? withBurst(random, served, base).map((call) => withLongValue(random, call, limits)) : base.calls,
     setup: {
       ...base.setup,
       // Small limits slow each of the round trips that a change of members takes, one for each operation of the window.
@@ -79,10 +89,46 @@ export function randomVariant(
       limits,
       cutsPower: kinds.includes('powerCut'),
       ...(tuning && { tuning }),
+      ...(sessions && { sessions, tls: base.setup.tls || sessions.login === 'users' }),
     },
   };
-  const losesReplies = isSmall && !hasSessions && canLoseReplies(served, options);
-  return losesReplies && random.happens(0.4) ? withLostReplies(random, variant) : variant;
+  const losesReplies = hasBurst && canLoseReplies(served, options) && random.happens(0.4);
+  return losesReplies ? withLostReplies(random, variant) : variant;
+}
+
+function randomLogin(random: Random, earlier: string | undefined): SessionSetup {
+  if (earlier !== undefined && !hasStoreFeatures(earlier)) return { login: 'none', respTls: false };
+  const login = random.happens(0.7) ? 'users' : random.pick(['password', 'none'] as const);
+  return { login, respTls: random.happens(0.15) };
+}
+
+/** Adds the clients of sessions and locks. The locks' bursts meet the operator's tasks, and the service after them. */
+function withUsers(random: Random, base: ServerScenario, { kinds }: ServerScenarioOptions, groups: readonly ClientGroup[], isLongLived: boolean): ServerScenario {
+  let scenario = base;
+  if (groups.includes('locks')) {
+    const span = isLongLived ? TERM_MS : random.pick([400, 1_000]);
+    const tasks = base.calls.filter(({ client }) => client === OPERATOR);
+    const at = tasks.length > 0 ? random.pick(tasks).at : random.below(Math.min(base.healsAt, EPISODE_MS));
+    const starts = isLongLived ? TERMS : [Math.max(0, at - random.below(span)), base.healsAt + span];
+    scenario = withLockClients(random, base, { starts, span, kinds, serverShare: 0, isLongLived });
+  }
+  if (!groups.includes('sessions')) return scenario;
+  const times = roundTimes(random, scenario, groups.length * ROUND_MS);
+  return withSessions(random, scenario, { kinds, times, repeats: isLongLived });
+}
+
+function withAimedFaults(random: Random, served: ServiceDeployment, base: ServerScenario, { kinds, duration }: ServerScenarioOptions): ServerScenario {
+  // Random faults often stop the service, and then there are few events to aim at.
+  const isOnlyAimed = random.happens(0.4);
+  const faults = base.faults.filter(
+    ({ kind, fromStart, aim }) => !isOnlyAimed || fromStart || aim || kind === 'jump' || kind === 'drift',
+  );
+  for (let from = 0; from < duration; from += AIM_INTERVAL_MS) {
+    const until = Math.min(duration, from + EPISODE_MS);
+    const count = Math.ceil((until - from) / (isOnlyAimed ? 750 : 2_000));
+    faults.push(...randomAimedFaults(random, served, base, { kinds, from, until, count }));
+  }
+  return { ...base, faults };
 }
 
 /** Buffers fill only when several clients send pipelines at the same moment. */
@@ -92,18 +138,15 @@ function withBurst(
   { calls, healsAt }: ServerScenario,
 ): readonly ScheduledCall[] {
   const at = random.below(Math.min(healsAt, EPISODE_MS));
-  let id = lastId(calls);
+  let id = nextId(calls);
   const burst = (operations.length > 0 ? BURST_CLIENTS : []).flatMap((client) =>
     Array.from({ length: BURST_DEPTH }, (_, index) => {
       const op = random.pick(['set', 'set', 'get', 'delete'] as const);
-      return { client, at, op, key: random.pick(KEYS), id: ++id, together: index > 0 };
+      return { client, at, op, key: random.pick(KEYS), id: id++, together: index > 0 };
     }),
   );
   return [...calls, ...burst].sort((a, b) => a.at - b.at);
 }
-
-const lastId = (calls: readonly ScheduledCall[]): number =>
-  calls.reduce((max, { id }) => Math.max(max, id), 0);
 
 /** A value either fits into a small store beside all others, or never. So the checker knows which writes may fail. */
 function withLongValue(
@@ -131,13 +174,13 @@ function randomCalmScenario(
   const calls = base.calls.map(({ bytes: _, ...call }) =>
     call.client === OPERATOR ? { ...call, at: CALM_FROM_MS + random.below(STEADY_GAP_MS) } : call,
   );
-  let id = lastId(calls);
+  let id = nextId(calls);
   const watchers = [...new Set(calls.flatMap(({ op, client }) => (op === 'watch' ? client : [])))];
   for (let at = 0; at < Math.min(options.duration, EPISODE_MS); at += STEADY_GAP_MS) {
     for (const client of Object.keys(BUSY_CLIENTS))
-      calls.push({ client, at, op: 'set', key: random.pick(KEYS), id: ++id });
+      calls.push({ client, at, op: 'set', key: random.pick(KEYS), id: id++ });
     if (watchers.length > 0)
-      calls.push({ client: random.pick(watchers), at, op: 'watch', id: ++id });
+      calls.push({ client: random.pick(watchers), at, op: 'watch', id: id++ });
   }
   return {
     ...base,

@@ -2,7 +2,7 @@
 import { existsSync } from 'node:fs';
 import { StoreService } from '../../../../impl/apps/store.ts';
 import { runRslServer } from '../../../../impl/main/rsl/server.ts';
-import { HEARTBEAT_MS } from '../deployment.ts';
+import { HEARTBEAT_MS } from '../../servers/locks/calls.ts';
 
 const OPTIONS = ['viewtimeout=300', `heartbeat=${HEARTBEAT_MS}`, 'window=8', 'storebytes=1M'];
 

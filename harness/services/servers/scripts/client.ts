@@ -20,6 +20,8 @@ import {
   directory,
   httpGet,
   isLate,
+  keyOption,
+  loginKey,
   NotExecutedError,
   pick,
   recordCall,
@@ -212,17 +214,17 @@ export class ScriptedClient {
     if (kind === 'shell') return { execute: (request) => this.#runCommand(request), close() {} };
     if (kind === 'redis') {
       const { connectRedis } = await import('./redis.ts');
-      return connectRedis(this.#server ?? '', SERVICES[service].resp);
+      return connectRedis(this.#server ?? '', SERVICES[service].resp, this.#script.setup.sessions);
     }
     const { connectLibrary } = await import('./library.ts');
-    return connectLibrary(served, serviceFile(served, service), kind === 'relay');
+    return connectLibrary(served, serviceFile(served, service), { relay: kind === 'relay', key: loginKey(this.#script, service) });
   }
 
   async #runCommand({ op, key, value, service }: ScriptRequest) {
     const { served, cli } = this.#script;
     const [verb, ...rest] =
       op === 'scan' ? ['list', PREFIX] : op === 'get' ? [op, key, '--json'] : [op, key, value];
-    const args = [served.shell ?? '', verb ?? '', serviceFile(served, service), ...rest];
+    const args = [served.shell ?? '', verb ?? '', serviceFile(served, service), ...rest, ...keyOption(this.#script, service)];
     const result = await this.#shell.run(this.#shell.name, commandOf(cli, args));
     checkExitCode(result, NO_VALUE);
     if (op === 'scan') return result.stdout.map((line) => line.replace(/\t.*/, ''));

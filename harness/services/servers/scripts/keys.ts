@@ -5,6 +5,8 @@
  * gets a key too: `rsl-admin replace` reuses an existing one.
  */
 
+import { APP_USER } from '../deployments.ts';
+import { LOCK_USERS } from '../locks/calls.ts';
 import { generateKeyPairSync, X509Certificate } from 'node:crypto';
 import { writeFileSync } from 'node:fs';
 import { createClientCredentials, selfSign } from '../../../../impl/identity/certificate.ts';
@@ -27,6 +29,8 @@ export interface KeysScript {
   readonly hasRespTls?: boolean;
 }
 
+const ALL_USERS = [...USERS, ...LOCK_USERS, APP_USER];
+
 export async function main({ served, setup, hasUsers, hasRespTls }: KeysScript): Promise<void> {
   for (const service of Object.keys(SERVICES) as DeployedServiceName[]) {
     const createIdentity = async (host: string) => {
@@ -43,8 +47,7 @@ export async function main({ served, setup, hasUsers, hasRespTls }: KeysScript):
       useSsl: setup.tls,
       servers: servers.slice(0, -1),
       ...(served.tasks.length > 0 && { administrators: [await createIdentity('admin1')] }),
-      ...(hasUsers
-        && service === 'Main' && { clients: await Promise.all(USERS.map(createIdentity)) }),
+      ...(hasUsers && { clients: await Promise.all(ALL_USERS.map(createIdentity)) }),
     });
     writeFileSync(serviceFile(served, service), text);
   }

@@ -20,9 +20,9 @@ const textOf = (value: Uint8Array | string | undefined): string | undefined =>
 export async function connectLibrary(
   { type }: ServiceDeployment,
   file: string,
-  relay: boolean,
+  login: { readonly relay: boolean; readonly key: string | undefined },
 ): Promise<ScriptConnection> {
-  const options = { timeout: Number.POSITIVE_INFINITY, relay };
+  const options = { timeout: Number.POSITIVE_INFINITY, ...login };
   if (type === 'IronSHT') {
     const table = await ShtClient.connect(file, options);
     return { execute: (request) => executeOnTable(table, request), close: () => table.close() };

@@ -1,4 +1,7 @@
 /** # A user or the administrator, with the client library */
+import { type Suspension } from './suspension.ts';
+import { APP_USER } from '../deployments.ts';
+import { LOCK_USERS } from '../locks/calls.ts';
 import { ClientRefusedError, RequestRefusedError } from '../../../../impl/client/errors.ts';
 import { readServiceIdentity } from '../../../../impl/identity/identity.ts';
 import { OperationFailedError, StoreClient } from '../../../../impl/store/client/storeClient.ts';
@@ -6,10 +9,12 @@ import { StoreRequests } from '../../../../impl/store/client/storeRequests.ts';
 import { ChangesForgottenError } from '../../../../impl/store/client/storeWatch.ts';
 import { StoreUsers } from '../../../../impl/store/users.ts';
 import type { Shell } from '../../../programs/world/shell.ts';
-import { keyFile, serviceFile } from '../deployments.ts';
+import { type DeployedServiceName, serviceFile } from '../deployments.ts';
 import type { LibraryAction, Operation, SessionAction, UserChange } from '../sessions/actions.ts';
 import { ADMIN, DENIED, format, REJECTED, type Reply, USERS, userOf } from '../sessions/history.ts';
 import {
+  directory,
+  loginKey,
   NotExecutedError,
   observe,
   recordCall,
@@ -20,6 +25,8 @@ import {
 /** A new watch replaces the oldest one beyond this number. */
 const MAX_WATCHES = 3;
 
+const OTHER_USERS = [...LOCK_USERS, APP_USER];
+
 interface Watch {
   readonly prefix: string;
   readonly controller: AbortController;
@@ -29,13 +36,15 @@ interface Watch {
 export class LibraryUser {
   readonly #script: ScriptConfig;
   readonly #shell: Shell;
+  readonly #suspension: Suspension;
   readonly #watches = new Set<Watch>();
   #watchCount = 0;
   #store: StoreClient | undefined;
 
-  constructor(script: ScriptConfig, shell: Shell) {
+  constructor(script: ScriptConfig, shell: Shell, suspension: Suspension) {
     this.#script = script;
     this.#shell = shell;
+    this.#suspension = suspension;
   }
 
   /** Returns whether the call was answered. The administrator repeats a change until it is. */
@@ -64,25 +73,29 @@ export class LibraryUser {
 
   close(): void {
     this.#store?.close();
+    this.#store = undefined;
   }
 
   async #connected(): Promise<StoreClient> {
-    const { served, setup } = this.#script;
+    this.#store ??= await this.#suspension.connect(({ service }) => this.#connect(service));
+    return this.#store;
+  }
+
+  #connect(service: DeployedServiceName): Promise<StoreClient> {
     const { name } = this.#shell;
     const owner = name === ADMIN ? 'admin1' : userOf(name);
-    this.#store ??= await StoreClient.connect(serviceFile(served, 'Main'), {
+    return StoreClient.connect(serviceFile(this.#script.served, service), {
       timeout: Number.POSITIVE_INFINITY,
       relay: owner === USERS.at(-1),
-      key: setup.sessions?.login === 'users' ? keyFile(served, 'Main', owner) : undefined,
+      key: loginKey(this.#script, service, owner),
     }).catch((error: Error) => {
       const isRejected = /accepts this client|has been removed/.test(error.message);
       throw isRejected ? new ClientRefusedError([]) : new NotExecutedError(error.message);
     });
-    return this.#store;
   }
 
   #keyOf(name: string): string {
-    const { clients } = readServiceIdentity(serviceFile(this.#script.served, 'Main'));
+    const { clients } = readServiceIdentity(serviceFile(this.#script.served, directory().service));
     return clients?.[USERS.indexOf(name)]?.endPoint ?? name;
   }
 
@@ -91,7 +104,7 @@ export class LibraryUser {
     if ('name' in action) return void (await this.#manage(new StoreUsers(store.client), action));
     switch (action.type) {
       case 'users':
-        return (await new StoreUsers(store.client).list()).map(({ name, hasPassword, rights }) => [
+        return (await new StoreUsers(store.client).list()).filter(({ name }) => !OTHER_USERS.includes(name)).map(({ name, hasPassword, rights }) => [
           ...[name, hasPassword],
           rights.map(({ prefix, access }) => [`${prefix}`, access]).sort(),
         ]);

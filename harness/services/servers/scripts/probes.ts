@@ -1,6 +1,6 @@
 /** # The listener for the probes of one simulated process; see `impl/framework/probes.ts` */
 import { UNNUMBERED_WRITE } from '../../../../impl/apps/store.ts';
-import { CHANGE_KEPT } from '../../../../impl/apps/storeChanges.ts';
+import { CHANGE_KEPT, REVISIONS_SKIPPED } from '../../../../impl/apps/storeChanges.ts';
 import { STEP_TAKEN } from '../../../../impl/framework/hostRunner.ts';
 import type { Knob, Probe, ProbeListener, Tap } from '../../../../impl/framework/probes.ts';
 import { REQUEST_EXECUTED } from '../../../../impl/rsl/executor.ts';
@@ -107,6 +107,7 @@ class Listener implements ProbeListener {
       const change = { revision, type: type === 'setLong' ? 'set' : type, key } as const;
       observe(this.#shell, { type: 'executed', change });
     });
+    this.#on(REVISIONS_SKIPPED, (from, to) => observe(this.#shell, { type: 'skipped', from, to }));
     this.#on(UNNUMBERED_WRITE, (key, value) =>
       observe(this.#shell, { type: 'unnumbered', key, value: value?.toString('latin1') }),
     );

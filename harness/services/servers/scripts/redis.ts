@@ -1,11 +1,24 @@
 /** # Executes requests as Redis commands */
-import { PREFIX } from '../deployments.ts';
+import { APP_PASSWORD, APP_USER, PREFIX } from '../deployments.ts';
+import type { SessionSetup } from '../sessions/actions.ts';
+import { SERVER_PASSWORD } from '../sessions/history.ts';
 import type { ScriptConnection } from './library.ts';
 import { RespClient, type RespReply } from './respClient.ts';
 import type { ScriptReply, ScriptRequest } from './script.ts';
 
-export async function connectRedis(host: string, port: number): Promise<ScriptConnection> {
-  const client = await RespClient.connect(host, port);
+const CREDENTIALS = {
+  users: [APP_USER, APP_PASSWORD],
+  password: ['default', SERVER_PASSWORD],
+};
+
+export async function connectRedis(host: string, port: number, { login, respTls }: SessionSetup = { login: 'none', respTls: false }): Promise<ScriptConnection> {
+  const client = await RespClient.connect(host, port, respTls);
+  try {
+    if (login !== 'none') unlessError(await client.send(['AUTH', ...CREDENTIALS[login]]));
+  } catch (error) {
+    client.close();
+    throw error;
+  }
   return {
     execute: (request) => execute(client, request),
     get isLost() {

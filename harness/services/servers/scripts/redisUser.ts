@@ -1,4 +1,5 @@
 /** # A user with several Redis connections. It records every command, reply and notification. */
+import { type Suspension } from './suspension.ts';
 import type { Shell } from '../../../programs/world/shell.ts';
 import { SERVICES } from '../deployments.ts';
 import type { RedisAction, SessionAction } from '../sessions/actions.ts';
@@ -22,13 +23,15 @@ interface Connection {
 export class RedisUser {
   readonly #script: ScriptConfig;
   readonly #shell: Shell;
+  readonly #suspension: Suspension;
   readonly #connections = new Map<number, Connection>();
   #connectionCount = 0;
   #latest: RedisAction | undefined;
 
-  constructor(script: ScriptConfig, shell: Shell) {
+  constructor(script: ScriptConfig, shell: Shell, suspension: Suspension) {
     this.#script = script;
     this.#shell = shell;
+    this.#suspension = suspension;
   }
 
   /** Returns the reply to the last command, if there is one. */
@@ -90,7 +93,7 @@ export class RedisUser {
     const tls = this.#script.setup.sessions?.respTls;
     for (const offset of resp.keys()) {
       const server = resp[(index + offset) % resp.length] ?? '';
-      const client = await RespClient.connect(server, SERVICES.Main.resp, tls).catch(() => {});
+      const client = await this.#suspension.connect(({ service }) => RespClient.connect(server, SERVICES[service].resp, tls).catch(() => undefined));
       if (!client) continue;
       const name = `${this.#shell.name}#${++this.#connectionCount}`;
       const connection = { name, server, client, isLoggedIn: false, hasCaughtUp: false };

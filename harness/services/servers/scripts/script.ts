@@ -8,6 +8,8 @@ import type { ProgramResult } from '../../../programs/world/core/simProgram.ts';
 import type { Shell } from '../../../programs/world/shell.ts';
 import { HOME, type ProgramCommand } from '../../../programs/worldMessages.ts';
 import {
+  APP_USER,
+  keyFile,
   type ClientOperation,
   type DeployedServiceName,
   DIRECTORY_FILE,
@@ -27,6 +29,8 @@ export interface ScriptConfig {
   /** The clients that the operator notifies of changes, and the time at which the last fault ends. */
   readonly clients: readonly string[];
   readonly healsAt: number;
+  /** The clients that cannot use the earlier release. */
+  readonly waitingForUpgrade: readonly string[];
   /** Whether any client uses times to live. */
   readonly isTimed: boolean;
   /** The factor by which the slowest clock is slow, and the maximum latency of a packet. */
@@ -66,6 +70,16 @@ export const commandOf = (file: string, args: readonly string[]): ProgramCommand
   env: {},
   folder: HOME,
 });
+
+/** The key file with which a library client connects, if the service has users. */
+export const loginKey = ({ served, setup }: ScriptConfig, service: DeployedServiceName, owner = APP_USER): string | undefined =>
+  setup.sessions?.login === 'users' ? keyFile(served, service, owner) : undefined;
+
+/** The same for a command. */
+export function keyOption(script: ScriptConfig, service: DeployedServiceName): readonly string[] {
+  const key = loginKey(script, service);
+  return key === undefined ? [] : ['--key', key];
+}
 
 /** Throws unless the command exited with 0 or one of the `expected` codes. */
 export function checkExitCode(

@@ -1,4 +1,5 @@
 /** # The script of a client in a session scenario */
+import { Suspension } from './suspension.ts';
 import type { Shell } from '../../../programs/world/shell.ts';
 import { ADMIN, isRedisClient } from '../sessions/history.ts';
 import {
@@ -11,11 +12,12 @@ import {
 } from './script.ts';
 
 export async function main(script: ScriptConfig, shell: Shell): Promise<void> {
+  const suspension = new Suspension(shell.name);
   await awaitDeployment(script);
-  process.on('SIGHUP', () => {});
   const client = isRedisClient(shell.name)
-    ? new (await import('./redisUser.ts')).RedisUser(script, shell)
-    : new (await import('./libraryUser.ts')).LibraryUser(script, shell);
+    ? new (await import('./redisUser.ts')).RedisUser(script, shell, suspension)
+    : new (await import('./libraryUser.ts')).LibraryUser(script, shell, suspension);
+  suspension.disconnect = () => client.close();
   /** The latest action of each connection. */
   const queues: Promise<unknown>[] = [];
   const persist = (text: string, attempt: () => Promise<void>) =>
@@ -25,6 +27,7 @@ export async function main(script: ScriptConfig, shell: Shell): Promise<void> {
   for (const { at, action } of script.calls) {
     await sleepUntil(at + (delay ?? 0));
     if (action === undefined) continue;
+    await suspension.waitUntilResumed();
     if (at >= script.healsAt && delay === undefined) {
       await Promise.all(queues);
       await persist('wait for the service', () => client.probe(action));

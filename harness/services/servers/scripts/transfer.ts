@@ -5,6 +5,7 @@
  * the export's revision. The clients' keys in the export enter the history, as reads. Then the operator damages its
  * keys, and repairs them by an import. Either command may be interrupted first.
  */
+import { keyOption, loginKey } from './script.ts';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { StoreClient } from '../../../../impl/store/client/storeClient.ts';
 import type { Shell } from '../../../programs/world/shell.ts';
@@ -78,7 +79,7 @@ export class Transfer {
     operator: TransferOperator,
     service: DeployedServiceName,
   ): Promise<void> {
-    const options = { timeout: Number.POSITIVE_INFINITY };
+    const options = { timeout: Number.POSITIVE_INFINITY, key: loginKey(script, service) };
     let store: StoreClient | undefined;
     await operator.task('connect to the store', async () => {
       store = await StoreClient.connect(serviceFile(script.served, service), options);
@@ -243,7 +244,7 @@ export class Transfer {
   #run(verb: string, args: readonly string[], interruption?: Interruption) {
     const { cli, served } = this.#script;
     return this.#shell.run(this.#shell.name, {
-      ...commandOf(cli, ['kv', verb, serviceFile(served, this.#service), FILE, ...args]),
+      ...commandOf(cli, ['kv', verb, serviceFile(served, this.#service), FILE, ...args, ...keyOption(this.#script, this.#service)]),
       env: transferEnvironment(interruption),
     });
   }

@@ -5,6 +5,7 @@
  * all calls in which the model gives the same replies. The model reads only the keys that it asks the rights for, so
  * no reply depends on a key that its user may not read. The revision and the number of keys are public.
  */
+import { projected } from './projection.ts';
 import {
   ADMIN,
   format,
@@ -55,7 +56,8 @@ export const SESSION_GOALS: Readonly<Record<string, RegExp>> = {
 };
 
 /** Throws a {@link SessionFault} for a violation. Returns false if the order of the calls remains undecided. */
-export function checkSessions(history: SessionHistory, reach: (goal: string) => void): boolean {
+export function checkSessions(whole: SessionHistory, reach: (goal: string) => void): boolean {
+  const history = projected(whole);
   const log = logOf(history);
   const accounts = new Timeline(INITIAL_ACCOUNTS);
   const hasUsers = history.login === 'users';

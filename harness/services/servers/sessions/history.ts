@@ -67,6 +67,8 @@ export type UnnumberedChange = Pick<Change, 'key' | 'value'>;
 /** What programs observe outside calls. */
 export type SessionEvent =
   | { readonly type: 'executed'; readonly change: Change }
+  /** A restored store continues at a higher revision. */
+  | { readonly type: 'skipped'; readonly from: number; readonly to: number }
   | ({ readonly type: 'unnumbered' } & UnnumberedChange)
   | { readonly type: 'message'; readonly connection: string; readonly words: readonly string[] }
   | { readonly type: 'disconnected'; readonly connection: string }
@@ -85,6 +87,8 @@ export interface SessionHistory {
   readonly calmUntil: number;
   readonly calls: readonly ClientCall<RedisRequest | LibraryRequest>[];
   readonly events: readonly (SessionEvent & { readonly client: string; readonly step: number })[];
+  /** True if the store has or had changes that this history leaves out; see `projection.ts`. */
+  readonly isPartial?: boolean;
 }
 
 const limitsReachedIn = ({ output }: ProgramStep): readonly string[] =>

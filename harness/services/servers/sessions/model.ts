@@ -159,7 +159,7 @@ export function listingAtoms(
   return [
     { ...whole, needs: { range }, reply: listed.map(([key]) => key), run: () => keys },
     ...wanted
-      .filter((key) => key <= (keys[limit - 1] ?? key))
+      .filter((key) => limit > 0 && key <= (keys[limit - 1] ?? key))
       .map((key) => ({
         ...whole,
         text: `${base.text}, for the key "${key}"`,

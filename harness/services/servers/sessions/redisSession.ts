@@ -129,11 +129,16 @@ export class RedisSession {
     const [name = '', ...args] = words;
     if (queue === undefined || /^(?:EXEC|DISCARD|RESET|QUIT)$/.test(name)) return undefined;
     if (name === 'MULTI' || name === 'WATCH') return failure(`ERR ${name}`);
-    const effect = QUEUED_COMMANDS[name]?.(args, now);
+    const effect = this.#effectOf(name, args, now);
     if (effect && !this.#charge(words)) return TOO_LARGE;
     if (effect) queue.push({ text: words.join(' '), effect });
     else this.#transaction.isAborted = true;
     return effect ? constant('QUEUED') : failure('ERR Command not allowed inside a transaction');
+  }
+
+  #effectOf(name: string, args: readonly string[], now: number): Effect | undefined {
+    if (name === 'DBSIZE' && this.#history.isPartial) return { needs: {}, run: () => /^\d+$/ };
+    return QUEUED_COMMANDS[name]?.(args, now);
   }
 
   /** Aborts the transaction and returns false if the words exceed its budget. */
@@ -181,7 +186,7 @@ export class RedisSession {
       case 'KEYS':
         return { ...OK, needs: { range: { prefix: args.at(-1)?.replace(/[*?[].*/, '') ?? '' } } };
       default:
-        return QUEUED_COMMANDS[name]?.(args, call.request.now) ?? failure('ERR unknown command');
+        return this.#effectOf(name, args, call.request.now) ?? failure('ERR unknown command');
     }
   }
 
@@ -235,7 +240,7 @@ export class RedisSession {
           store.state = { ...store.state, watches: others };
           const changes = this.#log.slice(since, store.state.revision);
           if (changes.some(({ key }) => keys.includes(key))) return true;
-          return mayForget && changes.length > 0 && store.choose();
+          return mayForget && (changes.length > 0 || this.#history.isPartial) && store.choose();
         });
         return failed.length > 0 ? null : queue.map(({ effect }) => effect.run(store));
       },

@@ -41,6 +41,8 @@ export function checkWatch(
 ): void {
   const { prefix, watch } = start;
   let { since, step: latestStep } = start;
+  // A restored store has forgotten all earlier changes.
+  const hasSkipped = history.events.some(({ type, step }) => type === 'skipped' && step < start.step);
   for (const event of history.events.filter((each) => 'watch' in each && each.watch === watch)) {
     const next = log.slice(since).find(({ key }) => key.startsWith(prefix));
     const from = event.type === 'change' ? Math.min(next?.step ?? 0, event.step) : start.step;
@@ -52,7 +54,7 @@ export function checkWatch(
         [event.step, latestStep, start.step, next?.step],
         [`watch     of "${prefix}" from step ${start.step}, after revision ${since}`, ...detail],
       );
-    if (event.type === 'forgotten' && !('changesBytes' in history.limits))
+    if (event.type === 'forgotten' && !('changesBytes' in history.limits) && !hasSkipped)
       throw fault('a watch goes on while the store has its changes');
     if (event.type === 'denied' && !reasons.some(Boolean))
       throw fault(NO_WRONG_DENIAL, formatRights(versions, user));

@@ -3,7 +3,7 @@ import { RequestError } from '../../../../impl/client/errors.ts';
 import { OperationFailedError } from '../../../../impl/store/client/storeClient.ts';
 import { ChangesForgottenError } from '../../../../impl/store/client/storeWatch.ts';
 import type { Shell } from '../../../programs/world/shell.ts';
-import { DENIED, FORGOTTEN, GAVE_UP, type LibraryCall } from '../deployment.ts';
+import { DENIED, FORGOTTEN, GAVE_UP, type LibraryCall } from '../locks/calls.ts';
 
 const MAX_SHOWN_LENGTH = 24;
 

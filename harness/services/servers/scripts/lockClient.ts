@@ -1,4 +1,4 @@
-/** # The client script: starts each call at its time, without waiting for earlier ones. The administrator does wait. */
+/** # The script of a lock client: starts each call at its time, without waiting for earlier ones. The granter does wait. */
 import { existsSync, writeFileSync } from 'node:fs';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { LockLostError, type StoreLock } from '../../../../impl/store/client/lock.ts';
@@ -13,14 +13,20 @@ import {
 } from '../../../../spec/apps/storeMessages.ts';
 import type { Shell } from '../../../programs/world/shell.ts';
 import { RecordedStore } from '../../rsl/recordedStore.ts';
-import { ADMIN, CONNECT_AT_MS, FORGOTTEN, keyFile, SERVERS, serviceFile } from '../deployment.ts';
-import type { CoordinationScenario, PlannedCall } from '../scenario.ts';
-import { promptMs } from '../timeline.ts';
+import { type DeployedServiceName, serviceFile } from '../deployments.ts';
+import { FORGOTTEN, GRANTER, type LockAction } from '../locks/calls.ts';
+import { promptMs } from '../locks/timeline.ts';
 import { CallReporter } from './callReporter.ts';
+import { awaitDeployment, loginKey, retryUntilSuccess, type ScriptConfig, sleepUntil } from './script.ts';
+import { Suspension } from './suspension.ts';
+
+type PlannedCall = LockAction & { readonly id: number };
 
 const STARTED_FILE = 'started';
 const RETRY_MS = 250;
 const HOLDER_CHECK_MS = 50;
+/** A client that is further behind shifts its schedule, so that its calls keep their distances. */
+const MAX_LATENESS_MS = 1_500;
 /** A client reads a key before and after a time to live of at most this. */
 const MAX_AWAITED_TTL_MS = 600;
 
@@ -31,51 +37,59 @@ const FORGED: Readonly<Record<string, string>> = {
 };
 
 const latin1 = (bytes: Uint8Array): string => Buffer.from(bytes).toString('latin1');
-const sleepUntil = (time: number): Promise<void> => sleep(Math.max(0, time - performance.now()));
 
-export async function main(scenario: CoordinationScenario, shell: Shell): Promise<void> {
+export async function main(script: ScriptConfig, shell: Shell): Promise<void> {
+  const suspension = new Suspension(shell.name);
   // A client that was killed stays dead.
   if (existsSync(STARTED_FILE)) return;
   writeFileSync(STARTED_FILE, '');
-  const { name } = shell;
-  const calls = scenario.calls.filter(({ client }) => client === name);
-  await sleepUntil(CONNECT_AT_MS);
-  if (calls.length > 0) {
-    const { hasUsers, relayed } = scenario.coordination;
-    const store = await StoreClient.connect(serviceFile(hasUsers), {
-      timeout: Number.POSITIVE_INFINITY,
-      retry: RETRY_MS,
-      relay: relayed.includes(name),
-      ...(hasUsers && { key: keyFile(name) }),
-    });
-    const client = new Client(store, scenario, shell);
-    const started: Promise<unknown>[] = [];
-    for (const call of calls) {
-      if (call.at > performance.now()) await sleepUntil(call.at);
-      started.push(client.perform(call));
-      if (name === ADMIN) await started.at(-1);
-    }
-    await Promise.all(started);
-    // A lock call that gave up is still cleaning up.
-    await sleep(promptMs(scenario));
-    store.close();
+  await awaitDeployment(script);
+  const reporter = new CallReporter(shell);
+  let client: Client | undefined;
+  const connect = (): Promise<Client> =>
+    retryUntilSuccess(() => suspension.connect(({ service }) => Client.connect(script, shell, reporter, service)));
+  suspension.disconnect = () => {
+    client?.close();
+    client = undefined;
+  };
+  const started: Promise<unknown>[] = [];
+  /** How much later than scheduled the calls begin, because the client had to wait for its connection. */
+  let delay = 0;
+  for (const { at, id, library } of script.calls) {
+    client ??= await connect();
+    if (at + delay > performance.now()) await sleepUntil(at + delay);
+    client ??= await connect();
+    if (performance.now() > at + delay + MAX_LATENESS_MS) delay = performance.now() - at;
+    if (library) started.push(client.perform({ ...library, id }));
+    if (shell.name === GRANTER) await started.at(-1);
   }
-  if (name !== ADMIN) return;
-  await sleepUntil(scenario.healsAt + 1);
-  for (const { client } of scenario.calls) if (client !== ADMIN) await shell.waitForExit(client);
-  await Promise.all(SERVERS.map((server) => shell.stop(server)));
+  await Promise.all(started);
+  // A lock call that gave up is still cleaning up.
+  await sleep(promptMs(script));
+  client?.close();
 }
 
 class Client {
   readonly #unrecorded: StoreClient;
   readonly #store: RecordedStore;
-  readonly #scenario: CoordinationScenario;
+  readonly #script: ScriptConfig;
   readonly #reporter: CallReporter;
 
-  constructor(store: StoreClient, scenario: CoordinationScenario, shell: Shell) {
+  static async connect(script: ScriptConfig, shell: Shell, reporter: CallReporter, service: DeployedServiceName): Promise<Client> {
+    const { name } = shell;
+    const store = await StoreClient.connect(serviceFile(script.served, service), {
+      timeout: Number.POSITIVE_INFINITY,
+      retry: RETRY_MS,
+      relay: script.setup.relayed?.includes(name) === true,
+      key: loginKey(script, service, name === GRANTER ? 'admin1' : name),
+    });
+    return new Client(store, script, reporter, name, service);
+  }
+
+  private constructor(store: StoreClient, script: ScriptConfig, reporter: CallReporter, name: string, service: DeployedServiceName) {
     this.#unrecorded = store;
-    this.#scenario = scenario;
-    this.#reporter = new CallReporter(shell);
+    this.#script = script;
+    this.#reporter = reporter;
     const record: ConstructorParameters<typeof RecordedStore>[1]['record'] = async (
       _,
       bytes,
@@ -88,13 +102,18 @@ class Client {
         op: 'message',
         key: lock ? showLockRequest(lock) : `${request?.type}`,
         value,
+        service,
       } as const;
       return Buffer.from(
         await this.#reporter.record<string>(call, () => submit(bytes).then(latin1)),
         'latin1',
       );
     };
-    this.#store = new RecordedStore(store, { record }, shell.name);
+    this.#store = new RecordedStore(store, { record }, name);
+  }
+
+  close(): void {
+    this.#unrecorded.close();
   }
 
   async perform(call: PlannedCall): Promise<unknown> {
@@ -109,10 +128,10 @@ class Client {
     if (op !== 'set' || ttl === undefined || ttl > MAX_AWAITED_TTL_MS) return reply;
     for (const at of [
       startedAt + 0.9 * ttl,
-      performance.now() + 1.1 * (ttl + promptMs(this.#scenario)),
+      performance.now() + 1.1 * (ttl + promptMs(this.#script)),
     ]) {
       await sleepUntil(at);
-      await this.perform({ client: call.client, at, op: 'get', key, id });
+      await this.perform({ op: 'get', key, id });
     }
     return reply;
   }
@@ -197,8 +216,8 @@ class Client {
 
   /** Watches until `signal` aborts or, without one, until it has seen a write that it makes after the last fault. */
   async #watch(call: PlannedCall, signal?: AbortSignal): Promise<void> {
-    const { client, key: prefix, id, holdMs } = call;
-    const { healsAt } = this.#scenario;
+    const { key: prefix, id, holdMs } = call;
+    const { healsAt } = this.#script;
     const lastKey = `${prefix}end${id}`;
     const stop = new AbortController();
     const options = { prefix, signal: signal ?? stop.signal };
@@ -207,7 +226,7 @@ class Client {
     const writeLast = async (): Promise<void> => {
       await sleepUntil(healsAt);
       isEnding = true;
-      const failure = await this.perform({ client, at: healsAt, op: 'set', key: lastKey, id });
+      const failure = await this.perform({ op: 'set', key: lastKey, id });
       if (failure !== undefined) stop.abort();
     };
     const watch = async (): Promise<void> => {
@@ -222,7 +241,7 @@ class Client {
         if (`${key}` === lastKey) return;
         if (holdMs) await sleep(holdMs);
       }
-      this.#reporter.require(options.signal.aborted, 'a watch goes on until it is stopped');
+      this.#reporter.require(options.signal.aborted || this.#store.client.closed.aborted, 'a watch goes on until it is stopped');
     };
     while ((await this.#reporter.attempt(call, watch, signal)) === FORGOTTEN);
     await lastWrite;

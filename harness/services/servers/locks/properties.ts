@@ -4,9 +4,8 @@
  * Each property is stated on calls of the library, and shares no code with the store. It yields the calls of each
  * counterexample, with the offending one last.
  */
-import type { Access } from '../../../impl/store/users.ts';
-import { AREAS, DENIED, FORGOTTEN, GAVE_UP, IDLE_PREFIX, READS, WRITES } from './deployment.ts';
-import { DRIFT_PERCENT, OUTAGE_MS, SMALL_CHANGES_BYTES } from './scenario.ts';
+import type { Access } from '../../../../impl/store/users.ts';
+import { AREAS, DENIED, DRIFT_PERCENT, FORGOTTEN, GAVE_UP, IDLE_PREFIX, OUTAGE_MS, READS, ROOT, SMALL_CHANGES_BYTES, WRITES } from './calls.ts';
 import type { ObservedCall, Timeline } from './timeline.ts';
 
 /** A counterexample in which a client waited in vain for its servers, from the start of the last call until `due`. */
@@ -20,7 +19,7 @@ export type Counterexample = readonly ObservedCall[] | Overdue;
 
 type Properties = Readonly<Record<string, (timeline: Timeline) => Iterable<Counterexample>>>;
 
-export const overdue = (
+const overdue = (
   { client }: ObservedCall,
   due: number,
   calls: readonly ObservedCall[],
@@ -52,12 +51,12 @@ const grantsFor = (timeline: Timeline, { client, key, end }: ObservedCall) =>
     .callsOf('grant')
     .filter(
       (grant) =>
-        grant.user === client && grant.start <= end && (key === '' || key.startsWith(grant.key)),
+        grant.user === client && grant.start <= end && (key === ROOT || key.startsWith(grant.key)),
     );
 
 /** Every access that the client may have had to the key during the call. Initially it may write. */
 function accessesDuring(timeline: Timeline, call: ObservedCall): readonly Access[] {
-  if (call.key === '') return AREAS.flatMap((key) => accessesDuring(timeline, { ...call, key }));
+  if (call.key === ROOT) return AREAS.flatMap((key) => accessesDuring(timeline, { ...call, key }));
   const grants = grantsFor(timeline, call);
   const settled = grants.findLastIndex(({ isAnswered, end }) => isAnswered && end < call.start);
   return [undefined, ...grants].slice(settled + 1).map((grant) => grant?.access ?? 'write');
@@ -149,7 +148,7 @@ export const SAFETY: Properties = {
     }
   },
   *'a watch fails only if the store has forgotten changes that it needs'(timeline) {
-    const { changesBytes } = timeline.scenario.coordination.limits;
+    const { changesBytes } = timeline.scenario.setup.limits ?? {};
     for (const watch of timeline.callsOf('watch').filter(({ reply }) => reply === FORGOTTEN)) {
       const isIdle =
         watch.key === IDLE_PREFIX
@@ -263,7 +262,7 @@ export const RESILIENCE: Properties = {
   },
   *'requests and watches go on while one server is cut off'(timeline) {
     const { faults, now } = timeline;
-    if (!faults.every((fault) => fault.for === OUTAGE_MS && !timeline.isSlowed)) return;
+    if (timeline.isSlowed || !faults.every((fault) => fault.for === OUTAGE_MS)) return;
     for (const call of timeline.callsOf(...WRITES, ...READS, 'release'))
       if (Math.min(call.end, now) > call.start + FAILOVER_MS)
         yield overdue(call, call.start + FAILOVER_MS, [call]);

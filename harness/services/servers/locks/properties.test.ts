@@ -1,7 +1,6 @@
 import { expect, test } from 'vitest';
-import { DENIED, FORGOTTEN } from './deployment.ts';
+import { DENIED, FORGOTTEN, IDLE_PREFIX, OUTAGE_MS, SMALL_CHANGES_BYTES } from './calls.ts';
 import { RESILIENCE, SAFETY, TIMELINESS } from './properties.ts';
-import { OUTAGE_MS, SMALL_CHANGES_BYTES } from './scenario.ts';
 import { Timeline } from './timeline.ts';
 
 const call = (op, key, start, rest = {}) => ({
@@ -34,7 +33,7 @@ const EXAMPLES = {
     call('get', 'a/1', 10, { reply: DENIED }),
   ],
   'sees no value': (bad) => [grant(bad ? 'none' : 'read'), SET, see(110)],
-  'a watch fails only if': (bad) => [call('watch', bad ? 'idle/' : 'a/', 0, { reply: FORGOTTEN })],
+  'a watch fails only if': (bad) => [call('watch', bad ? IDLE_PREFIX : 'a/', 0, { reply: FORGOTTEN })],
   'is answered promptly': (bad) => [call('get', 'a/1', 0, { end: bad ? 200 : 20 })],
   'sees a write promptly': (bad) => [
     call('watch', 'a/', 0, { id: 1, end: 900 }),
@@ -66,9 +65,9 @@ function violatedBy(
 ) {
   const scenario = {
     latency: 1,
-    coordination: { relayed: [], limits: { changesBytes: SMALL_CHANGES_BYTES } },
+    setup: { relayed: [], limits: { changesBytes: SMALL_CHANGES_BYTES } },
   };
-  const timeline = Object.assign(new Timeline(scenario), {
+  const timeline = Object.assign(new Timeline(scenario, true), {
     calls,
     faults,
     now: Math.max(900, ...calls.map(({ end }) => end)),

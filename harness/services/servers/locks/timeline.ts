@@ -1,7 +1,7 @@
 /** # The library calls and faults of a behaviour, in simulated time */
-import type { Fault } from '../../programs/scenario.ts';
-import { HEARTBEAT_MS, type LibraryCall, SERVERS } from './deployment.ts';
-import type { CoordinationScenario } from './scenario.ts';
+import type { Fault } from '../../../programs/scenario.ts';
+import type { ServerScenario } from '../scenario.ts';
+import { HEARTBEAT_MS, type LibraryCall } from './calls.ts';
 
 export interface ObservedCall extends LibraryCall {
   readonly client: string;
@@ -16,11 +16,11 @@ export interface ObservedCall extends LibraryCall {
 }
 
 /** The time for a few relayed requests in a row, each of which waits for a batch or a tick. */
-export const promptMs = ({ latency }: Pick<CoordinationScenario, 'latency'>): number =>
+export const promptMs = ({ latency }: Pick<ServerScenario, 'latency'>): number =>
   60 + 20 * latency;
 
 export class Timeline {
-  readonly scenario: CoordinationScenario;
+  readonly scenario: ServerScenario;
   readonly promptMs: number;
   /** In order of their start. */
   readonly calls: ObservedCall[] = [];
@@ -29,16 +29,15 @@ export class Timeline {
   readonly elections: number[] = [];
   /** How many packets each machine has sent. */
   readonly packets = new Map<string, number>();
+  /** True if the servers have long timeouts or other clients, or a small limit may delay requests. */
+  readonly isSlowed: boolean;
   now = 0;
 
-  constructor(scenario: CoordinationScenario) {
+  constructor(scenario: ServerScenario, hasDeadlines: boolean) {
+    const limits = Object.keys(scenario.setup.limits ?? {});
+    this.isSlowed = !hasDeadlines || limits.some((name) => name !== 'changesBytes');
     this.scenario = scenario;
     this.promptMs = promptMs(scenario);
-  }
-
-  /** True if a small limit may delay requests. */
-  get isSlowed(): boolean {
-    return Object.keys(this.scenario.coordination.limits).some((name) => name !== 'changesBytes');
   }
 
   callsOf(...ops: readonly LibraryCall['op'][]): readonly ObservedCall[] {
@@ -47,14 +46,14 @@ export class Timeline {
 
   /** How soon a client learns of a change. With `relay` it may poll a follower, which lags by up to a heartbeat. */
   notificationMs(client: string): number {
-    return this.promptMs + (this.scenario.coordination.relayed.includes(client) ? HEARTBEAT_MS : 0);
+    return this.promptMs + (this.scenario.setup.relayed?.includes(client) ? HEARTBEAT_MS : 0);
   }
 
   /** True if neither the servers nor the client have had a fault by `time`, and no limit slows them. Drift and servers' wall clocks must not matter. */
   isCalm(client: string, time: number): boolean {
     const disturbs = ({ kind, program, at }: Fault): boolean => {
       if (at > time || kind === 'drift') return false;
-      if (SERVERS.includes(program)) return kind !== 'jump';
+      if (program.startsWith('server')) return kind !== 'jump';
       // Followers replace a leader that another client cannot reach.
       return (
         program === client

@@ -1,20 +1,13 @@
-/** # Coverage goals of coordination campaigns */
-import { STORE_FULL } from '../../../impl/rsl/executor.ts';
-import type { FaultKind } from '../../programs/scenario.ts';
-import { probeGoalsIn } from '../../simulation/smallLimits.ts';
-import { DEPLOYMENTS } from '../servers/deployments.ts';
-import { scopesOf } from '../servers/limits.ts';
-import { SESSION_GOALS } from '../servers/sessions/check.ts';
-import { DENIED, FORGOTTEN, GAVE_UP, type LibraryCall } from './deployment.ts';
+/** # Coverage goals of the lock clients */
+import type { FaultKind } from '../../../programs/scenario.ts';
+import { DENIED, FORGOTTEN, GAVE_UP, type LibraryCall, OUTAGE_MS } from './calls.ts';
 import { isAcquired } from './properties.ts';
-import { OUTAGE_MS, USED_FAULTS } from './scenario.ts';
 import type { ObservedCall, Timeline } from './timeline.ts';
 
 interface Goal {
   /** The goal needs one of these faults. */
   readonly needs?: readonly FaultKind[];
-  /** `printed` has the lines of all servers. */
-  isMet(timeline: Timeline, printed: string): boolean;
+  isMet(timeline: Timeline): boolean;
 }
 
 const returns = (op: LibraryCall['op'], reply: unknown): Goal => ({
@@ -36,7 +29,7 @@ const strikes = (kind: FaultKind, op: LibraryCall['op']): Goal => ({
     ),
 });
 
-export const GOALS: Readonly<Record<string, Goal>> = {
+export const LOCK_GOALS: Readonly<Record<string, Goal>> = {
   'a lock is acquired while two others wait': {
     isMet(timeline) {
       const locks = timeline.callsOf('lock');
@@ -67,32 +60,4 @@ export const GOALS: Readonly<Record<string, Goal>> = {
   },
   'a write is denied': returns('set', DENIED),
   'a privileged request is rejected': returns('forge', undefined),
-  'a server relays requests': {
-    isMet: (_, printed) => /^Summary: .*\brelayed [1-9]/m.test(printed),
-  },
-  'another server becomes the leader': {
-    isMet: ({ elections }) => elections.length > 1,
-    needs: ['pause', 'partition', 'cut', 'crash', 'stop'],
-  },
 };
-
-export const EARLY_WRITE = 'a key is written before the store has revisions';
-
-/** No checker here allows for a full store. */
-export const PROBE_GOALS = probeGoalsIn([...scopesOf(DEPLOYMENTS.store), 'rejections']).filter(
-  (goal) => goal !== STORE_FULL.goal,
-);
-
-/** Each behaviour reports the goals of both kinds of scenario. */
-export const UNMET_GOALS: Readonly<Record<string, boolean>> = Object.fromEntries(
-  [...Object.keys({ ...GOALS, ...SESSION_GOALS }), EARLY_WRITE].map((goal) => [goal, false]),
-);
-
-/** Buffers fill and requests time out only with faults. */
-export const unreachableGoals = (kinds = USED_FAULTS): readonly string[] => [
-  ...Object.keys(GOALS).filter((name) =>
-    GOALS[name]?.needs?.every((kind) => !kinds.includes(kind)),
-  ),
-  ...(kinds.includes('partition') ? [] : [EARLY_WRITE]),
-  ...(USED_FAULTS.every((kind) => kinds.includes(kind)) ? [] : PROBE_GOALS),
-];

@@ -1,21 +1,15 @@
 /**
- * # Scenarios of users, transactions and subscriptions
+ * # The calls of the session clients: users, transactions and subscriptions
  *
  * Clients act in rounds. In most rounds all users do the same at once, mostly at one server, so that what a server
  * merges or caches for one user could reach another. Meanwhile an administrator changes their rights. Times are in
  * milliseconds.
  */
-import type { Fault } from '../../programs/scenario.ts';
-import { Random } from '../../simulation/random.ts';
-import { CLIENTS, OPERATOR, type ServiceDeployment } from './deployments.ts';
-import {
-  EPISODE_MS,
-  randomScenario,
-  type ServerScenario,
-  type ServerScenarioOptions,
-} from './scenario.ts';
-import type { ScheduledCall } from './scheduledCall.ts';
-import type { SessionAction, SessionSetup, UserChange } from './sessions/actions.ts';
+import type { FaultKind } from '../../../programs/scenario.ts';
+import { Random } from '../../../simulation/random.ts';
+import { EPISODE_MS, type ServerScenario } from '../scenario.ts';
+import type { ScheduledCall } from '../scheduledCall.ts';
+import type { SessionAction, SessionSetup, UserChange } from './actions.ts';
 import {
   ADMIN,
   LAST_KEY,
@@ -23,65 +17,61 @@ import {
   SERVER_PASSWORD,
   SESSION_KEYS,
   USERS,
-} from './sessions/history.ts';
-import { ActionGenerator, FOCUSES, type Focus } from './sessions/randomActions.ts';
-import { afterChange, INITIAL_ACCOUNTS } from './sessions/rights.ts';
+} from './history.ts';
+import { ActionGenerator, FOCUSES, type Focus } from './randomActions.ts';
+import { afterChange, INITIAL_ACCOUNTS } from './rights.ts';
 
 export const ROUND_MS = 200;
 
 /** After the first episode, rounds take place at up to this many faults. */
 const MAX_LATER_ROUNDS = 40;
 
-/** Rounds after the last fault. Without them, a service that was down for the whole episode would answer nothing. */
-const CALM_ROUNDS = 18;
+/** The time for rounds after the last fault. Without them, a service that was down for the whole episode would answer nothing. */
+const CALM_MS = 3_600;
 
-/** The checker follows one sequence of revisions, which servers of an earlier release do not report. */
-export const canHaveSessions = (
-  { type }: ServiceDeployment,
-  { earlier, tasks }: Partial<ServerScenarioOptions>,
-): boolean => type === 'IronRSLStore' && earlier === undefined && !tasks?.includes('restore');
+const REPEATED_ROUNDS = 3;
 
-export function randomSessionScenario(
-  random: Random,
-  served: ServiceDeployment,
-  options: ServerScenarioOptions,
-): ServerScenario {
-  const clientKinds = ['session', 'monitor', 'stranger'] as const;
-  const tasks = served.tasks.filter((task) => task !== 'restore');
-  const base = randomScenario(random, { ...served, clientKinds, tasks }, options);
-  const login = random.happens(0.8) ? 'users' : random.pick(['password', 'none'] as const);
-  const faults: Fault[] = base.faults.filter(
-    ({ program }) => !(program in CLIENTS) || clientKinds.some((kind) => kind === CLIENTS[program]),
-  );
-  const rounds = new Rounds(random, login, base.setup.servers);
-  const later = faults.map(({ at }) => at).filter((at) => at > EPISODE_MS);
-  for (let at = ROUND_MS; at < Math.min(options.duration, EPISODE_MS) - ROUND_MS; at += ROUND_MS) {
+export interface SessionWorkload {
+  readonly kinds: readonly FaultKind[];
+  /** The times of the rounds. */
+  readonly times: readonly number[];
+  readonly focus?: Focus;
+  /** True if rounds repeat earlier ones. */
+  readonly repeats?: boolean;
+}
+
+/** The times of rounds in the first episode, at some later faults, and after the last one. */
+export function roundTimes(random: Random, { faults, healsAt }: ServerScenario, gap: number): readonly number[] {
+  const first = Math.max(0, Math.floor((Math.min(healsAt, EPISODE_MS) - ROUND_MS - 1) / gap));
+  const later = faults.map(({ at }) => at).filter((at) => at > EPISODE_MS && at < healsAt);
+  return [
+    ...Array.from({ length: first }, (_, index) => ROUND_MS + index * gap),
+    ...later.sort((a, b) => a - b).filter(() => random.happens(MAX_LATER_ROUNDS / later.length)),
+    ...Array.from({ length: CALM_MS / gap }, (_, index) => healsAt + index * ROUND_MS),
+  ];
+}
+
+export function withSessions(random: Random, base: ServerScenario, workload: SessionWorkload): ServerScenario {
+  const rounds = new Rounds(random, base, workload);
+  const faults = [...base.faults];
+  for (const at of workload.times) {
     rounds.add(at);
     // After a pause, a server reads the requests of all users in one turn.
-    const program = `server${rounds.server + 1}`;
     const length = Math.min(ROUND_MS, 2 * base.latency);
-    if (options.kinds.includes('pause') && random.happens(0.3))
-      faults.push({ kind: 'pause', program, at, for: length, by: 0 });
+    if (workload.kinds.includes('pause') && at + length < base.healsAt && random.happens(0.3))
+      faults.push({ kind: 'pause', program: `server${rounds.server + 1}`, at, for: length, by: 0 });
   }
-  for (const at of later.sort((a, b) => a - b))
-    if (random.happens(MAX_LATER_ROUNDS / later.length)) rounds.add(at);
-  for (let count = 0; count < CALM_ROUNDS; count++) rounds.add(base.healsAt + count * ROUND_MS);
-  const others = base.calls.filter(
-    ({ client, op }) => client === OPERATOR || (op === 'probe' && CLIENTS[client] !== 'session'),
-  );
+  // The model of sessions has no budget.
+  const { storeBytes: _, ...limits } = base.setup.limits ?? {};
   return {
     ...base,
     faults,
-    setup: {
-      ...base.setup,
-      tls: base.setup.tls || login === 'users',
-      sessions: { login, respTls: random.happens(0.15) },
-    },
-    calls: [...others, ...rounds.calls].sort((a, b) => a.at - b.at),
+    setup: { ...base.setup, limits },
+    calls: [...base.calls, ...rounds.calls].sort((a, b) => a.at - b.at),
   };
 }
 
-export class Rounds {
+class Rounds {
   readonly calls: ScheduledCall[] = [];
   /** The index of the server that most Redis connections use. */
   readonly server: number;
@@ -89,21 +79,28 @@ export class Rounds {
   readonly #login: SessionSetup['login'];
   readonly #focus: Focus;
   readonly #hasSlowReaders: boolean;
+  /** A restored service adds the users of its service file again. */
+  readonly #mayRemoveUsers: boolean;
+  /** The seeds of the rounds that are repeated, if any are. */
+  readonly #seeds: readonly number[];
   #accounts = INITIAL_ACCOUNTS;
   #rounds = 0;
   #values = 0;
 
   constructor(
     random: Random,
-    login: SessionSetup['login'],
-    servers: number,
-    { focus = random.pick<Focus>(FOCUSES), hasSlowReaders = false } = {},
+    { setup, calls }: ServerScenario,
+    { focus = random.pick<Focus>(FOCUSES), repeats }: SessionWorkload,
   ) {
+    const { limits = {}, sessions } = setup;
+    const login = sessions?.login ?? 'none';
     this.#random = random;
     this.#login = login;
-    this.server = random.below(servers);
+    this.server = random.below(setup.servers);
     this.#focus = focus;
-    this.#hasSlowReaders = hasSlowReaders;
+    this.#hasSlowReaders = 'backlog' in limits || 'unsentBytes' in limits;
+    this.#mayRemoveUsers = !calls.some(({ op }) => op === 'restore');
+    this.#seeds = repeats ? Array.from({ length: REPEATED_ROUNDS }, () => random.below(2 ** 30)) : [];
     for (const name of login === 'users' ? USERS : []) {
       this.#setUp(0, name);
       if (focus === 'switch' || random.happens(0.4)) this.#grant(0, name);
@@ -132,7 +129,7 @@ export class Rounds {
     const name = this.#random.pick(USERS);
     const later = at + ROUND_MS / 2;
     const granted = PREFIXES.filter((prefix) => prefix && this.#accounts[name]?.rights[prefix]);
-    if (random.happens(0.06)) {
+    if (this.#mayRemoveUsers && random.happens(0.06)) {
       this.#change(at, { type: 'removeUser', name });
       this.#change(later, { type: 'addUser', name });
       this.#change(later, { type: 'grant', name, prefix: random.pick(['', 'a']), access: 'write' });
@@ -154,8 +151,9 @@ export class Rounds {
 
   add(at: number): void {
     const random = this.#random;
-    const seed = random.below(2 ** 30);
-    const isSame = random.happens(0.7);
+    const repeated = this.#seeds[this.#rounds % REPEATED_ROUNDS];
+    const seed = repeated ?? random.below(2 ** 30);
+    const isSame = repeated !== undefined || random.happens(0.7);
     const generator = (isShared = isSame) =>
       new ActionGenerator(isShared ? new Random(seed) : random, () => ++this.#values);
     // Faults and revocations end streams, so new ones start regularly.

@@ -1,0 +1,86 @@
+/** # What the lock clients do, and what they report. They also watch and write keys, under changing rights. */
+import { z } from 'zod';
+import type { Access } from '../../../../impl/store/users.ts';
+
+/** In a service with users, each client is the user of its name. */
+export const LOCK_USERS = ['client1', 'client2', 'client3', 'client4'];
+/** Changes their rights. */
+export const GRANTER = 'granter';
+export const LOCK_CLIENTS = [...LOCK_USERS, GRANTER];
+
+/** The deadlines of `properties.ts` are those of servers with this heartbeat period. */
+export const HEARTBEAT_MS = 150;
+
+/** A holder tolerates 10 % between its clock and the leader's. */
+export const DRIFT_PERCENT = 4;
+
+/** The length of a fault that clients must work around instead of waiting for its end. */
+export const OUTAGE_MS = 12_000;
+
+/** This budget for changes has room for the keys of all changes in flight. */
+export const SMALL_CHANGES_BYTES = 4_000;
+
+/** The prefix of all their keys. No other client writes there. */
+export const ROOT = 'k/';
+/** The prefixes for which rights change. */
+export const AREAS = ['k/a/', 'k/b/', 'k/lock/'];
+export const KEYS = ['k/a/', 'k/a/1', 'k/a/10', 'k/b/1', 'k/b/2'];
+export const LOCKS = ['k/lock/1', 'k/lock/10'];
+/** No key with this prefix is written before the end of a behaviour. */
+export const IDLE_PREFIX = 'k/idle/';
+
+export const WRITES = ['set', 'delete', 'create', 'move', 'expire', 'persist'] as const;
+export const READS = ['get', 'ttl', 'list', 'holder'] as const;
+/** `forge` sends a request that only servers or administrators may send. */
+const OPERATIONS = [
+  ...WRITES,
+  ...READS,
+  'lock',
+  'tryLock',
+  'watch',
+  'forge',
+  'grant',
+] as const;
+
+const time = z.int().min(0).max(1e6);
+
+export const lockAction = z.strictObject({
+  op: z.enum(OPERATIONS),
+  key: z.string().max(100),
+  /** The value is padded to this length. */
+  bytes: z.int().min(0).max(1e5).optional(),
+  ttl: time.optional(),
+  /** How long a lock is held, or how long a watcher takes for each change. */
+  holdMs: time.optional(),
+  /** When the client gives up the call. */
+  timeout: time.optional(),
+  user: z.string().optional(),
+  /** A `grant` without it revokes the right, so that the user may write again. */
+  access: z.enum(['none', 'read', 'write']).optional(),
+});
+
+export type LockAction = Readonly<z.infer<typeof lockAction>>;
+
+/** A call of the library. A `message` is a request in the history of the store, with its bytes as `value`. */
+export interface LibraryCall {
+  readonly op: (typeof OPERATIONS)[number] | 'isHeld' | 'release' | 'see' | 'message';
+  /** A key, a prefix or the name of a lock. */
+  readonly key: string;
+  readonly value?: string | undefined;
+  readonly ttl?: number | undefined;
+  /** The id of the scheduled call that this call belongs to. */
+  readonly id?: number | undefined;
+  /** For a watch: how long its reader takes for each change. */
+  readonly holdMs?: number | undefined;
+  /** Its signal is aborted after this time. */
+  readonly timeout?: number | undefined;
+  readonly user?: string | undefined;
+  readonly access?: Access | undefined;
+  /** The service to which a `message` was sent. */
+  readonly service?: string;
+}
+
+/** The replies of calls that end with a documented error. */
+export const DENIED = '(denied)';
+export const FORGOTTEN = '(forgotten)';
+export const GAVE_UP = '(gave up)';

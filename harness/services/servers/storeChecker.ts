@@ -1,0 +1,150 @@
+/**
+ * # The checks of a store
+ *
+ * Each group of clients has an oracle of its own. The requests of the key clients and the lock clients are linearizable,
+ * as in any service. The lock clients' calls also have the properties of `locks/properties.ts`. The session clients'
+ * calls match the model in `sessions`.
+ */
+import { LEADER_LINE } from '../../../impl/main/rsl/server.ts';
+import { HistoryViolation } from '../../../refinement/framework/linearizability.ts';
+import { type BoundaryViolation, LivenessViolation, RuntimeViolation } from '../../../refinement/framework/violation.ts';
+import { formatMoment } from '../../programs/causes.ts';
+import type { ProgramStep, SavedFiles, StepOutput } from '../../programs/worldMessages.ts';
+import type { AnyProtocolChange } from '../../simulation/mutation/protocolChanges.ts';
+import { CLIENTS, DEPLOYMENTS } from './deployments.ts';
+import type { FileCheckers } from './evidence.ts';
+import type { LibraryCall } from './locks/calls.ts';
+import { type Counterexample, RESILIENCE, SAFETY, TIMELINESS } from './locks/properties.ts';
+import { type ObservedCall, Timeline } from './locks/timeline.ts';
+import type { ServerScenario } from './scenario.ts';
+import { ServerChecker } from './serverChecker.ts';
+import { checkSessions } from './sessions/check.ts';
+import { SessionFault, StreamFault, sessionHistoryOf } from './sessions/history.ts';
+
+export class StoreChecker extends ServerChecker {
+  protected readonly timeline: Timeline;
+  /** The lock clients' calls in flight, keyed like `calls`. */
+  readonly #pending = new Map<string, ObservedCall>();
+  /** The operator's tasks that are done. */
+  readonly #tasks = new Set<string>();
+
+  /** `hasDeadlines` is true if the servers are fast enough for the deadlines of the lock clients. */
+  constructor(scenario: ServerScenario, checkers: FileCheckers, change?: AnyProtocolChange, hasDeadlines = false) {
+    super(DEPLOYMENTS.store, scenario, checkers, change);
+    this.timeline = new Timeline(scenario, hasDeadlines);
+  }
+
+  override checkStep(step: ProgramStep): void {
+    const { fault, time, program, sent } = step;
+    const { packets, faults } = this.timeline;
+    this.timeline.now = time;
+    packets.set(program, (packets.get(program) ?? 0) + sent.length);
+    if (fault) faults.push(fault);
+    super.checkStep(step);
+  }
+
+  protected override onOutput(step: ProgramStep, output: StepOutput): void {
+    super.onOutput(step, output);
+    const { program, time } = step;
+    if (output.type === 'line' && output.text === LEADER_LINE) this.timeline.elections.push(time);
+    if (output.type === 'reply') this.#noteMeetings(`${program} ${output.text}`);
+    if (!('call' in output) || CLIENTS[program] !== 'locks') return;
+    const name = `${program} ${output.call}`;
+    const index = this.steps.length - 1;
+    if (output.type === 'call') {
+      const request = output.value as LibraryCall;
+      if (request.op === 'message') return;
+      const times = { start: time, end: Number.POSITIVE_INFINITY, steps: [index] };
+      const call = { ...request, ...times, client: program, text: output.text ?? '', isAnswered: false };
+      this.timeline.calls.push(call);
+      this.#pending.set(name, call);
+      return;
+    }
+    const call = this.#pending.get(name);
+    if (call === undefined) return;
+    this.#pending.delete(name);
+    call.steps.push(index);
+    Object.assign(call, { end: time, text: output.text }, 'value' in output && { isAnswered: true, reply: output.value });
+  }
+
+  /** Reports the goals of features that meet the operator's tasks. */
+  #noteMeetings(reply: string): void {
+    const task = /^operator (restore|replace|upgrade) /.exec(reply)?.[1];
+    if (task) this.#tasks.add(task);
+    for (const done of this.#tasks) this.goals.evaluate(`after ${done}: ${reply}`);
+  }
+
+  override finish(filesOf: (machine: string) => SavedFiles): void {
+    this.#checkProperties();
+    super.finish(filesOf);
+  }
+
+  protected override checkHistories(): void {
+    super.checkHistories();
+    if (this.timeline.scenario.calls.some(({ op }) => op === 'session')) this.#checkSessions();
+  }
+
+  #checkProperties(): void {
+    for (const [clause, counterexamples] of Object.entries(SAFETY))
+      for (const calls of counterexamples(this.timeline))
+        throw this.#violation(RuntimeViolation, clause, calls);
+    for (const [clause, counterexamples] of Object.entries(TIMELINESS))
+      for (const calls of counterexamples(this.timeline))
+        throw this.#violation(LivenessViolation, `${clause} while nothing is wrong`, calls);
+    for (const [clause, counterexamples] of Object.entries(RESILIENCE))
+      for (const calls of counterexamples(this.timeline))
+        throw this.#violation(LivenessViolation, clause, calls);
+  }
+
+  #violation(
+    Violation: typeof RuntimeViolation | typeof LivenessViolation,
+    failed: string,
+    counterexample: Counterexample,
+  ): BoundaryViolation {
+    const calls = 'due' in counterexample ? counterexample.calls : counterexample;
+    this.causes = calls.flatMap(({ steps }) => steps);
+    const violation = new Violation(this.locationOf(this.causes.at(-1) ?? 0), { failed });
+    const moment = (step?: number) =>
+      step === undefined ? 'the end' : formatMoment(this.steps, step);
+    violation.story = calls.map(
+      ({ client, text, steps: [start, end] }) =>
+        `    ${client}, from ${moment(start)} to ${moment(end)}: ${text}`,
+    );
+    const last = calls.at(-1) as ObservedCall;
+    if ('due' in counterexample) {
+      const { client, due } = counterexample;
+      this.addContact(violation, { client, from: last.start, until: due });
+    } else if (last.op === 'isHeld') {
+      // The history records the same check as a request.
+      const check = [...this.calls.values()].find(
+        ({ startStep, text }) =>
+          startStep === last.steps[0] && text?.startsWith(`message isHeld of lock "${last.key}"`),
+      );
+      const history = this.histories().findLast(({ calls }) => calls.some(({ original }) => original === check));
+      if (history) this.addDiagnosis(violation, history, check);
+    }
+    return violation;
+  }
+
+  #checkSessions(): void {
+    const { limits = {}, sessions } = this.timeline.scenario.setup;
+    const login = sessions?.login ?? 'none';
+    const history = { login, limits, ...sessionHistoryOf(this.steps, [...this.calls.values()]) };
+    try {
+      const isDecided = checkSessions(history, (goal) => this.goals.evaluate(`judge ${goal}`));
+      this.addStats({ calls: history.calls.length, undecided: Number(!isDecided) });
+    } catch (error) {
+      if (!(error instanceof SessionFault)) throw error;
+      this.causes = error.steps;
+      const violation = new HistoryViolation(
+        this.locationOf(error.steps[0] ?? 0),
+        { failed: error.message },
+        error.detail.map((line) => `    ${line}`),
+      );
+      const [until = 0, from = until] = error.steps.map((step) => this.steps[step]?.time);
+      if (error instanceof StreamFault)
+        this.addContact(violation, { client: violation.place.host, from, until });
+      throw violation;
+    }
+  }
+}
