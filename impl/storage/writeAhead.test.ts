@@ -92,6 +92,15 @@ describe('the write-ahead queue', () => {
     expect(ledger.records).toEqual(received);
   });
 
+  test('keeps the long record of a short packet in order, as a checkpoint needs', () => {
+    const recordOf = ({ bytes }) => [`${bytes}` === 'checkpoint' ? Buffer.alloc(400) : bytes];
+    queue = new WriteAheadQueue({ recordOf }, store, 100);
+    arrive('checkpoint', 'vote');
+    queue.write();
+    flushes.shift()?.();
+    expect([receive(), receive()]).toEqual(['checkpoint', 'vote']);
+  });
+
   test('is full at its byte limit or its packet limit', () => {
     queue.push({ src: 'client', bytes: new Uint8Array(2 ** 24 - 1) });
     expect(queue.isFull).toBe(false);

@@ -5,8 +5,9 @@
  * packets without a record pass immediately. A batch is written only after the host has received all of the previous
  * one. The store is therefore quiet between batches, even under load.
  *
- * A packet with a long record, such as a snapshot, does not block the others: each batch carries one part of the
- * record. The store is not quiet until all parts are written.
+ * A long packet, such as a snapshot, does not block the others: each batch carries one part of its record. The store is
+ * not quiet until all parts are written. The long record of a short packet is never overtaken, because the host has
+ * derived it from the records before it.
  *
  * The queue has no timers; the host's runner calls `write` after each turn.
  */
@@ -26,7 +27,7 @@ const MAX_HELD = new Limit(16_384, {
   goal: 'the write-ahead queue is full',
 });
 
-/** Records of at least this size are written in parts. The queue is also full when this many bytes are waiting. */
+/** Packets of at least this size are written in parts. The queue is also full when this many bytes are waiting. */
 const LONG_BYTES = new Limit(16 * 1024 * 1024, {
   name: 'longRecordBytes',
   scope: 'server',
@@ -89,12 +90,9 @@ export class WriteAheadQueue {
       this.#unlogged.push(packet);
       return;
     }
-    const length = lengthOf(record);
-    (LONG_BYTES.hitIf(length >= this.#longBytes) ? this.#long : this.#held).push({
-      packet,
-      record,
-    });
-    this.#heldBytes += length;
+    const isLong = LONG_BYTES.hitIf(packet.bytes.length >= this.#longBytes);
+    (isLong ? this.#long : this.#held).push({ packet, record });
+    this.#heldBytes += lengthOf(record);
   }
 
   /** The next packet for the host. */
