@@ -52,7 +52,7 @@ test('names the servers of the first and last packets, and what happened to them
   expect(new Set(steps)).toEqual(new Set([0, 1, 2, 3, 4, 5, 8, 9, 10]));
 });
 
-test('says so if there was no packet and no fault', () => {
+test('reports that there was no packet and no fault', () => {
   expect(explain([send('client', 5, 'server1')], 0, 5).lines.join('\n')).toMatch(
     /sent nothing to a server\n.*received nothing from a server\n.*\n {2}no machine had a fault$/,
   );

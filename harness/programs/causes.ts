@@ -19,6 +19,8 @@ export interface ServerRoles {
   isServer(machine: string): boolean;
   /** The line that a server prints when it becomes the leader. */
   readonly leaderLine: string;
+  /** The note of a server that adopts the state of another. */
+  readonly transferNote?: string;
 }
 
 /** A period of one client, in simulated time. */
@@ -41,7 +43,7 @@ interface MachineEvent {
   readonly machine: string;
   /** The other end, for a fault of one link. */
   readonly peer?: string | undefined;
-  readonly kind: 'fault' | 'start' | 'restart' | 'exit' | 'election' | 'warning';
+  readonly kind: 'fault' | 'start' | 'restart' | 'exit' | 'election' | 'transfer' | 'warning';
   readonly text: string;
 }
 
@@ -52,7 +54,7 @@ const WARNING = /^(?:ERROR|WARNING) - /;
 export const formatTime = (time: number): string => `${showCount(Math.floor(time))} ms`;
 
 /** Such as `1,200 ms (step 40)`. */
-export const formatMoment = (steps: readonly ProgramStep[], step: number): string =>
+export const formatStepTime = (steps: readonly ProgramStep[], step: number): string =>
   `${formatTime(steps[step]?.time ?? 0)} (step ${step})`;
 
 /** Names the servers that a client exchanged packets with, and lists what last happened to them and to the links. */
@@ -73,13 +75,13 @@ export function explainContact(
     (packet) => packet !== undefined,
   );
   const reply = received.at(-1);
-  const moment = (step = 0): string => formatMoment(steps, step);
+  const timestamp = (step = 0): string => formatStepTime(steps, step);
   const sentLines = shownSent.map((packet) => {
     const { server, text, sentBy, receivedBy } = packet;
     const fate =
-      receivedBy === undefined ? 'had not read it by then' : `read it at ${moment(receivedBy)}`;
+      receivedBy === undefined ? 'had not read it by then' : `read it at ${timestamp(receivedBy)}`;
     const which = packet === last ? 'last' : 'first';
-    return `  ${client} ${which} sent ${text} to ${server} at ${moment(sentBy)}; ${server} ${fate}`;
+    return `  ${client} ${which} sent ${text} to ${server} at ${timestamp(sentBy)}; ${server} ${fate}`;
   });
   const packets = reply ? [...shownSent, reply] : shownSent;
   const servers = packets.map(({ server }) => server);
@@ -88,10 +90,10 @@ export function explainContact(
     `Packets between ${client} and the servers, until ${formatTime(until)}:`,
     ...(last ? sentLines : [`  ${client} sent nothing to a server`]),
     reply
-      ? `  ${client} last received ${reply.text} from ${reply.server} at ${moment(reply.receivedBy)}`
+      ? `  ${client} last received ${reply.text} from ${reply.server} at ${timestamp(reply.receivedBy)}`
       : `  ${client} received nothing from a server`,
     'What last happened to these machines, and to the leader:',
-    ...events.map(({ step, machine, text }) => `  ${machine} at ${moment(step)}: ${text}`),
+    ...events.map(({ step, machine, text }) => `  ${machine} at ${timestamp(step)}: ${text}`),
     ...(steps.some(({ fault }) => fault) ? [] : ['  no machine had a fault']),
   ];
   return {
@@ -174,7 +176,7 @@ function latestEvents(
 function eventsIn(
   { program: machine, action, fault, output }: ProgramStep,
   step: number,
-  { isServer, leaderLine }: ServerRoles,
+  { isServer, leaderLine, transferNote }: ServerRoles,
 ): readonly MachineEvent[] {
   const events: MachineEvent[] = [];
   const add = (kind: MachineEvent['kind'], text: string, peer?: string): void => {
@@ -185,6 +187,7 @@ function eventsIn(
   if (action === 'restart' || action === 'start') add(action, `${action}s`);
   for (const each of output) {
     if (each.type === 'exit') add('exit', each.text);
+    if (each.type === 'note' && each.text === transferNote) add('transfer', each.text);
     if (each.type !== 'line') continue;
     if (each.text === leaderLine) add('election', 'becomes the leader');
     if (WARNING.test(each.text)) add('warning', `prints "${shorten(each.text)}"`);

@@ -13,7 +13,7 @@ import {
   type Cause,
   type ClientPeriod,
   explainContact,
-  formatMoment,
+  formatStepTime,
   formatTime,
   type ServerRoles,
 } from './causes.ts';
@@ -160,7 +160,7 @@ export abstract class ProgramChecker {
     const cite = (call: HistoryCall, end: 'startStep' | 'endStep'): string => {
       const step = calls[history.indexOf(call)]?.original[end] ?? 0;
       steps.push(step);
-      return formatMoment(this.steps, step);
+      return formatStepTime(this.steps, step);
     };
     const diagnosis = newModel().diagnose?.(
       history,

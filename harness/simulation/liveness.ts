@@ -77,7 +77,7 @@ export function livenessViolation<Payload>(
   const timeout =
     busyAt === undefined
       ? `${names}: not within ${bound} ms of virtual time`
-      : `a host always has something to do at ${busyAt} ms, so no time passes; still missing: ${names}`;
+      : `a host always has something to do at ${busyAt} ms, so no time passes${names === property ? '' : `; still missing: ${names}`}`;
   const failed = check.failure ?? timeout;
   const location = { host: names, step, action: 'wait' };
   const violation = new LivenessViolation(location, { failed: property, because: [{ failed }] });

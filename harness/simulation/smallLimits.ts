@@ -31,7 +31,15 @@ export const probeGoalsIn = (scopes: readonly ProbeScope[]): readonly string[] =
     .sort();
 
 /** Other limits take effect only when these are reached. */
-const PREREQUISITES = ['longLogBytes', 'snapshotWriteBytes', 'longBytes', 'changesBytes'];
+const PREREQUISITES = [
+  'longLogBytes',
+  'snapshotWriteBytes',
+  'longBytes',
+  'changesBytes',
+  'tableBlockSize',
+  'packedEntries',
+  'pooledBytes',
+];
 
 /** Lowers a random subset, because one small limit may keep another from being reached. */
 export const randomLimits = (

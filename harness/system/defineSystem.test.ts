@@ -257,10 +257,10 @@ describe('in a test suite', () => {
 });
 
 test('a violation names each unmet liveness property once', () => {
-  const eventually = { 'each job is done': () => false, 'nobody waits': () => false };
+  const eventually = { 'each job is done': () => false, 'the queue is empty': () => false };
   const { refusal } = run(counting({ eventually, within: 100 })).failure;
   expect(refusal.clause).toBe('each job is done: not within 100 ms of virtual time');
   for (const name of Object.keys(eventually)) expect(refusal.message.split(name)).toHaveLength(2);
-  const earlier = refusal.clause.replace(': ', ': each job is done, nobody waits: ');
+  const earlier = refusal.clause.replace(': ', ': each job is done, the queue is empty: ');
   expect(violationKey({ ...refusal, clause: earlier })).toBe(violationKey(refusal));
 });

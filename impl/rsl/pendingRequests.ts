@@ -232,13 +232,13 @@ export interface ClientLoad {
 
 export const MAX_CLIENT_REQUESTS = new Limit(256, {
   name: 'clientLoad',
-  scope: 'replica',
+  scope: 'replicaServer',
   small: [2, 4],
   goal: 'a replica holds back one client',
 });
 export const MAX_CLIENT_COST = new Limit(64 * 1024 * 1024, {
   name: 'clientLoadBytes',
-  scope: 'replica',
+  scope: 'replicaServer',
   small: [600, 2_000],
   goal: 'a replica holds back one client because of its bytes',
 });
@@ -246,7 +246,7 @@ export const MAX_CLIENT_COST = new Limit(64 * 1024 * 1024, {
 /** The limit for all clients together, in bytes. */
 export const MAX_LOAD = new Limit(256 * 1024 * 1024, {
   name: 'load',
-  scope: 'replica',
+  scope: 'replicaServer',
   small: [2_000, 6_000],
   goal: 'a replica holds back all clients',
 });

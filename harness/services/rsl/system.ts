@@ -22,11 +22,10 @@ export const system: System = {
   name: 'rsl',
   about: 'replicas run one application, with Multi-Paxos',
   campaigns: [
-    withSmallLimits(
-      withSettings(anyService(rslHostCampaign)),
-      ['memory', 'replica', 'store'],
-      (config) => !config['availability'],
-    ),
+    withSmallLimits(withSettings(anyService(rslHostCampaign)), {
+      scopes: ['memory', 'replica', 'store'],
+      mayLower: (config) => !config['availability'],
+    }),
     withSettings(anyService(rslProtocolCampaign)),
   ],
   exploration: async () => (await import('./explorer/exploration.ts')).exploration,

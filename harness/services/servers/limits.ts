@@ -18,7 +18,7 @@ const REPLICA = ['memory', 'server', 'replica', 'replicaServer'] as const;
 const SCOPES: Readonly<Record<string, readonly ProbeScope[]>> = {
   IronRSLKV: REPLICA,
   IronRSLStore: [...REPLICA, 'store', 'storeServer', 'storeReplies'],
-  IronSHT: ['memory', 'server', 'table'],
+  IronSHT: ['memory', 'server', 'table', 'tableServer'],
 };
 
 /** An earlier release keeps its own limits, so only those of the disk may differ then. */

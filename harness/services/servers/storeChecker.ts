@@ -7,8 +7,12 @@
  */
 import { LEADER_LINE } from '../../../impl/main/rsl/server.ts';
 import { HistoryViolation } from '../../../refinement/framework/linearizability.ts';
-import { type BoundaryViolation, LivenessViolation, RuntimeViolation } from '../../../refinement/framework/violation.ts';
-import { formatMoment } from '../../programs/causes.ts';
+import {
+  type BoundaryViolation,
+  LivenessViolation,
+  RuntimeViolation,
+} from '../../../refinement/framework/violation.ts';
+import { formatStepTime } from '../../programs/causes.ts';
 import type { ProgramStep, SavedFiles, StepOutput } from '../../programs/worldMessages.ts';
 import type { AnyProtocolChange } from '../../simulation/mutation/protocolChanges.ts';
 import { CLIENTS, DEPLOYMENTS } from './deployments.ts';
@@ -29,7 +33,12 @@ export class StoreChecker extends ServerChecker {
   readonly #tasks = new Set<string>();
 
   /** `hasDeadlines` is true if the servers are fast enough for the deadlines of the lock clients. */
-  constructor(scenario: ServerScenario, checkers: FileCheckers, change?: AnyProtocolChange, hasDeadlines = false) {
+  constructor(
+    scenario: ServerScenario,
+    checkers: FileCheckers,
+    change?: AnyProtocolChange,
+    hasDeadlines = false,
+  ) {
     super(DEPLOYMENTS.store, scenario, checkers, change);
     this.timeline = new Timeline(scenario, hasDeadlines);
   }
@@ -55,7 +64,13 @@ export class StoreChecker extends ServerChecker {
       const request = output.value as LibraryCall;
       if (request.op === 'message') return;
       const times = { start: time, end: Number.POSITIVE_INFINITY, steps: [index] };
-      const call = { ...request, ...times, client: program, text: output.text ?? '', isAnswered: false };
+      const call = {
+        ...request,
+        ...times,
+        client: program,
+        text: output.text ?? '',
+        isAnswered: false,
+      };
       this.timeline.calls.push(call);
       this.#pending.set(name, call);
       return;
@@ -64,7 +79,11 @@ export class StoreChecker extends ServerChecker {
     if (call === undefined) return;
     this.#pending.delete(name);
     call.steps.push(index);
-    Object.assign(call, { end: time, text: output.text }, 'value' in output && { isAnswered: true, reply: output.value });
+    Object.assign(
+      call,
+      { end: time, text: output.text },
+      'value' in output && { isAnswered: true, reply: output.value },
+    );
   }
 
   /** Reports the goals of features that meet the operator's tasks. */
@@ -104,11 +123,11 @@ export class StoreChecker extends ServerChecker {
     const calls = 'due' in counterexample ? counterexample.calls : counterexample;
     this.causes = calls.flatMap(({ steps }) => steps);
     const violation = new Violation(this.locationOf(this.causes.at(-1) ?? 0), { failed });
-    const moment = (step?: number) =>
-      step === undefined ? 'the end' : formatMoment(this.steps, step);
+    const timestamp = (step?: number) =>
+      step === undefined ? 'the end' : formatStepTime(this.steps, step);
     violation.story = calls.map(
       ({ client, text, steps: [start, end] }) =>
-        `    ${client}, from ${moment(start)} to ${moment(end)}: ${text}`,
+        `    ${client}, from ${timestamp(start)} to ${timestamp(end)}: ${text}`,
     );
     const last = calls.at(-1) as ObservedCall;
     if ('due' in counterexample) {
@@ -120,7 +139,9 @@ export class StoreChecker extends ServerChecker {
         ({ startStep, text }) =>
           startStep === last.steps[0] && text?.startsWith(`message isHeld of lock "${last.key}"`),
       );
-      const history = this.histories().findLast(({ calls }) => calls.some(({ original }) => original === check));
+      const history = this.histories().findLast(({ calls }) =>
+        calls.some(({ original }) => original === check),
+      );
       if (history) this.addDiagnosis(violation, history, check);
     }
     return violation;

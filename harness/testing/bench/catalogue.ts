@@ -1,4 +1,5 @@
 /** # All benchmarks, and the pages that show them */
+
 import { CLIENT_RACES, RACES } from './anomalies.ts';
 import { type Benchmark, FULL, type Page } from './benchmark.ts';
 import { CAMPAIGNS } from './campaigns.ts';
@@ -30,6 +31,7 @@ import { MOVING_KEYS } from './shtMove.ts';
 import { TRACES } from './traces.ts';
 import { TRANSFER } from './transfer.ts';
 import { WATCHES } from './watching.ts';
+import { WHOLE_SERVERS } from './wholeServers.ts';
 
 export const RESULT_PAGES: readonly Page[] = [
   {
@@ -46,7 +48,7 @@ export const RESULT_PAGES: readonly Page[] = [
       show sustained throughput, and a difference within the ranges means little.`,
     sections: {
       Campaigns: [CAMPAIGNS],
-      'Whole programs': [PROGRAMS, SERVER_PROGRAMS, COORDINATION],
+      'Whole programs': [PROGRAMS, SERVER_PROGRAMS, WHOLE_SERVERS, COORDINATION],
       'Real databases': [DATABASE_STARTS, RACES],
       Explorer: [EXPLORER],
       'Described systems': [DESCRIBED],

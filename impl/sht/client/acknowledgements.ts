@@ -9,13 +9,13 @@ import { Limit } from '../../framework/probes.ts';
 /** An acknowledgement is due after this many answers, bytes or milliseconds. */
 const ACK_EVERY = new Limit(64, {
   name: 'ackEvery',
-  scope: 'table',
+  scope: 'tableServer',
   small: [1, 3],
   goal: 'a client has many unacknowledged answers',
 });
 const ACK_BYTES = new Limit(256 * 1024, {
   name: 'ackBytes',
-  scope: 'table',
+  scope: 'tableServer',
   small: [1, 100],
   goal: 'a client has many unacknowledged bytes',
 });

@@ -232,7 +232,7 @@ const clampBound = (value: Bound): Bound =>
 /** Small enough for Node to allocate the copy from its buffer pool. */
 const MAX_SHARED_COPY_BYTES = new Limit(4000, {
   name: 'sharedCopyBytes',
-  scope: 'table',
+  scope: 'tableServer',
   small: [0, 10],
   goal: 'a client copies the answers of one message in several parts',
 });

@@ -79,7 +79,7 @@ export interface InFlightLimits {
  */
 const MAX_EXPECTED_ANSWER_BYTES = new Limit(4 * 1024 * 1024, {
   name: 'expectedAnswerBytes',
-  scope: 'table',
+  scope: 'tableServer',
   small: [1, 100],
   goal: 'a client narrows its window for long answers',
 });

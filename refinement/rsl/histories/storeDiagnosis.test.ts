@@ -104,7 +104,7 @@ test.for([
   [[deletion(10)], 50, /unless one of these calls took it:\n +eve .* 10, which got no reply/],
   [[deletion(150, 'deleted')], 200, /the key expired, unless one of these calls took it/],
   [[see('eve', 40, 1, 2, 'expired')], 200, /vanished before[\s\S]*at 42, eve saw the key expired/],
-])('tells the ways to lose a key apart: %#', ([between, bobAt, expected]) => {
+])('distinguishes the ways to lose a key: %#', ([between, bobAt, expected]) => {
   expect(textOf(...twoHolders(between, bobAt))).toMatch(expected);
 });
 

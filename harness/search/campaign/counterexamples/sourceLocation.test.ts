@@ -39,13 +39,11 @@ test('finds a clause where it is checked, not where its name is listed', () => {
 });
 
 test('finds a clause that two campaigns have in the one that failed', async () => {
-  await import('../../../services/coordination/checker.ts');
-  await import('../../../services/servers/serverChecker.ts');
-  const violation = violationAt('read', { failed: 'every call ends once the network works' });
-  expect(formatSourceLocations(violation, 'store').at(-1)).toContain('servers/serverChecker.ts');
-  expect(formatSourceLocations(violation, 'coordination').at(-1)).toContain(
-    'coordination/checker.ts',
-  );
+  await import('../../../services/rsl/historyRecorder.ts');
+  await import('../../../services/sht/historyRecorder.ts');
+  const violation = violationAt('read', { failed: 'every reply answers a request' });
+  for (const name of ['rsl', 'sht'])
+    expect(formatSourceLocations(violation, name).at(-1)).toContain(`${name}/historyRecorder.ts`);
 });
 
 const root = mkdtempSync(join(tmpdir(), 'source-'));

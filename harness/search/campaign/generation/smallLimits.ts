@@ -30,13 +30,20 @@ const limitedConfig = z.looseObject({
   limits: z.record(z.string(), smallLimits.valueType.optional()).optional(),
 });
 
-/** `mayLower` excludes configurations whose checks assume the standard limits. */
+interface SmallLimitOptions {
+  /** Their limits are lowered, and their probes are coverage goals. */
+  readonly scopes: readonly ProbeScope[];
+  /** Their limits are lowered too, but only few behaviours can reach them. */
+  readonly further?: readonly ProbeScope[];
+  /** Excludes configurations whose checks assume the standard limits. */
+  mayLower?(config: Readonly<Record<string, unknown>>): boolean;
+}
+
 export function withSmallLimits(
   service: AnyCampaignService,
-  scopes: readonly ProbeScope[],
-  mayLower: (config: Readonly<Record<string, unknown>>) => boolean = () => true,
+  { scopes, further = [], mayLower = () => true }: SmallLimitOptions,
 ): AnyCampaignService {
-  const choices = knobsIn(scopes);
+  const choices = knobsIn([...scopes, ...further]);
   const goals = probeGoalsIn(scopes);
   return {
     ...service,

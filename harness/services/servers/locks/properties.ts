@@ -5,10 +5,22 @@
  * counterexample, with the offending one last.
  */
 import type { Access } from '../../../../impl/store/users.ts';
-import { AREAS, DENIED, DRIFT_PERCENT, FORGOTTEN, GAVE_UP, IDLE_PREFIX, OUTAGE_MS, READS, ROOT, SMALL_CHANGES_BYTES, WRITES } from './calls.ts';
+import {
+  AREAS,
+  DENIED,
+  DRIFT_PERCENT,
+  FORGOTTEN,
+  GAVE_UP,
+  IDLE_PREFIX,
+  OUTAGE_MS,
+  READS,
+  ROOT,
+  SMALL_CHANGES_BYTES,
+  WRITES,
+} from './calls.ts';
 import type { ObservedCall, Timeline } from './timeline.ts';
 
-/** A counterexample in which a client waited in vain for its servers, from the start of the last call until `due`. */
+/** A counterexample in which a client got no correct answer between the start of the last call and `due`. */
 export interface Overdue {
   readonly calls: readonly ObservedCall[];
   readonly client: string;

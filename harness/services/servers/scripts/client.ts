@@ -17,11 +17,11 @@ import {
   awaitDeployment,
   checkExitCode,
   commandOf,
+  connectOptions,
   directory,
   httpGet,
   isLate,
   keyOption,
-  loginKey,
   NotExecutedError,
   pick,
   recordCall,
@@ -217,14 +217,23 @@ export class ScriptedClient {
       return connectRedis(this.#server ?? '', SERVICES[service].resp, this.#script.setup.sessions);
     }
     const { connectLibrary } = await import('./library.ts');
-    return connectLibrary(served, serviceFile(served, service), { relay: kind === 'relay', key: loginKey(this.#script, service) });
+    return connectLibrary(served, serviceFile(served, service), {
+      ...connectOptions(this.#script, service),
+      relay: kind === 'relay',
+    });
   }
 
   async #runCommand({ op, key, value, service }: ScriptRequest) {
     const { served, cli } = this.#script;
     const [verb, ...rest] =
       op === 'scan' ? ['list', PREFIX] : op === 'get' ? [op, key, '--json'] : [op, key, value];
-    const args = [served.shell ?? '', verb ?? '', serviceFile(served, service), ...rest, ...keyOption(this.#script, service)];
+    const args = [
+      served.shell ?? '',
+      verb ?? '',
+      serviceFile(served, service),
+      ...rest,
+      ...keyOption(this.#script, service),
+    ];
     const result = await this.#shell.run(this.#shell.name, commandOf(cli, args));
     checkExitCode(result, NO_VALUE);
     if (op === 'scan') return result.stdout.map((line) => line.replace(/\t.*/, ''));

@@ -1,4 +1,5 @@
 /** # Executes requests through the client libraries */
+import type { ConnectOptions } from '../../../../impl/rsl/client/client.ts';
 import { KvClient } from '../../../../impl/rsl/client/keyValueClient.ts';
 import { ShtClient } from '../../../../impl/sht/client/client.ts';
 import { StoreClient } from '../../../../impl/store/client/storeClient.ts';
@@ -16,13 +17,11 @@ export interface ScriptConnection {
 const textOf = (value: Uint8Array | string | undefined): string | undefined =>
   value === undefined ? value : Buffer.from(value).toString();
 
-/** Requests have no timeout, so that the checker notices a reply that never arrives. */
 export async function connectLibrary(
   { type }: ServiceDeployment,
   file: string,
-  login: { readonly relay: boolean; readonly key: string | undefined },
+  options: ConnectOptions,
 ): Promise<ScriptConnection> {
-  const options = { timeout: Number.POSITIVE_INFINITY, ...login };
   if (type === 'IronSHT') {
     const table = await ShtClient.connect(file, options);
     return { execute: (request) => executeOnTable(table, request), close: () => table.close() };

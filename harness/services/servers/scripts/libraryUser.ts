@@ -1,7 +1,5 @@
 /** # A user or the administrator, with the client library */
-import { type Suspension } from './suspension.ts';
-import { APP_USER } from '../deployments.ts';
-import { LOCK_USERS } from '../locks/calls.ts';
+
 import { ClientRefusedError, RequestRefusedError } from '../../../../impl/client/errors.ts';
 import { readServiceIdentity } from '../../../../impl/identity/identity.ts';
 import { OperationFailedError, StoreClient } from '../../../../impl/store/client/storeClient.ts';
@@ -9,18 +7,20 @@ import { StoreRequests } from '../../../../impl/store/client/storeRequests.ts';
 import { ChangesForgottenError } from '../../../../impl/store/client/storeWatch.ts';
 import { StoreUsers } from '../../../../impl/store/users.ts';
 import type { Shell } from '../../../programs/world/shell.ts';
-import { type DeployedServiceName, serviceFile } from '../deployments.ts';
+import { APP_USER, type DeployedServiceName, serviceFile } from '../deployments.ts';
+import { LOCK_USERS } from '../locks/calls.ts';
 import type { LibraryAction, Operation, SessionAction, UserChange } from '../sessions/actions.ts';
 import { ADMIN, DENIED, format, REJECTED, type Reply, USERS, userOf } from '../sessions/history.ts';
 import {
+  connectOptions,
   directory,
-  loginKey,
   NotExecutedError,
   observe,
   recordCall,
   retryUntilSuccess,
   type ScriptConfig,
 } from './script.ts';
+import type { Suspension } from './suspension.ts';
 
 /** A new watch replaces the oldest one beyond this number. */
 const MAX_WATCHES = 3;
@@ -85,9 +85,8 @@ export class LibraryUser {
     const { name } = this.#shell;
     const owner = name === ADMIN ? 'admin1' : userOf(name);
     return StoreClient.connect(serviceFile(this.#script.served, service), {
-      timeout: Number.POSITIVE_INFINITY,
+      ...connectOptions(this.#script, service, owner),
       relay: owner === USERS.at(-1),
-      key: loginKey(this.#script, service, owner),
     }).catch((error: Error) => {
       const isRejected = /accepts this client|has been removed/.test(error.message);
       throw isRejected ? new ClientRefusedError([]) : new NotExecutedError(error.message);
@@ -104,10 +103,12 @@ export class LibraryUser {
     if ('name' in action) return void (await this.#manage(new StoreUsers(store.client), action));
     switch (action.type) {
       case 'users':
-        return (await new StoreUsers(store.client).list()).filter(({ name }) => !OTHER_USERS.includes(name)).map(({ name, hasPassword, rights }) => [
-          ...[name, hasPassword],
-          rights.map(({ prefix, access }) => [`${prefix}`, access]).sort(),
-        ]);
+        return (await new StoreUsers(store.client).list())
+          .filter(({ name }) => !OTHER_USERS.includes(name))
+          .map(({ name, hasPassword, rights }) => [
+            ...[name, hasPassword],
+            rights.map(({ prefix, access }) => [`${prefix}`, access]).sort(),
+          ]);
       case 'as':
         return new StoreClient(store.client, this.#keyOf(action.user)).get(action.key);
       case 'status':

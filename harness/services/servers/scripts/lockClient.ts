@@ -17,7 +17,13 @@ import { type DeployedServiceName, serviceFile } from '../deployments.ts';
 import { FORGOTTEN, GRANTER, type LockAction } from '../locks/calls.ts';
 import { promptMs } from '../locks/timeline.ts';
 import { CallReporter } from './callReporter.ts';
-import { awaitDeployment, loginKey, retryUntilSuccess, type ScriptConfig, sleepUntil } from './script.ts';
+import {
+  awaitDeployment,
+  connectOptions,
+  retryUntilSuccess,
+  type ScriptConfig,
+  sleepUntil,
+} from './script.ts';
 import { Suspension } from './suspension.ts';
 
 type PlannedCall = LockAction & { readonly id: number };
@@ -47,7 +53,9 @@ export async function main(script: ScriptConfig, shell: Shell): Promise<void> {
   const reporter = new CallReporter(shell);
   let client: Client | undefined;
   const connect = (): Promise<Client> =>
-    retryUntilSuccess(() => suspension.connect(({ service }) => Client.connect(script, shell, reporter, service)));
+    retryUntilSuccess(() =>
+      suspension.connect(({ service }) => Client.connect(script, shell, reporter, service)),
+    );
   suspension.disconnect = () => {
     client?.close();
     client = undefined;
@@ -75,18 +83,28 @@ class Client {
   readonly #script: ScriptConfig;
   readonly #reporter: CallReporter;
 
-  static async connect(script: ScriptConfig, shell: Shell, reporter: CallReporter, service: DeployedServiceName): Promise<Client> {
+  static async connect(
+    script: ScriptConfig,
+    shell: Shell,
+    reporter: CallReporter,
+    service: DeployedServiceName,
+  ): Promise<Client> {
     const { name } = shell;
     const store = await StoreClient.connect(serviceFile(script.served, service), {
-      timeout: Number.POSITIVE_INFINITY,
+      ...connectOptions(script, service, name === GRANTER ? 'admin1' : name),
       retry: RETRY_MS,
       relay: script.setup.relayed?.includes(name) === true,
-      key: loginKey(script, service, name === GRANTER ? 'admin1' : name),
     });
     return new Client(store, script, reporter, name, service);
   }
 
-  private constructor(store: StoreClient, script: ScriptConfig, reporter: CallReporter, name: string, service: DeployedServiceName) {
+  private constructor(
+    store: StoreClient,
+    script: ScriptConfig,
+    reporter: CallReporter,
+    name: string,
+    service: DeployedServiceName,
+  ) {
     this.#unrecorded = store;
     this.#script = script;
     this.#reporter = reporter;
@@ -241,7 +259,10 @@ class Client {
         if (`${key}` === lastKey) return;
         if (holdMs) await sleep(holdMs);
       }
-      this.#reporter.require(options.signal.aborted || this.#store.client.closed.aborted, 'a watch goes on until it is stopped');
+      this.#reporter.require(
+        options.signal.aborted || this.#store.client.closed.aborted,
+        'a watch goes on until it is stopped',
+      );
     };
     while ((await this.#reporter.attempt(call, watch, signal)) === FORGOTTEN);
     await lastWrite;

@@ -1,4 +1,5 @@
 /** # The listener for the probes of one simulated process; see `impl/framework/probes.ts` */
+
 import { UNNUMBERED_WRITE } from '../../../../impl/apps/store.ts';
 import { CHANGE_KEPT, REVISIONS_SKIPPED } from '../../../../impl/apps/storeChanges.ts';
 import { STEP_TAKEN } from '../../../../impl/framework/hostRunner.ts';
@@ -8,6 +9,7 @@ import { REPLICA_CREATED } from '../../../../impl/rsl/replica.ts';
 import { SHT_HOST_CREATED } from '../../../../impl/sht/pacedHost.ts';
 import type { Shell } from '../../../programs/world/shell.ts';
 import type { SmallLimits } from '../../../simulation/smallLimits.ts';
+import { STATE_TRANSFER } from '../deployments.ts';
 import { reportStates } from '../twins/agreement.ts';
 import { attachTwin, type TwinContext } from '../twins/hostTwin.ts';
 import { replicaPart } from '../twins/replicaPart.ts';
@@ -42,7 +44,10 @@ class Listener implements ProbeListener {
     this.#limits = new Map(Object.entries(limits));
     this.#unreached = new Set(this.#limits.keys());
     this.#onTransfer = transferListener(shell);
-    this.#on(STEP_TAKEN, (action) => shell.mark(`takes ${action}`));
+    this.#on(STEP_TAKEN, (action) => {
+      if (action === 'adoptState') shell.addOutput({ type: 'note', text: STATE_TRANSFER });
+      shell.mark(`takes ${action}`);
+    });
     if (twins !== 'none') this.#attachTwins(twins === 'hosts');
     if (reportsChanges) this.#reportChanges();
   }

@@ -9,10 +9,10 @@ import type { Shell } from '../../../programs/world/shell.ts';
 import { HOME, type ProgramCommand } from '../../../programs/worldMessages.ts';
 import {
   APP_USER,
-  keyFile,
   type ClientOperation,
   type DeployedServiceName,
   DIRECTORY_FILE,
+  keyFile,
   type ServiceDeployment,
   type ServiceDirectory,
 } from '../deployments.ts';
@@ -72,10 +72,24 @@ export const commandOf = (file: string, args: readonly string[]): ProgramCommand
 });
 
 /** The key file with which a library client connects, if the service has users. */
-export const loginKey = ({ served, setup }: ScriptConfig, service: DeployedServiceName, owner = APP_USER): string | undefined =>
+export const loginKey = (
+  { served, setup }: ScriptConfig,
+  service: DeployedServiceName,
+  owner = APP_USER,
+): string | undefined =>
   setup.sessions?.login === 'users' ? keyFile(served, service, owner) : undefined;
 
-/** The same for a command. */
+/** A service with users lets a client connect only once it serves, and a restore may end it before. */
+const CONNECT_MS = 12_000;
+
+/** Requests have no timeout, so that the checker notices a reply that never arrives. */
+export const connectOptions = (...args: Parameters<typeof loginKey>) => ({
+  timeout: Number.POSITIVE_INFINITY,
+  key: loginKey(...args),
+  signal: AbortSignal.timeout(CONNECT_MS),
+});
+
+/** The option with which a command logs in. */
 export function keyOption(script: ScriptConfig, service: DeployedServiceName): readonly string[] {
   const key = loginKey(script, service);
   return key === undefined ? [] : ['--key', key];

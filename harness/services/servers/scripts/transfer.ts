@@ -5,7 +5,7 @@
  * the export's revision. The clients' keys in the export enter the history, as reads. Then the operator damages its
  * keys, and repairs them by an import. Either command may be interrupted first.
  */
-import { keyOption, loginKey } from './script.ts';
+
 import { setTimeout as sleep } from 'node:timers/promises';
 import { StoreClient } from '../../../../impl/store/client/storeClient.ts';
 import type { Shell } from '../../../programs/world/shell.ts';
@@ -16,6 +16,8 @@ import { printable } from '../twins/hostTwin.ts';
 import {
   checkExitCode,
   commandOf,
+  connectOptions,
+  keyOption,
   pick,
   randomBelow,
   recordCall,
@@ -79,10 +81,12 @@ export class Transfer {
     operator: TransferOperator,
     service: DeployedServiceName,
   ): Promise<void> {
-    const options = { timeout: Number.POSITIVE_INFINITY, key: loginKey(script, service) };
     let store: StoreClient | undefined;
     await operator.task('connect to the store', async () => {
-      store = await StoreClient.connect(serviceFile(script.served, service), options);
+      store = await StoreClient.connect(
+        serviceFile(script.served, service),
+        connectOptions(script, service),
+      );
     });
     if (store === undefined) return;
     const transfer = new Transfer(script, shell, operator, service, store);
@@ -244,7 +248,14 @@ export class Transfer {
   #run(verb: string, args: readonly string[], interruption?: Interruption) {
     const { cli, served } = this.#script;
     return this.#shell.run(this.#shell.name, {
-      ...commandOf(cli, ['kv', verb, serviceFile(served, this.#service), FILE, ...args, ...keyOption(this.#script, this.#service)]),
+      ...commandOf(cli, [
+        'kv',
+        verb,
+        serviceFile(served, this.#service),
+        FILE,
+        ...args,
+        ...keyOption(this.#script, this.#service),
+      ]),
       env: transferEnvironment(interruption),
     });
   }

@@ -1,0 +1,19 @@
+/** # Building an earlier commit of this repository, as a baseline */
+import { execSync } from 'node:child_process';
+import { symlinkSync } from 'node:fs';
+import { join } from 'node:path';
+import { fileURLToPath } from 'node:url';
+import { newFolder } from './machine.ts';
+
+const ROOT = fileURLToPath(new URL('../../../..', import.meta.url));
+
+export const CURRENT_BUILD = join(ROOT, 'dist');
+
+/** Returns the folder of the compiled code. */
+export function buildCommit(commit: string): string {
+  const folder = newFolder();
+  execSync(`git archive ${commit} | tar -x -C '${folder}'`, { cwd: ROOT });
+  symlinkSync(join(ROOT, 'node_modules'), join(folder, 'node_modules'));
+  execSync('npm run build', { cwd: folder });
+  return join(folder, 'dist');
+}
