@@ -87,9 +87,13 @@ export const compareOptional =
       ? same(actual, expected)
       : compare(actual, expected, known);
 
+/** Longer arrays are converted and compared natively, which is many times as fast as a loop. */
+const MAX_LOOPED_BYTES = 8_192;
+
 /** Compares bytes with a byte string. */
 export function sameBytes(actual: Uint8Array, expected: Bytes): Difference | undefined {
   const { length } = actual;
+  if (length > MAX_LOOPED_BYTES && toBytes(actual) === expected) return undefined;
   let index = length === expected.length ? 0 : length + 1;
   while (index < length && actual[index] === expected.charCodeAt(index)) index++;
   return index === length ? undefined : { path: '', expected, actual: toBytes(actual) };
