@@ -48,7 +48,11 @@ const batchResult = z.object({
         ]),
       ),
     )
-    .extend({ exercised: tables.optional(), aimed: tables.optional() }),
+    .extend({
+      work: z.record(z.string(), count).optional(),
+      exercised: tables.optional(),
+      aimed: tables.optional(),
+    }),
   failure: failureSchema.optional(),
   others: z.array(failureSchema).optional(),
   reached: z

@@ -86,7 +86,7 @@ export class Cluster<Impl extends Host, State, Message, Ghost, Spec>
     this.#recorder = service.historyRecorder?.(callers?.reported);
     this.monitor = new Monitor(service.refinement);
     this.seen = this.monitor.seen;
-    this.flows = this.names.map(() => new SimulatedFlow());
+    this.flows = this.names.map(() => new SimulatedFlow(service.stopEveryMs));
     const durable = service.createDurable && new DurableHosts<Impl & DurableHost>(this.names, this);
     this.#durable = durable;
     this.machines = durable;

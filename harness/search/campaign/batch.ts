@@ -259,6 +259,7 @@ function addOutcome(
 ): void {
   const { seen, promise, testimony } = outcome;
   addCounts(tally.checked, outcome.checked ?? {});
+  addWork(tally, outcome.work);
   if (outcome.exercised) tally.exercised = addExercised(tally.exercised ?? {}, outcome.exercised);
   if (outcome.aimed) tally.aimed = addAimCounts(tally.aimed ?? {}, outcome.aimed);
   tally.anyStateSteps += outcome.anyStateSteps;
@@ -282,10 +283,17 @@ function addOutcome(
   );
 }
 
+function addWork(tally: CampaignTally, work: BehaviourOutcome['work']): void {
+  if (work === undefined) return;
+  tally.work ??= {};
+  addCounts(tally.work, work);
+}
+
 export function addTally(into: CampaignTally, from: CampaignTally): void {
   for (const key of Object.keys(ZERO_COUNTS) as (keyof typeof ZERO_COUNTS)[])
     into[key] += from[key];
   addCounts(into.checked, from.checked);
+  addWork(into, from.work);
   if (from.exercised) into.exercised = addExercised(into.exercised ?? {}, from.exercised);
   if (from.aimed) into.aimed = addAimCounts(into.aimed ?? {}, from.aimed);
   addCoverage(into, from);

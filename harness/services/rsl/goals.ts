@@ -228,7 +228,12 @@ const instanceOf = (msg: Message): string =>
 const votersOf = ({ learner }: Replica, msg: Message): number =>
   (msg.type === '2b' && learner.tallies.get(msg.operation)?.voters.size) || 0;
 
-/** Goals for the implementation level only, because protocol replicas have no disk. */
+/** Goals for the implementation level only, because protocol replicas have no disk and get no shutdown notice. */
+export const implementationGoals = (config: RslConfig): RslGoals => ({
+  ...durabilityGoals(config),
+  ...longLifeGoals(config),
+});
+
 export const durabilityGoals = ({ parameters, replicas }: RslConfig): RslGoals => ({
   'a replica ignored a state that was beyond its checkpoint': parameters.durable
     && replicas > 1 && {
@@ -238,6 +243,40 @@ export const durabilityGoals = ({ parameters, replicas }: RslConfig): RslGoals =
         && packet.msg.operation > (executor.checkpoint?.operationsComplete ?? 0),
     },
 });
+
+/** A long-lived replica leads at least this many times. */
+const MANY_TERMS = 3;
+
+/** Goals for replicas that lead in turn. A term counts if another replica led before it, and a restart resets them. */
+function longLifeGoals({ handOverEveryMs }: RslConfig): RslGoals {
+  if (handOverEveryMs === undefined) return {};
+  const terms = new Map<number, number>();
+  let leader: number | undefined;
+  const hasLedOften = ({ constants }: Replica) => (terms.get(constants.index) ?? 0) >= MANY_TERMS;
+  const isEarlierRequest = ({ before, packet }: Step): boolean =>
+    packet?.msg.type === 'request'
+    && packet.msg.seqno < (before.executor.replyCache.get(packet.src)?.seqno ?? 0)
+    && hasLedOften(before);
+  return {
+    'a replica led three times without a restart, and followed in between': {
+      restart: ({ before }) => {
+        terms.delete(before.constants.index);
+        return false;
+      },
+      startPhase2: ({ before }) => {
+        const { index } = before.constants;
+        if (index !== leader) terms.set(index, (terms.get(index) ?? 0) + 1);
+        leader = index;
+        return hasLedOften(before);
+      },
+    },
+    'a client repeated an earlier request to a replica that had led three times': {
+      answerFromCache: isEarlierRequest,
+      receiveRequest: isEarlierRequest,
+      ignore: isEarlierRequest,
+    },
+  };
+}
 
 const READ_GOALS: RslGoals = {
   'one round served several reads': {

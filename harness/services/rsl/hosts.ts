@@ -35,6 +35,7 @@ import { requestSnapshot } from '../../../protocol/rsl/retry.ts';
 import { ignore, RECEIVED_BY } from '../../../protocol/rsl/rsl.ts';
 import { adoptState, requestState, supplyState } from '../../../protocol/rsl/stateTransfer.ts';
 import { type CheckedClass, checkedService } from '../../../refinement/apps/checkedService.ts';
+import type { Boundary } from '../../../refinement/framework/violation.ts';
 import type { RslGhost } from '../../../refinement/rsl/ghost.ts';
 import {
   limitedTo,
@@ -63,12 +64,13 @@ import { rslCallers } from './callers.ts';
 import { clausesFor, hasNoReads } from './clauses.ts';
 import { type ApplicationName, type RslConfig, replicasOf } from './configuration.ts';
 import { forgedMessage } from './forgedMessages.ts';
-import { durabilityGoals, goalsOf } from './goals.ts';
+import { goalsOf, implementationGoals } from './goals.ts';
 import { RslHistoryRecorder } from './historyRecorder.ts';
 import { leaderRules } from './leaderRules.ts';
 import { expectReply, IMPL_TIMING } from './liveness.ts';
 import { rslProofCheck } from './proofCheck.ts';
 import { clientsOf, oneRequestFillsBatch, WORKLOADS } from './requests.ts';
+import { countWork } from './work.ts';
 
 const RECEIVERS = Object.fromEntries(
   Object.entries(RECEIVED_BY).map(([type, actions]) => [
@@ -131,6 +133,12 @@ function expectProgress(
   return availability ? withAvailability(liveness, clientName(2), states) : liveness;
 }
 
+const boundariesOf = (config: RslConfig, checksLiveness: boolean): readonly Boundary[] => [
+  'B6',
+  ...(executesOnce(config) ? (['B7'] as const) : []),
+  ...(checksLiveness ? (['liveness'] as const) : []),
+];
+
 /** The two levels differ in the names of participants and in the timing of replicas. */
 function simulatedSystem(
   config: RslConfig,
@@ -169,6 +177,7 @@ function simulatedSystem(
     ...(parameters.durable && { createDurable: createReplica }),
     isWholeState: isSupply,
     stepRules: leaderRules,
+    stopEveryMs: config.handOverEveryMs,
     arbitraryStates: (random) =>
       random.below(ARBITRARY_STATES_EVERY) === 0 ? arbitraryReplicas(COUNTER, random) : undefined,
     checkApplication: (random) => checkApplication(name, random),
@@ -186,12 +195,9 @@ function simulatedSystem(
     encode: wireOf(application, false).write,
     lie: (random) => forgedMessage({ replicas, application, ...forgeryContext }, random),
     atLimits: { every: FORGED_EVERY, grammar: wireOf(application, false).grammar },
-    watch: () => watchGoals({ ...goalsOf(config), ...(isImpl && durabilityGoals(config)) }),
-    boundaries: [
-      'B6',
-      ...(executesOnce(config) ? (['B7'] as const) : []),
-      ...(checksLiveness ? (['liveness'] as const) : []),
-    ],
+    watch: () => watchGoals({ ...goalsOf(config), ...(isImpl && implementationGoals(config)) }),
+    countWork,
+    boundaries: boundariesOf(config, checksLiveness),
     ...(executesOnce(config) && {
       historyRecorder: (reported) =>
         new RslHistoryRecorder(name, reported, members?.administrators),

@@ -209,7 +209,7 @@ const LOCKSTEP_PERIODS = [20, 60, 150] as const;
  * of load with idle periods between them.
  */
 export function clientsOf(
-  { application, parameters, clients }: RslConfig,
+  { application, parameters, clients, steadyClients }: RslConfig,
   nameOf: (index: number) => EndPoint,
   replicas: readonly EndPoint[],
   random: Random,
@@ -219,7 +219,8 @@ export function clientsOf(
   const period = random.happens(LOCKSTEP_RATE) ? random.pick(LOCKSTEP_PERIODS) : 1;
   return Array.from(
     { length: clients },
-    (_, index) => new RequestClient(nameOf(index + 1), known, clientProtocol, random, period),
+    (_, index) =>
+      new RequestClient(nameOf(index + 1), known, clientProtocol, random, period, steadyClients),
   );
 }
 

@@ -19,7 +19,13 @@ import {
   weighted,
   withNewerParameters,
 } from '../../search/campaign/generation/parameters.ts';
-import { DEFAULT_STEPS, longPlans } from '../../search/campaign/generation/plans.ts';
+import {
+  DEFAULT_STEPS,
+  isLongLived,
+  longLivedPlan,
+  longPlans,
+  mayCutIdling,
+} from '../../search/campaign/generation/plans.ts';
 import {
   type CampaignOptions,
   fixesNothing,
@@ -217,6 +223,44 @@ const withLongValues =
     };
   };
 
+const LONG_LIVED_STEPS = 2_000;
+
+/** Two or three hosts that never restart and have ample capacity, so that the same keys move back and forth. */
+const withLongLives =
+  (options: CampaignOptions<ShtSettings>) =>
+  ({ config, plan }: TestCase<ShtConfig>): TestCase<ShtConfig> => {
+    const isSpecial = (config.clientLibrary ?? config.longValues) !== undefined;
+    if (!isLongLived(options, plan) || isSpecial) return { config, plan };
+    const { clients, keys, administrators, durable } = config;
+    const hosts = config.hosts > 2 ? 3 : 2;
+    const { maxDelegationKeys, maxDelegationsUnderWay } = config.parameters;
+    const parameters = {
+      ...DEFAULT,
+      maxDelegationKeys,
+      maxDelegationsUnderWay,
+      maxValueBytes: 20,
+      resendPeriod: 100,
+    };
+    return {
+      config: { hosts, clients, keys, administrators, parameters, ...(durable && { durable }) },
+      plan: longLivedPlan(plan, options.steps ?? LONG_LIVED_STEPS),
+    };
+  };
+
+/** Many times the steps that one request or move takes. */
+const MAX_IDLE_STEPS = 150;
+
+/** Blocked clients back off, and the network heals once hosts only ignore packets. Client libraries wait longer. */
+const withLessIdling =
+  (options: CampaignOptions<ShtSettings>) =>
+  ({ config, plan }: TestCase<ShtConfig>): TestCase<ShtConfig> => {
+    if (config.clientLibrary !== undefined || !mayCutIdling(options, plan)) return { config, plan };
+    return {
+      config: { ...config, clientsBackOff: true },
+      plan: { ...plan, maxIdleSteps: MAX_IDLE_STEPS },
+    };
+  };
+
 /** Implementation hosts, in the same configurations. Some clients use the client library. */
 export const shtHostCampaign: CampaignService<ShtConfig, ShtSettings> = {
   ...shtProtocolCampaign,
@@ -226,7 +270,9 @@ export const shtHostCampaign: CampaignService<ShtConfig, ShtSettings> = {
       .shapes(options)
       .map(withClientLibrary)
       .map(withForgetting(options))
-      .map(withLongValues(options)),
+      .map(withLongValues(options))
+      .map(withLongLives(options))
+      .map(withLessIdling(options)),
   config: shtHostConfig,
   behaviours: (config) => behavioursOf(shtHosts(config)),
 };

@@ -215,26 +215,18 @@ export function clientsOf(
 ): readonly SimulatedShtClient[] {
   const { hosts, client, administrator } = names;
   const interval = random.happens(LOCKSTEP_RATE) ? random.pick(LOCKSTEP_INTERVALS_MS) : 1;
+  const create = (name: EndPoint, profile: ClientProfile) =>
+    new SimulatedShtClient(name, hosts, profile, random, interval, config.clientsBackOff);
   const all = Array.from({ length: config.clients }, (_, index) => {
     const name = client(index + 1);
     const profile = config.longValues
       ? hugeReads(name, config)
       : new ReadWriteProfile(name, config, random);
-    return new SimulatedShtClient(name, hosts, profile, random, interval);
+    return create(name, profile);
   });
   if (config.longValues) return all;
-  all.push(
-    new SimulatedShtClient(
-      administrator,
-      hosts,
-      new AdminProfile(names, config, random),
-      random,
-      interval,
-    ),
-  );
-  if (random.happens(UNAUTHORISED_RATE)) {
-    const profile = new AdminProfile(names, config, random);
-    all.push(new SimulatedShtClient(client(config.clients + 1), hosts, profile, random, interval));
-  }
+  all.push(create(administrator, new AdminProfile(names, config, random)));
+  if (random.happens(UNAUTHORISED_RATE))
+    all.push(create(client(config.clients + 1), new AdminProfile(names, config, random)));
   return all;
 }

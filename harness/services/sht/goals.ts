@@ -2,13 +2,19 @@
 import { isHost } from '../../../protocol/sht/configuration.ts';
 import { ownerOf } from '../../../protocol/sht/delegationMap.ts';
 import { type Host, mayDelegate, peerAt } from '../../../protocol/sht/host.ts';
-import { contains } from '../../../protocol/sht/keys.ts';
+import { contains, type Key } from '../../../protocol/sht/keys.ts';
 import type { Content, Message, RejectionReason } from '../../../protocol/sht/messages.ts';
 import { lastSent } from '../../../protocol/sht/singleDelivery.ts';
 import { type Ghost, rowsOf, servedIn } from '../../../refinement/sht/ghost.ts';
 import type { EndPoint, Packet } from '../../../spec/framework/environment.ts';
 import type { GoalPredicates, GoalStep, StepGoals } from '../../search/campaign/coverage/goals.ts';
-import { forgetsClients, minStoreBytes, type ShtConfig } from './configuration.ts';
+import {
+  forgetsClients,
+  hasUnboundedCounters,
+  minStoreBytes,
+  type ShtConfig,
+} from './configuration.ts';
+import { keysOf } from './keys.ts';
 
 type Step = GoalStep<Host, Message>;
 type ShtGoals = StepGoals<Host, Message, Ghost>;
@@ -84,6 +90,34 @@ function moveGoals(config: ShtConfig): ShtGoals {
         const limits = before.constants.parameters;
         const isLong = [...content.table].some(([, value]) => value.length > limits.maxValueBytes);
         return isLong || content.table.size > limits.maxDelegationKeys;
+      },
+    },
+  };
+}
+
+/** A long-lived host gets the same keys back at least this many times. */
+const MANY_RETURNS = 3;
+
+/** Goals for the implementation level only, whose campaign has long-lived hosts. */
+export function longLifeGoals(config: ShtConfig): ShtGoals {
+  const keys = keysOf(config.keys);
+  /** By host and key, the adoptions since the host started. Each but the first is a return. */
+  const adoptions = new Map<EndPoint, Map<Key, number>>();
+  const isPossible = keysCanMove(config) && hasUnboundedCounters(config);
+  return {
+    'a range left a host and came back three times without a restart': isPossible && {
+      restart: ({ before }) => {
+        adoptions.delete(before.constants.me);
+        return false;
+      },
+      adopt: ({ before }) => {
+        const content = pendingContent(before);
+        if (content?.type !== 'delegate') return false;
+        const counts = adoptions.get(before.constants.me) ?? new Map<Key, number>();
+        adoptions.set(before.constants.me, counts);
+        for (const key of keys)
+          if (contains(content.range, key)) counts.set(key, (counts.get(key) ?? 0) + 1);
+        return [...counts.values()].some((count) => count > MANY_RETURNS);
       },
     },
   };

@@ -60,6 +60,24 @@ describe('a client', () => {
     expect(client.act(wakeAt).some(({ msg }) => msg > (first?.msg ?? 0))).toBe(true);
   });
 
+  test('that is steady abandons superseded requests, and never stops', () => {
+    for (const seed of SEEDS) {
+      const client = new RequestClient('client', HOSTS, NUMBERS, new Random(seed), 1, true);
+      const abandoned = new Set<number>();
+      let answered = 0;
+      for (let turn = 0; turn < 30; turn++) {
+        const now = client.wakeAt;
+        expect(now).toBeLessThan(Number.POSITIVE_INFINITY);
+        const seqnos = client.act(now).map(({ msg }) => msg);
+        expect(seqnos.filter((seqno) => abandoned.has(seqno))).toEqual([]);
+        const latest = Math.max(...seqnos);
+        client.hear(reply(latest), now);
+        for (const seqno of seqnos) if (seqno > answered && seqno < latest) abandoned.add(seqno);
+        answered = latest;
+      }
+    }
+  });
+
   test('occasionally resends a request that was answered long ago', () => {
     const repeats = SEEDS.filter((seed) => {
       const sent = runClient(seed, 40, true).map(({ msg }) => msg);

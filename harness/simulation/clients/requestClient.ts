@@ -5,6 +5,9 @@
  * host until the first reply arrives, and then pauses. Some clients have several requests in flight. Sometimes a client
  * resends a request that was answered long ago, like a network that delays and duplicates packets. Some clients stop
  * with requests still in flight.
+ *
+ * A host does not answer a request once it has executed a later one, so most of such a client's packets become
+ * duplicates. A *steady* client abandons those requests, resends only after a timeout, and never stops.
  */
 import type { EndPoint, Packet } from '../../../spec/framework/environment.ts';
 import type { Random } from '../random.ts';
@@ -44,6 +47,9 @@ export class RequestClient<Payload> implements SimulatedClient<Payload> {
   readonly #broadcastRate: number;
   /** It acts only at multiples of this many milliseconds, so clients with the same interval act together. */
   readonly #interval: number;
+  readonly #isSteady: boolean;
+  /** True if a reply has arrived since the last turn, so that this turn is not a timeout. */
+  #hasNewReply = false;
   /** The number of turns until it stops. */
   #turnsLeft: number;
   #seqno = 0;
@@ -57,9 +63,11 @@ export class RequestClient<Payload> implements SimulatedClient<Payload> {
     format: RequestFormat<Payload>,
     random: Random,
     interval = 1,
+    isSteady = false,
   ) {
     this.name = name;
     this.#interval = interval;
+    this.#isSteady = isSteady;
     this.#hosts = hosts;
     this.#format = format;
     this.#random = random;
@@ -76,14 +84,16 @@ export class RequestClient<Payload> implements SimulatedClient<Payload> {
   act(now: number): readonly Packet<Payload>[] {
     const random = this.#random;
     const sends: Packet<Payload>[] = [];
-    if (this.#rotates || this.#inFlight.length > 0)
+    const resent = this.#isSteady && this.#hasNewReply ? [] : this.#inFlight;
+    this.#hasNewReply = false;
+    if (this.#rotates || resent.length > 0)
       this.#hostIndex = (this.#hostIndex + 1) % this.#hosts.length;
-    for (const { msg } of this.#inFlight) this.#send(msg, sends);
+    for (const { msg } of resent) this.#send(msg, sends);
     while (this.#inFlight.length < this.#maxInFlight) this.#send(this.#newRequest(), sends);
     const old = this.#answered;
     if (old.length > 0 && random.happens(STALE_RESEND_RATE))
       this.#send(random.pick(old).msg, sends);
-    this.#turnsLeft--;
+    if (!this.#isSteady) this.#turnsLeft--;
     this.#scheduleWake(now + 1 + random.below(this.#timeout));
     return sends;
   }
@@ -92,7 +102,10 @@ export class RequestClient<Payload> implements SimulatedClient<Payload> {
     const seqno = this.#format.answered(msg);
     const request = this.#inFlight.find((each) => each.seqno === seqno);
     if (request === undefined) return;
-    this.#inFlight = this.#inFlight.filter((each) => each !== request);
+    this.#inFlight = this.#inFlight.filter((each) =>
+      this.#isSteady ? each.seqno > request.seqno : each !== request,
+    );
+    this.#hasNewReply = true;
     if (this.#answered.length === MAX_ANSWERED) this.#answered.shift();
     this.#answered.push(request);
     this.#scheduleWake(now + 1 + this.#random.below(this.#pause + 1));

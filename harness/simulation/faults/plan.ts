@@ -12,6 +12,8 @@ export const plan = z.strictObject({
   seed: z.int(),
   /** How many steps hosts take before the network heals. */
   steps: z.int().min(0).max(100_000_000),
+  /** If set, the network heals early after this many consecutive steps without useful work. */
+  maxIdleSteps: z.int().min(1).optional(),
   faults: faultPlan,
 });
 export type Plan = Readonly<z.infer<typeof plan>>;

@@ -30,7 +30,7 @@ const GONE_FOR_MS = 15;
 /** Peers appear to run an earlier release during one in every `OLD_RELEASE_EVERY` periods of this length. */
 const OLD_RELEASE_FOR_MS = 700;
 const OLD_RELEASE_EVERY = 3;
-/** The host is notified of a shutdown at the end of each such period. */
+/** By default, the host is notified of a shutdown at the end of each such period. */
 const STOP_EVERY_MS = 503;
 const STOP_FOR_MS = 4;
 
@@ -44,6 +44,11 @@ export class SimulatedFlow implements FlowControl {
   /** The host's clock reading in its latest step. */
   #clock = 0;
   #isHealed = false;
+  readonly #stopEveryMs: number;
+
+  constructor(stopEveryMs = STOP_EVERY_MS) {
+    this.#stopEveryMs = stopEveryMs;
+  }
 
   /** Called at the start of each step. */
   begin(clock: number, isHealed = false): void {
@@ -57,7 +62,7 @@ export class SimulatedFlow implements FlowControl {
 
   /** True if the host is to be notified of a shutdown in this step. */
   get isStopping(): boolean {
-    return this.#isAtPeriodEnd(STOP_EVERY_MS, STOP_FOR_MS);
+    return this.#isAtPeriodEnd(this.#stopEveryMs, STOP_FOR_MS);
   }
 
   /** True during the last `milliseconds` of each period, until the network heals. */

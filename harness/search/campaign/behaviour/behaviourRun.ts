@@ -45,6 +45,8 @@ export interface BehaviourOutcome {
   readonly ruledOut?: readonly string[];
   /** Whether each coverage goal was met. */
   readonly sometimes: Readonly<Record<string, boolean>>;
+  /** The useful work that was done, if the system counts it. */
+  readonly work?: Readonly<Record<string, number>> | undefined;
   /** The number of checks at each required boundary, or NaN if it has no checker. Absent if unknown. */
   readonly checked?: Readonly<Partial<Record<Boundary, number>>>;
   /** Coverage counts of described programs, if the behaviour is part of a campaign. */
@@ -244,6 +246,7 @@ export class BehaviourRun<Payload, P extends SimPacket<Payload>> {
       anyStateSteps: this.#anyStateSteps,
       faults,
       sometimes: world.sometimes(),
+      work: world.usefulWork,
       checked: Object.fromEntries(
         world.boundaries.map((each) => [each, checked[each] ?? Number.NaN]),
       ),

@@ -31,6 +31,8 @@ export interface CampaignTally extends Coverage {
   steps: number;
   /** The number of checks at each required boundary. */
   readonly checked: Record<string, number>;
+  /** The useful work that was done, such as `executed requests`. Absent if the system does not count it. */
+  work?: Record<string, number>;
   /** Single steps from arbitrary states. */
   anyStateSteps: number;
   specSteps: number;

@@ -8,6 +8,7 @@ import fc from 'fast-check';
 import { type FaultPlan, mapRates } from '../../../simulation/faults/faults.ts';
 import type { Plan } from '../../../simulation/faults/plan.ts';
 import type { Arbitrary } from './arbitrary.ts';
+import { type CampaignOptions, fixesNothing } from './settings.ts';
 
 const rate = (max: number): fc.Arbitrary<number> =>
   fc.oneof(
@@ -47,3 +48,44 @@ export const longPlans = (maxSteps: number): Arbitrary<Plan> =>
 
 /** The default maximum number of steps in a behaviour's fault phase. */
 export const DEFAULT_STEPS = 1_000;
+
+/** One in this many behaviours has no idle limit, because some bugs show only after a long stall. */
+const UNLIMITED_EVERY = 4;
+/** The lower digits of a seed select other variations. */
+const LOWER_DIGITS = 64;
+
+/**
+ * True for the behaviours in which a campaign may cut idle steps. It does not if the user has chosen the configuration
+ * or the number of steps.
+ */
+export const mayCutIdling = (options: CampaignOptions, { seed }: Plan): boolean =>
+  fixesNothing(options)
+  && options.steps === undefined
+  && Math.floor((seed >>> 0) / LOWER_DIGITS) % UNLIMITED_EVERY !== 0;
+
+/** One in this many behaviours has long-lived hosts. It is coprime to the other periods, so it thins them evenly. */
+const LONG_LIVED_EVERY = 7;
+
+export const isLongLived = (options: CampaignOptions, { seed }: Plan): boolean =>
+  fixesNothing(options) && (seed >>> 0) % LONG_LIVED_EVERY === 4;
+
+/** Long-lived hosts see faults this much less often. */
+const CALM_FACTOR = 0.25;
+const CALM_LATENCY_MS = 5;
+
+/** A plan without crashes and with few other faults, in which state from earlier roles can accumulate. */
+export function longLivedPlan(plan: Plan, steps: number): Plan {
+  const { loss, straggling, partition, pause } = plan.faults;
+  const faults = {
+    ...plan.faults,
+    loss: CALM_FACTOR * loss,
+    straggling: CALM_FACTOR * straggling,
+    partition: CALM_FACTOR * partition,
+    pause: CALM_FACTOR * pause,
+    latency: CALM_LATENCY_MS,
+    jump: 0,
+    restart: 0,
+    restartAfterSending: 0,
+  };
+  return { ...plan, steps, faults };
+}
