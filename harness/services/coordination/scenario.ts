@@ -67,7 +67,7 @@ function randomLockSetup(random: Random): Setup {
     ? randomLimits(random, COMMON_LIMITS)
     : random.pick<SmallLimits>([{}, { changesBytes: 400 }, { changesBytes: SMALL_CHANGES_BYTES }]);
   const login = random.happens(0.4) ? 'users' : 'none';
-  return { servers: SERVERS.length, login, data: random.happens(0.15), limits };
+  return { servers: SERVERS.length, login, data: random.happens(0.3), limits };
 }
 
 function withAimedFaults(random: Random, base: ServerScenario, kinds: readonly FaultKind[], count: number, until: number): ServerScenario {
@@ -92,7 +92,7 @@ export function randomLockScenario(random: Random, kinds = LOCK_FAULTS): ServerS
   if (serverShare === 0) return scenario;
   const times = random.happens(0.15) ? ROUND_TIMES.filter((at) => at < scenario.healsAt) : [];
   const mixed = times.length > 0 ? withSessions(random, scenario, { kinds: [], times }) : scenario;
-  return withAimedFaults(random, mixed, kinds, random.below(3), START_MS + span);
+  return withAimedFaults(random, mixed, kinds, 1 + random.below(3), START_MS + span);
 }
 
 /** Cuts a server off from the other servers, and sometimes from the clients too. */

@@ -27,8 +27,11 @@ export const scopesOf = ({ type }: ServiceDeployment, earlier?: string): readonl
   ...((earlier === undefined && SCOPES[type]) || []),
 ];
 
+/** With less, a server takes too long for each request to grant a lock with a short time to live. */
+const MIN_VALUES: Readonly<Record<string, number>> = { logBytes: 3_000 };
+
 export const limitsIn = (scopes: readonly ProbeScope[]): readonly LimitChoice[] => [
-  ...knobsIn(scopes),
+  ...knobsIn(scopes).map(({ name, scope, small }) => ({ name, scope, small: small.filter((value) => value >= (MIN_VALUES[name] ?? 0)) })),
   ...LIMIT_OPTIONS.filter(({ scope }) => scopes.includes(scope)),
 ];
 
