@@ -30,6 +30,7 @@ import { HASH_TABLE, HASH_TABLE_TLS } from './sht.ts';
 import { MOVING_KEYS } from './shtMove.ts';
 import { TRACES } from './traces.ts';
 import { TRANSFER } from './transfer.ts';
+import { USEFUL_WORK } from './usefulWork.ts';
 import { WATCHES } from './watching.ts';
 import { WHOLE_SERVERS } from './wholeServers.ts';
 
@@ -47,7 +48,7 @@ export const RESULT_PAGES: readonly Page[] = [
       speed varies. They are short, mostly ${FULL.times.measuredMs / 1_000} s of load after a warm-up, so they do not
       show sustained throughput, and a difference within the ranges means little.`,
     sections: {
-      Campaigns: [CAMPAIGNS],
+      Campaigns: [CAMPAIGNS, USEFUL_WORK],
       'Whole programs': [PROGRAMS, SERVER_PROGRAMS, WHOLE_SERVERS, COORDINATION],
       'Real databases': [DATABASE_STARTS, RACES],
       Explorer: [EXPLORER],

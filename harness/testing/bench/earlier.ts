@@ -1,12 +1,9 @@
 /** # The overhead of TTLs and watches on other requests */
-import { execSync } from 'node:child_process';
-import { symlinkSync } from 'node:fs';
 import { join } from 'node:path';
-import { fileURLToPath } from 'node:url';
 import { StoreClient } from '../../../impl/store/client/storeClient.ts';
 import { freePorts } from '../serverProcess.ts';
 import { type Benchmark, beside, type Row } from './benchmark.ts';
-import { newFolder } from './machine.ts';
+import { buildCommit, CURRENT_BUILD } from './earlierBuild.ts';
 import { benchmarkRedis } from './redis.ts';
 import { startService } from './services.ts';
 import { alternate, type Throughput } from './stats.ts';
@@ -14,18 +11,9 @@ import { cpuMicrosecondsPerRequest, startClients } from './storeClients.ts';
 import { SETS } from './storeLoad.ts';
 
 const BASELINE_COMMIT = '515b9264';
-const ROOT = fileURLToPath(new URL('../../../..', import.meta.url));
 const CLIENTS = 50;
 const MEASURED_MS = 1500;
 const REDIS = { ...SETS, clients: CLIENTS, keys: 1000, requests: 20_000 };
-
-function buildBaseline(): string {
-  const folder = newFolder();
-  execSync(`git archive ${BASELINE_COMMIT} | tar -x -C '${folder}'`, { cwd: ROOT });
-  symlinkSync(join(ROOT, 'node_modules'), join(folder, 'node_modules'));
-  execSync('npm run build', { cwd: folder });
-  return join(folder, 'dist');
-}
 
 async function startVariant(build: string, ttl?: number) {
   const ports = await freePorts(3);
@@ -56,9 +44,9 @@ export const EARLIER: Benchmark = {
   peers: ['redis-benchmark'],
   async measure({ quick, numbers: [times = quick ? 1 : 7] }) {
     const variants = [
-      await startVariant(buildBaseline()),
-      await startVariant(join(ROOT, 'dist')),
-      await startVariant(join(ROOT, 'dist'), 3_600_000),
+      await startVariant(buildCommit(BASELINE_COMMIT)),
+      await startVariant(CURRENT_BUILD),
+      await startVariant(CURRENT_BUILD, 3_600_000),
     ] as const;
     const rows: Row[] = [];
     for (const api of ['library', 'Redis port'] as const) {
