@@ -3,7 +3,8 @@ import { MemoryStorage } from '../../harness/testing/hosts/memoryStorage.ts';
 import { RunningReplicas } from '../../harness/testing/rsl/runningReplicas.ts';
 import { CounterService } from '../apps/counter.ts';
 import { batchOf } from './batch.ts';
-import { isBackgroundWrite } from './messages.ts';
+import { encodeLocalRecord } from './journal.ts';
+import { isBackgroundWrite, marshal } from './messages.ts';
 import { DEFAULT } from './parameters.ts';
 
 const increment = (seqno) => ({ type: 'request', seqno, request: new Uint8Array(8) });
@@ -63,4 +64,19 @@ test('a proposal that is logged before a checkpoint does not replace an executed
   };
   cluster.advance(500, [2]);
   expect([...cluster.restart(2).executor.replyCache.keys()]).toEqual(['01']);
+});
+
+test('a checkpoint that is logged behind a later snapshot recovers from its own', () => {
+  const { cluster } = durableReplicas();
+  const replica = cluster.hosts[2];
+  const ballot = { seqno: 1, proposer: 0 };
+  for (const operation of [4, 7]) {
+    const app = Uint8Array.of(0, 0, 0, 0, 0, 0, 0, operation);
+    replica.redo(marshal({ type: 'appStateSupply', ballot, operation, app, replyCache: [] }));
+  }
+  for (const operation of [4, 7]) {
+    const checkpoint = { type: 'checkpoint', operation, ballot, otherBatches: [] } as const;
+    replica.redo(Buffer.concat(encodeLocalRecord(checkpoint)));
+    expect(replica.executor.app.serialize()[7]).toBe(operation);
+  }
 });

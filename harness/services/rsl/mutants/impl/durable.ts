@@ -50,11 +50,11 @@ export const durable: readonly ServiceMutant[] = [
   }),
   ...bugsIn(RECOVERY, killedBy([RECOVERS, CAN_RECOVER]), {
     'recovers from the latest state that it received, though it ignored that one': [
-      '[...this.#suppliesAfter(msg.operation), msg]',
+      '[...this.#supplies, msg]',
       '[msg]',
     ],
     'recovers from the first state that it received, though a later one has replaced it': [
-      'this.#supplies = [...this.#suppliesAfter(msg.operation), msg];',
+      'this.#supplies = [...this.#supplies, msg];',
       'if (this.#supplies.length === 0) this.#supplies = [msg];',
     ],
   }),
