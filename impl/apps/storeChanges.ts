@@ -55,7 +55,7 @@ const HEADER_BYTES = 5;
 /** The key of a forgotten change is truncated to this length. */
 const MAX_FORGOTTEN_KEY_BYTES = new Limit(256, {
   name: 'forgottenKeyBytes',
-  scope: 'store',
+  scope: 'storeServer',
   small: [1, 2],
   goal: 'the key of a forgotten change is truncated',
 });

@@ -26,7 +26,7 @@ import type { Ballot, ReplyOrLength, Vote } from './messages.ts';
 import type { Proposer } from './proposer.ts';
 import { cacheReply, EncodedReply, ReplyCache } from './replyCache.ts';
 
-export const STORE_FULL = new Probe('replica', 'a value does not fit into the store');
+export const STORE_FULL = new Probe('replicaServer', 'a value does not fit into the store');
 export const UNCACHED_REPLY = new Probe('replica', 'a reply is too long to be cached');
 
 export const REQUEST_EXECUTED = new Tap<

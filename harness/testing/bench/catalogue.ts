@@ -7,7 +7,7 @@ import { CONTENDED_LOCK } from './contendedLock.ts';
 import { CORES } from './cores.ts';
 import { DATABASE_GROWTH, DATABASE_STARTS } from './databases.ts';
 import { DESCRIBED } from './described.ts';
-import { EARLIER } from './earlier.ts';
+import { EARLIER, PROBES } from './earlier.ts';
 import { EXPIRY } from './expiry.ts';
 import { EXPLORER, EXPLORER_CORES } from './explorers.ts';
 import { INDUCTION, SUPPORTING_INVARIANTS } from './induction.ts';
@@ -100,4 +100,5 @@ export const BENCHMARKS: readonly Benchmark[] = [
   ...ON_PAGES,
   ...RESULT_PAGES.flatMap(({ others }) => others),
   EARLIER,
+  PROBES,
 ];

@@ -74,3 +74,31 @@ export const EARLIER: Benchmark = {
     ];
   },
 };
+
+/** The last commit before the source had probes. */
+const WITHOUT_PROBES = 'a747b030';
+
+export const PROBES: Benchmark = {
+  name: 'probes',
+  parameters: 'RUNS',
+  title: 'The cost of probes in a real server',
+  method: `
+    The baseline is built from commit ${WITHOUT_PROBES} of this repository, in which the limits were plain constants. A
+    ratio above 1 is the cost of [probes](../contribute/server-campaigns.md#probes-and-limits), or noise.`,
+  peers: ['redis-benchmark'],
+  async measure({ quick, numbers: [times = quick ? 1 : 15] }) {
+    const current = await startVariant(CURRENT_BUILD);
+    const baseline = await startVariant(buildCommit(WITHOUT_PROBES));
+    const rows: Row[] = [];
+    for (const api of ['library', 'Redis port'] as const) {
+      const costOf = (variant: typeof current) => async () =>
+        (await variant(api, 'set')).shares[0] ?? 0;
+      const measures = { store: costOf(current), before: costOf(baseline) };
+      if (!quick) await alternate(measures, 2);
+      const { store, before } = await alternate(measures, times);
+      rows.push([api, ...beside(store, before)]);
+    }
+    const caption = "The servers' processor time for each set, in microseconds";
+    return [{ caption, columns: ['client', 'store', 'baseline', 'ratio'], rows }];
+  },
+};

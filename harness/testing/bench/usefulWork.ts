@@ -2,8 +2,9 @@
 import { join } from 'node:path';
 import { pathToFileURL } from 'node:url';
 import fc from 'fast-check';
+import type { BehaviourOutcome } from '../../search/campaign/behaviour/behaviourRun.ts';
 import { addCounts } from '../../search/campaign/coverage/coverage.ts';
-import type { TestCase } from '../../search/campaign/services.ts';
+import type { AnyCampaignService, TestCase } from '../../search/campaign/services.ts';
 import * as rsl from '../../services/rsl/work.ts';
 import * as sht from '../../services/sht/work.ts';
 import type { GoalWatcher, WorkCounter } from '../../simulation/service.ts';
@@ -31,12 +32,8 @@ async function loadCampaign(build: string, system: string, countWork: () => AnyC
   const { campaignAt } = await load('system/system.js');
   const { behavioursOf } = await load('search/campaign/behaviour/behaviour.js');
   const { [`${system}Hosts`]: hostsOf } = await load(`services/${system}/hosts.js`);
-  const testCases: fc.Arbitrary<TestCase<unknown>> = campaignAt(
-    await loadSystem(system),
-    'impl',
-  ).shapes({});
-  const run = ({ config, plan }: TestCase<unknown>): Counts => {
-    const startedAt = processorTime();
+  const campaign: AnyCampaignService = campaignAt(await loadSystem(system), 'impl');
+  const runBaseline = ({ config, plan }: TestCase<unknown>): BehaviourOutcome => {
     const hosts = hostsOf(config);
     const counter = countWork();
     const watch = (): GoalWatcher<unknown, unknown, unknown> => {
@@ -49,16 +46,21 @@ async function loadCampaign(build: string, system: string, countWork: () => AnyC
         },
       };
     };
-    const { seen, refusal: violation } = behavioursOf({ ...hosts, watch }).run(plan);
-    // The baseline cannot be repaired, so a violation must not end the measurement.
-    if (violation !== undefined) {
-      const testCase = JSON.stringify({ config, plan });
-      process.stdout.write(`WARNING - ${build}: ${violation.message}\n${testCase}\n`);
-    }
-    const seconds = processorTime() - startedAt;
-    return { ...counter.counts, steps: seen.steps, behaviours: 1, seconds };
+    return { ...behavioursOf({ ...hosts, watch }).run(plan), work: counter.counts };
   };
-  return { testCases, run };
+  const run = (testCase: TestCase<unknown>): Counts => {
+    const startedAt = processorTime();
+    const {
+      seen,
+      work,
+      refusal: violation,
+    } = build === CURRENT_BUILD
+      ? campaign.behaviours(testCase.config).run(testCase.plan)
+      : runBaseline(testCase);
+    if (violation !== undefined && build === CURRENT_BUILD) throw violation;
+    return { ...work, steps: seen.steps, behaviours: 1, seconds: processorTime() - startedAt };
+  };
+  return { testCases: campaign.shapes({}), run };
 }
 
 type Campaign = Awaited<ReturnType<typeof loadCampaign>>;
@@ -85,8 +87,8 @@ export const USEFUL_WORK: Benchmark = {
   method: `
     Steps also count heartbeats and ignored packets, so this benchmark counts [useful
     work](../check/campaigns.md#read-the-speed) in default campaigns. The baseline is built from commit
-    ${BASELINE_COMMIT} of this repository. It has neither long-lived hosts nor an idle limit, and does not check
-    availability. Each repetition runs ${BEHAVIOURS} behaviours with another seed, after a warm-up of half as many.`,
+    ${BASELINE_COMMIT} of this repository. It has no long-lived hosts, idle limit or small limits, and does not
+    check availability. Each repetition runs ${BEHAVIOURS} behaviours with another seed, after a warm-up of half as many.`,
   async measure({ quick, runs, numbers: [behaviours = quick ? QUICK_BEHAVIOURS : BEHAVIOURS] }) {
     const builds = [CURRENT_BUILD, buildCommit(BASELINE_COMMIT)];
     const rows: Row[] = [];

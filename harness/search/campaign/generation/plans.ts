@@ -63,11 +63,11 @@ export const mayCutIdling = (options: CampaignOptions, { seed }: Plan): boolean 
   && options.steps === undefined
   && Math.floor((seed >>> 0) / LOWER_DIGITS) % UNLIMITED_EVERY !== 0;
 
-/** One in this many behaviours has long-lived hosts. It is coprime to the other periods, so it thins them evenly. */
-const LONG_LIVED_EVERY = 7;
+/** Of this many behaviours, `count` have long-lived hosts. It is coprime to the other periods, so it thins them evenly. */
+const LONG_LIVED_PERIOD = 7;
 
-export const isLongLived = (options: CampaignOptions, { seed }: Plan): boolean =>
-  fixesNothing(options) && (seed >>> 0) % LONG_LIVED_EVERY === 4;
+export const isLongLived = (options: CampaignOptions, { seed }: Plan, count = 1): boolean =>
+  fixesNothing(options) && ((seed >>> 0) + 3) % LONG_LIVED_PERIOD < count;
 
 /** Long-lived hosts see faults this much less often. */
 const CALM_FACTOR = 0.25;
