@@ -1,4 +1,3 @@
-import { SHARED } from './machines.ts';
 import { fileURLToPath } from 'node:url';
 import { expect, test } from 'vitest';
 import { PatchedBuild } from '../../../dist/harness/testing/mutants/patchedBuild.js';
@@ -6,6 +5,7 @@ import { behavioursOf, run } from '../../programs/behaviour.ts';
 import { Random } from '../../simulation/random.ts';
 import { STORE_BUGS } from '../../testing/serverBugs.ts';
 import { coordinationPrograms } from './campaign.ts';
+import { SHARED } from './machines.ts';
 import { randomLockScenario, randomSessionScenario } from './scenario.ts';
 
 test('a behaviour does not depend on those that used its modules before', () => {
@@ -47,7 +47,9 @@ test('an isolated holder is detected if it counts its time from a late reply', (
   };
   const client = new PatchedBuild('harness/services/servers/scripts/lockClient.js');
   return client.with([patch], async (url) => {
-    const [correct, patched] = [{}, { [`${SHARED}/lockClient`]: fileURLToPath(url) }].map(coordinationPrograms);
+    const [correct, patched] = [{}, { [`${SHARED}/lockClient`]: fileURLToPath(url) }].map(
+      coordinationPrograms,
+    );
     let violation: Error | undefined;
     for (let seed = 0; seed < 200; seed++) {
       const scenario = randomLockScenario(new Random(seed));

@@ -30,7 +30,9 @@ export const PROBE_GOALS = probeGoalsIn([...scopesOf(DEPLOYMENTS.store), 'reject
 
 /** Buffers fill and requests time out only with faults. */
 export const unreachableGoals = (kinds = LOCK_FAULTS): readonly string[] => [
-  ...Object.keys(LOCK_GOALS).filter((name) => LOCK_GOALS[name]?.needs?.every((kind) => !kinds.includes(kind))),
+  ...Object.keys(LOCK_GOALS).filter((name) =>
+    LOCK_GOALS[name]?.needs?.every((kind) => !kinds.includes(kind)),
+  ),
   ...(kinds.includes('partition') ? [] : [EARLY_WRITE]),
   ...(canLiveLong(kinds) ? [] : [LONG_LIFE_GOAL]),
   ...(LOCK_FAULTS.every((kind) => kinds.includes(kind)) ? [] : PROBE_GOALS),

@@ -12,7 +12,12 @@ export const earlierScenario = z
   .strictObject({
     ...ANY_SCENARIO,
     calls: z.array(lockAction.extend({ client: z.string(), at: count, id: count })).max(10_000),
-    coordination: z.strictObject({ hasUsers: z.boolean(), hasData: z.boolean(), relayed: z.array(z.string()), limits: smallLimits }),
+    coordination: z.strictObject({
+      hasUsers: z.boolean(),
+      hasData: z.boolean(),
+      relayed: z.array(z.string()),
+      limits: smallLimits,
+    }),
     applicationSeed: z.int().optional(),
   })
   .transform(({ coordination, calls, ...rest }): ServerScenario => {

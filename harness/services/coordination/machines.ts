@@ -1,6 +1,13 @@
 /** # The machines of a scenario. A script is named by its path from `scripts`, without an extension. */
 import { CLIENT_SCRIPTS } from '../servers/campaign.ts';
-import { CLIENTS, DEPLOYMENTS, keyFile, OPERATOR, serverNames, serviceFile } from '../servers/deployments.ts';
+import {
+  CLIENTS,
+  DEPLOYMENTS,
+  keyFile,
+  OPERATOR,
+  serverNames,
+  serviceFile,
+} from '../servers/deployments.ts';
 import type { ServerScenario } from '../servers/scenario.ts';
 import type { KeysScript } from '../servers/scripts/keys.ts';
 import type { ScriptConfig } from '../servers/scripts/script.ts';
@@ -22,16 +29,32 @@ const served = DEPLOYMENTS.store;
 export const keysMachine = ({ setup: { servers, tls, sessions } }: ServerScenario): Machine => ({
   name: 'keys',
   script: `${SHARED}/keys`,
-  config: { served, setup: { servers, tls }, hasUsers: sessions?.login === 'users' } satisfies KeysScript,
+  config: {
+    served,
+    setup: { servers, tls },
+    hasUsers: sessions?.login === 'users',
+  } satisfies KeysScript,
 });
 
 export function machinesOf({ setup, calls, healsAt, latency }: ServerScenario): readonly Machine[] {
   const hasSessions = calls.some(({ op }) => op === 'session');
-  const options = [...limitOptions(setup.limits), ...localOptions(setup, 'Main', hasSessions ? ['resp'] : [])];
+  const options = [
+    ...limitOptions(setup.limits),
+    ...localOptions(setup, 'Main', hasSessions ? ['resp'] : []),
+  ];
   const callsOf = (name: string) => calls.filter(({ client }) => client === name);
   const clients = Object.keys(CLIENTS).filter((name) => callsOf(name).length > 0);
   const configOf = (name: string): ScriptConfig => ({
-    served, setup, clients, healsAt, latency, calls: callsOf(name), cli: '', isTimed: false, slowest: 1, waitingForUpgrade: [],
+    served,
+    setup,
+    clients,
+    healsAt,
+    latency,
+    calls: callsOf(name),
+    cli: '',
+    isTimed: false,
+    slowest: 1,
+    waitingForUpgrade: [],
   });
   return [
     ...serverNames(setup.servers).map((name) => ({

@@ -26,7 +26,9 @@ const START_MS = 300;
 const ROUND_TIMES = Array.from({ length: 6 }, (_, round) => START_MS + round * ROUND_MS);
 
 /** The limits that all scenarios may lower. No checker here allows for a full store. */
-const COMMON_LIMITS = limitsIn(scopesOf(DEPLOYMENTS.store)).filter(({ name }) => name !== 'storeBytes');
+const COMMON_LIMITS = limitsIn(scopesOf(DEPLOYMENTS.store)).filter(
+  ({ name }) => name !== 'storeBytes',
+);
 
 /** These limits are lowered more often, because the commands in focus reach them. */
 const LIMITS_IN_FOCUS: Partial<Record<Focus, RegExp>> = {
@@ -38,7 +40,11 @@ const LIMITS_IN_FOCUS: Partial<Record<Focus, RegExp>> = {
 
 const REJECTING_LIMITS = limitsIn(['rejections']);
 
-export function randomScenario(random: Random, kinds = LOCK_FAULTS, hosts?: number): ServerScenario {
+export function randomScenario(
+  random: Random,
+  kinds = LOCK_FAULTS,
+  hosts?: number,
+): ServerScenario {
   if (canLiveLong(kinds) && random.happens(0.06)) return randomLongScenario(random, kinds);
   if (random.happens(0.4)) return randomSessionScenario(random, kinds, hosts);
   return randomLockScenario(random, kinds);
@@ -51,12 +57,22 @@ interface Setup {
   readonly limits: SmallLimits;
 }
 
-export const emptyScenario = ({ login, ...setup }: Setup, latency: number, healsAt: number): ServerScenario => ({
+export const emptyScenario = (
+  { login, ...setup }: Setup,
+  latency: number,
+  healsAt: number,
+): ServerScenario => ({
   latency,
   healsAt,
   faults: [],
   calls: [],
-  setup: { ...setup, tls: login === 'users', trace: false, option: '', sessions: { login, respTls: false } },
+  setup: {
+    ...setup,
+    tls: login === 'users',
+    trace: false,
+    option: '',
+    sessions: { login, respTls: false },
+  },
 });
 
 const randomLatency = (random: Random): number => random.pick([1, 2, 5]);
@@ -70,8 +86,19 @@ function randomLockSetup(random: Random): Setup {
   return { servers: SERVERS.length, login, data: random.happens(0.3), limits };
 }
 
-function withAimedFaults(random: Random, base: ServerScenario, kinds: readonly FaultKind[], count: number, until: number): ServerScenario {
-  const aimed = randomAimedFaults(random, DEPLOYMENTS.store, base, { kinds, from: START_MS, until, count });
+function withAimedFaults(
+  random: Random,
+  base: ServerScenario,
+  kinds: readonly FaultKind[],
+  count: number,
+  until: number,
+): ServerScenario {
+  const aimed = randomAimedFaults(random, DEPLOYMENTS.store, base, {
+    kinds,
+    from: START_MS,
+    until,
+    count,
+  });
   return { ...base, faults: [...base.faults, ...aimed] };
 }
 
@@ -106,10 +133,16 @@ function withOutage(random: Random, base: ServerScenario, span: number): ServerS
 }
 
 function randomLongScenario(random: Random, kinds: readonly FaultKind[]): ServerScenario {
-  const base = withLongLives(random, emptyScenario(randomLockSetup(random), randomLatency(random), 0), kinds);
+  const base = withLongLives(
+    random,
+    emptyScenario(randomLockSetup(random), randomLatency(random), 0),
+    kinds,
+  );
   const workload = { starts: TERMS, span: TERM_MS, kinds: [], serverShare: 0, isLongLived: true };
   const scenario = withLockClients(random, base, workload);
-  return random.happens(0.3) ? withSessions(random, scenario, { kinds: [], times: TERMS, repeats: true }) : scenario;
+  return random.happens(0.3)
+    ? withSessions(random, scenario, { kinds: [], times: TERMS, repeats: true })
+    : scenario;
 }
 
 export function randomSessionScenario(

@@ -2,9 +2,9 @@
 
 import { withFaultSetting } from '../../search/campaign/generation/faultSetting.ts';
 import { withProofSetting } from '../../search/campaign/generation/proofSetting.ts';
-import { withSmallLimits } from '../../search/campaign/generation/smallLimits.ts';
 import { withWrongSetting } from '../../search/campaign/generation/wrongSetting.ts';
 import { type AnyCampaignService, anyService } from '../../search/campaign/services.ts';
+import { withSmallLimits } from '../../search/campaign/smallLimits.ts';
 import type { System } from '../../system/system.ts';
 import { rslHostCampaign, rslProtocolCampaign } from './campaign.ts';
 import { CATALOGUE } from './catalogue.ts';

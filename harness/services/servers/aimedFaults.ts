@@ -38,7 +38,13 @@ const SERVER_FAULTS: readonly FaultKind[] = [
 const CLIENT_FAULTS: readonly FaultKind[] = ['reset', 'reset', 'partition', 'pause'];
 
 /** The faults that a probe may trigger on a client. */
-const CLIENT_VICTIMS: readonly FaultKind[] = [...CLIENT_FAULTS, 'cut', 'delay', 'split', 'halfOpen'];
+const CLIENT_VICTIMS: readonly FaultKind[] = [
+  ...CLIENT_FAULTS,
+  'cut',
+  'delay',
+  'split',
+  'halfOpen',
+];
 
 /** Every fault that can begin at any time. */
 const PROBE_FAULTS = [

@@ -31,13 +31,17 @@ export const scopesOf = ({ type }: ServiceDeployment, earlier?: string): readonl
 const MIN_VALUES: Readonly<Record<string, number>> = { logBytes: 3_000 };
 
 export const limitsIn = (scopes: readonly ProbeScope[]): readonly LimitChoice[] => [
-  ...knobsIn(scopes).map(({ name, scope, small }) => ({ name, scope, small: small.filter((value) => value >= (MIN_VALUES[name] ?? 0)) })),
+  ...knobsIn(scopes).map(({ name, scope, small }) => ({
+    name,
+    scope,
+    small: small.filter((value) => value >= (MIN_VALUES[name] ?? 0)),
+  })),
   ...LIMIT_OPTIONS.filter(({ scope }) => scopes.includes(scope)),
 ];
 
 /** These are seldom reached, even when they are small. */
 const SELDOM_REACHED =
-  /^(?:merged|forgottenKey|respInFlight|clientOutbox|relayFrame|confirm|chunk|transferFrame|waiters|expiredAtOnce)/;
+  /^(?:merged|forgottenKey|respInFlight|clientOutbox|relayFrame|confirm|chunk|transferFrame|waiters|expiredAtOnce|tableBlockSize|packedEntries|delegationBytes)/;
 
 /** A server campaign has few behaviours in which to reach each limit. */
 export function randomServerLimits(random: Random, choices: readonly LimitChoice[]): SmallLimits {

@@ -26,7 +26,11 @@ export const canLiveLong = (kinds: readonly FaultKind[], servers = 3): boolean =
   servers >= 3 && ISOLATIONS.some((kind) => kinds.includes(kind));
 
 /** Replaces the faults that end or stall servers with one change of leader at the end of each term. */
-export function withLongLives(random: Random, base: ServerScenario, kinds: readonly FaultKind[]): ServerScenario {
+export function withLongLives(
+  random: Random,
+  base: ServerScenario,
+  kinds: readonly FaultKind[],
+): ServerScenario {
   const possible = ISOLATIONS.filter((kind) => kinds.includes(kind));
   const isolations = TERMS.flatMap((start): Fault[] => {
     const kind = random.pick(possible);
@@ -34,7 +38,9 @@ export function withLongLives(random: Random, base: ServerScenario, kinds: reado
     const fault = { kind, program: 'server1', at, for: ISOLATION_MS, by: 0, after: AT_LEADER };
     // A leader that is cut off from only the other servers still has its clients.
     const keepsClients = kind !== 'pause' && random.happens(0.5);
-    return keepsClients ? serverNames(base.setup.servers).map((peer) => ({ ...fault, peer })) : [fault];
+    return keepsClients
+      ? serverNames(base.setup.servers).map((peer) => ({ ...fault, peer }))
+      : [fault];
   });
   const harmless = base.faults.filter(({ kind }) => FAULTS[kind].isInstant);
   return {

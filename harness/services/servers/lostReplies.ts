@@ -5,11 +5,11 @@
  * and its connection must break while it is in flight.
  */
 
-import { nextId } from './scenario.ts';
 import { UNCACHED_REPLY } from '../../../impl/rsl/executor.ts';
 import type { Random } from '../../simulation/random.ts';
 import { COUNTERS, KEYS, type ServiceDeployment, serverNames } from './deployments.ts';
 import type { ServerScenario, ServerScenarioOptions } from './scenario.ts';
+import { nextId } from './scenario.ts';
 
 const CLIENTS = ['redis1', 'redis2', 'redis3'];
 const ROUNDS = 3;

@@ -1,7 +1,8 @@
 /** A client's call or an operator's task in a scenario of servers. Times are in milliseconds. */
-import { lockAction } from './locks/calls.ts';
+
 import { z } from 'zod';
 import { COORDINATION, OPERATIONS, TASKS } from './deployments.ts';
+import { lockAction } from './locks/calls.ts';
 import { sessionAction } from './sessions/actions.ts';
 
 export const scheduledCall = z.strictObject({

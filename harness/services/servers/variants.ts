@@ -4,6 +4,8 @@ import type { SmallLimits } from '../../simulation/smallLimits.ts';
 import { randomAimedFaults } from './aimedFaults.ts';
 import { KEYS, OPERATOR, type ServiceDeployment } from './deployments.ts';
 import { limitsIn, randomServerLimits, scopesOf } from './limits.ts';
+import { withLockClients } from './locks/workload.ts';
+import { canLiveLong, TERM_MS, TERMS, withLongLives } from './longLife.ts';
 import { canLoseReplies, withLostReplies } from './lostReplies.ts';
 import { BUSY_CLIENTS, CALM_FROM_MS } from './pauseCheck.ts';
 import {
@@ -16,10 +18,8 @@ import {
 } from './scenario.ts';
 import type { ScheduledCall } from './scheduledCall.ts';
 import { randomTuning } from './serverOptions.ts';
-import { ROUND_MS, roundTimes, withSessions } from './sessions/workload.ts';
 import type { SessionSetup } from './sessions/actions.ts';
-import { withLockClients } from './locks/workload.ts';
-import { canLiveLong, TERM_MS, TERMS, withLongLives } from './longLife.ts';
+import { ROUND_MS, roundTimes, withSessions } from './sessions/workload.ts';
 
 /** Lengths on both sides of the small limits. */
 const VALUE_BYTES = [100, 200, 201, 600, 601, 1_000, 3_000];
@@ -46,20 +46,39 @@ export const plannedTasks = (
 /** The groups of clients in a behaviour of the store. Each has keys and an oracle of its own. */
 const STORE_GROUPS = [
   ...[['keys'], ['keys'], ['sessions']],
-  ...[['keys', 'locks'], ['keys', 'locks'], ['sessions', 'locks'], ['keys', 'sessions', 'locks']],
+  ...[
+    ['keys', 'locks'],
+    ['keys', 'locks'],
+    ['sessions', 'locks'],
+    ['keys', 'sessions', 'locks'],
+  ],
 ] as const;
 
 type ClientGroup = (typeof STORE_GROUPS)[number][number];
 
-export const allowsLongLives = (served: ServiceDeployment, { kinds, servers, tasks, earlier, duration }: ServerScenarioOptions): boolean =>
-  served.type.startsWith('IronRSL') && canLiveLong(kinds, servers) && !tasks?.length && earlier === undefined && duration === EPISODE_MS;
+export const allowsLongLives = (
+  served: ServiceDeployment,
+  { kinds, servers, tasks, earlier, duration }: ServerScenarioOptions,
+): boolean =>
+  served.type.startsWith('IronRSL')
+  && canLiveLong(kinds, servers)
+  && !tasks?.length
+  && earlier === undefined
+  && duration === EPISODE_MS;
 
-export function randomVariant(random: Random, served: ServiceDeployment, options: ServerScenarioOptions): ServerScenario {
+export function randomVariant(
+  random: Random,
+  served: ServiceDeployment,
+  options: ServerScenarioOptions,
+): ServerScenario {
   if (plannedTasks(served, options).length > 0 && random.happens(0.15))
     return randomCalmScenario(random, served, options);
-  const groups: readonly ClientGroup[] = served.type === 'IronRSLStore' ? random.pick(STORE_GROUPS) : ['keys'];
+  const groups: readonly ClientGroup[] =
+    served.type === 'IronRSLStore' ? random.pick(STORE_GROUPS) : ['keys'];
   const isLongLived = allowsLongLives(served, options) && random.happens(0.2);
-  const clientKinds = groups.includes('keys') ? served.clientKinds : (['monitor', 'stranger'] as const);
+  const clientKinds = groups.includes('keys')
+    ? served.clientKinds
+    : (['monitor', 'stranger'] as const);
   const fixed = isLongLived && { tasks: [], servers: options.servers ?? 3 };
   let scenario = randomScenario(random, { ...served, clientKinds }, { ...options, ...fixed });
   if (isLongLived) scenario = withLongLives(random, scenario, options.kinds);
@@ -69,10 +88,18 @@ export function randomVariant(random: Random, served: ServiceDeployment, options
 }
 
 /** Adds small limits with the calls that reach them, further options, and a login. */
-function withSetup(random: Random, served: ServiceDeployment, base: ServerScenario, options: ServerScenarioOptions, groups: readonly ClientGroup[]): ServerScenario {
+function withSetup(
+  random: Random,
+  served: ServiceDeployment,
+  base: ServerScenario,
+  options: ServerScenarioOptions,
+  groups: readonly ClientGroup[],
+): ServerScenario {
   const { kinds, earlier } = options;
   const isSmall = random.happens(0.8);
-  const limits = isSmall ? { ...randomServerLimits(random, limitsIn(scopesOf(served, earlier))) } : {};
+  const limits = isSmall
+    ? { ...randomServerLimits(random, limitsIn(scopesOf(served, earlier))) }
+    : {};
   const isAlone = groups.every((group) => group === 'keys');
   // The other oracles do not allow for a full store.
   if (!isAlone) delete limits['storeBytes'];
@@ -81,7 +108,9 @@ function withSetup(random: Random, served: ServiceDeployment, base: ServerScenar
   const hasBurst = isSmall && groups.includes('keys');
   const variant = {
     ...base,
-    calls: hasBurst ? withBurst(random, served, base).map((call) => withLongValue(random, call, limits)) : base.calls,
+    calls: hasBurst
+      ? withBurst(random, served, base).map((call) => withLongValue(random, call, limits))
+      : base.calls,
     setup: {
       ...base.setup,
       // Small limits slow each of the round trips that a change of members takes, one for each operation of the window.
@@ -103,13 +132,22 @@ function randomLogin(random: Random, earlier: string | undefined): SessionSetup 
 }
 
 /** Adds the clients of sessions and locks. The locks' bursts meet the operator's tasks, and the service after them. */
-function withUsers(random: Random, base: ServerScenario, { kinds }: ServerScenarioOptions, groups: readonly ClientGroup[], isLongLived: boolean): ServerScenario {
+function withUsers(
+  random: Random,
+  base: ServerScenario,
+  { kinds }: ServerScenarioOptions,
+  groups: readonly ClientGroup[],
+  isLongLived: boolean,
+): ServerScenario {
   let scenario = base;
   if (groups.includes('locks')) {
     const span = isLongLived ? TERM_MS : random.pick([400, 1_000]);
     const tasks = base.calls.filter(({ client }) => client === OPERATOR);
-    const at = tasks.length > 0 ? random.pick(tasks).at : random.below(Math.min(base.healsAt, EPISODE_MS));
-    const starts = isLongLived ? TERMS : [Math.max(0, at - random.below(span)), base.healsAt + span];
+    const at =
+      tasks.length > 0 ? random.pick(tasks).at : random.below(Math.min(base.healsAt, EPISODE_MS));
+    const starts = isLongLived
+      ? TERMS
+      : [Math.max(0, at - random.below(span)), base.healsAt + span];
     scenario = withLockClients(random, base, { starts, span, kinds, serverShare: 0, isLongLived });
   }
   if (!groups.includes('sessions')) return scenario;
@@ -117,11 +155,17 @@ function withUsers(random: Random, base: ServerScenario, { kinds }: ServerScenar
   return withSessions(random, scenario, { kinds, times, repeats: isLongLived });
 }
 
-function withAimedFaults(random: Random, served: ServiceDeployment, base: ServerScenario, { kinds, duration }: ServerScenarioOptions): ServerScenario {
+function withAimedFaults(
+  random: Random,
+  served: ServiceDeployment,
+  base: ServerScenario,
+  { kinds, duration }: ServerScenarioOptions,
+): ServerScenario {
   // Random faults often stop the service, and then there are few events to aim at.
   const isOnlyAimed = random.happens(0.4);
   const faults = base.faults.filter(
-    ({ kind, fromStart, aim }) => !isOnlyAimed || fromStart || aim || kind === 'jump' || kind === 'drift',
+    ({ kind, fromStart, aim }) =>
+      !isOnlyAimed || fromStart || aim || kind === 'jump' || kind === 'drift',
   );
   for (let from = 0; from < duration; from += AIM_INTERVAL_MS) {
     const until = Math.min(duration, from + EPISODE_MS);

@@ -4,21 +4,10 @@
  * A client accepts a host's answers in sequence number order. Acknowledgements are cumulative, so one covers several
  * answers. It may be piggybacked on the next request.
  */
-import { Limit } from '../../framework/probes.ts';
 
 /** An acknowledgement is due after this many answers, bytes or milliseconds. */
-const ACK_EVERY = new Limit(64, {
-  name: 'ackEvery',
-  scope: 'tableServer',
-  small: [1, 3],
-  goal: 'a client has many unacknowledged answers',
-});
-const ACK_BYTES = new Limit(256 * 1024, {
-  name: 'ackBytes',
-  scope: 'tableServer',
-  small: [1, 100],
-  goal: 'a client has many unacknowledged bytes',
-});
+const ACK_EVERY = 64;
+const ACK_BYTES = 256 * 1024;
 const ACK_MS = 100;
 
 const NEVER = Number.POSITIVE_INFINITY;
@@ -48,10 +37,7 @@ export class Acknowledgements {
 
   /** True if so much is unacknowledged that an acknowledgement should be sent now, unless it can be piggybacked. */
   get isOverThreshold(): boolean {
-    return (
-      ACK_EVERY.isReachedBy(this.#accepted - this.#acknowledged)
-      || ACK_BYTES.isReachedBy(this.#bytes)
-    );
+    return this.#accepted - this.#acknowledged >= ACK_EVERY || this.#bytes >= ACK_BYTES;
   }
 
   /** True if an answer has arrived while an earlier one is missing. */

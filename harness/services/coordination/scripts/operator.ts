@@ -9,7 +9,13 @@ const CONNECT_AT_MS = 100;
 
 export async function main({ setup, clients, healsAt }: ScriptConfig, shell: Shell): Promise<void> {
   const servers = serverNames(setup.servers);
-  const directory: ServiceDirectory = { service: 'Main', servers, resp: servers, http: [], suspended: [] };
+  const directory: ServiceDirectory = {
+    service: 'Main',
+    servers,
+    resp: servers,
+    http: [],
+    suspended: [],
+  };
   for (const name of [...clients, shell.name])
     shell.write(name, `${HOME}/${DIRECTORY_FILE}`, Buffer.from(JSON.stringify(directory)));
   await sleepUntil(CONNECT_AT_MS);

@@ -32,15 +32,7 @@ export const IDLE_PREFIX = 'k/idle/';
 export const WRITES = ['set', 'delete', 'create', 'move', 'expire', 'persist'] as const;
 export const READS = ['get', 'ttl', 'list', 'holder'] as const;
 /** `forge` sends a request that only servers or administrators may send. */
-const OPERATIONS = [
-  ...WRITES,
-  ...READS,
-  'lock',
-  'tryLock',
-  'watch',
-  'forge',
-  'grant',
-] as const;
+const OPERATIONS = [...WRITES, ...READS, 'lock', 'tryLock', 'watch', 'forge', 'grant'] as const;
 
 const time = z.int().min(0).max(1e6);
 

@@ -33,7 +33,9 @@ const EXAMPLES = {
     call('get', 'a/1', 10, { reply: DENIED }),
   ],
   'sees no value': (bad) => [grant(bad ? 'none' : 'read'), SET, see(110)],
-  'a watch fails only if': (bad) => [call('watch', bad ? IDLE_PREFIX : 'a/', 0, { reply: FORGOTTEN })],
+  'a watch fails only if': (bad) => [
+    call('watch', bad ? IDLE_PREFIX : 'a/', 0, { reply: FORGOTTEN }),
+  ],
   'is answered promptly': (bad) => [call('get', 'a/1', 0, { end: bad ? 200 : 20 })],
   'sees a write promptly': (bad) => [
     call('watch', 'a/', 0, { id: 1, end: 900 }),

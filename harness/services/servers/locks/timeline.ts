@@ -16,8 +16,7 @@ export interface ObservedCall extends LibraryCall {
 }
 
 /** The time for a few relayed requests in a row, each of which waits for a batch or a tick. */
-export const promptMs = ({ latency }: Pick<ServerScenario, 'latency'>): number =>
-  60 + 20 * latency;
+export const promptMs = ({ latency }: Pick<ServerScenario, 'latency'>): number => 60 + 20 * latency;
 
 export class Timeline {
   readonly scenario: ServerScenario;

@@ -8,7 +8,18 @@ import { FAULTS, type Fault, type FaultKind } from '../../../programs/scenario.t
 import type { Random } from '../../../simulation/random.ts';
 import { serverNames } from '../deployments.ts';
 import { nextId, type ServerScenario } from '../scenario.ts';
-import { AREAS, DRIFT_PERCENT, GRANTER, IDLE_PREFIX, KEYS, LOCK_USERS, LOCKS, type LockAction, ROOT, SMALL_CHANGES_BYTES } from './calls.ts';
+import {
+  AREAS,
+  DRIFT_PERCENT,
+  GRANTER,
+  IDLE_PREFIX,
+  KEYS,
+  LOCK_USERS,
+  LOCKS,
+  type LockAction,
+  ROOT,
+  SMALL_CHANGES_BYTES,
+} from './calls.ts';
 
 /** `at` counts from the start of a burst. */
 type Draft = LockAction & { readonly client: string; readonly at: number };
@@ -25,16 +36,30 @@ export interface LockWorkload {
 }
 
 const LINK_FAULTS = ['cut', 'partition', 'delay', 'split', 'reset', 'halfOpen'] as const;
-const CLIENT_FAULTS = [...LINK_FAULTS, 'pause', 'pause', 'crash', 'crash', 'drift', 'jump'] as const;
+const CLIENT_FAULTS = [
+  ...LINK_FAULTS,
+  'pause',
+  'pause',
+  'crash',
+  'crash',
+  'drift',
+  'jump',
+] as const;
 export const LOCK_FAULTS: readonly FaultKind[] = [...CLIENT_FAULTS, 'partition', 'stop', 'stop'];
 
 /** The history of a store has the pages of a listing, and its model knows only their default size. */
 const UNSUPPORTED_LIMITS = ['rangeEntries', 'rangeBytes', 'storeBytes'];
 
-export function withLockClients(random: Random, base: ServerScenario, workload: LockWorkload): ServerScenario {
+export function withLockClients(
+  random: Random,
+  base: ServerScenario,
+  workload: LockWorkload,
+): ServerScenario {
   const { starts, kinds, isLongLived } = workload;
   const clients = LOCK_USERS.slice(0, random.pick([2, 3, 3, 4]));
-  const focus = random.pick<Focus>(isLongLived ? ['both'] : ['locks', 'locks', 'keys', 'keys', 'both']);
+  const focus = random.pick<Focus>(
+    isLongLived ? ['both'] : ['locks', 'locks', 'keys', 'keys', 'both'],
+  );
   const isolated = focus !== 'keys' && !isLongLived && randomIsolatedHolder(random, kinds, clients);
   const hasUsers = base.setup.sessions?.login === 'users';
   const drafts = [
@@ -42,22 +67,37 @@ export function withLockClients(random: Random, base: ServerScenario, workload: 
     ...randomDrafts(random, { ...workload, clients, focus, hasUsers }),
   ].sort((a, b) => a.at - b.at);
   // A watch without a timeout lasts until the end.
-  const isRepeated = ({ op, timeout }: Draft): boolean => !isLongLived || op !== 'watch' || timeout !== undefined;
+  const isRepeated = ({ op, timeout }: Draft): boolean =>
+    !isLongLived || op !== 'watch' || timeout !== undefined;
   const timed = starts.flatMap((start, index) =>
-    drafts.filter((draft) => index === 0 || isRepeated(draft)).map((draft) => ({ ...draft, at: start + draft.at })),
+    drafts
+      .filter((draft) => index === 0 || isRepeated(draft))
+      .map((draft) => ({ ...draft, at: start + draft.at })),
   );
   const firstId = nextId(base.calls);
-  const calls = timed.map(({ client, at, ...library }, index) => ({ client, at, op: 'library' as const, id: firstId + index, library }));
+  const calls = timed.map(({ client, at, ...library }, index) => ({
+    client,
+    at,
+    op: 'library' as const,
+    id: firstId + index,
+    library,
+  }));
   const faults = isolated
     ? isolated.faults.map((fault) => ({ ...fault, at: Math.max(0, (starts[0] ?? 0) + fault.at) }))
     : randomFaults(random, base, workload, timed);
-  const limits = Object.entries(base.setup.limits ?? {}).filter(([name]) => !UNSUPPORTED_LIMITS.includes(name));
+  const limits = Object.entries(base.setup.limits ?? {}).filter(
+    ([name]) => !UNSUPPORTED_LIMITS.includes(name),
+  );
   return {
     ...base,
     healsAt: Math.max(base.healsAt, ...faults.map((fault) => fault.at + fault.for)),
     faults: [...base.faults.map(withTolerableDrift), ...faults],
     calls: [...base.calls, ...calls].sort((a, b) => a.at - b.at),
-    setup: { ...base.setup, limits: Object.fromEntries(limits), relayed: clients.filter(() => random.happens(0.4)) },
+    setup: {
+      ...base.setup,
+      limits: Object.fromEntries(limits),
+      relayed: clients.filter(() => random.happens(0.4)),
+    },
   };
 }
 
@@ -72,7 +112,10 @@ interface DraftOptions extends LockWorkload {
   readonly hasUsers: boolean;
 }
 
-function randomDrafts(random: Random, { clients, focus, hasUsers, span, isLongLived }: DraftOptions): readonly Draft[] {
+function randomDrafts(
+  random: Random,
+  { clients, focus, hasUsers, span, isLongLived }: DraftOptions,
+): readonly Draft[] {
   const some = (min: number, max: number, make: () => LockAction & Partial<Draft>) =>
     Array.from(
       { length: min + random.below(max - min + 1) },
@@ -88,10 +131,14 @@ function randomDrafts(random: Random, { clients, focus, hasUsers, span, isLongLi
     const area = key.slice(0, key.lastIndexOf('/') + 1);
     return random.pick([ROOT, area, area, key, IDLE_PREFIX]);
   });
-  const locks = isLongLived ? () => some(2, 3, () => randomLongLock(random)) : () => some(4, 7, () => randomLockCall(random));
+  const locks = isLongLived
+    ? () => some(2, 3, () => randomLongLock(random))
+    : () => some(4, 7, () => randomLockCall(random));
   return [
     ...(focus === 'keys' ? [] : locks()),
-    ...(focus === 'locks' ? [] : some(isLongLived ? 3 : 6, isLongLived ? 6 : 14, () => randomKeyCall(random, keys))),
+    ...(focus === 'locks'
+      ? []
+      : some(isLongLived ? 3 : 6, isLongLived ? 6 : 14, () => randomKeyCall(random, keys))),
     ...(focus === 'locks' ? [] : some(2, 4, () => randomWatch(random, prefixes))),
     ...some(0, 2, () => ({ op: 'set', key: `${ROOT}bulk`, bytes: SMALL_CHANGES_BYTES })),
     ...some(0, 1, () => ({ op: 'forge', key: random.pick(['tick', 'as', 'users']) })),
@@ -100,7 +147,9 @@ function randomDrafts(random: Random, { clients, focus, hasUsers, span, isLongLi
       op: 'grant',
       user: random.pick(clients),
       key: random.pick(focus === 'locks' ? AREAS.slice(-1) : AREAS),
-      ...(random.happens(0.8) && { access: random.pick(['none', 'none', 'read', 'write'] as const) }),
+      ...(random.happens(0.8) && {
+        access: random.pick(['none', 'none', 'read', 'write'] as const),
+      }),
     })),
   ];
 }
@@ -135,7 +184,8 @@ function randomIsolatedHolder(
   kinds: readonly FaultKind[],
   [holder = '', waiter = '']: readonly string[],
 ): { readonly drafts: readonly Draft[]; readonly faults: readonly Fault[] } | undefined {
-  if (!kinds.includes('pause') || !kinds.includes('partition') || !random.happens(0.1)) return undefined;
+  if (!kinds.includes('pause') || !kinds.includes('partition') || !random.happens(0.1))
+    return undefined;
   const lock = { op: 'lock', key: LOCKS[1] as string, ttl: 400 } as const;
   const at = random.pick([-1, 50, 150]);
   return {

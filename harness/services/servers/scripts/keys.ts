@@ -5,13 +5,12 @@
  * gets a key too: `rsl-admin replace` reuses an existing one.
  */
 
-import { APP_USER } from '../deployments.ts';
-import { LOCK_USERS } from '../locks/calls.ts';
 import { generateKeyPairSync, X509Certificate } from 'node:crypto';
 import { writeFileSync } from 'node:fs';
 import { createClientCredentials, selfSign } from '../../../../impl/identity/certificate.ts';
 import { privateFileText, serviceFileText } from '../../../../impl/identity/identityText.ts';
 import {
+  APP_USER,
   type DeployedServiceName,
   keyFile,
   SERVICES,
@@ -19,6 +18,7 @@ import {
   serverNames,
   serviceFile,
 } from '../deployments.ts';
+import { LOCK_USERS } from '../locks/calls.ts';
 import type { ServerSetup } from '../scenario.ts';
 import { RESP_FILES, USERS } from '../sessions/history.ts';
 

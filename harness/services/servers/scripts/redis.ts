@@ -11,7 +11,11 @@ const CREDENTIALS = {
   password: ['default', SERVER_PASSWORD],
 };
 
-export async function connectRedis(host: string, port: number, { login, respTls }: SessionSetup = { login: 'none', respTls: false }): Promise<ScriptConnection> {
+export async function connectRedis(
+  host: string,
+  port: number,
+  { login, respTls }: SessionSetup = { login: 'none', respTls: false },
+): Promise<ScriptConnection> {
   const client = await RespClient.connect(host, port, respTls);
   try {
     if (login !== 'none') unlessError(await client.send(['AUTH', ...CREDENTIALS[login]]));

@@ -1,11 +1,12 @@
 /** # A user with several Redis connections. It records every command, reply and notification. */
-import { type Suspension } from './suspension.ts';
+
 import type { Shell } from '../../../programs/world/shell.ts';
 import { SERVICES } from '../deployments.ts';
 import type { RedisAction, SessionAction } from '../sessions/actions.ts';
 import { format, isError, LAST_KEY, type Reply, TRANSIENT } from '../sessions/history.ts';
 import { RespClient, type RespReply } from './respClient.ts';
 import { directory, observe, recordCall, type ScriptConfig } from './script.ts';
+import type { Suspension } from './suspension.ts';
 
 const LAST_CHANNEL = `__keyspace@0__:${LAST_KEY}`;
 
@@ -93,7 +94,9 @@ export class RedisUser {
     const tls = this.#script.setup.sessions?.respTls;
     for (const offset of resp.keys()) {
       const server = resp[(index + offset) % resp.length] ?? '';
-      const client = await this.#suspension.connect(({ service }) => RespClient.connect(server, SERVICES[service].resp, tls).catch(() => undefined));
+      const client = await this.#suspension.connect(({ service }) =>
+        RespClient.connect(server, SERVICES[service].resp, tls).catch(() => undefined),
+      );
       if (!client) continue;
       const name = `${this.#shell.name}#${++this.#connectionCount}`;
       const connection = { name, server, client, isLoggedIn: false, hasCaughtUp: false };

@@ -1,5 +1,5 @@
 /** # The script of a client in a session scenario */
-import { Suspension } from './suspension.ts';
+
 import type { Shell } from '../../../programs/world/shell.ts';
 import { ADMIN, isRedisClient } from '../sessions/history.ts';
 import {
@@ -10,6 +10,7 @@ import {
   type ScriptConfig,
   sleepUntil,
 } from './script.ts';
+import { Suspension } from './suspension.ts';
 
 export async function main(script: ScriptConfig, shell: Shell): Promise<void> {
   const suspension = new Suspension(shell.name);

@@ -16,11 +16,16 @@ const ACKNOWLEDGEMENT = `${HOME}/disconnected`;
 const POLL_MS = 20;
 
 /** The operator's side. `announce` lists the clients as suspended in their directory. */
-export async function suspend(shell: Shell, clients: readonly string[], announce: () => void): Promise<void> {
+export async function suspend(
+  shell: Shell,
+  clients: readonly string[],
+  announce: () => void,
+): Promise<void> {
   for (const name of clients) shell.write(name, ACKNOWLEDGEMENT, Buffer.of());
   announce();
   for (const name of clients)
-    while (shell.isRunning(name) && !shell.read(name, ACKNOWLEDGEMENT)?.length) await sleep(POLL_MS);
+    while (shell.isRunning(name) && !shell.read(name, ACKNOWLEDGEMENT)?.length)
+      await sleep(POLL_MS);
 }
 
 /** A client's side. */

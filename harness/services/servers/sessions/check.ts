@@ -5,7 +5,7 @@
  * all calls in which the model gives the same replies. The model reads only the keys that it asks the rights for, so
  * no reply depends on a key that its user may not read. The revision and the number of keys are public.
  */
-import { projected } from './projection.ts';
+
 import {
   ADMIN,
   format,
@@ -19,6 +19,7 @@ import {
 import { libraryAtoms } from './libraryModel.ts';
 import { Linearizer } from './linearize.ts';
 import { type Atom, matches } from './model.ts';
+import { projected } from './projection.ts';
 import { RedisSession } from './redisSession.ts';
 import { checkDisconnections } from './rejections.ts';
 import {

@@ -18,11 +18,17 @@ const isOwn = (key: unknown): boolean => !OTHER_KEYS.test(`${key}`);
 export function projected(history: SessionHistory): SessionHistory {
   const { events, calls } = history;
   const skip = events.find((event) => event.type === 'skipped');
-  const isLost = ({ revision }: Change): boolean => skip !== undefined && skip.from < revision && revision <= skip.to;
+  const isLost = ({ revision }: Change): boolean =>
+    skip !== undefined && skip.from < revision && revision <= skip.to;
   // A replica may lose a change that it has reported to no client, so the latest report of a revision counts.
-  const latest = new Map(events.flatMap((event) => (event.type === 'executed' ? [[event.change.revision, event.change]] : [])));
+  const latest = new Map(
+    events.flatMap((event) =>
+      event.type === 'executed' ? [[event.change.revision, event.change]] : [],
+    ),
+  );
   const omitted = [...latest.values()].filter((change) => !isLost(change) && !isOwn(change.key));
-  const hasOtherKeys = omitted.length > 0 || events.some((event) => event.type === 'unnumbered' && !isOwn(event.key));
+  const hasOtherKeys =
+    omitted.length > 0 || events.some((event) => event.type === 'unnumbered' && !isOwn(event.key));
   if (!hasOtherKeys && skip === undefined) return history;
   const renumber = (revision: number): number => {
     const skipped = skip ? Math.max(0, Math.min(revision, skip.to) - skip.from) : 0;
@@ -38,7 +44,12 @@ export function projected(history: SessionHistory): SessionHistory {
     if (isLost(change) || !isOwn(counted?.key)) return [];
     return { ...event, change: { ...change, revision: renumber(change.revision) } };
   };
-  return { ...history, isPartial: true, events: events.flatMap(project), calls: calls.map((call) => projectCall(call, renumber)) };
+  return {
+    ...history,
+    isPartial: true,
+    events: events.flatMap(project),
+    calls: calls.map((call) => projectCall(call, renumber)),
+  };
 }
 
 function keyOfMessage(words: readonly string[]): string | undefined {

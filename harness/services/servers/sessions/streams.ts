@@ -42,7 +42,9 @@ export function checkWatch(
   const { prefix, watch } = start;
   let { since, step: latestStep } = start;
   // A restored store has forgotten all earlier changes.
-  const hasSkipped = history.events.some(({ type, step }) => type === 'skipped' && step < start.step);
+  const hasSkipped = history.events.some(
+    ({ type, step }) => type === 'skipped' && step < start.step,
+  );
   for (const event of history.events.filter((each) => 'watch' in each && each.watch === watch)) {
     const next = log.slice(since).find(({ key }) => key.startsWith(prefix));
     const from = event.type === 'change' ? Math.min(next?.step ?? 0, event.step) : start.step;

@@ -10,14 +10,7 @@ import { Random } from '../../../simulation/random.ts';
 import { EPISODE_MS, type ServerScenario } from '../scenario.ts';
 import type { ScheduledCall } from '../scheduledCall.ts';
 import type { SessionAction, SessionSetup, UserChange } from './actions.ts';
-import {
-  ADMIN,
-  LAST_KEY,
-  PREFIXES,
-  SERVER_PASSWORD,
-  SESSION_KEYS,
-  USERS,
-} from './history.ts';
+import { ADMIN, LAST_KEY, PREFIXES, SERVER_PASSWORD, SESSION_KEYS, USERS } from './history.ts';
 import { ActionGenerator, FOCUSES, type Focus } from './randomActions.ts';
 import { afterChange, INITIAL_ACCOUNTS } from './rights.ts';
 
@@ -41,7 +34,11 @@ export interface SessionWorkload {
 }
 
 /** The times of rounds in the first episode, at some later faults, and after the last one. */
-export function roundTimes(random: Random, { faults, healsAt }: ServerScenario, gap: number): readonly number[] {
+export function roundTimes(
+  random: Random,
+  { faults, healsAt }: ServerScenario,
+  gap: number,
+): readonly number[] {
   const first = Math.max(0, Math.floor((Math.min(healsAt, EPISODE_MS) - ROUND_MS - 1) / gap));
   const later = faults.map(({ at }) => at).filter((at) => at > EPISODE_MS && at < healsAt);
   return [
@@ -51,7 +48,11 @@ export function roundTimes(random: Random, { faults, healsAt }: ServerScenario, 
   ];
 }
 
-export function withSessions(random: Random, base: ServerScenario, workload: SessionWorkload): ServerScenario {
+export function withSessions(
+  random: Random,
+  base: ServerScenario,
+  workload: SessionWorkload,
+): ServerScenario {
   const rounds = new Rounds(random, base, workload);
   const faults = [...base.faults];
   for (const at of workload.times) {
@@ -100,7 +101,9 @@ class Rounds {
     this.#focus = focus;
     this.#hasSlowReaders = 'backlog' in limits || 'unsentBytes' in limits;
     this.#mayRemoveUsers = !calls.some(({ op }) => op === 'restore');
-    this.#seeds = repeats ? Array.from({ length: REPEATED_ROUNDS }, () => random.below(2 ** 30)) : [];
+    this.#seeds = repeats
+      ? Array.from({ length: REPEATED_ROUNDS }, () => random.below(2 ** 30))
+      : [];
     for (const name of login === 'users' ? USERS : []) {
       this.#setUp(0, name);
       if (focus === 'switch' || random.happens(0.4)) this.#grant(0, name);

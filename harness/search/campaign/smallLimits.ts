@@ -9,18 +9,13 @@ import {
   type ProbeScope,
   probeListener,
   setProbeListener,
-} from '../../../../impl/framework/probes.ts';
-import { Random } from '../../../simulation/random.ts';
-import {
-  knobsIn,
-  probeGoalsIn,
-  randomLimits,
-  smallLimits,
-} from '../../../simulation/smallLimits.ts';
-import type { Behaviours } from '../behaviour/behaviour.ts';
-import type { BehaviourOutcome } from '../behaviour/behaviourRun.ts';
-import type { AnyCampaignService } from '../services.ts';
-import { fixesNothing } from './settings.ts';
+} from '../../../impl/framework/probes.ts';
+import { Random } from '../../simulation/random.ts';
+import { knobsIn, probeGoalsIn, randomLimits, smallLimits } from '../../simulation/smallLimits.ts';
+import type { Behaviours } from './behaviour/behaviour.ts';
+import type { BehaviourOutcome } from './behaviour/behaviourRun.ts';
+import { fixesNothing } from './generation/settings.ts';
+import type { AnyCampaignService } from './services.ts';
 
 /** The share of behaviours with small limits. */
 const SHARE = 0.6;
