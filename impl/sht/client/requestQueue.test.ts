@@ -1,6 +1,6 @@
 import fc from 'fast-check';
 import { expect, test } from 'vitest';
-import { getRequest } from './messages.ts';
+import { getRequest, shardCommand } from './messages.ts';
 import { type QueuedRequest, ShtRequestQueue } from './requestQueue.ts';
 
 const event = fc.oneof(
@@ -42,4 +42,18 @@ test('requests are admitted once each, in order, unless they are withdrawn first
       expect(queue.takeWaiting()).toEqual(waiting);
     }),
   );
+});
+
+test('after a long answer, the get that settles a shard command is still admitted', () => {
+  const queue = new ShtRequestQueue({ inFlight: 9, inFlightBytes: 1000 });
+  const add = (content) => queue.add({ content, ended() {} });
+  add(getRequest(0n));
+  queue.admit(Number.POSITIVE_INFINITY);
+  queue.settle({ type: 'reply', length: 3 * 1024 * 1024, hasKeyOf: () => true });
+  for (const content of [shardCommand({ low: 1n, high: 2n }, '02'), getRequest(0n), getRequest(1n)])
+    add(content);
+  queue.admit(1);
+  expect(queue.inFlight).toBe(1);
+  queue.admit(Number.POSITIVE_INFINITY);
+  expect(queue.inFlight).toBe(2);
 });

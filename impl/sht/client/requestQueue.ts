@@ -220,12 +220,17 @@ export class ShtRequestQueue {
     MAX_EXPECTED_ANSWER_BYTES.hitIf(answersThatFit < this.#limits.inFlight);
     const window = Math.min(maxInFlight, this.#limits.inFlight, Math.max(answersThatFit, 1));
     for (let next = this.#waiting.first; next !== undefined; next = this.#waiting.first) {
-      if (this.inFlight >= window) return;
+      if (this.inFlight >= window && !this.#needsSuccessor(maxInFlight)) return;
       const bytes = this.#bytes + next.item.content.length;
       if (this.inFlight > 0 && bytes > this.#limits.inFlightBytes) return;
       this.#waiting.delete(next);
       this.begin(next.item);
     }
+  }
+
+  /** True if only a shard command is in flight. Nothing but the answer to a later request settles it. */
+  #needsSuccessor(maxInFlight: number): boolean {
+    return this.inFlight === 1 && maxInFlight > 1 && this.isShardCommand(this.oldest);
   }
 
   /** Assigns the next sequence number to `request`, ahead of all waiting requests. */
