@@ -12,11 +12,9 @@
  *
  * Values, keys and elements are encoded by `json.ts`.
  */
-
 import { equal } from '../../spec/framework/equal.ts';
 import { kindOf } from '../../spec/framework/kind.ts';
 import { fromJson, toJson, UnknownKindError, UnreadableError } from './json.ts';
-import { Limit } from './probes.ts';
 import { inGroups } from './snapshotChunks.ts';
 
 type List = readonly unknown[];
@@ -216,12 +214,7 @@ function invalidDeltaError(before: unknown, delta: Delta): UnreadableError {
   return new UnreadableError(`changes a part of a value that ${problem}`);
 }
 
-const ITEMS_PER_CHUNK = new Limit(256, {
-  name: 'traceChunkItems',
-  scope: 'server',
-  small: [1, 3],
-  goal: 'a trace has a collection in several chunks',
-});
+const ITEMS_PER_CHUNK = 256;
 
 /** Yields deltas that build `value` from scratch, each small enough to write quickly. */
 export function* chunkedDeltas(value: unknown): Generator<Delta> {
@@ -234,8 +227,7 @@ export function* chunkedDeltas(value: unknown): Generator<Delta> {
   }
   yield { is: toJson(kind === 'array' ? [] : kind === 'map' ? new Map() : new Set()) };
   let from = 0;
-  for (const group of inGroups(value as Iterable<unknown>, ITEMS_PER_CHUNK.value, () => 1)) {
-    ITEMS_PER_CHUNK.hitIf(group.length === ITEMS_PER_CHUNK.value);
+  for (const group of inGroups(value as Iterable<unknown>, ITEMS_PER_CHUNK, () => 1)) {
     const items = group.map((item) => toJson(item));
     if (kind === 'array') yield { edits: [[from, 0, items]] };
     else if (kind === 'set') yield { add: items };

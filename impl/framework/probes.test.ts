@@ -1,5 +1,8 @@
 import { afterEach, expect, test } from 'vitest';
-import { Limit, Probe, ProcessLocal, setProbeListener, Tap } from './probes.ts';
+
+// An instance of its own, because other tests share the module and would lower the limits that are declared here.
+const instance = './probes.ts?instance=test';
+const { Limit, Probe, ProcessLocal, setProbeListener, Tap } = await import(instance);
 
 const LIMIT = new Limit(100, { name: 'test', scope: 'disk', small: [2], goal: 'it is full' });
 

@@ -23,9 +23,9 @@ const MAX_STEPS = 100_000;
 const EARLY_WRITE = 'a key is written before the store has revisions';
 const SERVER_GOALS = [...Object.keys(SESSION_GOALS), 'requests are relayed', LONG_LIFE_GOAL];
 
-/** No checker here allows for a full store, and servers write no traces. */
+/** No checker here allows for a full store. */
 export const PROBE_GOALS = probeGoalsIn([...scopesOf(DEPLOYMENTS.store), 'rejections']).filter(
-  (goal) => goal !== STORE_FULL.goal && !goal.startsWith('a trace '),
+  (goal) => goal !== STORE_FULL.goal,
 );
 
 /** Buffers fill and requests time out only with faults. */

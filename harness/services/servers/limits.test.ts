@@ -13,9 +13,11 @@ const SOURCES = readdirSync(IMPL, { recursive: true })
 const countOf = (pattern) => SOURCES.flatMap(([, text]) => text.match(pattern) ?? []).length;
 
 test('campaigns know every limit and probe, each by a name of its own', () => {
-  expect(declaredKnobs()).toHaveLength(countOf(/new (?:Limit|Knob)\(/g));
+  // Another test may have loaded the commands, which declare those of transfers.
+  const inImpl = (declared) => declared.filter(({ scope }) => scope !== 'transfer');
+  expect(inImpl(declaredKnobs())).toHaveLength(countOf(/new (?:Limit|Knob)\(/g));
   // `Limit` creates one more.
-  expect(declaredProbes()).toHaveLength(countOf(/new (?:Limit|Probe)\(/g) - 1);
+  expect(inImpl(declaredProbes())).toHaveLength(countOf(/new (?:Limit|Probe)\(/g) - 1);
 });
 
 test('the small values of a limit are below its standard value', () => {

@@ -1,4 +1,5 @@
 /** # The limits and probes of servers: which apply to a service, and what small limits excuse */
+import '../../../impl/identity/certificate.ts';
 import '../../../impl/main/rsl/server.ts';
 import '../../../impl/main/sht/server.ts';
 import '../../../impl/resp/serveRedisClients.ts';
