@@ -9,7 +9,7 @@ import { processorTime } from './processors.ts';
 import { summarise } from './stats.ts';
 
 const BASELINE_COMMIT = '80f03b5b';
-const BEHAVIOURS = 4;
+const BEHAVIOURS = 3;
 
 type Run = readonly [campaign: AnyCampaignService, testCases: readonly TestCase<unknown>[]];
 
