@@ -40,6 +40,7 @@ const OPTIONS = {
   prove: { type: 'string' },
   solver: { type: 'string' },
   keep: { type: 'boolean', default: false },
+  thorough: { type: 'boolean', default: false },
   survivors: { type: 'boolean', default: false },
   json: { type: 'boolean', default: false },
   help: { type: 'boolean', default: false },
@@ -64,6 +65,8 @@ Or generates mutants with mutation operators, such as < to <=, and runs campaign
                   All of impl/store, impl/resp, impl/client and impl/rsl/client runs in the campaigns
                   coordination and store, and in the tests near it
   --keep          try known survivors too, and update their list; only new survivors fail the command
+  --thorough      with impl/rsl, impl/sht or impl/storage: try known survivors too, also in the tests near the
+                  code and in a campaign of servers
   --prove harmful|all   with --ordinary protocol/lock, protocol/rsl or protocol/sht: run the prover on the mutants
                   that violate a proved property in a campaign, or on all; the command fails if it proves a harmful one
   --survivors     regenerate the whole list, survivors.txt; the same as npm run survivors

@@ -12,7 +12,7 @@ import { SYSTEMS } from '../../registry/registry.ts';
 import { type GeneratedMutant, instrument } from './generatedMutants.ts';
 import type { BehaviourSample, GeneratedMutantJob, MutantCoverage } from './generatedTrial.ts';
 import { systemNamed } from './list.ts';
-import { killWithTests, measureTests } from './nearbyTests.ts';
+import { killWithTests, measureTests, testFilesIn } from './nearbyTests.ts';
 import { PatchedBuild } from './patchedBuild.ts';
 import { formatMutant, isKnown, withSurvivors } from './survivors.ts';
 import { MutantThread } from './thread.ts';
@@ -61,6 +61,14 @@ const PROGRAM_SAMPLES = [
   { service: 'store', level: 'program', count: 6, maxSteps: 10_000 },
 ] as const;
 
+/** With `--thorough`, the survivors in these folders also run in the tests near them, and in this service's servers. */
+const SERVICES_OF_HOST_CODE: Readonly<Record<string, string>> = {
+  'impl/rsl': 'kv',
+  'impl/sht': 'sht',
+  'impl/storage': 'kv',
+};
+const SERVER_SAMPLE = { level: 'program', count: 8, maxSteps: 10_000 } as const;
+
 /** Far longer than these behaviours take, even on a busy machine. */
 const TIMEOUT_SECONDS = 300;
 
@@ -76,6 +84,8 @@ export interface GeneratedMutantOptions {
   readonly every: number;
   /** Also runs known survivors, and updates `survivors.txt`. */
   readonly keep: boolean;
+  /** Also runs known survivors. Tests and campaigns of servers count for the hosts' code, too. */
+  readonly thorough: boolean;
   readonly json: boolean;
 }
 
@@ -102,6 +112,7 @@ export async function regenerateSurvivors(
       service: '',
       level: '',
       keep: true,
+      thorough: false,
       json: false,
     });
   }
@@ -114,12 +125,14 @@ export async function regenerateSurvivors(
 export async function runGeneratedMutants(request: GeneratedMutantOptions): Promise<void> {
   const build = new PatchedBuild('harness/testing/mutants/generatedTrial.js');
   const path = relative(ROOT, resolve(request.path));
-  const [, testFolders = []] =
-    Object.entries(PROGRAM_CODE).find(([folder]) => `${path}/`.startsWith(`${folder}/`)) ?? [];
-  const inPrograms = testFolders.length > 0 && programSamples(request).length > 0;
+  if (request.thorough && request.keep)
+    throw new RangeError('--keep excludes --thorough: the list is of what survives without it');
+  const { testFiles, samples } = await checksOf(path, request);
+  const inPrograms = samples.some(({ level }) => level === 'program');
   const reachable = inPrograms ? new PatchedBuild('harness/cli.js') : build;
   const inPath = /^(impl|protocol)\b/.test(path) ? reachable.filesIn(path) : [];
-  const files = inPath.filter((file) => inPrograms || CLIENT.test(path) || !CLIENT.test(file));
+  const hasClients = CLIENT.test(path) || entryFor(path, PROGRAM_CODE) !== undefined;
+  const files = inPath.filter((file) => hasClients || !CLIENT.test(file));
   if (files.length === 0) {
     throw new RangeError(
       `"${request.path}" is not a part of impl/ or protocol/ that campaigns run`,
@@ -144,13 +157,14 @@ export async function runGeneratedMutants(request: GeneratedMutantOptions): Prom
     return request.json ? JSON.stringify(results) : formatResults(results);
   };
 
-  const samples = inPrograms ? programSamples(request) : await hostSamples(path, request);
   await build[inPrograms ? 'withProject' : 'withSources'](
     sources,
     async (main: URL, project?: string) => {
       const behaviours = await measureSamples(main, samples);
-      const tests = project === undefined ? [] : await measureTests(project, testFolders);
-      const slow = behaviours.filter(([{ service }]) => service === 'store');
+      const tests = project === undefined ? [] : await measureTests(project, testFiles);
+      const slow = behaviours.filter(
+        ([{ service, level }]) => level === 'program' && service !== 'coordination',
+      );
       const fast = behaviours.filter((each) => !slow.includes(each));
       const mutants = all.filter((_, index) => index % request.every === 0);
       const createRunner = () => {
@@ -159,7 +173,7 @@ export async function runGeneratedMutants(request: GeneratedMutantOptions): Prom
           const isReached =
             behaviours.some(([, { byMutant }]) => byMutant.has(mutant.id))
             || tests.some(({ reached }) => reached.has(mutant.id));
-          const isTried = request.keep || !isKnown(known, mutant);
+          const isTried = request.keep || request.thorough || !isKnown(known, mutant);
           const refusedBy = isTried
             ? ((await tryToKill(thread, main, mutant, fast))
               ?? (await killWithTests(tests, mutant.id))
@@ -173,6 +187,37 @@ export async function runGeneratedMutants(request: GeneratedMutantOptions): Prom
       await tryAll(mutants, createRunner, print);
     },
   );
+}
+
+const entryFor = <Value>(path: string, byFolder: Readonly<Record<string, Value>>) =>
+  Object.entries(byFolder).find(([folder]) => `${path}/`.startsWith(`${folder}/`));
+
+/** It waits for real timeouts, so it may fail on a machine that is busy with other mutants. */
+const TIMED_TEST = 'impl/rsl/availability.process.test.ts';
+
+/** The behaviours and the test files in which the mutants of `path` run. */
+async function checksOf(
+  path: string,
+  request: GeneratedMutantOptions,
+): Promise<{ samples: readonly BehaviourSample[]; testFiles: readonly string[] }> {
+  const [, testFolders] = entryFor(path, PROGRAM_CODE) ?? [];
+  if (testFolders !== undefined && programSamples(request).length > 0)
+    return { samples: programSamples(request), testFiles: testFilesIn(ROOT, testFolders) };
+  if (!request.thorough) return { samples: await hostSamples(path, request), testFiles: [] };
+  const [folder, service] = entryFor(path, SERVICES_OF_HOST_CODE) ?? [];
+  if (folder === undefined || service === undefined) {
+    const folders = Object.keys(SERVICES_OF_HOST_CODE).join(', ');
+    throw new RangeError(`--thorough applies only to ${folders}`);
+  }
+  return {
+    samples: [
+      ...(await hostSamples(path, request)),
+      { ...SERVER_SAMPLE, service, seed: request.seed },
+    ],
+    testFiles: testFilesIn(ROOT, [folder]).filter(
+      (file) => !CLIENT.test(file) && file !== TIMED_TEST,
+    ),
+  };
 }
 
 /** Without a `switches` declaration, the instrumented modules import them. */
