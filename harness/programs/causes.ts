@@ -93,8 +93,7 @@ export function explainContact(
       ? `  ${client} last received ${reply.text} from ${reply.server} at ${timestamp(reply.receivedBy)}`
       : `  ${client} received nothing from a server`,
     'What last happened to these machines, and to the leader:',
-    ...events.map(({ step, machine, text }) => `  ${machine} at ${timestamp(step)}: ${text}`),
-    ...(steps.some(({ fault }) => fault) ? [] : ['  no machine had a fault']),
+    ...formatEvents(steps, events),
   ];
   return {
     lines,
@@ -104,6 +103,27 @@ export function explainContact(
     ],
   };
 }
+
+/** Lists what last happened to a server, and to the leaders since the time `from`. */
+export function explainServer(
+  steps: readonly ProgramStep[],
+  roles: ServerRoles,
+  server: string,
+  from: number,
+): Cause {
+  const events = latestEvents(steps, roles, { client: server, from }, []);
+  return {
+    lines: [`What last happened to ${server}, and to the leaders:`, ...formatEvents(steps, events)],
+    steps: events.map(({ step }) => step),
+  };
+}
+
+const formatEvents = (steps: readonly ProgramStep[], events: readonly MachineEvent[]): string[] => [
+  ...events.map(
+    ({ step, machine, text }) => `  ${machine} at ${formatStepTime(steps, step)}: ${text}`,
+  ),
+  ...(steps.some(({ fault }) => fault) ? [] : ['  no machine had a fault']),
+];
 
 /** The packets that a client sent to servers, and those from servers that it read, each in order. */
 function packetsOf(steps: readonly ProgramStep[], client: string, { isServer }: ServerRoles) {
@@ -139,7 +159,7 @@ function packetsOf(steps: readonly ProgramStep[], client: string, { isServer }: 
 function latestEvents(
   steps: readonly ProgramStep[],
   roles: ServerRoles,
-  { client, from }: ClientPeriod,
+  { client, from }: Omit<ClientPeriod, 'until'>,
   contacted: readonly string[],
 ): readonly MachineEvent[] {
   const all = steps.flatMap((step, index) => eventsIn(step, index, roles));
@@ -163,6 +183,7 @@ function latestEvents(
         // A restart and its warnings must not displace the fault that caused them.
         return [
           own.findLast(({ kind }) => kind === 'fault'),
+          own.findLast(({ kind }) => kind === 'election'),
           ...own.slice(-MAX_EVENTS_PER_MACHINE),
         ];
       },

@@ -3,6 +3,7 @@ import {
   CallHistory,
   type CallModel,
   type HistoryCall,
+  type HistoryOptions,
 } from '../../refinement/framework/linearizability.ts';
 import type { Bytes } from '../../spec/framework/bytes.ts';
 
@@ -71,11 +72,14 @@ export function findExplanations(
   { newModel, calls: all }: EncodedHistory,
   step: number,
   timeOf: TimeOf,
+  options: HistoryOptions = {},
 ): readonly Explanation[] {
   const calls = all.filter(({ original }) => original.startStep <= step);
-  const isLinearizable = (changed: readonly EncodedCall[]): boolean =>
-    historyOf({ newModel, calls: changed }, timeOf).check({ isOver: () => true }).verdict
-    === 'linearizable';
+  const isLinearizable = (changed: readonly EncodedCall[]): boolean => {
+    if (options.isOver?.()) return false;
+    const history = historyOf({ newModel, calls: changed }, timeOf);
+    return history.check({ ...options, isOver: () => true }).verdict === 'linearizable';
+  };
   // If the violation depends on a later call, these calls cannot explain it.
   if (isLinearizable(calls)) return [];
   const model = newModel();

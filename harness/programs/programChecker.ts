@@ -1,5 +1,10 @@
 /** # Base class of the checkers for the steps of programs */
-import type { HistoryCall } from '../../refinement/framework/linearizability.ts';
+
+import type {
+  HistoryCall,
+  HistoryLimits,
+  HistoryOptions,
+} from '../../refinement/framework/linearizability.ts';
 import {
   type BoundaryViolation,
   RuntimeViolation,
@@ -9,10 +14,12 @@ import { show } from '../../spec/framework/difference.ts';
 import type { BehaviourOutcome } from '../search/campaign/behaviour/behaviourRun.ts';
 import type { AddCount } from '../search/campaign/coverage/gaps.ts';
 import type { HistoryCheckStats } from '../simulation/clients/historyRecorder.ts';
+import { Stopped } from '../simulation/supervision/stepTimeout.ts';
 import {
   type Cause,
   type ClientPeriod,
   explainContact,
+  explainServer,
   formatStepTime,
   formatTime,
   type ServerRoles,
@@ -27,6 +34,7 @@ import {
   historyOf,
 } from './history.ts';
 import type { ProgramStep, SavedFiles, StepOutput } from './worldMessages.ts';
+import type { CancelSignal } from './worldThread.ts';
 
 export interface Observation extends ObservationContext {
   readonly step: number;
@@ -57,6 +65,10 @@ export abstract class ProgramChecker {
   violatingObservation: Observation | undefined;
   /** The earlier steps that led to the violation. */
   causes: readonly number[] = [];
+  /** Polled during the search for a linearization, which may take longer than a thread may go without a heartbeat. */
+  signal: CancelSignal;
+  /** Replaces the limits of that search. */
+  protected readonly historyLimits: HistoryLimits | undefined;
   /** Keyed by client name and call number. */
   protected readonly calls = new Map<string, ClientCall>();
   /** Set if the programs are the servers of one service and its clients. */
@@ -146,6 +158,18 @@ export abstract class ProgramChecker {
     if (this.roles) this.#addCause(violation, explainContact(this.steps, this.roles, period));
   }
 
+  /** Adds to a violation what last happened to a server and to the leaders between two steps. */
+  protected addEvents(
+    violation: BoundaryViolation,
+    server: string,
+    first: number,
+    last: number,
+  ): void {
+    const steps = this.steps.slice(0, last + 1);
+    const from = steps[first]?.time ?? 0;
+    if (this.roles) this.#addCause(violation, explainServer(steps, this.roles, server, from));
+  }
+
   /** Adds to a violation the model's explanation of the reply to `violating`, if it has one. */
   protected addDiagnosis(
     violation: BoundaryViolation,
@@ -181,7 +205,15 @@ export abstract class ProgramChecker {
   protected checkHistory(callHistory: EncodedHistory): HistoryCheckStats {
     const timeOf = (step = 0): number => this.steps[step]?.time ?? 0;
     const history = historyOf(callHistory, timeOf);
-    const outcome = history.check({ showTime: (time) => `${time.toFixed(1)} ms` });
+    const options: HistoryOptions = {
+      ...(this.historyLimits && { limits: this.historyLimits }),
+      showTime: (time) => `${time.toFixed(1)} ms`,
+      isOver: () => {
+        if (this.signal?.aborted) throw new Stopped();
+        return false;
+      },
+    };
+    const outcome = history.check(options);
     if (outcome.verdict !== 'refused') {
       const undecided = +(outcome.verdict === 'undecided');
       return { calls: history.calls - history.unanswered, undecided };
@@ -217,7 +249,7 @@ export abstract class ProgramChecker {
     const rows =
       length <= FEW_CALLS ? Array.from({ length }, (_, row) => row) : [...unexplained, ...writers];
     const step = last?.endStep ?? this.steps.length - 1;
-    const explained = findExplanations(callHistory, step, timeOf);
+    const explained = findExplanations(callHistory, step, timeOf, options);
     const shown = [last, ...rows.map(callInRow), ...explained.map(({ original }) => original)];
     this.causes = shown.flatMap((original) => [original?.startStep ?? -1, original?.endStep ?? -1]);
     violation.place = { ...violation.place, step };
