@@ -131,11 +131,11 @@ describe('shrinking', () => {
   test('terminates even if nearly every event is needed', () => {
     const needed = (clock: number): boolean => clock % 100 !== 50;
     const { behaviours, eventsReplayed } = fakeService((clocks) =>
-      clocks.filter(needed).length === 891 ? VIOLATION : undefined,
+      clocks.filter(needed).length === 495 ? VIOLATION : undefined,
     );
-    const { schedule } = shrink(behaviours, scheduleOf(upTo(900)), VIOLATION);
-    expect(eventsReplayed()).toBeLessThan(3_100_000);
-    expect(schedule.events.length).toBeLessThan(900);
+    const { schedule } = shrink(behaviours, scheduleOf(upTo(500)), VIOLATION);
+    expect(eventsReplayed()).toBeLessThan(1_600_000);
+    expect(schedule.events.length).toBeLessThan(500);
   });
 
   test('removes all steps that the violation does not depend on in one attempt', () => {

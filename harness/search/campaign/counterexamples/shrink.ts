@@ -8,6 +8,7 @@
  *
  * The configuration is moved as close to the default as possible, with the fewest hosts and clients.
  */
+import { hash } from 'node:crypto';
 import { ZodError } from 'zod';
 import type { BoundaryViolation } from '../../../../refinement/framework/violation.ts';
 import { equal } from '../../../../spec/framework/equal.ts';
@@ -20,10 +21,10 @@ import { EventList, withNamesSwapped, withoutNumbered } from '../behaviour/shrin
 import type { AnyCampaignService, TestCase } from '../services.ts';
 
 /**
- * The maximum number of events and steps replayed while shrinking: about a minute's work. It is not a time limit, so
- * that the result does not depend on the machine's load.
+ * The maximum number of events and steps replayed while shrinking: about a minute's work. It is not a time limit,
+ * so that the result does not depend on the machine's load.
  */
-const EVENT_BUDGET = 2_000_000;
+const EVENT_BUDGET = 1_000_000;
 /** A protocol round takes several steps, so windows of up to this many events are removed at every offset. */
 const MAX_WINDOW = 24;
 
@@ -164,12 +165,14 @@ const invariantOf = (clause: string): string => clause.split(': ', 1)[0] ?? clau
 
 class Shrinker {
   best: ShrinkResult;
-  accepts: (found: BoundaryViolation) => boolean = () => true;
+  accepts: (found: ShrinkTarget) => boolean = () => true;
   #behaviours: Behaviours;
   #events: EventList;
   readonly #signal: Signal | undefined;
   readonly #onProgress: ((events: number) => void) | undefined;
   #budget = EVENT_BUDGET;
+  /** The violations of the schedules that were rejected, by digest. Passes repeat many attempts. */
+  #rejected = new Map<string, ShrinkTarget | undefined>();
 
   constructor(
     behaviours: Behaviours,
@@ -253,11 +256,14 @@ class Shrinker {
    */
   tryConfiguration(behaviours: Behaviours, plan?: Plan): boolean {
     const before = this.#behaviours;
+    const rejected = this.#rejected;
     // With other network guarantees, it would not be a behaviour of the system under test.
     if (!equal(behaviours.channels, before.channels)) return false;
     this.#behaviours = behaviours;
+    this.#rejected = new Map();
     if (this.#try(this.#events.all) || (plan !== undefined && this.#search(plan))) return true;
     this.#behaviours = before;
+    this.#rejected = rejected;
     return false;
   }
 
@@ -359,8 +365,19 @@ class Shrinker {
   #try(events: readonly ScheduledEvent[], changes: Partial<Schedule> = {}): boolean {
     if (this.isExhausted) return false;
     const schedule = { ...this.#scheduleOf(events), ...changes };
+    const key = hash('sha1', JSON.stringify(schedule), 'base64');
+    const isAccepted = (found?: ShrinkTarget): boolean =>
+      found !== undefined && this.accepts(found);
+    if (this.#rejected.has(key) && !isAccepted(this.#rejected.get(key))) return false;
     const outcome = this.#replay(schedule);
-    if (outcome.refusal === undefined || !this.accepts(outcome.refusal)) return false;
+    const { refusal: found } = outcome;
+    if (!isAccepted(found)) {
+      this.#rejected.set(
+        key,
+        found && { boundary: found.boundary, clause: found.clause, place: found.place },
+      );
+      return false;
+    }
     // Keep only the events that occurred; the replay skipped the others as impossible.
     const remaining = eventsOf(schedule, outcome);
     if (remaining.all.length > this.size) return false;
