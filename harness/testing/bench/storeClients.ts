@@ -35,7 +35,11 @@ export async function startClients(servers: ClientTarget, count: number) {
     const { seconds, shares } = stopWatching();
     return { rate: replies / seconds, shares };
   };
-  return { command, load };
+  const close = async (): Promise<void> => {
+    child.kill('SIGKILL');
+    await exited.catch(() => {});
+  };
+  return { command, load, close };
 }
 
 /** Sums over the first `processes` processes. */
