@@ -7,8 +7,10 @@
  *
  * Replicas replace a leader only while a request is pending. So a follower submits a no-op if ticks stop.
  */
+
 import type { StoreStateMachine } from '../apps/store.ts';
 import { Alarm } from '../client/retry.ts';
+import { Tap } from '../framework/probes.ts';
 import type { Timers } from '../framework/timers.ts';
 import { type LocalRequests, NO_OP } from './localRequests.ts';
 
@@ -16,6 +18,8 @@ const MIN_TICK_INTERVAL_MS = 20;
 const MAX_TICK_INTERVAL_MS = 1_000;
 /** A follower submits a no-op after this long without a tick. */
 const TICK_TIMEOUT_MS = 2_000;
+
+export const TICK_SUBMITTED = new Tap<[from: number, to: number]>('tickSubmitted');
 
 export interface TimekeeperContext {
   store(): Pick<StoreStateMachine, 'time'> | undefined;
@@ -87,6 +91,7 @@ export class Timekeeper {
       if (shouldSchedule) this.#alarm.set(now + due - to);
       return;
     }
+    TICK_SUBMITTED.emit(time.now, to);
     this.#requests.submit(
       { type: 'tick', from: time.now, to, seen: time.timersSet },
       (isStored) => {

@@ -97,6 +97,8 @@ export class ScenarioFaults implements WorldFaults {
     for (const trigger of this.#triggers) {
       if (!trigger.observe(step.time, events)) continue;
       this.#triggers.delete(trigger);
+      // The victim was not known in advance, and has no link to itself.
+      if (trigger.fault.program === trigger.fault.peer) continue;
       if (trigger.delay === 0) this.#inject(trigger.fault);
       else this.#world.runAfter(trigger.delay, () => this.#inject(trigger.fault));
     }

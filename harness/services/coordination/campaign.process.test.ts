@@ -4,9 +4,11 @@ import { PatchedBuild } from '../../../dist/harness/testing/mutants/patchedBuild
 import { behavioursOf, run } from '../../programs/behaviour.ts';
 import { Random } from '../../simulation/random.ts';
 import { STORE_BUGS } from '../../testing/serverBugs.ts';
+import { AT_LEADER } from '../servers/aimedFaults.ts';
+import { TERMS } from '../servers/longLife.ts';
 import { coordinationPrograms } from './campaign.ts';
 import { SHARED } from './machines.ts';
-import { randomLockScenario, randomSessionScenario } from './scenario.ts';
+import { randomLockScenario, randomScenario, randomSessionScenario } from './scenario.ts';
 
 test('a behaviour does not depend on those that used its modules before', () => {
   const programs = coordinationPrograms();
@@ -83,6 +85,28 @@ test('a lock whose key expires early is explained, and the steps cited are cause
       return;
     }
     expect.unreachable('no behaviour had two holders');
+  });
+});
+
+test('long lives detect a former leader that keeps the clock of its last term', () => {
+  const patch = {
+    file: 'impl/store/timekeeper.ts',
+    find: 'if (!leads) this.#clock = undefined;',
+    replace: 'if (!leads && this.#clock) this.#clock.last = time?.now;',
+  };
+  return SERVER.with([patch], async (url) => {
+    const programs = coordinationPrograms({ server: fileURLToPath(url) });
+    const messages: string[] = [];
+    for (let seed = 0; messages.length < 3; seed++) {
+      const scenario = randomScenario(new Random(seed));
+      if (scenario.faults.filter(({ after }) => after === AT_LEADER).length < TERMS.length)
+        continue;
+      messages.push(run(programs, scenario, seed, undefined).violation?.message);
+    }
+    expect(messages).not.toContain(undefined);
+    expect(messages.join()).toMatch(
+      /runs no faster[\s\S]*tick +(server\d) ticks from[\s\S]*\1 at .*: becomes the leader/,
+    );
   });
 });
 

@@ -1,13 +1,13 @@
 /**
- * # Pipelines whose replies are lost for good
+ * # Writes whose replies are lost
  *
- * A server may then repeat a read of a Redis client, but never a write. The reply must be too long for the reply cache,
- * and its connection must break while it is in flight.
+ * A read may then be repeated, but never a write. Random faults seldom show a mistake in that: the connection must
+ * break while the reply is in flight, and the reply must stay unavailable. Times are in milliseconds.
  */
 
 import { UNCACHED_REPLY } from '../../../impl/rsl/executor.ts';
 import type { Random } from '../../simulation/random.ts';
-import { COUNTERS, KEYS, type ServiceDeployment, serverNames } from './deployments.ts';
+import { COUNTERS, KEYS, OPERATOR, type ServiceDeployment, serverNames } from './deployments.ts';
 import type { ServerScenario, ServerScenarioOptions } from './scenario.ts';
 import { nextId } from './scenario.ts';
 
@@ -23,6 +23,7 @@ export const canLoseReplies = (
   { kinds, earlier }: ServerScenarioOptions,
 ): boolean => earlier === undefined && kinds.includes('reset') && operations.includes('increment');
 
+/** Pipelines of Redis clients, with replies that are too long for the reply cache. */
 export function withLostReplies(random: Random, scenario: ServerScenario): ServerScenario {
   const calls = [...scenario.calls];
   const faults = [...scenario.faults];
@@ -56,4 +57,50 @@ export function withLostReplies(random: Random, scenario: ServerScenario): Serve
     calls: calls.sort((a, b) => a.at - b.at),
     setup: { ...scenario.setup, limits },
   };
+}
+
+export const canMoveWrites = (
+  served: ServiceDeployment,
+  { kinds, servers, tasks = served.tasks, duration }: ServerScenarioOptions,
+): boolean =>
+  tasks.includes('move')
+  && servers !== 1
+  && duration >= MOVE_ENDS_MS
+  && LINK_FAULTS.every((kind) => kinds.includes(kind));
+
+const LINK_FAULTS = ['reset', 'partition'] as const;
+const WRITE_AT_MS = 400;
+const MOVE_ENDS_MS = 2_500;
+const READ_GAP_MS = 100;
+
+/** A writer loses its link to the first host, which owns all keys. Its key moves, and another client overwrites it. */
+export function withMovedWrite(random: Random, scenario: ServerScenario): ServerScenario {
+  const key = random.pick(KEYS);
+  const readTimes = Array.from(
+    { length: (MOVE_ENDS_MS - WRITE_AT_MS) / READ_GAP_MS },
+    (_, index) => WRITE_AT_MS + (index + 1) * READ_GAP_MS,
+  );
+  const added = [
+    { client: 'library1', op: 'set', at: WRITE_AT_MS - READ_GAP_MS },
+    { client: 'library1', op: 'set', at: WRITE_AT_MS },
+    ...readTimes.map((at) => ({ client: 'library2', op: 'get', at }) as const),
+    { client: 'library2', op: 'set', at: WRITE_AT_MS + READ_GAP_MS },
+    { client: OPERATOR, op: 'move', at: WRITE_AT_MS + 2 * READ_GAP_MS },
+  ] as const;
+  const firstId = nextId(scenario.calls);
+  const calls = [
+    ...scenario.calls.filter(
+      ({ client, at }) => at >= MOVE_ENDS_MS || !added.some((each) => each.client === client),
+    ),
+    ...added.map((call, index) => ({ ...call, key, id: firstId + index })),
+  ];
+  const event = '^server1 sends to library1$';
+  const after = { name: 'the sending of an answer', event, count: 1, delay: 0 };
+  const link = { program: 'library1', peer: 'server1', at: WRITE_AT_MS, by: 0, after };
+  const faults = [
+    ...scenario.faults.filter(({ at }) => at > WRITE_AT_MS + 3 * READ_GAP_MS),
+    { ...link, kind: 'reset', for: 0 },
+    { ...link, kind: 'partition', for: MOVE_ENDS_MS - WRITE_AT_MS },
+  ] as const;
+  return { ...scenario, faults: [...faults], calls: calls.sort((a, b) => a.at - b.at) };
 }

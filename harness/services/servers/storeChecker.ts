@@ -5,6 +5,7 @@
  * as in any service. The lock clients' calls also have the properties of `locks/properties.ts`. The session clients'
  * calls match the model in `sessions`.
  */
+
 import { LEADER_LINE } from '../../../impl/main/rsl/server.ts';
 import { HistoryViolation } from '../../../refinement/framework/linearizability.ts';
 import {
@@ -24,6 +25,8 @@ import type { ServerScenario } from './scenario.ts';
 import { ServerChecker } from './serverChecker.ts';
 import { checkSessions } from './sessions/check.ts';
 import { SessionFault, StreamFault, sessionHistoryOf } from './sessions/history.ts';
+import { findEarlyTick } from './tickCheck.ts';
+import { clockRates } from './timeScenario.ts';
 
 export class StoreChecker extends ServerChecker {
   protected readonly timeline: Timeline;
@@ -96,6 +99,21 @@ export class StoreChecker extends ServerChecker {
   override finish(filesOf: (machine: string) => SavedFiles): void {
     this.#checkProperties();
     super.finish(filesOf);
+    this.#checkTicks();
+  }
+
+  #checkTicks(): void {
+    const { scenario, faults } = this.timeline;
+    // An earlier release does not report its ticks.
+    const early = !scenario.setup.earlier && findEarlyTick(this.steps, clockRates(faults).fastest);
+    if (!early) return;
+    const [previous = 0, step = 0] = early.steps;
+    const failed = "the store's time runs no faster than the servers' clocks";
+    const violation = new RuntimeViolation(this.locationOf(step), { failed });
+    violation.story = early.lines.map((line) => `    ${line}`);
+    this.causes = early.steps;
+    this.addEvents(violation, early.server, previous, step);
+    throw violation;
   }
 
   protected override checkHistories(): void {

@@ -6,7 +6,7 @@ import { KEYS, OPERATOR, type ServiceDeployment } from './deployments.ts';
 import { limitsIn, randomServerLimits, scopesOf } from './limits.ts';
 import { withLockClients } from './locks/workload.ts';
 import { canLiveLong, TERM_MS, TERMS, withLongLives } from './longLife.ts';
-import { canLoseReplies, withLostReplies } from './lostReplies.ts';
+import { canLoseReplies, canMoveWrites, withLostReplies, withMovedWrite } from './lostReplies.ts';
 import { BUSY_CLIENTS, CALM_FROM_MS } from './pauseCheck.ts';
 import {
   EPISODE_MS,
@@ -84,7 +84,10 @@ export function randomVariant(
   if (isLongLived) scenario = withLongLives(random, scenario, options.kinds);
   scenario = withSetup(random, served, scenario, options, groups);
   scenario = withUsers(random, scenario, options, groups, isLongLived);
-  return isLongLived ? scenario : withAimedFaults(random, served, scenario, options);
+  if (isLongLived) return scenario;
+  scenario = withAimedFaults(random, served, scenario, options);
+  const movesWrite = canMoveWrites(served, options) && random.happens(0.25);
+  return movesWrite ? withMovedWrite(random, scenario) : scenario;
 }
 
 /** Adds small limits with the calls that reach them, further options, and a login. */

@@ -7,9 +7,11 @@ import type { Knob, Probe, ProbeListener, Tap } from '../../../../impl/framework
 import { REQUEST_EXECUTED } from '../../../../impl/rsl/executor.ts';
 import { REPLICA_CREATED } from '../../../../impl/rsl/replica.ts';
 import { SHT_HOST_CREATED } from '../../../../impl/sht/pacedHost.ts';
+import { TICK_SUBMITTED } from '../../../../impl/store/timekeeper.ts';
 import type { Shell } from '../../../programs/world/shell.ts';
 import type { SmallLimits } from '../../../simulation/smallLimits.ts';
 import { STATE_TRANSFER } from '../deployments.ts';
+import { TICK } from '../tickCheck.ts';
 import { reportStates } from '../twins/agreement.ts';
 import { attachTwin, type TwinContext } from '../twins/hostTwin.ts';
 import { replicaPart } from '../twins/replicaPart.ts';
@@ -48,6 +50,9 @@ class Listener implements ProbeListener {
       if (action === 'adoptState') shell.addOutput({ type: 'note', text: STATE_TRANSFER });
       shell.mark(`takes ${action}`);
     });
+    this.#on(TICK_SUBMITTED, (from, to) =>
+      shell.addOutput({ type: 'observed', name: TICK, value: { from, to } }),
+    );
     if (twins !== 'none') this.#attachTwins(twins === 'hosts');
     if (reportsChanges) this.#reportChanges();
   }
