@@ -47,6 +47,19 @@ test('truncated packed entries are rejected', () => {
 });
 
 /** A small set of keys. Some differ only in their low halves, others in their high halves. */
+test('packed entries know whether their keys ascend', () => {
+  const keys = fc.array(fc.constantFrom(0n, 1n, 2n, 1n << 32n, (1n << 32n) + 1n, 2n << 32n), {
+    maxLength: 3,
+  });
+  fc.assert(
+    fc.property(keys, (all) => {
+      const isAscending = all.every((each, index) => index === 0 || all[index - 1] < each);
+      expect(packed(all.map((each) => [each, ''])).isAscending).toBe(isAscending);
+    }),
+    { numRuns: 500 },
+  );
+});
+
 const key = fc
   .tuple(fc.nat(3), fc.nat(40))
   .map(([half, rest]) => (BigInt(half) << 32n) + BigInt(rest) * 0x0600_0000n)

@@ -82,6 +82,16 @@ describe('a durable store', () => {
     );
   });
 
+  test('completes a snapshot that takes several flushes, and then needs none', () => {
+    const store = DurableStore.open(new SimulatedDisk(), IDENTITY, 'id', { longLogBytes: 1_000 });
+    store.recover(new Ledger());
+    for (let count = 0; count < 3; count++) store.write([Buffer.alloc(1024 * 1024)]);
+    expect([store.isLong, store.savedUpTo]).toEqual([true, 0]);
+    store.save([Buffer.alloc(2 * 1024 * 1024)].values());
+    for (let count = 0; count < 20; count++) store.writeSnapshot(256 * 1024);
+    expect([store.isLong, store.savedUpTo]).toEqual([false, 3]);
+  });
+
   test('recovers identically on the real and the simulated disk', () => {
     const folder = mkdtempSync(join(tmpdir(), 'store-'));
     for (const seed of SEEDS.slice(0, 15)) {

@@ -39,6 +39,13 @@ describe('a new store', () => {
     expect(empty.isAdmitted).toBe(false);
   });
 
+  test('is recorded only if its id has at most 64 characters', () => {
+    const a = server('a');
+    for (const length of [64, 65])
+      a.receiveIds(`b${length}`, { [`b${length}`]: 'x'.repeat(length) });
+    expect(Object.keys(a.knownIds).sort()).toEqual(['a', 'b64']);
+  });
+
   test('of an earlier release needs no admission, and hellos without ids are ignored', () => {
     const old = server('a', 'a1', new SimulatedDisk(), false);
     expect(old.isAdmitted).toBe(true);

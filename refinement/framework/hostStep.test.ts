@@ -203,6 +203,14 @@ describe('a step of a host', () => {
     expect([path, expected, actual]).toEqual(difference ?? [undefined, undefined, undefined]);
   });
 
+  test('is told which action the protocol allows instead, and what that sends', () => {
+    const location = { host: 'b', step: 3, action: 'ignore' };
+    const violation = catchViolation(() => checker.check(location, 'b', BEFORE, [OFFERED], BEFORE));
+    expect(violation.story).toEqual([
+      '    instead   the protocol allows accept, which sends {type: "locked", epoch: 2}',
+    ]);
+  });
+
   test('violates B0 if the implementation parses the bytes differently', () => {
     const clauseName = 'the implementation parses the bytes as the wire format defines';
     const withBuggyParser = new HostStepChecker({

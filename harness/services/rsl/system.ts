@@ -24,6 +24,7 @@ export const system: System = {
   campaigns: [
     withSmallLimits(withSettings(anyService(rslHostCampaign)), {
       scopes: ['memory', 'replica', 'store'],
+      further: ['disk'],
       mayLower: (config) => !config['availability'],
     }),
     withSettings(anyService(rslProtocolCampaign)),

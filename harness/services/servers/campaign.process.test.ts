@@ -1,12 +1,14 @@
 import { expect, test } from 'vitest';
 import { withPatchedServers } from '../../../dist/harness/testing/mutants/patchedServers.js';
 import { behavioursOf, run } from '../../programs/behaviour.ts';
+import { Random } from '../../simulation/random.ts';
 import { RARE_BUGS, SERVER_BUGS, STORE_BUGS } from '../../testing/serverBugs.ts';
 import { ironfleet } from '../../testing/servers/commandLine.ts';
 import { REPLICA_STORES } from '../rsl/stores.ts';
 import { REPLICA_TRACES } from '../rsl/trace.ts';
 import { serverPrograms } from './campaign.ts';
 import { KEYS } from './deployments.ts';
+import { withMovedWrite } from './lostReplies.ts';
 import { scenario } from './scenario.ts';
 
 const CHECKERS = { traces: REPLICA_TRACES, stores: REPLICA_STORES };
@@ -110,6 +112,23 @@ test.for(Object.entries(SERVER_BUGS))(
     );
   },
 );
+
+test('a write that is sent again to the new owner of its key is detected', async () => {
+  const patch = {
+    file: 'impl/sht/client/call.ts',
+    find: 'get isMovable(): boolean {',
+    replace: 'get isMovable() { return true;',
+  };
+  const base = scenarioOf({ healsAt: 2_500, trace: false, option: 'delegationkeys=1' });
+  const violationIn = (modules) => {
+    const programs = serverPrograms('sht', { traces: {}, stores: {} }, modules);
+    return run(programs, withMovedWrite(new Random(1), base), 1, undefined).violation?.message;
+  };
+  expect(violationIn()).toBeUndefined();
+  expect(await withPatchedServers([patch], violationIn)).toMatch(
+    /library1's set .* executed twice/,
+  );
+});
 
 test('rsl-admin replaces a server of an idle service whose leader is stopped during the change', () => {
   const faults = [fault('crash', 'server3', 400, 100), fault('stop', 'server1', 1_200, 100)];

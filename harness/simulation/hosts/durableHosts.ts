@@ -163,6 +163,8 @@ export class DurableHosts<Impl extends DurableHost> implements Machines {
     const saved = machine.takeCompletedSnapshot();
     if (saved !== undefined)
       this.#tryRecovery(host, () => saved.check?.((fresh) => fresh.restore(saved.pieces)));
+    if (machine.pendingSnapshot !== undefined && !machine.isBusy && machine.stopped === undefined)
+      throw this.#violation(host, 'saves', { failed: 'a snapshot that has begun is completed' });
     this.#recoverIfStopped(host, machine);
   }
 
