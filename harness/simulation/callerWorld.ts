@@ -10,7 +10,9 @@
  *
  * Each step is checked against the guarantees of a client library: see {@link ReportedCalls} and `clients/connectionRules.ts`.
  */
+
 import type { Host } from '../../impl/framework/io.ts';
+import { ofBytes } from '../../refinement/framework/byteStrings.ts';
 import { HistoryViolation } from '../../refinement/framework/linearizability.ts';
 import type { SystemStep } from '../../refinement/framework/systemRefinement.ts';
 import type { EndPoint } from '../../spec/framework/environment.ts';
@@ -57,7 +59,8 @@ export class CallerWorld<Impl extends Host, State, Message, Ghost, Spec> extends
     this.names = [...this.names, ...callers.all.map(({ name }) => name)];
     if (this.machines !== undefined) {
       this.machines.onRestart = (host) => {
-        for (const { connections } of callers.all) connections.disconnect(host);
+        for (const { connections } of callers.all)
+          connections.disconnect(host, 'the host restarted');
       };
     }
   }
@@ -118,8 +121,16 @@ export class CallerWorld<Impl extends Host, State, Message, Ghost, Spec> extends
   /** Throws if the client library has violated a guarantee about calls. */
   #checkCalls(index: number): void {
     const { violation } = this.#reported;
-    if (violation !== undefined)
-      throw this.#violation(index, violation.law, `a request of ${violation.client}`);
+    if (violation === undefined) return;
+    const { law: clause, client, request, error } = violation;
+    const caller = this.#callers.find(({ name }) => name === client);
+    const about = `the request ${caller?.formatRequest(ofBytes(request))} of ${client}`;
+    throw Object.assign(this.#violation(index, clause, about), {
+      story: [
+        ...(error === undefined ? [] : [`    error     ${error}`]),
+        ...(caller?.connections.formatEvents() ?? []),
+      ],
+    });
   }
 
   /** Builds a B7 violation for the latest step. */

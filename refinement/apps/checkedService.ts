@@ -28,7 +28,7 @@ import { type Difference, difference, show } from '../../spec/framework/differen
 import { equal } from '../../spec/framework/equal.ts';
 import { endsIn, toBytes } from '../framework/byteStrings.ts';
 import { ApplicationViolation } from '../framework/violation.ts';
-import { decoded, decodedDifference, type PayloadKind } from './decoded.ts';
+import { decoded, decodedDifference, furtherDifferences, type PayloadKind } from './decoded.ts';
 
 /** A class of checked services. */
 export interface CheckedClass<S extends Service = Service>
@@ -324,7 +324,10 @@ class ServiceUnderCheck<S extends Service> implements CheckedInstance<S> {
   ): void {
     if (toBytes(actual) === expected) return;
     const difference = this.#checker.differenceIn(kind, expected, actual);
-    throw this.#checker.recordViolation(action, clauseName, { difference, about });
+    const violation = this.#checker.recordViolation(action, clauseName, { difference, about });
+    if (kind === 'state')
+      violation.story = furtherDifferences(this.#checker.application, expected, toBytes(actual));
+    throw violation;
   }
 
   #checkLastReturned(action: string): void {

@@ -5,7 +5,13 @@
  */
 import type { Application } from '../../spec/apps/application.ts';
 import { type Bytes, isBytes, ofUtf8, toUtf8 } from '../../spec/framework/bytes.ts';
-import { type Difference, difference, isBinary, show } from '../../spec/framework/difference.ts';
+import {
+  type Difference,
+  difference,
+  formatChanges,
+  isBinary,
+  show,
+} from '../../spec/framework/difference.ts';
 import { kindOf } from '../../spec/framework/kind.ts';
 import { ofBytes } from '../framework/byteStrings.ts';
 
@@ -58,6 +64,22 @@ export function decodedDifference(
   return isShort || expectedValue instanceof Uint8Array
     ? { path, expected: expectedValue, actual: actualValue }
     : first;
+}
+
+const MAX_FURTHER_DIFFERENCES = 4;
+
+/** Lines for the differences between two long states, after the first. That may be only a consequence, such as a size. */
+export function furtherDifferences(
+  application: Application,
+  expected: Bytes,
+  actual: Bytes,
+): string[] {
+  const [before, after] = [expected, actual].map((bytes) => decoded(application, 'state', bytes));
+  const lines: string[] = [];
+  if (kindOf(before) !== 'record' || firstDifference(before, after, '') === undefined) return lines;
+  for (const change of formatChanges(before, after, 'the state'))
+    if (lines.push(`    also      ${change}`) > MAX_FURTHER_DIFFERENCES) break;
+  return lines.slice(1);
 }
 
 /** Returns `undefined` if the values are equal or are not plain data. */

@@ -5,7 +5,9 @@
  * lost while the connection lasts. When it breaks, all messages in flight are lost in both directions: requests that no
  * host has received, and replies to requests that were executed.
  */
+
 import type { ClientNetwork, NetworkListener } from '../../../impl/client/network.ts';
+import { showCount } from '../../../impl/commandLine/counts.ts';
 import type { Hello } from '../../../impl/network/hello.ts';
 import type { EndPoint } from '../../../spec/framework/environment.ts';
 import type { FramedPacket } from '../worldEvent.ts';
@@ -20,6 +22,8 @@ export interface AnnouncedMembers {
 /** The number of messages to a host that fit into a connection. */
 const CAPACITY = 3;
 
+const MAX_SHOWN_EVENTS = 4;
+
 interface Connection {
   isOpen: boolean;
   /** Messages in flight, the oldest first. */
@@ -33,6 +37,8 @@ interface Connection {
   hello: Hello | undefined;
   /** The number of times it has been opened. */
   generation: number;
+  /** When each kind of event last happened, in that order. */
+  readonly events: Map<string, number>;
 }
 
 /** Returns a host's hello for the client's `generation`-th connection, or `undefined` if it is unchanged. */
@@ -52,6 +58,8 @@ export class SimulatedConnections implements ClientNetwork {
   readonly names: EndPoint[];
   /** The client's listener, registered through {@link network}. */
   protected listener: NetworkListener | undefined;
+  /** The client's clock. */
+  now: () => number = () => 0;
   readonly #connections: readonly Connection[];
   readonly #hosts: readonly EndPoint[];
   /** The latest membership announced to the client. */
@@ -78,6 +86,7 @@ export class SimulatedConnections implements ClientNetwork {
       isSilent: false,
       hello: undefined,
       generation: 0,
+      events: new Map(),
     }));
   }
 
@@ -95,6 +104,7 @@ export class SimulatedConnections implements ClientNetwork {
     this.#sent.push({ host, message, isToMember: this.isMember(host) });
     const sent = this.#sent.filter((each) => each.host === host).length;
     connection.isFull ||= connection.toHost.length + sent >= CAPACITY;
+    this.#note(host, connection.isFull ? 'a message filled its buffer' : 'a message was sent');
     return !connection.isFull;
   }
 
@@ -172,13 +182,15 @@ export class SimulatedConnections implements ClientNetwork {
     const connection = this.#at(host);
     if (connection.isOpen) return;
     connection.isOpen = true;
+    this.#note(host, 'it was opened');
     const hello = this.#helloOf(host, ++connection.generation);
     if (hello !== undefined) this.deliverHello(host, hello);
     this.listener?.connected(host);
   }
 
-  disconnect(host: number): void {
+  disconnect(host: number, event = 'it broke'): void {
     if (!this.#at(host).isOpen) return;
+    this.#note(host, event);
     this.#drop(host);
     this.listener?.disconnected(host);
   }
@@ -235,7 +247,9 @@ export class SimulatedConnections implements ClientNetwork {
   /** Delivers the oldest message from a host. */
   deliverToClient(host: number): void {
     const message = this.#at(host).toClient.shift();
-    if (message !== undefined) this.listener?.received(host, message.msg);
+    if (message === undefined) return;
+    this.#note(host, 'a message arrived');
+    this.listener?.received(host, message.msg);
   }
 
   /** True if a full connection has emptied and the client has not been notified yet. */
@@ -247,8 +261,24 @@ export class SimulatedConnections implements ClientNetwork {
     for (const [host, connection] of this.#connections.entries()) {
       if (!isDrained(connection)) continue;
       connection.isFull = false;
+      this.#note(host, 'its buffer drained');
       this.listener?.drained(host);
     }
+  }
+
+  /** A line for each host that the client has connected to, with the latest events of that connection. */
+  formatEvents(): readonly string[] {
+    return this.#connections.flatMap(({ events }, host) => {
+      const latest = [...events].slice(-MAX_SHOWN_EVENTS);
+      const texts = latest.map(([event, time]) => `${event} at ${showCount(time)} ms`);
+      return texts.length > 0 ? `    link      to ${this.#hosts[host]}: ${texts.join(', ')}` : [];
+    });
+  }
+
+  #note(host: number, event: string): void {
+    const { events } = this.#at(host);
+    events.delete(event);
+    events.set(event, this.now());
   }
 
   #at(host: number): Connection {

@@ -29,6 +29,9 @@ interface CallRecord {
 
 /** Counts for identical requests from one program. */
 interface RequestCounts {
+  readonly request: Bytes;
+  /** The latest error that reported it as without effect. */
+  error?: string;
   made: number;
   /** How many were reported as never sent, or not executed. */
   withoutEffect: number;
@@ -38,6 +41,8 @@ interface RequestCounts {
 interface CallViolation {
   readonly law: string;
   readonly client: EndPoint;
+  readonly request: Bytes;
+  readonly error?: string | undefined;
 }
 
 /** A request that took effect. */
@@ -93,7 +98,7 @@ export class ReportedCalls {
     count.made++;
     let results = 0;
     const isFirstResult = (): boolean => {
-      if (++results > 1) this.#violation ??= { law: ONE_RESULT, client };
+      if (++results > 1) this.#violation ??= { law: ONE_RESULT, client, request: call.request };
       return results === 1;
     };
     return {
@@ -107,6 +112,7 @@ export class ReportedCalls {
         this.#errors.add(`${name}, ${fate}`);
         if (fate === 'unknown') return;
         count.withoutEffect++;
+        count.error = `${name}, with the fate "${fate}"`;
         this.#checkCounts(client, count);
       },
     };
@@ -134,16 +140,17 @@ export class ReportedCalls {
     }
     let count = counts.get(request);
     if (count === undefined) {
-      count = { made: 0, withoutEffect: 0, tookEffect: 0 };
+      count = { request, made: 0, withoutEffect: 0, tookEffect: 0 };
       counts.set(request, count);
     }
     return count;
   }
 
-  #checkCounts(client: EndPoint, { made, withoutEffect, tookEffect }: RequestCounts): void {
+  #checkCounts(client: EndPoint, counts: RequestCounts): void {
+    const { request, error, made, withoutEffect, tookEffect } = counts;
     if (tookEffect <= made - withoutEffect) return;
     const clause = tookEffect > made ? AT_MOST_ONCE : NO_EFFECT;
-    this.#violation ??= { law: clause, client };
+    this.#violation ??= { law: clause, client, request, error };
   }
 
   /** Returns a coverage goal for each of these errors, met if the error has occurred. */

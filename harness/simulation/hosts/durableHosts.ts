@@ -48,6 +48,8 @@ export interface DurableHostMonitor<Impl> {
   readonly listener: { event(event: WorldEvent<never>): void } | undefined;
 }
 
+const MAX_SHOWN_CRASHES = 3;
+
 export class DurableHosts<Impl extends DurableHost> implements Machines {
   readonly goals: MachineGoals = emptyMachineGoals();
   onRestart: (host: number) => void = () => {};
@@ -66,11 +68,14 @@ export class DurableHosts<Impl extends DurableHost> implements Machines {
   #isHealed = false;
   /** Each host's latest clock reading. */
   readonly #clocks: number[];
+  /** Describes each host's crashes so far. */
+  readonly #crashes: readonly string[][];
 
   constructor(names: readonly EndPoint[], monitor: DurableHostMonitor<Impl>) {
     this.#names = names;
     this.#monitor = monitor;
     this.#clocks = names.map(() => 0);
+    this.#crashes = names.map(() => []);
     this.#machines = names.map((name, host) => {
       const create = (storage: Storage) => monitor.create(host, storage);
       return new SimulatedMachine(name, create, () => this.#checkUnsent(host), this.goals);
@@ -238,6 +243,9 @@ export class DurableHosts<Impl extends DurableHost> implements Machines {
   ): void {
     const oldHost = machine.host;
     const stoppedBy = machine.stopped ?? 'kill';
+    this.#crashes[host]?.push(
+      `${CRASH_DESCRIPTIONS[stoppedBy]} at step ${this.#monitor.seen.steps}`,
+    );
     const result = this.#tryRecovery(host, () => machine.restart());
     const { kept, savedUpTo } = result;
     this.#catchUpBatch = kept;
@@ -267,10 +275,11 @@ export class DurableHosts<Impl extends DurableHost> implements Machines {
     } catch (error) {
       if (error instanceof RecoveryViolation) throw error;
       const because = [{ failed: String(error) }];
-      throw this.#violation(host, RESTART, {
-        failed: 'a host can recover from what its disk has kept',
-        because,
-      });
+      const failed = 'a host can recover from what its disk has kept';
+      const violation = this.#violation(host, RESTART, { failed, because });
+      const crashes = this.#crashes[host]?.slice(-MAX_SHOWN_CRASHES) ?? [];
+      if (crashes.length > 0) violation.story = [`    crashes   it ${crashes.join(', and then ')}`];
+      throw violation;
     }
   }
 

@@ -114,14 +114,17 @@ function checkRights(
   if (reply === undefined || needed === undefined) return;
   const versions = accounts.during(isRejected ? 0 : startStep, endStep);
   const reasons = versions.flatMap((each) => denialReason(each, user, needed) ?? []);
-  const fault = (clause: string, reason: string) =>
+  const fault = (clause: string, ...detail: readonly string[]) =>
     new SessionFault(
       clause,
       [endStep, startStep],
-      [`call      ${text}`, `actual    ${format(reply)}`, reason],
+      [`call      ${text}`, `actual    ${format(reply)}`, ...detail],
     );
   if (reasons.length === 0) {
     if (isRejected || isDenied(reply)) throw fault(NO_WRONG_DENIAL, formatRights(versions, user));
   } else if (reasons.length < versions.length) reach(CONCURRENT_CHANGE);
-  else if (!isError(reply)) throw fault(NO_LEAK, `but       ${reasons[0]}`);
+  else if (!isError(reply)) {
+    const since = accounts.formatSince(startStep, (each) => denialReason(each, user, needed));
+    throw fault(NO_LEAK, `but       ${reasons[0]}`, ...since);
+  }
 }

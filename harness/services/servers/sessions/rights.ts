@@ -78,7 +78,12 @@ function samplesOf(range: KeyRange, { rights }: Account): readonly string[] {
 
 /** A value that calls change one after the other, each at some step between its start and its end. */
 export class Timeline<Value> {
-  readonly #versions: { readonly value: Value; readonly from: number; until: number }[];
+  readonly #versions: {
+    readonly value: Value;
+    readonly from: number;
+    until: number;
+    readonly call?: ClientCall;
+  }[];
   latest: Value;
 
   constructor(value: Value) {
@@ -86,10 +91,18 @@ export class Timeline<Value> {
     this.latest = value;
   }
 
-  change(value: Value, { startStep, endStep = Number.POSITIVE_INFINITY }: ClientCall): void {
+  change(value: Value, call: ClientCall): void {
+    const { startStep, endStep = Number.POSITIVE_INFINITY } = call;
     for (const version of this.#versions.slice(-1)) version.until = endStep;
-    this.#versions.push({ value, from: startStep, until: Number.POSITIVE_INFINITY });
+    this.#versions.push({ value, from: startStep, until: Number.POSITIVE_INFINITY, call });
     this.latest = value;
+  }
+
+  /** A line about the call since which `holds` has been true at a step, if there is one. */
+  formatSince(step: number, holds: (value: Value) => unknown): readonly string[] {
+    const begun = this.#versions.filter(({ from }) => from <= step);
+    const call = begun[begun.findLastIndex(({ value }) => !holds(value)) + 1]?.call;
+    return call ? [`since     ${call.client}: ${call.text}, done in step ${call.endStep}`] : [];
   }
 
   /** The values that it may have had at some step of an interval. */

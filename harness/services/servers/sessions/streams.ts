@@ -49,7 +49,8 @@ export function checkWatch(
     const next = log.slice(since).find(({ key }) => key.startsWith(prefix));
     const from = event.type === 'change' ? Math.min(next?.step ?? 0, event.step) : start.step;
     const versions = accounts.during(from, event.step);
-    const reasons = versions.map((each) => denialReason(each, user, { range: { prefix } }));
+    const reasonIn = (each: Accounts) => denialReason(each, user, { range: { prefix } });
+    const reasons = versions.map(reasonIn);
     const fault = (clause: string, ...detail: readonly string[]) =>
       new StreamFault(
         clause,
@@ -64,7 +65,13 @@ export function checkWatch(
     if (event.type !== 'change') continue;
     const { revision, type, key, value } = event.change;
     const actual = `actual    ${formatChange(event.change)}`;
-    if (reasons.every(Boolean)) throw fault(NO_LEAK, actual, `but       ${reasons[0]}`);
+    if (reasons.every(Boolean))
+      throw fault(
+        NO_LEAK,
+        actual,
+        `but       ${reasons[0]}`,
+        ...accounts.formatSince(from, reasonIn),
+      );
     const isNext = next?.revision === revision && next.type === type && next.key === key;
     if (!isNext || ![undefined, value].includes(next.value))
       throw fault(
@@ -160,12 +167,15 @@ export function checkSubscriber(
     if (text.includes('expired')) context.reach(STREAM_GOALS[2]);
     if (next.length === 0) {
       const actual = `actual    ${text}`;
-      if (hidden)
-        throw new StreamFault(
-          NO_LEAK,
-          [step, hidden.change.step],
-          [actual, `but       ${denialReasons(hidden)[0]}`],
+      if (hidden) {
+        const { step: changedAt, key } = hidden.change;
+        const user = session.user.during(changedAt, step).at(-1);
+        const since = context.accounts.formatSince(changedAt, (each) =>
+          denialReason(each, user, { reads: [key] }),
         );
+        const detail = [actual, `but       ${denialReasons(hidden)[0]}`, ...since];
+        throw new StreamFault(NO_LEAK, [step, changedAt], detail);
+      }
       const expected =
         missed
         && `${missed.text}, for revision ${missed.change.revision}, executed in step ${missed.change.step}`;
