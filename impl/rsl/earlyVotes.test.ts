@@ -54,3 +54,10 @@ test('does not buffer votes if the network cannot redeliver', () => {
   votes.add(1, { seqno: 1, proposer: 0 }, { src: 'a', bytes: Uint8Array.of(1) });
   expect(() => votes.deliver(1, 2)).not.toThrow();
 });
+
+test('the earliest votes are dropped when the buffer is full', () => {
+  const { keep: add, deliver } = setUp(1, 5_000);
+  for (let operation = 0; operation < 200; operation++) add('a', operation);
+  expect(deliver(0, 100)).toBe('');
+  expect(deliver(199, 200)).toBe('a199');
+});

@@ -1,8 +1,11 @@
 import { describe, expect, test } from 'vitest';
 import { PartitionedReplicas } from '../../harness/testing/rsl/partitionedReplicas.ts';
+import { CounterService } from '../apps/counter.ts';
+import { staleSuspector } from './failover.ts';
 import { parse } from './messages.ts';
 import { DEFAULT } from './parameters.ts';
 import { mayAnnounceChosen } from './proposer.ts';
+import { Replica } from './replica.ts';
 
 const viewChanges = (cluster) => cluster.count('changeView') + cluster.count('nominate');
 const onlyLinksOf = (hub) => (from, to) => from !== hub && to !== hub;
@@ -131,7 +134,40 @@ test('a follower forwards a request that only it has, and replies', () => {
   expect([cluster.hosts[2].forwarded.size, viewChanges(cluster)]).toEqual([0, 0]);
 });
 
+test('each request that a follower forwards waits as long as the first', () => {
+  const cluster = new PartitionedReplicas(3);
+  const first = cluster.write(2);
+  expect(first).toBeGreaterThanOrEqual(DEFAULT.baselineViewTimeout / 2);
+  for (let count = 0; count < 3; count++) {
+    const ms = cluster.write(2);
+    expect(Math.abs(ms - first)).toBeLessThanOrEqual(2 * DEFAULT.heartbeatPeriod);
+  }
+});
+
+test('a suspicion is withdrawn only when its sender trusts the current view', () => {
+  const [, replica] = new PartitionedReplicas(3).hosts;
+  replica.election.addSuspector(2);
+  expect(staleSuspector(replica)).toBe(2);
+  replica.election.enterView({ seqno: 2, proposer: 0 }, 0);
+  replica.election.addSuspector(2);
+  expect(staleSuspector(replica)).toBeUndefined();
+});
+
+test('the first epoch of a new replica is overdue if nothing is executed in it', () => {
+  const { election } = new Replica('a0', ['a0', 'b0'], DEFAULT, CounterService);
+  election.endEpoch(false, 1_000);
+  expect(election.isOverdue).toBe(true);
+});
+
 describe('a leader hands over', () => {
+  test('to a replica that is up to date, rather than the next', () => {
+    const cluster = new PartitionedReplicas(3);
+    const [leader] = cluster.hosts;
+    leader.acceptor.lastCheckpointed[2] = 3 * DEFAULT.maxLogLength;
+    const io = { receive() {}, readClock: () => cluster.now, send() {} };
+    expect([leader.leave(io), leader.election.view.proposer]).toEqual(['nominate', 2]);
+  });
+
   test('to the first replica that it reaches, when it stops', () => {
     const cluster = new PartitionedReplicas(5);
     cluster.isolate(1);

@@ -73,6 +73,31 @@ test('a slow disk that the majority needs lengthens the timeouts for votes', () 
   expect([links.roundTripMs, links.voteAllowanceMs]).toEqual([10, 1_220]);
 });
 
+test('the round-trip time is that of the fastest majority, in whichever order they are', () => {
+  const { links } = new Replica('a0', ['a0', 'b0', 'c0'], DEFAULT, CounterService);
+  for (const [from, roundTrip] of [
+    [1, 90],
+    [2, 20],
+  ]) {
+    const entries = [{ status: LINK.working, echo: 1_000 - roundTrip }];
+    const report = { sentAt: 1, period: 200, diskMs: 0, hasLeader: true, links: entries };
+    links.onHeartbeat(from, { view: FIRST_VIEW, report }, 1_000);
+  }
+  links.update(1_000, { leader: 0, ms: 0 });
+  expect(links.roundTripMs).toBe(20);
+});
+
+test('the delay of the disk is the shorter of its last two', () => {
+  const { disk } = setUp().links;
+  const delays = [300, 500, 400, 10].map((ms) => {
+    const packet = Uint8Array.of(1);
+    disk.onLogged(packet, 1_000);
+    disk.onReceived(packet, 1_000 + ms);
+    return disk.ms;
+  });
+  expect(delays).toEqual([0, 300, 400, 10]);
+});
+
 test('a link does not work if the other end receives nothing', () => {
   const { links, receive } = setUp();
   receive({ status: LINK.silent });

@@ -8,6 +8,7 @@ import { constantsOf } from './constants.ts';
 import { Membership } from './membership.ts';
 import type { Message } from './messages.ts';
 import { COMPATIBLE, DEFAULT, type Parameters } from './parameters.ts';
+import { nextProposal } from './proposer.ts';
 import { Replica } from './replica.ts';
 
 const ADMINISTRATOR = '99';
@@ -118,6 +119,21 @@ test('a change takes effect one window after it is executed', () => {
   expect(answers).toEqual(
     [COMMAND_RESULTS.accepted, COMMAND_RESULTS.tooSoon].map((answer) => marshal(u64, answer)),
   );
+});
+
+test('a leader proposes to new members only with the promises of their quorum', () => {
+  const cluster = new Cluster(3);
+  const [leader] = cluster.hosts;
+  // Only the leader and the replica that will be removed have promised.
+  leader.proposer.promisers.clear();
+  for (const index of [0, 1]) leader.proposer.promisers.add(index);
+  cluster.reconfigure(0, [0, 2]);
+  expect(cluster.count('leadAnew', 0)).toBe(1);
+  expect(cluster.submit('01', 1)).toBe(1);
+  leader.proposer.requestQueue.push({ client: '01', seqno: 2, request: new Uint8Array(8) });
+  expect(nextProposal(leader)).toBeDefined();
+  leader.proposer.promisers.delete(2);
+  expect(nextProposal(leader)).toBeUndefined();
 });
 
 test('a joining replica neither broadcasts nor leads, and listens to earlier replicas', () => {

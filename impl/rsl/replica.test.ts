@@ -107,3 +107,12 @@ test('a summary round-trips through JSON', () => {
     decided: false,
   });
 });
+
+test('only a request to the leader goes on to the other members', () => {
+  const cluster = new RunningReplicas(3, DEFAULT, CounterService);
+  cluster.settle();
+  const bytes = marshal({ type: 'request', seqno: 1, request: new Uint8Array(8) });
+  const destinations = cluster.hosts.map((replica) => replica.destinations({ src: '01', bytes }));
+  expect(destinations).toEqual([['b0', 'c0'], [], []]);
+  expect(cluster.hosts[0].destinations({ src: '01', bytes: Uint8Array.of(9) })).toEqual([]);
+});

@@ -66,14 +66,13 @@ test.each([
     'Invalid array length',
   ],
 ])('a snapshot %s is not sent, and the replica keeps serving', (_, overrides, expectedReason) => {
-  const cluster = new RunningReplicas(3, DEFAULT, CounterService);
+  const cluster = new RunningReplicas(3, DEFAULT, CounterService, () => ({ longestMessage: 80 }));
   cluster.settle();
   cluster.send('01', 'a0', request(1));
   cluster.settle();
   const reasons: string[] = [];
   const replica = cluster.hosts[0];
   const { executor } = replica;
-  Object.assign(replica, { longestMessage: 80 });
   Object.assign(replica.observer, { stateTooLarge: (reason: string) => reasons.push(reason) });
   Object.assign(executor.app, overrides);
   const stateRequest = { type: 'appStateRequest', ballot: executor.maxBallotReflected } as const;
