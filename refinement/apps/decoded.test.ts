@@ -5,7 +5,7 @@ import * as keyValueMessages from '../../spec/apps/keyValueMessages.ts';
 import { store } from '../../spec/apps/store.ts';
 import { encodeManagementReply, encodeReply } from '../../spec/apps/storeMessages.ts';
 import { ofUtf8, u64 } from '../../spec/framework/bytes.ts';
-import { decoded, decodedDifference, withDecodedFields } from './decoded.ts';
+import { decoded, decodedDifference, furtherDifferences, withDecodedFields } from './decoded.ts';
 
 const numberOf = (number: bigint) => ({ type: 'number', number }) as const;
 const getReply = { type: 'getFound', value: 'v' } as const;
@@ -49,4 +49,15 @@ test('replies and states within differences of replicas are decoded', () => {
   }
   const missing = { path: 'packets[0]', expected: { msg: { reply: u64(1) } }, actual: undefined };
   expect(withDecodedFields(counter, missing).expected).toEqual({ msg: { reply: 1n } });
+});
+
+test('the differences of a long state after the first are listed', () => {
+  const application = { ...counter, deserialize: JSON.parse };
+  const [expected, actual] = [{ size: 2, timer: 5 }, { size: 1 }].map((fields) =>
+    JSON.stringify({ ...fields, same: 'x'.repeat(100) }),
+  );
+  expect(furtherDifferences(application, expected, actual)).toEqual([
+    '    also      the state.timer: 5 → nothing (expected → actual)',
+  ]);
+  expect(furtherDifferences(application, expected, expected)).toEqual([]);
 });

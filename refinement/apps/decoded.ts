@@ -78,7 +78,7 @@ export function furtherDifferences(
   const lines: string[] = [];
   if (kindOf(before) !== 'record' || firstDifference(before, after, '') === undefined) return lines;
   for (const change of formatChanges(before, after, 'the state'))
-    if (lines.push(`    also      ${change}`) > MAX_FURTHER_DIFFERENCES) break;
+    if (lines.push(`    also      ${change} (expected → actual)`) > MAX_FURTHER_DIFFERENCES) break;
   return lines.slice(1);
 }
 

@@ -81,8 +81,8 @@ class HostComparer {
     known?: PeerStates,
   ): Difference | undefined {
     if (actual.size !== this.#checkedPeerCount || actual.size !== expected.size) {
-      const mismatch = compareSequences([...actual.keys()], [...expected.keys()], same);
-      if (mismatch !== undefined) return prefixPath('.keys()', mismatch);
+      const keys = { path: '.keys()', actual: [...actual.keys()], expected: [...expected.keys()] };
+      if (compareSequences(keys.actual, keys.expected, same) !== undefined) return keys;
       this.#checkedPeerCount = actual.size;
     }
     if (expected === known) return undefined;

@@ -60,7 +60,7 @@ export function recordInitialViolation<State, Message, Ghost, Spec>(
 
 /** Explains what happened to the log record of a step that the host did not recover. */
 function formatFate(batch: number | undefined, recovery: RecoveryReport | undefined): string {
-  if (recovery === undefined) return 'which the saved state lacks';
+  if (recovery === undefined) return 'whose effect differs after recovery';
   const { kept, savedUpTo } = recovery;
   if (batch === undefined) return 'which wrote no record';
   if (batch > kept) return 'whose record was not on disk';

@@ -55,7 +55,7 @@ test.each([
     (ring, storage) => new RedoesNothing('a', ring, OPTIONS, () => {}, storage),
   ],
   [
-    'which the saved state lacks',
+    'whose effect differs after recovery',
     (ring, storage) =>
       new RestoresNothing('a', ring, OPTIONS, () => {}, withOverrides(storage, { isLong: true })),
   ],

@@ -5,6 +5,9 @@ import type { LibrarySettings } from '../../search/campaign/generation/clientLib
 import type { CampaignService } from '../../search/campaign/services.ts';
 import { rslHostCampaign } from '../../services/rsl/campaign.ts';
 import { shtHostCampaign } from '../../services/sht/campaign.ts';
+import { SimulatedCaller } from './caller.ts';
+import { expectRequestsComplete } from './callers.ts';
+import { ReportedCalls } from './reportedCalls.ts';
 
 /** Behaviours in which programs use the client library. */
 function behavioursOf<
@@ -61,4 +64,30 @@ describe.each([
     expect(replayed?.refusal).toBeUndefined();
     expect(replayed?.testimony?.calls).toBe(0);
   });
+});
+
+test('a call that does not end is described with the last events of its connections', () => {
+  const request = Uint8Array.of(7);
+  const program = {
+    connect: (network) => {
+      const connections = network({ connected() {}, disconnected() {} });
+      return { request: (bytes) => connections.send(0, bytes), counters: { resent: 0 } };
+    },
+    decode: ([byte]) => ({ get: byte }),
+  };
+  const caller = new SimulatedCaller('01', ['a0', 'b0'], program, new ReportedCalls(['01']));
+  const moves = [
+    { action: 'connects', choice: 'a0' },
+    { action: 'calls', choice: { request, timeout: 1 } },
+    { action: 'loses the connection', choice: 'a0' },
+  ];
+  for (const [index, move] of moves.entries()) {
+    caller.advanceTo(100 * index);
+    caller.act(move);
+  }
+  const property = expectRequestsComplete([caller], { hosts: ['a0', 'b0'], boundOf: () => 1 });
+  expect(property.begin({ live: [0, 1, 2], clocks: [] }).story()).toEqual([
+    '    call      {get: 7} of 01, made at 100 ms; it is 200 ms now',
+    '    link      to a0: it was opened at 0 ms, a message was sent at 100 ms, it broke at 200 ms',
+  ]);
 });

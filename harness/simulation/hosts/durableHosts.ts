@@ -50,6 +50,8 @@ export interface DurableHostMonitor<Impl> {
 
 const MAX_SHOWN_CRASHES = 3;
 
+const REPLAYED_LOG = 'replaying its log, before the new snapshot replaces that';
+
 export class DurableHosts<Impl extends DurableHost> implements Machines {
   readonly goals: MachineGoals = emptyMachineGoals();
   onRestart: (host: number) => void = () => {};
@@ -166,8 +168,10 @@ export class DurableHosts<Impl extends DurableHost> implements Machines {
       machine.work();
     }
     const saved = machine.takeCompletedSnapshot();
-    if (saved !== undefined)
-      this.#tryRecovery(host, () => saved.check?.((fresh) => fresh.restore(saved.pieces)));
+    if (saved !== undefined) {
+      const restore = () => saved.check?.((fresh) => fresh.restore(saved.pieces));
+      this.#tryRecovery(host, restore, 'the snapshot that it has just saved');
+    }
     if (machine.pendingSnapshot !== undefined && !machine.isBusy && machine.stopped === undefined)
       throw this.#violation(host, 'saves', { failed: 'a snapshot that has begun is completed' });
     this.#recoverIfStopped(host, machine);
@@ -214,7 +218,7 @@ export class DurableHosts<Impl extends DurableHost> implements Machines {
     const check = this.#monitor.observeSave(host);
     snapshot.check = check;
     if (machine.stopped === undefined && machine.isSmall)
-      this.#tryRecovery(host, () => check((fresh) => machine.readInto(fresh)));
+      this.#tryRecovery(host, () => check((fresh) => machine.readInto(fresh)), REPLAYED_LOG);
   }
 
   #clock(host: number): number {
@@ -268,12 +272,15 @@ export class DurableHosts<Impl extends DurableHost> implements Machines {
     }
   }
 
-  /** Runs recovery code, and reports any exception as a violation. */
-  #tryRecovery<T>(host: number, start: () => T): T {
+  /** Runs recovery code, and reports any exception as a violation. `source` names what a trial recovery reads. */
+  #tryRecovery<T>(host: number, start: () => T, source?: string): T {
     try {
       return start();
     } catch (error) {
-      if (error instanceof RecoveryViolation) throw error;
+      if (error instanceof RecoveryViolation) {
+        if (source !== undefined) error.story = [`    from      ${source}`, ...error.story];
+        throw error;
+      }
       const because = [{ failed: String(error) }];
       const failed = 'a host can recover from what its disk has kept';
       const violation = this.#violation(host, RESTART, { failed, because });

@@ -2,6 +2,7 @@ import { readdirSync, readFileSync } from 'node:fs';
 import { expect, test } from 'vitest';
 import { checkSessions } from './check.ts';
 import { DENIED } from './history.ts';
+import { Timeline } from './rights.ts';
 
 const library = (client, action, reply) => ({ client, request: { op: 'library', action }, reply });
 const redis = (text, reply) => ({
@@ -148,4 +149,14 @@ test('the checks share no code with the servers or their specification', () => {
     ),
   );
   expect(sharing).toEqual([]);
+});
+
+test('a timeline names the call since which a condition has held', () => {
+  const rights = new Timeline('write');
+  for (const [index, access] of ['none', 'read', 'none', 'none'].entries()) {
+    const startStep = 10 * (index + 1);
+    rights.change(access, { client: 'admin', text: access, startStep, endStep: startStep + 1 });
+  }
+  const since = (step) => rights.formatSince(step, (access) => access === 'none');
+  expect([5, 45].map(since)).toEqual([[], ['since     admin: none, done in step 31']]);
 });
