@@ -1,4 +1,5 @@
 import { expect, test } from 'vitest';
+import { limitsOfVisits } from '../../refinement/framework/linearizability.ts';
 import { StoreCalls } from '../../refinement/rsl/histories/store.ts';
 import { encodeReply, encodeRequest } from '../../spec/apps/storeMessages.ts';
 import { Stopped } from '../simulation/supervision/stepTimeout.ts';
@@ -29,17 +30,11 @@ function checkWith(fields) {
 }
 
 test('a history that exceeds the limits is undecided', () => {
-  const historyLimits = {
-    search: { patience: 100, looks: 100 },
-    sweep: { configurations: 10, looks: 100 },
-  };
+  const historyLimits = limitsOfVisits(300);
   expect(checkWith({ historyLimits })).toEqual({ calls: 1, undecided: 1 });
 });
 
 test('a long search polls the signal, and stops when it is aborted', () => {
-  const historyLimits = {
-    search: { patience: 100_000, looks: 1_000_000 },
-    sweep: { configurations: 10, looks: 100 },
-  };
+  const historyLimits = limitsOfVisits(3_000_000);
   expect(() => checkWith({ historyLimits, signal: { aborted: true } })).toThrow(Stopped);
 });

@@ -149,7 +149,7 @@ export abstract class ProgramChecker {
   }
 
   #addCause(violation: BoundaryViolation, { lines, steps }: Cause): void {
-    violation.story = [...violation.story, ...lines.map((line) => `  ${line}`)];
+    violation.withDetails(lines.map((line) => `  ${line}`));
     this.causes = [...this.causes, ...steps];
   }
 

@@ -125,12 +125,10 @@ export class CallerWorld<Impl extends Host, State, Message, Ghost, Spec> extends
     const { law: clause, client, request, error } = violation;
     const caller = this.#callers.find(({ name }) => name === client);
     const about = `the request ${caller?.formatRequest(ofBytes(request))} of ${client}`;
-    throw Object.assign(this.#violation(index, clause, about), {
-      story: [
-        ...(error === undefined ? [] : [`    error     ${error}`]),
-        ...(caller?.connections.formatEvents() ?? []),
-      ],
-    });
+    throw this.#violation(index, clause, about).withDetails([
+      ...(error === undefined ? [] : [`    error     ${error}`]),
+      ...(caller?.connections.formatEvents() ?? []),
+    ]);
   }
 
   /** Builds a B7 violation for the latest step. */

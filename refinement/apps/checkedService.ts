@@ -326,7 +326,9 @@ class ServiceUnderCheck<S extends Service> implements CheckedInstance<S> {
     const difference = this.#checker.differenceIn(kind, expected, actual);
     const violation = this.#checker.recordViolation(action, clauseName, { difference, about });
     if (kind === 'state')
-      violation.story = furtherDifferences(this.#checker.application, expected, toBytes(actual));
+      violation.withDetails(
+        furtherDifferences(this.#checker.application, expected, toBytes(actual)),
+      );
     throw violation;
   }
 

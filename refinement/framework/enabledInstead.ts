@@ -1,4 +1,4 @@
-/** # What the protocol would have allowed in place of an action that is not enabled */
+/** # What the protocol would have allowed instead of an action that is not enabled */
 import type { Action } from '../../protocol/framework/action.ts';
 import { type StepInput, stepOf, stepsOf } from '../../protocol/framework/steps.ts';
 import { show } from '../../spec/framework/difference.ts';

@@ -203,12 +203,12 @@ describe('a step of a host', () => {
     expect([path, expected, actual]).toEqual(difference ?? [undefined, undefined, undefined]);
   });
 
-  test('is told which action the protocol allows instead, and what that sends', () => {
+  test('names the action that the protocol allows instead, and what that sends', () => {
     const location = { host: 'b', step: 3, action: 'ignore' };
     const violation = catchViolation(() => checker.check(location, 'b', BEFORE, [OFFERED], BEFORE));
-    expect(violation.story).toEqual([
+    expect(violation.message).toContain(
       '    instead   the protocol allows accept, which sends {type: "locked", epoch: 2}',
-    ]);
+    );
   });
 
   test('violates B0 if the implementation parses the bytes differently', () => {

@@ -229,6 +229,12 @@ const DEFAULT_LIMITS: HistoryLimits = {
   sweep: { configurations: 100_000, looks: 200_000_000 },
 };
 
+/** Limits for campaigns, which leave a complex history undecided and spend the time on others. */
+export const limitsOfVisits = (visits: number): HistoryLimits => ({
+  search: { patience: visits / 30, looks: visits },
+  sweep: { configurations: visits / 300, looks: visits / 3 },
+});
+
 /** Each partition gets at least this fraction of the limits, however many partitions there are. */
 const MIN_SHARE = 1 / 30;
 

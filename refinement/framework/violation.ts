@@ -77,6 +77,12 @@ export abstract class BoundaryViolation extends Error {
     return this;
   }
 
+  /** Appends lines of explanation. Returns `this`. */
+  withDetails(lines: readonly string[]): this {
+    this.story = [...this.story, ...lines];
+    return this;
+  }
+
   /** The path of failed clauses, from the outermost to the innermost. */
   get clause(): string {
     const names: string[] = [];

@@ -110,7 +110,7 @@ export class StoreChecker extends ServerChecker {
     const [previous = 0, step = 0] = early.steps;
     const failed = "the store's time runs no faster than the servers' clocks";
     const violation = new RuntimeViolation(this.locationOf(step), { failed });
-    violation.story = early.lines.map((line) => `    ${line}`);
+    violation.withDetails(early.lines.map((line) => `    ${line}`));
     this.causes = early.steps;
     this.addEvents(violation, early.server, previous, step);
     throw violation;

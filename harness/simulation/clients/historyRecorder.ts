@@ -7,7 +7,7 @@
 import {
   CallHistory,
   type CallModel,
-  type HistoryLimits,
+  limitsOfVisits,
 } from '../../../refinement/framework/linearizability.ts';
 import type { Packet } from '../../../spec/framework/environment.ts';
 import { ReportedCalls } from './reportedCalls.ts';
@@ -19,11 +19,7 @@ export interface HistoryCheckStats {
   readonly undecided: number;
 }
 
-/** A history that is too complex is left undecided, so that the time is spent on others. */
-const LIMITS: HistoryLimits = {
-  search: { patience: 10_000, looks: 300_000 },
-  sweep: { configurations: 1_000, looks: 100_000 },
-};
+const LIMITS = limitsOfVisits(300_000);
 
 export abstract class HistoryRecorder {
   stats: HistoryCheckStats = { calls: 0, undecided: 0 };

@@ -274,19 +274,16 @@ export class DurableHosts<Impl extends DurableHost> implements Machines {
 
   /** Runs recovery code, and reports any exception as a violation. `source` names what a trial recovery reads. */
   #tryRecovery<T>(host: number, start: () => T, source?: string): T {
+    const details = source === undefined ? [] : [`    from      ${source}`];
     try {
       return start();
     } catch (error) {
-      if (error instanceof RecoveryViolation) {
-        if (source !== undefined) error.story = [`    from      ${source}`, ...error.story];
-        throw error;
-      }
+      if (error instanceof RecoveryViolation) throw error.withDetails(details);
       const because = [{ failed: String(error) }];
       const failed = 'a host can recover from what its disk has kept';
-      const violation = this.#violation(host, RESTART, { failed, because });
       const crashes = this.#crashes[host]?.slice(-MAX_SHOWN_CRASHES) ?? [];
-      if (crashes.length > 0) violation.story = [`    crashes   it ${crashes.join(', and then ')}`];
-      throw violation;
+      if (crashes.length > 0) details.push(`    crashes   it ${crashes.join(', and then ')}`);
+      throw this.#violation(host, RESTART, { failed, because }).withDetails(details);
     }
   }
 

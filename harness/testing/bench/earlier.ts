@@ -114,7 +114,7 @@ export const PROBES: Benchmark = {
   method: `
     The baseline is built from commit ${WITHOUT_PROBES} of this repository, in which the limits were plain constants.
     The cost of [probes](../contribute/server-campaigns.md#probes-and-limits) is smaller than the differences between
-    two moments, or between two processes of one build. So each run starts new clusters, and loads them at the same
+    two points in time, or between two processes of one build. So each run starts new clusters, and loads them at the same
     time. The control is a second cluster of the baseline: its ratio shows the noise.`,
   peers: ['redis-benchmark'],
   async measure({ quick, numbers: [times = quick ? 1 : 9] }) {
