@@ -1,5 +1,6 @@
 import { expect, test } from 'vitest';
-import { restoreWarnings } from './restoreBackup.ts';
+import { CounterService } from '../apps/counter.ts';
+import { resolveInitialService, restoreWarnings } from './restoreBackup.ts';
 
 const firstStart = { restore: 'kv.backup', data: '/nonexistent/kv' };
 const store = { hasChangedMembers: false, suffix: '.bump' };
@@ -19,4 +20,14 @@ test('a restore warns about changed members and about repeated revisions', () =>
   expect(restoreWarnings({ ...firstStart, restored: 'id' }, store)).toEqual([
     expect.stringContaining('repeat fencing tokens'),
   ]);
+});
+
+test('a server that joins a restored service takes its id from restored=', () => {
+  const initial = resolveInitialService(
+    CounterService,
+    'IronRSLCounter',
+    { restored: 'id' },
+    false,
+  );
+  expect(initial).toEqual({ serviceClass: CounterService, restored: 'id' });
 });
