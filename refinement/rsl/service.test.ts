@@ -17,11 +17,12 @@ import type { Replica } from '../../protocol/rsl/replica.ts';
 import { counter } from '../../spec/apps/counter.ts';
 import { difference } from '../../spec/framework/difference.ts';
 import type { EndPoint, Packet } from '../../spec/framework/environment.ts';
+import { Log } from '../../spec/framework/log.ts';
 import { findViolation, invariantCheck } from '../framework/invariantCheck.ts';
 import { ghostOf } from './ghost.ts';
 import { invariants } from './invariants.ts';
 
-import { corresponds, rslRefinement } from './service.ts';
+import { COMMAND_RESULT, corresponds, rslRefinement } from './service.ts';
 
 /** A vote in the ballot (seqno, 0). */
 const vote = (
@@ -45,6 +46,14 @@ describe('packet correspondence (B4)', () => {
     src: 'b',
     dst,
     msg: { type: 'reply', seqno, reply: content },
+  });
+
+  test('names the validity of a command as the reason against its reply', () => {
+    const ghost = ghostOf([], SETTING);
+    const commands = Log.of({ client: 'admin', seqno: 3, reply: 'accepted' });
+    Object.defineProperty(ghost.history, 'commands', { value: commands });
+    const reasons = [3, 4].map((seqno) => corresponds(reply('admin', seqno, 'x'), ghost).because);
+    expect(reasons).toEqual([[{ failed: COMMAND_RESULT }], undefined]);
   });
 
   test('accepts only the reply that an executed request produced', () => {

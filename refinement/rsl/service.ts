@@ -28,6 +28,9 @@ import { withSharedStates } from '../replication/sharedStates.ts';
 import { RslGhost } from './ghost.ts';
 import { invariants } from './invariants.ts';
 
+/** The ghost state decides for itself whether a command is valid. The proof leaves that to the protocol. */
+export const COMMAND_RESULT = 'a change of members is accepted if and only if it is valid';
+
 /**
  * B4 for one packet: the specification's `correspondence` and `readsAreCurrent`, restricted to what the last step has
  * added. `refinement/correspondence.long.test.ts` compares the two forms.
@@ -42,7 +45,12 @@ export function corresponds({ src, dst, msg }: Packet<Message>, ghost: RslGhost)
     if (reads.length > 0)
       return service.readIsCurrent({ src, dst, msg }, state, reads, application);
     const executed = onlyRow(state.executed, position);
-    return service.replyWasExecuted({ src, dst, msg }, { ...state, executed });
+    const violation = service.replyWasExecuted({ src, dst, msg }, { ...state, executed });
+    const isCommand = (row: service.ExecutedRequest): boolean =>
+      row.client === dst && row.seqno === msg.seqno;
+    if (violation === undefined || ghost.history.commands.findLast(isCommand) === undefined)
+      return violation;
+    return { ...violation, because: [{ failed: COMMAND_RESULT }] };
   }
   if (!VOTE_TYPES.has(msg.type)) return undefined;
   const { executed } = state;

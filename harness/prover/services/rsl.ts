@@ -175,6 +175,7 @@ export const rslClaim = {
   tested: [
     'liveness',
     'bounds on memory',
+    'which changes of members are accepted, and the replies to administrators',
     'the implementation, with its disks and its wire format',
   ],
 };

@@ -3,9 +3,11 @@
  *
  * A mutant is harmful if a campaign finds a violation of a proved property. The prover must not prove it in that mode.
  */
+
 import { readFileSync } from 'node:fs';
 import { join, relative, resolve } from 'node:path';
 import { ALLOWED } from '../../../refinement/framework/systemMonitor.ts';
+import { COMMAND_RESULT } from '../../../refinement/rsl/service.ts';
 import type { LayeredSubject } from '../../prover/layered/subject.ts';
 import { lockSubjects } from '../../prover/services/lock.ts';
 import { rslSubjects } from '../../prover/services/rsl.ts';
@@ -166,7 +168,7 @@ export async function proveGeneratedMutants(options: Options): Promise<void> {
       for (const [subject, samples] of behaviours) {
         const harms = harmsOf(invariants, subject);
         const harm = await tryToKill(thread, main, mutant, samples, harms);
-        if (harm !== undefined) return { harm, subject };
+        if (harm !== undefined && !harm.endsWith(COMMAND_RESULT)) return { harm, subject };
       }
       return { harm: undefined, subject: prove === 'all' ? widest : undefined };
     }
