@@ -271,6 +271,17 @@ describe.each<
   });
 });
 
+test.each([
+  ['[7 [nil 5]]', '[7 [1 5]]', 'linearizable'],
+  ['[7 [nil 5]]', '[7 [2 5]]', 'refused'],
+  ['[nil 5]', '[2 5]', 'refused'],
+  ['[7 [2 5]]', '[7 [2 5]]', 'linearizable'],
+])('the versions in a history of only writes are checked: %s, %s', (invoked, written, verdict) => {
+  const history = `{:process 0, :type :invoke, :f :write, :value ${invoked}}
+    {:process 0, :type :ok, :f :write, :value ${written}}`;
+  expect(check(history).outcome.verdict).toBe(verdict);
+});
+
 test.each<[string, string, string]>([
   ['is cut off', '[{:type :invoke, :f :write', 'line 1: the file ends inside the operation'],
   [

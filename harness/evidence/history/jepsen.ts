@@ -79,6 +79,15 @@ function inferLayout({ type, f, key, value }: JepsenOperation): ValueLayout {
   };
 }
 
+/** With only writes, versions show in that every invocation leaves its version nil. */
+function layoutOfWrites(operations: readonly JepsenOperation[]): Partial<ValueLayout> {
+  const pairs = operations.flatMap(({ type, value }) =>
+    type === ':invoke' ? [parsePair(value)] : [],
+  );
+  if (pairs.every((pair) => pair?.[0] === NIL)) return { hasKeys: false, hasVersions: true };
+  return { hasVersions: pairs.every((pair) => pair && parsePair(pair[1])?.[0] === NIL) };
+}
+
 /** The decoded key, version and value of an operation. */
 interface Payload {
   readonly key: string | undefined;
@@ -128,6 +137,11 @@ export class JepsenReader extends FileReader<OperationFile> {
       hasKeys ??= layout.hasKeys;
       hasVersions ??= layout.hasVersions;
     } while (isCounter === undefined || hasKeys === undefined || hasVersions === undefined);
+    if (hasVersions === undefined) {
+      const layout = layoutOfWrites(this.#lookahead);
+      hasKeys ??= layout.hasKeys;
+      hasVersions = layout.hasVersions;
+    }
     const [first] = this.#lookahead;
     this.#lookahead.reverse();
     if (first === undefined) {
