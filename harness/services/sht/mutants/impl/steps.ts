@@ -6,6 +6,7 @@
  */
 import {
   PACKET_WRONGLY_IGNORED,
+  RECOVERS,
   SENDS,
   STATE,
   unless,
@@ -79,7 +80,9 @@ export const steps: readonly ServiceMutant[] = [
   },
   {
     name: 'table: joins blocks and forgets the second one',
-    clauses: [STATE, SENDS],
+    // Recovery joins blocks too.
+    refusedBy: undefined,
+    clauses: [STATE, SENDS, RECOVERS],
     options: MANY_KEYS,
     patches: [patch(TABLE, '      writable.values.push(valueAt(right, index));\n', ';\n')],
   },
