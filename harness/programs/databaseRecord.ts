@@ -101,12 +101,13 @@ export function withStatements(
     const { server = '', peer = '' } = traffic.connections[statement.connection] ?? {};
     const kind = kinds.get(server) ?? 'postgres';
     const summary = summarize(kind, statement.text, statement.parameters);
+    const client = indexOf(steps[statement.step]?.requester ?? peer);
     return {
       ...statement,
       summary,
       isSetup: isSetup(kind, summary),
       sentBy: senders.get(statement),
-      client: participants[indexOf(peer)]?.kind === 'client' ? indexOf(peer) : undefined,
+      client: participants[client]?.kind === 'client' ? client : undefined,
     };
   });
   const labels = labelsOf(record, steps, statements);
@@ -120,6 +121,7 @@ export function withStatements(
       server: indexOf(server),
       peer: indexOf(peer),
       number,
+      kind: kinds.get(server),
     })),
     steps: record.steps.map((step, index) => ({
       ...step,

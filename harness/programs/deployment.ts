@@ -37,11 +37,14 @@ import {
   START_MS,
   scenario as schema,
 } from './scenario.ts';
-import { NO_FAULTS_WITH_REQUESTS, serverOf } from './serial/checkRequests.ts';
+import { shrinkBurst } from './serial/burst.ts';
+import { hasOtherFaults, ONLY_CRASHES_WITH_REQUESTS, serverOf } from './serial/checkRequests.ts';
+import { feedbackOf } from './serial/orderFeedback.ts';
+import { OrderSearch } from './serial/orderSearch.ts';
 import { tryPairs } from './serial/pairs.ts';
 import { RequestChecker } from './serial/requestChecker.ts';
 import {
-  type PlannedRequest,
+  type PlannedCall,
   planOf,
   REQUEST_CLIENTS,
   randomRequestScenario,
@@ -49,6 +52,7 @@ import {
 } from './serial/requestPlan.ts';
 import type { RequestsDescription } from './serial/requests.ts';
 import { SerialCheck } from './serial/serialCheck.ts';
+import { SerialRuns } from './serial/serialRuns.ts';
 import { SpecChecker } from './specChecker.ts';
 import type { MachineConfig, ProgramCommand, SavedFiles, WorldConfig } from './worldMessages.ts';
 import type { CancelSignal, Coroutine } from './worldThread.ts';
@@ -66,7 +70,7 @@ export class Deployment implements ProgramSystem<DeploymentScenario>, ResolvedDe
   /** Path of the module that contains the description. */
   readonly #module: string;
   readonly #project: ProjectFolders;
-  #serialCheck: SerialCheck | undefined;
+  #serialRuns: SerialRuns | undefined;
 
   /** Throws a UsageError if the description is invalid. */
   constructor(description: AnyProgramsDescription, module: string) {
@@ -99,10 +103,7 @@ export class Deployment implements ProgramSystem<DeploymentScenario>, ResolvedDe
         ...programs.flatMap(({ cwd }) => (cwd === undefined ? [] : [this.#folderOf(cwd)])),
       ],
     );
-    const maxCounts = Object.fromEntries(
-      Object.entries(this.#choices([]).counts).map(([name, all]) => [name, Math.max(...all)]),
-    );
-    const names = [...this.copies(maxCounts).map(({ name }) => name), ...this.clients];
+    const names = [...this.copies(this.#maxCounts).map(({ name }) => name), ...this.clients];
     const duplicate = names.find((name, index) => names.indexOf(name) < index);
     if (duplicate !== undefined)
       throw new UsageError(`definePrograms: two programs would have the name ${duplicate}`);
@@ -112,6 +113,12 @@ export class Deployment implements ProgramSystem<DeploymentScenario>, ResolvedDe
     return this.description.name;
   }
 
+  get #maxCounts(): DeploymentScenario['counts'] {
+    return Object.fromEntries(
+      Object.entries(this.#choices([]).counts).map(([name, all]) => [name, Math.max(...all)]),
+    );
+  }
+
   get minCalls(): number {
     return this.description.requests ? 2 : 1;
   }
@@ -119,8 +126,8 @@ export class Deployment implements ProgramSystem<DeploymentScenario>, ResolvedDe
   validateOptions = ({ hosts, steps, ...options }: CampaignOptions): readonly string[] => [
     ...(hosts === undefined ? [] : ['--hosts does not apply to programs; give them a `count`']),
     ...(steps === undefined ? [] : ['--steps does not apply to programs; give them a `duration`']),
-    ...(this.description.requests && faultKindsIn(options)?.length
-      ? [NO_FAULTS_WITH_REQUESTS]
+    ...(this.description.requests && hasOtherFaults(faultKindsIn(options))
+      ? [ONLY_CRASHES_WITH_REQUESTS]
       : []),
   ];
 
@@ -132,6 +139,23 @@ export class Deployment implements ProgramSystem<DeploymentScenario>, ResolvedDe
     return randomRequestScenario(random, requests, counts, this.#hostsOf(requests, counts).length);
   }
 
+  systematicSearch(seed: number, kinds: readonly FaultKind[] | undefined): OrderSearch | undefined {
+    const { requests, faults } = this.description;
+    if (requests === undefined) return undefined;
+    const counts = this.#maxCounts;
+    const victims = this.copies(counts).flatMap(({ name, group, program }) =>
+      group === serverOf(requests) || (program.crashes && !program.database) ? name : [],
+    );
+    const copies = this.#hostsOf(requests, counts).length;
+    const hasCrashes = (kinds ?? faults)?.includes('crash');
+    return new OrderSearch(
+      { requests, counts, copies, victims: hasCrashes ? victims : undefined },
+      seed,
+    );
+  }
+
+  readonly feedbackOf = feedbackOf;
+
   createChecker(scenario: DeploymentScenario): SpecChecker {
     const plan = this.#planOf(scenario);
     return plan ? new RequestChecker(this, scenario, plan) : new SpecChecker(this, scenario);
@@ -140,26 +164,35 @@ export class Deployment implements ProgramSystem<DeploymentScenario>, ResolvedDe
   *review(
     { checker }: ProgramsRun,
     scenario: DeploymentScenario,
-    seed: number,
     signal: CancelSignal,
   ): Coroutine<BoundaryViolation | undefined> {
-    const { name, programs, requests, reads = [], replace = {} } = this.description;
+    const { requests } = this.description;
     if (requests === undefined || !(checker instanceof RequestChecker)) return undefined;
-    // A serial run is needed only for its responses, so a specification must neither abort nor prolong it.
+    // One request in the default order is a serial run.
+    const isSerial = scenario.calls.length === 1 && scenario.order?.switches.length === 0;
+    if (!checker.isComplete || scenario.burst || isSerial) return undefined;
+    const runs = this.#serialRunsOf(requests);
+    return yield* new SerialCheck(requests, runs, { checker, scenario, signal }).check();
+  }
+
+  #serialRunsOf(requests: RequestsDescription): SerialRuns {
+    const { name, programs, reads = [], replace = {} } = this.description;
+    // A serial run is needed only for its outcome, so a specification must neither abort nor prolong it.
     const withoutSpec = { name, programs, requests, reads, replace, within: this.within };
-    this.#serialCheck ??= new SerialCheck(requests, new Deployment(withoutSpec, this.#module));
-    return yield* this.#serialCheck.check(checker, scenario, seed, signal);
+    const module = this.#module;
+    this.#serialRuns ??= new SerialRuns(requests, new Deployment(withoutSpec, module), module);
+    return this.#serialRuns;
   }
 
   exercised = (run: ProgramsRun, options: CampaignOptions) =>
-    exercisedBy(this, run, this.description.requests ? [] : faultKindsIn(options));
+    exercisedBy(this, run, faultKindsIn(options));
 
   #hostsOf(requests: RequestsDescription, counts: DeploymentScenario['counts']): readonly string[] {
     const server = serverOf(requests);
     return this.copies(counts).flatMap(({ name, group }) => (group === server ? name : []));
   }
 
-  #planOf(scenario: DeploymentScenario): readonly PlannedRequest[] | undefined {
+  #planOf(scenario: DeploymentScenario): readonly PlannedCall[] | undefined {
     const { requests } = this.description;
     return (
       requests && planOf(requests, scenario, this.#hostsOf(requests, scenario.counts), this.within)
@@ -174,8 +207,15 @@ export class Deployment implements ProgramSystem<DeploymentScenario>, ResolvedDe
   tryShortcuts(shrinker: ScenarioShrinker<DeploymentScenario>): void {
     const { requests } = this.description;
     const hasDatabase = Object.values(this.programs).some(({ database }) => database);
+    if (shrinker.scenario.burst) shrinkBurst(shrinker);
+    if (this.isMinimal(shrinker.scenario)) return;
     if (shrinker.violation.boundary === 'liveness' || !(requests || hasDatabase)) return;
     tryPairs(shrinker, requests ? settleOf(requests) : START_MS);
+  }
+
+  /** The search tries orders of few requests first, and the choices of an order mean nothing in another scenario. */
+  isMinimal({ order, burst }: DeploymentScenario): boolean {
+    return order !== undefined || burst !== undefined;
   }
 
   simplify(shrinker: ScenarioShrinker<DeploymentScenario>): void {
@@ -287,6 +327,7 @@ export class Deployment implements ProgramSystem<DeploymentScenario>, ResolvedDe
       throw new UsageError(`\`${part}\` of ${group}: ${firstIssue(parsed.error)}`);
     };
     const { after, cwd, exit, onRequest, replace } = program;
+    const { requests } = this.description;
     const [args, env] = [resolveOption('args', ARGS, []), resolveOption('env', ENV, {})];
     return {
       name: copy.name,
@@ -301,7 +342,8 @@ export class Deployment implements ProgramSystem<DeploymentScenario>, ResolvedDe
       },
       after,
       exit,
-      reportsRequests: onRequest !== undefined,
+      reportsRequests:
+        onRequest !== undefined || (requests !== undefined && group !== serverOf(requests)),
     };
   }
 
@@ -310,7 +352,9 @@ export class Deployment implements ProgramSystem<DeploymentScenario>, ResolvedDe
     seed: number,
     signal: CancelSignal,
   ): Coroutine<WorldConfig> {
-    const { counts, leftOut, latency, stragglers, healsAt, faults } = scenario;
+    const { counts, leftOut, latency, stragglers, healsAt, faults, clockOffset } = scenario;
+    const { requests } = this.description;
+    const order = requests && scenario.order && { ...scenario.order, settleMs: settleOf(requests) };
     const machines: MachineConfig[] = [];
     for (const copy of this.copies(counts)) {
       const machine = (yield* this.#databaseMachineOf(copy.group, signal)) ?? {
@@ -320,7 +364,17 @@ export class Deployment implements ProgramSystem<DeploymentScenario>, ResolvedDe
       machines.push({ ...machine, ...(leftOut.includes(copy.name) && { command: undefined }) });
     }
     machines.push(...this.#clientsOf(scenario));
-    return { ...this.#project, latency, stragglers, seed, healsAt, machines, faults };
+    return {
+      ...this.#project,
+      latency,
+      stragglers,
+      seed,
+      healsAt,
+      machines,
+      faults,
+      clockOffset,
+      order,
+    };
   }
 
   /** The program for which clients wait. */
@@ -342,7 +396,11 @@ export class Deployment implements ProgramSystem<DeploymentScenario>, ResolvedDe
       this.#planOf(scenario)
       ?? scenario.calls.map((call) => ({ ...call, request: requestOf(call) }));
     const after = this.#serverOfClients();
-    return this.clients.map((name) => {
+    // A burst has many clients, and other behaviours need no machines for them.
+    const used = this.clients.filter(
+      (name) => !requests || all.some(({ client }) => client === name),
+    );
+    return used.map((name) => {
       const calls = all
         .filter(({ client }) => client === name)
         .map(({ wait, round, request }) => ({ wait, round, request }));
@@ -361,8 +419,9 @@ export class Deployment implements ProgramSystem<DeploymentScenario>, ResolvedDe
     });
   }
 
-  /** Runs every `prepare`. Threads that start afterwards share the resulting files. */
+  /** Runs every `prepare`. Threads that start afterwards share the resulting files, and the serial runs. */
   *prepare(signal: CancelSignal): Coroutine<void> {
+    if (this.description.requests) this.#serialRunsOf(this.description.requests).share();
     for (const group of Object.keys(this.programs))
       (yield* this.#databaseMachineOf(group, signal))
         ?? (yield* this.#preparedFiles(group, signal));

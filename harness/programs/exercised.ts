@@ -1,7 +1,8 @@
 /** # Counts what one behaviour exercised, so that its campaign can report coverage gaps */
 
 import { type AddCount, type ExerciseCounts, errorKey } from '../search/campaign/coverage/gaps.ts';
-import type { NormalizedProgram, ResolvedDescription } from './description.ts';
+import { countUnseenStates } from './databases/queryGaps.ts';
+import type { ResolvedDescription } from './description.ts';
 import type { ProgramsRun } from './programSystem.ts';
 import { FAULTS, type FaultKind } from './scenario.ts';
 import { hiddenByStandIns } from './standIns.ts';
@@ -35,12 +36,13 @@ export function exercisedBy(
     counts[subject] = (counts[subject] ?? 0) + Number(amount);
     exercised[table] = counts;
   };
-  const { faults } = deployment.description;
+  const { requests, faults = requests && [] } = deployment.description;
   const firstFaultAt =
     run.checker.steps.find(({ fault }) => fault)?.time ?? Number.POSITIVE_INFINITY;
   countPrograms(run, firstFaultAt, count);
   countServers(run, count);
   countStatements(deployment, run, count);
+  countUnseenStates(run.worldConfig.machines, run.checker.steps, count);
   countCalls(run.checker.steps, firstFaultAt, count);
   run.checker.countExercised(count);
   countFaults(deployment, run, chosen ?? faults, count);
@@ -192,10 +194,13 @@ function kindOf(value: unknown, depth = 0): string {
 /** Returns why this kind of fault cannot happen to these programs, or `undefined` if it can. */
 function whyImpossible(
   kind: FaultKind,
-  programs: readonly NormalizedProgram[],
+  { description, programs: byName }: ResolvedDescription,
 ): string | undefined {
   const { mayKill, needs } = FAULTS[kind];
-  if (mayKill && !programs.some(({ crashes }) => crashes)) return 'no program has `crashes: true`';
+  const programs = Object.values(byName);
+  // The server of `requests` may always be killed.
+  if (mayKill && !description.requests && !programs.some(({ crashes }) => crashes))
+    return 'no program has `crashes: true`';
   if (needs === 'databases' && !programs.some(({ database }) => database))
     return 'no program is a postgres(), redis() or mariadb()';
   if (needs === 'replicas' && !programs.some(({ database }) => database?.replicaOf))
@@ -204,7 +209,7 @@ function whyImpossible(
 }
 
 function countFaults(
-  { programs }: ResolvedDescription,
+  deployment: ResolvedDescription,
   { checker: { steps }, coverage }: ProgramsRun,
   chosen: readonly FaultKind[] | undefined,
   count: AddCount,
@@ -221,7 +226,7 @@ function countFaults(
     count('expected', 'no fault took effect', effective.length);
     return;
   }
-  const reasons = chosen.map((kind) => whyImpossible(kind, Object.values(programs)));
+  const reasons = chosen.map((kind) => whyImpossible(kind, deployment));
   const impossible = chosen.filter((_, index) => reasons[index] !== undefined);
   for (const reason of new Set(reasons.flatMap((each) => each ?? []))) {
     const kinds = chosen.filter((_, index) => reasons[index] === reason);

@@ -1,5 +1,6 @@
 /** # Base class of the checkers for the steps of programs */
 
+import { stripVTControlCharacters } from 'node:util';
 import type {
   HistoryCall,
   HistoryLimits,
@@ -11,6 +12,7 @@ import {
   type StepLocation,
 } from '../../refinement/framework/violation.ts';
 import { show } from '../../spec/framework/difference.ts';
+import type { DifferingTable } from '../evidence/record/record.ts';
 import type { BehaviourOutcome } from '../search/campaign/behaviour/behaviourRun.ts';
 import type { AddCount } from '../search/campaign/coverage/gaps.ts';
 import type { HistoryCheckStats } from '../simulation/clients/historyRecorder.ts';
@@ -65,6 +67,8 @@ export abstract class ProgramChecker {
   violatingObservation: Observation | undefined;
   /** The earlier steps that led to the violation. */
   causes: readonly number[] = [];
+  /** The tables that differ from those of a serial order. */
+  differing: readonly DifferingTable[] = [];
   /** Polled during the search for a linearization, which may take longer than a thread may go without a heartbeat. */
   signal: CancelSignal;
   /** Replaces the limits of that search. */
@@ -128,7 +132,7 @@ export abstract class ProgramChecker {
   lastLines(name: string, count: number): readonly string[] {
     return this.steps
       .flatMap(({ program, output }) => (program === name ? output : []))
-      .flatMap((each) => (each.type === 'line' ? [each.text] : []))
+      .flatMap((each) => (each.type === 'line' ? [stripVTControlCharacters(each.text)] : []))
       .slice(-count);
   }
 

@@ -6,10 +6,11 @@ import type {
   CampaignOptions,
   SettingDefinitions,
 } from '../search/campaign/generation/settings.ts';
+import type { SystematicSearch } from '../search/campaign/systematicSearch.ts';
 import type { Random } from '../simulation/random.ts';
 import type { ProgramChecker } from './programChecker.ts';
 import type { AnyScenario, FaultKind } from './scenario.ts';
-import type { ProgramStep, WorldConfig, WorldCoverage } from './worldMessages.ts';
+import type { GateReport, ProgramStep, WorldConfig, WorldCoverage } from './worldMessages.ts';
 import type { CancelSignal, Coroutine } from './worldThread.ts';
 
 export interface ProgramSystem<Scenario extends AnyScenario> {
@@ -44,13 +45,20 @@ export interface ProgramSystem<Scenario extends AnyScenario> {
   review?(
     run: ProgramsRun,
     scenario: Scenario,
-    seed: number,
     signal: CancelSignal,
   ): Coroutine<BoundaryViolation | undefined>;
   /** Counts what a run exercised, for the campaign's coverage gaps. If this is defined, the world measures coverage. */
   exercised?(run: ProgramsRun, options: CampaignOptions): ExerciseCounts;
+  /** The scenarios that a campaign tries before random ones, and what their search needs to know of a run. */
+  systematicSearch?(
+    seed: number,
+    kinds: readonly FaultKind[] | undefined,
+  ): SystematicSearch | undefined;
+  feedbackOf?(run: ProgramsRun): unknown;
   /** Shrinking hooks: `tryShortcuts` runs first, `simplify` after faults and clients have been reduced. */
   tryShortcuts?(shrinker: ScenarioShrinker<Scenario>): void;
+  /** True if shrinking ends after `tryShortcuts`. */
+  isMinimal?(scenario: Scenario): boolean;
   simplify?(shrinker: ScenarioShrinker<Scenario>): void;
   /** Lists the scenario's programs in a few words. */
   describe(scenario: Scenario): string;
@@ -76,6 +84,8 @@ export interface ProgramsRun {
   readonly coverage?: WorldCoverage | undefined;
   /** The probes that were hit. Set with `instrumentation`, unless there was a violation. */
   readonly probes?: readonly string[] | undefined;
+  /** Set with `order`, unless the checker found a violation. */
+  readonly gate?: GateReport | undefined;
   /** With `reportsSilentSteps`: the checked steps, and the silent steps between them. */
   readonly trace: readonly ProgramStep[];
 }

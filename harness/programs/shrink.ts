@@ -104,6 +104,7 @@ class GreedyShrinker<Scenario extends AnyScenario> implements ScenarioShrinker<S
         ),
       };
     this.#programs.tryShortcuts?.(this);
+    if (this.#programs.isMinimal?.(this.scenario)) return;
     this.#shrinkFaults();
     const before = this.scenario;
     const { calls } = before;

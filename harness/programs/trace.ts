@@ -124,7 +124,7 @@ function tracedStatements(
     return {
       ...statement,
       source: line,
-      client: statement.client ?? (client < 0 ? undefined : client),
+      client: client < 0 ? statement.client : client,
       step: indexOf(step),
       sentBy: sentBy === undefined ? undefined : indexOf(sentBy),
       waits: waits.map((wait) => ({ ...wait, step: indexOf(wait.step) })),

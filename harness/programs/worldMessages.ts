@@ -1,9 +1,9 @@
 /** # Requests to the world's thread, and its replies. All are plain data. */
 
 import type { DatabaseKind, PreparedDatabase } from './databases/definitions.ts';
-import type { Query, QueryResult, WireEvent } from './databases/wire/wire.ts';
+import type { DatabaseContents, Query, QueryResult, WireEvent } from './databases/wire/wire.ts';
 import type { HttpRequest } from './programDescription.ts';
-import type { Fault } from './scenario.ts';
+import type { Fault, GateOrder } from './scenario.ts';
 
 /** A folder or a file on a disk, with the range of its contents in `SavedFiles.bytes`. */
 export type SavedFile = readonly [path: string, mode: number, start: number, end: number];
@@ -111,6 +111,9 @@ export interface WorldConfig {
   readonly latency: number;
   /** The share of packets between machines that take 16 times as long. */
   readonly stragglers?: number | undefined;
+  readonly clockOffset?: number | undefined;
+  /** Set if a gate orders the packets of `requests`. Their work may continue for `settleMs` after the response. */
+  readonly order?: (GateOrder & { readonly settleMs: number }) | undefined;
   readonly healsAt: number;
   readonly machines: readonly MachineConfig[];
   readonly faults: readonly Fault[];
@@ -176,6 +179,8 @@ export type WorldRequest =
   | { readonly cover: true }
   /** Returns the probes that have been hit. */
   | { readonly probes: true }
+  /** Returns the choices of the gate. */
+  | { readonly choices: true }
   /** Returns the files of the machine with this index. */
   | { readonly save: number }
   /** Checks for leaked patches. Sent at the end of a behaviour. */
@@ -201,6 +206,26 @@ export interface WorldCoverage {
   }[];
 }
 
+/** A moment at which the gate released something. Requests are numbered in the order of their clients. */
+export interface GateChoice {
+  /** The number of the first step after it. */
+  readonly step: number;
+  /** The request of each alternative. The first alternative is the default. */
+  readonly alternatives: readonly number[];
+  readonly request: number;
+  readonly kind: 'request' | 'statement' | 'message' | 'flush' | 'wait';
+  /** The machine that received the packet. For a wait, the one that received the request's previous packet. */
+  readonly receiver: string;
+}
+
+export interface GateReport {
+  readonly choices: readonly GateChoice[];
+  /** The durations of the timers of the first request that fired. */
+  readonly sleeps: readonly number[];
+  /** True if the gate opened early, because there were too many choices. */
+  readonly isTruncated: boolean;
+}
+
 export interface WorldReply {
   readonly time: number;
   /** The number of events so far, including those with no visible effect. */
@@ -208,6 +233,7 @@ export interface WorldReply {
   readonly saved?: SavedFiles | undefined;
   readonly coverage?: WorldCoverage;
   readonly probes?: readonly string[];
+  readonly gate?: GateReport | undefined;
   /** True if the thread retains so much memory that it should be replaced. */
   readonly needsRecycling?: boolean;
   /** Whether a program needs native code or much memory, so that the behaviour has to be repeated in a child process. */
@@ -235,6 +261,10 @@ export interface Exit {
   /** Its main module. */
   readonly file: string;
   readonly detail: readonly string[];
+}
+
+export interface ServerContents extends DatabaseContents {
+  readonly server: string;
 }
 
 export type StepOutput =
@@ -270,6 +300,8 @@ export type StepOutput =
    * The results of the `queries` of the database `of`, if any has changed. After a failover, the replica reports them.
    */
   | { readonly type: 'committed'; readonly of: string; readonly results: readonly QueryResult[] }
+  /** The data of each primary database server, once the work of the concurrent `requests` has ended. */
+  | { readonly type: 'contents'; readonly servers: readonly ServerContents[] }
   | Exit
   | { readonly type: 'refused'; readonly clause: string; readonly detail: readonly string[] };
 
@@ -294,6 +326,8 @@ export interface ProgramStep {
   readonly fault?: Fault | undefined;
   /** For a database server: the only connection that the step concerns, numbered from 1 over all its restarts, and its peer. */
   connection?: { readonly number: number; readonly peer: string };
+  /** For a database server behind the gate: the client for whose request the server of `requests` sent the statement. */
+  requester?: string;
   /** True if the data sent contains values that the seed does not determine. */
   isVolatile?: true;
   /** The size, after the step, of the machine's latest file in `RECORDS`. */

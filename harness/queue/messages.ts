@@ -55,6 +55,7 @@ const batchResult = z.object({
     }),
   failure: failureSchema.optional(),
   others: z.array(failureSchema).optional(),
+  feedback: z.array(z.unknown()).optional(),
   reached: z
     .array(z.object({ shape: z.object({ config: z.unknown(), plan }), cells: z.array(z.int()) }))
     .optional(),
@@ -99,6 +100,7 @@ const batchJob = z.looseObject({
   seed: z.int(),
   runs: z.int().min(1).max(1_000_000),
   repeatsFirst: z.boolean().optional(),
+  planned: z.array(z.object({ config: z.unknown(), plan })).optional(),
   aimed: tables.optional(),
 });
 

@@ -126,7 +126,11 @@ interface Row {
 
 function rowsOf(record: BehaviourRecord, { headers, rows }: SessionTable): readonly Row[] {
   const sources = sourcesOf(rows);
-  const compared = comparedColumns(rows);
+  const differing = (record.refusal?.differing ?? []).flatMap(({ columns }) => columns);
+  const compared = new Set([
+    ...comparedColumns(rows),
+    ...differing.map((each) => each.toLowerCase()),
+  ]);
   const source = sources.some((each) => each !== '') ? 'sent by' : '';
   return [
     { step: 'step', time: 'ms', cells: headers.map(terminalLine), source },

@@ -4,7 +4,10 @@
  * Step dependencies do not reach the other session of a race, because it acts through the database. So entire
  * transactions are selected: first those near the violation, then those that serve requests or take part in lock waits,
  * then others while there is space. Polling, session setup and work that ended before the first request are omitted.
+ * If the requests' own statements are too many, those that conflict are selected instead.
  */
+import { beginsTransaction, endsTransaction } from './accesses.ts';
+import { conflictingStatements } from './conflicts.ts';
 import type { BehaviourRecord, RecordedStatement, RecordedViolation } from './record.ts';
 
 /** The limit on selected statements. */
@@ -29,14 +32,11 @@ export interface StatementSelection {
   readonly end: number;
   /** The number of omitted statements up to `end`, by reason. */
   readonly omitted: { readonly setup: number; readonly polling: number; readonly other: number };
+  readonly isByConflict: boolean;
 }
 
 /** A transaction, or a statement outside of one. */
 type Transaction = readonly RecordedStatement[];
-
-const TRANSACTION_START = /^(?:begin|start transaction|multi|watch)\b/i;
-const TRANSACTION_END =
-  /(?:^|; ?)(?:commit|rollback(?! to)|end|abort|exec|discard|unwatch)\b[^;]*$/i;
 
 export function transactionsOf(statements: readonly RecordedStatement[]): readonly Transaction[] {
   const all: RecordedStatement[][] = [];
@@ -45,8 +45,8 @@ export function transactionsOf(statements: readonly RecordedStatement[]): readon
     const { connection, summary } = statement;
     const transaction = open.get(connection) ?? [];
     if (transaction.push(statement) === 1) all.push(transaction);
-    if (TRANSACTION_START.test(summary)) open.set(connection, transaction);
-    if (TRANSACTION_END.test(summary)) open.delete(connection);
+    if (beginsTransaction(summary)) open.set(connection, transaction);
+    if (endsTransaction(summary)) open.delete(connection);
   }
   return all;
 }
@@ -206,7 +206,14 @@ export function relevantStatements(
   const end = Math.max(violation?.step ?? steps.length - 1, ...causes);
   const before = all.filter(({ step }) => step <= end);
   const transactions = rankTransactions(transactionsOf(before), distances, violation);
-  const selected = selectStatements(transactions);
+  const ofRequests = transactions
+    .filter(({ rank }) => rank === 'violation' || rank === 'foreground')
+    .map(({ transaction }) => transaction);
+  const isLong = ofRequests.flat().length > MAX_STATEMENTS && violation?.boundary !== 'liveness';
+  const conflicting = isLong
+    ? conflictingStatements(record, ofRequests, MAX_STATEMENTS)
+    : undefined;
+  const selected = conflicting?.size ? conflicting : selectStatements(transactions);
   const statements = before.filter((statement) => selected.has(statement));
   if (statements.length === 0) return undefined;
   const countOf = (wanted: RankedTransaction['rank']): number =>
@@ -218,5 +225,6 @@ export function relevantStatements(
     end,
     steps: otherSteps(record, distances, statements, end),
     omitted: { setup, polling, other: before.length - statements.length - setup - polling },
+    isByConflict: selected === conflicting,
   };
 }

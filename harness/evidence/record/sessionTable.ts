@@ -113,11 +113,15 @@ function isEcho({ kind, text, statement }: SessionRow, previous: SessionRow | un
   return text === '→ QUEUED' || (isControl && (echoes || text === '→ OK'));
 }
 
-function noteOf({ statements, omitted: { setup, polling, other } }: StatementSelection): string {
+function noteOf({
+  statements,
+  omitted: { setup, polling, other },
+  isByConflict,
+}: StatementSelection): string {
   const parts = [
     [setup, 'of session setup'],
     [polling, 'that repeat, such as polls'],
-    [other, 'earlier ones'],
+    [other, isByConflict ? 'that are further from the conflict' : 'earlier ones'],
   ] as const;
   const reasons = parts.flatMap(([count, reason]) =>
     count > 0 ? `${showCount(count)} ${reason}` : [],

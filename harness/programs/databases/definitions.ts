@@ -74,7 +74,8 @@ interface ServerOptions {
 
 interface SqlOptions {
   /**
-   * The database that is created. Default: `postgres`, or `app` for MariaDB. Not for Redis.
+   * The database that is created, and that queries read. Default: `postgres`, or `app` for MariaDB. For Redis it is a
+   * number, by default 0.
    * @example database: 'shop'
    */
   readonly database?: string;
@@ -165,9 +166,13 @@ export const postgres = (
  *   },
  * });
  */
-export const redis = (
-  options: ServerOptions & ReplicaOptions & Supervision = {},
-): DatabaseProgram => programOf('redis', options);
+export const redis = ({
+  database,
+  ...options
+}: ServerOptions &
+  ReplicaOptions &
+  Supervision & { readonly database?: number } = {}): DatabaseProgram =>
+  programOf('redis', { ...options, ...(database !== undefined && { database: String(database) }) });
 
 /**
  * Runs the installed MariaDB in the simulated world, at `mysql://root@NAME/app`. See {@link ServerOptions}.

@@ -72,12 +72,17 @@ export const formatRows = (rows: readonly unknown[]): readonly string[] => [
 ];
 
 /** Multiset difference, since a result may contain duplicate rows. */
-function without(rows: readonly unknown[], others: readonly unknown[]): readonly unknown[] {
+export function without<Row>(
+  rows: readonly Row[],
+  others: readonly Row[],
+  identityOf: (row: Row) => string = keyOf,
+): readonly Row[] {
   const counts = new Map<string, number>();
-  for (const key of others.map(keyOf)) counts.set(key, (counts.get(key) ?? 0) + 1);
+  for (const key of others.map(identityOf)) counts.set(key, (counts.get(key) ?? 0) + 1);
   return rows.filter((row) => {
-    const count = counts.get(keyOf(row)) ?? 0;
-    counts.set(keyOf(row), count - 1);
+    const key = identityOf(row);
+    const count = counts.get(key) ?? 0;
+    counts.set(key, count - 1);
     return count <= 0;
   });
 }

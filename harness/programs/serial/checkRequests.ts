@@ -15,12 +15,23 @@ export const REQUESTS = z.strictObject({
       "expected 'status', 'body' or a function",
     )
     .optional(),
-  retryable: z.array(z.int().min(400).max(599)).optional(),
+  retryable: z
+    .array(
+      z.union(
+        [z.int().min(400).max(599), z.string().min(1)],
+        'expected a status from 400 to 599, or the text of an error',
+      ),
+    )
+    .optional(),
+  ignore: z.array(z.string().min(1).max(200)).max(100).optional(),
   settle: z.int().min(1).max(600_000).optional(),
 });
 
-export const NO_FAULTS_WITH_REQUESTS =
-  '`requests` are checked without faults, since a request that a fault interrupts may take effect in part; for faults, describe `clients`';
+export const ONLY_CRASHES_WITH_REQUESTS =
+  '`requests` are checked without faults, or with `crash` alone; for other faults, describe `clients`';
+
+export const hasOtherFaults = (kinds: readonly string[] = []): boolean =>
+  kinds.some((kind) => kind !== 'crash');
 
 /** Returns the host of `to` in its original case, which `URL` would convert to lower case. */
 export const serverOf = ({ to }: RequestsDescription): string | undefined =>

@@ -3,23 +3,20 @@
 import { plural } from '../../../impl/commandLine/counts.ts';
 import { terminalLine } from '../../../impl/commandLine/terminalText.ts';
 import { difference, showBoth } from '../../../spec/framework/difference.ts';
-import type { HttpExchange } from './requestPlan.ts';
+import type { ProgramStep } from '../worldMessages.ts';
+import { formatIgnoreHint, formatTables } from './effectsExplanation.ts';
+import type { Outcome, TableDifference } from './outcomes.ts';
+import { type HttpExchange, RETRY_MS } from './requestPlan.ts';
 import { formatIndex, type HttpReply } from './requests.ts';
-
-export interface SerialRun {
-  /** The replies to the requests in serial order, followed by those to `after`. */
-  readonly replies: readonly (HttpReply | undefined)[];
-  /** The clause that a program violated, if that ended the run early. */
-  readonly violatedClause?: string | undefined;
-}
 
 export interface SerialComparison {
   readonly order: readonly HttpExchange[];
   /** The exchanges of the concurrent run: `order`, followed by `after`. */
   readonly observed: readonly HttpExchange[];
-  readonly serial: SerialRun;
+  readonly serial: Outcome;
   /** The indexes at which the concurrent and the serial replies differ. */
   readonly mismatches: readonly number[];
+  readonly tables: readonly TableDifference[];
 }
 
 const ORDINALS = ['the first', 'the second', 'the third', 'the fourth'];
@@ -30,8 +27,8 @@ const list = (items: readonly string[]): string => new Intl.ListFormat('en').for
 const observedText = ({ reply, failure }: HttpExchange): string =>
   reply?.text ?? `no response (${failure})`;
 
-const serialText = ({ replies, violatedClause }: SerialRun, index: number): string =>
-  replies[index]?.text
+const serialText = ({ replies, violatedClause }: Outcome, index: number): string =>
+  replies[index]?.reply?.text
   ?? `no response${violatedClause ? ` (it is false that ${violatedClause})` : ''}`;
 
 const haveSameName = (exchanges: readonly HttpExchange[]): boolean =>
@@ -61,35 +58,54 @@ function formatDetail(a: HttpReply | undefined, b: HttpReply | undefined): strin
   }
 }
 
+/** `isOnly` is true if the requests have no other order. */
+function formatOrder(order: readonly HttpExchange[], isOnly: boolean): string {
+  if (order.length === 0) return 'Without them';
+  if (order.length === 1) return 'If it ends before the work that it starts';
+  return isOnly && haveSameName(order)
+    ? 'One after the other'
+    : `In the order ${order.map(({ name }) => name).join(' → ')}`;
+}
+
 function formatSerial(
-  { order, observed, serial, mismatches }: SerialComparison,
-  isOnly: boolean,
-): string {
+  start: string,
+  { order, observed, serial, mismatches, tables }: SerialComparison,
+): readonly string[] {
   const outcomes = mismatches.map((index) => {
     const name = observed[index]?.name;
     const isRepeated = order.filter((each) => each.name === name).length > 1;
     const subject = isRepeated && index < order.length ? ORDINALS[index] : name;
-    const detail = formatDetail(observed[index]?.reply, serial.replies[index]);
+    const detail = formatDetail(observed[index]?.reply, serial.replies[index]?.reply);
     return `${subject} gets ${serialText(serial, index)}${detail}`;
   });
-  const start =
-    order.length === 0
-      ? 'Without them'
-      : isOnly && haveSameName(order)
-        ? 'One after the other'
-        : `In the order ${order.map(({ name }) => name).join(' → ')}`;
-  return `${start}, ${list(outcomes)}.`;
+  const replies = outcomes.length > 0 ? list(outcomes) : 'the responses are the same';
+  if (tables.length === 0) return [`${start}, ${replies}.`];
+  return [
+    `${start}, ${replies}. Compared with that:`,
+    ...formatTables(tables).map((line) => `  ${line}`),
+  ];
 }
 
 /** Servers with optimistic or advisory locks send these to the loser of a race, on purpose. */
 const CONFLICTS = [409, 412, 423, 429, 503];
 
-function formatHint({ order, mismatches }: SerialComparison): readonly string[] {
-  const status = mismatches
-    .map((index) => order[index]?.reply?.status ?? 0)
-    .find((each) => CONFLICTS.includes(each));
-  if (status === undefined) return [];
-  return [`If ${status} means "nothing was done, try again", add it to \`requests.retryable\`.`];
+function formatHint({ order, mismatches, tables }: SerialComparison): readonly string[] {
+  if (mismatches.length === 0) return [formatIgnoreHint(tables)];
+  const [conflict] = mismatches.flatMap((index) => {
+    const { status = 0, rejection } = order[index]?.reply ?? {};
+    if (rejection !== undefined) return JSON.stringify(rejection);
+    return CONFLICTS.includes(status) ? `${status}` : [];
+  });
+  if (conflict === undefined) return [];
+  return [`If ${conflict} means "nothing was done, try again", add it to \`requests.retryable\`.`];
+}
+
+/** The responses to `after` that differ from those of one of the orders. */
+function formatAfter(comparisons: readonly SerialComparison[]): readonly string[] {
+  const after = comparisons.flatMap(({ order, observed, mismatches }) =>
+    observed.filter((_, index) => index >= order.length && mismatches.includes(index)),
+  );
+  return [...new Set(after)].map((each) => `Then ${each.name} got ${observedText(each)}.`);
 }
 
 /** `closest` has a comparison for each serial order, the closest first. */
@@ -98,38 +114,55 @@ export function formatRace(
   closest: readonly SerialComparison[],
 ): readonly string[] {
   const shown = closest.slice(0, MAX_ORDERS);
-  const after = new Set(
-    shown.flatMap(({ order, observed, mismatches }) =>
-      observed.filter((_, index) => index >= order.length && mismatches.includes(index)),
-    ),
-  );
   const retryableCount = concurrent.length - (closest[0]?.order.length ?? 0);
   const omittedCount = closest.length - shown.length;
   return [
     formatConcurrent(concurrent),
-    ...[...after].map((each) => `Then ${each.name} got ${observedText(each)}.`),
+    ...formatAfter(shown),
     ...(retryableCount > 0
       ? [`${plural(retryableCount, 'request')} with a \`retryable\` status must have no effect.`]
       : []),
-    ...shown.map((each) => formatSerial(each, closest.length === 1)),
+    ...shown.flatMap((each) => formatSerial(formatOrder(each.order, closest.length === 1), each)),
     ...(omittedCount > 0
-      ? [`The responses differ in ${plural(omittedCount, 'more order')} too.`]
+      ? [`The outcome differs in ${plural(omittedCount, 'more order')} too.`]
       : []),
     ...shown.slice(0, 1).flatMap(formatHint),
+  ].map(terminalLine);
+}
+
+/** `concurrent` has the request and its repetition. */
+export function formatCrash(
+  [first, second]: readonly HttpExchange[],
+  closest: readonly SerialComparison[],
+  steps: readonly ProgramStep[],
+): readonly string[] {
+  if (first === undefined || second === undefined) return [];
+  const step = steps.findIndex(({ fault }) => fault !== undefined);
+  const byLength = closest.toSorted((a, b) => a.order.length - b.order.length);
+  return [
+    `${steps[step]?.program} was killed at step ${step}, and ${first.name} got ${observedText(first)}.`,
+    `Repeated ${RETRY_MS / 1_000} s later, it got ${observedText(second)}.`,
+    ...formatAfter(closest),
+    ...byLength.flatMap((each) =>
+      formatSerial(`Sent ${each.order.length === 1 ? 'once' : 'twice'} without a crash`, each),
+    ),
+    ...closest
+      .slice(0, 1)
+      .flatMap(({ mismatches, tables }) => (mismatches.length > 0 ? [] : formatIgnoreHint(tables))),
   ].map(terminalLine);
 }
 
 export function formatInstability(
   observed: readonly HttpExchange[],
   index: number,
-  [one, other]: readonly [SerialRun, SerialRun],
+  [one, other]: readonly [Outcome, Outcome],
 ): string {
   const { name, planned } = observed[index] ?? {};
-  const detail = formatDetail(one.replies[index], other.replies[index]);
+  const detail = formatDetail(one.replies[index]?.reply, other.replies[index]?.reply);
   return [
     `the responses to ${name} (${planned && formatIndex(planned.request)}) differ even if no requests overlap, so they cannot show a race.`,
     `One serial run got ${serialText(one, index)}, and another of the same order got ${serialText(other, index)}${detail}.`,
-    'Leave out ids, times and tokens with `compare`: ({ status, body }) => [status, body.balance].',
+    'Leave out what varies with `requests.ignore`, or with `compare`: ({ status, body }) => [status, body.balance].',
     'If work continues for long after a response, raise `requests.settle`.',
   ]
     .map(terminalLine)

@@ -1,13 +1,22 @@
-/** # Records the responses to `requests`, and ends a behaviour after the last one */
+/** # Records the outcome of `requests`, and ends a behaviour when it is complete */
 import { UsageError } from '../../../impl/commandLine/usageError.ts';
-import type { AddCount } from '../../search/campaign/coverage/gaps.ts';
-import type { AnyProgramsDescription, ResolvedDescription } from '../description.ts';
+import { type AddCount, errorKey } from '../../search/campaign/coverage/gaps.ts';
+import type { ResolvedDescription } from '../description.ts';
 import type { CheckSummary } from '../programChecker.ts';
+import type { HttpRequest } from '../programDescription.ts';
 import type { DeploymentScenario } from '../scenario.ts';
 import { SpecChecker } from '../specChecker.ts';
 import type { ProgramStep, StepOutput } from '../worldMessages.ts';
+import { minStallMs, stallViolation } from './burst.ts';
+import { serverOf } from './checkRequests.ts';
+import { type Effects, effectsOf, type ReceivedCall } from './effects.ts';
 import { countRequests } from './requestGaps.ts';
-import type { HttpExchange, PlannedRequest } from './requestPlan.ts';
+import {
+  type HttpExchange,
+  isRequest,
+  type PlannedCall,
+  type PlannedRequest,
+} from './requestPlan.ts';
 import { formatIndex, type HttpReply, type RequestsPart } from './requests.ts';
 
 /** A server that is not listening after this time is assumed never to start. */
@@ -16,42 +25,68 @@ const STARTUP_TIMEOUT_MS = 60_000;
 const SLICE_MS = 250;
 
 export class RequestChecker extends SpecChecker {
-  /** Whether the only serial order that explains the responses has no pauses between its requests. */
-  dependsOnPauses = false;
-  readonly #description: AnyProgramsDescription;
-  readonly #plan: readonly PlannedRequest[];
+  /** Known once the contents of the databases have been read, which is in the step `contentsStep`. */
+  effects: Effects | undefined;
+  contentsStep = 0;
+  /** Sentences for the verdict. */
+  readonly warnings = new Set<string>();
+  readonly #uncompared = new Set<string>();
+  readonly #deployment: ResolvedDescription;
+  readonly #scenario: DeploymentScenario;
+  readonly #plan: readonly PlannedCall[];
+  readonly #receivedCalls: ReceivedCall[] = [];
   readonly #exchanges = new Map<PlannedRequest, HttpExchange>();
   readonly #deadline: number;
+  /** In a burst: the latest time at which one of its requests was sent or ended. */
+  #progressAt: number | undefined;
 
   constructor(
     deployment: ResolvedDescription,
     scenario: DeploymentScenario,
-    plan: readonly PlannedRequest[],
+    plan: readonly PlannedCall[],
   ) {
     super(deployment, scenario);
-    this.#description = deployment.description;
+    this.#deployment = deployment;
+    this.#scenario = scenario;
     this.#plan = plan;
     this.#deadline = plan.reduce(
-      (sum, each) => sum + each.wait + each.request.timeoutMs,
+      (sum, each) => sum + each.wait + (isRequest(each) ? each.request.timeoutMs : 0),
       STARTUP_TIMEOUT_MS,
     );
   }
 
   get isComplete(): boolean {
-    return this.#exchanges.size === this.#plan.length;
+    const hasEffects = this.effects !== undefined || this.#scenario.burst !== undefined;
+    return hasEffects && this.#exchanges.size === this.#plan.filter(isRequest).length;
+  }
+
+  addUncompared(name: string, reason: string): void {
+    this.#uncompared.add(errorKey(reason, name));
   }
 
   /** Returns the completed exchanges of these parts, in plan order. */
   exchanges(...parts: readonly RequestsPart[]): readonly HttpExchange[] {
     return this.#plan
+      .filter(isRequest)
       .filter(({ request }) => parts.includes(request.part))
       .flatMap((planned) => this.#exchanges.get(planned) ?? []);
   }
 
   override advanceTo(time: number): number | undefined {
+    if (!this.isComplete) this.#checkProgress(time, this.#deployment.within);
     const next = super.advanceTo(time);
     const isWaiting = !this.isComplete && time < this.#deadline;
     return next ?? (isWaiting ? time + SLICE_MS : undefined);
+  }
+
+  /** Throws if no request of a burst has ended for `maxMs`. `status` is that of the response that comes now. */
+  #checkProgress(time: number, maxMs: number, status?: number): void {
+    const durationMs = time - (this.#progressAt ?? time);
+    if (durationMs < maxMs) return;
+    const count = this.#scenario.calls.length;
+    const pending = count - this.exchanges('concurrent').length;
+    const name = [...this.calls.values()].at(-1)?.text ?? '';
+    throw stallViolation({ name, count, pending, durationMs, status }, this.steps, time);
   }
 
   override summary(): CheckSummary {
@@ -61,14 +96,29 @@ export class RequestChecker extends SpecChecker {
 
   override countExercised(count: AddCount): void {
     super.countExercised(count);
-    countRequests(this.#description, this, count);
+    countRequests(this.#deployment.description, this, count);
+    for (const warning of this.warnings) count('expected', warning, 0);
+    for (const key of this.#uncompared) count('uncompared', key, 1);
   }
 
   protected override onOutput(step: ProgramStep, output: StepOutput): void {
     super.onOutput(step, output);
-    if (output.type !== 'reply' && output.type !== 'failure') return;
+    if (output.type === 'request') this.#onRequest(step.program, output.request);
+    if (output.type === 'contents') {
+      this.effects = effectsOf(output.servers, this.#receivedCalls);
+      this.contentsStep = this.steps.length - 1;
+      for (const { name, reason } of this.effects.omitted) this.addUncompared(name, reason);
+    }
+    if (!('call' in output)) return;
     const planned = this.#plan.filter(({ client }) => client === step.program)[output.call];
-    if (planned === undefined) return;
+    if (planned === undefined || !isRequest(planned)) return;
+    const { burst } = this.#scenario;
+    if (burst && planned.call) {
+      const status = output.type === 'reply' ? Number(Object(output.value).status) : 0;
+      if (status >= 500) this.#checkProgress(step.time, minStallMs(burst.aloneMs), status);
+      this.#progressAt = step.time;
+    }
+    if (output.type === 'call') return;
     const call = this.calls.get(`${step.program} ${output.call}`);
     if (call === undefined) throw this.#unsendableError(planned, output.text ?? '');
     const lastStep = this.steps.length - 1;
@@ -82,6 +132,13 @@ export class RequestChecker extends SpecChecker {
         : // Only `send` reports the replies of these clients.
           { endStep: lastStep, reply: output.value as HttpReply }),
     });
+  }
+
+  #onRequest(name: string, request: HttpRequest): void {
+    const { requests } = this.#deployment.description;
+    const copy = this.#deployment.copies(this.#scenario.counts).find((each) => each.name === name);
+    if (copy && requests && copy.group !== serverOf(requests))
+      this.#receivedCalls.push({ ...request, program: copy.group });
   }
 
   #unsendableError({ request }: PlannedRequest, reason: string): UsageError {

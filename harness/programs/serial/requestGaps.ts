@@ -10,12 +10,16 @@ import {
   errorKey,
 } from '../../search/campaign/coverage/gaps.ts';
 import type { AnyProgramsDescription } from '../description.ts';
+import type { Effects } from './effects.ts';
 import { overlap } from './orders.ts';
 import type { HttpExchange } from './requestPlan.ts';
-import { formatIndex, formatRequest, parseRequest, type RequestsPart } from './requests.ts';
-
-const PAUSES_GAP =
-  'some responses match only a serial order without pauses, so a race in work that continues after a response may be hidden';
+import {
+  excerpt,
+  formatIndex,
+  formatRequest,
+  parseRequest,
+  type RequestsPart,
+} from './requests.ts';
 
 const STATE_UNREAD_GAP =
   'each request always got the same status and no state was read, so a lost update would not show; read the state in `requests.after`';
@@ -27,9 +31,9 @@ const STATE_UNREAD_GAP =
 function showsState(all: readonly HttpExchange[]): boolean {
   return all.some(({ name, reply, planned }) => {
     if (reply === undefined) return false;
-    const hasBody = reply.compared !== reply.status;
+    const hasBody = reply.isExact || Object.hasOwn(Object(reply.compared), 'body');
     if (planned.request.part === 'after') return reply.status < 300;
-    return hasBody || all.some((each) => each.name === name && each.reply?.status !== reply.status);
+    return hasBody || all.some((each) => each.name === name && each.reply?.text !== reply.text);
   });
 }
 
@@ -39,12 +43,14 @@ function problemOf({ reply, failure }: HttpExchange): string | undefined {
     return 'ECONNREFUSED: the program must listen on the port of `requests.to`, and on 0.0.0.0, not only on localhost';
   if (reply === undefined) return `no response: ${failure}`;
   if (reply.status >= 400) return `status ${reply.status}`;
+  if (reply.rejection !== undefined)
+    return `status ${reply.status} with the error ${JSON.stringify(excerpt(reply.rejection))}`;
   return reply.error === undefined ? undefined : `\`compare\` failed: ${reply.error}`;
 }
 
 /** The outcome of the requests of one behaviour. */
 interface CheckedRequests {
-  readonly dependsOnPauses: boolean;
+  readonly effects: Effects | undefined;
   exchanges(...parts: readonly RequestsPart[]): readonly HttpExchange[];
 }
 
@@ -79,9 +85,12 @@ export function countRequests(
     }
   }
   // Failed requests are reported as a separate gap.
+  const { tables = [], omitted = [] } = checker.effects ?? {};
+  const hasContents = omitted.length === 0 && tables.some(({ kind }) => kind === 'rows');
   const isStateUnread =
-    !showsState(checker.exchanges('concurrent', 'after')) && !concurrent.every(problemOf);
+    !hasContents
+    && !showsState(checker.exchanges('concurrent', 'after'))
+    && !concurrent.every(problemOf);
   if (spec === undefined && invariants === undefined)
     count('expected', STATE_UNREAD_GAP, !isStateUnread);
-  if (checker.dependsOnPauses) count('expected', PAUSES_GAP, 0);
 }

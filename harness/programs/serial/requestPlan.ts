@@ -10,6 +10,7 @@ import {
 } from '../scenario.ts';
 import type { StepInterval } from './orders.ts';
 import {
+  type ClientTask,
   formatIndex,
   type HttpReply,
   type OutgoingHttpRequest,
@@ -17,19 +18,38 @@ import {
   type RequestsPart,
 } from './requests.ts';
 
-/** `client0` sends `setup` and `after`. Each other client sends one request of `concurrent`. */
-export const REQUEST_CLIENTS = ['client0', 'client1', 'client2', 'client3', 'client4'] as const;
+/** More than three times the default size of common connection pools. */
+export const BURST_SIZE = 32;
+
+/** It sends `setup` and `after`. Each other client sends one request of `concurrent`. */
+const SEQUENTIAL_CLIENT = 'client0';
+export const REQUEST_CLIENTS = Array.from(
+  { length: BURST_SIZE + 1 },
+  (_, index) => `client${index}`,
+);
+
+/** A client repeats its request this long after a crash, so that common leases have expired. */
+export const RETRY_MS = 31_000;
 
 export const settleOf = ({ settle = 1_000 }: RequestsDescription): number => settle;
 
-export interface PlannedRequest {
+/** About the time of the concurrent requests, from which `eventually` counts. */
+const firstSentAt = (requests: RequestsDescription): number =>
+  ((requests.setup?.length ?? 0) + 1) * settleOf(requests);
+
+export interface PlannedCall<Task extends ClientTask = ClientTask> {
   readonly client: string;
   readonly round: number;
   readonly wait: number;
-  readonly request: OutgoingHttpRequest;
+  readonly request: Task;
   /** Set only for requests of `concurrent`. */
   readonly call?: ScenarioCall;
 }
+
+export type PlannedRequest = PlannedCall<OutgoingHttpRequest>;
+
+export const isRequest = (call: PlannedCall): call is PlannedRequest =>
+  typeof call.request !== 'string';
 
 /** Weighted towards two requests, which is enough for a typical race. Four already have 24 serial orders. */
 const REQUEST_COUNTS = [2, 2, 2, 2, 2, 2, 3, 3, 3, 4];
@@ -54,7 +74,7 @@ export function randomRequestScenario(
 ): DeploymentScenario {
   const latency = random.pick([1, 5, 5]);
   const offsets = randomOffsets(random, random.pick(REQUEST_COUNTS), latency);
-  const { concurrent, setup = [] } = requests;
+  const { concurrent } = requests;
   // A request races with itself more often than with any other.
   const repeated = random.happens(0.25) ? random.below(concurrent.length) : undefined;
   const calls = offsets.map((offset, index) => ({
@@ -65,45 +85,81 @@ export function randomRequestScenario(
     wait: settleOf(requests) + offset,
     request: { index: repeated ?? random.below(concurrent.length), copy: random.below(copies) },
   }));
-  // `eventually` counts from about the time of the concurrent requests.
-  const healsAt = (setup.length + 1) * settleOf(requests);
+  const healsAt = firstSentAt(requests);
   const stragglers = randomStragglerRate(random);
   return { counts, leftOut: [], latency, stragglers, healsAt, endsAt: 0, faults: [], calls };
 }
 
-/** All requests of a behaviour, by round. `hosts` are the copies of the server. */
+/** The scenario in which `calls` are sent at once, or one after the other if they have a `round` of their own. */
+export function scenarioOf(
+  requests: RequestsDescription,
+  { counts, leftOut }: Pick<DeploymentScenario, 'counts' | 'leftOut'>,
+  calls: readonly (Pick<ScenarioCall, 'request'> & Partial<ScenarioCall>)[],
+): DeploymentScenario {
+  const wait = settleOf(requests);
+  const numbered = calls.map((call, index) => ({
+    client: `client${index + 1}`,
+    id: index + 1,
+    seed: 0,
+    round: 0,
+    wait,
+    ...call,
+  }));
+  const laterWaits = numbered.reduce((sum, call) => sum + (call.round === 0 ? 0 : call.wait), 0);
+  const healsAt = firstSentAt(requests) + laterWaits;
+  return { counts, leftOut, latency: 1, healsAt, endsAt: 0, faults: [], calls: numbered };
+}
+
+/** All calls of a behaviour, by round. `hosts` are the copies of the server. */
 export function planOf(
   requests: RequestsDescription,
-  { calls, faults }: DeploymentScenario,
+  { calls, faults, order, burst, advancesSequences }: DeploymentScenario,
   hosts: readonly string[],
-  timeoutMs: number,
-): readonly PlannedRequest[] {
-  if (faults.length > 0 || calls.some(({ request }) => request === undefined))
+  within: number,
+): readonly PlannedCall[] {
+  const isForeign = ({ request, client }: ScenarioCall): boolean =>
+    request === undefined || REQUEST_CLIENTS.indexOf(client) < 1;
+  if (faults.some(({ atChoice }) => atChoice === undefined) || calls.some(isForeign))
     throw new UsageError(
       'the failure file is not from a campaign with `requests`; run the campaign again',
     );
   const outgoing = (part: RequestsPart, index: number, copy = 0): OutgoingHttpRequest => {
+    // In an order or a burst, a request may have to wait for all the others.
+    const turns =
+      part === 'concurrent' && (order || burst) ? calls.filter(({ round }) => !round).length : 1;
     if (requests[part]?.[index] !== undefined)
-      return { part, index, host: hosts[copy % hosts.length] ?? '', timeoutMs };
+      return { part, index, host: hosts[copy % hosts.length] ?? '', timeoutMs: turns * within };
     throw new UsageError(
       `the failure file sends ${formatIndex({ part, index })}, which no longer exists; run the campaign again`,
     );
   };
-  const inSequence = (part: RequestsPart, firstRound: number): PlannedRequest[] =>
-    (requests[part] ?? []).map((_, index) => ({
-      client: REQUEST_CLIENTS[0],
-      round: firstRound + index,
-      wait: part === 'after' && index > 0 ? 0 : settleOf(requests),
-      request: outgoing(part, index),
-    }));
-  const setup = inSequence('setup', 0);
+  const tasksOf = (part: RequestsPart): readonly ClientTask[] =>
+    (requests[part] ?? []).map((_, index) => outgoing(part, index));
+  const settle = settleOf(requests);
+  const before = [
+    ...tasksOf('setup'),
+    ...(advancesSequences ? (['advance sequences'] as const) : []),
+  ].map((request, round) => ({
+    client: SEQUENTIAL_CLIENT,
+    round,
+    wait: typeof request === 'string' ? 0 : settle,
+    request,
+  }));
   const concurrent = calls.map((call) => ({
     client: call.client,
-    round: setup.length + (call.round ?? 0),
+    round: before.length + (call.round ?? 0),
     wait: call.wait,
     call,
     request: outgoing('concurrent', call.request?.index ?? 0, call.request?.copy),
   }));
-  const lastRound = Math.max(setup.length, ...concurrent.map(({ round }) => round));
-  return [...setup, ...concurrent, ...inSequence('after', lastRound + 1)];
+  const lastRound = Math.max(before.length, ...concurrent.map(({ round }) => round));
+  const after = (burst ? [] : ['read contents' as const, ...tasksOf('after')]).map(
+    (request, index) => ({
+      client: SEQUENTIAL_CLIENT,
+      round: lastRound + 1 + index,
+      wait: index === 0 ? settle : 0,
+      request,
+    }),
+  );
+  return [...before, ...concurrent, ...after];
 }

@@ -57,7 +57,8 @@ test.for([
   [{ setup: [{ path: 'a' }] }, {}, 'its path must begin with /'],
   [{ setup: [{ path: '/a', json: 1 }] }, {}, 'it has `json`'],
   [{ setup: [{ path: '/a', compare: 'all' }] }, {}, 'its `compare` must be'],
-  [{}, { faults: ['crash'] }, 'are checked without faults'],
+  [{}, { faults: ['crash', 'pause'] }, 'or with `crash` alone'],
+  [{ retryable: [200] }, {}, 'requests.retryable'],
   [{}, { clients }, 'has its own clients'],
   [
     {},

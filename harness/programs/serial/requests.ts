@@ -12,7 +12,7 @@ export interface ReceivedResponse {
   readonly body: any;
 }
 
-/** The part of a response to compare: its status, its status and body, or the result of a function. */
+/** The part of a response to compare: only its status, its status and body, or the result of a function. */
 export type Compare = 'status' | 'body' | ((response: ReceivedResponse) => unknown);
 
 export interface RequestOptions {
@@ -41,8 +41,9 @@ export type DescribedRequest =
   | ((setup: readonly ReceivedResponse[]) => string | RequestOptions);
 
 /**
- * Concurrent HTTP requests are compared with their serial orders, which are runs of your own programs. For the forms of
- * a request, see {@link DescribedRequest}.
+ * Concurrent HTTP requests are compared with their serial orders, which are runs of your own programs: the responses,
+ * the contents of the databases, and the calls to other programs. For the forms of a request, see
+ * {@link DescribedRequest}.
  */
 export interface RequestsDescription {
   /**
@@ -56,7 +57,7 @@ export interface RequestsDescription {
    */
   readonly setup?: readonly DescribedRequest[];
   /**
-   * A behaviour sends two to four of these at nearly the same time, and may send one several times.
+   * A behaviour sends up to four of these at nearly the same time, or a burst of one. It may send one several times.
    *
    * @example
    * concurrent: [
@@ -73,17 +74,23 @@ export interface RequestsDescription {
   readonly after?: readonly DescribedRequest[];
   /**
    * What is compared of a response: `'status'`, `'body'` (status and body), or the result of a function of
-   * `{ status, headers, body }`. A JSON body is parsed. By default `'status'` for `concurrent`, and `'body'` for
-   * `after`.
+   * `{ status, headers, body }`. A JSON body is parsed. By default the status, a redirect's target, and the body for
+   * `after` or an error in it for `concurrent`. Generated ids and times are left out, except from a function's result.
    * @example compare: ({ status, body }) => [status, body.balance]
    */
   readonly compare?: Compare;
   /**
-   * Statuses that mean "nothing was done, try again", as with optimistic locking. Such a request is left out of the
-   * serial orders, so it must have no effect.
-   * @example retryable: [409]
+   * Statuses, or errors in a body, that mean "nothing was done, try again", as with optimistic locking. Such a request
+   * is left out of the serial orders, so no response may show an effect of it.
+   * @example retryable: [409, 'VERSION_CONFLICT']
    */
-  readonly retryable?: readonly number[];
+  readonly retryable?: readonly (number | string)[];
+  /**
+   * Tables, columns, Redis keys, fields of responses, and programs that receive calls, which are not compared. Each is
+   * the end of a name in the verdict, and `*` stands for any text.
+   * @example ignore: ['access_log', 'jobs.attempts', 'session:*']
+   */
+  readonly ignore?: readonly string[];
   /**
    * For how many milliseconds work may continue after a response; 1,000 by default. Serial runs pause that long between
    * requests.
@@ -129,6 +136,9 @@ export interface OutgoingHttpRequest extends RequestIndex {
   readonly timeoutMs: number;
 }
 
+/** What a client does in one call. */
+export type ClientTask = OutgoingHttpRequest | 'advance sequences' | 'read contents';
+
 /** The value of the output `reply`. */
 export interface HttpReply {
   readonly status: number;
@@ -136,6 +146,10 @@ export interface HttpReply {
   readonly compared: unknown;
   /** A short form of `compared` for messages. */
   readonly text: string;
+  /** True if `compared` is the result of a `compare` function, so that nothing is left out of it. */
+  readonly isExact?: true;
+  /** The code or message of an error in the body of a response whose status is a success. */
+  readonly rejection?: string | undefined;
   /** The error message, if the `compare` function threw. */
   readonly error?: string;
 }

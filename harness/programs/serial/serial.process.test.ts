@@ -3,19 +3,10 @@ import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import { addExercised, formatGaps, gapsIn } from '../../search/campaign/coverage/gaps.ts';
 import { Random } from '../../simulation/random.ts';
+import { backendWith, deploymentIn, serverWith } from '../../testing/backends.ts';
 import { ROOT } from '../../testing/pages.ts';
-import { projectWith } from '../../testing/programs.ts';
 import { run } from '../behaviour.ts';
-import { Deployment } from '../deployment.ts';
-
-/** `routes` is the source of an object of handlers by path. Each returns a status, a body and headers. */
-const serverWith = (routes: string) => `import http from 'node:http';
-  const sleep = (ms) => new Promise((done) => setTimeout(done, ms));
-  const routes = ${routes};
-  http.createServer(async (request, response) => {
-    const [status, body = {}, headers] = (await routes[request.url]?.(request)) ?? [404];
-    response.writeHead(status, { 'content-type': 'application/json', ...headers }).end(JSON.stringify(body));
-  }).listen(80);`;
+import type { Deployment } from '../deployment.ts';
 
 const SERVER = `let [balance, isTaken, isLocked, latest] = [0, false, false, 0];
   const token = crypto.randomUUID();
@@ -30,30 +21,26 @@ const SERVER = `let [balance, isTaken, isLocked, latest] = [0, false, false, 0];
     async '/halfDone'() { const old = balance++; await sleep(5); return old + 1 === balance ? [200] : [409]; },
     async '/stuck'() { if (isLocked) await new Promise(() => {}); isLocked = true; await sleep(5); isLocked = false; return [200]; },
     '/later'() { setTimeout(() => balance++, 200); return [202]; },
+    '/much-later'() { setTimeout(() => balance++, 2_500); return [202]; },
+    async '/redeem'() { if (isTaken) return [200, { errors: [{ extensions: { code: 'USED' } }] }]; await sleep(5); isTaken = true; return [200]; },
+    async '/versioned'() { const old = balance; await sleep(5); return [200, old === balance ? ++balance : { error: 'STALE' }]; },
+    async '/denied'() { await sleep(5); return [200, { errors: [{ message: 'Log in first' }], data: null }]; },
+    async '/form'() { if (isTaken) return [303, '', { location: '/taken' }]; await sleep(5); isTaken = true; return [303, '', { location: '/welcome/' + crypto.randomUUID() }]; },
     '/limited'() { const before = latest; latest = Date.now(); return [latest - before < 500 ? 429 : 200]; },
     '/clock': () => [200, { balance, notes: 'x'.repeat(80), now: Date.now() }],
   }`)}`;
 
-const filesFor = (server: string, parts: string) => ({
-  'api.js': server,
-  'parts.js': `export default { name: 'mine', programs: { api: './api.js' }, ${parts} };`,
-  'system.js': `import { definePrograms } from 'ironfleet/harness';
-    import parts from './parts.js';
-    export default definePrograms(parts);`,
-});
-
-async function deploymentOf(server: string, parts: string): Promise<() => Deployment> {
-  const folder = projectWith(filesFor(server, parts));
-  const { default: description } = await import(join(folder, 'parts.js'));
-  return () => new Deployment(description, join(folder, 'system.js'));
-}
+const folderFor = (server: string, parts: string) =>
+  backendWith({ 'api.js': server }, `programs: { api: './api.js' }, ${parts}`);
 
 const runSeed = (deployment: Deployment, seed: number) =>
   run(deployment, deployment.generateScenario(new Random(seed), undefined), seed, undefined);
 
 /** Runs a few behaviours. Returns the first violation or error, or else the coverage gaps. */
 async function verdictOf(requests: string): Promise<string> {
-  const deployment = (await deploymentOf(SERVER, `requests: { to: 'http://api', ${requests} }`))();
+  const deployment = await deploymentIn(
+    folderFor(SERVER, `requests: { to: 'http://api', ${requests} }`),
+  );
   const exercised = {};
   try {
     for (let seed = 1; seed <= 6; seed++) {
@@ -107,13 +94,46 @@ test.for([
   [
     'ids',
     "concurrent: ['POST /signup'], compare: 'body'",
-    /^error: .*differ even if no requests overlap/,
+    /POST \/signup got 201.*the \w+ gets 409/,
+  ],
+  ['times', "concurrent: ['POST /later'], after: ['GET /clock']", /^green: $/],
+  [
+    'a lost update beside times',
+    "concurrent: ['POST /deposit'], after: ['GET /clock']",
+    /Then GET \/clock got 200 {"balance":\d/,
   ],
   [
-    'times',
-    "concurrent: ['POST /later'], after: ['GET /clock']",
-    /^error: .*requests.after\[0\].*\(.body.now is \d+, not \d+\)/s,
+    'times that `compare` returns',
+    "concurrent: ['POST /later'], after: [{ path: '/clock', compare: ({ body }) => body }]",
+    /^error: .*requests.after\[0\].*\(.now is \d+, not \d+\)/s,
   ],
+  [
+    'an ignored field',
+    "concurrent: ['POST /deposit'], after: ['GET /clock'], ignore: ['balance']",
+    /^green: $/,
+  ],
+  [
+    'work that outlasts `settle`',
+    `concurrent: ['POST /much-later', 'POST /deposit'], ${BALANCE}`,
+    /^error: .*raise `requests.settle`/s,
+  ],
+  [
+    'an error with the status 200',
+    "concurrent: ['POST /redeem']",
+    /POST \/redeem got 200.*gets 200 with the error "USED"/,
+  ],
+  ['the same, if only statuses count', "concurrent: ['POST /redeem'], compare: 'status'", /^green/],
+  [
+    'a retryable error',
+    `concurrent: ['POST /versioned'], ${BALANCE}, retryable: ['STALE']`,
+    /^green: $/,
+  ],
+  [
+    'only errors',
+    "concurrent: ['POST /denied']",
+    /^not green: no concurrent request succeeded \(status 200 with the error "Log in first"\)/,
+  ],
+  ['a redirect', "concurrent: ['POST /form']", /got 303 to \/welcome.*gets 303 to \/taken/],
   [
     'times that are left out',
     "concurrent: ['POST /deposit'], after: [{ path: '/clock', compare: ({ body }) => body.balance }]",
@@ -151,7 +171,7 @@ test.for([
 
 test('a race is shrunk to two requests, and replayed', () => {
   const requests = "requests: { to: 'http://api', concurrent: ['POST /signup', 'GET /balance'] }";
-  const cwd = projectWith(filesFor(SERVER, requests));
+  const cwd = folderFor(SERVER, requests);
   const ironfleet = (...args: string[]) =>
     spawnSync(process.execPath, [join(ROOT, 'dist/harness/cli.js'), ...args], {
       cwd,
@@ -170,7 +190,7 @@ test('clients wait for the program of `after`', async () => {
   const clients = `clients: { after: 'api', request: () => 0, call: async () => (await fetch('http://api')).status,
     machine: { initial: 0, handle: (state) => ({ state, reply: 404 }) } }, faults: [], duration: 100`;
   const late = `await new Promise((done) => setTimeout(done, 500)); ${serverWith('{}')}`;
-  const { checker } = runSeed((await deploymentOf(late, clients))(), 1);
+  const { checker } = runSeed(await deploymentIn(folderFor(late, clients)), 1);
   const types = checker.steps.flatMap(({ output }) => output.map(({ type }) => type));
   expect([types.includes('reply'), types.includes('failure')]).toEqual([true, false]);
 });
@@ -228,11 +248,11 @@ test('on generated servers the verdict matches a brute-force search, regardless 
       );
       return `async '/${index}'() { let local = 0; ${body.join('')} return [200, local]; }`;
     });
-    const newDeployment = await deploymentOf(
+    const folder = folderFor(
       `let [x, y] = [0, 0]; ${serverWith(`{ ${handlers}, '/all': () => [200, [x, y]] }`)}`,
       "requests: { to: 'http://api', concurrent: ['POST /0', 'POST /1'], after: ['GET /all'], compare: 'body' }",
     );
-    const deployment = newDeployment();
+    const deployment = await deploymentIn(folder);
     for (let seed = 8 * server; seed < 8 * server + 8; seed++) {
       const { checker, violation } = runSeed(deployment, seed);
       expect(violation === undefined, `seed ${seed}`).toBe(
@@ -240,7 +260,9 @@ test('on generated servers the verdict matches a brute-force search, regardless 
       );
       verdicts.add(violation === undefined);
       if (seed % 8 === 7)
-        expect(runSeed(newDeployment(), seed).violation?.message).toBe(violation?.message);
+        expect(runSeed(await deploymentIn(folder), seed).violation?.message).toBe(
+          violation?.message,
+        );
     }
   }
   expect(verdicts.size).toBe(2);

@@ -1,170 +1,251 @@
 /**
  * # The program as its own specification
  *
- * The responses to overlapping requests must equal those of some serial order of the same requests that respects real
+ * The outcome of overlapping requests must equal that of some serial order of the same requests that respects real
  * time. From Line-Up (Burckhardt, Dern, Musuvathi and Tan, PLDI 2010), with these departures:
  *
- * - Serial orders are run when they are needed. Each run is a function of its seed and scenario, so the cache changes no result.
+ * - The outcome includes the contents of the databases and the calls to other programs.
+ * - Serial orders are run when they are needed, and their twins only if the outcomes differ: see `mask.ts`.
  * - Work may continue after a response, so a serial run pauses between requests. A rate limit does not survive such
  *   pauses, so a run without them is accepted too, and the campaign reports that.
- * - Only the closest orders are run with other seeds, to distinguish a race from varying ids and timestamps.
+ * - A request that a crash has interrupted was executed once or not at all.
  */
 
-import { isDeepStrictEqual } from 'node:util';
 import { UsageError } from '../../../impl/commandLine/usageError.ts';
 import { HistoryViolation } from '../../../refinement/framework/linearizability.ts';
-import { runIsolated } from '../behaviour.ts';
-import type { ProgramSystem } from '../programSystem.ts';
 import type { DeploymentScenario } from '../scenario.ts';
 import type { CancelSignal, Coroutine } from '../worldThread.ts';
+import { differingColumns } from './effectsExplanation.ts';
 import {
+  formatCrash,
   formatInstability,
   formatRace,
   type SerialComparison,
-  type SerialRun,
 } from './explanation.ts';
 import { serialOrders } from './orders.ts';
-import { RequestChecker } from './requestChecker.ts';
-import { type HttpExchange, settleOf } from './requestPlan.ts';
+import { type Outcome, OutcomeMasks, type TableDifference } from './outcomes.ts';
+import type { RequestChecker } from './requestChecker.ts';
+import { type HttpExchange, RETRY_MS, settleOf } from './requestPlan.ts';
 import type { RequestsDescription } from './requests.ts';
+import type { SerialRuns, SerialTiming } from './serialRuns.ts';
 
-/** How one serial order is run. */
-interface Timing {
-  readonly seed: number;
-  readonly latency: number;
-  readonly pauseMs: number;
-  /**
-   * Keeps the original client names. Otherwise clients are numbered by position, so that more behaviours share a cached
-   * run.
-   */
-  readonly keepsClients?: true;
-}
+const CLAUSES = {
+  responses: 'the responses are those of some serial order of the requests',
+  effects: 'the stored data and the calls are those of some serial order of the requests',
+  crash: 'a request that is repeated after a crash has the outcome of one or two serial requests',
+};
 
-const CLAUSE = 'the responses are those of some serial order of the requests';
-const MAX_CACHED = 2_000;
-/** How many of the closest orders are run with other seeds. */
-const MAX_PROBED_ORDERS = 2;
+const PAUSES_WARNING =
+  'some responses match only a serial order without pauses, so a race in work that continues after a response may be hidden';
 
-const findMismatches = (a: SerialRun['replies'], b: SerialRun['replies']): readonly number[] =>
-  [...a.keys()].filter((index) => !isDeepStrictEqual(a[index]?.compared, b[index]?.compared));
+/** How many of the closest orders get a twin. */
+const MAX_TWINNED_ORDERS = 2;
+/** Over a second, so that times in seconds differ too. */
+const CLOCK_OFFSET_MS = 1_137;
 
+/** The serial orders of the same requests that a check compares with. */
+type Order = readonly HttpExchange[];
+
+/** Checks one behaviour. What it learns from twins is not kept, so that no verdict depends on earlier behaviours. */
 export class SerialCheck {
   readonly #requests: RequestsDescription;
-  readonly #programs: ProgramSystem<DeploymentScenario>;
-  readonly #cache = new Map<string, SerialRun>();
+  readonly #checker: RequestChecker;
+  readonly #scenario: DeploymentScenario;
+  readonly #run: (order: Order, timing: SerialTiming) => Coroutine<Outcome>;
+  readonly #masks: OutcomeMasks;
+  readonly #timing: SerialTiming;
+  readonly #concurrent: readonly HttpExchange[];
+  /** The requests that must have no effect, and the one whose response a crash has prevented. */
+  readonly #rejected: readonly HttpExchange[];
+  readonly #interrupted: HttpExchange | undefined;
 
-  constructor(requests: RequestsDescription, programs: ProgramSystem<DeploymentScenario>) {
+  constructor(
+    requests: RequestsDescription,
+    runs: SerialRuns,
+    {
+      checker,
+      scenario,
+      signal,
+    }: { checker: RequestChecker; scenario: DeploymentScenario; signal: CancelSignal },
+  ) {
+    const { retryable = [], ignore } = requests;
     this.#requests = requests;
-    this.#programs = programs;
-  }
-
-  /** Returns a violation if no serial order explains the recorded responses. */
-  *check(
-    checker: RequestChecker,
-    scenario: DeploymentScenario,
-    seed: number,
-    signal: CancelSignal,
-  ): Coroutine<HistoryViolation | undefined> {
-    if (!checker.isComplete) return undefined;
-    const { retryable = [] } = this.#requests;
-    const concurrent = checker
-      .exchanges('concurrent')
-      .filter(({ reply }) => !retryable.includes(reply?.status ?? 0));
-    const after = checker.exchanges('after');
-    const run = (order: readonly HttpExchange[], timing: Timing) =>
-      this.#cached(this.#scenarioOf(scenario, order, timing), timing.seed, signal);
-    /** Returns `undefined` as soon as an order matches; otherwise all comparisons, closest first. */
-    function* compareAll(timing: Timing): Coroutine<SerialComparison[] | undefined> {
-      const all: SerialComparison[] = [];
-      for (const order of serialOrders(concurrent)) {
-        const observed = [...order, ...after];
-        const serial = yield* run(order, timing);
-        const mismatches = findMismatches(
-          observed.map(({ reply }) => reply),
-          serial.replies,
-        );
-        if (mismatches.length === 0) return undefined;
-        all.push({ order, observed, serial, mismatches });
-      }
-      return all.sort((a, b) => a.mismatches.length - b.mismatches.length);
-    }
-    const pauseMs = settleOf(this.#requests);
-    const { latency } = scenario;
-    const paused = yield* compareAll({ seed: 1, latency: 1, pauseMs });
-    if (paused === undefined) return undefined;
-    checker.dependsOnPauses = (yield* compareAll({ seed: 1, latency, pauseMs: 0 })) === undefined;
-    if (checker.dependsOnPauses) return undefined;
-    // Orders that only swap equal requests share one cached run.
-    const closest = paused.filter(
-      ({ serial }, index) => paused.findIndex((each) => each.serial === serial) === index,
+    this.#checker = checker;
+    this.#scenario = scenario;
+    this.#run = (order, timing) =>
+      runs.run(
+        scenario,
+        order.map(({ planned }) => planned.call?.request),
+        timing,
+        signal,
+      );
+    this.#masks = new OutcomeMasks(ignore);
+    this.#timing = { seed: 1, latency: 1, pauseMs: this.#hasCrash ? RETRY_MS : settleOf(requests) };
+    this.#concurrent = checker.exchanges('concurrent');
+    const [first] = this.#concurrent;
+    const isInterrupted = this.#hasCrash && (first?.reply?.status ?? 500) >= 500;
+    this.#interrupted = isInterrupted ? first : undefined;
+    // A request that stays rejected after a crash can never succeed.
+    this.#rejected = this.#concurrent.filter(
+      ({ reply }) =>
+        !this.#hasCrash
+        && retryable.some((each) => each === reply?.status || each === reply?.rejection),
     );
-    const slower: Timing = { seed: 2, latency: 3, pauseMs: 2 * pauseMs + 137 };
-    const original: Timing = { seed, latency, pauseMs, keepsClients: true };
-    for (const [rank, { order, observed, serial }] of closest
-      .slice(0, MAX_PROBED_ORDERS)
-      .entries()) {
-      for (const timing of rank === 0 ? [slower, original] : [slower]) {
-        const other = yield* run(order, timing);
-        const [index] = findMismatches(serial.replies, other.replies);
-        if (index !== undefined)
-          throw new UsageError(formatInstability(observed, index, [serial, other]));
-      }
+  }
+
+  get #hasCrash(): boolean {
+    return this.#scenario.faults.length > 0;
+  }
+
+  /** Returns a violation if no serial order explains the outcome. */
+  *check(): Coroutine<HistoryViolation | undefined> {
+    const closest = yield* this.#findDifferences();
+    for (const [name, reason] of this.#masks.entries) this.#checker.addUncompared(name, reason);
+    return closest && this.#violation(closest);
+  }
+
+  /** Returns `undefined` if an order matches; otherwise all comparisons, closest first. */
+  *#findDifferences(): Coroutine<readonly SerialComparison[] | undefined> {
+    const counted = this.#concurrent.filter((each) => !this.#rejected.includes(each));
+    const orders = this.#interrupted ? [counted.slice(1), counted] : serialOrders(counted);
+    const [likeliest = []] = orders;
+    if (!(yield* this.#compareAll([likeliest]))) return undefined;
+    // Three or four requests have many orders, and single requests have the same generated fields.
+    for (const order of counted.length > 2 ? counted.map((each) => [each]) : [likeliest]) {
+      yield* this.#learnFromTwin(order);
+      if (counted.length > 2) yield* this.#learnFromSlowTwin(order);
     }
-    return violationOf(checker, closest);
+    let closest = yield* this.#compareAll(orders);
+    for (const { order } of closest?.slice(0, MAX_TWINNED_ORDERS) ?? []) {
+      if (closest === undefined) break;
+      yield* this.#learnFromTwin(order);
+      yield* this.#learnFromSlowTwin(order);
+      closest = yield* this.#compareAll(orders);
+    }
+    if (closest === undefined) return undefined;
+    if (counted.length > 1 && !this.#hasCrash) {
+      const unpaused = { seed: 1, latency: this.#scenario.latency, pauseMs: 0 };
+      if (!(yield* this.#compareAll(orders, unpaused)))
+        return void this.#checker.warnings.add(PAUSES_WARNING);
+    }
+    for (const comparison of closest.slice(0, MAX_TWINNED_ORDERS))
+      yield* this.#requireStable(comparison);
+    return yield* this.#compareAll(orders);
   }
 
-  #scenarioOf(
-    scenario: DeploymentScenario,
-    order: readonly HttpExchange[],
-    timing: Timing,
-  ): DeploymentScenario {
-    const { latency, pauseMs, keepsClients } = timing;
-    const calls = order.map(({ planned: { client, call } }, round) => ({
-      id: round + 1,
-      seed: 0,
-      round,
-      request: call?.request,
-      client: keepsClients ? client : `client${round + 1}`,
-      wait: round === 0 ? Math.max(pauseMs, settleOf(this.#requests)) : pauseMs,
+  *#compareAll(
+    orders: readonly Order[],
+    timing = this.#timing,
+  ): Coroutine<SerialComparison[] | undefined> {
+    const all: SerialComparison[] = [];
+    for (const order of orders) {
+      const serial = yield* this.#run(order, timing);
+      const observed = [...order, ...this.#checker.exchanges('after')];
+      const mismatches = this.#masks
+        .mismatches(observed, serial.replies)
+        .filter((index) => observed[index] !== this.#interrupted);
+      const differences = this.#masks.differences(
+        { replies: observed, effects: this.#checker.effects },
+        serial,
+      );
+      const tables = differences.filter((each) => this.#warningFor(each) === undefined);
+      if (mismatches.length + tables.length === 0) {
+        for (const each of differences) this.#checker.warnings.add(this.#warningFor(each) ?? '');
+        return undefined;
+      }
+      all.push({ order, observed, serial, mismatches, tables });
+    }
+    // Orders that only swap equal requests share one cached run.
+    return all
+      .sort(
+        (a, b) => a.mismatches.length - b.mismatches.length || a.tables.length - b.tables.length,
+      )
+      .filter(({ serial }, index) => all.findIndex((each) => each.serial === serial) === index);
+  }
+
+  /** Returns a warning for a difference that a correct program may have. */
+  #warningFor({ name, kind, onlyRepeats }: TableDifference): string | undefined {
+    if (this.#rejected.length > 0)
+      return `a request that was rejected as \`retryable\` changed ${name} (if that is harmless, add it to \`requests.ignore\`)`;
+    return this.#hasCrash && kind === 'calls' && onlyRepeats
+      ? `${name} was called again after a crash, without an idempotency key`
+      : undefined;
+  }
+
+  /** The twin has other random numbers, latencies and clocks. Returns it. */
+  *#learnFromTwin(order: Order): Coroutine<Outcome> {
+    const twin = yield* this.#run(order, {
+      ...this.#timing,
+      seed: 2,
+      latency: 3,
+      clockOffset: CLOCK_OFFSET_MS,
+    });
+    this.#masks.learn(yield* this.#run(order, this.#timing), twin, 'all');
+    return twin;
+  }
+
+  get #slowTiming(): SerialTiming {
+    return { seed: 3, latency: 2, pauseMs: this.#timing.pauseMs + settleOf(this.#requests) + 137 };
+  }
+
+  /** This twin has longer pauses, and advanced sequences. Returns it. */
+  *#learnFromSlowTwin(order: Order): Coroutine<Outcome> {
+    const serial = yield* this.#run(order, this.#timing);
+    const advances = serial.effects?.hasSequences && { advancesSequences: true };
+    const twin = yield* this.#run(order, { ...this.#slowTiming, ...advances });
+    this.#masks.learn(serial, twin, 'ids');
+    return twin;
+  }
+
+  /** Throws a UsageError if the responses to an order depend on its timing. Tables that do are masked. */
+  *#requireStable({ order, observed, serial }: SerialComparison): Coroutine<void> {
+    const masks = this.#masks;
+    const advanced = yield* this.#learnFromSlowTwin(order);
+    const isSame =
+      masks.mismatches(serial.replies, advanced.replies).length
+        + masks.differences(advanced, serial).length
+      === 0;
+    const slow = isSame ? advanced : yield* this.#run(order, this.#slowTiming);
+    for (const other of [yield* this.#learnFromTwin(order), slow]) {
+      const [index] = masks.mismatches(serial.replies, other.replies);
+      if (index !== undefined)
+        throw new UsageError(formatInstability(observed, index, [serial, other]));
+    }
+    if (isSame) return;
+    for (const { name } of [...masks.differences(serial, slow), ...masks.differences(slow, serial)])
+      this.#checker.warnings.add(
+        `${name} differs between serial runs with other pauses, so it was not fully compared (raise \`requests.settle\`, or add it to \`requests.ignore\`)`,
+      );
+    masks.learnEffects(serial, slow, 'all');
+  }
+
+  /** The violating step is the last one that the message mentions: a response, or the reading of the contents. */
+  #violation(closest: readonly SerialComparison[]): HistoryViolation {
+    const checker = this.#checker;
+    const { mismatches = [], tables = [] } = closest[0] ?? {};
+    const mismatched = closest.flatMap(({ observed, mismatches }) =>
+      mismatches.flatMap((index) => observed[index] ?? []),
+    );
+    const shown = [...this.#concurrent, ...mismatched];
+    const step = Math.max(
+      ...shown.map(({ lastStep }) => lastStep),
+      mismatches.length > 0 ? 0 : checker.contentsStep,
+    );
+    checker.causes = shown.flatMap(({ startStep, lastStep }) => [startStep, lastStep]);
+    checker.differing = tables.map((table) => ({
+      table: table.name,
+      columns: differingColumns(table),
     }));
-    const { counts, leftOut } = scenario;
-    return { counts, leftOut, latency, healsAt: 0, endsAt: 0, faults: [], calls };
+    const lines = this.#hasCrash
+      ? formatCrash(this.#concurrent, closest, checker.steps)
+      : formatRace(this.#concurrent, closest);
+    const failed =
+      CLAUSES[this.#hasCrash ? 'crash' : mismatches.length > 0 ? 'responses' : 'effects'];
+    const { program: host = '', action = '' } = checker.steps[step] ?? {};
+    return new HistoryViolation(
+      { host, step, action },
+      { failed },
+      lines.map((line) => `    ${line}`),
+    );
   }
-
-  *#cached(scenario: DeploymentScenario, seed: number, signal: CancelSignal): Coroutine<SerialRun> {
-    const key = JSON.stringify([seed, scenario]);
-    const run = this.#cache.get(key) ?? (yield* this.#run(scenario, seed, signal));
-    // LRU eviction: a Map keeps insertion order, so its first key has been unused the longest.
-    this.#cache.delete(key);
-    this.#cache.set(key, run);
-    const [oldest = ''] = this.#cache.keys();
-    if (this.#cache.size > MAX_CACHED) this.#cache.delete(oldest);
-    return run;
-  }
-
-  *#run(scenario: DeploymentScenario, seed: number, signal: CancelSignal): Coroutine<SerialRun> {
-    const { checker, violation } = yield* runIsolated(this.#programs, scenario, seed, signal);
-    const completed =
-      checker instanceof RequestChecker ? checker.exchanges('concurrent', 'after') : [];
-    const length = scenario.calls.length + (this.#requests.after?.length ?? 0);
-    const replies = Array.from({ length }, (_, index) => completed[index]?.reply);
-    return { replies, violatedClause: violation?.clause };
-  }
-}
-
-/** The violating step is that of the last response that the message mentions. */
-function violationOf(
-  checker: RequestChecker,
-  closest: readonly SerialComparison[],
-): HistoryViolation {
-  const concurrent = checker.exchanges('concurrent');
-  const mismatches = closest.flatMap(({ observed, mismatches }) =>
-    mismatches.flatMap((index) => observed[index] ?? []),
-  );
-  const shown = [...concurrent, ...mismatches];
-  const step = Math.max(...shown.map(({ lastStep }) => lastStep));
-  const { program: host = '', action = '' } = checker.steps[step] ?? {};
-  checker.causes = shown.flatMap(({ startStep, lastStep }) => [startStep, lastStep]);
-  const details = formatRace(concurrent, closest).map((line) => `    ${line}`);
-  return new HistoryViolation({ host, step, action }, { failed: CLAUSE }, details);
 }

@@ -36,7 +36,7 @@ export class ScenarioFaults implements WorldFaults {
     this.#world = world;
     this.#aims = new Aims(world.config.faults);
     for (const fault of world.config.faults) {
-      if (fault.aim) continue;
+      if (fault.aim || fault.atChoice !== undefined) continue;
       if (fault.after) {
         this.#triggers.add(new Trigger(fault, fault.after));
         continue;
@@ -102,6 +102,12 @@ export class ScenarioFaults implements WorldFaults {
       if (trigger.delay === 0) this.#inject(trigger.fault);
       else this.#world.runAfter(trigger.delay, () => this.#inject(trigger.fault));
     }
+  }
+
+  beforeChoice(choice: number): boolean {
+    const faults = this.#world.config.faults.filter(({ atChoice }) => atChoice === choice);
+    for (const fault of faults) this.#inject(fault, Number.POSITIVE_INFINITY);
+    return faults.length > 0;
   }
 
   cutPower({ config }: WorldMachine, duration: number): void {

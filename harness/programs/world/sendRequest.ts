@@ -5,12 +5,10 @@
  */
 
 import type { IncomingMessage } from 'node:http';
-import { show } from '../../../spec/framework/difference.ts';
+import { firstLineOf, replyOf } from '../serial/replies.ts';
 import {
-  type Compare,
   excerpt,
   formatRequest,
-  type HttpReply,
   type OutgoingHttpRequest,
   type ParsedRequest,
   parseRequest,
@@ -48,17 +46,13 @@ export async function send(
     program.addOutput({ type: 'call', call, value: name, text: name });
     const { response, text } = await pending;
     if (part === 'setup') setup[index] = response;
-    const compare = request.compare ?? requests.compare ?? (part === 'after' ? 'body' : 'status');
-    const value = replyOf(response, text, part === 'setup' ? 'status' : compare);
+    const value = replyOf(response, text, part, request.compare ?? requests.compare);
     const shown = `gets ${response.status} ${excerpt(text)}`.trim();
     program.addOutput({ type: 'reply', call, value, text: shown });
   } catch (error) {
     program.addOutput({ type: 'failure', call, text: firstLineOf(error) });
   }
 }
-
-const firstLineOf = (error: unknown): string =>
-  (error instanceof Error ? error.message : String(error)).split('\n')[0] ?? '';
 
 /** The latest value of each cookie. Attributes are ignored, so that a secure cookie works without TLS. */
 function cookiesIn(responses: readonly ReceivedResponse[]): string {
@@ -116,21 +110,5 @@ function jsonIn(text: string): unknown {
     return JSON.parse(text);
   } catch {
     return text;
-  }
-}
-
-function replyOf(response: ReceivedResponse, text: string, compare: Compare): HttpReply {
-  const { status, body } = response;
-  if (compare === 'status') return { status, compared: status, text: `${status}` };
-  if (compare === 'body')
-    return { status, compared: { status, body }, text: `${status} ${excerpt(text)}`.trim() };
-  try {
-    const compared = structuredClone(compare(response));
-    if (compared === undefined) throw new Error('it returned undefined');
-    return { status, compared, text: show(compared, 60) };
-  } catch (thrown) {
-    // A `compare` written for successful responses may throw on an error response.
-    const error = firstLineOf(thrown);
-    return { status, compared: { status, error }, text: `${status}`, error };
   }
 }

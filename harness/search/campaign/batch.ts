@@ -54,6 +54,8 @@ export interface BatchResult {
   /** Counterexamples for other violations, if the batch continued after the first. */
   readonly others?: readonly CampaignFailure[] | undefined;
   readonly reached?: readonly NewCoverage[] | undefined;
+  /** For each planned test case that was run. */
+  readonly feedback?: readonly unknown[] | undefined;
 }
 
 /** Time limit for shrinking a counterexample. It is reached only on a very busy machine. */
@@ -89,11 +91,13 @@ export function runBatch(service: AnyCampaignService, request: BatchRequest): Ba
   const known = request.known && new Set(request.known);
   const failures: CampaignFailure[] = [];
   const reached: NewCoverage[] = [];
+  const feedback: unknown[] = [];
   const resultWith = ([failure, ...others]: readonly CampaignFailure[]): BatchResult => ({
     tally,
     failure,
     others,
     ...(request.again && { reached }),
+    ...(feedback.length > 0 && { feedback }),
   });
   for (const { shape: testCase, outcome, repeated, failed, never, reached: cells } of search(
     service,
@@ -103,6 +107,7 @@ export function runBatch(service: AnyCampaignService, request: BatchRequest): Ba
     if (repeated) tally.repeated++;
     addOutcome(tally, outcome, never);
     request.onBehaviour?.(tally);
+    if (request.planned?.length) feedback.push(failed ? undefined : outcome.feedback);
     if (!failed) {
       if (cells !== undefined && cells.length > 0) reached.push({ shape: testCase, cells });
       continue;

@@ -21,9 +21,19 @@ double uptime(void) { return ahead_until > turn.uptime ? ahead_until : turn.upti
 
 void begin_turn(void) { readings = 0; }
 
+/* Schemas rely on it that two calls of clock_timestamp() differ, also in different sessions. */
+static double after_latest_reading(double wall) {
+  bool is_set_back = turn.wall < progress->latest_wall;
+  if (!is_set_back && wall <= progress->latest_reading) wall = progress->latest_reading + 1;
+  progress->latest_wall = turn.wall;
+  return progress->latest_reading = wall;
+}
+
 static int64_t read_clock(bool is_wall) {
   if (++readings > FREE_READINGS) ahead_until = uptime() + 1;
-  return is_wall ? turn.wall + uptime() - turn.uptime : BOOTED_US + uptime();
+  if (!is_wall) return BOOTED_US + uptime();
+  double wall = turn.wall + uptime() - turn.uptime;
+  return turn.has_ticking_clock ? after_latest_reading(wall) : wall;
 }
 
 int clock_gettime(clockid_t clock, struct timespec *time) {

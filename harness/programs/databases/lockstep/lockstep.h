@@ -48,6 +48,8 @@ struct turn {
   double signals, ended;
   /* Whether writes to files are to be reported. */
   double reports_writes;
+  /* Whether each reading of the wall clock is later than the one before. */
+  double has_ticking_clock;
   /* The reply to a request. In a task's first turn, the seed of its random numbers. */
   double results[3];
 };
@@ -57,6 +59,8 @@ struct progress {
   volatile unsigned turns;
   volatile pid_t pid;
   volatile int task;
+  /* The latest reading of a ticking clock by any task, and the time of that task's turn. */
+  double latest_reading, latest_wall;
 };
 
 struct fifos { int turns, records; };

@@ -39,6 +39,7 @@ static int stop_server(void) {
   for (pid_t pid; (pid = wait(&status)) > 0 || errno == EINTR;)
     if (pid == server) result = status;
   server = progress->pid = 0;
+  progress->latest_reading = progress->latest_wall = 0;
   return result;
 }
 

@@ -1,9 +1,9 @@
 /** # Compiles an LD_PRELOAD library on first use */
 import { createHash } from 'node:crypto';
 import * as fs from 'node:fs';
-import { homedir } from 'node:os';
-import { dirname, isAbsolute, join } from 'node:path';
+import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
+import { cachedFile, storeInCache } from './cache.ts';
 import { prepareError, run } from './child.ts';
 import { isOnPath } from './installation.ts';
 
@@ -31,40 +31,6 @@ function sourcesOf(library: string): Sources {
     .filter((name) => /\.[ch]$/.test(name))
     .sort()
     .map((name) => [name, fs.readFileSync(join(folder, name), 'utf8')]);
-}
-
-/** True if only this account and root can modify the path or any of its parent folders. */
-function isPrivate(path: string, isParent = false): boolean {
-  const { uid, gid, mode } = fs.statSync(path);
-  const isSticky = isParent && (mode & 0o1000) !== 0;
-  // Many systems create a private group for each account, with gid equal to uid, and grant it write access.
-  const writers = isParent && gid === uid ? 0o002 : 0o022;
-  if ((uid !== 0 && uid !== process.getuid?.()) || (mode & writers && !isSticky)) return false;
-  return path === dirname(path) || isPrivate(dirname(path), true);
-}
-
-function cacheFolder(): string | undefined {
-  try {
-    const cacheHome = process.env['XDG_CACHE_HOME'] ?? '';
-    const folder = join(isAbsolute(cacheHome) ? cacheHome : join(homedir(), '.cache'), 'ironfleet');
-    fs.mkdirSync(folder, { recursive: true, mode: 0o700 });
-    const real = fs.realpathSync(folder);
-    return isPrivate(real) ? real : undefined;
-  } catch {
-    return undefined;
-  }
-}
-
-/** Atomic, so that concurrent commands see all of the file or nothing. */
-function store(file: string, cached: string): void {
-  const partial = `${cached}.${crypto.randomUUID()}`;
-  try {
-    fs.writeFileSync(partial, fs.readFileSync(file), { mode: 0o755, flush: true });
-    fs.renameSync(partial, cached);
-  } catch {
-    // A cache that is full or read-only costs only time.
-    if (fs.existsSync(partial)) fs.rmSync(partial);
-  }
 }
 
 async function compile(sources: Sources, output: string): Promise<void> {
@@ -104,13 +70,13 @@ export async function compiledLibrary(library: string, workFolder: string): Prom
   const libcSize = fs.statSync(libcPath, { throwIfNoEntry: false })?.size;
   const inputs = JSON.stringify([sources, FLAGS, LIBRARIES, process.env['CC'], libcSize]);
   const hash = createHash('sha256').update(inputs).digest('hex').slice(0, 24);
-  const cache = cacheFolder();
-  const cached = cache && join(cache, `${library}-${hash}.so`);
+  const name = `${library}-${hash}.so`;
+  const cached = cachedFile(name);
   const output = join(workFolder, `${library}.so`);
-  if (cached && fs.existsSync(cached) && isPrivate(cached)) fs.copyFileSync(cached, output);
+  if (cached) fs.copyFileSync(cached, output);
   else {
     await compile(sources, output);
-    if (cached) store(output, cached);
+    storeInCache(name, fs.readFileSync(output));
   }
   fs.chmodSync(output, 0o755);
   return output;

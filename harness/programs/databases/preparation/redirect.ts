@@ -16,6 +16,8 @@ export interface ConnectionAttempts {
 }
 
 export interface Redirect {
+  /** The compiled library. */
+  readonly library: string;
   /** Environment variables that load the library into the server. */
   readonly serverEnv: Readonly<Record<string, string>>;
   stepEnv(baseEnv: NodeJS.ProcessEnv): NodeJS.ProcessEnv;
@@ -80,6 +82,7 @@ export async function redirectTo(
   };
   process.on('exit', () => killProcessesWith(`IRONFLEET_REDIRECT_SHARED=${shared}`));
   return {
+    library,
     serverEnv: { ...env, IRONFLEET_REDIRECT_SERVER: '1' },
     stepEnv: (baseEnv) => ({
       ...baseEnv,

@@ -4,9 +4,9 @@ import { type Engine, urlOf } from './engine.ts';
 import { findTool } from './installation.ts';
 
 export const REDIS: Engine = {
-  login: ({ settings: { requirepass } }) => ({
+  login: ({ database = '', settings: { requirepass } }) => ({
     user: 'default',
-    database: '0',
+    database: /^\d+$/.test(database) ? database : '0',
     ...(requirepass && { password: requirepass }),
   }),
   socketName: () => 'redis.sock',
@@ -18,10 +18,10 @@ export const REDIS: Engine = {
   stopSignal: 'SIGTERM',
 
   extensions: ['.redis', '.txt'],
-  client: ({ installation, socket }, file) => ({
+  client: ({ installation, socket, login }, file) => ({
     file: findTool(installation, 'redis-cli', 'valkey-cli'),
     // Formatted output quotes strings, so that no value looks like an error.
-    args: ['-s', socket, '--no-raw'],
+    args: ['-s', socket, '-n', login.database, '--no-raw'],
     input: readFileSync(file, 'utf8').replace(/^[ \t]*#.*$/gm, ''),
   }),
   clientError: /^(?: *\d+\) )*\(error\)|^Invalid argument|^Could not connect|^Error: /,

@@ -14,6 +14,8 @@ export interface ResolvedStep extends EngineCommand {
   /** The step's name in messages. */
   readonly title: string;
   readonly type: 'file' | 'module' | 'command';
+  /** For a file: its path. */
+  readonly source?: string;
   readonly cwd: string;
   readonly env: NodeJS.ProcessEnv;
 }
@@ -83,6 +85,7 @@ function fileStep(engine: Engine, server: PrivateServer, path: string): Resolved
   return {
     title: relative(folder, path),
     type: 'file',
+    source: path,
     cwd: folder,
     env,
     ...engine.client(server, file),

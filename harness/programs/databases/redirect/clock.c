@@ -70,7 +70,11 @@ static int64_t wall_ns(void) {
   int64_t pause_ns = request_ns ? SESSION_PAUSE_NS : is_background_thread ? THREAD_PAUSE_NS : OTHER_PAUSE_NS;
   int64_t paused_ns = since_ns ? real_ns(CLOCK_MONOTONIC) - since_ns - pause_ns : 0;
   int64_t counted_ns = slow * MILLISECOND + (responses - slow) * MICROSECOND + spin_ns();
-  return START_NS + counted_ns + (paused_ns > 0 ? paused_ns : 0);
+  int64_t ns = START_NS + counted_ns + (paused_ns > 0 ? paused_ns : 0);
+  if (!request_ns) return ns;
+  // Within a session's statements each reading is later than the one before, as clock_timestamp() needs.
+  static __thread int64_t latest_ns;
+  return latest_ns = ns > latest_ns ? ns : latest_ns + MICROSECOND;
 }
 
 int clock_gettime(clockid_t clock, struct timespec *time) {

@@ -4,6 +4,7 @@
  * The queries of one evaluation share a read-only transaction. The session does not allow multi-statement queries.
  */
 import { NO_BYTES } from './bytes.ts';
+import { readTables, rowsOf, SEQUENCE_OFFSET } from './contents.ts';
 import {
   CAPABILITY,
   type Capabilities,
@@ -35,6 +36,7 @@ import {
   requireValue,
 } from './monitor.ts';
 import type {
+  DatabaseContents,
   DatabaseMonitor,
   DatabaseSession,
   Login,
@@ -71,6 +73,18 @@ const LOCK_WAITS = `select distinct w.trx_mysql_thread_id as waiter, h.trx_mysql
   join information_schema.innodb_trx w on w.trx_requested_lock_id = l.requested_lock_id
   join information_schema.innodb_trx h on h.trx_id = l.blocking_trx_id and h.trx_lock_structs > 0
   where w.trx_mysql_thread_id <> h.trx_mysql_thread_id order by 1, 2`;
+
+const USER_TABLES = `from information_schema.tables where table_type in ('BASE TABLE', 'SYSTEM VERSIONED')
+  and table_schema not in ('mysql', 'performance_schema', 'information_schema', 'sys')`;
+
+const QUOTED_NAME =
+  "concat('`', replace(table_schema, '`', '``'), '`.`', replace(table_name, '`', '``'), '`')";
+
+const TABLES = `select if(table_schema = database(), table_name, concat(table_schema, '.', table_name)) as name,
+  ${QUOTED_NAME} as source, coalesce(data_length, 0) as bytes ${USER_TABLES} order by 3, 1`;
+
+const COUNTERS = `select ${QUOTED_NAME} as source, auto_increment + ${SEQUENCE_OFFSET} as next ${USER_TABLES}
+  and auto_increment is not null order by 1`;
 
 const SYNTAX_ERROR = 1064;
 const UNKNOWN_SESSION = 1094;
@@ -125,7 +139,15 @@ export class MariadbMonitor implements DatabaseMonitor {
     for (let sequence = 3; (yield* this.#loginResponse())[0] !== OK; sequence += 2) {
       this.#channel.send(packet(sequence, NO_BYTES));
     }
+    yield* this.#startEvents();
     yield* this.#run(SETTINGS, 'the settings of the session');
+  }
+
+  /** With `skip_grant_tables` the server reports that its event scheduler is on, but starts it only on request. */
+  *#startEvents(): MonitorExchange<void> {
+    const rows = yield* this.#run("select 1 where @@event_scheduler = 'ON'", 'to read a setting');
+    if (Array.isArray(rows) && rows.length > 0)
+      yield* this.#run('set global event_scheduler = on', 'to start its event scheduler');
   }
 
   *evaluate(queries: readonly Query[]): MonitorExchange<readonly QueryResult[]> {
@@ -144,6 +166,22 @@ export class MariadbMonitor implements DatabaseMonitor {
       requireValue((yield* this.#response()).result, 'MariaDB refused to end a transaction');
     }
     return results;
+  }
+
+  *readContents(): MonitorExchange<DatabaseContents> {
+    const counters = yield* rowsOf(this, COUNTERS);
+    return { ...(yield* readTables(this, TABLES)), hasSequences: counters.length > 0 };
+  }
+
+  /** Skips a table that another session has locked. */
+  *advanceSequences(): MonitorExchange<void> {
+    const counters = yield* rowsOf<{ source: string; next: number }>(this, COUNTERS);
+    yield* this.#run('set tx_read_only = 0', 'to write');
+    for (const { source, next } of counters) {
+      this.#channel.send(query(`alter table ${source} auto_increment = ${next}`));
+      yield* this.#response();
+    }
+    yield* this.#run('set tx_read_only = 1', 'to stop writing');
   }
 
   /** InnoDB refreshes these tables only if they were not read for 0.1 s. Waits for metadata locks are not in them. */

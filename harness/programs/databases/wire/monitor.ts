@@ -43,6 +43,10 @@ export function firstKeyword(sql: string): string {
 export const isSqlQuery = (sql: string): boolean =>
   ['select', 'with', 'values', 'table', 'show'].includes(firstKeyword(sql));
 
+/** True for a procedure, an anonymous block, and several statements with a commit between them. */
+export const mayCommitWithin = (sql: string): boolean =>
+  ['call', 'do'].includes(firstKeyword(sql)) || /\bcommit\s*;\s*\w/i.test(sql);
+
 /** Converts a decimal to a number if that loses no digits; otherwise returns the text. */
 export function exactNumber(decimal: string): number | string {
   const value = Number(decimal);

@@ -5,6 +5,7 @@
  * undoes the effects of an error, and of functions such as `set_config`.
  */
 import { Cursor, FrameSplitter } from './bytes.ts';
+import { readTables, rowsOf, SEQUENCE_OFFSET } from './contents.ts';
 import {
   type FailedQuery,
   isSql,
@@ -33,6 +34,7 @@ import {
 } from './postgresMessages.ts';
 import { dataOf } from './postgresValues.ts';
 import type {
+  DatabaseContents,
   DatabaseMonitor,
   DatabaseSession,
   Login,
@@ -71,6 +73,22 @@ const NO_TRANSACTION_TIMEOUT = `select set_config('transaction_timeout', '0', fa
 
 const LOCK_WAITS = `select distinct pid as waiter, unnest(pg_blocking_pids(pid)) as holder
   from pg_locks where not granted order by 1, 2`;
+
+/** Objects with lower ids belong to the system. */
+const TABLES = `select regexp_replace(nspname || '.' || relname, '^public[.]', '') as name,
+    format('only %I.%I', nspname, relname) as source, pg_table_size(c.oid) as bytes
+  from pg_class c join pg_namespace n on n.oid = relnamespace
+  where c.oid >= 16384 and relkind in ('r', 'm') and relpersistence <> 't' and pg_relation_size(c.oid) > 0
+  order by 3, 1`;
+
+const OTHER_DATABASES = `select datname as name from pg_database
+  where not datistemplate and datname not in (current_database(), 'postgres') order by 1`;
+
+const SEQUENCES = `from pg_sequence where seqincrement > 0 and seqmax - ${SEQUENCE_OFFSET} > seqstart + 1000`;
+
+/** The commit must not wait for a standby. */
+const ADVANCE_SEQUENCES = `begin read write; set local synchronous_commit = off;
+  select setval(seqrelid, least(seqmax, nextval(seqrelid) + ${SEQUENCE_OFFSET - 1})) ${SEQUENCES}; commit`;
 
 const FAILURES: Readonly<Record<string, FailedQuery['failure']>> = {
   '25006': 'writes',
@@ -123,6 +141,24 @@ export class PostgresMonitor implements DatabaseMonitor {
     }
     requireValue(yield* this.#result(), 'PostgreSQL refused to end a transaction');
     return results;
+  }
+
+  *readContents(): MonitorExchange<DatabaseContents> {
+    const { tables, omitted } = yield* readTables(this, TABLES);
+    const others = yield* rowsOf<{ name: string }>(this, OTHER_DATABASES);
+    const sequences = yield* rowsOf(this, `select 1 ${SEQUENCES} limit 1`);
+    return {
+      tables,
+      omitted: [
+        ...omitted,
+        ...others.map(({ name }) => ({ name: `${name}.*`, reason: 'in another database' })),
+      ],
+      hasSequences: sequences.length > 0,
+    };
+  }
+
+  *advanceSequences(): MonitorExchange<void> {
+    yield* this.#run(ADVANCE_SEQUENCES, 'to advance its sequences');
   }
 
   *lockWaits(): MonitorExchange<readonly (readonly [number, number])[]> {

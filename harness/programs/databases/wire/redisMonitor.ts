@@ -10,6 +10,7 @@ import {
   TOO_LARGE,
   textOrHex,
 } from './monitor.ts';
+import { readKeys } from './redisContents.ts';
 import {
   contentOf,
   encodedCommand,
@@ -22,6 +23,7 @@ import {
   type RespValue,
 } from './resp.ts';
 import type {
+  DatabaseContents,
   DatabaseMonitor,
   DatabaseSession,
   Login,
@@ -87,11 +89,12 @@ export class RedisMonitor implements DatabaseMonitor {
   });
   /** Command flags, keyed by names such as `GET` and `XINFO|STREAM`. Null for a command that does not exist. */
   readonly #flags = new Map<string, readonly string[] | null>();
+  #database = '0';
 
   *open({ user, password, database }: Login): MonitorExchange<void> {
     const auth = password ? ['AUTH', user || 'default', password] : [];
     yield* this.#run(['HELLO', '3', ...auth, 'SETNAME', MONITOR_NAME], 'the login');
-    if (/^[1-9]\d*$/.test(database)) yield* this.#run(['SELECT', database], 'the database');
+    if (/^[1-9]\d*$/.test(database)) yield* this.#select(database);
     // Subscribers are exempt from the idle `timeout`. Each of these commands may fail: NO-TOUCH is new in 7.2.
     this.#channel.send(
       encodedCommand('SSUBSCRIBE', MONITOR_NAME),
@@ -108,6 +111,31 @@ export class RedisMonitor implements DatabaseMonitor {
     const rejections = commands.map((words) => this.#validate(words));
     const results = yield* this.#read(commands.filter((_, i) => rejections[i] === undefined));
     return rejections.map((rejection) => rejection ?? results.shift() ?? TOO_LARGE);
+  }
+
+  *readContents(): MonitorExchange<DatabaseContents> {
+    const original = this.#database;
+    const keyspace = yield* this.#run(['INFO', 'keyspace'], 'to list its databases');
+    const parts = [];
+    for (const [, database = '', size] of String(dataOf(keyspace)).matchAll(
+      /^db(\d+):keys=(\d+)/gm,
+    )) {
+      yield* this.#select(database);
+      parts.push(yield* readKeys(this, Number(size), database === original ? '' : `${database}.`));
+    }
+    yield* this.#select(original);
+    const tables = parts.flatMap((part) => part.tables);
+    return { tables, omitted: parts.flatMap((part) => part.omitted), hasSequences: false };
+  }
+
+  /** Redis has no sequences. */
+  *advanceSequences(): MonitorExchange<void> {
+    yield* [];
+  }
+
+  *#select(database: string): MonitorExchange<void> {
+    if (database !== this.#database) yield* this.#run(['SELECT', database], 'the database');
+    this.#database = database;
   }
 
   /** Redis has no locks. */

@@ -26,8 +26,20 @@ export function truncate(text: string, maxLength = MAX_TEXT_LENGTH): string {
 export const oneLine = (text: string, maxLength?: number): string =>
   truncate(text.replace(/\s{2,}|[^\S ]/g, ' ').trim(), maxLength);
 
-const PASSWORD =
-  /\b(password\s*\(\s*|password\s+e?|identified\s+by\s+|set\s+password\b[^='"]{0,100}=\s*)('(?:[^'\\]|\\.|'')*'?)/gi;
+const BEFORE_PASSWORD = [
+  String.raw`password\s*\(\s*`,
+  String.raw`password\s+(?:e|u&)?`,
+  String.raw`identified\s+(?:by|(?:with|via)\s+\w+\s+(?:by|as|using))\s*`,
+  String.raw`set\s+password\b[^='"]{0,100}=\s*`,
+];
+/** A literal within a literal has doubled quotes. Double quotes are a literal only in MariaDB, after IDENTIFIED. */
+const LITERALS = [
+  String.raw`''[^'\s]+''`,
+  String.raw`'(?:[^'\\]|\\.|'')*'?`,
+  String.raw`(?<!password\s+)"(?:[^"\\]|\\.|"")*"?`,
+  String.raw`\$([a-z_]\w*|)\$[^]*?(?:\$\2\$|$)`,
+];
+const PASSWORD = new RegExp(`\\b(${BEFORE_PASSWORD.join('|')})(?:${LITERALS.join('|')})`, 'gi');
 
 /** Hides passwords, as in `CREATE USER`. Line breaks stay, since they end comments. */
 export const sqlText = (sql: string): string =>

@@ -71,6 +71,23 @@ export interface DatabaseSession {
   readonly address: string;
 }
 
+/** A table of SQL, or the values of the Redis keys that match one pattern. */
+export interface StoredTable {
+  readonly name: string;
+  /** A JSON array. As text it is cheap to send and to compare. */
+  readonly rows: string;
+  /** For keys that expire: the remaining milliseconds of each row. */
+  readonly lifetimes?: readonly number[];
+}
+
+export interface DatabaseContents {
+  /** Empty tables may be absent. */
+  readonly tables: readonly StoredTable[];
+  /** The tables that were not read. The name `*` stands for all. */
+  readonly omitted: readonly { readonly name: string; readonly reason: string }[];
+  readonly hasSequences: boolean;
+}
+
 /**
  * The simulator's connection to a server. Exchanges must not overlap. An exchange throws if the server rejects a
  * required command.
@@ -79,6 +96,10 @@ export interface DatabaseMonitor {
   open(login: Login): MonitorExchange<void>;
   /** Evaluates the queries in one snapshot of the committed state. Changes nothing, and holds no lock afterwards. */
   evaluate(queries: readonly Query[]): MonitorExchange<readonly QueryResult[]>;
+  /** Reads the committed data, within the limits of `harness/programs/databases/wire/contents.ts`. */
+  readContents(): MonitorExchange<DatabaseContents>;
+  /** Adds `SEQUENCE_OFFSET` to each sequence and auto-increment counter. */
+  advanceSequences(): MonitorExchange<void>;
   /** Returns the lock waits as pairs of session ids. */
   lockWaits(): MonitorExchange<readonly (readonly [waiter: number, holder: number])[]>;
   /** Terminates a session as an administrator would. */
@@ -90,4 +111,11 @@ export interface DatabaseMonitor {
 export interface WireProtocol {
   newDecoder(): Decoder;
   newMonitor(): DatabaseMonitor;
+  /**
+   * Classifies the bytes that a client has written at once, by their start. A `command` is one of Redis, and `other` is
+   * a part of the login or the logout.
+   */
+  roleOf(bytes: Buffer): 'statement' | 'commit' | 'command' | 'other';
+  /** True if a server's bytes begin with a message that is not the result of a statement. */
+  isNotification(bytes: Buffer): boolean;
 }

@@ -7,6 +7,7 @@
 
 import type { ProbeListener } from '../../../../impl/framework/probes.ts';
 import type { Random } from '../../../simulation/random.ts';
+import type { DatabaseMonitor, MonitorExchange } from '../../databases/wire/wire.ts';
 import type { AnyProgramsDescription } from '../../description.ts';
 import type { Fault, FaultKind } from '../../scenario.ts';
 import type {
@@ -192,7 +193,16 @@ export interface WorldMachine {
 /** The operations of the world and its faults on a real database server. */
 export interface DatabaseControl {
   readonly disk: Pick<MemoryDisk, 'cutPower'>;
+  /** True while the server waits for a flush that is not held. */
+  readonly isFlushing: boolean;
   start(program: SimProgram): void;
+  /** Keeps the current flushes from completing until the returned function is called. */
+  holdFlushes(): () => void;
+  /** Runs an exchange in the simulator's own session. The result is undefined if that fails. */
+  administer<Result>(
+    exchange: (monitor: DatabaseMonitor) => MonitorExchange<Result>,
+    done: (result: Result | undefined) => void,
+  ): void;
   /** Terminates the sessions of the program `peer`, or all sessions if it is undefined. */
   disconnect(peer: string | undefined): void;
   /** A replica that is down is promoted when it is up again. */
@@ -208,7 +218,12 @@ export interface ProgramWorld {
   readonly faults: WorldFaults;
   readonly time: number;
   readonly events: number;
+  /** The number of reported steps. */
+  readonly steps: number;
   packets: number;
+  readonly gate: PacketGate | undefined;
+  /** What led to the current event. Events inherit it when they are scheduled. */
+  origin: Origin;
   /** True once a program has generated keys or signatures that the seed does not determine. */
   hasSecrets: boolean;
   /** The number of RSA keys generated so far, by key size in bits. */
@@ -237,6 +252,8 @@ export interface ProgramWorld {
     action: string,
     run: () => void,
   ): ProgramEvent;
+  /** Moves a pending event to another time, which may be infinite. */
+  reschedule(event: ProgramEvent, time: number): void;
   timeAfter(delay: number): number;
   /** True if some event is due within this many milliseconds, or a packet is about to be sent. */
   isDueIn(ms: number): boolean;
@@ -253,6 +270,27 @@ export interface ProgramWorld {
   endStep(machine: WorldMachine): ProgramStep | undefined;
   /** Runs a step in which the simulator acts on a machine, as with a fault or SIGKILL. */
   runExternalStep(machine: WorldMachine, action: string, effect: () => void, fault?: Fault): void;
+}
+
+/** Holds the packets of concurrent requests: see `harness/programs/world/gate.ts`. */
+export interface PacketGate {
+  /** Called in the step in which a client sends its request. */
+  begin(client: SimProgram, round: number): void;
+  /** Called when the client has its response. Calls back when the work of all requests of the round has ended. */
+  end(client: SimProgram, done: () => void): void;
+  /** Returns a ticket if the gate holds the bytes that one step has written to a connection. */
+  onSend(channel: Channel, reverse: Channel, bytes: Buffer): Ticket | undefined;
+}
+
+/** One direction of a connection. */
+export interface Channel {
+  readonly peerMachine: WorldMachine | undefined;
+  /** Delivers the packets that have arrived and are not held. */
+  resume(): void;
+}
+
+export interface Ticket {
+  readonly isHeld: boolean;
 }
 
 export interface Alarm {
@@ -280,6 +318,8 @@ export interface WorldFaults {
   beforeWrite(program: SimProgram): void;
   /** Reports a probe that the current step has hit. If that triggers a crash, the program's step ends here. */
   mark(program: SimProgram, probe: string): void;
+  /** Injects the faults that precede this choice of the gate. Returns true if there are any. */
+  beforeChoice(choice: number): boolean;
   /** Injects a power cut that loses all unflushed changes. Call it between steps. */
   cutPower(machine: WorldMachine, duration: number): void;
 }
@@ -287,8 +327,12 @@ export interface WorldFaults {
 /** `thread` is work in the thread pool, which runs no JavaScript. */
 export type Phase = 'timers' | 'poll' | 'check' | 'thread';
 
-/** The number of a step once it is reported; until then, the number of its cause. */
-export type Origin = { number: number | undefined };
+export interface Origin {
+  /** The number of a step once it is reported; until then, the number of its cause. */
+  number: number | undefined;
+  /** The latest packet in the chain of causes that the gate has released. */
+  readonly ticket?: Ticket | undefined;
+}
 
 export interface ProgramEvent {
   time: number;

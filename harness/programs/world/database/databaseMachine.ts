@@ -1,5 +1,6 @@
 /** # Starts and controls the real database server of a machine */
 
+import type { DatabaseMonitor, MonitorExchange } from '../../databases/wire/wire.ts';
 import type { DatabaseConfig } from '../../worldMessages.ts';
 import { asSimulator } from '../core/caller.ts';
 import type {
@@ -48,7 +49,12 @@ export class DatabaseMachine implements DatabaseControl, ServerState {
     const { machines } = this.#world.config;
     const { replicaFile, lockFile } = SERVER_PROFILES[config.kind];
     const primary = machines.find(({ name }) => name === config.replicaOf);
-    const address = primary?.database && { host: primary.name, port: primary.database.port };
+    const replica = this.#machine.config.name;
+    const address = primary?.database && {
+      host: primary.name,
+      port: primary.database.port,
+      replica,
+    };
     closeHostsExcept(machines.map(({ name }) => name));
     const host = hostOf(this.#machine.config.name, config, serverArguments(config, address));
     if (this.#machine.starts === 1) {
@@ -56,6 +62,22 @@ export class DatabaseMachine implements DatabaseControl, ServerState {
       if (primary && replicaFile) host.data.create(replicaFile);
     } else if (lockFile) host.data.remove(lockFile);
     return host;
+  }
+
+  get isFlushing(): boolean {
+    return this.#server?.isFlushing ?? false;
+  }
+
+  holdFlushes(): () => void {
+    return this.#server?.holdFlushes() ?? (() => {});
+  }
+
+  administer<Result>(
+    exchange: (monitor: DatabaseMonitor) => MonitorExchange<Result>,
+    done: (result: Result | undefined) => void,
+  ): void {
+    if (this.#server) this.#server.administer(exchange, done);
+    else done(undefined);
   }
 
   disconnect(peer: string | undefined): void {

@@ -10,6 +10,8 @@ type Settings = Readonly<Record<string, string>>;
 interface Primary {
   readonly host: string;
   readonly port: number;
+  /** The name of the replica. */
+  readonly replica: string;
 }
 
 interface ServerProfile {
@@ -36,15 +38,21 @@ const NO_ADDRESS = '192.0.2.1';
 
 const { SIGINT, SIGTERM } = constants.signals;
 
+/** The name that `synchronous_standby_names` matches. Without `cluster_name`, it would be `walreceiver`. */
+const standbyNameOf = (settings: Settings, { replica }: Primary): string =>
+  settings['cluster_name']
+  ?? (/\bwalreceiver\b/i.test(settings['synchronous_standby_names'] ?? '') ? '' : replica);
+
 export const SERVER_PROFILES: Readonly<Record<DatabaseKind, ServerProfile>> = {
   postgres: {
-    settings: ({ port, version }, primary) => ({
+    settings: ({ port, version, settings }, primary) => ({
       listen_addresses: NO_ADDRESS,
       port: `${port}`,
       unix_socket_directories: '',
       ...(Number(/\d+/.exec(version)) >= 18 && { io_method: 'sync' }),
       ...(primary && {
         primary_conninfo: `host=${primary.host} port=${primary.port} user=postgres sslmode=disable gssencmode=disable`,
+        cluster_name: standbyNameOf(settings, primary),
         // Once promoted, it has no replica to wait for.
         synchronous_standby_names: '',
       }),

@@ -33,13 +33,14 @@ export interface TaskTurn {
   readonly signals?: number;
   readonly ended?: number;
   readonly reportsWrites: boolean;
+  readonly hasTickingClock: boolean;
   readonly results: readonly number[];
 }
 
 const RECORD_BYTES = 32;
 /** As large as a FIFO, so that a read never ends within a record. */
 const receiveBuffer = new Float64Array(65_536 / Float64Array.BYTES_PER_ELEMENT);
-const turnBuffer = new Float64Array(8);
+const turnBuffer = new Float64Array(9);
 
 /** Opens a FIFO for reading only, without waiting for a writer. */
 export function openReader(path: string): number {
@@ -61,8 +62,9 @@ export class Fifos {
     this.#records = openReader(`${folder}/records.${task}`);
   }
 
-  send({ clock, signals = 0, ended = 0, reportsWrites, results }: TaskTurn): void {
-    turnBuffer.set([clock.wall, clock.uptime, signals, ended, Number(reportsWrites), ...results]);
+  send({ clock, signals = 0, ended = 0, reportsWrites, hasTickingClock, results }: TaskTurn): void {
+    const flags = [Number(reportsWrites), Number(hasTickingClock)];
+    turnBuffer.set([clock.wall, clock.uptime, signals, ended, ...flags, ...results]);
     writeSync(this.#turns, turnBuffer);
   }
 

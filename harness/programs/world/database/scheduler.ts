@@ -31,6 +31,8 @@ export interface ServerTask {
 /** The kernel's services other than scheduling. */
 export interface Kernel {
   readonly reportsWrites: boolean;
+  /** Whether each reading of the wall clock advances it by a microsecond. */
+  readonly hasTickingClock: boolean;
   /** Handles a record, and returns the reply if it is a request. It may close the scheduler. */
   handle(record: TaskRecord, task: ServerTask): readonly number[] | undefined;
   /** Called after a process has exited and its sockets are closed. */
@@ -44,6 +46,8 @@ export class Scheduler {
   readonly #seed: number;
   readonly #kernel: Kernel;
   readonly #tasks = new Map<number, ServerTask>();
+  /** Tasks whose flush does not complete yet. */
+  readonly #held = new Set<ServerTask>();
   #lastId = 0;
 
   constructor(folder: string, firstPid: number, seed: number, kernel: Kernel) {
@@ -59,12 +63,31 @@ export class Scheduler {
   /** The uptime at which the next timer fires. */
   get until(): number {
     let until = Number.POSITIVE_INFINITY;
-    for (const task of this.#tasks.values()) if (!task.clock) until = Math.min(until, task.until);
+    for (const task of this.#tasks.values())
+      if (!task.clock && !this.#held.has(task)) until = Math.min(until, task.until);
     return until;
   }
 
   get flushes(): number {
-    return [...this.#tasks.values()].filter(({ reason }) => reason === 'flush').length;
+    return this.#flushing.length;
+  }
+
+  get #flushing(): readonly ServerTask[] {
+    return [...this.#tasks.values()].filter(({ reason }) => reason === 'flush');
+  }
+
+  /** True if a task waits for a flush that is not held. */
+  get isFlushing(): boolean {
+    return this.#flushing.some((task) => !this.#held.has(task));
+  }
+
+  /** Keeps the current flushes from completing until the returned function is called. */
+  holdFlushes(): () => void {
+    const tasks = this.#flushing.filter((task) => !this.#held.has(task));
+    for (const task of tasks) this.#held.add(task);
+    return () => {
+      for (const task of tasks) this.#held.delete(task);
+    };
   }
 
   has(task: ServerTask): boolean {
@@ -90,19 +113,20 @@ export class Scheduler {
   }
 
   /**
-   * Runs a task that is ready, and returns whether there was one. The order is a hash of the time and the task, so a
+   * Runs a task that is ready, if there is one, and returns it. The order is a hash of the time and the task, so a
    * turn in which nothing happens does not change the order of the others.
    */
-  runNext(): boolean {
+  runNext(): ServerTask | undefined {
     const { uptime } = this.clock;
     const ready = [...this.#tasks.values()].filter(
-      (task) => task.isReady || (!task.clock && task.until <= uptime),
+      (task) => (task.isReady || (!task.clock && task.until <= uptime)) && !this.#held.has(task),
     );
-    if (ready.length === 0) return false;
+    if (ready.length === 0) return undefined;
     const rankOf = ({ id, clock }: ServerTask) =>
       clock ? -1 : hashOf(`${id} ${uptime}`, this.#seed);
-    this.#run(ready.reduce((a, b) => (rankOf(b) < rankOf(a) ? b : a)));
-    return true;
+    const next = ready.reduce((a, b) => (rankOf(b) < rankOf(a) ? b : a));
+    this.#run(next);
+    return next;
   }
 
   close(): void {
@@ -133,14 +157,16 @@ export class Scheduler {
   #run(task: ServerTask, ended = 0): void {
     const { signals, clock = this.clock, fifos } = task;
     const { reportsWrites } = this.#kernel;
+    // The simulator's own queries must not change the times that programs see.
+    const hasTickingClock = this.#kernel.hasTickingClock && task.clock === undefined;
     Object.assign(task, { isReady: false, signals: 0, channels: [] });
     const seed = hashOf(`task ${task.id}`, this.#seed);
-    fifos.send({ clock, signals, ended, reportsWrites, results: [seed] });
+    fifos.send({ clock, signals, ended, reportsWrites, hasTickingClock, results: [seed] });
     for (let records = fifos.receive(); records.length > 0; records = fifos.receive()) {
       for (const record of records) {
         const results = this.#handle(record, task);
         if (record.kind === 'wait' || !this.has(task)) return;
-        if (results !== undefined) fifos.send({ clock, reportsWrites, results });
+        if (results !== undefined) fifos.send({ clock, reportsWrites, hasTickingClock, results });
       }
     }
     this.#afterExit(task);

@@ -5,6 +5,8 @@
  */
 
 import { DATABASES } from '../../databases/definitions.ts';
+import { mayCommitWithin } from '../../databases/wire/monitor.ts';
+import type { DatabaseMonitor, MonitorExchange } from '../../databases/wire/wire.ts';
 import { WIRES } from '../../databases/wire/wires.ts';
 import { STATEMENTS_FINISH_CLAUSE } from '../../worldMessages.ts';
 import { asSimulator } from '../core/caller.ts';
@@ -91,6 +93,27 @@ export class DatabaseServer implements Kernel {
     this.#runIfListening(() => this.#session.run((monitor) => monitor.promote()));
   }
 
+  administer<Result>(
+    exchange: (monitor: DatabaseMonitor) => MonitorExchange<Result>,
+    done: (result: Result | undefined) => void,
+  ): void {
+    if (this.#program.isTerminated || !this.#connections.isListening) done(undefined);
+    else
+      this.#runIfListening(() => this.#session.run(exchange, (outcome) => done(outcome?.result)));
+  }
+
+  get isFlushing(): boolean {
+    return this.#scheduler.isFlushing;
+  }
+
+  holdFlushes(): () => void {
+    const release = this.#scheduler.holdFlushes();
+    return () => {
+      release();
+      this.#runIfListening(() => {});
+    };
+  }
+
   #runIfListening(action: () => void): void {
     this.#program.world.schedule(this.#program, 0, 'administer', () => {
       if (!this.#connections.isListening) return;
@@ -101,6 +124,11 @@ export class DatabaseServer implements Kernel {
 
   get reportsWrites(): boolean {
     return this.#machine.disk.reportsWrites;
+  }
+
+  /** In Redis, the thread that serves programs also serves the simulator. */
+  get hasTickingClock(): boolean {
+    return SERVER_PROFILES[this.#machine.config.kind].hasOwnTasks;
   }
 
   handle({ kind, a, b, text }: TaskRecord, task: ServerTask): readonly number[] | undefined {
@@ -156,7 +184,15 @@ export class DatabaseServer implements Kernel {
   /** The monitor comes first, so that it sees the state after each turn. New input comes last. */
   #takeTurn(): boolean {
     this.#observer.betweenTurns();
-    return this.#session.advance() || this.#scheduler.runNext() || this.#links.feed();
+    return this.#session.advance() || this.#runTask() || this.#links.feed();
+  }
+
+  /** A commit within a procedure has no reply, and may have no flush. */
+  #runTask(): boolean {
+    const task = this.#scheduler.runNext();
+    if (task && !task.clock && this.#connections.statements.some(mayCommitWithin))
+      this.#observer.requestEvaluation();
+    return task !== undefined;
   }
 
   #setClock(): void {

@@ -6,7 +6,7 @@
  * milliseconds.
  */
 
-import type { ProgramWorld, SimProgram, WorldMachine } from '../core/simProgram.ts';
+import type { ProgramWorld, SimProgram, Ticket, WorldMachine } from '../core/simProgram.ts';
 import {
   DATA_RETRY,
   describePacket,
@@ -25,6 +25,7 @@ interface Packet {
   number: number | undefined;
   readonly leavesAt: number;
   readonly arrivesAt: number;
+  readonly ticket: Ticket | undefined;
 }
 
 export interface KeepAlive {
@@ -120,14 +121,15 @@ export class Endpoint {
       ? Math.max(1, Math.ceil((bytes.length * split.by) / 100))
       : bytes.length;
     const gap = to === this.#machine ? LOOPBACK_GAP_MS : PACKET_GAP_MS;
+    const ticket = this.#world.gate?.onSend(this, this.#peer as Endpoint, bytes);
     for (let start = 0; start < bytes.length; ) {
       const end = Math.min(start + MAX_READ, start < splitOffset ? splitOffset : bytes.length);
-      this.#send(bytes.subarray(start, end), start === 0 ? 0 : gap);
+      this.#send(bytes.subarray(start, end), start === 0 ? 0 : gap, ticket);
       start = end;
     }
   }
 
-  #send(payload: Payload, gap = 0): void {
+  #send(payload: Payload, gap = 0, ticket?: Ticket): void {
     const [world, machine, to] = [this.#world, this.#machine, this.peerMachine];
     if (to === undefined) return;
     const { step, time } = world;
@@ -143,7 +145,17 @@ export class Endpoint {
     this.#leavesAt = Math.max(this.#leavesAt, time) + gap;
     const delay = Math.max(this.#arrivesAt - time, latencyOf(world, machine, to)) + gap;
     this.#arrivesAt = world.schedule(undefined, delay, '', this.#onArrival).time;
-    this.#inFlight.push({ payload, number, leavesAt: this.#leavesAt, arrivesAt: this.#arrivesAt });
+    this.#inFlight.push({
+      payload,
+      number,
+      leavesAt: this.#leavesAt,
+      arrivesAt: this.#arrivesAt,
+      ticket,
+    });
+  }
+
+  resume(): void {
+    this.#onArrival();
   }
 
   /** A packet that meets an outage holds up all later ones until its retransmission. */
@@ -171,7 +183,8 @@ export class Endpoint {
   #deliver(): void {
     const [packets, peer, { time }] = [this.#inFlight, this.#peer as Endpoint, this.#world];
     let count = 0;
-    while (count < packets.length && (packets[count] as Packet).arrivesAt <= time) count++;
+    const isDue = ({ arrivesAt, ticket }: Packet): boolean => arrivesAt <= time && !ticket?.isHeld;
+    while (count < packets.length && isDue(packets[count] as Packet)) count++;
     for (const packet of packets.splice(0, count)) peer.#receive(packet);
   }
 

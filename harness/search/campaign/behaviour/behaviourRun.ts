@@ -52,6 +52,8 @@ export interface BehaviourOutcome {
   /** Coverage counts of described programs, if the behaviour is part of a campaign. */
   readonly exercised?: ExerciseCounts | undefined;
   readonly aimed?: AimCounts | undefined;
+  /** Plain data for the systematic search that planned the behaviour. */
+  readonly feedback?: unknown;
   /** The number of requests checked against the application that the hosts run (B6). */
   readonly requests: number;
   /** The result of checking the client history, or `undefined` if there were no clients. */

@@ -33,6 +33,8 @@ type ExercisedTable =
   /** By query: how often it had a new result, and how often it could not be evaluated. */
   | 'results'
   | 'skipped'
+  /** By {@link errorKey} of a reason and the name of a table or field that was not compared. */
+  | 'uncompared'
   /** By {@link errorKey}. */
   | 'errors'
   /** By `file:line:column name`: 0 for a function that never ran. */
@@ -174,6 +176,27 @@ export const missedGoals = (goals: readonly string[]): readonly CoverageGap[] =>
 /** Formats all gaps as one line. */
 export const formatGaps = (gaps: readonly CoverageGap[]): string =>
   gaps.map(({ text }) => text).join('; ');
+
+/** How many names of tables and fields are listed for one reason. */
+const MAX_UNCOMPARED = 12;
+
+/** The names of the tables and fields that were not compared, by reason. */
+export function uncomparedIn({ uncompared = {} }: ExerciseCounts = {}): Record<string, string[]> {
+  const byReason: Record<string, string[]> = {};
+  for (const key of Object.keys(uncompared).sort()) {
+    const [reason = '', ...name] = key.split('\n');
+    byReason[reason] ??= [];
+    byReason[reason].push(name.join('\n'));
+  }
+  return byReason;
+}
+
+export const formatUncompared = (exercised: ExerciseCounts | undefined): readonly string[] =>
+  Object.entries(uncomparedIn(exercised)).map(([reason, names]) => {
+    const rest = names.length - MAX_UNCOMPARED;
+    const more = rest > 0 ? ` and ${showCount(rest)} more; --json lists all` : '';
+    return `Not compared (${reason}): ${names.slice(0, MAX_UNCOMPARED).join(', ')}${more}.`;
+  });
 
 /** The functions of the user's own files that ran in no behaviour, by file and line. */
 export const functionsNeverRun = (exercised: ExerciseCounts = {}): readonly string[] =>

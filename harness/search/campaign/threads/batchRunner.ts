@@ -14,7 +14,7 @@ import type { StopFlag } from './stopFlag.ts';
 export interface BatchJob
   extends Pick<
     BatchRequest,
-    'options' | 'seed' | 'runs' | 'known' | 'again' | 'aimed' | 'repeatsFirst'
+    'options' | 'seed' | 'runs' | 'known' | 'again' | 'planned' | 'aimed' | 'repeatsFirst'
   > {
   /** The name of a built-in system, or the absolute path of a user's module. */
   readonly system: string;

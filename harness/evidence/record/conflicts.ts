@@ -1,0 +1,81 @@
+/**
+ * # The statements of a race, among the many that an ORM sends
+ *
+ * Two statements conflict if different sessions send them, both name one table, and one writes. Tables and columns that
+ * differ from a serial order come first.
+ */
+import { accessOf } from './accesses.ts';
+import type { BehaviourRecord, RecordedStatement } from './record.ts';
+
+/** Weights, each of which outranks the sum of those after it. */
+const WEIGHTS = { violating: 32, failed: 16, column: 8, table: 4, conflict: 2, write: 1 };
+
+const sessionOf = ({ client, connection }: RecordedStatement): string =>
+  client === undefined ? `connection ${connection}` : `client ${client}`;
+
+function scoresOf(
+  { refusal: violation, connections = [] }: BehaviourRecord,
+  statements: readonly RecordedStatement[],
+): ReadonlyMap<RecordedStatement, number> {
+  const accesses = statements.map((statement) => ({
+    statement,
+    ...accessOf(statement.text, connections[statement.connection]?.kind === 'redis'),
+  }));
+  const sessionsByTable = new Map<string, Map<string, boolean>>();
+  for (const { statement, tables, writes } of accesses) {
+    for (const table of tables) {
+      const sessions = sessionsByTable.get(table) ?? new Map<string, boolean>();
+      sessions.set(sessionOf(statement), writes || sessions.get(sessionOf(statement)) === true);
+      sessionsByTable.set(table, sessions);
+    }
+  }
+  const scores = accesses.map(({ statement, tables, writes }) => {
+    const { text, step, result, waits } = statement;
+    const differing = (violation?.differing ?? []).filter(({ table }) =>
+      tables.includes(table.split('.').at(-1)?.toLowerCase() ?? ''),
+    );
+    const mentioned = `${text} ${result?.text}`.toLowerCase();
+    const features: Record<keyof typeof WEIGHTS, boolean> = {
+      violating: [step, result?.step].includes(violation?.step ?? -1),
+      failed: result?.outcome === 'error' || waits.length > 0,
+      column: differing.some(({ columns }) =>
+        columns.some((each) => mentioned.includes(each.toLowerCase())),
+      ),
+      table: differing.length > 0,
+      conflict: tables.some((table) =>
+        [...(sessionsByTable.get(table) ?? [])].some(
+          ([session, other]) => session !== sessionOf(statement) && (writes || other),
+        ),
+      ),
+      write: writes,
+    };
+    const score = Object.entries(WEIGHTS).reduce(
+      (sum, [name, weight]) => sum + weight * Number(Reflect.get(features, name)),
+      0,
+    );
+    return [statement, score] as const;
+  });
+  return new Map(scores.filter(([, score]) => score > WEIGHTS.write));
+}
+
+/** Selects up to `max` statements, each with the beginning and the end of its transaction. */
+export function conflictingStatements(
+  record: BehaviourRecord,
+  transactions: readonly (readonly RecordedStatement[])[],
+  max: number,
+): ReadonlySet<RecordedStatement> {
+  const transactionOf = new Map(transactions.flatMap((all) => all.map((each) => [each, all])));
+  const ranked = [...scoresOf(record, [...transactionOf.keys()])].sort(
+    ([a, first], [b, second]) => second - first || a.step - b.step,
+  );
+  // If the differences point to some statements, mere conflicts would only distract.
+  const isNarrow = ranked.some(([, score]) => score & WEIGHTS.table);
+  const selected = new Set<RecordedStatement>();
+  for (const [statement, score] of ranked) {
+    const transaction = transactionOf.get(statement) ?? [];
+    const part = [statement, ...transaction.slice(0, 1), ...transaction.slice(-1)];
+    if (new Set([...selected, ...part]).size > max || (isNarrow && score < WEIGHTS.table)) break;
+    for (const each of part) selected.add(each);
+  }
+  return selected;
+}

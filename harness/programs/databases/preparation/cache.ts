@@ -1,0 +1,61 @@
+/** # The account's cache of compiled libraries and prepared data */
+import * as fs from 'node:fs';
+import { homedir } from 'node:os';
+import { dirname, isAbsolute, join } from 'node:path';
+
+/** True if only this account and root can modify the path or any of its parent folders. */
+function isPrivate(path: string, isParent = false): boolean {
+  const { uid, gid, mode } = fs.statSync(path);
+  const isSticky = isParent && (mode & 0o1000) !== 0;
+  // Many systems create a private group for each account, with gid equal to uid, and grant it write access.
+  const writers = isParent && gid === uid ? 0o002 : 0o022;
+  if ((uid !== 0 && uid !== process.getuid?.()) || (mode & writers && !isSticky)) return false;
+  return path === dirname(path) || isPrivate(dirname(path), true);
+}
+
+function cacheFolder(): string | undefined {
+  try {
+    const cacheHome = process.env['XDG_CACHE_HOME'] ?? '';
+    const folder = join(isAbsolute(cacheHome) ? cacheHome : join(homedir(), '.cache'), 'ironfleet');
+    fs.mkdirSync(folder, { recursive: true, mode: 0o700 });
+    const real = fs.realpathSync(folder);
+    return isPrivate(real) ? real : undefined;
+  } catch {
+    return undefined;
+  }
+}
+
+/** Returns the path of a cached file, unless it is missing or another account could have changed it. */
+export function cachedFile(name: string): string | undefined {
+  const folder = cacheFolder();
+  const path = folder && join(folder, name);
+  return path && fs.existsSync(path) && isPrivate(path) ? path : undefined;
+}
+
+/** Atomic, so that concurrent commands see all of the file or nothing. */
+export function storeInCache(name: string, bytes: Uint8Array): void {
+  const folder = cacheFolder();
+  if (folder === undefined) return;
+  const partial = join(folder, `${name}.${crypto.randomUUID()}`);
+  try {
+    fs.writeFileSync(partial, bytes, { mode: 0o700, flush: true });
+    fs.renameSync(partial, join(folder, name));
+  } catch {
+    // A cache that is full or read-only costs only time.
+    if (fs.existsSync(partial)) fs.rmSync(partial);
+  }
+}
+
+/** Removes all but the `count` latest files whose names begin with `prefix`. */
+export function trimCache(prefix: string, count: number): void {
+  const folder = cacheFolder();
+  if (folder === undefined) return;
+  const timeOf = (path: string): number =>
+    fs.statSync(path, { throwIfNoEntry: false })?.mtimeMs ?? 0;
+  const files = fs
+    .readdirSync(folder)
+    .filter((name) => name.startsWith(prefix))
+    .map((name) => ({ path: join(folder, name), time: timeOf(join(folder, name)) }))
+    .sort((a, b) => b.time - a.time);
+  for (const { path } of files.slice(count)) fs.rmSync(path, { force: true });
+}

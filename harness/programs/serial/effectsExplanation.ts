@@ -1,0 +1,86 @@
+/** # Explains how the effects of requests differ from those of a serial order */
+import { plural } from '../../../impl/commandLine/counts.ts';
+import { show } from '../../../spec/framework/difference.ts';
+import type { TableDifference } from './outcomes.ts';
+
+const MAX_TABLES = 4;
+/** Limits on the rows of a table that are shown, and on those that are searched for a row's counterpart. */
+const MAX_ROWS = 2;
+const MAX_SEARCHED_ROWS = 100;
+const MAX_ROW_LENGTH = 120;
+
+type Row = Readonly<Record<string, unknown>>;
+
+const pick = (row: Row, columns: readonly string[]): Row =>
+  Object.fromEntries(columns.map((column) => [column, row[column]]));
+
+/** Pairs each of the first extra rows with the most similar missing one. */
+function changedRows({ extra, missing, mask }: TableDifference) {
+  const candidates: Row[] = missing.slice(0, MAX_SEARCHED_ROWS).map(Object);
+  return extra.slice(0, Math.min(MAX_ROWS, missing.length)).flatMap((each) => {
+    const row: Row = Object(each);
+    const columnsOf = (other: Row): readonly string[] =>
+      Object.keys({ ...row, ...other }).filter(
+        (column) =>
+          mask.child(column).keyOf(row[column]) !== mask.child(column).keyOf(other[column]),
+      );
+    const expected = candidates.sort((a, b) => columnsOf(a).length - columnsOf(b).length).shift();
+    return expected === undefined ? [] : { row, expected, columns: columnsOf(expected) };
+  });
+}
+
+/** Empty if the number of rows differs. */
+export const differingColumns = (table: TableDifference): readonly string[] =>
+  table.extra.length === table.missing.length
+    ? [...new Set(changedRows(table).flatMap(({ columns }) => columns))]
+    : [];
+
+const formatRows = (rows: readonly unknown[]): string =>
+  rows
+    .slice(0, MAX_ROWS)
+    .map((row) => show(row, MAX_ROW_LENGTH))
+    .join(', ') + (rows.length > MAX_ROWS ? ', …' : '');
+
+const NOUNS = { rows: 'row', 'expiring keys': 'expiring key', calls: 'call' };
+
+function formatTable(table: TableDifference): readonly string[] {
+  const { name, kind, extra, missing } = table;
+  if (extra.length === table.missing.length) {
+    const lines = changedRows(table).map(({ row, expected, columns }) => {
+      const [key] = Object.keys(row).filter((column) => !columns.includes(column));
+      const where = key === undefined ? '' : ` where ${key} is ${show(row[key], 40)}`;
+      return `${name} has ${formatRows([pick(row, columns)])} instead of ${formatRows([pick(expected, columns)])}${where}.`;
+    });
+    return extra.length > MAX_ROWS
+      ? [...lines, `${name} differs in ${plural(extra.length - MAX_ROWS, 'more row')}.`]
+      : lines;
+  }
+  const details = (rows: readonly unknown[]): string =>
+    show(rows[0]) === '{}' ? '' : `: ${formatRows(rows)}`;
+  return [
+    ...(extra.length > 0
+      ? [`${name} has ${plural(extra.length, `extra ${NOUNS[kind]}`)}${details(extra)}.`]
+      : []),
+    ...(missing.length > 0
+      ? [`${name} lacks ${plural(missing.length, NOUNS[kind])}${details(missing)}.`]
+      : []),
+  ];
+}
+
+export function formatTables(tables: readonly TableDifference[]): readonly string[] {
+  const others = tables.slice(MAX_TABLES).map(({ name }) => name);
+  return [
+    ...tables.slice(0, MAX_TABLES).flatMap(formatTable),
+    ...(others.length > 0 ? [`${plural(others.length, 'more table')} too: ${show(others)}.`] : []),
+  ];
+}
+
+export function formatIgnoreHint(tables: readonly TableDifference[]): string {
+  const names = tables.slice(0, MAX_TABLES).flatMap((table) => {
+    const columns = differingColumns(table);
+    return columns.length === 1 && table.kind === 'rows'
+      ? `${table.name}.${columns[0]}`
+      : table.name;
+  });
+  return `If that is harmless, as in a log, add to \`requests\`: ignore: [${names.map((name) => `'${name}'`).join(', ')}]`;
+}

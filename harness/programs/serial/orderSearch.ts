@@ -1,0 +1,236 @@
+/**
+ * # The systematic search over the orders of `requests`
+ *
+ * It tries all orders with one preemption, as CHESS does (Musuvathi and Qadeer, PLDI 2007): of each request alone, which
+ * can race with the work that it starts, and of each pair. Each run reports its choices, and each alternative to one of
+ * them is another order. A preemption before a conflicting statement is tried first.
+ *
+ * Then come triples and further preemptions, but only before conflicting statements. That reduction misses races in a
+ * program's memory and within a statement, so the verdict claims nothing for it.
+ */
+import { plural, showCount } from '../../../impl/commandLine/counts.ts';
+import type { TestCase } from '../../search/campaign/services.ts';
+import type { SystematicSearch } from '../../search/campaign/systematicSearch.ts';
+import { NO_FAULTS } from '../../simulation/faults/faults.ts';
+import type { DeploymentScenario, GateOrder } from '../scenario.ts';
+import { ORDER_FEEDBACK, type OrderFeedback } from './orderFeedback.ts';
+import { BURST_SIZE, RETRY_MS, scenarioOf } from './requestPlan.ts';
+import type { RequestsDescription } from './requests.ts';
+import { type Call, type Job, JobQueue, PRIORITY, type Task } from './searchQueue.ts';
+
+/** How long a killed program stays down. */
+const DOWN_MS = 200;
+/** Further jobs of the reduction are dropped while this many wait. */
+const MAX_QUEUED = 20_000;
+
+export interface SearchedDeployment {
+  readonly requests: RequestsDescription;
+  readonly counts: DeploymentScenario['counts'];
+  /** The number of copies of the server. */
+  readonly copies: number;
+  /** The programs that are killed, or undefined if crashes are not tried. */
+  readonly victims: readonly string[] | undefined;
+}
+
+/** The lists of `size` numbers from `first` up to `count`, in ascending order and with repetition. */
+function* multisets(count: number, size: number, first = 0): Generator<readonly number[]> {
+  if (size === 0) yield [];
+  else
+    for (let index = first; index < count; index++)
+      for (const rest of multisets(count, size - 1, index)) yield [index, ...rest];
+}
+
+export class OrderSearch implements SystematicSearch {
+  readonly #deployment: SearchedDeployment;
+  readonly #seed: number;
+  readonly #queue = new JobQueue();
+  /** The jobs that were taken and have no feedback yet, oldest first. */
+  readonly #running: Job[] = [];
+  readonly #tasks: Task[] = [];
+  /** By index in `concurrent`. */
+  readonly #sleeps = new Map<number, number[]>();
+  readonly #triples: Iterator<readonly number[]>;
+
+  constructor(deployment: SearchedDeployment, seed: number) {
+    this.#deployment = deployment;
+    this.#seed = seed;
+    const { length } = deployment.requests.concurrent;
+    const pairs = [...multisets(length, 2)].flatMap((indexes) => this.#placementsOf(indexes));
+    for (const calls of pairs) {
+      // Requests that take turns show most races in one run.
+      const priority = calls[0]?.index === calls[1]?.index ? PRIORITY.first : PRIORITY.early;
+      this.#add(this.#task('further', calls), priority, { switches: [], alternates: true });
+    }
+    for (let index = 0; index < length; index++)
+      this.#add(this.#task('alone', [{ index, copy: 0 }]), PRIORITY.first);
+    for (const calls of pairs) this.#add(this.#task('pair', calls), PRIORITY.conflict);
+    this.#triples = multisets(length, 3);
+  }
+
+  /** Requests may race through the memory of one copy of the server, or because two copies do not share it. */
+  #placementsOf(indexes: readonly number[]): readonly (readonly Call[])[] {
+    const { copies } = this.#deployment;
+    const spread = indexes.map((index, position) => ({ index, copy: position % copies }));
+    return copies === 1 ? [spread] : [spread, indexes.map((index) => ({ index, copy: 0 }))];
+  }
+
+  #task(kind: Task['kind'], calls: readonly Call[]): Task {
+    const task = { kind, calls, added: 0, passed: 0, isTruncated: false };
+    this.#tasks.push(task);
+    return task;
+  }
+
+  #add(
+    task: Task,
+    priority: number,
+    order: GateOrder = { switches: [] },
+    rest: Partial<Job> = {},
+  ): void {
+    task.added++;
+    this.#queue.push({ task, priority, order, preemptions: 0, ...rest });
+  }
+
+  get needsFeedback(): boolean {
+    return this.#running.some(({ priority }) => priority < this.#queue.nextPriority);
+  }
+
+  take(count: number): readonly TestCase<DeploymentScenario>[] {
+    if (this.#queue.nextPriority >= PRIORITY.reduced && this.#queue.size < MAX_QUEUED) {
+      const { value: indexes } = this.#triples.next();
+      for (const calls of indexes ? this.#placementsOf(indexes) : [])
+        this.#add(this.#task('further', calls), PRIORITY.reduced);
+    }
+    const jobs = this.#queue.take(count);
+    this.#running.push(...jobs);
+    const plan = { seed: this.#seed | 0, steps: 1, faults: NO_FAULTS };
+    return jobs.map((job) => ({ config: this.#scenarioOf(job), plan }));
+  }
+
+  #scenarioOf({ task: { kind, calls }, order, crash, aloneMs = 0 }: Job): DeploymentScenario {
+    const { requests, counts } = this.#deployment;
+    const programs = { counts, leftOut: [] };
+    const sent = calls.map((request) => ({ request }));
+    if (kind === 'burst') return { ...scenarioOf(requests, programs, sent), burst: { aloneMs } };
+    if (crash !== undefined) {
+      const repeated = sent.map((call) => ({ ...call, round: 1, wait: RETRY_MS }));
+      const faults = [{ kind: 'crash', at: 0, for: DOWN_MS, by: 0, ...crash } as const];
+      return { ...scenarioOf(requests, programs, [...sent, ...repeated]), order, faults };
+    }
+    // The sleeps are known by now, since no pair is taken before every single request has run.
+    const isKnown = kind !== 'alone' && !order.alternates;
+    const sleeps = calls.map(({ index }) => this.#sleeps.get(index) ?? []);
+    return {
+      ...scenarioOf(requests, programs, sent),
+      order: isKnown ? { ...order, sleeps } : order,
+    };
+  }
+
+  record(reported: unknown): void {
+    const job = this.#running.shift();
+    const feedback = ORDER_FEEDBACK.safeParse(reported).data;
+    if (job === undefined || feedback === undefined) return;
+    const { task, order } = job;
+    task.passed++;
+    task.isTruncated ||= feedback.isTruncated;
+    if (task.kind === 'burst' || task.kind === 'crash' || order.alternates) return;
+    if (task.kind === 'alone' && order.switches.length === 0) this.#afterAlone(task, feedback);
+    this.#addAlternatives(job, feedback);
+  }
+
+  #afterAlone({ calls: [call] }: Task, { choices, sleeps, responseMs }: OrderFeedback): void {
+    if (call === undefined) return;
+    this.#sleeps.set(call.index, sleeps);
+    if (responseMs === undefined) return;
+    const burst = this.#task('burst', Array(BURST_SIZE).fill(call));
+    this.#add(burst, PRIORITY.early, undefined, { aloneMs: responseMs });
+    const crashes = this.#task('crash', [call]);
+    for (const [atChoice, { program = '' }] of choices.entries()) {
+      if (this.#deployment.victims?.includes(program))
+        this.#add(crashes, PRIORITY.conflict, undefined, { crash: { atChoice, program } });
+    }
+  }
+
+  /** Adds the orders that leave this one after its last switch. Each order so has exactly one parent. */
+  #addAlternatives(
+    { task, order: { switches }, preemptions }: Job,
+    { choices }: OrderFeedback,
+  ): void {
+    const started = new Set<number>();
+    let current: number | undefined;
+    for (const [at, { alternatives, request, conflicts }] of choices.entries()) {
+      const cost = preemptions + Number(alternatives[0] === current);
+      for (const [to, other] of alternatives.entries()) {
+        if (to === 0 || at <= (switches.at(-1)?.at ?? -1)) continue;
+        // Alone, the alternatives are parts of one request. With others, those stay in their default order.
+        if (task.kind !== 'alone' && (other === request || isMirrored(task.calls, other, started)))
+          continue;
+        const isLikely = cost === 0 || conflicts.includes(other);
+        const isRequired = task.kind !== 'further' && cost <= 1;
+        const order = { switches: [...switches, { at, to }] };
+        if (isRequired)
+          this.#add(task, isLikely ? PRIORITY.conflict : PRIORITY.other, order, {
+            preemptions: cost,
+          });
+        else if (isLikely && task.kind !== 'alone' && this.#queue.size < MAX_QUEUED)
+          this.#add(this.#furtherTaskOf(task), PRIORITY.reduced, order, { preemptions: cost });
+      }
+      started.add(request);
+      current = request;
+    }
+  }
+
+  #furtherTaskOf(task: Task): Task {
+    if (task.kind === 'further') return task;
+    task.further ??= this.#task('further', task.calls);
+    return task.further;
+  }
+
+  summary(behaviours: number): readonly string[] {
+    const of = (...kinds: readonly Task['kind'][]) => {
+      const tasks = this.#tasks.filter(({ kind }) => kinds.includes(kind));
+      const passed = tasks.reduce((sum, task) => sum + task.passed, 0);
+      return { passed, left: tasks.reduce((sum, task) => sum + task.added, 0) - passed, tasks };
+    };
+    const orders = of('alone', 'pair');
+    const crashes = of('crash');
+    const bursts = of('burst');
+    const further = of('further').passed;
+    const random = behaviours - orders.passed - crashes.passed - bursts.passed - further;
+    const isTruncated = orders.tasks.some((task) => task.isTruncated);
+    const subject = 'with at most one preemption, of each request alone and of each pair';
+    const tried = [
+      `${plural(bursts.passed, 'burst')} of ${BURST_SIZE} requests`,
+      ...(this.#deployment.victims ? [plural(crashes.passed, 'crash point')] : []),
+      plural(further, 'further order'),
+      plural(random, 'random timing'),
+    ];
+    const untried = [
+      ...(orders.left > 0 ? [`at least ${showCount(orders.left)} more of those orders`] : []),
+      ...(bursts.left > 0 ? [plural(bursts.left, 'burst')] : []),
+      ...(crashes.left > 0 ? [plural(crashes.left, 'crash point')] : []),
+    ];
+    return [
+      `${orders.left === 0 && !isTruncated ? 'Exhausted: the' : 'Tried'} ${plural(orders.passed, 'order')} ${subject}.`,
+      `Also tried: ${tried.join(', ')}.`,
+      ...(untried.length > 0 ? [`Not tried: ${untried.join(', ')}. Add --runs or --time.`] : []),
+      ...(isTruncated
+        ? ['Not tried: late preemptions in requests that send thousands of statements, or poll.']
+        : []),
+      ...(this.#deployment.victims ? [] : ['Crashes were not tried. Add --faults crash.']),
+    ];
+  }
+}
+
+/** Equal requests start in the order of their clients, since the other order is the same but for their names. */
+const isMirrored = (
+  calls: readonly Call[],
+  request: number,
+  started: ReadonlySet<number>,
+): boolean =>
+  calls.some(
+    ({ index, copy }, earlier) =>
+      earlier < request
+      && !started.has(earlier)
+      && index === calls[request]?.index
+      && copy === calls[request]?.copy,
+  );

@@ -1,0 +1,193 @@
+import { isDeepStrictEqual } from 'node:util';
+import fc from 'fast-check';
+import { expect, test } from 'vitest';
+import { SEQUENCE_OFFSET } from '../databases/wire/contents.ts';
+import { effectsOf } from './effects.ts';
+import { formatIgnoreHint, formatTables } from './effectsExplanation.ts';
+import { type Outcome, OutcomeMasks } from './outcomes.ts';
+
+const stored = (rows: readonly unknown[], rest = {}, omitted = []): Outcome => {
+  const tables = [{ name: 't', rows: JSON.stringify(rows), ...rest }];
+  return {
+    replies: [],
+    effects: effectsOf([{ server: 'db', tables, omitted, hasSequences: true }], []),
+  };
+};
+
+const replied = (body: unknown, status = 200): Outcome => ({
+  replies: [{ name: 'GET /a', reply: { status, compared: { status, body }, text: '' } }],
+  effects: undefined,
+});
+
+function masksOf(one: Outcome, twin: Outcome, lesson: 'all' | 'ids' = 'all'): OutcomeMasks {
+  const masks = new OutcomeMasks();
+  masks.learn(one, twin, lesson);
+  return masks;
+}
+
+test('tables are equal if and only if they are equal as multisets without their generated columns', () => {
+  const value = fc.oneof(fc.nat(2), fc.constantFrom('a', '1', null));
+  const rows = fc.array(fc.record({ a: value, b: value, c: value }), {
+    minLength: 1,
+    maxLength: 3,
+  });
+  const verdicts = new Set<boolean>();
+  fc.assert(
+    fc.property(rows, rows, fc.subarray(['a', 'b', 'c']), (serial, observed, generated) => {
+      let next = 0;
+      const filled = (all) =>
+        all.map((row) => ({
+          ...row,
+          ...Object.fromEntries(generated.map((name) => [name, `id${next++}`])),
+        }));
+      const projected = (all) =>
+        all
+          .map((row) => JSON.stringify(row, (name, each) => (generated.includes(name) ? 0 : each)))
+          .sort();
+      const reference = stored(filled(serial));
+      const masks = masksOf(reference, stored(filled(serial).reverse()));
+      const isSame = masks.differences(stored(filled(observed)), reference).length === 0;
+      expect(isSame).toBe(isDeepStrictEqual(projected(observed), projected(serial)));
+      expect(masks.entries.map(([path]) => path).sort()).toEqual(
+        generated.map((name) => `db.t.${name}`),
+      );
+      verdicts.add(isSame);
+    }),
+    { numRuns: 500 },
+  );
+  expect(verdicts.size).toBe(2);
+});
+
+test.for([
+  [
+    'a time',
+    [
+      { n: 1, at: 5 },
+      { n: 1, at: 6 },
+    ],
+    { n: 1, at: 7 },
+    { n: 2, at: 5 },
+  ],
+  ['a time that is missing', [{ at: 5 }, { at: 6 }], { at: 7 }, { at: null }],
+  [
+    'keys',
+    [
+      { x1: 1, n: 1 },
+      { y2: 1, n: 1 },
+    ],
+    { z3: 1, n: 1 },
+    { z3: 2, n: 1 },
+  ],
+  [
+    'JSON as text',
+    [['{"n":1,"at":5}'], ['{"n":1,"at":6}']],
+    ['{"at":7,"n":1}'],
+    ['{"n":2,"at":5}'],
+  ],
+  ['a page', ['<p>120</p> a/b1==', '<p>120</p> c2'], '<p>120</p> d/e/f=', '<p>110</p> c2'],
+  [
+    'a list that is sorted by ids',
+    [
+      [
+        { id: 'a', n: 1 },
+        { id: 'b', n: 2 },
+      ],
+      [
+        { id: 'c', n: 1 },
+        { id: 'd', n: 2 },
+      ],
+    ],
+    [
+      { id: 'e', n: 2 },
+      { id: 'f', n: 1 },
+    ],
+    [
+      { id: 'e', n: 1 },
+      { id: 'f', n: 1 },
+    ],
+  ],
+  [
+    'a list without ids',
+    [
+      [1, 2],
+      [1, 2],
+    ],
+    [1, 2],
+    [2, 1],
+  ],
+])('a response with %s is compared without what is generated', ([, [one, twin], same, other]) => {
+  const masks = masksOf(replied(one), replied(twin));
+  expect(masks.mismatches(replied(same).replies, replied(one).replies)).toEqual([]);
+  expect(masks.mismatches(replied(other).replies, replied(one).replies)).toEqual([0]);
+});
+
+test('a twin with advanced sequences teaches only ids', () => {
+  const masks = masksOf(
+    stored([{ id: 1, code: 'INV-1', state: 'paid', total: 5 }]),
+    stored([
+      { id: 1 + SEQUENCE_OFFSET, code: `INV-${1 + SEQUENCE_OFFSET}`, state: 'new', total: 0 },
+    ]),
+    'ids',
+  );
+  expect(masks.entries.map(([path]) => path)).toEqual(['db.t.id', 'db.t.code']);
+});
+
+test('a twin with another status teaches nothing else', () => {
+  expect(masksOf(replied({ n: 1 }), replied({ n: 2 }, 404)).entries).toEqual([]);
+});
+
+test.for([
+  ['t', true],
+  ['db', true],
+  ['t.n', true],
+  ['n', true],
+  ['db.*.n', true],
+  ['t.m', false],
+  ['b.t', false],
+  ['(', false],
+])('ignoring %s hides db.t.n: %s', ([pattern, isHidden]) => {
+  const differences = new OutcomeMasks([pattern]).differences(
+    stored([{ n: 1, m: 0 }]),
+    stored([{ n: 2, m: 0 }]),
+  );
+  expect(differences.length === 0).toBe(isHidden);
+});
+
+test('a key that expires may be missing, but not stale', () => {
+  const cache = (values: readonly number[], lifetime = 600_000) =>
+    stored(
+      values.map((value) => ({ value })),
+      { lifetimes: values.map(() => lifetime) },
+    );
+  const count = (observed: Outcome, serial: Outcome) =>
+    new OutcomeMasks().differences(observed, serial).length;
+  expect([count(cache([]), cache([6])), count(cache([5], 900), cache([]))]).toEqual([0, 0]);
+  expect([count(cache([5]), cache([6])), count(cache([5]), cache([]))]).toEqual([1, 1]);
+});
+
+test('a table that one run has not read is not compared', () => {
+  const omitted = stored([], {}, [{ name: 't', reason: 'too large' }]);
+  expect(new OutcomeMasks().differences(stored([{ n: 1 }]), omitted)).toEqual([]);
+});
+
+test.for([
+  ['POST', {}, 2],
+  ['POST', { 'idempotency-key': 'k' }, 1],
+  ['PUT', {}, 1],
+  ['GET', {}, 0],
+])('two equal calls with %s and %j count as %i', ([method, headers, count]) => {
+  const call = { program: 'pay', method, path: '/charge/7?a=1', headers, body: '' };
+  const rows = effectsOf([], [call, call]).tables.flatMap((table) => JSON.parse(table.rows));
+  expect(rows).toEqual(Array(count).fill({ path: '/charge/7', query: { a: '1' } }));
+});
+
+test('the explanation names the columns that differ', () => {
+  const rows = (n: number) =>
+    stored([
+      { id: 1, n: 0 },
+      { id: 2, n, name: 'b' },
+    ]);
+  const tables = new OutcomeMasks().differences(rows(110), rows(120));
+  expect(formatTables(tables)).toEqual(['db.t has {n: 110} instead of {n: 120} where id is 2.']);
+  expect(formatIgnoreHint(tables)).toContain("ignore: ['db.t.n']");
+});

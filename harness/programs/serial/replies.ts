@@ -1,0 +1,126 @@
+/**
+ * # What a response means
+ *
+ * GraphQL and many other APIs report an error with the status 200, and forms report their result by a redirect. The
+ * world's thread loads this module.
+ */
+import { show } from '../../../spec/framework/difference.ts';
+import {
+  type Compare,
+  excerpt,
+  type HttpReply,
+  type ReceivedResponse,
+  type RequestsPart,
+} from './requests.ts';
+
+type Fields = Readonly<Record<string, unknown>>;
+
+const isFields = (value: unknown): value is Fields => typeof value === 'object' && value !== null;
+
+const hasContent = (value: unknown): boolean =>
+  isFields(value)
+    ? Object.keys(value).length > 0
+    : value === true || (typeof value === 'string' && value !== '');
+
+/** An error's code says what happened. Its message may also name the values involved. */
+interface BodyError {
+  readonly code: string | undefined;
+  readonly message: string | undefined;
+}
+
+const firstText = (...values: readonly unknown[]): string | undefined =>
+  values.find((each): each is string => typeof each === 'string' && each !== '');
+
+function describe(error: unknown): BodyError {
+  const [first] = [error].flat();
+  if (!isFields(first)) {
+    const message = firstText(first);
+    return { code: /^[\w.-]+$/.test(message ?? '') ? message : undefined, message };
+  }
+  const { extensions, errorCode, code, __typename: type, message } = first;
+  const number = typeof code === 'number' ? String(code) : undefined;
+  return {
+    code: firstText(Object(extensions).code, errorCode, code, number, type),
+    message: firstText(message),
+  };
+}
+
+function errorInFields(fields: unknown): BodyError | undefined {
+  if (!isFields(fields)) return undefined;
+  const { errors, userErrors, error, errorCode, __typename: type, success, ok, status } = fields;
+  const reported = [errors, userErrors, error].find(hasContent);
+  if (reported !== undefined) return describe(reported === true ? fields : reported);
+  const hasFailed =
+    [success, ok].includes(false)
+    || /^(?:error|fail)$/.test(String(firstText(status)))
+    || (typeof errorCode === 'string' && errorCode !== '')
+    || /Error(?:Result)?$/.test(String(firstText(type)));
+  return hasFailed ? describe(fields) : undefined;
+}
+
+/** Also looks into the results of GraphQL, where a mutation may return an error as data, and into a batch of results. */
+function errorIn(body: unknown): BodyError | undefined {
+  const isResult = (each: unknown): boolean =>
+    isFields(each)
+    && Object.keys(each).every((key) =>
+      /^(?:data|errors?|result|extensions|id|jsonrpc)$/.test(key),
+    );
+  const results = Array.isArray(body) ? body.filter(isResult) : [body];
+  return results
+    .flatMap((result) => [
+      result,
+      ...(isResult(result) ? Object.values(Object(Object(result).data)) : []),
+    ])
+    .map((each) => (Array.isArray(each) ? undefined : errorInFields(each)))
+    .find((error) => error !== undefined);
+}
+
+export const firstLineOf = (error: unknown): string =>
+  (error instanceof Error ? error.message : String(error)).split('\n')[0] ?? '';
+
+function comparedBy(compare: (response: ReceivedResponse) => unknown, response: ReceivedResponse) {
+  const { status } = response;
+  try {
+    const compared = structuredClone(compare(response));
+    if (compared === undefined) throw new Error('it returned undefined');
+    return { compared, text: show(compared, 60) };
+  } catch (thrown) {
+    // A `compare` written for successful responses may throw on an error response.
+    const error = firstLineOf(thrown);
+    return { compared: { status, error }, text: `${status}`, error };
+  }
+}
+
+/** `text` is the body as it was sent, and `compare` is undefined unless the description has one. */
+export function replyOf(
+  response: ReceivedResponse,
+  text: string,
+  part: RequestsPart,
+  compare: Compare | undefined,
+): HttpReply {
+  const { status, headers, body } = response;
+  const error = status < 400 ? errorIn(body) : undefined;
+  const rejection = error && (error.code ?? error.message ?? 'error');
+  const common = { status, ...(rejection !== undefined && { rejection }) };
+  if (part === 'setup' || compare === 'status')
+    return { ...common, compared: status, text: `${status}` };
+  if (typeof compare === 'function')
+    return { ...common, ...comparedBy(compare, response), isExact: true };
+  const location =
+    compare === undefined && status >= 300 && status < 400 ? headers['location'] : undefined;
+  if (location !== undefined)
+    return {
+      ...common,
+      compared: { status, location },
+      text: `${status} to ${excerpt(String(location))}`,
+    };
+  if (compare === 'body' || part === 'after')
+    return { ...common, compared: { status, body }, text: `${status} ${excerpt(text)}`.trim() };
+  if (rejection === undefined) return { ...common, compared: status, text: `${status}` };
+  const compared = { status, error: error?.code ?? true };
+  return {
+    ...common,
+    compared,
+    text: `${status} with the error ${JSON.stringify(excerpt(rejection))}`,
+  };
+}

@@ -1,0 +1,64 @@
+/** # The orders, bursts and crashes that a search has yet to run */
+import type { GateOrder, ScenarioCall } from '../scenario.ts';
+
+export type Call = NonNullable<ScenarioCall['request']>;
+
+/** The runs of one kind with the same requests. */
+export interface Task {
+  readonly kind: 'alone' | 'pair' | 'burst' | 'crash' | 'further';
+  readonly calls: readonly Call[];
+  /** The numbers of its jobs so far, and of those that have passed. */
+  added: number;
+  passed: number;
+  isTruncated: boolean;
+  /** For a pair: the task of its orders with several preemptions. */
+  further?: Task;
+}
+
+/** Lower numbers run first. */
+export const PRIORITY = { first: 0, early: 1, conflict: 2, other: 3, reduced: 4 };
+
+export interface Job {
+  readonly task: Task;
+  readonly priority: number;
+  readonly order: GateOrder;
+  readonly preemptions: number;
+  readonly crash?: { readonly atChoice: number; readonly program: string };
+  /** For a burst. */
+  readonly aloneMs?: number;
+}
+
+/** Tasks of one priority take turns, so that a long request does not use up the campaign. */
+export class JobQueue {
+  size = 0;
+  readonly #levels = Object.values(PRIORITY).map(() => new Map<Task, Job[]>());
+
+  /** Infinite if the queue is empty. */
+  get nextPriority(): number {
+    const priority = this.#levels.findIndex(({ size }) => size > 0);
+    return priority < 0 ? Number.POSITIVE_INFINITY : priority;
+  }
+
+  push(job: Job): void {
+    const level = this.#levels[job.priority];
+    const jobs = level?.get(job.task) ?? [];
+    level?.set(job.task, jobs);
+    jobs.push(job);
+    this.size++;
+  }
+
+  /** Returns up to `count` jobs, all of the next priority. */
+  take(count: number): readonly Job[] {
+    const level = this.#levels[this.nextPriority] ?? new Map<Task, Job[]>();
+    const taken: Job[] = [];
+    // A task that is set again moves to the end, where this loop reaches it again.
+    for (const [task, jobs] of level) {
+      if (taken.length === count) break;
+      taken.push(...jobs.splice(0, 1));
+      level.delete(task);
+      if (jobs.length > 0) level.set(task, jobs);
+    }
+    this.size -= taken.length;
+    return taken;
+  }
+}

@@ -1,0 +1,148 @@
+/**
+ * # Runs requests one after the other
+ *
+ * Each run is a function of its seed and scenario, so caching changes no result. The threads of a campaign share their
+ * runs, because each starts all programs.
+ */
+import {
+  BroadcastChannel,
+  getEnvironmentData,
+  type MessagePort,
+  receiveMessageOnPort,
+  setEnvironmentData,
+  threadId,
+} from 'node:worker_threads';
+import { runIsolated } from '../behaviour.ts';
+import type { ProgramSystem } from '../programSystem.ts';
+import type { DeploymentScenario, ScenarioCall } from '../scenario.ts';
+import type { CancelSignal, Coroutine } from '../worldThread.ts';
+import type { Outcome } from './outcomes.ts';
+import { RequestChecker } from './requestChecker.ts';
+import { scenarioOf, settleOf } from './requestPlan.ts';
+import type { RequestsDescription } from './requests.ts';
+
+/** How one serial order is run. */
+export interface SerialTiming
+  extends Pick<DeploymentScenario, 'latency' | 'clockOffset' | 'advancesSequences'> {
+  readonly seed: number;
+  readonly pauseMs: number;
+}
+
+export type SerialOrder = readonly ScenarioCall['request'][];
+
+/** The limit on the cache, in characters of JSON. */
+const MAX_CACHED_SIZE = 100_000_000;
+/** The size that a run is assumed to have apart from its tables. */
+const BASE_SIZE = 50_000;
+
+const sizeOf = ({ effects }: Outcome): number =>
+  (effects?.tables ?? []).reduce((sum, { rows }) => sum + rows.length, BASE_SIZE);
+
+/** The channel of the threads that descend from the thread `owner`. */
+interface Sharing {
+  readonly owner: number;
+  readonly channel: string;
+}
+
+type CacheEntry = readonly [key: string, outcome: Outcome];
+
+export class SerialRuns {
+  readonly #requests: RequestsDescription;
+  readonly #programs: ProgramSystem<DeploymentScenario>;
+  /** A Map keeps insertion order, so its first key has been unused the longest. */
+  readonly #cache = new Map<string, Outcome>();
+  readonly #sharingKey: string;
+  #cachedSize = 0;
+  #channel: BroadcastChannel | undefined;
+
+  /** `module` is the file of the description. */
+  constructor(
+    requests: RequestsDescription,
+    programs: ProgramSystem<DeploymentScenario>,
+    module: string,
+  ) {
+    this.#requests = requests;
+    this.#programs = programs;
+    this.#sharingKey = `ironfleet shares the serial runs of ${JSON.stringify([module, programs.name])}`;
+    // Only `share` writes the key. In its own thread, the name may belong to another description.
+    const sharing = getEnvironmentData(this.#sharingKey) as Sharing | undefined;
+    if (sharing && sharing.owner !== threadId) this.#join(sharing.channel);
+  }
+
+  /** Shares the runs with the threads that start afterwards. */
+  share(): void {
+    const sharing: Sharing = { owner: threadId, channel: crypto.randomUUID() };
+    setEnvironmentData(this.#sharingKey, sharing);
+    this.#join(sharing.channel);
+  }
+
+  #join(name: string): void {
+    this.#channel?.close();
+    this.#channel = new BroadcastChannel(name);
+    this.#channel.onmessage = (event) => this.#store(...(Object(event).data as CacheEntry));
+    this.#channel.unref();
+  }
+
+  /** A thread receives no events while it runs a batch. */
+  #receive(): void {
+    // Node accepts a BroadcastChannel here, although its types do not.
+    const port = this.#channel as unknown as MessagePort | undefined;
+    for (
+      let entry = port && receiveMessageOnPort(port);
+      entry;
+      entry = port && receiveMessageOnPort(port)
+    )
+      this.#store(...(entry.message as CacheEntry));
+  }
+
+  /** `programs` has the programs that run. */
+  *run(
+    programs: Pick<DeploymentScenario, 'counts' | 'leftOut'>,
+    order: SerialOrder,
+    { seed, pauseMs, ...timing }: SerialTiming,
+    signal: CancelSignal,
+  ): Coroutine<Outcome> {
+    const firstWait = Math.max(pauseMs, settleOf(this.#requests));
+    const calls = order.map((request, round) => ({
+      request,
+      round,
+      wait: round === 0 ? firstWait : pauseMs,
+    }));
+    const scenario = {
+      ...scenarioOf(this.#requests, programs, calls),
+      ...timing,
+      // The gate keeps a request from racing with the work that it starts.
+      ...(pauseMs > 0 && { order: { switches: [] } }),
+    };
+    const key = JSON.stringify([seed, scenario]);
+    this.#receive();
+    const cached = this.#cache.get(key);
+    const outcome = cached ?? (yield* this.#simulate(scenario, seed, signal));
+    if (cached === undefined) this.#channel?.postMessage([key, outcome] satisfies CacheEntry);
+    this.#store(key, outcome);
+    return outcome;
+  }
+
+  #store(key: string, outcome: Outcome): void {
+    const cached = this.#cache.get(key);
+    if (!this.#cache.delete(key)) this.#cachedSize += sizeOf(outcome);
+    this.#cache.set(key, cached ?? outcome);
+    for (const [oldest, each] of this.#cache) {
+      if (this.#cachedSize <= MAX_CACHED_SIZE) break;
+      this.#cache.delete(oldest);
+      this.#cachedSize -= sizeOf(each);
+    }
+  }
+
+  *#simulate(scenario: DeploymentScenario, seed: number, signal: CancelSignal): Coroutine<Outcome> {
+    const { checker, violation } = yield* runIsolated(this.#programs, scenario, seed, signal);
+    const recorder = checker instanceof RequestChecker ? checker : undefined;
+    const completed = recorder?.exchanges('concurrent', 'after') ?? [];
+    const length = scenario.calls.length + (this.#requests.after?.length ?? 0);
+    const replies = Array.from({ length }, (_, index) => ({
+      name: completed[index]?.name ?? '',
+      reply: completed[index]?.reply,
+    }));
+    return { replies, effects: recorder?.effects, violatedClause: violation?.clause };
+  }
+}

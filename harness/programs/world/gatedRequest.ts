@@ -1,0 +1,135 @@
+/**
+ * # The pending work of one request at the gate
+ *
+ * An event belongs to a request if the request began its chain of causes. While the gate prefers another request, the
+ * timers of this one stand still, so that a preemption causes no timeout.
+ */
+import type { GateChoice } from '../worldMessages.ts';
+import type {
+  Channel,
+  ProgramEvent,
+  ProgramWorld,
+  Ticket,
+  WorldMachine,
+} from './core/simProgram.ts';
+
+/** An event that is due later than this is not waited for. */
+const MAX_WORK_MS = 150;
+const MAX_SLEEPS = 32;
+
+/** A packet, a flush or a wait that the gate holds, or has released. */
+export class GateItem implements Ticket {
+  isHeld = true;
+  /** The item whose release led to this one. */
+  parent: GateItem | undefined;
+  /** Items of one channel are released in order. */
+  channel: Channel | undefined;
+  sender: WorldMachine | undefined;
+  /** For a wait: the timer, unless the request waits for something else. */
+  timer: ProgramEvent | undefined;
+  /** For a statement without a result: whether its flush may still become a choice. */
+  mayHoldFlush = false;
+  readonly request: GatedRequest;
+  readonly kind: GateChoice['kind'];
+  readonly receiver: WorldMachine;
+  readonly release: () => void;
+
+  constructor(
+    request: GatedRequest,
+    kind: GateChoice['kind'],
+    receiver: WorldMachine,
+    release: () => void = () => {},
+  ) {
+    this.request = request;
+    this.kind = kind;
+    this.receiver = receiver;
+    this.release = release;
+  }
+}
+
+const isPending = ({ run, program }: ProgramEvent): boolean =>
+  run !== undefined && !program?.isTerminated;
+
+export class GatedRequest {
+  readonly index: number;
+  readonly client: WorldMachine;
+  /** The durations of the timers that have fired. */
+  readonly firedTimers: number[] = [];
+  /** The latest item that was released. */
+  latest: GateItem | undefined;
+  /** The machine that has received the request. */
+  server: WorldMachine | undefined;
+  respondedAt: number | undefined;
+  /** Once this is set, its packets pass. */
+  isFinished = false;
+  readonly #world: ProgramWorld;
+  readonly #events = new Set<ProgramEvent>();
+  /** The timers that stand still, each with its remaining time. */
+  readonly #suspended = new Map<ProgramEvent, number>();
+  /** The durations of the sleeps that it may still wait for. Other timers are timeouts, or retries after a conflict. */
+  readonly #sleeps: number[];
+
+  constructor(world: ProgramWorld, index: number, client: WorldMachine, sleeps: readonly number[]) {
+    this.#world = world;
+    this.index = index;
+    this.client = client;
+    this.#sleeps = [...sleeps];
+  }
+
+  /** True if the server has received the request, and the client has no response yet. */
+  get isInProgress(): boolean {
+    return this.latest !== undefined && this.respondedAt === undefined;
+  }
+
+  /** True if some of its work needs only a moment, such as a packet in flight or a job of the thread pool. */
+  get isBusy(): boolean {
+    const until = this.#world.time + MAX_WORK_MS;
+    return this.#pendingEvents().some(({ phase, time }) => phase !== 'timers' && time < until);
+  }
+
+  #pendingEvents(): readonly ProgramEvent[] {
+    for (const event of this.#events) if (!isPending(event)) this.#events.delete(event);
+    return [...this.#events];
+  }
+
+  #timers(): readonly ProgramEvent[] {
+    return this.#pendingEvents().filter(({ phase }) => phase === 'timers');
+  }
+
+  addEvent(event: ProgramEvent): void {
+    if (!this.isFinished) this.#events.add(event);
+  }
+
+  onRun(event: ProgramEvent, settleMs: number): void {
+    this.#events.delete(event);
+    const { duration, program, time } = event;
+    const isOwn = program?.machine !== this.client && time <= (this.respondedAt ?? time) + settleMs;
+    if (duration !== undefined && isOwn && this.firedTimers.length < MAX_SLEEPS)
+      this.firedTimers.push(duration);
+  }
+
+  /** Returns the earliest timer that is one of its sleeps. Each sleep is returned once. */
+  takeSleep(): ProgramEvent | undefined {
+    const [timer] = this.#timers()
+      .filter(({ duration = -1 }) => this.#sleeps.includes(duration))
+      .sort((a, b) => a.time - b.time);
+    if (timer) this.#sleeps.splice(this.#sleeps.indexOf(timer.duration ?? -1), 1);
+    return timer;
+  }
+
+  suspendTimers(): void {
+    for (const timer of this.#timers()) {
+      if (this.#suspended.has(timer)) continue;
+      this.#suspended.set(timer, timer.time - this.#world.time);
+      this.#world.reschedule(timer, Number.POSITIVE_INFINITY);
+    }
+  }
+
+  /** The timer `sleep` keeps the time at which it was due, and the others their remaining time. */
+  resumeTimers(sleep?: ProgramEvent): void {
+    const { time } = this.#world;
+    for (const [timer, remaining] of this.#suspended)
+      this.#world.reschedule(timer, timer === sleep ? Math.max(time, timer.due) : time + remaining);
+    this.#suspended.clear();
+  }
+}
