@@ -183,12 +183,13 @@ export async function proveGeneratedMutants(options: Options): Promise<void> {
       };
       return { run, close: () => thread.terminate() };
     };
-    await tryAll(
-      all.filter(({ id }) => (id + seed) % every === 0),
-      createRunner,
-      (results) => (json ? JSON.stringify : formatResults)([...results.values()]),
-    );
+    // Few mutants are harmful, so a sample may have none. Then the next one is taken.
+    for (let sample = 0; sample < every && triedProofs === 0; sample++)
+      await tryAll(
+        all.filter(({ id }) => (id + seed + sample) % every === 0),
+        createRunner,
+        (results) => (json ? JSON.stringify : formatResults)([...results.values()]),
+      );
   });
-  if (triedProofs === 0)
-    throw new RangeError('no mutant is harmful, so no proof was tried; lower --every');
+  if (triedProofs === 0) throw new RangeError('no mutant is harmful, so no proof was tried');
 }
