@@ -79,22 +79,31 @@ const comparedColumns = (rows: readonly SessionRow[]): ReadonlySet<string> =>
 
 const FIELD = /(?<=[{ ])(\w+): (?:'(?:[^']|'')*'|[^,}'])*/g;
 
-/** ORMs select every column, so a long result is reduced to the columns that some statement compares or sets. */
-function withoutUnusedFields(text: string, compared: ReadonlySet<string>): string {
+/** In lower case. */
+interface RelevantColumns {
+  /** Some statement compares or sets them. */
+  readonly compared: ReadonlySet<string>;
+  /** They differ from those of a serial order. */
+  readonly differing: ReadonlySet<string>;
+}
+
+/** ORMs select every column, so a long result is reduced to the columns that differ, or else to the compared ones. */
+function withoutUnusedFields(text: string, { compared, differing }: RelevantColumns): string {
   // TypeORM prefixes column names with the entity's name.
-  const isUsed = (name = ''): boolean =>
-    [name, name.replace(/^[A-Z][^_]*_/, '')].some((each) => compared.has(each.toLowerCase()));
+  const isIn = (columns: ReadonlySet<string>, name = ''): boolean =>
+    [name, name.replace(/^[A-Z][^_]*_/, '')].some((each) => columns.has(each.toLowerCase()));
   const names = Array.from(text.matchAll(FIELD), ([, name]) => name);
-  if (text.length <= MAX_UNFILTERED_RESULT || !names.some(isUsed)) return text;
+  const used = [differing, compared].find((columns) => names.some((name) => isIn(columns, name)));
+  if (text.length <= MAX_UNFILTERED_RESULT || used === undefined) return text;
   return text
-    .replace(FIELD, (field, name: string) => (isUsed(name) ? field : '…'))
+    .replace(FIELD, (field, name: string) => (isIn(used, name) ? field : '…'))
     .replace(/…(?:, …)+/g, '…');
 }
 
 const UUID = /\b([\da-f]{4})[\da-f]{4}(?:-[\da-f]{4}){3}-[\da-f]{8}([\da-f]{4})\b/gi;
 
-function textOf({ kind, text, label }: SessionRow, compared: ReadonlySet<string>): string {
-  const filtered = kind === 'result' ? withoutUnusedFields(text, compared) : text;
+function textOf({ kind, text, label }: SessionRow, relevant: RelevantColumns): string {
+  const filtered = kind === 'result' ? withoutUnusedFields(text, relevant) : text;
   const short = elide(
     terminalLine(filtered.replace(UUID, '$1…$2')),
     kind === 'statement' ? MAX_STATEMENT : MAX_OTHER,
@@ -127,10 +136,10 @@ interface Row {
 function rowsOf(record: BehaviourRecord, { headers, rows }: SessionTable): readonly Row[] {
   const sources = sourcesOf(rows);
   const differing = (record.refusal?.differing ?? []).flatMap(({ columns }) => columns);
-  const compared = new Set([
-    ...comparedColumns(rows),
-    ...differing.map((each) => each.toLowerCase()),
-  ]);
+  const relevant = {
+    compared: comparedColumns(rows),
+    differing: new Set(differing.map((each) => each.toLowerCase())),
+  };
   const source = sources.some((each) => each !== '') ? 'sent by' : '';
   return [
     { step: 'step', time: 'ms', cells: headers.map(terminalLine), source },
@@ -138,8 +147,8 @@ function rowsOf(record: BehaviourRecord, { headers, rows }: SessionTable): reado
       const { label = '', number = label, clock = '' } = record.steps[row.step ?? -1] ?? {};
       const cells =
         row.column === undefined
-          ? [textOf(row, compared)]
-          : headers.map((_, column) => (column === row.column ? textOf(row, compared) : ''));
+          ? [textOf(row, relevant)]
+          : headers.map((_, column) => (column === row.column ? textOf(row, relevant) : ''));
       return { step: `${number}`, time: `${clock}`, cells, source: sources[index] ?? '' };
     }),
   ];

@@ -142,6 +142,31 @@ function selectStatements(all: readonly RankedTransaction[]): ReadonlySet<Record
   return selected;
 }
 
+/**
+ * Returns `undefined` if all statements of the requests fit. In a race between requests, the first cause is the step
+ * that sent one, and a package may have lost track of which request sent a statement.
+ */
+function selectByConflict(
+  record: BehaviourRecord,
+  all: readonly RankedTransaction[],
+  firstCause: number,
+): ReadonlySet<RecordedStatement> | undefined {
+  const { boundary, differing } = record.refusal ?? {};
+  const ranks = ['violation', 'foreground', ...(differing ? ['background', 'startup'] : [])];
+  const ranked = all.flatMap(({ rank, transaction }) =>
+    ranks.includes(rank) ? [transaction] : [],
+  );
+  const limit =
+    differing && all.some(({ rank }) => rank === 'background')
+      ? MAX_WITH_BACKGROUND
+      : MAX_STATEMENTS;
+  if (boundary === 'liveness' || ranked.flat().length <= limit) return undefined;
+  const candidates = ranked.filter(
+    (each) => !differing || each.some(({ step }) => step > firstCause),
+  );
+  return conflictingStatements(record, candidates, MAX_STATEMENTS);
+}
+
 /** Describes a step's messages to programs other than databases and clients, such as a request to another service. */
 export function messagesOf(record: BehaviourRecord, index: number): readonly string[] {
   const { steps, packets, participants, connections = [] } = record;
@@ -206,13 +231,7 @@ export function relevantStatements(
   const end = Math.max(violation?.step ?? steps.length - 1, ...causes);
   const before = all.filter(({ step }) => step <= end);
   const transactions = rankTransactions(transactionsOf(before), distances, violation);
-  const ofRequests = transactions
-    .filter(({ rank }) => rank === 'violation' || rank === 'foreground')
-    .map(({ transaction }) => transaction);
-  const isLong = ofRequests.flat().length > MAX_STATEMENTS && violation?.boundary !== 'liveness';
-  const conflicting = isLong
-    ? conflictingStatements(record, ofRequests, MAX_STATEMENTS)
-    : undefined;
+  const conflicting = selectByConflict(record, transactions, Math.min(...causes));
   const selected = conflicting?.size ? conflicting : selectStatements(transactions);
   const statements = before.filter((statement) => selected.has(statement));
   if (statements.length === 0) return undefined;

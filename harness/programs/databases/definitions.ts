@@ -48,8 +48,8 @@ export type PrepareStep =
  */
 interface ServerOptions {
   /**
-   * One step or a list of steps that create the data with which every behaviour starts. They run once for each command,
-   * outside the simulation, against a private server. See {@link PrepareStep}.
+   * One step or a list of steps that create the data with which every behaviour starts. They run outside the
+   * simulation, against a private server: once for each command, unless all are files whose result is cached. See {@link PrepareStep}.
    * @example prepare: [{ command: 'prisma migrate deploy' }, './seed.ts']
    */
   readonly prepare?: PrepareStep | readonly PrepareStep[];

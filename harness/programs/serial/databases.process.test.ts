@@ -1,5 +1,6 @@
 import { expect, test } from 'vitest';
-import { backendWith, serverWith, verdictIn } from '../../testing/backends.ts';
+import { backendWith, deploymentIn, serverWith, verdictIn } from '../../testing/backends.ts';
+import { run } from '../behaviour.ts';
 
 const DRIVERS = {
   postgres: `import pg from 'pg';
@@ -14,7 +15,7 @@ const DRIVERS = {
 
 const SCHEMA = `create table tags (id serial primary key, name text, guard varchar(9) unique, made timestamp(6) default current_timestamp(6));
   create table notes (tag int, state text);
-  create table counters (n int); insert into counters values (0);`;
+  create table counters (n int, changed timestamp(6) null); insert into counters (n) values (0);`;
 
 const HELPERS = `import { Redis } from 'ioredis';
   async function transaction(work) {
@@ -38,7 +39,7 @@ const ROUTES = `{
   async '/logged'() {
     await sql("insert into notes values (1, 'request')");
     const [{ n }] = await sql('select n from counters');
-    return [(await sql(\`update counters set n = n + 1 where n = \${n} returning 1\`)).length > 0 ? 200 : 409];
+    return [(await sql(\`update counters set n = n + 1, changed = now() where n = \${n} returning 1\`)).length > 0 ? 200 : 409];
   },
   async '/long'() {
     const [{ n }] = await sql('select n from counters');
@@ -111,21 +112,21 @@ test.for([
     "concurrent: ['POST /logged'], retryable: [409]",
     {},
     1,
-    /^green: a request that was rejected as `retryable` changed db.notes/,
+    /^green: a request that was rejected as `retryable` changed db.notes [^;]*$/,
   ],
   [
     'a request that races with its own job',
     "concurrent: ['POST /job']",
     { programs: `${REDIS}, worker: './worker.js'` },
     30,
-    /db.notes has {state: "waiting"} instead of {state: "done"}/,
+    /In db.notes where tag is 1, state is "waiting" instead of "done"/,
   ],
   [
     'a lost update in another database of Redis',
     "concurrent: ['POST /cached']",
     { programs: REDIS },
     1,
-    /cache.2.user:\* has {value: {.*visits: "1".* instead of .*visits: "2"/,
+    /In cache.2.user:\*, value.visits is "1" instead of "2"/,
   ],
   [
     'a large table',
@@ -137,6 +138,24 @@ test.for([
 ] as const)('the verdict on %s', async ([, requests, options, runs, verdict]) => {
   expect(await verdictIn(backendFor(requests, options), runs)).toMatch(verdict);
 });
+
+test.for(['postgres', 'mariadb'])(
+  '%s: each statement and result is a choice of its request, also after a flush',
+  async (kind) => {
+    const deployment = await deploymentIn(backendFor("concurrent: ['POST /halves']", { kind }));
+    const [{ config }] = deployment.systematicSearch(1, undefined).take(1);
+    const { choices } = run(deployment, config, 1, undefined).gate;
+    const kindsOf = (index: number) =>
+      choices
+        .filter(({ request }) => request === index)
+        .map((each) => each.kind)
+        .join(' ')
+        .replace(/ (?:wait|flush)/g, '');
+    expect([kindsOf(0), kindsOf(1)]).toEqual(
+      Array(2).fill('request statement message statement message'),
+    );
+  },
+);
 
 test('a crash between two statements is refused, unless they are one transaction', async () => {
   expect(await verdictIn(backendFor("concurrent: ['POST /halves']"), 10, 'crash')).toMatch(
@@ -151,6 +170,6 @@ test('of many statements, the table shows those that conflict', async () => {
     [/select n from/g, /update counters/g, /from tags/g].map((each) => text.match(each)?.length),
   ).toEqual([2, 2, undefined]);
   expect(text).toMatch(
-    /60 that are further from the conflict.*db.counters has {n: 1} instead of {n: 2}/s,
+    /60 that are further from the conflict.*In db.counters where changed is null, n is 1 instead of 2/s,
   );
 });

@@ -1,31 +1,26 @@
 /** # Explains how the effects of requests differ from those of a serial order */
 import { plural } from '../../../impl/commandLine/counts.ts';
-import { show } from '../../../spec/framework/difference.ts';
+import { show, showBoth } from '../../../spec/framework/difference.ts';
 import type { TableDifference } from './outcomes.ts';
 
 const MAX_TABLES = 4;
-/** Limits on the rows of a table that are shown, and on those that are searched for a row's counterpart. */
+/** Limits on the rows of a table that are shown, and on the columns of a changed row. */
 const MAX_ROWS = 2;
-const MAX_SEARCHED_ROWS = 100;
+const MAX_COLUMNS = 3;
 const MAX_ROW_LENGTH = 120;
 
 type Row = Readonly<Record<string, unknown>>;
 
-const pick = (row: Row, columns: readonly string[]): Row =>
-  Object.fromEntries(columns.map((column) => [column, row[column]]));
-
 /** Pairs each of the first extra rows with the most similar missing one. */
 function changedRows({ extra, missing, mask }: TableDifference) {
-  const candidates: Row[] = missing.slice(0, MAX_SEARCHED_ROWS).map(Object);
-  return extra.slice(0, Math.min(MAX_ROWS, missing.length)).flatMap((each) => {
-    const row: Row = Object(each);
-    const columnsOf = (other: Row): readonly string[] =>
-      Object.keys({ ...row, ...other }).filter(
-        (column) =>
-          mask.child(column).keyOf(row[column]) !== mask.child(column).keyOf(other[column]),
-      );
-    const expected = candidates.sort((a, b) => columnsOf(a).length - columnsOf(b).length).shift();
-    return expected === undefined ? [] : { row, expected, columns: columnsOf(expected) };
+  const candidates = [...missing];
+  return extra.slice(0, MAX_ROWS).map((row) => {
+    const [expected] = candidates.splice(candidates.indexOf(mask.closestTo(row, candidates)), 1);
+    return {
+      row: Object(row) as Row,
+      expected: Object(expected) as Row,
+      columns: mask.differingKeys(row, expected),
+    };
   });
 }
 
@@ -43,14 +38,26 @@ const formatRows = (rows: readonly unknown[]): string =>
 
 const NOUNS = { rows: 'row', 'expiring keys': 'expiring key', calls: 'call' };
 
+function formatChangedRow(
+  { name, mask }: TableDifference,
+  { row, expected, columns }: ReturnType<typeof changedRows>[number],
+): string {
+  const changes = columns.slice(0, MAX_COLUMNS).flatMap((column) => {
+    const found = mask.child(column).difference(row[column], expected[column]);
+    if (found === undefined) return [];
+    const [serial, actual] = showBoth(found.expected, found.actual);
+    return `${found.path.slice(name.length + 1)} is ${actual} instead of ${serial}`;
+  });
+  const others = Object.keys(row).filter((column) => !columns.includes(column));
+  const key = others.includes('id') ? 'id' : others[0];
+  const where = key === undefined ? '' : ` where ${key} is ${show(row[key], 40)}`;
+  return `In ${name}${where}, ${changes.join(', and ')}.`;
+}
+
 function formatTable(table: TableDifference): readonly string[] {
   const { name, kind, extra, missing } = table;
   if (extra.length === table.missing.length) {
-    const lines = changedRows(table).map(({ row, expected, columns }) => {
-      const [key] = Object.keys(row).filter((column) => !columns.includes(column));
-      const where = key === undefined ? '' : ` where ${key} is ${show(row[key], 40)}`;
-      return `${name} has ${formatRows([pick(row, columns)])} instead of ${formatRows([pick(expected, columns)])}${where}.`;
-    });
+    const lines = changedRows(table).map((changed) => formatChangedRow(table, changed));
     return extra.length > MAX_ROWS
       ? [...lines, `${name} differs in ${plural(extra.length - MAX_ROWS, 'more row')}.`]
       : lines;

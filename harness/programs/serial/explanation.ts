@@ -2,10 +2,10 @@
 
 import { plural } from '../../../impl/commandLine/counts.ts';
 import { terminalLine } from '../../../impl/commandLine/terminalText.ts';
-import { difference, showBoth } from '../../../spec/framework/difference.ts';
+import { showBoth } from '../../../spec/framework/difference.ts';
 import type { ProgramStep } from '../worldMessages.ts';
 import { formatIgnoreHint, formatTables } from './effectsExplanation.ts';
-import type { Outcome, TableDifference } from './outcomes.ts';
+import type { Outcome, OutcomeMasks, TableDifference } from './outcomes.ts';
 import { type HttpExchange, RETRY_MS } from './requestPlan.ts';
 import { formatIndex, type HttpReply } from './requests.ts';
 
@@ -17,6 +17,7 @@ export interface SerialComparison {
   /** The indexes at which the concurrent and the serial replies differ. */
   readonly mismatches: readonly number[];
   readonly tables: readonly TableDifference[];
+  readonly masks: OutcomeMasks;
 }
 
 const ORDINALS = ['the first', 'the second', 'the third', 'the fourth'];
@@ -45,17 +46,17 @@ function formatConcurrent(exchanges: readonly HttpExchange[]): string {
 }
 
 /** Describes the first difference between two replies, if their truncated texts may hide it. */
-function formatDetail(a: HttpReply | undefined, b: HttpReply | undefined): string {
+function formatDetail(
+  masks: OutcomeMasks,
+  name: string,
+  a: HttpReply | undefined,
+  b: HttpReply | undefined,
+): string {
   if (a === undefined || b === undefined || !(a.text === b.text || a.text.endsWith('…'))) return '';
-  try {
-    const diff = difference(a.compared, b.compared);
-    if (diff === undefined) return '';
-    const [first, second] = showBoth(diff.expected, diff.actual);
-    return ` (${diff.path || 'it'} is ${second}, not ${first})`;
-  } catch {
-    // `compare` may return what `difference` does not support, such as a Date.
-    return '';
-  }
+  const found = masks.difference(name, b, a);
+  if (found === undefined) return '';
+  const [first, second] = showBoth(found.expected, found.actual);
+  return ` (${found.path || 'it'} is ${second}, not ${first})`;
 }
 
 /** `isOnly` is true if the requests have no other order. */
@@ -69,13 +70,13 @@ function formatOrder(order: readonly HttpExchange[], isOnly: boolean): string {
 
 function formatSerial(
   start: string,
-  { order, observed, serial, mismatches, tables }: SerialComparison,
+  { order, observed, serial, mismatches, tables, masks }: SerialComparison,
 ): readonly string[] {
   const outcomes = mismatches.map((index) => {
-    const name = observed[index]?.name;
+    const name = observed[index]?.name ?? '';
     const isRepeated = order.filter((each) => each.name === name).length > 1;
     const subject = isRepeated && index < order.length ? ORDINALS[index] : name;
-    const detail = formatDetail(observed[index]?.reply, serial.replies[index]?.reply);
+    const detail = formatDetail(masks, name, observed[index]?.reply, serial.replies[index]?.reply);
     return `${subject} gets ${serialText(serial, index)}${detail}`;
   });
   const replies = outcomes.length > 0 ? list(outcomes) : 'the responses are the same';
@@ -156,9 +157,10 @@ export function formatInstability(
   observed: readonly HttpExchange[],
   index: number,
   [one, other]: readonly [Outcome, Outcome],
+  masks: OutcomeMasks,
 ): string {
-  const { name, planned } = observed[index] ?? {};
-  const detail = formatDetail(one.replies[index]?.reply, other.replies[index]?.reply);
+  const { name = '', planned } = observed[index] ?? {};
+  const detail = formatDetail(masks, name, one.replies[index]?.reply, other.replies[index]?.reply);
   return [
     `the responses to ${name} (${planned && formatIndex(planned.request)}) differ even if no requests overlap, so they cannot show a race.`,
     `One serial run got ${serialText(one, index)}, and another of the same order got ${serialText(other, index)}${detail}.`,

@@ -5,11 +5,13 @@
  * them is an id, a time or a token, and is left out of comparisons. A mask has one node for each path of a JSON value.
  * All items of a list have one path.
  */
+import type { Difference } from '../../../spec/framework/difference.ts';
 import { without } from '../databases/rows.ts';
 import { SEQUENCE_OFFSET } from '../databases/wire/contents.ts';
 
 /** Deeper values are compared as JSON text. */
 const MAX_DEPTH = 20;
+const MAX_CANDIDATES = 100;
 /** Stands for a masked value, and for all generated keys of an object. */
 const ANY = '*';
 const WORD = /[\p{L}\p{N}_:.+-]+/gu;
@@ -183,6 +185,47 @@ export class Mask {
         : hasAdvancedNumber(texts, twinTexts)
     )
       this.#reason = 'generated';
+  }
+
+  /** Returns the innermost difference between two values that is not masked, if there is one. */
+  difference(actualValue: unknown, expectedValue: unknown): Difference | undefined {
+    if (this.keyOf(actualValue) === this.keyOf(expectedValue)) return undefined;
+    const actual = parsed(actualValue);
+    const expected = parsed(expectedValue);
+    const here = { path: this.path, actual, expected };
+    if (this.#depth >= MAX_DEPTH) return here;
+    if (isFields(actual) && isFields(expected)) {
+      const keys = Object.keys({ ...actual, ...expected }).filter(
+        (key) => !this.#keys.isGenerated(key),
+      );
+      return (
+        keys.map((key) => this.child(key).difference(actual[key], expected[key])).find(Boolean)
+        ?? here
+      );
+    }
+    if (!Array.isArray(actual) || !Array.isArray(expected)) return here;
+    if (actual.length !== expected.length)
+      return { path: `${this.path}.length`, actual: actual.length, expected: expected.length };
+    const mask = this.#itemMask;
+    const keyOf = (item: unknown): string => mask.keyOf(item);
+    const [extra] = without(actual, expected, keyOf);
+    return mask.difference(extra, mask.closestTo(extra, without(expected, actual, keyOf))) ?? here;
+  }
+
+  /** The fields in which two objects differ. */
+  differingKeys(a: unknown, b: unknown): readonly string[] {
+    const [first, second] = [Object(parsed(a)), Object(parsed(b))];
+    return Object.keys({ ...first, ...second }).filter(
+      (key) => this.child(key).keyOf(first[key]) !== this.child(key).keyOf(second[key]),
+    );
+  }
+
+  /** Returns the one of the first candidates that differs in the fewest fields. */
+  closestTo(value: unknown, candidates: readonly unknown[]): unknown {
+    const distances = candidates
+      .slice(0, MAX_CANDIDATES)
+      .map((each) => this.differingKeys(value, each).length);
+    return candidates[distances.indexOf(Math.min(...distances))];
   }
 
   /** Returns a text that is equal for two values if they differ only in what is masked. Null is never masked. */

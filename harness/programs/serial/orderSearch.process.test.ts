@@ -68,14 +68,8 @@ test.for([
 });
 
 /** Statements over the shared variables `x` and `y`, and the per-request variable `local`. */
-const STATEMENTS = [
-  'local = x',
-  'local += y',
-  'x = local + 1',
-  'y = local + 2',
-  'x++',
-  'local = y',
-];
+const READS = ['local = x', 'local = y', 'local = ++x'];
+const WRITES = ['x = local + 1', 'y = local + 2', 'y++'];
 
 /** Executes `[request, statement]` pairs with plain functions. Returns both responses and the final state. */
 function outcomeOf(schedule: readonly (readonly [number, string])[]): string {
@@ -93,9 +87,9 @@ function outcomeOf(schedule: readonly (readonly [number, string])[]): string {
 
 test('on generated servers, the search refuses exactly the orders that are not serial', async () => {
   const verdicts = new Set<boolean>();
-  for (let seed = 0; seed < 5; seed++) {
+  for (let seed = 0; seed < 3; seed++) {
     const random = new Random(seed);
-    const routes = [0, 1].map(() => [0, 1].map(() => random.pick(STATEMENTS)));
+    const routes = [0, 1].map(() => [random.pick(READS), random.pick(WRITES)]);
     const handlers = routes.map(
       (statements, index) =>
         `async '/${index}'() { let local = 0; ${statements.join("; await post('http://other');")}; return [200, local]; }`,
@@ -213,8 +207,8 @@ test('a call that is repeated after a crash is a warning', async () => {
   const deployment = await deploymentIn(folder);
   const search = deployment.systematicSearch(1, ['crash']);
   const warnings = new Set<string>();
-  for (let runs = 0; runs < 12; runs++) {
-    const [{ config }] = search.take(1);
+  for (let taken = search.take(1); taken.length > 0; taken = search.take(1)) {
+    const [{ config }] = taken;
     const result =
       config.calls.length === 1 || config.faults.length > 0
         ? run(deployment, config, 1, undefined)

@@ -181,6 +181,23 @@ test.for([
   expect(rows).toEqual(Array(count).fill({ path: '/charge/7', query: { a: '1' } }));
 });
 
+test('a difference is found within JSON, past generated fields', () => {
+  const body = (ids: string, ...orders: readonly number[]) =>
+    replied({
+      items: orders.map((order, index) => ({ id: ids[index], data: JSON.stringify({ order }) })),
+    });
+  const [serial, observed] = [body('ab', 0, 1), body('ef', 0, 0)].map(
+    ({ replies }) => replies[0].reply,
+  );
+  expect(
+    masksOf(body('ab', 0, 1), body('cd', 0, 1)).difference('GET /a', observed, serial),
+  ).toEqual({
+    path: '.body.items.data.order',
+    actual: 0,
+    expected: 1,
+  });
+});
+
 test('the explanation names the columns that differ', () => {
   const rows = (n: number) =>
     stored([
@@ -188,6 +205,6 @@ test('the explanation names the columns that differ', () => {
       { id: 2, n, name: 'b' },
     ]);
   const tables = new OutcomeMasks().differences(rows(110), rows(120));
-  expect(formatTables(tables)).toEqual(['db.t has {n: 110} instead of {n: 120} where id is 2.']);
+  expect(formatTables(tables)).toEqual(['In db.t where id is 2, n is 110 instead of 120.']);
   expect(formatIgnoreHint(tables)).toContain("ignore: ['db.t.n']");
 });

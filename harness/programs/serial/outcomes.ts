@@ -1,5 +1,6 @@
 /** # Compares the outcomes of two runs, apart from what is generated or ignored */
 import { isDeepStrictEqual } from 'node:util';
+import { type Difference, difference } from '../../../spec/framework/difference.ts';
 import { without } from '../databases/rows.ts';
 import type { Effects, EffectTable } from './effects.ts';
 import { type Lesson, Mask, type MaskReason } from './mask.ts';
@@ -69,6 +70,15 @@ function* changedTables(a: Effects | undefined, b: Effects | undefined) {
   }
 }
 
+function exactDifference(expected: unknown, actual: unknown): Difference | undefined {
+  try {
+    return difference(expected, actual);
+  } catch {
+    // `compare` may return what `difference` does not support, such as a Date.
+    return undefined;
+  }
+}
+
 export class OutcomeMasks {
   readonly #isIgnored: (name: string) => boolean;
   readonly #replies = new Map<string, Mask>();
@@ -120,6 +130,14 @@ export class OutcomeMasks {
   learnEffects(one: Outcome, twin: Outcome, lesson: Lesson): void {
     for (const { name, first, second } of changedTables(one.effects, twin.effects))
       this.#tableMask(name).learn(lastingRowsOf(first), lastingRowsOf(second), lesson);
+  }
+
+  /** Returns the first difference between two replies. Its path is relative to what is compared of them. */
+  difference(name: string, actual: HttpReply, expected: HttpReply): Difference | undefined {
+    if (actual.isExact) return exactDifference(expected.compared, actual.compared);
+    const mask = this.#replyMask(name);
+    const found = mask.difference(actual.compared, expected.compared);
+    return found && { ...found, path: found.path.slice(mask.path.length) };
   }
 
   /** Returns the indexes at which the replies differ. */

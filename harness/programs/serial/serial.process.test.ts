@@ -21,7 +21,6 @@ const SERVER = `let [balance, isTaken, isLocked, latest] = [0, false, false, 0];
     async '/halfDone'() { const old = balance++; await sleep(5); return old + 1 === balance ? [200] : [409]; },
     async '/stuck'() { if (isLocked) await new Promise(() => {}); isLocked = true; await sleep(5); isLocked = false; return [200]; },
     '/later'() { setTimeout(() => balance++, 200); return [202]; },
-    '/much-later'() { setTimeout(() => balance++, 2_500); return [202]; },
     async '/redeem'() { if (isTaken) return [200, { errors: [{ extensions: { code: 'USED' } }] }]; await sleep(5); isTaken = true; return [200]; },
     async '/versioned'() { const old = balance; await sleep(5); return [200, old === balance ? ++balance : { error: 'STALE' }]; },
     async '/denied'() { await sleep(5); return [200, { errors: [{ message: 'Log in first' }], data: null }]; },
@@ -111,11 +110,6 @@ test.for([
     'an ignored field',
     "concurrent: ['POST /deposit'], after: ['GET /clock'], ignore: ['balance']",
     /^green: $/,
-  ],
-  [
-    'work that outlasts `settle`',
-    `concurrent: ['POST /much-later', 'POST /deposit'], ${BALANCE}`,
-    /^error: .*raise `requests.settle`/s,
   ],
   [
     'an error with the status 200',

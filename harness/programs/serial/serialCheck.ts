@@ -108,52 +108,64 @@ export class SerialCheck {
   *#findDifferences(): Coroutine<readonly SerialComparison[] | undefined> {
     const counted = this.#concurrent.filter((each) => !this.#rejected.includes(each));
     const orders = this.#interrupted ? [counted.slice(1), counted] : serialOrders(counted);
-    const [likeliest = []] = orders;
-    if (!(yield* this.#compareAll([likeliest]))) return undefined;
-    // Three or four requests have many orders, and single requests have the same generated fields.
-    for (const order of counted.length > 2 ? counted.map((each) => [each]) : [likeliest]) {
-      yield* this.#learnFromTwin(order);
-      if (counted.length > 2) yield* this.#learnFromSlowTwin(order);
-    }
-    let closest = yield* this.#compareAll(orders);
-    for (const { order } of closest?.slice(0, MAX_TWINNED_ORDERS) ?? []) {
-      if (closest === undefined) break;
-      yield* this.#learnFromTwin(order);
-      yield* this.#learnFromSlowTwin(order);
-      closest = yield* this.#compareAll(orders);
-    }
-    if (closest === undefined) return undefined;
+    const closest = yield* this.#compareWithMasks(orders);
+    if (closest === undefined || this.#tolerates(closest)) return undefined;
     if (counted.length > 1 && !this.#hasCrash) {
       const unpaused = { seed: 1, latency: this.#scenario.latency, pauseMs: 0 };
-      if (!(yield* this.#compareAll(orders, unpaused)))
-        return void this.#checker.warnings.add(PAUSES_WARNING);
+      const others = yield* this.#compareAll(orders, unpaused);
+      if (others === undefined || this.#tolerates(others)) {
+        this.#checker.warnings.add(PAUSES_WARNING);
+        return undefined;
+      }
     }
     for (const comparison of closest.slice(0, MAX_TWINNED_ORDERS))
       yield* this.#requireStable(comparison);
-    return yield* this.#compareAll(orders);
+    return closest.map((each) => ({
+      ...each,
+      tables: each.tables.filter((table) => !this.#warningFor(table)),
+    }));
+  }
+
+  /** Runs twins until an order matches, or until they have nothing more to teach. */
+  *#compareWithMasks(orders: readonly Order[]): Coroutine<SerialComparison[] | undefined> {
+    const [likeliest = []] = orders;
+    if (!(yield* this.#compareAll([likeliest]))) return undefined;
+    // Three or four requests have many orders, and single requests have the same generated fields.
+    for (const order of likeliest.length > 2 ? likeliest.map((each) => [each]) : [likeliest]) {
+      yield* this.#learnFromTwin(order);
+      if (likeliest.length > 2) yield* this.#learnFromSlowTwin(order);
+    }
+    let closest = yield* this.#compareAll(orders);
+    for (const { order } of closest?.slice(0, MAX_TWINNED_ORDERS) ?? []) {
+      for (const learn of [
+        this.#learnFromTwin,
+        this.#learnFromSlowTwin,
+        this.#learnUnstableTables,
+      ]) {
+        yield* learn.call(this, order);
+        closest = yield* this.#compareAll(orders);
+        if (closest === undefined) return undefined;
+      }
+    }
+    return closest;
   }
 
   *#compareAll(
     orders: readonly Order[],
     timing = this.#timing,
   ): Coroutine<SerialComparison[] | undefined> {
+    const masks = this.#masks;
+    const { effects } = this.#checker;
     const all: SerialComparison[] = [];
     for (const order of orders) {
       const serial = yield* this.#run(order, timing);
       const observed = [...order, ...this.#checker.exchanges('after')];
-      const mismatches = this.#masks
+      const mismatches = masks
         .mismatches(observed, serial.replies)
         .filter((index) => observed[index] !== this.#interrupted);
-      const differences = this.#masks.differences(
-        { replies: observed, effects: this.#checker.effects },
-        serial,
-      );
-      const tables = differences.filter((each) => this.#warningFor(each) === undefined);
-      if (mismatches.length + tables.length === 0) {
-        for (const each of differences) this.#checker.warnings.add(this.#warningFor(each) ?? '');
-        return undefined;
-      }
-      all.push({ order, observed, serial, mismatches, tables });
+      const tables = masks.differences({ replies: observed, effects }, serial);
+      if (mismatches.length + tables.length === 0) return undefined;
+      all.push({ order, observed, serial, mismatches, tables, masks });
     }
     // Orders that only swap equal requests share one cached run.
     return all
@@ -161,6 +173,17 @@ export class SerialCheck {
         (a, b) => a.mismatches.length - b.mismatches.length || a.tables.length - b.tables.length,
       )
       .filter(({ serial }, index) => all.findIndex((each) => each.serial === serial) === index);
+  }
+
+  /** True if one order differs only in ways that are warnings. Adds those. */
+  #tolerates(comparisons: readonly SerialComparison[]): boolean {
+    const tolerated = comparisons.find(
+      ({ mismatches, tables }) =>
+        mismatches.length === 0 && tables.every((each) => this.#warningFor(each)),
+    );
+    for (const table of tolerated?.tables ?? [])
+      this.#checker.warnings.add(this.#warningFor(table) ?? '');
+    return tolerated !== undefined;
   }
 
   /** Returns a warning for a difference that a correct program may have. */
@@ -197,26 +220,38 @@ export class SerialCheck {
     return twin;
   }
 
-  /** Throws a UsageError if the responses to an order depend on its timing. Tables that do are masked. */
+  /** Returns the slow twin, and runs it again without advanced sequences if they may be why it differs. */
+  *#slowRun(order: Order): Coroutine<Outcome> {
+    const serial = yield* this.#run(order, this.#timing);
+    const twin = yield* this.#learnFromSlowTwin(order);
+    const isSame =
+      this.#masks.mismatches(serial.replies, twin.replies).length === 0
+      && this.#masks.differences(twin, serial).length === 0;
+    return isSame ? twin : yield* this.#run(order, this.#slowTiming);
+  }
+
+  /** Masks what changes as time passes, such as the history of a scheduler. */
+  *#learnUnstableTables(order: Order): Coroutine<Outcome> {
+    const masks = this.#masks;
+    const serial = yield* this.#run(order, this.#timing);
+    const slow = yield* this.#slowRun(order);
+    const unstable = [...masks.differences(serial, slow), ...masks.differences(slow, serial)];
+    for (const { name } of unstable)
+      this.#checker.warnings.add(
+        `${name} changes as time passes, so it was not fully compared (raise \`requests.settle\`, or add it to \`requests.ignore\`)`,
+      );
+    if (unstable.length > 0) masks.learnEffects(serial, slow, 'all');
+    return slow;
+  }
+
+  /** Throws a UsageError if the responses to an order depend on its timing. */
   *#requireStable({ order, observed, serial }: SerialComparison): Coroutine<void> {
     const masks = this.#masks;
-    const advanced = yield* this.#learnFromSlowTwin(order);
-    const isSame =
-      masks.mismatches(serial.replies, advanced.replies).length
-        + masks.differences(advanced, serial).length
-      === 0;
-    const slow = isSame ? advanced : yield* this.#run(order, this.#slowTiming);
-    for (const other of [yield* this.#learnFromTwin(order), slow]) {
+    for (const other of [yield* this.#learnFromTwin(order), yield* this.#slowRun(order)]) {
       const [index] = masks.mismatches(serial.replies, other.replies);
       if (index !== undefined)
-        throw new UsageError(formatInstability(observed, index, [serial, other]));
+        throw new UsageError(formatInstability(observed, index, [serial, other], masks));
     }
-    if (isSame) return;
-    for (const { name } of [...masks.differences(serial, slow), ...masks.differences(slow, serial)])
-      this.#checker.warnings.add(
-        `${name} differs between serial runs with other pauses, so it was not fully compared (raise \`requests.settle\`, or add it to \`requests.ignore\`)`,
-      );
-    masks.learnEffects(serial, slow, 'all');
   }
 
   /** The violating step is the last one that the message mentions: a response, or the reading of the contents. */

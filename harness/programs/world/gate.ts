@@ -129,7 +129,7 @@ export class Gate implements PacketGate {
     const { origin } = world;
     const kind = sender.config.client ? 'request' : database ? 'statement' : 'message';
     const item = new GateItem(parent.request, kind, receiver, () => {
-      world.origin = { number: origin.number, ticket: item };
+      world.origin = { ...origin };
       channel.resume();
     });
     Object.assign(item, {
@@ -172,6 +172,7 @@ export class Gate implements PacketGate {
     const { time, machines } = this.#world;
     if (this.#isWaiting) return false;
     if (time >= this.#activeAt + MAX_BUSY_MS) return true;
+    if (this.#held.some(({ arrivesAt }) => arrivesAt > time)) return false;
     if (this.#round.some(({ isBusy, isFinished }) => isBusy && !isFinished)) return false;
     this.#holdFlush();
     return !machines.some(({ database }) => database?.isFlushing);

@@ -20,6 +20,7 @@ const MAX_SLEEPS = 32;
 /** A packet, a flush or a wait that the gate holds, or has released. */
 export class GateItem implements Ticket {
   isHeld = true;
+  arrivesAt = 0;
   /** The item whose release led to this one. */
   parent: GateItem | undefined;
   /** Items of one channel are released in order. */

@@ -291,6 +291,8 @@ export interface Channel {
 
 export interface Ticket {
   readonly isHeld: boolean;
+  /** The time at which its last packet arrives. The connection sets it. */
+  arrivesAt: number;
 }
 
 export interface Alarm {

@@ -145,6 +145,7 @@ export class Endpoint {
     this.#leavesAt = Math.max(this.#leavesAt, time) + gap;
     const delay = Math.max(this.#arrivesAt - time, latencyOf(world, machine, to)) + gap;
     this.#arrivesAt = world.schedule(undefined, delay, '', this.#onArrival).time;
+    if (ticket) ticket.arrivesAt = this.#arrivesAt;
     this.#inFlight.push({
       payload,
       number,
@@ -185,7 +186,10 @@ export class Endpoint {
     let count = 0;
     const isDue = ({ arrivesAt, ticket }: Packet): boolean => arrivesAt <= time && !ticket?.isHeld;
     while (count < packets.length && isDue(packets[count] as Packet)) count++;
-    for (const packet of packets.splice(0, count)) peer.#receive(packet);
+    for (const packet of packets.splice(0, count)) {
+      if (packet.ticket) this.#world.origin = { ...this.#world.origin, ticket: packet.ticket };
+      peer.#receive(packet);
+    }
   }
 
   #receive(packet: Packet): void {
