@@ -16,7 +16,8 @@ const STATEMENT = { type: 'wire', event: { type: 'statement' } };
 function gapsOf(program, covered, ...behaviours): readonly string[] {
   const spec = { initial: 0, next: {} };
   const deployment = new Deployment({ name: 'a', programs: { db: program }, spec }, FILE);
-  const machines = [{ name: 'db', command: { file: program.run }, database: program.database }];
+  const database = program.database && { ...program.database, queries: [] };
+  const machines = [{ name: 'db', command: { file: program.run }, database }];
   const coverage = { faults: [], machines: [{ hasListened: true, embedded: [], ...covered }] };
   const sum = {};
   for (const steps of behaviours) {

@@ -67,8 +67,8 @@ export abstract class ProgramChecker {
   violatingObservation: Observation | undefined;
   /** The earlier steps that led to the violation. */
   causes: readonly number[] = [];
-  /** The tables that differ from those of a serial order. */
-  differing: readonly DifferingTable[] = [];
+  /** For a race between requests: the tables that differ from those of a serial order. */
+  differing: readonly DifferingTable[] | undefined;
   /** Polled during the search for a linearization, which may take longer than a thread may go without a heartbeat. */
   signal: CancelSignal;
   /** Replaces the limits of that search. */

@@ -6,7 +6,7 @@ import type {
   CampaignOptions,
   SettingDefinitions,
 } from '../search/campaign/generation/settings.ts';
-import type { SystematicSearch } from '../search/campaign/systematicSearch.ts';
+import type { SystematicSearch } from '../search/campaign/services.ts';
 import type { Random } from '../simulation/random.ts';
 import type { ProgramChecker } from './programChecker.ts';
 import type { AnyScenario, FaultKind } from './scenario.ts';

@@ -206,7 +206,7 @@ export interface WorldCoverage {
   }[];
 }
 
-/** A moment at which the gate released something. Requests are numbered in the order of their clients. */
+/** One release by the gate. Requests are numbered in the order of their clients. */
 export interface GateChoice {
   /** The number of the first step after it. */
   readonly step: number;

@@ -245,6 +245,6 @@ test('the verdict says what was exhausted and what was cut, on any number of thr
   );
   expect(campaign('--runs', '14', '--jobs', '2')).toEqual(complete);
   expect(campaign('--runs', '4', '--jobs', '1').scope.join(' ')).toMatch(
-    /^Tried 2 orders.*Not tried: at least \d+ more/,
+    /^Tried 2 orders.*Not tried: at least \d+ orders/,
   );
 });

@@ -8,9 +8,8 @@
  * Then come triples and further preemptions, but only before conflicting statements. That reduction misses races in a
  * program's memory and within a statement, so the verdict claims nothing for it.
  */
-import { plural, showCount } from '../../../impl/commandLine/counts.ts';
-import type { TestCase } from '../../search/campaign/services.ts';
-import type { SystematicSearch } from '../../search/campaign/systematicSearch.ts';
+import { plural } from '../../../impl/commandLine/counts.ts';
+import type { SystematicSearch, TestCase } from '../../search/campaign/services.ts';
 import { NO_FAULTS } from '../../simulation/faults/faults.ts';
 import type { DeploymentScenario, GateOrder } from '../scenario.ts';
 import { ORDER_FEEDBACK, type OrderFeedback } from './orderFeedback.ts';
@@ -201,18 +200,25 @@ export class OrderSearch implements SystematicSearch {
     const tried = [
       `${plural(bursts.passed, 'burst')} of ${BURST_SIZE} requests`,
       ...(this.#deployment.victims ? [plural(crashes.passed, 'crash point')] : []),
-      plural(further, 'further order'),
+      `${plural(further, 'order')} with more preemptions or requests`,
       plural(random, 'random timing'),
     ];
-    const untried = [
-      ...(orders.left > 0 ? [`at least ${showCount(orders.left)} more of those orders`] : []),
-      ...(bursts.left > 0 ? [plural(bursts.left, 'burst')] : []),
-      ...(crashes.left > 0 ? [plural(crashes.left, 'crash point')] : []),
-    ];
+    // A request's burst and crash points are known once it has run alone.
+    const notAlone = of('alone').tasks.filter(({ passed }) => passed === 0).length;
+    const left = {
+      order: orders.left,
+      burst: bursts.left + notAlone,
+      'crash point': this.#deployment.victims ? crashes.left + notAlone : 0,
+    };
+    const untried = Object.entries(left).flatMap(([noun, count]) =>
+      count > 0 ? plural(count, noun) : [],
+    );
     return [
       `${orders.left === 0 && !isTruncated ? 'Exhausted: the' : 'Tried'} ${plural(orders.passed, 'order')} ${subject}.`,
       `Also tried: ${tried.join(', ')}.`,
-      ...(untried.length > 0 ? [`Not tried: ${untried.join(', ')}. Add --runs or --time.`] : []),
+      ...(untried.length > 0
+        ? [`Not tried: at least ${untried.join(', ')}. Add --runs or --time.`]
+        : []),
       ...(isTruncated
         ? ['Not tried: late preemptions in requests that send thousands of statements, or poll.']
         : []),

@@ -22,7 +22,7 @@ const hasContent = (value: unknown): boolean =>
     ? Object.keys(value).length > 0
     : value === true || (typeof value === 'string' && value !== '');
 
-/** An error's code says what happened. Its message may also name the values involved. */
+/** An error's code identifies what happened. Its message may also name the values involved. */
 interface BodyError {
   readonly code: string | undefined;
   readonly message: string | undefined;

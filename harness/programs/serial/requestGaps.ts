@@ -81,7 +81,9 @@ export function countRequests(
       const exchanges = checker
         .exchanges(part)
         .filter(({ planned }) => planned.request.index === index);
-      countSuccesses('expected', `${name} never succeeded`, exchanges);
+      if (part === 'concurrent') count('expected', `${name} was never sent`, exchanges.length);
+      if (exchanges.length > 0 || part === 'setup')
+        countSuccesses('expected', `${name} never succeeded`, exchanges);
     }
   }
   // Failed requests are reported as a separate gap.

@@ -82,7 +82,7 @@ export class GatedRequest {
     return this.latest !== undefined && this.respondedAt === undefined;
   }
 
-  /** True if some of its work needs only a moment, such as a packet in flight or a job of the thread pool. */
+  /** True if some of its work is due soon, such as a packet in flight or a job of the thread pool. */
   get isBusy(): boolean {
     const until = this.#world.time + MAX_WORK_MS;
     return this.#pendingEvents().some(({ phase, time }) => phase !== 'timers' && time < until);

@@ -5,18 +5,7 @@
  * receives feedback in batch order, and only when it cannot continue without. So its test cases do not depend on the
  * number or speed of the threads.
  */
-import type { TestCase } from './services.ts';
-
-export interface SystematicSearch {
-  /** True if the next test cases depend on the feedback of one that has been taken. */
-  readonly needsFeedback: boolean;
-  /** Returns up to `count` test cases, or none if the search is complete. */
-  take(count: number): readonly TestCase<unknown>[];
-  /** Records the feedback of the oldest test case that has none yet. It is undefined if that did not pass. */
-  record(feedback: unknown): void;
-  /** Sentences for the verdict on what was tried, and what was not. `behaviours` includes the random ones. */
-  summary(behaviours: number): readonly string[];
-}
+import type { SystematicSearch, TestCase } from './services.ts';
 
 /** After this many behaviours, some turns go to random ones, since the search may outlast the campaign. */
 const SYSTEMATIC_ONLY = 48;

@@ -1,11 +1,11 @@
 /** # Campaigns of the bank with `requests`, beside an earlier commit */
 import { spawnSync } from 'node:child_process';
 import { cpSync, mkdirSync, readFileSync, symlinkSync, writeFileSync } from 'node:fs';
+import { cpus } from 'node:os';
 import { dirname, join } from 'node:path';
 import { type Benchmark, beside } from './benchmark.ts';
 import { buildCommit, CURRENT_BUILD } from './earlierBuild.ts';
 import { newFolder } from './machine.ts';
-import { treeCpuSeconds } from './processTree.ts';
 import { summarise } from './stats.ts';
 
 const BASELINE_COMMIT = '80f03b5b';
@@ -27,17 +27,21 @@ function bankWith(build: string, isRepaired: boolean): string {
   return project;
 }
 
+/** Of the whole machine, because a campaign does not wait for its database servers, and so does not inherit their time. */
+const busySeconds = (): number =>
+  cpus().reduce((sum, { times }) => sum + times.user + times.nice + times.sys, 0) / 1_000;
+
 /** Returns the output of a campaign, and its processor time. */
 function campaign(cwd: string, exitCode: number, ...args: readonly string[]) {
   const cli = join(cwd, 'node_modules/ironfleet/dist/harness/cli.js');
-  const startedAt = treeCpuSeconds();
+  const startedAt = busySeconds();
   const { status, stdout, stderr } = spawnSync(
     process.execPath,
     [cli, 'campaign', './bank.ts', '--jobs', '1', ...args],
     { cwd, encoding: 'utf8' },
   );
   if (status !== exitCode) throw new Error(`a campaign exited with ${status}: ${stdout}${stderr}`);
-  return { stdout, seconds: treeCpuSeconds() - startedAt };
+  return { stdout, seconds: busySeconds() - startedAt };
 }
 
 /** The number of behaviours after which no pair, burst or crash is left. */
@@ -54,7 +58,7 @@ export const ORDERS: Benchmark = {
   title: 'Campaigns of the bank, compared with an earlier commit',
   method: `
     The baseline is built from commit ${BASELINE_COMMIT} of this repository, and samples random timings. Each figure is a
-    whole command on one thread, with \`prepare\`, which today comes from the cache. The repaired bank runs until all
+    whole command on one thread of an otherwise idle machine, with \`prepare\`, which today comes from the cache. The repaired bank runs until all
     orders with one preemption, the burst and all crash points are tried. The baseline runs its default campaign.`,
   peers: ['PostgreSQL', 'cc'],
   async measure({ quick, runs }) {

@@ -14,7 +14,7 @@ test('status queries all servers, and names one that has stopped', async () => {
     return { code, servers: JSON.parse(stdout).servers };
   };
   const metrics = { keys: 0, diskBytes: expect.any(Number), memoryBytes: expect.any(Number) };
-  const release = expect.stringMatching(/^\d+\.\d+\.\d+\+[\da-f]{8}$/);
+  const release = expect.stringMatching(/^\d+\.\d+\.\d+(?:-\w+)?\+[\da-f]{8}$/);
   const healthy = await status();
   expect(healthy.code).toBe(0);
   expect(healthy.servers).toEqual(Array(3).fill(expect.objectContaining({ ...metrics, release })));
