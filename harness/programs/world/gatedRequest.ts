@@ -15,7 +15,9 @@ import type {
 
 /** An event that is due later than this is not waited for. */
 const MAX_WORK_MS = 150;
+/** Limits on the sleeps of a request. Node closes a connection whose request is held for a minute. */
 const MAX_SLEEPS = 32;
+const MAX_SLEEP_SPAN_MS = 20_000;
 
 /** A packet, a flush or a wait that the gate holds, or has released. */
 export class GateItem implements Ticket {
@@ -64,6 +66,7 @@ export class GatedRequest {
   /** Once this is set, its packets pass. */
   isFinished = false;
   readonly #world: ProgramWorld;
+  readonly #startedAt: number;
   readonly #events = new Set<ProgramEvent>();
   /** The timers that stand still, each with its remaining time. */
   readonly #suspended = new Map<ProgramEvent, number>();
@@ -72,6 +75,7 @@ export class GatedRequest {
 
   constructor(world: ProgramWorld, index: number, client: WorldMachine, sleeps: readonly number[]) {
     this.#world = world;
+    this.#startedAt = world.time;
     this.index = index;
     this.client = client;
     this.#sleeps = [...sleeps];
@@ -104,7 +108,11 @@ export class GatedRequest {
   onRun(event: ProgramEvent, settleMs: number): void {
     this.#events.delete(event);
     const { duration, program, time } = event;
-    const isOwn = program?.machine !== this.client && time <= (this.respondedAt ?? time) + settleMs;
+    const until = Math.min(
+      (this.respondedAt ?? time) + settleMs,
+      this.#startedAt + MAX_SLEEP_SPAN_MS,
+    );
+    const isOwn = program?.machine !== this.client && time <= until;
     if (duration !== undefined && isOwn && this.firedTimers.length < MAX_SLEEPS)
       this.firedTimers.push(duration);
   }
