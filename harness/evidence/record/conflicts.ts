@@ -10,6 +10,8 @@ import type { BehaviourRecord, RecordedStatement } from './record.ts';
 /** Weights, each of which outranks the sum of those after it. */
 const WEIGHTS = { violating: 32, failed: 16, column: 8, table: 4, conflict: 2, write: 1 };
 
+const MERE_CONFLICT_SHARE = 2 / 3;
+
 const sessionOf = ({ client, connection }: RecordedStatement): string =>
   client === undefined ? `connection ${connection}` : `client ${client}`;
 
@@ -68,13 +70,14 @@ export function conflictingStatements(
   const ranked = [...scoresOf(record, [...transactionOf.keys()])].sort(
     ([a, first], [b, second]) => second - first || a.step - b.step,
   );
-  // If the differences point to some statements, mere conflicts would only distract.
+  // If the differences point to some statements, mere conflicts get less space.
   const isNarrow = ranked.some(([, score]) => score & WEIGHTS.table);
   const selected = new Set<RecordedStatement>();
   for (const [statement, score] of ranked) {
     const transaction = transactionOf.get(statement) ?? [];
     const part = [statement, ...transaction.slice(0, 1), ...transaction.slice(-1)];
-    if (new Set([...selected, ...part]).size > max || (isNarrow && score < WEIGHTS.table)) break;
+    const limit = isNarrow && score < WEIGHTS.table ? MERE_CONFLICT_SHARE * max : max;
+    if (new Set([...selected, ...part]).size > limit) break;
     for (const each of part) selected.add(each);
   }
   return selected;

@@ -63,9 +63,12 @@ function formatDetail(
 function formatOrder(order: readonly HttpExchange[], isOnly: boolean): string {
   if (order.length === 0) return 'Without them';
   if (order.length === 1) return 'If it ends before the work that it starts';
-  return isOnly && haveSameName(order)
-    ? 'One after the other'
-    : `In the order ${order.map(({ name }) => name).join(' → ')}`;
+  if (isOnly && haveSameName(order)) return 'One after the other';
+  const hasCopies = new Set(order.map(({ planned }) => planned.request.host)).size > 1;
+  const names = order.map(({ name, planned }) =>
+    hasCopies ? `${name} to ${planned.request.host}` : name,
+  );
+  return `In the order ${names.join(' → ')}`;
 }
 
 function formatSerial(
