@@ -49,7 +49,9 @@ function formatChangedRow(
     return `${found.path.slice(name.length + 1)} is ${actual} instead of ${serial}`;
   });
   const others = Object.keys(row).filter((column) => !columns.includes(column));
-  const key = others.includes('id') ? 'id' : others[0];
+  const key = others.includes('id')
+    ? 'id'
+    : others.find((column) => [...mask.child(column).entries()].length === 0);
   const where = key === undefined ? '' : ` where ${key} is ${show(row[key], 40)}`;
   return `In ${name}${where}, ${changes.join(', and ')}.`;
 }

@@ -1,6 +1,7 @@
 /** # All benchmarks, and the pages that show them */
 
 import { CLIENT_RACES, RACES } from './anomalies.ts';
+import { BANK } from './bank.ts';
 import { type Benchmark, FULL, type Page } from './benchmark.ts';
 import { CAMPAIGNS } from './campaigns.ts';
 import { CONTENDED_LOCK } from './contendedLock.ts';
@@ -18,7 +19,6 @@ import { MEMORY } from './memory.ts';
 import { METRICS } from './metrics.ts';
 import { MUTANTS } from './mutants.ts';
 import { JOINING, REPLACING } from './newReplicas.ts';
-import { ORDERS } from './orders.ts';
 import { PARTITIONS } from './partitions.ts';
 import { PROBES } from './probes.ts';
 import { COORDINATION, PROGRAMS, SERVER_PROGRAMS } from './programs.ts';
@@ -52,7 +52,7 @@ export const RESULT_PAGES: readonly Page[] = [
     sections: {
       Campaigns: [CAMPAIGNS, USEFUL_WORK],
       'Whole programs': [PROGRAMS, SERVER_PROGRAMS, WHOLE_SERVERS, COORDINATION],
-      'Real databases': [DATABASE_STARTS, RACES, ORDERS],
+      'Real databases': [DATABASE_STARTS, RACES, BANK],
       Explorer: [EXPLORER],
       'Described systems': [DESCRIBED],
       'Key-value store': [WRITES_IN_MEMORY, WRITES_ON_DISK, READS, REDIS_PORT, TRACES],

@@ -53,8 +53,8 @@ function runsToExhaust(cwd: string): number {
   throw new Error(`the bank is not exhausted in ${MAX_RUNS} behaviours`);
 }
 
-export const ORDERS: Benchmark = {
-  name: 'orders',
+export const BANK: Benchmark = {
+  name: 'bank',
   title: 'Campaigns of the bank, compared with an earlier commit',
   method: `
     The baseline is built from commit ${BASELINE_COMMIT} of this repository, and samples random timings. Each figure is a
