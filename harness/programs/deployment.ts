@@ -162,7 +162,7 @@ export class Deployment implements ProgramSystem<DeploymentScenario>, ResolvedDe
   }
 
   *review(
-    { checker }: ProgramsRun,
+    { checker, worldConfig: { seed } }: ProgramsRun,
     scenario: DeploymentScenario,
     signal: CancelSignal,
   ): Coroutine<BoundaryViolation | undefined> {
@@ -172,7 +172,7 @@ export class Deployment implements ProgramSystem<DeploymentScenario>, ResolvedDe
     const isSerial = scenario.calls.length === 1 && scenario.order?.switches.length === 0;
     if (!checker.isComplete || scenario.burst || isSerial) return undefined;
     const runs = this.#serialRunsOf(requests);
-    return yield* new SerialCheck(requests, runs, { checker, scenario, signal }).check();
+    return yield* new SerialCheck(requests, runs, { checker, scenario, seed, signal }).check();
   }
 
   #serialRunsOf(requests: RequestsDescription): SerialRuns {

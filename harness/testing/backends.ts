@@ -15,7 +15,7 @@ export const serverWith = (routes: string): string => `import http from 'node:ht
     http.request(url, { method: 'POST', agent: false, headers }, (response) => done(response.resume().statusCode)).on('error', fail).end());
   const routes = ${routes};
   http.createServer(async (request, response) => {
-    const handle = async () => (await routes[request.url]?.(request)) ?? [404];
+    const handle = async () => (await routes[request.url.split('?')[0]]?.(request)) ?? [404];
     const [status, body = {}, headers] = await handle().catch((error) => [500, error.message]);
     response.writeHead(status, { 'content-type': 'application/json', ...headers }).end(JSON.stringify(body));
   }).listen(80);`;

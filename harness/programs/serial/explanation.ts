@@ -48,12 +48,12 @@ function formatConcurrent(exchanges: readonly HttpExchange[]): string {
 /** Describes the first difference between two replies, if their truncated texts may hide it. */
 function formatDetail(
   masks: OutcomeMasks,
-  name: string,
+  request: HttpExchange | undefined,
   a: HttpReply | undefined,
   b: HttpReply | undefined,
 ): string {
   if (a === undefined || b === undefined || !(a.text === b.text || a.text.endsWith('…'))) return '';
-  const found = masks.difference(name, b, a);
+  const found = request && masks.difference(request, b, a);
   if (found === undefined) return '';
   const [first, second] = showBoth(found.expected, found.actual);
   return ` (${found.path || 'it'} is ${second}, not ${first})`;
@@ -79,7 +79,12 @@ function formatSerial(
     const name = observed[index]?.name ?? '';
     const isRepeated = order.filter((each) => each.name === name).length > 1;
     const subject = isRepeated && index < order.length ? ORDINALS[index] : name;
-    const detail = formatDetail(masks, name, observed[index]?.reply, serial.replies[index]?.reply);
+    const detail = formatDetail(
+      masks,
+      observed[index],
+      observed[index]?.reply,
+      serial.replies[index]?.reply,
+    );
     return `${subject} gets ${serialText(serial, index)}${detail}`;
   });
   const replies = outcomes.length > 0 ? list(outcomes) : 'the responses are the same';
@@ -163,7 +168,12 @@ export function formatInstability(
   masks: OutcomeMasks,
 ): string {
   const { name = '', planned } = observed[index] ?? {};
-  const detail = formatDetail(masks, name, one.replies[index]?.reply, other.replies[index]?.reply);
+  const detail = formatDetail(
+    masks,
+    observed[index],
+    one.replies[index]?.reply,
+    other.replies[index]?.reply,
+  );
   return [
     `the responses to ${name} (${planned && formatIndex(planned.request)}) differ even if no requests overlap, so they cannot show a race.`,
     `One serial run got ${serialText(one, index)}, and another of the same order got ${serialText(other, index)}${detail}.`,

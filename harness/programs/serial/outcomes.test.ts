@@ -190,7 +190,11 @@ test('a difference is found within JSON, past generated fields', () => {
     ({ replies }) => replies[0].reply,
   );
   expect(
-    masksOf(body('ab', 0, 1), body('cd', 0, 1)).difference('GET /a', observed, serial),
+    masksOf(body('ab', 0, 1), body('cd', 0, 1)).difference(
+      replied({}).replies[0],
+      observed,
+      serial,
+    ),
   ).toEqual({
     path: '.body.items.data.order',
     actual: 0,

@@ -2,13 +2,16 @@
 import { isDeepStrictEqual } from 'node:util';
 import { type Difference, difference } from '../../../spec/framework/difference.ts';
 import { without } from '../databases/rows.ts';
+import { patternOf } from '../databases/wire/contents.ts';
 import type { Effects, EffectTable } from './effects.ts';
 import { type Lesson, Mask, type MaskReason } from './mask.ts';
-import type { HttpReply } from './requests.ts';
+import type { HttpReply, RequestIndex } from './requests.ts';
 
 export interface NamedReply {
-  /** Such as `POST /signup`. Replies with one name share a mask. */
+  /** Such as `POST /signup`. It may contain ids from `setup`, which differ between runs. */
   readonly name: string;
+  /** Replies to one request of the description share a mask. */
+  readonly planned: { readonly request: RequestIndex } | undefined;
   readonly reply: HttpReply | undefined;
 }
 
@@ -95,14 +98,15 @@ export class OutcomeMasks {
     ]);
   }
 
-  #replyMask(name: string): Mask {
+  #replyMask({ name, planned }: NamedReply): Mask {
+    const key = `${planned?.request.part} ${planned?.request.index}`;
     const [method, target = ''] = name.split(' ');
-    const path = `${method} ${target.split('?')[0]}`;
+    const path = `${method} ${patternOf(target.split('?')[0] ?? '')}`;
     const isIgnored = (each: string): boolean =>
       each !== `${path}.status` && this.#isIgnored(each.slice(path.length));
     const options = { isUnordered: false, texts: /^\S+ \S+?\.(?:body|location)$/, isIgnored };
-    const mask = this.#replies.get(name) ?? new Mask(path, options);
-    this.#replies.set(name, mask);
+    const mask = this.#replies.get(key) ?? new Mask(path, options);
+    this.#replies.set(key, mask);
     return mask;
   }
 
@@ -119,10 +123,11 @@ export class OutcomeMasks {
       ({ reply }, index) => reply?.status === twin.replies[index]?.reply?.status,
     );
     const lesson = isAlike ? wanted : 'ids';
-    for (const [index, { name, reply }] of one.replies.entries()) {
+    for (const [index, each] of one.replies.entries()) {
+      const { reply } = each;
       const other = twin.replies[index]?.reply;
       if (reply && other && !reply.isExact)
-        this.#replyMask(name).learn([reply.compared], [other.compared], lesson);
+        this.#replyMask(each).learn([reply.compared], [other.compared], lesson);
     }
     this.learnEffects(one, twin, lesson);
   }
@@ -133,16 +138,17 @@ export class OutcomeMasks {
   }
 
   /** Returns the first difference between two replies. Its path is relative to what is compared of them. */
-  difference(name: string, actual: HttpReply, expected: HttpReply): Difference | undefined {
+  difference(request: NamedReply, actual: HttpReply, expected: HttpReply): Difference | undefined {
     if (actual.isExact) return exactDifference(expected.compared, actual.compared);
-    const mask = this.#replyMask(name);
+    const mask = this.#replyMask(request);
     const found = mask.difference(actual.compared, expected.compared);
     return found && { ...found, path: found.path.slice(mask.path.length) };
   }
 
   /** Returns the indexes at which the replies differ. */
   mismatches(a: readonly NamedReply[], b: readonly NamedReply[]): readonly number[] {
-    const isSame = ({ name, reply }: NamedReply, other: HttpReply | undefined): boolean => {
+    const isSame = (each: NamedReply, other: HttpReply | undefined): boolean => {
+      const { reply } = each;
       if (isDeepStrictEqual(reply?.compared, other?.compared)) return true;
       if (
         reply === undefined
@@ -151,7 +157,7 @@ export class OutcomeMasks {
         || reply.status !== other.status
       )
         return false;
-      const mask = this.#replyMask(name);
+      const mask = this.#replyMask(each);
       return mask.keyOf(reply.compared) === mask.keyOf(other.compared);
     };
     return a.flatMap((each, index) => (isSame(each, b[index]?.reply) ? [] : index));

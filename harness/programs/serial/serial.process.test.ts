@@ -10,6 +10,7 @@ import type { Deployment } from '../deployment.ts';
 
 const SERVER = `let [balance, isTaken, isLocked, latest] = [0, false, false, 0];
   const token = crypto.randomUUID();
+  const coins = Object.fromEntries([...'abcdefghijklmnop'].map((name) => [name, Math.random() < 0.5]));
   const deposit = async () => { const old = balance; await sleep(5); balance = old + 1; return [200]; };
   ${serverWith(`{
     async '/signup'() { if (isTaken) return [409]; await sleep(5); isTaken = true; return [201, { id: crypto.randomUUID() }]; },
@@ -25,6 +26,7 @@ const SERVER = `let [balance, isTaken, isLocked, latest] = [0, false, false, 0];
     async '/versioned'() { const old = balance; await sleep(5); return [200, old === balance ? ++balance : { error: 'STALE' }]; },
     async '/denied'() { await sleep(5); return [200, { errors: [{ message: 'Log in first' }], data: null }]; },
     async '/form'() { if (isTaken) return [303, '', { location: '/taken' }]; await sleep(5); isTaken = true; return [303, '', { location: '/welcome/' + crypto.randomUUID() }]; },
+    '/coins': () => [200, coins],
     '/limited'() { const before = latest; latest = Date.now(); return [latest - before < 500 ? 429 : 200]; },
     '/clock': () => [200, { balance, notes: 'x'.repeat(80), now: Date.now() }],
   }`)}`;
@@ -106,6 +108,12 @@ test.for([
     "concurrent: ['POST /later'], after: [{ path: '/clock', compare: ({ body }) => body }]",
     /^error: .*requests.after\[0\].*\(.now is \d+, not \d+\)/s,
   ],
+  [
+    'times at a path with an id from `setup`',
+    "setup: ['POST /login'], concurrent: ['POST /later'], after: [([{ body }]) => 'GET /clock?' + body.token]",
+    /^green: $/,
+  ],
+  ['a random choice of two', "concurrent: ['POST /later'], after: ['GET /coins']", /^green: $/],
   [
     'an ignored field',
     "concurrent: ['POST /deposit'], after: ['GET /clock'], ignore: ['balance']",

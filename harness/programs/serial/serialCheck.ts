@@ -38,6 +38,7 @@ const CLAUSES = {
 const PAUSES_WARNING =
   'some responses match only a serial order without pauses, so a race in work that continues after a response may be hidden';
 
+const SEEDS = { serial: 1, twin: 2, slow: 3 };
 /** How many of the closest orders get a twin. */
 const MAX_TWINNED_ORDERS = 2;
 /** Over a second, so that times in seconds differ too. */
@@ -46,11 +47,20 @@ const CLOCK_OFFSET_MS = 1_137;
 /** The serial orders of the same requests that a check compares with. */
 type Order = readonly HttpExchange[];
 
+interface CheckedBehaviour {
+  readonly checker: RequestChecker;
+  readonly scenario: DeploymentScenario;
+  readonly seed: number;
+  readonly signal: CancelSignal;
+}
+
 /** Checks one behaviour. What it learns from twins is not kept, so that no verdict depends on earlier behaviours. */
 export class SerialCheck {
   readonly #requests: RequestsDescription;
   readonly #checker: RequestChecker;
   readonly #scenario: DeploymentScenario;
+  /** Only a twin with the behaviour's seed is sure to show a random value that has few possibilities. */
+  readonly #ownTwinSeed: number;
   readonly #run: (order: Order, timing: SerialTiming) => Coroutine<Outcome>;
   readonly #masks: OutcomeMasks;
   readonly #timing: SerialTiming;
@@ -62,16 +72,13 @@ export class SerialCheck {
   constructor(
     requests: RequestsDescription,
     runs: SerialRuns,
-    {
-      checker,
-      scenario,
-      signal,
-    }: { checker: RequestChecker; scenario: DeploymentScenario; signal: CancelSignal },
+    { checker, scenario, seed, signal }: CheckedBehaviour,
   ) {
     const { retryable = [], ignore } = requests;
     this.#requests = requests;
     this.#checker = checker;
     this.#scenario = scenario;
+    this.#ownTwinSeed = seed === SEEDS.serial ? SEEDS.twin : seed;
     this.#run = (order, timing) =>
       runs.run(
         scenario,
@@ -80,7 +87,11 @@ export class SerialCheck {
         signal,
       );
     this.#masks = new OutcomeMasks(ignore);
-    this.#timing = { seed: 1, latency: 1, pauseMs: this.#hasCrash ? RETRY_MS : settleOf(requests) };
+    this.#timing = {
+      seed: SEEDS.serial,
+      latency: 1,
+      pauseMs: this.#hasCrash ? RETRY_MS : settleOf(requests),
+    };
     this.#concurrent = checker.exchanges('concurrent');
     const [first] = this.#concurrent;
     const isInterrupted = this.#hasCrash && (first?.reply?.status ?? 500) >= 500;
@@ -111,7 +122,7 @@ export class SerialCheck {
     const closest = yield* this.#compareWithMasks(orders);
     if (closest === undefined || this.#tolerates(closest)) return undefined;
     if (counted.length > 1 && !this.#hasCrash) {
-      const unpaused = { seed: 1, latency: this.#scenario.latency, pauseMs: 0 };
+      const unpaused = { seed: SEEDS.serial, latency: this.#scenario.latency, pauseMs: 0 };
       const others = yield* this.#compareAll(orders, unpaused);
       if (others === undefined || this.#tolerates(others)) {
         this.#checker.warnings.add(PAUSES_WARNING);
@@ -137,12 +148,14 @@ export class SerialCheck {
     }
     let closest = yield* this.#compareAll(orders);
     for (const { order } of closest?.slice(0, MAX_TWINNED_ORDERS) ?? []) {
-      for (const learn of [
-        this.#learnFromTwin,
-        this.#learnFromSlowTwin,
-        this.#learnUnstableTables,
-      ]) {
-        yield* learn.call(this, order);
+      const lessons = [
+        this.#learnFromTwin(order),
+        this.#learnFromSlowTwin(order),
+        this.#learnFromTwin(order, this.#ownTwinSeed),
+        this.#learnUnstableTables(order),
+      ];
+      for (const lesson of lessons) {
+        yield* lesson;
         closest = yield* this.#compareAll(orders);
         if (closest === undefined) return undefined;
       }
@@ -195,11 +208,17 @@ export class SerialCheck {
       : undefined;
   }
 
-  /** The twin has other random numbers, latencies and clocks. Returns it. */
-  *#learnFromTwin(order: Order): Coroutine<Outcome> {
+  /**
+   * The twin has other random numbers, latencies and clocks. Returns it. All orders of a campaign have one seed, so their
+   * twins are shared.
+   */
+  *#learnFromTwin(
+    order: Order,
+    seed = this.#scenario.order ? this.#ownTwinSeed : SEEDS.twin,
+  ): Coroutine<Outcome> {
     const twin = yield* this.#run(order, {
       ...this.#timing,
-      seed: 2,
+      seed,
       latency: 3,
       clockOffset: CLOCK_OFFSET_MS,
     });
@@ -208,7 +227,11 @@ export class SerialCheck {
   }
 
   get #slowTiming(): SerialTiming {
-    return { seed: 3, latency: 2, pauseMs: this.#timing.pauseMs + settleOf(this.#requests) + 137 };
+    return {
+      seed: SEEDS.slow,
+      latency: 2,
+      pauseMs: this.#timing.pauseMs + settleOf(this.#requests) + 137,
+    };
   }
 
   /** This twin has longer pauses, and advanced sequences. Returns it. */

@@ -141,6 +141,7 @@ export class SerialRuns {
     const length = scenario.calls.length + (this.#requests.after?.length ?? 0);
     const replies = Array.from({ length }, (_, index) => ({
       name: completed[index]?.name ?? '',
+      planned: completed[index]?.planned,
       reply: completed[index]?.reply,
     }));
     return { replies, effects: recorder?.effects, violatedClause: violation?.clause };
