@@ -10,7 +10,7 @@ import type { Deployment } from '../deployment.ts';
 
 const SERVER = `let [balance, isTaken, isLocked, latest] = [0, false, false, 0];
   const token = crypto.randomUUID();
-  const coins = Object.fromEntries([...'abcdefghijklmnop'].map((name) => [name, Math.random() < 0.5]));
+  const coins = Object.fromEntries([...'abcdefghijklmnop'].map((name) => [name, crypto.randomUUID() < '8']));
   const deposit = async () => { const old = balance; await sleep(5); balance = old + 1; return [200]; };
   ${serverWith(`{
     async '/signup'() { if (isTaken) return [409]; await sleep(5); isTaken = true; return [201, { id: crypto.randomUUID() }]; },

@@ -93,8 +93,8 @@ describe('a corpus', () => {
 
   test('warns about damaged and foreign files, and does not delete them', () => {
     open().save(TEST_CASES);
-    open(1_000_000, { hosts: 3 }).save([testCase(5)]);
     const [name = ''] = readdirSync(folder);
+    open(1_000_000, { hosts: 3 }).save([testCase(5)]);
     const text = readFileSync(join(folder, name), 'utf8');
     const others = {
       'cut.behaviour.json': text.slice(0, 50),
