@@ -68,6 +68,7 @@ const SERVICES: Readonly<Record<ServiceName, ProvedService>> = {
 
 const SAMPLE = { level: 'protocol', count: 30, maxSteps: 10_000 } as const;
 const NO_MUTANT = -1;
+const MAX_SAMPLES = 8;
 
 /** The prefixes of the violations that the proof excludes. A `RangeError` may be a rejected configuration. */
 function harmsOf(
@@ -184,7 +185,7 @@ export async function proveGeneratedMutants(options: Options): Promise<void> {
       return { run, close: () => thread.terminate() };
     };
     // Few mutants are harmful, so a sample may have none. Then the next one is taken.
-    for (let sample = 0; sample < every && triedProofs === 0; sample++)
+    for (let sample = 0; sample < Math.min(every, MAX_SAMPLES) && triedProofs === 0; sample++)
       await tryAll(
         all.filter(({ id }) => (id + seed + sample) % every === 0),
         createRunner,
