@@ -5,6 +5,7 @@ import { readdirSync } from 'node:fs';
 import { promisify } from 'node:util';
 import { expect, test } from 'vitest';
 import { selfSign } from '../../impl/identity/certificate.ts';
+import { Random } from '../simulation/random.ts';
 import { projectWith, simulate } from '../testing/programs.ts';
 
 const keys = generateKeyPairSync('rsa', { modulusLength: 2_048 });
@@ -220,6 +221,44 @@ test.for(Object.entries(PROGRAMS))('as in a real process: %s', async ([, source]
     cwd: folder,
     env: {},
   });
+  expect(violation?.message).toBeUndefined();
+  expect(lines.map((line) => line.slice('a: '.length))).toEqual(stdout.trimEnd().split('\n'));
+});
+
+/** Modules that import each other at random. Each prints what it can see of its imports, and some wait or throw. */
+function moduleGraph(random: Random, graph: number): Record<string, string> {
+  const indexes = Array.from({ length: 2 + random.below(6) }, (_, index) => index);
+  const sourceOf = (index: number): string => {
+    const imported = [0, 1, 2].flatMap(() => (random.happens(0.6) ? random.pick(indexes) : []));
+    const name = `${graph}.${index}`;
+    return [
+      ...imported.map((other, at) => `import d${at}, * as n${at} from './${other}.js';`),
+      'const see = (get) => { try { return get() ?? "unset"; } catch { return "unset"; } };',
+      `console.log('${name} sees', ${imported.map((_, at) => `see(() => n${at}.value), see(() => d${at})`)});`,
+      random.pick(['', '', '', 'await 0;', 'await 0; await 0; await 0;']),
+      random.happens(0.04) ? `throw new Error('${name}');` : '',
+      `export const value = ${index}; export default 'd${index}'; console.log('${name} ends');`,
+    ].join('\n');
+  };
+  return Object.fromEntries(indexes.map((index) => [`${graph}/${index}.js`, sourceOf(index)]));
+}
+
+test('as in a real process: cycles of imports with top-level await', async () => {
+  const random = new Random(1);
+  const graphs = Array.from({ length: 150 }, (_, graph) => moduleGraph(random, graph));
+  const folder = projectWith({
+    ...Object.assign({}, ...graphs),
+    'main.js': `
+      for (let graph = 0; graph < ${graphs.length}; graph++) {
+        const result = await import('./' + graph + '/0.js').then(({ value }) => value, String);
+        await new Promise((done) => setTimeout(done, 1));
+        console.log('imported', result);
+      }`,
+  });
+  const { lines, violation } = simulate(folder, {
+    programs: { a: { run: 'main.js', exit: 'done' } },
+  });
+  const { stdout } = await promisify(execFile)(process.execPath, ['main.js'], { cwd: folder });
   expect(violation?.message).toBeUndefined();
   expect(lines.map((line) => line.slice('a: '.length))).toEqual(stdout.trimEnd().split('\n'));
 });

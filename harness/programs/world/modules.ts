@@ -21,6 +21,7 @@ import {
 } from './loading/commonJs.ts';
 import { type CompiledModule, compile, javaScriptOf, resolveModule } from './loading/compile.ts';
 import { markLoaded } from './loading/coverage.ts';
+import { type ModuleCode, ModuleEvaluator, type ModuleRecord } from './loading/evaluation.ts';
 import { HARNESS, ImportHooks, urlOf } from './loading/importHooks.ts';
 import { markIfEmbedded } from './native/embedded.ts';
 import { loadNative } from './native/native.ts';
@@ -102,20 +103,31 @@ function namespaceOf(exports: Exports): Exports {
   return namespace;
 }
 
-/** True if the module has a top-level `await`, or imports a module that does. */
-function isAsyncModule(file: string): boolean {
+/** Throws if the module or one that it imports cannot be found or compiled. Node does that before any of them runs. */
+function link(file: string): void {
   const { program } = running;
-  const compute = (): boolean => {
+  computeOnce(`linked ${file} ${JSON.stringify(program?.command.replace)}`, () => {
     const graph = new Set([file]);
     running.program = program;
     for (const each of graph) for (const imported of importsOf(each)) graph.add(imported);
-    return [...graph].some((each) => isCode(each) && compileCached(each).hasTopLevelAwait);
+    return true;
+  });
+}
+
+/** Defines the exports of a module with a top-level `await`. Returns the function with which its body binds them. */
+function declareExports(exports: Exports, names: readonly string[]): (bindings: Exports) => void {
+  let bound: Exports | undefined;
+  Object.defineProperty(exports, '__esModule', { value: true });
+  for (const name of names) {
+    const get = (): unknown => {
+      if (bound) return bound[name];
+      throw new ReferenceError(`Cannot access '${name}' before initialization`);
+    };
+    Object.defineProperty(exports, name, { enumerable: true, get });
+  }
+  return (bindings) => {
+    bound = bindings;
   };
-  const cache = program?.modules.hooks?.isAsyncById;
-  if (!cache)
-    return computeOnce(`waits ${file} ${JSON.stringify(program?.command.replace)}`, compute);
-  if (!cache.has(file)) cache.set(file, compute());
-  return cache.get(file) === true;
 }
 
 /** Returns a module and all that it imports, if all their paths have one of the prefixes. */
@@ -123,7 +135,7 @@ function statelessGraphOf(file: string, prefixes: readonly string[]): string[] |
   const graph = new Set([file]);
   for (const each of graph) {
     const isListed = prefixes.some((prefix) => each.startsWith(prefix));
-    if (!isListed || (isCode(each) && compileCached(each).hasTopLevelAwait)) return undefined;
+    if (!isListed || (isCode(each) && compileCached(each).asyncExports)) return undefined;
     for (const imported of importsOf(each)) if (!SHARED_BY_ALL.test(imported)) graph.add(imported);
   }
   return [...graph];
@@ -140,7 +152,8 @@ export class Modules implements ProgramModules {
   /** The originals of the functions that `require` hooks replace. */
   readonly #unhooked: readonly unknown[];
   readonly #namespaces = new Map<unknown, Exports>();
-  readonly #loading = new Map<string, Promise<void>>();
+  readonly #evaluator = new ModuleEvaluator();
+  readonly #records = new Map<CommonJsModule, ModuleRecord>();
   #stateless: StatelessModules | undefined;
   /** The stateless modules that this program would have loaded by now. */
   readonly #imported = new Set<string>();
@@ -168,10 +181,10 @@ export class Modules implements ProgramModules {
     // Unlike `import()`, this takes no simulated time, so an error here still counts as a startup failure.
     for (const specifier of startup?.imports ?? []) {
       const linked = await this.hooks?.link(specifier, parent);
-      await this.#evaluate(linked ?? resolveSpecifier(specifier, parent, 'import'), []);
+      await this.#evaluate(linked ?? resolveSpecifier(specifier, parent, 'import'));
     }
     const id = this.hooks ? await this.hooks.link(urlOf(file), undefined) : file;
-    await this.#evaluate(id, []);
+    await this.#evaluate(id);
     this.isLoading = false;
     return this.#load(id);
   }
@@ -185,7 +198,7 @@ export class Modules implements ProgramModules {
         isModule(id) ? computeOnce(`JavaScript ${id}`, () => javaScriptOf(id)) : undefined,
       importsOf: (id) => (isCode(id) ? compileCached(id).imports : []),
       hasRun: (id) => id in this.#Module._cache,
-      import: (id) => this.#evaluate(id, []).then(() => this.#import(id, false)),
+      import: (id) => this.#evaluate(id).then(() => this.#import(id, false)),
       rejectUnsupported: (feature) => this.#program.rejectUnsupported(feature),
     });
     const id = resolveSpecifier(specifier, parent, 'import');
@@ -206,19 +219,17 @@ export class Modules implements ProgramModules {
     for (const specifier of loaders) this.#register(specifier, parent);
   }
 
-  async #evaluate(file: string, importers: readonly string[]): Promise<void> {
-    const evaluateInOrder = async (): Promise<void> => {
-      for (const dependency of importsOf(file)) {
-        if (!isAsyncModule(dependency)) this.#load(dependency);
-        else if (!importers.includes(dependency))
-          await this.#evaluate(dependency, [...importers, file]);
-      }
-      this.#load(file);
-      await this.#Module._cache[file]?.done;
-    };
-    if (!isAsyncModule(file)) return void this.#load(file);
-    if (!this.#loading.has(file)) this.#loading.set(file, evaluateInOrder());
-    return this.#loading.get(file);
+  async #evaluate(file: string): Promise<void> {
+    // Hooks have linked it already.
+    if (!this.hooks) link(file);
+    this.#load(file);
+    const record = this.#recordOf(file);
+    if (record?.isPending) await record.finished();
+  }
+
+  #recordOf(file: string): ModuleRecord | undefined {
+    const module = this.#Module._cache[file];
+    return module && this.#records.get(module);
   }
 
   async dynamicImport(specifier: string, parent: string): Promise<unknown> {
@@ -229,7 +240,7 @@ export class Modules implements ProgramModules {
     // Node reads a new module in its thread pool, so other callbacks run meanwhile.
     if (isCode(file) && !this.#imported.has(file) && !(file in this.#Module._cache))
       await new NativePromise<void>((done) => this.#program.pool.submit('import', () => {}, done));
-    await this.#evaluate(file, []);
+    await this.#evaluate(file);
     const exports = this.#import(file, false);
     const names = Object.keys(exports);
     const module = new vm.SyntheticModule(names, () => {
@@ -290,43 +301,62 @@ export class Modules implements ProgramModules {
     return module;
   }
 
-  #call(
-    { run, format, hasTopLevelAwait }: CompiledModule,
-    module: CommonJsModule,
-    filename: string,
-  ): void {
+  #call(compiled: CompiledModule, module: CommonJsModule, filename: string): void {
     module.filename ??= filename;
     markLoaded(filename, this.#program.machine.config.client !== undefined);
     markIfEmbedded(this.#program, filename);
-    const require = this.#requireOf(module);
-    const main = this.#program.command.file;
-    if (format === 'commonjs') {
-      run.call(module.exports, module.exports, require, module, filename, dirname(filename));
+    if (compiled.format === 'commonjs') {
+      const { exports } = module;
+      const require = this.#requireOf(module);
+      compiled.run.call(exports, exports, require, module, filename, dirname(filename));
       return;
     }
+    const code = this.#codeOf(compiled, module, filename);
+    this.#evaluator.evaluate(code, (record) => this.#records.set(module, record));
+  }
+
+  #codeOf(
+    { run, format, asyncExports }: CompiledModule,
+    module: CommonJsModule,
+    filename: string,
+  ): ModuleCode {
     const meta = {
-      ...{
-        url: urlOf(filename),
-        filename,
-        dirname: dirname(filename),
-        main: filename === main,
-      },
+      url: urlOf(filename),
+      filename,
+      dirname: dirname(filename),
+      main: filename === this.#program.command.file,
       resolve: (specifier: string) => asSimulator(() => import.meta.resolve(specifier, meta.url)),
     };
-    const topLevel = (body: () => Promise<Exports>): void => {
-      module.done = body().then(
-        (bindings) =>
-          void Object.defineProperties(module.exports, Object.getOwnPropertyDescriptors(bindings)),
-      );
-    };
-    if (hasTopLevelAwait) Object.defineProperty(module.exports, '__esModule', { value: true });
     const isLoose = format === 'loose';
-    const load = (specifier: string) =>
-      isLoose
-        ? this.#importLoosely(specifier, module)
-        : this.#import(importedFile(specifier, filename), false);
-    const [localRequire, name, folder] = isLoose ? [require, filename, meta.dirname] : [];
-    run(undefined, localRequire, module, name, folder, load, meta, topLevel);
+    const [require, name, folder] = isLoose
+      ? [this.#requireOf(module), filename, meta.dirname]
+      : [];
+    let parts: Iterator<undefined> | undefined;
+    let bind: (bindings: Exports) => void;
+    let asyncBody: Promise<void> | undefined;
+    const topLevel = (body: (bindExports: typeof bind) => Promise<void>): void => {
+      asyncBody = body(bind);
+    };
+    const runImports: ModuleCode['runImports'] = (onImport) => {
+      const load = (specifier: string): Exports => {
+        const required = isLoose ? this.#requireThroughHooks(specifier, module) : undefined;
+        if (required) return required;
+        const file = importedFile(specifier, filename);
+        const namespace = this.#import(file, isLoose);
+        const record = this.#recordOf(file);
+        if (record) onImport(record);
+        return namespace;
+      };
+      parts = run(undefined, require, module, name, folder, load, meta, topLevel);
+      parts?.next();
+      if (asyncExports) bind = declareExports(module.exports, asyncExports);
+      parts?.next();
+    };
+    const runBody = (): Promise<void> | undefined => {
+      parts?.next();
+      return asyncBody;
+    };
+    return { hasTopLevelAwait: asyncExports !== undefined, runImports, runBody };
   }
 
   #listen({ module, argument, stateless }: Instrumentation): void {
@@ -364,7 +394,7 @@ export class Modules implements ProgramModules {
   }
 
   /** In a CommonJS package, `import` is compiled to `require` in production, so `require` hooks must see it. */
-  #importLoosely(specifier: string, module: CommonJsModule): Exports {
+  #requireThroughHooks(specifier: string, module: CommonJsModule): Exports | undefined {
     const { prototype, _load, _resolveFilename } = this.#Module;
     const isHooked = [prototype.require, _load, _resolveFilename].some(
       (each, index) => each !== this.#unhooked[index],
@@ -375,7 +405,7 @@ export class Modules implements ProgramModules {
     } catch {
       // The package may have an entry for `import` only.
     }
-    if (file === undefined) return this.#import(importedFile(specifier, module.filename), true);
+    if (file === undefined) return undefined;
     const exports = module.require(specifier) as Exports;
     return exports?.['__esModule'] ? exports : namespaceOf(exports);
   }

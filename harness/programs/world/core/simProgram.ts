@@ -148,8 +148,6 @@ export interface ProgramModules {
 export interface HookResults {
   /** The sources that hooks have returned, by id. */
   readonly sources: ReadonlyMap<string, string>;
-  /** Whether a module or one of its imports has a top-level `await`, by id. */
-  readonly isAsyncById: Map<string, boolean>;
   /** Returns the id to which the hooks resolved an import. */
   resolvedId(specifier: string, parent: string): string | undefined;
 }

@@ -24,8 +24,6 @@ export interface CommonJsModule {
   readonly children: CommonJsModule[];
   exports: Exports;
   loaded: boolean;
-  /** Resolves when the module's top-level `await` has finished. */
-  done?: Promise<void>;
   require(specifier: string): unknown;
   load(file: string): void;
   _compile(source: string, file: string): void;

@@ -103,7 +103,9 @@ export function takeCoverage(folder: string): Record<string, number> {
 }
 
 /** The helpers of esbuild and tsc, and the getters by which a module with top-level `await` exports. */
-const GENERATED_LINE = /^(?:"use strict";\{)?var __\w+ = /;
+const GENERATED_LINE = /^(?:"use strict";.*?\{(?:yield;)*)?var __\w+ = /;
+/** The code before the generator that contains an ES module. */
+export const BEFORE_MODULE = '"use strict";return(';
 const GENERATED_GETTER = /^get [\w$]+\(\) \{\s*return [\w$]+;\s*\}$/;
 /** V8 compiles a function in parentheses early, and then misses its first call if that comes after a report. */
 const OPENING_PARENTHESIS = /(?:[^\w$)\]\s.]|\breturn)\s*\(\s*$/;
@@ -128,6 +130,7 @@ function createPositionMapper({
     const column = start - (lineStarts[line] ?? 0);
     const isGenerated =
       start < userCodeStart
+      || (start === BEFORE_MODULE.length && code.startsWith(BEFORE_MODULE))
       || GENERATED_LINE.test(code.slice(start - column, start))
       || GENERATED_GETTER.test(code.slice(start, end));
     if (isGenerated || end - start >= code.length) return undefined;

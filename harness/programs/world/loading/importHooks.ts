@@ -56,7 +56,6 @@ const chain =
 
 export class ImportHooks implements HookResults {
   readonly sources = new Map<string, string>();
-  readonly isAsyncById = new Map<string, boolean>();
   readonly #loader: ImportLoader;
   readonly #imports = new Map<string, string>();
   readonly #ids = new Map<string, Promise<string>>();
