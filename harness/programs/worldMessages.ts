@@ -107,6 +107,8 @@ export interface WorldConfig {
   readonly folder: string;
   /** The paths on the real disk that programs may read. */
   readonly readable: readonly string[];
+  /** The folder that keeps translations of installed packages. */
+  readonly translationCache?: string | undefined;
   readonly seed: number;
   readonly latency: number;
   /** The share of packets between machines that take 16 times as long. */
@@ -224,6 +226,8 @@ export interface GateReport {
   readonly sleeps: readonly number[];
   /** True if the gate opened early, because there were too many choices. */
   readonly isTruncated: boolean;
+  /** The groups of the programs that sent something which no request had caused, while requests were ordered. */
+  readonly unordered: readonly string[];
 }
 
 export interface WorldReply {

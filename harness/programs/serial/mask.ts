@@ -214,7 +214,8 @@ export class Mask {
 
   /** The fields in which two objects differ. */
   differingKeys(a: unknown, b: unknown): readonly string[] {
-    const [first, second] = [Object(parsed(a)), Object(parsed(b))];
+    const first = Object(parsed(a));
+    const second = Object(parsed(b));
     return Object.keys({ ...first, ...second }).filter(
       (key) => this.child(key).keyOf(first[key]) !== this.child(key).keyOf(second[key]),
     );

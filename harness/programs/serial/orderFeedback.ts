@@ -21,6 +21,7 @@ export const ORDER_FEEDBACK = z.object({
   ),
   sleeps: z.array(z.number().min(0)),
   isTruncated: z.boolean(),
+  unordered: z.array(z.string().max(200)).max(100),
   /** How long the first request took, unless it got no response or a server error. */
   responseMs: z.number().min(0).optional(),
 });
@@ -74,7 +75,7 @@ export function feedbackOf({
   worldConfig: { machines },
 }: ProgramsRun): OrderFeedback | undefined {
   if (!(checker instanceof RequestChecker) || !checker.isComplete) return undefined;
-  const { choices = [], sleeps = [], isTruncated = false } = gate ?? {};
+  const { choices = [], sleeps = [], isTruncated = false, unordered = [] } = gate ?? {};
   const { steps } = checker;
   const accesses = accessesByChoice(choices, steps.slice(0, checker.contentsStep), machines);
   const later = new Map<number, Accesses>();
@@ -103,6 +104,7 @@ export function feedbackOf({
     choices: reversed.reverse(),
     sleeps: [...sleeps],
     isTruncated,
+    unordered: unordered.slice(0, 100),
     ...(first?.reply
       && first.reply.status < 500 && {
         responseMs: timeOf(first.endStep) - timeOf(first.startStep),

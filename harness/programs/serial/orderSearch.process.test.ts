@@ -67,6 +67,51 @@ test.for([
   else expect(seen).not.toContain('b1,a1,a2,a3,b2');
 });
 
+test('a request stays ordered if its immediates run together with those of other work', async () => {
+  const handler = `async '/'() {
+    for (let step = 0; step < 6; step++) { await new Promise(setImmediate); await post('http://other'); }
+    return [200];
+  }`;
+  const folder = backendWith(
+    {
+      'api.js': `const spin = (count) => count > 0 && setImmediate(spin, count - 1);
+        setInterval(spin, 1, 3);
+        ${serverWith(`{ ${handler} }`)}`,
+      'other.js': serverWith('{}'),
+    },
+    "programs: { api: './api.js', other: './other.js' }, requests: { to: 'http://api', concurrent: ['GET /'], settle: 20 }",
+  );
+  const deployment = await deploymentIn(folder);
+  const [{ config }] = deployment.systematicSearch(1, undefined).take(1);
+  for (let seed = 1; seed <= 8; seed++) {
+    const { choices, unordered } = run(deployment, config, seed, undefined).gate;
+    expect(choices.filter(({ receiver }) => receiver === 'other').length).toBeGreaterThanOrEqual(
+      12,
+    );
+    expect(unordered).toEqual([]);
+  }
+});
+
+test.for([
+  ["setInterval(() => post('http://other'), 300);", true],
+  ['', false],
+] as const)('the verdict names work that no request started: %j', async ([poller, isNamed]) => {
+  const folder = backendWith(
+    {
+      'api.js': `${serverWith("{ '/': () => post('http://other').then(() => sleep(400)).then(() => [200]) }")} ${poller}`,
+      'other.js': serverWith('{}'),
+    },
+    "programs: { api: './api.js', other: './other.js' }, requests: { to: 'http://api', concurrent: ['GET /'], ignore: ['other'] }",
+  );
+  const deployment = await deploymentIn(folder);
+  const search = deployment.systematicSearch(1, undefined);
+  for (const { config } of search.take(2))
+    search.record(deployment.feedbackOf(run(deployment, config, 1, undefined)));
+  expect(search.summary(2).some((line) => line.startsWith('Not ordered: work of api'))).toBe(
+    isNamed,
+  );
+});
+
 /** Statements over the shared variables `x` and `y`, and the per-request variable `local`. */
 const READS = ['local = x', 'local = y', 'local = ++x'];
 const WRITES = ['x = local + 1', 'y = local + 2', 'y++'];

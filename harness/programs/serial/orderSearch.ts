@@ -48,6 +48,8 @@ export class OrderSearch implements SystematicSearch {
   readonly #tasks: Task[] = [];
   /** By index in `concurrent`. */
   readonly #sleeps = new Map<number, number[]>();
+  /** The programs with work that no request has caused. */
+  readonly #unordered = new Set<string>();
   readonly #triples: Iterator<readonly number[]>;
 
   constructor(deployment: SearchedDeployment, seed: number) {
@@ -132,6 +134,7 @@ export class OrderSearch implements SystematicSearch {
     task.passed++;
     task.isTruncated ||= feedback.isTruncated;
     if (task.kind === 'burst' || task.kind === 'crash' || order.alternates) return;
+    for (const program of feedback.unordered) this.#unordered.add(program);
     if (task.kind === 'alone' && order.switches.length === 0) this.#afterAlone(task, feedback);
     this.#addAlternatives(job, feedback);
   }
@@ -221,6 +224,11 @@ export class OrderSearch implements SystematicSearch {
         : []),
       ...(isTruncated
         ? ['Not tried: late preemptions in requests that send thousands of statements, or poll.']
+        : []),
+      ...(this.#unordered.size > 0
+        ? [
+            `Not ordered: work of ${[...this.#unordered].sort().join(', ')} that no request started, such as polling. Only random timings vary it.`,
+          ]
         : []),
       ...(this.#deployment.victims ? [] : ['Crashes were not tried. Add --faults crash.']),
     ];

@@ -32,6 +32,9 @@ type Order = NonNullable<WorldConfig['order']>;
 const itemOf = (ticket: Ticket | undefined): GateItem | undefined =>
   ticket instanceof GateItem ? ticket : undefined;
 
+const isOrdered = (ticket: Ticket | undefined): boolean =>
+  itemOf(ticket)?.request.isFinished === false;
+
 export class Gate implements PacketGate {
   readonly #world: ProgramWorld;
   readonly #order: Order;
@@ -52,6 +55,7 @@ export class Gate implements PacketGate {
   #hasChanged = false;
   /** The time from which `MAX_BUSY_MS` counts. */
   #activeAt = 0;
+  readonly #unordered = new Set<string>();
 
   constructor(world: ProgramWorld, order: Order) {
     this.#world = world;
@@ -60,7 +64,8 @@ export class Gate implements PacketGate {
 
   get report(): GateReport {
     const sleeps = this.#requests[0]?.firedTimers ?? [];
-    return { choices: this.#choices, sleeps, isTruncated: this.#choices.length >= MAX_CHOICES };
+    const isTruncated = this.#choices.length >= MAX_CHOICES;
+    return { choices: this.#choices, sleeps, isTruncated, unordered: [...this.#unordered] };
   }
 
   begin({ machine }: SimProgram, round: number): void {
@@ -94,6 +99,14 @@ export class Gate implements PacketGate {
     itemOf(event.origin.ticket)?.request.addEvent(event);
   }
 
+  /** An event with several causes belongs to a request if one of them does. */
+  onJoin(event: ProgramEvent): void {
+    const { ticket } = this.#world.origin;
+    if (!isOrdered(ticket) || isOrdered(event.origin.ticket)) return;
+    event.origin = { ...event.origin, ticket };
+    this.onSchedule(event);
+  }
+
   onRun(event: ProgramEvent): void {
     this.#hasChanged = true;
     const item = itemOf(event.origin.ticket);
@@ -125,7 +138,13 @@ export class Gate implements PacketGate {
     const isBetweenServers = database !== undefined && sender.database !== undefined;
     if (client || isBetweenServers || role === 'other') return undefined;
     if (database) this.#statements.set(channel, parent);
-    if (parent === undefined || parent.request.isFinished || role === 'command') return undefined;
+    if (parent === undefined || parent.request.isFinished) {
+      const hasOpenRequest = this.#round.some(({ isFinished }) => !isFinished);
+      if (hasOpenRequest && sender.config.command && !sender.database && !sender.config.client)
+        this.#unordered.add(sender.config.group);
+      return undefined;
+    }
+    if (role === 'command') return undefined;
     const { origin } = world;
     const kind = sender.config.client ? 'request' : database ? 'statement' : 'message';
     const item = new GateItem(parent.request, kind, receiver, () => {

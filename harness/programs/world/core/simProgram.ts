@@ -276,6 +276,8 @@ export interface PacketGate {
   begin(client: SimProgram, round: number): void;
   /** Called when the client has its response. Calls back when the work of all requests of the round has ended. */
   end(client: SimProgram, done: () => void): void;
+  /** Called when the current step adds work to an event that an earlier one has scheduled. */
+  onJoin(event: ProgramEvent): void;
   /** Returns a ticket if the gate holds the bytes that one step has written to a connection. */
   onSend(channel: Channel, reverse: Channel, bytes: Buffer): Ticket | undefined;
 }
@@ -350,7 +352,7 @@ export interface ProgramEvent {
   /** Absent for network and fault events. */
   readonly program?: SimProgram | undefined;
   readonly action: string;
-  readonly origin: Origin;
+  origin: Origin;
   received?: number | undefined;
   run: (() => void) | undefined;
 }

@@ -150,7 +150,7 @@ export class EventLoop implements ProgramLoop {
       this.#checkEvent = world.schedule(this.#program, delay, 'immediate', () => this.#release());
       this.#checkEvent.phase = 'check';
       handles.add(this.#handle);
-    }
+    } else world.gate?.onJoin(this.#checkEvent);
     for (let immediate = immediateQueue.head; immediate !== null; immediate = immediateQueue.head) {
       immediateQueue.head = immediate._idleNext;
       immediate._idleNext = immediate._idlePrev = null;
