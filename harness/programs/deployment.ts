@@ -22,6 +22,7 @@ import {
 } from './description.ts';
 import { exercisedBy } from './exercised.ts';
 import { isFolder, type ProjectFolders, prepareFiles, projectOf } from './files.ts';
+import { cacheFolder } from './hosting/cache.ts';
 import { startupOf } from './nodeOptions.ts';
 import type { ProgramCopy, ProgramDescription } from './programDescription.ts';
 import type { ProgramSystem, ProgramsRun, ScenarioShrinker } from './programSystem.ts';
@@ -70,6 +71,7 @@ export class Deployment implements ProgramSystem<DeploymentScenario>, ResolvedDe
   /** Path of the module that contains the description. */
   readonly #module: string;
   readonly #project: ProjectFolders;
+  readonly #translationCache = cacheFolder('translations');
   #serialRuns: SerialRuns | undefined;
 
   /** Throws a UsageError if the description is invalid. */
@@ -366,6 +368,7 @@ export class Deployment implements ProgramSystem<DeploymentScenario>, ResolvedDe
     machines.push(...this.#clientsOf(scenario));
     return {
       ...this.#project,
+      translationCache: this.#translationCache,
       latency,
       stragglers,
       seed,

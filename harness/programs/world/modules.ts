@@ -11,6 +11,7 @@ import type { AnyProgramsDescription } from '../description.ts';
 import { observe } from '../observe.ts';
 import type { Instrumentation, StartupOptions } from '../worldMessages.ts';
 import { asSimulator, computeOnce } from './core/caller.ts';
+import { beforeModule } from './core/patches.ts';
 import { builtIn, NativePromise, perProgram, replace, running } from './core/seams.ts';
 import type { ProgramModules, SimProgram } from './core/simProgram.ts';
 import {
@@ -23,6 +24,7 @@ import { type CompiledModule, compile, javaScriptOf, resolveModule } from './loa
 import { markLoaded } from './loading/coverage.ts';
 import { type ModuleCode, ModuleEvaluator, type ModuleRecord } from './loading/evaluation.ts';
 import { HARNESS, ImportHooks, urlOf } from './loading/importHooks.ts';
+import { isTypeScript } from './loading/pathAliases.ts';
 import { markIfEmbedded } from './native/embedded.ts';
 import { loadNative } from './native/native.ts';
 import { loadShared } from './process/sharedObjects.ts';
@@ -53,7 +55,7 @@ function resolveSpecifier(specifier: string, parent: string, mode: 'import' | 'r
   // A replacement may wrap the package that it replaces.
   if (replacement && replacement !== parent) return replacement;
   const isShared = running.program?.world.config.shared?.includes(specifier);
-  const file = computeOnce(`${mode} ${parent} ${specifier}`, () =>
+  const file = computeOnce(`${mode} ${dirname(parent)} ${isTypeScript(parent)} ${specifier}`, () =>
     resolveModule(specifier, parent, mode),
   );
   return isShared ? SHARED_PREFIX + file : file;
@@ -67,17 +69,17 @@ const importedFile = (specifier: string, parent: string): string =>
   running.program?.modules.hooks?.resolvedId(specifier, parent)
   ?? resolveSpecifier(specifier, parent, 'import');
 
-const compileCached = (
+function compileCached(
   file: string,
   source = running.program?.modules.hooks?.sources.get(file),
-): CompiledModule =>
-  computeOnce(source === undefined ? file : `${file} ${source}`, () =>
-    compile(
-      file,
-      (specifier) => (running.program as SimProgram).modules.dynamicImport(specifier, file),
-      source,
-    ),
+): CompiledModule {
+  const cacheFolder = running.program?.world.config.translationCache;
+  const dynamicImport = (specifier: string): Promise<unknown> =>
+    (running.program as SimProgram).modules.dynamicImport(specifier, file);
+  return computeOnce(source === undefined ? file : `${file} ${source}`, () =>
+    compile(file, { dynamicImport, hookedSource: source, cacheFolder }),
   );
+}
 
 function importsOf(file: string): readonly string[] {
   if (!isCode(file)) return [];
@@ -303,6 +305,7 @@ export class Modules implements ProgramModules {
 
   #call(compiled: CompiledModule, module: CommonJsModule, filename: string): void {
     module.filename ??= filename;
+    beforeModule(filename);
     markLoaded(filename, this.#program.machine.config.client !== undefined);
     markIfEmbedded(this.#program, filename);
     if (compiled.format === 'commonjs') {

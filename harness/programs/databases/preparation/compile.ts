@@ -3,7 +3,7 @@ import { createHash } from 'node:crypto';
 import * as fs from 'node:fs';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
-import { cachedFile, storeInCache } from './cache.ts';
+import { cachedFile, storeInCache } from '../../hosting/cache.ts';
 import { prepareError, run } from './child.ts';
 import { isOnPath } from './installation.ts';
 

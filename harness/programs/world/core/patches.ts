@@ -3,11 +3,10 @@
  *
  * Programs share Node's modules and JavaScript's built-in objects. Scanning all their slots (see `slots.ts`) takes
  * about a millisecond, so a switch between programs checks only the hot slots: those that a program in this thread has
- * patched before. Full scans find new ones, around a program's first step and at the end of a behaviour. If another
- * program may have seen a patch before a scan found it, the patch has leaked, and the behaviour is rerun with that slot
- * hot. So the result does not depend on which slots were already hot.
+ * patched before. Full scans find new ones, around each step that runs a module for the first time, and at the end of a
+ * behaviour. If another program may have seen a patch before a scan found it, the patch has leaked, and the behaviour is
+ * rerun with that slot hot. So the result does not depend on which slots were already hot.
  */
-import type { ProgramCommand } from '../../worldMessages.ts';
 import type { Slot } from './slots.ts';
 
 /**
@@ -25,10 +24,8 @@ const slotGroups: (readonly Slot[])[] = [];
 const hotSlots: Slot[] = [];
 let hasHotIntrinsics = false;
 
-/** The part of a program that this module depends on. */
-interface PatchOwner {
-  readonly command: ProgramCommand;
-}
+/** A program, of which this module needs only the identity. */
+type PatchOwner = object;
 
 const patchesByProgram = new WeakMap<PatchOwner, readonly Patch[]>();
 /** The running program, and whether its patches are applied. */
@@ -36,9 +33,9 @@ let current: PatchOwner | undefined;
 let isApplied = false;
 /** The programs that have run since the last scan. */
 const candidates = new Set<PatchOwner>();
-/** The main modules whose first step has been scanned. */
+/** The modules that have run in this thread. */
 const scannedFiles = new Set<string>();
-let isFirstStep = false;
+let isScanDue = false;
 let stepsUntilScan = STEPS_BETWEEN_SCANS;
 let leak: string | undefined;
 
@@ -103,24 +100,28 @@ function scan(): void {
 export function switchPatches(next: PatchOwner | undefined): void {
   if (next !== current) {
     suspend();
-    current = undefined;
-    if (next !== undefined && !candidates.has(next)) {
-      // Scan now, so that the scan after its first step finds only this program's patches.
-      if (!scannedFiles.has(next.command.file) && candidates.size > 0) scan();
-      candidates.add(next);
-      isFirstStep = !scannedFiles.has(next.command.file);
-      scannedFiles.add(next.command.file);
-    }
+    if (next !== undefined) candidates.add(next);
     current = next;
   }
   resume();
 }
 
+/** Called before a module runs, which is when patches are usually made. */
+export function beforeModule(file: string): void {
+  if (scannedFiles.has(file)) return;
+  scannedFiles.add(file);
+  if (isScanDue) return;
+  isScanDue = true;
+  // Scan now, so that the scan after this step finds only this program's patches.
+  scan();
+  resume();
+}
+
 /** Ensures that the simulator does not call patched JavaScript built-ins between steps. */
 export function afterStep(): void {
-  if (isFirstStep || --stepsUntilScan === 0) scan();
+  if (isScanDue || --stepsUntilScan === 0) scan();
   else if (hasHotIntrinsics) suspend();
-  isFirstStep = false;
+  isScanDue = false;
 }
 
 /**

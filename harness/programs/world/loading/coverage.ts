@@ -12,7 +12,7 @@ import { builtIn } from '../core/seams.ts';
 
 /** The root of this package, which includes the Redis stand-in. */
 const PACKAGE_ROOT = fileURLToPath(import.meta.url.replace(/^(.*\/)harness\/programs\/.*$/, '$1'));
-const INSTALLED = /[\\/](?:node_modules|\.yarn)[\\/]/;
+export const INSTALLED = /[\\/](?:node_modules|\.yarn)[\\/]/;
 
 interface Script {
   readonly code: string;

@@ -210,7 +210,9 @@ export function watchSharedObjects(): void {
   watch(builtIn<{ FileHandle: object }>('internal/fs/promises').FileHandle, 'FileHandle');
   for (const name of ['node:fs', 'node:path']) {
     watch(builtIn(name), name);
-    hideFromLoader((snapshotOf(builtIn(name)) as ObjectSnapshot).slots);
+    const { slots, addedKeys } = snapshotOf(builtIn(name)) as ObjectSnapshot;
+    // The loader calls nothing that a program has added, and listing the keys is slow.
+    hideFromLoader(slots.filter((slot) => slot !== addedKeys));
   }
   for (const [owner, ...keys] of oftenPatched())
     for (const key of keys) makeHot((snapshotOf(owner) as ObjectSnapshot).slotOf(key));

@@ -1,4 +1,4 @@
-/** # The account's cache of compiled libraries and prepared data */
+/** # The account's cache of compiled libraries, prepared data and translated packages */
 import * as fs from 'node:fs';
 import { homedir } from 'node:os';
 import { dirname, isAbsolute, join } from 'node:path';
@@ -13,10 +13,12 @@ function isPrivate(path: string, isParent = false): boolean {
   return path === dirname(path) || isPrivate(dirname(path), true);
 }
 
-function cacheFolder(): string | undefined {
+/** Returns the cache's folder or one within it, unless another account could change that. */
+export function cacheFolder(...subfolder: readonly string[]): string | undefined {
   try {
     const cacheHome = process.env['XDG_CACHE_HOME'] ?? '';
-    const folder = join(isAbsolute(cacheHome) ? cacheHome : join(homedir(), '.cache'), 'ironfleet');
+    const home = isAbsolute(cacheHome) ? cacheHome : join(homedir(), '.cache');
+    const folder = join(home, 'ironfleet', ...subfolder);
     fs.mkdirSync(folder, { recursive: true, mode: 0o700 });
     const real = fs.realpathSync(folder);
     return isPrivate(real) ? real : undefined;
