@@ -4,15 +4,21 @@
  * A large application has thousands of ES modules, and each thread would translate them all. An entry is named by the
  * hash of all its inputs, so it is never stale.
  */
-import { createHash } from 'node:crypto';
 import * as fs from 'node:fs';
 import { join } from 'node:path';
+import { builtIn } from '../core/seams.ts';
 
 /** Beyond this, the entries that were written first are removed. */
 const MAX_BYTES = 256 * 1024 * 1024;
 
 const HASH_LENGTH = 64;
-const hashOf = (text: string): string => createHash('sha256').update(text).digest('hex');
+
+/** An `import` would load `node:crypto` before its random numbers are simulated. */
+const hashOf = (text: string): string =>
+  builtIn<typeof import('node:crypto')>('node:crypto')
+    .createHash('sha256')
+    .update(text)
+    .digest('hex');
 
 let isTrimmed = false;
 
