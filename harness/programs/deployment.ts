@@ -71,7 +71,6 @@ export class Deployment implements ProgramSystem<DeploymentScenario>, ResolvedDe
   /** Path of the module that contains the description. */
   readonly #module: string;
   readonly #project: ProjectFolders;
-  readonly #translationCache = cacheFolder('translations');
   #serialRuns: SerialRuns | undefined;
 
   /** Throws a UsageError if the description is invalid. */
@@ -368,7 +367,7 @@ export class Deployment implements ProgramSystem<DeploymentScenario>, ResolvedDe
     machines.push(...this.#clientsOf(scenario));
     return {
       ...this.#project,
-      translationCache: this.#translationCache,
+      translationCache: cacheFolder('translations'),
       latency,
       stragglers,
       seed,

@@ -1,10 +1,19 @@
-import { mkdirSync, symlinkSync } from 'node:fs';
+import {
+  mkdirSync,
+  readdirSync,
+  readFileSync,
+  statSync,
+  symlinkSync,
+  writeFileSync,
+} from 'node:fs';
 import { dirname, join } from 'node:path';
-import { expect, test } from 'vitest';
+import { expect, onTestFinished, test, vi } from 'vitest';
 import { usageErrorText } from '../../impl/server/errorLines.ts';
 import { projectWith, simulate } from '../testing/programs.ts';
+import { Deployment } from './deployment.ts';
 import type { AnyProgramsDescription } from './description.ts';
 import type { ProgramDescription } from './programDescription.ts';
+import { stopWorld } from './worldThread.ts';
 
 /** Runs programs to completion. Returns their output lines, followed by the violation's message, if any. */
 function output(
@@ -19,6 +28,47 @@ function output(
   });
   return violation ? [...lines, violation.message] : lines;
 }
+
+test('translations of packages are cached, and never stale or damaged', () => {
+  const folder = projectWith({
+    'main.js': "import { word } from 'words'; console.log(word);",
+    'node_modules/words/package.json': '{"type":"module"}',
+    'node_modules/words/index.js': "export const word = 'first';",
+  });
+  vi.stubEnv('XDG_CACHE_HOME', join(folder, 'cache'));
+  onTestFinished(() => void vi.unstubAllEnvs());
+  const outputInNewThread = () => {
+    stopWorld();
+    return output(folder, { a: { run: 'main.js' } });
+  };
+  expect(outputInNewThread()).toEqual(['a: first']);
+  const cache = join(folder, 'cache/ironfleet/translations');
+  const [entry, ...others] = readdirSync(cache).map((name) => join(cache, name));
+  const { mtimeMs } = statSync(entry);
+  expect([outputInNewThread(), others]).toEqual([['a: first'], []]);
+  expect(statSync(entry).mtimeMs).toBe(mtimeMs);
+  writeFileSync(entry, readFileSync(entry, 'utf8').replace('"first"', '"wrong"'));
+  expect(outputInNewThread()).toEqual(['a: first']);
+  writeFileSync(join(folder, 'node_modules/words/index.js'), "export const word = 'other';");
+  expect(outputInNewThread()).toEqual(['a: other']);
+});
+
+test('a patch in a module that is imported later does not cost a second run', () => {
+  const folder = projectWith({
+    'a.js':
+      "setTimeout(() => import('./patch.js'), 100); setTimeout(() => console.log(Math.cbrt(8)), 300);",
+    'patch.js': "Math.cbrt = () => 'patched';",
+    'b.js': 'setTimeout(() => console.log(Math.cbrt(8)), 200);',
+  });
+  const createChecker = vi.spyOn(Deployment.prototype, 'createChecker');
+  onTestFinished(() => createChecker.mockRestore());
+  stopWorld();
+  expect(output(folder, { a: { run: 'a.js' }, b: { run: 'b.js' } })).toEqual([
+    'b: 2',
+    'a: patched',
+  ]);
+  expect(createChecker).toHaveBeenCalledOnce();
+});
 
 test('each program has its own working folder, also during `prepare`', () => {
   const folder = projectWith({
