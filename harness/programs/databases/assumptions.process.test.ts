@@ -93,6 +93,19 @@ test.for([
   },
 );
 
+test.for([
+  ['create table t (\n  source text,\n  system text\n);', 1],
+  ["load 'plpgsql';", 0],
+] as const)('whether PostgreSQL caches the result of %j', ([sql, count]) => {
+  const folder = projectWith({ 'schema.sql': sql });
+  vi.stubEnv('XDG_CACHE_HOME', join(folder, 'cache'));
+  onTestFinished(() => void vi.unstubAllEnvs());
+  const database = { kind: 'postgres', prepare: './schema.sql' } as const;
+  runBlocking(prepareDatabase('db', database, { folder, project: folder }, undefined));
+  const names = readdirSync(join(folder, 'cache/ironfleet'));
+  expect(names.filter((name) => name.startsWith('data-'))).toHaveLength(count);
+});
+
 test('prepared data is cached while its inputs are known and the same', () => {
   const folder = projectWith({});
   vi.stubEnv('XDG_CACHE_HOME', join(folder, 'cache'));

@@ -28,7 +28,7 @@ const BUNDLED_EXTENSIONS =
 const READS_OUTSIDE = new RegExp(
   [
     String.raw`\\(?:!|\.[ \t]*\S|(?:e|edit|g\w*|i|include\w*|ir|copy|lo_import|o|out|set)\b)`,
-    String.raw`(?:^|;)\s*(?:source|system|load|install|module|debug)\b`,
+    String.raw`\bload\s*(?:e?'|u&|[$/-])`,
     String.raw`\bfrom\s+(?:program\b|e?'|\$\w*\$)`,
     String.raw`\b(?:pg_(?:read|stat)_\w*file|pg_ls_\w+|lo_import|load_file|soname|language\W+c)\b`,
     String.raw`\bextension\s+(?!(?:if\s+not\s+exists\s+)?"?(?:${BUNDLED_EXTENSIONS})\b)`,
@@ -37,6 +37,9 @@ const READS_OUTSIDE = new RegExp(
   ].join('|'),
   'im',
 );
+
+/** Commands of MariaDB and Redis that do so. In PostgreSQL these are only names, as of a column `source`. */
+const READING_COMMAND = /(?:^|;)\s*(?:source|system|load|install|module|debug)\b/im;
 
 /** The code that prepares, which another version of this package may do differently. */
 function ownCode(): readonly Buffer[] {
@@ -56,7 +59,9 @@ export function entryNameOf(
     source === undefined ? undefined : fs.readFileSync(source),
   );
   const isKnown = (text: string | undefined): boolean =>
-    text !== undefined && !READS_OUTSIDE.test(text);
+    text !== undefined
+    && !READS_OUTSIDE.test(text)
+    && (job.kind === 'postgres' || !READING_COMMAND.test(text));
   if (![args.join(' '), ...sources.map((source) => source?.toString())].every(isKnown))
     return undefined;
   const { size, mtimeMs, ctimeMs } = fs.statSync(installation.file);
