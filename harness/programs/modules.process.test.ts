@@ -70,6 +70,11 @@ test('a patch in a module that is imported later does not cost a second run', ()
   expect(createChecker).toHaveBeenCalledOnce();
 });
 
+test('a line of a template literal is no import', () => {
+  const folder = projectWith({ 'main.js': 'console.log(`\nrequire("absent");\n`.trim());' });
+  expect(output(folder, { a: { run: 'main.js' } })).toEqual(['a: require("absent");']);
+});
+
 test('each program has its own working folder, also during `prepare`', () => {
   const folder = projectWith({
     name: 'root',
