@@ -70,6 +70,14 @@ test('a patch in a module that is imported later does not cost a second run', ()
   expect(createChecker).toHaveBeenCalledOnce();
 });
 
+test('a required module that fails after a top-level await ends its program', () => {
+  const folder = projectWith({
+    'main.cjs': "require('./late.js');",
+    'late.js': "await 0; throw new Error('too late');",
+  });
+  expect(output(folder, { a: { run: 'main.cjs' } }).join()).toContain('too late');
+});
+
 test('a line of a template literal is no import', () => {
   const folder = projectWith({ 'main.js': 'console.log(`\nrequire("absent");\n`.trim());' });
   expect(output(folder, { a: { run: 'main.js' } })).toEqual(['a: require("absent");']);

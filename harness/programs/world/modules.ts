@@ -415,6 +415,9 @@ export class Modules implements ProgramModules {
 
   #require(file: string, parent: CommonJsModule | null | undefined): unknown {
     const exports = this.#load(file, parent);
+    // Nothing awaits a required module, so a failure after its `await` must become an unhandled rejection.
+    const record = this.#recordOf(file);
+    if (record?.isPending) void record.finished();
     if (!exports?.['__esModule']) return exports;
     if ('module.exports' in exports) return exports['module.exports'];
     // A replacement with only a default export stands for a package that assigns to `module.exports`.
