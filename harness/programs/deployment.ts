@@ -7,6 +7,7 @@ import { firstIssue } from '../../impl/commandLine/firstIssue.ts';
 import { UsageError } from '../../impl/commandLine/usageError.ts';
 import type { BoundaryViolation } from '../../refinement/framework/violation.ts';
 import type { CampaignOptions } from '../search/campaign/generation/settings.ts';
+import type { SerialReport } from '../search/campaign/services.ts';
 import { Random } from '../simulation/random.ts';
 import { callUserFunction } from '../system/checkedFunctions.ts';
 import { DATABASES } from './databases/definitions.ts';
@@ -52,6 +53,7 @@ import {
   settleOf,
 } from './serial/requestPlan.ts';
 import type { RequestsDescription } from './serial/requests.ts';
+import { runOnce } from './serial/runOnce.ts';
 import { SerialCheck } from './serial/serialCheck.ts';
 import { SerialRuns } from './serial/serialRuns.ts';
 import { SpecChecker } from './specChecker.ts';
@@ -156,6 +158,11 @@ export class Deployment implements ProgramSystem<DeploymentScenario>, ResolvedDe
   }
 
   readonly feedbackOf = feedbackOf;
+
+  runOnce(seed: number, signal: CancelSignal): Coroutine<SerialReport> | undefined {
+    const { requests } = this.description;
+    return requests && runOnce(this, requests, this.#maxCounts, seed, signal);
+  }
 
   createChecker(scenario: DeploymentScenario): SpecChecker {
     const plan = this.#planOf(scenario);

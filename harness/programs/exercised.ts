@@ -52,7 +52,8 @@ export function exercisedBy(
   for (const [index, { group }] of run.worldConfig.machines.entries())
     for (const host of run.coverage?.machines[index]?.unknownHosts ?? [])
       count('expected', `${group} ${formatUnknownHost(host)}`, 0);
-  for (const text of hiddenByStandIns(run)) count('expected', text, 0);
+  for (const text of [...hiddenByStandIns(run), ...run.checker.limitations(run.worldConfig)])
+    count('expected', text, 0);
   if (!hasChecks(deployment)) {
     const text = 'the description has no `spec` and no `clients`, so only crashes and hangs count';
     count('expected', text, 0);

@@ -72,8 +72,8 @@ test.for([
   ['Object.freeze(Object.prototype)', /freeze on Object\.prototype.*hardening.*a\.js:\d/s],
   ['Array.prototype.shift = null', /replaced Array\.prototype\.shift/],
   ['globalThis.Promise = null; await fetch("http://a")', /replaced globalThis\.Promise/],
-  ['v8.writeHeapSnapshot()', /uses v8\.writeHeapSnapshot.*a\.js:\d/s],
-  ['process.report.writeReport()', /uses process\.report\.writeReport/],
+  ['v8.getHeapSnapshot()', /uses v8\.getHeapSnapshot.*a\.js:\d/s],
+  ['process.report.writeReport()', /called process\.report\.writeReport, which was ignored/],
   ['process.binding("spawn_sync")', /uses process\.binding\('spawn_sync'\)/],
   ['new (await import("node:inspector")).Session().connect()', /uses inspector\.Session\.connect/],
 ] as const)('the violation names the unsupported operation: %s', ([source, message]) => {

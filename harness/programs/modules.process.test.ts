@@ -236,23 +236,27 @@ test('linked packages of a workspace are resolved and readable, and so are their
 test('a violation names the unsupported package, and `replace` substitutes it', () => {
   const folder = projectWith({
     'node_modules/images/index.js': "module.exports = () => require('@c/magick')();",
-    'node_modules/@c/magick/index.js':
-      "module.exports = () => require('child_process').execSync('x');",
+    'node_modules/@c/magick/index.js': "module.exports = () => require('cluster').fork();",
+    'node_modules/fastify/index.js': "module.exports = () => require('cluster').fork();",
+    'framework.js': "import fastify from 'fastify'; fastify();",
     'main.js': "import images from 'images'; console.log(images());",
     'fake.ts': "export default () => 'fake';",
     'slow.ts': "await 0; export default () => 'slow';",
-    'shell.ts': "import real from 'child_process'; export const execSync = () => typeof real.fork;",
+    'shell.ts': "import real from 'cluster'; export const fork = () => typeof real.fork;",
   });
   const run = 'main.js';
   expect(output(folder, { a: { run } })[0]).toMatch(
-    /execSync, in the package @c\/magick, which images uses.*`replace: { 'images': /,
+    /fork, in the package @c\/magick, which images uses.*`replace: { '@c\/magick': /,
+  );
+  expect(output(folder, { a: 'framework.js' })[0]).toMatch(
+    /package fastify\. Turn .* in `env`\.\n/,
   );
   const programs = {
     a: { run },
     b: { run, replace: { '@c/magick': 'fake.ts' } },
     c: { run, replace: { images: 'slow.ts' } },
   };
-  expect(output(folder, programs, { replace: { 'node:child_process': 'shell.ts' } })).toEqual([
+  expect(output(folder, programs, { replace: { 'node:cluster': 'shell.ts' } })).toEqual([
     'a: function',
     'b: fake',
     'c: slow',

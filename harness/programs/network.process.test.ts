@@ -191,7 +191,7 @@ test.for([
   ['new net.Socket({ fd: 1 })', /It uses a socket on the file descriptor 1/],
   ["new net.Socket({ fd: fs.openSync('a.js') })", /Unsupported fd type: FILE/],
   ['net.createServer().listen({ fd: 3 })', /uncaught EINVAL/],
-  ["new (await import('node:tty')).WriteStream(1)", /It uses a stream of node:tty/],
+  ["new (await import('node:tty')).WriteStream(1)", /uncaught ERR_TTY_INIT_FAILED/],
 ] as const)('no real descriptor is used by %s', ([source, message]) => {
   const { violation } = simulate(projectWith({ 'a.js': PRELUDE + source }), {
     programs: { a: 'a.js' },

@@ -35,7 +35,7 @@ import {
   historyCallOf,
   historyOf,
 } from './history.ts';
-import type { ProgramStep, SavedFiles, StepOutput } from './worldMessages.ts';
+import type { ProgramStep, SavedFiles, StepOutput, WorldConfig } from './worldMessages.ts';
 import type { CancelSignal } from './worldThread.ts';
 
 export interface Observation extends ObservationContext {
@@ -134,6 +134,20 @@ export abstract class ProgramChecker {
       .flatMap(({ program, output }) => (program === name ? output : []))
       .flatMap((each) => (each.type === 'line' ? [stripVTControlCharacters(each.text)] : []))
       .slice(-count);
+  }
+
+  /** How the simulation has departed from a real machine, as sentences without a full stop. */
+  limitations({ machines }: Pick<WorldConfig, 'machines'>): readonly string[] {
+    const groupOf = (program: string) => machines.find(({ name }) => name === program)?.group;
+    const all = this.steps.flatMap(({ program, output }) =>
+      output.flatMap((each) =>
+        each.type === 'limitation' ? `${groupOf(program)} ${each.text}` : [],
+      ),
+    );
+    const inPrepare = machines.flatMap(({ group, saved }) =>
+      (saved?.limitations ?? []).map((text) => `\`prepare\` of ${group} ${text}`),
+    );
+    return [...new Set([...inPrepare, ...all])];
   }
 
   /** Creates a violation at the latest step, with the program's last output. */

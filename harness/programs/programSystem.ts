@@ -6,7 +6,7 @@ import type {
   CampaignOptions,
   SettingDefinitions,
 } from '../search/campaign/generation/settings.ts';
-import type { SystematicSearch } from '../search/campaign/services.ts';
+import type { SerialReport, SystematicSearch } from '../search/campaign/services.ts';
 import type { Random } from '../simulation/random.ts';
 import type { ProgramChecker } from './programChecker.ts';
 import type { AnyScenario, FaultKind } from './scenario.ts';
@@ -55,6 +55,7 @@ export interface ProgramSystem<Scenario extends AnyScenario> {
     kinds: readonly FaultKind[] | undefined,
   ): SystematicSearch | undefined;
   feedbackOf?(run: ProgramsRun): unknown;
+  runOnce?(seed: number, signal: CancelSignal): Coroutine<SerialReport> | undefined;
   /** Shrinking hooks: `tryShortcuts` runs first, `simplify` after faults and clients have been reduced. */
   tryShortcuts?(shrinker: ScenarioShrinker<Scenario>): void;
   /** True if shrinking ends after `tryShortcuts`. */

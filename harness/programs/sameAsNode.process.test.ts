@@ -22,6 +22,99 @@ const PRELUDE = `
 `;
 
 const PROGRAMS = {
+  'commands that are not installed': `
+    import { exec, execFile, execFileSync, execSync, spawn, spawnSync } from 'node:child_process';
+    import { promisify } from 'node:util';
+    const log = ({ code, status, syscall, path, stdout, stderr }) =>
+      console.log(code, status, syscall, path, String(stdout), /no-such-command.* not found/.test(stderr));
+    for (const run of [() => execFileSync('no-such-command', ['a']), () => execSync('A=1 no-such-command a', { stdio: 'pipe' })])
+      try { run(); } catch (error) { log(error); }
+    log(spawnSync('no-such-command').error);
+    log(spawnSync('no-such-command', { shell: true, encoding: 'utf8' }));
+    await promisify(exec)('no-such-command').catch(log);
+    await promisify(execFile)('no-such-command').catch(log);
+    for (const options of [{}, { shell: true }, { stdio: 'ignore' }]) {
+      const child = spawn('no-such-command', options);
+      for (const name of ['spawn', 'error', 'exit']) child.on(name, (value) => console.log(name, value?.message ?? value));
+      console.log(await new Promise((done) => child.on('close', done)), child.exitCode, child.kill(), child.stdout === null);
+    }`,
+  'file watchers': `
+    import fs from 'node:fs';
+    fs.mkdirSync('w/below', { recursive: true });
+    fs.writeFileSync('w/old', '');
+    await logResult(() => fs.watch('none'));
+    const events = new Set();
+    const watchers = ['w', 'w/old'].map((path) => fs.watch(path, (type, name) => events.add(path + ' ' + type + ' ' + name)));
+    for (const change of [
+      () => fs.writeFileSync('w/new', 'a'), () => fs.appendFileSync('w/old', 'a'), () => fs.chmodSync('w/new', 0o600),
+      () => fs.renameSync('w/new', 'w/newer'), () => fs.writeFileSync('w/below/deep', 'a'), () => fs.readFileSync('w/old'),
+      () => fs.unlinkSync('w/newer'), () => (watchers.forEach((each) => each.close()), fs.unlinkSync('w/old')),
+    ]) {
+      change();
+      await sleep(100);
+      console.log([...events].sort().join());
+      events.clear();
+    }
+    const recursive = fs.watch('w', { recursive: true });
+    await sleep(100);
+    fs.appendFileSync('w/below/deep', 'b');
+    console.log(await once(recursive, 'change'));
+    recursive.close();
+    setTimeout(() => fs.mkdirSync('w/made'), 100);
+    for await (const { eventType, filename } of fs.promises.watch('w')) { console.log(eventType, filename); break; }
+    await logResult(() => fs.promises.watch('w', { signal: AbortSignal.abort() }).next());
+    setTimeout(() => fs.writeFileSync('w/polled', ''), 200);
+    await new Promise((done) => fs.watchFile('w/polled', { interval: 20 }, (now, before) => {
+      console.log(now.isFile(), before.ino, +before.mtime);
+      if (now.isFile()) done(fs.unwatchFile('w/polled'));
+    }));
+    console.log(await (await fs.openAsBlob('w/below/deep')).text());
+    fs.watch('w', { persistent: false });
+    fs.watch('w').unref();`,
+  'channels, waits and the delay of the event loop': `
+    import { monitorEventLoopDelay } from 'node:perf_hooks';
+    import { receiveMessageOnPort } from 'node:worker_threads';
+    const { port1, port2 } = new MessageChannel();
+    const sent = { a: 1 };
+    port1.postMessage(sent);
+    port1.postMessage('second');
+    sent.a = 2;
+    console.log(receiveMessageOnPort(port2), await once(port2, 'message'), receiveMessageOnPort(port2));
+    port1.onmessage = ({ data }) => console.log('port1', data);
+    port2.postMessage(new Map([[1, 2]]));
+    await sleep(50);
+    port2.close();
+    await once(port1, 'close');
+    const channels = ['a', 'a', 'b'].map((name) => new BroadcastChannel(name));
+    channels.forEach((each, index) => { each.onmessage = ({ data }) => console.log(index, each.name, data); });
+    channels[0].postMessage('hello');
+    await sleep(50);
+    for (const each of channels) each.close();
+    new MessageChannel().port1.on('message', () => {}).unref();
+    const cells = new Int32Array(new SharedArrayBuffer(4));
+    const began = Date.now();
+    console.log(Atomics.wait(cells, 0, 1), Atomics.wait(cells, 0, 0, 30), Date.now() - began >= 29);
+    const delays = monitorEventLoopDelay({ resolution: 20 });
+    console.log(delays.mean, delays.enable(), delays.enable());
+    await sleep(500);
+    console.log(delays.count > 1, delays.percentile(50) > 1e7, delays.mean < 4e8);
+    setTimeout(() => Atomics.wait(cells, 0, 0, 600), 1);
+    await sleep(100);
+    await sleep(100);
+    console.log(delays.max > 4e8, delays.disable());
+    delays.reset();
+    await sleep(50);
+    console.log(delays.count);`,
+  'UDP without a listener': `
+    import dgram from 'node:dgram';
+    const socket = dgram.createSocket('udp4');
+    await new Promise((done) => socket.send('a:1|c', 9, 'localhost', (...results) => done(console.log(results))));
+    console.log(socket.address().address, socket.address().port > 0);
+    socket.connect(9, '127.0.0.1');
+    await once(socket, 'connect');
+    console.log(socket.remoteAddress());
+    await once(socket.close(), 'close');
+    dgram.createSocket('udp4').unref().send('b', 9);`,
   'Unix domain sockets, flushes and signals': `
     import fs from 'node:fs';
     import net from 'node:net';

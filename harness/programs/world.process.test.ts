@@ -206,8 +206,8 @@ test.for([
     /uncaught EADDRINUSE\n.*:80\n +at .*a.js:2:/,
   ],
   [
-    "import fs from 'node:fs';\ntry { fs.readFileSync('/etc/passwd'); } catch {}",
-    /✗ a reads only files of its project\n +It reads \/etc\/passwd.*\n +at .*a.js:2:/,
+    "import fs from 'node:fs';\nfs.readFileSync('/etc/passwd');",
+    /uncaught ENOENT.*a.js:2:.*a did not find \/etc\/passwd, which is outside of the project/s,
   ],
   ['', /✗ a does not exit\n +It exits with code 0.\n +It ends because it has nothing to wait for/],
   ['await new Promise(() => {});', /its top-level await never ends/],
@@ -221,19 +221,48 @@ test.for([
   ],
   [
     "import { execSync } from 'node:child_process';\nexecSync('true');",
-    /It uses child_process.execSync.*\n +at .*a.js:2:/,
+    /a.js:2:.*a tried to run true, which failed as if it were not installed/s,
   ],
   [
     "import { Worker } from 'node:worker_threads';\nnew Worker('./a.js');",
     /It uses worker_threads.Worker/,
   ],
-  ["import dgram from 'node:dgram';\ndgram.createSocket('udp4');", /It uses dgram.createSocket/],
-  ["import fs from 'node:fs';\nfs.watch('.');", /It uses fs.watch/],
+  [
+    "import dgram from 'node:dgram';\ndgram.createSocket('udp4').bind(53).send('a', 53);",
+    /It uses UDP between sockets of programs/,
+  ],
+  ['Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0);', /wait without a timeout/],
   ['const a = 1;\nconst = 2;', /SyntaxError: .*a.js:2/],
   ["import 'no-such-package';", /Cannot find package 'no-such-package'/],
 ])('the violation names the program and source line: %s', ([source, message]) => {
   const { violation } = simulate(projectWith({ 'a.js': source }), { programs: { a: 'a.js' } });
   expect(violation?.message).toMatch(message);
+});
+
+test('each call without its real effect is named once, and their number is bounded', () => {
+  const source = `import { spawnSync } from 'node:child_process';
+    import dgram from 'node:dgram';
+    import v8 from 'node:v8';
+    v8.setFlagsFromString('--expose-gc');
+    dgram.createSocket('udp4').send('a', 8125, () => {
+      for (let index = 0; index < 1000; index++) spawnSync('KEY=secret git' + index + ' secret', { shell: true });
+    });`;
+  const folder = projectWith({
+    'a.js': source,
+    'prepare.js': "(await import('node:child_process')).spawnSync('/usr/bin/make');",
+  });
+  const { checker, worldConfig, violation } = simulate(folder, {
+    programs: { a: { run: 'a.js', prepare: 'prepare.js' } },
+  });
+  expect(violation?.message).toBeUndefined();
+  const failed = 'which failed as if it were not installed';
+  expect(checker.limitations(worldConfig)).toEqual([
+    `\`prepare\` of a tried to run make, ${failed}`,
+    'a called v8.setFlagsFromString, which was ignored',
+    'a sent UDP datagrams to port 8125, which were lost',
+    ...[0, 1, 2, 3, 4, 5].map((index) => `a tried to run git${index}, ${failed}`),
+    'a made further calls that were not simulated',
+  ]);
 });
 
 test('a supervisor restarts a program, unless it fails immediately', () => {

@@ -12,6 +12,8 @@ export type SavedFile = readonly [path: string, mode: number, start: number, end
 export interface SavedFiles {
   readonly files: readonly SavedFile[];
   readonly bytes: Uint8Array;
+  /** The texts of the outputs `limitation` of that program. */
+  readonly limitations?: readonly string[];
 }
 
 /** The programs' home folder, and a folder that is exempt from faults, as if it were on another machine. */
@@ -273,6 +275,8 @@ export interface ServerContents extends DatabaseContents {
 
 export type StepOutput =
   | { readonly type: 'line' | 'note' | 'command'; readonly text: string }
+  /** How the simulation departs from a real machine for this program, as a predicate. The verdict repeats it. */
+  | { readonly type: 'limitation'; readonly text: string }
   | {
       readonly type: 'observed';
       readonly name: string;
@@ -288,6 +292,8 @@ export type StepOutput =
       readonly call: number;
       readonly value: unknown;
       readonly text?: string;
+      /** For a reply to one of the `requests`: the start of its body. */
+      readonly body?: string;
     }
   /** `hadNoEffect` is set if the error shows that the call was not executed. */
   | {

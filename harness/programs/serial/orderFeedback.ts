@@ -4,6 +4,7 @@ import { accessOf } from '../../evidence/record/accesses.ts';
 import type { ProgramsRun } from '../programSystem.ts';
 import type { GateChoice, MachineConfig, ProgramStep } from '../worldMessages.ts';
 import { RequestChecker } from './requestChecker.ts';
+import { problemOf } from './requestGaps.ts';
 
 const index = z.int().min(0);
 
@@ -22,6 +23,8 @@ export const ORDER_FEEDBACK = z.object({
   sleeps: z.array(z.number().min(0)),
   isTruncated: z.boolean(),
   unordered: z.array(z.string().max(200)).max(100),
+  /** Whether a request of `concurrent` has succeeded. */
+  hasSuccess: z.boolean(),
   /** How long the first request took, unless it got no response or a server error. */
   responseMs: z.number().min(0).optional(),
 });
@@ -104,6 +107,7 @@ export function feedbackOf({
     choices: reversed.reverse(),
     sleeps: [...sleeps],
     isTruncated,
+    hasSuccess: !checker.exchanges('concurrent').every(problemOf),
     unordered: unordered.slice(0, 100),
     ...(first?.reply
       && first.reply.status < 500 && {

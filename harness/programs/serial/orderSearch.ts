@@ -51,6 +51,8 @@ export class OrderSearch implements SystematicSearch {
   /** The programs with work that no request has caused. */
   readonly #unordered = new Set<string>();
   readonly #triples: Iterator<readonly number[]>;
+  /** True once a request has succeeded, or a behaviour has had a violation. */
+  #hasResult = false;
 
   constructor(deployment: SearchedDeployment, seed: number) {
     this.#deployment = deployment;
@@ -95,6 +97,14 @@ export class OrderSearch implements SystematicSearch {
     return this.#running.some(({ priority }) => priority < this.#queue.nextPriority);
   }
 
+  /** Failing requests can race too, as on a count of wrong passwords. So each has first run with a copy of itself. */
+  get isFutile(): boolean {
+    const hasRunEach =
+      this.#queue.nextPriority > PRIORITY.first
+      && this.#running.every(({ priority }) => priority > PRIORITY.first);
+    return hasRunEach && !this.#hasResult;
+  }
+
   take(count: number): readonly TestCase<DeploymentScenario>[] {
     if (this.#queue.nextPriority >= PRIORITY.reduced && this.#queue.size < MAX_QUEUED) {
       const { value: indexes } = this.#triples.next();
@@ -129,6 +139,7 @@ export class OrderSearch implements SystematicSearch {
   record(reported: unknown): void {
     const job = this.#running.shift();
     const feedback = ORDER_FEEDBACK.safeParse(reported).data;
+    this.#hasResult ||= feedback?.hasSuccess ?? true;
     if (job === undefined || feedback === undefined) return;
     const { task, order } = job;
     task.passed++;
@@ -193,6 +204,8 @@ export class OrderSearch implements SystematicSearch {
       const passed = tasks.reduce((sum, task) => sum + task.passed, 0);
       return { passed, left: tasks.reduce((sum, task) => sum + task.added, 0) - passed, tasks };
     };
+    if (this.isFutile)
+      return ['Stopped, since every request fails when it is sent alone or twice.'];
     const orders = of('alone', 'pair');
     const crashes = of('crash');
     const bursts = of('burst');

@@ -2,6 +2,7 @@
 import { UsageError } from '../../../impl/commandLine/usageError.ts';
 import { type AddCount, errorKey } from '../../search/campaign/coverage/gaps.ts';
 import type { ResolvedDescription } from '../description.ts';
+import type { ClientCall } from '../history.ts';
 import type { CheckSummary } from '../programChecker.ts';
 import type { HttpRequest } from '../programDescription.ts';
 import type { DeploymentScenario } from '../scenario.ts';
@@ -18,11 +19,14 @@ import {
   type PlannedRequest,
 } from './requestPlan.ts';
 import { formatIndex, type HttpReply, type RequestsPart } from './requests.ts';
+import { Transcript } from './transcript.ts';
 
 /** A server that is not listening after this time is assumed never to start. */
 const STARTUP_TIMEOUT_MS = 60_000;
 /** Maximum time for which a behaviour continues after its last response. */
 const SLICE_MS = 250;
+
+const MAX_TRANSCRIPT_LINES = 30;
 
 export class RequestChecker extends SpecChecker {
   /** Known once the contents of the databases have been read, which is in the step `contentsStep`. */
@@ -70,6 +74,23 @@ export class RequestChecker extends SpecChecker {
       .filter(isRequest)
       .filter(({ request }) => parts.includes(request.part))
       .flatMap((planned) => this.#exchanges.get(planned) ?? []);
+  }
+
+  /** The latest request, if it has neither a response nor a failure. */
+  get unansweredCall(): ClientCall | undefined {
+    return this.calls.size > this.#exchanges.size ? [...this.calls.values()].at(-1) : undefined;
+  }
+
+  transcript(maxLines = MAX_TRANSCRIPT_LINES): Transcript {
+    const kindOf = (name: string) => this.#deployment.programs[name]?.database?.kind;
+    return new Transcript(this.steps, kindOf, maxLines);
+  }
+
+  /** Only for the behaviour in which a request of `concurrent` is sent alone, in its default order. */
+  transcriptOf(exchange: HttpExchange): string | undefined {
+    const { calls, order } = this.#scenario;
+    const isAlone = calls.length === 1 && order?.switches.length === 0;
+    return isAlone ? this.transcript().format(exchange) : undefined;
   }
 
   override advanceTo(time: number): number | undefined {
@@ -130,7 +151,7 @@ export class RequestChecker extends SpecChecker {
       ...(output.type === 'failure'
         ? { endStep: Number.POSITIVE_INFINITY, reply: undefined, failure: output.text }
         : // Only `send` reports the replies of these clients.
-          { endStep: lastStep, reply: output.value as HttpReply }),
+          { endStep: lastStep, reply: output.value as HttpReply, body: output.body }),
     });
   }
 
@@ -142,10 +163,8 @@ export class RequestChecker extends SpecChecker {
   }
 
   #unsendableError({ request }: PlannedRequest, reason: string): UsageError {
-    const setup = this.exchanges('setup').map(
-      ({ name, reply, failure }) =>
-        `\n  In \`setup\`, ${name} got ${reply?.text ?? `no response (${failure})`}.`,
-    );
+    const transcript = this.transcript();
+    const setup = this.exchanges('setup').map((each) => `\n\n${transcript.format(each)}`);
     return new UsageError(`${formatIndex(request)} cannot be sent: ${reason}${setup.join('')}`);
   }
 }

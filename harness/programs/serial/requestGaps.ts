@@ -37,12 +37,15 @@ function showsState(all: readonly HttpExchange[]): boolean {
   });
 }
 
+/** How many characters of a response a gap quotes. */
+const MAX_BODY_LENGTH = 160;
+
 /** Returns why the exchange does not count as a success, or `undefined` if it does. */
-function problemOf({ reply, failure }: HttpExchange): string | undefined {
+export function problemOf({ reply, failure, body = '' }: HttpExchange): string | undefined {
   if (failure?.includes('ECONNREFUSED'))
-    return 'ECONNREFUSED: the program must listen on the port of `requests.to`, and on 0.0.0.0, not only on localhost';
+    return 'ECONNREFUSED: the program must listen on the port of `requests.to`';
   if (reply === undefined) return `no response: ${failure}`;
-  if (reply.status >= 400) return `status ${reply.status}`;
+  if (reply.status >= 400) return `status ${reply.status} ${excerpt(body, MAX_BODY_LENGTH)}`.trim();
   if (reply.rejection !== undefined)
     return `status ${reply.status} with the error ${JSON.stringify(excerpt(reply.rejection))}`;
   return reply.error === undefined ? undefined : `\`compare\` failed: ${reply.error}`;
@@ -52,6 +55,8 @@ function problemOf({ reply, failure }: HttpExchange): string | undefined {
 interface CheckedRequests {
   readonly effects: Effects | undefined;
   exchanges(...parts: readonly RequestsPart[]): readonly HttpExchange[];
+  /** Returns `undefined` if other requests may have overlapped with it. */
+  transcriptOf(exchange: HttpExchange): string | undefined;
 }
 
 export function countRequests(
@@ -82,8 +87,11 @@ export function countRequests(
         .exchanges(part)
         .filter(({ planned }) => planned.request.index === index);
       if (part === 'concurrent') count('expected', `${name} was never sent`, exchanges.length);
-      if (exchanges.length > 0 || part === 'setup')
-        countSuccesses('expected', `${name} never succeeded`, exchanges);
+      const gap = `${name} never succeeded`;
+      if (exchanges.length > 0 || part === 'setup') countSuccesses('expected', gap, exchanges);
+      const failed = exchanges.find(problemOf);
+      const transcript = failed && checker.transcriptOf(failed);
+      if (transcript !== undefined) count('transcripts', errorKey(gap, transcript), 1);
     }
   }
   // Failed requests are reported as a separate gap.

@@ -63,6 +63,8 @@ export interface HttpExchange extends StepInterval {
   /** The step in which the client received the response or gave up. `failure` is the reason for giving up. */
   readonly lastStep: number;
   readonly failure?: string;
+  /** The start of the response's body. */
+  readonly body?: string | undefined;
 }
 
 /** `copies` is the number of copies of the server under these `counts`. */

@@ -183,9 +183,9 @@ export function parseRequest(described: string | RequestOptions): ParsedRequest 
 /** How many characters of a body a message shows. */
 const MAX_EXCERPT = 60;
 
-export function excerpt(body: string): string {
+export function excerpt(body: string, maxLength = MAX_EXCERPT): string {
   const line = body.trim().replace(/\s+/g, ' ');
-  return line.length > MAX_EXCERPT ? `${line.slice(0, MAX_EXCERPT)}…` : line;
+  return line.length > maxLength ? `${line.slice(0, maxLength)}…` : line;
 }
 
 /** Such as `POST /signup {"name":"ann"}`. */

@@ -13,7 +13,7 @@ import type { Instrumentation, StartupOptions } from '../worldMessages.ts';
 import { asSimulator, computeOnce } from './core/caller.ts';
 import { beforeModule } from './core/patches.ts';
 import { builtIn, NativePromise, perProgram, replace, running } from './core/seams.ts';
-import type { ProgramModules, SimProgram } from './core/simProgram.ts';
+import type { ProgramModules, ProgramRequire, SimProgram } from './core/simProgram.ts';
 import {
   type CommonJsModule,
   createModuleClass,
@@ -27,6 +27,7 @@ import { HARNESS, ImportHooks, urlOf } from './loading/importHooks.ts';
 import { isTypeScript } from './loading/pathAliases.ts';
 import { markIfEmbedded } from './native/embedded.ts';
 import { loadNative } from './native/native.ts';
+import { isThreadStream, ThreadStream } from './packages/threadStream.ts';
 import { loadShared } from './process/sharedObjects.ts';
 import { Shell } from './shell.ts';
 
@@ -282,6 +283,7 @@ export class Modules implements ProgramModules {
     }
     if (file.startsWith(SHARED_PREFIX))
       return computeOnce(file, () => loadShared<Exports>(file.slice(SHARED_PREFIX.length)));
+    if (isThreadStream(file)) return ThreadStream as unknown as Exports;
     if (file.endsWith('.node')) return loadNative(this.#program, file);
     if (file === PROBES && this.#stateless) return PROBE_EXPORTS;
     const stateless = this.#loadStateless(file, parent);
@@ -427,12 +429,12 @@ export class Modules implements ProgramModules {
       : exports;
   }
 
-  requireFor(parent: string): (specifier: string) => unknown {
+  requireFor(parent: string): ProgramRequire {
     const file = parent.endsWith('/') ? join(parent, 'index.js') : parent;
     return this.#requireOf(Object.assign(new this.#Module(file), { filename: file }));
   }
 
-  #requireOf(module: CommonJsModule): (specifier: string) => unknown {
+  #requireOf(module: CommonJsModule): ProgramRequire {
     const { _cache: cache, _extensions: extensions } = this.#Module;
     const resolve = (specifier: string, options?: object): string =>
       this.#Module._resolveFilename(specifier, module, false, options);

@@ -21,6 +21,9 @@ import type { ProgramWorld, SimProgram } from './core/simProgram.ts';
 /** The rest of a longer body is dropped. */
 const MAX_BODY_BYTES = 16_000_000;
 
+/** How many characters of a body a transcript shows. */
+const MAX_SHOWN_BODY = 2_000;
+
 /** The responses to `setup`, which all clients of a world share. */
 const setups = new WeakMap<ProgramWorld, ReceivedResponse[]>();
 
@@ -48,7 +51,13 @@ export async function send(
     if (part === 'setup') setup[index] = response;
     const value = replyOf(response, text, part, request.compare ?? requests.compare);
     const shown = `gets ${response.status} ${excerpt(text)}`.trim();
-    program.addOutput({ type: 'reply', call, value, text: shown });
+    program.addOutput({
+      type: 'reply',
+      call,
+      value,
+      text: shown,
+      body: text.slice(0, MAX_SHOWN_BODY),
+    });
   } catch (error) {
     program.addOutput({ type: 'failure', call, text: firstLineOf(error) });
   }

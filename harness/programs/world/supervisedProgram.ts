@@ -53,6 +53,10 @@ const STABLE_UPTIME_MS = 3_000;
 /** The maximum number of missing variables, or of patches, listed in a message. */
 const MAX_LISTED = 5;
 
+/** Further limitations of a machine are reported as one. */
+const MAX_LIMITATIONS = 8;
+const MAX_LIMITATION_LENGTH = 300;
+
 export class SupervisedProgram implements SimProgram {
   readonly world: ProgramWorld;
   readonly machine: WorldMachine;
@@ -288,6 +292,17 @@ export class SupervisedProgram implements SimProgram {
 
   rejectUnsupported(feature: string): never {
     return this.rejectCall('uses only what can be simulated', unsupportedMessage(feature));
+  }
+
+  reportLimitation(text: string): void {
+    const { limitations } = this.machine;
+    const bounded =
+      limitations.size < MAX_LIMITATIONS || limitations.has(text)
+        ? text.slice(0, MAX_LIMITATION_LENGTH)
+        : 'made further calls that were not simulated';
+    if (this.isTerminated || limitations.has(bounded)) return;
+    limitations.add(bounded);
+    this.addOutput({ type: 'limitation', text: bounded });
   }
 
   #finish(lastOutput: StepOutput): void {

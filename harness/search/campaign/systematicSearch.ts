@@ -33,7 +33,7 @@ interface WithFeedback {
 
 export class SystematicBatches {
   /** The number of behaviours in all batches so far. */
-  started = 0;
+  #started = 0;
   readonly #search: SystematicSearch;
   readonly #batchSize: number;
   readonly #maxRuns: number;
@@ -45,6 +45,10 @@ export class SystematicBatches {
     this.#search = search;
     this.#batchSize = batchSize;
     this.#maxRuns = maxRuns;
+  }
+
+  get hasNext(): boolean {
+    return this.#started < this.#maxRuns && !this.#search.isFutile;
   }
 
   /** Runs a batch once its test cases are known. Call it in batch order. */
@@ -70,10 +74,11 @@ export class SystematicBatches {
 
   async #plan(batch: number): Promise<BatchPlan> {
     while (this.#search.needsFeedback && this.#pending.length > 0) await this.#recordOldest();
-    const size = Math.min(this.#batchSize, this.#maxRuns - this.started);
-    const planned = takeTurn(this.#search, batch, this.started, size);
+    if (this.#search.isFutile) return { planned: [], runs: 0 };
+    const size = Math.min(this.#batchSize, this.#maxRuns - this.#started);
+    const planned = takeTurn(this.#search, batch, this.#started, size);
     const runs = planned.length || size;
-    this.started += runs;
+    this.#started += runs;
     return { planned, runs };
   }
 

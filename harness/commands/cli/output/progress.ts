@@ -14,6 +14,8 @@ export interface ProgressDisplay {
    */
   update(done: number | undefined, note: string): void;
   stop(): void;
+  /** Prints a message above the display. */
+  log(text: string): void;
 }
 
 const LINE_INTERVAL_MS = 5_000;
@@ -31,10 +33,14 @@ export function showProgress(label: string, total: number, enabled = true): Prog
       update(done, note);
     },
     stop,
+    log: (text) => {
+      const clearLine = enabled && process.stderr.isTTY ? '\r\u001b[2K' : '';
+      process.stderr.write(`${clearLine}${text}\n`);
+    },
   };
 }
 
-function barDisplay(label: string, total: number): ProgressDisplay {
+function barDisplay(label: string, total: number): Omit<ProgressDisplay, 'log'> {
   const bar = new SingleBar({
     format: `${label} {bar} {state}{note}`,
     stream: process.stderr,
@@ -78,7 +84,7 @@ export function formatSeconds(seconds: number): string {
   return `${Math.floor(minutes / 60)}h${minutes % 60}m`;
 }
 
-function lineDisplay(label: string, total: number): ProgressDisplay {
+function lineDisplay(label: string, total: number): Omit<ProgressDisplay, 'log'> {
   const formatState = stateFormatter(total);
   let lastPrintedAt = performance.now();
   return {

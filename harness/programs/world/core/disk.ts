@@ -35,6 +35,14 @@ const MAX_LINKS = 40;
 /** The parent folder, the last name, its inode if it exists, and the canonical path (without links, `.` or `..`). */
 type ResolvedPath = readonly [...FolderEntry, path: string];
 
+/** A change of the contents or attributes of an inode, or of the entry `name` of a folder. */
+export interface DiskChange {
+  readonly inode: Inode;
+  readonly name?: string;
+  /** The inode that the entry named before. */
+  readonly unlinked?: Inode | undefined;
+}
+
 export class MemoryDisk {
   readonly #readable: readonly string[];
   readonly #root = new Inode(1, FOLDER | 0o755);
@@ -46,6 +54,8 @@ export class MemoryDisk {
   recordFileSize = 0;
   /** Callbacks by file name. Each refreshes a file that native code modifies through a copy. */
   readonly beforeLookup = new Map<string, () => void>();
+
+  readonly watchers = new Set<(change: DiskChange) => void>();
 
   /** Without `undoLog`, the disk does not support power cuts and avoids the cost of logging changes. */
   constructor(readable: readonly string[], saved: SavedFiles | undefined, undoLog?: UndoLog) {
@@ -78,6 +88,11 @@ export class MemoryDisk {
     file.write(bytes, position);
     file.modified = file.changed = now();
     if (file.isRecord) this.recordFileSize = file.size;
+    this.notify({ inode: file });
+  }
+
+  notify(change: DiskChange): void {
+    for (const watcher of this.watchers) watcher(change);
   }
 
   resize(file: Inode, size: number): void {
@@ -86,6 +101,7 @@ export class MemoryDisk {
     if (this.staysSparse(file, size)) file.size = size;
     else file.resize(size);
     file.modified = file.changed = now();
+    this.notify({ inode: file });
   }
 
   /** True if extending the file to this size allocates no memory. Never with power cuts, which need all its bytes. */
@@ -207,6 +223,8 @@ export class MemoryDisk {
       folder.setEntry(name, index === 0 ? inode : undefined);
       folder.modified = folder.changed = time;
     }
+    for (const [folder, name, unlinked] of names.toReversed())
+      this.notify({ inode: folder, name, unlinked });
     if (!names[0]?.[0].isRecord) this.#undoLog?.recordEntryChange(names, inode);
     else if (inode) inode.isRecord = true;
   }

@@ -75,6 +75,8 @@ export interface SimProgram extends Caller {
   /** Reports the current call as a violation, with its stack, and throws to unwind the program. */
   rejectCall(clause: string, ...detail: readonly string[]): never;
   rejectUnsupported(feature: string): never;
+  /** Reports, once for each machine, that a call does not have its real effect. `text` is a predicate. */
+  reportLimitation(text: string): void;
   /** If `hasPower` is false, peers are not notified that the connections have closed. */
   kill(hasPower?: boolean): void;
 }
@@ -108,6 +110,10 @@ export interface ProgramLoop {
   sampleDelay(maxMs: number): number;
   /** Schedules a timer. The process may stall after setting a short timer, which then runs before other due events. */
   setTimer(duration: number, run: () => void): ProgramEvent;
+  /** Blocks the process. Its clock advances within the step. */
+  sleep(ms: number): void;
+  /** Each is called with the duration of every stall that delays an event. */
+  readonly stallListeners: Set<(ms: number) => void>;
   /** Moves an event to the end of a stall. Timers come first then, and Node runs those of one duration together. */
   postpone(event: ProgramEvent, until: number): void;
   /** Returns the event to run now: this one, or the immediates that must come before it. */
@@ -140,8 +146,13 @@ export interface ProgramModules {
   readonly hooks: HookResults | undefined;
   /** Implements `import()`, which must resolve to a V8 module object. */
   dynamicImport(specifier: string, parent: string): Promise<unknown>;
-  requireFor(parent: string): (specifier: string) => unknown;
+  requireFor(parent: string): ProgramRequire;
   builtIn(name: string): unknown;
+}
+
+export interface ProgramRequire {
+  (specifier: string): unknown;
+  resolve(specifier: string): string;
 }
 
 /** The results of a program's `module.register` hooks. */
@@ -165,6 +176,8 @@ export interface WorldMachine {
   readonly ports: Set<number>;
   /** The first few names and addresses that its programs tried to reach and that match no machine. */
   readonly unknownHosts: Set<string>;
+  /** What its programs have passed to `reportLimitation`. */
+  readonly limitations: Set<string>;
   /** The command that its supervisor runs. */
   command: ProgramCommand | undefined;
   /** The latest run of `command`. */

@@ -4,7 +4,7 @@
  * A program's descriptors exist only in the simulation. Native code would use, and close, the real descriptor of the
  * same number, which belongs to the simulator.
  */
-import { builtIn, forbidCalls, internalBinding, replace } from '../core/seams.ts';
+import { builtIn, errno, internalBinding, replace } from '../core/seams.ts';
 
 /** The part of a file that an HTTP/2 stream responds with. A negative number stands for the default. */
 interface FileRange {
@@ -33,7 +33,15 @@ export function simulateDescriptors(): void {
   });
   const tty = internalBinding<object>('tty_wrap');
   replace(tty, 'isTTY', () => false);
-  forbidCalls(tty, 'a stream of node:tty: ', ['TTY']);
+  // Node throws ERR_TTY_INIT_FAILED, as when the output is redirected to a file.
+  replace(tty, 'TTY', (_, _fd: number, context: object) =>
+    Object.assign(context, {
+      errno: errno('EINVAL'),
+      code: 'EINVAL',
+      message: 'invalid argument',
+      syscall: 'uv_tty_init',
+    }),
+  );
   // Only `respondWithFile` and `respondWithFD` of HTTP/2 construct these two.
   replace(internalBinding('fs'), 'FileHandle', (_, fd: number, offset: number, length: number) => ({
     fd,

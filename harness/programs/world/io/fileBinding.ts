@@ -6,6 +6,7 @@ import { forbidCalls, internalBinding, replace } from '../core/seams.ts';
 import { performFileCall } from './fileCall.ts';
 import { toNodeError } from './fileErrors.ts';
 import { FLUSH, fileOf, OPERATIONS } from './files.ts';
+import { simulateWatchers } from './watchers.ts';
 
 const binding = internalBinding<object>('fs');
 
@@ -22,8 +23,13 @@ export function simulateFiles(): void {
         forbidCalls(target, 'fs.', [name]);
     }
   }
-  forbidCalls(fs, 'fs.', ['watch', 'watchFile', 'openAsBlob']);
-  forbidCalls(fs.promises, 'fs.promises.', ['watch']);
+  simulateWatchers();
+  replace(
+    fs,
+    'openAsBlob',
+    async (_, path: fs.PathLike, options?: fs.OpenAsBlobOptions) =>
+      new Blob([fs.readFileSync(path)], { type: options?.type ?? '' }),
+  );
   if ('ReadFileJob' in binding) interceptWholeFileCalls();
 }
 

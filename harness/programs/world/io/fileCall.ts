@@ -55,7 +55,12 @@ function submit(
     if (result === undefined) done(error);
     else done(error, result);
   };
-  program.pool.submit(actionOf(name), work, complete, { minMs: flush?.duration() ?? 0 });
+  // A process finishes such writes before it exits, so a logger's last lines must not be lost.
+  const isOutput = name.startsWith('write') && (args[0] === 1 || args[0] === 2);
+  if (isOutput) work();
+  program.pool.submit(actionOf(name), isOutput ? () => {} : work, complete, {
+    minMs: flush?.duration() ?? 0,
+  });
 }
 
 /** Runs an operation synchronously, with a callback or with a promise, depending on its arguments. */

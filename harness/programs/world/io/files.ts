@@ -108,12 +108,10 @@ export function fileOf(fd: number): OpenFile {
 }
 
 /** A file that is missing here but exists on the real machine was probably left out of the description by mistake. */
-function rejectIfOutsideProject(path: string): void {
+function reportIfOutsideProject(path: string): void {
   if (disk().isVisible(path) || isSystemPath(path) || !realStat(path)) return;
-  const advice = 'Move the file there, or name its folder under `reads`.';
-  currentProgram().rejectCall(
-    'reads only files of its project',
-    `It reads ${path}, outside of ${currentProgram().world.config.folder}. ${advice}`,
+  currentProgram().reportLimitation(
+    `did not find ${path}, which is outside of the project (name its folder under \`reads\`)`,
   );
 }
 
@@ -142,7 +140,7 @@ function open(pathArgument: Path, flags: number, mode = 0o666): number {
   const followsLink = !(isExclusive || flags & O_NOFOLLOW);
   const [, , existing, path = resolve(absolutePath)] =
     disk().resolve(absolutePath, followsLink) ?? [];
-  if (!existing && !(flags & O_CREAT)) rejectIfOutsideProject(path);
+  if (!existing && !(flags & O_CREAT)) reportIfOutsideProject(path);
   if (existing && isExclusive) fail('EEXIST');
   if (flags & O_CREAT && absolutePath.endsWith('/')) fail('EISDIR');
   const inode =
@@ -342,8 +340,11 @@ function link(from: Path, to: Path): void {
   beforeChange().set(absolute(to), inode);
 }
 
-const update = (inode: Inode, fields: Partial<Inode>): void =>
-  void Object.assign(inode, fields, { changed: currentProgram().now() });
+function update(inode: Inode, fields: Partial<Inode>): void {
+  Object.assign(inode, fields, { changed: currentProgram().now() });
+  disk().notify({ inode });
+}
+
 const chmod = (inode: Inode, mode: number): void =>
   update(inode, { mode: inode.type | (mode & 0o7777) });
 const touch = (inode: Inode, accessed: number, modified: number): void =>

@@ -11,7 +11,7 @@ import { resolve } from 'node:path';
 import { setImmediate } from 'node:timers';
 import type { FaultKind } from '../../scenario.ts';
 import { Errno, type Inode, SOCKET } from '../core/inode.ts';
-import { builtIn, errno, forbidCalls, internalBinding, running } from '../core/seams.ts';
+import { builtIn, errno, internalBinding, running } from '../core/seams.ts';
 import type { Handle, SimProgram, WorldMachine } from '../core/simProgram.ts';
 import { simulateDescriptors } from './descriptors.ts';
 import { Endpoint, MAX_READ } from './endpoint.ts';
@@ -24,6 +24,7 @@ import {
   simulateDns,
   whenReachable,
 } from './network.ts';
+import { simulateUdp } from './udp.ts';
 
 declare class NativeStream {
   readBuffer(bytes: Buffer): void;
@@ -305,14 +306,19 @@ export class Tcp extends JSStream {
       const candidates = listenersOn(to).get(key) ?? [];
       // `localhost` stands for any address of the other program that has this port.
       const isAny = typeof key !== 'number' || (to !== machine && isLoopback(address));
-      const listener = candidates.find((each) => isAny || each.#listensOn(address));
+      const direct = candidates.find((each) => isAny || each.#listensOn(address));
+      // `requests` reach a server on localhost as if through a proxy on its machine.
+      const hasProxy = machine.config.client?.requests !== undefined;
+      const listener = direct ?? (hasProxy ? candidates[0] : undefined);
       const isAccepted =
         listener
         && this.#state === 'connecting'
         && !world.faults.findActive(['refuse'], to, machine);
-      if (isAccepted) listener.#accept(this);
-      const reason =
-        !listener && candidates[0] ? `, which listens only on ${candidates[0].#local.address}` : '';
+      if (isAccepted) listener.#accept(this, direct === undefined);
+      const ports = [...to.ports].filter((port) => port > 0 && port !== key);
+      const otherPorts = hasProxy && ports.length > 0 ? `port ${ports.join(' and ')}` : undefined;
+      const elsewhere = candidates[0] ? candidates[0].#local.address : otherPorts;
+      const reason = !listener && elsewhere ? `, which listens only on ${elsewhere}` : '';
       world.runAfter(latencyOf(world, to, machine), () =>
         transmit(to, machine, () => finish(isAccepted ? undefined : 'ECONNREFUSED', reason)),
       );
@@ -323,15 +329,15 @@ export class Tcp extends JSStream {
   }
 
   /** The operating system accepts a connection even if the program is paused. */
-  #accept(client: Tcp): void {
+  #accept(client: Tcp, isProxied: boolean): void {
     const previousProgram = running.program;
     running.program = this.#program;
     const socket = this.#file ? new Pipe() : new Tcp();
     running.program = previousProgram;
     socket.#endpoint.pairWith(client.#endpoint, this.#file === undefined);
     socket.#state = 'open';
-    socket.#local = client.#remote as Address;
-    socket.#remote = client.#local;
+    socket.#local = isProxied ? this.#local : (client.#remote as Address);
+    socket.#remote = isProxied ? addressOf(this.#local.address, this.#freePort()) : client.#local;
     this.#program.world.schedule(this.#program, 0, 'accept', () => {
       if (this.#state === 'listening') this.onconnection?.(0, socket);
       else socket.reset();
@@ -576,5 +582,5 @@ export function simulateNetwork(): void {
   Object.assign(internalBinding<object>('tcp_wrap'), { TCP: Tcp });
   Object.assign(internalBinding<object>('pipe_wrap'), { Pipe });
   simulateDns();
-  forbidCalls(builtIn('node:dgram'), 'dgram.', ['createSocket', 'Socket']);
+  simulateUdp();
 }

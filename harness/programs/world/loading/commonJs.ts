@@ -36,6 +36,7 @@ interface ResolveOptions {
 interface RegisterOptions {
   readonly parentURL?: string | URL;
   readonly data?: unknown;
+  readonly transferList?: readonly unknown[];
 }
 
 type Parent = CommonJsModule | null | undefined;
@@ -79,11 +80,13 @@ function processWideOverrides(program: SimProgram, loader: Loader): object {
       third?: RegisterOptions,
     ) {
       const isUrl = typeof second === 'string' || second instanceof URL;
-      const { parentURL, data }: RegisterOptions = isUrl
+      const { parentURL, data, transferList }: RegisterOptions = isUrl
         ? { ...third, parentURL: second }
         : { ...second };
       const parent = /^file:/.test(`${parentURL}`) ? fileURLToPath(`${parentURL}`) : '/';
-      loader.register(`${specifier}`, parent.replace(/\/$/, '/index.js'), structuredClone(data));
+      // Hooks run in this thread, so a port is passed as it is.
+      const copy = transferList?.length ? data : structuredClone(data);
+      loader.register(`${specifier}`, parent.replace(/\/$/, '/index.js'), copy);
     },
     registerHooks: () => program.rejectUnsupported('module.registerHooks'),
     runMain: () => program.rejectUnsupported('module.runMain'),

@@ -14,6 +14,7 @@ import { abortWorld, requireChildProcess, sendCrashContext } from '../core/reply
 import { builtIn, internalBinding, replace, running } from '../core/seams.ts';
 import type { SimProgram } from '../core/simProgram.ts';
 import { framesOf } from '../loading/compile.ts';
+import { isPrismaEngine, prismaLibraryOf } from '../packages/prismaEngine.ts';
 import { beginJob, deliverLater } from './nativeJob.ts';
 import { isBetterSqlite, simulateBetterSqlite, simulateNodeSqlite } from './sqlite.ts';
 
@@ -130,6 +131,7 @@ function wrap(value: unknown, name: string, file: string, seen = new Set<unknown
 }
 
 export function loadNative(program: SimProgram, file: string): Exports {
+  if (isPrismaEngine(file)) return prismaLibraryOf(program);
   if (STORAGE_PACKAGES.test(dirname(file).replace(/.*node_modules/, '')))
     program.rejectUnsupported(`${basename(file)}, a native database that would change real files`);
   requireChildProcess();

@@ -47,6 +47,9 @@ const CLOCK_READS_PER_MS = 10_000;
 export class EventLoop implements ProgramLoop {
   readonly random: Random;
   iterations = 0;
+  readonly stallListeners = new Set<(ms: number) => void>();
+  /** The end of the latest stall that the listeners know of. */
+  #reportedUntil = 0;
   readonly #program: SimProgram;
   /** The probability of a delay. Some processes run on a busy machine, and some on an idle one. */
   readonly #load: number;
@@ -107,6 +110,11 @@ export class EventLoop implements ProgramLoop {
     return this.#program.world.time + Math.floor(this.#clockReads / CLOCK_READS_PER_MS);
   }
 
+  sleep(ms: number): void {
+    this.#clockReads += Math.ceil(ms) * CLOCK_READS_PER_MS;
+    this.#stall(Math.ceil(ms));
+  }
+
   #stall(ms: number): void {
     const { world, machine } = this.#program;
     this.#lagMs += ms;
@@ -114,6 +122,9 @@ export class EventLoop implements ProgramLoop {
   }
 
   postpone(event: ProgramEvent, until: number): void {
+    if (until > this.#reportedUntil)
+      for (const listener of this.stallListeners) listener(until - event.time);
+    this.#reportedUntil = until;
     event.time = until;
     // An event that has waited through an earlier stall keeps its position, so that timers cannot starve reads.
     if (event.ready > event.due) return;

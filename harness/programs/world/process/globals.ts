@@ -15,11 +15,15 @@ import { setProbeListener } from '../../../../impl/framework/probes.ts';
 import { OBSERVER } from '../../observe.ts';
 import { HOME } from '../../worldMessages.ts';
 import { switchPatches } from '../core/patches.ts';
-import { builtIn, errno, forbidCalls, perProgram, replace, running } from '../core/seams.ts';
+import { errno, perProgram, replace, running } from '../core/seams.ts';
 import type { SimProgram } from '../core/simProgram.ts';
 import { framesOf } from '../loading/compile.ts';
+import { PRISMA_VARIABLES } from '../packages/prismaEngine.ts';
+import { simulateChildProcesses } from './childProcesses.ts';
+import { simulateEventLoopDelay } from './eventLoopDelay.ts';
 import { isolateHooks } from './hooks.ts';
 import { simulateMachine } from './machine.ts';
+import { simulateThreads } from './threads.ts';
 
 /** Printed lines are truncated to this many characters, unless a script reads them. */
 const MAX_LINE_LENGTH = 10_000;
@@ -68,6 +72,7 @@ function createEnvironment({
   const variables: Record<string, string> = { HOME, HOSTNAME: config.name, ...command.env };
   return new Proxy(variables, {
     get(_, name, self) {
+      if (PRISMA_VARIABLES.has(name) && !(name in variables)) return PRISMA_VARIABLES.get(name);
       if (typeof name === 'string' && !(name in variables) && !missingVariables.has(name)) {
         const [frame = ''] = framesOf(new Error(), world.config.folder, 'caller');
         missingVariables.set(
@@ -173,33 +178,9 @@ export function simulateProcess(): void {
   );
   simulateExit();
   simulateMachine();
-  const threads = builtIn<object>('node:worker_threads');
-  for (const [name, value] of Object.entries({
-    isMainThread: true,
-    parentPort: null,
-    workerData: null,
-    threadId: 0,
-  })) {
-    perProgram(threads, name, () => value);
-  }
-  forbidCalls(threads, 'worker_threads.', ['Worker', 'MessageChannel', 'BroadcastChannel']);
-  forbidCalls(globalThis, '', ['MessageChannel', 'BroadcastChannel']);
-  forbidCalls(Atomics, 'Atomics.', ['wait', 'waitAsync']);
-  const spawnFunctions = [
-    'spawn',
-    'exec',
-    'execFile',
-    'fork',
-    'spawnSync',
-    'execSync',
-    'execFileSync',
-  ];
-  forbidCalls(builtIn('node:child_process'), 'child_process.', spawnFunctions);
-  forbidCalls(
-    builtIn<{ ChildProcess: { prototype: object } }>('node:child_process').ChildProcess.prototype,
-    'child_process.',
-    ['spawn'],
-  );
+  simulateThreads();
+  simulateChildProcesses();
+  simulateEventLoopDelay();
   isolateHooks();
   Reflect.set(globalThis, OBSERVER, (name: string, value: unknown) =>
     running.program?.addOutput({ type: 'observed', name, value: structuredClone(value) }),

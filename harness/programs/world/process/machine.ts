@@ -51,10 +51,6 @@ function simulateResources(): void {
     used_heap_size: memory.heapUsed,
   };
   stubResults(builtIn('node:v8'), { getHeapStatistics: heap, getHeapSpaceStatistics: [] });
-  const hooks = builtIn<typeof import('node:perf_hooks')>('node:perf_hooks');
-  replace(hooks, 'monitorEventLoopDelay', () =>
-    Object.assign(hooks.createHistogram(), { enable: () => true, disable: () => true }),
-  );
   stubResults(os, { totalmem: 4 * GB, freemem: 2 * GB, loadavg: [0, 0, 0], uptime: 1_000 });
   stubResults(os, { availableParallelism: 1, cpus: [{ model: 'simulated', speed: 1_000, times }] });
   stubResults(performance, {
@@ -185,21 +181,36 @@ function simulateReport(): void {
   perProgram(report, 'signal', () => 'SIGUSR2');
   for (const name of ['compact', 'excludeNetwork', 'excludeEnv'])
     if (name in report) perProgram(report, name, () => false);
-  forbidCalls(report, 'process.report.', ['writeReport']);
+  ignoreCalls(report, 'process.report.', ['writeReport']);
 }
+
+function ignoreCalls(owner: object, prefix: string, names: readonly string[]): void {
+  for (const name of names)
+    replace(owner, name, ({ program }) =>
+      program.reportLimitation(`called ${prefix}${name}, which was ignored`),
+    );
+}
+
+/** The functions, by module, that only tune or inspect the real process. */
+const IGNORED_CALLS: Readonly<Record<string, readonly string[]>> = {
+  v8: [
+    'writeHeapSnapshot',
+    'setHeapSnapshotNearHeapLimit',
+    'setFlagsFromString',
+    'takeCoverage',
+    'stopCoverage',
+  ],
+  inspector: ['open', 'close', 'waitForDebugger'],
+  'inspector/promises': ['open', 'close', 'waitForDebugger'],
+};
 
 /** The functions, by module, that act on the real process or access real files. */
 const FORBIDDEN_CALLS: Readonly<Record<string, readonly string[]>> = {
   process: ['execve', '_debugProcess', '_debugEnd', '_linkedBinding'],
-  v8: [
-    ...['writeHeapSnapshot', 'getHeapSnapshot', 'setHeapSnapshotNearHeapLimit'],
-    ...['setFlagsFromString', 'takeCoverage', 'stopCoverage', 'queryObjects', 'startCpuProfile'],
-  ],
+  v8: ['getHeapSnapshot', 'queryObjects', 'startCpuProfile'],
   vm: ['measureMemory'],
   crypto: ['setFips', 'setEngine'],
   tls: ['setDefaultCACertificates'],
-  inspector: ['open', 'close', 'waitForDebugger'],
-  'inspector/promises': ['open', 'close', 'waitForDebugger'],
   wasi: ['WASI'],
   cluster: ['fork'],
 };
@@ -214,6 +225,7 @@ export function forbidCallsOf(name: string, exports: object): void {
   if (guardedModules.has(moduleName)) return;
   guardedModules.add(moduleName);
   forbidCalls(exports, `${moduleName}.`, FORBIDDEN_CALLS[moduleName] ?? []);
+  ignoreCalls(exports, `${moduleName}.`, IGNORED_CALLS[moduleName] ?? []);
   if (moduleName.startsWith('inspector')) {
     const { Session } = builtIn<typeof import('node:inspector')>('node:inspector');
     forbidCalls(Session.prototype, 'inspector.Session.', ['connect', 'connectToMainThread']);

@@ -15,14 +15,20 @@ function packagesOf(error: Error): readonly string[] {
   return [...new Set(userFrameIndex < 0 ? names : names.slice(0, userFrameIndex))] as string[];
 }
 
+/** A program without its framework would not be the same program. */
+const FRAMEWORK =
+  /^(?:next|nuxt|fastify|express|koa|hono|sails|egg|@(?:nestjs|adonisjs|hapi|feathersjs|loopback|strapi|sveltejs|remix-run)\/.*)$/;
+
 /** Formats the message for a feature that cannot be simulated, with the package that uses it and a workaround. */
 export function unsupportedMessage(feature: string): string {
   const packages = packagesOf(new Error());
   const inner = packages[0];
   const outer = packages.at(-1);
-  if (outer === undefined)
+  if (inner === undefined)
     return `It uses ${feature}. Turn that off in the test, or name a stand-in for the module under \`replace\`.`;
   const caller = outer === inner ? '' : `, which ${outer} uses`;
-  const advice = `Turn that off in the test, or name a stand-in: \`replace: { '${outer}': './fake.ts' }\`.`;
+  const advice = FRAMEWORK.test(inner)
+    ? 'Turn that off in the test, for example with a variable in `env`.'
+    : `Turn that off in the test, or name a stand-in: \`replace: { '${inner}': './fake.ts' }\`.`;
   return `It uses ${feature}, in the package ${inner}${caller}. ${advice}`;
 }

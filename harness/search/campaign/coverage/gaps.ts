@@ -37,6 +37,8 @@ type ExercisedTable =
   | 'uncompared'
   /** By {@link errorKey}. */
   | 'errors'
+  /** By {@link errorKey} of the gap of a request, and what happened when it failed. */
+  | 'transcripts'
   /** By `file:line:column name`: 0 for a function that never ran. */
   | 'functions';
 
@@ -121,6 +123,22 @@ function commonestError({ errors = {} }: ExerciseCounts, subject: string): strin
     .filter(([key]) => key.startsWith(prefix))
     .sort(([, a], [, b]) => b - a);
   return first?.[0].slice(prefix.length);
+}
+
+/** The maximum number of failed requests that are shown in full. */
+const MAX_TRANSCRIPTS = 5;
+
+/** For each request that has never succeeded, by its gap: the response, with the logs and statements. */
+export function transcriptsIn({
+  expected,
+  transcripts = {},
+}: ExerciseCounts = {}): Map<string, string> {
+  const entries = subjectsAtZero(expected).flatMap((gap) => {
+    const prefix = errorKey(gap, '');
+    const key = Object.keys(transcripts).find((each) => each.startsWith(prefix));
+    return key === undefined ? [] : [[gap, key.slice(prefix.length)] as const];
+  });
+  return new Map(entries.slice(0, MAX_TRANSCRIPTS));
 }
 
 /** A fault may keep a program from reaching the line at which it dies, so this share of behaviours counts as all. */
