@@ -248,7 +248,7 @@ test('a violation names the unsupported package, and `replace` substitutes it', 
   expect(output(folder, { a: { run } })[0]).toMatch(
     /fork, in the package @c\/magick, which images uses.*`replace: { '@c\/magick': /,
   );
-  expect(output(folder, { a: 'framework.js' })[0]).toMatch(
+  expect(output(folder, { a: { run: 'framework.js' } })[0]).toMatch(
     /package fastify\. Turn .* in `env`\.\n/,
   );
   const programs = {

@@ -93,7 +93,7 @@ describe.for([5, 6])('Prisma %s', (major) => {
     expect(verdict).toMatch(
       /again in `concurrent` never succeeded \(status 409 {"code":"P2002".*"name"/,
     );
-    expect(verdict.match(/never succeeded/g)).toHaveLength(1);
+    expect(verdict.match(/never succeeded|tried to run/g)).toHaveLength(1);
   });
 });
 

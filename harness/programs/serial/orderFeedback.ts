@@ -23,7 +23,7 @@ export const ORDER_FEEDBACK = z.object({
   sleeps: z.array(z.number().min(0)),
   isTruncated: z.boolean(),
   unordered: z.array(z.string().max(200)).max(100),
-  /** Whether a request of `concurrent` has succeeded. */
+  /** Whether a request of `concurrent` has succeeded. An incomplete run reports only this. */
   hasSuccess: z.boolean(),
   /** How long the first request took, unless it got no response or a server error. */
   responseMs: z.number().min(0).optional(),
@@ -76,8 +76,10 @@ export function feedbackOf({
   gate,
   checker,
   worldConfig: { machines },
-}: ProgramsRun): OrderFeedback | undefined {
-  if (!(checker instanceof RequestChecker) || !checker.isComplete) return undefined;
+}: ProgramsRun): Partial<OrderFeedback> | undefined {
+  if (!(checker instanceof RequestChecker)) return undefined;
+  const hasSuccess = !checker.exchanges('concurrent').every(problemOf);
+  if (!checker.isComplete) return { hasSuccess };
   const { choices = [], sleeps = [], isTruncated = false, unordered = [] } = gate ?? {};
   const { steps } = checker;
   const accesses = accessesByChoice(choices, steps.slice(0, checker.contentsStep), machines);
@@ -107,7 +109,7 @@ export function feedbackOf({
     choices: reversed.reverse(),
     sleeps: [...sleeps],
     isTruncated,
-    hasSuccess: !checker.exchanges('concurrent').every(problemOf),
+    hasSuccess,
     unordered: unordered.slice(0, 100),
     ...(first?.reply
       && first.reply.status < 500 && {

@@ -139,7 +139,7 @@ export class OrderSearch implements SystematicSearch {
   record(reported: unknown): void {
     const job = this.#running.shift();
     const feedback = ORDER_FEEDBACK.safeParse(reported).data;
-    this.#hasResult ||= feedback?.hasSuccess ?? true;
+    this.#hasResult ||= Object(reported).hasSuccess !== false;
     if (job === undefined || feedback === undefined) return;
     const { task, order } = job;
     task.passed++;

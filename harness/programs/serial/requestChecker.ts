@@ -19,7 +19,7 @@ import {
   type PlannedRequest,
 } from './requestPlan.ts';
 import { formatIndex, type HttpReply, type RequestsPart } from './requests.ts';
-import { Transcript } from './transcript.ts';
+import { NEVER_LISTENED, Transcript } from './transcript.ts';
 
 /** A server that is not listening after this time is assumed never to start. */
 const STARTUP_TIMEOUT_MS = 60_000;
@@ -76,6 +76,10 @@ export class RequestChecker extends SpecChecker {
       .flatMap((planned) => this.#exchanges.get(planned) ?? []);
   }
 
+  get hasSent(): boolean {
+    return this.calls.size > 0;
+  }
+
   /** The latest request, if it has neither a response nor a failure. */
   get unansweredCall(): ClientCall | undefined {
     return this.calls.size > this.#exchanges.size ? [...this.calls.values()].at(-1) : undefined;
@@ -87,10 +91,12 @@ export class RequestChecker extends SpecChecker {
   }
 
   /** Only for the behaviour in which a request of `concurrent` is sent alone, in its default order. */
-  transcriptOf(exchange: HttpExchange): string | undefined {
+  transcriptOf(exchange: HttpExchange | undefined): string | undefined {
     const { calls, order } = this.#scenario;
     const isAlone = calls.length === 1 && order?.switches.length === 0;
-    return isAlone ? this.transcript().format(exchange) : undefined;
+    if (!isAlone) return undefined;
+    const transcript = this.transcript();
+    return exchange ? transcript.format(exchange) : `${transcript.formatStart()}\n${NEVER_LISTENED}`;
   }
 
   override advanceTo(time: number): number | undefined {

@@ -21,6 +21,7 @@ import {
   type RequestsPart,
 } from './requests.ts';
 
+const NO_SUCCESS_GAP = 'no concurrent request succeeded';
 const STATE_UNREAD_GAP =
   'each request always got the same status and no state was read, so a lost update would not show; read the state in `requests.after`';
 
@@ -55,8 +56,9 @@ export function problemOf({ reply, failure, body = '' }: HttpExchange): string |
 interface CheckedRequests {
   readonly effects: Effects | undefined;
   exchanges(...parts: readonly RequestsPart[]): readonly HttpExchange[];
-  /** Returns `undefined` if other requests may have overlapped with it. */
-  transcriptOf(exchange: HttpExchange): string | undefined;
+  readonly hasSent: boolean;
+  /** Without an exchange, that of the start. Returns `undefined` if requests may have overlapped. */
+  transcriptOf(exchange: HttpExchange | undefined): string | undefined;
 }
 
 export function countRequests(
@@ -74,7 +76,9 @@ export function countRequests(
     for (const problem of problems) count('errors', errorKey(gap, problem), 1);
   };
   const concurrent = checker.exchanges('concurrent');
-  countSuccesses('required', 'no concurrent request succeeded', concurrent);
+  countSuccesses('required', NO_SUCCESS_GAP, concurrent);
+  const start = checker.hasSent ? undefined : checker.transcriptOf(undefined);
+  if (start !== undefined) count('transcripts', errorKey(NO_SUCCESS_GAP, start), 1);
   const hasOverlap = concurrent.some((a) => concurrent.some((b) => a !== b && overlap(a, b)));
   count('required', 'no requests overlapped', hasOverlap);
   for (const part of ['setup', 'concurrent', 'after'] as const) {

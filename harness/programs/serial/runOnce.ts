@@ -7,8 +7,9 @@ import type { DeploymentScenario } from '../scenario.ts';
 import type { CancelSignal, Coroutine } from '../worldThread.ts';
 import { RequestChecker } from './requestChecker.ts';
 import { problemOf } from './requestGaps.ts';
-import { scenarioOf } from './requestPlan.ts';
+import { BURST_SIZE, scenarioOf } from './requestPlan.ts';
 import type { RequestsDescription } from './requests.ts';
+import { NEVER_LISTENED } from './transcript.ts';
 
 /** For the start of the programs, and for each request. */
 const MAX_LINES = 200;
@@ -21,6 +22,7 @@ export function* runOnce(
   signal: CancelSignal,
 ): Coroutine<SerialReport> {
   const calls = requests.concurrent.map((_, index) => ({
+    client: `client${1 + (index % BURST_SIZE)}`,
     request: { index, copy: 0 },
     round: index,
   }));
@@ -40,13 +42,11 @@ export function* runOnce(
   const conclusion = [
     `${successes} of ${plural(total, 'request')} succeeded.${failed.length > 0 ? ' These did not:' : ''}`,
     ...failed,
-    ...(checker.steps.some(({ output }) => output.some(({ type }) => type === 'call')) || violation
-      ? []
-      : [`No request was sent, because the server of ${requests.to} never listened.`]),
     ...(isSuccess ? ['No race was looked for. To do that, omit --once.'] : []),
   ];
   const sections = [
-    ['Start', ...transcript.linesFrom(0)],
+    [transcript.formatStart()],
+    ...(checker.hasSent || violation ? [] : [[NEVER_LISTENED]]),
     ...exchanges.map((each) => [transcript.format(each)]),
     ...(unanswered ? [[unanswered.text, ...transcript.linesFrom(unanswered.startStep)]] : []),
     ...(violation ? [[violation.message]] : []),

@@ -21,10 +21,13 @@ const projectFor = (requests: string): string =>
      requests: { to: 'http://api', ${requests} }`,
   );
 
-function campaign(requests: string, ...options: string[]) {
+function campaignIn(cwd: string, ...options: string[]) {
   const args = [join(ROOT, 'dist/harness/cli.js'), 'campaign', './system.js', ...options];
-  return spawnSync(process.execPath, args, { cwd: projectFor(requests), encoding: 'utf8' });
+  return spawnSync(process.execPath, args, { cwd, encoding: 'utf8' });
 }
+
+const campaign = (requests: string, ...options: string[]) =>
+  campaignIn(projectFor(requests), ...options);
 
 const BROKEN = `POST /broken (concurrent)
   api: looking up
@@ -55,7 +58,7 @@ GET /peer (after)
 });
 
 test.for([
-  ["concurrent: ['POST /add']", 0, /1 of 1 request succeeded\.\nNo race was looked for/],
+  ["concurrent: Array(40).fill('POST /add')", 0, /40 of 40 requests succeeded\.\nNo race was looked for/],
   [
     "concurrent: ['POST /add', 'POST /crash']",
     1,
@@ -85,6 +88,16 @@ test('a request that fails among others is shown while the campaign goes on', ()
   expect(status).toBe(0);
   expect(stderr).toContain(`NOTE - This request has not succeeded so far:\n${BROKEN}`);
   expect(stdout).toContain(BROKEN);
+});
+
+test('a server that never listens ends the campaign, with its log', () => {
+  const folder = backendWith(
+    { 'api.js': "console.log('waiting for the broker'); setInterval(() => {}, 1000);" },
+    "programs: { api: 'api.js' }, requests: { to: 'http://api', concurrent: ['POST /a'] }",
+  );
+  const { status, stdout } = campaignIn(folder, '--seed', '1');
+  expect(status).toBe(1);
+  expect(stdout).toMatch(/ of 2 behaviours .*api: waiting for the broker\nNo request was sent/s);
 });
 
 test('a race between requests that all fail is still found', async () => {

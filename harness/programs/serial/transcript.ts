@@ -8,6 +8,8 @@ import type { ProgramStep } from '../worldMessages.ts';
 import { type HttpExchange, REQUEST_CLIENTS } from './requestPlan.ts';
 import { excerpt } from './requests.ts';
 
+export const NEVER_LISTENED = 'No request was sent, because the server never listened on a port.';
+
 const MAX_LINE_LENGTH = 1_000;
 const MAX_RESULT_LENGTH = 200;
 
@@ -55,6 +57,10 @@ export class Transcript {
         this.#textsOf(step, start + index).map((text) => `${step.program}: ${text}`),
       );
     return shorten(lines, this.#maxLines).map((line) => `  ${line.slice(0, MAX_LINE_LENGTH)}`);
+  }
+
+  formatStart(): string {
+    return ['Start', ...this.linesFrom(0)].join('\n');
   }
 
   format({ planned, name, reply, body = '', failure, startStep }: HttpExchange): string {

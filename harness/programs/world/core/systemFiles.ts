@@ -1,6 +1,7 @@
 /** # The Linux system files that packages read to detect their environment */
 
 import { readFileSync } from 'node:fs';
+import os from 'node:os';
 import { dirname } from 'node:path';
 import { type Caller, computeOnce } from './caller.ts';
 
@@ -36,7 +37,7 @@ const ldd = (): string =>
   });
 
 const hostname = ({ machine }: Caller): string => `${machine.config.name}\n`;
-const release = (): string => 'NAME="Linux"\nPRETTY_NAME="Linux"\nID=linux\n';
+const release = (): string => 'NAME="Linux"\nPRETTY_NAME="Linux"\nID=linux\nID_LIKE=debian\n';
 
 export const SYSTEM_FILES = new Map<string, Device | ((program: Caller) => string)>([
   ...STANDARD_STREAMS.flatMap((name, fd) =>
@@ -54,6 +55,8 @@ export const SYSTEM_FILES = new Map<string, Device | ((program: Caller) => strin
   ['/proc/sys/kernel/hostname', hostname],
   ['/usr/bin/ldd', ldd],
   ['/usr/lib/os-release', release],
+  // Prisma looks for this file, and otherwise runs commands and prints a warning.
+  [`/usr/lib/${os.machine()}-linux-gnu/libssl.so.3`, () => ''],
 ]);
 
 const parentsOf = (path: string): readonly string[] =>

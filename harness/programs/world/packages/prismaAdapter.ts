@@ -46,8 +46,16 @@ function poolOptionsOf(url: URL): object {
   };
 }
 
-/** From 6.6 on, `PrismaPg` is a factory of adapters. */
-type PrismaPg = new (pool: object, options: object) => { connect?(): Promise<object> };
+interface Adapter {
+  /** Its pool. */
+  readonly client: EventEmitter;
+}
+
+/** An adapter for a pool. From 6.6 on, it is a factory of adapters for the options of a pool, and has `connect`. */
+interface PrismaPg {
+  new (pool: object, options: object): Adapter & { connect(): Promise<Adapter> };
+  readonly prototype: { readonly connect?: unknown };
+}
 
 /** Returns `undefined` if pg is missing, or if the adapter has another minor version than the engine. */
 export async function connectAdapter(
@@ -72,12 +80,15 @@ export async function connectAdapter(
     bindAdapter(adapter: object): BoundAdapter;
   };
   const parsed = new URL(url);
-  const pool = new Pool(poolOptionsOf(parsed));
+  const pool = poolOptionsOf(parsed);
+  const options = { schema: parsed.searchParams.get('schema') ?? 'public' };
+  const adapter = PrismaPg.prototype.connect
+    ? await new PrismaPg(pool, options).connect()
+    : new PrismaPg(new Pool(pool), options);
   // A broken connection fails its statements. It must not also end the program with an uncaught error.
   const ignoreErrors = (emitter: EventEmitter) => emitter.on('error', () => {});
-  ignoreErrors(pool).on('connect', ignoreErrors);
-  const adapter = new PrismaPg(pool, { schema: parsed.searchParams.get('schema') ?? 'public' });
-  return bindAdapter((await adapter.connect?.()) ?? adapter);
+  ignoreErrors(adapter.client).on('connect', ignoreErrors);
+  return bindAdapter(adapter);
 }
 
 /** The engine knows an error of the driver only by its number, which a client without an adapter cannot look up. */

@@ -130,10 +130,11 @@ const MAX_TRANSCRIPTS = 5;
 
 /** For each request that has never succeeded, by its gap: the response, with the logs and statements. */
 export function transcriptsIn({
+  required,
   expected,
   transcripts = {},
 }: ExerciseCounts = {}): Map<string, string> {
-  const entries = subjectsAtZero(expected).flatMap((gap) => {
+  const entries = subjectsAtZero({ ...required, ...expected }).flatMap((gap) => {
     const prefix = errorKey(gap, '');
     const key = Object.keys(transcripts).find((each) => each.startsWith(prefix));
     return key === undefined ? [] : [[gap, key.slice(prefix.length)] as const];
