@@ -26,6 +26,8 @@ import {
   formatTime,
   type ServerRoles,
 } from './causes.ts';
+import { explainMysqlError } from './databases/unsupported.ts';
+import type { WireEvent } from './databases/wire/wire.ts';
 import type { ObservationContext } from './description.ts';
 import {
   type ClientCall,
@@ -108,6 +110,7 @@ export abstract class ProgramChecker {
     const { program: client } = step;
     for (const output of step.output) {
       if (output.type === 'refused') throw this.runtimeViolation(output.clause, output.detail);
+      if (output.type === 'wire') this.#rejectMysqlSyntax(output.event);
       if (output.type === 'call')
         this.calls.set(`${client} ${output.call}`, {
           client,
@@ -121,6 +124,14 @@ export abstract class ProgramChecker {
       }
       this.onOutput(step, output);
     }
+  }
+
+  /** MySQL would run the statement, so the rest of the behaviour would not match production. */
+  #rejectMysqlSyntax(event: WireEvent): void {
+    if (event.type !== 'result' || event.outcome !== 'error') return;
+    const advice = explainMysqlError(event.text);
+    if (advice !== undefined)
+      throw this.runtimeViolation('programs send only SQL that MariaDB has', [event.text, advice]);
   }
 
   protected locationOf(step: number): StepLocation {

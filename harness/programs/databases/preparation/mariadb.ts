@@ -2,6 +2,7 @@
 import { existsSync, readFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { argumentsOf } from '../commandLine.ts';
+import { explainMysqlError } from '../unsupported.ts';
 import { prepareError } from './child.ts';
 import { type Engine, type EngineCommand, type PrivateServer, urlOf } from './engine.ts';
 import { findTool } from './installation.ts';
@@ -89,7 +90,7 @@ export const MARIADB: Engine = {
   explain: (output) =>
     output.includes('(using password: YES)')
       ? 'Its users have no password. Connect without one, or accept any with settings: { skip_grant_tables: true }.'
-      : undefined,
+      : explainMysqlError(output),
 
   variables: (server) => ({
     DATABASE_URL: urlOf('mysql', server),
