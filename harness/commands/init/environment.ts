@@ -1,156 +1,148 @@
 /**
  * # The environment of a project's server
  *
- * Variable names come from the sources and from `.env.example` or a similar file. That file may hold real hosts and
- * secrets too, so only numbers, durations and a few plain words are copied from it.
+ * Values come from the start script and from the example file. Connections are pointed to the described servers, and
+ * secrets are made up. Of the other variables that the sources read, only connections and secrets get a value.
  */
-import { DATABASES } from '../../programs/databases/definitions.ts';
+import { connectionValue } from './connections.ts';
+import type { ExampleEnv } from './exampleEnv.ts';
+import type { MainModule } from './mainModule.ts';
 import type { InitNotes, NodeProject } from './project.ts';
+import { isSecret, Secrets } from './secrets.ts';
 import { type DatabaseServers, prismaSchemaOf } from './servers.ts';
 
 export interface Environment {
   readonly port: number;
+  /** Where the port was found, if anywhere. */
+  readonly portOrigin: string | undefined;
   readonly values: Readonly<Record<string, string>>;
-  /** Variables in the example file for which no value was chosen. */
+  /** Variables that are empty in the example file. */
   readonly unset: readonly string[];
 }
 
-const EXAMPLE_FILES = ['.env.example', '.env.sample', '.env.template', '.env.dist', 'env.example'];
-const ASSIGNMENT = /^(?:export +)?([A-Za-z_]\w*) *= *['"]?([^'"\s#]*)/gm;
 /** `process.env.A`, `process.env['A']`, Prisma's `env("A")`, convict's `env: 'A'` and Nest's `config.get('A')`. */
 const ENV_ACCESS =
-  /\b(?:env(?:\.|(?:[[(]|: *)['"])|[cC]onfig(?:Service)?\.get\w*(?:<\w+>)?\(['"])([A-Z][A-Z\d_]+)\b/g;
+  /\b(?:env(?:\.|(?:[[(]|: *)['"])|(?:[cC]onfig(?:Service)?|[eE]nv)\.get\w*(?:<\w+>)?\(['"])([A-Z][A-Z\d_]+)\b/g;
+/** A field of a schema of zod, Joi, AdonisJS or envalid. */
+const SCHEMA_FIELD =
+  /\b([A-Z][A-Z\d_]+): *(?:(?:z|[jJ]oi|Env\.schema)\s*\.|(?:str|port|host|url)\()/g;
+/** Reads that fail without the variable, but accept empty text. */
+const REQUIRED = /\b(\w+)(?=: *z\.string\(\),)|(?<=getOrThrow(?:<string>)?\(['"])\w+/g;
 const DESTRUCTURED = /\{([^{}]*)\}\s*=\s*process\.env\b/g;
 
-const SECRET = /SECRET|PASS|PWD|SALT|CREDENTIAL|(?:TOKEN|KEY|PIN)S?$/;
-const HARMLESS =
-  /^(?:\d{1,7}(?:ms|[smhd])?|true|false|trace|debug|info|warn|error|development|production|test)$/;
-/** Long enough for libraries that require 32 characters. */
-const FAKE_SECRET = 'made-up-for-the-simulation-00000';
-
-const SQL_VARIABLE = /(?:^|_)(?:DB|DATABASE|POSTGRES(?:QL)?|PG|MYSQL|MARIADB|TYPEORM)_?(\w*)$/;
-const REDIS_VARIABLE = /(?:^|_)(?:REDIS|VALKEY)_?(\w*)$/;
-const LISTEN_PORT = /^(?:(?:APP|API|HTTP|SERVER)_)?PORT$/;
+const LISTEN_PORT = /^(?:(?:APP|API|HTTP|SERVER|FASTIFY)_)?PORT$/;
 const LISTEN_HOST = /^(?:(?:APP|API|HTTP|SERVER)_)?HOST$/;
-
-type ConnectionParts = readonly (readonly [part: RegExp, value: string])[];
-
-const URL_PART = /^(?:\w+_)?(?:URL|URI|DSN|CONNECTION_?STRING)$/;
-
-function sqlParts(kind: NonNullable<DatabaseServers['sql']>): ConnectionParts {
-  const [scheme, user, password, database] =
-    kind === 'postgres'
-      ? ['postgres', 'postgres', 'any', 'postgres']
-      : ['mysql', 'root', '', 'app'];
-  const { port } = DATABASES[kind];
-  return [
-    [URL_PART, `${scheme}://${user}@db:${port}/${database}`],
-    [/^HOST(?:NAME)?$/, 'db'],
-    [/^PORT$/, String(port)],
-    [/^USER(?:NAME)?$/, user],
-    [/^(?:PASS(?:WORD)?|PWD)$/, password],
-    [/^(?:NAME|DATABASE|DB)$/, database],
-    [/^(?:DIALECT|TYPE)$/, scheme],
-    [/^SSL$/, 'false'],
-  ];
-}
-
-const REDIS_PARTS: ConnectionParts = [
-  [URL_PART, `redis://redis:${DATABASES.redis.port}`],
-  [/^HOST(?:NAME)?$/, 'redis'],
-  [/^PORT$/, String(DATABASES.redis.port)],
-  [/^(?:USER(?:NAME)?|PASS(?:WORD)?)$/, ''],
-];
-
-/** Returns the value that points a variable such as `DB_HOST` to a simulated server. */
-function connectionValue(name: string, { sql, hasRedis }: DatabaseServers): string | undefined {
-  const find = (parts: ConnectionParts, part: string | undefined) =>
-    part === undefined ? undefined : parts.find(([pattern]) => pattern.test(part))?.[1];
-  if (REDIS_VARIABLE.test(name))
-    return hasRedis ? find(REDIS_PARTS, REDIS_VARIABLE.exec(name)?.[1]) : undefined;
-  return sql && find(sqlParts(sql), name === 'DIRECT_URL' ? 'URL' : SQL_VARIABLE.exec(name)?.[1]);
-}
+/** Secrets of the server itself. A key of another service that the example omits would turn on its client. */
+const OWN_SECRET = /JWT|SESSION|COOKIE|ENCRYPT|^(?:APP_|AUTH_|NEXTAUTH_)?(?:SECRET|KEY)/;
+const REFERENCE = /\$\{(\w+)(?::?-([^}]*))?\}|\$([A-Z_]\w*)/g;
+const MAX_VALUE_LENGTH = 10_000;
 
 function namesIn(code: string): readonly string[] {
   const destructured = Array.from(code.matchAll(DESTRUCTURED), ([, names]) => names).join();
   return [
-    ...Array.from(code.matchAll(ENV_ACCESS), ([, name = '']) => name),
+    ...[...code.matchAll(ENV_ACCESS), ...code.matchAll(SCHEMA_FIELD)].map(([, name = '']) => name),
     ...(destructured.match(/\b[A-Z][A-Z\d_]+\b/g) ?? []),
   ];
 }
 
-/** A literal in `listen` wins, because no variable changes it. */
 const PORT_PATTERNS = [
   /\b(?:listen|serve)\(\s*(?:\{[^{}]*?\bport:\s*)?(\d{2,5})\b/,
   /\b(?:const|let|var) +(?:port|PORT) *= *(\d{2,5})\b/,
-  /\b(?:env\.|_)PORT\b(?<!(?:DB|DATABASE|REDIS|PG|POSTGRES|MYSQL|SMTP|MAIL)_PORT)[ )]*(?:\|\||\?\?) *['"]?(\d{2,5})\b/,
+  /\benv\.(?:(?:APP|API|HTTP|SERVER)_)?PORT\b[ )]*(?:\|\||\?\?) *['"]?(\d{2,5})\b/,
 ];
 
-function portOf(
-  project: NodeProject,
-  example: ReadonlyMap<string, string>,
-  { guesses }: InitNotes,
-): number {
-  const candidates = PORT_PATTERNS.flatMap((pattern) =>
-    [...project.sources].map(([path, code]) => [path, pattern.exec(code)?.[1]] as const),
-  );
-  const [origin, port = '3000'] =
-    [...candidates, ['the example .env file', example.get('PORT')] as const].find(
-      ([, each]) => /^[1-9]\d*$/.test(each ?? '') && Number(each) < 65_536,
-    ) ?? [];
-  guesses.push(`api listens on port ${port}, ${origin ? `from ${origin}` : 'if it reads PORT'}`);
-  return Number(port);
+function portOf(project: NodeProject, main: MainModule, { file, variables }: ExampleEnv) {
+  const inSources = (patterns: readonly RegExp[]) =>
+    (main.source === undefined || main.plugin ? [] : patterns).flatMap((pattern) =>
+      [...project.sources].map(([path, code]) => [path, pattern.exec(code)?.[1]] as const),
+    );
+  const candidates = [
+    // A literal wins, because no variable changes it.
+    ...inSources(PORT_PATTERNS.slice(0, 2)),
+    ['the script', main.env?.['PORT']] as const,
+    ...[...variables].flatMap(([name, { value }]) =>
+      LISTEN_PORT.test(name) ? [[file, value] as const] : [],
+    ),
+    ...inSources(PORT_PATTERNS.slice(2)),
+  ];
+  const [portOrigin, port = '3000'] =
+    candidates.find(([, each]) => /^[1-9]\d*$/.test(each ?? '') && Number(each) < 65_536) ?? [];
+  return { port: Number(port), portOrigin };
 }
 
-/** True if the server seems to listen only on localhost, which is Fastify's default. */
-function listensOnLoopback(project: NodeProject): boolean {
-  const calls = [...project.sources.values()].flatMap(
-    (code) => code.match(/\.listen\([^;]{0,120}/g) ?? [],
-  );
-  const isFastify = project.dependency('fastify', '@nestjs/platform-fastify') !== undefined;
-  return calls.some((call) =>
-    /['"](?:localhost|127\.0\.0\.1)['"]/.test(call)
-      ? !/env\.\w*HOST/.test(call)
-      : isFastify && !/\bhost\b|0\.0\.0\.0/i.test(call),
-  );
+/** Resolves references such as `${APP_URL}`, as dotenv-expand and the shell do. */
+function expand(values: Map<string, string>): void {
+  for (const [name, value] of values) {
+    const expanded = value.replace(REFERENCE, (text, braced, fallback, bare) => {
+      const target = braced ?? bare;
+      return (
+        (target === name ? undefined : values.get(target)?.slice(0, MAX_VALUE_LENGTH))
+        ?? fallback
+        ?? text
+      );
+    });
+    if (expanded.length <= MAX_VALUE_LENGTH) values.set(name, expanded);
+  }
+}
+
+/** The variables that the description sets even if the project does not name them. */
+function addDefaults(
+  values: Map<string, string>,
+  project: NodeProject,
+  main: MainModule,
+  servers: DatabaseServers,
+): void {
+  for (const [name, host] of [
+    ['DATABASE_URL', /^db$|@db:/],
+    ['REDIS_URL', /^redis(?:$|:)/],
+  ] as const) {
+    const url = connectionValue(name, '', servers);
+    if (url && ![...values.values()].some((each) => host.test(each))) values.set(name, url);
+  }
+  if (main.path.endsWith('ts') && project.dependency('@fastify/autoload'))
+    values.set('FASTIFY_AUTOLOAD_TYPESCRIPT', '1');
+  // Next.js serves its build only in production.
+  if (main.path.endsWith('/bin/next')) values.set('NODE_ENV', 'production');
 }
 
 export function environmentOf(
   project: NodeProject,
+  main: MainModule,
+  example: ExampleEnv,
   servers: DatabaseServers,
-  notes: InitNotes,
+  { guesses, todos }: InitNotes,
 ): Environment {
-  const assignments = project.read(EXAMPLE_FILES.find(project.isFile) ?? '').matchAll(ASSIGNMENT);
-  const example = new Map(Array.from(assignments, ([, name = '', value = '']) => [name, value]));
-  const port = portOf(project, example, notes);
-  if (listensOnLoopback(project))
-    notes.todos.push("Let api listen on the host '0.0.0.0': requests come from other machines.");
-  const usedNames = [...project.sources.values(), prismaSchemaOf(project)].flatMap(namesIn);
-  const names = new Set([...example.keys(), ...usedNames, 'PORT']);
-  // Without a known name, the conventional ones are the best guess.
-  for (const [name, pattern] of [
-    ['DATABASE_URL', SQL_VARIABLE],
-    ['REDIS_URL', REDIS_VARIABLE],
-  ] as const)
-    if (![...names].some((each) => pattern.test(each) && connectionValue(each, servers)))
-      names.add(name);
+  const { port, portOrigin } = portOf(project, main, example);
+  const variables = new Map(example.variables);
+  for (const [name, value] of Object.entries(main.env ?? {}))
+    variables.set(name, { value, comment: '' });
+  const secrets = new Secrets();
   const valueFor = (name: string): string | undefined => {
+    const variable = variables.get(name);
+    const { value = '' } = variable ?? {};
     if (LISTEN_PORT.test(name)) return String(port);
-    if (LISTEN_HOST.test(name)) return '0.0.0.0';
-    const exampleValue = example.get(name) ?? '';
-    return (
-      connectionValue(name, servers)
-      ?? (SECRET.test(name) ? FAKE_SECRET : HARMLESS.exec(exampleValue)?.[0])
-    );
+    if (LISTEN_HOST.test(name) && !value.includes('/')) return '0.0.0.0';
+    const connection = connectionValue(name, value, servers);
+    if (connection !== undefined) return connection;
+    if (!isSecret(name, value))
+      return value.replace(/(?<=:\/\/)[^/@\s]+@/, 'made:up@') || undefined;
+    const isNeeded = variable !== undefined || example.file === undefined || OWN_SECRET.test(name);
+    return isNeeded ? secrets.valueFor(name, variable) : undefined;
   };
-  const values = [...names].flatMap((name) => {
+  const usedNames = [...project.sources.values(), prismaSchemaOf(project)].flatMap(namesIn);
+  const values = new Map<string, string>();
+  for (const name of new Set([...variables.keys(), ...usedNames, 'PORT'])) {
     const value = valueFor(name);
-    return value === undefined ? [] : [[name, value] as const];
-  });
-  const unset = [...example.keys()].filter((name) => valueFor(name) === undefined);
-  if (values.some(([, value]) => value === FAKE_SECRET))
-    notes.guesses.push('secrets in `env` are made up');
+    if (value !== undefined) values.set(name, value);
+  }
+  for (const name of [...project.sources.values()].flatMap((code) => code.match(REQUIRED) ?? []))
+    if (variables.has(name) && !values.has(name)) values.set(name, '');
+  addDefaults(values, project, main, servers);
+  expand(values);
+  const unset = [...variables.keys()].filter((name) => !values.has(name));
+  if (example.file !== undefined) guesses.push(`\`env\` has the values of ${example.file}`);
+  if (secrets.count > 0) guesses.push('secrets in `env` are made up');
   if (unset.length > 0)
-    notes.todos.push(`Set these variables in \`env\` if api needs them: ${unset.join(', ')}.`);
-  return { port, values: Object.fromEntries(values), unset };
+    todos.push(`Set these variables in \`env\` if api needs them: ${unset.join(', ')}.`);
+  return { port, portOrigin, values: Object.fromEntries(values), unset };
 }

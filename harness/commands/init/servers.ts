@@ -1,12 +1,13 @@
-/** # Detects a project's database servers, and how its tables are created */
+/** # Detects a project's database servers */
 import {
   DATABASE_KINDS,
   DATABASES,
   type DatabaseKind,
 } from '../../programs/databases/definitions.ts';
+import { findMysqlSyntax, NO_MONGODB } from '../../programs/databases/unsupported.ts';
+import type { ExampleEnv } from './exampleEnv.ts';
+import { isOlder, type Preparation, preparationOf } from './migrations.ts';
 import type { InitNotes, NodeProject } from './project.ts';
-
-export type Preparation = { readonly command: string } | { readonly path: string };
 
 export interface DatabaseServers {
   /** The kind of SQL server that runs as the program `db`. */
@@ -29,23 +30,53 @@ const CLIENTS: Readonly<Record<DatabaseKind, readonly string[]>> = {
     '@prisma/adapter-mariadb',
     '@mikro-orm/mysql',
   ],
-  redis: ['ioredis', 'redis', '@redis/client', 'iovalkey', 'bullmq', 'bull', '@fastify/redis'],
+  redis: [
+    'ioredis',
+    'redis',
+    '@redis/client',
+    'iovalkey',
+    'bullmq',
+    'bull',
+    '@fastify/redis',
+    '@adonisjs/redis',
+    '@nestjs/bull',
+    '@nestjs/bullmq',
+    '@keyv/redis',
+    'cache-manager-redis-yet',
+    'cache-manager-redis-store',
+    'bee-queue',
+  ],
 };
 
-const UNSUPPORTED = ['mongodb', 'mongoose', 'mssql', 'oracledb', 'amqplib', 'kafkajs', 'nats'];
+/** Match the name of a dialect, a driver or the scheme of a URL. */
+export const DIALECTS = { postgres: /^(?:pg|postgres(?:ql)?)$/, mariadb: /^(?:mysql2?|mariadb)$/ };
 
-export function prismaSchemaOf(project: NodeProject): string {
-  const inFolder = project.list('prisma/schema').map((name) => `prisma/schema/${name}`);
-  return ['prisma/schema.prisma', 'schema.prisma', ...inFolder]
+const MONGODB_CLIENTS = [
+  'mongodb',
+  'mongoose',
+  '@nestjs/mongoose',
+  '@fastify/mongodb',
+  '@mikro-orm/mongodb',
+];
+const UNSUPPORTED = ['mssql', 'oracledb', 'amqplib', 'kafkajs', 'nats'];
+const MAX_PRISMA_FILES = 100;
+const MAX_SQL_FILES = 500;
+
+export const prismaSchemaOf = (project: NodeProject): string =>
+  project.files
+    .filter((path) => path.endsWith('.prisma'))
+    .slice(0, MAX_PRISMA_FILES)
     .map((path) => project.read(path))
-    .join('');
-}
+    .join('\n');
+
+const prismaProviderOf = (project: NodeProject): string | undefined =>
+  /\bdatasource\b[^}]{0,1000}?\bprovider\s*=\s*"(\w+)/.exec(prismaSchemaOf(project))?.[1];
 
 /** Returns the evidence that the project uses this kind of server, or `undefined`. */
 function evidenceOf(project: NodeProject, kind: DatabaseKind): string | undefined {
-  const provider = /^\s*provider\s*=\s*"(postgres|mysql)/m.exec(prismaSchemaOf(project))?.[1];
+  const provider = prismaProviderOf(project);
   if (provider !== undefined && kind !== 'redis')
-    return (provider === 'mysql') === (kind === 'mariadb') ? "Prisma's schema" : undefined;
+    return DIALECTS[kind].test(provider) ? "Prisma's schema" : undefined;
   const client = project.dependency(...CLIENTS[kind]);
   return client && `the dependency ${client}`;
 }
@@ -53,61 +84,48 @@ function evidenceOf(project: NodeProject, kind: DatabaseKind): string | undefine
 export const usesDatabase = (project: NodeProject): boolean =>
   DATABASE_KINDS.some((kind) => evidenceOf(project, kind));
 
-const SQL_FOLDERS = ['', 'db/', 'sql/', 'database/', 'src/', 'src/db/'];
-const MIGRATE_SCRIPT = /^(?:db:)?migrat(?:e|ions?)(?::(?:up|run|latest|deploy))?$/;
-
-function migrationCommand(project: NodeProject): string | undefined {
-  const { scripts, dependencies, devDependencies } = project.manifest;
-  if (prismaSchemaOf(project) !== '') {
-    if (project.list('prisma/migrations').length > 0) return 'prisma migrate deploy';
-    // Before version 7 it would also generate the client again.
-    const generates = /^\D*[1-6]\./.test(devDependencies['prisma'] ?? dependencies['prisma'] ?? '');
-    return `prisma db push${generates ? ' --skip-generate' : ''}`;
+function findObstacles(
+  project: NodeProject,
+  sql: DatabaseServers['sql'],
+  { obstacles, todos }: InitNotes,
+): void {
+  const mongodb =
+    prismaProviderOf(project) === 'mongodb' ? 'Prisma' : project.dependency(...MONGODB_CLIENTS);
+  if (mongodb !== undefined)
+    obstacles.push(`The project has a client of MongoDB (${mongodb}). ${NO_MONGODB}`);
+  const sqlFiles = project.files.filter((path) => path.endsWith('.sql')).slice(0, MAX_SQL_FILES);
+  const reported = new Set<string>();
+  for (const path of sql === 'mariadb' ? [...sqlFiles, ...project.sources.keys()] : []) {
+    const advice = findMysqlSyntax(project.sources.get(path) ?? project.read(path));
+    if (advice === undefined || reported.has(advice)) continue;
+    reported.add(advice);
+    obstacles.push(`${path}: ${advice}`);
   }
-  const drizzle = project.moduleAt('drizzle.config');
-  if (drizzle !== undefined) {
-    const out = /\bout:\s*['"`]([^'"`]+)/.exec(project.read(drizzle))?.[1] ?? 'drizzle';
-    return `drizzle-kit ${project.list(out).length > 0 ? 'migrate' : 'push'}`;
-  }
-  const script = Object.keys(scripts).find((name) => MIGRATE_SCRIPT.test(name));
-  if (script !== undefined)
-    return `npm run ${script}${scripts[script] === 'node-pg-migrate' ? ' up' : ''}`;
-  if (project.moduleAt('knexfile')) return 'knex migrate:latest';
-  const knexfile = [...project.sources.keys()].find((path) => /^[\w/]+\/knexfile\.\w+$/.test(path));
-  if (knexfile !== undefined) return `knex --knexfile ${knexfile} migrate:latest`;
-  if (project.dependency('sequelize-cli')) return 'sequelize-cli db:migrate';
-  return project.dependency('node-pg-migrate') && 'node-pg-migrate up';
-}
-
-function preparationOf(project: NodeProject): Preparation | undefined {
-  const command = migrationCommand(project);
-  if (command !== undefined) return { command };
-  const inFolders = (name: string) => SQL_FOLDERS.map((folder) => folder + name);
-  const path =
-    inFolders('migrations').find((folder) =>
-      project.list(folder).some((name) => name.endsWith('.sql')),
-    ) ?? ['schema.sql', 'init.sql'].flatMap(inFolders).find(project.isFile);
-  return path === undefined ? undefined : { path };
-}
-
-function warnOfUnsupported(project: NodeProject, todos: string[]): void {
   const unsupported = project.dependency(...UNSUPPORTED);
   if (unsupported !== undefined)
     todos.push(
       `There is no server for ${unsupported} in the simulation. If api needs it, add a \`replace\`.`,
     );
-  const hasAdapter = project.dependency('@prisma/adapter-pg', '@prisma/adapter-mariadb');
-  if (project.dependency('@prisma/client') && !hasAdapter) {
-    todos.push(
-      "Let Prisma connect through a driver adapter, such as @prisma/adapter-pg. Its native engine's connections are not simulated.",
+  if (isOlder(project, '@prisma/client', 5))
+    obstacles.push(
+      'Prisma before version 5 has only a native engine, whose connections are not simulated. Upgrade it.',
     );
-  }
 }
 
-export function serversOf(project: NodeProject, { guesses, todos }: InitNotes): DatabaseServers {
-  const [sql, secondSql] = (['postgres', 'mariadb'] as const).filter((kind) =>
-    evidenceOf(project, kind),
-  );
+export function serversOf(
+  project: NodeProject,
+  example: ExampleEnv,
+  notes: InitNotes,
+): DatabaseServers {
+  const { guesses, todos } = notes;
+  const schemes = [...example.variables.values()].map(({ value }) => value.replace(/:.*/s, ''));
+  const isInExample = (kind: keyof typeof DIALECTS): number =>
+    Number(
+      schemes.some((each) => DIALECTS[kind].test(each) || each === String(DATABASES[kind].port)),
+    );
+  const [sql, secondSql] = (['postgres', 'mariadb'] as const)
+    .filter((kind) => evidenceOf(project, kind))
+    .sort((a, b) => isInExample(b) - isInExample(a));
   const prepare = sql && preparationOf(project);
   const redisEvidence = evidenceOf(project, 'redis');
   if (sql) guesses.push(`db is ${DATABASES[sql].title}, from ${evidenceOf(project, sql)}`);
@@ -118,16 +136,16 @@ export function serversOf(project: NodeProject, { guesses, todos }: InitNotes): 
   if (redisEvidence) guesses.push(`redis is Redis, from ${redisEvidence}`);
   if (secondSql)
     todos.push(
-      `Change db to mariadb() if api uses that: there is also ${evidenceOf(project, secondSql)}.`,
+      `Change db to ${secondSql}() if api uses that: there is also ${evidenceOf(project, secondSql)}.`,
     );
   if (sql && !prepare)
     todos.push(
       'Set `prepare` of db to your SQL file or migration command, unless api creates its tables itself.',
     );
-  if (!sql && !redisEvidence)
+  findObstacles(project, sql, notes);
+  if (!sql && !redisEvidence && notes.obstacles.length === 0)
     todos.push(
       'Add postgres(), mariadb() or redis() if api uses one. No dependency is a known client.',
     );
-  warnOfUnsupported(project, todos);
   return { sql, prepare, hasRedis: redisEvidence !== undefined };
 }

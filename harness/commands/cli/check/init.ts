@@ -2,11 +2,12 @@ import type { Command } from 'commander';
 
 const HELP = `
 Reads package.json and the project around it: the start script, the PostgreSQL, MariaDB and Redis clients among the
-dependencies, migrations, .env.example, and the routes in the sources. Writes ironfleet.ts, or ironfleet.mts in a
+dependencies, migrations, .env.example, and the routes in the sources or an OpenAPI file. Writes ironfleet.ts, or ironfleet.mts in a
 CommonJS package, and prints what it guessed and what is left to fill in. A campaign rejects the description until it
 has requests.
 
-It runs none of your code, never opens .env, and copies no host or secret from .env.example.
+It runs none of your code, never opens .env, and makes up all secrets. It suggests only routes whose full path is
+certain.
 
 Examples:
   $ npx ironfleet init

@@ -6,10 +6,8 @@ import { UsageError } from '../../../../impl/commandLine/usageError.ts';
 import { prepareFile } from '../../../../impl/storage/outputFile.ts';
 import { draftOf } from '../../init/draft.ts';
 import { NodeProject } from '../../init/project.ts';
+import { shellQuote } from '../../init/scripts.ts';
 import { usesDatabase } from '../../init/servers.ts';
-
-const shellQuote = (path: string): string =>
-  /^[\w./@:\\-]+$/.test(path) ? path : `'${path.replaceAll("'", "'\\''")}'`;
 
 function isBackend(folder: string): boolean {
   try {
@@ -50,20 +48,23 @@ export function init(folder: string, { force = false }: { readonly force?: boole
   );
   if (existing !== undefined && !force)
     throw new UsageError(`${file} already exists; edit it, or add --force to replace it`);
-  const { text, guesses, todos } = draftOf(project);
+  const { text, obstacles, guesses, todos } = draftOf(project);
   prepareFile(file, 'the description');
   writeFileSync(file, text, { flag: force ? 'w' : 'wx' });
   if (!isInstalled(resolve(folder)))
     todos.push('Install ironfleet in this project: the description imports it.');
+  const command = `npx ironfleet campaign ${shellQuote(isAbsolute(file) || file.startsWith('../') ? file : `./${file}`)}`;
   const lines = [
+    ...obstacles.flatMap((obstacle) => [obstacle, '']),
     `Wrote ${file}. It guesses that`,
     ...guesses.map((guess) => `  - ${guess}`),
     '',
     'Left for you:',
     ...todos.map((task, index) => `  ${index + 1}. ${task}`),
     '',
-    'Then run:',
-    `  npx ironfleet campaign ${shellQuote(isAbsolute(file) || file.startsWith('../') ? file : `./${file}`)}`,
+    'Then try the requests once, and start the campaign:',
+    `  ${command} --once`,
+    `  ${command}`,
   ];
   process.stdout.write(`${lines.map(terminalLine).join('\n')}\n`);
 }

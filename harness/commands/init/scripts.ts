@@ -1,0 +1,115 @@
+/** # Reduces a script of package.json to the commands that it runs */
+import { posix } from 'node:path';
+
+export interface Command {
+  readonly words: readonly string[];
+  /** The variables that the script sets for it. */
+  readonly env: Readonly<Record<string, string>>;
+  readonly cwd: string;
+  /** True if a wrapper or an option that loads a file such as .env was removed. */
+  readonly loadsEnvFile: boolean;
+}
+
+const TOKEN = /&&|\|\|?|[;&]|(?:"[^"]*"|'[^']*'|[^\s;&|"'])+/g;
+const OPERATOR = /^[;&|]+$/;
+const ASSIGNMENT = /^([A-Za-z_]\w*)=(.*)$/s;
+const PREFIX = /^(?:cross-env(?:-shell)?|env|export|set|exec|npx|--|-y|--yes)$/;
+const ENV_LOADER = /^(?:dotenvx?|env-cmd|dotenv-flow)$/;
+const PACKAGE_MANAGER = /^(?:npm|pnpm|yarn|bun)$/;
+const MAX_EXPANSIONS = 100;
+
+const unquoted = (word: string): string => word.replace(/"([^"]*)"|'([^']*)'/g, '$1$2');
+
+export const shellQuote = (word: string): string =>
+  /^[\w./@:=-]+$/.test(word) ? word : `'${word.replaceAll("'", "'\\''")}'`;
+
+/** Returns the command after the options of a tool such as dotenv. */
+function afterLoader(args: readonly string[]): readonly string[] {
+  const start = args.findIndex(
+    (word, index) =>
+      !/^(?:-|run$)/.test(word)
+      && !/^(?:-[cefv]|--file|--environments)$/.test(args[index - 1] ?? ''),
+  );
+  return start < 0 ? [] : args.slice(start);
+}
+
+class Expansion {
+  readonly #scripts: ReadonlyMap<string, string>;
+  /** Bounds scripts that call each other in a cycle. */
+  #count = 0;
+
+  constructor(scripts: Readonly<Record<string, string>>) {
+    this.#scripts = new Map(Object.entries(scripts));
+  }
+
+  /** The words of `outer` are appended to the last command, as npm does. */
+  ofText(text: string, outer: Command): readonly Command[] {
+    const lists: string[][] = [[]];
+    for (const token of text.match(TOKEN) ?? [])
+      if (OPERATOR.test(token)) lists.push([]);
+      else lists.at(-1)?.push(unquoted(token));
+    lists.at(-1)?.push(...outer.words);
+    let context = outer;
+    return lists.flatMap((words) => {
+      if (words[0] === 'cd') context = { ...context, cwd: posix.join(context.cwd, words[1] ?? '') };
+      const commands = words[0] === 'cd' ? [] : this.#ofCommand({ ...context, words });
+      // A command without words, such as `export A=1`, sets variables for those after it.
+      const settings = commands.find((each) => each.words.length === 0);
+      if (settings) context = { ...context, env: settings.env };
+      return commands.filter((each) => each !== settings);
+    });
+  }
+
+  #ofCommand(command: Command): readonly Command[] {
+    if (++this.#count > MAX_EXPANSIONS) return [];
+    const [first = '', ...args] = command.words;
+    const tool = first.replace(/^.*node_modules\/\.bin\//, '');
+    const next = (words: readonly string[], change: Partial<Command> = {}) =>
+      this.#ofCommand({ ...command, words, ...change });
+    const inner = (text: string) => this.ofText(text, { ...command, words: [] });
+    const [, name, value = ''] = ASSIGNMENT.exec(first) ?? [];
+    if (name !== undefined) return next(args, { env: { ...command.env, [name]: value } });
+    if (tool !== first) return next([tool, ...args]);
+    if (PREFIX.test(tool)) return next(args);
+    if (ENV_LOADER.test(tool)) return next(afterLoader(args), { loadsEnvFile: true });
+    if (PACKAGE_MANAGER.test(tool)) {
+      const [script = '', ...rest] = args.filter(
+        (word) => !/^(?:run(?:-script)?|exec|--|-s|--silent)$/.test(word),
+      );
+      const text = this.#scripts.get(script);
+      return text === undefined
+        ? next([script, ...rest])
+        : this.ofText(text, { ...command, words: rest });
+    }
+    const operands = args.filter((word) => !word.startsWith('-'));
+    if (/^(?:run-[sp]|npm-run-all)$/.test(tool))
+      return operands.flatMap((each) => next(['npm', each]));
+    if (tool === 'concurrently' || (/^(?:ba)?sh$/.test(tool) && args[0] === '-c'))
+      return operands.flatMap((each) => inner(each.replace(/^(npm|pnpm|yarn):/, '$1 ')));
+    const exec = args.findIndex((word) => /^(?:--exec|-x|--onSuccess)$/.test(word));
+    if (exec >= 0 && /^(?:nodemon|tsc-watch|tsup)$/.test(tool)) {
+      const files = args.slice(0, exec).filter((word) => /^[^*-][^*]*\.[cm]?[jt]s$/.test(word));
+      const words = [...args.slice(exec + 2), ...(tool === 'nodemon' ? files : [])];
+      return this.ofText(args[exec + 1] ?? '', { ...command, words });
+    }
+    const words = command.words.filter(
+      (word, index) =>
+        !word.startsWith('--env-file')
+        && !/^--env-file[\w-]*$/.test(command.words[index - 1] ?? ''),
+    );
+    return [
+      {
+        ...command,
+        words,
+        loadsEnvFile: command.loadsEnvFile || words.length < command.words.length,
+      },
+    ];
+  }
+}
+
+/** Follows calls of other scripts, and removes wrappers such as cross-env. */
+export const commandsOf = (
+  text: string,
+  scripts: Readonly<Record<string, string>>,
+): readonly Command[] =>
+  new Expansion(scripts).ofText(text, { words: [], env: {}, cwd: '.', loadsEnvFile: false });
