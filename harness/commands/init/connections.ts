@@ -14,8 +14,9 @@ const URL_PART = /(?:^|_)(?:URL|URI|DSN|CONNECTION_?STRING)(?:_UNPOOLED|_NON_POO
 const HOST_PART = /(?:^|_)HOST(?:NAME)?$/;
 const PORT_PART = /(?:^|_)PORT$/;
 const USER_PART = /(?:^|_)USER(?:_?NAME)?$/;
-const PASSWORD_PART = /(?:^|_)(?:PASS(?:WORD|WD)?|PWD)$/;
+const PASSWORD_PART = /(?:^|(?<!USE)_)(?:PASS(?:WORD|WD)?|PWD)$/;
 
+const HOST_AND_PORT = /^[\w.-]+:\d+$/;
 const OFF = new Map(Object.entries({ true: 'false', 1: '0' }));
 
 /** Any text may count as true, so TLS is only turned off if the example turns it on. */
@@ -25,8 +26,10 @@ const tlsParts = (example: string): Parts => [
 ];
 
 function sqlValue(name: string, example: string, kind: keyof typeof DIALECTS): string | undefined {
-  const [scheme, user, database] =
-    kind === 'postgres' ? ['postgres', 'postgres', 'postgres'] : ['mysql', 'root', 'app'];
+  const [scheme, driver, user, database] =
+    kind === 'postgres'
+      ? ['postgres', 'pg', 'postgres', 'postgres']
+      : ['mysql', 'mysql2', 'root', 'app'];
   const { port } = DATABASES[kind];
   const exampleScheme = /^(\w+):\/\//.exec(example)?.[1];
   const isOwnScheme = DIALECTS[kind].test(exampleScheme ?? '');
@@ -34,7 +37,7 @@ function sqlValue(name: string, example: string, kind: keyof typeof DIALECTS): s
   if (isOwnScheme || name === 'DIRECT_URL') return url;
   if (/^(?:http|mongo|redis)/.test(exampleScheme ?? '')) return undefined;
   return partOf(SQL_VARIABLE.exec(name)?.[1], [
-    [URL_PART, url],
+    [URL_PART, HOST_AND_PORT.test(example) ? `db:${port}` : url],
     [HOST_PART, 'db'],
     [PORT_PART, String(port)],
     [USER_PART, user],
@@ -47,6 +50,7 @@ function sqlValue(name: string, example: string, kind: keyof typeof DIALECTS): s
         : undefined,
     ],
     [/^(?:DIALECT|TYPE)$/, DIALECTS[kind].test(example) ? example : scheme],
+    [/^(?:CLIENT|CONNECTION|DRIVER)$/, example.includes('sqlite') ? driver : undefined],
     ...tlsParts(example),
   ]);
 }
@@ -57,7 +61,7 @@ function redisValue(name: string, example: string): string | undefined {
   if (/^rediss?:\/\//.test(example)) return url;
   if (example.startsWith('http')) return undefined;
   return partOf(REDIS_VARIABLE.exec(name)?.[1], [
-    [URL_PART, url],
+    [URL_PART, HOST_AND_PORT.test(example) ? `redis:${port}` : url],
     [HOST_PART, 'redis'],
     [PORT_PART, String(port)],
     [USER_PART, ''],

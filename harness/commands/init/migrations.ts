@@ -12,6 +12,9 @@ const MIGRATE_COMMAND =
 /** A script named `migration` may create one, or need an argument. */
 const OTHER_COMMAND = /(?:migrat\w+|kit)[: ](?:generate|create|make)\b|typeorm\S*(?: -d \S+)?$/;
 
+/** These cannot connect to the server of `prepare`, which runs their SQL files instead. */
+const ISOLATED_TOOL = /(?:^|&& )(?:dbmate|goose|migrate|atlas|docker(?:-compose)?) /;
+
 /** Compares the first numbers in a dependency's range with a version. */
 export function isOlder(project: NodeProject, name: string, major: number, minor = 0): boolean {
   const { dependencies, devDependencies } = project.manifest;
@@ -66,7 +69,7 @@ function scriptCommand(project: NodeProject): string | undefined {
         loadsEnvFile: commands.some((each) => each.loadsEnvFile),
       };
     })
-    .filter(({ text }) => !OTHER_COMMAND.test(text));
+    .filter(({ text }) => !OTHER_COMMAND.test(text) && !ISOLATED_TOOL.test(text));
   const script =
     candidates.find(({ name }) => MIGRATE_SCRIPT.test(name))
     ?? candidates.find(({ text }) => MIGRATE_COMMAND.test(text));

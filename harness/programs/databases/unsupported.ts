@@ -1,7 +1,7 @@
 /** # What no simulated server offers: MongoDB, and the syntax of MySQL that MariaDB lacks */
 
 export const NO_MONGODB =
-  "MongoDB cannot be simulated; the real servers are PostgreSQL, MariaDB and Redis. Turn its use off in `env`, or name a stand-in for its client: `replace: { mongodb: './fake.ts' }`, or the same for mongoose.";
+  "MongoDB cannot be simulated; the real servers are PostgreSQL, MariaDB and Redis. Turn its use off in `env`, or name a stand-in for its client, as in `replace: { mongodb: './fake.ts' }`.";
 
 interface MysqlFeature {
   readonly name: string;
