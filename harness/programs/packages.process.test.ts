@@ -1,4 +1,4 @@
-/** Packages that the simulator partly substitutes: Prisma's query engine, and the thread of pino's transports. */
+/** What particular packages need: Prisma's query engine, decorator metadata, and the thread of pino's transports. */
 import { mkdirSync, symlinkSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, test } from 'vitest';
@@ -102,7 +102,7 @@ test.for([
     'an adapter of another version',
     6,
     'postgresql',
-    /npm install --save-dev @prisma\/adapter-pg@5\.22\.0 pg/,
+    /npm install --save-dev --save-exact @prisma\/adapter-pg@5\.22\.0 pg/,
   ],
   ['another database', 5, 'mysql', /Its datasource is mysql\./],
 ] as const)('Prisma with %s is rejected with a way out', async ([, adapter, provider, message]) => {
@@ -111,12 +111,29 @@ test.for([
 });
 
 test('an early client of Prisma 5 needs a later engine, and Prisma 4 has none', () => {
-  expect(engineSetupOf('5.2.0')?.packages).toEqual([
-    'prisma-wasm-engine@npm:@prisma/client@5.11.0',
-    '@prisma/adapter-pg@5.11.0',
-    'pg',
-  ]);
+  expect(engineSetupOf('5.2.0')?.install).toMatch(/adapter-pg@5.11.0 pg prisma-wasm-engine@npm:@prisma\/client@5.11.0$/);
   expect(engineSetupOf('4.16.2')).toBeUndefined();
+});
+
+test.for(['module', 'commonjs'])('decorators get their metadata in a package of the type %s', (type) => {
+  const folder = projectWith({
+    'package.json': JSON.stringify({ type }),
+    'tsconfig.json': '{ "compilerOptions": { "experimentalDecorators": true, "emitDecoratorMetadata": true } }',
+    'node_modules/typescript/index.js': "module.exports = require('@ts-morph/common').ts;",
+    'metadata.ts': `Object.assign(Reflect, { metadata: (_: string, type: any) => (_: object, key: string) => console.log(key, type.name) });
+      export const Column = () => () => {};
+      export class Address {}`,
+    'user.ts': `import { Address, Column } from './metadata.js';
+      export default class User {
+        @Column() name: string;
+        @Column() address: Address;
+      }
+      export const fail = (): never => { throw new Error('here'); };`,
+    'a.ts': "import User, { fail } from './user.js'; console.log(Object.keys(new User()).length); fail();",
+  });
+  const { lines, violation } = simulate(folder, { programs: { a: { run: 'a.ts' } } });
+  expect(lines).toEqual(['a: name String', 'a: address Address', 'a: 0']);
+  expect(violation?.message).toContain('user.ts:6:');
 });
 
 describe("pino's transports", () => {

@@ -4,8 +4,8 @@ interface EngineSetup {
   /** The version of the WebAssembly engine and of its driver adapter. */
   readonly version: string;
   readonly enginePackage: string;
-  /** What a project must install. */
-  readonly packages: readonly string[];
+  /** The command that installs them. */
+  readonly install: string;
 }
 
 /** The first client that ships a WebAssembly engine for each database. Earlier clients of Prisma 5 speak its protocol. */
@@ -17,9 +17,9 @@ const ALIAS = 'prisma-wasm-engine';
 export function engineSetupOf(version: string): EngineSetup | undefined {
   const [major, minor = 0] = version.split('.').map(Number);
   if (major !== 5 && major !== 6) return undefined;
-  const adapterOf = (each: string): string[] => [`@prisma/adapter-pg@${each}`, 'pg'];
+  const installOf = (each: string): string => `npm install --save-dev --save-exact @prisma/adapter-pg@${each} pg`;
   if (major === 6 || minor >= FIRST_MINOR)
-    return { version, enginePackage: '@prisma/client', packages: adapterOf(version) };
-  const packages = [`${ALIAS}@npm:@prisma/client@${FIRST_VERSION}`, ...adapterOf(FIRST_VERSION)];
-  return { version: FIRST_VERSION, enginePackage: ALIAS, packages };
+    return { version, enginePackage: '@prisma/client', install: installOf(version) };
+  const install = `${installOf(FIRST_VERSION)} ${ALIAS}@npm:@prisma/client@${FIRST_VERSION}`;
+  return { version: FIRST_VERSION, enginePackage: ALIAS, install };
 }

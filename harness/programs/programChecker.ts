@@ -27,7 +27,6 @@ import {
   type ServerRoles,
 } from './causes.ts';
 import { explainMysqlError } from './databases/unsupported.ts';
-import type { WireEvent } from './databases/wire/wire.ts';
 import type { ObservationContext } from './description.ts';
 import {
   type ClientCall,
@@ -57,8 +56,26 @@ export type CheckSummary = Pick<
 /** Number of a terminated program's last output lines that a violation shows. */
 const LAST_LINES = 5;
 
+/** A line of a stack trace in Node, in a package or in the simulator. */
+const FOREIGN_FRAME =
+  /^\s+at .*(?:[( ]node:|\/node_modules\/|\/harness\/programs\/world\/|\(<anonymous>\))/;
+
+/** Returns a printed line without colours, or none if it would only hide the program's own messages. */
+export function logLineOf(text: string): readonly string[] {
+  const line = stripVTControlCharacters(text);
+  return FOREIGN_FRAME.test(line) ? [] : [line];
+}
+
 /** A non-linearizable history with at most this many calls is shown in full. */
 const FEW_CALLS = 5;
+
+/** Returns a predicate of the step's program if the output shows a departure from a real machine. */
+export function limitationIn(output: StepOutput): string | undefined {
+  if (output.type === 'limitation') return output.text;
+  if (output.type !== 'wire' || output.event.type !== 'result') return undefined;
+  const advice = output.event.outcome === 'error' ? explainMysqlError(output.event.text) : undefined;
+  return advice && `rejected a statement. ${advice.replace(/\.$/, '')}`;
+}
 
 /** Checks one behaviour. Methods throw a BoundaryViolation when a check fails. */
 export abstract class ProgramChecker {
@@ -110,7 +127,6 @@ export abstract class ProgramChecker {
     const { program: client } = step;
     for (const output of step.output) {
       if (output.type === 'refused') throw this.runtimeViolation(output.clause, output.detail);
-      if (output.type === 'wire') this.#rejectMysqlSyntax(output.event);
       if (output.type === 'call')
         this.calls.set(`${client} ${output.call}`, {
           client,
@@ -126,14 +142,6 @@ export abstract class ProgramChecker {
     }
   }
 
-  /** MySQL would run the statement, so the rest of the behaviour would not match production. */
-  #rejectMysqlSyntax(event: WireEvent): void {
-    if (event.type !== 'result' || event.outcome !== 'error') return;
-    const advice = explainMysqlError(event.text);
-    if (advice !== undefined)
-      throw this.runtimeViolation('programs send only SQL that MariaDB has', [event.text, advice]);
-  }
-
   protected locationOf(step: number): StepLocation {
     const { program: host = '', action = '' } = this.steps[step] ?? {};
     return { host, step, action };
@@ -143,7 +151,7 @@ export abstract class ProgramChecker {
   lastLines(name: string, count: number): readonly string[] {
     return this.steps
       .flatMap(({ program, output }) => (program === name ? output : []))
-      .flatMap((each) => (each.type === 'line' ? [stripVTControlCharacters(each.text)] : []))
+      .flatMap((each) => (each.type === 'line' ? logLineOf(each.text) : []))
       .slice(-count);
   }
 
@@ -151,9 +159,7 @@ export abstract class ProgramChecker {
   limitations({ machines }: Pick<WorldConfig, 'machines'>): readonly string[] {
     const groupOf = (program: string) => machines.find(({ name }) => name === program)?.group;
     const all = this.steps.flatMap(({ program, output }) =>
-      output.flatMap((each) =>
-        each.type === 'limitation' ? `${groupOf(program)} ${each.text}` : [],
-      ),
+      output.flatMap((each) => limitationIn(each) ?? []).map((text) => `${groupOf(program)} ${text}`),
     );
     const inPrepare = machines.flatMap(({ group, saved }) =>
       (saved?.limitations ?? []).map((text) => `\`prepare\` of ${group} ${text}`),

@@ -20,7 +20,7 @@ export function sourceOf(project: NodeProject, path: string): string | undefined
 }
 
 /** Without `rootDir`, tsc mirrors the innermost folder that has all its inputs. */
-function rootDirOf(project: NodeProject, source: string): string {
+export function rootDirOf(project: NodeProject, source: string): string {
   const { compilerOptions, include, files, exclude = [] } = project.tsconfig;
   if (compilerOptions?.rootDir !== undefined) return compilerOptions.rootDir;
   const [top = '.'] = posix.dirname(source).split('/');
@@ -50,8 +50,16 @@ export function outputOf(project: NodeProject, source: string): string {
   return [predicted, ...others].find(project.isFile) ?? predicted;
 }
 
-/** The simulator's compiler emits no decorator metadata. */
-export const needsMetadata = (project: NodeProject): boolean =>
-  project.dependency('@nestjs/core') !== undefined
-  || (project.tsconfig.compilerOptions?.emitDecoratorMetadata === true
-    && [...project.sources.values()].some((code) => /^[ \t]*@\w+\(/m.test(code)));
+/** A pattern such as that of TypeORM's entities. The build would load second copies of its own classes from there. */
+const SOURCE_PATTERN = /['"`](?:\.\/)?src\/[\w/.-]*\*[\w/*.-]*\.ts['"`]/;
+
+/** Only a build has decorator metadata with the types of other files. */
+export function needsMetadata(project: NodeProject): boolean {
+  const sources = [...project.sources.values()];
+  return (
+    project.dependency('@nestjs/core') !== undefined
+    || (project.tsconfig.compilerOptions?.emitDecoratorMetadata === true
+      && sources.some((code) => /^[ \t]*@\w+\(/m.test(code))
+      && !sources.some((code) => SOURCE_PATTERN.test(code)))
+  );
+}

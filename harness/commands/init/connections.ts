@@ -66,6 +66,7 @@ function redisValue(name: string, example: string): string | undefined {
     [PORT_PART, String(port)],
     [USER_PART, ''],
     [PASSWORD_PART, ''],
+    [/^ENABLED?$/, example === 'false' ? 'true' : undefined],
     ...tlsParts(example),
   ]);
 }

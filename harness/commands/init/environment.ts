@@ -16,7 +16,7 @@ export interface Environment {
   /** Where the port was found, if anywhere. */
   readonly portOrigin: string | undefined;
   readonly values: Readonly<Record<string, string>>;
-  /** Variables that are empty in the example file. */
+  /** Variables that are empty in the example file, or that a schema requires and the file lacks. */
   readonly unset: readonly string[];
 }
 
@@ -28,6 +28,8 @@ const SCHEMA_FIELD =
   /\b([A-Z][A-Z\d_]+): *(?:(?:z|[jJ]oi|Env\.schema)\s*\.|(?:str|port|host|url)\()/g;
 /** Reads that fail without the variable, but accept empty text. */
 const REQUIRED = /\b(\w+)(?=: *z\.string\(\),)|(?<=getOrThrow(?:<string>)?\(['"])\w+/g;
+const OPTIONAL = /optional|nullish|default/i;
+const MAX_FIELD_LENGTH = 500;
 const DESTRUCTURED = /\{([^{}]*)\}\s*=\s*process\.env\b/g;
 
 const LISTEN_PORT = /^(?:(?:APP|API|HTTP|SERVER|FASTIFY)_)?PORT$/;
@@ -44,6 +46,14 @@ function namesIn(code: string): readonly string[] {
     ...(destructured.match(/\b[A-Z][A-Z\d_]+\b/g) ?? []),
   ];
 }
+
+/** The fields of a schema that have no default. */
+const requiredNamesIn = (code: string): readonly string[] =>
+  Array.from(code.matchAll(SCHEMA_FIELD)).flatMap(({ 1: name = '', index }) => {
+    const [field = ''] = code.slice(index, index + MAX_FIELD_LENGTH).split(/,\s*$/m, 1);
+    const isRequired = /\bjoi\b/i.test(field) ? /required/.test(field) : !OPTIONAL.test(field);
+    return isRequired ? name : [];
+  });
 
 const PORT_PATTERNS = [
   /\b(?:listen|serve)\(\s*(?:\{[^{}]*?\bport:\s*)?(\d{2,5})\b/,
@@ -139,7 +149,8 @@ export function environmentOf(
     if (variables.has(name) && !values.has(name)) values.set(name, '');
   addDefaults(values, project, main, servers);
   expand(values);
-  const unset = [...variables.keys()].filter((name) => !values.has(name));
+  const required = [...project.sources.values()].flatMap(requiredNamesIn);
+  const unset = [...new Set([...variables.keys(), ...required])].filter((name) => !values.has(name));
   if (example.file !== undefined) guesses.push(`\`env\` has the values of ${example.file}`);
   if (secrets.count > 0) guesses.push('secrets in `env` are made up');
   if (unset.length > 0)

@@ -5,6 +5,8 @@ import {
   type DatabaseKind,
 } from '../../programs/databases/definitions.ts';
 import { findMysqlSyntax, NO_MONGODB } from '../../programs/databases/unsupported.ts';
+import { z } from 'zod';
+import { engineSetupOf } from '../../programs/prismaVersions.ts';
 import type { ExampleEnv } from './exampleEnv.ts';
 import { isOlder, type Preparation, preparationOf } from './migrations.ts';
 import type { InitNotes, NodeProject } from './project.ts';
@@ -84,6 +86,18 @@ function evidenceOf(project: NodeProject, kind: DatabaseKind): string | undefine
 export const usesDatabase = (project: NodeProject): boolean =>
   DATABASE_KINDS.some((kind) => evidenceOf(project, kind));
 
+const versionOf = (project: NodeProject, name: string): string | undefined =>
+  project.json(`${project.packageFolder(name)}/package.json`, z.object({ version: z.string() }))
+    ?.version;
+
+/** The adapter must have the version of the installed client, which a range does not determine. */
+function prismaTodos(project: NodeProject): readonly string[] {
+  if (!DIALECTS.postgres.test(prismaProviderOf(project) ?? '')) return [];
+  if (project.dependency('@prisma/adapter-pg')) return [];
+  const setup = engineSetupOf(versionOf(project, '@prisma/client') ?? '');
+  return setup ? [`Install what replaces Prisma's native engine in the simulation: ${setup.install}`] : [];
+}
+
 function findObstacles(
   project: NodeProject,
   sql: DatabaseServers['sql'],
@@ -106,6 +120,7 @@ function findObstacles(
     todos.push(
       `There is no server for ${unsupported} in the simulation. If api needs it, add a \`replace\`.`,
     );
+  todos.push(...prismaTodos(project));
   if (isOlder(project, '@prisma/client', 5))
     obstacles.push(
       'Prisma before version 5 has only a native engine, whose connections are not simulated. Upgrade it.',

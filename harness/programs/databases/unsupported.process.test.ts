@@ -54,23 +54,23 @@ test('a migration with such syntax is explained', async () => {
   await expect(runAsync(task)).rejects.toThrow(/Only MySQL has a collation/);
 });
 
-/** The explanation of the violation in one behaviour. */
-function violationOf(code: string, programs = {}, env = {}): string {
+/** The limitations that the verdict names after one behaviour. */
+function limitationsOf(code: string, programs = {}, env = {}): string {
   const folder = projectWith({
     'api.js': `import net from 'node:net'; import dns from 'node:dns'; setInterval(() => {}, 1000); ${code}`,
     'fake.js':
       "import net from 'node:net'; setTimeout(() => net.createServer().listen(27017), 100);",
   });
-  const { violation } = simulate(folder, {
+  const { checker, worldConfig } = simulate(folder, {
     programs: { ...programs, api: { run: './api.js', env } },
   });
-  return violation?.story.join('\n') ?? '';
+  return checker.limitations(worldConfig).join('\n');
 }
 
-test('a statement with such syntax ends the behaviour, although the program catches the error', () => {
+test('a statement with such syntax is named, although the program catches the error', () => {
   const code = `import mysql from 'mysql2/promise';
     await mysql.createPool('mysql://root@db/app').query("SELECT CAST('1' AS JSON)").catch(() => {});`;
-  expect(violationOf(code, { db: mariadb() })).toMatch(/Only MySQL has CAST/);
+  expect(limitationsOf(code, { db: mariadb() })).toMatch(/Only MySQL has CAST/);
 });
 
 test.for([
@@ -79,7 +79,7 @@ test.for([
   ["dns.resolveSrv('_mongodb._tcp.cluster', () => {});", {}, true],
   ["net.connect(27017, 'localhost').on('error', () => {});", { documents: './fake.js' }, false],
   ["net.connect(27017, 'documents').on('error', () => {});", { documents: './fake.js' }, false],
-])('%s beside %j is rejected as MongoDB: %s', ([code, programs, isRejected]) => {
-  const text = violationOf(code, programs, { URL: 'mongodb://a:b@documents/app' });
-  expect(text.includes('MongoDB cannot be simulated')).toBe(isRejected);
+])('%s beside %j is named as MongoDB: %s', ([code, programs, isNamed]) => {
+  const text = limitationsOf(code, programs, { URL: 'mongodb://a:b@documents/app' });
+  expect(text.includes('MongoDB cannot be simulated')).toBe(isNamed);
 });

@@ -1,7 +1,7 @@
 /** # What happened while a request was handled: its response, and the programs' logs and statements */
-import { stripVTControlCharacters } from 'node:util';
 import { plural } from '../../../impl/commandLine/counts.ts';
 import type { DatabaseKind } from '../databases/definitions.ts';
+import { limitationIn, logLineOf } from '../programChecker.ts';
 import { isSetup, summarize } from '../statementSummary.ts';
 import { groupBy, type TrafficStatement, trafficOf } from '../statements.ts';
 import type { ProgramStep } from '../worldMessages.ts';
@@ -75,19 +75,18 @@ export class Transcript {
 
   #textsOf({ program, output }: ProgramStep, index: number): readonly string[] {
     const kind = this.#kindOf(program);
-    if (kind !== undefined)
-      return (this.#statementsByStep.get(index) ?? []).flatMap((each) =>
-        formatStatement(kind, each),
-      );
+    const limitations = output.flatMap((each) => limitationIn(each) ?? []).map((text) => `(${text})`);
+    if (kind !== undefined) {
+      const statements = this.#statementsByStep.get(index) ?? [];
+      return [...statements.flatMap((each) => formatStatement(kind, each)), ...limitations];
+    }
     const isClient = REQUEST_CLIENTS.includes(program);
-    return output.flatMap((each) => {
-      if (each.type === 'line') return stripVTControlCharacters(each.text).trimEnd() || [];
+    const texts = output.flatMap((each) => {
+      if (each.type === 'line') return logLineOf(each.text.trimEnd()).filter(Boolean);
       if (each.type === 'request') return `(receives ${each.request.method} ${each.request.path})`;
-      const isNote = each.type === 'note' && each.text.startsWith('cannot ');
-      const isExit = each.type === 'exit' && !isClient;
-      return (isNote || isExit || each.type === 'limitation') && 'text' in each
-        ? `(${each.text})`
-        : [];
+      if (each.type === 'exit') return isClient ? [] : `(${each.text})`;
+      return each.type === 'note' && each.text.startsWith('cannot ') ? `(${each.text})` : [];
     });
+    return [...limitations, ...texts];
   }
 }

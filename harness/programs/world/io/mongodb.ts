@@ -1,25 +1,25 @@
-/** # Ends a behaviour when a program connects to MongoDB, whose client would otherwise retry for half a minute */
+/** # Reports that a program tries to reach MongoDB */
 
 import { NO_MONGODB } from '../../databases/unsupported.ts';
 import type { SimProgram, WorldMachine } from '../core/simProgram.ts';
 
 const MONGODB_PORT = 27_017;
 
-const reject = (program: SimProgram, target: string): never =>
-  program.rejectCall('uses only what can be simulated', `It connects to ${target}.`, NO_MONGODB);
+const report = (program: SimProgram, target: string): void =>
+  program.reportLimitation(`tried to reach ${target}. ${NO_MONGODB.replace(/\.$/, '')}`);
 
 /** Called for a name that no program has. */
-export function rejectMongodbHost(program: SimProgram, host: string): void {
+export function reportMongodbHost(program: SimProgram, host: string): void {
   const urls = Object.values(program.machine.config.command?.env ?? {});
   const isInUrl = urls.some(
     (url) => /^mongodb(?:\+srv)?:\/\/(?:.*@)?([^:/,?]+)/.exec(url)?.[1] === host,
   );
   if (isInUrl || /^_mongodb\._tcp\.|^mongo(?:db)?$|\.mongodb\.net$/.test(host))
-    reject(program, host);
+    report(program, host);
 }
 
 /** Another Node program may be a fake that does not listen yet. */
-export function rejectMongodbPort(
+export function reportMongodbPort(
   program: SimProgram,
   to: WorldMachine | undefined,
   port?: number,
@@ -27,7 +27,8 @@ export function rejectMongodbPort(
   if (port !== MONGODB_PORT || to?.ports.has(port)) return;
   const candidates = to === program.machine ? program.world.machines : [to];
   const mayBeFake = candidates.some(
-    (each) => each !== program.machine && each?.config.command && !each.config.client,
+    (each) =>
+      each !== program.machine && each?.config.command && !each.config.client && !each.database,
   );
-  if (!mayBeFake) reject(program, `port ${port}`);
+  if (!mayBeFake) report(program, `port ${port}`);
 }

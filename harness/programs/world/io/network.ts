@@ -12,7 +12,7 @@ import { hashOf } from '../core/hash.ts';
 import { builtIn, errno, internalBinding, replace } from '../core/seams.ts';
 import type { ProgramWorld, SimProgram, WorldMachine } from '../core/simProgram.ts';
 import { MAX_STALL_MS } from '../process/eventLoop.ts';
-import { rejectMongodbHost } from './mongodb.ts';
+import { reportMongodbHost } from './mongodb.ts';
 
 export const isLoopback = (address: string): boolean =>
   /^(?:127\.|::1?$|0\.0\.0\.0$)/.test(address);
@@ -158,7 +158,7 @@ function resolve(program: SimProgram, name: string): readonly string[] | string 
   );
   const first = matches.length > 1 ? random.below(matches.length) : 0;
   if (matches.length === 0) {
-    rejectMongodbHost(program, name);
+    reportMongodbHost(program, name);
     recordUnknownHost(machine, name);
     return 'EAI_NONAME';
   }

@@ -15,7 +15,7 @@ import { builtIn, errno, internalBinding, running } from '../core/seams.ts';
 import type { Handle, SimProgram, WorldMachine } from '../core/simProgram.ts';
 import { simulateDescriptors } from './descriptors.ts';
 import { Endpoint, MAX_READ } from './endpoint.ts';
-import { rejectMongodbPort } from './mongodb.ts';
+import { reportMongodbPort } from './mongodb.ts';
 import {
   CONNECT_RETRY,
   isLoopback,
@@ -253,7 +253,7 @@ export class Tcp extends JSStream {
     const { world, machine } = this.#program;
     const address = port === undefined ? target : destinationOf(target);
     const to = port === undefined ? machine : machineAt(this.#program, address, port);
-    rejectMongodbPort(this.#program, to, port);
+    reportMongodbPort(this.#program, to, port);
     const key = port ?? socketFileAt(machine, address);
     if (this.#state === 'connecting') return errno('EALREADY');
     if (this.#state === 'open') return errno('EISCONN');

@@ -126,7 +126,7 @@ async function createEngine(
       CLAUSE,
       "The connections of Prisma's native engine cannot be simulated, so its WebAssembly engine runs instead.",
       'That needs the driver adapter of the same version, and no change to your code:',
-      `  npm install --save-dev ${setup.packages.join(' ')}`,
+      `  ${setup.install}`,
     );
   program.reportLimitation(
     `ran the WebAssembly engine of Prisma ${setup.version}, not the native engine`,
