@@ -1,7 +1,9 @@
 /** # Checks an observation, or a change of the view, against `spec.next` and the invariants */
+
 import { UsageError } from '../../impl/commandLine/usageError.ts';
 import { checkOne } from '../../refinement/framework/viewRefinement.ts';
 import { show } from '../../spec/framework/difference.ts';
+import { isInstance } from '../../spec/framework/realms.ts';
 import { deepFreeze } from '../../spec/framework/support/deepFreeze.ts';
 import type { Violation } from '../../spec/framework/verdict.ts';
 import { observationClause } from '../search/campaign/counterexamples/sourceLocation.ts';
@@ -64,7 +66,7 @@ export class StateChecks {
       };
     if (
       state === undefined
-      || state instanceof Promise
+      || isInstance(state, Promise)
       || (state === true && typeof before !== 'boolean')
     ) {
       throw new UsageError(

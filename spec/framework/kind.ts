@@ -5,9 +5,11 @@
  * functions that compare, print or hash values support only these kinds and reject all others. An object of another
  * class may have private fields, so different objects could look equal.
  */
+
 import { InsertionOrderMap } from './insertionOrderMap.ts';
 import { Log } from './log.ts';
 import { OrderedMap } from './orderedMap.ts';
+import { builtInClassOf } from './realms.ts';
 
 export type DataKind =
   | 'undefined'
@@ -33,7 +35,8 @@ export function kindOf(value: unknown): DataKind | undefined {
 }
 
 function kindOfObject(value: object): DataKind | undefined {
-  switch (Object.getPrototypeOf(value)) {
+  const prototype = Object.getPrototypeOf(value);
+  switch (prototype) {
     case Object.prototype:
     case null:
       return 'record';
@@ -50,8 +53,21 @@ function kindOfObject(value: object): DataKind | undefined {
       return 'orderedMap';
   }
   // Node's `Buffer` is a class derived from this one, without private fields.
-  return value instanceof Uint8Array ? 'bytes' : undefined;
+  if (value instanceof Uint8Array) return 'bytes';
+  if (!otherKinds.has(prototype))
+    otherKinds.set(prototype, BUILT_IN_KINDS.get(builtInClassOf(prototype)));
+  return otherKinds.get(prototype);
 }
+
+const BUILT_IN_KINDS = new Map<string | undefined, DataKind>([
+  ['Object', 'record'],
+  ['Array', 'array'],
+  ['Map', 'map'],
+  ['Set', 'set'],
+]);
+
+/** A cache for all other prototypes, such as those of another realm. */
+const otherKinds = new WeakMap<object, DataKind | undefined>();
 
 /** The class of a value that is not plain data, for messages. */
 export const classOf = (value: unknown): string =>

@@ -9,6 +9,7 @@ import { equal } from '../../../spec/framework/equal.ts';
 import { differingKeys, InsertionOrderMap } from '../../../spec/framework/insertionOrderMap.ts';
 import { kindOf } from '../../../spec/framework/kind.ts';
 import { OrderedMap } from '../../../spec/framework/orderedMap.ts';
+import { isInstance } from '../../../spec/framework/realms.ts';
 
 /** Fields of fields can be cells; deeper values are not split. */
 const MAX_DEPTH = 2;
@@ -60,7 +61,7 @@ export const isSame = (a: unknown, b: unknown): boolean =>
 function candidateKeys(a: unknown, b: unknown, depth: number): Iterable<unknown> | undefined {
   if (a instanceof OrderedMap && b instanceof OrderedMap) return a.differences(b);
   if (isMap(a) && isMap(b)) return differingKeys(a, b);
-  if (a instanceof Set && b instanceof Set) {
+  if (isInstance(a, Set) && isInstance(b, Set)) {
     return [...a, ...b].filter((member) => a.has(member) !== b.has(member));
   }
   if (depth >= MAX_DEPTH || kindOf(a) !== 'record') return undefined;
@@ -69,13 +70,13 @@ function candidateKeys(a: unknown, b: unknown, depth: number): Iterable<unknown>
 
 /** Keys may have any type, because they are only passed through. */
 const isMap = (value: unknown): value is ReadonlyMap<string, unknown> =>
-  value instanceof Map || value instanceof InsertionOrderMap;
+  isInstance(value, Map) || value instanceof InsertionOrderMap;
 
 const isOrderedMap = (value: unknown): value is OrderedMap<unknown> => value instanceof OrderedMap;
 
 /** Returns the value at a key of a record, a map or a set. */
 function partOf(value: unknown, key: unknown): unknown {
-  if (value instanceof Set) return value.has(key) ? key : ABSENT;
+  if (isInstance(value, Set)) return value.has(key) ? key : ABSENT;
   if (isOrderedMap(value)) return value.has(key as bigint) ? value.get(key as bigint) : ABSENT;
   if (isMap(value)) return value.has(key as string) ? value.get(key as string) : ABSENT;
   return (Object(value) as Readonly<Record<string, unknown>>)[key as string];
@@ -104,7 +105,7 @@ export function withCells(state: unknown, cells: readonly CellValue[], depth = 0
 }
 
 function withParts(value: unknown, parts: readonly (readonly [unknown, unknown])[]): unknown {
-  if (value instanceof Set) {
+  if (isInstance(value, Set)) {
     const changed = new Set(value);
     for (const [key, part] of parts) part === ABSENT ? changed.delete(key) : changed.add(key);
     return changed;

@@ -4,8 +4,10 @@
  * The state of a `defineSystem` host consists of its author's fields and is small enough to show. The states of the
  * built-in protocols are not.
  */
+
 import { show } from '../../../spec/framework/difference.ts';
 import { equal } from '../../../spec/framework/equal.ts';
+import { isInstance } from '../../../spec/framework/realms.ts';
 import { diffFields } from '../../simulation/hosts/stateChange.ts';
 import type { BehaviourRecord, RecordedStep } from './record.ts';
 
@@ -31,7 +33,7 @@ function formatAssignments(path: string, from: unknown, to: unknown): readonly s
     );
     return to.length < from.length ? [`${path}.length = ${to.length}`, ...items] : items;
   }
-  if (isLong && from instanceof Map && to instanceof Map) {
+  if (isLong && isInstance(from, Map) && isInstance(to, Map)) {
     return [...new Set([...from.keys(), ...to.keys()])]
       .filter((key) => !equal(from.get(key), to.get(key)))
       .map(

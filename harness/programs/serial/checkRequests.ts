@@ -1,5 +1,7 @@
 /** # Validates the `requests` of a description */
+
 import { z } from 'zod';
+import { isInstance } from '../../../spec/framework/realms.ts';
 import { formatIndex, parseRequest, type RequestsDescription } from './requests.ts';
 
 const list = z.array(z.unknown()).max(100);
@@ -52,7 +54,7 @@ export function checkRequests(
         if (typeof described !== 'function') parseRequest(described);
       } catch (error) {
         reject(
-          `${formatIndex({ part, index })}: ${error instanceof Error ? error.message : error}`,
+          `${formatIndex({ part, index })}: ${isInstance(error, Error) ? error.message : error}`,
         );
       }
     }

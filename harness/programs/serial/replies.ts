@@ -4,7 +4,9 @@
  * GraphQL and many other APIs report an error with the status 200, and forms report their result by a redirect. The
  * world's thread loads this module.
  */
+
 import { show } from '../../../spec/framework/difference.ts';
+import { isInstance } from '../../../spec/framework/realms.ts';
 import {
   type Compare,
   excerpt,
@@ -76,7 +78,7 @@ function errorIn(body: unknown): BodyError | undefined {
 }
 
 export const firstLineOf = (error: unknown): string =>
-  (error instanceof Error ? error.message : String(error)).split('\n')[0] ?? '';
+  (isInstance(error, Error) ? error.message : String(error)).split('\n')[0] ?? '';
 
 function comparedBy(compare: (response: ReceivedResponse) => unknown, response: ReceivedResponse) {
   const { status } = response;

@@ -3,6 +3,7 @@
  *
  * Freezes a value and everything in it, so that a function that should be pure cannot change its arguments unnoticed.
  */
+import { isInstance } from '../realms.ts';
 
 /** Freezes `value` recursively and returns it. The contents of byte arrays stay mutable. */
 export function deepFreeze<T>(value: T): T {
@@ -17,7 +18,7 @@ export function deepFreeze<T>(value: T): T {
     return value;
   }
   if (ArrayBuffer.isView(value)) return value;
-  if (value instanceof Map || value instanceof Set) {
+  if (isInstance(value, Map) || isInstance(value, Set)) {
     for (const name of ['set', 'add', 'delete', 'clear']) {
       if (name in value) Object.defineProperty(value, name, { value: throwFrozen });
     }
