@@ -4,7 +4,6 @@
  * Defines a system of ordinary Node programs, which campaigns run in a simulated world.
  */
 
-import { fileURLToPath } from 'node:url';
 import type { PortableArbitrary } from '../search/campaign/generation/arbitrary.ts';
 import {
   behaviours,
@@ -12,6 +11,7 @@ import {
   type GeneratedBehaviour,
   type SystemCheckOptions,
 } from '../system/checking.ts';
+import { callerOf, warnUnlessStrict } from '../system/definingModule.ts';
 import type { System } from '../system/system.ts';
 import type { ViewDescription } from './databases/queries.ts';
 import { Deployment } from './deployment.ts';
@@ -55,8 +55,10 @@ export function definePrograms<
 >(
   description: ProgramsDescription<State, Request, Register, Viewed>,
 ): DescribedPrograms<typeof description> {
-  const deployment = new Deployment(description as AnyProgramsDescription, callingModule());
-  const { name, about = name } = description;
+  const caller = callerOf(definePrograms);
+  const deployment = new Deployment(description as AnyProgramsDescription, caller.file);
+  const { name, about = name, spec, clients } = description;
+  if (spec || clients) warnUnlessStrict(caller);
   const system: DescribedPrograms<typeof description> = {
     name,
     about,
@@ -79,14 +81,3 @@ export function definePrograms<
  * });
  */
 export const redisStandIn: ProgramDescription = { run: REDIS_STAND_IN, prepare: REDIS_STAND_IN };
-
-/** The file of the module that has called `definePrograms`. */
-function callingModule(): string {
-  const { prepareStackTrace } = Error;
-  const holder: { stack?: readonly NodeJS.CallSite[] } = {};
-  Error.prepareStackTrace = (_, sites) => sites;
-  Error.captureStackTrace(holder, definePrograms);
-  const file = holder.stack?.[0]?.getFileName() ?? '';
-  Object.assign(Error, { prepareStackTrace });
-  return file.startsWith('file:') ? fileURLToPath(file) : file;
-}

@@ -10,6 +10,7 @@ import type { CampaignOptions } from '../search/campaign/generation/settings.ts'
 import type { SerialReport } from '../search/campaign/services.ts';
 import { Random } from '../simulation/random.ts';
 import { callUserFunction } from '../system/checkedFunctions.ts';
+import { isTestFile } from '../system/definingModule.ts';
 import { DATABASES } from './databases/definitions.ts';
 import { prepareDatabase, settingsOf } from './databases/prepare.ts';
 import { Queries } from './databases/queries.ts';
@@ -88,7 +89,7 @@ export class Deployment implements ProgramSystem<DeploymentScenario>, ResolvedDe
     this.clients = requests
       ? REQUEST_CLIENTS
       : Array.from({ length }, (_, index) => `client${index + 1}`);
-    if (this.clients.length > 0 && /\.(?:test|spec)\.\w+$/.test(module)) {
+    if (this.clients.length > 0 && isTestFile(module, description)) {
       throw new UsageError(
         'definePrograms: clients load the module of their description, so move it out of the test',
       );

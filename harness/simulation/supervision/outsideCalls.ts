@@ -25,6 +25,14 @@ const NETWORK_HINT = '`send` a message to a host that models the remote service'
 const TIMERS = ['setTimeout', 'setInterval', 'setImmediate'];
 const RANDOM = ['randomUUID', 'getRandomValues'];
 
+let globals = globalThis;
+
+/** Sets the global object whose functions are patched: that of the realm in which the hosts' code runs. */
+export function setHostGlobals(hostGlobals: typeof globalThis): void {
+  if (hostGlobals !== globals) endOutsideCalls();
+  globals = hostGlobals;
+}
+
 /** Rows of [owner object, prefix in messages, function names, hint]. */
 const forbiddenFunctions = (): readonly (readonly [
   object,
@@ -32,19 +40,19 @@ const forbiddenFunctions = (): readonly (readonly [
   readonly string[],
   string,
 ])[] => [
-  [globalThis, '', TIMERS, TIMER_HINT],
+  [globals, '', TIMERS, TIMER_HINT],
   [timers, '', TIMERS, TIMER_HINT],
   [promisedTimers, '', TIMERS, TIMER_HINT],
-  [globalThis, '', ['queueMicrotask'], SYNC_HINT],
-  [process, 'process.', ['nextTick'], SYNC_HINT],
-  [globalThis, '', ['fetch'], NETWORK_HINT],
-  [Date, 'Date.', ['now'], CLOCK_HINT],
-  [globalThis, 'new ', ['Date'], CLOCK_HINT],
-  [performance, 'performance.', ['now'], CLOCK_HINT],
-  [process.hrtime, 'process.hrtime.', ['bigint'], CLOCK_HINT],
-  [process, 'process.', ['hrtime', 'uptime'], CLOCK_HINT],
-  [Math, 'Math.', ['random'], RANDOM_HINT],
-  [globalThis.crypto, 'crypto.', RANDOM, RANDOM_HINT],
+  [globals, '', ['queueMicrotask'], SYNC_HINT],
+  [globals.process, 'process.', ['nextTick'], SYNC_HINT],
+  [globals, '', ['fetch'], NETWORK_HINT],
+  [globals.Date, 'Date.', ['now'], CLOCK_HINT],
+  [globals, 'new ', ['Date'], CLOCK_HINT],
+  [globals.performance, 'performance.', ['now'], CLOCK_HINT],
+  [globals.process.hrtime, 'process.hrtime.', ['bigint'], CLOCK_HINT],
+  [globals.process, 'process.', ['hrtime', 'uptime'], CLOCK_HINT],
+  [globals.Math, 'Math.', ['random'], RANDOM_HINT],
+  [globals.crypto, 'crypto.', RANDOM, RANDOM_HINT],
   [crypto, 'crypto.', [...RANDOM, 'randomInt', 'randomBytes', 'randomFillSync'], RANDOM_HINT],
 ];
 
