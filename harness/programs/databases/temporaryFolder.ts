@@ -1,6 +1,8 @@
 /** # Temporary folders that are removed even if the process is killed */
+
 import { spawn } from 'node:child_process';
 import { chmodSync, mkdirSync, realpathSync, rmSync } from 'node:fs';
+import type { Socket } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { UsageError } from '../../../impl/commandLine/usageError.ts';
@@ -34,7 +36,11 @@ function makeRoot(): string {
     stdio: ['pipe', 'ignore', 'ignore'],
   });
   janitor.on('error', () => {}).unref();
+  // Otherwise Jest reports the pipe as an open handle.
+  (janitor.stdin as Socket | undefined)?.unref();
   makeFolder(path);
+  // Jest kills a worker that needs more than 500 ms to exit, and warns of a leak. The janitor has no such limit.
+  if (process.env['JEST_WORKER_ID'] !== undefined) return path;
   process.once('exit', () => {
     try {
       rmSync(path, { recursive: true, force: true });
