@@ -10,8 +10,9 @@ import { fileURLToPath } from 'node:url';
 import { readExportList } from './exportList.ts';
 import { memberModules } from './memberModules.ts';
 import { pathModules } from './pathModules.ts';
-// Also runs after every build.
+// These also run after every build.
 import './writeBuild.ts';
+import './writeCommonJs.ts';
 
 const root = fileURLToPath(new URL('../../..', import.meta.url));
 const table = (name: string) =>

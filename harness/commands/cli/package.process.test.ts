@@ -66,12 +66,7 @@ function pack(folder: string): string {
   const env = { ...process.env, NODE_EXTRA_CA_CERTS: process.env['REGISTRY_CA_CERTS'] };
   const run = (command: string, ...args: readonly string[]) =>
     execFileSync(command, args, { cwd: repository, env, stdio: ['ignore', 'ignore', 'inherit'] });
-  run(
-    'npm',
-    'pkg',
-    'delete',
-    ...LINT_AND_COVERAGE_PACKAGES.map((name) => `devDependencies.${name}`),
-  );
+  run('npm', 'pkg', 'delete', ...UNNEEDED_PACKAGES.map((name) => `devDependencies.${name}`));
   run('git', 'init', '--quiet');
   run('git', 'add', '.');
   const author = ['-c', 'user.name=Test', '-c', 'user.email=test@example.org'];
@@ -89,7 +84,7 @@ function pack(folder: string): string {
 }
 
 /** Large packages that the build does not need. */
-const LINT_AND_COVERAGE_PACKAGES = ['@biomejs/biome', '@vitest/coverage-v8', 'knip'];
+const UNNEEDED_PACKAGES = ['@biomejs/biome', '@vitest/coverage-v8', 'jest', 'knip'];
 
 /**
  * Installs the package and its declared dependencies as npm would, but links the dependencies from this checkout
