@@ -37,3 +37,11 @@ test('statements, results and lock waits are compared, but not the text of a vol
     run('1', result).map((each) => ({ ...each, isVolatile: true }));
   expect(differenceOf(volatile('a'), volatile('b'))).toBeUndefined();
 });
+
+test('the salt of a password hash may differ, but not the text around it', () => {
+  const run = (salt: string, name = 'ann') => [
+    step(1, `["$argon2id$v=19$m=19456,t=2,p=1$${salt}$V6q/Z+", "$2b$10$${salt}", "${name}"]`),
+  ];
+  expect(differenceOf(run('bCIP'), run('DNcm'))).toBeUndefined();
+  expect(differenceOf(run('bCIP'), run('bCIP', 'bob')).message).toContain('bob');
+});

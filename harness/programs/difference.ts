@@ -15,6 +15,9 @@ export const CAUSES = [
 /** How many characters of a line or a value are compared. */
 const MAX_COMPARED_LENGTH = 10_000;
 
+/** Some native packages get the salt of a bcrypt or Argon2 hash from the operating system. */
+const PASSWORD_HASH = /(\$(?:2[abxy]|argon2(?:id|i|d))\$)[\w$=,.+/]+/g;
+
 /** `isVolatile` means that the reply contains values that the seed does not determine, such as memory statistics. */
 function formatEffect(output: StepOutput, isVolatile: boolean): readonly string[] {
   switch (output.type) {
@@ -46,7 +49,9 @@ export function formatStep(step: ProgramStep): string {
     ...sent.map(({ to, text, hash }) =>
       hash === undefined ? `sends to ${to}` : `sends ${text} to ${to} (hash ${hash.toString(16)})`,
     ),
-    ...output.flatMap((each) => formatEffect(each, isVolatile)),
+    ...output
+      .flatMap((each) => formatEffect(each, isVolatile))
+      .map((text) => text.replace(PASSWORD_HASH, '$1…')),
   ].join(', ');
 }
 

@@ -111,30 +111,37 @@ test.for([
 });
 
 test('an early client of Prisma 5 needs a later engine, and Prisma 4 has none', () => {
-  expect(engineSetupOf('5.2.0')?.install).toMatch(/adapter-pg@5.11.0 pg prisma-wasm-engine@npm:@prisma\/client@5.11.0$/);
+  expect(engineSetupOf('5.2.0')?.install).toMatch(
+    /adapter-pg@5.11.0 pg prisma-wasm-engine@npm:@prisma\/client@5.11.0$/,
+  );
   expect(engineSetupOf('4.16.2')).toBeUndefined();
 });
 
-test.for(['module', 'commonjs'])('decorators get their metadata in a package of the type %s', (type) => {
-  const folder = projectWith({
-    'package.json': JSON.stringify({ type }),
-    'tsconfig.json': '{ "compilerOptions": { "experimentalDecorators": true, "emitDecoratorMetadata": true } }',
-    'node_modules/typescript/index.js': "module.exports = require('@ts-morph/common').ts;",
-    'metadata.ts': `Object.assign(Reflect, { metadata: (_: string, type: any) => (_: object, key: string) => console.log(key, type.name) });
+test.for(['module', 'commonjs'])(
+  'decorators get their metadata in a package of the type %s',
+  (type) => {
+    const folder = projectWith({
+      'package.json': JSON.stringify({ type }),
+      'tsconfig.json':
+        '{ "compilerOptions": { "experimentalDecorators": true, "emitDecoratorMetadata": true } }',
+      'node_modules/typescript/index.js': "module.exports = require('@ts-morph/common').ts;",
+      'metadata.ts': `Object.assign(Reflect, { metadata: (_: string, type: any) => (_: object, key: string) => console.log(key, type.name) });
       export const Column = () => () => {};
       export class Address {}`,
-    'user.ts': `import { Address, Column } from './metadata.js';
+      'user.ts': `import { Address, Column } from './metadata.js';
       export default class User {
         @Column() name: string;
         @Column() address: Address;
       }
       export const fail = (): never => { throw new Error('here'); };`,
-    'a.ts': "import User, { fail } from './user.js'; console.log(Object.keys(new User()).length); fail();",
-  });
-  const { lines, violation } = simulate(folder, { programs: { a: { run: 'a.ts' } } });
-  expect(lines).toEqual(['a: name String', 'a: address Address', 'a: 0']);
-  expect(violation?.message).toContain('user.ts:6:');
-});
+      'a.ts':
+        "import User, { fail } from './user.js'; console.log(Object.keys(new User()).length); fail();",
+    });
+    const { lines, violation } = simulate(folder, { programs: { a: { run: 'a.ts' } } });
+    expect(lines).toEqual(['a: name String', 'a: address Address', 'a: 0']);
+    expect(violation?.message).toContain('user.ts:6:');
+  },
+);
 
 describe("pino's transports", () => {
   function linesOf(transport: string, body: string): readonly string[] {

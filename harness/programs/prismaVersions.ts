@@ -17,7 +17,8 @@ const ALIAS = 'prisma-wasm-engine';
 export function engineSetupOf(version: string): EngineSetup | undefined {
   const [major, minor = 0] = version.split('.').map(Number);
   if (major !== 5 && major !== 6) return undefined;
-  const installOf = (each: string): string => `npm install --save-dev --save-exact @prisma/adapter-pg@${each} pg`;
+  const installOf = (each: string): string =>
+    `npm install --save-dev --save-exact @prisma/adapter-pg@${each} pg`;
   if (major === 6 || minor >= FIRST_MINOR)
     return { version, enginePackage: '@prisma/client', install: installOf(version) };
   const install = `${installOf(FIRST_VERSION)} ${ALIAS}@npm:@prisma/client@${FIRST_VERSION}`;

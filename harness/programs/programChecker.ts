@@ -73,7 +73,8 @@ const FEW_CALLS = 5;
 export function limitationIn(output: StepOutput): string | undefined {
   if (output.type === 'limitation') return output.text;
   if (output.type !== 'wire' || output.event.type !== 'result') return undefined;
-  const advice = output.event.outcome === 'error' ? explainMysqlError(output.event.text) : undefined;
+  const advice =
+    output.event.outcome === 'error' ? explainMysqlError(output.event.text) : undefined;
   return advice && `rejected a statement. ${advice.replace(/\.$/, '')}`;
 }
 
@@ -159,7 +160,9 @@ export abstract class ProgramChecker {
   limitations({ machines }: Pick<WorldConfig, 'machines'>): readonly string[] {
     const groupOf = (program: string) => machines.find(({ name }) => name === program)?.group;
     const all = this.steps.flatMap(({ program, output }) =>
-      output.flatMap((each) => limitationIn(each) ?? []).map((text) => `${groupOf(program)} ${text}`),
+      output
+        .flatMap((each) => limitationIn(each) ?? [])
+        .map((text) => `${groupOf(program)} ${text}`),
     );
     const inPrepare = machines.flatMap(({ group, saved }) =>
       (saved?.limitations ?? []).map((text) => `\`prepare\` of ${group} ${text}`),

@@ -150,7 +150,9 @@ export function environmentOf(
   addDefaults(values, project, main, servers);
   expand(values);
   const required = [...project.sources.values()].flatMap(requiredNamesIn);
-  const unset = [...new Set([...variables.keys(), ...required])].filter((name) => !values.has(name));
+  const unset = [...new Set([...variables.keys(), ...required])].filter(
+    (name) => !values.has(name),
+  );
   if (example.file !== undefined) guesses.push(`\`env\` has the values of ${example.file}`);
   if (secrets.count > 0) guesses.push('secrets in `env` are made up');
   if (unset.length > 0)

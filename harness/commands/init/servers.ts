@@ -1,11 +1,12 @@
 /** # Detects a project's database servers */
+
+import { z } from 'zod';
 import {
   DATABASE_KINDS,
   DATABASES,
   type DatabaseKind,
 } from '../../programs/databases/definitions.ts';
 import { findMysqlSyntax, NO_MONGODB } from '../../programs/databases/unsupported.ts';
-import { z } from 'zod';
 import { engineSetupOf } from '../../programs/prismaVersions.ts';
 import type { ExampleEnv } from './exampleEnv.ts';
 import { isOlder, type Preparation, preparationOf } from './migrations.ts';
@@ -95,7 +96,9 @@ function prismaTodos(project: NodeProject): readonly string[] {
   if (!DIALECTS.postgres.test(prismaProviderOf(project) ?? '')) return [];
   if (project.dependency('@prisma/adapter-pg')) return [];
   const setup = engineSetupOf(versionOf(project, '@prisma/client') ?? '');
-  return setup ? [`Install what replaces Prisma's native engine in the simulation: ${setup.install}`] : [];
+  return setup
+    ? [`Install what replaces Prisma's native engine in the simulation: ${setup.install}`]
+    : [];
 }
 
 function findObstacles(

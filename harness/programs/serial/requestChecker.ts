@@ -96,7 +96,9 @@ export class RequestChecker extends SpecChecker {
     const isAlone = calls.length === 1 && order?.switches.length === 0;
     if (!isAlone) return undefined;
     const transcript = this.transcript();
-    return exchange ? transcript.format(exchange) : `${transcript.formatStart()}\n${NEVER_LISTENED}`;
+    return exchange
+      ? transcript.format(exchange)
+      : `${transcript.formatStart()}\n${NEVER_LISTENED}`;
   }
 
   override advanceTo(time: number): number | undefined {

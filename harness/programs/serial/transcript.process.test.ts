@@ -58,7 +58,11 @@ GET /peer (after)
 });
 
 test.for([
-  ["concurrent: Array(40).fill('POST /add')", 0, /40 of 40 requests succeeded\.\nNo race was looked for/],
+  [
+    "concurrent: Array(40).fill('POST /add')",
+    0,
+    /40 of 40 requests succeeded\.\nNo race was looked for/,
+  ],
   [
     "concurrent: ['POST /add', 'POST /crash']",
     1,

@@ -75,7 +75,9 @@ export class Transcript {
 
   #textsOf({ program, output }: ProgramStep, index: number): readonly string[] {
     const kind = this.#kindOf(program);
-    const limitations = output.flatMap((each) => limitationIn(each) ?? []).map((text) => `(${text})`);
+    const limitations = output
+      .flatMap((each) => limitationIn(each) ?? [])
+      .map((text) => `(${text})`);
     if (kind !== undefined) {
       const statements = this.#statementsByStep.get(index) ?? [];
       return [...statements.flatMap((each) => formatStatement(kind, each)), ...limitations];

@@ -16,7 +16,8 @@ interface Compiler {
 
 const DECORATOR = /^[ \t]*@[\w$]/m;
 /** These options only concern the files that a build writes. */
-const OUTPUT_OPTION = /^(?:out|declaration|composite|incremental|noEmit|sourceMap|sourceRoot|mapRoot)/;
+const OUTPUT_OPTION =
+  /^(?:out|declaration|composite|incremental|noEmit|sourceMap|sourceRoot|mapRoot)/;
 
 function compilerOf(file: string): Compiler | undefined {
   try {
