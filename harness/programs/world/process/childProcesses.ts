@@ -27,7 +27,7 @@ const COMMAND_NOT_FOUND = 127;
 function reportCommand(program: SimProgram, { file, args = [] }: SpawnOptions): string | undefined {
   const script = /^(?:ba|da|z)?sh$/.test(basename(file)) && args[1] === '-c' ? args[2] : undefined;
   // Arguments and variables are left out, since they may be secret or differ in each call.
-  const command = script?.split(/\s+/).find((word) => !/^$|^\w+=/.test(word)) ?? file;
+  const command = script?.split(/[\s(){};|&]+/).find((word) => !/^$|^\w+=/.test(word)) ?? file;
   const name = basename(command.replace(/['"]/g, ''));
   program.reportLimitation(`tried to run ${name}, which failed as if it were not installed`);
   return script === undefined ? undefined : `${file}: 1: ${command}: not found\n`;
