@@ -2,8 +2,10 @@
 import { readFileSync } from 'node:fs';
 import { UsageError } from '../../../impl/commandLine/usageError.ts';
 
+const ARCHITECTURES = ['x64', 'arm64'];
+
 const CONTAINER = [
-  'FROM --platform=linux/amd64 node:22-bookworm',
+  'FROM node:22-bookworm',
   'RUN apt-get update && apt-get install -y postgresql redis-server mariadb-server',
 ];
 
@@ -22,7 +24,7 @@ const CURRENT: Platform = {
 function unsupported({ platform, arch, hasGlibc }: Platform): string | undefined {
   if (platform !== 'linux')
     return { darwin: 'macOS', win32: 'Windows' }[String(platform)] ?? platform;
-  if (arch !== 'x64') return `Linux on ${arch}`;
+  if (!ARCHITECTURES.includes(arch)) return `Linux on ${arch}`;
   return hasGlibc() ? undefined : 'Linux without glibc';
 }
 
@@ -32,8 +34,8 @@ export function checkPlatform(subject: string, platform = CURRENT): void {
   if (system === undefined) return;
   throw new UsageError(
     [
-      `${subject}, which can be simulated only on Linux x64 with glibc, and this is ${system}. `
-        + 'Use a stand-in, or run the campaign in a container with this Dockerfile (emulated x64 is untested):',
+      `${subject}, which can be simulated only on Linux x64 or arm64 with glibc, and this is ${system}. `
+        + 'Use a stand-in, or run the campaign in a container with this Dockerfile:',
       ...CONTAINER,
     ].join('\n  '),
   );

@@ -1,4 +1,4 @@
-import { spawn } from 'node:child_process';
+import { execFileSync, spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { chmodSync, existsSync, mkdirSync, readdirSync, readFileSync } from 'node:fs';
 import { type AddressInfo, createServer, type ListenOptions } from 'node:net';
@@ -159,6 +159,20 @@ describe("the user's own database", () => {
     );
     expect(connections).not.toHaveBeenCalled();
   });
+
+  test.runIf(process.arch === 'x64')(
+    'is out of reach of a 32-bit program, which is killed',
+    async () => {
+      // The program only calls `exit(0)`.
+      const folder = projectWith({
+        'old.s': '.globl _start\n_start: mov $1, %eax; mov $0, %ebx; int $0x80\n',
+      });
+      execFileSync('cc', ['-m32', '-nostdlib', '-static', 'old.s', '-o', 'old'], { cwd: folder });
+      await expect(
+        prepare({ kind: 'redis', prepare: { command: './old' } }, folder),
+      ).rejects.toThrow('32-bit programs cannot run in `prepare`');
+    },
+  );
 });
 
 describe('bad input', () => {

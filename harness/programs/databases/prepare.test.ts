@@ -36,12 +36,19 @@ test.each<[Database['kind'], string, string, string]>([
 
 test.each([
   ['darwin', 'arm64', false, 'macOS'],
-  ['linux', 'arm64', true, 'Linux on arm64'],
+  ['linux', 'arm', true, 'Linux on arm'],
+  ['linux', 'arm64', false, 'Linux without glibc'],
   ['linux', 'x64', false, 'Linux without glibc'],
 ])('%s on %s is rejected, and the error suggests a Dockerfile', (platform, arch, glibc, system) => {
   expect(() => checkPlatform('db', { platform, arch, hasGlibc: () => glibc })).toThrow(
-    new RegExp(`this is ${system}\\..*\\n  FROM .*node:22-bookworm\\n  RUN apt-get`),
+    new RegExp(`this is ${system}\\..*\\n  FROM node:22-bookworm\\n  RUN apt-get`),
   );
+});
+
+test.each(['x64', 'arm64'])('Linux on %s with glibc is accepted', (arch) => {
+  expect(() =>
+    checkPlatform('db', { platform: 'linux', arch, hasGlibc: () => true }),
+  ).not.toThrow();
 });
 
 test('migrations run in order, and down migrations are skipped', () => {

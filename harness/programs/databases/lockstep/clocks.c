@@ -1,11 +1,9 @@
 /* Clocks, alarms and sleeps. Computing takes no time. */
 #include "lockstep.h"
-#include <sys/prctl.h>
 #include <sys/resource.h>
 #include <sys/time.h>
 #include <sys/times.h>
 #include <time.h>
-#include <ucontext.h>
 
 /* The machine was booted this long before the server's start. Servers treat a monotonic time of 0 as "never". */
 #define BOOTED_US 1e9
@@ -100,33 +98,8 @@ unsigned sleep(unsigned seconds) {
 /* Time must pass, or a task that yields in a loop would starve the one that it waits for. */
 int sched_yield(void) { return takes_turns ? usleep(10), 0 : 0; }
 
-/*
- * MariaDB seeds each session from the processor's cycle counter. With PR_SET_TSC the instructions that read it fault,
- * and this handler emulates them. Any other fault kills the process.
- */
-static void emulate_cycle_counter(int signal, siginfo_t *info, void *context) {
+/* The processor's cycle counter, which counts nanoseconds. No two readings of a task are equal. */
+uint64_t read_cycles(void) {
   static PER_THREAD unsigned calls;
-  greg_t *registers = ((ucontext_t *)context)->uc_mcontext.gregs;
-  const unsigned char *code = (const unsigned char *)registers[REG_RIP];
-  bool is_rdtsc = code[0] == 0x0f && code[1] == 0x31;
-  bool is_rdtscp = code[0] == 0x0f && code[1] == 0x01 && code[2] == 0xf9;
-  if (!is_rdtsc && !is_rdtscp) {
-    REAL(sigaction)(SIGSEGV, &(struct sigaction){ .sa_handler = SIG_DFL }, NULL);
-    return;
-  }
-  uint64_t cycles = read_clock(false) * 1000 + ++calls;
-  registers[REG_RAX] = (uint32_t)cycles;
-  registers[REG_RDX] = cycles >> 32;
-  if (is_rdtscp) registers[REG_RCX] = 0;
-  registers[REG_RIP] += is_rdtscp ? 3 : 2;
-}
-
-void trap_cycle_counter(void) {
-  struct sigaction action = { .sa_sigaction = emulate_cycle_counter, .sa_flags = SA_SIGINFO };
-  REAL(sigaction)(SIGSEGV, &action, NULL);
-  prctl(PR_SET_TSC, PR_TSC_SIGSEGV);
-}
-
-int sigaction(int signal, const struct sigaction *action, struct sigaction *before) {
-  return REAL(sigaction)(signal, own_pid && signal == SIGSEGV ? NULL : action, before);
+  return read_clock(false) * 1000 + ++calls;
 }

@@ -56,9 +56,9 @@ struct turn {
 
 /* The running task, as seen by the supervisor. `pid` is its real pid, or 0 while no task runs. */
 struct progress {
-  volatile unsigned turns;
-  volatile pid_t pid;
-  volatile int task;
+  _Atomic unsigned turns;
+  _Atomic pid_t pid;
+  _Atomic int task;
   /* The latest reading of a ticking clock by any task, and the time of that task's turn. */
   double latest_reading, latest_wall;
 };
@@ -85,6 +85,10 @@ bool yield(enum reason reason, double until);
 extern double alarm_at;
 double uptime(void);
 void begin_turn(void);
+uint64_t read_cycles(void);
+
+/* cycles.c. The supervisor patches once, and returns -1 if it cannot. Each server then traps. */
+int patch_counter_reads(void);
 void trap_cycle_counter(void);
 
 /* random.c */

@@ -5,6 +5,7 @@
 #include <sys/mman.h>
 #include <sys/prctl.h>
 #include <sys/shm.h>
+#include <sys/syscall.h>
 #include <sys/wait.h>
 
 #define MAX_CHILDREN 1024
@@ -141,6 +142,16 @@ void *shmat(int id, const void *address, int flags) {
 
 int shmdt(const void *address) { return munmap((void *)address, segment_size); }
 int shmctl(int id, int command, struct shmid_ds *stats) { return command == IPC_RMID ? 0 : FAIL(EINVAL); }
+
+#ifdef __aarch64__
+/*
+ * Here Redis tests the kernel for a bug with MADV_FREE, and exits because /proc is hidden. It skips the test if the
+ * kernel lacks that advice, which is only a hint.
+ */
+int madvise(void *address, size_t length, int advice) {
+  return own_pid && advice == MADV_FREE ? FAIL(EINVAL) : syscall(SYS_madvise, address, length, advice);
+}
+#endif
 
 /* Another program would run outside of the simulation. */
 

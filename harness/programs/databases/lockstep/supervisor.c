@@ -19,7 +19,6 @@ enum { COMMANDS_FD = 3, REPLIES_FD = 4 };
 /* Why the supervisor has killed a server. The same list is in world/database/serverHost.ts. */
 enum cause { NO_CAUSE, COMPUTES, BLOCKS };
 
-#define PAGE_BYTES 4096
 #define POLL_MS 250
 #define MAX_COMPUTING_MS 10000
 #define MAX_BLOCKED_MS 20000
@@ -38,7 +37,8 @@ static int stop_server(void) {
   if (server) kill(server, SIGKILL);
   for (pid_t pid; (pid = wait(&status)) > 0 || errno == EINTR;)
     if (pid == server) result = status;
-  server = progress->pid = 0;
+  progress->pid = 0;
+  server = 0;
   progress->latest_reading = progress->latest_wall = 0;
   return result;
 }
@@ -131,18 +131,22 @@ static void disable_address_randomisation(char **argv, char **envp) {
  * the highest free range, so all ranges above a fixed address are reserved. `malloc` uses it once the heap cannot grow.
  */
 static void pin_addresses(void) {
-  char *const top = (char *)0x680000000000;
+  /* The stack is at the end of the address space, which has 47 bits on x64, and 39 to 48 on arm64. */
+  const int address_bits = 64 - __builtin_clzl((uintptr_t)__builtin_frame_address(0));
+  const size_t space_bytes = (size_t)1 << address_bits, page_bytes = getpagesize();
+  /* Above the executable and its heap, and below the libraries, wherever randomisation puts them. */
+  char *const top = (char *)(space_bytes / 16 * 13);
   const int flags = MAP_PRIVATE | MAP_ANONYMOUS | MAP_NORESERVE;
-  for (size_t size = (size_t)1 << 45; size >= PAGE_BYTES;) {
+  for (size_t size = space_bytes / 4; size >= page_bytes;) {
     char *start = mmap(NULL, size, PROT_NONE, flags, -1, 0);
     if (start != MAP_FAILED && start >= top) continue;
     if (start != MAP_FAILED) munmap(start, size);
     size /= 2;
   }
-  uintptr_t heap_end = ((uintptr_t)sbrk(0) + PAGE_BYTES - 1) / PAGE_BYTES * PAGE_BYTES;
-  mmap((void *)heap_end, PAGE_BYTES, PROT_NONE, flags | MAP_FIXED_NOREPLACE, -1, 0);
+  uintptr_t heap_end = ((uintptr_t)sbrk(0) + page_bytes - 1) / page_bytes * page_bytes;
+  mmap((void *)heap_end, page_bytes, PROT_NONE, flags | MAP_FIXED_NOREPLACE, -1, 0);
   /* Exhausts the rest of the heap. Other allocators have already mapped their first memory. */
-  while ((uintptr_t)malloc(PAGE_BYTES) - 1 < heap_end) continue;
+  while ((uintptr_t)malloc(page_bytes) - 1 < heap_end) continue;
 }
 
 static void set_limits(void) {
@@ -161,6 +165,7 @@ __attribute__((constructor)) static void begin(int argc, char **argv, char **env
   if (!account || sscanf(account, "%d %d", &uid, &gid) != 2) return;
   disable_address_randomisation(argv, envp);
   unsetenv("IRONFLEET_ACCOUNT"), unsetenv("LD_PRELOAD");
+  if (patch_counter_reads() < 0) perror("ironfleet: cannot simulate the server's cycle counter"), _exit(1);
   pin_addresses();
   set_limits();
   progress = mmap(NULL, sizeof *progress, PROT_READ | PROT_WRITE, MAP_SHARED | MAP_ANONYMOUS, -1, 0);

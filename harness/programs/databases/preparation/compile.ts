@@ -7,8 +7,8 @@ import { cachedFile, storeInCache } from '../../hosting/cache.ts';
 import { prepareError, run } from './child.ts';
 import { isOnPath } from './installation.ts';
 
-const FLAGS = ['-shared', '-fPIC', '-O2', '-U_FORTIFY_SOURCE', '-fno-builtin'];
-const LIBRARIES = ['-ldl', '-lpthread'];
+export const FLAGS = ['-shared', '-fPIC', '-O2', '-U_FORTIFY_SOURCE', '-fno-builtin'];
+export const LIBRARIES = ['-ldl', '-lpthread'];
 
 /** The build does not copy C files to dist. */
 const SOURCES = fileURLToPath(new URL('..', import.meta.url)).replace(
@@ -64,11 +64,18 @@ async function compile(sources: Sources, output: string): Promise<void> {
  */
 export async function compiledLibrary(library: string, workFolder: string): Promise<string> {
   const sources = sourcesOf(library);
-  // A home folder may be shared by systems with different versions of glibc.
+  // A home folder may be shared by systems with different processors or versions of glibc.
   const libcPath =
     fs.readFileSync('/proc/self/maps', 'utf8').match(/\/\S+\/libc[.-]\S+/)?.[0] ?? '';
   const libcSize = fs.statSync(libcPath, { throwIfNoEntry: false })?.size;
-  const inputs = JSON.stringify([sources, FLAGS, LIBRARIES, process.env['CC'], libcSize]);
+  const inputs = JSON.stringify([
+    sources,
+    FLAGS,
+    LIBRARIES,
+    process.env['CC'],
+    process.arch,
+    libcSize,
+  ]);
   const hash = createHash('sha256').update(inputs).digest('hex').slice(0, 24);
   const name = `${library}-${hash}.so`;
   const cached = cachedFile(name);

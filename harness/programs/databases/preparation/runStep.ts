@@ -6,6 +6,9 @@ import type { ResolvedStep } from './steps.ts';
 
 const MAX_TARGETS = 3;
 
+/** How a step fails if the filter in `redirect/connect.c` kills it, or a child of its shell. */
+const KILLED_BY_FILTER = /SIGSYS$|code 159$/;
+
 const TIMEOUT_HINTS: Readonly<Record<ResolvedStep['type'], string>> = {
   file: 'It may be waiting for a lock.',
   module:
@@ -57,6 +60,10 @@ export async function runStep(
   const hints = connectionHints(engine, server, step, connections);
   const explanation = engine.explain?.(child.lines.join('\n'));
   if (explanation !== undefined) hints.push(explanation);
+  if (KILLED_BY_FILTER.test(failure ?? ''))
+    hints.push(
+      '32-bit programs cannot run in `prepare`. If it starts one, install its 64-bit build.',
+    );
   if (hasTimedOut)
     hints.push(`${TIMEOUT_HINTS[step.type]} If it needs more time, set ${TIMEOUT_VARIABLE}.`);
   const output = child.lines.map((line) => `| ${line}`);

@@ -106,9 +106,9 @@ static struct timespec real_deadline(const struct timespec *deadline) {
 }
 
 int pthread_cond_timedwait(pthread_cond_t *condition, pthread_mutex_t *mutex, const struct timespec *deadline) {
-  // dlsym may return the version for an older layout of conditions.
+  // On x64, dlsym may return the version for an older layout of conditions. arm64 has only one version.
   static __typeof__(pthread_cond_timedwait) *real;
-  if (!real) real = dlvsym(RTLD_NEXT, "pthread_cond_timedwait", "GLIBC_2.3.2");
+  if (!real) real = dlvsym(RTLD_NEXT, "pthread_cond_timedwait", "GLIBC_2.3.2") ?: REAL(pthread_cond_timedwait);
   struct timespec until = real_deadline(deadline);
   return real(condition, mutex, &until);
 }

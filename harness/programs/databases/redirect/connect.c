@@ -20,17 +20,30 @@
 #define SERVER_ADDRESS "233.252.0.1"
 // An unused argument of the system call, by which the filter recognizes this library.
 #define PERMIT 0x1f1ee7db
+// Set in the numbers of x32's system calls, which have the architecture of x64.
+#define X32_BIT 0x40000000u
+
+#if defined(__x86_64__)
+#define OWN_ARCHITECTURE AUDIT_ARCH_X86_64
+#elif defined(__aarch64__)
+#define OWN_ARCHITECTURE AUDIT_ARCH_AARCH64
+#else
+#error "Only x64 and arm64 are supported."
+#endif
 
 // Where libc looks up accounts.
 static const char *const ACCOUNT_SOCKETS[] = {"/run/systemd/userdb/", "/var/lib/sss/pipes/"};
 
 // A statically linked program does not load this library, and nor does one whose parent cleared LD_PRELOAD. They
 // inherit this filter, with which the kernel refuses their connections. It guards against mistakes, not attacks.
+// A 32-bit program numbers its system calls differently, so it is killed at its first one.
 __attribute__((constructor)) static void refuse_direct_connections(void) {
   struct sock_filter rules[] = {
       BPF_STMT(BPF_LD | BPF_W | BPF_ABS, offsetof(struct seccomp_data, arch)),
-      BPF_JUMP(BPF_JMP | BPF_JEQ | BPF_K, AUDIT_ARCH_X86_64, 0, 5),
+      BPF_JUMP(BPF_JMP | BPF_JEQ | BPF_K, OWN_ARCHITECTURE, 1, 0),
+      BPF_STMT(BPF_RET | BPF_K, SECCOMP_RET_KILL_PROCESS),
       BPF_STMT(BPF_LD | BPF_W | BPF_ABS, offsetof(struct seccomp_data, nr)),
+      BPF_STMT(BPF_ALU | BPF_AND | BPF_K, ~X32_BIT),
       BPF_JUMP(BPF_JMP | BPF_JEQ | BPF_K, SYS_connect, 0, 3),
       BPF_STMT(BPF_LD | BPF_W | BPF_ABS, offsetof(struct seccomp_data, args[3])),
       BPF_JUMP(BPF_JMP | BPF_JEQ | BPF_K, PERMIT, 1, 0),

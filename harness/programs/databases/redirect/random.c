@@ -27,8 +27,8 @@ static uint64_t mix(uint64_t value) {
 
 static void fill_from(enum stream stream, void *bytes, size_t size) {
   uint64_t seed = stream + 1;
-  // Two databases must not hold the same UUIDs.
-  for (const char *letter = config.name; *letter; letter++) seed = mix(seed) + *letter;
+  // Two databases must not hold the same UUIDs. A plain char is signed on x64, and unsigned on arm64.
+  for (const char *letter = config.name; *letter; letter++) seed = mix(seed) + (signed char)*letter;
   uint64_t state = mix(mix(seed) + shared->draws[stream]++);
   for (size_t offset = 0; offset < size; offset += sizeof state) {
     uint64_t value = mix(state += 0x9e3779b97f4a7c15);
