@@ -59,7 +59,7 @@ function kindOfObject(value: object): DataKind | undefined {
   return otherKinds.get(prototype);
 }
 
-const BUILT_IN_KINDS = new Map<string | undefined, DataKind>([
+const BUILT_IN_KINDS: ReadonlyMap<string | undefined, DataKind> = new Map([
   ['Object', 'record'],
   ['Array', 'array'],
   ['Map', 'map'],

@@ -11,7 +11,8 @@ const ROOT = new URL('../../../', import.meta.url).pathname;
 const HARMLESS = {
   'caches a pure function': `
     impl/framework/endPoints.ts:encodeCache impl/framework/endPoints.ts:decodeCache
-    impl/framework/messageBytes.ts:CODECS spec/apps/keyValue.ts:SIZE_CACHE`,
+    impl/framework/messageBytes.ts:CODECS spec/apps/keyValue.ts:SIZE_CACHE
+    spec/framework/kind.ts:otherKinds`,
   'is written before each use': `
     impl/framework/marshal.ts:scratch impl/framework/messageBytes.ts:scratch impl/sht/table.ts:scratch
     impl/sht/table.ts:searchHigh impl/sht/table.ts:searchLow

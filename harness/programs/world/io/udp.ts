@@ -1,7 +1,7 @@
 /**
  * # UDP, for programs that send metrics or logs to no listener
  *
- * Every datagram is lost. Programs that exchange datagrams would be checked in vain, so they are rejected.
+ * Every datagram is lost. Programs that exchange datagrams would exercise nothing, so they are rejected.
  */
 import type { Socket } from 'node:dgram';
 import { builtIn, errno, replace } from '../core/seams.ts';
