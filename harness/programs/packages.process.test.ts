@@ -143,6 +143,17 @@ test.for(['module', 'commonjs'])(
   },
 );
 
+test('a printed stack has the lines of the TypeScript source', () => {
+  const source = `import { sep } from 'node:path';
+    interface Unused {
+      readonly field: string;
+    }
+    export const fail = () => console.log(new Error(sep).stack);
+    fail();`;
+  const { lines } = simulate(projectWith({ 'a.ts': source }), { programs: { a: { run: 'a.ts' } } });
+  expect(lines.slice(1, 3).map((line) => /a\.ts:(\d+)/.exec(line)?.[1])).toEqual(['5', '6']);
+});
+
 describe("pino's transports", () => {
   function linesOf(transport: string, body: string): readonly string[] {
     const folder = projectWith({

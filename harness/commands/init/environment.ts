@@ -32,6 +32,10 @@ const OPTIONAL = /optional|nullish|default/i;
 const MAX_FIELD_LENGTH = 500;
 const DESTRUCTURED = /\{([^{}]*)\}\s*=\s*process\.env\b/g;
 
+/** Without options, the clients of PostgreSQL read the variables of libpq. */
+const BARE_CLIENT = /new (?:pg\.)?(?:Pool|Client)\(\)|= postgres\(\)/;
+const LIBPQ_VARIABLES = ['PGHOST', 'PGUSER', 'PGDATABASE'];
+
 const LISTEN_PORT = /^(?:(?:APP|API|HTTP|SERVER|FASTIFY)_)?PORT$/;
 const LISTEN_HOST = /^(?:(?:APP|API|HTTP|SERVER)_)?HOST$/;
 /** Secrets of the server itself. A key of another service that the example omits would turn on its client. */
@@ -109,6 +113,9 @@ function addDefaults(
     const url = connectionValue(name, '', servers);
     if (url && ![...values.values()].some((each) => host.test(each))) values.set(name, url);
   }
+  const readsDefaults = [...project.sources.values()].some((code) => BARE_CLIENT.test(code));
+  for (const name of readsDefaults && servers.sql === 'postgres' ? LIBPQ_VARIABLES : [])
+    values.set(name, connectionValue(name, '', servers) ?? '');
   if (main.path.endsWith('ts') && project.dependency('@fastify/autoload'))
     values.set('FASTIFY_AUTOLOAD_TYPESCRIPT', '1');
   // Next.js serves its build only in production.

@@ -91,13 +91,21 @@ const versionOf = (project: NodeProject, name: string): string | undefined =>
   project.json(`${project.packageFolder(name)}/package.json`, z.object({ version: z.string() }))
     ?.version;
 
+function forPackageManager(project: NodeProject, command: string): string {
+  if (project.isFile('pnpm-lock.yaml')) return command.replace('npm install', 'pnpm add');
+  if (!project.isFile('yarn.lock')) return command;
+  return command.replace('npm install', 'yarn add').replaceAll('--save-', '--');
+}
+
 /** The adapter must have the version of the installed client, which a range does not determine. */
 function prismaTodos(project: NodeProject): readonly string[] {
   if (!DIALECTS.postgres.test(prismaProviderOf(project) ?? '')) return [];
   if (project.dependency('@prisma/adapter-pg')) return [];
   const setup = engineSetupOf(versionOf(project, '@prisma/client') ?? '');
   return setup
-    ? [`Install what replaces Prisma's native engine in the simulation: ${setup.install}`]
+    ? [
+        `Install what replaces Prisma's native engine in the simulation: ${forPackageManager(project, setup.install)}`,
+      ]
     : [];
 }
 

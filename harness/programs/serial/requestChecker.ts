@@ -11,7 +11,7 @@ import type { ProgramStep, StepOutput } from '../worldMessages.ts';
 import { minStallMs, stallViolation } from './burst.ts';
 import { serverOf } from './checkRequests.ts';
 import { type Effects, effectsOf, type ReceivedCall } from './effects.ts';
-import { countRequests } from './requestGaps.ts';
+import { countRequests, problemOf } from './requestGaps.ts';
 import {
   type HttpExchange,
   isRequest,
@@ -172,7 +172,13 @@ export class RequestChecker extends SpecChecker {
 
   #unsendableError({ request }: PlannedRequest, reason: string): UsageError {
     const transcript = this.transcript();
-    const setup = this.exchanges('setup').map((each) => `\n\n${transcript.format(each)}`);
-    return new UsageError(`${formatIndex(request)} cannot be sent: ${reason}${setup.join('')}`);
+    const setup = this.exchanges('setup');
+    const failed = setup.find(problemOf);
+    const lines = [
+      `${formatIndex(request)} cannot be sent: ${reason}`,
+      ...(failed ? [`Before that, ${formatIndex(failed.planned.request)} did not succeed.`] : []),
+      ...setup.map((each) => transcript.format(each)),
+    ];
+    return new UsageError(lines.join('\n').replaceAll('\n', '\n  '));
   }
 }

@@ -165,7 +165,7 @@ test.for([
   [
     'a function that throws',
     "setup: ['POST /none'], concurrent: [([{ body }]) => body.user.path]",
-    /^error: `requests.concurrent\[0\]` cannot be sent: .*POST \/none \(setup\)\n {2}response: 404/s,
+    /^error: `requests.concurrent\[0\]` cannot be sent: .*\n {2}Before that, `requests.setup\[0\]`.*\n {2}POST \/none \(setup\)\n {4}response: 404/s,
   ],
 ])('the verdict on %s', async ([, requests, verdict]) => {
   expect(await verdictOf(requests)).toMatch(verdict);

@@ -27,7 +27,9 @@ function shorten(lines: readonly string[], maxLines: number): readonly string[] 
 /** A query about the schema or the session is left out, unless it fails. */
 function formatStatement(kind: DatabaseKind, { text, parameters, result }: TrafficStatement) {
   const summary = summarize(kind, text, parameters);
-  if (isSetup(kind, summary) && result?.outcome !== 'error') return [];
+  // Clients of Redis expect that older servers reject SETINFO.
+  const hasFailed = result?.outcome === 'error' && !/^client setinfo/i.test(text);
+  if (isSetup(kind, summary) && !hasFailed) return [];
   return [`${summary} → ${excerpt(result?.text ?? 'no result', MAX_RESULT_LENGTH)}`];
 }
 

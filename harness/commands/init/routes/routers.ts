@@ -130,6 +130,10 @@ class Router extends StaticObject {
 
   register(module: Value, options: Value = new StaticObject()): void {
     const plugin = defaultOf(module);
+    if (Array.isArray(plugin) || (plugin instanceof StaticObject && !plugin.call)) {
+      for (const each of listOf(plugin)) this.#registerHapi(each, options);
+      return;
+    }
     // Fastify ignores the prefix of a plugin that shares its parent's context.
     const isShared = fieldOf(plugin, 'skip-override') === true;
     const prefix =
@@ -140,6 +144,15 @@ class Router extends StaticObject {
       for (const each of autoloadedPlugins(this.#routers.modules, options))
         parent.register(...each);
     } else callOf(plugin, [isShared ? this : this.#child(prefix ?? ''), options, UNKNOWN]);
+  }
+
+  /** A plugin of hapi is an object, which up to two others may wrap under the key `plugin`. */
+  #registerHapi(item: Value, options: Value): void {
+    const inner = fieldOf(item, 'plugin') ?? item;
+    const plugin = fieldOf(inner, 'plugin') ?? inner;
+    const prefix = fieldOf(fieldOf(item, 'routes') ?? fieldOf(options, 'routes'), 'prefix');
+    const own = fieldOf(item, 'options') ?? new StaticObject();
+    callOf(fieldOf(plugin, 'register'), [this.#child(prefix ?? ''), own], plugin);
   }
 }
 

@@ -63,6 +63,7 @@ export function memberOf(value: Value, key: string, isCertain: boolean): Value {
   if (typeof value === 'string' && key === 'toLowerCase')
     return functionOf(() => value.toLowerCase());
   if (!Array.isArray(value)) return fieldOf(value, key);
+  if (key === 'length') return value.includes(UNKNOWN) ? UNKNOWN : value.length;
   if (key === 'forEach' || key === 'map')
     return functionOf(([callback]) => value.map((item, index) => callOf(callback, [item, index])));
   if (key !== 'push') return fieldOf(value, key);

@@ -45,6 +45,8 @@ function binary(operator: string, left: Value, right: Value): Value {
     return typeof left === 'string' || typeof right === 'string'
       ? concatenate([left, right])
       : UNKNOWN;
+  if (operator === '>' && typeof left === 'number' && typeof right === 'number')
+    return left > right;
   const isComparable = operator.length === 3 || typeof left === typeof right;
   if (!/^[=!]==?$/.test(operator) || !isComparable) return UNKNOWN;
   return (left === right) === operator.startsWith('=');

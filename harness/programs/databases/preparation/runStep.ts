@@ -57,7 +57,9 @@ export async function runStep(
   });
   const failure = await Promise.race([child.ended, limit]);
   const connections = redirect.takeConnections();
-  const hints = connectionHints(engine, server, step, connections);
+  const hints = failure?.endsWith('code 127')
+    ? ['A command was not found. Install it, or name your SQL files in `prepare` instead.']
+    : connectionHints(engine, server, step, connections);
   const explanation = engine.explain?.(child.lines.join('\n'));
   if (explanation !== undefined) hints.push(explanation);
   if (KILLED_BY_FILTER.test(failure ?? ''))

@@ -17,7 +17,7 @@ import { HOME } from '../../worldMessages.ts';
 import { switchPatches } from '../core/patches.ts';
 import { errno, perProgram, replace, running } from '../core/seams.ts';
 import type { SimProgram } from '../core/simProgram.ts';
-import { framesOf } from '../loading/compile.ts';
+import { framesOf, withSourcePosition } from '../loading/compile.ts';
 import { PRISMA_VARIABLES } from '../packages/prismaEngine.ts';
 import { simulateChildProcesses } from './childProcesses.ts';
 import { simulateEventLoopDelay } from './eventLoopDelay.ts';
@@ -51,7 +51,7 @@ export function print(program: SimProgram, descriptor: number, text: string): vo
     .split(/\r?\n/)
     .map((line) => (program.result ? line : line.slice(0, MAX_LINE_LENGTH)));
   partialLines.set(program, { ...partial, [descriptor]: lines.pop() ?? '' });
-  for (const line of lines) program.print(descriptor, line);
+  for (const line of lines) program.print(descriptor, withSourcePosition(line));
 }
 
 function createOutputStream(program: SimProgram, fd: number): Writable {
