@@ -105,6 +105,11 @@ const PROGRAMS = {
     delays.reset();
     await sleep(50);
     console.log(delays.count);`,
+  'global variables with the names of CommonJS': `
+    await logResult(() => __dirname);
+    console.log(typeof require, typeof exports);
+    Object.assign(globalThis, { __dirname: 'folder', __filename: 'file', require: (name) => name });
+    console.log(__dirname, __filename, require('name'));`,
   'UDP without a listener': `
     import dgram from 'node:dgram';
     const socket = dgram.createSocket('udp4');

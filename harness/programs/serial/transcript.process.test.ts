@@ -6,7 +6,7 @@ import { ROOT } from '../../testing/pages.ts';
 
 const API = `import pg from 'pg';
   const pool = new pg.Pool({ connectionString: 'postgres://postgres@db/postgres' });
-  console.log('starting');
+  for (const _ of [1, 2]) console.log('starting');
   ${serverWith(`{
     async '/add'() { return [201, (await pool.query("insert into notes values ('a') returning text")).rows]; },
     async '/broken'() { console.error('looking up'); await pool.query('select * from missing where id = $1', [7]); },
@@ -39,7 +39,7 @@ test('--once shows each response with its log and statements', () => {
   expect(campaign(requests, '--once')).toMatchObject({
     status: 1,
     stdout: `Start
-  api: starting
+  api: starting (2 times)
 
 POST /add (setup)
   db: insert into notes values ('a') returning text → INSERT 0 1: {text: 'a'}

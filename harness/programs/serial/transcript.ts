@@ -16,6 +16,17 @@ const MAX_RESULT_LENGTH = 200;
 /** Returns the kind of a program that is a database server. */
 type KindOf = (program: string) => DatabaseKind | undefined;
 
+/** Replaces consecutive copies of a line, as from a loop that retries, with one. */
+function foldRepeats(lines: readonly string[]): readonly string[] {
+  const runs: { readonly line: string; count: number }[] = [];
+  for (const line of lines) {
+    const last = runs.at(-1);
+    if (last?.line === line) last.count++;
+    else runs.push({ line, count: 1 });
+  }
+  return runs.map(({ line, count }) => (count > 1 ? `${line} (${count} times)` : line));
+}
+
 /** Keeps the first and the last lines, since an error is usually in one of them. */
 function shorten(lines: readonly string[], maxLines: number): readonly string[] {
   if (lines.length <= maxLines) return lines;
@@ -58,7 +69,9 @@ export class Transcript {
       .flatMap((step, index) =>
         this.#textsOf(step, start + index).map((text) => `${step.program}: ${text}`),
       );
-    return shorten(lines, this.#maxLines).map((line) => `  ${line.slice(0, MAX_LINE_LENGTH)}`);
+    return shorten(foldRepeats(lines), this.#maxLines).map(
+      (line) => `  ${line.slice(0, MAX_LINE_LENGTH)}`,
+    );
   }
 
   formatStart(): string {
