@@ -137,7 +137,9 @@ function installOtherFastCheck(folder: string): void {
 function manualPrograms(): Record<string, string> {
   const programs = [...WRITTEN_PAGES.values()]
     .flatMap(parseExamples)
-    .filter((step) => step.kind === 'save' && /(?<!\.test)\.ts$|^vote\.mjs$/.test(step.path))
+    .filter(
+      (step) => step.kind === 'save' && /(?<!\.test|\.check)\.ts$|^vote\.mjs$/.test(step.path),
+    )
     .map(({ path, lines }) => [path, lines.join('\n')]);
   expect(new Map(programs).size, 'two pages save a program of the same name').toBe(programs.length);
   return Object.fromEntries(programs);
