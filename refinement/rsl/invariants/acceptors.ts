@@ -16,7 +16,7 @@
  * the same ballot again, from a later truncation point.
  */
 import type { Acceptor } from '../../../protocol/rsl/acceptor.ts';
-import type { Promise1b } from '../../../protocol/rsl/messages.ts';
+import type { Operation, Promise1b, Vote } from '../../../protocol/rsl/messages.ts';
 import { clause, forAll, mismatch, type Verdict } from '../../../spec/framework/verdict.ts';
 import { reportsOnlyLowerVotes } from '../definitions.ts';
 import type { RslGhost } from '../ghost.ts';
@@ -46,6 +46,10 @@ const isInWindow = (
     ),
   );
 
+/** Shows a vote beside the one that a promise reports for its operation. */
+const misreported = (operation: Operation, { ballot, batch }: Vote, reported: Vote | undefined) =>
+  mismatch(`the promise's vote for operation ${operation}`, { ballot, batch }, reported);
+
 export const acceptors: RslInvariants = {
   /**
    * An acceptor remembers the highest vote that it has cast. IronFleet:
@@ -61,7 +65,7 @@ export const acceptors: RslInvariants = {
     everyAcceptor(({ replica, operation, vote }, ghost) =>
       forAll(votesBy(ghost, replica, operation), (cast) =>
         vote === undefined
-          ? { failed: 'a vote that was cast is kept' }
+          ? clause('a vote that was cast is kept', mismatch(`the acceptor's vote for operation ${operation}`, cast, vote))
           : (clause('a vote is replaced only by a higher one', atMost(cast.ballot, vote.ballot))
             ?? clause(
               'a vote keeps its value',
@@ -89,11 +93,14 @@ export const acceptors: RslInvariants = {
         return reported !== undefined
           ? clause(
               'a reported vote is kept until there is a higher one',
-              vote !== undefined && sameVote(reported, vote),
+              (vote !== undefined && sameVote(reported, vote))
+                || mismatch(`the acceptor's vote for operation ${operation}`, reported, vote),
             )
           : clause(
-              'an acceptor that reported no vote casts none in a lower ballot',
-              vote === undefined || operation < logTruncationPoint,
+              "a promise reports its acceptor's vote in a lower ballot",
+              vote === undefined
+                || operation < logTruncationPoint
+                || misreported(operation, vote, reported),
             );
       }),
     ),
@@ -103,12 +110,12 @@ export const acceptors: RslInvariants = {
    * A promise reports the highest vote that its acceptor casts in any lower ballot, before the
    * promise or after it. IronFleet: `1bMessage{Without,With}OpnImplicationsFor2b`.
    */
-  R10: everyVoteBelowPromise((vote, reported) =>
+  R10: everyVoteBelowPromise((vote, reported, operation) =>
     reported === undefined
-      ? { failed: 'a promise reports every vote in a lower ballot' }
+      ? clause('a promise reports every vote in a lower ballot', misreported(operation, vote, reported))
       : clause(
           'the reported vote is the highest',
-          below(vote.ballot, reported.ballot) || sameVote(vote, reported),
+          below(vote.ballot, reported.ballot) || sameVote(vote, reported) || misreported(operation, vote, reported),
         ),
   ),
 

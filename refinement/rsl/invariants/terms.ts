@@ -178,12 +178,12 @@ export const everyVote = (
  * vote and the vote that the promise reports.
  */
 export function everyVoteBelowPromise(
-  holds: (vote: Vote, reported: Vote | undefined) => Verdict,
+  holds: (vote: Vote, reported: Vote | undefined, operation: Operation) => Verdict,
 ): readonly RslStatement[] {
   const check = (promise: Promise1b, operation: Operation, vote: Vote): Verdict =>
     operation < promise.logTruncationPoint || !below(vote.ballot, promise.ballot)
       ? undefined
-      : holds(vote, promise.votes.get(operation));
+      : holds(vote, promise.votes.get(operation), operation);
   return [
     everyVote((vote, ghost, sender) =>
       forAll(promisesAbove(ghost, sender, vote.ballot), (promise) =>
