@@ -2,6 +2,7 @@ import { execFileSync } from 'node:child_process';
 import { readFileSync } from 'node:fs';
 import { expect, test } from 'vitest';
 import { VERSION } from '../impl/commandLine/version.ts';
+import { currentSchemas } from './testing/formatSchemas.ts';
 import { ROOT } from './testing/pages.ts';
 import {
   currentFormats,
@@ -9,6 +10,7 @@ import {
   formatTable,
   isPrerelease,
   readReleases,
+  SCHEMAS_FILE,
   UPGRADE_PAGE,
   VERSION_DECLARATION,
 } from './testing/releases.ts';
@@ -33,6 +35,31 @@ test('the version is the latest release with its formats, or a prerelease of a n
   expect(VERSION, GUIDE).toBe(versions.at(-1));
   const advice = `${VERSION} is released, so raise the package's version; ${GUIDE}`;
   expect(currentFormats(), advice).toEqual(RELEASES.at(-1).formats);
+});
+
+const SCHEMAS = currentSchemas();
+
+test.each(Object.keys(FORMATS).filter((name) => name !== 'world'))(
+  '%s: a schema that differs from the last release has a higher version',
+  (name) => {
+    expect(SCHEMAS[name], 'add it to harness/testing/formatSchemas.ts').not.toHaveLength(0);
+    if (currentFormats()[name] > (RELEASES.at(-1).formats[name] ?? 0)) return;
+    const { source, isExtensible } = FORMATS[name];
+    const released = JSON.parse(readFileSync(SCHEMAS_FILE, 'utf8'))[name];
+    const compared = SCHEMAS[name].filter((line) => !isExtensible || released.includes(line));
+    expect(compared, `raise the version in ${source}; ${GUIDE}`).toEqual(released);
+  },
+);
+
+test("the schema of traces has each service's parameters, actions and messages", () => {
+  for (const part of [
+    'rsl parameters.maxCatchUpBytes',
+    'rsl action supplyDecisions',
+    'rsl message 23',
+    'sht action hearAck',
+    'lock state',
+  ])
+    expect(SCHEMAS.traces).toContainEqual(expect.stringContaining(part));
 });
 
 test('every version number in the sources belongs to a listed format', () => {

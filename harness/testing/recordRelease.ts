@@ -2,6 +2,7 @@
 import { readFileSync, writeFileSync } from 'node:fs';
 import { VERSION } from '../../impl/commandLine/version.ts';
 import { readExportList, writeExportList } from '../released/exportList.ts';
+import { currentSchemas } from './formatSchemas.ts';
 import { builtExports, ENTRY_POINTS } from './packageExports.ts';
 import { ROOT } from './pages.ts';
 import {
@@ -10,6 +11,7 @@ import {
   isPrerelease,
   RELEASES_FILE,
   readReleases,
+  SCHEMAS_FILE,
   UPGRADE_PAGE,
 } from './releases.ts';
 
@@ -29,6 +31,7 @@ function recordFormats(): void {
   const releases = [...readReleases()];
   if (!releases.some(({ version }) => version === VERSION)) {
     releases.push({ version: VERSION, formats: currentFormats() });
+    writeFileSync(SCHEMAS_FILE, `${JSON.stringify(currentSchemas(), undefined, 2)}\n`);
   }
   writeFileSync(RELEASES_FILE, `${JSON.stringify(releases, undefined, 2)}\n`);
   const page = readFileSync(UPGRADE_PAGE, 'utf8');

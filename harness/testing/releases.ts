@@ -14,7 +14,7 @@ type FormatVersions = Readonly<Record<string, number>>;
 
 export interface Release {
   readonly version: string;
-  /** Distinguishes the releases that share the version 0.2.0. */
+  /** Identifies a release whose package has an ambiguous version, and lets `.ci/run` upgrade from the last one. */
   readonly commit?: string;
   readonly formats: FormatVersions;
 }
@@ -27,6 +27,8 @@ interface Format {
   readonly computed?: number;
   /** True if a release supports none of the earlier versions. */
   readonly isLatestOnly?: true;
+  /** True if readers ignore unknown fields, so that an addition needs no new version. */
+  readonly isExtensible?: true;
 }
 
 export const FORMATS: Readonly<Record<string, Format>> = {
@@ -38,7 +40,7 @@ export const FORMATS: Readonly<Record<string, Format>> = {
   },
   backups: { title: 'backups', source: 'impl/storage/backup.ts' },
   exports: { title: 'exports', source: 'harness/commands/transfer/jsonLines.ts' },
-  hellos: { title: 'hellos on connections', source: 'impl/network/hello.ts' },
+  hellos: { title: 'hellos on connections', source: 'impl/network/hello.ts', isExtensible: true },
   traces: { title: 'traces', source: 'impl/trace/traceFormat.ts' },
   histories: { title: 'histories', source: 'harness/evidence/history/writer.ts' },
   failures: { title: 'failure files', source: 'harness/search/campaign/behaviour/failure.ts' },
@@ -55,6 +57,8 @@ export const VERSION_DECLARATION =
   /(const [A-Z_]*(VERSION|FORMAT) = |(version|format): z\.literal\()([0-9]+)/g;
 
 export const RELEASES_FILE = join(ROOT, 'harness/testing/releases.json');
+/** The schemas of the last release. */
+export const SCHEMAS_FILE = join(ROOT, 'harness/testing/releasedSchemas.json');
 export const UPGRADE_PAGE = join(ROOT, 'harness/docs/operate/upgrade.md');
 
 export const readReleases = (): readonly Release[] =>

@@ -13,7 +13,7 @@ import { crc32 } from 'node:zlib';
 import { UsageError } from '../commandLine/usageError.ts';
 import { makeFolder } from '../storage/makeFolder.ts';
 import {
-  CONTINUED_TRACE_VERSION,
+  LATEST_TRACE_VERSION,
   SEAL_LENGTH,
   SealChain,
   sealOf,
@@ -202,6 +202,8 @@ export function whyNotResumable(
   current: TraceHeader,
 ): string | undefined {
   if (isIncomplete) return 'is missing steps of an earlier run';
+  if (Number(/"version":(\d+)/.exec(header)?.[1]) > LATEST_TRACE_VERSION)
+    return 'is of a later release';
   const { members, ...others } = current;
   if (members !== undefined && matchingHeader(header, others) !== undefined)
     return 'is of an earlier release, in which members could not change';
@@ -242,7 +244,7 @@ export function matchingHeader(line: string, current: TraceHeader): TraceHeader 
   try {
     const { seal: _, ...recorded } = JSON.parse(line);
     const isResumableVersion =
-      recorded.version > TRACE_VERSION && recorded.version <= CONTINUED_TRACE_VERSION;
+      recorded.version > TRACE_VERSION && recorded.version <= LATEST_TRACE_VERSION;
     return isResumableVersion && identity(recorded) === identity(current) ? recorded : undefined;
   } catch {
     return undefined;

@@ -178,9 +178,10 @@ const CLOSED = 'its pipe is closed';
 export type FileChange = 'deleted' | 'continued' | 'replaced' | 'cut';
 
 /** The start of the file that a server creates after its trace was moved away. */
-const CONTINUED_PREFIX = Buffer.from(
-  JSON.stringify({ format: TRACE_FORMAT, version: CONTINUED_TRACE_VERSION }).slice(0, -1),
+const CONTINUED_PREFIX = new RegExp(
+  `^\\{"format":"${TRACE_FORMAT}","version":(?:${CONTINUED_TRACE_VERSION},|\\d+,"restart":)`,
 );
+const MAX_PREFIX_BYTES = 64;
 
 /**
  * Reads the lines of a trace that is still being written, possibly through a pipe such as
@@ -231,7 +232,7 @@ export class TailReader extends LineReader {
     if (stats === undefined) return 'deleted';
     const first = this.#firstLine ?? Buffer.alloc(0);
     if (!readPrefix(this.path, first.length).equals(first)) {
-      if (readPrefix(this.path, CONTINUED_PREFIX.length).equals(CONTINUED_PREFIX))
+      if (CONTINUED_PREFIX.test(readPrefix(this.path, MAX_PREFIX_BYTES).toString()))
         return 'continued';
       return stats.size < first.length ? 'cut' : 'replaced';
     }

@@ -230,14 +230,25 @@ describe('reading a trace', () => {
     });
   });
 
+  test.each([
+    ['after a restart', () => ({ restart: 0, state: {}, version: 99 })],
+    ['in another file', (header) => ({ ...header, restart: 0, version: 99 })],
+  ])('does not blame a later release that continues the trace %s', (_, startOf) => {
+    withTrace((path) => {
+      forge(path, (lines) => lines.push(startOf(lines[0])));
+      expect(() => readAll(path)).toThrow(UsageError);
+      expect(() => readAll(path)).toThrow('is a trace of another version (99');
+    });
+  });
+
   test.each<[string, (original: string) => string | Uint8Array, RegExp]>([
     ['in UTF-16', (text) => Buffer.from(`\uFEFF${text}`, 'utf16le'), /UTF-16; save it as UTF-8/],
     ['in UTF-16 without a byte-order mark', (text) => Buffer.from(text, 'utf16le'), /UTF-16/],
     ['that is compressed', (text) => gzipSync(text), /compressed; unpack it with gunzip/],
     [
       'of a later version',
-      (text) => text.replace('"version":4', '"version":6'),
-      /is a trace of another version \(6, not 1 or 2 or 3 or 4 or 5\); check it with the version/,
+      (text) => text.replace(/"version":\d+/, '"version":99'),
+      /is a trace of another version \(99, not 1 or 2 or .*\); check it with the version/,
     ],
     ['without its header', (text) => text.slice(text.indexOf('\n') + 1), /lacks its first part/],
     [

@@ -57,6 +57,8 @@ const FORGET_EVERY = 65_536;
 export interface TracedService {
   /** How hosts are identified: by friendly name, or by end point if the service's messages refer to hosts. */
   readonly calledBy: 'name' | 'endPoint';
+  /** The schemas of the recorded state and parameters. */
+  readonly schemas?: Readonly<Record<'state' | 'parameters', z.ZodType>>;
   /** `hosts` are identified as in `calledBy`. If membership can change, they include all past members. */
   checker(
     hosts: readonly EndPoint[],
@@ -80,6 +82,7 @@ export const tracedService = <Impl, Parameters, State, Message, Ghost, Spec>(
   showSpec: (spec: Spec) => string = show,
 ): TracedService => ({
   calledBy,
+  schemas,
   changed(change) {
     const createChanged: typeof createRefinement = (...args) => {
       const refinement = createRefinement(...args);
