@@ -1,5 +1,6 @@
 /** # The interface between campaigns and whole programs: a user's, or this project's servers */
-import type { z } from 'zod';
+
+import type { z } from '../../impl/zod.ts';
 import type { BoundaryViolation } from '../../refinement/framework/violation.ts';
 import type { ExerciseCounts } from '../search/campaign/coverage/gaps.ts';
 import type {

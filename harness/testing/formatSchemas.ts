@@ -5,10 +5,10 @@
  * requires a higher version of any format whose schema differs from that of the last release.
  */
 import fc from 'fast-check';
-import { z } from 'zod';
 import { helloSchema } from '../../impl/network/hello.ts';
 import { headerSchema as backupHeader } from '../../impl/storage/backup.ts';
 import { storedActionNames } from '../../impl/trace/storedActionNames.ts';
+import { z } from '../../impl/zod.ts';
 import type { Grammar } from '../../refinement/framework/wire.ts';
 import { GRAMMAR as LOCK_GRAMMAR } from '../../refinement/lock/service.ts';
 import { wireOf } from '../../refinement/rsl/wire.ts';

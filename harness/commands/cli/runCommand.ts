@@ -8,6 +8,7 @@
  * code so that it is never mistaken for a violation.
  */
 
+import { isMainThread } from 'node:worker_threads';
 import { Command, CommanderError } from 'commander';
 import { environmentMessage } from '../../../impl/commandLine/environmentError.ts';
 import type { LogStyle } from '../../../impl/commandLine/logLine.ts';
@@ -68,6 +69,31 @@ const COMMANDS = {
     'run a lock server; test the transport': [lockServer, testIo],
   },
 };
+
+/** The commands that print a verdict. */
+export const CHECKING_COMMANDS = [
+  'campaign',
+  'worker',
+  'explore',
+  'induction',
+  'prove',
+  'crash',
+  'replay',
+  'check-trace',
+  'check-history',
+  'data',
+  'local',
+  'monitor',
+];
+
+/** Runs before the command loads any checker. */
+async function prepareCheck(args: readonly string[]): Promise<void> {
+  const name = args.find((arg) => !arg.startsWith('-')) ?? '';
+  if (!isMainThread || !CHECKING_COMMANDS.includes(name)) return;
+  (await import('./compileCache.ts')).useCompileCache();
+  if (args.includes('--help') || args.includes('-h')) return;
+  (await import('./staleBuild.ts')).requireCurrentBuild();
+}
 
 /** Servers print errors in the format of their log. */
 function errorLogStyle(): LogStyle {
@@ -149,6 +175,7 @@ function overview(program: Command): string {
 export async function runCommand(): Promise<void> {
   const program = newProgram();
   try {
+    await prepareCheck(process.argv.slice(2));
     if (process.argv.length === 2) process.stdout.write(welcome(program));
     else await program.parseAsync();
   } catch (error) {

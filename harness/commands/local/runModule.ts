@@ -7,7 +7,7 @@
  */
 import { resolve } from 'node:path';
 import { pathToFileURL } from 'node:url';
-import { enableTypeScript } from '../../registry/module.ts';
+import { enableTypeScript } from '../../registry/typeScript.ts';
 
 process.argv.splice(1, 2, resolve(process.argv[2] ?? ''));
 await enableTypeScript();

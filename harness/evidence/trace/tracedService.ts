@@ -4,9 +4,9 @@
  * A service defines how to parse its servers' records, and what they must refine. The rest of this folder is generic.
  */
 
-import type { z } from 'zod';
 import { firstIssue } from '../../../impl/commandLine/firstIssue.ts';
 import type { TracedMembers } from '../../../impl/trace/traceFormat.ts';
+import type { z } from '../../../impl/zod.ts';
 import type { ObservedStep } from '../../../refinement/framework/hostStep.ts';
 import {
   Monitor,

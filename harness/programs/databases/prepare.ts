@@ -8,8 +8,9 @@ import { spawn } from 'node:child_process';
 import { existsSync, readFileSync, rmSync, writeFileSync, writeSync } from 'node:fs';
 import { join, resolve } from 'node:path';
 import { isatty } from 'node:tty';
-import { getEnvironmentData, setEnvironmentData } from 'node:worker_threads';
+import { getEnvironmentData } from 'node:worker_threads';
 import { UsageError } from '../../../impl/commandLine/usageError.ts';
+import { shareWithThreads } from '../../search/campaign/threads/sharedData.ts';
 import { Stopped } from '../../simulation/supervision/stepTimeout.ts';
 import { entryUrlOf } from '../hosting/entry.ts';
 import type { CancelSignal, Coroutine } from '../worldThread.ts';
@@ -66,7 +67,7 @@ export function* prepareDatabase(
   if (cached !== undefined) return cached;
   checkPlatform(`${name} is a real ${DATABASES[kind].title} server`);
   const prepared = yield* runJob({ ...server, ...context, workFolder: temporaryFolder() }, signal);
-  setEnvironmentData(key, prepared);
+  shareWithThreads(key, prepared);
   return prepared;
 }
 

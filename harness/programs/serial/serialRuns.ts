@@ -9,9 +9,9 @@ import {
   getEnvironmentData,
   type MessagePort,
   receiveMessageOnPort,
-  setEnvironmentData,
   threadId,
 } from 'node:worker_threads';
+import { shareWithThreads } from '../../search/campaign/threads/sharedData.ts';
 import { runIsolated } from '../behaviour.ts';
 import type { ProgramSystem } from '../programSystem.ts';
 import type { DeploymentScenario, ScenarioCall } from '../scenario.ts';
@@ -72,7 +72,7 @@ export class SerialRuns {
   /** Shares the runs with the threads that start afterwards. */
   share(): void {
     const sharing: Sharing = { owner: threadId, channel: crypto.randomUUID() };
-    setEnvironmentData(this.#sharingKey, sharing);
+    shareWithThreads(this.#sharingKey, sharing);
     this.#join(sharing.channel);
   }
 

@@ -1,5 +1,5 @@
 /**
- * # Keeps esbuild's translations of installed packages on disk
+ * # Keeps esbuild's translations of installed packages and built-in servers on disk
  *
  * A large application has thousands of ES modules, and each thread would translate them all. An entry is named by the
  * hash of all its inputs, so it is never stale.

@@ -3,10 +3,10 @@
  *
  * Reruns the behaviour in a failure file against the current code, and records it.
  */
-import { ZodError } from 'zod';
 import { firstIssue } from '../../../../impl/commandLine/firstIssue.ts';
 import { UsageError } from '../../../../impl/commandLine/usageError.ts';
 import { UnreadableError } from '../../../../impl/framework/json.ts';
+import { z } from '../../../../impl/zod.ts';
 import type { BoundaryViolation } from '../../../../refinement/framework/violation.ts';
 import { withDependencies } from '../../../evidence/record/dependencies.ts';
 import type { BehaviourRecord } from '../../../evidence/record/record.ts';
@@ -103,7 +103,7 @@ function behavioursOf(service: AnyCampaignService, config: unknown): Behaviours 
   try {
     return service.behaviours(config);
   } catch (error) {
-    if (!(error instanceof ZodError)) throw error;
+    if (!(error instanceof z.ZodError)) throw error;
     const issue = firstIssue(error);
     throw new UsageError(`the failure file has no configuration of ${service.name}: ${issue}`);
   }

@@ -9,7 +9,7 @@
  * The configuration is moved as close to the default as possible, with the fewest hosts and clients.
  */
 import { hash } from 'node:crypto';
-import { ZodError } from 'zod';
+import { z } from '../../../../impl/zod.ts';
 import type { BoundaryViolation } from '../../../../refinement/framework/violation.ts';
 import { equal } from '../../../../spec/framework/equal.ts';
 import { neededSteps } from '../../../evidence/record/dependencies.ts';
@@ -146,7 +146,7 @@ export function behavioursIfValid(
   try {
     return service.behaviours(config);
   } catch (error) {
-    if (error instanceof ZodError || error instanceof RangeError) return undefined;
+    if (error instanceof z.ZodError || error instanceof RangeError) return undefined;
     throw error;
   }
 }

@@ -16,8 +16,10 @@ import type {
 } from './batchRunner.ts';
 import { BATCH_WORKER_URL, type BatchWorkerJob } from './batchWorker.ts';
 import { LiveCounts } from './liveCounts.ts';
+import { sharedData } from './sharedData.ts';
+import { takeThread } from './spareThread.ts';
 import { StopFlag } from './stopFlag.ts';
-import { ThreadPool } from './threadPool.ts';
+import type { ThreadPool } from './threadPool.ts';
 
 /** How long a thread may compute or block without progress, in milliseconds; see {@link Watchdog}. */
 export const HANG_TIMEOUTS = {
@@ -41,10 +43,15 @@ const POLL_MS = 250;
 /** How long to wait for a batch after an interrupt. Measured in wall time, because a user is waiting. */
 const INTERRUPT_MS = 500;
 
+type BatchThread = ThreadPool<BatchWorkerJob, BatchResult>;
+
 export class BatchThreads implements BatchRunner {
   readonly atOnce: number;
   readonly threads: number;
-  readonly #pool: ThreadPool<BatchWorkerJob, BatchResult>;
+  /** Threads start when a batch needs them. */
+  readonly #started: BatchThread[] = [];
+  readonly #idle: BatchThread[] = [];
+  #isClosed = false;
   readonly #stop: BatchStopSignals;
   readonly #timeouts: typeof HANG_TIMEOUTS;
   readonly #flags: Pick<BatchWorkerJob, 'stop' | 'stopShrinking'>;
@@ -58,10 +65,6 @@ export class BatchThreads implements BatchRunner {
     this.#timeouts = timeouts;
     this.atOnce = threads;
     this.threads = threads;
-    this.#pool = new ThreadPool({
-      filename: BATCH_WORKER_URL.href,
-      threads,
-    });
     this.#stop = stop;
     this.#flags = { stop: stop.search.shared, stopShrinking: stop.shrinking.shared };
     this.#unused = Array.from({ length: threads }, () => new LiveCounts());
@@ -149,7 +152,7 @@ export class BatchThreads implements BatchRunner {
     }, POLL_MS);
     try {
       const options = { signal: controller.signal, transferList: [interim] };
-      return await this.#pool.run({ ...job, interim }, options);
+      return await this.#runInThread({ ...job, interim }, options);
     } catch (error) {
       // Ctrl-C also reaches the compiler's process. The resulting error must not discard a failure already found.
       if (interrupt?.aborted) return latest;
@@ -158,6 +161,23 @@ export class BatchThreads implements BatchRunner {
     } finally {
       clearInterval(timer);
       results.close();
+    }
+  }
+
+  async #runInThread(
+    job: BatchWorkerJob,
+    options: Parameters<BatchThread['run']>[1],
+  ): Promise<BatchResult> {
+    if (this.#isClosed) throw new Error('the threads are closed');
+    const filename = BATCH_WORKER_URL.href;
+    const idle = this.#idle.pop();
+    const thread: BatchThread = idle ?? takeThread(job.system, filename);
+    if (idle === undefined) this.#started.push(thread);
+    const shared = idle === undefined ? sharedData() : undefined;
+    try {
+      return await thread.run({ ...job, shared }, { ...options, filename });
+    } finally {
+      this.#idle.push(thread);
     }
   }
 
@@ -173,7 +193,8 @@ export class BatchThreads implements BatchRunner {
     };
   }
 
-  close(): Promise<void> {
-    return this.#pool.destroy();
+  async close(): Promise<void> {
+    this.#isClosed = true;
+    await Promise.all(this.#started.map((thread) => thread.destroy()));
   }
 }

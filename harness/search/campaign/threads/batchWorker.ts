@@ -7,6 +7,7 @@
 import type { MessagePort } from 'node:worker_threads';
 import type { BatchRequest } from '../batch.ts';
 import type { BatchJob } from './batchRunner.ts';
+import type { SharedData } from './sharedData.ts';
 
 /** The thread's entry point. Its default export runs a {@link BatchWorkerJob}. */
 export const BATCH_WORKER_URL = new URL('../../../registry/batchThread.js', import.meta.url);
@@ -20,4 +21,6 @@ export interface BatchWorkerJob extends BatchJob, Pick<BatchRequest, 'patience'>
   readonly live: Int32Array;
   /** The port for the batch's interim results. */
   readonly interim?: MessagePort;
+  /** Only in a thread's first job. */
+  readonly shared?: SharedData | undefined;
 }

@@ -13,6 +13,7 @@ interface PoolOptions {
   readonly filename: string;
   readonly name?: string;
   readonly threads: number;
+  readonly workerData?: unknown;
 }
 
 export class ThreadPool<Job, Result> extends Piscina<Job, Result> {

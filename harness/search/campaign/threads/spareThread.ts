@@ -1,0 +1,22 @@
+/**
+ * # A thread that has loaded a system
+ *
+ * The trial of a module, the exploration of its first states and the batches of its campaign follow each other. Each
+ * passes its thread on to the next, so the module is not loaded again. An idle thread does not keep the process alive.
+ */
+import { ThreadPool } from './threadPool.ts';
+
+/** By the system's path. */
+const spares = new Map<string, ThreadPool<never, unknown>>();
+
+export function keepThread(system: string, thread: ThreadPool<never, unknown>): void {
+  void spares.get(system)?.destroy();
+  spares.set(system, thread);
+}
+
+/** Returns a pool of one thread. It may have started with another module, so each task must give its `filename`. */
+export function takeThread<Job, Result>(system: string, filename: string): ThreadPool<Job, Result> {
+  const spare = spares.get(system) as ThreadPool<Job, Result> | undefined;
+  spares.delete(system);
+  return spare ?? new ThreadPool({ filename, threads: 1 });
+}
