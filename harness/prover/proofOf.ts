@@ -16,7 +16,7 @@ interface ProofVerdict {
   /** What `--json` prints. */
   readonly json: { readonly verdict: Outcome['verdict'] };
   readonly counterexample: ExplainedCounterexample | undefined;
-  format(showsTypes: boolean): string;
+  format(showsTypes: boolean, isBrief?: boolean): string;
 }
 
 interface Proof {
@@ -46,7 +46,7 @@ const serviceProof = (claim: ServiceClaim): Proof => ({
     return {
       json: serviceVerdictJson(result),
       counterexample: result.unproved?.counterexample,
-      format: (showsTypes) => formatServiceVerdict(result, showsTypes),
+      format: (...options) => formatServiceVerdict(result, ...options),
     };
   },
 });
@@ -60,7 +60,7 @@ const describedProof = (claim: Claim, suggests: boolean): Proof => ({
     return {
       json: { ...verdictJson(result), ...(suggestion && { suggestion }) },
       counterexample: result.unproved?.counterexample,
-      format: (showsTypes) => [formatVerdict(result, showsTypes), ...advice].join('\n'),
+      format: (...options) => [formatVerdict(result, ...options), ...advice].join('\n'),
     };
   },
 });

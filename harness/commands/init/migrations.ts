@@ -1,7 +1,9 @@
 /** # Detects how a project's tables are created */
+
 import { posix } from 'node:path';
+import { shellQuote } from '../../../impl/commandLine/shellQuote.ts';
 import type { NodeProject } from './project.ts';
-import { commandsOf, shellQuote } from './scripts.ts';
+import { commandsOf } from './scripts.ts';
 
 export type Preparation = { readonly command: string } | { readonly path: string };
 

@@ -20,9 +20,6 @@ const MAX_EXPANSIONS = 100;
 
 const unquoted = (word: string): string => word.replace(/"([^"]*)"|'([^']*)'/g, '$1$2');
 
-export const shellQuote = (word: string): string =>
-  /^[\w./@:=-]+$/.test(word) ? word : `'${word.replaceAll("'", "'\\''")}'`;
-
 /** Returns the command after the options of a tool such as dotenv. */
 function afterLoader(args: readonly string[]): readonly string[] {
   const start = args.findIndex(

@@ -1,4 +1,5 @@
 /** # The output of `ironfleet local` */
+import { shellQuote } from '../../../impl/commandLine/shellQuote.ts';
 import { terminalLine } from '../../../impl/commandLine/terminalText.ts';
 import { canReplace, type ServiceFolder } from './folder.ts';
 import { HOST } from './ports.ts';
@@ -117,9 +118,6 @@ const IN_MEMORY_NOTE =
 /** The arguments for checking traces: the service's module, if any, and the folder. */
 const traceArguments = ({ module }: LocalService, { path }: ServiceFolder): string =>
   `${module === undefined ? '' : `${module} `}${shellQuote(path)}`;
-
-const shellQuote = (path: string): string =>
-  /^[\w./-]+$/.test(path) ? path : `'${path.replaceAll("'", "'\\''")}'`;
 
 function usageLines(
   service: LocalService,

@@ -55,7 +55,7 @@ const CLAUSE =
 const SQL = /^(?:\[[^\]]*\] )?(?:select|insert|update|delete|with)\b/i;
 
 /** Breaks before a clause, after a comma or between words where it can, and indents the later lines. */
-function wrap(text: string, width: number): readonly string[] {
+export function wrap(text: string, width: number): readonly string[] {
   const lines: string[] = [];
   const preferred = SQL.test(text) ? CLAUSE : /(?<=,) /g;
   let rest = Array.from(text);

@@ -2,6 +2,7 @@
 
 import { relative } from 'node:path';
 import { plural } from '../../../impl/commandLine/counts.ts';
+import { firstItems } from '../../search/campaign/firstItems.ts';
 import type { Proved, Undecided } from '../proof/outcome.ts';
 import { STRANGER_SCOPE } from '../systems/subject.ts';
 import type { ClaimResult, ConfigurationResult } from './proveClaim.ts';
@@ -26,10 +27,15 @@ function assumptionsOf({ solver, results }: ClaimResult): readonly string[] {
 export const section = (heading: string, items: readonly string[]): readonly string[] =>
   items.length === 0 ? [] : [heading, ...items.map((item) => `  ${item}`)];
 
+const MAX_BRIEF_ITEMS = 6;
+
+export const briefSection: typeof section = (heading, items) =>
+  section(heading, firstItems(items, MAX_BRIEF_ITEMS));
+
 /** The word PROVED appears only if every configuration is proved. */
-export function formatVerdict(result: ClaimResult, showsTypes = false): string {
+export function formatVerdict(result: ClaimResult, showsTypes = false, isBrief = false): string {
   const { claim, results, unproved } = result;
-  if (unproved === undefined) return formatProved(result, showsTypes).join('\n');
+  if (unproved === undefined) return formatProved(result, showsTypes, isBrief).join('\n');
   const { configuration, outcome, counterexample } = unproved;
   const untried = claim.configurations.length - results.length;
   return [
@@ -41,7 +47,11 @@ export function formatVerdict(result: ClaimResult, showsTypes = false): string {
   ].join('\n');
 }
 
-function formatProved(result: ClaimResult, showsTypes: boolean): readonly string[] {
+function formatProved(
+  result: ClaimResult,
+  showsTypes: boolean,
+  isBrief: boolean,
+): readonly string[] {
   const { claim, results } = result;
   const proofs = results.flatMap(({ configuration: { name }, scope, outcome }) =>
     outcome.verdict === 'proved' ? { name, scope, ...outcome } : [],
@@ -58,12 +68,13 @@ function formatProved(result: ClaimResult, showsTypes: boolean): readonly string
     });
   const steps = proofs.reduce((sum, { validation }) => sum + validation.steps, 0);
   const extent = proofs.length > 1 ? plural(proofs.length, 'configuration') : proofs[0]?.name;
+  const longSection = isBrief ? briefSection : section;
   return [
-    ...section(
+    ...longSection(
       'Configurations:',
       proofs.length > 1 ? proofs.map(({ name }, index) => `[${index + 1}] ${name}`) : [],
     ),
-    ...section(
+    ...longSection(
       'These conditions hold in every behaviour, of any length:',
       merge(({ conditions }) => conditions),
     ),

@@ -6,7 +6,7 @@ import { MODELLED } from '../layered/modelled.ts';
 import type { LayeredProved, LayeredUndecided } from '../layered/outcome.ts';
 import { LOSSY_SCOPE, NO_EXCEPTION, STRANGER_SCOPE } from '../systems/subject.ts';
 import type { ServiceResult, VariantResult } from './proveService.ts';
-import { CAUSES, section, trustInProver } from './report.ts';
+import { briefSection, CAUSES, section, trustInProver } from './report.ts';
 import type { ServiceClaim, Variant } from './serviceClaim.ts';
 import { formatObligation } from './serviceCounterexample.ts';
 
@@ -54,9 +54,13 @@ function formatActions({ subject }: Variant, { actions }: LayeredProved): string
 }
 
 /** The word PROVED appears only if every variant is proved. */
-export function formatServiceVerdict(result: ServiceResult, showsTypes: boolean): string {
+export function formatServiceVerdict(
+  result: ServiceResult,
+  showsTypes: boolean,
+  isBrief = false,
+): string {
   const { claim, results, unproved } = result;
-  if (unproved === undefined) return formatProved(result, showsTypes).join('\n');
+  if (unproved === undefined) return formatProved(result, showsTypes, isBrief).join('\n');
   const { variant, outcome, counterexample } = unproved;
   const untried = claim.variants.slice(results.length).map(({ subject }) => subject.name);
   return [
@@ -68,7 +72,11 @@ export function formatServiceVerdict(result: ServiceResult, showsTypes: boolean)
   ].join('\n');
 }
 
-function formatProved(result: ServiceResult, showsTypes: boolean): readonly string[] {
+function formatProved(
+  result: ServiceResult,
+  showsTypes: boolean,
+  isBrief: boolean,
+): readonly string[] {
   const { claim, results } = result;
   const proofs = results.flatMap(({ variant, outcome }) =>
     outcome.verdict === 'proved' ? { variant, outcome } : [],
@@ -85,7 +93,7 @@ function formatProved(result: ServiceResult, showsTypes: boolean): readonly stri
     proofs.reduce((sum, { outcome }) => sum + outcome[count], 0);
   const extent = proofs.length > 1 ? '' : `, ${proofs[0]?.variant.subject.name}`;
   return [
-    ...section(
+    ...(isBrief ? briefSection : section)(
       'These conditions hold in every behaviour, of any length:',
       merge(({ variant }) => conditionsOf(variant)),
     ),
@@ -98,12 +106,24 @@ function formatProved(result: ServiceResult, showsTypes: boolean): readonly stri
       LOSSY_SCOPE,
       STRANGER_SCOPE,
     ]),
-    ...section('Assumptions:', assumedIn(result)),
-    ...section('Code that the prover does not read, and what it assumes:', formatUnread(claim)),
+    ...formatAssumptions(result, isBrief),
     ...section('Only tested, not proved:', claim.tested),
     `The proof has ${plural(total('obligations'), 'obligation')}, and took ${plural(total('queries'), 'solver call')}.`,
     '',
     `PROVED: ${claim.system.name}${extent}, any number of hosts.`,
+  ];
+}
+
+function formatAssumptions(result: ServiceResult, isBrief: boolean): readonly string[] {
+  const assumed = assumedIn(result);
+  const unread = formatUnread(result.claim);
+  if (isBrief)
+    return [
+      `Assumptions: ${assumed.length}, and ${unread.length} about code that the prover does not read; --verbose lists them.`,
+    ];
+  return [
+    ...section('Assumptions:', assumed),
+    ...section('Code that the prover does not read, and what it assumes:', unread),
   ];
 }
 

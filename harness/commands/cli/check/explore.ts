@@ -2,6 +2,7 @@ import { availableParallelism } from 'node:os';
 import { type Command, Option } from 'commander';
 import { byteCount, seconds } from '../../../../impl/commandLine/quantity.ts';
 import { optionValue, wholeNumber } from '../keyValueArguments.ts';
+import { VERBOSE_OPTION } from '../output/brief.ts';
 import { inThread, type StopRequest } from '../thread.ts';
 import type { ExploreFlags } from './exploreCommandOptions.ts';
 import { addSystemCommand } from './systemCommand.ts';
@@ -31,6 +32,7 @@ export function register(program: Command): void {
       systemHelp = (await exploration?.())?.help;
       return systemHelp;
     },
+    overridableFlags: ['--verbose'],
     inThread: true,
   })
     .option('--no-liveness', 'do not check liveness')
@@ -53,6 +55,7 @@ export function register(program: Command): void {
         .argParser(wholeNumber(1, 64))
         .default(availableParallelism(), 'one for each core'),
     )
+    .option(...VERBOSE_OPTION)
     .option('--report <folder>', 'write an HTML report of the counterexample')
     .option('--export <path>', 'export it for another tool, as `ironfleet replay` does')
     .option('--json', 'print the result as one line of JSON')

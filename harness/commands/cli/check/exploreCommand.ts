@@ -1,8 +1,9 @@
 /** # The command `ironfleet explore` */
 
-import { showCount } from '../../../../impl/commandLine/counts.ts';
+import { plural, showCount } from '../../../../impl/commandLine/counts.ts';
 import { storedActionNames } from '../../../../impl/trace/storedActionNames.ts';
 import { loadExploration } from '../../../registry/load.ts';
+import { firstItems } from '../../../search/campaign/firstItems.ts';
 import { type CampaignSettings, LIST } from '../../../search/campaign/generation/settings.ts';
 import type { ExploreOptions } from '../../../search/explorer/engine/breadthFirst.ts';
 import type { ExploredInstance } from '../../../search/explorer/exploration.ts';
@@ -13,7 +14,13 @@ import {
   findingsOf,
   type InstanceFindings,
 } from '../../../search/explorer/results/findings.ts';
-import { combinedJson, summary } from '../../../search/explorer/results/systemReport.ts';
+import {
+  combinedJson,
+  type SummaryOptions,
+  summary,
+} from '../../../search/explorer/results/systemReport.ts';
+import { isBrief, repeatHint } from '../output/brief.ts';
+import { printReport } from '../output/printReport.ts';
 import { writeResults } from '../output/writeResults.ts';
 import { prepareViews, writeViews } from '../output/writeViews.ts';
 import type { ExploreCommandOptions } from './exploreCommandOptions.ts';
@@ -42,9 +49,8 @@ export async function exploreCommand(
   const results: InstanceFindings[] = [];
   const startedAt = performance.now();
   const onResult = (result: InstanceFindings): void => {
-    const isKnown = results.some(({ about }) => about.join() === result.about.join());
+    if (!json) printInstance(result, results, options);
     results.push(result);
-    if (!json) process.stdout.write(`${isKnown ? result.shortReport : result.report}\n\n`);
   };
   const time = new TimeBudget(options.maxSeconds);
   let startedCount = 0;
@@ -87,7 +93,12 @@ export async function exploreCommand(
   const seconds = (performance.now() - startedAt) / 1_000;
   const report = json
     ? storedActionNames(nameOrPath).encodeAll(formatJson(results, unexplored))
-    : formatSummary(results, unexplored, mutantSurvived ? MUTANT_SURVIVED : note, seconds);
+    : formatSummary(
+        results,
+        unexplored,
+        { note: mutantSurvived ? MUTANT_SURVIVED : note, seconds },
+        options,
+      );
   process.stdout.write(`${report}\n`);
   return writeResults(hasViolation ? 1 : 0, () => {
     if (folder !== undefined || options.export !== undefined)
@@ -126,14 +137,65 @@ const formatJson = (
 function formatSummary(
   results: readonly InstanceFindings[],
   { notBegun, leftOut }: Unexplored,
-  note: string | undefined,
-  seconds: number,
+  { note, seconds }: SummaryOptions,
+  options: ExploreCommandOptions,
 ): string {
   const omittedNote = `${showCount(leftOut)} more combinations of settings are too many to explore; choose some`;
-  return summary(
+  const text = summary(
     results.map(({ figures }) => figures),
-    { notBegun, missing: leftOut > 0 ? [omittedNote] : [], note, seconds },
+    {
+      notBegun,
+      missing: leftOut > 0 ? [omittedNote] : [],
+      note,
+      seconds,
+      isBrief: isBrief(options),
+    },
   );
+  if (!isBrief(options)) return text;
+  const unlisted = results.length - MAX_BRIEF_INSTANCES;
+  const notes = [...new Set(results.flatMap(({ brief }) => brief.notes))];
+  return [
+    ...(unlisted > 0 ? [`and ${plural(unlisted, 'more instance')}`] : []),
+    ...firstItems(notes, MAX_BRIEF_NOTES),
+    formatBriefRefusal(results, options) ?? text,
+  ].join('\n');
+}
+
+const MAX_BRIEF_INSTANCES = 14;
+const MAX_BRIEF_NOTES = 5;
+
+function printInstance(
+  result: InstanceFindings,
+  earlier: readonly InstanceFindings[],
+  options: ExploreCommandOptions,
+): void {
+  if (!isBrief(options)) {
+    const isKnown = earlier.some(({ about }) => about.join() === result.about.join());
+    process.stdout.write(`${isKnown ? result.shortReport : result.report}\n\n`);
+  } else if (earlier.length < MAX_BRIEF_INSTANCES) {
+    const { line } = result.brief;
+    const width = process.stdout.columns || line.length;
+    printReport(line.length > width ? `${line.slice(0, width - 1)}…` : line);
+  }
+}
+
+/** Shows the first counterexample, and repeats its verdict. */
+function formatBriefRefusal(
+  results: readonly InstanceFindings[],
+  options: ExploreCommandOptions,
+): string | undefined {
+  const [first, ...others] = results.filter(({ figures }) => hasCounterexample(figures));
+  if (first === undefined) return undefined;
+  const { counterexample = '' } = first.brief;
+  const more = others.length > 0 ? `, and in ${others.length} more; --verbose shows all` : '';
+  return [
+    '',
+    counterexample,
+    '',
+    `Found in ${first.figures.instance.name}${more}.`,
+    ...counterexample.split('\n', 1),
+    repeatHint(options),
+  ].join('\n');
 }
 
 const MUTANT_SURVIVED =

@@ -10,6 +10,7 @@ export interface ExploreFlags {
   readonly maxSeconds?: number | undefined;
   readonly maxMemory?: number;
   readonly jobs: number;
+  readonly verbose?: boolean;
   readonly json?: boolean;
   readonly report?: string;
   readonly export?: string;

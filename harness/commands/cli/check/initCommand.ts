@@ -1,12 +1,13 @@
 /** # The command `ironfleet init` */
+
 import { existsSync, writeFileSync } from 'node:fs';
 import { dirname, isAbsolute, join, resolve } from 'node:path';
+import { shellQuote } from '../../../../impl/commandLine/shellQuote.ts';
 import { terminalLine } from '../../../../impl/commandLine/terminalText.ts';
 import { UsageError } from '../../../../impl/commandLine/usageError.ts';
 import { prepareFile } from '../../../../impl/storage/outputFile.ts';
 import { draftOf } from '../../init/draft.ts';
 import { NodeProject } from '../../init/project.ts';
-import { shellQuote } from '../../init/scripts.ts';
 import { usesDatabase } from '../../init/servers.ts';
 
 function isBackend(folder: string): boolean {

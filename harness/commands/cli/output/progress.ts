@@ -20,27 +20,69 @@ export interface ProgressDisplay {
 
 const LINE_INTERVAL_MS = 5_000;
 
-/** Starts a progress display. `total` has the same unit as `done`. */
-export function showProgress(label: string, total: number, enabled = true): ProgressDisplay {
-  const { update, stop } = !enabled
-    ? { update: () => {}, stop: () => {} }
-    : process.stderr.isTTY
-      ? barDisplay(label, total)
-      : lineDisplay(label, total);
+/** The duration is announced after this time, because code is slow until V8 has compiled it. */
+const ESTIMATE_AFTER_SECONDS = 20;
+/** Less remaining time is not announced. */
+const MIN_ANNOUNCED_SECONDS = 60;
+
+interface Output {
+  /** `state` is such as `40% | 12s left`. Like `done`, it is undefined for work that cannot be counted. */
+  show(done: number | undefined, state: string | undefined, note: string): void;
+  stop(): void;
+}
+
+/**
+ * Starts a progress display. `total` has the same unit as `done`. If the work turns out to be long, `announce` is called
+ * once with its estimated duration, and returns a line to print.
+ */
+export function showProgress(
+  label: string,
+  total: number,
+  enabled = true,
+  announce?: (minutes: number) => string,
+): ProgressDisplay {
+  const { isTTY } = process.stderr;
+  const output = enabled ? (isTTY ? barOutput : lineOutput)(label, total) : undefined;
+  const log = (text: string): void =>
+    void process.stderr.write(`${enabled && isTTY ? '\r\u001b[2K' : ''}${text}\n`);
+  const estimate = remainingTime(total);
+  const startedAt = performance.now();
+  let hasAnnounced = false;
+  const stateOf = (done: number): string => {
+    const seconds = (performance.now() - startedAt) / 1_000;
+    const left = estimate(seconds, done);
+    const percent = `${Math.floor((100 * done) / total)}%`;
+    if (left === undefined) return percent;
+    const isLong = seconds >= ESTIMATE_AFTER_SECONDS && left >= MIN_ANNOUNCED_SECONDS;
+    if (announce && isLong && !hasAnnounced) log(announce(Math.round((seconds + left) / 60)));
+    hasAnnounced ||= isLong;
+    return `${percent} | ${formatSeconds(left)} left`;
+  };
   return {
-    update: (done, note) => {
+    update(count, note) {
       recordProgress(note);
-      update(done, note);
+      const done = count && Math.min(count, total);
+      output?.show(done, done === undefined ? undefined : stateOf(done), note);
     },
-    stop,
-    log: (text) => {
-      const clearLine = enabled && process.stderr.isTTY ? '\r\u001b[2K' : '';
-      process.stderr.write(`${clearLine}${text}\n`);
-    },
+    stop: () => output?.stop(),
+    log,
   };
 }
 
-function barDisplay(label: string, total: number): Omit<ProgressDisplay, 'log'> {
+/** Returns a function that estimates the remaining seconds, from the rate since the warm-up. Call it regularly. */
+function remainingTime(total: number): (seconds: number, done: number) => number | undefined {
+  const start = { seconds: 0, done: 0 };
+  let warm = start;
+  return (seconds, done) => {
+    if (seconds <= ESTIMATE_AFTER_SECONDS / 2) warm = { seconds, done };
+    const base = seconds >= ESTIMATE_AFTER_SECONDS && done > warm.done ? warm : start;
+    return done === 0
+      ? undefined
+      : ((total - done) * (seconds - base.seconds)) / (done - base.done);
+  };
+}
+
+function barOutput(label: string, total: number): Output {
   const bar = new SingleBar({
     format: `${label} {bar} {state}{note}`,
     stream: process.stderr,
@@ -48,30 +90,13 @@ function barDisplay(label: string, total: number): Omit<ProgressDisplay, 'log'> 
     clearOnComplete: true,
     barsize: 10,
   });
-  const formatState = stateFormatter(total);
   bar.start(total, 0, { state: '', note: 'starting' });
   return {
-    update: (done, note) => {
-      if (done === undefined) {
-        bar.update({ state: '', note });
-        return;
-      }
-      bar.update(Math.min(done, total), { state: `${formatState(done)} | `, note });
+    show(done, state, note) {
+      if (done === undefined) bar.update({ state: '', note });
+      else bar.update(done, { state: `${state} | `, note });
     },
     stop: () => bar.stop(),
-  };
-}
-
-/** Starts the clock, and returns a function that formats progress, such as `40% | 12s left`. */
-function stateFormatter(total: number): (done: number) => string {
-  const startedAt = performance.now();
-  return (done) => {
-    const fraction = Math.min(done, total) / total;
-    const percent = `${Math.floor(100 * fraction)}%`;
-    const seconds = (performance.now() - startedAt) / 1_000;
-    return fraction === 0
-      ? percent
-      : `${percent} | ${formatSeconds((seconds * (1 - fraction)) / fraction)} left`;
   };
 }
 
@@ -84,16 +109,14 @@ export function formatSeconds(seconds: number): string {
   return `${Math.floor(minutes / 60)}h${minutes % 60}m`;
 }
 
-function lineDisplay(label: string, total: number): Omit<ProgressDisplay, 'log'> {
-  const formatState = stateFormatter(total);
+function lineOutput(label: string): Output {
   let lastPrintedAt = performance.now();
   return {
-    update(done, note) {
+    show(_, state, note) {
       const now = performance.now();
       if (now - lastPrintedAt < LINE_INTERVAL_MS) return;
       lastPrintedAt = now;
-      const state = done === undefined ? '' : ` ${formatState(done)}`;
-      process.stderr.write(`${label}${state} | ${note}\n`);
+      process.stderr.write(`${label}${state === undefined ? '' : ` ${state}`} | ${note}\n`);
     },
     stop: () => {},
   };

@@ -1,6 +1,7 @@
 import type { Command } from 'commander';
 import { showCount } from '../../../../impl/commandLine/counts.ts';
 import type { TraceProgress, TraceReport } from '../../../evidence/trace/checkTraces.ts';
+import { isBrief, repeatHint, VERBOSE_OPTION } from '../output/brief.ts';
 import { printReport } from '../output/printReport.ts';
 import type { ProgressDisplay } from '../output/progress.ts';
 import { inThread } from '../thread.ts';
@@ -21,6 +22,7 @@ or if no host took a step; and 2 for wrong usage, such as a missing trace.`;
 
 interface Options {
   readonly allowTorn?: boolean;
+  readonly verbose?: boolean;
   readonly json?: boolean;
   readonly report?: string;
   readonly export?: string;
@@ -32,6 +34,7 @@ export function register(program: Command): void {
     .description('check the traces of real servers at every boundary')
     .argument('<file...>', 'one trace per server; for your own system, put its module first')
     .option('--allow-torn', 'ignore an incomplete last line')
+    .option(...VERBOSE_OPTION)
     .option('--report <folder>', 'write an HTML report of the behaviour')
     .option('--export <path>', 'export it for another tool, as `ironfleet replay` does')
     .option('--json', 'print the result as one line of JSON')
@@ -45,7 +48,7 @@ async function run(args: readonly string[], options: Options): Promise<number> {
   const { allowTorn, json, report: folder } = options;
   const { systemsOf } = await import('../../../registry/load.ts');
   const { checkTracesOf } = await import('../../../evidence/trace/checkTraces.ts');
-  const { describeReport, reportJson, verdictOf } = await import(
+  const { briefReport, describeReport, reportJson, verdictOf } = await import(
     '../../../evidence/trace/report.ts'
   );
   const { writeResults } = await import('../output/writeResults.ts');
@@ -61,7 +64,10 @@ async function run(args: readonly string[], options: Options): Promise<number> {
   } finally {
     progress.stop();
   }
-  printReport(json ? reportJson(report) : describeReport(report));
+  const format = isBrief(options) ? briefReport : describeReport;
+  printReport(json ? reportJson(report) : format(report));
+  if (isBrief(options) && report.refusal && 'boundary' in report.refusal.cause)
+    printReport(repeatHint(options));
   return writeResults(verdictOf(report) === 'legal' ? 0 : 1, () => {
     const { serviceType, record } = report;
     if (record === undefined) return;

@@ -4,6 +4,7 @@ import {
   HostViolation,
   SystemViolation,
 } from '../../../../refinement/framework/violation.ts';
+import { equal } from '../../../../spec/framework/equal.ts';
 import { clause } from '../../../../spec/framework/verdict.ts';
 import { lockProtocol } from '../../../services/lock/hosts.ts';
 import { NO_FAULTS } from '../../../simulation/faults/faults.ts';
@@ -70,6 +71,15 @@ describe('shrinking', () => {
     const endedEarly = (aborted: boolean) =>
       shrink(behaviours, scheduleOf(upTo(20)), VIOLATION, { aborted }).endedEarly;
     expect([endedEarly(false), endedEarly(true)]).toEqual([false, true]);
+  });
+
+  test.each([60, 400])('stops when it stalls at %d events, and says so', (needed) => {
+    const { behaviours, eventsReplayed } = fakeService((clocks) =>
+      equal(clocks.slice(0, needed), upTo(needed)) ? VIOLATION : undefined,
+    );
+    const { schedule, endedEarly } = shrink(behaviours, scheduleOf(upTo(2 * needed)), VIOLATION);
+    expect([clocksOf(schedule), endedEarly]).toEqual([upTo(needed), true]);
+    expect(eventsReplayed()).toBeLessThan(30_000 + 250 * needed);
   });
 
   test('returns an empty schedule if no event is needed', () => {

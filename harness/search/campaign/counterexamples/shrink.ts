@@ -25,6 +25,12 @@ import type { AnyCampaignService, TestCase } from '../services.ts';
  * so that the result does not depend on the machine's load.
  */
 const EVENT_BUDGET = 1_000_000;
+/**
+ * Shrinking has stalled once it has made this many attempts and replayed this many events and steps, and removed nothing.
+ * The fine passes stop first, because their cost is cubic in the number of events.
+ */
+const FINE_STALL = { attempts: 100, events: 25_000 };
+const STALL = { attempts: 200, events: 100_000 };
 /** A protocol round takes several steps, so windows of up to this many events are removed at every offset. */
 const MAX_WINDOW = 24;
 
@@ -100,7 +106,11 @@ export function shrinkAll(
       shrinker.cut();
     }
   }
-  return { ...shrinker.best, endedEarly: shrinker.isExhausted, config: simple };
+  return {
+    ...shrinker.best,
+    endedEarly: shrinker.isExhausted || shrinker.hasSkippedAttempts,
+    config: simple,
+  };
 }
 
 /**
@@ -166,11 +176,15 @@ const invariantOf = (clause: string): string => clause.split(': ', 1)[0] ?? clau
 class Shrinker {
   best: ShrinkResult;
   accepts: (found: ShrinkTarget) => boolean = () => true;
+  /** True if the latest fine pass stalled. */
+  hasSkippedAttempts = false;
   #behaviours: Behaviours;
   #events: EventList;
   readonly #signal: Signal | undefined;
   readonly #onProgress: ((events: number) => void) | undefined;
   #budget = EVENT_BUDGET;
+  #sinceRemoval = { attempts: 0, events: 0 };
+  #stallLimit = STALL;
   /** The violations of the schedules that were rejected, by digest. Passes repeat many attempts. */
   #rejected = new Map<string, ShrinkTarget | undefined>();
 
@@ -189,7 +203,9 @@ class Shrinker {
   }
 
   get isExhausted(): boolean {
-    return this.#budget <= 0 || this.#signal?.aborted === true;
+    const { attempts, events } = this.#sinceRemoval;
+    const hasStalled = attempts >= this.#stallLimit.attempts && events >= this.#stallLimit.events;
+    return hasStalled || this.#budget <= 0 || this.#signal?.aborted === true;
   }
 
   get size(): number {
@@ -215,7 +231,15 @@ class Shrinker {
         this.#tryIf(withoutWait(this.#events.all, index));
       }
     }
-    // Fine pass: remove every small window, until nothing changes.
+    this.#cutFinely();
+    for (let index = 0; index < this.size; index++) {
+      this.#tryIf(withPreviousClock(this.#events.all, index));
+    }
+  }
+
+  /** Removes every small window and every pair, until nothing changes. */
+  #cutFinely(): void {
+    this.#stallLimit = FINE_STALL;
     for (let before = -1; before !== this.size; ) {
       before = this.size;
       for (let size = Math.min(MAX_WINDOW, before); size >= 1; size--) this.#cutWindows(size, 1);
@@ -223,9 +247,8 @@ class Shrinker {
       if (this.size === before) this.#cutNumbered();
       if (this.size === before) this.#cutPairs();
     }
-    for (let index = 0; index < this.size; index++) {
-      this.#tryIf(withPreviousClock(this.#events.all, index));
-    }
+    this.hasSkippedAttempts = this.isExhausted;
+    this.#stallLimit = STALL;
   }
 
   /** Removes, in one attempt, all steps that the violation does not depend on. */
@@ -353,7 +376,10 @@ class Shrinker {
 
   #replay(schedule: Schedule, record = false): BehaviourOutcome {
     const outcome = this.#behaviours.replay(schedule, { schedule: true, record });
-    this.#budget -= schedule.events.length + outcome.seen.steps;
+    const events = schedule.events.length + outcome.seen.steps;
+    this.#budget -= events;
+    this.#sinceRemoval.attempts++;
+    this.#sinceRemoval.events += events;
     return outcome;
   }
 
@@ -381,7 +407,10 @@ class Shrinker {
     // Keep only the events that occurred; the replay skipped the others as impossible.
     const remaining = eventsOf(schedule, outcome);
     if (remaining.all.length > this.size) return false;
-    if (remaining.all.length < this.size) this.#onProgress?.(remaining.all.length);
+    if (remaining.all.length < this.size) {
+      this.#sinceRemoval = { attempts: 0, events: 0 };
+      this.#onProgress?.(remaining.all.length);
+    }
     this.#events = remaining;
     this.best = { schedule: { ...schedule, ...outcome.schedule }, outcome };
     return true;

@@ -16,7 +16,13 @@ import {
 } from '../../../simulation/mutation/contents.ts';
 import type { InstanceResult } from '../exploreInstance.ts';
 import { recordOfExplored } from './modelRecorder.ts';
-import { type InstanceStatistics, instanceJson, instanceReport } from './systemReport.ts';
+import {
+  type BriefInstanceReport,
+  briefInstanceReport,
+  type InstanceStatistics,
+  instanceJson,
+  instanceReport,
+} from './systemReport.ts';
 
 export interface InstanceFindings {
   readonly figures: InstanceStatistics;
@@ -25,6 +31,7 @@ export interface InstanceFindings {
   readonly report: string;
   /** The report without the description. */
   readonly shortReport: string;
+  readonly brief: BriefInstanceReport;
   readonly json: object;
   /** The record of the counterexample, encoded by {@link toCloneable}. */
   readonly refused: unknown;
@@ -52,6 +59,7 @@ export function findingsOf(system: string, explored: InstanceResult): InstanceFi
     about: instance.about,
     report: instanceReport(explored),
     shortReport: instanceReport(explored, true),
+    brief: briefInstanceReport(explored),
     json: instanceJson(explored),
     refused: toCloneable(recordOfExplored(system, explored)),
   };

@@ -13,7 +13,7 @@ import type { LivenessResult } from '../liveness/liveness.ts';
 /** `number` is the released name. */
 export { showCount as number };
 
-const BOUND_NAMES: Readonly<Record<SearchBound['bound'], string>> = {
+export const BOUND_NAMES: Readonly<Record<SearchBound['bound'], string>> = {
   maxStates: 'the bound on states',
   maxDepth: 'the bound on depth',
   maxSeconds: 'the bound on time',

@@ -4,11 +4,14 @@
  * Text for each instance, an overall summary, and JSON.
  */
 import { plural, showCount } from '../../../../impl/commandLine/counts.ts';
+import { BOUNDARIES, formatBoundary } from '../../../../refinement/framework/violation.ts';
+import { firstItems } from '../../campaign/firstItems.ts';
 import type { Exploration } from '../engine/breadthFirst.ts';
 import { collisionProbability } from '../engine/stateTable.ts';
 import type { ActionOmission } from '../exploration.ts';
 import { hasCounterexample, type InstanceResult, NOT_REQUESTED } from '../exploreInstance.ts';
 import {
+  BOUND_NAMES,
   checksReport,
   formatBehaviour,
   formatCompleteness,
@@ -44,6 +47,43 @@ export function instanceReport(result: InstanceResult, isBrief = false): string 
     ...(whyNotLiveness ? [`  Liveness: not checked because ${whyNotLiveness}.`] : []),
     ...violationReport(model, found),
   ].join('\n');
+}
+
+/** The result of one instance, for a report on one screen. */
+export interface BriefInstanceReport {
+  readonly line: string;
+  /** Warnings and gaps that the summary does not have. Instances often share them. */
+  readonly notes: readonly string[];
+  readonly counterexample: string | undefined;
+}
+
+export function briefInstanceReport(result: InstanceResult): BriefInstanceReport {
+  const { instance, model, found, unmet, liveness, livenessModel, whyNotLiveness } = result;
+  const isRefused = hasCounterexample(result);
+  const live = liveness?.holds ? ', live' : '';
+  const outcome = isRefused ? 'violation' : `${found.complete ? 'complete' : 'cut'}${live}`;
+  const livenessLines =
+    liveness && !liveness.holds ? [livenessReport(livenessModel, liveness)] : [];
+  const isOmitted = whyNotLiveness && whyNotLiveness !== NOT_REQUESTED && found.complete;
+  const gaps = [
+    ...(found.stuck === undefined ? [] : ['Messages wait for ever in a deadlock.']),
+    ...(found.deadlocks > 0 ? ['No step leads from some states; --check-deadlock shows one.'] : []),
+    ...unmet.map((goal) => `No state of ${instance.name} meets the coverage goal: ${goal}.`),
+    ...found.bounds.map(({ bound }) => `A search was cut by ${BOUND_NAMES[bound]}.`),
+    ...(instance.without.length > 0 ? ['Instances leave out some actions.'] : []),
+    ...livenessLines,
+    ...(isOmitted ? [`Liveness: not checked because ${whyNotLiveness}.`] : []),
+  ];
+  return {
+    line: `${plural(found.distinctStates, 'state').padStart(17)}  ${outcome.padEnd(14)}  ${instance.name}`,
+    notes: [
+      ...(model.warnings ?? []).map((warning) => `Warning: ${warning}`),
+      ...(isRefused ? [] : gaps),
+    ],
+    counterexample: isRefused
+      ? [...livenessLines, ...violationReport(model, found)].join('\n').trim()
+      : undefined,
+  };
 }
 
 function deadlockReport({ model, found }: InstanceResult): readonly string[] {
@@ -88,12 +128,14 @@ export interface SummaryOptions {
   readonly note?: string | undefined;
   /** The total wall-clock time. Defaults to the sum over the instances. */
   readonly seconds?: number | undefined;
+  /** Omits the table of actions, and shortens lists. */
+  readonly isBrief?: boolean;
 }
 
 /** Formats the summary of all instances, ending with the verdict. */
 export function summary(
   results: readonly InstanceStatistics[],
-  { notBegun = 0, missing = [], note, seconds: wallSeconds }: SummaryOptions = {},
+  { notBegun = 0, missing = [], note, seconds: wallSeconds, isBrief = false }: SummaryOptions = {},
 ): string {
   const states = sum(results, ({ found }) => found.distinctStates);
   const representedStates = sum(results, ({ found, standFor = found.distinctStates }) => standFor);
@@ -114,23 +156,39 @@ export function summary(
     + (wallSeconds === undefined
       ? ` liveness took ${formatDuration(livenessSeconds)} more.`
       : ' liveness included.');
+  const actionTable = taken.map(
+    ([action, times]) => `  ${action.padEnd(width)}  ${showCount(times).padStart(12)}`,
+  );
+  const listed = (items: readonly string[]) =>
+    isBrief ? firstItems(items, MAX_BRIEF_ITEMS) : items;
+  const cutNames =
+    isBrief && cut.length > 1 ? [`each of ${cut.length} instances`] : cut.map(nameOf);
   return [
     ...(results.length > 1 ? [totals] : []),
-    ...taken.map(
-      ([action, times]) => `  ${action.padEnd(width)}  ${showCount(times).padStart(12)}`,
-    ),
-    ...(neverTaken.length > 0 ? [`Never taken: ${neverTaken.join(', ')}.`] : []),
-    ...(checks.length > 0 ? [checksReport(checks)] : []),
+    ...(isBrief ? [] : actionTable),
+    ...(neverTaken.length > 0 ? [`Never taken: ${listed(neverTaken).join(', ')}.`] : []),
+    ...(checks.length > 0 ? [isBrief ? briefChecks(checks) : checksReport(checks)] : []),
     ...(note ? [note] : []),
-    `The probability of a fingerprint collision is ${probability.toExponential(0)}.`,
+    isBrief
+      ? 'Add --verbose for each instance, and for the lists of actions and invariants.\n'
+      : `The probability of a fingerprint collision is ${probability.toExponential(0)}.`,
     violated.length > 0
       ? `REFUSED in ${violated.join('; ')}.`
-      : formatOverallCompleteness(cut.map(nameOf), notBegun, [
+      : formatOverallCompleteness(cutNames, notBegun, [
           ...livenessGaps(results),
           ...gapsOf(results),
           ...missing,
         ]),
   ].join('\n');
+}
+
+const MAX_BRIEF_ITEMS = 4;
+
+/** Names the boundaries, and counts the other checks. */
+function briefChecks(checks: readonly string[]): string {
+  const boundaries = checks.filter((check) => Object.hasOwn(BOUNDARIES, check));
+  const others = plural(checks.length - boundaries.length, 'other condition');
+  return `Checked: ${[...boundaries.map((each) => formatBoundary(each)), others].join(', ')}.`;
 }
 
 const nameOf = ({ instance }: InstanceStatistics): string => instance.name;
