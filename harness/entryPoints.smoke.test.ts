@@ -12,6 +12,8 @@ const SERVERS = /\/dist\/impl\/(?:main|resp|server)\//;
 const KEY_TOOLS = /\/node-forge\/|\/dist\/impl\/identity\/(?:create|signService)/;
 const CHECKER_PACKAGES = /\/node_modules\/(?:fast-check|piscina|commander)\//;
 const LAZY_PACKAGES = /\/node_modules\/(?:bullmq|ioredis|z3-solver|esbuild|tsx)\//;
+/** Modules import it from `impl/zod.ts`, which the build bundles. */
+const ZOD = /\/node_modules\/zod\//;
 const CHECKERS = /\/dist\/(?:harness|protocol|refinement)\//;
 const COMMANDS = /\/dist\/harness\/(?:commands|queue|registry)\//;
 const BUILT_IN_SERVICES = /\/dist\/(?:protocol|refinement|harness\/services)\/(?:lock|rsl|sht)\//;
@@ -68,7 +70,7 @@ function modulesLoadedBy(entryPoint: string): readonly string[] {
 
 test.each([...ENTRY_POINTS])('%s loads no forbidden folder', (entryPoint, file) => {
   expect(FORBIDDEN).toHaveProperty([entryPoint]);
-  const forbidden = [DEPRECATED, LAZY_PACKAGES, ...FORBIDDEN[entryPoint]];
+  const forbidden = [DEPRECATED, ZOD, LAZY_PACKAGES, ...FORBIDDEN[entryPoint]];
   const loaded = modulesLoadedBy(entryPoint);
   expect(loaded).toContain(pathToFileURL(file).href);
   expect(loaded.filter((url) => forbidden.some((folder) => folder.test(url)))).toEqual([]);

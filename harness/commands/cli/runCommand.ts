@@ -8,7 +8,6 @@
  * code so that it is never mistaken for a violation.
  */
 
-import { isMainThread } from 'node:worker_threads';
 import { Command, CommanderError } from 'commander';
 import { environmentMessage } from '../../../impl/commandLine/environmentError.ts';
 import type { LogStyle } from '../../../impl/commandLine/logLine.ts';
@@ -44,6 +43,7 @@ import { register as serve } from './run/serve.ts';
 import { register as shtClient } from './run/shtClient.ts';
 import { register as shtServer } from './run/shtServer.ts';
 import { register as testIo } from './run/testIo.ts';
+import { delegatesToWorker } from './thread.ts';
 
 /** All commands, by heading. Commands with the same summary share a line of `ironfleet --help`. */
 const COMMANDS = {
@@ -71,7 +71,7 @@ const COMMANDS = {
 };
 
 /** The commands that print a verdict. */
-export const CHECKING_COMMANDS = [
+const CHECKING_COMMANDS = [
   'campaign',
   'worker',
   'explore',
@@ -86,10 +86,10 @@ export const CHECKING_COMMANDS = [
   'monitor',
 ];
 
-/** Runs before the command loads any checker. */
+/** Runs once, in the executable's main thread, before the command loads any checker. */
 async function prepareCheck(args: readonly string[]): Promise<void> {
   const name = args.find((arg) => !arg.startsWith('-')) ?? '';
-  if (!isMainThread || !CHECKING_COMMANDS.includes(name)) return;
+  if (!delegatesToWorker() || !CHECKING_COMMANDS.includes(name)) return;
   (await import('./compileCache.ts')).useCompileCache();
   if (args.includes('--help') || args.includes('-h')) return;
   (await import('./staleBuild.ts')).requireCurrentBuild();

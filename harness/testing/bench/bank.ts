@@ -1,11 +1,10 @@
 /** # Campaigns of the bank with `requests`, beside an earlier commit */
 import { spawnSync } from 'node:child_process';
 import { cpSync, mkdirSync, readFileSync, symlinkSync, writeFileSync } from 'node:fs';
-import { cpus } from 'node:os';
 import { dirname, join } from 'node:path';
 import { type Benchmark, beside } from './benchmark.ts';
 import { buildCommit, CURRENT_BUILD } from './earlierBuild.ts';
-import { newFolder } from './machine.ts';
+import { busySeconds, newFolder } from './machine.ts';
 import { summarise } from './stats.ts';
 
 const BASELINE_COMMIT = '80f03b5b';
@@ -26,10 +25,6 @@ function bankWith(build: string, isRepaired: boolean): string {
     writeFileSync(join(project, 'api.mjs'), api.replace("id = 1')", "id = 1 for update')"));
   return project;
 }
-
-/** Of the whole machine, because a campaign does not wait for its database servers, and so does not inherit their time. */
-const busySeconds = (): number =>
-  cpus().reduce((sum, { times }) => sum + times.user + times.nice + times.sys, 0) / 1_000;
 
 /** Returns the output of a campaign, and its processor time. */
 function campaign(cwd: string, exitCode: number, ...args: readonly string[]) {

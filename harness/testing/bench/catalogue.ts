@@ -30,6 +30,7 @@ import { DISK_SPACE } from './rslDisk.ts';
 import { GUIDED_SEARCH } from './search.ts';
 import { HASH_TABLE, HASH_TABLE_TLS } from './sht.ts';
 import { MOVING_KEYS } from './shtMove.ts';
+import { START_UP } from './startUp.ts';
 import { TRACES } from './traces.ts';
 import { TRANSFER } from './transfer.ts';
 import { USEFUL_WORK } from './usefulWork.ts';
@@ -100,6 +101,7 @@ export const ON_PAGES = RESULT_PAGES.flatMap(({ sections }) => Object.values(sec
 
 export const BENCHMARKS: readonly Benchmark[] = [
   ...ON_PAGES,
+  START_UP,
   ...RESULT_PAGES.flatMap(({ others }) => others),
   EARLIER,
   PROBES,

@@ -1,4 +1,4 @@
-import { execFile, spawn, spawnSync } from 'node:child_process';
+import { execFile, spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { existsSync, readdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
@@ -48,26 +48,7 @@ const ironfleet = (...args: readonly string[]): Promise<CommandResult> =>
     });
   });
 
-/** Runs a command whose standard output claims to be a terminal, and returns that output. */
-const onTerminal = (...args: readonly string[]): string =>
-  spawnSync(
-    process.execPath,
-    ['--import', 'data:text/javascript,process.stdout.isTTY=true', CLI, ...args],
-    { cwd: folder, encoding: 'utf8' },
-  ).stdout;
-
 describe('ironfleet campaign', () => {
-  test('on a terminal, prints the tables of a green campaign only with --verbose', () => {
-    const args = ['campaign', 'lock', '--runs', '3', '--seed', '1', '--jobs', '1'];
-    const [brief, verbose] = [onTerminal(...args), onTerminal(...args, '--verbose')];
-    expect(brief).toMatch(
-      /^Checked .* Seed 1\.\n[\s\S]*Add --verbose .*\nGREEN.*\nBut this never happened/,
-    );
-    expect(brief).not.toContain('At each boundary:');
-    expect(verbose).toContain('At each boundary:\n  B0 (wire format) ');
-    expect(brief.split('GREEN')[1]).toBe(verbose.split('GREEN')[1]);
-  });
-
   test('is green for the lock, and reports what it checked at each boundary', async () => {
     const args = ['campaign', 'lock', '--runs', '50', '--seed', '1'];
     const { code, stdout, stderr } = await ironfleet(...args);

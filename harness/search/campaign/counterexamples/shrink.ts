@@ -26,11 +26,10 @@ import type { AnyCampaignService, TestCase } from '../services.ts';
  */
 const EVENT_BUDGET = 1_000_000;
 /**
- * Shrinking has stalled once it has made this many attempts and replayed this many events and steps, and removed nothing.
- * The fine passes stop first, because their cost is cubic in the number of events.
+ * The fine pass stops once it has made this many attempts and replayed this many events and steps, and removed nothing.
+ * Its cost is cubic in the number of events.
  */
-const FINE_STALL = { attempts: 100, events: 25_000 };
-const STALL = { attempts: 200, events: 100_000 };
+const STALL = { attempts: 100, events: 25_000 };
 /** A protocol round takes several steps, so windows of up to this many events are removed at every offset. */
 const MAX_WINDOW = 24;
 
@@ -184,7 +183,7 @@ class Shrinker {
   readonly #onProgress: ((events: number) => void) | undefined;
   #budget = EVENT_BUDGET;
   #sinceRemoval = { attempts: 0, events: 0 };
-  #stallLimit = STALL;
+  #isFinePass = false;
   /** The violations of the schedules that were rejected, by digest. Passes repeat many attempts. */
   #rejected = new Map<string, ShrinkTarget | undefined>();
 
@@ -204,7 +203,7 @@ class Shrinker {
 
   get isExhausted(): boolean {
     const { attempts, events } = this.#sinceRemoval;
-    const hasStalled = attempts >= this.#stallLimit.attempts && events >= this.#stallLimit.events;
+    const hasStalled = this.#isFinePass && attempts >= STALL.attempts && events >= STALL.events;
     return hasStalled || this.#budget <= 0 || this.#signal?.aborted === true;
   }
 
@@ -239,7 +238,7 @@ class Shrinker {
 
   /** Removes every small window and every pair, until nothing changes. */
   #cutFinely(): void {
-    this.#stallLimit = FINE_STALL;
+    this.#isFinePass = true;
     for (let before = -1; before !== this.size; ) {
       before = this.size;
       for (let size = Math.min(MAX_WINDOW, before); size >= 1; size--) this.#cutWindows(size, 1);
@@ -248,7 +247,7 @@ class Shrinker {
       if (this.size === before) this.#cutPairs();
     }
     this.hasSkippedAttempts = this.isExhausted;
-    this.#stallLimit = STALL;
+    this.#isFinePass = false;
   }
 
   /** Removes, in one attempt, all steps that the violation does not depend on. */

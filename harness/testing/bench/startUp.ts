@@ -1,0 +1,67 @@
+/** # The processor time of short commands, beside the last release */
+import { execFileSync } from 'node:child_process';
+import { mkdirSync, symlinkSync, writeFileSync } from 'node:fs';
+import { dirname, join } from 'node:path';
+import { readReleases } from '../releases.ts';
+import { type Benchmark, beside, type Row } from './benchmark.ts';
+import { buildCommit, CURRENT_BUILD } from './earlierBuild.ts';
+import { busySeconds, newFolder } from './machine.ts';
+import { alternate } from './stats.ts';
+
+const MODEL = `import { defineSystem } from 'ironfleet/harness';
+export default defineSystem({
+  name: 'counter',
+  hosts: 2,
+  messages: { count: { n: 'number' } },
+  initial: () => ({ n: 0 }),
+  actions: { offer({ state, next, send }) { if (state.n < 2) send(next, { type: 'count', n: state.n + 1 }); } },
+  on: { count({ state, message, update }) { update({ n: Math.max(state.n, message.n) }); } },
+  invariants: { 'no host counts past two': ({ hosts }) => hosts.every(({ state }) => state.n <= 2) },
+});`;
+
+const COMMANDS = [
+  'campaign ./model.ts --runs 10 --seed 1',
+  'explore ./model.ts',
+  'campaign lock --runs 1 --seed 1',
+];
+
+/** Links a build into a new project. Returns a function that runs a command there, and returns its milliseconds. */
+function projectWith(build: string): (command: string) => number {
+  const cwd = newFolder();
+  mkdirSync(join(cwd, 'node_modules'));
+  symlinkSync(dirname(build), join(cwd, 'node_modules/ironfleet'));
+  writeFileSync(join(cwd, 'model.ts'), MODEL);
+  // Node would read these certificates at every start.
+  const env = { ...process.env, NODE_EXTRA_CA_CERTS: undefined };
+  return (command) => {
+    const startedAt = busySeconds();
+    execFileSync(process.execPath, [join(build, 'harness/cli.js'), ...command.split(' ')], {
+      cwd,
+      env,
+    });
+    return (busySeconds() - startedAt) * 1_000;
+  };
+}
+
+export const START_UP: Benchmark = {
+  name: 'start',
+  parameters: 'RUNS',
+  title: 'Short commands, compared with the last release',
+  method: `
+    Each figure is a whole command on an otherwise idle machine, with warm caches. The model has ten lines. Both builds
+    are clones, so the figures include the check for a stale build.`,
+  async measure({ quick, numbers: [times = quick ? 1 : 9] }) {
+    const { commit = 'HEAD' } = readReleases().findLast((each) => each.commit) ?? {};
+    const runBaseline = projectWith(buildCommit(commit));
+    const runCurrent = projectWith(CURRENT_BUILD);
+    const rows: Row[] = [];
+    for (const command of COMMANDS) {
+      const measures = { current: () => runCurrent(command), baseline: () => runBaseline(command) };
+      await alternate(measures, 1);
+      const { current, baseline } = await alternate(measures, times);
+      rows.push([command, ...beside(current, baseline)]);
+    }
+    const caption = 'Milliseconds of processor time';
+    return [{ caption, columns: ['command', 'this build', commit, 'ratio'], rows }];
+  },
+};
