@@ -1,4 +1,4 @@
-# The soak: searches that the gate cannot afford, or whose result changes from run to run.
+# The soak: searches that neither tier can afford, or whose result changes from run to run.
 
 # Where campaigns write their counterexamples.
 findings=soak-failures
@@ -25,7 +25,7 @@ add_random_jobs() {
     "$mutants --ordinary protocol/rsl --prove harmful --every 50 --seed $seed"
     "$mutants --ordinary protocol/sht --prove harmful --every 50 --seed $seed"
     "$mutants --prove planted --every 12 --seed $seed"
-    "env TEST_SEED=$seed $vitest --project quick --maxWorkers 1"
+    "env TEST_SEED=$seed $vitest --project quick --project long --tagsFilter !deep --maxWorkers 1"
   )
 }
 
@@ -42,16 +42,13 @@ add_fixed_jobs() {
     "$covering sht --runs 600"
     "$mutants --ordinary protocol/rsl --every 10"
     "$mutants --ordinary protocol/sht --every 10"
-    "env TEST_SOAK=1 $vitest --maxWorkers 1 $(grep -rl --include='*.test.ts' 'gateOrSoak(' harness refinement | xargs)"
+    "env TEST_TIER=soak $vitest --maxWorkers 1"
   )
 }
 
 # Runs rounds of jobs, each round with the next seed, until the time is over or a round has found something.
 soak() {
-  need_test_programs
-  build
-  await_programs
-  unpack_earlier_release
+  unset TEST_TIER
   local first=${SEED-$((RANDOM * 30000 + RANDOM + 1))} deadline=$((SECONDS + $1)) seed queue
   for ((seed = first; SECONDS < deadline; seed++)); do
     echo "== a round with SEED=$seed"

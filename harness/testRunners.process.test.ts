@@ -97,7 +97,7 @@ test('Jest checks descriptions, with coverage and fake timers, and finds no open
   expect(output).not.toMatch(/open handle|strict mode/);
 });
 
-test("Jest's ESM mode checks descriptions", () => {
+test("Jest's ESM mode checks descriptions", { tags: 'deep' }, () => {
   const files = {
     'package.json': '{ "jest": { "transform": {} } }',
     'all.test.mjs': ESM_TESTS,
@@ -108,7 +108,7 @@ test("Jest's ESM mode checks descriptions", () => {
 test.each([
   ['all.test.js', `${COMMONJS_TESTS} function test(...args) { require('node:test')(...args); }`],
   ['all.test.mjs', `import { test } from 'node:test'; ${ESM_TESTS}`],
-])('node:test checks descriptions in %s', (name, text) => {
+])('node:test checks descriptions in %s', { tags: 'deep' }, (name, text) => {
   expect(run({ [name]: text }, ['--test', name])).toContain('pass 7');
 });
 

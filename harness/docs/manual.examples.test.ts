@@ -8,6 +8,8 @@ import { testFolder } from '../testing/testFolder.ts';
 
 const TIMEOUT_MS = 900_000;
 
+const GATE_PAGES = /^README\.md$|\/(?:first-model|first-cluster|deploy|upgrade)\.md$/;
+
 const folder = testFolder();
 let createWorkspace: ReturnType<typeof packForExamples>;
 
@@ -17,7 +19,7 @@ beforeAll(() => {
 
 for (const [path, text] of WRITTEN_PAGES) {
   if (!/^```(?!text$|.* skip=)\w/m.test(text)) continue;
-  test(path, { timeout: TIMEOUT_MS }, async () => {
+  test(path, { tags: GATE_PAGES.test(path) ? [] : 'deep', timeout: TIMEOUT_MS }, async () => {
     const shell = new Shell(createWorkspace({ install: !path.includes('/start/') }));
     onTestFinished(() => shell.close());
     await shell.run(parseExamples(text));

@@ -19,7 +19,7 @@ const ironfleet = (cwd: string, ...args: string[]) =>
 const systemSource = (parts: string) =>
   `import { definePrograms } from 'ironfleet/harness';\nexport default definePrograms({ name: 'mine', ${parts} });`;
 
-test('the job queue example charges a card twice', async () => {
+test('the job queue example charges a card twice', { tags: 'deep' }, async () => {
   const jobs = join(ROOT, 'harness/examples/jobs');
   const files = Object.fromEntries(
     readdirSync(jobs).map((name) => [name, readFileSync(join(jobs, name), 'utf8')]),
@@ -91,7 +91,7 @@ test('a stale read is found, shrunk and replayed; the replay passes on the fixed
   expect(campaign.stdout).toContain(replayed.stdout);
 });
 
-test('check() and behaviours() run programs from a test', async () => {
+test('check() and behaviours() run programs from a test', { tags: 'deep' }, async () => {
   const [buggy, correct] = await Promise.all(
     ['copy', 'main'].map((reads) => import(join(register(reads), 'system.ts'))),
   );
@@ -127,7 +127,7 @@ test.for([
     [2, /a observes "dome", which `spec.next` does not have; did you mean done\?/],
   ],
   ['an unknown key in the description', IDLE, 'fault: []', [2, /definePrograms: .*fault/]],
-])('a campaign reports %s', async ([, source, parts, [code, message]]) => {
+])('a campaign reports %s', { tags: 'deep' }, async ([, source, parts, [code, message]]) => {
   const folder = projectWith({
     'a.js': source,
     'system.js': systemSource(`programs: { a: 'a.js' }, ${parts}`),

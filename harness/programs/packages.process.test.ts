@@ -1,3 +1,4 @@
+// @module-tag deep
 /** What particular packages need: Prisma's query engine, decorator metadata, and the thread of pino's transports. */
 import { mkdirSync, symlinkSync } from 'node:fs';
 import { join } from 'node:path';

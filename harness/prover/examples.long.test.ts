@@ -1,3 +1,4 @@
+// @module-tag deep
 import { afterAll, describe, expect, test } from 'vitest';
 import ring from '../examples/inductiveRing.ts';
 import alternatingBit from '../examples/provedAlternatingBit.ts';

@@ -42,6 +42,9 @@ const keyOf = (path: string): string => `ironfleet can load ${resolve(path)}`;
 export const hasPassedTrial = (path: string): boolean =>
   getEnvironmentData(keyOf(path)) !== undefined;
 
+/** Applies to this thread, and to those that it starts later. */
+export const skipTrial = (path: string): void => setEnvironmentData(keyOf(path), true);
+
 let isWatched = false;
 
 /** Declares that this thread's parent calls {@link watchTrial} when a trial starts. */
@@ -70,7 +73,7 @@ export async function runTrial(path: string): Promise<void> {
   await once(process, 'beforeExit');
   // Restarts the event loop.
   await new Promise(setImmediate);
-  setEnvironmentData(keyOf(path), true);
+  skipTrial(path);
   post({ trial: 'passed' });
 }
 
@@ -110,7 +113,7 @@ export async function watchTrial(thread: Worker, path: string): Promise<void> {
   });
   clearInterval(timer);
   if (problem !== undefined) throw new UsageError(problem);
-  setEnvironmentData(keyOf(path), true);
+  skipTrial(path);
 }
 
 function describeTimeout(isLoaded: boolean, isOverBudget: boolean): string {

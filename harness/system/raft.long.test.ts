@@ -1,11 +1,12 @@
+// @module-tag deep
 import { expect, test } from 'vitest';
 import raft from '../examples/raft.ts';
 import raftHost from '../examples/raftHost.ts';
-import { gateOrSoak } from '../testing/effort.ts';
+import { byTier } from '../testing/tiers.ts';
 
 test('the description and the implementation of Raft have no violation', () => {
-  expect(() => raft.check({ runs: gateOrSoak(20, 60) })).not.toThrow();
-  expect(() => raftHost.check({ runs: gateOrSoak(15, 40) })).not.toThrow();
+  expect(() => raft.check({ runs: byTier({ gate: 20, soak: 60 }) })).not.toThrow();
+  expect(() => raftHost.check({ runs: byTier({ gate: 15, soak: 40 }) })).not.toThrow();
 });
 
 const { none, ...mutants } = raft.description.settings.wrong;

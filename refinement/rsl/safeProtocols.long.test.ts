@@ -1,3 +1,4 @@
+// @module-tag deep
 import { expect, test } from 'vitest';
 import { rslProtocol } from '../../harness/services/rsl/hosts.ts';
 import { SAFE_VARIANTS } from '../../harness/services/rsl/mistakes.ts';

@@ -1,3 +1,4 @@
+// @module-tag deep
 import { expect, test } from 'vitest';
 import type { ShtConfig } from '../../harness/services/sht/configuration.ts';
 import { shtProtocol } from '../../harness/services/sht/hosts.ts';

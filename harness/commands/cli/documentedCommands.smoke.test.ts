@@ -3,8 +3,8 @@ import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import { NAMED_SYSTEMS } from '../../registry/registry.ts';
+import { skipTrial } from '../../registry/trial.ts';
 import { ROOT, WRITTEN_PAGES } from '../../testing/pages.ts';
-import { ironfleet as asProcess } from '../../testing/serverProcess.ts';
 import { ironfleet } from '../../testing/servers/commandLine.ts';
 
 const GROUPS = ['data', 'kv', 'rsl-admin', 'sht', 'sht-admin'];
@@ -32,9 +32,8 @@ const helpCache = new Map<string, string>();
 async function help(words: readonly string[]): Promise<string> {
   const cached = helpCache.get(words.join(' '));
   if (cached !== undefined) return cached;
-  // A module is first loaded in a worker thread, which needs the compiled code.
-  const command = words.some((word) => word.endsWith('.js')) ? asProcess : ironfleet;
-  const { stdout } = await command(...words, '--help');
+  for (const word of words) if (word.endsWith('.js')) skipTrial(word);
+  const { stdout } = await ironfleet(...words, '--help');
   helpCache.set(words.join(' '), stdout);
   return stdout;
 }

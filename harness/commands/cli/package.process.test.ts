@@ -1,3 +1,4 @@
+// @module-tag scaled
 import { execFile, execFileSync } from 'node:child_process';
 import {
   cpSync,
@@ -15,6 +16,7 @@ import { dirname, join } from 'node:path';
 import { fileURLToPath, pathToFileURL } from 'node:url';
 import { afterEach, beforeAll, describe, expect, test } from 'vitest';
 import { parseExamples } from '../../testing/manual/examples.ts';
+import { packBuild } from '../../testing/packBuild.ts';
 import { WRITTEN_PAGES } from '../../testing/pages.ts';
 import {
   freePorts,
@@ -24,6 +26,7 @@ import {
 } from '../../testing/serverProcess.ts';
 import { TestService } from '../../testing/servers/testService.ts';
 import { testFolder } from '../../testing/testFolder.ts';
+import { byTier } from '../../testing/tiers.ts';
 
 const ROOT = fileURLToPath(new URL('../../..', import.meta.url));
 const SOURCES = ['spec', 'protocol', 'impl', 'refinement', 'harness'];
@@ -38,6 +41,7 @@ let packedFiles: readonly string[];
 let compilerErrors: string;
 
 beforeAll(async () => {
+  const pack = byTier({ gate: packBuild, deep: packFromGit });
   const tarball = pack(join(directory, 'build'));
   projectDir = join(directory, 'home');
   packedFiles = install(tarball, projectDir);
@@ -51,11 +55,15 @@ beforeAll(async () => {
 
 afterEach(killServers);
 
+test('the package has no record of sources, so its commands compare none', () => {
+  expect(packedFiles.filter((name) => /sources\.json|tsbuildinfo/.test(name))).toEqual([]);
+});
+
 /**
  * Commits the working tree to a new repository, and packs it as npm does when installing from a Git URL: clone,
  * install, build. Returns the path of the tarball.
  */
-function pack(folder: string): string {
+function packFromGit(folder: string): string {
   const repository = join(folder, 'repository');
   // Compiling tests is slow, so only a few are copied, to check that they stay out of the package.
   const isWanted = (path: string) => !path.endsWith('.test.ts') || path.includes('/spec/');
@@ -349,7 +357,7 @@ test('by check', () => ring.check());
 test.prop([ring.behaviours()], { seed: 1 })('by a property', (behaviour) => behaviour.check());
 `;
 
-  test("fails the user's tests with its counterexample", async () => {
+  test("fails the user's tests with its counterexample", { tags: 'deep' }, async () => {
     writeFileSync(join(projectDir, 'ring.test.ts'), RING_TESTS);
     const vitest = [join('node_modules', 'vitest', 'vitest.mjs'), 'run', '--testTimeout=120000'];
     for (const name of ['by check', 'by a property']) {
@@ -359,7 +367,7 @@ test.prop([ring.behaviours()], { seed: 1 })('by a property', (behaviour) => beha
     }
   });
 
-  test('runs as servers, whose traces are checked', async () => {
+  test('runs as servers, whose traces are checked', { tags: 'deep' }, async () => {
     const program = [join(projectDir, CLI), 'serve', join(projectDir, 'twoPhase.ts')];
     const service = await TestService.create('TwoPhaseCommit' as never, projectDir, {
       count: 2,

@@ -45,7 +45,9 @@ describe('ironfleet crash', () => {
     expect(existsSync(data)).toBe(false);
   });
 
-  test('runs the clients of a user-defined service, and waits for a server that is slow to answer', async () => {
+  test('runs the clients of a user-defined service, and waits for a server that is slow to answer', {
+    tags: 'deep',
+  }, async () => {
     const module = join(home, 'diary.mjs');
     writeFileSync(module, DIARY);
     const data = join(home, 'diary');
@@ -55,7 +57,9 @@ describe('ironfleet crash', () => {
     expect(JSON.parse(stdout).calls).toBeGreaterThan(0);
   });
 
-  test('fails if the load never connects, although the final reads would', async () => {
+  test('fails if the load never connects, although the final reads would', {
+    tags: 'deep',
+  }, async () => {
     const module = join(home, 'idle.mjs');
     writeFileSync(module, `if (process.argv.includes('duration=0')) process.exit(1);${DIARY}`);
     const args = ['--cycles', '1', '--seed', '1', '--servers', '1', '--data', join(home, 'idle')];
@@ -66,7 +70,9 @@ describe('ironfleet crash', () => {
     ]);
   });
 
-  test('reports a server that exits unexpectedly, and keeps all files', async () => {
+  test('reports a server that exits unexpectedly, and keeps all files', {
+    tags: 'deep',
+  }, async () => {
     const module = join(home, 'mortal.mjs');
     writeFileSync(module, MORTAL);
     const data = join(home, 'mortal');

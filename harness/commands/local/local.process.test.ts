@@ -106,7 +106,9 @@ describe('ironfleet local', () => {
     expect(await second.ended()).toBe(0);
   });
 
-  test('replaces servers that lost their disks, and old service files still work', async () => {
+  test('replaces servers that lost their disks, and old service files still work', {
+    tags: 'deep',
+  }, async () => {
     const local = new LocalCommand('kv', '--data', 'kv');
     const { serviceFile } = await local.waitFor({ event: 'ready' });
     const service = readServiceIdentity(join(home, String(serviceFile)));

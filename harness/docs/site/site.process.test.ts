@@ -1,3 +1,4 @@
+// @module-tag deep
 import { type ChildProcess, spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { createServer } from 'node:net';
@@ -5,7 +6,7 @@ import { createInterface } from 'node:readline';
 import { type Browser, type BrowserContextOptions, chromium, type Page } from 'playwright-core';
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import { freePorts } from '../../commands/local/ports.ts';
-import { gateOrSoak } from '../../testing/effort.ts';
+import { byTier } from '../../testing/tiers.ts';
 import { filesIn, read } from './sources.ts';
 
 const PROGRAM = 'dist/harness/docs/site/main.js';
@@ -72,7 +73,8 @@ test('on a phone no page is wider than the screen', async () => {
   };
   // The pages of modules share one layout.
   const isSampled = (path: string, index: number): boolean =>
-    !/^(?:spec|protocol|refinement|impl|harness)\//.test(path) || index % gateOrSoak(8, 1) === 0;
+    !/^(?:spec|protocol|refinement|impl|harness)\//.test(path)
+    || index % byTier({ gate: 8, soak: 1 }) === 0;
   for (const path of files.filter(isSampled)) await visit(plain, path);
   for (const path of files.filter((each) => /^(?:why|step)\//.test(each)))
     await visit(scripted, path);

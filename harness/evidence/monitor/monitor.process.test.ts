@@ -18,7 +18,7 @@ const startClients = ({ serviceFile }: TestService): ServerProcess =>
 
 const lines = (text: string): readonly string[] => text.split('\n').filter(Boolean);
 
-test('checks servers under load, across a kill and a restart', async () => {
+test('checks servers under load, across a kill and a restart', { tags: 'deep' }, async () => {
   const service = await TestService.create('IronRSLKV', join(directory, 'kv'));
   const options = (number: number) => [
     `data=${join(directory, `${number}.data`)}`,
@@ -71,7 +71,7 @@ test('reports an illegal step while the servers keep running', async () => {
   expect((await clients.stop('SIGINT')).code).toBe(0);
 });
 
-test('exits on Ctrl-C and prints its verdict', async () => {
+test('exits on Ctrl-C and prints its verdict', { tags: 'deep' }, async () => {
   const service = await TestService.create('IronLock', join(directory, 'lock'));
   await service.startAll((number) => ['hold=5', `trace=${service.traceFile(number)}`]);
   const monitor = ironfleet('monitor', service.directory);

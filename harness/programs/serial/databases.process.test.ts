@@ -85,12 +85,16 @@ test.for(['postgres', 'mariadb'])(
   },
 );
 
-test.for(['postgres', 'mariadb'])('%s: ids and times are learnt, and listed', async (kind) => {
-  const folder = backendFor("concurrent: ['POST /unique', 'POST /next']", { kind });
-  expect(await verdictIn(folder, 9)).toBe(
-    'green: \nNot compared (generated): db.tags.id, db.tags.made.',
-  );
-});
+test.for(['postgres', 'mariadb'])(
+  '%s: ids and times are learnt, and listed',
+  { tags: 'deep' },
+  async (kind) => {
+    const folder = backendFor("concurrent: ['POST /unique', 'POST /next']", { kind });
+    expect(await verdictIn(folder, 9)).toBe(
+      'green: \nNot compared (generated): db.tags.id, db.tags.made.',
+    );
+  },
+);
 
 test.for([
   [
@@ -135,7 +139,7 @@ test.for([
     1,
     /Not compared \(too large\): db.notes/,
   ],
-] as const)('the verdict on %s', async ([, requests, options, runs, verdict]) => {
+] as const)('the verdict on %s', { tags: 'deep' }, async ([, requests, options, runs, verdict]) => {
   expect(await verdictIn(backendFor(requests, options), runs)).toMatch(verdict);
 });
 
@@ -157,14 +161,16 @@ test.for(['postgres', 'mariadb'])(
   },
 );
 
-test('a crash between two statements is refused, unless they are one transaction', async () => {
+test('a crash between two statements is refused, unless they are one transaction', {
+  tags: 'deep',
+}, async () => {
   expect(await verdictIn(backendFor("concurrent: ['POST /halves']"), 10, 'crash')).toMatch(
     /insert into notes.*is killed.*Sent once without a crash.*db.notes has 1 extra row/s,
   );
   expect(await verdictIn(backendFor("concurrent: ['POST /whole']"), 14, 'crash')).toBe('green: ');
 });
 
-test('of many statements, the table shows those that conflict', async () => {
+test('of many statements, the table shows those that conflict', { tags: 'deep' }, async () => {
   const text = await verdictIn(backendFor("concurrent: ['POST /long']"), 1);
   expect(
     [/select n from/g, /update counters/g, /from tags/g].map((each) => text.match(each)?.length),

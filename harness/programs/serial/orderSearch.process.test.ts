@@ -267,7 +267,9 @@ test('a call that is repeated after a crash is a warning', async () => {
   ]);
 });
 
-test('the verdict says what was exhausted and what was cut, on any number of threads', () => {
+test('the verdict says what was exhausted and what was cut, on any number of threads', {
+  tags: 'deep',
+}, () => {
   const cwd = backendFor("concurrent: ['POST /keyed']");
   const campaign = (...args: string[]) => {
     const cli = [

@@ -69,21 +69,25 @@ test.for([
     /response: 201.*POST \/crash.*exits with code 3.*1 of 2/s,
   ],
   ["to: 'http://api:81', concurrent: ['POST /add']", 1, /api:81, which listens only on port 80/],
-] as const)('--once with %s', ([requests, status, text]) => {
+] as const)('--once with %s', { tags: 'deep' }, ([requests, status, text]) => {
   expect(campaign(requests, '--once')).toMatchObject({
     status,
     stdout: expect.stringMatching(text),
   });
 });
 
-test('a campaign in which no request succeeds ends at once, and shows why', () => {
+test('a campaign in which no request succeeds ends at once, and shows why', {
+  tags: 'deep',
+}, () => {
   const { status, stdout } = campaign("concurrent: ['POST /broken']", '--seed', '1');
   expect(status).toBe(1);
   expect(stdout).toContain(' of 2 behaviours ');
   expect(stdout).toContain(BROKEN);
 });
 
-test('a request that fails among others is shown while the campaign goes on', () => {
+test('a request that fails among others is shown while the campaign goes on', {
+  tags: 'deep',
+}, () => {
   const options = ['--seed', '1', '--runs', '10', '--jobs', '1'];
   const { status, stdout, stderr } = campaign(
     "concurrent: ['POST /add', 'POST /broken']",
@@ -94,7 +98,7 @@ test('a request that fails among others is shown while the campaign goes on', ()
   expect(stdout).toContain(BROKEN);
 });
 
-test('a server that never listens ends the campaign, with its log', () => {
+test('a server that never listens ends the campaign, with its log', { tags: 'deep' }, () => {
   const folder = backendWith(
     { 'api.js': "console.log('waiting for the broker'); setInterval(() => {}, 1000);" },
     "programs: { api: 'api.js' }, requests: { to: 'http://api', concurrent: ['POST /a'] }",

@@ -1,5 +1,5 @@
 import { afterAll, expect, test } from 'vitest';
-import { gateOrSoak } from '../../testing/effort.ts';
+import { byTier } from '../../testing/tiers.ts';
 import { openSolver } from '../smt/solver.ts';
 import { CONTROL, compareRandomProgram } from './testing/comparePrograms.ts';
 import { CORNERS, type CornerName, compareCorner } from './testing/cornerPrograms.ts';
@@ -14,7 +14,7 @@ test.each(Object.keys(CORNERS) as CornerName[])('Node’s result is possible: %s
 });
 
 test('the solver never refutes Node on random programs, and often a wrong result', async () => {
-  const programs = gateOrSoak(15, 100);
+  const programs = byTier({ gate: 15, soak: 100 });
   const seen: string[] = [];
   for (let seed = 0; seed < programs; seed++) {
     const { outcomes, disagreement } = await compareRandomProgram(seed, solver);

@@ -1,3 +1,4 @@
+// @module-tag deep
 import { readFileSync } from 'node:fs';
 import { afterAll, expect, test } from 'vitest';
 import { openSolver, type Solver, SolverError } from '../smt/solver.ts';

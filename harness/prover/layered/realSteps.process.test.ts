@@ -1,5 +1,5 @@
 import { afterAll, expect, test } from 'vitest';
-import { gateOrSoak } from '../../testing/effort.ts';
+import { byTier } from '../../testing/tiers.ts';
 import { lockSubjects } from '../services/lock.ts';
 import { rslSubjects } from '../services/rsl.ts';
 import { shtSubjects } from '../services/sht.ts';
@@ -43,7 +43,7 @@ test.each(CASES)('the workload of $subject.name has all its settings', ({ subjec
 /** The results of functions with contracts are not known exactly, so some wrong results remain possible. */
 const MAX_IMPRECISE = 0.25;
 
-test.each(gateOrSoak<readonly Case[]>(DURABLE_LOCK, CASES))(
+test.each(byTier<readonly Case[]>(DURABLE_LOCK, CASES))(
   'the formulas of $subject.name allow real steps of every action, and exclude wrong ones',
   { timeout: 1_800_000 },
   async ({ subject, workload, behaviours, disabled = [] }) => {

@@ -1,3 +1,4 @@
+// @module-tag deep
 import { afterAll, expect, test } from 'vitest';
 import inductiveRing from '../../examples/inductiveRing.ts';
 import ring from '../../examples/ring.ts';

@@ -1,3 +1,4 @@
+// @module-tag deep
 import { type AnyNode, parse } from 'acorn';
 import fc from 'fast-check';
 import { afterAll, expect, test } from 'vitest';

@@ -1,3 +1,4 @@
+// @module-tag deep
 import { describe, expect, test } from 'vitest';
 import fencing from '../../examples/fencing.ts';
 import storeTime from '../../examples/storeTime.ts';

@@ -1,3 +1,4 @@
+// @module-tag deep
 import { expect, test } from 'vitest';
 import { RIGHT, WRONG } from '../../examples/membership.ts';
 import { explore } from './engine/breadthFirst.ts';

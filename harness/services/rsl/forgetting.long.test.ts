@@ -1,3 +1,4 @@
+// @module-tag deep
 import { afterEach, describe, expect, test, vi } from 'vitest';
 import { SystemMonitor } from '../../../refinement/framework/systemMonitor.ts';
 import { RslGhost } from '../../../refinement/rsl/ghost.ts';

@@ -329,7 +329,9 @@ test('a behaviour with a new signature and an export is the same in each run', (
   expect(second.digest).toBe(first.digest);
 });
 
-test('no state survives a crash: a behaviour is the same if each process evaluates its own modules', () => {
+test('no state survives a crash: a behaviour is the same if each process evaluates its own modules', {
+  tags: 'deep',
+}, () => {
   const programs = serverPrograms('store', CHECKERS);
   const unshared = {
     ...programs,

@@ -1,9 +1,10 @@
+// @module-tag scaled
 import { expect, test } from 'vitest';
-import { gateOrSoak } from '../effort.ts';
+import { byTier } from '../tiers.ts';
 import { compareCheckers } from './compare.ts';
 import { compareVariants } from './metamorphic.ts';
 
-const MIN_DESCRIPTIONS = gateOrSoak(100, 400);
+const MIN_DESCRIPTIONS = byTier({ gate: 20, deep: 100, soak: 400 });
 
 /** Every kind of comparison must occur. */
 const OUTCOMES = [
@@ -19,9 +20,11 @@ const OUTCOMES = [
   'a campaign finds a violation of a feature reported as unchecked',
 ];
 
-test('verdicts depend neither on names nor on the kind of a table, and more options remove no violation', async () => {
+test('verdicts depend neither on names nor on the kind of a table, and more options remove no violation', {
+  tags: 'deep',
+}, async () => {
   const seen = new Set<string>();
-  for (let seed = 0; seed < gateOrSoak(90, 300); seed++) {
+  for (let seed = 0; seed < byTier({ gate: 90, soak: 300 }); seed++) {
     const { outcomes, disagreement } = await compareVariants(seed);
     expect(
       disagreement,

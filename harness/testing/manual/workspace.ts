@@ -8,6 +8,7 @@
 import { execFileSync } from 'node:child_process';
 import { mkdirSync, mkdtempSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
+import { packBuild } from '../packBuild.ts';
 import { ROOT } from '../pages.ts';
 import type { Workspace } from './shell.ts';
 
@@ -52,15 +53,7 @@ const NPX = `#!/usr/bin/env bash
 exec "node_modules/.bin/$1" "\${@:2}"
 `;
 
-/** A copy is packed, because npm would rebuild the checkout while other tests use it. */
-const PACK = `set -e
-mkdir source ironfleet
-tar -cf - -C "$CHECKOUT" --exclude=dist/docs --exclude=node_modules "$@" | tar -xf - -C source
-cd source
-npm pkg delete scripts workspaces
-PATH=\${PATH#*:} npm pack --loglevel=error --pack-destination=../ironfleet
-cd ../ironfleet
-rm -r ../source
+const UNPACK = `set -e
 tar -xzf ironfleet-*.tgz --strip-components=1
 git init --quiet && git add impl protocol
 npm ci`;
@@ -69,7 +62,7 @@ const INSTALL = `echo '{ "type": "module" }' > package.json && npm install ../ir
 
 /** Packs the package in `folder`. Returns a function that creates a project there, with or without the package. */
 export function packForExamples(folder: string): (options: { install: boolean }) => Workspace {
-  const { files, dependencies }: { files: string[]; dependencies: object } = JSON.parse(
+  const { dependencies }: { dependencies: object } = JSON.parse(
     readFileSync(join(ROOT, 'package.json'), 'utf8'),
   );
   const bin = join(folder, 'bin');
@@ -85,16 +78,12 @@ export function packForExamples(folder: string): (options: { install: boolean })
     CHECKOUT: ROOT,
     DEPENDENCIES: Object.keys(dependencies).join(' '),
   };
-  const sources = [
-    'package.json',
-    'README.md',
-    'LICENSE',
-    ...files.filter((name) => /^\w+$/.test(name)),
-  ];
-  execFileSync('bash', ['--norc', '-c', PACK, 'pack', ...sources], { cwd: folder, env });
+  const clone = join(folder, 'ironfleet');
+  packBuild(clone);
+  execFileSync('bash', ['--norc', '-c', UNPACK], { cwd: clone, env });
   return ({ install }) => {
     const project = mkdtempSync(join(folder, 'project-'));
     if (install) execFileSync('bash', ['--norc', '-c', INSTALL], { cwd: project, env });
-    return { project, clone: join(folder, 'ironfleet'), env };
+    return { project, clone, env };
   };
 }

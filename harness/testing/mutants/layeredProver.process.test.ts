@@ -6,7 +6,7 @@ import { PatchedBuild } from '../../../dist/harness/testing/mutants/patchedBuild
 import type { CornerName } from '../../prover/layered/testing/cornerPrograms.ts';
 import type { FlawName } from '../../prover/layered/testing/flawedToys.ts';
 import { openSolver } from '../../prover/smt/solver.ts';
-import { gateOrSoak } from '../effort.ts';
+import { byTier } from '../tiers.ts';
 import { applyPatch, type Edit, type Patch, patch } from './mutant.ts';
 
 /** The named test shows that the edit is unsound. */
@@ -237,7 +237,7 @@ const patchOf = ([, file, ...edit]: Mistake<string>): Patch =>
   patch(`harness/prover/${file}.ts`, ...edit);
 
 /** Each mistake reloads the prover, so the gate runs only some. */
-const STRIDE = gateOrSoak(8, 1);
+const STRIDE = byTier({ gate: 8, soak: 1 });
 const someOf = <Name>(mistakes: Readonly<Record<string, Mistake<Name>>>) =>
   Object.entries(mistakes).filter((_, index) => index % STRIDE === 0);
 

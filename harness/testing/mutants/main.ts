@@ -30,6 +30,7 @@ const OPTIONS = {
   service: { type: 'string', default: '' },
   level: { type: 'string', default: '' },
   every: { type: 'string', default: '1' },
+  sample: { type: 'boolean', default: false },
   seed: { type: 'string', default: '1' },
   seconds: { type: 'string', default: '120' },
   shrink: { type: 'string', default: '1' },
@@ -50,6 +51,7 @@ const HELP = `Runs every mutant until a boundary check kills it.
 
   --service NAME, --level protocol|impl, --only TEXT   which mutants
   --every N       only every Nth
+  --sample        only the first for each service, level and boundary
   --seed N
   --seconds N     time limit for each mutant; 120 by default
   --shrink N      seconds for shrinking each counterexample; 1 by default
@@ -80,6 +82,13 @@ Or runs the prover on the bugs and refactorings in planted/. No bug may be prove
 /** False for expected survivors, and for mutants that only the coverage check kills. */
 const isKilledByBehaviours = ({ survives, refusedBy }: Mutant): boolean =>
   survives === undefined && refusedBy !== 'coverage';
+
+const kindOf = ({ service, level, refusedBy }: Mutant): string =>
+  `${service} ${level} ${refusedBy}`;
+
+const isFirstOfKind = (mutant: Mutant, mutants: readonly Mutant[]): boolean =>
+  mutant
+  === mutants.find((other) => isKilledByBehaviours(other) && kindOf(other) === kindOf(mutant));
 
 function formatResults(results: readonly MutantResult[]): string {
   const failed = results.filter(({ complaint }) => complaint !== undefined);
@@ -136,7 +145,8 @@ async function main(): Promise<void> {
         && (values.service === '' || service === values.service)
         && (values.level === '' || level === values.level),
     )
-    .filter((_, index) => index % every === 0);
+    .filter((_, index) => index % every === 0)
+    .filter((mutant, _, others) => !values.sample || isFirstOfKind(mutant, others));
   if (selected.length === 0) throw new RangeError('there is no such mutant');
   const trial = {
     seed: numberOf('seed'),

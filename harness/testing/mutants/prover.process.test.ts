@@ -1,3 +1,4 @@
+// @module-tag deep
 import { createRequire } from 'node:module';
 import { fileURLToPath } from 'node:url';
 import { afterAll, describe, expect, test } from 'vitest';

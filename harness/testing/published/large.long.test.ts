@@ -1,3 +1,4 @@
+// @module-tag deep
 import { expect, test } from 'vitest';
 import mutex from '../../examples/mutex.ts';
 import paxosCommit from '../../examples/paxosCommit.ts';

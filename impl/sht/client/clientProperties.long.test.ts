@@ -1,7 +1,9 @@
+// @module-tag scaled
 import fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { VirtualTimers } from '../../../harness/simulation/clients/virtualTimers.ts';
 import { HOST_NAMES, RunningShtHosts } from '../../../harness/testing/sht/runningShtHosts.ts';
+import { byTier } from '../../../harness/testing/tiers.ts';
 import { RequestError } from '../../client/errors.ts';
 import { COMPATIBLE, DEFAULT } from '../parameters.ts';
 import { ShtClient } from './client.ts';
@@ -273,6 +275,6 @@ test('under any faults and moves, calls take effect once and all answers are ack
       for (const { peers } of cluster.hosts.hosts)
         expect(peers.get(CLIENT_ID)?.unacked.length ?? 0).toBe(0);
     }),
-    { numRuns: 300 },
+    { numRuns: byTier({ gate: 60, deep: 300 }) },
   );
 });

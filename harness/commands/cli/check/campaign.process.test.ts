@@ -65,6 +65,7 @@ describe('ironfleet campaign', () => {
     ['rsl', '105', '--hosts', '2', '--application', 'counter'],
   ])(
     'has the same result for the same seed of %s on any number of threads',
+    { tags: 'deep' },
     async (...testCase) => {
       const [service, runs, ...extraArgs] = testCase;
       const tallies = await Promise.all(
@@ -82,6 +83,7 @@ describe('ironfleet campaign', () => {
 
   test.each([['--compatible'], ['--hosts=1'], ['--hosts=2']])(
     'can be green with %s, which makes some coverage goals unreachable',
+    { tags: 'deep' },
     async (option) => {
       const args = [
         'campaign',
@@ -138,7 +140,9 @@ describe('ironfleet campaign', () => {
     expect(stdout).toContain('NOT GREEN: no behaviour finished in time.');
   });
 
-  test('compares real servers with a wrong protocol, and replays that', async () => {
+  test('compares real servers with a wrong protocol, and replays that', {
+    tags: 'deep',
+  }, async () => {
     const small = [
       '--hosts',
       '2',
@@ -195,7 +199,7 @@ describe('ironfleet campaign', () => {
     });
   });
 
-  test('resumes from its corpus after it was killed', async () => {
+  test('resumes from its corpus after it was killed', { tags: 'deep' }, async () => {
     const args = [
       'campaign',
       'lock',
@@ -235,7 +239,9 @@ describe('ironfleet campaign', () => {
     }
   });
 
-  test('continues after a violation with --keep-going, and finds another one', async () => {
+  test('continues after a violation with --keep-going, and finds another one', {
+    tags: 'deep',
+  }, async () => {
     writeFileSync(join(folder, 'counting.mjs'), COUNTING);
     const args = ['campaign', './counting.mjs', '--runs', '300', '--seed', '1', '--keep-going'];
     const results = await Promise.all(
@@ -257,7 +263,9 @@ describe('ironfleet campaign', () => {
     );
   });
 
-  test('runs all built-in systems if none is named, and prints a summary', async () => {
+  test('runs all built-in systems if none is named, and prints a summary', {
+    tags: 'deep',
+  }, async () => {
     const args = ['--runs', '10', '--steps', '60', '--jobs', '1', '--seed', '1'];
     const { code, stdout } = await ironfleet('campaign', ...args);
     const lines = stdout.trimEnd().split('\n');

@@ -1,8 +1,8 @@
 import { execFileSync } from 'node:child_process';
 import { existsSync, mkdirSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { setEnvironmentData } from 'node:worker_threads';
 import { expect, test } from 'vitest';
+import { skipTrial } from '../../../registry/trial.ts';
 import { fakeZ3 } from '../../../testing/fakeZ3.ts';
 import { CLI, ServerProcess } from '../../../testing/serverProcess.ts';
 import { ironfleet } from '../../../testing/servers/commandLine.ts';
@@ -35,7 +35,7 @@ writeFileSync(
 );
 
 // Skips the trial load in a thread, which needs the compiled code.
-setEnvironmentData(`ironfleet can load ${MODULE}`, true);
+skipTrial(MODULE);
 
 const ARGS = ['prove', MODULE, '--solver', 'z3', '--jobs', '1'];
 const prove = (...args: readonly string[]) => ironfleet(...ARGS, ...args);

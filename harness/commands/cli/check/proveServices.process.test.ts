@@ -4,6 +4,7 @@ import { expect, test } from 'vitest';
 import { fakeZ3 } from '../../../testing/fakeZ3.ts';
 import { ironfleet } from '../../../testing/serverProcess.ts';
 import { testFolder } from '../../../testing/testFolder.ts';
+import { byTier } from '../../../testing/tiers.ts';
 
 const folder = testFolder();
 
@@ -23,8 +24,9 @@ test('the lock is proved in all modes, and the verdict states its claim', async 
 test.each([
   ['rsl', /With fixed replicas: all \d+ actions.*With changing members: all \d+ actions/s],
   ['sht', /all \d+ actions, and restarts/],
-])('%s is proved', { timeout: 1_200_000 }, async (name, scope) => {
-  const { code, stdout } = await prove(name);
+])('%s is proved', { tags: 'scaled', timeout: 1_200_000 }, async (name, scope) => {
+  // The default solver takes half as long again.
+  const { code, stdout } = await prove(name, ...byTier({ gate: ['--solver', 'z3'], deep: [] }));
   expect(stdout).toMatch(new RegExp(`\\nPROVED: ${name}, .*any number of hosts\\.\\n$`));
   expect(stdout).toMatch(scope);
   expect(stdout).toMatch(/Assumptions:.*does not read.*Only tested.*the implementation/s);

@@ -98,7 +98,9 @@ test('replaying a failure whose module is missing suggests --system', async () =
   expect(stderr).toContain('is not in gone.mjs any more; give its module: --system ./ring.ts');
 });
 
-test('a program that calls defineServer starts no server while it is checked', async () => {
+test('a program that calls defineServer starts no server while it is checked', {
+  tags: 'deep',
+}, async () => {
   write(
     'echo.ts',
     `import { defineServer, type Service } from 'ironfleet';
@@ -133,6 +135,7 @@ test.each([
   ],
 ])(
   'a system that uses %s fails the determinism check, with a hint',
+  { tags: 'deep' },
   async (name, condition, hint) => {
     const pass = `if (${condition}) update({ round: state.round + 1 });`;
     const file = `${name.replace(' ', '')}.mjs`;
@@ -154,7 +157,9 @@ test.each([
   },
 );
 
-test('an error in a system description is a usage error, not an internal error', async () => {
+test('an error in a system description is a usage error, not an internal error', {
+  tags: 'deep',
+}, async () => {
   const clients = `clients: {
     request: () => { throw new Error('no request'); },
     answers: () => true,
@@ -174,7 +179,9 @@ test('an error in a system description is a usage error, not an internal error',
   }
 });
 
-describe.concurrent('a module without a usable system is rejected in one line', () => {
+describe.concurrent('a module without a usable system is rejected in one line', {
+  tags: 'deep',
+}, () => {
   test.each([
     ['missing.ts', undefined, 'There is no file missing.ts; give a module that exports a system'],
     ['folder.ts', '', 'folder.ts is a folder; give the module in it that exports a system'],

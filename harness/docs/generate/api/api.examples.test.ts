@@ -1,3 +1,4 @@
+// @module-tag deep
 /** Compiles the examples in doc comments against the built package, and runs the complete ones against real servers. */
 import { execFile } from 'node:child_process';
 import { copyFileSync, mkdirSync, symlinkSync, writeFileSync } from 'node:fs';

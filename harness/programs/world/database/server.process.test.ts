@@ -146,7 +146,9 @@ test('the violation names a host outside the simulation that a program tried to 
 
 const INFINITE_LOOP = 'do $$ begin loop end loop; end $$';
 
-test('a statement that never finishes is a violation, and the next behaviour still runs', () => {
+test('a statement that never finishes is a violation, and the next behaviour still runs', {
+  tags: 'deep',
+}, () => {
   const { refusal } = execute('postgres', [`0 ${INFINITE_LOOP}`]);
   expect(refusal?.clause).toBe('db finishes what it executes');
   expect(refusal?.message).toContain(`It was executing: ${INFINITE_LOOP}`);
@@ -220,7 +222,9 @@ const KEEP_RANDOMISATION = `
       || execv(argv[1], argv + 1);
   }`;
 
-test('behaviours are identical in another process, even with address randomisation on', async () => {
+test('behaviours are identical in another process, even with address randomisation on', {
+  tags: 'deep',
+}, async () => {
   const folder = projectWith({
     'wrapper.c': KEEP_RANDOMISATION,
     'main.js': `import { digestsOf } from '${ROOT}/dist/harness/testing/durability/digests.js';

@@ -1,3 +1,4 @@
+// @module-tag deep
 import { describe, expect, test } from 'vitest';
 import { type Action, unchanged } from '../../../../protocol/framework/action.ts';
 import type { Message } from '../../../../protocol/rsl/messages.ts';

@@ -1,3 +1,4 @@
+// @module-tag deep
 import { describe, expect, test } from 'vitest';
 import type { Message, Vote } from '../../../../protocol/rsl/messages.ts';
 import type { Replica } from '../../../../protocol/rsl/replica.ts';

@@ -1,3 +1,4 @@
+// @module-tag deep
 import { describe, expect, test } from 'vitest';
 import { rsl } from '../../../../protocol/rsl/rsl.ts';
 import { RESTART } from '../../../../refinement/framework/systemRefinement.ts';

@@ -1,3 +1,4 @@
+// @module-tag deep
 import { describe, expect, test } from 'vitest';
 import type { Replica } from '../../../../protocol/rsl/replica.ts';
 import { explore } from '../../../search/explorer/engine/breadthFirst.ts';

@@ -1,3 +1,4 @@
+// @module-tag deep
 import { describe, expect, test } from 'vitest';
 import { type Exploration, explore } from '../../../search/explorer/engine/breadthFirst.ts';
 import { textbookModel } from '../../../search/explorer/hosts/textbookModel.ts';

@@ -1,3 +1,4 @@
+// @module-tag deep
 import { describe, expect, test } from 'vitest';
 import { RESTART } from '../../../../refinement/framework/systemRefinement.ts';
 import { exploreInstance, hasCounterexample } from '../../../search/explorer/exploreInstance.ts';

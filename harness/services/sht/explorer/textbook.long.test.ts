@@ -1,3 +1,4 @@
+// @module-tag deep
 import { expect, test } from 'vitest';
 import type { Host } from '../../../../protocol/sht/host.ts';
 import type { Key, Value } from '../../../../protocol/sht/keys.ts';

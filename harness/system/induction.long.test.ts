@@ -1,3 +1,4 @@
+// @module-tag deep
 import { expect, test } from 'vitest';
 import inductive from '../examples/inductiveRing.ts';
 import ring from '../examples/ring.ts';

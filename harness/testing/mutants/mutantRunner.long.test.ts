@@ -1,3 +1,4 @@
+// @module-tag deep
 import { afterAll, expect, test } from 'vitest';
 // Mutants are patched into the compiled project, so import the runner from there.
 import { MutantRunner } from '../../../dist/harness/testing/mutants/mutantRunner.js';

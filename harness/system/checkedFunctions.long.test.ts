@@ -39,7 +39,7 @@ test('valid functions pass', () => {
 
 describe('an invalid result of `clients.request` is reported:', () => {
   test.each([
-    ['it throws', () => null.x, /it throws TypeError: .*, at .*checkedFunctions.test.ts:\d+/],
+    ['it throws', () => null.x, /it throws TypeError: .*, at .*checkedFunctions.long.test.ts:\d+/],
     ['`async`', async () => null.x, 'it returns a promise, but must be synchronous'],
     ['nothing', () => {}, 'it returns nothing, which has no `type`'],
     ['no such type', () => ({ type: 'gte' }), 'it returns `gte`, and `messages` has only get, got'],

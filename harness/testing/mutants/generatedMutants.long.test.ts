@@ -1,3 +1,4 @@
+// @module-tag deep
 import { readdirSync, readFileSync } from 'node:fs';
 import { parseAst } from 'vite';
 import { describe, expect, test } from 'vitest';

@@ -1,3 +1,4 @@
+// @module-tag deep
 import { describe, expect, test } from 'vitest';
 import chain from '../examples/chain.ts';
 import crdt from '../examples/crdt.ts';

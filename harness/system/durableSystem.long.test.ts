@@ -79,7 +79,7 @@ describe('a violation is reported for', () => {
       }
     }
     expect(violationOf((context) => new ThrowingVoter(context))?.message).toMatch(
-      /`receive` throws RangeError: too high, at .*durableSystem.test.ts:\d+/,
+      /`receive` throws RangeError: too high, at .*durableSystem.long.test.ts:\d+/,
     );
   });
 

@@ -1,0 +1,51 @@
+/**
+ * # The tiers of tests
+ *
+ * A test belongs to the gate unless it has the tag `deep`. One with the tag `scaled` runs in both tiers, and chooses its
+ * size with {@link byTier}. `.ci/run` names the tier in `TEST_TIER`. Without that, all tests run in the gate's sizes.
+ */
+
+const TIERS = ['gate', 'deep', 'soak'] as const;
+export type Tier = (typeof TIERS)[number];
+
+function currentTier(): Tier {
+  const name = process.env['TEST_TIER'] ?? 'gate';
+  const tier = TIERS.find((each) => each === name);
+  if (tier === undefined)
+    throw new RangeError(`TEST_TIER must be one of ${TIERS.join(', ')}, not "${name}"`);
+  return tier;
+}
+
+export const TIER = currentTier();
+
+/** A tier without a size has that of the one before it. */
+export function byTier<Size>(sizes: { gate: Size; deep?: Size; soak?: Size }): Size {
+  const { gate, deep = gate, soak = deep } = sizes;
+  return { gate, deep, soak }[TIER];
+}
+
+/** False if a file has no test of the tier, so that it need not be loaded. */
+export function hasTestsOf(tier: Tier, source: string): boolean {
+  if (tier === 'gate') return !/@module-tag deep\b/.test(source);
+  return (tier === 'deep' ? /@module-tag|\btags: .*'(?:deep|scaled)'/ : /\bsoak: /).test(source);
+}
+
+/** In seconds of a 2 GHz processor, with child processes. */
+const DEFAULT_BUDGET = byTier({ gate: 30, deep: 90 });
+
+/** The files that need more. They start first, so that no core waits for one at the end. */
+export const BUDGETS: Readonly<Record<string, { readonly gate?: number; readonly deep?: number }>> =
+  {
+    'harness/commands/cli/check/proveServices.process.test.ts': { gate: 200, deep: 300 },
+    'harness/commands/cli/check/campaign.process.test.ts': { gate: 45, deep: 160 },
+    'harness/commands/cli/package.process.test.ts': { gate: 60, deep: 240 },
+    'harness/commands/crash/crash.process.test.ts': { gate: 60 },
+    'harness/docs/manual.examples.test.ts': { gate: 100, deep: 600 },
+    'harness/docs/site/site.process.test.ts': { deep: 270 },
+    'harness/prover/proof/induction.process.test.ts': { deep: 150 },
+    'harness/services/servers/campaign.process.test.ts': { gate: 110 },
+    'harness/testing/published/large.long.test.ts': { deep: 120 },
+  };
+
+export const budgetOf = (file: string): number =>
+  BUDGETS[file]?.[TIER === 'gate' ? 'gate' : 'deep'] ?? DEFAULT_BUDGET;
