@@ -1,3 +1,4 @@
+// @module-tag deep
 import { fc, test } from '@fast-check/vitest';
 import { describe, expect } from 'vitest';
 import { behavioursOf, protocolBehavioursOf } from '../search/campaign/behaviour/behaviour.ts';

@@ -1,3 +1,4 @@
+// @module-tag deep
 import { statSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { pathToFileURL } from 'node:url';

@@ -1,3 +1,4 @@
+// @module-tag deep
 import { describe, expect, test } from 'vitest';
 import lease from '../examples/lease.ts';
 import { exploreInstance } from '../search/explorer/exploreInstance.ts';

@@ -11,6 +11,7 @@ import { RedisServer } from '../../harness/testing/servers/redisServer.ts';
 import { selfSignedFile } from '../../harness/testing/servers/selfSigned.ts';
 import { type ServiceType, TestService } from '../../harness/testing/servers/testService.ts';
 import { testFolder } from '../../harness/testing/testFolder.ts';
+import { byTier } from '../../harness/testing/tiers.ts';
 import { KvClient } from '../rsl/client/keyValueClient.ts';
 import { StoreClient } from '../store/client/storeClient.ts';
 import { StoreUsers } from '../store/users.ts';
@@ -82,7 +83,7 @@ describe('the key-value store', () => {
 });
 
 describe('the store', () => {
-  test('replies like Redis to random commands', async () => {
+  test('replies like Redis to random commands', { tags: 'scaled' }, async () => {
     const { ports } = await serve('IronRSLStore');
     const redis = await RedisServer.start();
     const keys = ['a', 'b', 'c'];
@@ -118,7 +119,7 @@ describe('the store', () => {
         );
         expect(ours).toEqual(theirs);
       }),
-      { numRuns: 50 },
+      { numRuns: byTier({ gate: 10, deep: 50 }) },
     );
     const ourClient = connect(ports[1]);
     const names = ((await ourClient.command()) as unknown[][]).map(([name]) => `${name}`);
@@ -163,7 +164,7 @@ describe('the store', () => {
     await expect(ann.get('secret/a')).rejects.toThrow(/^NOPERM/);
   });
 
-  test('supports SCAN, large requests and large replies', async () => {
+  test('supports SCAN, large requests and large replies', { tags: 'deep' }, async () => {
     const { ports } = await serve('IronRSLStore');
     const client = connect(ports[2]);
     const keys = Array.from(

@@ -84,7 +84,7 @@ const fillTable: Fill = async (serviceFile, count, value) => {
 test.each<[ServiceType, Fill, number]>([
   ['IronRSLStore', fillStore, 3],
   ['IronSHT', fillTable, 1],
-])('each server reports a full store of type %s', async (type, fill, count) => {
+])('each server reports a full store of type %s', { tags: 'deep' }, async (type, fill, count) => {
   const { service, servers, fetchAll, sum } = await startAll(type, ['storebytes=100000']);
   await fill(service.serviceFile, 120, new Uint8Array(1_000));
   const warning = /The store rejects writes/;
@@ -98,7 +98,7 @@ test.each<[ServiceType, Fill, number]>([
   expect(writesRefused).toBeGreaterThan(10);
 });
 
-test('the dashboard uses only existing metrics', async () => {
+test('the dashboard uses only existing metrics', { tags: 'deep' }, async () => {
   const replicas = await startAll('IronRSLKV');
   const hosts = await startAll('IronSHT');
   const exported = [

@@ -145,7 +145,9 @@ describe('a backup without users', () => {
     killServers();
   });
 
-  test('gets a higher revision at each restore, even with the same service file, but not at a restart', async () => {
+  test('gets a higher revision at each restore, even with the same service file, but not at a restart', {
+    tags: 'deep',
+  }, async () => {
     const service = await create('again', { useSsl: false });
     let server = await start(service, 1, [`restore=${backup}`]);
     const store = await connect(service);
@@ -167,7 +169,9 @@ describe('a backup without users', () => {
     }
   });
 
-  test('gets the same revisions on replicas that start later with different clocks', async () => {
+  test('gets the same revisions on replicas that start later with different clocks', {
+    tags: 'deep',
+  }, async () => {
     const service = await create('three', { count: 3, useSsl: false });
     const startAhead = (number) =>
       start(service, number, [`restore=${backup}`], clockAhead(number * 3_600_000));

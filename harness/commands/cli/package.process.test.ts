@@ -298,7 +298,7 @@ describe('the packed package', () => {
     expect(stderr).toContain('TypeError: A service class must have a static serviceName');
   });
 
-  test("runs the manual's example as a replicated service", async () => {
+  test("runs the manual's example as a replicated service", { tags: 'deep' }, async () => {
     const addresses = (await freePorts(3)).map(
       (port, index) => `addr${index + 1}=127.0.0.1 port${index + 1}=${port}`,
     );

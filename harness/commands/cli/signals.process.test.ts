@@ -36,7 +36,9 @@ const lastLine = (file: string): string =>
   readFileSync(file, 'utf8').trimEnd().split('\n').pop() ?? '';
 
 describe.skipIf(!hasTerminals)('a server in a terminal', () => {
-  test('keeps serving while the terminal is stopped, and reports dropped lines', async () => {
+  test('keeps serving while the terminal is stopped, and reports dropped lines', {
+    tags: 'deep',
+  }, async () => {
     const trace = join(directory, 'stopped.trace');
     const terminal = new Terminal([process.execPath, ...serverCommand(trace)]);
     await terminal.waitForOutput('I hold the lock!');
@@ -50,7 +52,7 @@ describe.skipIf(!hasTerminals)('a server in a terminal', () => {
     expect(terminal.output).toContain('[[EXIT]]');
   });
 
-  test('exits on SIGTERM while the terminal is stopped', async () => {
+  test('exits on SIGTERM while the terminal is stopped', { tags: 'deep' }, async () => {
     const trace = join(directory, 'ended.trace');
     const terminal = new Terminal([process.execPath, ...serverCommand(trace)]);
     await terminal.waitForOutput('I hold the lock!');
@@ -95,7 +97,7 @@ describe('an interrupted long-running command', () => {
     },
   );
 
-  test('prints its progress if it has no report', async () => {
+  test('prints its progress if it has no report', { tags: 'deep' }, async () => {
     const child = new ServerProcess([CLI, 'induction', 'rsl', '--states', '1000000']);
     await until(() => child.stderr.includes(' steps'));
     const { code, stderr } = await child.stop();

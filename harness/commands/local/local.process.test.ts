@@ -134,7 +134,9 @@ describe('ironfleet local', () => {
     expect(await local.ended()).toBe(0);
   });
 
-  test('runs a user-defined service, and reports why a server exited', async () => {
+  test('runs a user-defined service, and reports why a server exited', {
+    tags: 'deep',
+  }, async () => {
     writeFileSync(join(home, 'fragile.mjs'), FRAGILE);
     const local = new LocalCommand('./fragile.mjs', '--servers', '1');
     const { serviceFile } = await local.waitFor({ event: 'ready' });

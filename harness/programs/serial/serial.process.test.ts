@@ -171,7 +171,7 @@ test.for([
   expect(await verdictOf(requests)).toMatch(verdict);
 });
 
-test('a race is shrunk to two requests, and replayed', () => {
+test('a race is shrunk to two requests, and replayed', { tags: 'deep' }, () => {
   const requests = "requests: { to: 'http://api', concurrent: ['POST /signup', 'GET /balance'] }";
   const cwd = folderFor(SERVER, requests);
   const ironfleet = (...args: string[]) =>

@@ -43,7 +43,7 @@ test.each(CASES)('the workload of $subject.name has all its settings', ({ subjec
 /** The results of functions with contracts are not known exactly, so some wrong results remain possible. */
 const MAX_IMPRECISE = 0.25;
 
-test.each(byTier<readonly Case[]>(DURABLE_LOCK, CASES))(
+test.each(byTier({ gate: DURABLE_LOCK, soak: CASES }))(
   'the formulas of $subject.name allow real steps of every action, and exclude wrong ones',
   { timeout: 1_800_000 },
   async ({ subject, workload, behaviours, disabled = [] }) => {

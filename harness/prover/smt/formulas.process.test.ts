@@ -1,3 +1,4 @@
+// @module-tag deep
 /** Random formulas are built twice: as terms, and as JavaScript functions that compute their meaning naively. */
 import fc from 'fast-check';
 import { expect, onTestFinished, test } from 'vitest';

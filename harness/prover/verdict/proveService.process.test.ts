@@ -1,3 +1,4 @@
+// @module-tag deep
 import { expect, test } from 'vitest';
 import type { PacketInput } from '../../../protocol/framework/action.ts';
 import { accept, type Host, type Message } from '../../../protocol/lock/host.ts';

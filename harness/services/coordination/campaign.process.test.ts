@@ -1,3 +1,4 @@
+// @module-tag deep
 import { fileURLToPath } from 'node:url';
 import { expect, test } from 'vitest';
 import { PatchedBuild } from '../../../dist/harness/testing/mutants/patchedBuild.js';
@@ -10,7 +11,7 @@ import { coordinationPrograms } from './campaign.ts';
 import { SHARED } from './machines.ts';
 import { randomLockScenario, randomScenario, randomSessionScenario } from './scenario.ts';
 
-test('a behaviour does not depend on those that used its modules before', { tags: 'deep' }, () => {
+test('a behaviour does not depend on those that used its modules before', () => {
   const programs = coordinationPrograms();
   const digestOf = (seed) => {
     const scenario = (seed > 2 ? randomSessionScenario : randomLockScenario)(new Random(seed));
@@ -31,7 +32,7 @@ test.for([
     'the leader ticks only once a second',
     /promptly[\s\S]*last sent .* to server\d[\s\S]*server\d at .*: becomes the leader/,
   ],
-])('random behaviours detect the bug: %s', { tags: 'deep' }, ([name, expected]) =>
+])('random behaviours detect the bug: %s', ([name, expected]) =>
   SERVER.with([STORE_BUGS[name]], async (url) => {
     const programs = coordinationPrograms({ server: fileURLToPath(url) });
     let violation: Error | undefined;
@@ -88,9 +89,7 @@ test('a lock whose key expires early is explained, and the steps cited are cause
   });
 });
 
-test('long lives detect a former leader that keeps the clock of its last term', {
-  tags: 'deep',
-}, () => {
+test('long lives detect a former leader that keeps the clock of its last term', () => {
   const patch = {
     file: 'impl/store/timekeeper.ts',
     find: 'if (!leads) this.#clock = undefined;',

@@ -103,15 +103,14 @@ function violationOf({ seed = 1, ...behaviour }, mainModules) {
 const violationWithPatch = (patch, behaviour) =>
   withPatchedServers([patch], (modules) => violationOf(behaviour, modules));
 
-test.for(Object.entries(SERVER_BUGS))(
-  'reports a violation with the bug, and none without it: %s',
-  async ([name, patch]) => {
-    expect(violationOf(REPRODUCTIONS[name])).toBeUndefined();
-    expect(await violationWithPatch(patch, REPRODUCTIONS[name])).toMatch(
-      REPRODUCTIONS[name].expected,
-    );
-  },
-);
+test.for(Object.keys(SERVER_BUGS))('the servers do not have the bug: %s', (name) => {
+  expect(violationOf(REPRODUCTIONS[name])).toBeUndefined();
+});
+
+test.for(Object.keys(SERVER_BUGS))('reports the bug: %s', { tags: 'deep' }, async (name) => {
+  const behaviour = REPRODUCTIONS[name];
+  expect(await violationWithPatch(SERVER_BUGS[name], behaviour)).toMatch(behaviour.expected);
+});
 
 test('a write that is sent again to the new owner of its key is detected', async () => {
   const patch = {
@@ -190,9 +189,13 @@ test('times to live, a watch and a lock survive a leader change without a violat
   expect(violationOf(TIMED)).toBeUndefined();
 });
 
-test.for(Object.entries(STORE_BUGS))('detects the bug: %s', async ([name, patch]) => {
-  expect(await violationWithPatch(patch, TIMED)).toMatch(EXPECTED_VIOLATIONS[name]);
-});
+test.for(Object.entries(STORE_BUGS))(
+  'detects the bug: %s',
+  { tags: 'deep' },
+  async ([name, patch]) => {
+    expect(await violationWithPatch(patch, TIMED)).toMatch(EXPECTED_VIOLATIONS[name]);
+  },
+);
 
 /** The leader is killed at its first answer, and recovers from a snapshot. Then the operator makes backups. */
 const SMALL = {
@@ -230,7 +233,7 @@ test.for([
   ['a restored store does not index its keys', /rebuilt from its snapshot[\s\S]*The replies to/],
   ['backup does not flush its folder', /survive a power cut[\s\S]*its folder was not flushed/],
   ['backup --keep deletes the backups of other servers', /backup --keep deletes exactly/],
-])('detects the bug: %s', async ([name, expected]) => {
+])('detects the bug: %s', { tags: 'deep' }, async ([name, expected]) => {
   expect(await violationWithPatch(RARE_BUGS[name], SMALL)).toMatch(expected);
 });
 
@@ -267,7 +270,7 @@ test.for([
     replace: 'inGroups([...executor.replyCache],',
     expected: /a host that is rebuilt[\s\S]*differ in the reply cache/,
   },
-])('detects the bug: $bug', async ({ expected, ...patch }) => {
+])('detects the bug: $bug', { tags: 'deep' }, async ({ expected, ...patch }) => {
   expect(await violationWithPatch(patch, TRANSFER)).toMatch(expected);
 });
 
@@ -314,7 +317,9 @@ test.for([
   });
 });
 
-test('a behaviour with a new signature and an export is the same in each run', () => {
+test('a behaviour with a new signature and an export is the same in each run', {
+  tags: 'deep',
+}, () => {
   const config = scenario.parse({
     latency: 1,
     healsAt: 500,

@@ -1,3 +1,4 @@
+// @module-tag deep
 import { expect, test } from 'vitest';
 import { runBatch } from '../../search/campaign/batch.ts';
 import { neverHappened } from '../../search/campaign/coverage/coverage.ts';

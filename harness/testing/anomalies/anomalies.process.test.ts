@@ -1,3 +1,4 @@
+// @module-tag deep
 import { expect, test } from 'vitest';
 import { ANOMALIES } from './systems.ts';
 import { countStatements, runTrial } from './trial.ts';

@@ -6,8 +6,7 @@ import { compareVariants } from './metamorphic.ts';
 
 const MIN_DESCRIPTIONS = byTier({ gate: 20, deep: 100, soak: 400 });
 
-/** Every kind of comparison must occur. */
-const OUTCOMES = [
+const ALL_OUTCOMES = [
   'holds',
   'violated',
   'impure',
@@ -19,6 +18,9 @@ const OUTCOMES = [
   'a campaign finds a violation of liveness',
   'a campaign finds a violation of a feature reported as unchecked',
 ];
+
+/** The kinds of comparison that must occur. */
+const OUTCOMES = byTier({ gate: ['holds', 'violated'], deep: ALL_OUTCOMES });
 
 test('verdicts depend neither on names nor on the kind of a table, and more options remove no violation', {
   tags: 'deep',

@@ -65,7 +65,10 @@ export const acceptors: RslInvariants = {
     everyAcceptor(({ replica, operation, vote }, ghost) =>
       forAll(votesBy(ghost, replica, operation), (cast) =>
         vote === undefined
-          ? clause('a vote that was cast is kept', mismatch(`the acceptor's vote for operation ${operation}`, cast, vote))
+          ? clause(
+              'a vote that was cast is kept',
+              mismatch(`the acceptor's vote for operation ${operation}`, cast, vote),
+            )
           : (clause('a vote is replaced only by a higher one', atMost(cast.ballot, vote.ballot))
             ?? clause(
               'a vote keeps its value',
@@ -112,10 +115,15 @@ export const acceptors: RslInvariants = {
    */
   R10: everyVoteBelowPromise((vote, reported, operation) =>
     reported === undefined
-      ? clause('a promise reports every vote in a lower ballot', misreported(operation, vote, reported))
+      ? clause(
+          'a promise reports every vote in a lower ballot',
+          misreported(operation, vote, reported),
+        )
       : clause(
           'the reported vote is the highest',
-          below(vote.ballot, reported.ballot) || sameVote(vote, reported) || misreported(operation, vote, reported),
+          below(vote.ballot, reported.ballot)
+            || sameVote(vote, reported)
+            || misreported(operation, vote, reported),
         ),
   ),
 

@@ -1,3 +1,4 @@
+// @module-tag deep
 import { expect, test } from 'vitest';
 import { ironfleet } from '../../../testing/serverProcess.ts';
 

@@ -33,7 +33,7 @@ test.each([
   expect(code).toBe(0);
 });
 
-test('a fixed mode is proved alone, as JSON and as files', async () => {
+test('a fixed mode is proved alone, as JSON and as files', { tags: 'deep' }, async () => {
   const smt = join(folder, 'smt');
   const options = ['--hosts', '2,3', '--solver', 'z3', '--seed', '7', '--smt', smt, '--json'];
   const { code, stdout } = await prove('lock', '--compatible', ...options);
@@ -53,7 +53,9 @@ test('a fixed mode is proved alone, as JSON and as files', async () => {
   expect(code).toBe(0);
 });
 
-test('a solver that gives up leaves the proof undecided, whatever its seed', async () => {
+test('a solver that gives up leaves the proof undecided, whatever its seed', {
+  tags: 'deep',
+}, async () => {
   const log = join(folder, 'scripts');
   const solver = fakeZ3(folder, `cat >> ${log}; echo 'unknown (:reason-unknown "")'`);
   const { code, stdout } = await prove('lock', '--solver', solver, '--seed', '7');

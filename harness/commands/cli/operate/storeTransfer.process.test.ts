@@ -242,7 +242,9 @@ test('an earlier export leaves the current holder of a lock', async () => {
   expect(await store.ttl('l/report')).toBeGreaterThan(9 * DAY);
 });
 
-test('exports more keys than its heap holds, and leaves no temporary file', async () => {
+test('exports more keys than its heap holds, and leaves no temporary file', {
+  tags: 'deep',
+}, async () => {
   const store = await StoreClient.connect(open.serviceFile);
   onTestFinished(() => store.close());
   const entries = Array.from({ length: 150_000 }, (_, index) => ({

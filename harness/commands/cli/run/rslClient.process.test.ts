@@ -97,7 +97,7 @@ describe('a client of a key-value store over TLS', () => {
     );
   });
 
-  test('supports quiet=, rate= and together=', async () => {
+  test('supports quiet=, rate= and together=', { tags: 'deep' }, async () => {
     await keyValue.startAll();
     const load = ['nthreads=20', 'rate=200', 'valuesize=1000'];
     const options = ['quiet=true', 'duration=1', 'sleep=0', 'together=true', ...load];
@@ -108,7 +108,7 @@ describe('a client of a key-value store over TLS', () => {
     expect(stdout).toMatch(/^Summary: 1\.\d s of requests by 20 clients, 200 a second;/m);
   });
 
-  test('warns if the duration ends before the first request', async () => {
+  test('warns if the duration ends before the first request', { tags: 'deep' }, async () => {
     await keyValue.startAll();
     const options = ['duration=1', 'together=true'];
     const { code, stderr } = await ironfleet('rsl-kv-client', keyValue.serviceFile, ...options);

@@ -88,7 +88,9 @@ describe('a client of the hash table', () => {
     },
   );
 
-  test('needs an administrator key to move a range, if the service has administrators', async () => {
+  test('needs an administrator key to move a range, if the service has administrators', {
+    tags: 'deep',
+  }, async () => {
     await withAdmins.startAll();
     const args = [withAdmins.serviceFile, 'workload=f', 'sleep=0'];
     const rejected = await ironfleet('sht-client', ...args);

@@ -1,3 +1,4 @@
+// @module-tag deep
 import { type Browser, chromium, type Page } from 'playwright-core';
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import { browserBundle } from '../../../testing/browserBundle.ts';

@@ -157,6 +157,7 @@ test('a statement that never finishes is a violation, and the next behaviour sti
 
 test.for(['SIGINT', 'SIGKILL'] as const)(
   '%s during a statement leaves no processes or files behind',
+  { tags: 'deep' },
   async (signal) => {
     const TMPDIR = mkdtempSync(join(tmpdir(), 'ironfleet-test-'));
     chmodSync(TMPDIR, 0o755);

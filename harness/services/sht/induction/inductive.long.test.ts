@@ -1,3 +1,4 @@
+// @module-tag deep
 import { describe, expect, test } from 'vitest';
 import { mutationsNamed } from '../../../search/campaign/generation/mutation.ts';
 import { type Claim, fullClaim, Induction } from '../../../search/induction/induction.ts';
