@@ -5,7 +5,7 @@
  * longer campaign excludes this warm-up.
  */
 
-const WARM_UP_SECONDS = 10;
+export const WARM_UP_SECONDS = 10;
 
 export interface CampaignSpeed {
   readonly seconds: number;

@@ -28,11 +28,12 @@ async function run({ failing = [], maxBatches = 99, keepGoing = false } = {}) {
     options: {},
     seed: 1,
     runs: 2,
+    usualRuns: 20,
     batch: 1,
     jobs: 1,
     keepGoing,
   };
-  const other = { ...own, service: 'other', runs: 4 };
+  const other = { ...own, service: 'other', runs: 4, usualRuns: 40 };
   const part = decisivePart(
     own,
     await runInTurns(own, other, { runnerFor, signal: interrupt.signal }),
@@ -40,7 +41,7 @@ async function run({ failing = [], maxBatches = 99, keepGoing = false } = {}) {
   return { ...part, order: order.join(' '), verdict: verdictOf(part.request, part.result) };
 }
 
-test('batches alternate, and a note counts those of the companion', async () => {
+test('batches alternate in proportion, and a note counts those of the companion', async () => {
   expect(await run()).toMatchObject({
     order: 'other own other own other other',
     verdict: 'green',

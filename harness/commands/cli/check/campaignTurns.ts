@@ -21,7 +21,6 @@ import type {
   BatchStopSignals,
 } from '../../../search/campaign/threads/batchRunner.ts';
 import { BatchThreads } from '../../../search/campaign/threads/batchThreads.ts';
-import { Semaphore } from '../../../search/campaign/threads/semaphore.ts';
 
 export interface Companion {
   readonly service: AnyCampaignService;
@@ -37,17 +36,48 @@ export interface CombinedResult extends CampaignResult {
   readonly companion?: Part;
 }
 
-/** Makes each batch wait for a free core. */
-const onCores = (cores: Semaphore, runner: BatchRunner, stop: BatchStopSignals): BatchRunner => ({
-  atOnce: runner.atOnce,
-  threads: runner.threads,
-  run: (...args) =>
-    cores.run(async () =>
-      stop.search.aborted ? { tally: emptyTally(), failure: undefined } : runner.run(...args),
-    ),
-  progress: () => runner.progress(),
-  close: () => runner.close(),
-});
+/** Gives each free core to the campaign that has started the smaller share of its default length. */
+class Cores {
+  #free: number;
+  readonly #waiting: { readonly share: number; start(): void }[] = [];
+
+  constructor(count: number) {
+    this.#free = count;
+  }
+
+  /** Wraps a runner, so that its batches wait for a core. */
+  schedule(runner: BatchRunner, defaultRuns: number, stop: BatchStopSignals): BatchRunner {
+    let runs = 0;
+    return {
+      atOnce: runner.atOnce,
+      threads: runner.threads,
+      run: async (job, onInterim) => {
+        const share = runs / defaultRuns;
+        runs += job.runs;
+        this.#dispatchSoon();
+        await new Promise<void>((start) => this.#waiting.push({ share, start }));
+        try {
+          if (stop.search.aborted) return { tally: emptyTally(), failure: undefined };
+          return await runner.run(job, onInterim);
+        } finally {
+          this.#free++;
+          this.#dispatchSoon();
+        }
+      },
+      progress: () => runner.progress(),
+      close: () => runner.close(),
+    };
+  }
+
+  /** The delay lets both campaigns submit their next batch. */
+  #dispatchSoon(): void {
+    setImmediate(() => {
+      const next = this.#waiting.sort((a, b) => a.share - b.share).splice(0, this.#free);
+      this.#free -= next.length;
+      for (const { start } of next) start();
+    });
+  }
+}
 
 /** A violation in one campaign stops the other, unless they keep going. Progress is that of `request`. */
 export async function runInTurns(
@@ -56,7 +86,7 @@ export async function runInTurns(
   { signal, onProgress, onInterim, onFailure, runnerFor }: CampaignHooks,
 ): Promise<CombinedResult> {
   const { jobs = availableParallelism(), keepGoing } = request;
-  const cores = new Semaphore(jobs);
+  const cores = new Cores(jobs);
   const stopOwn = new AbortController();
   const stopCompanion = new AbortController();
   const stopBoth = (): void => {
@@ -65,26 +95,31 @@ export async function runInTurns(
   };
   if (signal?.aborted) stopBoth();
   signal?.addEventListener('abort', stopBoth);
-  const hooksFor = (own: AbortController, other: AbortController): CampaignHooks => ({
+  const hooksFor = (
+    { usualRuns = 1 }: CampaignRequest,
+    own: AbortController,
+    other: AbortController,
+  ): CampaignHooks => ({
     signal: own.signal,
     onFailure,
     onInterim(failure) {
       if (!keepGoing && !own.signal.aborted) other.abort();
       onInterim?.(failure);
     },
-    runnerFor: (stop) => onCores(cores, runnerFor?.(stop) ?? new BatchThreads(jobs, stop), stop),
+    runnerFor: (stop) =>
+      cores.schedule(runnerFor?.(stop) ?? new BatchThreads(jobs, stop), usualRuns, stop),
   });
   let tally = emptyTally();
   try {
     const [second, result] = await Promise.all([
       runCampaign(companion, {
-        ...hooksFor(stopCompanion, stopOwn),
+        ...hooksFor(companion, stopCompanion, stopOwn),
         onProgress(_, shrinking) {
           if (shrinking !== undefined) onProgress?.(tally, shrinking);
         },
       }),
       runCampaign(request, {
-        ...hooksFor(stopOwn, stopCompanion),
+        ...hooksFor(request, stopOwn, stopCompanion),
         onProgress(...args) {
           [tally] = args;
           if (signal?.aborted || !stopOwn.signal.aborted) onProgress?.(...args);

@@ -5,6 +5,7 @@
  * can be piped.
  */
 import { SingleBar } from 'cli-progress';
+import { WARM_UP_SECONDS } from '../../../search/campaign/speed.ts';
 import { recordProgress } from '../thread.ts';
 
 export interface ProgressDisplay {
@@ -20,8 +21,8 @@ export interface ProgressDisplay {
 
 const LINE_INTERVAL_MS = 5_000;
 
-/** The duration is announced after this time, because code is slow until V8 has compiled it. */
-const ESTIMATE_AFTER_SECONDS = 20;
+/** An estimate is reliable once this much time has passed, and this much work was done, after the warm-up. */
+const MIN_SAMPLE = { seconds: 10, done: 4 };
 /** Less remaining time is not announced. */
 const MIN_ANNOUNCED_SECONDS = 60;
 
@@ -50,10 +51,10 @@ export function showProgress(
   let hasAnnounced = false;
   const stateOf = (done: number): string => {
     const seconds = (performance.now() - startedAt) / 1_000;
-    const left = estimate(seconds, done);
+    const { left, isReliable } = estimate(seconds, done);
     const percent = `${Math.floor((100 * done) / total)}%`;
-    if (left === undefined) return percent;
-    const isLong = seconds >= ESTIMATE_AFTER_SECONDS && left >= MIN_ANNOUNCED_SECONDS;
+    if (done === 0) return percent;
+    const isLong = isReliable && left >= MIN_ANNOUNCED_SECONDS;
     if (announce && isLong && !hasAnnounced) log(announce(Math.round((seconds + left) / 60)));
     hasAnnounced ||= isLong;
     return `${percent} | ${formatSeconds(left)} left`;
@@ -69,16 +70,16 @@ export function showProgress(
   };
 }
 
-/** Returns a function that estimates the remaining seconds, from the rate since the warm-up. Call it regularly. */
-function remainingTime(total: number): (seconds: number, done: number) => number | undefined {
+/** Returns a function that estimates the remaining seconds. Call it regularly. */
+function remainingTime(total: number) {
   const start = { seconds: 0, done: 0 };
   let warm = start;
-  return (seconds, done) => {
-    if (seconds <= ESTIMATE_AFTER_SECONDS / 2) warm = { seconds, done };
-    const base = seconds >= ESTIMATE_AFTER_SECONDS && done > warm.done ? warm : start;
-    return done === 0
-      ? undefined
-      : ((total - done) * (seconds - base.seconds)) / (done - base.done);
+  return (seconds: number, done: number) => {
+    if (seconds <= WARM_UP_SECONDS || warm.done === 0) warm = { seconds, done };
+    const isReliable =
+      seconds - warm.seconds >= MIN_SAMPLE.seconds && done - warm.done >= MIN_SAMPLE.done;
+    const base = isReliable ? warm : start;
+    return { left: ((total - done) * (seconds - base.seconds)) / (done - base.done), isReliable };
   };
 }
 
