@@ -39,11 +39,15 @@ export const BUDGETS: Readonly<Record<string, { readonly gate?: number; readonly
     'harness/commands/cli/check/proveServices.process.test.ts': { gate: 200, deep: 300 },
     'harness/commands/cli/check/campaign.process.test.ts': { gate: 45, deep: 160 },
     'harness/commands/cli/package.process.test.ts': { gate: 60, deep: 240 },
+    'harness/commands/cli/output/brief.process.test.ts': { gate: 40 },
     'harness/commands/crash/crash.process.test.ts': { gate: 60 },
     'harness/docs/manual.examples.test.ts': { gate: 100, deep: 600 },
     'harness/docs/site/site.process.test.ts': { deep: 270 },
+    'harness/prover/examples.long.test.ts': { deep: 130 },
+    'harness/prover/layered/proveLayered.process.test.ts': { deep: 110 },
     'harness/prover/proof/induction.process.test.ts': { deep: 150 },
-    'harness/services/servers/campaign.process.test.ts': { gate: 110 },
+    'harness/services/coordination/campaign.process.test.ts': { deep: 110 },
+    'harness/services/servers/campaign.process.test.ts': { gate: 80 },
     'harness/testing/published/large.long.test.ts': { deep: 120 },
   };
 

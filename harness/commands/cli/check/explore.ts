@@ -33,6 +33,7 @@ export function register(program: Command): void {
       return systemHelp;
     },
     overridableFlags: ['--verbose'],
+    preload: () => import('./exploreCommand.ts'),
     inThread: true,
   })
     .option('--no-liveness', 'do not check liveness')

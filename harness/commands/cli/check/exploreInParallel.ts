@@ -5,7 +5,6 @@ import type { CampaignSettings } from '../../../search/campaign/generation/setti
 import { LiveCounts } from '../../../search/campaign/threads/liveCounts.ts';
 import { ReorderBuffer } from '../../../search/campaign/threads/reorderBuffer.ts';
 import { StopFlag } from '../../../search/campaign/threads/stopFlag.ts';
-import { ThreadPool } from '../../../search/campaign/threads/threadPool.ts';
 import type { InstanceFindings } from '../../../search/explorer/results/findings.ts';
 import { HangDetector } from '../../../system/hangDetector.ts';
 import { explainOutOfMemory, reportHang } from '../thread.ts';
@@ -41,6 +40,7 @@ export async function exploreInParallel(
   options: ExploreCommandOptions & { readonly time: TimeBudget },
   onResult: (result: InstanceFindings) => void,
 ): Promise<void> {
+  const { ThreadPool } = await import('../../../search/campaign/threads/threadPool.ts');
   const { maxStates, maxMemory, signal, time, json = false } = options;
   const jobs = Math.min(options.jobs, instances);
   const stop = new StopFlag();
