@@ -89,6 +89,8 @@ function barOutput(label: string, total: number): Output {
     stream: process.stderr,
     hideCursor: true,
     clearOnComplete: true,
+    // Otherwise the terminal would also cut off the messages above the bar.
+    linewrap: true,
     barsize: 10,
   });
   bar.start(total, 0, { state: '', note: 'starting' });
