@@ -3,6 +3,7 @@ import { join } from 'node:path';
 import fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import { PREFIX_BYTES } from '../../../impl/trace/payloads.ts';
+import { LATEST_TRACE_VERSION } from '../../../impl/trace/traceFormat.ts';
 import { TraceWriter } from '../../../impl/trace/traceWriter.ts';
 import { endPoint, RecordedLock } from '../../testing/hosts/recordedHosts.ts';
 import { forge, linesOf, withDirectory } from '../../testing/hosts/traces.ts';
@@ -112,7 +113,7 @@ describe('a compact trace', () => {
       lock.run(10);
       lock.close();
       expect(readFileSync(path, 'utf8')).not.toContain('"changes"');
-      expect(linesOf(path).some((line) => 'restart' in line)).toBe(true);
+      expect(linesOf(path).find((line) => 'restart' in line).version).toBe(LATEST_TRACE_VERSION);
     });
   });
 });
