@@ -54,6 +54,8 @@ export const QUICK: Effort = {
 export interface BenchOptions extends Effort {
   /** The benchmark's arguments, from `name=1,2` on the command line. */
   readonly numbers: readonly number[];
+  /** From `--baseline`: a commit, or the folder of a built clone. */
+  readonly baseline?: string | undefined;
 }
 
 export interface Benchmark {

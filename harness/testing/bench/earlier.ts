@@ -3,13 +3,14 @@ import { join } from 'node:path';
 import { StoreClient } from '../../../impl/store/client/storeClient.ts';
 import { freePorts } from '../serverProcess.ts';
 import { type Benchmark, beside, type Row } from './benchmark.ts';
-import { buildCommit, CURRENT_BUILD } from './earlierBuild.ts';
+import { CURRENT_BUILD, findBuild } from './earlierBuild.ts';
 import { benchmarkRedis } from './redis.ts';
 import { startService } from './services.ts';
 import { alternate, type Throughput } from './stats.ts';
 import { cpuMicrosecondsPerRequest, startClients } from './storeClients.ts';
 import { SETS } from './storeLoad.ts';
 
+/** It has neither expiry nor watches. */
 const BASELINE_COMMIT = '515b9264';
 export const APIS = ['library', 'Redis port'] as const;
 const CLIENTS = 50;
@@ -52,14 +53,14 @@ export async function startVariant(
 export const EARLIER: Benchmark = {
   name: 'earlier',
   parameters: 'RUNS',
-  title: 'Sets and gets compared with a commit without expiry and watches',
+  title: 'Sets and gets compared with an earlier commit',
   method: `
-    The baseline is built from commit ${BASELINE_COMMIT} of this repository, and uses its own client library. A store
-    with a time to live has a leader that submits ticks.`,
+    The baseline is built from commit ${BASELINE_COMMIT} of this repository, unless \`--baseline\` names another, and
+    uses its own client library. A store with a time to live has a leader that submits ticks.`,
   peers: ['redis-benchmark'],
-  async measure({ quick, numbers: [times = quick ? 1 : 7] }) {
+  async measure({ quick, baseline = BASELINE_COMMIT, numbers: [times = quick ? 1 : 7] }) {
     const variants = [
-      await startVariant(buildCommit(BASELINE_COMMIT)),
+      await startVariant(findBuild(baseline)),
       await startVariant(CURRENT_BUILD),
       await startVariant(CURRENT_BUILD, { ttl: 3_600_000 }),
     ] as const;
@@ -84,7 +85,7 @@ export const EARLIER: Benchmark = {
           ]);
       }
     }
-    const caption = `Requests per second of ${CLIENTS} clients, and the servers' processor time for each`;
+    const caption = `Requests per second of ${CLIENTS} clients, and the servers' processor time for each, beside ${baseline}`;
     return [
       { caption, columns: ['request', 'store', 'baseline', 'ratio', 'µs', 'baseline, µs'], rows },
     ];

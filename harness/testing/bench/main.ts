@@ -26,13 +26,15 @@ const listOf = (benchmarks: readonly Benchmark[]): string =>
 
 const HELP = `Usage: npm run bench -- [OPTIONS] [NAME[=NUMBER,…] …]
 
-Without a name, measures for about 25 minutes and writes ${RESULT_PAGES.map(({ file }) => file).join(' and\n')}. With names, only prints the results. Use an idle Linux machine.
+Without a name, measures for about 35 minutes and writes ${RESULT_PAGES.map(({ file }) => file).join(' and\n')}. With names, only prints the results. Use an idle Linux machine.
 The exit code is 1 if a benchmark could not be measured.
 
   --quick   only try that the benchmarks work, and write no file
   --json    print the raw figures
   --render  write the pages from the saved run, ${SAVED_RUN}
   --resume  measure what the saved run lacks, and write the pages
+
+  --baseline COMMIT|FOLDER  what "earlier" compares with: a commit, or a built clone
 
 On the pages:
 ${listOf(ON_PAGES)}
@@ -65,11 +67,18 @@ function readSavedRun(): BenchRun {
 }
 
 const FLAG = { type: 'boolean', default: false } as const;
-const OPTIONS = { help: FLAG, json: FLAG, quick: FLAG, render: FLAG, resume: FLAG };
+const OPTIONS = {
+  help: FLAG,
+  json: FLAG,
+  quick: FLAG,
+  render: FLAG,
+  resume: FLAG,
+  baseline: { type: 'string' },
+} as const;
 
 async function main(): Promise<number> {
   const { values, positionals } = parseArgs({ options: OPTIONS, allowPositionals: true });
-  const { help, json, quick, render, resume } = values;
+  const { help, json, quick, render, resume, baseline } = values;
   if (help) {
     process.stdout.write(HELP);
     return 0;
@@ -108,7 +117,11 @@ async function main(): Promise<number> {
     const { name, peers = [] } = benchmark;
     log(`[${index + 1}/${pending.length}, ${Math.round(process.uptime())} s] measuring ${name} …`);
     const absent = peers.filter((peer) => missing.includes(peer));
-    const options = { ...(run.quick ? QUICK : FULL), numbers: named.get(benchmark) ?? [] };
+    const options = {
+      ...(run.quick ? QUICK : FULL),
+      numbers: named.get(benchmark) ?? [],
+      baseline,
+    };
     const outcome =
       absent.length > 0
         ? { failure: formatMissing(absent) }
