@@ -3,10 +3,12 @@
 import { CLIENT_RACES, RACES } from './anomalies.ts';
 import { BANK } from './bank.ts';
 import { type Benchmark, FULL, type Page } from './benchmark.ts';
+import { BURST } from './burst.ts';
 import { CAMPAIGNS } from './campaigns.ts';
 import { CONTENDED_LOCK } from './contendedLock.ts';
 import { CORES } from './cores.ts';
 import { DATABASE_GROWTH, DATABASE_STARTS } from './databases.ts';
+import { DEAD_CONNECTION } from './deadConnection.ts';
 import { DESCRIBED } from './described.ts';
 import { EARLIER } from './earlier.ts';
 import { EXPIRY } from './expiry.ts';
@@ -25,6 +27,7 @@ import { COORDINATION, PROGRAMS, SERVER_PROGRAMS } from './programs.ts';
 import { PROOFS } from './proofs.ts';
 import { QUEUE } from './queue.ts';
 import { REDIS_PORT } from './resp.ts';
+import { ROLLING_RESTART } from './rollingRestart.ts';
 import { READS, WRITES_IN_MEMORY, WRITES_ON_DISK } from './rsl.ts';
 import { DISK_SPACE } from './rslDisk.ts';
 import { GUIDED_SEARCH } from './search.ts';
@@ -43,8 +46,8 @@ export const RESULT_PAGES: readonly Page[] = [
     title: 'Benchmarks',
     introduction: `
       This page shows how fast the checks and the services are, beside a peer or a limit that was measured in the same
-      run of \`npm run bench\`. Servers and load share one machine and talk over loopback. Absolute numbers do not carry
-      over to other machines, so compare the ratios.
+      run of \`npm run bench\`. Servers and load share one machine and, unless stated, talk over loopback.
+      Absolute numbers do not carry over to other machines, so compare the ratios.
 
       A figure is the median of at least ${FULL.runs} repetitions, with their range in brackets. A ratio is the project's
       median divided by that of the peer to its left. Repetitions alternate with those of the peer, because a machine's
@@ -60,6 +63,7 @@ export const RESULT_PAGES: readonly Page[] = [
       'Watches and expiry': [WATCHES, EXPIRY, CONTENDED_LOCK],
       'Export and import': [TRANSFER],
       'Leader failover': [FAILOVER, PARTITIONS],
+      'Slow links and dead connections': [BURST, ROLLING_RESTART, DEAD_CONNECTION],
       'Replacing a replica': [REPLACING],
       'Hash table': [HASH_TABLE],
       'More cores': [CORES],

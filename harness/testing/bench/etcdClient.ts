@@ -5,16 +5,13 @@
  * less than a real library would.
  */
 import { once } from 'node:events';
-import { type ClientHttp2Stream, connect, constants } from 'node:http2';
+import { type ClientHttp2Stream, connect, constants, type IncomingHttpHeaders } from 'node:http2';
 import { prefixEnd } from '../../../impl/store/client/storeClient.ts';
 import type { BenchClient } from './benchClient.ts';
 
-/**
- * Encodes a protobuf field of under 128 bytes. In `etcdserverpb` requests, field 1 is the key, and 2 a value or range
- * end.
- */
+/** Encodes a protobuf field. In `etcdserverpb` requests, field 1 is the key, and 2 a value or range end. */
 export const field = (number: number, content: Uint8Array): Buffer =>
-  Buffer.concat([Buffer.of((number << 3) | 2, content.length), content]);
+  Buffer.concat([Buffer.of((number << 3) | 2, ...varintBytes(content.length)), content]);
 
 const varintBytes = (value: number): readonly number[] =>
   value < 128 ? [value] : [128 + (value % 128), ...varintBytes(value >>> 7)];
@@ -35,9 +32,29 @@ export function grpcMessage(fields: readonly Buffer[]): Buffer {
   return Buffer.concat([header, content]);
 }
 
-export async function connectToEtcd(url: string): Promise<BenchClient & { close(): void }> {
+/** The trailers are empty if the stream closes without any, as it does when etcd rejects a request. */
+const trailersOf = (stream: ClientHttp2Stream): Promise<IncomingHttpHeaders> =>
+  new Promise((resolve, reject) => {
+    stream.on('trailers', resolve);
+    stream.on('error', reject);
+    stream.on('close', () => resolve({}));
+  });
+
+export interface EtcdClient extends BenchClient {
+  /** Returns the id of a new lease. */
+  grantLease(seconds: number): Promise<number>;
+  renewLease(lease: number): Promise<void>;
+  /** Attaches a key to a lease. Fails if the lease has expired. */
+  attach(key: string, lease: number): Promise<void>;
+  isClosed(): boolean;
+  close(): void;
+}
+
+export async function connectToEtcd(url: string): Promise<EtcdClient> {
   const session = connect(url);
   await once(session, 'connect');
+  // An error of the connection also fails each of its requests.
+  session.on('error', () => {});
   const open = (method: string): ClientHttp2Stream =>
     session.request({
       ':method': 'POST',
@@ -47,18 +64,27 @@ export async function connectToEtcd(url: string): Promise<BenchClient & { close(
     });
   const send = async (method: string, ...fields: readonly Buffer[]): Promise<void> => {
     const stream = open(method).end(grpcMessage(fields));
-    const [trailers] = await once(stream.resume(), 'trailers');
-    if (trailers['grpc-status'] !== '0') throw new Error(`etcd: ${trailers['grpc-message']}`);
+    const trailers = await trailersOf(stream.resume());
+    if (trailers['grpc-status'] !== '0')
+      throw new Error(`etcd: ${trailers['grpc-message'] ?? 'the request failed'}`);
   };
   const call = (method: string, key: string, ...fields: readonly Buffer[]) =>
     send(method, field(1, Buffer.from(key)), ...fields);
+  const grantLease = async (seconds: number): Promise<number> => {
+    const lease = ++lastLease;
+    await send('Lease/LeaseGrant', integerField(1, seconds), integerField(2, lease));
+    return lease;
+  };
   return {
+    grantLease,
+    renewLease: (lease) => send('Lease/LeaseKeepAlive', integerField(1, lease)),
+    attach: (key, lease) => call('KV/Put', key, integerField(3, lease)),
+    isClosed: () => session.closed || session.destroyed,
     close: () => session.destroy(),
     get: (key) => call('KV/Range', key),
     set: (key, value) => call('KV/Put', key, field(2, value)),
     async prepareLock(name) {
-      const lease = ++lastLease;
-      await send('Lease/LeaseGrant', integerField(1, LEASE_SECONDS), integerField(2, lease));
+      const lease = await grantLease(LEASE_SECONDS);
       return async () => {
         await call('Lock/Lock', name, integerField(2, lease));
         // etcd names a holder's key after its lease.

@@ -17,6 +17,8 @@ export interface ServiceSettings extends NonNullable<Parameters<typeof TestServi
   readonly isDurable?: boolean;
   /** Whether each server is pinned to a processor. */
   readonly isPinned?: boolean;
+  /** Returns a wrapper command for a server, unless it is pinned. */
+  readonly prefixOf?: (number: number) => readonly string[];
   /** Returns extra options for a server. Servers are numbered from 1. */
   readonly optionsOf?: (number: number, service: TestService) => readonly string[];
 }
@@ -30,7 +32,9 @@ export async function startService(type: ServiceType, settings: ServiceSettings 
   const start = async (number: number, file = serviceFile): Promise<ServerProcess> => {
     const data = isDurable ? [`data=${dataOf(number)}`] : [];
     const server = service.start(number, [...data, ...optionsOf(number, service)], {
-      prefix: isPinned ? pinPrefix(serverProcessor(number - 1)) : [],
+      prefix: isPinned
+        ? pinPrefix(serverProcessor(number - 1))
+        : (settings.prefixOf?.(number) ?? []),
       serviceFile: file,
     });
     await server.printed('[[READY]]');

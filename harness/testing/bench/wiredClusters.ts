@@ -5,7 +5,7 @@ import { StoreClient } from '../../../impl/store/client/storeClient.ts';
 import { freePorts } from '../serverProcess.ts';
 import { FaultyProxy } from '../servers/faultyProxy.ts';
 import { ServerLinkTable, wire } from '../servers/wiredService.ts';
-import { etcdStatus, startEtcdCluster } from './etcd.ts';
+import { etcdStatus, etcdTerm, isEtcdLeader, startEtcdCluster } from './etcd.ts';
 import { connectToEtcd } from './etcdClient.ts';
 import { withRetries } from './leaderLoss.ts';
 import { newFolder } from './machine.ts';
@@ -27,7 +27,7 @@ export interface WiredCluster {
 
 const POLL_MS = 50;
 
-async function pollLeader(find: () => Promise<number>): Promise<number> {
+export async function pollLeader(find: () => Promise<number>): Promise<number> {
   for (; ; await sleep(POLL_MS)) {
     const leader = await find();
     if (leader >= 0) return leader;
@@ -89,23 +89,17 @@ export async function startWiredEtcd(count: number): Promise<WiredCluster> {
     proxies.push(proxy);
     return proxy.port;
   };
-  const { members } = await startEtcdCluster(newFolder(), count, advertise);
+  const { members } = await startEtcdCluster(newFolder(), { count, advertise });
   const statuses = () => Promise.all(members.map(({ url }) => etcdStatus(url)));
   ids = (await statuses()).map((status) => BigInt(status?.header?.member_id ?? 0).toString(16));
   const clients = await Promise.all(members.map(({ url }) => connectToEtcd(url)));
-  const leader = () =>
-    pollLeader(async () =>
-      (await statuses()).findIndex(
-        (status) => status?.leader !== undefined && status.leader === status.header?.member_id,
-      ),
-    );
+  const leader = () => pollLeader(async () => (await statuses()).findIndex(isEtcdLeader));
   const first = clients[await leader()];
   return {
     links,
     pids: members.map(({ child }) => child.pid ?? 0),
     leader,
-    term: async () =>
-      Math.max(...(await statuses()).map((status) => Number(status?.raftTerm ?? 0))),
+    term: () => etcdTerm(members.map(({ url }) => url)),
     set: () =>
       withRetries(() => Promise.any(clients.map((each) => each.set('key', Buffer.from('value'))))),
     get: async () => first?.get('key'),

@@ -1,0 +1,88 @@
+/** # The store on a shaped network, as the manual deploys it: TLS, an administrator, data on disk and default options */
+import { writeFileSync } from 'node:fs';
+import { readPrivateIdentity } from '../../../impl/identity/identity.ts';
+import { privateFileText, serviceFileText } from '../../../impl/identity/identityText.ts';
+import { StoreClient } from '../../../impl/store/client/storeClient.ts';
+import { killServers } from '../serverProcess.ts';
+import type { TestService } from '../servers/testService.ts';
+import { startService } from './services.ts';
+import {
+  type ClusterClient,
+  fetchText,
+  LOCK_TTL_MS,
+  type ShapedCluster,
+  untilSuccess,
+} from './shapedCluster.ts';
+import type { NetworkHost } from './shapedNetwork.ts';
+import { pollLeader } from './wiredClusters.ts';
+
+const HTTP_PORT = 4_000;
+/** More than the default of `catchupbytes=` in total. */
+const FILLER = { writes: 80, bytes: 500_000 };
+
+/** Replaces loopback by the hosts' addresses in the service file and the private key files. */
+function moveToHosts(service: TestService, hosts: readonly NetworkHost[]): void {
+  const { identity } = service;
+  const servers = identity.servers.map((server, index) => ({
+    ...server,
+    host: hosts[index]?.address ?? server.host,
+  }));
+  writeFileSync(service.serviceFile, serviceFileText({ ...identity, servers }));
+  for (const [index, { host }] of servers.entries()) {
+    const file = service.privateKeyFile(index + 1);
+    writeFileSync(file, privateFileText({ ...readPrivateIdentity(file), host }));
+  }
+}
+
+async function connect(serviceFile: string): Promise<ClusterClient> {
+  const store = await StoreClient.connect(serviceFile, { timeout: Infinity });
+  return {
+    set: (key, value) => untilSuccess(() => store.set(key, value)),
+    async holdLock() {
+      const lock = await store.lock('lock', { ttl: LOCK_TTL_MS });
+      return async () => lock.isHeld;
+    },
+  };
+}
+
+export async function startShapedStore(
+  hosts: readonly NetworkHost[],
+): Promise<ShapedCluster & { readonly ports: readonly number[] }> {
+  const httpOf = (index: number): string => `${hosts[index]?.address}:${HTTP_PORT}`;
+  const { service, start } = await startService('IronRSLStore', {
+    started: 0,
+    administrators: 1,
+    useSsl: true,
+    isDurable: true,
+    prefixOf: (number) => hosts[number - 1]?.prefix ?? [],
+    optionsOf: (number) => [`http=${httpOf(number - 1)}`],
+  });
+  moveToHosts(service, hosts);
+  const servers = await Promise.all(hosts.map((_, index) => start(index + 1)));
+  const metric = async (index: number, name: string): Promise<number> => {
+    const lines = (await fetchText(`http://${httpOf(index)}/metrics`))?.split('\n');
+    const line = lines?.find((each) => !each.startsWith('#') && each.includes(`${name} `));
+    return Number(line?.split(' ').at(-1) ?? 0);
+  };
+  const metrics = (name: string) => Promise.all(hosts.map((_, index) => metric(index, name)));
+  return {
+    ports: service.identity.servers.map(({ port }) => port),
+    connect: () => connect(service.serviceFile),
+    leader: () => pollLeader(async () => (await metrics('ironfleet_leads')).indexOf(1)),
+    elections: async () =>
+      (await metrics('action="startPhase1"}')).reduce((sum, count) => sum + count),
+    positions: () => metrics('ironfleet_operation'),
+    isReady: async (index) => (await fetchText(`http://${httpOf(index)}/readyz`)) !== undefined,
+    stop: async (index) => servers[index]?.stop(),
+    async start(index) {
+      servers[index] = await start(index + 1);
+    },
+    async truncateLog() {
+      const { set } = await connect(service.serviceFile);
+      for (let count = 0; count < FILLER.writes; count++)
+        await set('filler', Buffer.alloc(FILLER.bytes));
+      await set('filler', Buffer.of());
+    },
+    kill: killServers,
+  };
+}
