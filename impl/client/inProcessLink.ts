@@ -5,6 +5,7 @@
  */
 import type { Timers } from '../framework/timers.ts';
 import type { InProcessClient } from '../network/inProcessClient.ts';
+import type { TransferProgress } from '../network/socketWriter.ts';
 import type { Transport } from '../network/transport.ts';
 import type { NetworkListener } from './network.ts';
 import type { ClientLink } from './serverLinks.ts';
@@ -23,6 +24,7 @@ export class InProcessLink implements ClientLink {
   readonly #client: InProcessClient;
   #cancelConnect: () => void;
   #isClosed = false;
+  #busyAt = Number.NEGATIVE_INFINITY;
 
   /** `client` is the client's own end point. */
   constructor(
@@ -45,6 +47,9 @@ export class InProcessLink implements ClientLink {
         if (!this.#isClosed) onServiceFile?.(file);
       },
       drained: () => listener.drained(index),
+      busy: () => {
+        this.#busyAt = timers.now();
+      },
       overdrawn: () => this.#disconnect('the server was overloaded', 0),
       refused: (reason) => this.#disconnect(reason, REJECTED_RETRY_MS),
     });
@@ -53,6 +58,14 @@ export class InProcessLink implements ClientLink {
 
   send(message: Uint8Array): boolean {
     return this.trouble !== undefined || this.#client.send(message);
+  }
+
+  get movement(): TransferProgress {
+    return { at: this.#busyAt, msPerByte: 0, isReported: true };
+  }
+
+  abandon(below: number): void {
+    this.#transport.abandon(this.#client.endPoint, below);
   }
 
   /** Sends no hello, because the server's is available locally. */

@@ -21,16 +21,22 @@ export interface ServerConnections {
   renew(server: number): void;
   /** Transfer progress of long messages on the connection to this server, if known. */
   movement?(server: number): TransferProgress | undefined;
+  /** True if the connection works, and holds much data that the server has not read yet. */
+  holdsData?(server: number): boolean;
+  /** Notifies a server that the client no longer waits for its requests below this sequence number. */
+  abandon?(server: number, below: number): void;
 }
 
 /** Network event callbacks. Never called from within a method of {@link ServerConnections}. */
 export interface NetworkListener {
   /** A new connection to this server is open, with no messages in flight. */
   connected(server: number): void;
-  /** The connection has closed. Messages in flight on it are lost. */
-  disconnected(server: number): void;
+  /** The connection has closed, or the client has replaced it. Messages in flight on it are lost. */
+  disconnected(server: number, isReplaced?: boolean): void;
   drained(server: number): void;
   received(server: number, message: Uint8Array): void;
+  /** True if a reply of this server is outstanding, so that its connection must be watched. */
+  isWaitingFor?(server: number): boolean;
   /** The server sent a new hello. Precedes `connected`, if that follows. */
   greeted?(server: number): void;
   /** {@link ClientNetwork.isRefused} is true. May be called repeatedly. */

@@ -8,6 +8,8 @@
  * hello states whether the client is accepted and how long its requests may be. Early releases and the original send no
  * hello, so the timeout is short.
  *
+ * If the server takes signals, a connection that falls silent is replaced. It stays in use until another one is open.
+ *
  * Messages sent in one synchronous run of the program are coalesced into a single write.
  */
 
@@ -32,9 +34,11 @@ import type {
   IdentifiedSocket,
   PendingConnection,
 } from '../network/pendingConnection.ts';
+import { encodeSignal, isSignal } from '../network/signals.ts';
 import { SocketWriter, type TransferProgress } from '../network/socketWriter.ts';
 import { DEFAULT_LIMITS } from '../network/transportLimits.ts';
 import type { NetworkListener } from './network.ts';
+import { SignalExchange } from './signalExchange.ts';
 
 /** The longest message that a server may send, in bytes: a reply of 128 MiB with its header. */
 export const MAX_MESSAGE = 24 + 0x800_0000;
@@ -105,6 +109,8 @@ interface Connection {
   hasReceived: boolean;
   /** When bytes of a still incomplete message last arrived. */
   receivedAt: number;
+  /** Present if the server takes signals, or did on its previous connection and has not sent its hello yet. */
+  signals: SignalExchange | undefined;
 }
 
 export class ServerLink implements HandshakeListener {
@@ -130,7 +136,10 @@ export class ServerLink implements HandshakeListener {
   /** Counted since the last stable connection. */
   #failedAttempts = 0;
   #closed = false;
+  #isCancelling = false;
   #isRetired = false;
+  /** True if the server took signals when it last responded. */
+  #takesSignals = false;
 
   constructor(server: ServerIdentity, index: number, context: LinkContext) {
     this.#server = server;
@@ -150,9 +159,15 @@ export class ServerLink implements HandshakeListener {
 
   get movement(): TransferProgress | undefined {
     if (this.#connection === undefined) return undefined;
-    const { writer, receivedAt } = this.#connection;
+    const { writer, receivedAt, signals } = this.#connection;
+    if (signals)
+      return { at: Math.max(signals.busyAt, receivedAt), msPerByte: 0, isReported: true };
     const { at, msPerByte } = writer.movement;
     return { at: Math.max(at, receivedAt), msPerByte };
+  }
+
+  get holdsData(): boolean {
+    return this.#connection?.signals?.holdsData === true;
   }
 
   send(message: Uint8Array): boolean {
@@ -164,6 +179,15 @@ export class ServerLink implements HandshakeListener {
     const isFull = HIGH_WATER_MARK.isReachedBy(this.#outboxBytes + connection.writer.backlog);
     this.#owesDrain ||= isFull;
     return !isFull;
+  }
+
+  abandon(below: number): void {
+    if (this.greeting?.takesSignals) this.send(encodeSignal('abandon', below));
+  }
+
+  /** Dials again because no server replies. That is not needed if pings show whether the connection works. */
+  renew(): void {
+    if (this.#connection?.signals === undefined) this.dial();
   }
 
   /** Stops redialling a server that is no longer a member. An existing connection stays open. */
@@ -199,7 +223,7 @@ export class ServerLink implements HandshakeListener {
     }
     this.#opening = undefined;
     const { socket, reader } = opened;
-    this.#drop();
+    this.#drop(true);
     const drained = (): void => {
       if (this.#connection === connection && connection.writer.backlog === 0) {
         listener.drained(this.#index);
@@ -212,8 +236,11 @@ export class ServerLink implements HandshakeListener {
       isReady: false,
       hasReceived: false,
       receivedAt: Number.NEGATIVE_INFINITY,
+      signals: undefined,
     };
     this.#connection = connection;
+    this.#setTakesSignals(this.#takesSignals);
+    connection.signals?.onSent(0);
     reader.limit = MAX_MESSAGE;
     connection.writer.write(encodeHello(hello));
     const helloReader = new HelloReader();
@@ -222,7 +249,10 @@ export class ServerLink implements HandshakeListener {
         if (this.#connection !== connection) return;
         if (isHello(frame)) {
           this.#onHello(helloReader.read(frame));
+        } else if (connection.signals !== undefined && isSignal(frame)) {
+          connection.signals.onSignal(frame);
         } else {
+          if (this.#helloTimedOut) this.#setTakesSignals(false);
           this.#markReady();
           listener.received(this.#index, frame);
         }
@@ -243,6 +273,7 @@ export class ServerLink implements HandshakeListener {
     socket.on('data', (chunk: Uint8Array) => {
       connection.hasReceived = true;
       if (this.#connection !== connection) return;
+      if (connection.signals?.onReceived()) this.#cancelRenewal();
       reader.feed(chunk);
       receive();
     });
@@ -259,9 +290,9 @@ export class ServerLink implements HandshakeListener {
 
   failed({ reason, detail, address }: HandshakeFailure): void {
     this.#opening = undefined;
-    if (this.#closed) return;
+    if (this.#closed || this.#isCancelling) return;
     this.#lastError = detail;
-    this.greeting = undefined;
+    if (this.#connection === undefined) this.greeting = undefined;
     const prefix = reason === 'unreachable' ? 'Cannot reach' : 'Refused';
     // Log an unreachable server only once.
     if (reason !== 'unreachable' || this.#failedAttempts === 0) {
@@ -281,7 +312,8 @@ export class ServerLink implements HandshakeListener {
     const connection = this.#connection;
     this.#connection = undefined;
     if (connection === undefined) return;
-    const { socket, writer, hasReceived } = connection;
+    const { socket, writer, hasReceived, signals } = connection;
+    signals?.stop();
     // A server that has sent nothing may still be finishing the handshake. It closes the connection when it is done.
     if (hasReceived) writer.end();
     else writer.end(() => void socket.end());
@@ -300,6 +332,7 @@ export class ServerLink implements HandshakeListener {
     const { refusal: rejection } = hello;
     this.greeting = hello;
     this.#helloTimedOut = false;
+    this.#setTakesSignals(hello.takesSignals === true);
     if (hello.members !== undefined) this.#context.told(hello.members);
     if (rejection === undefined) {
       this.#context.listener.greeted?.(this.#index);
@@ -314,6 +347,31 @@ export class ServerLink implements HandshakeListener {
     this.#dialLater(MAX_REJECTED_REDIAL_MS);
     this.#context.listener.greeted?.(this.#index);
     this.#reportFailure();
+  }
+
+  #setTakesSignals(takesSignals: boolean): void {
+    this.#takesSignals = takesSignals;
+    const connection = this.#connection;
+    if (connection === undefined) return;
+    if (!takesSignals) {
+      connection.signals?.stop();
+      connection.signals = undefined;
+      return;
+    }
+    connection.signals ??= new SignalExchange(this.#context.timers, {
+      write: (frame) => {
+        if (this.greeting?.takesSignals) connection.writer.write([frame]);
+      },
+      isWaiting: () => this.#context.listener.isWaitingFor?.(this.#index) === true,
+      onSilent: () => this.dial(),
+    });
+  }
+
+  /** The silent connection works again, and replacing it would lose the replies in flight. */
+  #cancelRenewal(): void {
+    this.#isCancelling = true;
+    this.#opening?.fail('brokenHandshake', 'it is no longer needed');
+    this.#isCancelling = false;
   }
 
   /** Reports the connection to the client, once. */
@@ -342,7 +400,7 @@ export class ServerLink implements HandshakeListener {
   }
 
   /** Destroys the current connection, if any. */
-  #drop(): void {
+  #drop(isReplaced = false): void {
     const connection = this.#connection;
     if (connection === undefined) return;
     this.#connection = undefined;
@@ -350,8 +408,9 @@ export class ServerLink implements HandshakeListener {
     this.#outbox = [];
     this.#outboxBytes = 0;
     this.#owesDrain = false;
+    connection.signals?.stop();
     connection.socket.destroy();
-    if (connection.isReady) this.#context.listener.disconnected(this.#index);
+    if (connection.isReady) this.#context.listener.disconnected(this.#index, isReplaced);
   }
 
   #dialLater(maxDelayMs = MAX_REDIAL_MS): void {
@@ -362,6 +421,7 @@ export class ServerLink implements HandshakeListener {
 
   #flush(): void {
     const messages = this.#outbox;
+    this.#connection?.signals?.onSent(this.#outboxBytes);
     this.#outbox = [];
     this.#outboxBytes = 0;
     if (this.#owesDrain) this.#connection?.writer.writeAndDrain(messages);

@@ -16,6 +16,7 @@ import { withAddressRotation } from '../network/addressRotation.ts';
 import { createHandshake } from '../network/handshake.ts';
 import type { Hello } from '../network/hello.ts';
 import { KnownService } from '../network/knownService.ts';
+import { withOverlappingAttempts } from '../network/overlappingAttempts.ts';
 import type { TransferProgress } from '../network/socketWriter.ts';
 import { DEFAULT_LIMITS } from '../network/transportLimits.ts';
 import type { ClientNetwork, NetworkListener } from './network.ts';
@@ -25,7 +26,8 @@ import { type LinkContext, ServerLink } from './serverLink.ts';
 export type ClientLink = Pick<
   ServerLink,
   'greeting' | 'hasFailed' | 'trouble' | 'send' | 'greet' | 'dial' | 'retire' | 'close'
-> & { readonly movement?: TransferProgress | undefined };
+> &
+  Partial<Pick<ServerLink, 'movement' | 'holdsData' | 'abandon' | 'renew'>>;
 
 /** Creates a custom link to a server, or returns `undefined` for the default {@link ServerLink}. */
 export type LinkFactory = (
@@ -60,12 +62,15 @@ export class ServerLinks implements ClientNetwork {
     this.#makeLink = makeLink;
     this.#known = new KnownService(service);
     this.#context = {
-      handshake: withAddressRotation(createHandshake(service, me, DEFAULT_LIMITS), this.#known),
+      handshake: withOverlappingAttempts(
+        withAddressRotation(createHandshake(service, me, DEFAULT_LIMITS), this.#known),
+      ),
       timers,
       listener,
       log: new RateLimitedLog(log, timers.now),
       greeting: {
         takesNews: true,
+        takesSignals: true,
         ...(wantsRelay && { wantsRelay }),
         ...(proof && { proof }),
         isServerClient,
@@ -119,7 +124,15 @@ export class ServerLinks implements ClientNetwork {
   }
 
   renew(server: number): void {
-    this.#links[server]?.dial();
+    this.#links[server]?.renew?.();
+  }
+
+  holdsData(server: number): boolean {
+    return this.#links[server]?.holdsData === true;
+  }
+
+  abandon(server: number, below: number): void {
+    this.#links[server]?.abandon?.(below);
   }
 
   movement(server: number): TransferProgress | undefined {

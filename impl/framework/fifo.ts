@@ -13,6 +13,11 @@ export class Fifo<T> {
     return this.#front.length - this.#head + this.#back.length;
   }
 
+  /** The item that `shift` would return. */
+  get first(): T | undefined {
+    return this.#head < this.#front.length ? this.#front[this.#head] : this.#back[0];
+  }
+
   push(item: T): void {
     this.#back.push(item);
   }

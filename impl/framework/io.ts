@@ -45,6 +45,20 @@ export interface Io {
   sendInPieces?(dst: EndPoint, begin: () => ChunkedMessage): void;
 }
 
+/** Whether more data is in transit between two servers than their link carries at once, and still makes progress. */
+export interface TransferStatus {
+  readonly isSending: boolean;
+  readonly isReceiving: boolean;
+  /** Total bytes that have arrived in either direction. Only differences are meaningful. */
+  readonly bytes: number;
+}
+
+/**
+ * How a message to another server is queued. An `urgent` one passes all others, and must be short. `ordered` ones keep
+ * their order. A `background` one may be passed by later ones.
+ */
+export type Priority = 'urgent' | 'ordered' | 'background';
+
 /**
  * Lets a host pause reading from a client. This takes effect immediately and is not part of a step's IO: the client's
  * packets are only delayed, as they may be in any network.
@@ -80,8 +94,12 @@ export interface FlowControl {
   letWait?(server: EndPoint): void;
   /** Redelivers a packet that the host has received, as any network may. */
   deliverAgain?(packet: ReceivedPacket): void;
-  /** True if part of a long message from another server arrived recently, or a complete one is being prepared. */
+  /** True if part of a chunked message from another server arrived recently, or a complete one is being prepared. */
   readonly isReceivingLong?: boolean;
+  /** The bulk data on the connections with another server. Absent if the network does not measure it. */
+  transferOf?(server: EndPoint): TransferStatus | undefined;
+  /** False if a client is not connected, or would have sent a ping if it still waited for replies. */
+  isListening?(client: EndPoint): boolean;
   /** Drops the chunked message, if any, because the host no longer needs it. */
   losePieces?(): void;
   /**
@@ -150,6 +168,27 @@ export interface Host {
    * be sent ahead. Absent if the host never forwards.
    */
   destinations?(packet: ReceivedPacket): readonly EndPoint[];
+  /** Classifies a message that this host sends to another server. Absent means `background`. */
+  priorityOf?(message: Uint8Array): Priority;
+  /**
+   * Returns a string that such a message shares only with those that replace it, such as its retransmissions. The network
+   * drops them while it holds the first.
+   */
+  identityOf?(message: Uint8Array): string | undefined;
+  /**
+   * The size of the requests that the host has received and must still send to other servers. While their links need
+   * long for that, clients with much data take turns.
+   */
+  readonly backlogBytes?: number;
+  /**
+   * True if requests of this client wait only for data in transit between servers. `isDelayed` is true if the network
+   * holds some of them back.
+   */
+  isWaitingForData?(client: EndPoint, isDelayed: boolean): boolean;
+  /** Returns the sequence number of a client's request, or `undefined` for any other message. */
+  seqnoOf?(message: Uint8Array): number | undefined;
+  /** Called when a client no longer waits for its requests below this sequence number. Later steps may drop them. */
+  abandon?(client: EndPoint, below: number): void;
   /**
    * Called before a graceful stop. Takes one protocol action, like `step`, which saves the other hosts from having to
    * detect the failure. Absent if there is no such action.

@@ -4,21 +4,33 @@
  * Incoming messages go to an inbox. When it is full, the connection stops reading until the host has drained it, which
  * applies backpressure to the peer. Outgoing frames are batched into one write. Hellos and chunks bypass the inbox and
  * go to the connection's listener.
+ *
+ * If the peer takes signals, its pings are answered here, and messages to a server pass through a send queue.
  */
 import type { Socket } from 'node:net';
 import { type ChunkFrame, decodeChunk, isChunkFrame } from '../framework/chunkedTransfer.ts';
+import { systemTimers } from '../framework/timers.ts';
+import { ConnectionWatch, PING_TIMEOUT_MS } from './connectionWatch.ts';
 import type { FrameReader } from './frame.ts';
 import { closeGracefully } from './gracefulClose.ts';
 import { type Hello, HelloReader, isHello } from './hello.ts';
 import type { Inbox, Inboxes, InboxOwner, PeerRole } from './inboxes.ts';
 import type { IdentifiedSocket } from './pendingConnection.ts';
 import { isRelayFrame } from './relayFrames.ts';
+import type { SendQueue } from './sendQueue.ts';
+import { decodeSignal, encodeSignal, isSignal, PartReader, type Signal } from './signals.ts';
 import { SocketWriter } from './socketWriter.ts';
-import type { TransportCounters, TransportLimits } from './transportLimits.ts';
+import { BULK_BYTES, type TransportCounters, type TransportLimits } from './transportLimits.ts';
 
 /** Rate limit for hellos on one connection. */
 const MAX_HELLOS = 32;
 const HELLO_WINDOW_MS = 1000;
+
+/** A transfer that has made no progress for this long has ended or stalled. Allows for one retransmission by TCP. */
+const TRANSFER_GAP_MS = 500;
+
+/** A client with this much unread data gets no signals, so that they cannot pile up. */
+const MAX_SIGNAL_BACKLOG_BYTES = 64 * 1024;
 
 /** Callbacks for a connection's events. */
 export interface ConnectionListener {
@@ -38,6 +50,16 @@ export interface ConnectionListener {
   hearRelayed(frame: Uint8Array): void;
   /** The peer exceeded a limit. Returns true if the listener has sent it the reason and is closing the connection. */
   closeWithReason?(connection: PeerConnection, reason: string): boolean;
+  /** True if this side has announced that it takes signals. */
+  readonly takesSignals?: boolean;
+  /** Creates the send queue for a connection with a server. */
+  createQueue?(writer: SocketWriter): SendQueue;
+  /** Bulk data is in transit, or reading is paused. */
+  delayed?(): void;
+  /** A server does not respond on this connection. Called repeatedly. */
+  silent?(connection: PeerConnection): void;
+  /** A client no longer waits for its requests below this sequence number. */
+  abandoned?(below: number): void;
   /** The socket closed. `reason` is set if the peer exceeded a limit. */
   closed(connection: PeerConnection, reason: string | undefined): void;
 }
@@ -66,6 +88,15 @@ export class PeerConnection implements InboxOwner {
   #isPaused = false;
   #isHeld = false;
   #closeReason: string | undefined;
+  #takesSignals = false;
+  /** Only for a server that takes signals, or is expected to. */
+  #queue: SendQueue | undefined;
+  #watch: ConnectionWatch | undefined;
+  readonly #parts = new PartReader();
+  #receivedBytes = 0;
+  #receivedAt = this.openedAt;
+  /** When bytes of a large message that is still incomplete last arrived. */
+  #bulkReceivedAt = Number.NEGATIVE_INFINITY;
 
   constructor(
     opened: IdentifiedSocket,
@@ -91,11 +122,53 @@ export class PeerConnection implements InboxOwner {
   start(): void {
     this.#socket.on('data', (chunk: Uint8Array) => {
       if (this.#isRejected) return;
+      this.#receivedBytes += chunk.length;
+      this.#receivedAt = performance.now();
+      this.#watch?.onReceived();
       this.#listener.heard();
       this.#reader.feed(chunk);
       this.#deliver();
     });
     this.#deliver(); // Frames may have arrived with the handshake.
+  }
+
+  /** Queues messages to a server from now on. They wait until its hello confirms that it takes signals. */
+  expectSignals(): void {
+    this.#queue ??= this.#listener.createQueue?.(this.#writer);
+    this.#watch ??= new ConnectionWatch(systemTimers, {
+      isWaiting: () => this.#queue?.isEmpty === false,
+      isReading: () => this.isReading,
+      ping: () => this.#queue?.ping(),
+      onSilent: () => this.#listener.silent?.(this),
+    });
+  }
+
+  get standing(): PeerRole {
+    return this.#listener.standing;
+  }
+
+  /** The send queue, if the connection has one. */
+  get queue(): Pick<SendQueue, 'window' | 'shortBytes' | 'longBytes'> | undefined {
+    return this.#queue;
+  }
+
+  /** False if the peer would have sent a ping by now if it waited for a reply. */
+  get isListening(): boolean {
+    if (!this.#takesSignals || !this.isReading) return true;
+    return performance.now() - this.#receivedAt < PING_TIMEOUT_MS;
+  }
+
+  get isSending(): boolean {
+    return performance.now() - (this.#queue?.progressAt ?? -Infinity) < TRANSFER_GAP_MS;
+  }
+
+  get isReceiving(): boolean {
+    return performance.now() - this.#bulkReceivedAt < TRANSFER_GAP_MS;
+  }
+
+  /** The bytes that have arrived in either direction. */
+  get transferredBytes(): number {
+    return this.#receivedBytes + (this.#queue?.window.acknowledged ?? 0);
   }
 
   /** True if the connection is still writable. */
@@ -130,14 +203,30 @@ export class PeerConnection implements InboxOwner {
   write(payloads: readonly Uint8Array[]): void {
     this.#counters.framesOut += payloads.length;
     this.#written += payloads.length;
-    this.#writer.write(payloads);
+    this.#watch?.onSent();
+    if (this.#queue === undefined) this.#writer.write(payloads);
+    else this.#queue.push(payloads);
+    this.#reportQueued();
   }
 
   /** Writes frames, each given as a list of parts. */
   writeFrames(frames: readonly (readonly Uint8Array[])[]): void {
     this.#counters.framesOut += frames.length;
     this.#written += frames.length;
-    this.#writer.writeInParts(frames);
+    this.#watch?.onSent();
+    if (this.#queue === undefined) this.#writer.writeInParts(frames);
+    else this.#queue.pushChunks(frames);
+    this.#reportQueued();
+  }
+
+  #reportQueued(): void {
+    if (this.#queue?.isEmpty === false) this.#listener.delayed?.();
+  }
+
+  /** Writes a signal if the peer takes them. */
+  signal(frame: Uint8Array): void {
+    const isBlocked = this.standing === 'client' && this.backlog >= MAX_SIGNAL_BACKLOG_BYTES;
+    if (this.#takesSignals && this.isOpen && !isBlocked) this.tell(frame);
   }
 
   /** Writes a control frame, which is not counted as a message. */
@@ -162,6 +251,7 @@ export class PeerConnection implements InboxOwner {
    */
   reject(limits: TransportLimits, finalFrames: readonly Uint8Array[] = []): number {
     this.#isRejected = true;
+    this.#watch?.stop();
     this.#writer.write(finalFrames);
     const end = (): void => void this.#socket.end();
     closeGracefully(this.#socket, limits, () => this.#writer.end(end));
@@ -177,7 +267,12 @@ export class PeerConnection implements InboxOwner {
   /** Stops reading until `release`, even if the inbox has capacity. */
   hold(): void {
     this.#isHeld = true;
+    this.#pause();
+  }
+
+  #pause(): void {
     this.#socket.pause();
+    this.#listener.delayed?.();
   }
 
   release(): void {
@@ -196,6 +291,7 @@ export class PeerConnection implements InboxOwner {
    * which must not fail.
    */
   end(limits: TransportLimits): void {
+    this.#removeQueue();
     if (this.#hasReceivedFrame) this.#writer.end();
     else
       closeGracefully(this.#socket, limits, () => this.#writer.end(() => void this.#socket.end()));
@@ -216,17 +312,17 @@ export class PeerConnection implements InboxOwner {
     const frames: Uint8Array[] = [];
     for (let frame = this.#reader.next(); frame; frame = this.#reader.next()) {
       if (isChunkFrame(frame) && this.hasReceivedHello) this.#handleChunk(frame);
-      else if (isRelayFrame(frame) && this.#listener.standing === 'server') {
-        this.#listener.hearRelayed(frame);
-      } else if (!isHello(frame)) frames.push(frame);
+      else if (this.#takesSignals && isSignal(frame)) this.#handleSignal(frame, frames);
+      else if (!isHello(frame)) this.#collect(frame, frames);
       else if (!this.#handleHello(frame)) break;
     }
     if (!this.#hasReceivedFrame && frames.length > 0) {
       this.#hasReceivedFrame = true;
+      this.#removeQueue();
       this.#listener.omittedGreeting();
     }
-    const received = frames.length > 0 ? this.#listener.hearMessages(this, frames) : frames;
-    this.#inboxes.put(this.#inbox, received, this.#reader.incomplete);
+    this.#putInInbox(frames);
+    if (this.#reader.incomplete >= 4 * BULK_BYTES.value) this.#onBulkReceived();
     if (this.#isRejected) return;
     if (this.#reader.failure !== undefined) {
       this.#counters.droppedOversized++;
@@ -236,13 +332,62 @@ export class PeerConnection implements InboxOwner {
       this.#fail(this.#reader.failure);
     } else if (this.#inboxes.isFull(this.#inbox)) {
       this.#isPaused = true;
-      this.#socket.pause();
+      this.#pause();
     }
+  }
+
+  /** Dispatches a frame of relayed messages, or adds any other to `messages`. */
+  #collect(frame: Uint8Array, messages: Uint8Array[]): void {
+    if (isRelayFrame(frame) && this.standing === 'server') this.#listener.hearRelayed(frame);
+    else messages.push(frame);
+  }
+
+  #putInInbox(messages: readonly Uint8Array[]): void {
+    const received = messages.length > 0 ? this.#listener.hearMessages(this, messages) : messages;
+    this.#inboxes.put(this.#inbox, received, this.#reader.incomplete + this.#parts.incomplete);
+  }
+
+  #onBulkReceived(): void {
+    this.#bulkReceivedAt = this.#receivedAt;
+    this.#listener.delayed?.();
+  }
+
+  /** `messages` are those that precede the signal, and are not in the inbox yet. */
+  #handleSignal(frame: Uint8Array, messages: Uint8Array[]): void {
+    const signal = decodeSignal(frame);
+    const isFromServer = this.standing === 'server';
+    if (signal?.kind === 'ping') this.signal(encodeSignal('pong', signal.value));
+    else if (signal?.kind === 'pong') this.#queue?.onPong(signal.value);
+    else if (signal?.kind === 'part' && isFromServer) this.#handlePart(signal, messages);
+    else if (signal?.kind === 'abandon' && !isFromServer) {
+      this.#putInInbox(messages.splice(0));
+      this.#listener.abandoned?.(signal.value);
+    }
+  }
+
+  #handlePart(part: Signal, messages: Uint8Array[]): void {
+    if (!this.#parts.accepts(part, this.#reader.limit)) {
+      this.#fail('it sends a part of a message that is too long, or was not begun');
+      return;
+    }
+    this.#onBulkReceived();
+    const message = this.#parts.add(part);
+    if (message !== undefined) this.#collect(message, messages);
+  }
+
+  /** Writes all that is queued, and from then on writes directly. */
+  #removeQueue(): void {
+    this.#queue?.drain();
+    this.#queue = undefined;
+    this.#watch?.stop();
+    this.#watch = undefined;
   }
 
   #handleChunk(frame: Uint8Array): void {
     const chunk = decodeChunk(frame);
-    if (chunk !== undefined) this.#listener.hearPiece(this, chunk);
+    if (chunk === undefined) return;
+    if (chunk.kind === 'chunk' && chunk.bytes.length > 0) this.#onBulkReceived();
+    this.#listener.hearPiece(this, chunk);
   }
 
   /** Returns false if no more frames should be processed. */
@@ -266,19 +411,32 @@ export class PeerConnection implements InboxOwner {
     // Clients of every release accept updated hellos.
     this.#acceptsUpdates = hello.takesNews === true || this.#listener.standing === 'client';
     this.#listener.greeted(this, hello);
+    if (!this.#isRejected && this.#helloCount === 1) this.#negotiateSignals(hello);
     return !this.#isRejected;
+  }
+
+  #negotiateSignals({ takesSignals }: Hello): void {
+    this.#takesSignals = takesSignals === true && this.#listener.takesSignals === true;
+    if (this.#takesSignals && this.standing === 'server' && this.isOpen) {
+      this.expectSignals();
+      this.#queue?.open();
+    } else {
+      this.#removeQueue();
+    }
   }
 
   #fail(reason: string): void {
     this.#closeReason = reason;
     if (this.#reader.incomplete > 0) this.#counters.droppedTruncated++;
     this.#reader.discard();
+    this.#parts.discard();
     const canExplain = this.hasReceivedHello && this.isOpen && this.backlog === 0;
     if (!(canExplain && this.#listener.closeWithReason?.(this, reason))) this.#socket.destroy();
   }
 
   #onClose(): void {
     this.#counters.connectionsClosed++;
+    this.#watch?.stop();
     if (this.#reader.incomplete > 0) this.#counters.droppedTruncated++;
     this.#inboxes.close(this.#inbox);
     this.#listener.closed(this, this.#closeReason);

@@ -1,19 +1,14 @@
 /**
  * # Dialling a server
  *
- * Makes one connection attempt at a time. While the server is unresponsive, attempts back off exponentially up to a
+ * Dials once at a time, with overlapping attempts if one hangs. While the server is unresponsive, attempts back off exponentially up to a
  * second, so a dead server costs almost nothing. The original has no back-off.
  */
 
 import type { ServerIdentity } from '../identity/identity.ts';
-import type { Handshake } from './handshake.ts';
+import type { Attempt, Handshake } from './handshake.ts';
 import type { HelloExchange } from './helloExchange.ts';
-import type {
-  HandshakeFailure,
-  HandshakeListener,
-  IdentifiedSocket,
-  PendingConnection,
-} from './pendingConnection.ts';
+import type { HandshakeFailure, HandshakeListener, IdentifiedSocket } from './pendingConnection.ts';
 import type { TransportLimits } from './transportLimits.ts';
 
 /** The peer on whose behalf a dialler connects. */
@@ -40,7 +35,7 @@ export class Dialler implements HandshakeListener {
   readonly #handshake: Handshake;
   readonly #limits: TransportLimits;
   readonly #owner: DiallerOwner;
-  #opening: PendingConnection | undefined;
+  #opening: Attempt | undefined;
   #retryTimer: NodeJS.Timeout | undefined;
   #lastAttemptAt = Number.NEGATIVE_INFINITY;
   /** Attempts since the server last sent data. */

@@ -25,9 +25,12 @@ import { encodeFrame, FrameReader } from './frame.ts';
 import { type HandshakeListener, PendingConnection } from './pendingConnection.ts';
 import type { PeerRejectionReason, TransportLimits } from './transportLimits.ts';
 
+/** An attempt to connect to a server. */
+export type Attempt = Pick<PendingConnection, 'fail' | 'isConnected'>;
+
 /** Opens connections, with or without TLS. */
 export interface Handshake {
-  dial(server: ServerIdentity, listener: HandshakeListener): PendingConnection;
+  dial(server: ServerIdentity, listener: HandshakeListener): Attempt;
   accept(socket: Socket, listener: HandshakeListener): PendingConnection;
 }
 

@@ -164,6 +164,7 @@ export class HelloExchange {
       takesAsks: this.initiates,
       takesRelayed: this.initiates,
       takesLinks: this.initiates,
+      takesSignals: this.initiates,
       takesNews: true,
     };
   }

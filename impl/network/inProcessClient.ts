@@ -15,6 +15,8 @@ export interface InProcessListener {
   drained(): void;
   /** The server dropped all queued requests, without identifying them. */
   overdrawn(): void;
+  /** The client's requests wait for data in transit between servers. */
+  busy?(): void;
   /** The service rejects this client. */
   refused(reason: string): void;
   /** The newest signed service file, which other clients receive in hellos. */
@@ -59,6 +61,10 @@ export class InProcessClient implements InboxOwner {
 
   announceMembers(file: string | undefined): void {
     if (file !== undefined) queueMicrotask(() => this.#listener.receivedMembers?.(file));
+  }
+
+  reportBusy(): void {
+    this.#listener.busy?.();
   }
 
   reject(reason: string): void {

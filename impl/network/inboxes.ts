@@ -8,6 +8,9 @@
  * The host can pause a peer (*hold* it). The peer's inboxes then fill up and its connections are no longer read, so TCP
  * slows it down. A client is also held while its long message is sent ahead to other servers.
  *
+ * While the host has more requests than its links carry soon, clients with much queued data wait in line for their turns.
+ * Other clients pass them, so a short request waits behind a bounded amount of bulk, however many clients write it.
+ *
  * If the inboxes exceed their total limit, peers are evicted and lose all queued frames: clients before servers, and
  * the largest first.
  */
@@ -16,8 +19,9 @@ import type { EndPoint } from '../../spec/framework/environment.ts';
 import { isLong } from '../framework/allocate.ts';
 import { Fifo } from '../framework/fifo.ts';
 import type { FlowControl, ReceivedPacket } from '../framework/io.ts';
-import { Limit } from '../framework/probes.ts';
+import { Limit, Probe } from '../framework/probes.ts';
 import {
+  BULK_BYTES,
   FRAME_OVERHEAD,
   INBOX_BYTES,
   perClient,
@@ -60,14 +64,7 @@ const FRAMES_PER_TURN = new Limit(16, {
   goal: 'an inbox gets a short turn',
 });
 
-/** A message counts as long once this much of it is buffered. Frames of chunked messages are shorter. */
-const LONG_BYTES = 128 * 1024;
-
-/** Maximum expected gap between consecutive long messages from a peer. */
-const MESSAGE_GAP_MS = 500;
-
-/** Maximum expected gap between parts of one long message, even if both peers are busy. */
-const PART_GAP_MS = 5000;
+const THROTTLED = new Probe('replicaServer', 'a client with much data waits for its turn');
 
 interface QueuedFrame extends ReceivedPacket {
   readonly inbox: Inbox;
@@ -89,6 +86,8 @@ interface Sender {
   holds: number;
   /** True while one of its messages is being sent ahead. */
   isSharing: boolean;
+  /** True if its next frame is delivered regardless of congestion: it has waited in line, or was sent ahead. */
+  isAdmitted: boolean;
 }
 
 export class Inboxes implements FlowControl {
@@ -100,6 +99,10 @@ export class Inboxes implements FlowControl {
    */
   share: (packet: ReceivedPacket, onShared: () => void) => boolean = () => false;
   onLimit: ((text: string) => void) | undefined;
+  /** Returns true while the host should receive no more bulk data from clients. */
+  isCongested: () => boolean = () => false;
+  /** The clients that are held because of that, in the order of their next turns. */
+  readonly #throttled = new Fifo<Sender>();
   readonly #limits: TransportLimits;
   readonly #counters: TransportCounters;
   readonly #readyQueue = new Fifo<Sender>();
@@ -114,8 +117,6 @@ export class Inboxes implements FlowControl {
   #waiting = 0;
   /** Bytes buffered for all of `#peers`. */
   #totalBytes = 0;
-  /** Until when more long-message data is expected from a server. */
-  #longUntil = Number.NEGATIVE_INFINITY;
 
   constructor(limits: TransportLimits, counters: TransportCounters) {
     this.#limits = limits;
@@ -132,11 +133,6 @@ export class Inboxes implements FlowControl {
     return this.#waiting;
   }
 
-  /** Whether another server is sending long messages. */
-  get isReceivingLong(): boolean {
-    return performance.now() < this.#longUntil;
-  }
-
   open(src: EndPoint, role: PeerRole, owner: InboxOwner): Inbox {
     const sender = role === 'self' ? newSender(src, role, 0) : this.#peer(src, role);
     const inbox = { sender, owner, cost: 0, incomplete: 0 };
@@ -147,25 +143,67 @@ export class Inboxes implements FlowControl {
   /** The oldest frame of the peer whose turn it is. */
   receive(): ReceivedPacket | undefined {
     for (let sender = this.#nextSender(); sender !== undefined; sender = this.#nextSender()) {
+      if (this.#mustThrottle(sender)) {
+        this.#hold(sender);
+        this.#throttled.push(sender);
+      }
       const frame = sender.holds > 0 ? undefined : sender.frames.shift();
       if (frame === undefined) {
         this.#endTurn(); // The sender is empty, held or evicted.
         continue;
       }
       this.#framesLeft--;
-      const { inbox, bytes } = frame;
-      const cost = bytes.length + FRAME_OVERHEAD;
-      inbox.cost -= cost;
-      this.#charge(sender, -cost);
-      this.#waiting--;
-      if (sender.open.has(inbox)) {
-        if (inbox.cost === 0) inbox.owner.drained();
-      } else {
-        this.#forgetIfGone(sender);
-      }
+      sender.isAdmitted = false;
+      this.#onRemoved(sender, frame);
       return frame;
     }
     return undefined;
+  }
+
+  #onRemoved(sender: Sender, { inbox, bytes }: QueuedFrame): void {
+    const cost = bytes.length + FRAME_OVERHEAD;
+    inbox.cost -= cost;
+    this.#charge(sender, -cost);
+    if (sender.holds === 0) this.#waiting--;
+    if (sender.open.has(inbox)) {
+      if (inbox.cost === 0) inbox.owner.drained();
+    } else {
+      this.#forgetIfGone(sender);
+    }
+  }
+
+  #mustThrottle(sender: Sender): boolean {
+    if (sender.held < BULK_BYTES.value || sender.standing !== 'client') return false;
+    if (sender.isAdmitted || sender.holds > 0 || sender.frames.length === 0) return false;
+    const beginsTurn = this.#framesLeft === FRAMES_PER_TURN.value;
+    return THROTTLED.hitIf((beginsTurn && this.#throttled.length > 0) || this.isCongested());
+  }
+
+  /** Gives the first throttled client its turn, unless the host is congested. Call it after each turn of the host. */
+  admitThrottled(): void {
+    if (this.#throttled.length === 0 || this.isCongested()) return;
+    for (let sender = this.#throttled.shift(); sender; sender = this.#throttled.shift()) {
+      sender.isAdmitted = sender.frames.length > 0;
+      this.#release(sender);
+      if (sender.isAdmitted && sender.holds === 0) return;
+    }
+  }
+
+  /** True if frames of this peer are queued while it is held. */
+  isDelayed(src: EndPoint): boolean {
+    const sender = this.#peers.get(src);
+    return sender !== undefined && sender.holds > 0 && sender.frames.length > 0;
+  }
+
+  /** Drops a peer's oldest frames as long as they satisfy a condition. */
+  discardWhile(src: EndPoint, isObsolete: (bytes: Uint8Array) => boolean): void {
+    const sender = this.#peers.get(src);
+    if (sender === undefined) return;
+    const { frames } = sender;
+    for (let frame = frames.first; frame && isObsolete(frame.bytes); frame = frames.first) {
+      frames.shift();
+      this.#onRemoved(sender, frame);
+    }
   }
 
   #nextSender(): Sender | undefined {
@@ -204,7 +242,6 @@ export class Inboxes implements FlowControl {
       sender.frames.push({ src: sender.src, bytes, inbox });
       cost += bytes.length + FRAME_OVERHEAD;
     }
-    if (sender.standing === 'server') this.#trackLongMessage(inbox.incomplete, incomplete);
     this.#charge(sender, cost + incomplete - inbox.incomplete);
     inbox.cost += cost;
     inbox.incomplete = incomplete;
@@ -214,11 +251,6 @@ export class Inboxes implements FlowControl {
     if (sender.standing === 'client') this.#shareLong(sender, frames);
     if (this.#totalBytes > this.#limits.heldBytes) this.#evictUntilWithinLimit();
     if (waitingBefore === 0 && this.#waiting > 0) this.onWaiting();
-  }
-
-  #trackLongMessage(previousBytes: number, currentBytes: number): void {
-    if (currentBytes >= LONG_BYTES) this.#longUntil = performance.now() + PART_GAP_MS;
-    else if (previousBytes >= LONG_BYTES) this.#longUntil = performance.now() + MESSAGE_GAP_MS;
   }
 
   /** Never holds the host's messages to itself, even if a peer claims its end point. */
@@ -266,6 +298,7 @@ export class Inboxes implements FlowControl {
       if (!isLong(bytes) || sender.isSharing) continue;
       sender.isSharing = this.share({ src: sender.src, bytes }, () => {
         sender.isSharing = false;
+        sender.isAdmitted = true;
         this.#release(sender);
       });
       if (sender.isSharing) this.#hold(sender);
@@ -275,7 +308,6 @@ export class Inboxes implements FlowControl {
   /** Closes an inbox to new frames. Queued frames are still delivered. */
   close(inbox: Inbox): void {
     this.#charge(inbox.sender, -inbox.incomplete);
-    this.#trackLongMessage(inbox.incomplete, 0);
     inbox.incomplete = 0;
     inbox.sender.open.delete(inbox);
     this.#forgetIfGone(inbox.sender);
@@ -350,4 +382,5 @@ const newSender = (src: EndPoint, standing: PeerRole, holds: number): Sender => 
   inLine: false,
   holds,
   isSharing: false,
+  isAdmitted: false,
 });

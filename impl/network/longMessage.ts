@@ -46,6 +46,7 @@ class LongMessage implements Transfer {
   #isDelivered = false;
   #offset = HEADER_RESERVE;
   #message: Uint8Array | undefined;
+  #onMessageEnd: (() => void) | undefined;
 
   constructor(body: Uint8Array, onDelivered: () => void, onEnd: (message: LongMessage) => void) {
     this.body = body;
@@ -62,17 +63,19 @@ class LongMessage implements Transfer {
     return this.#isDelivered && !this.isComplete;
   }
 
-  /** Adopts `message` and returns true if it encloses the body in the same buffer. */
-  tryComplete(message: Uint8Array): boolean {
+  /** True if the transfer has no message yet, and this one encloses the body in the same buffer. */
+  isBodyOf(message: Uint8Array): boolean {
     const { buffer, byteOffset, length } = this.body;
     const before = byteOffset - message.byteOffset;
     const after = message.byteOffset + message.length - (byteOffset + length);
     const isAround =
       message.buffer === buffer && before > -HEADER_RESERVE && before <= PADDING_BYTES;
-    if (this.#message !== undefined || !isAround || after < 0 || after > PADDING_BYTES)
-      return false;
+    return this.#message === undefined && isAround && after >= 0 && after <= PADDING_BYTES;
+  }
+
+  complete(message: Uint8Array, onEnd: (() => void) | undefined): void {
     this.#message = message;
-    return true;
+    this.#onMessageEnd = onEnd;
   }
 
   next(): TransferFrame | undefined {
@@ -103,6 +106,7 @@ class LongMessage implements Transfer {
   end(): void {
     this.#notifyDelivered();
     this.#onEnd(this);
+    this.#onMessageEnd?.();
   }
 
   #notifyDelivered(): void {
@@ -137,9 +141,15 @@ export class LongSender {
     return this.#messages.slice(1).reduce((sum, { body }) => sum + body.length, 0);
   }
 
-  send(message: Uint8Array): void {
-    if (this.#messages.some((ahead) => ahead.tryComplete(message))) this.#sender.resume();
-    else this.#add(message).tryComplete(message);
+  hasBodyOf(message: Uint8Array): boolean {
+    return this.#messages.some((ahead) => ahead.isBodyOf(message));
+  }
+
+  /** Calls `onEnd` when the message has arrived or is abandoned. */
+  send(message: Uint8Array, onEnd?: () => void): void {
+    const transfer = this.#messages.find((ahead) => ahead.isBodyOf(message)) ?? this.#add(message);
+    transfer.complete(message, onEnd);
+    this.#sender.resume();
     const bodies = this.#removeQueuedBodies();
     this.#messages.push(...bodies);
     if (this.#messages[0]?.isIdle) this.#sender.cancel();

@@ -13,9 +13,8 @@
  */
 
 import type { EndPoint } from '../../spec/framework/environment.ts';
-import { isLong } from '../framework/allocate.ts';
-import { type ChunkFrame, type ChunkReceiver, ChunkSender } from '../framework/chunkedTransfer.ts';
-import type { ChunkedMessage } from '../framework/io.ts';
+import type { ChunkFrame, ChunkReceiver } from '../framework/chunkedTransfer.ts';
+import type { ChunkedMessage, TransferStatus } from '../framework/io.ts';
 import type { ServerIdentity } from '../identity/identity.ts';
 import { type ConnectionListener, PeerConnection } from './connection.ts';
 import { Dialler, type DiallerOwner } from './dialler.ts';
@@ -25,11 +24,12 @@ import type { Handshake } from './handshake.ts';
 import { encodeHello, type Hello } from './hello.ts';
 import type { HelloExchange } from './helloExchange.ts';
 import type { Inboxes, PeerRole } from './inboxes.ts';
-import { LongReceiver, LongSender } from './longMessage.ts';
+import { PeerTransfers } from './peerTransfers.ts';
 import type { HandshakeFailure, IdentifiedSocket } from './pendingConnection.ts';
 import type { Relay } from './relay.ts';
-import { isRelayFrame } from './relayFrames.ts';
+import { type MessageClassifier, SendQueue } from './sendQueue.ts';
 import type { ServerClients } from './serverClients.ts';
+import type { SocketWriter } from './socketWriter.ts';
 import {
   FRAME_OVERHEAD,
   OUTBOX_BYTES,
@@ -71,6 +71,11 @@ export interface PeerContext {
   takeSpareRoom(bytes: number): boolean;
   /** The peer exceeded a limit, and its connection was closed. */
   troubled(peer: TransportPeer, reason: string): void;
+  readonly classifier?: MessageClassifier;
+  /** Bulk data is in transit on a connection, or it is not being read. */
+  delayed?(): void;
+  /** A client no longer waits for its requests below this sequence number. */
+  requestsAbandoned?(client: EndPoint, below: number): void;
   /** A server's reachability may have changed. */
   reachChanged(): void;
 }
@@ -98,8 +103,9 @@ export class TransportPeer implements ConnectionListener, DiallerOwner {
   #outbox: Uint8Array[] = [];
   /** Flushed while there was no connection. */
   #waiting: PendingMessage[] = [];
-  /** Size of `#outbox` and `#waiting`, including frame overhead. */
+  /** Size of `#outbox` and `#waiting`, including frame overhead, but without long messages. */
   #queuedBytes = 0;
+  #hasLongInOutbox = false;
   /** Missing for clients, and for servers that were removed. */
   #dialler: Dialler | undefined;
   readonly #failureDetector: FailureDetector;
@@ -144,9 +150,34 @@ export class TransportPeer implements ConnectionListener, DiallerOwner {
     return this.#dialler !== undefined;
   }
 
-  /** Bytes queued for the peer, including the socket's backlog. */
+  /** Bytes queued for the peer, including the socket's backlog, but without long messages. */
   get queued(): number {
-    return this.#queuedBytes + (this.#connections[0]?.backlog ?? 0);
+    const [connection] = this.#connections;
+    return this.#queuedBytes + (connection?.backlog ?? 0) + (connection?.queue?.shortBytes ?? 0);
+  }
+
+  /** Newest first. */
+  get connections(): readonly PeerConnection[] {
+    return this.#connections;
+  }
+
+  get takesSignals(): boolean {
+    return this.#context.greeter?.initiates === true;
+  }
+
+  /** The send window, in bytes: 0 without a connection, and unlimited for a server that takes no signals. */
+  get windowBytes(): number {
+    const connection = this.#writableConnection();
+    return connection === undefined ? 0 : (connection.queue?.window.size ?? Infinity);
+  }
+
+  get transfer(): TransferStatus {
+    const connections = this.#connections;
+    return {
+      isSending: connections.some(({ isSending }) => isSending),
+      isReceiving: connections.some(({ isReceiving }) => isReceiving),
+      bytes: connections.reduce((sum, { transferredBytes }) => sum + transferredBytes, 0),
+    };
   }
 
   /** Why the peer is rejected, or `undefined` if it is accepted. */
@@ -215,18 +246,33 @@ export class TransportPeer implements ConnectionListener, DiallerOwner {
       this.#context.counters.droppedRefused++;
       return false;
     }
-    if (this.#transfers.takesLong && isLong(bytes) && !isRelayFrame(bytes)) {
-      return this.#transfers.sendLong(bytes);
-    }
+    if (this.#transfers.accepts(bytes)) return this.#sendLong(bytes);
     const cost = bytes.length + FRAME_OVERHEAD;
-    const reserveSharedCapacity = () =>
-      this.server === undefined && this.#context.takeSpareRoom(cost);
-    if (this.queued >= this.#limit && !reserveSharedCapacity()) {
+    if (this.queued >= this.#limit && !this.#mayExceedLimit(bytes, cost)) {
       OUTBOX_BYTES.hitIf(this.server !== undefined);
       this.#context.counters.droppedQueueFull++;
       return false;
     }
     this.#queuedBytes += cost;
+    return this.#outbox.push(bytes) === 1;
+  }
+
+  /** A client may use the capacity that all share. An urgent message to a server passes the send queue. */
+  #mayExceedLimit(bytes: Uint8Array, cost: number): boolean {
+    if (this.server === undefined) return this.#context.takeSpareRoom(cost);
+    const passed = this.#connections[0]?.queue?.shortBytes ?? 0;
+    const isUrgent = this.#context.classifier?.priorityOf?.(bytes) === 'urgent';
+    return isUrgent && this.queued - passed < this.#limit;
+  }
+
+  /** Long messages have a limit of their own, so that they do not displace short ones. */
+  #sendLong(bytes: Uint8Array): boolean {
+    const queued = this.#transfers.queuedBytes + (this.#connections[0]?.queue?.longBytes ?? 0);
+    if (queued >= this.#limit) {
+      this.#context.counters.droppedQueueFull++;
+      return false;
+    }
+    this.#hasLongInOutbox = true;
     return this.#outbox.push(bytes) === 1;
   }
 
@@ -266,8 +312,9 @@ export class TransportPeer implements ConnectionListener, DiallerOwner {
 
   /** Writes the queued messages. Without a connection, keeps them for a member and drops them otherwise. */
   flush(): void {
-    this.#transfers.flush();
     const connection = this.#writableConnection();
+    if (this.#hasLongInOutbox && connection?.queue === undefined) this.#beginLongMessages();
+    this.#hasLongInOutbox = false;
     if (connection) {
       if (this.#waiting.length > 0) connection.write(this.#waiting.map(({ bytes }) => bytes));
       if (this.#outbox.length > 0) connection.write(this.#outbox);
@@ -288,6 +335,16 @@ export class TransportPeer implements ConnectionListener, DiallerOwner {
     this.#outbox = [];
   }
 
+  /** Without a send queue, the transfers of long messages begin at once. */
+  #beginLongMessages(): void {
+    const messages = this.#outbox;
+    this.#outbox = [];
+    for (const bytes of messages) {
+      if (this.#transfers.accepts(bytes)) this.#transfers.sendLong(bytes);
+      else this.#outbox.push(bytes);
+    }
+  }
+
   /** Adds a new connection and uses it for all further sends. */
   attach(opened: IdentifiedSocket): void {
     const { inboxes, counters, limits, greeter: helloExchange } = this.#context;
@@ -295,6 +352,7 @@ export class TransportPeer implements ConnectionListener, DiallerOwner {
       ? Math.max(limits.payloadBytes, PROBE_BYTES)
       : limits.clientPayloadBytes;
     const connection = new PeerConnection(opened, inboxes, counters, this);
+    if (this.takesSignals && this.#hello?.takesSignals) connection.expectSignals();
     this.#connections.unshift(connection);
     this.#wasConnected = true;
     this.#isGone = false;
@@ -367,6 +425,24 @@ export class TransportPeer implements ConnectionListener, DiallerOwner {
   heard(): void {
     this.#dialler?.resetBackoff();
     if (this.#failureDetector.onReceived()) this.#context.reachChanged();
+  }
+
+  createQueue(writer: SocketWriter): SendQueue {
+    return new SendQueue(writer, () => this.#context.classifier ?? {}, this.#transfers);
+  }
+
+  delayed(): void {
+    this.#context.delayed?.();
+  }
+
+  /** Dials again. A silent connection is closed once it is replaced, so that it cannot deliver stale messages. */
+  silent(connection: PeerConnection): void {
+    if (connection !== this.#writableConnection()) connection.destroy();
+    else if (!this.#context.isRemoved) this.dial();
+  }
+
+  abandoned(below: number): void {
+    this.#context.requestsAbandoned?.(this.endPoint, below);
   }
 
   /** Checks whether a connected server still responds. */
@@ -482,106 +558,5 @@ export class TransportPeer implements ConnectionListener, DiallerOwner {
   #writableConnection(): PeerConnection | undefined {
     for (const connection of this.#connections) if (connection.isOpen) return connection;
     return undefined;
-  }
-}
-
-/**
- * Chunked transfers to and from one server: incrementally serialised messages, one at a time, and long messages. See
- * `impl/framework/chunkedTransfer.ts` and `longMessage.ts`.
- */
-export class PeerTransfers {
-  /** True if the server accepts chunked messages, according to its last hello. */
-  acceptsChunks = false;
-  /** True if it accepts any long message in chunks. */
-  takesLong = false;
-  readonly #endPoint: EndPoint;
-  readonly #context: PeerContext;
-  readonly #chunkSender: ChunkSender;
-  readonly #longSender: LongSender;
-  /** Long messages since the last flush. */
-  #longOutbox: Uint8Array[] = [];
-  readonly #longReceiver: LongReceiver;
-
-  constructor(
-    endPoint: EndPoint,
-    context: PeerContext,
-    writableConnection: () => PeerConnection | undefined,
-  ) {
-    this.#endPoint = endPoint;
-    this.#context = context;
-    this.#chunkSender = new ChunkSender(writableConnection);
-    this.#longSender = new LongSender(writableConnection);
-    const { inboxes, limits } = context;
-    this.#longReceiver = new LongReceiver(endPoint, inboxes, limits.payloadBytes, (frame) =>
-      writableConnection()?.write([frame]),
-    );
-  }
-
-  /** True while a long message is in flight. */
-  get isSendingLong(): boolean {
-    return this.#longSender.isBusy;
-  }
-
-  onHello({ takesPieces: acceptsChunks, takesLong }: Hello): void {
-    this.acceptsChunks = acceptsChunks === true;
-    this.takesLong = takesLong === true;
-  }
-
-  /** Sends a chunked message, or drops it if another is in flight. */
-  send(begin: () => ChunkedMessage): void {
-    if (this.#chunkSender.isBusy) this.#context.counters.droppedQueueFull++;
-    else this.#chunkSender.send(begin());
-  }
-
-  /**
-   * Queues a long message. Returns true if it is the first since the last flush. Short messages overtake long ones, so
-   * the limit applies to each queue separately.
-   */
-  sendLong(bytes: Uint8Array): boolean {
-    if (this.#longSender.queuedBytes < this.#context.limits.outboxBytes) {
-      return this.#longOutbox.push(bytes) === 1;
-    }
-    this.#context.counters.droppedQueueFull++;
-    return false;
-  }
-
-  /** See {@link TransportPeer.sendAhead}. */
-  sendAhead(bytes: Uint8Array, onDelivered: () => void): () => void {
-    return this.#longSender.sendAhead(bytes, onDelivered);
-  }
-
-  onChunk(connection: PeerConnection, chunk: ChunkFrame): void {
-    this.#chunkSender.onReply(chunk);
-    this.#longSender.onReply(chunk);
-    if (chunk.kind === 'confirm') return;
-    if (this.#longReceiver.accepts(chunk)) {
-      this.#longReceiver.receive(chunk);
-      return;
-    }
-    const reply = this.#context.pieces.receive(this.#endPoint, chunk);
-    if (reply !== undefined) connection.write([reply]);
-  }
-
-  flush(): void {
-    for (const bytes of this.#longOutbox) this.#longSender.send(bytes);
-    this.#longOutbox = [];
-  }
-
-  /** Resumes the transfers on another connection. */
-  resume(): void {
-    this.#chunkSender.resume();
-    this.#longSender.resume();
-  }
-
-  /** Abandons the outgoing transfers. */
-  end(): void {
-    this.#chunkSender.end();
-    this.#longSender.end();
-  }
-
-  /** Abandons the transfers in both directions. */
-  close(): void {
-    this.end();
-    this.#longReceiver.discard();
   }
 }

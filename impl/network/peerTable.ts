@@ -12,6 +12,7 @@ import type { Socket } from 'node:net';
 import type { EndPoint } from '../../spec/framework/environment.ts';
 import type { RateLimitedLog } from '../commandLine/rateLimitedLog.ts';
 import { ChunkReceiver } from '../framework/chunkedTransfer.ts';
+import type { Host } from '../framework/io.ts';
 import { describeEndPoint, type ServerIdentity } from '../identity/identity.ts';
 import type { PeerStores } from '../storage/peerStores.ts';
 import type { FailureDetectorTimes } from './failureDetector.ts';
@@ -30,6 +31,7 @@ import {
   type PendingConnection,
   RejectedConnections,
 } from './pendingConnection.ts';
+import { ProgressReports } from './progressReports.ts';
 import { Relay } from './relay.ts';
 import { ServerClients } from './serverClients.ts';
 import type { ClientLimit, TransportCounters, TransportLimits } from './transportLimits.ts';
@@ -47,7 +49,10 @@ export class PeerTable implements PeerContext, ListenerOwner {
   readonly handshake: Handshake;
   readonly greeter: HelloExchange | undefined;
   readonly serverClients = new ServerClients((client) => this.#peers.has(client));
+  readonly reports: ProgressReports;
   gate: Gate | undefined;
+  /** The receiving host. */
+  classifier: Pick<Host, 'priorityOf' | 'identityOf' | 'seqnoOf' | 'abandon'> = {};
   /** Called when {@link reached} or the servers themselves may have changed. */
   onReachChanged: () => void = () => {};
   onServersChanged: () => void = () => {};
@@ -90,6 +95,7 @@ export class PeerTable implements PeerContext, ListenerOwner {
     this.silenceTimes = { silenceMs, checkMs: silenceMs / 2, heartbeatMs: options.heartbeatMs };
     this.pieces = new ChunkReceiver(shared.limits.payloadBytes);
     this.relay = new Relay(shared, this.#peers);
+    this.reports = new ProgressReports(this.#peers, shared.inboxes);
     this.handshake = shared.handshake;
     this.greeter = shared.greeter;
     this.#rejectedConnections = new RejectedConnections(shared.limits);
@@ -177,6 +183,29 @@ export class PeerTable implements PeerContext, ListenerOwner {
     this.#log.line(`Ignored a service file from ${this.#nameOf(peer)}: it ${problem}`);
   }
 
+  delayed(): void {
+    this.reports.start();
+  }
+
+  /** Drops those of the requests that the host has not received, and notifies it of the others. */
+  requestsAbandoned(client: EndPoint, below: number): void {
+    const host = this.classifier;
+    this.inboxes.discardWhile(client, (bytes) => (host.seqnoOf?.(bytes) ?? Infinity) < below);
+    this.#notifyAbandoned(client, below);
+  }
+
+  #notifyAbandoned(client: EndPoint, below: number): void {
+    if (this.classifier.abandon === undefined) return;
+    this.classifier.abandon(client, below);
+    this.inboxes.onWaiting();
+  }
+
+  /** The send window within which a majority is reached, in bytes. */
+  get majorityWindowBytes(): number {
+    const windows = this.others().map(({ windowBytes }) => windowBytes);
+    return windows.sort((a, b) => b - a)[Math.ceil(windows.length / 2) - 1] ?? Infinity;
+  }
+
   reachChanged(): void {
     this.onReachChanged();
   }
@@ -194,6 +223,7 @@ export class PeerTable implements PeerContext, ListenerOwner {
     this.greeter?.close();
     clearTimeout(this.#announceTimer);
     clearInterval(this.#livenessTimer);
+    this.reports.stop();
     for (const peer of this.#peers.values()) peer.close();
     const timer = setTimeout(() => {
       for (const peer of this.#peers.values()) peer.destroy();
@@ -243,6 +273,7 @@ export class PeerTable implements PeerContext, ListenerOwner {
   abandoned(peer: TransportPeer): void {
     if (!peer.isMember) this.#remove(peer);
     this.gate?.noteGone(peer.endPoint);
+    if (peer.server === undefined) this.#notifyAbandoned(peer.endPoint, Infinity);
     if (this.#closed) this.#checkEmpty();
   }
 

@@ -119,6 +119,11 @@ export class PendingConnection {
     socket.once('close', this.#onClose);
   }
 
+  /** True once TCP has connected. */
+  get isConnected(): boolean {
+    return this.#isConnected;
+  }
+
   /** Reports the identified peer. `reader` holds any bytes that were read beyond the handshake. */
   succeed(peer: EndPoint, reader = new FrameReader()): void {
     if (!this.#settle()) return;

@@ -44,6 +44,8 @@ export interface TransferProgress {
   readonly at: number;
   /** Measured on the latest long message. 0 if it was accepted immediately. */
   readonly msPerByte: number;
+  /** True if the server reports when requests wait for data in transit, so that nothing need be estimated. */
+  readonly isReported?: boolean;
 }
 
 export class SocketWriter {

@@ -4,7 +4,7 @@
  * Every resource that a peer can consume has a limit here. The protocols tolerate loss, so messages beyond a limit are
  * dropped and counted instead of blocking.
  */
-import { Limit } from '../framework/probes.ts';
+import { Knob, Limit } from '../framework/probes.ts';
 import { MAX_PAYLOAD } from './frame.ts';
 
 export interface TransportLimits {
@@ -85,6 +85,9 @@ export const INBOX_BYTES = new Limit(256 * 1024, {
   small: [100, 1_000],
   goal: 'an inbox is full',
 });
+
+/** From this size on, a message takes noticeable time on a slow link. */
+export const BULK_BYTES = new Knob(4 * 1024, { name: 'bulkBytes', scope: 'server', small: [100] });
 
 export const OUTBOX_BYTES = new Limit(16 * 1024 * 1024, {
   name: 'outboxBytes',

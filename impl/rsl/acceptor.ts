@@ -95,6 +95,14 @@ export class Acceptor {
     return this.votes.size > 0 && this.highestVoted >= operation;
   }
 
+  /** Whether there is a vote for a later operation, and none in the same ballot for this one. */
+  hasGapAt(operation: number): boolean {
+    const latest = this.highestVoted > operation ? this.votes.get(this.highestVoted) : undefined;
+    if (latest === undefined) return false;
+    const vote = this.votes.get(operation);
+    return vote === undefined || isBelow(vote.ballot, latest.ballot);
+  }
+
   /** Returns the votes for `from` and later operations, sorted by operation. */
   votesFrom(from: number): [number, Vote][] {
     const entries: [number, Vote][] = [];

@@ -3,12 +3,14 @@
  *
  * Keeps the executed batches that another member may lack, and sends them instead of a snapshot. A lagging replica
  * requests the next ones as soon as it has executed the last. One without a link to the leader follows a neighbour's log.
+ * A replica also fetches if it has lost a proposal while later ones keep arriving, and if it lags too far to forward.
  */
 
 import type { EndPoint } from '../../spec/framework/environment.ts';
 import { CATCH_UP_COST } from '../../spec/rsl/parameters.ts';
 import type { FlowControl, Io } from '../framework/io.ts';
 import { Probe } from '../framework/probes.ts';
+import type { Acceptor } from './acceptor.ts';
 import { isBelow } from './ballot.ts';
 import { BATCH, type Batch, type Request } from './batch.ts';
 import type { Links } from './links.ts';
@@ -16,6 +18,7 @@ import { type Ballot, type Decision, type Message, marshal } from './messages.ts
 import type { Parameters } from './parameters.ts';
 import { PERIODS_BETWEEN_STATES, type Retry } from './retry.ts';
 import type { RoleContext } from './roleContext.ts';
+import type { Transfers } from './transfers.ts';
 
 const NEEDED_DROPPED = new Probe(
   'replica',
@@ -50,6 +53,8 @@ export class CatchUp {
   isFetching = false;
   /** The local time before which no further decisions are requested. */
   notBefore = Number.NEGATIVE_INFINITY;
+  /** The highest operation whose proposal has arrived at a durable replica. It may still wait for the disk. */
+  highestLogged = -1;
   readonly #parameters: Parameters;
   /** The log is `#entries` from `#start` on. Its operations are consecutive. */
   #entries: (LogEntry | undefined)[] = [];
@@ -132,9 +137,13 @@ export interface CatchUpContext extends RoleContext {
   readonly links: Links;
   readonly retry: Retry;
   readonly flow: FlowControl;
-  readonly acceptor: { readonly lastCheckpointed: readonly number[] };
+  readonly transfers: Transfers;
+  readonly acceptor: Pick<Acceptor, 'lastCheckpointed' | 'hasGapAt'>;
   readonly election: { readonly view: Ballot };
-  readonly forwarding: { readonly forwarded: { readonly size: number } };
+  readonly forwarding: {
+    readonly forwarded: { readonly size: number };
+    readonly isBlocked: boolean;
+  };
   readonly executor: RoleContext['executor'] & { readonly maxBallotReflected: Ballot };
 }
 
@@ -143,7 +152,9 @@ export function firstNeeded({
   constants,
   membership,
   acceptor,
-}: Pick<CatchUpContext, 'constants' | 'membership' | 'acceptor'>): number {
+}: Pick<CatchUpContext, 'constants' | 'membership'> & {
+  readonly acceptor: { readonly lastCheckpointed: readonly number[] };
+}): number {
   let first = Number.POSITIVE_INFINITY;
   for (const member of membership.members) {
     if (member !== constants.index) first = Math.min(first, acceptor.lastCheckpointed[member] ?? 0);
@@ -204,17 +215,42 @@ const isAhead = (r: CatchUpContext, replica: number): boolean =>
 export function fetchTime(r: CatchUpContext): number {
   const { catchUp, links, flow } = r;
   const isCutOff = !links.works(r.election.view.proposer);
-  if (!isCutOff && !catchUp.isFetching) return Number.POSITIVE_INFINITY;
+  const isNeeded = hasLostProposal(r) || lagsTooFarToForward(r);
+  if (!isCutOff && !catchUp.isFetching && !isNeeded) return Number.POSITIVE_INFINITY;
   const source = bestSource(r);
   const isPolling = isCutOff && r.forwarding.forwarded.size > 0;
   if (source === undefined || !(isPolling || isAhead(r, source))) {
     catchUp.isFetching = false;
     return Number.POSITIVE_INFINITY;
   }
-  // The answer would be a snapshot, or one is arriving. Retries take care of those.
-  const awaitsSnapshot =
-    r.executor.operationsComplete === 0 || flow.isReceivingLong || r.retry.isSnapshotPending;
-  return awaitsSnapshot ? Number.POSITIVE_INFINITY : catchUp.notBefore;
+  // The answer would be a snapshot, or one is arriving. Retries take care of those, unless data in transit delays them.
+  const needsSnapshot = r.executor.operationsComplete === 0 && !hasLostProposal(r);
+  if (needsSnapshot || flow.isReceivingLong || r.retry.isSnapshotPending) {
+    return Number.POSITIVE_INFINITY;
+  }
+  const mayBeArriving = r.transfers.of(source).isReceiving;
+  return (
+    catchUp.notBefore + (mayBeArriving ? ARRIVAL_PERIODS * r.constants.parameters.retryPeriod : 0)
+  );
+}
+
+/** While data arrives from the source, a request to it is repeated only after this many retry periods. */
+const ARRIVAL_PERIODS = 100;
+
+/** Proposals arrive in order, so a gap is a loss. Retries would notice it only once no more data is in transit. */
+const hasLostProposal = ({ transfers, acceptor, executor }: CatchUpContext): boolean =>
+  transfers.isBlocking && acceptor.hasGapAt(executor.operationsComplete);
+
+/**
+ * A follower with a slow disk stays behind for as long as the load lasts. Fetched decisions need not wait for the disk.
+ * Nothing is fetched whose proposals are still in transit.
+ */
+function lagsTooFarToForward(r: CatchUpContext): boolean {
+  if (!r.forwarding.isBlocked) return false;
+  const { proposer: leader } = r.election.view;
+  return (
+    !r.transfers.of(leader).isReceiving || r.catchUp.highestLogged + 1 >= checkpointOf(r, leader)
+  );
 }
 
 /** Polls in each heartbeat period. */

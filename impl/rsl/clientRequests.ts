@@ -53,6 +53,7 @@ export function handleRequest(
     r.observer.cachedReplySent?.(client, latest.seqno);
     return 'answerFromCache';
   }
+  r.election.waiting.reclaim(client, seqno);
   enqueueRequest(r, { client, seqno, request });
   return 'receiveRequest';
 }

@@ -8,18 +8,20 @@
  *
  * Follows Impl/RSL/ElectionModel.i.dfy of IronFleet.
  */
+import type { EndPoint } from '../../spec/framework/environment.ts';
 import type { Io } from '../framework/io.ts';
 import { FIRST_VIEW, isBelow, isSame } from './ballot.ts';
 import type { Batch, Request } from './batch.ts';
 import { boundedSum, type Constants } from './constants.ts';
+import type { Lag } from './lag.ts';
 import type { Links } from './links.ts';
 import { type Ballot, type CachedReply, marshal } from './messages.ts';
 import type { BackPressure } from './pendingRequests.ts';
 import { PendingRequests } from './pendingRequests.ts';
 import { hasPromiseQuorum, type Proposer } from './proposer.ts';
 import type { ReplicaState, RequestList } from './replicaState.ts';
-import { BYTES_PER_MILLISECOND } from './retry.ts';
 import type { RoleContext } from './roleContext.ts';
+import { STORED_BYTES_PER_MS, type Transfers } from './transfers.ts';
 
 /** A leader that executes other requests may leave one pending for this many epochs. */
 const MAX_EPOCHS_UNDER_LOAD = 8;
@@ -71,6 +73,13 @@ export class Election {
       if (latest !== undefined) this.waiting.settle(client, latest.seqno);
     });
     this.#onProgress();
+  }
+
+  /** Removes the abandoned requests of one client, and returns that client. */
+  dropAbandoned(): EndPoint | undefined {
+    const client = this.waiting.dropAbandoned();
+    this.isOverdue &&= this.waiting.earlierCount > 0;
+    return client;
   }
 
   #onProgress(): void {
@@ -132,25 +141,34 @@ export interface ElectionContext extends RoleContext {
   readonly election: Election;
   readonly proposer: Proposer;
   readonly links: Links;
+  readonly transfers: Transfers;
+  /** By replica, as its checkpoints show. */
+  readonly lags: (Lag | undefined)[];
   readonly acceptor: { readonly lastCheckpointed: readonly number[]; readonly voteBytes: number };
 }
 
 /**
- * The local time at which to end the epoch. The protocol allows any time after `epochEnd`. A new leader re-proposes the
- * entire log and must not be replaced meanwhile, so the delay grows with the log's size. It also grows with the
- * measured round trips and flushes.
+ * The local time at which to end the epoch. The protocol allows any time after `epochEnd`. No epoch ends while data is
+ * in transit. A new leader re-proposes the entire log and must not be replaced meanwhile, so the delay grows with the
+ * log's size. It also grows with the measured round trips and flushes.
  */
-export const epochDeadline = (r: ElectionContext): number =>
-  r.constants.parameters.compatible
-    ? r.election.epochEnd
-    : r.election.epochEnd
-      + Math.floor(r.acceptor.voteBytes / BYTES_PER_MILLISECOND + r.links.voteAllowanceMs);
+export function epochDeadline(r: ElectionContext): number {
+  const { election, transfers, acceptor, links } = r;
+  const { compatible, baselineViewTimeout } = r.constants.parameters;
+  if (compatible) return election.epochEnd;
+  const end = Math.max(election.epochEnd, transfers.blockedAt + baselineViewTimeout);
+  return end + Math.floor(acceptor.voteBytes / STORED_BYTES_PER_MS + links.voteAllowanceMs);
+}
+
+/** True if the end of the epoch would forward the pending requests, unless their recipients are ahead. */
+export const forwardsAtEpochEnd = ({ election, membership, constants }: ElectionContext): boolean =>
+  !constants.parameters.compatible && (election.waiting.earlierCount > 0 || membership.mayChange);
 
 /** Ends the epoch, and suspects the leader if a request from an earlier epoch is still pending. */
 export function endEpoch(r: ElectionContext, io: Io, now: number): string {
   const { election } = r;
   const isHealthy = election.waiting.earlierCount === 0;
-  if (!r.constants.parameters.compatible) forwardRequests(r, io);
+  if (forwardsAtEpochEnd(r)) forwardRequests(r, io);
   election.endEpoch(isHealthy, now);
   return isHealthy ? 'startEpoch' : 'suspect';
 }
@@ -163,7 +181,6 @@ function forwardRequests(r: ElectionContext, io: Io): void {
   const { election, membership } = r;
   const { earlier, earlierCount, new: latest } = election.waiting;
   const pending = [...earlier, ...latest];
-  if (earlierCount === 0 && !membership.mayChange) return;
   const oldest = earlierCount > 0 ? pending.slice(0, 1) : [];
   const leader = membership.replicas[election.view.proposer];
   const messages = new Map<Request, Uint8Array>();
@@ -180,11 +197,11 @@ function forwardRequests(r: ElectionContext, io: Io): void {
   }
 }
 
-/** True for another member that is not ahead. One that is ahead may have executed some requests already. */
-export const mayForwardTo = (r: ElectionContext, replica: number): boolean =>
+/** True for another member that is at most `slack` operations ahead. It may have executed some requests already. */
+export const mayForwardTo = (r: ElectionContext, replica: number, slack = 0): boolean =>
   replica !== r.constants.index
   && r.membership.members.has(replica)
-  && (r.acceptor.lastCheckpointed[replica] ?? 0) <= r.executor.operationsComplete;
+  && (r.acceptor.lastCheckpointed[replica] ?? 0) <= r.executor.operationsComplete + slack;
 
 export const isLeading = ({
   proposer,

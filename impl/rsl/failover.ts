@@ -8,13 +8,17 @@ import type { FlowControl, Io } from '../framework/io.ts';
 import { isBelow, isSame } from './ballot.ts';
 import { boundedSum } from './constants.ts';
 import { type ElectionContext, hasNextView, isLeading } from './election.ts';
+import { Lag } from './lag.ts';
 import { LINK } from './links.ts';
 import type { Ballot } from './messages.ts';
 
 /** The part of a replica that replaces a failed leader. */
 export interface FailoverContext extends ElectionContext {
   readonly flow: Pick<FlowControl, 'isGone'>;
-  readonly acceptor: ElectionContext['acceptor'] & { readonly maxBallot: Ballot };
+  readonly acceptor: ElectionContext['acceptor'] & {
+    readonly maxBallot: Ballot;
+    readonly logTruncationPoint: number;
+  };
   readonly executor: ElectionContext['executor'] & { readonly maxBallotReflected: Ballot };
   nextHeartbeat: number;
 }
@@ -90,19 +94,70 @@ function nextViews({ election, membership }: ElectionContext): readonly Ballot[]
   }
 }
 
-/** True if a replica is so far behind another one that it would have to catch up before it could answer. */
-function isLagging({ acceptor, constants }: ElectionContext, replica: number): boolean {
-  const { lastCheckpointed } = acceptor;
-  const distance = Math.max(...lastCheckpointed) - (lastCheckpointed[replica] ?? 0);
-  return distance > 2 * constants.parameters.maxLogLength;
+const checkpointOf = ({ acceptor }: ElectionContext, replica: number): number =>
+  acceptor.lastCheckpointed[replica] ?? 0;
+
+/** The time within which a replica that has caught up executes an operation, and announces that. */
+export const lagTimeoutMs = ({ constants, links }: ElectionContext): number =>
+  constants.parameters.baselineViewTimeout + links.voteAllowanceMs + 2 * links.disk.ms;
+
+/** Updates each member's lag from its checkpoints. Call it after each update of the links. */
+export function updateLags(r: ElectionContext): void {
+  const { lags, links } = r;
+  const latest = Math.max(...r.acceptor.lastCheckpointed);
+  for (const replica of r.membership.sources.values()) {
+    const lag = lags[replica] ?? new Lag();
+    lags[replica] = lag;
+    if (links.works(replica))
+      lag.update(checkpointOf(r, replica), latest, links.now, lagTimeoutMs(r));
+    else lag.reset();
+  }
 }
 
-/** The first of the next views whose leader is quorum-connected. Prefers a leader that is new and up to date. */
+/** True if a replica is so far behind another one that it would have to catch up before it could answer. */
+function isLagging(r: ElectionContext, replica: number): boolean {
+  const distance = Math.max(...r.acceptor.lastCheckpointed) - checkpointOf(r, replica);
+  if (distance > 2 * r.constants.parameters.maxLogLength) return true;
+  return distance > 0 && r.lags[replica]?.isBehind === true;
+}
+
+/** The first of the next views whose leader is new and quorum-connected, and has executed as much as any such replica. */
+function bestSuccessorView(r: ElectionContext): Ballot | undefined {
+  let best: Ballot | undefined;
+  for (const view of nextViews(r)) {
+    const { proposer } = view;
+    if (proposer === r.election.view.proposer || !isQuorumConnected(r, proposer)) continue;
+    if (best === undefined || checkpointOf(r, proposer) > checkpointOf(r, best.proposer))
+      best = view;
+  }
+  return best;
+}
+
+/** The view to enter next. The leader stays only if it is quorum-connected, and no successor has caught up with it. */
 function bestNextView(r: ElectionContext): Ballot | undefined {
-  const views = nextViews(r).filter(({ proposer }) => isQuorumConnected(r, proposer));
-  const isPreferred = ({ proposer }: Ballot): boolean =>
-    proposer !== r.election.view.proposer && !isLagging(r, proposer);
-  return views.find(isPreferred) ?? views[0];
+  const { proposer: leader } = r.election.view;
+  const best = bestSuccessorView(r);
+  if (best !== undefined && !isLagging(r, best.proposer)) return best;
+  const again = isQuorumConnected(r, leader) ? viewLedBy(r, leader) : undefined;
+  const isAhead = best === undefined || checkpointOf(r, leader) > checkpointOf(r, best.proposer);
+  return (isAhead ? again : undefined) ?? best;
+}
+
+/** The view to hand over to if this replica leads but lacks operations that no promise reports, and another has them. */
+function viewWithState(r: FailoverContext): Ballot | undefined {
+  const { logTruncationPoint } = r.acceptor;
+  if (r.executor.operationsComplete >= logTruncationPoint || !isLeading(r)) return undefined;
+  const view =
+    hasNextView(r) && !r.constants.parameters.compatible ? bestSuccessorView(r) : undefined;
+  return view && checkpointOf(r, view.proposer) >= logTruncationPoint ? view : undefined;
+}
+
+export const mayYieldLeadership = (r: FailoverContext): boolean => viewWithState(r) !== undefined;
+
+/** Hands over instead of fetching the state, during which no request would be answered. */
+export function yieldLeadership(r: FailoverContext, io: Io): string {
+  enterView(r, viewWithState(r) ?? r.election.view, io.readClock());
+  return 'nominate';
 }
 
 /**
@@ -145,9 +200,9 @@ export function handOver(r: FailoverContext, io: Io): string {
   if (!isLeading(r) || parameters.compatible || !hasNextView(r)) return 'idle';
   const next = r.membership.nextView(r.election.view);
   if (next.proposer === index) return 'idle';
-  const best = bestNextView(r) ?? next;
+  const best = bestSuccessorView(r) ?? next;
   const now = io.readClock();
-  if (best.proposer !== index && !isSame(best, next)) {
+  if (!isSame(best, next)) {
     enterView(r, best, now);
     return 'nominate';
   }

@@ -4,15 +4,16 @@
  * A client may reach a follower but not the leader. The follower forwards a request once it has waited for half a view
  * timeout, and replies when it has executed it. Normally the leader has the request by then, and nothing is forwarded.
  *
- * A follower without a link to the leader forwards immediately, through a neighbour that has one.
+ * A follower without a link to the leader forwards immediately, through a neighbour that has one. One that lags too far
+ * to forward safely first fetches what it lacks; see `catchUp.ts`.
  */
 import type { EndPoint } from '../../spec/framework/environment.ts';
 import type { Io } from '../framework/io.ts';
 import type { Batch, Request } from './batch.ts';
-import { type ElectionContext, mayForwardTo } from './election.ts';
+import { type ElectionContext, forwardsAtEpochEnd, mayForwardTo } from './election.ts';
 import { marshal } from './messages.ts';
 import type { BackPressure } from './pendingRequests.ts';
-import { BYTES_PER_MILLISECOND } from './retry.ts';
+import { STORED_BYTES_PER_MS } from './transfers.ts';
 
 /** How often the wait doubles while the same request stays pending. */
 const MAX_DOUBLINGS = 2;
@@ -24,6 +25,8 @@ export class Forwarding {
   isRelaying = false;
   /** True if the oldest request has waited too long. */
   isDue = false;
+  /** True if requests are due, but the next hop is too far ahead. */
+  isBlocked = false;
   /** The replica that has the pending requests up to this arrival number. */
   nextHop: number | undefined;
   sentUpTo = 0;
@@ -31,6 +34,8 @@ export class Forwarding {
   oldest: Request | undefined;
   waitingSince = 0;
   tries = 0;
+  /** How many bytes had been exchanged with the next hop when that wait began. */
+  transferredBefore = 0;
 
   /** True if this replica must reply to a request that it executes. */
   owesReply(client: EndPoint, seqno: number): boolean {
@@ -68,13 +73,41 @@ export function updateForwarding(r: ForwardingContext): void {
   const { oldest } = election.waiting;
   if (oldest === undefined) state.isRelaying = false;
   if (oldest !== state.oldest) {
-    Object.assign(state, { oldest, waitingSince: links.now, tries: 0, isDue: false });
+    Object.assign(state, { oldest, tries: 0, isDue: false });
+    restartWait(r);
   }
+  const to = nextHop(r);
+  if (to !== undefined && mayBeInTransit(r, to)) state.waitingSince = links.now;
   const timeoutMs =
     (constants.parameters.baselineViewTimeout / 2) * 2 ** Math.min(state.tries, MAX_DOUBLINGS)
     + (state.tries === 0 ? links.roundTripMs : links.voteAllowanceMs)
-    + r.backPressure.total / BYTES_PER_MILLISECOND;
+    + r.backPressure.total / STORED_BYTES_PER_MS;
   if (oldest !== undefined && links.now - state.waitingSince >= timeoutMs) state.isDue = true;
+  state.isBlocked = state.isDue && to !== undefined && !isCloseEnough(r, to);
+}
+
+function restartWait(r: ForwardingContext): void {
+  r.forwarding.waitingSince = r.links.now;
+  r.forwarding.transferredBefore = r.transfers.of(nextHop(r) ?? -1).bytes;
+}
+
+/** The pending requests cross the link twice: forwarded, and in a proposal. */
+const CROSSINGS = 2;
+
+/**
+ * True if the data in transit may be the pending requests. Short requests do not wait for other clients' data, and a long
+ * one is not sent while it is already on its way back.
+ */
+function mayBeInTransit(r: ForwardingContext, to: number): boolean {
+  const { forwarding: state, transfers, backPressure } = r;
+  const transferred = transfers.of(to).bytes - state.transferredBefore;
+  return transfers.isActive(to) && transferred >= 0 && transferred < CROSSINGS * backPressure.total;
+}
+
+/** True if a replica is so little ahead that it cannot have executed a request and evicted the reply. */
+function isCloseEnough(r: ElectionContext, replica: number): boolean {
+  const { maxCachedReplies, maxBatchSize } = r.constants.parameters;
+  return mayForwardTo(r, replica, Math.floor((maxCachedReplies - 1) / maxBatchSize));
 }
 
 /** Call for a request that another replica has forwarded. */
@@ -91,13 +124,13 @@ export function mayForward(r: ForwardingContext): boolean {
   const isEager = state.isRelaying || !links.works(election.view.proposer);
   if (waiting.isEmpty || !(isEager || state.isDue || state.tries > 0)) return false;
   const to = nextHop(r);
-  if (to === undefined || !mayForwardTo(r, to)) return false;
+  if (to === undefined || !isCloseEnough(r, to)) return false;
   return state.isDue || to !== state.nextHop || (isEager && waiting.newest > state.sentUpTo);
 }
 
 /** Forwards the requests that the next hop lacks, or all if the oldest has waited too long. */
 export function forwardPending(r: ForwardingContext, io: Io): string {
-  const { forwarding: state, election, membership, links } = r;
+  const { forwarding: state, election, membership } = r;
   const to = nextHop(r);
   const recipient = membership.replicas[to ?? -1] ?? '';
   const after = state.isDue || to !== state.nextHop ? 0 : state.sentUpTo;
@@ -105,8 +138,23 @@ export function forwardPending(r: ForwardingContext, io: Io): string {
     state.forwarded.set(request.client, request.seqno);
     io.send(recipient, marshal({ type: 'passedRequest', request }));
   }
-  if (after === 0) state.waitingSince = links.now;
+  if (after === 0) restartWait(r);
   if (state.isDue) state.tries++;
   Object.assign(state, { nextHop: to, sentUpTo: election.waiting.newest, isDue: false });
+  state.isBlocked = false;
   return 'forwardPending';
+}
+
+/** True if the epoch's end would forward a request to which this replica would not reply. */
+export function mustTakeOverReplies(r: ForwardingContext): boolean {
+  if (r.election.view.proposer === r.constants.index || !forwardsAtEpochEnd(r)) return false;
+  const pending = r.election.waiting.arrivedAfter(0);
+  return pending.some(({ client, seqno }) => !r.forwarding.owesReply(client, seqno));
+}
+
+export function takeOverReplies({ forwarding, election }: ForwardingContext): string {
+  for (const { client, seqno } of election.waiting.arrivedAfter(0)) {
+    if (!forwarding.owesReply(client, seqno)) forwarding.forwarded.set(client, seqno);
+  }
+  return 'takeOverReplies';
 }

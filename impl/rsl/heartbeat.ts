@@ -6,15 +6,16 @@
  * to save CPU time.
  */
 import type { Io } from '../framework/io.ts';
+import { abandonSilentClients } from './abandonment.ts';
 import { boundedSum } from './constants.ts';
-import { scheduleHeartbeatNow } from './failover.ts';
+import { scheduleHeartbeatNow, updateLags } from './failover.ts';
 import { type ForwardingContext, updateForwarding } from './forwarding.ts';
 import { IDLE_HEARTBEAT_PERIODS } from './links.ts';
 import { type Ballot, marshal } from './messages.ts';
 import { mayAnnounceChosen, type ProposerContext } from './proposer.ts';
 import { type ReadinessContext, updateReadiness } from './readiness.ts';
-import { BYTES_PER_MILLISECOND } from './retry.ts';
 import { isSignificantProgress, stableCheckpoint } from './snapshot.ts';
+import { STORED_BYTES_PER_MS, updateTransfers } from './transfers.ts';
 
 /** The part of a replica that sends heartbeats. */
 export type HeartbeatContext = ProposerContext &
@@ -36,8 +37,11 @@ export function updateLinks(r: HeartbeatContext, now: number): void {
   const { proposer: leader } = r.election.view;
   const isEstablished = links.heartbeatOf(leader)?.report?.hasLeader === true;
   const takeoverMs = isEstablished ? 0 : links.voteAllowanceMs;
-  links.update(now, { leader, ms: acceptor.voteBytes / BYTES_PER_MILLISECOND + takeoverMs });
+  updateTransfers(r, now);
+  links.update(now, { leader, ms: acceptor.voteBytes / STORED_BYTES_PER_MS + takeoverMs });
+  updateLags(r);
   updateForwarding(r);
+  abandonSilentClients(r);
   updateReadiness(r);
 }
 

@@ -112,7 +112,7 @@ const DECISION = tuple({ ballot: BALLOT, operation: u64, batch: BATCH });
 export type Decision = CodecValue<typeof DECISION>;
 
 /** All messages in order of case number, starting with the original's. */
-const MESSAGE = taggedUnion({
+const CASES = {
   request: { seqno: u64, request: REQUEST_BYTES },
   '1a': { ballot: BALLOT },
   '1b': { ballot: BALLOT, logTruncationPoint: u64, votes: array(pair(u64, VOTE)) },
@@ -146,7 +146,16 @@ const MESSAGE = taggedUnion({
   /** From a replica to itself, to have a record written in the background; see `backgroundWrites.ts`. */
   checkpoint: { operation: u64 },
   truncate: { operation: u64 },
-});
+};
+const MESSAGE = taggedUnion(CASES);
+
+/** The names of the cases. Several may stand for one type of message. */
+export type WireType = keyof typeof CASES;
+const WIRE_TYPES = Object.keys(CASES) as readonly WireType[];
+
+/** Reads only the case number; the rest may be malformed. */
+export const wireTypeOf = (bytes: Uint8Array): WireType | undefined =>
+  WIRE_TYPES[bytes[CASE_OFFSET] ?? -1];
 type WireMessage = CodecValue<typeof MESSAGE>;
 
 /** A snapshot for a replica that has fallen behind. */

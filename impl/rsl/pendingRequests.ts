@@ -38,6 +38,8 @@ export class PendingRequests {
   readonly #max: number;
   readonly #backPressure: BackPressure;
   #clients = new Map<EndPoint, ClientQueue>();
+  /** For each client that has given up on pending requests, the highest sequence number among them. */
+  readonly #abandoned = new Map<EndPoint, number>();
   #first: Entry | undefined;
   #last: Entry | undefined;
   /** The first entry of the current epoch. */
@@ -136,6 +138,38 @@ export class PendingRequests {
     }
   }
 
+  has(client: EndPoint): boolean {
+    return this.#clients.has(client);
+  }
+
+  /** Marks a client's pending requests below a sequence number as abandoned. */
+  abandon(client: EndPoint, below: number): void {
+    const queue = this.#clients.get(client);
+    if (queue === undefined || queue.lowest.request.seqno >= below) return;
+    const highest = Math.min(below - 1, queue.highest.request.seqno);
+    this.#abandoned.set(client, Math.max(highest, this.#abandoned.get(client) ?? 0));
+  }
+
+  /** Call when the client itself sends a request. It waits for that one and for all later ones. */
+  reclaim(client: EndPoint, seqno: number): void {
+    if (this.#abandoned.size === 0 || (this.#abandoned.get(client) ?? -1) < seqno) return;
+    this.#abandoned.delete(client);
+    this.abandon(client, seqno);
+  }
+
+  get hasAbandoned(): boolean {
+    return this.#abandoned.size > 0;
+  }
+
+  /** Removes the abandoned requests of one client, and returns that client. */
+  dropAbandoned(): EndPoint | undefined {
+    for (const [client, seqno] of this.#abandoned) {
+      this.settle(client, seqno);
+      return client;
+    }
+    return undefined;
+  }
+
   /** Visits each client that has pending requests. */
   forEachClient(visit: (client: EndPoint) => void): void {
     for (const client of this.#clients.keys()) visit(client);
@@ -175,6 +209,10 @@ export class PendingRequests {
     if (higher !== undefined) higher.lower = lower;
     else if (lower !== undefined) client.highest = lower;
     const cost = costOf(request);
+    if (this.#abandoned.size > 0 && lower === undefined) {
+      const isLast = (higher?.request.seqno ?? Infinity) > (this.#abandoned.get(id) ?? 0);
+      if (isLast) this.#abandoned.delete(id);
+    }
     client.requests--;
     client.cost -= cost;
     this.#backPressure.onRemoved(id, client, cost);

@@ -1,13 +1,14 @@
 /**
  * # Readiness
  *
- * Whether a request to this replica would be answered, and since when nothing has been. Both are as of the last update
- * of the links, which is at most an idle heartbeat interval ago.
+ * A replica is ready if it would answer a request, has caught up, and votes: another one may then be stopped. That, and
+ * the time since its last progress, are as of the last update of the links, at most an idle heartbeat interval ago.
  */
 import { isSame } from './ballot.ts';
 import { isLeading } from './election.ts';
-import { type FailoverContext, hasLeaderFailed } from './failover.ts';
+import { type FailoverContext, hasLeaderFailed, lagTimeoutMs } from './failover.ts';
 import { nextHop } from './forwarding.ts';
+import { Lag } from './lag.ts';
 
 export class Readiness {
   /** True if this replica leads or has a link to the leader, and that leader is working. Heartbeats report it. */
@@ -15,6 +16,7 @@ export class Readiness {
   /** The executed operations, and the running time at which there was last progress or nothing to do. */
   operation = 0;
   progressAt = 0;
+  readonly lag = new Lag();
 }
 
 export interface ReadinessContext extends FailoverContext {
@@ -34,8 +36,24 @@ function hasWorkingLeader(r: FailoverContext): boolean {
   return leader === r.constants.index ? isLeading(r) : reportsLeader(r, leader);
 }
 
-/** Returns why a request to this replica would not be answered now, or `undefined` if it would. */
+/** Returns why this replica is not ready, or `undefined` if it is. */
 export function notReadyReason(r: ReadinessContext): string | undefined {
+  const { membership, executor, constants } = r;
+  const reason = noAnswerReason(r);
+  if (reason !== undefined) return reason;
+  const { operationsComplete } = executor;
+  if (r.readiness.lag.isBehind) {
+    return `This server is catching up: it is at operation ${operationsComplete} of ${latestOperation(r)}`;
+  }
+  const voters = membership.configurationAt(operationsComplete)?.voters;
+  return voters?.includes(constants.index) === false ? 'This server does not vote' : undefined;
+}
+
+const latestOperation = ({ acceptor, executor }: ReadinessContext): number =>
+  Math.max(executor.operationsComplete, ...acceptor.lastCheckpointed);
+
+/** Returns why a request to this replica would not be answered now, or `undefined` if it would. */
+function noAnswerReason(r: ReadinessContext): string | undefined {
   const { membership, election, links } = r;
   if (!membership.hasJoined) return 'This server has not yet received the state of the service';
   if (election.isOverdue) return 'Requests have waited too long for the leader';
@@ -53,7 +71,12 @@ export function updateReadiness(r: ReadinessContext): void {
   const hasLeader = hasWorkingLeader(r);
   if (hasLeader !== state.hasLeader) links.version++;
   state.hasLeader = hasLeader;
-  const isIdle = election.waiting.isEmpty && notReadyReason(r) === undefined;
+  const answers = noAnswerReason(r) === undefined;
+  // Without a leader, the replica does not know how far the service is.
+  if (answers)
+    state.lag.update(executor.operationsComplete, latestOperation(r), links.now, lagTimeoutMs(r));
+  else state.lag.reset();
+  const isIdle = election.waiting.isEmpty && answers && !state.lag.isBehind;
   if (isIdle || executor.operationsComplete !== state.operation) state.progressAt = links.now;
   state.operation = executor.operationsComplete;
 }

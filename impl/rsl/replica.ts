@@ -22,6 +22,7 @@ import {
   type WakeReason,
 } from '../framework/io.ts';
 import { Limit, Tap } from '../framework/probes.ts';
+import { dropRequests, mayDropRequests } from './abandonment.ts';
 import { Acceptor, truncate } from './acceptor.ts';
 import {
   backgroundRecord,
@@ -43,14 +44,22 @@ import {
   mayFollowPromise,
   mayResetEpoch,
   maySuspectEarly,
+  mayYieldLeadership,
   resetEpoch,
   staleSuspector,
   suspectEarly,
   transferLeadership,
   transferObstacle,
   withdrawSuspicion,
+  yieldLeadership,
 } from './failover.ts';
-import { Forwarding, forwardPending, mayForward } from './forwarding.ts';
+import {
+  Forwarding,
+  forwardPending,
+  mayForward,
+  mustTakeOverReplies,
+  takeOverReplies,
+} from './forwarding.ts';
 import {
   expediteHeartbeat,
   type HeartbeatContext,
@@ -60,6 +69,7 @@ import {
   updateLinks,
 } from './heartbeat.ts';
 import { Journal } from './journal.ts';
+import type { Lag } from './lag.ts';
 import { Learner } from './learner.ts';
 import { Links } from './links.ts';
 import { Membership, type MembershipOptions } from './membership.ts';
@@ -97,9 +107,11 @@ import {
 } from './snapshot.ts';
 import { isSupply, prepareState } from './stateTransfer.ts';
 import { type ReplicaSummary, summarize } from './summary.ts';
+import { identityOf, priorityOf, seqnoOf } from './traffic.ts';
+import { Transfers } from './transfers.ts';
 
-/** A log of at most this size is quick to send and re-propose. */
-const SHORT_LOG_BYTES = new Limit(1024 * 1024, {
+/** A log of at most this size is quick to send and re-propose, even over a slow link. */
+const SHORT_LOG_BYTES = new Limit(32 * 1024, {
   name: 'shortLogBytes',
   scope: 'replica',
   small: [100, 1_000],
@@ -158,6 +170,8 @@ export class Replica implements DurableHost, ReplicaState {
   readonly executor: Executor;
   readonly reads: Reads;
   readonly links: Links;
+  readonly transfers = new Transfers();
+  readonly lags: (Lag | undefined)[] = [];
   readonly catchUp: CatchUp;
   readonly forwarding = new Forwarding();
   readonly readiness = new Readiness();
@@ -313,6 +327,22 @@ export class Replica implements DurableHost, ReplicaState {
     return this.proposer.phase === 2 && isRequest(bytes) ? this.membership.others : [];
   }
 
+  readonly priorityOf = priorityOf;
+  readonly identityOf = identityOf;
+  readonly seqnoOf = seqnoOf;
+
+  get backlogBytes(): number {
+    return this.backPressure.total;
+  }
+
+  isWaitingForData(client: EndPoint, isDelayed: boolean): boolean {
+    return this.transfers.isBlocking && (isDelayed || this.election.waiting.has(client));
+  }
+
+  abandon(client: EndPoint, below: number): void {
+    if (!this.constants.parameters.compatible) this.election.waiting.abandon(client, below);
+  }
+
   recordOf(packet: ReceivedPacket): RecordParts | undefined {
     const record = this.#recordOf(packet);
     if (record !== undefined) this.links.disk.onLogged(packet.bytes, this.links.now);
@@ -332,7 +362,10 @@ export class Replica implements DurableHost, ReplicaState {
     // Recovery stops at a record that it cannot parse, so a malformed packet must not become one.
     const msg = parsePacket(this, bytes);
     if (msg === undefined) return undefined;
-    if (msg.type === '2a') this.journal.onProposalLogged(msg.operation);
+    if (msg.type === '2a') {
+      this.journal.onProposalLogged(msg.operation);
+      this.catchUp.highestLogged = Math.max(this.catchUp.highestLogged, msg.operation);
+    }
     if (isSupply(bytes)) this.retry.isSnapshotPending = true;
     return [bytes];
   }
@@ -383,10 +416,12 @@ export class Replica implements DurableHost, ReplicaState {
     if (mayChangeView(this)) return changeView;
     if (mayFollowPromise(this)) return followPromise;
     if (this.successor !== undefined) return transferLeadership;
+    if (mayDropRequests(this)) return dropRequests;
     if (mayStartPhase1(this)) return startPhase1;
     if (mayStartPhase2(this) && !this.#mustExecuteFirst()) return startPhase2;
     if (mayExecute(this)) return execute;
     if (mayDecide(this)) return decide;
+    if (mayYieldLeadership(this)) return yieldLeadership;
     const next = nextReadAction(this) ?? nextProposal(this);
     if (next !== undefined) return next;
     if (mayLeadAnew(this)) return leadAnew;
@@ -436,7 +471,9 @@ export class Replica implements DurableHost, ReplicaState {
     }
     if (now >= roundDeadline(this)) return giveUpReads(this);
     if (now >= fetchTime(this)) return requestDecisions(this, io, now);
-    if (now >= epochDeadline(this)) return endEpoch(this, io, now);
+    if (now >= epochDeadline(this)) {
+      return mustTakeOverReplies(this) ? takeOverReplies(this) : endEpoch(this, io, now);
+    }
     const { compatible } = this.constants.parameters;
     return !compatible && now >= retryTime(this) ? retry(this, io, now) : 'idle';
   }

@@ -4,8 +4,8 @@
  * A replica with outstanding work that sees no progress for a retry period resends its messages, or requests what it
  * has missed: first votes, then another replica's state.
  *
- * The protocol allows a retry at any time from `time` on. The implementation backs off exponentially, and waits longer
- * the more bytes are in transit and the longer votes take, because resending would make a slow transfer slower.
+ * The protocol allows a retry at any time from `time` on. The implementation backs off exponentially. It waits while
+ * data is in transit, and longer the more bytes must be stored and the longer votes take.
  * The back-off is reset when a link works again. With nothing outstanding, the timer is off.
  */
 import type { EndPoint } from '../../spec/framework/environment.ts';
@@ -18,6 +18,7 @@ import type { Links } from './links.ts';
 import { type Ballot, marshal } from './messages.ts';
 import type { Proposer } from './proposer.ts';
 import type { RoleContext } from './roleContext.ts';
+import { STORED_BYTES_PER_MS, type Transfers } from './transfers.ts';
 
 /** Caps the back-off at 31 retry periods, in addition to the regular one. */
 export const MAX_DOUBLINGS = 5;
@@ -25,8 +26,6 @@ export const MAX_DOUBLINGS = 5;
 export const MAX_MISSED_HEARTBEATS = 5;
 /** Minimum number of retry periods between two snapshot requests. */
 export const PERIODS_BETWEEN_STATES = 10;
-/** Assumed throughput: 10 MB per second. */
-export const BYTES_PER_MILLISECOND = 10_000;
 
 export class Retry {
   time = 0;
@@ -94,8 +93,8 @@ export class Retry {
   get nextStateRequestAt(): number {
     // Each retry sets `time` to the future. If it is before the last request, the clock was set back: do not wait.
     if (this.#stateRequestedAt > this.time) return this.time;
-    const transferMs = this.#stateBytes / BYTES_PER_MILLISECOND;
-    return this.#stateRequestedAt + Math.max(this.#minStateInterval, transferMs);
+    const storingMs = this.#stateBytes / STORED_BYTES_PER_MS;
+    return this.#stateRequestedAt + Math.max(this.#minStateInterval, storingMs);
   }
 }
 
@@ -107,6 +106,7 @@ interface RetryContext extends RoleContext {
   readonly acceptor: Acceptor;
   readonly learner: Learner;
   readonly links: Links;
+  readonly transfers: Transfers;
   readonly flow: FlowControl;
 }
 
@@ -149,11 +149,29 @@ export function retryTime(r: RetryContext): number {
   if (flow.isReceivingLong || state.isSnapshotPending) return Number.POSITIVE_INFINITY;
   const periods = 2 ** Math.min(state.failedTries, MAX_DOUBLINGS) - 1;
   const { retryPeriod } = constants.parameters;
-  const time =
-    Math.max(state.time, state.notBefore) + periods * retryPeriod + r.links.voteAllowanceMs;
-  if (proposer.phase === 1) return time + r.acceptor.voteBytes / BYTES_PER_MILLISECOND;
+  const earliest = Math.max(state.time, state.notBefore, dataArrivedAt(r) + retryPeriod);
+  const time = earliest + periods * retryPeriod + r.links.voteAllowanceMs;
+  if (proposer.phase === 1) return time + r.acceptor.voteBytes / STORED_BYTES_PER_MS;
   if (isStateRequestTurn(r)) return Math.max(time, state.nextStateRequestAt);
-  return time + outstandingBytes(r) / BYTES_PER_MILLISECOND;
+  return time + outstandingBytes(r) / STORED_BYTES_PER_MS;
+}
+
+/**
+ * When data that the replica may be waiting for was last in transit. A lost proposal is not among it: `catchUp.ts` fetches
+ * that meanwhile, unless the leader is of a release without a log of decisions.
+ */
+function dataArrivedAt({
+  transfers,
+  links,
+  acceptor,
+  executor,
+  election,
+  constants,
+}: RetryContext) {
+  const { proposer: leader } = election.view;
+  const cannotFetch = leader !== constants.index && links.linksOf(leader) === undefined;
+  const isLost = cannotFetch && acceptor.hasGapAt(executor.operationsComplete);
+  return isLost ? Number.NEGATIVE_INFINITY : transfers.blockedAt;
 }
 
 /** Total size of the batches that the replica has proposed or seen, but not executed. */

@@ -137,7 +137,7 @@ export function removeExecuted(e: Election, batch: Batch): Election {
 export const removeSettled = (e: Election, cache: ReplyCache): Election =>
   removePending(e, ({ client, seqno }) => isSettled(cache, client, seqno));
 
-function removePending(e: Election, isDone: (request: Request) => boolean): Election {
+export function removePending(e: Election, isDone: (request: Request) => boolean): Election {
   if (!e.receivedThisEpoch.some(isDone) && !e.receivedEarlier.some(isDone)) return e;
   return {
     ...e,
@@ -183,13 +183,13 @@ function forwardTargets(r: ElectionContext): readonly EndPoint[] {
 }
 
 /**
- * Whether requests may be forwarded to a replica. One that is ahead is skipped: it may have executed a request and
- * evicted the reply, and would execute it again.
+ * Whether requests may be forwarded to a replica. One that is more than `slack` operations ahead is skipped: it may have
+ * executed a request and evicted the reply, and would execute it again.
  */
-export const mayForwardTo = (r: ElectionContext, index: number): boolean =>
+export const mayForwardTo = (r: ElectionContext, index: number, slack = 0): boolean =>
   index !== r.constants.index
   && isMemberAt(r, index)
-  && (r.acceptor.lastCheckpointed[index] ?? 0) <= r.executor.operationsComplete;
+  && (r.acceptor.lastCheckpointed[index] ?? 0) <= r.executor.operationsComplete + slack;
 
 /** Sends all pending requests to the leader, and the oldest one to the others. */
 export function forwardRequests(

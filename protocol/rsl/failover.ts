@@ -14,7 +14,7 @@
  * 2. If the leader is not quorum-connected, then every replica suspects it. Each quorum-connected replica learns that
  *    from its majority, and begins the next view whose leader is quorum-connected.
  * 3. A replica without a link to the leader forwards its requests through a third one, and replies when it has executed
- *    them. Two majorities intersect, so two quorum-connected replicas always have such a neighbour.
+ *    them: see `forwarding.ts`. Two majorities intersect, so two quorum-connected replicas always have such a neighbour.
  *
  * Therefore a client that reaches any quorum-connected replica is answered after one timeout of the detector and a few
  * round trips. `harness/services/rsl/availability.ts` states this as a property, which campaigns check.
@@ -25,7 +25,6 @@
  *
  * IronFleet has none of this, and `compatible` turns it off.
  */
-import type { EndPoint } from '../../spec/framework/environment.ts';
 import { clause } from '../../spec/framework/verdict.ts';
 import { type Ballot, isBelow, isSame } from './ballot.ts';
 import { boundedSum } from './configuration.ts';
@@ -36,12 +35,9 @@ import {
   hasNextView,
   isLeading,
   isViewOver,
-  mayForwardTo,
-  pendingOf,
   withHeartbeatDue,
 } from './election.ts';
 import { configurationInForce, type MembershipContext } from './membership.ts';
-import { send } from './messages.ts';
 import type { ProposerContext } from './proposerState.ts';
 import type { RoleAction } from './role.ts';
 
@@ -149,40 +145,4 @@ export const expediteHeartbeat: RoleAction<HeartbeatContext> = {
   optional: true,
   guard: (r, { now }) => clause('no heartbeat is due', now < r.nextHeartbeat),
   step: (r, { now }) => ({ state: withHeartbeatDue(now, r), sends: [] }),
-};
-
-/** Where to forward pending requests, and how many of the oldest to leave out because they were forwarded before. */
-export interface Forwarding {
-  readonly to: EndPoint;
-  readonly skip: number;
-}
-
-/**
- * Forwards pending requests to the leader, or to a replica that has a link to it. Their clients may not reach the
- * leader either, so this replica replies when it executes them: see `executor.ts`.
- */
-export const forwardPending: RoleAction<
-  ElectionContext & { readonly forwarded: ReadonlyMap<EndPoint, number> },
-  Forwarding
-> = {
-  name: 'forwardPending',
-  takes: 'nothing',
-  readsClock: false,
-  optional: true,
-  choices: ({ constants, election }) =>
-    constants.replicas.flatMap((to) => pendingOf(election).map((_, skip) => ({ to, skip }))),
-  guard: (r, { choice: { to } }) =>
-    clause(
-      'the recipient is another member that is not ahead',
-      mayForwardTo(r, r.constants.replicas.indexOf(to)),
-    ),
-  step: (r, { choice: { to, skip } }) => {
-    const requests = pendingOf(r.election).slice(skip);
-    const forwarded = new Map(r.forwarded);
-    for (const { client, seqno } of requests) forwarded.set(client, seqno);
-    return {
-      state: { ...r, forwarded },
-      sends: requests.map((request) => send(r.constants, to, { type: 'passedRequest', request })),
-    };
-  },
 };

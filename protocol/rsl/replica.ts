@@ -49,7 +49,7 @@ export interface Replica {
   readonly catchUp: CatchUp;
   /** The state that is being written as the next checkpoint: see `backgroundWrites.ts`. */
   readonly pendingCheckpoint: ExecutedState | undefined;
-  /** For each client, the last request that this replica has forwarded and not executed: see `failover.ts`. */
+  /** For each client, the last request that this replica has forwarded and not executed: see `forwarding.ts`. */
   readonly forwarded: ReadonlyMap<EndPoint, number>;
 }
 

@@ -67,11 +67,11 @@ import { decide, execute, takeCheckpoint } from './executor.ts';
 import {
   expediteHeartbeat,
   followPromise,
-  forwardPending,
   nominate,
   resetEpoch,
   withdrawSuspicion,
 } from './failover.ts';
+import { dropRequests, forwardPending, takeOverReplies } from './forwarding.ts';
 import { learn, learnAccepted, onChosen } from './learner.ts';
 import { describe, type Message } from './messages.ts';
 import { announceChosen } from './proposal.ts';
@@ -154,6 +154,8 @@ const FAILOVER: readonly Action<Replica, Message>[] = [
   resetEpoch,
   expediteHeartbeat,
   forwardPending,
+  takeOverReplies,
+  dropRequests,
 ];
 
 /** Actions that compatible replicas do not take, because IronFleet does not have them. */

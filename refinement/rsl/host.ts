@@ -17,7 +17,7 @@ import type {
   MembershipOptions,
   Parameters as ProtocolParameters,
 } from '../../protocol/rsl/configuration.ts';
-import type { Forwarding } from '../../protocol/rsl/failover.ts';
+import type { Forwarding } from '../../protocol/rsl/forwarding.ts';
 import type { Message } from '../../protocol/rsl/messages.ts';
 import type { Replica } from '../../protocol/rsl/replica.ts';
 import type { EvictionChoice } from '../../protocol/rsl/replyCache.ts';

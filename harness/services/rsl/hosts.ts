@@ -17,7 +17,8 @@ import {
 } from '../../../protocol/rsl/catchUp.ts';
 import { receivePassed, receiveRequest } from '../../../protocol/rsl/clients.ts';
 import { takeCheckpoint } from '../../../protocol/rsl/executor.ts';
-import { followPromise, forwardPending, nominate } from '../../../protocol/rsl/failover.ts';
+import { followPromise, nominate } from '../../../protocol/rsl/failover.ts';
+import { forwardPending } from '../../../protocol/rsl/forwarding.ts';
 import { learnAccepted, onChosen } from '../../../protocol/rsl/learner.ts';
 import type { Message } from '../../../protocol/rsl/messages.ts';
 import { announceChosen } from '../../../protocol/rsl/proposal.ts';

@@ -27,6 +27,9 @@ const STEADY_AFTER_MS = 3 * PERIODS * DISCONNECTED_MS;
 /** Until the network heals, all peers appear dead at the end of each such period. */
 const GONE_EVERY_MS = 1_009;
 const GONE_FOR_MS = 15;
+/** Until then, all clients appear to have given up at the end of each such period. */
+const SILENT_CLIENTS_EVERY_MS = 307;
+const SILENT_CLIENTS_FOR_MS = 30;
 /** Peers appear to run an earlier release during one in every `OLD_RELEASE_EVERY` periods of this length. */
 const OLD_RELEASE_FOR_MS = 700;
 const OLD_RELEASE_EVERY = 3;
@@ -58,6 +61,10 @@ export class SimulatedFlow implements FlowControl {
 
   isGone(): boolean {
     return this.#isAtPeriodEnd(GONE_EVERY_MS, GONE_FOR_MS);
+  }
+
+  isListening(): boolean {
+    return !this.#isAtPeriodEnd(SILENT_CLIENTS_EVERY_MS, SILENT_CLIENTS_FOR_MS);
   }
 
   /** True if the host is to be notified of a shutdown in this step. */

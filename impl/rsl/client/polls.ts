@@ -81,6 +81,11 @@ export class Polls {
     this.#unsent.clear();
   }
 
+  isWaitingFor(server: number): boolean {
+    for (const poll of this.#pending.values()) if (poll.server === server) return true;
+    return false;
+  }
+
   /** Consumes the frame and returns true if it is a reply to a poll. */
   handleFrame(frame: Uint8Array): boolean {
     const poll = readPoll(frame);

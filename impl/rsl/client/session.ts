@@ -9,6 +9,9 @@
  * The invariant holds by construction. Each connection has a cursor, below which all unanswered requests have been sent
  * over it. The cursor only advances, or rewinds to the oldest unanswered request.
  *
+ * Nothing is resent while a server reports that the requests wait for data in transit, or over a connection that still
+ * holds them. When the client gives up on requests, it notifies the servers, so that they do not execute them much later.
+ *
  * A read is sent only to the leader, and only once. If it has to be resent, it becomes an ordinary request.
  *
  * Follows IronRSLClient/RSLClient.cs of IronFleet; departs from it in that several requests may be in flight, a broken
@@ -122,6 +125,9 @@ export class RslSession implements NetworkListener {
   /** The latest time at which a request may have been dropped in flight; −∞ after a timely reply. */
   #unansweredAt = Number.NEGATIVE_INFINITY;
   readonly #alarm: Alarm;
+  /** Bounds on the numbers of the abandoned requests of which the servers have not been notified. */
+  #firstAbandoned = NEVER;
+  #lastAbandoned = -1;
 
   constructor(network: ServerConnections, servers: number, limits: SessionLimits, timers: Timers) {
     this.#network = network;
@@ -175,8 +181,27 @@ export class RslSession implements NetworkListener {
   abandon(request: SessionRequest): void {
     if (this.inFlight > 0) this.#unansweredAt = this.#timers.now();
     this.#requests.remove(request);
+    this.#notifyAbandoned([request]);
     this.#admit();
     this.#setAlarm();
+  }
+
+  /** Servers learn only a lower bound of the open requests, so the notice waits until all earlier ones have ended. */
+  #notifyAbandoned(requests: readonly SessionRequest[]): void {
+    for (const { number = NEVER } of requests) {
+      this.#firstAbandoned = Math.min(this.#firstAbandoned, number);
+      if (number < NEVER) this.#lastAbandoned = Math.max(this.#lastAbandoned, number);
+    }
+    const { oldest } = this.#requests;
+    if (oldest <= this.#firstAbandoned) return;
+    this.#firstAbandoned = oldest > this.#lastAbandoned ? NEVER : oldest;
+    for (const [server, link] of this.#links.entries()) {
+      if (link.connected) this.#network.abandon?.(server, oldest);
+    }
+  }
+
+  isWaitingFor(server: number): boolean {
+    return this.#requests.get(this.#requests.oldest)?.asked.includes(server) === true;
   }
 
   /** Abandons all requests, and stops. */
@@ -188,7 +213,12 @@ export class RslSession implements NetworkListener {
 
   connected(server: number): void {
     const link = this.#links[server] as Link;
-    Object.assign(link, { connected: true, isTarget: false, full: false });
+    Object.assign(link, {
+      connected: true,
+      isTarget: false,
+      full: false,
+      next: this.#requests.oldest,
+    });
     this.#route();
     this.#setAlarm();
   }
@@ -229,6 +259,7 @@ export class RslSession implements NetworkListener {
     } else {
       this.counters.replies++;
       requests.remove(request);
+      if (this.#firstAbandoned < NEVER) this.#notifyAbandoned([]);
       this.#progressAt = now;
       this.#unansweredAt = Number.NEGATIVE_INFINITY;
       const answer = {
@@ -275,7 +306,7 @@ export class RslSession implements NetworkListener {
     for (let server = 0; server < this.#links.length; server++) {
       const link = this.#links[server] as Link;
       const isTarget = link.member && (guess.target === undefined || guess.target === server);
-      if (isTarget && !link.isTarget) link.next = this.#requests.oldest;
+      if (isTarget && !link.isTarget) this.#rewind(server);
       link.isTarget = isTarget;
       if (isTarget) this.#pump(server);
     }
@@ -304,16 +335,24 @@ export class RslSession implements NetworkListener {
     this.guess.onTimeout();
     this.#progressAt = now;
     this.#renewIfSilent(now);
-    for (const link of this.#links) {
+    for (const [server, link] of this.#links.entries()) {
       // A full link has not finished sending them yet.
-      if (!link.full) link.next = this.#requests.oldest;
+      if (!link.full) this.#rewind(server);
     }
     this.#route();
   }
 
+  /** Moves a link's cursor to the oldest request in flight. It does not move back while the connection holds data. */
+  #rewind(server: number): void {
+    const link = this.#links[server] as Link;
+    const { oldest } = this.#requests;
+    if (link.next < oldest || !this.#network.holdsData?.(server)) link.next = oldest;
+  }
+
   /**
-   * A connection can stay stuck long after the network has recovered. Only the leader replies, so this is suspected
-   * only when all servers are silent. New connections are expensive, so the threshold backs off.
+   * The network replaces each connection that does not answer pings. A server that takes no signals cannot be pinged, and
+   * is silent whenever it does not lead. So its connection is suspected only when all servers are silent. New connections
+   * are expensive, so the threshold backs off.
    */
   #renewIfSilent(now: number): void {
     if (now - Math.max(this.#lastReceivedAt, this.#inTransitUntil) < this.#renewalMs) return;
@@ -342,6 +381,7 @@ export class RslSession implements NetworkListener {
     const now = this.#timers.now();
     if (this.inFlight > 0) this.#unansweredAt = now;
     const failed = this.#requests.expire(now, this.guess.trialMs);
+    this.#notifyAbandoned(failed.map(([request]) => request));
     if (now >= this.guess.suspicionDeadline) {
       this.guess.suspect();
       this.#route();
@@ -361,7 +401,11 @@ export class RslSession implements NetworkListener {
 
   get #timeoutMs(): number {
     const isShort = this.#requests.bytesInFlight <= LONG_MESSAGE_BYTES.value;
-    return isShort ? this.guess.timeoutFrom(this.#firstRetryMs) : this.guess.timeoutMs;
+    const firstRetryMs = this.#firstRetryMs;
+    // Long requests leave a server on trial the time to report that it is busy.
+    return isShort
+      ? this.guess.timeoutFrom(firstRetryMs)
+      : Math.max(this.guess.timeoutMs, firstRetryMs);
   }
 
   #isOverdue(now: number): boolean {

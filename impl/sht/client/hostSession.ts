@@ -220,11 +220,11 @@ export class HostSession {
     this.#pump();
   }
 
-  disconnected(): void {
+  disconnected(isReplaced = false): void {
     this.#connected = false;
     this.#wasRejected = this.#hello.refusal !== undefined;
     this.counters.connectionsLost++;
-    if (!this.#isRenewing) this.#queue.onHangUp()?.ended({ type: 'cutOff' });
+    if (!this.#isRenewing && !isReplaced) this.#queue.onHangUp()?.ended({ type: 'cutOff' });
   }
 
   drained(): void {
@@ -436,7 +436,8 @@ export class HostSession {
       this.#isRenewing = true;
       this.#network.renew(this.#host);
     }
-    if (this.#isFull) return; // Requests that are still buffered need not be resent.
+    // Requests that are still buffered need not be resent.
+    if (this.#isFull || this.#network.holdsData?.(this.#host)) return;
     if (this.#stage === 'numbers') this.#requestSeqnos();
     this.#kind.onRetry();
     const { cursor, lastAcceptedOrOldest } = this.#queue;

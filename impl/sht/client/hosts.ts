@@ -48,7 +48,7 @@ export class ShtHosts {
       },
       greeted: (host) => this.conversations[host]?.greeted(),
       refused: () => this.#firstConnections.notifyChange(),
-      disconnected: (host) => this.conversations[host]?.disconnected(),
+      disconnected: (host, isReplaced) => this.conversations[host]?.disconnected(isReplaced),
       drained: (host) => this.conversations[host]?.drained(),
       received: (host, message) => this.conversations[host]?.received(message),
     });

@@ -97,6 +97,8 @@ export const NO_OPTIMISATIONS: OmittedActions = {
     'resetEpoch',
     'expediteHeartbeat',
     'forwardPending',
+    'takeOverReplies',
+    'dropRequests',
     'requestDecisions',
     'supplyDecisions',
     'receiveDecisions',

@@ -108,7 +108,7 @@ const OPTIONS_BY_CLAUSE: Readonly<Record<string, CampaignOptions>> = {
 
 /** Actions that only resend a message or request one. No invariant limits how often they happen. */
 const RETRY_ACTIONS =
-  /^(repeatVotes|startBatchTimer|requestState|supplyState|repeat1a|repeat2a|requestVotes|requestSnapshot|requestDecisions|supplyDecisions|forwardPending|expediteHeartbeat)$/;
+  /^(repeatVotes|startBatchTimer|requestState|supplyState|repeat1a|repeat2a|requestVotes|requestSnapshot|requestDecisions|supplyDecisions|forwardPending|takeOverReplies|expediteHeartbeat)$/;
 
 /** Clauses whose deletion causes no violation. */
 const SURVIVORS: readonly Exemption<RslConfig>[] = [

@@ -1,0 +1,78 @@
+/**
+ * # Progress reports
+ *
+ * A peer cannot tell a slow server from a failed one. So while data is in transit, or a connection is not being read, the
+ * server reports that a few times a second:
+ *
+ * - `busy` to a client whose requests wait for that data. The client then resends nothing. A server that is not ready
+ *   never claims this, so that its clients try the others.
+ * - `pong` to any other peer whose pings cannot be read yet, so that it keeps the connection.
+ *
+ * Otherwise no timer runs.
+ */
+import type { EndPoint } from '../../spec/framework/environment.ts';
+import type { Host } from '../framework/io.ts';
+import type { PeerConnection } from './connection.ts';
+import type { Inboxes, PeerRole } from './inboxes.ts';
+import type { InProcessClient } from './inProcessClient.ts';
+import { encodeSignal } from './signals.ts';
+
+export const REPORT_INTERVAL_MS = 200;
+
+const BUSY = encodeSignal('busy');
+const ALIVE = encodeSignal('pong');
+
+interface ReportedPeer {
+  readonly endPoint: EndPoint;
+  readonly standing: PeerRole;
+  readonly connections: readonly PeerConnection[];
+}
+
+export class ProgressReports {
+  host: Pick<Host, 'notReadyReason' | 'isWaitingForData'> = {};
+  localClients: ReadonlyMap<EndPoint, InProcessClient> = new Map();
+  readonly #peers: ReadonlyMap<EndPoint, ReportedPeer>;
+  readonly #inboxes: Pick<Inboxes, 'isDelayed'>;
+  #timer: NodeJS.Timeout | undefined;
+  #isStopped = false;
+
+  constructor(peers: ReadonlyMap<EndPoint, ReportedPeer>, inboxes: Pick<Inboxes, 'isDelayed'>) {
+    this.#peers = peers;
+    this.#inboxes = inboxes;
+  }
+
+  /** Call when a transfer advances or a connection is paused. */
+  start(): void {
+    if (this.#isStopped) return;
+    this.#timer ??= setTimeout(() => this.#report(), REPORT_INTERVAL_MS).unref();
+  }
+
+  stop(): void {
+    this.#isStopped = true;
+    clearTimeout(this.#timer);
+  }
+
+  #report(): void {
+    this.#timer = undefined;
+    const isReady = this.host.notReadyReason?.() === undefined;
+    for (const { endPoint, standing, connections } of this.#peers.values()) {
+      for (const connection of connections) {
+        const { isReading, isReceiving, isSending } = connection;
+        if (!isReading || isReceiving || isSending) this.start();
+        const isClient = standing === 'client';
+        if (isReady && isClient && (isReceiving || this.#isWaiting(endPoint))) {
+          connection.signal(BUSY);
+        } else if (!isReading || (isClient && isReceiving)) {
+          connection.signal(ALIVE);
+        }
+      }
+    }
+    for (const client of this.localClients.values()) {
+      if (isReady && this.#isWaiting(client.endPoint)) client.reportBusy();
+    }
+  }
+
+  #isWaiting(client: EndPoint): boolean {
+    return this.host.isWaitingForData?.(client, this.#inboxes.isDelayed(client)) === true;
+  }
+}

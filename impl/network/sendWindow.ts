@@ -1,0 +1,143 @@
+/**
+ * # The send window of a connection
+ *
+ * Kernels and routers buffer megabytes, which take seconds on a slow link. Every later frame waits behind them. So a
+ * server limits the bytes that it has written and the peer has not read. Pings after each quarter of the window tell it
+ * how many those are, and how long they took.
+ *
+ * The window is what the link carries in one round trip plus a short queueing delay, as in TCP Vegas. No rate is assumed.
+ */
+import { Fifo } from '../framework/fifo.ts';
+import { Limit } from '../framework/probes.ts';
+
+/** The initial and smallest window. */
+const MIN_WINDOW_BYTES = new Limit(32 * 1024, {
+  name: 'windowBytes',
+  scope: 'server',
+  small: [400, 2_000],
+  goal: 'the send window of a connection is full',
+});
+const MAX_WINDOW_BYTES = 16 * 1024 * 1024;
+
+const PINGS_PER_WINDOW = 4;
+
+/** The queueing delay to aim for, unless half the round-trip time is longer. */
+const TARGET_DELAY_MS = 50;
+
+/** After this long without a pong, the measurements are stale and the window starts again. */
+const IDLE_MS = 1000;
+
+/** If the window is at its minimum, a round-trip time of this age is measured again: the route may have changed. */
+const REMEASURE_MS = 10_000;
+
+interface Ping {
+  /** The bytes written before it, and how many of them were unacknowledged. */
+  readonly written: number;
+  readonly inFlight: number;
+  readonly sentAt: number;
+}
+
+export class SendWindow {
+  #size = MIN_WINDOW_BYTES.value;
+  #written = 0;
+  #acknowledged = 0;
+  /** The bytes written before the latest ping. */
+  #pinged = 0;
+  readonly #pings = new Fifo<Ping>();
+  #minRoundTripMs = Number.POSITIVE_INFINITY;
+  #measuredAt = Number.NEGATIVE_INFINITY;
+  /** From when on a longer round trip may replace that minimum. */
+  #remeasureAt = Number.NEGATIVE_INFINITY;
+  #lastPongAt = Number.NEGATIVE_INFINITY;
+
+  get size(): number {
+    return this.#size;
+  }
+
+  /** Total bytes written. */
+  get written(): number {
+    return this.#written;
+  }
+
+  /** Total bytes that the peer is known to have read. */
+  get acknowledged(): number {
+    return this.#acknowledged;
+  }
+
+  /** How many more bytes may be written. Negative if the last frame exceeded the window. */
+  get free(): number {
+    return this.#size - (this.#written - this.#acknowledged);
+  }
+
+  get isFull(): boolean {
+    return MIN_WINDOW_BYTES.hitIf(this.free <= 0);
+  }
+
+  /** The bytes between two pings. */
+  get pingInterval(): number {
+    return Math.ceil(this.#size / PINGS_PER_WINDOW);
+  }
+
+  /** The bytes written since the latest ping. */
+  get unpinged(): number {
+    return this.#written - this.#pinged;
+  }
+
+  onWritten(bytes: number): void {
+    this.#written += bytes;
+  }
+
+  /** Call before a long message is written. */
+  restartIfIdle(now: number): void {
+    const isIdle = this.#pings.length === 0 && now - this.#lastPongAt > IDLE_MS;
+    if (isIdle) this.#size = MIN_WINDOW_BYTES.value;
+  }
+
+  /** Records a ping, and returns its value. */
+  onPing(now: number): number {
+    const written = this.#written;
+    if (this.unpinged > 0) {
+      this.#pings.push({ written, inFlight: written - this.#acknowledged, sentAt: now });
+    }
+    this.#pinged = written;
+    return written;
+  }
+
+  /** Returns true if the pong acknowledges more bytes. */
+  onPong(value: number, now: number): boolean {
+    let ping: Ping | undefined;
+    while ((this.#pings.first?.written ?? Infinity) <= value) ping = this.#pings.shift();
+    if (ping === undefined) return false;
+    this.#acknowledged = ping.written;
+    this.#lastPongAt = now;
+    this.#measure(ping, now);
+    this.#adapt(ping.inFlight, now - ping.sentAt);
+    return true;
+  }
+
+  /** Updates the shortest round-trip time. It must not rise with the queue that a full window causes. */
+  #measure({ inFlight, sentAt }: Ping, now: number): void {
+    const roundTripMs = now - sentAt;
+    const isLoaded = 2 * inFlight >= this.#size;
+    if (roundTripMs < this.#minRoundTripMs || now >= this.#remeasureAt) {
+      this.#minRoundTripMs = roundTripMs;
+      this.#remeasureAt = now + IDLE_MS;
+      this.#measuredAt = now;
+    }
+    const isStarved =
+      this.#size === MIN_WINDOW_BYTES.value && now - this.#measuredAt > REMEASURE_MS;
+    if (isLoaded && !isStarved) this.#remeasureAt = now + IDLE_MS;
+  }
+
+  #adapt(inFlight: number, roundTripMs: number): void {
+    const { value: minBytes } = MIN_WINDOW_BYTES;
+    const targetMs = this.#minRoundTripMs + Math.max(TARGET_DELAY_MS, this.#minRoundTripMs / 2);
+    // The constant term makes connections that share a link converge to equal shares.
+    const target = (inFlight * targetMs) / roundTripMs + minBytes / PINGS_PER_WINDOW;
+    const size =
+      roundTripMs > targetMs
+        ? Math.min(this.#size, target)
+        : Math.max(this.#size, Math.min(target, 2 * inFlight));
+    this.#size = Math.floor(Math.min(Math.max(size, minBytes), MAX_WINDOW_BYTES));
+  }
+}
