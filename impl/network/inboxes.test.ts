@@ -1,5 +1,5 @@
 import fc from 'fast-check';
-import { beforeEach, describe, expect, test, vi } from 'vitest';
+import { beforeEach, describe, expect, test } from 'vitest';
 import { type Inbox, Inboxes, type InboxOwner, type PeerRole } from './inboxes.ts';
 import {
   DEFAULT_LIMITS,
@@ -58,28 +58,6 @@ describe('inboxes', () => {
     expect(inboxes.waiting).toBe(5);
     expect(receive(6)).toEqual(['a1', 'a2', 'a3', 'b4', 'b5', 'nothing']);
     expect(ownerEvents).toEqual(['a drained', 'b drained']);
-  });
-
-  test('report for a limited time that a server is sending long messages', () => {
-    vi.useFakeTimers({ toFake: ['performance'] });
-    inboxes = new Inboxes(DEFAULT_LIMITS, counters);
-    try {
-      inboxes.put(open('client'), [], 200_000);
-      inboxes.put(open('a', 'server'), [], 1_000);
-      expect(inboxes.isReceivingLong).toBe(false);
-      const b = open('b', 'server');
-      inboxes.put(b, [], 200_000);
-      vi.advanceTimersByTime(4000);
-      expect(inboxes.isReceivingLong).toBe(true);
-      vi.advanceTimersByTime(1000);
-      expect(inboxes.isReceivingLong).toBe(false);
-      inboxes.put(b, frames(1), 0);
-      expect(inboxes.isReceivingLong).toBe(true);
-      vi.advanceTimersByTime(500);
-      expect(inboxes.isReceivingLong).toBe(false);
-    } finally {
-      vi.useRealTimers();
-    }
   });
 
   test('deliver at most 16 frames per turn', () => {

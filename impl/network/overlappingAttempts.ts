@@ -4,14 +4,17 @@
  * An attempt hangs until its timeout if the name leads to a former address, or if the network drops its packets. So
  * further attempts start meanwhile, each with a new name look-up. The first one to open wins. If none does, the outcome
  * is that of the first attempt.
+ *
+ * The original's servers reply only on a peer's newest connection. So an attempt that has reached a
+ * server is overlapped only if that is known to be of this project.
  */
 import type { Attempt, Handshake } from './handshake.ts';
 import type { HandshakeListener } from './pendingConnection.ts';
 
-/** The delay before the next attempt, if the latest one has no TCP connection. */
+/** The delay before the next attempt, if none has a TCP connection. */
 const UNCONNECTED_MS = 1000;
 
-/** The delay if it has one. The server may then be busy, and each handshake adds to its load. */
+/** The delay if one has. The server may then be busy, and each handshake adds to its load. */
 const CONNECTED_MS = 3000;
 
 export function withOverlappingAttempts(handshake: Handshake): Handshake {
@@ -36,7 +39,7 @@ class OverlappingAttempts implements Attempt {
   }
 
   get isConnected(): boolean {
-    return this.#attempts.at(-1)?.isConnected === true;
+    return this.#attempts.some(({ isConnected }) => isConnected);
   }
 
   fail(...reason: Parameters<Attempt['fail']>): void {
@@ -60,8 +63,10 @@ class OverlappingAttempts implements Attempt {
     });
     this.#attempts.push(attempt);
     this.#wait(UNCONNECTED_MS, () => {
-      if (this.isConnected) this.#wait(CONNECTED_MS - UNCONNECTED_MS, () => this.#start());
-      else this.#start();
+      if (!this.isConnected) this.#start();
+      else if (listener.survivesBrokenHandshakes) {
+        this.#wait(CONNECTED_MS - UNCONNECTED_MS, () => this.#start());
+      }
     });
   }
 

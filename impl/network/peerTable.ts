@@ -194,6 +194,12 @@ export class PeerTable implements PeerContext, ListenerOwner {
     this.#notifyAbandoned(client, below);
   }
 
+  /** Requests sent just before closing are still delivered, but not those that would be delivered much later. */
+  #onClientGone(client: EndPoint): void {
+    if (this.inboxes.isDelayed(client)) this.requestsAbandoned(client, Infinity);
+    else this.#notifyAbandoned(client, Infinity);
+  }
+
   #notifyAbandoned(client: EndPoint, below: number): void {
     if (this.classifier.abandon === undefined) return;
     this.classifier.abandon(client, below);
@@ -273,7 +279,7 @@ export class PeerTable implements PeerContext, ListenerOwner {
   abandoned(peer: TransportPeer): void {
     if (!peer.isMember) this.#remove(peer);
     this.gate?.noteGone(peer.endPoint);
-    if (peer.server === undefined) this.#notifyAbandoned(peer.endPoint, Infinity);
+    if (peer.server === undefined) this.#onClientGone(peer.endPoint);
     if (this.#closed) this.#checkEmpty();
   }
 

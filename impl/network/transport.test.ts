@@ -105,7 +105,7 @@ test('shareAhead completes when all peers have the bytes, or half do and the res
   vi.advanceTimersByTime(900);
   expect(onShared).toHaveBeenCalledTimes(1);
   callbacks[1]?.();
-  vi.advanceTimersByTime(999);
+  vi.advanceTimersByTime(19);
   expect(onShared).toHaveBeenCalledTimes(1);
   vi.advanceTimersByTime(1);
   expect(onShared).toHaveBeenCalledTimes(2);

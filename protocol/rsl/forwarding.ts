@@ -67,10 +67,11 @@ export const forwardPending: RoleAction<ForwardingContext, Forwarding> = {
 export const takeOverReplies: RoleAction<ForwardingContext> = {
   name: 'takeOverReplies',
   takes: 'nothing',
-  readsClock: false,
+  readsClock: true,
   optional: true,
-  guard: ({ election, forwarded }) =>
-    clause(
+  guard: ({ election, forwarded }, { now }) =>
+    clause('the epoch is over', now >= election.epochEnd)
+    ?? clause(
       'it would not reply to some pending request',
       pendingOf(election).some(({ client, seqno }) => seqno > (forwarded.get(client) ?? -1)),
     ),
