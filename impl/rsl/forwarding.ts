@@ -8,6 +8,7 @@
  * to forward safely first fetches what it lacks; see `catchUp.ts`.
  */
 import type { EndPoint } from '../../spec/framework/environment.ts';
+import { MAX_BATCH_ON_WIRE } from '../../spec/rsl/parameters.ts';
 import type { Io } from '../framework/io.ts';
 import type { Batch, Request } from './batch.ts';
 import { type ElectionContext, forwardsAtEpochEnd, mayForwardTo } from './election.ts';
@@ -106,8 +107,8 @@ function mayBeInTransit(r: ForwardingContext, to: number): boolean {
 
 /** True if a replica is so little ahead that it cannot have executed a request and evicted the reply. */
 function isCloseEnough(r: ElectionContext, replica: number): boolean {
-  const { maxCachedReplies, maxBatchSize } = r.constants.parameters;
-  return mayForwardTo(r, replica, Math.floor((maxCachedReplies - 1) / maxBatchSize));
+  const { maxCachedReplies } = r.constants.parameters;
+  return mayForwardTo(r, replica, Math.floor((maxCachedReplies - 1) / MAX_BATCH_ON_WIRE));
 }
 
 /** Call for a request that another replica has forwarded. */

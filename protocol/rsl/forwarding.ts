@@ -13,6 +13,7 @@
  */
 import type { EndPoint } from '../../spec/framework/environment.ts';
 import { clause } from '../../spec/framework/verdict.ts';
+import { MAX_BATCH_ON_WIRE } from '../../spec/rsl/parameters.ts';
 import type { Parameters } from './configuration.ts';
 import { type ElectionContext, mayForwardTo, pendingOf, removePending } from './election.ts';
 import { type Request, send } from './messages.ts';
@@ -23,8 +24,8 @@ interface ForwardingContext extends ElectionContext {
 }
 
 /** So few operations have too few clients to evict a reply from the cache. */
-const operationsWithoutEviction = ({ maxCachedReplies, maxBatchSize }: Parameters): number =>
-  Math.floor((maxCachedReplies - 1) / maxBatchSize);
+const operationsWithoutEviction = ({ maxCachedReplies }: Parameters): number =>
+  Math.floor((maxCachedReplies - 1) / MAX_BATCH_ON_WIRE);
 
 /** Where to forward pending requests, and how many of the oldest to leave out because they were forwarded before. */
 export interface Forwarding {
