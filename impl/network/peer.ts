@@ -168,7 +168,9 @@ export class TransportPeer implements ConnectionListener, DiallerOwner {
   /** The send window, in bytes: 0 without a connection, and unlimited for a server that takes no signals. */
   get windowBytes(): number {
     const connection = this.#writableConnection();
-    return connection === undefined ? 0 : (connection.queue?.window.size ?? Infinity);
+    const window = connection?.queue?.window;
+    window?.restartIfIdle(performance.now());
+    return connection === undefined ? 0 : (window?.size ?? Infinity);
   }
 
   get transfer(): TransferStatus {

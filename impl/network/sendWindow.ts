@@ -24,7 +24,7 @@ const PINGS_PER_WINDOW = 4;
 /** The queueing delay to aim for, unless half the round-trip time is longer. */
 const TARGET_DELAY_MS = 50;
 
-/** After this long without a pong, the measurements are stale and the window starts again. */
+/** If the window has hardly been used for this long, the measurements are stale and it starts again. */
 const IDLE_MS = 1000;
 
 /** If the window is at its minimum, a round-trip time of this age is measured again: the route may have changed. */
@@ -48,7 +48,7 @@ export class SendWindow {
   #measuredAt = Number.NEGATIVE_INFINITY;
   /** From when on a longer round trip may replace that minimum. */
   #remeasureAt = Number.NEGATIVE_INFINITY;
-  #lastPongAt = Number.NEGATIVE_INFINITY;
+  #usedAt = Number.NEGATIVE_INFINITY;
 
   get size(): number {
     return this.#size;
@@ -87,10 +87,9 @@ export class SendWindow {
     this.#written += bytes;
   }
 
-  /** Call before a long message is written. */
+  /** Call before the size matters. */
   restartIfIdle(now: number): void {
-    const isIdle = this.#pings.length === 0 && now - this.#lastPongAt > IDLE_MS;
-    if (isIdle) this.#size = MIN_WINDOW_BYTES.value;
+    if (now - this.#usedAt > IDLE_MS) this.#size = MIN_WINDOW_BYTES.value;
   }
 
   /** Records a ping, and returns its value. */
@@ -109,7 +108,7 @@ export class SendWindow {
     while ((this.#pings.first?.written ?? Infinity) <= value) ping = this.#pings.shift();
     if (ping === undefined) return false;
     this.#acknowledged = ping.written;
-    this.#lastPongAt = now;
+    if (ping.inFlight >= this.pingInterval) this.#usedAt = now;
     this.#measure(ping, now);
     this.#adapt(ping.inFlight, now - ping.sentAt);
     return true;
