@@ -110,15 +110,12 @@ export class ScenarioFaults implements WorldFaults {
     return faults.length > 0;
   }
 
+  inject(fault: Omit<Fault, 'at'>): void {
+    this.#inject({ ...fault, at: 0 }, Number.POSITIVE_INFINITY);
+  }
+
   cutPower({ config }: WorldMachine, duration: number): void {
-    const fault = {
-      kind: 'powerCut',
-      program: config.name,
-      at: 0,
-      for: duration,
-      by: LOSES_ALL,
-    } as const;
-    this.#inject(fault, Number.POSITIVE_INFINITY);
+    this.inject({ kind: 'powerCut', program: config.name, for: duration, by: LOSES_ALL });
   }
 
   afterObserving(): void {

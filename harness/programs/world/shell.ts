@@ -1,8 +1,10 @@
 /** # A script's access to the machines, like an operator's ssh and scp */
 
 import { dirname, join } from 'node:path';
+import type { Fault } from '../scenario.ts';
 import type { ProgramCommand, StepOutput } from '../worldMessages.ts';
 import type { ProgramResult, SimProgram, WorldMachine } from './core/simProgram.ts';
+import type { Tcp } from './io/tcp.ts';
 
 /** The latency of an operation on another machine. */
 const LATENCY_MS = 1;
@@ -87,6 +89,38 @@ export class Shell {
         done();
       }),
     );
+  }
+
+  /** Injects a fault now. A fault of the network needs `WorldConfig.hasScriptedFaults`. */
+  inject(fault: Omit<Fault, 'at'>): Promise<void> {
+    const { world } = this.#program;
+    return this.#waitFor((done) => world.runAfter(0, () => done(world.faults.inject(fault))));
+  }
+
+  /** Sets the bandwidth of a machine's link, in each direction. Needs `WorldConfig.sendBufferMs`. */
+  setBandwidth(name: string, bytesPerMs: number): void {
+    this.#machine(name).link.bytesPerMs = bytesPerMs;
+  }
+
+  /**
+   * Silently drops all further packets of the open connections between two machines. New connections work. Returns how
+   * many it has affected: at most `limit`, the newest first.
+   */
+  blackhole(name: string, peer: string, limit = Number.POSITIVE_INFINITY): number {
+    const handles = [...this.#machine(name).running].flatMap(({ handles }) => [...handles]);
+    let count = 0;
+    for (const handle of handles.reverse())
+      if (count < limit && (handle as Partial<Tcp>).blackhole?.(peer)) count++;
+    return count;
+  }
+
+  /** For this time, other machines resolve a name to an address that drops all packets, as from a stale DNS cache. */
+  makeAddressStale(name: string, duration: number): void {
+    this.#machine(name).staleUntil = this.#program.world.time + duration;
+  }
+
+  addressOf(name: string): string {
+    return this.#machine(name).address;
   }
 
   /** Returns the paths of the files in a folder, without its subfolders. */

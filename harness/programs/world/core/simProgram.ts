@@ -168,6 +168,9 @@ export interface WorldMachine {
   readonly index: number;
   readonly address: string;
   readonly disk: MemoryDisk;
+  readonly link: MachineLink;
+  /** Until this time, other machines resolve its name to a former address. */
+  staleUntil: number;
   /** Only for a real database server. */
   database?: DatabaseControl;
   /** After a failover, the replica to which this machine's address is routed. */
@@ -199,6 +202,15 @@ export interface WorldMachine {
   /** The speed of its clocks, and the offset of its wall clock. */
   rate: number;
   offset: number;
+}
+
+/** A machine's link to the network. It has an effect only with `WorldConfig.sendBufferMs`. */
+export interface MachineLink {
+  /** The bandwidth in each direction. It is infinite until a script sets it. */
+  bytesPerMs: number;
+  /** When the queue of each direction will be empty. */
+  egressFreeAt: number;
+  ingressFreeAt: number;
 }
 
 /** The operations of the world and its faults on a real database server. */
@@ -335,6 +347,8 @@ export interface WorldFaults {
   mark(program: SimProgram, probe: string): void;
   /** Injects the faults that precede this choice of the gate. Returns true if there are any. */
   beforeChoice(choice: number): boolean;
+  /** Injects a fault for a script, even after the scenario's last one. Call it between steps. */
+  inject(fault: Omit<Fault, 'at'>): void;
   /** Injects a power cut that loses all unflushed changes. Call it between steps. */
   cutPower(machine: WorldMachine, duration: number): void;
 }

@@ -7,6 +7,7 @@
  */
 
 import type { ProgramWorld, SimProgram, Ticket, WorldMachine } from '../core/simProgram.ts';
+import { Flow } from './flow.ts';
 import {
   DATA_RETRY,
   describePacket,
@@ -72,6 +73,10 @@ export class Endpoint {
   #isWindowFull = false;
   #keepAlive: KeepAlive | undefined;
   #lastReceivedAt = 0;
+  /** Set if the world's links have a bandwidth, and the peer is on another machine. */
+  #flow: Flow | undefined;
+  /** True if the network drops all packets of this connection. */
+  #isBlackholed = false;
 
   constructor({ world, machine }: SimProgram, onReady: () => void) {
     this.#world = world;
@@ -87,21 +92,33 @@ export class Endpoint {
     [this.#peer, peer.#peer] = [peer, this];
     for (const endpoint of [this, peer]) {
       if (isTcp && peer.#machine === this.#machine) endpoint.#window = LOOPBACK_WINDOW;
+      if (this.#world.config.sendBufferMs !== undefined) endpoint.#limitBandwidth();
       endpoint.#lastReceivedAt = this.#world.time;
       endpoint.setKeepAlive(endpoint.#keepAlive);
     }
   }
 
+  /** The send buffer then stops a writer, and the window only if the peer does not read. */
+  #limitBandwidth(): void {
+    const to = this.peerMachine;
+    if (to === undefined || to === this.#machine) return;
+    this.#flow = new Flow(this.#world, this.#machine, to);
+    this.#window = MAX_WINDOW;
+  }
+
   get isWritable(): boolean {
-    return this.#outstanding < this.#window || this.error !== undefined;
+    const hasSpace = this.#outstanding < this.#window && this.#flow?.isWritable !== false;
+    return hasSpace || this.error !== undefined;
   }
 
   /** Returns how many of the bytes fit into the window, or the error. */
   write(bytes: Buffer): number | string {
     if (this.error !== undefined || this.#hasSentEnd) return this.error ?? 'EPIPE';
-    const count = Math.min(bytes.length, this.#window - this.#outstanding);
-    if (count < bytes.length) this.#isWindowFull = true;
+    const inWindow = Math.min(bytes.length, this.#window - this.#outstanding);
+    if (inWindow < bytes.length) this.#isWindowFull = true;
+    const count = Math.min(inWindow, this.#flow?.freeBytes ?? inWindow);
     if (count === 0) return 0;
+    if (this.#flow) this.#flow.unacknowledged += count;
     this.#unsent.push(count < bytes.length ? bytes.subarray(0, count) : bytes);
     this.#outstanding += count;
     this.#world.unsent.add(this);
@@ -122,8 +139,9 @@ export class Endpoint {
       : bytes.length;
     const gap = to === this.#machine ? LOOPBACK_GAP_MS : PACKET_GAP_MS;
     const ticket = this.#world.gate?.onSend(this, this.#peer as Endpoint, bytes);
+    const maxBytes = this.#flow?.segmentBytes ?? MAX_READ;
     for (let start = 0; start < bytes.length; ) {
-      const end = Math.min(start + MAX_READ, start < splitOffset ? splitOffset : bytes.length);
+      const end = Math.min(start + maxBytes, start < splitOffset ? splitOffset : bytes.length);
       this.#send(bytes.subarray(start, end), start === 0 ? 0 : gap, ticket);
       start = end;
     }
@@ -132,7 +150,8 @@ export class Endpoint {
   #send(payload: Payload, gap = 0, ticket?: Ticket): void {
     const [world, machine, to] = [this.#world, this.#machine, this.peerMachine];
     if (to === undefined) return;
-    const { step, time } = world;
+    const { step } = world;
+    const bytes = typeof payload === 'string' ? 0 : payload.length;
     const number = step?.program === machine.config.name ? world.packets++ : undefined;
     if (number !== undefined) {
       const isSecret = this.#isTls || world.hasSecrets || step?.isVolatile === true;
@@ -140,8 +159,15 @@ export class Endpoint {
         typeof payload === 'string'
           ? { text: CONTROL_PACKET_NAMES[payload] }
           : describePacket(payload, isSecret);
-      step?.sent.push({ to: to.config.name, ...label });
+      step?.sent.push({ to: to.config.name, ...label, ...(this.#flow && { bytes }) });
     }
+    if (this.#flow) this.#flow.send(bytes, () => this.#propagate(payload, number, 0, ticket));
+    else this.#propagate(payload, number, gap, ticket);
+  }
+
+  #propagate(payload: Payload, number: number | undefined, gap: number, ticket?: Ticket): void {
+    const [world, machine, to] = [this.#world, this.#machine, this.peerMachine as WorldMachine];
+    const { time } = world;
     this.#leavesAt = Math.max(this.#leavesAt, time) + gap;
     const delay = Math.max(this.#arrivesAt - time, latencyOf(world, machine, to)) + gap;
     this.#arrivesAt = world.schedule(undefined, delay, '', this.#onArrival).time;
@@ -164,6 +190,11 @@ export class Endpoint {
     const [world, from, to] = [this.#world, this.#machine, this.peerMachine as WorldMachine];
     const isDue = (this.#inFlight[0]?.arrivesAt ?? Number.POSITIVE_INFINITY) <= world.time;
     if (this.#isRetransmitting || !isDue) return;
+    if (this.#isBlackholed) {
+      this.#isRetransmitting = true;
+      world.runAfter(DATA_RETRY.timeoutMs, () => this.abort('ETIMEDOUT'));
+      return;
+    }
     if (outageOf(world, from, to) === undefined) {
       this.#deliver();
       return;
@@ -173,6 +204,7 @@ export class Endpoint {
     whenReachable(world, from, to, DATA_RETRY, (hasTimedOut) => {
       this.#isRetransmitting = false;
       if (hasTimedOut) this.abort('ETIMEDOUT');
+      else if (this.#isBlackholed) this.#onArrival();
       else this.#deliver();
     });
   };
@@ -189,7 +221,10 @@ export class Endpoint {
     for (const packet of packets.splice(0, count)) {
       if (packet.ticket) this.#world.origin = { ...this.#world.origin, ticket: packet.ticket };
       peer.#receive(packet);
+      if (this.#flow && typeof packet.payload !== 'string')
+        this.#flow.unacknowledged -= packet.payload.length;
     }
+    if (this.#flow) this.#onReady();
   }
 
   #receive(packet: Packet): void {
@@ -203,6 +238,7 @@ export class Endpoint {
     if (payload === 'reset') {
       this.error = this.#hasReceivedEnd ? 'EPIPE' : 'ECONNRESET';
       this.#resetNumber = packet.number;
+      this.#flow?.clear();
     } else this.#unread.push(packet);
     if (payload === 'end') this.#hasReceivedEnd = true;
     this.#onReady();
@@ -272,7 +308,9 @@ export class Endpoint {
   setKeepAlive(options: KeepAlive | undefined): void {
     // A new object, so that the timer of the previous setting stops.
     this.#keepAlive = options && { ...options };
-    const hasFaults = this.#world.config.faults.length > 0 || this.peerMachine?.config.mayLosePower;
+    const { faults, hasScriptedFaults } = this.#world.config;
+    const hasFaults =
+      faults.length > 0 || hasScriptedFaults || this.peerMachine?.config.mayLosePower;
     const canFail = hasFaults && this.peerMachine !== this.#machine;
     if (this.#keepAlive && this.#peer && canFail) this.#probeAfter(0, this.#keepAlive, 0);
   }
@@ -288,17 +326,29 @@ export class Endpoint {
       // Linux sends no probes while data is unacknowledged.
       else if (this.#isRetransmitting) this.#probeAfter(options.idleMs, options, 0);
       else if (unanswered >= options.probes) this.abort('ETIMEDOUT');
-      else if (isDown) this.#probeAfter(options.intervalMs, options, unanswered + 1);
+      else if (isDown || this.#isBlackholed)
+        this.#probeAfter(options.intervalMs, options, unanswered + 1);
       else if (peer.#isLost) this.#send('probe');
-      // A script may cut the power after the last planned fault.
-      else if (world.time <= world.config.healsAt || peer.#machine.config.mayLosePower)
+      // A script may inject a fault after the last planned one.
+      else if (
+        world.time <= world.config.healsAt
+        || world.config.hasScriptedFaults
+        || peer.#machine.config.mayLosePower
+      )
         this.#probeAfter(options.idleMs, options, 0);
     });
+  }
+
+  /** From now on the network drops this connection's packets, as a firewall does that has forgotten it. */
+  blackhole(): void {
+    this.#isBlackholed = true;
+    if (this.#peer) this.#peer.#isBlackholed = true;
   }
 
   /** The connection fails at this end. Packets in flight are lost, and the peer is not notified. */
   abort(error: 'ECONNRESET' | 'ETIMEDOUT'): void {
     this.#inFlight = [];
+    this.#flow?.clear();
     this.error ??= error;
     this.#markLost();
     this.#onReady();
@@ -308,6 +358,7 @@ export class Endpoint {
   losePower(): void {
     if (!this.#isClosed && this.error === undefined) this.flush();
     this.#dropInFlight(({ leavesAt }) => this.#isRetransmitting || leavesAt > this.#world.time);
+    this.#flow?.clear();
     [this.#hasPower, this.#isClosed] = [false, true];
     this.#markLost();
   }

@@ -8,6 +8,7 @@
 import { constants } from 'node:buffer';
 import fs from 'node:fs';
 import { isAbsolute, join, resolve } from 'node:path';
+import { HANGS } from '../../scenario.ts';
 import type { MemoryDisk } from '../core/disk.ts';
 import {
   Errno,
@@ -83,7 +84,11 @@ function beforeChange(inode?: Inode): MemoryDisk {
 const faultOf = (kind: 'slowDisk' | 'fullDisk') =>
   currentProgram().world.faults.findActive([kind], currentProgram().machine);
 
-const flushMs = (): number => faultOf('slowDisk')?.by ?? FLUSH_MS;
+function flushMs(): number {
+  const fault = faultOf('slowDisk');
+  if (fault?.by !== HANGS) return fault?.by ?? FLUSH_MS;
+  return fault.at + fault.for - currentProgram().world.time + FLUSH_MS;
+}
 
 /** Returns the function that completes the flush. */
 function beginFlush(fd: number): () => void {

@@ -19,6 +19,9 @@ export const isLoopback = (address: string): boolean =>
 
 export const isWildcard = (address: string): boolean => address === '0.0.0.0' || address === '::';
 
+/** The former address of a machine that has moved. It drops all packets. */
+export const STALE_ADDRESS = '10.255.255.1';
+
 const MAX_UNKNOWN_HOSTS = 3;
 const MAX_HOST_LENGTH = 100;
 
@@ -38,7 +41,7 @@ export function machineAt(
   const target = isLoopback(address)
     ? ([machine, ...world.machines].find(({ ports }) => ports.has(port)) ?? machine)
     : world.machines.find((each) => each.address === address);
-  if (target === undefined) recordUnknownHost(machine, address);
+  if (target === undefined && address !== STALE_ADDRESS) recordUnknownHost(machine, address);
   return target?.successor ?? target;
 }
 
@@ -163,7 +166,9 @@ function resolve(program: SimProgram, name: string): readonly string[] | string 
     return 'EAI_NONAME';
   }
   if (world.faults.findActive(['dns'], machine, matches[first])) return 'EAI_AGAIN';
-  return [...matches.slice(first), ...matches.slice(0, first)].map(({ address }) => address);
+  return [...matches.slice(first), ...matches.slice(0, first)].map((each) =>
+    each !== machine && world.time < each.staleUntil ? STALE_ADDRESS : each.address,
+  );
 }
 
 /** Returns the names of an address, or an error. */

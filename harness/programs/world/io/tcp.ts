@@ -22,6 +22,7 @@ import {
   isWildcard,
   latencyOf,
   machineAt,
+  STALE_ADDRESS,
   simulateDns,
   whenReachable,
 } from './network.ts';
@@ -90,7 +91,7 @@ function listenersOn(machine: WorldMachine): Listeners {
 export class Tcp extends JSStream {
   onconnection?: (status: number, accepted: Tcp) => void;
   readonly #program = running.program as SimProgram;
-  readonly #handle: Handle & Pick<Tcp, 'breakOff'>;
+  readonly #handle: Handle & Pick<Tcp, 'breakOff' | 'blackhole'>;
   readonly #endpoint = new Endpoint(this.#program, () => this.#poll());
   #local: Address = { address: '0.0.0.0', port: 0, family: 'IPv4' };
   #remote: Address | undefined;
@@ -113,6 +114,7 @@ export class Tcp extends JSStream {
       hasRef: () => this.#keepsProgramAlive,
       release: (hasPower) => this.#release(hasPower),
       breakOff: (peer, kind) => this.breakOff(peer, kind),
+      blackhole: (peer) => this.blackhole(peer),
     };
     this.#program.handles.add(this.#handle);
   }
@@ -277,6 +279,7 @@ export class Tcp extends JSStream {
       void world.schedule(this.#program, delay, 'connect', () => complete(code, reason));
     if (typeof key === 'string') finish(key);
     else if (typeof key === 'object' && !(key.mode & constants.S_IWUSR)) finish('EACCES');
+    else if (address === STALE_ADDRESS) finish('ETIMEDOUT', '', CONNECT_RETRY.timeoutMs);
     else if (to === undefined) finish('EHOSTUNREACH', '', UNREACHABLE_MS);
     else if (!this.#program.isTerminated) this.#handshake(to, key, finish);
     return 0;
@@ -480,6 +483,13 @@ export class Tcp extends JSStream {
     if ((name !== undefined && name !== peer.config.name) || this.#endpoint.error) return;
     this.#endpoint.abort('ECONNRESET');
     if (kind === 'reset') this.#endpoint.sendReset();
+  }
+
+  /** Drops all further packets, if this is a connection with `peer`. Returns true if it is. */
+  blackhole(peer: string): boolean {
+    const isWithPeer = this.#state === 'open' && this.peerMachine?.config.name === peer;
+    if (isWithPeer) this.#endpoint.blackhole();
+    return isWithPeer;
   }
 
   /** Called when the program terminates. The file of a Unix domain socket is not deleted. */
