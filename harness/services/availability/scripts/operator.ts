@@ -1,0 +1,45 @@
+/** # The operator: deploys the service, and runs the episodes beside a sequential client and a lock holder */
+import type { Shell } from '../../../programs/world/shell.ts';
+import type { AvailabilityScenario, Episode } from '../scenario.ts';
+import { Clients } from './clients.ts';
+import { Cluster } from './cluster.ts';
+import { type EpisodeContext, observeCalm, SMALL_CALLS } from './episode.ts';
+import { deadConnection, giveUp, hungDisk } from './faultEpisodes.ts';
+import { burst, followers, lag } from './loadEpisodes.ts';
+import { Reporter } from './reporter.ts';
+import { members, move, restart } from './taskEpisodes.ts';
+
+export interface OperatorConfig {
+  readonly scenario: AvailabilityScenario;
+  /** The paths of `ironfleet`'s main module and of the client script. */
+  readonly cli: string;
+  readonly client: string;
+}
+
+const RUNNERS = { burst, followers, lag, deadConnection, giveUp, hungDisk, restart, members, move };
+
+type Runner = (context: EpisodeContext, episode: Episode) => Promise<void>;
+
+export async function main({ scenario, cli, client }: OperatorConfig, shell: Shell): Promise<void> {
+  const { setup, calls: episodes } = scenario;
+  const reporter = new Reporter(shell);
+  const cluster = new Cluster(shell, setup, cli);
+  const clients = new Clients(shell, client);
+  await reporter.task('start the servers', async () => {
+    await Promise.all(cluster.members.map((name) => cluster.start(name)));
+    await cluster.settle();
+  });
+  reporter.report({ type: 'handedOver' });
+  const prober = await clients.start(SMALL_CALLS);
+  const holder = setup.service === 'store' ? await clients.start({ type: 'lock' }) : undefined;
+  const context = { shell, setup, reporter, cluster, clients, prober, holder, storedBytes: 0 };
+  for (const episode of episodes) {
+    reporter.note(`begins the episode ${episode.kind}`);
+    await (RUNNERS[episode.kind] as Runner)(context, episode);
+    await reporter.task('wait for all servers', () => cluster.settle());
+    await observeCalm(context);
+  }
+  await clients.stop(prober, ...(holder ? [holder] : []));
+  reporter.report({ type: 'disruption', recoveryMs: 0, endsTerm: true });
+  await Promise.all(cluster.members.map((name) => cluster.stop(name)));
+}
