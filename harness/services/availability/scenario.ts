@@ -77,7 +77,7 @@ export type EpisodeKind = Episode['kind'];
 export type EpisodeOf<Kind extends EpisodeKind> = Extract<Episode, { kind: Kind }>;
 
 /** With these, a few megabytes need a snapshot and a light load fills the window, as larger ones do by default. */
-export const SCALED_OPTIONS = ['catchupbytes=1M', 'window=16'];
+export const SCALED_OPTIONS = ['catchupbytes=1M', 'window=32'];
 
 /** A kind that is listed twice is twice as frequent. */
 export const EPISODES: Readonly<Record<Setup['service'], readonly EpisodeKind[]>> = {
