@@ -19,7 +19,6 @@ import { type MainModules, STATELESS_FOLDERS, STATELESS_PACKAGES } from '../serv
 import { DEPLOYMENTS, OPERATOR, serverNames } from '../servers/deployments.ts';
 import type { KeysScript } from '../servers/scripts/keys.ts';
 import type { ProbeConfig } from '../servers/scripts/probes.ts';
-import { commandOf } from '../servers/scripts/script.ts';
 import { AvailabilityChecker } from './checker.ts';
 import { unreachableGoals } from './goals.ts';
 import {
@@ -32,6 +31,7 @@ import {
   scenario as schema,
 } from './scenario.ts';
 import { clientName } from './scripts/clients.ts';
+import { commandFor } from './scripts/command.ts';
 import type { OperatorConfig } from './scripts/operator.ts';
 import type { ClientConfig } from './scripts/workload.ts';
 
@@ -83,7 +83,7 @@ const scripted = (name: string, script: object, file?: string): MachineConfig =>
   group: 'client',
   exit: 'done',
   script,
-  command: file === undefined ? undefined : commandOf(file, []),
+  command: file === undefined ? undefined : commandFor(file),
 });
 
 function* buildWorld(

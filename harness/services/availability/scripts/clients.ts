@@ -1,6 +1,6 @@
 /** # The operator's control of clients. Each runs on a machine of its own, with keys of its own. */
 import type { Shell } from '../../../programs/world/shell.ts';
-import { commandOf } from '../../servers/scripts/script.ts';
+import { commandFor } from './command.ts';
 import { type Activity, CONNECTED, type Workload } from './workload.ts';
 
 export const KEYS_PER_CLIENT = 1_000;
@@ -46,7 +46,7 @@ export class Clients {
       firstKey: client.firstKey,
     };
     if (cutFrom && !isCutLater) await this.cut(client, cutFrom);
-    this.#shell.start(client.name, commandOf(this.#script, [JSON.stringify(workload)]));
+    this.#shell.start(client.name, commandFor(this.#script, [JSON.stringify(workload)]));
     await this.#shell.waitForLine(client.name, new RegExp(`^${CONNECTED}$`));
     return client;
   }

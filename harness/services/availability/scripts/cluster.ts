@@ -11,8 +11,9 @@ import {
   serverNames,
   serviceFile,
 } from '../../servers/deployments.ts';
-import { checkExitCode, commandOf, httpGet } from '../../servers/scripts/script.ts';
+import { checkExitCode, httpGet } from '../../servers/scripts/script.ts';
 import { bytesPerMs, SCALED_OPTIONS, type Setup } from '../scenario.ts';
+import { commandFor } from './command.ts';
 
 const POLL_MS = 100;
 
@@ -68,7 +69,7 @@ export class Cluster {
     const options = [...LOCAL_OPTIONS, ...(this.#setup.isScaled ? SCALED_OPTIONS : [])];
     const args = [...(this.#members.get(name) ?? []), ...options];
     this.scaleBandwidth(1, [name]);
-    this.#shell.start(name, commandOf(this.#cli, [this.served.server, ...args]));
+    this.#shell.start(name, commandFor(this.#cli, [this.served.server, ...args]));
     await this.#shell.waitForLine(name, /\[\[READY]]/);
   }
 
@@ -124,7 +125,7 @@ export class Cluster {
   async administer(command: readonly string[], ...args: readonly string[]): Promise<void> {
     const key = `key=${keyFile(this.served, 'Main', 'admin1')}`;
     const words = [...command, this.file, ...args, key];
-    checkExitCode(await this.#shell.run(this.#shell.name, commandOf(this.#cli, words)));
+    checkExitCode(await this.#shell.run(this.#shell.name, commandFor(this.#cli, words)));
   }
 
   /** Runs `rsl-admin add` or `replace` for the spare machine, and starts the server as that command says. */

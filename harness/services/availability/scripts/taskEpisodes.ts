@@ -4,7 +4,7 @@ import { RECOVERY_MS } from '../requirements.ts';
 import type { EpisodeOf } from '../scenario.ts';
 import { KEYS_PER_CLIENT } from './clients.ts';
 import { until } from './cluster.ts';
-import { type EpisodeContext, preload, SMALL_CALLS, totalOf } from './episode.ts';
+import { type EpisodeContext, preload, SMALL_CALLS, snapshotBytes, totalOf } from './episode.ts';
 import type { Activity } from './workload.ts';
 
 const WEB_SERVER: Activity = { type: 'independent', gapMs: 100 };
@@ -35,7 +35,7 @@ export async function restart(
   const writer = await clients.start(WEB_SERVER);
   shell.makeAddressStale(follower, staleMs);
   const resolvable = sleep(staleMs > 0 ? staleMs + RECOVERY_MS : 0);
-  await startUntilReady(context, follower, context.storedBytes);
+  await startUntilReady(context, follower, snapshotBytes(context));
   const reached = await cluster.metric(follower, 'operation');
   if (reached < operation)
     reporter.violate('ready', `${follower} is ready at operation ${reached} of ${operation}.`);
@@ -72,13 +72,12 @@ export async function members(
   const old = episode.removesLeader ? leader : follower;
   await preload(context, episode.sizes);
   const writer = await clients.start(WEB_SERVER);
-  const { storedBytes } = context;
-  if (episode.how === 'add')
-    await reporter.task('add a server', () => cluster.join('add'), storedBytes);
+  const bytes = snapshotBytes(context);
+  if (episode.how === 'add') await reporter.task('add a server', () => cluster.join('add'), bytes);
   const remove = async (): Promise<void> => {
     await (episode.how === 'add'
       ? reporter.task(`remove ${old}`, () => cluster.administer(['rsl-admin', 'remove'], old))
-      : reporter.task(`replace ${old}`, () => cluster.join('replace', old), storedBytes));
+      : reporter.task(`replace ${old}`, () => cluster.join('replace', old), bytes));
     await cluster.retire(old);
   };
   await (old === leader ? endTerm(context, remove) : remove());
