@@ -9,6 +9,6 @@ import { serverCampaign } from './campaign.ts';
 export const storeSystem = (name: 'kv' | 'store'): System => ({
   name,
   about: 'servers of a replicated store',
-  ...(name === 'store' && { companion: 'coordination' }),
+  ...(name === 'store' && { companions: ['coordination', 'availability'] }),
   campaigns: [serverCampaign(name, { traces: REPLICA_TRACES, stores: REPLICA_STORES }, CATALOGUE)],
 });

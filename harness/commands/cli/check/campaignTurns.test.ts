@@ -36,7 +36,7 @@ async function run({ failing = [], maxBatches = 99, keepGoing = false } = {}) {
   const other = { ...own, service: 'other', runs: 4, usualRuns: 40 };
   const part = decisivePart(
     own,
-    await runInTurns(own, other, { runnerFor, signal: interrupt.signal }),
+    await runInTurns(own, [other], { runnerFor, signal: interrupt.signal }),
   );
   return { ...part, order: order.join(' '), verdict: verdictOf(part.request, part.result) };
 }
@@ -45,7 +45,7 @@ test('batches alternate in proportion, and a note counts those of the companion'
   expect(await run()).toMatchObject({
     order: 'other own other own other other',
     verdict: 'green',
-    note: 'campaign other ran too: no violation in 4 behaviours',
+    notes: ['campaign other ran too: no violation in 4 behaviours'],
   });
 });
 

@@ -1,8 +1,8 @@
 /**
- * # Two campaigns that take turns
+ * # Campaigns that take turns
  *
- * `campaign store` also runs `coordination`. Their batches alternate on the same cores, so both have run whenever the
- * command stops. Each has the behaviours that it would have alone.
+ * `campaign store` also runs `coordination` and `availability`. Their batches alternate on the same cores, so all have
+ * run whenever the command stops. Each has the behaviours that it would have alone.
  */
 import { availableParallelism } from 'node:os';
 import { plural } from '../../../../impl/commandLine/counts.ts';
@@ -33,7 +33,7 @@ interface Part {
 }
 
 export interface CombinedResult extends CampaignResult {
-  readonly companion?: Part;
+  readonly companions?: readonly Part[];
 }
 
 /** Gives each free core to the campaign that has started the smaller share of its default length. */
@@ -69,7 +69,7 @@ class Cores {
     };
   }
 
-  /** The delay lets both campaigns submit their next batch. */
+  /** The delay lets all campaigns submit their next batch. */
   #dispatchSoon(): void {
     setImmediate(() => {
       const next = this.#waiting.sort((a, b) => a.share - b.share).splice(0, this.#free);
@@ -79,77 +79,80 @@ class Cores {
   }
 }
 
-/** A violation in one campaign stops the other, unless they keep going. Progress is that of `request`. */
+/** A violation in one campaign stops the others, unless they keep going. Progress is that of `request`. */
 export async function runInTurns(
   request: CampaignRequest,
-  companion: CampaignRequest,
+  companions: readonly CampaignRequest[],
   { signal, onProgress, onInterim, onFailure, runnerFor }: CampaignHooks,
 ): Promise<CombinedResult> {
   const { jobs = availableParallelism(), keepGoing } = request;
   const cores = new Cores(jobs);
   const stopOwn = new AbortController();
-  const stopCompanion = new AbortController();
-  const stopBoth = (): void => {
-    stopOwn.abort();
-    stopCompanion.abort();
+  const turns = companions.map((companion) => ({ companion, stop: new AbortController() }));
+  const stopAllBut = (spared?: AbortController): void => {
+    for (const each of [stopOwn, ...turns.map(({ stop }) => stop)])
+      if (each !== spared) each.abort();
   };
-  if (signal?.aborted) stopBoth();
-  signal?.addEventListener('abort', stopBoth);
-  const hooksFor = (
-    { usualRuns = 1 }: CampaignRequest,
-    own: AbortController,
-    other: AbortController,
-  ): CampaignHooks => ({
+  const stopAll = (): void => stopAllBut();
+  if (signal?.aborted) stopAll();
+  signal?.addEventListener('abort', stopAll);
+  const hooksFor = ({ usualRuns = 1 }: CampaignRequest, own: AbortController): CampaignHooks => ({
     signal: own.signal,
     onFailure,
     onInterim(failure) {
-      if (!keepGoing && !own.signal.aborted) other.abort();
+      if (!keepGoing && !own.signal.aborted) stopAllBut(own);
       onInterim?.(failure);
     },
     runnerFor: (stop) =>
       cores.schedule(runnerFor?.(stop) ?? new BatchThreads(jobs, stop), usualRuns, stop),
   });
   let tally = emptyTally();
+  const runCompanion = async ({ companion, stop }: (typeof turns)[number]): Promise<Part> => ({
+    request: companion,
+    result: await runCampaign(companion, {
+      ...hooksFor(companion, stop),
+      onProgress(_, shrinking) {
+        if (shrinking !== undefined) onProgress?.(tally, shrinking);
+      },
+    }),
+  });
   try {
-    const [second, result] = await Promise.all([
-      runCampaign(companion, {
-        ...hooksFor(companion, stopCompanion, stopOwn),
-        onProgress(_, shrinking) {
-          if (shrinking !== undefined) onProgress?.(tally, shrinking);
-        },
-      }),
+    const [parts, result] = await Promise.all([
+      Promise.all(turns.map(runCompanion)),
       runCampaign(request, {
-        ...hooksFor(request, stopOwn, stopCompanion),
+        ...hooksFor(request, stopOwn),
         onProgress(...args) {
           [tally] = args;
           if (signal?.aborted || !stopOwn.signal.aborted) onProgress?.(...args);
         },
       }),
     ]);
-    return { ...result, companion: { request: companion, result: second } };
+    return { ...result, companions: parts };
   } finally {
-    stopBoth();
-    signal?.removeEventListener('abort', stopBoth);
+    stopAll();
+    signal?.removeEventListener('abort', stopAll);
   }
 }
 
-/** Returns the part that decides the verdict, and a note about the other. */
+/** Returns the part that decides the verdict, and notes about the others. */
 export function decisivePart(
   request: CampaignRequest,
-  { companion, ...result }: CombinedResult,
-): Part & { readonly note?: string } {
-  if (companion === undefined) return { request, result };
-  if (result.failure !== undefined) {
-    const [, ...others] = [...failuresIn(result), ...failuresIn(companion.result)];
-    return { request, result: { ...result, others } };
-  }
-  if (companion.result.failure !== undefined) return companion;
+  { companions = [], ...result }: CombinedResult,
+): Part & { readonly notes: readonly string[] } {
   const own = { request, result };
+  if (companions.length === 0) return { ...own, notes: [] };
+  const parts = [own, ...companions];
+  const failed = parts.find((part) => part.result.failure !== undefined);
+  if (failed !== undefined) {
+    const [, ...others] = parts.flatMap((part) => failuresIn(part.result));
+    return { request: failed.request, result: { ...failed.result, others }, notes: [] };
+  }
   const isGreen = (part: Part): boolean => verdictOf(part.request, part.result) === 'green';
-  const isRequired = request.requireCoverage || companion.result.stoppedBy === 'signal';
-  return isRequired && isGreen(own) && !isGreen(companion)
-    ? { ...companion, note: summaryOf(own) }
-    : { ...own, note: summaryOf(companion) };
+  const isRequired = (part: Part): boolean =>
+    request.requireCoverage === true || part.result.stoppedBy === 'signal';
+  const decisive =
+    (isGreen(own) && companions.find((part) => isRequired(part) && !isGreen(part))) || own;
+  return { ...decisive, notes: parts.filter((part) => part !== decisive).map(summaryOf) };
 }
 
 const summaryOf = ({ request, result: { tally, never } }: Part): string =>
