@@ -4,6 +4,9 @@
  * A client may reach a follower but not the leader. The follower forwards a request once it has waited for half a view
  * timeout, and replies when it has executed it. Normally the leader has the request by then, and nothing is forwarded.
  *
+ * Bulk data should cross the link only once, although its client may have sent it to several followers. So all but the
+ * first follower wait twice as long for it. One that has begun to forward bulk data continues without waiting.
+ *
  * A follower without a link to the leader forwards immediately, through a neighbour that has one. One that lags too far
  * to forward safely first fetches what it lacks; see `catchUp.ts`.
  */
@@ -24,6 +27,8 @@ export class Forwarding {
   readonly forwarded = new Map<EndPoint, number>();
   /** True while requests are pending that came from a replica without a link to the leader. */
   isRelaying = false;
+  /** The running time until which requests are forwarded at once, because bulk data was. */
+  streamsUntil = Number.NEGATIVE_INFINITY;
   /** True if the oldest request has waited too long. */
   isDue = false;
   /** True if requests are due, but the next hop is too far ahead. */
@@ -53,7 +58,7 @@ export class Forwarding {
 
 export interface ForwardingContext extends ElectionContext {
   readonly forwarding: Forwarding;
-  readonly backPressure: Pick<BackPressure, 'total'>;
+  readonly backPressure: Pick<BackPressure, 'total' | 'hasBulk'>;
 }
 
 /** The leader if the link to it works, or else a neighbour with a link to it. Returns `undefined` on the leader. */
@@ -79,12 +84,22 @@ export function updateForwarding(r: ForwardingContext): void {
   }
   const to = nextHop(r);
   if (to !== undefined && mayBeInTransit(r, to)) state.waitingSince = links.now;
+  const delayMs = constants.parameters.baselineViewTimeout / 2;
+  const isBulk = r.backPressure.hasBulk;
+  if (isBulk && state.forwarded.size > 0) state.streamsUntil = links.now + delayMs;
+  const doublings = Math.max(state.tries, Number(isBulk && !isFirstFollower(r)));
   const timeoutMs =
-    (constants.parameters.baselineViewTimeout / 2) * 2 ** Math.min(state.tries, MAX_DOUBLINGS)
+    delayMs * 2 ** Math.min(doublings, MAX_DOUBLINGS)
     + (state.tries === 0 ? links.roundTripMs : links.voteAllowanceMs)
     + r.backPressure.total / STORED_BYTES_PER_MS;
   if (oldest !== undefined && links.now - state.waitingSince >= timeoutMs) state.isDue = true;
   state.isBlocked = state.isDue && to !== undefined && !isCloseEnough(r, to);
+}
+
+function isFirstFollower({ membership, election, links, constants }: ElectionContext): boolean {
+  const isFollower = (replica: number): boolean =>
+    replica !== election.view.proposer && links.works(replica);
+  return [...membership.members].find(isFollower) === constants.index;
 }
 
 function restartWait(r: ForwardingContext): void {
@@ -122,7 +137,8 @@ export function onForwarded(
 export function mayForward(r: ForwardingContext): boolean {
   const { forwarding: state, election, links } = r;
   const { waiting } = election;
-  const isEager = state.isRelaying || !links.works(election.view.proposer);
+  const isEager =
+    state.isRelaying || links.now < state.streamsUntil || !links.works(election.view.proposer);
   if (waiting.isEmpty || !(isEager || state.isDue || state.tries > 0)) return false;
   const to = nextHop(r);
   if (to === undefined || !isCloseEnough(r, to)) return false;

@@ -292,6 +292,8 @@ export const MAX_LOAD = new Limit(256 * 1024 * 1024, {
 /** Overhead charged per request, in bytes. It bounds the number of short requests. */
 export const REQUEST_COST = 256;
 
+const BULK_LOAD_BYTES = 64 * 1024;
+
 const isBelowLowWaterMark = ({ requests, cost }: ClientLoad): boolean =>
   2 * requests <= MAX_CLIENT_REQUESTS.value && 2 * cost <= MAX_CLIENT_COST.value;
 
@@ -300,6 +302,7 @@ export class BackPressure {
   /** The paused clients, with their loads. */
   readonly #held = new Map<EndPoint, ClientLoad>();
   #total = 0;
+  #count = 0;
   /** Set when the total exceeds `MAX_LOAD`, and cleared when it falls to half of that. */
   #isOverloaded = false;
 
@@ -317,9 +320,15 @@ export class BackPressure {
     return this.#total;
   }
 
+  /** True if sending the pending requests takes noticeable time on a slow link. */
+  get hasBulk(): boolean {
+    return this.#total - this.#count * REQUEST_COST >= BULK_LOAD_BYTES;
+  }
+
   /** Call after adding a request of this cost to `load`. */
   onAdded(client: EndPoint, load: ClientLoad, cost: number): void {
     this.#total += cost;
+    this.#count++;
     if (MAX_LOAD.isExceededBy(this.#total)) this.#isOverloaded = true;
     const isOverLimit =
       MAX_CLIENT_REQUESTS.isReachedBy(load.requests) || MAX_CLIENT_COST.isReachedBy(load.cost);
@@ -331,6 +340,7 @@ export class BackPressure {
   /** Call after removing a request of this cost from `load`. */
   onRemoved(client: EndPoint, load: ClientLoad, cost: number): void {
     this.#total -= cost;
+    this.#count--;
     if (this.#held.size === 0) return;
     if (!this.#isOverloaded) {
       if (isBelowLowWaterMark(load)) this.#release(client);

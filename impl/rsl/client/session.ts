@@ -22,7 +22,7 @@ import type { NetworkListener, ServerConnections } from '../../client/network.ts
 import { Alarm, inTransitUntil } from '../../client/retry.ts';
 import { Limit } from '../../framework/probes.ts';
 import type { Timers } from '../../framework/timers.ts';
-import { LeaderGuess } from './leaderGuess.ts';
+import { LeaderGuess, SLOW_MS } from './leaderGuess.ts';
 import { readReply, toReadMessage } from './messages.ts';
 import {
   type ReplyHandler,
@@ -219,6 +219,7 @@ export class RslSession implements NetworkListener {
       full: false,
       next: this.#requests.oldest,
     });
+    this.guess.onConnect(this.#timers.now());
     this.#route();
     this.#setAlarm();
   }
@@ -258,16 +259,15 @@ export class RslSession implements NetworkListener {
       this.counters.repeatedReplies++;
     } else {
       this.counters.replies++;
+      const tookMs = now - request.sentAt;
+      const isLong = LONG_MESSAGE_BYTES.isExceededBy(requests.bytesInFlight);
       requests.remove(request);
       if (this.#firstAbandoned < NEVER) this.#notifyAbandoned([]);
       this.#progressAt = now;
       this.#unansweredAt = Number.NEGATIVE_INFINITY;
-      const answer = {
-        by: server,
-        asked: request.asked,
-        tookMs: now - request.sentAt,
-        isLong: LONG_MESSAGE_BYTES.isExceededBy(request.message.length),
-      };
+      const wasBusy =
+        tookMs >= SLOW_MS && (this.#network.movement?.(server)?.at ?? 0) > request.sentAt;
+      const answer = { by: server, asked: request.asked, tookMs, isLong: isLong || wasBusy };
       this.guess.onFirstReply(answer, now, this.#isAvailable);
       this.#route();
       this.#admit();
@@ -401,11 +401,9 @@ export class RslSession implements NetworkListener {
 
   get #timeoutMs(): number {
     const isShort = this.#requests.bytesInFlight <= LONG_MESSAGE_BYTES.value;
-    const firstRetryMs = this.#firstRetryMs;
-    // Long requests leave a server on trial the time to report that it is busy.
     return isShort
-      ? this.guess.timeoutFrom(firstRetryMs)
-      : Math.max(this.guess.timeoutMs, firstRetryMs);
+      ? this.guess.timeoutFrom(this.#firstRetryMs)
+      : this.guess.longTimeoutFrom(this.#firstRetryMs);
   }
 
   #isOverdue(now: number): boolean {
