@@ -175,6 +175,8 @@ export interface Host {
    * drops them while it holds the first.
    */
   identityOf?(message: Uint8Array): string | undefined;
+  /** True if its messages to a server should be lost rather than delivered after an outage of several seconds. */
+  readonly prefersLossToDelay?: boolean;
   /**
    * The size of the requests that the host has received and must still send to other servers. While their links need
    * long for that, clients with much data take turns.

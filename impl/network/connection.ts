@@ -57,7 +57,7 @@ export interface ConnectionListener {
   /** Bulk data is in transit, or reading is paused. */
   delayed?(): void;
   /** A server does not respond on this connection. Called repeatedly. */
-  silent?(connection: PeerConnection): void;
+  silent?(connection: PeerConnection, isDead: boolean): void;
   /** A client no longer waits for its requests below this sequence number. */
   abandoned?(below: number): void;
   /** The socket closed. `reason` is set if the peer exceeded a limit. */
@@ -139,7 +139,7 @@ export class PeerConnection implements InboxOwner {
       isWaiting: () => this.#queue?.isEmpty === false,
       isReading: () => this.isReading,
       ping: () => this.#queue?.ping(),
-      onSilent: () => this.#listener.silent?.(this),
+      onSilent: () => this.#listener.silent?.(this, this.#watch?.isDead === true),
     });
   }
 

@@ -18,6 +18,8 @@ const CHECK_MS = 500;
 const CHECKS_BEFORE_PING = 2;
 /** The connection is silent after this many checks without incoming data. */
 const CHECKS_BEFORE_SILENT = 5;
+/** It counts as dead after this many. */
+const CHECKS_BEFORE_DEAD = 9;
 
 /** While it waits for a reply, a peer sends something at least this often, even over a slow link. */
 export const PING_TIMEOUT_MS = 2 * (CHECKS_BEFORE_PING + 2) * CHECK_MS;
@@ -51,6 +53,10 @@ export class ConnectionWatch {
 
   get isSilent(): boolean {
     return this.#checksSinceReceived > CHECKS_BEFORE_SILENT;
+  }
+
+  get isDead(): boolean {
+    return this.#checksSinceReceived > CHECKS_BEFORE_DEAD;
   }
 
   onSent(): void {

@@ -14,7 +14,7 @@
 
 import type { EndPoint } from '../../spec/framework/environment.ts';
 import type { ChunkFrame, ChunkReceiver } from '../framework/chunkedTransfer.ts';
-import type { ChunkedMessage, TransferStatus } from '../framework/io.ts';
+import type { ChunkedMessage, Host, TransferStatus } from '../framework/io.ts';
 import type { ServerIdentity } from '../identity/identity.ts';
 import { type ConnectionListener, PeerConnection } from './connection.ts';
 import { Dialler, type DiallerOwner } from './dialler.ts';
@@ -71,7 +71,7 @@ export interface PeerContext {
   takeSpareRoom(bytes: number): boolean;
   /** The peer exceeded a limit, and its connection was closed. */
   troubled(peer: TransportPeer, reason: string): void;
-  readonly classifier?: MessageClassifier;
+  readonly classifier?: MessageClassifier & Pick<Host, 'prefersLossToDelay'>;
   /** Bulk data is in transit on a connection, or it is not being read. */
   delayed?(): void;
   /** A client no longer waits for its requests below this sequence number. */
@@ -83,8 +83,12 @@ export interface PeerContext {
 /** How often a hello that waits for a full queue is retried. */
 const HELLO_RETRY_MS = 100;
 
+/** A message that has waited this long for a connection is stale; see {@link Host.prefersLossToDelay}. */
+const STALE_MS = 2000;
+
 interface PendingMessage {
   readonly bytes: Uint8Array;
+  readonly queuedAt: number;
   /** Attempts to connect that have failed while it waited. */
   tries: number;
 }
@@ -318,7 +322,7 @@ export class TransportPeer implements ConnectionListener, DiallerOwner {
     if (this.#hasLongInOutbox && connection?.queue === undefined) this.#beginLongMessages();
     this.#hasLongInOutbox = false;
     if (connection) {
-      if (this.#waiting.length > 0) connection.write(this.#waiting.map(({ bytes }) => bytes));
+      if (this.#waiting.length > 0) connection.write(this.#freshMessages());
       if (this.#outbox.length > 0) connection.write(this.#outbox);
       this.#waiting = [];
       this.#outbox = [];
@@ -331,10 +335,19 @@ export class TransportPeer implements ConnectionListener, DiallerOwner {
       this.#context.counters.droppedUnroutable += this.#outbox.length;
       this.#queuedBytes = 0;
     } else {
-      for (const bytes of this.#outbox) this.#waiting.push({ bytes, tries: 0 });
+      const queuedAt = performance.now();
+      for (const bytes of this.#outbox) this.#waiting.push({ bytes, queuedAt, tries: 0 });
       if (this.wantsConnection) this.dial();
     }
     this.#outbox = [];
+  }
+
+  /** The waiting messages that are still worth sending. */
+  #freshMessages(): readonly Uint8Array[] {
+    const oldest = this.#dropsStaleMessages ? performance.now() - STALE_MS : -Infinity;
+    const fresh = this.#waiting.filter(({ queuedAt }) => queuedAt >= oldest);
+    this.#context.counters.droppedAfterRetries += this.#waiting.length - fresh.length;
+    return fresh.map(({ bytes }) => bytes);
   }
 
   /** Without a send queue, the transfers of long messages begin at once. */
@@ -437,10 +450,15 @@ export class TransportPeer implements ConnectionListener, DiallerOwner {
     this.#context.delayed?.();
   }
 
-  /** Dials again. A silent connection is closed once it is replaced, so that it cannot deliver stale messages. */
-  silent(connection: PeerConnection): void {
-    if (connection !== this.#writableConnection()) connection.destroy();
-    else if (!this.#context.isRemoved) this.dial();
+  /** Dials again, unless the connection has been replaced. Closing it keeps it from delivering stale messages later. */
+  silent(connection: PeerConnection, isDead: boolean): void {
+    const isReplaced = connection !== this.#writableConnection();
+    if (!isReplaced && !this.#context.isRemoved) this.dial();
+    if ((isReplaced || isDead) && this.#dropsStaleMessages) connection.destroy();
+  }
+
+  get #dropsStaleMessages(): boolean {
+    return this.takesSignals && this.#context.classifier?.prefersLossToDelay === true;
   }
 
   abandoned(below: number): void {

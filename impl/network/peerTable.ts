@@ -52,7 +52,10 @@ export class PeerTable implements PeerContext, ListenerOwner {
   readonly reports: ProgressReports;
   gate: Gate | undefined;
   /** The receiving host. */
-  classifier: Pick<Host, 'priorityOf' | 'identityOf' | 'seqnoOf' | 'abandon'> = {};
+  classifier: Pick<
+    Host,
+    'priorityOf' | 'identityOf' | 'prefersLossToDelay' | 'seqnoOf' | 'abandon'
+  > = {};
   /** Called when {@link reached} or the servers themselves may have changed. */
   onReachChanged: () => void = () => {};
   onServersChanged: () => void = () => {};

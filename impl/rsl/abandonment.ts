@@ -30,6 +30,10 @@ export function abandonSilentClients(r: AbandonmentContext): void {
 export const mayDropRequests = ({ election, proposer }: AbandonmentContext): boolean =>
   election.waiting.hasAbandoned && proposer.phase === 0;
 
+/** True for a leader without a majority that has abandoned requests. The end of an epoch would forward them. */
+export const mustHoldBackRequests = (r: AbandonmentContext): boolean =>
+  r.election.waiting.hasAbandoned && hasLeaderFailed(r);
+
 /** Drops the abandoned requests of one client. */
 export function dropRequests({ election, forwarding }: AbandonmentContext): string {
   const client = election.dropAbandoned();

@@ -235,3 +235,41 @@ test('a leader announces nothing as chosen once it has executed a decision of a 
   leader.executor.maxBallotReflected = { seqno: 9, proposer: 1 };
   expect(mayAnnounceChosen(leader)).toBe(false);
 });
+
+/** The second replica, whose turn is next, has missed a few operations. */
+function withLaggingSuccessor() {
+  const cluster = new PartitionedReplicas(3);
+  cluster.write(0);
+  cluster.advance(500);
+  cluster.isolate(1);
+  for (let count = 0; count < 3; count++) cluster.write(0);
+  cluster.advance(1_000);
+  const { isLost } = cluster;
+  // It exchanges heartbeats again, but what it lacks is slow to arrive.
+  cluster.isLost = (packet) =>
+    isLost(packet)
+    || (packet.dst === cluster.ids[1] && parse(packet.bytes, false).type !== 'heartbeat');
+  cluster.heal();
+  cluster.advance(500);
+  return cluster;
+}
+
+test('a replica that lacks a few operations is not ready, and gets no leadership on request', () => {
+  const cluster = withLaggingSuccessor();
+  expect(cluster.hosts.map((host) => host.notReadyReason())).toEqual([
+    undefined,
+    'This server is catching up: it is at operation 1 of 4',
+    undefined,
+  ]);
+  expect(cluster.hosts[0].transferLeadership(cluster.ids[1])).toBe('that server has not caught up');
+});
+
+test('the successor of a failed leader is the replica that has executed most', () => {
+  const cluster = withLaggingSuccessor();
+  cluster.isolate(0);
+  cluster.advance(1_000);
+  expect(cluster.hosts.slice(1).map(({ leader }) => leader)).toEqual([
+    cluster.ids[2],
+    cluster.ids[2],
+  ]);
+});

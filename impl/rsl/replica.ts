@@ -22,7 +22,7 @@ import {
   type WakeReason,
 } from '../framework/io.ts';
 import { Limit, Tap } from '../framework/probes.ts';
-import { dropRequests, mayDropRequests } from './abandonment.ts';
+import { dropRequests, mayDropRequests, mustHoldBackRequests } from './abandonment.ts';
 import { Acceptor, truncate } from './acceptor.ts';
 import {
   backgroundRecord,
@@ -231,7 +231,7 @@ export class Replica implements DurableHost, ReplicaState {
     const { compatible } = this.constants.parameters;
     return Math.min(
       heartbeatTime(this),
-      epochDeadline(this),
+      this.#epochTime(),
       compatible ? Number.POSITIVE_INFINITY : retryTime(this),
       batchTime(this),
       roundDeadline(this),
@@ -330,6 +330,8 @@ export class Replica implements DurableHost, ReplicaState {
   readonly priorityOf = priorityOf;
   readonly identityOf = identityOf;
   readonly seqnoOf = seqnoOf;
+  /** The client of a forwarded request may have given up meanwhile. */
+  readonly prefersLossToDelay = true;
 
   get backlogBytes(): number {
     return this.backPressure.total;
@@ -458,6 +460,10 @@ export class Replica implements DurableHost, ReplicaState {
     return isEager ? operations > 0 : isSignificantProgress(operations, this);
   }
 
+  #epochTime(): number {
+    return mustHoldBackRequests(this) ? Number.POSITIVE_INFINITY : epochDeadline(this);
+  }
+
   /** Runs the first action whose timer has expired. */
   #runTimedAction(io: Io): string {
     const now = io.readClock();
@@ -471,7 +477,7 @@ export class Replica implements DurableHost, ReplicaState {
     }
     if (now >= roundDeadline(this)) return giveUpReads(this);
     if (now >= fetchTime(this)) return requestDecisions(this, io, now);
-    if (now >= epochDeadline(this)) {
+    if (now >= this.#epochTime()) {
       return mustTakeOverReplies(this) ? takeOverReplies(this) : endEpoch(this, io, now);
     }
     const { compatible } = this.constants.parameters;

@@ -1,6 +1,6 @@
 /** # Replicas in memory whose links can be cut */
 import { CounterService } from '../../../impl/apps/counter.ts';
-import { NO_FLOW_CONTROL } from '../../../impl/framework/io.ts';
+import { type FlowControl, NO_FLOW_CONTROL } from '../../../impl/framework/io.ts';
 import { DEFAULT, type Parameters } from '../../../impl/rsl/parameters.ts';
 import type { Replica } from '../../../impl/rsl/replica.ts';
 import { RunningReplicas } from './runningReplicas.ts';
@@ -11,10 +11,14 @@ const CURRENT_RELEASE = { ...NO_FLOW_CONTROL, takesChosen: () => true, takesLink
 export class PartitionedReplicas extends RunningReplicas {
   /** True if packets from one replica to another, by their indices, are lost. */
   isCut: (from: number, to: number) => boolean = () => false;
+  /** What the flow control of all replicas says about every client. */
+  isListening: () => boolean = () => true;
   #seqno = 0;
 
   constructor(count: number, parameters: Partial<Parameters> = {}) {
-    super(count, { ...DEFAULT, ...parameters }, CounterService, () => ({ flow: CURRENT_RELEASE }));
+    const flow: FlowControl = { ...CURRENT_RELEASE };
+    super(count, { ...DEFAULT, ...parameters }, CounterService, () => ({ flow }));
+    flow.isListening = () => this.isListening();
     this.isLost = ({ src, dst }) => {
       const from = this.ids.indexOf(src);
       const to = this.ids.indexOf(dst);

@@ -260,7 +260,7 @@ export class RslSession implements NetworkListener {
     } else {
       this.counters.replies++;
       const tookMs = now - request.sentAt;
-      const isLong = LONG_MESSAGE_BYTES.isExceededBy(requests.bytesInFlight);
+      const isLong = LONG_MESSAGE_BYTES.isExceededBy(request.message.length);
       requests.remove(request);
       if (this.#firstAbandoned < NEVER) this.#notifyAbandoned([]);
       this.#progressAt = now;
