@@ -1,6 +1,7 @@
 /** # Health figures of a server */
 import { statfsSync } from 'node:fs';
 import type { Host } from '../framework/io.ts';
+import { blockingCall } from '../storage/blockingCalls.ts';
 import type { ServerSettings } from './serverSettings.ts';
 
 /** Values by metric name. */
@@ -12,7 +13,7 @@ export function healthOf(
   { data, sharedOptions }: Partial<Pick<ServerSettings, 'data' | 'sharedOptions'>> = {},
   folder?: { readonly bytes: number | undefined },
 ): Health {
-  const diskBytes = folder?.bytes;
+  const diskBytes = blockingCall(() => folder?.bytes);
   const diskFreeBytes = data && tryRead(() => freeBytes(data.folder));
   const memoryBytes = tryRead(() => process.memoryUsage.rss());
   const storeBudgetBytes = storeBudgetIn(sharedOptions);
@@ -37,7 +38,7 @@ export const storeBudgetIn = ({
 
 /** Returns the free space on a folder's disk. */
 function freeBytes(folder: string): number {
-  const { bavail, bsize } = statfsSync(folder);
+  const { bavail, bsize } = blockingCall(() => statfsSync(folder));
   return bavail * bsize;
 }
 

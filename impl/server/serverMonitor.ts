@@ -24,6 +24,7 @@ import {
   unreachableServers,
 } from '../network/reachabilityReport.ts';
 import type { Transport } from '../network/transport.ts';
+import { type DiskWatch, describeStall } from './diskWatch.ts';
 import { type Health, healthOf } from './health.ts';
 import type { Metrics } from './metrics.ts';
 import type { ServerSettings } from './serverSettings.ts';
@@ -36,6 +37,7 @@ export class ServerMonitor {
   #hasStarted = false;
   /** Set once the server is serving. */
   #host: Host | undefined;
+  #disk: DiskWatch | undefined;
   #health: () => Health = () => healthOf(undefined);
   #close = (): void => {};
 
@@ -81,7 +83,8 @@ export class ServerMonitor {
     this.#hasStarted = true;
   }
 
-  onServing(host: Host, health: () => Health): void {
+  onServing(host: Host, health: () => Health, disk?: DiskWatch): void {
+    this.#disk = disk;
     this.#host = host;
     this.#health = health;
     this.metrics.addHost(host, health);
@@ -94,6 +97,8 @@ export class ServerMonitor {
   #notReadyReason(): string | undefined {
     if (this.#signal.aborted) return 'This server is stopping';
     if (this.#host === undefined) return STARTING;
+    const stallSeconds = this.#disk?.stallSeconds ?? 0;
+    if (stallSeconds > 0) return describeStall(stallSeconds);
     const reach = this.#reached();
     const shortfall =
       reach?.needed !== undefined && reach.reached < reach.needed

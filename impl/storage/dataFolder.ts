@@ -12,7 +12,7 @@
  *     lock-ID, lease-ID   a socket and a lease, which keep a second server out of the folder
  */
 import { randomUUID } from 'node:crypto';
-import { existsSync, readdirSync, statSync } from 'node:fs';
+import { close, existsSync, fdatasync, open, readdirSync, statSync } from 'node:fs';
 import type { Socket } from 'node:net';
 import { join, resolve } from 'node:path';
 import { TransientUsageError, UsageError } from '../commandLine/usageError.ts';
@@ -141,6 +141,17 @@ export class DataFolder {
     } catch {
       return undefined;
     }
+  }
+
+  /**
+   * Flushes the lease, which always has recent changes, to test whether the disk responds. An error is a response, too,
+   * and is left for the next write to report.
+   */
+  probe(done: () => void): void {
+    open(this.#lock.leasePath ?? this.#path, 'r', (error, file) => {
+      if (error !== null) done();
+      else fdatasync(file, () => close(file, () => done()));
+    });
   }
 
   #writeMarker(): void {

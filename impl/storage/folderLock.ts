@@ -101,6 +101,11 @@ export class FolderLock {
     if (this.#lease !== undefined) this.#lease.onLost = callback;
   }
 
+  /** The lease file, which is rewritten every few seconds. Undefined if it could not be created. */
+  get leasePath(): string | undefined {
+    return this.#lease?.path;
+  }
+
   /** Throws if the lock may have been lost. Call it before any action that requires the lock. */
   require(): void {
     this.#lease?.require();

@@ -48,7 +48,7 @@ export interface LeaseOwner {
 }
 
 export class Lease {
-  readonly #path: string;
+  readonly path: string;
   readonly #owner: LeaseOwner;
   readonly #times: LeaseTimes;
   readonly #timer: NodeJS.Timeout;
@@ -65,7 +65,7 @@ export class Lease {
 
   /** Creates the file. Throws if that fails. */
   constructor(path: string, owner: LeaseOwner, times: LeaseTimes) {
-    this.#path = path;
+    this.path = path;
     this.#owner = owner;
     this.#times = times;
     writeFileSync(path, this.#nextText(), { flag: 'wx', mode: modeOfFilesIn(dirname(path)) });
@@ -79,7 +79,7 @@ export class Lease {
     if (!isRecent && !this.#isLost) this.#renew();
     if (!this.#isLost) return;
     throw new DiskError(
-      `Another server may have taken over the data folder, because the lease file ${this.#path} `
+      `Another server may have taken over the data folder, because the lease file ${this.path} `
         + 'is gone. A server loses its folder when it is suspended or cannot reach it for '
         + `${this.#times.expiryMs / 1000} s while another is started with it; start only one`,
     );
@@ -89,20 +89,20 @@ export class Lease {
   release(): void {
     this.onLost = () => {};
     clearInterval(this.#timer);
-    rmSync(this.#path, { force: true });
+    rmSync(this.path, { force: true });
   }
 
   #renew(): void {
     const startedAt = Date.now();
-    withDiskError('renew', this.#path, () => {
+    withDiskError('renew', this.path, () => {
       try {
-        const file = openSync(this.#path, 'r+');
+        const file = openSync(this.path, 'r+');
         try {
           writeSync(file, this.#nextText(), 0);
         } finally {
           closeSync(file);
         }
-        accessSync(this.#path);
+        accessSync(this.path);
         this.#renewedAt = startedAt;
       } catch (error) {
         if (!isMissing(error)) throw error;
@@ -117,9 +117,9 @@ export class Lease {
     this.#isRenewing = true;
     const startedAt = Date.now();
     try {
-      const file = await open(this.#path, 'r+');
+      const file = await open(this.path, 'r+');
       await file.write(this.#nextText(), 0).finally(() => file.close());
-      await access(this.#path);
+      await access(this.path);
       this.#renewedAt = startedAt;
     } catch (error) {
       this.#isLost ||= isMissing(error);

@@ -66,6 +66,18 @@ test('it shows how full a store is, and how many writes it has rejected', () => 
   ]);
 });
 
+test('it names a stalled disk, and says nothing of one that works', () => {
+  const servers = [0, 65].map((diskStallSeconds) => ({
+    server: a,
+    trouble: undefined,
+    told: { version: '0.2.0', health: { diskStallSeconds }, unreachable: ['b'] },
+  }));
+  expect(describeStatus(service, servers, '0.2.0').split('\n').slice(2)).toEqual([
+    '  a       0.2.0    cannot reach b',
+    '  a       0.2.0    disk stalled for 1 min 5 s; cannot reach b',
+  ]);
+});
+
 test('it distinguishes other builds, and servers that report no build', () => {
   const versions = [VERSION, `${VERSION}+01234567`, `${VERSION}+89abcdef`, '0.1.0'];
   const servers = versions.map((version) => ({ server: a, trouble: undefined, told: { version } }));

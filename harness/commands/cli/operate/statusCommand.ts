@@ -83,9 +83,14 @@ function showStoreUsage(bytes: number, { storeBudgetBytes: budget }: Health): st
   return budget === undefined ? showBytes(bytes) : `${showBytes(bytes)} of ${showBytes(budget)}`;
 }
 
-function describeUnreachable(hello: ServerHealth['told']): string {
+/** The problems that a server reports itself. */
+function describeProblems(hello: ServerHealth['told']): string {
+  const stallSeconds = hello?.health?.['diskStallSeconds'] ?? 0;
   const names = hello?.unreachable ?? [];
-  return names.length === 0 ? '' : `cannot reach ${names.join(', ')}`;
+  return [
+    ...(stallSeconds > 0 ? [`disk stalled for ${showTime(stallSeconds)}`] : []),
+    ...(names.length > 0 ? [`cannot reach ${names.join(', ')}`] : []),
+  ].join('; ');
 }
 
 export function describeStatus(
@@ -110,7 +115,7 @@ export function describeStatus(
     });
     const release = error === undefined ? describeRelease(hello?.version, ownRelease) : '';
     const cause = hello?.refusal === undefined ? 'not reached' : 'rejects clients';
-    const problem = error === undefined ? describeUnreachable(hello) : `${cause}: ${error}`;
+    const problem = error === undefined ? describeProblems(hello) : `${cause}: ${error}`;
     table.push([server.friendlyName, release, ...cells, problem].map(terminalLine));
   }
   const count = `${reachable.length} of ${plural(servers.length, 'server')} answer`;
