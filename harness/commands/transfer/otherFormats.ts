@@ -8,8 +8,16 @@ const ETCD_SNAPSHOT =
   'this is a snapshot of etcd. Serve it with `etcdutl snapshot restore FILE --data-dir restored` (etcdctl before etcd 3.5) and `etcd --data-dir restored`, '
   + 'and import the output of `etcdctl get "" --prefix -w json`';
 
-const REDIS_DUMP =
-  'this is a dump of Redis. Serve it with `redis-server --port 6380 --dir FOLDER --dbfilename FILE`, and import redis://localhost:6380';
+/** Valkey has its own signature since version 9, and Redis cannot read those dumps. */
+const DUMPS = [
+  { signature: /^REDIS\d{4}/, product: 'Redis', server: 'redis-server' },
+  { signature: /^VALKEY\d{3}/, product: 'Valkey', server: 'valkey-server' },
+] as const;
+
+/** Without `--save ""`, the server overwrites the dump when it stops. */
+const describeDump = ({ product, server }: (typeof DUMPS)[number]): string =>
+  `this is a dump of ${product}. Serve it with \`${server} --port 6380 --dir FOLDER --dbfilename FILE --save ""\`, `
+  + 'and import redis://localhost:6380';
 
 const JSON_ARRAY = `this is a JSON array, but an import needs one object on each line, such as ${EXAMPLE}. Convert it with \`jq -c '.[]' FILE > keys.jsonl\``;
 
@@ -19,7 +27,8 @@ const INDENTED_JSON = `this is indented JSON, but an import needs one object on 
 export function describeBinaryFormat(start: Buffer): string | undefined {
   const { offset, magic } = BBOLT;
   if (start.subarray(offset, offset + magic.length).equals(magic)) return ETCD_SNAPSHOT;
-  return /^REDIS\d{4}/.test(start.toString('latin1', 0, offset)) ? REDIS_DUMP : undefined;
+  const dump = DUMPS.find(({ signature }) => signature.test(start.toString('latin1', 0, offset)));
+  return dump && describeDump(dump);
 }
 
 /** Like {@link describeBinaryFormat}, for text that is not from etcdctl. */

@@ -89,7 +89,12 @@ test.each([
   [
     'a dump of Redis',
     Buffer.from('REDIS0010\xfa\tredis-ver', 'latin1'),
-    /^this is a dump of Redis.*--dbfilename/,
+    /^this is a dump of Redis.*--dbfilename FILE --save ""/,
+  ],
+  [
+    'a dump of Valkey 9',
+    Buffer.from('VALKEY080\xfa\nvalkey-ver', 'latin1'),
+    /^this is a dump of Valkey.*`valkey-server .*--dbfilename FILE --save ""/,
   ],
   ['an array', Buffer.from('[{"key":"a","value":"b"}]'), ARRAY],
   ['an empty array', Buffer.from('[]\n'), ARRAY],
