@@ -1,6 +1,6 @@
 # Three servers of a replicated key-value store. First make their keys, and store them:
 #
-#   npx ironfleet create-certs outputdir=certs name=MyKV type=IronRSLStore \
+#   npx ironfleet create-certs outputdir=certs name=MyKV type=IronRSLStore admins=1 \
 #     addr1=kv-0.kv port1=4011 addr2=kv-1.kv port2=4011 addr3=kv-2.kv port3=4011
 #   kubectl create configmap kv-service --from-file=service.txt=certs/MyKV.IronRSLStore.service.txt
 #   kubectl create secret generic kv-keys \
@@ -8,6 +8,9 @@
 #     --from-file=kv-1=certs/MyKV.IronRSLStore.server2.private.txt \
 #     --from-file=kv-2=certs/MyKV.IronRSLStore.server3.private.txt
 #   kubectl apply -f kubernetes.yaml
+#
+# Keep the folder certs outside the cluster. A pod that loses its volume cannot start again: replace it with
+# `ironfleet rsl-admin replace` and the administrator's key. harness/docs/operate/replace.md has the steps.
 #
 # Clients in the same namespace use the service file. In other namespaces, write the names as kv-0.kv.NAMESPACE.
 
@@ -17,7 +20,7 @@ metadata:
   name: kv
 spec:
   clusterIP: None
-  # Servers must find each other before they are ready.
+  # A server is ready only after it has reached the others, on its first start and as a replacement too.
   publishNotReadyAddresses: true
   selector: { app: kv }
   ports: [{ name: kv, port: 4011 }]
@@ -38,7 +41,7 @@ metadata:
 spec:
   serviceName: kv
   replicas: 3
-  # On their first start, all servers must run at the same time.
+  # On their first start, all servers must run at the same time. And a pod is recreated although others are not ready.
   podManagementPolicy: Parallel
   selector:
     matchLabels: { app: kv }
@@ -91,6 +94,10 @@ spec:
             timeoutSeconds: 5
           readinessProbe:
             httpGet: { path: /readyz, port: http }
+            # A new pod has a new address, and DNS caches may return the old one for 30 s. A rollout or drain must not
+            # stop the next pod until clients have found this one. Drains ignore minReadySeconds, and with Parallel so
+            # do the rollouts of many Kubernetes versions.
+            initialDelaySeconds: 45
             periodSeconds: 5
           resources:
             requests: { cpu: 500m, memory: 1Gi }
