@@ -16,9 +16,20 @@ import type { DelegationMap } from './delegationMap.ts';
 import type { SendingHost } from './hostView.ts';
 import type { Content, Key, KeyRange, Reason, ShardCommand, Value } from './messages.ts';
 import { PackedEntries, type TableEntries } from './packedEntries.ts';
+import type { Peer } from './peer.ts';
 import type { Table } from './table.ts';
 
 const AWAITS_ACKNOWLEDGEMENT = new Probe('table', 'a move waits for an acknowledgement');
+
+/**
+ * No delegation starts while this many bytes are in flight to its recipient. All of them must fit into the connection's
+ * outbox when they are resent. Otherwise the last ones would be dropped each time, and never reach a full host.
+ */
+export const MAX_BYTES_IN_FLIGHT = 8 * 1024 * 1024;
+
+/** Upper bounds on the encoded size of a delegation without its entries, and of an entry without its value. */
+const DELEGATION_OVERHEAD_BYTES = 4096;
+const ENTRY_OVERHEAD_BYTES = 16;
 
 /** The part of a host that is needed to move keys. */
 export interface MovingHost extends SendingHost {
@@ -113,11 +124,22 @@ export function nextCommandIndex(h: MovingHost): number | undefined {
   if (orders.length === 0 || !mayDelegate(h)) return undefined;
   const { maxDelegationsUnderWay } = constants.parameters;
   const index = orders.findIndex(({ recipient }) => {
-    const inFlight = peers.get(recipient)?.unacked.length ?? 0;
-    if (AWAITS_ACKNOWLEDGEMENT.hitIf(inFlight >= maxDelegationsUnderWay)) return false;
+    const peer = peers.get(recipient);
+    const isWindowFull = peer !== undefined && fillsWindow(peer, maxDelegationsUnderWay);
+    if (AWAITS_ACKNOWLEDGEMENT.hitIf(isWindowFull)) return false;
     return h.mayTell(recipient) && h.links.isConnected(recipient);
   });
   return index < 0 ? undefined : index;
+}
+
+/** True if the delegations in flight to a host have reached the limit on their number or their size. */
+function fillsWindow({ unacked, unackedBytes }: Peer, maxDelegations: number): boolean {
+  if (unacked.length >= maxDelegations) return true;
+  let bytes = unackedBytes + unacked.length * DELEGATION_OVERHEAD_BYTES;
+  for (const { content } of unacked) {
+    if (content.type === 'delegate') bytes += content.entries.length * ENTRY_OVERHEAD_BYTES;
+  }
+  return bytes >= MAX_BYTES_IN_FLIGHT;
 }
 
 /** Delegates the next chunk of the shard command at `index`. */

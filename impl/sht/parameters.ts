@@ -1,7 +1,25 @@
 /** # Host parameters, of which only the tunable ones may differ within a service. */
+import type { Parameters } from '../../spec/sht/parameters.ts';
+
 export {
   COMPATIBLE,
   DEFAULT,
   PARAMETERS,
   type Parameters,
 } from '../../spec/sht/parameters.ts';
+
+/** The parameters with which a host runs. Hosts are never forgotten, so a lower `maxPeers` would lock out all clients. */
+export const withRoomForHosts = (parameters: Parameters, hostCount: number): Parameters => ({
+  ...parameters,
+  maxPeers: Math.max(parameters.maxPeers, hostCount),
+});
+
+/**
+ * The parameters in a trace's header. `resendsAll` is left out where it changes nothing, so that the traces of earlier
+ * releases can be continued, and checked together with new ones.
+ */
+export function tracedParameters(parameters: Parameters): Partial<Parameters> {
+  const { resendsAll, ...others } = parameters;
+  const hasEffect = resendsAll && others.maxDelegationsUnderWay > others.maxResent;
+  return hasEffect ? parameters : others;
+}

@@ -4,7 +4,7 @@
  * Periodically resends messages that another host has left unacknowledged since the previous round. Answers are resent
  * only when the client retries, so nothing is sent for ever to a client that has left.
  *
- * Follows Impl/LiveSHT/SchedulerModel.i.dfy of IronFleet, except that it uses a timer and does not resend everything.
+ * Follows Impl/LiveSHT/SchedulerModel.i.dfy of IronFleet, except that it uses a timer and resends only to hosts.
  */
 import type { EndPoint } from '../../spec/framework/environment.ts';
 import type { Io } from '../framework/io.ts';
@@ -38,14 +38,15 @@ export function resend(h: ResendingHost, io: Io): string {
   const { hosts, parameters } = h.constants;
   const now = io.readClock();
   if (Math.abs(now - h.resentAt) < parameters.resendPeriod) return 'idle';
+  // A full host acknowledges nothing, so a message beyond the limit would never reach it.
+  const isLimited = parameters.compatible || !parameters.resendsAll;
+  const limit = isLimited ? parameters.maxResent : Number.POSITIVE_INFINITY;
   const firstSeqnos = new Map<EndPoint, number>();
   for (const [id, peer] of h.peers) {
     const first = peer.unacked[0]?.seqno;
     if (first === undefined || !hosts.has(id)) continue;
     firstSeqnos.set(id, first);
-    if (h.noted.get(id) === first) {
-      h.counters.resent += peer.resend(io, id, parameters.maxResent);
-    }
+    if (h.noted.get(id) === first) h.counters.resent += peer.resend(io, id, limit);
   }
   h.resentAt = now;
   h.noted = firstSeqnos;

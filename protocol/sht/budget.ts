@@ -12,7 +12,8 @@
  * other host serves them. Making them wait for space would block the very deletes that free it. But while a host
  * exceeds its budget, it sends no acknowledgements to other hosts. They may have only a few unacknowledged delegations,
  * so they keep the rest of their keys until there is space. A host therefore exceeds its budget by at most a few
- * delegations from each other host, and moves never block each other.
+ * delegations from each other host, and moves never block each other. The senders cannot tell which of those it has
+ * accepted, so they resend all of them.
  *
  * ## Departures from IronFleet
  *

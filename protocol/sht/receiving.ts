@@ -31,7 +31,13 @@ import {
   type ReceiveAction,
   receiveAction,
 } from './senders.ts';
-import { acknowledge, lastSent, type Peer, packetsToResend } from './singleDelivery.ts';
+import {
+  acknowledge,
+  delegationsToResend,
+  lastSent,
+  type Peer,
+  packetsToResend,
+} from './singleDelivery.ts';
 
 /** An acknowledgement. A host that exceeds its budget sends none to other hosts: see `budget.ts`. */
 const ack = (h: Host, dst: EndPoint, seqno: number): readonly Packet<Message>[] =>
@@ -168,7 +174,7 @@ export const resend: LocalAction<Host, Message> = {
       state: { ...h, resentAt: now, noted: firstUnackedByHost(h) },
       sends: hostsWithUnacked(h)
         .filter(([id, peer]) => h.noted.get(id) === firstUnacked(peer))
-        .flatMap(([id, peer]) => packetsToResend(me, id, peer, parameters)),
+        .flatMap(([id, peer]) => delegationsToResend(me, id, peer, parameters)),
     };
   },
 };

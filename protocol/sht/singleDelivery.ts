@@ -91,3 +91,17 @@ export const packetsToResend = (
   { unacked }: Peer,
   { maxResent }: Parameters,
 ): readonly Packet<Message>[] => unacked.slice(0, maxResent).map((msg) => ({ src, dst, msg }));
+
+/**
+ * The messages to another host that are sent again. A full host acknowledges nothing, so it would never get those
+ * beyond `maxResent`: see `budget.ts`.
+ */
+export const delegationsToResend = (
+  src: EndPoint,
+  dst: EndPoint,
+  peer: Peer,
+  parameters: Parameters,
+): readonly Packet<Message>[] =>
+  parameters.resendsAll && !parameters.compatible
+    ? peer.unacked.map((msg) => ({ src, dst, msg }))
+    : packetsToResend(src, dst, peer, parameters);

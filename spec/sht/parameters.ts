@@ -48,7 +48,7 @@ export const PARAMETERS = {
     original: NO_LIMIT,
   }),
   /** How many delegations to one host may be unacknowledged before the next must wait. */
-  maxDelegationsUnderWay: count('such messages in flight to one host', 4, {
+  maxDelegationsUnderWay: count('such messages in flight to one host, up to 8 MiB', 4, {
     name: 'underWay',
     most: 1_000_000,
     original: NO_LIMIT,
@@ -78,7 +78,8 @@ export const PARAMETERS = {
   maxPeers: count(
     'maximum number of remembered clients and hosts; then a new client makes\n'
       + 'the host forget the other clients, which recover unless they are older\n'
-      + 'than release 0.2: those are rejected from then on',
+      + 'than release 0.2: those are rejected from then on. A lower value than\n'
+      + 'the number of hosts is raised to it',
     1_000_000,
     { name: 'peers', most: 1_000_000 },
   ),
@@ -86,10 +87,11 @@ export const PARAMETERS = {
     name: 'resend',
     isTunable: true,
   }),
-  maxResent: count('messages that are sent again to one peer at a time', 64, {
-    name: 'resent',
-    most: 1_000_000,
-  }),
+  maxResent: count(
+    'messages that are sent again to a client at a time;\nwith compatible=true, to a host as well',
+    64,
+    { name: 'resent', most: 1_000_000 },
+  ),
   maxSeqno: count('the maximum sequence number', NO_LIMIT, { isForTests: true }),
   /** A host stops moving keys two delegations before this number. By default it is out of reach. */
   maxDelegations: count('how many delegations a host takes part in, at most', NO_LIMIT, {
@@ -105,6 +107,11 @@ export interface Parameters extends NumericParameters {
    * as IronFleet and the first release do. The traces of that release do not have this parameter.
    */
   readonly forgetsClients: boolean;
+  /**
+   * If true, a host resends all its unacknowledged delegations. Otherwise it resends the first `maxResent`, as releases
+   * up to 0.4 do, and the others never reach a full host. Compatible hosts ignore it, since they acknowledge everything.
+   */
+  readonly resendsAll: boolean;
   /** Restricts hosts to IronFleet's behaviour. */
   readonly compatible: boolean;
 }
@@ -113,6 +120,7 @@ export interface Parameters extends NumericParameters {
 export const COMPATIBLE: Parameters = {
   ...originalsOf(PARAMETERS),
   forgetsClients: false,
+  resendsAll: false,
   compatible: true,
 };
 
@@ -120,5 +128,6 @@ export const COMPATIBLE: Parameters = {
 export const DEFAULT: Parameters = {
   ...defaultsOf(PARAMETERS),
   forgetsClients: true,
+  resendsAll: true,
   compatible: false,
 };

@@ -3,6 +3,9 @@ import fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import { parseServerOptions } from '../../../impl/main/sht/serverOptions.ts';
 import { COMPATIBLE, DEFAULT, type Parameters } from '../../../protocol/sht/configuration.ts';
+import type { Parameter } from '../../../spec/framework/parameter.ts';
+import { PARAMETERS } from '../../../spec/sht/parameters.ts';
+import { extremesOf } from '../../search/campaign/generation/parameters.ts';
 import type { CampaignOptions } from '../../search/campaign/generation/settings.ts';
 import { anyService } from '../../search/campaign/services.ts';
 import type { ShtSettings } from './campaign.ts';
@@ -40,6 +43,30 @@ describe('campaigns on the hash table', () => {
       expect(subset.length).toBeGreaterThan(10);
       expect(subset.length).toBeLessThan(generated.length);
     }
+  });
+
+  test('combine the lowest and highest values of any two options', () => {
+    const samples = fc.sample(shtProtocolCampaign.shapes({ compatible: false, hosts: 1 }), {
+      seed: 1,
+      numRuns: 5_000,
+    });
+    const extremes = Object.entries<Parameter>(PARAMETERS).flatMap(([name, row]) =>
+      row.isForTests
+        ? []
+        : extremesOf(row, false).map((value) => ({ name: name as keyof Parameters, value })),
+    );
+    const missing = extremes.flatMap((first) => {
+      const matching = samples
+        .map(({ config }) => config.parameters)
+        .filter((each) => each[first.name] === first.value);
+      return extremes
+        .filter(
+          ({ name, value }) =>
+            name !== first.name && !matching.some((each) => each[name] === value),
+        )
+        .map((second) => [first, second]);
+    });
+    expect(missing).toEqual([]);
   });
 
   test('include the unmodified presets', () => {
@@ -112,8 +139,10 @@ describe('campaigns on the hash table', () => {
     for (const { parameters } of configs({ settings: { delegationKeys: 62 } })) {
       expect(parameters).toMatchObject({ maxDelegationKeys: 62, compatible: false });
     }
-    // A low peer limit also limits the number of hosts.
-    for (const { hosts } of configs({ settings: { peers: 2 } })) expect(hosts).toBeLessThan(3);
+    // As in a server, a low peer limit is raised to the number of hosts.
+    for (const { hosts, parameters } of configs({ settings: { peers: 2 } })) {
+      expect(parameters.maxPeers).toBe(Math.max(2, hosts));
+    }
   });
 
   test.each<[Options, string]>([
@@ -121,7 +150,6 @@ describe('campaigns on the hash table', () => {
     [{ settings: { valueBytes: -1 } }, 'maxValueBytes must be a whole number of at least 0'],
     [{ settings: { clients: 91 } }, 'clients must be from 1 to 90, not 91'],
     [{ settings: { keys: 0 } }, 'keys must be from 1 to 10000, not 0'],
-    [{ hosts: 5, settings: { peers: 4 } }, 'maxPeers must be enough for all 5 hosts, not 4'],
     [
       { compatible: true, settings: { delegationKeys: 62 } },
       'the original moves at most 61 keys at a time',

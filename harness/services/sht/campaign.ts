@@ -1,5 +1,6 @@
 /** # Campaigns of the hash table: their settings and generated configurations */
 import fc from 'fast-check';
+import { withRoomForHosts } from '../../../impl/sht/parameters.ts';
 import {
   COMPATIBLE,
   configurationErrors,
@@ -17,6 +18,7 @@ import {
   fixedParameters,
   orElse,
   weighted,
+  withExtremeParameters,
   withNewerParameters,
 } from '../../search/campaign/generation/parameters.ts';
 import {
@@ -34,7 +36,6 @@ import {
   settingsFor,
 } from '../../search/campaign/generation/settings.ts';
 import type { CampaignService, TestCase } from '../../search/campaign/services.ts';
-import { namesOf } from '../../simulation/names.ts';
 import {
   MAX_CLIENTS,
   MISCONFIGURABLE,
@@ -66,7 +67,7 @@ const SHT_SETTINGS = {
     maxUnackedBytes: 'maximum bytes of values in those messages',
     maxPeers: 'maximum peers for which a host keeps state',
     resendPeriod: 'time after which an unacknowledged message is resent',
-    maxResent: 'maximum messages resent to one peer at a time',
+    maxResent: 'maximum messages resent to a client at a time',
   }),
   durable: {
     takes: 'nothing',
@@ -106,6 +107,7 @@ function parametersWith(fixed: Partial<Parameters>): fc.Arbitrary<Parameters> {
     (parameters) => ({
       ...parameters,
       forgetsClients: !parameters.compatible,
+      resendsAll: !parameters.compatible,
     }),
   );
 }
@@ -139,6 +141,28 @@ const hostCounts = fc.oneof(
 const checkRange = (name: string, value: number, max: number): readonly string[] =>
   value >= 1 && value <= max ? [] : [`${name} must be from 1 to ${max}, not ${value}`];
 
+/** One in this many behaviours moves keys to a full host. Random sampling would hardly ever do that with many in flight. */
+const FULL_RECIPIENT_EVERY = 23;
+
+/** The second host has capacity for one key, and more delegations are in flight than `maxResent`. */
+const withFullRecipient =
+  (options: CampaignOptions<ShtSettings>) =>
+  ({ config, plan }: TestCase<ShtConfig>): TestCase<ShtConfig> => {
+    const isChosen = fixesNothing(options) && (plan.seed >>> 0) % FULL_RECIPIENT_EVERY === 5;
+    if (!isChosen) return { config, plan };
+    const limits = { maxValueBytes: 6, maxDelegationKeys: 1 };
+    const window = { maxDelegationsUnderWay: 8, maxResent: 1, resendPeriod: 100 };
+    const parameters = { ...DEFAULT, ...limits, ...window };
+    const lastHost = { ...limits, maxStoreBytes: 80 };
+    return { config: { ...config, hosts: 2, clients: 4, keys: 24, parameters, lastHost }, plan };
+  };
+
+/** Raises `maxPeers` as a server does. */
+const withServersPeerLimit = ({ config, plan }: TestCase<ShtConfig>): TestCase<ShtConfig> => ({
+  config: { ...config, parameters: withRoomForHosts(config.parameters, config.hosts) },
+  plan,
+});
+
 export const shtProtocolCampaign: CampaignService<ShtConfig, ShtSettings> = {
   name: 'sht',
   level: 'protocol',
@@ -148,9 +172,8 @@ export const shtProtocolCampaign: CampaignService<ShtConfig, ShtSettings> = {
     const fixed = fixedByOptions(options);
     const preset = fixed.compatible ? COMPATIBLE : DEFAULT;
     const { clients = 1, keys = 1 } = options.settings ?? {};
-    const hosts = namesOf(options.hosts ?? 1);
     return [
-      ...configurationErrors({ hosts }, { ...preset, ...fixed }),
+      ...configurationErrors({ hosts: ['a'] }, { ...preset, ...fixed }),
       ...checkRange('clients', clients, MAX_CLIENTS),
       ...checkRange('keys', keys, MAX_KEYS),
     ];
@@ -171,23 +194,17 @@ export const shtProtocolCampaign: CampaignService<ShtConfig, ShtSettings> = {
       lastHost: misconfigurations(fixed),
       durable: durable === undefined ? fc.boolean() : fc.constant(durable),
     });
-    const config = generated.map((config) => {
-      const { maxPeers } = config.parameters;
-      // `maxPeers` must cover all hosts: raise it, or use fewer hosts if an option fixes it.
-      const peerLimit = fixed.maxPeers ?? Math.max(maxPeers, config.hosts);
-      const hostCount =
-        fixed.maxPeers === undefined ? config.hosts : Math.min(config.hosts, peerLimit);
-      const parameters = { ...config.parameters, maxPeers: peerLimit };
-      const { lastHost, durable, ...rest } = { ...config, hosts: hostCount, parameters };
-      return {
-        ...rest,
-        ...(lastHost !== undefined && hostCount > 1 && { lastHost }),
-        ...(durable && { durable }),
-      };
-    });
+    const config = generated.map(({ lastHost, durable, ...rest }) => ({
+      ...rest,
+      ...(lastHost !== undefined && rest.hosts > 1 && { lastHost }),
+      ...(durable && { durable }),
+    }));
     return fc
       .record({ config, plan: longPlans(steps) })
-      .map(withNewerParameters(PARAMETERS, fixed));
+      .map(withNewerParameters(PARAMETERS, fixed))
+      .map(withExtremeParameters(PARAMETERS, fixed))
+      .map(withFullRecipient(options))
+      .map(withServersPeerLimit);
   },
   behaviours: (config) => protocolBehavioursOf(shtProtocol(config)),
 };

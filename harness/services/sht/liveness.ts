@@ -19,8 +19,9 @@
  *   at most one chunk for each entry in its range, and one if the range has none; the newcomer's key may add one. An
  *   accepted command may also be pending, and no new ones are issued. Let m be the maximum over all pairs of hosts.
  *   Then everything has arrived within D = F + R + m·M.
- * - *A host that is over its budget* stalls the others until keys are deleted. Delegations to it are not expected to
- *   complete.
+ * - *A host that is over its budget* acknowledges nothing, so the others keep their remaining keys. It must still accept
+ *   every delegation that they have sent, because no other host serves those keys. Each resend delivers at least the next
+ *   one, so these take M each as well.
  * - *A client* starts at some host and follows redirects. Each redirect leads to a later owner of the key, so once all
  *   delegations have arrived the client visits at most n hosts, after one that never had the key. Each visit takes one
  *   retry period (A), since a request may overtake the last acknowledgement (L), and then a round trip (2L + R), or two
@@ -31,8 +32,9 @@
  */
 import { plural } from '../../../impl/commandLine/counts.ts';
 import { isOverBudget } from '../../../protocol/sht/budget.ts';
-import type { Host } from '../../../protocol/sht/host.ts';
+import { type Host, peerAt } from '../../../protocol/sht/host.ts';
 import type { Content, Message } from '../../../protocol/sht/messages.ts';
+import { lastSent } from '../../../protocol/sht/singleDelivery.ts';
 import type { EndPoint, Packet } from '../../../spec/framework/environment.ts';
 import type { SimulatedClient } from '../../simulation/clients/client.ts';
 import type {
@@ -70,14 +72,12 @@ export function expectDelegationsComplete(
       return { law, ...delivery };
     }
     const client = new Newcomer(config, names);
-    // The client's key may be in flight to a host that accepts no more until it has free capacity.
-    const mayWait = (): boolean => !isNeverFull(config) && states.some(isOverBudget);
     return {
       law: 'once the network delivers, all that hosts hand on lands in time, and clients are served',
       ...delivery,
       bound: bound + servingBound(states.length, healed),
       client,
-      waitsFor: () => (client.waitsFor.length > 0 && !mayWait() ? client.waitsFor : waitsFor()),
+      waitsFor: () => (client.waitsFor.length > 0 ? client.waitsFor : waitsFor()),
     };
   };
   // No host may stay silent: a delegation to it would never complete.
@@ -112,10 +112,8 @@ class PendingWork {
 }
 
 /** Describes a host's unfinished work, except work that is blocked by a host over its budget. */
-function pendingWorkOf(
-  { constants, peers, orders, received }: Host,
-  states: readonly Host[],
-): readonly string[] {
+function pendingWorkOf(h: Host, states: readonly Host[]): readonly string[] {
+  const { constants, peers, orders, received } = h;
   const { me } = constants;
   const isReady = (host: EndPoint): boolean =>
     !states.some((other) => other.constants.me === host && isOverBudget(other));
@@ -134,7 +132,19 @@ function pendingWorkOf(
       .filter(({ recipient }) => isReady(recipient))
       .map(({ recipient }) => `${me}'s delegation of keys to ${recipient}`),
     ...unacked,
+    ...(isOverBudget(h) ? unacceptedBy(h, states) : NONE),
   ];
+}
+
+/** Describes the messages that other hosts have sent to `recipient`, and that it has not accepted. */
+function unacceptedBy(recipient: Host, states: readonly Host[]): readonly string[] {
+  const { me } = recipient.constants;
+  return states.flatMap((sender) => {
+    const from = sender.constants.me;
+    const count = lastSent(peerAt(sender, me)) - peerAt(recipient, from).accepted;
+    const isPending = from !== me && count > 0;
+    return isPending ? [`${me}'s acceptance of ${plural(count, 'message')} from ${from}`] : [];
+  });
 }
 
 /** The time until all delegations have arrived, in milliseconds: D above. */

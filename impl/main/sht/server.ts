@@ -23,7 +23,12 @@ import {
 import type { Configuration } from '../../sht/configuration.ts';
 import { MAX_END_POINT_BYTES } from '../../sht/messages.ts';
 import { PacedHost, SHT_HOST_CREATED } from '../../sht/pacedHost.ts';
-import { PARAMETERS, type Parameters } from '../../sht/parameters.ts';
+import {
+  PARAMETERS,
+  type Parameters,
+  tracedParameters,
+  withRoomForHosts,
+} from '../../sht/parameters.ts';
 import { parseServerOptions } from './serverOptions.ts';
 
 export type { ServerArguments as ShtServerArguments } from '../../server/serverArguments.ts';
@@ -63,10 +68,10 @@ export async function runShtServer(
   const finalArgs = await waitForFiles({ options, ...files }, initialOptions, surroundings);
   const storedBytes = storedStateBytes(parseServerOptions(finalArgs).data);
   const parsed = parseServerOptions(finalArgs, storedBytes ?? defaultStateBytes());
-  const { parameters } = parsed;
-  checkStateBytes(parameters.maxStoreBytes, warn, memoryOfProcess(), storedBytes);
+  checkStateBytes(parsed.parameters.maxStoreBytes, warn, memoryOfProcess(), storedBytes);
   const common = commonSettings(SERVICE_TYPE, files, parsed);
   const { service, me, data } = common;
+  const parameters = withRoomForHosts(parsed.parameters, service.servers.length);
   const configuration = configurationOf(service);
   const { administrators, aliases } = configuration;
   return serve(
@@ -78,12 +83,12 @@ export async function runShtServer(
       longestRequest: maxRequestBytes(parameters),
       dataFormat: 3,
       parameters: {
-        ...parameters,
+        ...tracedParameters(parameters),
         administrators,
         aliases: [...aliases],
         ...(data !== undefined && { durable: true }),
       },
-      sharedOptions: asOptions(parameters, PARAMETERS),
+      sharedOptions: asOptions(parsed.parameters, PARAMETERS),
       tunableOptions: tunableOptions(PARAMETERS),
       beforeReady: (print) => print('IronFleet program started.'),
       createHost: (_, flow, storage) => {

@@ -5,7 +5,11 @@
  * or those of the original IronFleet.
  */
 import fc from 'fast-check';
-import type { ParameterTable } from '../../../../spec/framework/parameter.ts';
+import {
+  isNew,
+  type Parameter,
+  type ParameterTable,
+} from '../../../../spec/framework/parameter.ts';
 import { Random } from '../../../simulation/random.ts';
 import type { TestCase } from '../services.ts';
 import type { CampaignOptions, SettingDefinition } from './settings.ts';
@@ -43,6 +47,44 @@ export function withNewerParameters(table: ParameterTable, fixed: object) {
       .filter(() => random.happens(LOW_PROBABILITY))
       .map(([name, { least: min = 1 }]) => [name, min + random.below(5)]);
     const parameters = { ...config.parameters, ...Object.fromEntries(low) };
+    return { config: { ...config, parameters }, plan };
+  };
+}
+
+/** One in this many behaviours has extreme parameters. A prime, so that it is independent of other choices by seed. */
+const EXTREMES_EVERY = 11;
+
+/** The probability that a parameter of such a behaviour is replaced. The others keep their small generated values. */
+const EXTREME_PROBABILITY = 0.5;
+
+/** Times have no maximum. This multiple of the default stands for it. */
+const LONG_TIME_FACTOR = 10;
+
+/** The lowest, the default and the highest value that a server accepts. */
+export function extremesOf(row: Parameter, compatible: boolean): readonly number[] {
+  const { least = 1, most = LONG_TIME_FACTOR * row.default, original = row.default } = row;
+  if (!compatible) return [least, row.default, most];
+  return isNew(row) ? [] : [least, original, row.originalRule === undefined ? most : original];
+}
+
+/**
+ * Occasionally gives parameters their extreme values, each independently, because servers accept any combination. The
+ * plan's seed decides, so all other behaviours are unaffected.
+ */
+export function withExtremeParameters(table: ParameterTable, fixed: object) {
+  const rows = Object.entries(table).filter(([name, row]) => !row.isForTests && !(name in fixed));
+  return <Config extends { readonly parameters: { readonly compatible: boolean } }>({
+    config,
+    plan,
+  }: TestCase<Config>): TestCase<Config> => {
+    if ((plan.seed >>> 0) % EXTREMES_EVERY !== EXTREMES_EVERY - 1) return { config, plan };
+    const random = new Random(plan.seed);
+    const extremes = rows.flatMap(([name, row]) => {
+      const values = extremesOf(row, config.parameters.compatible);
+      const isReplaced = values.length > 0 && random.happens(EXTREME_PROBABILITY);
+      return isReplaced ? [[name, random.pick(values)]] : [];
+    });
+    const parameters = { ...config.parameters, ...Object.fromEntries(extremes) };
     return { config: { ...config, parameters }, plan };
   };
 }

@@ -282,6 +282,9 @@ export const liveness: readonly ShtMutation[] = [
       state,
       sends: packets.filter(({ msg }) => msg.type !== 'ack'),
     })),
+    'resends only the first delegations to a full host': usesParameters('resend', () => ({
+      resendsAll: false,
+    })),
     'hears no acknowledgement': never('onAck'),
     'keeps for ever what it can do nothing with': never('discard'),
   }),

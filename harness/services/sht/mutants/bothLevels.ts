@@ -8,7 +8,7 @@
 import { mutantsOfBothLevels } from '../../../testing/mutants/bothLevels.ts';
 import { patch } from '../../../testing/mutants/mutant.ts';
 import { MUTATIONS } from '../mistakes.ts';
-import { CONFIGURATION, HOST, MAP, MESSAGES, MOVING, PEER } from './impl/sourcePaths.ts';
+import { CONFIGURATION, HOST, MAP, MESSAGES, MOVING, PEER, RESENDING } from './impl/sourcePaths.ts';
 
 export const bothLevels = mutantsOfBothLevels(MUTATIONS, {
   'takes every client for an administrator': [
@@ -53,6 +53,13 @@ export const bothLevels = mutantsOfBothLevels(MUTATIONS, {
   ],
   'has no number left for any answer': [
     patch(HOST, '< this.constants.parameters.maxSeqno;', '> this.constants.parameters.maxSeqno;'),
+  ],
+  'resends only the first delegations to a full host': [
+    patch(
+      RESENDING,
+      'isLimited ? parameters.maxResent : Number.POSITIVE_INFINITY',
+      'parameters.maxResent',
+    ),
   ],
   'is never beyond its budget': [
     patch(HOST, 'this.table.bytes > maxStoreBytes;', 'this.table.bytes < 0;'),
