@@ -57,8 +57,8 @@ const EXTREMES_EVERY = 11;
 /** The probability that a parameter of such a behaviour is replaced. The others keep their small generated values. */
 const EXTREME_PROBABILITY = 0.5;
 
-/** Times have no maximum. This multiple of the default stands for it. */
-const LONG_TIME_FACTOR = 10;
+/** Times have no maximum. This multiple of the default stands for it; longer waits only add idle steps. */
+const LONG_TIME_FACTOR = 2;
 
 /** The lowest, the default and the highest value that a server accepts. */
 export function extremesOf(row: Parameter, compatible: boolean): readonly number[] {
