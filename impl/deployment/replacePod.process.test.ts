@@ -92,7 +92,7 @@ test('pods that lose their volumes are replaced under their names', { tags: 'dee
     await pods.waitUntilReady();
   }
 
-  // A rollout gives all pods the last replacement's service file.
+  // A rollout restarts all pods with the last replacement's service file.
   for (const pod of PODS) {
     await pods.recreate(pod);
     await pods.waitUntilReady();

@@ -9,7 +9,7 @@ export {
 } from '../../spec/sht/parameters.ts';
 
 /** The parameters with which a host runs. Hosts are never forgotten, so a lower `maxPeers` would lock out all clients. */
-export const withRoomForHosts = (parameters: Parameters, hostCount: number): Parameters => ({
+export const withMinimumPeers = (parameters: Parameters, hostCount: number): Parameters => ({
   ...parameters,
   maxPeers: Math.max(parameters.maxPeers, hostCount),
 });

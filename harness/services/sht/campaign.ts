@@ -1,6 +1,6 @@
 /** # Campaigns of the hash table: their settings and generated configurations */
 import fc from 'fast-check';
-import { withRoomForHosts } from '../../../impl/sht/parameters.ts';
+import { withMinimumPeers } from '../../../impl/sht/parameters.ts';
 import {
   COMPATIBLE,
   configurationErrors,
@@ -159,7 +159,7 @@ const withFullRecipient =
 
 /** Raises `maxPeers` as a server does. */
 const withServersPeerLimit = ({ config, plan }: TestCase<ShtConfig>): TestCase<ShtConfig> => ({
-  config: { ...config, parameters: withRoomForHosts(config.parameters, config.hosts) },
+  config: { ...config, parameters: withMinimumPeers(config.parameters, config.hosts) },
   plan,
 });
 

@@ -15,6 +15,6 @@ test('hosts with peers=1 serve clients after they have exchanged keys', {
   expect(moved).toMatchObject({ code: 0 });
   const client = await ShtClient.connect(service.serviceFile);
   for (const key of [5, 15]) await client.set(key, Uint8Array.of(key));
-  for (const key of [5, 15]) expect(await client.get(key)).toEqual(Buffer.of(key));
+  for (const key of [5, 15]) expect(await client.get(key)).toEqual(Uint8Array.of(key));
   client.close();
 });

@@ -27,7 +27,7 @@ import {
   PARAMETERS,
   type Parameters,
   tracedParameters,
-  withRoomForHosts,
+  withMinimumPeers,
 } from '../../sht/parameters.ts';
 import { parseServerOptions } from './serverOptions.ts';
 
@@ -71,7 +71,7 @@ export async function runShtServer(
   checkStateBytes(parsed.parameters.maxStoreBytes, warn, memoryOfProcess(), storedBytes);
   const common = commonSettings(SERVICE_TYPE, files, parsed);
   const { service, me, data } = common;
-  const parameters = withRoomForHosts(parsed.parameters, service.servers.length);
+  const parameters = withMinimumPeers(parsed.parameters, service.servers.length);
   const configuration = configurationOf(service);
   const { administrators, aliases } = configuration;
   return serve(

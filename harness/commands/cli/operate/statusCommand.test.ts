@@ -66,7 +66,7 @@ test('it shows how full a store is, and how many writes it has rejected', () => 
   ]);
 });
 
-test('it names a stalled disk, and says nothing of one that works', () => {
+test('it names a stalled disk, but not one that works', () => {
   const servers = [0, 65].map((diskStallSeconds) => ({
     server: a,
     trouble: undefined,

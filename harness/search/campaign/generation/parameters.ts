@@ -68,7 +68,7 @@ export function extremesOf(row: Parameter, compatible: boolean): readonly number
 }
 
 /**
- * Occasionally gives parameters their extreme values, each independently, because servers accept any combination. The
+ * Occasionally sets parameters to their extreme values, each independently, because servers accept any combination. The
  * plan's seed decides, so all other behaviours are unaffected.
  */
 export function withExtremeParameters(table: ParameterTable, fixed: object) {
