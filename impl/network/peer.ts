@@ -367,7 +367,8 @@ export class TransportPeer implements ConnectionListener, DiallerOwner {
       ? Math.max(limits.payloadBytes, PROBE_BYTES)
       : limits.clientPayloadBytes;
     const connection = new PeerConnection(opened, inboxes, counters, this);
-    if (this.takesSignals && this.#hello?.takesSignals) connection.expectSignals();
+    const tookSignals = this.#hello?.takesSignals === true && this.#rejection === undefined;
+    if (this.takesSignals && tookSignals) connection.expectSignals();
     this.#connections.unshift(connection);
     this.#wasConnected = true;
     this.#isGone = false;

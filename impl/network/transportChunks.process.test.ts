@@ -128,7 +128,7 @@ test('a long message does not block short ones', async () => {
   const long = Buffer.alloc(10_000_000, 'long');
   sender.send(endPoint(1), long);
   sender.flush();
-  await until(() => receiver.isReceivingLong);
+  await until(() => receiver.transferOf(endPoint(0)).isReceiving);
   sendText(sender, endPoint(1), 'I pass');
   expect(textOf(await nextPacket(receiver))).toBe('I pass');
   expect(Buffer.compare((await nextPacket(receiver)).bytes, long)).toBe(0);

@@ -4,7 +4,7 @@
  * With `http=`, a server exposes four endpoints over plain HTTP, without authentication:
  *
  *     /livez      whether the process has started and is responsive
- *     /readyz     whether a request to it would be answered
+ *     /readyz     whether it would answer a request, and another server may be stopped
  *     /status     its state, as JSON
  *     /metrics    its metrics, in the Prometheus text format
  *
