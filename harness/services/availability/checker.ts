@@ -13,7 +13,7 @@ import type { Exit, ProgramStep, StepOutput } from '../../programs/worldMessages
 import { OPERATOR, STATE_TRANSFER } from '../servers/deployments.ts';
 import { SERVER_ROLES } from '../servers/serverChecker.ts';
 import { GOALS, type GoalName } from './goals.ts';
-import { REPORT, type Report, type TimedCall } from './reports.ts';
+import { type Candidates, REPORT, type Report, type TimedCall } from './reports.ts';
 import { CLAUSES, type Load, Requirements, SMALL_BYTES } from './requirements.ts';
 import type { AvailabilityScenario } from './scenario.ts';
 
@@ -46,8 +46,10 @@ export class AvailabilityChecker extends ProgramChecker {
   /** The end of the latest disruption's recovery, and of the latest calm period. */
   #recoveredAt = 0;
   #calmUntil = 0;
-  /** True while the service starts, or its leader hands over. */
-  #mayElect = true;
+  #candidates: Candidates = 'any';
+  #leader: string | undefined;
+  /** When the latest handover ended. */
+  #handedOverAt = 0;
   #lastCallAt = 0;
   #receivedBytes = 0;
   #allowedBytes = 0;
@@ -88,8 +90,7 @@ export class AvailabilityChecker extends ProgramChecker {
     if (output.type === 'note') this.#met.add(output.text);
     if (output.type === 'note' && output.text === STATE_TRANSFER && this.#restarted.has(program))
       this.#meet('snapshot');
-    if (output.type === 'line' && output.text === LEADER_LINE && !this.#mayElect)
-      throw this.#electionViolation(program);
+    if (output.type === 'line' && output.text === LEADER_LINE) this.#checkElection(program);
     if (!('call' in output)) return;
     this.#lastCallAt = time;
     const name = `${program} ${output.call}`;
@@ -102,13 +103,10 @@ export class AvailabilityChecker extends ProgramChecker {
   }
 
   #onReport(report: Report, time: number): void {
+    if (this.#candidates === 'any') this.#handedOverAt = time;
     if (report.type === 'calm') this.#calmUntil = time + report.durationMs;
-    else if (report.type === 'handedOver') {
-      this.#mayElect = false;
-    } else {
-      this.#recoveredAt = Math.max(this.#recoveredAt, time + report.recoveryMs);
-      this.#mayElect ||= report.endsTerm;
-    }
+    else if (report.type === 'elections') this.#candidates = report.candidates;
+    else this.#recoveredAt = Math.max(this.#recoveredAt, time + report.recoveryMs);
   }
 
   #begin({ program: client, time }: ProgramStep, request: TimedCall, text: string): PendingCall {
@@ -149,7 +147,8 @@ export class AvailabilityChecker extends ProgramChecker {
   }
 
   #checkFailure(call: PendingCall, error: string, time: number): void {
-    const wasDisrupted = this.#mayElect || call.calledAt <= this.#recoveredAt;
+    const disruptedUntil = Math.max(this.#recoveredAt, this.#handedOverAt);
+    const wasDisrupted = this.#candidates === 'any' || call.calledAt <= disruptedUntil;
     if (!(call.isConcurrent && wasDisrupted))
       throw this.#callViolation(CLAUSES.succeeds, call, time, [`error     ${error}`]);
   }
@@ -160,10 +159,13 @@ export class AvailabilityChecker extends ProgramChecker {
       throw this.runtimeViolation('a server ends only after SIGTERM, with exit code 0', detail);
   }
 
-  #electionViolation(server: string): Error {
+  #checkElection(server: string): void {
+    const role = server === this.#leader ? 'leader' : 'follower';
+    this.#leader = server;
+    if (this.#candidates === 'any' || this.#candidates === role) return;
     const violation = this.runtimeViolation(CLAUSES.stable, []);
     this.addEvents(violation, server, 0, this.steps.length - 1);
-    return violation;
+    throw violation;
   }
 
   #callViolation(

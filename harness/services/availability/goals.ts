@@ -25,6 +25,7 @@ const TABLE = {
   handOver: { text: 'a leader is restarted', needs: 'restart' },
   stale: { text: 'a server restarts behind a stale address', needs: 'restart' },
   snapshot: { text: 'a restarted server fetches a snapshot', needs: 'restart' },
+  behind: { text: 'a leader stops while a follower catches up', needs: 'failover' },
   joined: { text: 'a learner becomes a voter', needs: 'members' },
   moved: { text: 'keys move over a thin link', needs: 'move' },
 } as const satisfies Readonly<Record<string, Goal>>;

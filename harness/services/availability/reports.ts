@@ -10,20 +10,14 @@ export interface TimedCall {
   readonly route: 'direct' | 'followers' | 'redis';
 }
 
-/** The operator has caused something that clients may notice. */
-export interface Disruption {
-  readonly type: 'disruption';
-  /** Deadlines of calls count from this much later. */
-  readonly recoveryMs: number;
-  /** True if the leader is about to stop or to be removed. */
-  readonly endsTerm: boolean;
-}
+/** Who may be elected. When the members change, the leader needs the promises of the new ones. */
+export type Candidates = 'none' | 'leader' | 'any';
 
 export type Report =
-  | Disruption
+  /** Clients may notice a fault. Deadlines of calls count from its recovery. */
+  | { readonly type: 'disruption'; readonly recoveryMs: number }
   /** For this time, nothing is wrong and the links are idle. */
   | { readonly type: 'calm'; readonly durationMs: number }
-  /** The leader that a disruption has announced is gone, and has a successor. */
-  | { readonly type: 'handedOver' };
+  | { readonly type: 'elections'; readonly candidates: Candidates };
 
 export const REPORT = 'availability';

@@ -29,7 +29,7 @@ export const HUNG_DISK_MS = 30_000;
 export const SMALL_BYTES = 4_096;
 
 /** The longest pause, even in a rolling restart. A client that reaches only followers may wait longer. */
-const PAUSE_MS = 1_000;
+export const PAUSE_MS = 1_000;
 const FOLLOWER_PAUSE_MS = 5_000;
 const NORMAL_MS = 200;
 const TASK_MS = 20_000;

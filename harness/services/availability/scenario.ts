@@ -47,6 +47,7 @@ const episode = z.discriminatedUnion('kind', [
   }),
   episodeOf('hungDisk', {}),
   episodeOf('restart', { sizes, staleMs: z.int().min(0) }),
+  episodeOf('failover', { sizes }),
   episodeOf('members', { sizes, how: z.enum(['replace', 'add']), removesLeader: z.boolean() }),
   episodeOf('move', { sizes }),
 ]);
@@ -82,7 +83,7 @@ export const SCALED_OPTIONS = ['catchupbytes=1M', 'window=32'];
 /** A kind that is listed twice is twice as frequent. */
 export const EPISODES: Readonly<Record<Setup['service'], readonly EpisodeKind[]>> = {
   store: [
-    ...(['burst', 'burst', 'burst', 'restart', 'restart', 'members'] as const),
+    ...(['burst', 'burst', 'burst', 'restart', 'restart', 'failover', 'members'] as const),
     ...(['deadConnection', 'deadConnection', 'hungDisk', 'followers', 'lag', 'giveUp'] as const),
   ],
   sht: ['burst', 'move', 'move', 'deadConnection', 'hungDisk'],
@@ -131,21 +132,7 @@ function randomEpisode(random: Random, kind: EpisodeKind, setup: Setup): Episode
   const isStore = setup.service === 'store';
   switch (kind) {
     case 'burst':
-      return {
-        kind,
-        ...common,
-        sizes: randomSizes(random, setup),
-        concurrency: random.pick([1, 8, 8, 64]),
-        route: random.pick([
-          'direct',
-          'direct',
-          'direct',
-          isStore ? 'followers' : 'direct',
-          'redis',
-        ]),
-        readsBack: random.happens(0.3),
-        hasSlowFollower: isStore && random.happens(0.3),
-      };
+      return { kind, ...common, ...randomBurst(random, setup) };
     case 'followers':
       return { kind, ...common, gapMs: random.pick([10, 20, 50]), isCutLater: random.happens(0.5) };
     case 'giveUp':
@@ -166,11 +153,23 @@ function randomEpisode(random: Random, kind: EpisodeKind, setup: Setup): Episode
         how: random.pick(['replace', 'add']),
         removesLeader: random.happens(0.5),
       };
+    case 'failover':
     case 'move':
       return { kind, ...common, sizes: randomSizes(random, setup) };
     default:
       return { kind, ...common };
   }
+}
+
+function randomBurst(random: Random, setup: Setup) {
+  const isStore = setup.service === 'store';
+  const sizes = randomSizes(random, setup);
+  const concurrency = random.pick([1, 8, 8, 64]);
+  const indirect = isStore ? 'followers' : 'direct';
+  const route = random.pick(['direct', 'direct', 'direct', indirect, 'redis'] as const);
+  // The Redis clients of a host of the hash table share one connection to the owner, whose replies are in order.
+  const readsBack = random.happens(0.3) && (isStore || route !== 'redis');
+  return { sizes, concurrency, route, readsBack, hasSlowFollower: isStore && random.happens(0.3) };
 }
 
 /**

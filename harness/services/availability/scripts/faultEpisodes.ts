@@ -20,7 +20,7 @@ export async function deadConnection(
   const redis = await clients.start(SMALL_CALLS, { redisAt: follower });
   await sleep(WARM_UP_MS);
   const machine = { client: prober.name, holder: holder.name, server: follower }[episode.of];
-  reporter.report({ type: 'disruption', recoveryMs: RECOVERY_MS, endsTerm: false });
+  reporter.report({ type: 'disruption', recoveryMs: RECOVERY_MS });
   const count = shell.blackhole(machine, leader, episode.isSingle ? 1 : undefined);
   reporter.note(`${count} of the connections between ${machine} and ${leader} die silently`);
   if (count > 0) reporter.meet(machine === follower ? 'deadServer' : 'deadClient');
@@ -40,7 +40,7 @@ export async function hungDisk(
   const program = setup.service === 'sht' ? leader : follower;
   const durationMs = HUNG_DISK_MS + PROBE_MS;
   if (program === leader)
-    reporter.report({ type: 'disruption', recoveryMs: durationMs + RECOVERY_MS, endsTerm: false });
+    reporter.report({ type: 'disruption', recoveryMs: durationMs + RECOVERY_MS });
   await shell.inject({ kind: 'slowDisk', program, for: durationMs, by: HANGS });
   const healed = sleep(durationMs);
   await sleep(HUNG_DISK_MS);

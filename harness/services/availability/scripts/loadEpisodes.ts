@@ -42,7 +42,7 @@ export async function followers(
   const client = await clients.start({ type: 'independent', gapMs }, { cutFrom, isCutLater });
   if (isCutLater) {
     await sleep(FOLLOWERS_MS / 10);
-    reporter.report({ type: 'disruption', recoveryMs: RECOVERY_MS, endsTerm: false });
+    reporter.report({ type: 'disruption', recoveryMs: RECOVERY_MS });
     await clients.cut(client, cutFrom);
     await sleep(RECOVERY_MS);
   }

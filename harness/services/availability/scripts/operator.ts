@@ -7,7 +7,7 @@ import { type EpisodeContext, observeCalm, SMALL_CALLS } from './episode.ts';
 import { deadConnection, giveUp, hungDisk } from './faultEpisodes.ts';
 import { burst, followers, lag } from './loadEpisodes.ts';
 import { Reporter } from './reporter.ts';
-import { members, move, restart } from './taskEpisodes.ts';
+import { failover, members, move, restart } from './taskEpisodes.ts';
 
 export interface OperatorConfig {
   readonly scenario: AvailabilityScenario;
@@ -16,7 +16,18 @@ export interface OperatorConfig {
   readonly client: string;
 }
 
-const RUNNERS = { burst, followers, lag, deadConnection, giveUp, hungDisk, restart, members, move };
+const RUNNERS = {
+  burst,
+  followers,
+  lag,
+  deadConnection,
+  giveUp,
+  hungDisk,
+  restart,
+  failover,
+  members,
+  move,
+};
 
 type Runner = (context: EpisodeContext, episode: Episode) => Promise<void>;
 
@@ -29,7 +40,7 @@ export async function main({ scenario, cli, client }: OperatorConfig, shell: She
     await Promise.all(cluster.members.map((name) => cluster.start(name)));
     await cluster.settle();
   });
-  reporter.report({ type: 'handedOver' });
+  reporter.report({ type: 'elections', candidates: 'none' });
   const prober = await clients.start(SMALL_CALLS);
   const holder = setup.service === 'store' ? await clients.start({ type: 'lock' }) : undefined;
   const context = { shell, setup, reporter, cluster, clients, prober, holder, storedBytes: 0 };
@@ -40,6 +51,6 @@ export async function main({ scenario, cli, client }: OperatorConfig, shell: She
     await observeCalm(context);
   }
   await clients.stop(prober, ...(holder ? [holder] : []));
-  reporter.report({ type: 'disruption', recoveryMs: 0, endsTerm: true });
+  reporter.report({ type: 'elections', candidates: 'any' });
   await Promise.all(cluster.members.map((name) => cluster.stop(name)));
 }

@@ -1,6 +1,6 @@
 /** # Episodes of routine operation, in which servers copy data over thin links */
 import { setTimeout as sleep } from 'node:timers/promises';
-import { RECOVERY_MS } from '../requirements.ts';
+import { PAUSE_MS, RECOVERY_MS } from '../requirements.ts';
 import type { EpisodeOf } from '../scenario.ts';
 import { KEYS_PER_CLIENT } from './clients.ts';
 import { until } from './cluster.ts';
@@ -11,11 +11,10 @@ const WEB_SERVER: Activity = { type: 'independent', gapMs: 100 };
 
 /** Runs a task after which another server leads. */
 async function endTerm({ cluster, reporter }: EpisodeContext, task: () => Promise<void>) {
-  const disruption = { type: 'disruption', recoveryMs: 0, endsTerm: true } as const;
-  reporter.report(disruption);
+  reporter.report({ type: 'elections', candidates: 'any' });
   await task();
   await reporter.task('find the next leader', () => cluster.leader());
-  reporter.report({ type: 'handedOver' });
+  reporter.report({ type: 'elections', candidates: 'none' });
 }
 
 /**
@@ -62,6 +61,30 @@ function startUntilReady({ cluster, reporter }: EpisodeContext, name: string, by
   return reporter.task(`start ${name} and wait until it is ready`, start, bytes);
 }
 
+/** A follower has begun to catch up after this time. */
+const CATCHING_UP_MS = 500;
+
+/** The leader restarts while a follower still fetches megabytes. That follower can vote, but must not lead. */
+export async function failover(
+  context: EpisodeContext,
+  episode: EpisodeOf<'failover'>,
+): Promise<void> {
+  const { cluster, reporter } = context;
+  const { leader, follower } = await cluster.roles(episode.follower);
+  await cluster.stop(follower);
+  await preload(context, episode.sizes);
+  const operation = await cluster.metric(leader, 'operation');
+  // The transfer may begin again, from another server.
+  const started = startUntilReady(context, follower, 2 * snapshotBytes(context));
+  await sleep(CATCHING_UP_MS);
+  if ((await cluster.metric(follower, 'operation')) < operation) reporter.meet('behind');
+  // The operator has not waited for `/readyz`, so this is a failure and no routine restart.
+  reporter.report({ type: 'disruption', recoveryMs: RECOVERY_MS - PAUSE_MS });
+  await endTerm(context, () => reporter.task(`stop ${leader}`, () => cluster.stop(leader)));
+  await started;
+  await startUntilReady(context, leader, 0);
+}
+
 /** A new server copies the state as a learner, and takes the place of a member. */
 export async function members(
   context: EpisodeContext,
@@ -73,6 +96,7 @@ export async function members(
   await preload(context, episode.sizes);
   const writer = await clients.start(WEB_SERVER);
   const bytes = snapshotBytes(context);
+  reporter.report({ type: 'elections', candidates: 'leader' });
   if (episode.how === 'add') await reporter.task('add a server', () => cluster.join('add'), bytes);
   const remove = async (): Promise<void> => {
     await (episode.how === 'add'
@@ -81,6 +105,7 @@ export async function members(
     await cluster.retire(old);
   };
   await (old === leader ? endTerm(context, remove) : remove());
+  reporter.report({ type: 'elections', candidates: 'none' });
   reporter.meet('joined');
   await clients.stop(writer);
 }
