@@ -15,7 +15,8 @@
  *
  * `protocol/rsl/failover.ts` explains why replicas achieve this. The check runs a sequence of random topologies, which
  * include the three scenarios of the Omni-Paxos paper, and times in which no replica reaches a majority. The members are
- * fixed.
+ * fixed, and bandwidth is unlimited. `harness/services/availability/` checks whole servers and real clients under load,
+ * over thin links, and while the members change.
  */
 import { isBelow, isSame, showBallot } from '../../../protocol/rsl/ballot.ts';
 import { describe, type Message } from '../../../protocol/rsl/messages.ts';
