@@ -2,6 +2,7 @@ import { readFileSync } from 'node:fs';
 import fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import { campaignAt } from '../../system/system.ts';
+import { AVAILABILITY_BUGS } from '../availabilityBugs.ts';
 import { RARE_BUGS, SERVER_BUGS, STORE_BUGS } from '../serverBugs.ts';
 import { allMutants, systemNamed } from './list.ts';
 import { applyPatch, checkOutcome, type Mutant, withDefaultCampaign } from './mutant.ts';
@@ -46,6 +47,16 @@ describe('mutants', () => {
         );
       });
       expect(isChanged).toBe(true);
+    },
+  );
+
+  test.each(Object.entries(AVAILABILITY_BUGS))(
+    'the patches of the bug "%s" apply',
+    (_, patches) => {
+      for (const patch of patches) {
+        const source = readFileSync(patch.file, 'utf8');
+        expect(applyPatch(patch, source)).not.toBe(source);
+      }
     },
   );
 
