@@ -23,10 +23,11 @@
  * 13. `stateTransfer.ts`: how a replica that is far behind catches up
  * 14. `election.ts`: when another replica leads
  * 15. `failover.ts`: how that is fast, also if only some links work
- * 16. `retry.ts`: what is sent again because the network loses messages
- * 17. `membership.ts`: how replicas are added and removed
- * 18. `replica.ts`: all roles together, and what survives a crash
- * 19. `backgroundWrites.ts`: how a replica keeps working while its disk is slow
+ * 16. `forwarding.ts`: how a client is served that reaches only a follower
+ * 17. `retry.ts`: what is sent again because the network loses messages
+ * 18. `membership.ts`: how replicas are added and removed
+ * 19. `replica.ts`: all roles together, and what survives a crash
+ * 20. `backgroundWrites.ts`: how a replica keeps working while its disk is slow
  *
  * Look these up when you need them:
  *

@@ -22,6 +22,9 @@ const HARMLESS = {
     harness/services/servers/twins/replicaPart.ts:DURABLE_ACTIONS`,
   'is keyed by objects of one process': `
     impl/framework/allocate.ts:inUse harness/services/servers/scripts/script.ts:callCounts`,
+  'is read only by a thread, which simulated processes do not start': `
+    impl/storage/blockingCalls.ts:CURRENT_CALL impl/storage/blockingCalls.ts:lastId
+    impl/server/blockedDiskThread.ts:lastCall impl/server/blockedDiskThread.ts:ticks`,
   'belongs to the simulator': `
     impl/framework/probes.ts:listener impl/framework/probes.ts:probes impl/framework/probes.ts:knobs`,
 };

@@ -75,8 +75,8 @@ export const library: readonly ServiceMutant[] = [
   }),
   ...bugsIn(SESSION, killedBy([NO_EFFECT_IF_UNEXECUTED, ONE_RESULT]), {
     'client library: sends a request later that was aborted before it was sent': [
-      '    this.#requests.remove(request);\n    this.#admit();\n    this.#setAlarm();\n  }\n\n  /** Abandons all',
-      '    this.#admit();\n    this.#setAlarm();\n  }\n\n  /** Abandons all',
+      '    this.#requests.remove(request);\n    this.#notifyAbandoned([request]);',
+      '',
     ],
   }),
   ...bugsIn(SESSION, killedBy(ONLY_MEMBERS, { settings: { members: true } }), {
@@ -87,14 +87,14 @@ export const library: readonly ServiceMutant[] = [
   }),
   ...bugsIn(SESSION, killedBy([SENDS_PROMPTLY, REQUESTS_COMPLETE], SMALL), {
     'client library: does not use a connection again that was full when it broke': [
-      'connected: true, isTarget: false, full: false',
-      'connected: true, isTarget: false',
+      '      full: false,\n      next: this.#requests.oldest,',
+      '      next: this.#requests.oldest,',
     ],
   }),
   ...bugsIn(SESSION, killedBy([IN_ORDER, SENDS_PROMPTLY], SMALL), {
     'client library: does not resend requests after a reconnection': [
-      'link.next = this.#requests.oldest;\n      link.isTarget',
-      'link.next = Math.max(link.next, this.#requests.oldest);\n      link.isTarget',
+      'isTarget: false,\n      full: false,\n      next: this.#requests.oldest,',
+      'isTarget: true,\n      full: false,',
     ],
   }),
   ...bugsIn(CLIENT, killedBy(RESPECTS_HELLO, { hosts: 1, settings: { application: 'kv' } }), {
