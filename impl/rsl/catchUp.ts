@@ -192,11 +192,18 @@ export function receiveDecisions(
 const checkpointOf = ({ acceptor }: CatchUpContext, replica: number): number =>
   acceptor.lastCheckpointed[replica] ?? 0;
 
-/** The neighbour with the latest checkpoint, among those that keep a log. Ties go to one with a link to the leader. */
+/**
+ * The neighbour with the latest checkpoint, among those that keep a log. Ties go to one with a link to the leader. A leader
+ * whose link is busy with proposals ranks only above those that are not ahead.
+ */
 function bestSource(r: CatchUpContext): number | undefined {
-  const { links, election } = r;
-  const rank = (replica: number): number =>
-    2 * checkpointOf(r, replica) + Number(links.linksOf(replica)?.has(election.view.proposer));
+  const { links, transfers, executor } = r;
+  const { proposer: leader } = r.election.view;
+  const rank = (replica: number): number => {
+    const isBusy = replica === leader && transfers.of(leader).isReceiving && isAhead(r, leader);
+    if (isBusy) return 2 * (executor.operationsComplete + 1);
+    return 2 * checkpointOf(r, replica) + Number(links.linksOf(replica)?.has(leader));
+  };
   let best: number | undefined;
   for (const replica of r.membership.sources.values()) {
     if (links.heartbeatOf(replica)?.report === undefined) continue;
