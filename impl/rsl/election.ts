@@ -39,6 +39,7 @@ export class Election {
    * suspicion last.
    */
   isOverdue = false;
+  lastDropped: ReplicaState['election']['lastDropped'];
   readonly #constants: Constants;
   /** True if anything was executed in this epoch. */
   #hasProgressed = false;
@@ -77,9 +78,9 @@ export class Election {
 
   /** Removes the abandoned requests of one client, and returns that client. */
   dropAbandoned(): EndPoint | undefined {
-    const client = this.waiting.dropAbandoned();
+    this.lastDropped = this.waiting.dropAbandoned();
     this.isOverdue &&= this.waiting.earlierCount > 0;
-    return client;
+    return this.lastDropped?.[0];
   }
 
   #onProgress(): void {

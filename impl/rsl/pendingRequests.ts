@@ -161,11 +161,11 @@ export class PendingRequests {
     return this.#abandoned.size > 0;
   }
 
-  /** Removes the abandoned requests of one client, and returns that client. */
-  dropAbandoned(): EndPoint | undefined {
+  /** Removes the abandoned requests of one client, and returns it with the highest number among them. */
+  dropAbandoned(): readonly [client: EndPoint, seqno: number] | undefined {
     for (const [client, seqno] of this.#abandoned) {
       this.settle(client, seqno);
-      return client;
+      return [client, seqno];
     }
     return undefined;
   }

@@ -50,6 +50,8 @@ export interface ReplicaState {
     readonly epochLength: number;
     readonly receivedThisEpoch: RequestList;
     readonly receivedEarlier: RequestList;
+    /** The choice of the latest `dropRequests`. It is no part of the protocol's state. */
+    readonly lastDropped?: readonly [client: EndPoint, seqno: number] | undefined;
   };
   readonly acceptor: {
     readonly maxBallot: Ballot;

@@ -42,6 +42,8 @@ export function summarize(r: ReplicaState) {
     epochLength: election.epochLength,
     waiting: election.receivedThisEpoch.length,
     waitingLonger: election.receivedEarlier.length,
+    /** The sizes do not show which requests were dropped. */
+    ...(election.lastDropped && { dropped: election.lastDropped }),
     /** The ballot that it has promised. */
     promised: ballotOf(acceptor.maxBallot),
     votes: acceptor.votes.size,

@@ -17,7 +17,7 @@ import type {
   MembershipOptions,
   Parameters as ProtocolParameters,
 } from '../../protocol/rsl/configuration.ts';
-import type { Forwarding } from '../../protocol/rsl/forwarding.ts';
+import type { Abandoned, Forwarding } from '../../protocol/rsl/forwarding.ts';
 import type { Message } from '../../protocol/rsl/messages.ts';
 import type { Replica } from '../../protocol/rsl/replica.ts';
 import type { EvictionChoice } from '../../protocol/rsl/replyCache.ts';
@@ -75,6 +75,7 @@ export const replicaRefinement = (
   compare: withDecodedDifferences(application, replicaComparison(application)),
   decode: (diff) => withDecodedFields(application, diff),
   choiceOf: ({ action, before, sends, impl }) => {
+    if (action === 'dropRequests') return dropChoice(impl.election.lastDropped);
     return parameters.compatible && action === 'execute'
       ? evictionChoice(before, impl.executor.replyCache)
       : choiceFromSends({ action, before, sends });
@@ -119,6 +120,12 @@ export function choiceFromSends({
   const skip = receivedEarlier.length + receivedThisEpoch.length - sends.length;
   const isChoice = skip >= 0 && before.constants.replicas.includes(first.dst);
   return isChoice ? { to: first.dst, skip } : undefined;
+}
+
+export function dropChoice(
+  dropped: ReplicaState['election']['lastDropped'],
+): Abandoned | undefined {
+  return dropped && { client: dropped[0], seqno: dropped[1] };
 }
 
 /** Infers the replica from which a state was requested. */

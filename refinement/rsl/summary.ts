@@ -18,6 +18,7 @@ import type { Refinement } from '../framework/monitor.ts';
 import type { RslGhost } from './ghost.ts';
 import {
   choiceFromSends,
+  dropChoice,
   type HostParameters,
   messageReaders,
   protocolParameters,
@@ -28,7 +29,7 @@ import { rslRefinement } from './service.ts';
 const pair = ({ seqno, proposer }: Ballot): readonly [number, number] => [seqno, proposer];
 
 /** Finds where a summary differs from a state of the protocol. */
-export const compareSummary = summaryComparison<ReplicaSummary, Replica>({
+export const compareSummary = summaryComparison<Omit<ReplicaSummary, 'dropped'>, Replica>({
   nextHeartbeat: (r) => r.nextHeartbeat,
   retryTime: ({ retry }) => retry.time,
   retryView: ({ retry }) => pair(retry.view),
@@ -80,10 +81,12 @@ export const summaryRefinement = (
     ...rslRefinement(application, replicas, protocolParameters(parameters), members),
     ...messageReaders(replicated, parameters),
     compare: compareSummary,
-    choiceOf: (step) =>
-      parameters.compatible && step.action === 'execute'
+    choiceOf: (step) => {
+      if (step.action === 'dropRequests') return dropChoice(step.impl.dropped);
+      return parameters.compatible && step.action === 'execute'
         ? lruEvictionChoice(step.before)
-        : choiceFromSends(step),
+        : choiceFromSends(step);
+    },
   };
 };
 
