@@ -84,7 +84,7 @@ export interface ProgramsRun {
   readonly violation?: BoundaryViolation | undefined;
   /** Set with `hasCoverage`, unless there was a violation. */
   readonly coverage?: WorldCoverage | undefined;
-  /** The probes that were hit. Set with `instrumentation`, unless there was a violation. */
+  /** The probes that were hit. Set with `instrumentation` and `probeGoals`, unless there was a violation. */
   readonly probes?: readonly string[] | undefined;
   /** Set with `order`, unless the checker found a violation. */
   readonly gate?: GateReport | undefined;
