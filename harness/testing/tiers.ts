@@ -46,6 +46,7 @@ export const BUDGETS: Readonly<Record<string, { readonly gate?: number; readonly
     'harness/prover/examples.long.test.ts': { deep: 130 },
     'harness/prover/layered/proveLayered.process.test.ts': { deep: 110 },
     'harness/prover/proof/induction.process.test.ts': { deep: 150 },
+    'harness/services/availability/campaign.process.test.ts': { deep: 200 },
     'harness/services/coordination/campaign.process.test.ts': { deep: 110 },
     'harness/services/servers/campaign.process.test.ts': { gate: 80 },
     'harness/testing/published/large.long.test.ts': { deep: 120 },

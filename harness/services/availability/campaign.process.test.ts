@@ -39,7 +39,7 @@ const deadConnection = (of) => ({ kind: 'deadConnection', of, isSingle: false })
 const BURST = burst(values(16, 200_000), 16);
 const RESTART = { kind: 'restart', sizes: values(10, 200_000), staleMs: 0 };
 const FOLLOWERS = { kind: 'followers', gapMs: 20, isCutLater: false };
-const GIVE_UP = { kind: 'giveUp', how: 'timeout' };
+const GIVE_UP = { kind: 'giveUp', how: 'timeout', isEarly: false };
 
 const goalsMetIn = (behaviour): string[] => {
   const { refusal, sometimes } = behavioursOf(availabilityPrograms(), behaviour).run({ seed: 1 });

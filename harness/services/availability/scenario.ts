@@ -40,7 +40,7 @@ const episode = z.discriminatedUnion('kind', [
   }),
   episodeOf('followers', { gapMs: z.int().min(1), isCutLater: z.boolean() }),
   episodeOf('lag', {}),
-  episodeOf('giveUp', { how: z.enum(['timeout', 'abort', 'close']) }),
+  episodeOf('giveUp', { how: z.enum(['timeout', 'abort', 'close']), isEarly: z.boolean() }),
   episodeOf('deadConnection', {
     of: z.enum(['client', 'holder', 'server']),
     isSingle: z.boolean(),
@@ -136,7 +136,12 @@ function randomEpisode(random: Random, kind: EpisodeKind, setup: Setup): Episode
     case 'followers':
       return { kind, ...common, gapMs: random.pick([10, 20, 50]), isCutLater: random.happens(0.5) };
     case 'giveUp':
-      return { kind, ...common, how: random.pick(['timeout', 'abort', 'close']) };
+      return {
+        kind,
+        ...common,
+        how: random.pick(['timeout', 'abort', 'close']),
+        isEarly: random.happens(0.4),
+      };
     case 'deadConnection': {
       const of = random.pick(['client', 'server', isStore ? 'holder' : 'client'] as const);
       return { kind, ...common, of, isSingle: random.happens(0.3) };
