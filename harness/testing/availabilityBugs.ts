@@ -24,6 +24,13 @@ export const AVAILABILITY_BUGS = {
   'a server is ready while it catches up': [
     { file: 'impl/rsl/readiness.ts', find: 'if (r.readiness.lag.isBehind)', replace: 'if (false)' },
   ],
+  'a server is ready while its flush hangs': [
+    {
+      file: 'impl/server/serverMonitor.ts',
+      find: 'if (stallSeconds > 0) return',
+      replace: 'if (false) return',
+    },
+  ],
   'leadership goes to a server that lacks the state': [
     {
       file: 'impl/rsl/failover.ts',
@@ -46,8 +53,8 @@ export const AVAILABILITY_BUGS = {
   'a server keeps a silent connection': [
     {
       file: 'impl/network/connection.ts',
-      find: 'onSilent: () => this.#listener.silent?.(this),',
-      replace: 'onSilent: () => {},',
+      find: 'onSilent: () => this.#listener',
+      replace: 'onSilent: () => false && this.#listener',
     },
   ],
   'a follower does not reply to what it forwards at the end of an epoch': [

@@ -85,6 +85,10 @@ const REPRODUCTIONS = {
     [CLAUSES.small],
   ],
   'a server is ready while it catches up': [scenarioOf([RESTART]), [CLAUSES.ready]],
+  'a server is ready while its flush hangs': [
+    scenarioOf([{ kind: 'hungDisk' }]),
+    [CLAUSES.hungDisk],
+  ],
   'leadership goes to a server that lacks the state': [
     scenarioOf([{ kind: 'failover', sizes: values(30, 200_000) }], { isScaled: true }),
     [CLAUSES.inTime, CLAUSES.lock],

@@ -146,7 +146,7 @@ export const availabilityPrograms = (modules = BUILT): ProgramSystem<Availabilit
     service: { takes: 'name', about: 'store or sht (default: store)' },
     episodes: {
       takes: 'name',
-      about: `the episodes of each behaviour, in order: ${[...kindsOf('store').add('move')].join(',')}`,
+      about: `the episodes of each behaviour, separated by commas: ${[...kindsOf('store').add('move')].join(', ')}`,
     },
   },
   runs: { perCampaign: 50, perBatch: 2 },
