@@ -56,6 +56,7 @@ export const AVAILABILITY_BUGS = {
       find: 'onSilent: () => this.#listener',
       replace: 'onSilent: () => false && this.#listener',
     },
+    { file: 'impl/network/failureDetector.ts', find: 'this.#isSilent = true;', replace: '' },
   ],
   'a follower does not reply to what it forwards at the end of an epoch': [
     { file: 'impl/rsl/replica.ts', find: 'mustTakeOverReplies(this) ?', replace: 'false ?' },

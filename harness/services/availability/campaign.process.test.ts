@@ -94,7 +94,10 @@ const REPRODUCTIONS = {
     [CLAUSES.inTime, CLAUSES.lock],
   ],
   'a client keeps a silent connection': [scenarioOf([deadConnection('client')]), [CLAUSES.normal]],
-  'a server keeps a silent connection': [scenarioOf([deadConnection('server')]), [CLAUSES.normal]],
+  'a server keeps a silent connection': [
+    scenarioOf([deadConnection('server')]),
+    [CLAUSES.stable, CLAUSES.normal],
+  ],
   'a follower does not reply to what it forwards at the end of an epoch': [
     scenarioOf([FOLLOWERS]),
     [CLAUSES.succeeds],

@@ -15,8 +15,8 @@ export async function deadConnection(
   context: EpisodeContext,
   episode: EpisodeOf<'deadConnection'>,
 ): Promise<void> {
-  const { shell, cluster, clients, reporter, prober, holder = prober } = context;
-  const { leader, follower } = await cluster.roles(episode.follower);
+  const { shell, setup, cluster, clients, reporter, prober, holder = prober } = context;
+  const { leader, follower, others } = await cluster.roles(episode.follower);
   const redis = await clients.start(SMALL_CALLS, { redisAt: follower });
   await sleep(WARM_UP_MS);
   const machine = { client: prober.name, holder: holder.name, server: follower }[episode.of];
@@ -25,7 +25,12 @@ export async function deadConnection(
   reporter.note(`${count} of the connections between ${machine} and ${leader} die silently`);
   if (count > 0) reporter.meet(machine === follower ? 'deadServer' : 'deadClient');
   await sleep(RECOVERY_MS);
+  // Without a minority of the others, the leader needs its connection to the follower.
+  const isNeeded = machine === follower && setup.service === 'store';
+  const stopped = isNeeded ? others.slice(0, Math.floor((setup.servers - 1) / 2)) : [];
+  await Promise.all(stopped.map((name) => cluster.stop(name)));
   await observeCalm(context);
+  for (const name of stopped) await cluster.start(name);
   await clients.stop(redis);
 }
 
