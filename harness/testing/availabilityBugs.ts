@@ -52,9 +52,9 @@ export const AVAILABILITY_BUGS = {
   ],
   'a server keeps a silent connection': [
     {
-      file: 'impl/network/connection.ts',
-      find: 'onSilent: () => this.#listener',
-      replace: 'onSilent: () => false && this.#listener',
+      file: 'impl/network/connectionFlow.ts',
+      find: 'onSilent: () => this.#owner',
+      replace: 'onSilent: () => false && this.#owner',
     },
     { file: 'impl/network/failureDetector.ts', find: 'this.#isSilent = true;', replace: '' },
   ],

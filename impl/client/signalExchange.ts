@@ -6,10 +6,7 @@
 import type { Timers } from '../framework/timers.ts';
 import { ConnectionWatch } from '../network/connectionWatch.ts';
 import { decodeSignal, encodeSignal } from '../network/signals.ts';
-import { BULK_BYTES } from '../network/transportLimits.ts';
-
-/** Resending less than this many bulk sizes costs less than finding out whether it is needed. */
-const HELD_BULKS = 4;
+import { largeBytes } from '../network/transportLimits.ts';
 
 export interface SignalledConnection {
   write(frame: Uint8Array): void;
@@ -71,4 +68,5 @@ export class SignalExchange {
   }
 }
 
-const isMuch = (bytes: number): boolean => bytes >= HELD_BULKS * BULK_BYTES.value;
+/** Resending less costs less than finding out whether it is needed. */
+const isMuch = (bytes: number): boolean => bytes >= largeBytes();

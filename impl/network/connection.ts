@@ -3,14 +3,11 @@
  *
  * Incoming messages go to an inbox. When it is full, the connection stops reading until the host has drained it, which
  * applies backpressure to the peer. Outgoing frames are batched into one write. Hellos and chunks bypass the inbox and
- * go to the connection's listener.
- *
- * If the peer takes signals, its pings are answered here, and messages to a server pass through a send queue.
+ * go to the connection's listener, and signals to its flow control.
  */
 import type { Socket } from 'node:net';
 import { type ChunkFrame, decodeChunk, isChunkFrame } from '../framework/chunkedTransfer.ts';
-import { systemTimers } from '../framework/timers.ts';
-import { ConnectionWatch, PING_TIMEOUT_MS } from './connectionWatch.ts';
+import { ConnectionFlow } from './connectionFlow.ts';
 import type { FrameReader } from './frame.ts';
 import { closeGracefully } from './gracefulClose.ts';
 import { type Hello, HelloReader, isHello } from './hello.ts';
@@ -18,19 +15,13 @@ import type { Inbox, Inboxes, InboxOwner, PeerRole } from './inboxes.ts';
 import type { IdentifiedSocket } from './pendingConnection.ts';
 import { isRelayFrame } from './relayFrames.ts';
 import type { SendQueue } from './sendQueue.ts';
-import { decodeSignal, encodeSignal, isSignal, PartReader, type Signal } from './signals.ts';
+import { isSignal } from './signals.ts';
 import { SocketWriter } from './socketWriter.ts';
-import { BULK_BYTES, type TransportCounters, type TransportLimits } from './transportLimits.ts';
+import { largeBytes, type TransportCounters, type TransportLimits } from './transportLimits.ts';
 
 /** Rate limit for hellos on one connection. */
 const MAX_HELLOS = 32;
 const HELLO_WINDOW_MS = 1000;
-
-/** A transfer that has made no progress for this long has ended or stalled. Allows for one retransmission by TCP. */
-const TRANSFER_GAP_MS = 500;
-
-/** A client with this much unread data gets no signals, so that they cannot pile up. */
-const MAX_SIGNAL_BACKLOG_BYTES = 64 * 1024;
 
 /** Callbacks for a connection's events. */
 export interface ConnectionListener {
@@ -67,6 +58,7 @@ export interface ConnectionListener {
 export class PeerConnection implements InboxOwner {
   /** When it was opened, by `performance.now()`. */
   readonly openedAt = performance.now();
+  readonly flow: ConnectionFlow;
   readonly #socket: Socket;
   readonly #reader: FrameReader;
   readonly #writer: SocketWriter;
@@ -88,15 +80,8 @@ export class PeerConnection implements InboxOwner {
   #isPaused = false;
   #isHeld = false;
   #closeReason: string | undefined;
-  #takesSignals = false;
-  /** Only for a server that takes signals, or is expected to. */
-  #queue: SendQueue | undefined;
-  #watch: ConnectionWatch | undefined;
-  readonly #parts = new PartReader();
-  #receivedBytes = 0;
-  #receivedAt = this.openedAt;
-  /** When bytes of a large message that is still incomplete last arrived. */
-  #bulkReceivedAt = Number.NEGATIVE_INFINITY;
+  /** Messages that have been read, and are not in the inbox yet. */
+  #messages: Uint8Array[] = [];
 
   constructor(
     opened: IdentifiedSocket,
@@ -112,63 +97,41 @@ export class PeerConnection implements InboxOwner {
     this.#inbox = inboxes.open(opened.peer, listener.standing, this);
     this.#counters = counters;
     this.#listener = listener;
+    this.flow = this.#createFlow();
     counters.connectionsOpened++;
     // Every error is followed by `close`, which handles it.
     opened.socket.on('error', () => {});
     opened.socket.once('close', () => this.#onClose());
   }
 
+  #createFlow(): ConnectionFlow {
+    const listener = this.#listener;
+    return new ConnectionFlow(this.#writer, {
+      isFromServer: listener.standing === 'server',
+      isReading: () => this.isReading,
+      maxBytes: () => this.#reader.limit,
+      createQueue: () => listener.createQueue?.(this.#writer),
+      onDelayed: () => listener.delayed?.(),
+      onSilent: (isDead) => listener.silent?.(this, isDead),
+      onMessage: (message) => this.#collect(message),
+      onAbandoned: (below) => {
+        this.#putInInbox();
+        listener.abandoned?.(below);
+      },
+      onInvalid: (reason) => this.#fail(reason),
+    });
+  }
+
   /** Starts reading. The listener must be ready to receive and reply immediately. */
   start(): void {
     this.#socket.on('data', (chunk: Uint8Array) => {
       if (this.#isRejected) return;
-      this.#receivedBytes += chunk.length;
-      this.#receivedAt = performance.now();
-      this.#watch?.onReceived();
+      this.flow.onReceived(chunk.length);
       this.#listener.heard();
       this.#reader.feed(chunk);
       this.#deliver();
     });
     this.#deliver(); // Frames may have arrived with the handshake.
-  }
-
-  /** Queues messages to a server from now on. They wait until its hello confirms that it takes signals. */
-  expectSignals(): void {
-    this.#queue ??= this.#listener.createQueue?.(this.#writer);
-    this.#watch ??= new ConnectionWatch(systemTimers, {
-      isWaiting: () => this.#queue?.isEmpty === false,
-      isReading: () => this.isReading,
-      ping: () => this.#queue?.ping(),
-      onSilent: () => this.#listener.silent?.(this, this.#watch?.isDead === true),
-    });
-  }
-
-  get standing(): PeerRole {
-    return this.#listener.standing;
-  }
-
-  /** The send queue, if the connection has one. */
-  get queue(): Pick<SendQueue, 'window' | 'shortBytes' | 'longBytes'> | undefined {
-    return this.#queue;
-  }
-
-  /** False if the peer would have sent a ping by now if it waited for a reply. */
-  get isListening(): boolean {
-    if (!this.#takesSignals || !this.isReading) return true;
-    return performance.now() - this.#receivedAt < PING_TIMEOUT_MS;
-  }
-
-  get isSending(): boolean {
-    return performance.now() - (this.#queue?.progressAt ?? -Infinity) < TRANSFER_GAP_MS;
-  }
-
-  get isReceiving(): boolean {
-    return performance.now() - this.#bulkReceivedAt < TRANSFER_GAP_MS;
-  }
-
-  /** The bytes that have arrived in either direction. */
-  get transferredBytes(): number {
-    return this.#receivedBytes + (this.#queue?.window.acknowledged ?? 0);
   }
 
   /** True if the connection is still writable. */
@@ -203,30 +166,14 @@ export class PeerConnection implements InboxOwner {
   write(payloads: readonly Uint8Array[]): void {
     this.#counters.framesOut += payloads.length;
     this.#written += payloads.length;
-    this.#watch?.onSent();
-    if (this.#queue === undefined) this.#writer.write(payloads);
-    else this.#queue.push(payloads);
-    this.#reportQueued();
+    this.flow.write(payloads);
   }
 
   /** Writes frames, each given as a list of parts. */
   writeFrames(frames: readonly (readonly Uint8Array[])[]): void {
     this.#counters.framesOut += frames.length;
     this.#written += frames.length;
-    this.#watch?.onSent();
-    if (this.#queue === undefined) this.#writer.writeInParts(frames);
-    else this.#queue.pushChunks(frames);
-    this.#reportQueued();
-  }
-
-  #reportQueued(): void {
-    if (this.#queue?.isEmpty === false) this.#listener.delayed?.();
-  }
-
-  /** Writes a signal if the peer takes them. */
-  signal(frame: Uint8Array): void {
-    const isBlocked = this.standing === 'client' && this.backlog >= MAX_SIGNAL_BACKLOG_BYTES;
-    if (this.#takesSignals && this.isOpen && !isBlocked) this.tell(frame);
+    this.flow.writeChunks(frames);
   }
 
   /** Writes a control frame, which is not counted as a message. */
@@ -251,7 +198,7 @@ export class PeerConnection implements InboxOwner {
    */
   reject(limits: TransportLimits, finalFrames: readonly Uint8Array[] = []): number {
     this.#isRejected = true;
-    this.#watch?.stop();
+    this.flow.stop();
     this.#writer.write(finalFrames);
     const end = (): void => void this.#socket.end();
     closeGracefully(this.#socket, limits, () => this.#writer.end(end));
@@ -291,7 +238,7 @@ export class PeerConnection implements InboxOwner {
    * which must not fail.
    */
   end(limits: TransportLimits): void {
-    this.#removeQueue();
+    this.flow.drain();
     if (this.#hasReceivedFrame) this.#writer.end();
     else
       closeGracefully(this.#socket, limits, () => this.#writer.end(() => void this.#socket.end()));
@@ -309,20 +256,19 @@ export class PeerConnection implements InboxOwner {
 
   /** Dispatches the complete frames, and queues the messages in the inbox. */
   #deliver(): void {
-    const frames: Uint8Array[] = [];
     for (let frame = this.#reader.next(); frame; frame = this.#reader.next()) {
       if (isChunkFrame(frame) && this.hasReceivedHello) this.#handleChunk(frame);
-      else if (this.#takesSignals && isSignal(frame)) this.#handleSignal(frame, frames);
-      else if (!isHello(frame)) this.#collect(frame, frames);
+      else if (this.flow.takesSignals && isSignal(frame)) this.flow.onSignal(frame);
+      else if (!isHello(frame)) this.#collect(frame);
       else if (!this.#handleHello(frame)) break;
     }
-    if (!this.#hasReceivedFrame && frames.length > 0) {
+    if (!this.#hasReceivedFrame && this.#messages.length > 0) {
       this.#hasReceivedFrame = true;
-      this.#removeQueue();
+      this.flow.begin(false);
       this.#listener.omittedGreeting();
     }
-    this.#putInInbox(frames);
-    if (this.#reader.incomplete >= 4 * BULK_BYTES.value) this.#onBulkReceived();
+    this.#putInInbox();
+    if (this.#reader.incomplete >= largeBytes()) this.flow.onBulkReceived();
     if (this.#isRejected) return;
     if (this.#reader.failure !== undefined) {
       this.#counters.droppedOversized++;
@@ -336,57 +282,24 @@ export class PeerConnection implements InboxOwner {
     }
   }
 
-  /** Dispatches a frame of relayed messages, or adds any other to `messages`. */
-  #collect(frame: Uint8Array, messages: Uint8Array[]): void {
-    if (isRelayFrame(frame) && this.standing === 'server') this.#listener.hearRelayed(frame);
-    else messages.push(frame);
+  /** Dispatches a frame of relayed messages, or keeps any other for the inbox. */
+  #collect(frame: Uint8Array): void {
+    if (isRelayFrame(frame) && this.#listener.standing === 'server')
+      this.#listener.hearRelayed(frame);
+    else this.#messages.push(frame);
   }
 
-  #putInInbox(messages: readonly Uint8Array[]): void {
+  #putInInbox(): void {
+    const messages = this.#messages;
+    this.#messages = [];
     const received = messages.length > 0 ? this.#listener.hearMessages(this, messages) : messages;
-    this.#inboxes.put(this.#inbox, received, this.#reader.incomplete + this.#parts.incomplete);
-  }
-
-  #onBulkReceived(): void {
-    this.#bulkReceivedAt = this.#receivedAt;
-    this.#listener.delayed?.();
-  }
-
-  /** `messages` are those that precede the signal, and are not in the inbox yet. */
-  #handleSignal(frame: Uint8Array, messages: Uint8Array[]): void {
-    const signal = decodeSignal(frame);
-    const isFromServer = this.standing === 'server';
-    if (signal?.kind === 'ping') this.signal(encodeSignal('pong', signal.value));
-    else if (signal?.kind === 'pong') this.#queue?.onPong(signal.value);
-    else if (signal?.kind === 'part' && isFromServer) this.#handlePart(signal, messages);
-    else if (signal?.kind === 'abandon' && !isFromServer) {
-      this.#putInInbox(messages.splice(0));
-      this.#listener.abandoned?.(signal.value);
-    }
-  }
-
-  #handlePart(part: Signal, messages: Uint8Array[]): void {
-    if (!this.#parts.accepts(part, this.#reader.limit)) {
-      this.#fail('it sends a part of a message that is too long, or was not begun');
-      return;
-    }
-    this.#onBulkReceived();
-    const message = this.#parts.add(part);
-    if (message !== undefined) this.#collect(message, messages);
-  }
-
-  /** Writes all that is queued, and from then on writes directly. */
-  #removeQueue(): void {
-    this.#queue?.drain();
-    this.#queue = undefined;
-    this.#watch?.stop();
-    this.#watch = undefined;
+    this.#inboxes.put(this.#inbox, received, this.#reader.incomplete + this.flow.incomplete);
   }
 
   #handleChunk(frame: Uint8Array): void {
     const chunk = decodeChunk(frame);
     if (chunk === undefined) return;
-    if (chunk.kind === 'chunk' && chunk.bytes.length > 0) this.#onBulkReceived();
+    if (chunk.kind === 'chunk' && chunk.bytes.length > 0) this.flow.onBulkReceived();
     this.#listener.hearPiece(this, chunk);
   }
 
@@ -411,32 +324,24 @@ export class PeerConnection implements InboxOwner {
     // Clients of every release accept updated hellos.
     this.#acceptsUpdates = hello.takesNews === true || this.#listener.standing === 'client';
     this.#listener.greeted(this, hello);
-    if (!this.#isRejected && this.#helloCount === 1) this.#negotiateSignals(hello);
-    return !this.#isRejected;
-  }
-
-  #negotiateSignals({ takesSignals }: Hello): void {
-    this.#takesSignals = takesSignals === true && this.#listener.takesSignals === true;
-    if (this.#takesSignals && this.standing === 'server' && this.isOpen) {
-      this.expectSignals();
-      this.#queue?.open();
-    } else {
-      this.#removeQueue();
+    if (!this.#isRejected && this.#helloCount === 1) {
+      this.flow.begin(hello.takesSignals === true && this.#listener.takesSignals === true);
     }
+    return !this.#isRejected;
   }
 
   #fail(reason: string): void {
     this.#closeReason = reason;
     if (this.#reader.incomplete > 0) this.#counters.droppedTruncated++;
     this.#reader.discard();
-    this.#parts.discard();
+    this.flow.stop();
     const canExplain = this.hasReceivedHello && this.isOpen && this.backlog === 0;
     if (!(canExplain && this.#listener.closeWithReason?.(this, reason))) this.#socket.destroy();
   }
 
   #onClose(): void {
     this.#counters.connectionsClosed++;
-    this.#watch?.stop();
+    this.flow.stop();
     if (this.#reader.incomplete > 0) this.#counters.droppedTruncated++;
     this.#inboxes.close(this.#inbox);
     this.#listener.closed(this, this.#closeReason);

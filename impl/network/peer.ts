@@ -157,7 +157,9 @@ export class TransportPeer implements ConnectionListener, DiallerOwner {
   /** Bytes queued for the peer, including the socket's backlog, but without long messages. */
   get queued(): number {
     const [connection] = this.#connections;
-    return this.#queuedBytes + (connection?.backlog ?? 0) + (connection?.queue?.shortBytes ?? 0);
+    return (
+      this.#queuedBytes + (connection?.backlog ?? 0) + (connection?.flow.queue?.shortBytes ?? 0)
+    );
   }
 
   /** Newest first. */
@@ -172,17 +174,17 @@ export class TransportPeer implements ConnectionListener, DiallerOwner {
   /** The send window, in bytes: 0 without a connection, and unlimited for a server that takes no signals. */
   get windowBytes(): number {
     const connection = this.#writableConnection();
-    const window = connection?.queue?.window;
+    const window = connection?.flow.queue?.window;
     window?.restartIfIdle(performance.now());
     return connection === undefined ? 0 : (window?.size ?? Infinity);
   }
 
   get transfer(): TransferStatus {
-    const connections = this.#connections;
+    const flows = this.#connections.map(({ flow }) => flow);
     return {
-      isSending: connections.some(({ isSending }) => isSending),
-      isReceiving: connections.some(({ isReceiving }) => isReceiving),
-      bytes: connections.reduce((sum, { transferredBytes }) => sum + transferredBytes, 0),
+      isSending: flows.some(({ isSending }) => isSending),
+      isReceiving: flows.some(({ isReceiving }) => isReceiving),
+      bytes: flows.reduce((sum, { transferredBytes }) => sum + transferredBytes, 0),
     };
   }
 
@@ -266,14 +268,14 @@ export class TransportPeer implements ConnectionListener, DiallerOwner {
   /** A client may use the capacity that all share. An urgent message to a server passes the send queue. */
   #mayExceedLimit(bytes: Uint8Array, cost: number): boolean {
     if (this.server === undefined) return this.#context.takeSpareRoom(cost);
-    const passed = this.#connections[0]?.queue?.shortBytes ?? 0;
+    const passed = this.#connections[0]?.flow.queue?.shortBytes ?? 0;
     const isUrgent = this.#context.classifier?.priorityOf?.(bytes) === 'urgent';
     return isUrgent && this.queued - passed < this.#limit;
   }
 
   /** Long messages have a limit of their own, so that they do not displace short ones. */
   #sendLong(bytes: Uint8Array): boolean {
-    const queued = this.#transfers.queuedBytes + (this.#connections[0]?.queue?.longBytes ?? 0);
+    const queued = this.#transfers.queuedBytes + (this.#connections[0]?.flow.queue?.longBytes ?? 0);
     if (queued >= this.#limit) {
       this.#context.counters.droppedQueueFull++;
       return false;
@@ -319,7 +321,7 @@ export class TransportPeer implements ConnectionListener, DiallerOwner {
   /** Writes the queued messages. Without a connection, keeps them for a member and drops them otherwise. */
   flush(): void {
     const connection = this.#writableConnection();
-    if (this.#hasLongInOutbox && connection?.queue === undefined) this.#beginLongMessages();
+    if (this.#hasLongInOutbox && connection?.flow.queue === undefined) this.#beginLongMessages();
     this.#hasLongInOutbox = false;
     if (connection) {
       if (this.#waiting.length > 0) connection.write(this.#freshMessages());
@@ -368,7 +370,7 @@ export class TransportPeer implements ConnectionListener, DiallerOwner {
       : limits.clientPayloadBytes;
     const connection = new PeerConnection(opened, inboxes, counters, this);
     const tookSignals = this.#hello?.takesSignals === true && this.#rejection === undefined;
-    if (this.takesSignals && tookSignals) connection.expectSignals();
+    if (this.takesSignals && tookSignals) connection.flow.expectSignals();
     this.#connections.unshift(connection);
     this.#wasConnected = true;
     this.#isGone = false;

@@ -56,14 +56,14 @@ export class ProgressReports {
     this.#timer = undefined;
     const isReady = this.host.notReadyReason?.() === undefined;
     for (const { endPoint, standing, connections } of this.#peers.values()) {
-      for (const connection of connections) {
-        const { isReading, isReceiving, isSending } = connection;
+      for (const { isReading, flow } of connections) {
+        const { isReceiving, isSending } = flow;
         if (!isReading || isReceiving || isSending) this.start();
         const isClient = standing === 'client';
         if (isReady && isClient && (isReceiving || this.#isWaiting(endPoint))) {
-          connection.signal(BUSY);
+          flow.signal(BUSY);
         } else if (!isReading || (isClient && isReceiving)) {
-          connection.signal(ALIVE);
+          flow.signal(ALIVE);
         }
       }
     }

@@ -123,13 +123,14 @@ export class SendQueue {
     this.#write();
   }
 
-  push(messages: readonly Uint8Array[]): void {
-    if (this.#writeAllIfShort(messages)) return;
+  /** `signal` is written at once, together with the messages if they fit. */
+  push(messages: readonly Uint8Array[], signal?: Uint8Array): void {
+    if (this.#writeAllIfShort(messages, signal)) return;
     const now = this.#now();
     this.window.restartIfIdle(now);
     this.#forgetArrived(now);
     if (this.isEmpty) this.#beganAt = now;
-    const urgent: Frame[] = [];
+    const urgent: Frame[] = signal === undefined ? [] : [[signal]];
     for (const message of messages) {
       const priority = this.#classifier().priorityOf?.(message);
       if (priority === 'urgent') urgent.push([message]);
@@ -166,7 +167,7 @@ export class SendQueue {
   }
 
   /** The fast path, for short messages on a connection that keeps up. */
-  #writeAllIfShort(messages: readonly Uint8Array[]): boolean {
+  #writeAllIfShort(messages: readonly Uint8Array[], signal: Uint8Array | undefined): boolean {
     const { window } = this;
     if (this.#mode !== 'windowed' || !this.isEmpty) return false;
     let bytes = 0;
@@ -177,7 +178,8 @@ export class SendQueue {
     if (bytes > window.free) return false;
     window.onWritten(bytes);
     const needsPing = window.unpinged >= window.pingInterval;
-    this.#writer.write(needsPing ? [...messages, this.#nextPing()] : messages);
+    const frames = signal === undefined ? messages : [signal, ...messages];
+    this.#writer.write(needsPing ? [...frames, this.#nextPing()] : frames);
     return true;
   }
 
@@ -230,7 +232,8 @@ export class SendQueue {
     if (this.#mode !== 'closed') this.#takeFrames(frames);
     this.#isWriting = false;
     if (frames.length === 0) return;
-    if (frames.every(({ length }) => length === 1)) this.#writer.write(frames.flat());
+    if (frames.every(({ length }) => length === 1))
+      this.#writer.write(frames.map(([whole]) => whole as Uint8Array));
     else this.#writer.writeInParts(frames.map(withShortFirstPart));
   }
 

@@ -89,6 +89,9 @@ export const INBOX_BYTES = new Limit(256 * 1024, {
 /** From this size on, a message takes noticeable time on a slow link. */
 export const BULK_BYTES = new Knob(4 * 1024, { name: 'bulkBytes', scope: 'server', small: [100] });
 
+/** From this size on, the peers keep track of data while it is in transit. */
+export const largeBytes = (): number => 4 * BULK_BYTES.value;
+
 export const OUTBOX_BYTES = new Limit(16 * 1024 * 1024, {
   name: 'outboxBytes',
   scope: 'replicaServer',

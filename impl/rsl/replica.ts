@@ -110,13 +110,17 @@ import { type ReplicaSummary, summarize } from './summary.ts';
 import { identityOf, priorityOf, seqnoOf } from './traffic.ts';
 import { Transfers } from './transfers.ts';
 
-/** A log of at most this size is quick to send and re-propose, even over a slow link. */
-const SHORT_LOG_BYTES = new Limit(32 * 1024, {
+/** A log of at most this size is quick to send and re-propose. */
+const SHORT_LOG_BYTES = new Limit(1024 * 1024, {
   name: 'shortLogBytes',
   scope: 'replica',
   small: [100, 1_000],
   goal: 'a log is truncated early because of its size',
 });
+
+/** The same over a slow link. A longer log is truncated after this time, or at once while data waits for a link. */
+const TINY_LOG_BYTES = 32 * 1024;
+const TRUNCATION_INTERVAL_MS = 1000;
 
 /** Callbacks for requests, replies, leadership and failed state transfers. */
 export type ReplicaObserver = ReceiveContext['observer'];
@@ -181,6 +185,8 @@ export class Replica implements DurableHost, ReplicaState {
   readonly journal: Journal | undefined;
   readonly #batchLinger = new BatchLinger();
   #recovery: Recovery | undefined;
+  /** The running time of the latest truncation. */
+  #truncatedAt = 0;
 
   /** Throws a RangeError if `me` is not a replica, or if compatible mode is combined with `storage` or `members`. */
   constructor(
@@ -429,7 +435,7 @@ export class Replica implements DurableHost, ReplicaState {
     if (mayLeadAnew(this)) return leadAnew;
     if (maySaveSnapshot(this)) return saveSnapshot;
     if (mayBeginCheckpoint(this)) return beginCheckpoint;
-    if (this.#shouldTruncate()) return this.journal === undefined ? truncate : beginTruncation;
+    if (this.#shouldTruncate()) return this.#truncate;
     if (mayResetEpoch(this)) return resetEpoch;
     if (mayForward(this)) return forwardPending;
     if (maySuspectEarly(this)) return suspectEarly;
@@ -456,9 +462,17 @@ export class Replica implements DurableHost, ReplicaState {
     if (voteBytes > MAX_LOG_BYTES.value / 2) return operations > 0;
     const { compatible } = this.constants.parameters;
     if (!compatible && this.executor.operationsComplete < quorumCheckpoint) return false;
-    const isEager = this.journal === undefined || SHORT_LOG_BYTES.isExceededBy(voteBytes);
+    const isDue =
+      this.transfers.isBlocking || this.links.now >= this.#truncatedAt + TRUNCATION_INTERVAL_MS;
+    const isLong = SHORT_LOG_BYTES.isExceededBy(voteBytes) || (isDue && voteBytes > TINY_LOG_BYTES);
+    const isEager = this.journal === undefined || isLong;
     return isEager ? operations > 0 : isSignificantProgress(operations, this);
   }
+
+  readonly #truncate = (r: Replica, io: Io): string => {
+    this.#truncatedAt = this.links.now;
+    return this.journal === undefined ? truncate(r) : beginTruncation(r, io);
+  };
 
   #epochTime(): number {
     return mustHoldBackRequests(this) ? Number.POSITIVE_INFINITY : epochDeadline(this);

@@ -59,7 +59,7 @@ const NOT_LOWERED = {
     sht/client/arrange:MAX_COMMANDS_PER_ROUND`,
   'only makes a counter wrap': 'storage/blockingCalls:MAX_ID',
   'needs a slow link': `
-    network/connection:MAX_SIGNAL_BACKLOG_BYTES network/sendWindow:MAX_WINDOW_BYTES
+    network/connectionFlow:MAX_SIGNAL_BACKLOG_BYTES network/sendWindow:MAX_WINDOW_BYTES
     network/socketWriter:MAX_SLICE_BYTES sht/moving:MAX_BYTES_IN_FLIGHT sht/host:LONG_ANSWER_BYTES`,
   'shortens a text or a sample': `
     resp/replies:MAX_ECHOED_BYTES rsl/client/memberLinks:MAX_SAMPLES storage/backup:MAX_ERROR_LENGTH`,
