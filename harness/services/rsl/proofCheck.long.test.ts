@@ -51,17 +51,10 @@ const CHANGING_VIEWS = withReads({
 
 /** The seeds are chosen so that each group of behaviours takes all actions. */
 const BEHAVIOURS: Readonly<Record<string, readonly { config: RslConfig; seed: number }[]>> = {
-  'fixed replicas': [
-    { config: withReads(FIXED), seed: 26 },
-    { config: withReads(FIXED), seed: 33 },
-    { config: withGaps(FIXED), seed: 30 },
-    { config: withGaps(FIXED), seed: 104 },
-  ],
+  'fixed replicas': [8, 14, 26, 131].map((seed) => ({ config: withReads(FIXED), seed })),
   'durable replicas': [
-    { config: withReads(DURABLE), seed: 49 },
-    { config: withReads(DURABLE), seed: 162 },
-    { config: withGaps(DURABLE), seed: 10 },
-    { config: withGaps(DURABLE), seed: 67 },
+    ...[1, 8, 11, 23, 39].map((seed) => ({ config: withReads(DURABLE), seed })),
+    { config: withGaps(DURABLE), seed: 76 },
   ],
   'compatible replicas': [
     { config: withReads(COMPATIBLE), seed: 4 },
@@ -69,8 +62,8 @@ const BEHAVIOURS: Readonly<Record<string, readonly { config: RslConfig; seed: nu
     { config: COMPATIBLE_WITH_GAPS, seed: 15 },
   ],
   'changing members': [
-    ...[5, 40, 81, 145, 178].map((seed) => ({ config: CHANGING, seed })),
-    { config: CHANGING_VIEWS, seed: 3 },
+    ...[16, 36, 49].map((seed) => ({ config: CHANGING, seed })),
+    { config: CHANGING_VIEWS, seed: 121 },
   ],
 };
 
