@@ -99,8 +99,8 @@ export class Inboxes implements FlowControl {
    */
   share: (packet: ReceivedPacket, onShared: () => void) => boolean = () => false;
   onLimit: ((text: string) => void) | undefined;
-  /** Returns true while the host should receive no more bulk data from clients. */
-  isCongested: () => boolean = () => false;
+  /** Returns true while the host should not receive a client's next frame, which has this size. */
+  isCongested: (nextBytes: number) => boolean = () => false;
   /** The clients that are held because of that, in the order of their next turns. */
   readonly #throttled = new Fifo<Sender>();
   readonly #limits: TransportLimits;
@@ -176,12 +176,19 @@ export class Inboxes implements FlowControl {
     if (sender.held < BULK_BYTES.value || sender.standing !== 'client') return false;
     if (sender.isAdmitted || sender.holds > 0 || sender.frames.length === 0) return false;
     const beginsTurn = this.#framesLeft === FRAMES_PER_TURN.value;
-    return THROTTLED.hitIf((beginsTurn && this.#throttled.length > 0) || this.isCongested());
+    return THROTTLED.hitIf(
+      (beginsTurn && this.#throttled.length > 0) || this.#isCongestedFor(sender),
+    );
+  }
+
+  #isCongestedFor({ frames }: Sender): boolean {
+    return this.isCongested(frames.first?.bytes.length ?? 0);
   }
 
   /** Gives the first throttled client its turn, unless the host is congested. Call it after each turn of the host. */
   admitThrottled(): void {
-    if (this.#throttled.length === 0 || this.isCongested()) return;
+    const { first } = this.#throttled;
+    if (first === undefined || this.#isCongestedFor(first)) return;
     for (let sender = this.#throttled.shift(); sender; sender = this.#throttled.shift()) {
       sender.isAdmitted = sender.frames.length > 0;
       this.#release(sender);

@@ -40,7 +40,7 @@ test.each([
 
 test("the README's refusal fits on a screen, shows the hidden vote, and ends with its clause", () => {
   const { status, stdout, lines, rows } = onTerminal(
-    'campaign rsl --wrong promises-and-tells-no-votes --seed 1 --jobs 1',
+    'campaign rsl --wrong promises-and-tells-no-votes --seed 10 --jobs 1',
   );
   expect(status).toBe(1);
   expect(rows).toBeLessThan(40);
