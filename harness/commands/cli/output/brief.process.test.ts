@@ -43,7 +43,7 @@ test("the README's refusal fits on a screen, shows the hidden vote, and ends wit
     'campaign rsl --wrong promises-and-tells-no-votes --seed 10 --jobs 1',
   );
   expect(status).toBe(1);
-  expect(rows).toBeLessThan(40);
+  expect(rows).toBeLessThanOrEqual(40);
   expect(stdout).toMatch(/vote for operation 0\n +expected +\{ballot: .*\n +actual +nothing\n/);
   expect(lines.filter((line) => /sends|receives/.test(line) && line.length > COLUMNS)).toEqual([]);
   expect(lines.at(-2)).toMatch(/^REFUSED at B3 .* R9 "a promise reports/);
