@@ -60,7 +60,7 @@ const setup = z.strictObject({
   /** The bandwidth of each server's link. */
   megabits: z.number().min(1),
   sendBufferMs: z.number().min(0),
-  /** If true, `SCALED_OPTIONS` replace the defaults. */
+  /** If true, `optionsOf` lowers some limits. */
   isScaled: z.boolean(),
 });
 
@@ -77,8 +77,15 @@ export type Episode = AvailabilityScenario['calls'][number];
 export type EpisodeKind = Episode['kind'];
 export type EpisodeOf<Kind extends EpisodeKind> = Extract<Episode, { kind: Kind }>;
 
-/** With these, a few megabytes need a snapshot and a light load fills the window, as larger ones do by default. */
-export const SCALED_OPTIONS = ['catchupbytes=1M', 'window=32'];
+/**
+ * If scaled, a few megabytes need a snapshot and a light load fills the window, as larger ones do by default. In a
+ * failover no majority has the state until a snapshot has arrived, so the window must last that long.
+ */
+export function optionsOf({ setup, calls }: AvailabilityScenario): readonly string[] {
+  if (!setup.isScaled) return [];
+  const hasFailover = calls.some(({ kind }) => kind === 'failover');
+  return ['catchupbytes=1M', ...(hasFailover ? [] : ['window=32'])];
+}
 
 /** A kind that is listed twice is twice as frequent. */
 export const EPISODES: Readonly<Record<Setup['service'], readonly EpisodeKind[]>> = {

@@ -12,7 +12,7 @@ import {
   serviceFile,
 } from '../../servers/deployments.ts';
 import { checkExitCode, httpGet } from '../../servers/scripts/script.ts';
-import { bytesPerMs, SCALED_OPTIONS, type Setup } from '../scenario.ts';
+import { type AvailabilityScenario, bytesPerMs, optionsOf, type Setup } from '../scenario.ts';
 import { commandFor } from './command.ts';
 
 const POLL_MS = 100;
@@ -41,11 +41,14 @@ export class Cluster {
   readonly file: string;
   readonly #shell: Shell;
   readonly #setup: Setup;
+  readonly #options: readonly string[];
   readonly #cli: string;
   /** The arguments of each member. */
   readonly #members = new Map<string, readonly string[]>();
 
-  constructor(shell: Shell, setup: Setup, cli: string) {
+  constructor(shell: Shell, scenario: AvailabilityScenario, cli: string) {
+    const { setup } = scenario;
+    this.#options = [...LOCAL_OPTIONS, ...optionsOf(scenario)];
     this.#shell = shell;
     this.#setup = setup;
     this.#cli = cli;
@@ -66,8 +69,7 @@ export class Cluster {
 
   /** Resolves when the server listens. */
   async start(name: string): Promise<void> {
-    const options = [...LOCAL_OPTIONS, ...(this.#setup.isScaled ? SCALED_OPTIONS : [])];
-    const args = [...(this.#members.get(name) ?? []), ...options];
+    const args = [...(this.#members.get(name) ?? []), ...this.#options];
     this.scaleBandwidth(1, [name]);
     this.#shell.start(name, commandFor(this.#cli, [this.served.server, ...args]));
     await this.#shell.waitForLine(name, /\[\[READY]]/);

@@ -34,7 +34,7 @@ type Runner = (context: EpisodeContext, episode: Episode) => Promise<void>;
 export async function main({ scenario, cli, client }: OperatorConfig, shell: Shell): Promise<void> {
   const { setup, calls: episodes } = scenario;
   const reporter = new Reporter(shell);
-  const cluster = new Cluster(shell, setup, cli);
+  const cluster = new Cluster(shell, scenario, cli);
   const clients = new Clients(shell, client);
   await reporter.task('start the servers', async () => {
     await Promise.all(cluster.members.map((name) => cluster.start(name)));
