@@ -8,6 +8,7 @@
 import { LivenessViolation } from '../../refinement/framework/violation.ts';
 import type { Packet } from '../../spec/framework/environment.ts';
 import type { SimulatedClient } from './clients/client.ts';
+import type { Waiver } from './waivers.ts';
 
 /** The conditions at the start of a liveness check. */
 export interface HealedConditions {
@@ -47,10 +48,12 @@ export interface LivenessCheck<Payload> {
   readonly failure?: string | undefined;
   /** Called for each packet that is sent over a working link. */
   observePacket?(packet: Packet<Payload>): void;
-  /** Called after each step of a host. */
-  observe(host: number, action: string): void;
+  /** Called after each step of a host, with the time that clients see. */
+  observe(host: number, action: string, now: number): void;
   /** Briefly describes each condition that is still unmet. Empty when the check has passed. */
   waitsFor(): readonly string[];
+  /** Returns what the check has not required in this behaviour. Called when it has passed. */
+  waived?(): readonly Waiver[];
   /** Returns the check to run after this one has passed and its client has left. */
   after?(healed: HealedConditions): LivenessCheck<Payload>;
 }

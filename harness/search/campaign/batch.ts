@@ -11,6 +11,7 @@ import {
   isTerminationClause,
   RERUN_STEP_TIMEOUT_MS,
 } from '../../simulation/supervision/stepTimeout.ts';
+import { formatWaiver } from '../../simulation/waivers.ts';
 import type { Behaviours } from './behaviour/behaviour.ts';
 import type { BehaviourOutcome } from './behaviour/behaviourRun.ts';
 import { determinismViolation, findNondeterminism } from './behaviour/determinism.ts';
@@ -264,7 +265,9 @@ function addOutcome(
 ): void {
   const { seen, promise, testimony } = outcome;
   addCounts(tally.checked, outcome.checked ?? {});
-  addWork(tally, outcome.work);
+  addOptional(tally, 'work', outcome.work);
+  for (const waiver of new Set(outcome.waived?.map(formatWaiver)))
+    addOptional(tally, 'waived', { [waiver]: 1 });
   if (outcome.exercised) tally.exercised = addExercised(tally.exercised ?? {}, outcome.exercised);
   if (outcome.aimed) tally.aimed = addAimCounts(tally.aimed ?? {}, outcome.aimed);
   tally.anyStateSteps += outcome.anyStateSteps;
@@ -288,17 +291,22 @@ function addOutcome(
   );
 }
 
-function addWork(tally: CampaignTally, work: BehaviourOutcome['work']): void {
-  if (work === undefined) return;
-  tally.work ??= {};
-  addCounts(tally.work, work);
+function addOptional(
+  tally: CampaignTally,
+  table: 'work' | 'waived',
+  counts: Readonly<Record<string, number>> | undefined,
+): void {
+  if (counts === undefined) return;
+  tally[table] ??= {};
+  addCounts(tally[table], counts);
 }
 
 export function addTally(into: CampaignTally, from: CampaignTally): void {
   for (const key of Object.keys(ZERO_COUNTS) as (keyof typeof ZERO_COUNTS)[])
     into[key] += from[key];
   addCounts(into.checked, from.checked);
-  addWork(into, from.work);
+  addOptional(into, 'work', from.work);
+  addOptional(into, 'waived', from.waived);
   if (from.exercised) into.exercised = addExercised(into.exercised ?? {}, from.exercised);
   if (from.aimed) into.aimed = addAimCounts(into.aimed ?? {}, from.aimed);
   addCoverage(into, from);

@@ -23,6 +23,7 @@ import {
   nonTerminationViolation,
   TimedAttempts,
 } from '../../../simulation/supervision/stepTimeout.ts';
+import type { Waiver } from '../../../simulation/waivers.ts';
 import type { SimWorld, StepReport } from '../../../simulation/world.ts';
 import type { SimPacket, WorldEvent } from '../../../simulation/worldEvent.ts';
 import type { AimCounts } from '../coverage/coverage.ts';
@@ -45,6 +46,8 @@ export interface BehaviourOutcome {
   readonly ruledOut?: readonly string[];
   /** Whether each coverage goal was met. */
   readonly sometimes: Readonly<Record<string, boolean>>;
+  /** The checks that were skipped. */
+  readonly waived?: readonly Waiver[] | undefined;
   /** The useful work that was done, if the system counts it. */
   readonly work?: Readonly<Record<string, number>> | undefined;
   /** The number of checks at each required boundary, or NaN if it has no checker. Absent if unknown. */
@@ -248,6 +251,7 @@ export class BehaviourRun<Payload, P extends SimPacket<Payload>> {
       anyStateSteps: this.#anyStateSteps,
       faults,
       sometimes: world.sometimes(),
+      waived: [...world.waived],
       work: world.usefulWork,
       checked: Object.fromEntries(
         world.boundaries.map((each) => [each, checked[each] ?? Number.NaN]),

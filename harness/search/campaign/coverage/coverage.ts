@@ -33,6 +33,8 @@ export interface CampaignTally extends Coverage {
   readonly checked: Record<string, number>;
   /** The useful work that was done, such as `executed requests`. Absent if the system does not count it. */
   work?: Record<string, number>;
+  /** In how many behaviours each check was waived. Absent if none was. */
+  waived?: Record<string, number>;
   /** Single steps from arbitrary states. */
   anyStateSteps: number;
   specSteps: number;

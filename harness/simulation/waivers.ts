@@ -1,0 +1,18 @@
+/**
+ * # Waivers
+ *
+ * Some guarantees do not hold in every behaviour. A check that is skipped for that reason names its waiver, and the
+ * report counts the behaviours that had each.
+ */
+
+export interface Waiver {
+  /** What is not checked, such as `linearizability`. */
+  readonly check: string;
+  /** In which behaviours, such as `a replica may forget a client`. */
+  readonly when: string;
+  /** Why the guarantee does not hold then, and what is checked instead. Whole sentences. */
+  readonly reason: string;
+}
+
+/** The name of a waiver in reports. */
+export const formatWaiver = ({ check, when }: Waiver): string => `${check}, if ${when}`;
