@@ -18,7 +18,7 @@ import { getRequest, setRequest } from '../../../impl/sht/client/messages.ts';
 import { type Host, ownsKey } from '../../../protocol/sht/host.ts';
 import type { EndPoint } from '../../../spec/framework/environment.ts';
 import type { Key } from '../../../spec/sht/service.ts';
-import type { SimulatedCaller } from '../../simulation/clients/caller.ts';
+import { callsOf, type SimulatedCaller } from '../../simulation/clients/caller.ts';
 import type { HealedConditions, LivenessCheck } from '../../simulation/liveness.ts';
 import { Random } from '../../simulation/random.ts';
 import type { ActionChoice } from '../../simulation/worldEvent.ts';
@@ -145,7 +145,7 @@ export class Availability {
       if (condition === 'silent') moves.push({ action: 'gets no more answers from', choice });
     }
     if (unavailableKey === undefined) return moves;
-    return [...moves, callOf(random.pick(OPERATIONS).encode(unavailableKey))];
+    return [...moves, callsOf([random.pick(OPERATIONS).encode(unavailableKey)])];
   }
 
   /** Expects that each caller gets the reply to one request, and repeats that for a number of rounds. */
@@ -154,7 +154,7 @@ export class Availability {
       const { name, encode } = random.pick(OPERATIONS);
       const key = random.pick(outage.keys);
       const request = encode(key);
-      outage.caller.follow([callOf(request)]);
+      outage.caller.follow([callsOf([request])]);
       const description = `${outage.caller.name}'s ${name} of key ${key} (${this.#describe(outage)})`;
       return { caller: outage.caller, request, description };
     });
@@ -163,7 +163,9 @@ export class Availability {
       bound: SERVED_WITHIN_MS,
       observe: () => {},
       waitsFor: () => {
-        const unserved = calls.filter(({ caller, request }) => !caller.hasReplyTo(request));
+        const unserved = calls.filter(
+          ({ caller, request }) => caller.outcomeOf(request) !== 'reply',
+        );
         if (unserved.length === 0 && rounds === 1) this.#served = outages;
         return unserved.map(({ description }) => description);
       },
@@ -178,8 +180,3 @@ export class Availability {
     return [`its owner ${this.#hosts[owner]} is reachable`, ...faults].join('; ');
   }
 }
-
-const callOf = (request: Uint8Array): ActionChoice => ({
-  action: 'calls',
-  choice: { request, timeout: Number.POSITIVE_INFINITY },
-});

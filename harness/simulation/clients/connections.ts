@@ -239,6 +239,10 @@ export class SimulatedConnections implements ClientNetwork {
     return this.#at(host).toClient;
   }
 
+  get hasMessagesInFlight(): boolean {
+    return this.#connections.some(({ toHost, toClient }) => toHost.length + toClient.length > 0);
+  }
+
   /** Removes the oldest message to a host, once the host has received it. */
   dequeueAtHost(host: number): void {
     this.#at(host).toHost.shift();

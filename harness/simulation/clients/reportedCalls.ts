@@ -57,6 +57,7 @@ export interface ExecutedRequest {
 export interface ReportedCall {
   replied(reply: Uint8Array): void;
   failed(error: RequestError): void;
+  violates(law: string): void;
 }
 
 export class ReportedCalls {
@@ -97,11 +98,15 @@ export class ReportedCalls {
     const count = this.#countOf(call);
     count.made++;
     let results = 0;
+    const violates = (law: string): void => {
+      this.#violation ??= { law, client, request: call.request };
+    };
     const isFirstResult = (): boolean => {
-      if (++results > 1) this.#violation ??= { law: ONE_RESULT, client, request: call.request };
+      if (++results > 1) violates(ONE_RESULT);
       return results === 1;
     };
     return {
+      violates,
       replied: (reply) => {
         if (!isFirstResult()) return;
         call.answer = { completed: this.tick(), reply: toBytes(reply) };
