@@ -87,7 +87,8 @@ export class Cluster<Impl extends Host, State, Message, Ghost, Spec>
     this.monitor = new Monitor(service.refinement);
     this.seen = this.monitor.seen;
     this.flows = this.names.map(() => new SimulatedFlow(service.stopEveryMs));
-    const durable = service.createDurable && new DurableHosts<Impl & DurableHost>(this.names, this);
+    const durable =
+      service.createDurable && new DurableHosts<Impl & DurableHost>(this.names, this, service);
     this.#durable = durable;
     this.machines = durable;
     this.#io.onReceive = () => durable?.markReceived();
@@ -208,8 +209,8 @@ export class Cluster<Impl extends Host, State, Message, Ghost, Spec>
     this.monitor.observeUnwritten(host, impl);
   }
 
-  observeSave(host: number): RecoveryCheck {
-    const check = this.monitor.observeSave(host);
+  observeSave(host: number, action?: string): RecoveryCheck {
+    const check = this.monitor.observeSave(host, action);
     return (recover) => {
       const recovered = this.#createDurable(host, new SimulatedFlow(), NO_STORAGE);
       recover(recovered);
@@ -242,6 +243,11 @@ export class Cluster<Impl extends Host, State, Message, Ghost, Spec>
     return (this.hosts[host] as Impl).nextDeadline();
   }
 
+  override backlogOf(host: number): readonly string[] {
+    const disk = this.machines?.isBusy(host) ? ['disk operation'] : [];
+    return [...(this.#service.backlogOf?.(this.hosts[host] as Impl) ?? []), ...disk];
+  }
+
   override heal(): void {
     this.listener?.event({ type: 'heal' });
     this.#isHealed = true;
@@ -251,6 +257,7 @@ export class Cluster<Impl extends Host, State, Message, Ghost, Spec>
   override checkAll(): void {
     for (const [host, impl] of this.hosts.entries()) this.monitor.checkHost(host, impl);
     super.checkAll();
+    this.#durable?.recoverCopies();
     this.#io.finishWriting(this.seen.steps);
     this.#recorder?.check();
   }

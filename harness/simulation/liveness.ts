@@ -22,6 +22,10 @@ export interface HealedConditions {
   readonly reaction: number;
   /** For checks that make random choices. */
   readonly seed?: number;
+  /** True if faults will resume. The checks may then end sooner, but must not differ: a replay does not set it. */
+  readonly isQuietPhase?: boolean;
+  /** Describes what an implementation host still holds or waits for. */
+  backlogOf?(host: number): readonly string[];
 }
 
 /** Faults that stay for the duration of a check. Hosts are named by their indices. */
@@ -62,6 +66,38 @@ export interface BoundedLiveness<Payload> {
   /** How many hosts may stay silent. */
   readonly silent: number;
   begin(healed: HealedConditions): LivenessCheck<Payload>;
+}
+
+/** Yields checks, and is resumed with the conditions after each. Returns the last conditions. */
+export type CheckSequence<Payload> = Generator<
+  LivenessCheck<Payload>,
+  HealedConditions,
+  HealedConditions
+>;
+
+const PASSED: LivenessCheck<never> = {
+  law: 'nothing more is required',
+  bound: 0,
+  observe: () => {},
+  waitsFor: () => [],
+};
+
+/** Returns a function that begins the checks of a sequence, each after the previous has passed. */
+export const inSequence =
+  <Payload>(sequence: (healed: HealedConditions) => CheckSequence<Payload>) =>
+  (start: HealedConditions): LivenessCheck<Payload> => {
+    const checks = sequence(start);
+    const next = (healed: HealedConditions): LivenessCheck<Payload> => {
+      const { done, value } = checks.next(healed);
+      return done ? PASSED : { ...value, after: next };
+    };
+    return next(start);
+  };
+
+/** A check and those after it, as a sequence. */
+export function* checksFrom<Payload>(check: LivenessCheck<Payload>): CheckSequence<Payload> {
+  const healed = yield check;
+  return check.after === undefined ? healed : yield* checksFrom(check.after(healed));
 }
 
 /**

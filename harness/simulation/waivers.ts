@@ -16,3 +16,15 @@ export interface Waiver {
 
 /** The name of a waiver in reports. */
 export const formatWaiver = ({ check, when }: Waiver): string => `${check}, if ${when}`;
+
+export const CUT_SHORT: Waiver = {
+  check: 'progress',
+  when: 'a guided search cuts the behaviour short',
+  reason: 'The time goes to other behaviours.',
+};
+
+export const LARGE_DISK: Waiver = {
+  check: 'some trial recoveries',
+  when: 'a disk is large',
+  reason: 'They would take most of the time. Those after snapshots and at the end remain.',
+};

@@ -114,7 +114,7 @@ interface RetryContext extends RoleContext {
  * True if the replica knows of an operation that it has not executed, or is waiting for promises. A removed replica
  * need not make progress.
  */
-function isWaiting(r: RetryContext): boolean {
+export function isWaiting(r: RetryContext): boolean {
   const { proposer, acceptor, learner, executor, membership, constants } = r;
   const { operationsComplete: next } = executor;
   if (membership.isRemoved(constants.index)) return false;

@@ -28,6 +28,8 @@ export const SAVES = 'saves';
 export interface MonitorStats extends SystemStats {
   /** Byte strings that were read as messages. */
   messages: number;
+  /** Recoveries that were checked without a restart. */
+  trialRecoveries?: number;
 }
 
 /** The complete host state is compared at least once in this many steps. */
@@ -125,12 +127,15 @@ export class Monitor<Impl, State, Message, Ghost, Spec> {
   }
 
   /**
-   * Called when a host saves a snapshot. Returns a function for checking later that a host recovered from that snapshot
-   * matches the protocol's restart step, applied to the current state (B5).
+   * Called when a host's disk or snapshot is copied. Returns a function for checking later that a host recovered from that
+   * copy matches the protocol's restart step, applied to the current state (B5).
    */
-  observeSave(host: number): (recovered: Impl) => void {
+  observeSave(host: number, action = SAVES): (recovered: Impl) => void {
     const { state } = this.#system.restartOf(host).step;
-    return (recovered) => this.#checkRecovered(this.#location(host, SAVES), recovered, state);
+    return (recovered) => {
+      this.seen.trialRecoveries = (this.seen.trialRecoveries ?? 0) + 1;
+      this.#checkRecovered(this.#location(host, action), recovered, state);
+    };
   }
 
   #checkRecovered(location: StepLocation, impl: Impl, state: State): void {

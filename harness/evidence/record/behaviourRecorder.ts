@@ -272,6 +272,12 @@ export class BehaviourRecorder<Payload, P extends SimPacket<Payload>>
     }
   }
 
+  /** Called after a quiet phase, with the time at which the simulator continues. */
+  onFaultsResumed(now: number): void {
+    this.#healedAt = (this.#time ?? 0) - now;
+    this.#builder.healed = undefined;
+  }
+
   /** Returns the record once the behaviour has ended, normally or with a violation. */
   finish(violation: BoundaryViolation | undefined): BehaviourRecord {
     const { system, level } = this.#world;

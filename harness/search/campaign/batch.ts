@@ -69,6 +69,7 @@ const ZERO_COUNTS = {
   anyStateSteps: 0,
   specSteps: 0,
   proofSteps: 0,
+  trialRecoveries: 0,
   messages: 0,
   packets: 0,
   repeated: 0,
@@ -272,6 +273,7 @@ function addOutcome(
   if (outcome.aimed) tally.aimed = addAimCounts(tally.aimed ?? {}, outcome.aimed);
   tally.anyStateSteps += outcome.anyStateSteps;
   tally.proofSteps += seen.proofSteps ?? 0;
+  tally.trialRecoveries += seen.trialRecoveries ?? 0;
   tally.requests += outcome.requests;
   for (const key of ['steps', 'specSteps', 'messages', 'packets'] as const) tally[key] += seen[key];
   if (promise !== undefined) tally[promise]++;

@@ -26,10 +26,12 @@ import { keyValue } from '../../../spec/apps/keyValue.ts';
 import { encodeRequest } from '../../../spec/apps/keyValueMessages.ts';
 import type { EndPoint, Packet } from '../../../spec/framework/environment.ts';
 import type { SimulatedClient } from '../../simulation/clients/client.ts';
-import type {
-  BoundedLiveness,
-  HealedConditions,
-  LivenessCheck,
+import {
+  type BoundedLiveness,
+  checksFrom,
+  type HealedConditions,
+  inSequence,
+  type LivenessCheck,
 } from '../../simulation/liveness.ts';
 import { Random } from '../../simulation/random.ts';
 import { formatReplicas } from './liveness.ts';
@@ -41,6 +43,7 @@ import {
   randomTopology,
   type Topology,
 } from './topologies.ts';
+import { RSL_WAIVERS } from './waivers.ts';
 
 export const AVAILABLE = 'a replica that reaches a majority has a request answered in seconds';
 export const STABLE = 'a leader that reaches a majority is not replaced';
@@ -192,7 +195,9 @@ class AvailabilityRun {
     yield this.#require(topology, PROPORTIONAL, traffic.bytes <= allowed, cost);
     const after = this.#state(topology.contact).election.view;
     const change = `view ${showBallot(view)} gave way to ${showBallot(after)}`;
-    yield this.#require(topology, STABLE, !isStable || isSame(view, after), change);
+    const isWaived = !isStable && isQuorumConnected(topology, view.proposer);
+    const waived = () => (isWaived ? [RSL_WAIVERS.unstableLeader] : []);
+    yield { ...this.#require(topology, STABLE, !isStable || isSame(view, after), change), waived };
   }
 
   /** A write that must be answered in time. The check lasts at least `minMs`. */
@@ -267,12 +272,10 @@ export function withAvailability(
   client: EndPoint,
   states: readonly Replica[],
 ): BoundedLiveness<Message> {
-  const chain = (checks: Iterator<Check>, healed: HealedConditions): Check => {
-    const { done, value } = checks.next();
-    return done ? liveness.begin(healed) : { ...value, after: (later) => chain(checks, later) };
-  };
-  return {
-    silent: liveness.silent,
-    begin: (healed) => chain(new AvailabilityRun(states, client, healed).checks(), healed),
-  };
+  const begin = inSequence<Message>(function* (start) {
+    let healed = start;
+    for (const check of new AvailabilityRun(states, client, start).checks()) healed = yield check;
+    return yield* checksFrom(liveness.begin(healed));
+  });
+  return { silent: liveness.silent, begin };
 }

@@ -10,6 +10,7 @@ import { Replica } from '../../../impl/rsl/replica.ts';
 import { isSupply } from '../../../impl/rsl/stateTransfer.ts';
 import type { Protocol } from '../../../protocol/framework/action.ts';
 import { truncateLog } from '../../../protocol/rsl/acceptor.ts';
+import { completeCheckpoint, completeTruncation } from '../../../protocol/rsl/backgroundWrites.ts';
 import {
   receiveDecisions,
   requestDecisions,
@@ -52,7 +53,6 @@ import { CATCH_UP_COST } from '../../../spec/rsl/parameters.ts';
 import { disabledKey } from '../../search/campaign/coverage/coverage.ts';
 import { watchGoals } from '../../search/campaign/coverage/goals.ts';
 import { LINK_FAULTS } from '../../simulation/faults/faults.ts';
-import type { BoundedLiveness } from '../../simulation/liveness.ts';
 import { HEX_STRANGERS, hexClientName, hexHostNames } from '../../simulation/names.ts';
 import { runningHosts } from '../../simulation/runningHosts.ts';
 import type { SimulatedSystem } from '../../simulation/service.ts';
@@ -60,6 +60,7 @@ import type { Level } from '../../simulation/simulatedLevel.ts';
 import { checkApplication } from '../apps/guidedTrials.ts';
 import { administratorsOf } from './administrator.ts';
 import { arbitraryReplicas } from './arbitraryReplicas.ts';
+import { backlogOf, withAudit } from './audit.ts';
 import { withAvailability } from './availability.ts';
 import { rslCallers } from './callers.ts';
 import { clausesFor, hasNoReads } from './clauses.ts';
@@ -71,6 +72,7 @@ import { leaderRules } from './leaderRules.ts';
 import { expectReply, IMPL_TIMING } from './liveness.ts';
 import { rslProofCheck } from './proofCheck.ts';
 import { clientsOf, oneRequestFillsBatch, WORKLOADS } from './requests.ts';
+import { RSL_WAIVERS } from './waivers.ts';
 import { countWork } from './work.ts';
 
 const RECEIVERS = Object.fromEntries(
@@ -110,9 +112,11 @@ const SERVICES: Readonly<Record<ApplicationName, ServiceClass>> = {
  * True if the reply cache holds all clients, so that no request is executed twice. Otherwise a request may take effect
  * again long after its reply, which is not linearizable.
  */
-export function executesOnce({ parameters, clients, founders }: RslConfig): boolean {
+export function executesOnce(config: RslConfig): boolean {
+  const { parameters, clients, founders, audit, quietPhases = 0 } = config;
+  const auditors = audit === undefined ? 0 : 1 + quietPhases;
   const others = HEX_STRANGERS.length + (founders === undefined ? 0 : ADMINISTRATORS.impl.length);
-  return !parameters.compatible && parameters.maxCachedReplies >= clients + others;
+  return !parameters.compatible && parameters.maxCachedReplies >= clients + others + auditors;
 }
 
 /** The proof that `ironfleet prove rsl` checks, if the configuration evaluates it. */
@@ -124,27 +128,33 @@ const proofFor = ({ proofSteps: steps }: RslConfig, setting: Setting) =>
     },
   };
 
-function expectProgress(
-  { application, availability }: RslConfig,
+type RslSystem = SimulatedSystem<Replica, ProtocolReplica, Message, RslGhost, State>;
+
+/** The checks that depend on the configuration. */
+function checksOf(
+  config: RslConfig,
   isImpl: boolean,
   clientName: (index: number) => EndPoint,
-  states: readonly ProtocolReplica[],
-): BoundedLiveness<Message> {
-  const liveness = expectReply(application, clientName(1), states, isImpl ? IMPL_TIMING : {});
-  return availability ? withAvailability(liveness, clientName(2), states) : liveness;
+): Pick<RslSystem, 'boundaries' | 'waived' | 'expect' | 'quietPhases'> {
+  const { application, availability, audit, quietPhases, parameters } = config;
+  const boundaries: readonly Boundary[] = executesOnce(config) ? ['B6', 'B7'] : ['B6'];
+  const waived = isImpl && !executesOnce(config) ? [RSL_WAIVERS.repeatedRequests] : [];
+  if (parameters.maxInteger < Number.MAX_SAFE_INTEGER)
+    return { boundaries, waived: [...waived, RSL_WAIVERS.boundedCounters] };
+  return {
+    boundaries: [...boundaries, 'liveness'],
+    waived: isImpl && parameters.compatible ? [...waived, RSL_WAIVERS.compatibleReplicas] : waived,
+    quietPhases,
+    expect: (states, _clock, monitor) => {
+      const reply = expectReply(application, clientName(1), states, isImpl ? IMPL_TIMING : {});
+      const progress = availability ? withAvailability(reply, clientName(2), states) : reply;
+      return audit && monitor ? withAudit(progress, { config, states, monitor }) : progress;
+    },
+  };
 }
 
-const boundariesOf = (config: RslConfig, checksLiveness: boolean): readonly Boundary[] => [
-  'B6',
-  ...(executesOnce(config) ? (['B7'] as const) : []),
-  ...(checksLiveness ? (['liveness'] as const) : []),
-];
-
 /** The two levels differ in the names of participants and in the timing of replicas. */
-function simulatedSystem(
-  config: RslConfig,
-  level: Level,
-): SimulatedSystem<Replica, ProtocolReplica, Message, RslGhost, State> {
+function simulatedSystem(config: RslConfig, level: Level): RslSystem {
   const { application: name, parameters, stateBytes = NO_BUDGET, clientLibrary, founders } = config;
   const isImpl = level === 'impl';
   const replicated = limitedTo(stateBytes, {
@@ -156,7 +166,6 @@ function simulatedSystem(
   const clientName = isImpl ? hexClientName : (index: number) => `client${index}`;
   const administrators = ADMINISTRATORS[level === 'protocol' ? level : 'impl'];
   const members = founders === undefined ? undefined : { founders, administrators };
-  const checksLiveness = parameters.maxInteger === Number.MAX_SAFE_INTEGER;
   const forgeryContext = isImpl
     ? { clients: [hexClientName(1), hexClientName(2), ...HEX_STRANGERS], inBytes: true }
     : {};
@@ -177,6 +186,9 @@ function simulatedSystem(
     createHost: createReplica,
     ...(parameters.durable && { createDurable: createReplica }),
     isWholeState: isSupply,
+    recoversAfter: [completeCheckpoint.name, completeTruncation.name, adoptState.name],
+    snapshotAfterBytes: config.snapshotAfterBytes,
+    backlogOf,
     stepRules: leaderRules,
     stopEveryMs: config.handOverEveryMs,
     arbitraryStates: (random) =>
@@ -198,15 +210,10 @@ function simulatedSystem(
     atLimits: { every: FORGED_EVERY, grammar: wireOf(application, false).grammar },
     watch: () => watchGoals({ ...goalsOf(config), ...(isImpl && implementationGoals(config)) }),
     countWork,
-    boundaries: boundariesOf(config, checksLiveness),
+    ...checksOf(config, isImpl, clientName),
     ...(executesOnce(config) && {
       historyRecorder: (reported) =>
         new RslHistoryRecorder(name, reported, members?.administrators),
-    }),
-    // The liveness theorem does not apply if counters can reach `maxInteger`.
-    ...(checksLiveness && {
-      expect: (states: readonly ProtocolReplica[]) =>
-        expectProgress(config, isImpl, clientName, states),
     }),
     never: [...impossible(config), ...(isImpl ? blockingWrites(config) : [])],
     clauses: clausesFor(config),

@@ -84,8 +84,10 @@ import type {
   LivenessCheck,
 } from '../../simulation/liveness.ts';
 import { Random } from '../../simulation/random.ts';
+import type { Waiver } from '../../simulation/waivers.ts';
 import type { ApplicationName } from './configuration.ts';
 import { clientProtocolFor, MAX_REQUEST_BYTES, WORKLOADS } from './requests.ts';
+import { RSL_WAIVERS } from './waivers.ts';
 
 /** The client's retry period (A), in milliseconds. */
 const CLIENT_PERIOD = 50;
@@ -186,7 +188,7 @@ export function expectReply(
 }
 
 /** Expects that, after the last reply, eventually no request is pending and all live replicas stay in one view. */
-function expectQuiescence(
+export function expectQuiescence(
   states: readonly Replica[],
   healed: HealedConditions,
   timing: ReplicaTiming,
@@ -197,6 +199,7 @@ function expectQuiescence(
     law: 'once nobody asks for more, nothing waits anywhere and views end no more, in time',
     bound: quiescenceBound(states, healed, timing),
     story: () => formatReplicas(states, healed),
+    waived: () => waiversOf(healed.live, states),
     observe: () => {},
     waitsFor: () => {
       const busy = live().filter(hasPendingRequests);
@@ -234,7 +237,7 @@ const hasPendingRequests = ({
 }: Replica): boolean => receivedEarlier.length + receivedThisEpoch.length > 0;
 
 /** The maximum time between the first reply and the last, in milliseconds: C in the header. */
-function catchUpBound(
+export function catchUpBound(
   replicas: number,
   timing: ReplicaTiming,
   parameters: Parameters,
@@ -414,6 +417,16 @@ export function requiredReplicas(
     }
     return members;
   };
+}
+
+/** Names why live members are not required to make progress, if any are not. */
+function waiversOf(live: readonly number[], states: readonly Replica[]): readonly Waiver[] {
+  if (hasFixedMembers(states)) return [];
+  const required = membersAmong(live, states);
+  if (required.length === 0) return [RSL_WAIVERS.noMajority];
+  const { voters = [], learners = [] } = decidingConfigurations(states)?.at(-1) ?? {};
+  const isStranded = (index: number): boolean => live.includes(index) && !required.includes(index);
+  return [...voters, ...learners].some(isStranded) ? [RSL_WAIVERS.strandedMember] : [];
 }
 
 /** The live members, or none if the live replicas lack a majority. */

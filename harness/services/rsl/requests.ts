@@ -11,13 +11,15 @@ import type { Bytes } from '../../../spec/framework/bytes.ts';
 import type { EndPoint } from '../../../spec/framework/environment.ts';
 import { RequestClient, type RequestFormat } from '../../simulation/clients/requestClient.ts';
 import type { Random } from '../../simulation/random.ts';
-import type { ApplicationName, RslConfig } from './configuration.ts';
+import type { ApplicationName, RequestMix, RslConfig } from './configuration.ts';
 
 interface ApplicationWorkload {
   readonly application: Application;
   /** Generates a request from a small set, so that requests often conflict. */
-  readonly request: (random: Random) => Bytes;
-  /** The length of the longest request, in bytes. */
+  readonly request: (random: Random, mix?: RequestMix) => Bytes;
+  /** Read-only requests that together show all keys. */
+  readonly reads: readonly Bytes[];
+  /** The length of the longest request without a mix, in bytes. */
   readonly longest: number;
   /** The range of reply lengths, in bytes. */
   readonly replies: { readonly shortest: number; readonly longest: number };
@@ -80,10 +82,34 @@ export const LIST = storeMessages.encodeRequest({
   keysOnly: false,
 });
 
-/** A get, a set or a delete, which both stores have. */
-function randomOperation(random: Random): Bytes {
-  const key = random.pick(KEYS);
+/** The share of values that a mix makes longer. */
+const LONG_VALUE_RATE = 0.15;
+
+export const randomKey = (random: Random, mix?: RequestMix): string =>
+  random.happens(mix?.hotKeyRate ?? 0) ? KEYS[0] : random.pick(KEYS);
+
+function randomValue(random: Random, mix?: RequestMix): string {
   const value = random.pick(VALUES);
+  if (!mix?.maxValueBytes || !random.happens(LONG_VALUE_RATE)) return value;
+  return value + '.'.repeat(random.below(mix.maxValueBytes + 1));
+}
+
+/** Returns a read as often as the mix demands one. */
+export function mixedRead(
+  name: ApplicationName,
+  random: Random,
+  mix?: RequestMix,
+): Bytes | undefined {
+  if (!random.happens(mix?.readRate ?? 0)) return undefined;
+  return random.happens(0.5)
+    ? random.pick(WORKLOADS[name].reads)
+    : encodeRequest({ type: 'get', key: randomKey(random, mix) });
+}
+
+/** A get, a set or a delete, which both stores have. */
+function randomOperation(random: Random, mix?: RequestMix): Bytes {
+  const key = randomKey(random, mix);
+  const value = randomValue(random, mix);
   switch (random.below(4)) {
     case 0:
       return encodeRequest({ type: 'get', key });
@@ -110,9 +136,9 @@ const USER: storeMessages.User = {
 const ADD_USER = storeMessages.encodeManagement({ type: 'addUser', user: USER });
 
 /** Simulated hosts run without a server, so clients also send the upgrade and the ticks. */
-function randomVersion2Request(random: Random): Bytes {
-  const key = random.pick(KEYS);
-  const value = random.pick(VALUES);
+function randomVersion2Request(random: Random, mix?: RequestMix): Bytes {
+  const key = randomKey(random, mix);
+  const value = randomValue(random, mix);
   const revision = random.below(3);
   const set = { type: 'set', key, value } as const;
   const operations = [set, { type: 'expire', key, ttl: 1 }] as const;
@@ -141,6 +167,7 @@ export const WORKLOADS: Readonly<Record<ApplicationName, ApplicationWorkload>> =
   counter: {
     application: counter,
     request: () => INCREMENT,
+    reads: [],
     longest: INCREMENT.length,
     replies: { shortest: 8, longest: 8 },
   },
@@ -149,25 +176,27 @@ export const WORKLOADS: Readonly<Record<ApplicationName, ApplicationWorkload>> =
     longest: SAMPLE_SET.length,
     replies: { shortest: 4, longest: 9 },
     request: randomOperation,
+    reads: KEYS.map((key) => encodeRequest({ type: 'get', key })),
   },
   store: {
     application: store,
     longest: transaction('x', 'y', '0', true).length,
     // The longest is a list of all keys with small values. Only a list of many changes exceeds it.
     replies: { shortest: 4, longest: 50 },
-    request: (random) => {
-      if (random.happens(0.5)) return randomVersion2Request(random);
+    reads: [LIST],
+    request: (random, mix) => {
+      if (random.happens(0.5)) return randomVersion2Request(random, mix);
       switch (random.below(5)) {
         case 0:
           return LIST;
         case 1:
         case 2: {
-          const key = random.pick(KEYS);
+          const key = randomKey(random, mix);
           const other = random.pick(KEYS);
           return transaction(key, other, random.pick(VALUES), random.happens(0.5));
         }
         default:
-          return randomOperation(random);
+          return randomOperation(random, mix);
       }
     },
   },
@@ -185,12 +214,16 @@ export const MAX_REQUEST_BYTES = Math.max(
 export const clientProtocolFor = (
   name: ApplicationName,
   reads = false,
+  mix?: RequestMix,
 ): RequestFormat<Message> => ({
   ask: (seqno, random) => {
+    const read = mixedRead(name, random, mix);
+    if (read !== undefined)
+      return { type: 'request', seqno, request: read, ...(reads && { isRead: true }) };
     const { application, request: generate } = WORKLOADS[name];
     const request = random.happens(MALFORMED_RATE)
       ? random.pick(MALFORMED_REQUESTS)
-      : generate(random);
+      : generate(random, mix);
     const isRead = application.reads?.(request) ? seqno % 2 === 0 : seqno % 16 === 0;
     return { type: 'request', seqno, request, ...(reads && isRead && { isRead }) };
   },
@@ -209,12 +242,12 @@ const LOCKSTEP_PERIODS = [20, 60, 150] as const;
  * of load with idle periods between them.
  */
 export function clientsOf(
-  { application, parameters, clients, steadyClients }: RslConfig,
+  { application, parameters, clients, steadyClients, mix }: RslConfig,
   nameOf: (index: number) => EndPoint,
   replicas: readonly EndPoint[],
   random: Random,
 ): readonly RequestClient<Message>[] {
-  const clientProtocol = clientProtocolFor(application, !parameters.compatible);
+  const clientProtocol = clientProtocolFor(application, !parameters.compatible, mix);
   const known = pickKnownReplicas(replicas, random);
   const period = random.happens(LOCKSTEP_RATE) ? random.pick(LOCKSTEP_PERIODS) : 1;
   return Array.from(

@@ -5,6 +5,10 @@
  * packet whose record survived was received, and a step whose record survived was taken. The pre-crash host catches up
  * on these under the monitor, but its packets are discarded. The recovered host must then match the result of the
  * protocol's restart step (B5).
+ *
+ * A disk may be wrong only briefly, until the next snapshot, and a crash seldom hits that time. So *trial recoveries* read
+ * a copy of it while the host keeps running, and make the same comparison: when a snapshot starts and when it is complete,
+ * after the actions that the service names, at random steps, and at the end of each phase.
  */
 import type { DurableHost, Storage } from '../../../impl/framework/durable.ts';
 import type { ReceivedPacket } from '../../../impl/framework/io.ts';
@@ -12,6 +16,8 @@ import { RESTART } from '../../../refinement/framework/systemRefinement.ts';
 import { RecoveryViolation } from '../../../refinement/framework/violation.ts';
 import type { EndPoint } from '../../../spec/framework/environment.ts';
 import type { Violation } from '../../../spec/framework/verdict.ts';
+import { Random } from '../random.ts';
+import { LARGE_DISK, type Waiver } from '../waivers.ts';
 import type { Machines } from '../world.ts';
 import type { FramedPacket, WorldEvent } from '../worldEvent.ts';
 import type { RecoveryCheck, StepWrites } from './hostStorage.ts';
@@ -38,19 +44,32 @@ export interface DurableHostMonitor<Impl> {
   /** Checks that a step whose record could not be written has changed nothing. */
   observeUnwritten(host: number, impl: Impl): void;
   /**
-   * Called when a host starts a snapshot of its state after the latest step. Returns a check to apply to the records
-   * that the snapshot replaces, and to its chunks once they are on disk.
+   * Returns a check of a recovery against the host's state after the latest step. A violation names `action`, by default
+   * the start of a snapshot.
    */
-  observeSave(host: number): RecoveryCheck;
+  observeSave(host: number, action?: string): RecoveryCheck;
   /** Checks a recovered host. */
   observeRestart(host: number, impl: Impl, recovery: RecoveryReport): void;
   readonly seen: { readonly steps: number };
+  readonly lastAction?: string;
+  readonly waived?: Set<Waiver>;
   readonly listener: { event(event: WorldEvent<never>): void } | undefined;
 }
+
+/** See `SimulatedService`. */
+interface DiskOptions {
+  readonly recoversAfter?: readonly string[];
+  readonly snapshotAfterBytes?: number | undefined;
+}
+
+/** The probability of a trial recovery after any step. */
+const TRIAL_RATE = 0.01;
 
 const MAX_SHOWN_CRASHES = 3;
 
 const REPLAYED_LOG = 'replaying its log, before the new snapshot replaces that';
+
+const NEW_SNAPSHOT = 'a snapshot has replaced its log';
 
 export class DurableHosts<Impl extends DurableHost> implements Machines {
   readonly goals: MachineGoals = emptyMachineGoals();
@@ -72,15 +91,31 @@ export class DurableHosts<Impl extends DurableHost> implements Machines {
   readonly #clocks: number[];
   /** Describes each host's crashes so far. */
   readonly #crashes: readonly string[][];
+  readonly #recoversAfter: readonly string[];
+  /** The hosts whose trial recovery waits until their machine is quiet, each with what has made it due. */
+  readonly #dueTrials = new Map<number, string>();
+  /** Independent of the plan, so that a replay makes the same trials. */
+  readonly #random = new Random(0);
 
-  constructor(names: readonly EndPoint[], monitor: DurableHostMonitor<Impl>) {
+  constructor(
+    names: readonly EndPoint[],
+    monitor: DurableHostMonitor<Impl>,
+    { recoversAfter = [], snapshotAfterBytes }: DiskOptions = {},
+  ) {
+    this.#recoversAfter = recoversAfter;
     this.#names = names;
     this.#monitor = monitor;
     this.#clocks = names.map(() => 0);
     this.#crashes = names.map(() => []);
     this.#machines = names.map((name, host) => {
       const create = (storage: Storage) => monitor.create(host, storage);
-      return new SimulatedMachine(name, create, () => this.#checkUnsent(host), this.goals);
+      return new SimulatedMachine(
+        name,
+        create,
+        () => this.#checkUnsent(host),
+        this.goals,
+        snapshotAfterBytes,
+      );
     });
     for (const [host, machine] of this.#machines.entries()) {
       for (const other of this.#machines.slice(host + 1)) machine.exchangeHellos(other);
@@ -113,6 +148,7 @@ export class DurableHosts<Impl extends DurableHost> implements Machines {
     const received = machine.next();
     const takesStep = arrived === undefined || received !== undefined;
     const sent = takesStep ? this.#takeStep(host, machine, received) : undefined;
+    if (sent !== undefined) this.#recoverCopyIfDue(host, machine);
     if (machine.host.nextDeadline() > clock) machine.endTurn();
     this.#recoverIfStopped(host, machine);
     return sent;
@@ -171,6 +207,7 @@ export class DurableHosts<Impl extends DurableHost> implements Machines {
     if (saved !== undefined) {
       const restore = () => saved.check?.((fresh) => fresh.restore(saved.pieces));
       this.#tryRecovery(host, restore, 'the snapshot that it has just saved');
+      this.#dueTrials.set(host, NEW_SNAPSHOT);
     }
     if (machine.pendingSnapshot !== undefined && !machine.isBusy && machine.stopped === undefined)
       throw this.#violation(host, 'saves', { failed: 'a snapshot that has begun is completed' });
@@ -184,6 +221,34 @@ export class DurableHosts<Impl extends DurableHost> implements Machines {
   heal(): void {
     this.#isHealed = true;
     for (const machine of this.#machines) machine.heal();
+  }
+
+  /** Makes a trial recovery of each host whose machine is quiet. */
+  recoverCopies(): void {
+    for (const [host, machine] of this.#machines.entries())
+      if (machine.isQuiet && machine.hasWritten) this.#recoverCopy(host, 'its last step');
+  }
+
+  #recoverCopyIfDue(host: number, machine: SimulatedMachine<Impl>): void {
+    const { lastAction = '' } = this.#monitor;
+    const isChosen = this.#recoversAfter.includes(lastAction) || this.#random.happens(TRIAL_RATE);
+    const cause = this.#dueTrials.get(host) ?? (isChosen ? lastAction : undefined);
+    if (cause === undefined) return;
+    this.#dueTrials.set(host, cause);
+    if (!machine.isQuiet) return;
+    this.#dueTrials.delete(host);
+    if (cause === NEW_SNAPSHOT || this.#isSmall(machine)) this.#recoverCopy(host, cause);
+  }
+
+  #recoverCopy(host: number, cause: string): void {
+    const check = this.#monitor.observeSave(host, RESTART);
+    const recover = () => check((fresh) => this.#at(host).readInto(fresh));
+    this.#tryRecovery(host, recover, `a copy of its disk, as if the power went after ${cause}`);
+  }
+
+  #isSmall({ isSmall }: SimulatedMachine<Impl>): boolean {
+    if (!isSmall) this.#monitor.waived?.add(LARGE_DISK);
+    return isSmall;
   }
 
   #at(host: number): SimulatedMachine<Impl> {
@@ -217,7 +282,7 @@ export class DurableHosts<Impl extends DurableHost> implements Machines {
     if (snapshot === undefined || snapshot.check !== undefined) return;
     const check = this.#monitor.observeSave(host);
     snapshot.check = check;
-    if (machine.stopped === undefined && machine.isSmall)
+    if (machine.stopped === undefined && this.#isSmall(machine))
       this.#tryRecovery(host, () => check((fresh) => machine.readInto(fresh)), REPLAYED_LOG);
   }
 

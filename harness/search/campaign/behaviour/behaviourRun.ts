@@ -153,6 +153,7 @@ export class BehaviourRun<Payload, P extends SimPacket<Payload>> {
     const hasStalled = coverage && ((steps: number) => coverage.hasStalled(steps));
     const simulation = new Simulation(this.#world, plan, signal, hasStalled);
     simulation.onHeal = (fairness) => this.#recordHeal(fairness);
+    simulation.onResume = (now) => this.#recorder?.onFaultsResumed(now);
     const refusal = this.#catchViolation(() => {
       this.#warmUp(plan);
       this.#hasStarted = true;

@@ -40,6 +40,8 @@ export interface CampaignTally extends Coverage {
   specSteps: number;
   /** Steps in which the conditions of the system's proof were evaluated. */
   proofSteps: number;
+  /** Recoveries from a copy of a disk, without a restart. */
+  trialRecoveries: number;
   messages: number;
   packets: number;
   /** Behaviours that were run twice to check determinism. */

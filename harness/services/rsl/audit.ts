@@ -1,0 +1,229 @@
+/**
+ * # The audit of running replicas
+ *
+ * A write repairs much: it reveals a gap, restarts timers and clears caches. So the audit makes none. It requires that:
+ *
+ * 1. every pending request ends, and the replicas agree on a view;
+ * 2. every member executes all that was decided. The invariants then require equal states;
+ * 3. the leader answers a read of each key. B4 and B7 require that the replies are current;
+ * 4. queues, timers and traffic return to idle, and every voter is ready.
+ *
+ * Only a leader reads its own state. So in behaviours with quiet phases, each replica gets to lead and is read from.
+ */
+import { plural } from '../../../impl/commandLine/counts.ts';
+import { IDLE_HEARTBEAT_PERIODS } from '../../../impl/rsl/links.ts';
+import type { Replica as RunningReplica } from '../../../impl/rsl/replica.ts';
+import { isWaiting } from '../../../impl/rsl/retry.ts';
+import { IDLE } from '../../../protocol/framework/action.ts';
+import { isSame } from '../../../protocol/rsl/ballot.ts';
+import type { Message } from '../../../protocol/rsl/messages.ts';
+import type { Replica } from '../../../protocol/rsl/replica.ts';
+import type { RslGhost } from '../../../refinement/rsl/ghost.ts';
+import type { EndPoint } from '../../../spec/framework/environment.ts';
+import { PersistentClient } from '../../simulation/clients/requestClient.ts';
+import { expectIdle } from '../../simulation/idle.ts';
+import {
+  type BoundedLiveness,
+  type CheckSequence,
+  checksFrom,
+  type HealedConditions,
+  inSequence,
+  type LivenessCheck,
+} from '../../simulation/liveness.ts';
+import type { RslConfig } from './configuration.ts';
+import {
+  catchUpBound,
+  expectQuiescence,
+  formatReplicas,
+  hasFixedMembers,
+  IMPL_TIMING,
+  replyBound,
+  requiredReplicas,
+} from './liveness.ts';
+import { clientProtocolFor, WORKLOADS } from './requests.ts';
+
+export const CATCHES_UP = 'without further writes, every member catches up in time';
+const ELECTS = 'without further writes, a leader is elected in time';
+const READS = 'without further writes, the leader answers reads in time';
+
+/** Longer than a read takes, so that it is sent once. */
+const READ_RETRY_MS = 1_000;
+
+const IDLE_ACTIONS = [IDLE, 'sendHeartbeat', 'onHeartbeat', 'startEpoch', 'ignore'];
+/** A timer may wake an idle replica this often for each heartbeat or epoch. */
+const STEPS_PER_TIMER = 3;
+
+type Check = LivenessCheck<Message>;
+
+/** `states` and `monitor` are always current. */
+export interface AuditedService {
+  readonly config: RslConfig;
+  readonly states: readonly Replica[];
+  readonly monitor: { readonly ghost: RslGhost };
+}
+
+/** Adds the audit to a liveness property whose client writes. A quiet phase has only the audit. */
+export const withAudit = (
+  { silent, begin }: BoundedLiveness<Message>,
+  service: AuditedService,
+): BoundedLiveness<Message> => ({
+  silent,
+  begin: inSequence(function* (healed) {
+    const audit = new Audit(service, healed);
+    if (service.config.audit === 'afterWrite')
+      return yield* audit.checks(yield* checksFrom(begin(healed)));
+    const later = yield* audit.checks(healed);
+    return healed.isQuietPhase ? later : yield* checksFrom(begin(later));
+  }),
+});
+
+class Audit {
+  readonly #service: AuditedService;
+  /** Each audit has a client of its own, so its sequence numbers do not depend on earlier audits. */
+  readonly #client: EndPoint;
+  readonly #members: () => readonly number[];
+  #seqno = 0;
+
+  constructor(service: AuditedService, { live, seed = 0 }: HealedConditions) {
+    this.#service = service;
+    this.#client = (seed >>> 0).toString(16).padStart(8, '0');
+    this.#members = requiredReplicas(live, service.states);
+  }
+
+  *checks(start: HealedConditions): CheckSequence<Message> {
+    const { states, config } = this.#service;
+    let healed = yield expectQuiescence(states, start, IMPL_TIMING);
+    healed = yield this.#expectCaughtUp(healed);
+    healed = yield this.#expectLeader(healed);
+    healed = yield* this.#readAtLeader(healed);
+    const hasSpare = hasFixedMembers(states) && start.live.length > this.#state(0).constants.quorum;
+    const terms = config.quietPhases !== undefined && hasSpare ? start.live.length : 1;
+    for (let term = 1; term < terms; term++) {
+      healed = yield this.#expectLeader(healed, this.#leader());
+      healed = yield this.#expectLeader(healed);
+      healed = yield* this.#readAtLeader(healed);
+    }
+    return yield this.#expectIdle(healed);
+  }
+
+  #expectCaughtUp(healed: HealedConditions): Check {
+    const target = this.#service.monitor.ghost.history.length;
+    const progress = (index: number): number => this.#state(index).executor.operationsComplete;
+    return this.#check(CATCHES_UP, healed, () =>
+      this.#members()
+        .filter((index) => progress(index) < target)
+        .map((index) => `${this.#name(index)}, at operation ${progress(index)} of ${target}`),
+    );
+  }
+
+  /** All members must follow one leader, except for `cutOff`, which reaches no other. */
+  #expectLeader(healed: HealedConditions, cutOff?: number): Check {
+    const isElected = (): boolean =>
+      this.#members().length === 0 || this.#leader(cutOff) !== undefined;
+    return {
+      ...this.#check(ELECTS, healed, () => (isElected() ? [] : ['the election'])),
+      faults: { isCut: (from, to) => from !== to && (from === cutOff || to === cutOff) },
+    };
+  }
+
+  #leader(cutOff?: number): number | undefined {
+    const members = this.#members().filter((index) => index !== cutOff);
+    return members.find((index) => {
+      const { phase, maxBallotSent1a } = this.#state(index).proposer;
+      return (
+        phase === 2
+        && members.every((each) => isSame(this.#state(each).election.view, maxBallotSent1a))
+      );
+    });
+  }
+
+  *#readAtLeader(start: HealedConditions): CheckSequence<Message> {
+    const { application } = this.#service.config;
+    const leader = this.#leader();
+    let healed = start;
+    if (leader === undefined) return healed;
+    for (const request of WORKLOADS[application].reads) {
+      const seqno = ++this.#seqno;
+      const msg: Message = { type: 'request', seqno, request, isRead: true };
+      const client = new PersistentClient(
+        { client: this.#client, seqno, msg },
+        [this.#name(leader)],
+        clientProtocolFor(application),
+        READ_RETRY_MS,
+      );
+      const isPending = (): boolean =>
+        client.answeredBy.size === 0 && this.#members().includes(leader);
+      const waitsFor = () => (isPending() ? [`the reply of ${this.#name(leader)}`] : []);
+      healed = yield { ...this.#check(READS, healed, waitsFor), client };
+    }
+    return healed;
+  }
+
+  #expectIdle(healed: HealedConditions): Check {
+    const { states } = this.#service;
+    const { heartbeatPeriod, baselineViewTimeout } = this.#state(0).constants.parameters;
+    const windowMs = IDLE_HEARTBEAT_PERIODS * heartbeatPeriod + healed.latency;
+    const timers = (periodMs: number): number =>
+      STEPS_PER_TIMER * (1 + Math.ceil(windowMs / periodMs));
+    const members = this.#members();
+    return expectIdle({
+      hosts: new Map(members.map((index) => [index, this.#name(index)])),
+      bound: this.#bound(healed),
+      windowMs,
+      actions: IDLE_ACTIONS,
+      maxSteps: states.length * timers(heartbeatPeriod) + timers(baselineViewTimeout),
+      backlog: () =>
+        this.#members().flatMap((index) =>
+          (healed.backlogOf?.(index) ?? []).map((item) => `${this.#name(index)}'s ${item}`),
+        ),
+      story: () => formatReplicas(states, healed),
+    });
+  }
+
+  #check(law: string, healed: HealedConditions, waitsFor: Check['waitsFor']): Check {
+    const story = () => formatReplicas(this.#service.states, healed);
+    return { law, bound: this.#bound(healed), observe: () => {}, waitsFor, story };
+  }
+
+  /** The time for an election, and for catching up. */
+  #bound(healed: HealedConditions): number {
+    const { states, config } = this.#service;
+    return (
+      replyBound(states, healed, IMPL_TIMING, 0, READ_RETRY_MS)
+      + catchUpBound(states.length, IMPL_TIMING, config.parameters, healed)
+    );
+  }
+
+  #state(index: number): Replica {
+    return this.#service.states[index] as Replica;
+  }
+
+  #name(index: number): EndPoint {
+    return this.#state(index).constants.me;
+  }
+}
+
+/** Describes what a running replica still holds or waits for. */
+export function backlogOf(r: RunningReplica): readonly string[] {
+  const { proposer, executor, backPressure, membership, constants } = r;
+  const { operationsComplete, checkpoint = operationsComplete } = executor;
+  const counts = {
+    'queued request': proposer.requestQueue.length,
+    'undecided proposal': proposer.proposed.size,
+    'unfinished vote count': r.learner.tallies.size,
+    'fetched decision': r.catchUp.fetched.length,
+    'forwarded request': r.forwarded.size,
+    'held client': backPressure.held,
+    'pending byte': backPressure.total,
+    'unsaved operation': operationsComplete - checkpoint,
+  };
+  const isVoter =
+    membership.configurationAt(operationsComplete)?.voters.includes(constants.index) ?? true;
+  const notReady = isVoter ? r.notReadyReason?.() : undefined;
+  return [
+    ...Object.entries(counts).flatMap(([noun, count]) => (count === 0 ? [] : plural(count, noun))),
+    ...(isWaiting(r) ? ['retry timer'] : []),
+    ...(r.retry.isSnapshotPending ? ['wait for a snapshot'] : []),
+    ...(notReady === undefined ? [] : [`state "${notReady}"`]),
+  ];
+}

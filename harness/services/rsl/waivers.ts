@@ -1,0 +1,37 @@
+/** # The checks that behaviours of the replicated service may skip */
+import type { Waiver } from '../../simulation/waivers.ts';
+
+export const RSL_WAIVERS = {
+  repeatedRequests: {
+    check: 'linearizability',
+    when: 'replicas may forget a client',
+    reason:
+      'With `compatible=true` or too few `cachedreplies`, a request may take effect twice. B4 still checks each reply.',
+  },
+  boundedCounters: {
+    check: 'progress',
+    when: 'ballots and operations are bounded',
+    reason: 'Replicas stop at the bound, which only tests lower.',
+  },
+  compatibleReplicas: {
+    check: 'the audit',
+    when: 'replicas are compatible',
+    reason:
+      'The original resends nothing, so a replica may stay behind. One must still answer a request.',
+  },
+  noMajority: {
+    check: 'progress',
+    when: 'new members lack a live majority',
+    reason: 'A change may take effect after the silent replicas were chosen.',
+  },
+  strandedMember: {
+    check: 'the progress of one member',
+    when: 'all members that it knows are silent',
+    reason: 'It cannot learn of the others.',
+  },
+  unstableLeader: {
+    check: 'that a leader stays',
+    when: 'a disk is slow or an election may be pending',
+    reason: 'Replacing the leader is then allowed. Requests must still be answered in time.',
+  },
+} as const satisfies Readonly<Record<string, Waiver>>;
