@@ -94,10 +94,13 @@ export const inSequence =
     return next(start);
   };
 
-/** A check and those after it, as a sequence. */
-export function* checksFrom<Payload>(check: LivenessCheck<Payload>): CheckSequence<Payload> {
+/** A check and those after it, as a sequence. `adapt` changes the conditions that they see. */
+export function* checksFrom<Payload>(
+  check: LivenessCheck<Payload>,
+  adapt = (healed: HealedConditions) => healed,
+): CheckSequence<Payload> {
   const healed = yield check;
-  return check.after === undefined ? healed : yield* checksFrom(check.after(healed));
+  return check.after === undefined ? healed : yield* checksFrom(check.after(adapt(healed)), adapt);
 }
 
 /**

@@ -62,7 +62,7 @@ export interface AuditedService {
   readonly monitor: { readonly ghost: RslGhost };
 }
 
-/** Adds the audit to a liveness property whose client writes. A quiet phase has only the audit. */
+/** Adds the audit to a liveness property whose client writes. Quiet phases, and client libraries, need only the audit. */
 export const withAudit = (
   { silent, begin }: BoundedLiveness<Message>,
   service: AuditedService,
@@ -70,10 +70,10 @@ export const withAudit = (
   silent,
   begin: inSequence(function* (healed) {
     const audit = new Audit(service, healed);
+    if (healed.isQuietPhase || service.config.clientLibrary) return yield* audit.checks(healed);
     if (service.config.audit === 'afterWrite')
       return yield* audit.checks(yield* checksFrom(begin(healed)));
-    const later = yield* audit.checks(healed);
-    return healed.isQuietPhase ? later : yield* checksFrom(begin(later));
+    return yield* checksFrom(begin(yield* audit.checks(healed)));
   }),
 });
 

@@ -29,6 +29,11 @@ export const RSL_WAIVERS = {
     when: 'all members that it knows are silent',
     reason: 'It cannot learn of the others.',
   },
+  silentReplica: {
+    check: 'that client libraries become idle',
+    when: 'a replica stays silent',
+    reason: 'Messages to it stay in flight.',
+  },
   unstableLeader: {
     check: 'that a leader stays',
     when: 'a disk is slow or an election may be pending',

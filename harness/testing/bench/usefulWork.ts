@@ -2,61 +2,28 @@
 import { join } from 'node:path';
 import { pathToFileURL } from 'node:url';
 import fc from 'fast-check';
-import type { BehaviourOutcome } from '../../search/campaign/behaviour/behaviourRun.ts';
 import { addCounts } from '../../search/campaign/coverage/coverage.ts';
 import type { AnyCampaignService, TestCase } from '../../search/campaign/services.ts';
-import * as rsl from '../../services/rsl/work.ts';
-import * as sht from '../../services/sht/work.ts';
-import type { GoalWatcher, WorkCounter } from '../../simulation/service.ts';
 import { type Benchmark, beside, type Row } from './benchmark.ts';
 import { buildCommit, CURRENT_BUILD } from './earlierBuild.ts';
 import { processorTime } from './processors.ts';
 import { summariseField } from './stats.ts';
 
-const BASELINE_COMMIT = '80f03b5b';
+const BASELINE_COMMIT = '0fcf900f';
 const BEHAVIOURS = 100;
 const QUICK_BEHAVIOURS = 2;
 
-type AnyCounter = WorkCounter<unknown, unknown, unknown>;
 type Counts = Record<string, number>;
 
-const COUNTERS: Readonly<Record<string, () => AnyCounter>> = {
-  rsl: rsl.countWork,
-  sht: sht.countWork,
-};
-
-/** Loads a system's default campaign from a build. The baseline counts no work, so its goal watcher does that. */
-async function loadCampaign(build: string, system: string, countWork: () => AnyCounter) {
+/** Loads a system's default campaign from a build. */
+async function loadCampaign(build: string, system: string) {
   const load = (path: string) => import(pathToFileURL(join(build, 'harness', path)).href);
   const { loadSystem } = await load('registry/load.js');
   const { campaignAt } = await load('system/system.js');
-  const { behavioursOf } = await load('search/campaign/behaviour/behaviour.js');
-  const { [`${system}Hosts`]: hostsOf } = await load(`services/${system}/hosts.js`);
   const campaign: AnyCampaignService = campaignAt(await loadSystem(system), 'impl');
-  const runBaseline = ({ config, plan }: TestCase<unknown>): BehaviourOutcome => {
-    const hosts = hostsOf(config);
-    const counter = countWork();
-    const watch = (): GoalWatcher<unknown, unknown, unknown> => {
-      const watcher = hosts.watch();
-      return {
-        ...watcher,
-        step: (step, ghost) => {
-          watcher.step(step, ghost);
-          counter.step(step, ghost);
-        },
-      };
-    };
-    return { ...behavioursOf({ ...hosts, watch }).run(plan), work: counter.counts };
-  };
-  const run = (testCase: TestCase<unknown>): Counts => {
+  const run = ({ config, plan }: TestCase<unknown>): Counts => {
     const startedAt = processorTime();
-    const {
-      seen,
-      work,
-      refusal: violation,
-    } = build === CURRENT_BUILD
-      ? campaign.behaviours(testCase.config).run(testCase.plan)
-      : runBaseline(testCase);
+    const { seen, work, refusal: violation } = campaign.behaviours(config).run(plan);
     if (violation !== undefined && build === CURRENT_BUILD) throw violation;
     return { ...work, steps: seen.steps, behaviours: 1, seconds: processorTime() - startedAt };
   };
@@ -87,15 +54,13 @@ export const USEFUL_WORK: Benchmark = {
   method: `
     Steps also count heartbeats and ignored packets, so this benchmark counts [useful
     work](../check/campaigns.md#read-the-speed) in default campaigns. The baseline is built from commit
-    ${BASELINE_COMMIT} of this repository. It has no long-lived hosts, idle limit or small limits, and does not
-    check availability. Each repetition runs ${BEHAVIOURS} behaviours with another seed, after a warm-up of half as many.`,
+    ${BASELINE_COMMIT} of this repository. It has no audits, quiet phases or lone hosts.
+    Each repetition runs ${BEHAVIOURS} behaviours with another seed, after a warm-up of half as many.`,
   async measure({ quick, runs, numbers: [behaviours = quick ? QUICK_BEHAVIOURS : BEHAVIOURS] }) {
     const builds = [CURRENT_BUILD, buildCommit(BASELINE_COMMIT)];
     const rows: Row[] = [];
-    for (const [system, countWork] of Object.entries(COUNTERS)) {
-      const campaigns = await Promise.all(
-        builds.map((build) => loadCampaign(build, system, countWork)),
-      );
+    for (const system of ['rsl', 'sht']) {
+      const campaigns = await Promise.all(builds.map((build) => loadCampaign(build, system)));
       measureRates(campaigns, 0, Math.ceil(behaviours / 2));
       const rates = Array.from({ length: runs }, (_, run) =>
         measureRates(campaigns, run + 1, behaviours),

@@ -10,7 +10,7 @@
 
 import { LinkedList, type ListNode } from '../../client/linkedList.ts';
 import { NumberedQueue } from '../../client/numberedQueue.ts';
-import { Limit } from '../../framework/probes.ts';
+import { Limit, Probe } from '../../framework/probes.ts';
 import { requestMessage, setSeqno } from './messages.ts';
 
 /** The defaults of a client's options. */
@@ -26,6 +26,11 @@ export const MAX_IN_FLIGHT_BYTES = new Limit(32 * 1024 * 1024, {
   small: [50, 500],
   goal: 'a client library has too many bytes in flight',
 });
+
+const OVERTAKEN = new Probe(
+  'replica',
+  'a client library receives the reply to a later request first',
+);
 
 export interface WindowLimits {
   /** Maximum number of requests in flight. The rest are queued. */
@@ -197,6 +202,7 @@ export class RequestWindow {
     for (let seqno = Math.max(this.oldest, this.#overtakenBelow); seqno < number; seqno++) {
       const request = this.get(seqno);
       if (request === undefined) continue;
+      OVERTAKEN.hit();
       request.overtakenAt = now;
       this.#firstOvertaken = Math.min(this.#firstOvertaken, now);
     }

@@ -20,7 +20,7 @@
 
 import type { NetworkListener, ServerConnections } from '../../client/network.ts';
 import { Alarm, inTransitUntil } from '../../client/retry.ts';
-import { Limit } from '../../framework/probes.ts';
+import { Limit, Probe } from '../../framework/probes.ts';
 import type { Timers } from '../../framework/timers.ts';
 import { LeaderGuess, SLOW_MS } from './leaderGuess.ts';
 import { readReply, toReadMessage } from './messages.ts';
@@ -90,6 +90,17 @@ const LONG_MESSAGE_BYTES = new Limit(64 * 1024, {
   small: [200],
   goal: 'a client library sends a long request',
 });
+
+const RESENDS = new Probe('replica', 'a client library resends its requests to all replicas');
+const LOSES_LEADER = new Probe(
+  'replica',
+  'a client library loses its leader with requests in flight',
+);
+const NOTIFIES = new Probe('replica', 'a client library notifies replicas that it has given up');
+const LATE_REPLY = new Probe(
+  'replica',
+  'a client library receives a reply to a request that has ended',
+);
 
 const NEVER = Number.POSITIVE_INFINITY;
 
@@ -194,6 +205,7 @@ export class RslSession implements NetworkListener {
     }
     const { oldest } = this.#requests;
     if (oldest <= this.#firstAbandoned) return;
+    NOTIFIES.hit();
     this.#firstAbandoned = oldest > this.#lastAbandoned ? NEVER : oldest;
     for (const [server, link] of this.#links.entries()) {
       if (link.connected) this.#network.abandon?.(server, oldest);
@@ -230,6 +242,7 @@ export class RslSession implements NetworkListener {
     Object.assign(link, { connected: false, isTarget: false });
     this.guess.onDisconnect();
     if (this.guess.reliesOn(server)) {
+      LOSES_LEADER.hitIf(this.inFlight > 0);
       this.guess.forget();
       this.#progressAt = this.#timers.now();
     }
@@ -256,6 +269,7 @@ export class RslSession implements NetworkListener {
     this.guess.onReply(server);
     if (requests.oldest < parsed.seqno) requests.overtake(parsed.seqno, now);
     if (request === undefined) {
+      LATE_REPLY.hit();
       this.counters.repeatedReplies++;
     } else {
       this.counters.replies++;
@@ -331,6 +345,7 @@ export class RslSession implements NetworkListener {
 
   /** Resends all unanswered requests to all servers. */
   #resendAll(now: number): void {
+    RESENDS.hit();
     this.counters.retries++;
     this.guess.onTimeout();
     this.#progressAt = now;
