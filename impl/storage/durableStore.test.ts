@@ -57,6 +57,27 @@ describe('a durable store', () => {
     }
   });
 
+  test('opens again after any one operation of a start has failed, and it was closed', () => {
+    const written = new SimulatedDisk();
+    DurableStore.open(written, IDENTITY, 'id').recover(new Ledger());
+    let hasFailed = true;
+    for (let failing = 0; hasFailed; failing++) {
+      let operations = 0;
+      const before = () => {
+        if (operations++ === failing) throw new Error('ENOSPC');
+      };
+      const disk = new SimulatedDisk({ before }, written.files);
+      const store = DurableStore.open(disk, IDENTITY, 'id');
+      try {
+        store.recover(new Ledger());
+        hasFailed = false;
+      } catch {
+        store.close();
+      }
+      expect(tryRecover(new SimulatedDisk({}, disk.files))).toEqual([]);
+    }
+  });
+
   test('is rejected if a later release wrote it', () => {
     const disk = new SimulatedDisk();
     DurableStore.open(disk, IDENTITY, 'id').recover(new Ledger());

@@ -211,12 +211,19 @@ export class DurableStore implements Storage {
     log.switchFiles();
     log.append(NEW_LOG, replay.last, []);
     const next = new LogWriter(disk, id, lastLog + 2);
-    for (const file of [...log.files, ...next.files]) file.flushNow();
+    const logs = [...replay.logs, log.number, next.number];
+    try {
+      for (const file of [...log.files, ...next.files]) file.flushNow();
+      runStepsSync(this.#replaceManifest({ ...this.#manifest, logs }));
+      log.append(replay.last, replay.last, []); // Marks the log as in use.
+    } catch (error) {
+      log.close();
+      next.close();
+      throw error;
+    }
+    // Not earlier: `close` appends to the log, and a used log that the manifest does not list means a damaged store.
     this.#log = log;
     this.#nextLog = next;
-    const logs = [...replay.logs, log.number, next.number];
-    runStepsSync(this.#replaceManifest({ ...this.#manifest, logs }));
-    log.append(replay.last, replay.last, []); // Marks the log as in use.
     this.#markedFlushed = replay.last;
   }
 
