@@ -39,7 +39,7 @@ export const SERVER_BUGS = {
   },
   'the disk does not wait for its flush': {
     file: 'impl/storage/nodeDisk.ts',
-    find: `      done(error ? toDiskError('flush', this.#path, error) : undefined);
+    find: `      done(failure);
     });`,
     replace: '}); setImmediate(done, undefined);',
   },

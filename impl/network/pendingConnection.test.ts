@@ -52,6 +52,19 @@ test('a refused connection does not keep the process alive', () => {
   ]);
 });
 
+test.for([
+  [['ENETUNREACH', 'ECONNREFUSED'], true],
+  [['ETIMEDOUT', 'ECONNREFUSED'], false],
+  [['ENETUNREACH', 'EADDRNOTAVAIL'], false],
+])('addresses that fail with %j show that no server listens: %s', ([codes, isRefused]) => {
+  const socket = new PassThrough();
+  const failed = vi.fn();
+  new PendingConnection(socket as unknown as Socket, DEFAULT_LIMITS, { opened() {}, failed }, '');
+  socket.emit('error', new AggregateError(codes.map((code) => ({ code }))));
+  socket.emit('close');
+  expect(failed).toHaveBeenCalledWith(expect.objectContaining({ isRefused }));
+});
+
 test('an abandoned handshake eventually times out', () => {
   const { socket } = abandonHandshake();
   vi.advanceTimersByTime(300_000);

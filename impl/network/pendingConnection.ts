@@ -69,10 +69,14 @@ function describeError(error: Error): string {
     : error.message;
 }
 
-const isConnectionRefused = (error: Error): boolean =>
-  error instanceof AggregateError
-    ? error.errors.every(isConnectionRefused)
-    : (error as NodeJS.ErrnoException).code === 'ECONNREFUSED';
+/** This machine cannot use the address, as with IPv6 on an IPv4 network. That says nothing about the server. */
+const UNUSABLE_ADDRESS_CODES = ['ENETUNREACH', 'EADDRNOTAVAIL', 'EAFNOSUPPORT'];
+
+function isConnectionRefused(error: Error): boolean {
+  const errors: NodeJS.ErrnoException[] = error instanceof AggregateError ? error.errors : [error];
+  const tried = errors.filter(({ code = '' }) => !UNUSABLE_ADDRESS_CODES.includes(code));
+  return tried.length > 0 && tried.every(({ code }) => code === 'ECONNREFUSED');
+}
 
 export class PendingConnection {
   readonly #socket: Socket;

@@ -51,10 +51,15 @@ export function createBackupHandler(host: Host, names: BackupNames): (socket: So
   return (socket) => {
     socket.on('error', () => socket.destroy());
     socket.setTimeout(REQUEST_TIMEOUT_MS, () => socket.destroy());
-    socket.once('data', (bytes) => {
+    let request = '';
+    const onData = (bytes: Buffer): void => {
+      request += bytes.toString();
+      if (request !== BACKUP_REQUEST && BACKUP_REQUEST.startsWith(request)) return;
+      socket.off('data', onData);
       socket.setTimeout(0);
-      if (bytes.toString() === BACKUP_REQUEST) void sendBackup(socket);
+      if (request === BACKUP_REQUEST) void sendBackup(socket);
       else socket.destroy();
-    });
+    };
+    socket.on('data', onData);
   };
 }

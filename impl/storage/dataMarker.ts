@@ -77,8 +77,14 @@ export class DataMarker {
   /** Returns `undefined` if there is no marker. A malformed one is treated as naming another store. */
   #read(): MarkerContent | undefined {
     if (!existsSync(this.#path)) return undefined;
+    let text: string;
     try {
-      const { id, folder, log = 0 } = JSON.parse(readFileSync(this.#path, 'utf8'));
+      text = readFileSync(this.#path, 'utf8');
+    } catch (error) {
+      throw new TransientUsageError(`Could not read ${this.#path}: ${(error as Error).message}`);
+    }
+    try {
+      const { id, folder, log = 0 } = JSON.parse(text);
       return { id: `${id}`, folder: `${folder}`, log: Number(log) };
     } catch {
       return { id: '', folder: 'a folder', log: 0 };

@@ -7,11 +7,11 @@
  * Every method except `flush` throws if the system reports an error.
  */
 export interface Disk {
-  /** The names of all files. */
+  /** The names of all files, in any order. */
   list(): readonly string[];
   /** The size of a file in bytes. */
   size(name: string): number;
-  /** Reads up to `length` bytes of a file. */
+  /** Reads `length` bytes of a file, or fewer if it ends before. */
   read(name: string, from: number, length: number): Uint8Array;
   /**
    * Creates an empty file. Throws if the name exists. With `preallocate`, zeros may follow the appended data: a flush
@@ -39,6 +39,7 @@ export interface Flushable {
 export interface DiskFile extends Flushable {
   /** Appends the parts in order. The caller must not modify them afterwards. */
   append(parts: readonly Uint8Array[]): void;
+  /** Flushes in flight still complete. Afterwards only `close` may be called. */
   close(): void;
 }
 

@@ -358,7 +358,8 @@ export class FolderSockets {
     return new Promise((done, reject) => {
       if (this.#path === undefined) throw new Error('the path is too long for a socket');
       const server = createServer(onConnection);
-      server.once('error', reject);
+      // Later errors are failures to accept, which affect only that peer.
+      server.on('error', reject);
       server.listen(join(this.#path, name), () => done(server.unref()));
     });
   }

@@ -18,7 +18,6 @@ import {
   renameSync,
   rmSync,
   writeFileSync,
-  writeSync,
 } from 'node:fs';
 import { access, open } from 'node:fs/promises';
 import { dirname } from 'node:path';
@@ -98,7 +97,7 @@ export class Lease {
       try {
         const file = openSync(this.path, 'r+');
         try {
-          writeSync(file, this.#nextText(), 0);
+          writeFileSync(file, this.#nextText());
         } finally {
           closeSync(file);
         }
@@ -118,7 +117,7 @@ export class Lease {
     const startedAt = Date.now();
     try {
       const file = await open(this.path, 'r+');
-      await file.write(this.#nextText(), 0).finally(() => file.close());
+      await file.writeFile(this.#nextText()).finally(() => file.close());
       await access(this.path);
       this.#renewedAt = startedAt;
     } catch (error) {
@@ -129,7 +128,7 @@ export class Lease {
     }
   }
 
-  /** The text never gets shorter, so it completely overwrites the previous one. */
+  /** The text never gets shorter, so it completely overwrites the previous one. Only its end changes. */
   #nextText(): string {
     return JSON.stringify({ ...this.#owner, renewals: ++this.#renewals });
   }

@@ -115,7 +115,7 @@ const MUTANTS: readonly ServiceMutant[] = [
   }),
   ...bugsIn(NODE_DISK, killedBy(stalled), {
     'the real disk takes a flush for done in the next turn': [
-      "      done(error ? toDiskError('flush', this.#path, error) : undefined);\n    });",
+      '      done(failure);\n    });',
       '    });\n    setImmediate(done, undefined);',
     ],
     'the real disk takes names for flushed in the next turn': [
