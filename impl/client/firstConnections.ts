@@ -1,10 +1,13 @@
 /** # Waiting for a client's first connections */
+import { Probe } from '../framework/probes.ts';
 import type { Timers } from '../framework/timers.ts';
 import { ServiceUnreachableError } from './errors.ts';
 import type { ClientNetwork } from './network.ts';
 
 /** How long to wait for the other servers once the first is connected. */
 const GRACE_PERIOD_MS = 250;
+
+const STARTS_WITHOUT_ALL = new Probe('server', 'a client library starts without some servers');
 
 /** Returns the indices of the servers that are members of the service. */
 export const membersOf = (network: ClientNetwork): readonly number[] =>
@@ -79,6 +82,7 @@ export class FirstConnections {
     );
     if (disconnectedCount() === memberCount() || signal?.aborted) return false;
     await waitUntil(() => disconnectedCount() === 0, GRACE_PERIOD_MS);
+    STARTS_WITHOUT_ALL.hitIf(disconnectedCount() > 0);
     return disconnectedCount() < memberCount() && !signal?.aborted;
   }
 }

@@ -15,7 +15,7 @@
 
 import type { Socket } from 'node:net';
 import type { RateLimitedLog } from '../commandLine/rateLimitedLog.ts';
-import { Limit } from '../framework/probes.ts';
+import { Limit, Probe } from '../framework/probes.ts';
 import type { Timers } from '../framework/timers.ts';
 import { describe, type ServerIdentity } from '../identity/identity.ts';
 import { encodeFrame } from '../network/frame.ts';
@@ -50,6 +50,18 @@ const HIGH_WATER_MARK = new Limit(1024 * 1024, {
   small: [100, 1_000],
   goal: 'the outbox of a client library is full',
 });
+
+const CONNECTION_LOST = new Probe('server', 'a client library loses a connection');
+const LOST_BEFORE_HELLO = new Probe(
+  'server',
+  'a client library loses a connection before its hello',
+);
+const CONNECTION_REPLACED = new Probe(
+  'replicaServer',
+  'a client library replaces an open connection',
+);
+const HELLO_LATE = new Probe('server', 'a client library gets a hello after its timeout');
+const PARTIAL_MESSAGE = new Probe('server', 'a client library has received a part of a message');
 
 const [MIN_REDIAL_MS, MAX_REDIAL_MS] = DEFAULT_LIMITS.redialMs;
 
@@ -223,6 +235,7 @@ export class ServerLink implements HandshakeListener {
     }
     this.#opening = undefined;
     const { socket, reader } = opened;
+    CONNECTION_REPLACED.hitIf(this.#connection !== undefined);
     this.#drop(true);
     const drained = (): void => {
       if (this.#connection === connection && connection.writer.backlog === 0) {
@@ -258,7 +271,7 @@ export class ServerLink implements HandshakeListener {
         }
       }
       if (reader.failure !== undefined) socket.destroy(new Error(reader.failure));
-      else if (reader.incomplete > 0) connection.receivedAt = timers.now();
+      else if (PARTIAL_MESSAGE.hitIf(reader.incomplete > 0)) connection.receivedAt = timers.now();
       if (reader.incomplete === LENGTH_BYTES && this.#helloTimedOut)
         connection.writer.write(ACK_TRIGGER);
     };
@@ -331,6 +344,7 @@ export class ServerLink implements HandshakeListener {
     const previousRejection = this.greeting?.refusal;
     const { refusal: rejection } = hello;
     this.greeting = hello;
+    HELLO_LATE.hitIf(this.#helloTimedOut);
     this.#helloTimedOut = false;
     this.#setTakesSignals(hello.takesSignals === true);
     if (hello.members !== undefined) this.#context.told(hello.members);
@@ -393,6 +407,7 @@ export class ServerLink implements HandshakeListener {
     this.#lastError = reason;
     this.#context.log.line(`Lost the connection with ${describe(this.#server)}: ${reason}`);
     const { openedAt = 0, isReady = false } = this.#connection ?? {};
+    (isReady ? CONNECTION_LOST : LOST_BEFORE_HELLO).hit();
     if (this.#context.timers.now() - openedAt >= STABLE_CONNECTION_MS) this.#failedAttempts = 0;
     this.#drop();
     this.#dialLater();
