@@ -5,6 +5,7 @@
  * torn, in any order, and each directory entry is either the old one or the new one. A flush lasts until the simulator
  * completes it. Operations can be made to fail, and the disk to fill up.
  */
+import { crc32 } from 'node:zlib';
 import type { Disk, DiskFile, Flushable } from '../../../impl/storage/disk.ts';
 import type { Random } from '../random.ts';
 
@@ -57,8 +58,11 @@ export class SimulatedDisk implements Disk {
     return survivors;
   }
 
+  /** The order is neither that of the names nor that of creation, and changes with the set of files. */
   list(): readonly string[] {
-    return [...this.#files.keys()];
+    const names = [...this.#files.keys()];
+    const seed = crc32(names.join());
+    return names.sort((a, b) => crc32(a, seed) - crc32(b, seed));
   }
 
   size(name: string): number {
@@ -154,6 +158,7 @@ class SimulatedFile implements DiskFile {
   #flushed: number;
   /** Set when a flush fails. Unflushed data then never becomes durable, even if later flushes report success. */
   #isBroken = false;
+  #isClosed = false;
 
   constructor(disk: SimulatedDisk, name: string, hooks: DiskHooks, bytes: Uint8Array = EMPTY) {
     this.#disk = disk;
@@ -174,6 +179,7 @@ class SimulatedFile implements DiskFile {
   }
 
   append(parts: readonly Uint8Array[]): void {
+    this.#requireOpen();
     this.#hooks.before?.('append', this.#name);
     for (const part of parts) {
       const freeBytes =
@@ -190,15 +196,23 @@ class SimulatedFile implements DiskFile {
   }
 
   flush(done: (error: Error | undefined) => void): void {
+    this.#requireOpen();
     const size = this.size;
     flushLater(this.#hooks, done, () => this.#flushTo(size));
   }
 
   flushNow(): void {
+    this.#requireOpen();
     this.#flushTo(this.size);
   }
 
-  close(): void {}
+  close(): void {
+    this.#isClosed = true;
+  }
+
+  #requireOpen(): void {
+    if (this.#isClosed) throw new Error(`EBADF: bad file descriptor, '${this.#name}' is closed`);
+  }
 
   #flushTo(size: number): void {
     try {
