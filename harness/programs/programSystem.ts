@@ -86,6 +86,8 @@ export interface ProgramsRun {
   readonly coverage?: WorldCoverage | undefined;
   /** The probes that were hit. Set with `instrumentation` and `probeGoals`, unless there was a violation. */
   readonly probes?: readonly string[] | undefined;
+  /** How often calls have returned each rare result or error. */
+  readonly callResults?: Readonly<Record<string, number>> | undefined;
   /** Set with `order`, unless the checker found a violation. */
   readonly gate?: GateReport | undefined;
   /** With `reportsSilentSteps`: the checked steps, and the silent steps between them. */

@@ -103,6 +103,10 @@ class GreedyShrinker<Scenario extends AnyScenario> implements ScenarioShrinker<S
           (fault) => fault.at <= this.time || fault.afterObservations,
         ),
       };
+    this.#shrinkList(
+      Object.entries(this.scenario.rareResults ?? {}),
+      (rates) => ({ rareResults: Object.fromEntries(rates) }) as Partial<Scenario>,
+    );
     this.#programs.tryShortcuts?.(this);
     if (this.#programs.isMinimal?.(this.scenario)) return;
     this.#shrinkFaults();

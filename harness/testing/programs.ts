@@ -40,6 +40,7 @@ export function simulate(
   description: Omit<AnyProgramsDescription, 'name'>,
   faults: readonly Partial<Fault>[] = [],
   seed = 1,
+  rareResults?: DeploymentScenario['rareResults'],
 ): RunWithOutput {
   const deployment = new Deployment({ name: 'test', ...description }, join(folder, 'system.ts'));
   const scenario: DeploymentScenario = {
@@ -49,6 +50,7 @@ export function simulate(
     healsAt: 5_000,
     endsAt: 5_000,
     calls: [],
+    rareResults,
     faults: faults.map((fault) => ({ kind: 'pause', program: '', at: 0, for: 0, by: 0, ...fault })),
   };
   const result = run(deployment, scenario, seed, undefined);

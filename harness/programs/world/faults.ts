@@ -5,7 +5,7 @@
  */
 
 import { Random } from '../../simulation/random.ts';
-import type { Fault, FaultKind } from '../scenario.ts';
+import type { FailingCall, Fault, FaultKind } from '../scenario.ts';
 import type { ProgramStep } from '../worldMessages.ts';
 import { Aims } from './aims.ts';
 import { hashOf } from './core/hash.ts';
@@ -20,6 +20,7 @@ export class ScenarioFaults implements WorldFaults {
   readonly encountered = new Set<FaultKind>();
   /** How often each probe has been hit. */
   readonly hits = new Map<string, number>();
+  readonly callResults: Record<string, number> = {};
   readonly #world: ProgramWorld;
   readonly #aims: Aims;
   #injected: Fault[] = [];
@@ -60,11 +61,21 @@ export class ScenarioFaults implements WorldFaults {
       (fault) =>
         this.#world.time < fault.at + fault.for
         && kinds.includes(fault.kind)
+        && fault.failingCall === undefined
         && fault.program === machine.config.name
         && (fault.peer === undefined || fault.peer === peer?.config.name),
     );
     if (active !== undefined) this.encountered.add(active.kind);
     return active;
+  }
+
+  findFailing(call: FailingCall, { config }: WorldMachine): Fault | undefined {
+    return this.#injected.find(
+      (fault) =>
+        fault.failingCall === call
+        && fault.program === config.name
+        && this.#world.time < fault.at + fault.for,
+    );
   }
 
   #armedOn({ config }: WorldMachine): readonly (readonly [Fault, number])[] {

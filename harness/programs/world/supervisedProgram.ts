@@ -1,6 +1,7 @@
 /** # One run of a program, and what its supervisor does when it exits */
 
 import { Random } from '../../simulation/random.ts';
+import { FILE_CALLS } from '../scenario.ts';
 import {
   type Exit,
   formatUnknownHost,
@@ -236,7 +237,8 @@ export class SupervisedProgram implements SimProgram {
     const isStartupFailure =
       machine.starts === 1
       && world.time === this.startedAt
-      && !world.faults.findActive(['fullDisk'], machine);
+      && !world.faults.findActive(['fullDisk'], machine)
+      && !FILE_CALLS.some((call) => world.faults.findFailing(call, machine));
     const isRestarted = exit === 'restart' && !isStartupFailure && !wasStopRequested;
     const hasThrown = status.code === undefined && status.signal === undefined;
     // A database server runs only the simulator's JavaScript, so a restart would hide a simulator bug.

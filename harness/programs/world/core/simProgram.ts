@@ -9,7 +9,7 @@ import type { ProbeListener } from '../../../../impl/framework/probes.ts';
 import type { Random } from '../../../simulation/random.ts';
 import type { DatabaseMonitor, MonitorExchange } from '../../databases/wire/wire.ts';
 import type { AnyProgramsDescription } from '../../description.ts';
-import type { Fault, FaultKind } from '../../scenario.ts';
+import type { FailingCall, Fault, FaultKind } from '../../scenario.ts';
 import type {
   MachineConfig,
   ProgramCommand,
@@ -341,6 +341,10 @@ export interface WorldFaults {
     machine: WorldMachine,
     peer?: WorldMachine,
   ): Fault | undefined;
+  /** Returns an active fault that makes this call fail on the machine. `findActive` ignores such faults. */
+  findFailing(call: FailingCall, machine: WorldMachine): Fault | undefined;
+  /** How often calls have returned each rare result or error, by its name in the statistics. */
+  readonly callResults: Record<string, number>;
   /** Called before each change to the disk. If that triggers a fault, the program's step ends here. */
   beforeWrite(program: SimProgram): void;
   /** Reports a probe that the current step has hit. If that triggers a crash, the program's step ends here. */

@@ -88,6 +88,18 @@ export class Endpoint {
     return this.#peer === undefined ? undefined : this.#peer.#machine;
   }
 
+  /** True if either end has begun with a TLS record. */
+  get carriesTls(): boolean {
+    return this.#isTls === true || (this.#peer !== undefined && this.#peer.#isTls === true);
+  }
+
+  get unreadBytes(): number {
+    return this.#unread.reduce(
+      (sum, { payload }) => sum + (typeof payload === 'string' ? 0 : payload.length),
+      0,
+    );
+  }
+
   pairWith(peer: Endpoint, isTcp: boolean): void {
     [this.#peer, peer.#peer] = [peer, this];
     for (const endpoint of [this, peer]) {

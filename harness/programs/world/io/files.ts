@@ -8,7 +8,8 @@
 import { constants } from 'node:buffer';
 import fs from 'node:fs';
 import { isAbsolute, join, resolve } from 'node:path';
-import { HANGS } from '../../scenario.ts';
+import type { RareResult } from '../../rareResults.ts';
+import { type FailingCall, HANGS } from '../../scenario.ts';
 import type { MemoryDisk } from '../core/disk.ts';
 import {
   Errno,
@@ -25,6 +26,7 @@ import { errno, internalBinding, running } from '../core/seams.ts';
 import type { SimProgram } from '../core/simProgram.ts';
 import { isSystemPath, STANDARD_STREAMS } from '../core/systemFiles.ts';
 import { print } from '../process/globals.ts';
+import { drawError, drawRareResult, shorterLength } from './callResults.ts';
 import { type Flush, performFileCall } from './fileCall.ts';
 import { pathToString } from './fileErrors.ts';
 import { FileHandle } from './fileHandle.ts';
@@ -84,6 +86,23 @@ function beforeChange(inode?: Inode): MemoryDisk {
 const faultOf = (kind: 'slowDisk' | 'fullDisk') =>
   currentProgram().world.faults.findActive([kind], currentProgram().machine);
 
+/** Programs may share their modules, so their calls on the project's files depend on earlier behaviours. */
+const isData = ({ real, device, entries }: Inode): boolean =>
+  !device && (real === undefined || entries !== undefined);
+
+/** Throws if a fault makes the call fail. `inode` is undefined for a file that does not exist. */
+function failIfFaulty(call: FailingCall, path: Path, inode: Inode | undefined): void {
+  if (inode !== undefined && (inode.isRecord || !isData(inode))) return;
+  const code = drawError(currentProgram(), call, pathToString(path));
+  if (code) fail(code, call === 'read' || call === 'write' ? call : undefined);
+}
+
+/** Returns how many of `length` bytes one read or write transfers. */
+function transferLength(kind: RareResult, { inode, path }: OpenFile, length: number): number {
+  const random = length > 1 && isData(inode) && drawRareResult(currentProgram(), kind, path);
+  return random ? shorterLength(random, length) : length;
+}
+
 function flushMs(): number {
   const fault = faultOf('slowDisk');
   if (fault?.by !== HANGS) return fault?.by ?? FLUSH_MS;
@@ -92,7 +111,8 @@ function flushMs(): number {
 
 /** Returns the function that completes the flush. */
 function beginFlush(fd: number): () => void {
-  const { inode } = fileOf(fd);
+  const { inode, path } = fileOf(fd);
+  failIfFaulty('fsync', path, inode);
   return inode.device ? () => {} : beforeChange(inode).beginFlush(inode);
 }
 
@@ -143,9 +163,10 @@ function open(pathArgument: Path, flags: number, mode = 0o666): number {
   const absolutePath = absolute(pathArgument);
   const isExclusive = flags & O_CREAT && flags & O_EXCL;
   const followsLink = !(isExclusive || flags & O_NOFOLLOW);
-  const [, , existing, path = resolve(absolutePath)] =
+  const [folder, , existing, path = resolve(absolutePath)] =
     disk().resolve(absolutePath, followsLink) ?? [];
   if (!existing && !(flags & O_CREAT)) reportIfOutsideProject(path);
+  failIfFaulty('open', path, existing ?? folder);
   if (existing && isExclusive) fail('EEXIST');
   if (flags & O_CREAT && absolutePath.endsWith('/')) fail('EISDIR');
   const inode =
@@ -165,8 +186,13 @@ function open(pathArgument: Path, flags: number, mode = 0o666): number {
   return fd;
 }
 
-const close = (fd: number): void =>
-  void (fd < 3 || currentProgram().files.delete(fd) || fail('EBADF'));
+/** As on Linux, the descriptor is released even if the call fails, and only a failed write makes it fail. */
+function close(fd: number): void {
+  if (fd < 3) return;
+  const { inode, path, flags } = fileOf(fd);
+  currentProgram().files.delete(fd);
+  if (flags & (O_WRONLY | O_RDWR)) failIfFaulty('close', path, inode);
+}
 
 /** Reads or writes at `position`. Without one, uses and advances the file's current position. */
 function transfer(file: OpenFile, position: Position, move: (offset: number) => number): number {
@@ -180,16 +206,19 @@ function read(fd: number, buffers: readonly ArrayBufferView[], position: Positio
   const file = fileOf(fd);
   const { inode } = file;
   if (file.flags & O_WRONLY) fail('EBADF', 'read');
-  return transfer(file, position, (start) =>
-    buffers
-      .map(bytesOf)
-      .reduce(
-        (count, buffer) =>
-          count
-          + (inode.device?.read(buffer, currentProgram()) ?? inode.read(buffer, start + count)),
-        0,
-      ),
-  );
+  failIfFaulty('read', file.path, inode);
+  return transfer(file, position, (start) => {
+    const requested = buffers.reduce((sum, { byteLength }) => sum + byteLength, 0);
+    const available = Math.min(requested, inode.size - start);
+    const length = transferLength('shortFileRead', file, available);
+    const limit = length < available ? length : requested;
+    let count = 0;
+    for (const buffer of buffers) {
+      const part = bytesOf(buffer).subarray(0, limit - count);
+      count += inode.device?.read(part, currentProgram()) ?? inode.read(part, start + count);
+    }
+    return count;
+  });
 }
 
 /** Reads from the current position to the end of the file. */
@@ -201,7 +230,13 @@ function readText(fd: number): string {
     throw Object.assign(new Error(message), { code: 'ERR_STRING_TOO_LONG' });
   }
   const buffer = Buffer.alloc(size);
-  return buffer.toString('utf8', 0, read(fd, [buffer], null));
+  let end = 0;
+  let count: number;
+  do {
+    count = read(fd, [buffer.subarray(end)], null);
+    end += count;
+  } while (count > 0 && end < size);
+  return buffer.toString('utf8', 0, end);
 }
 
 function write(fd: number, bytes: Uint8Array, position?: Position): number {
@@ -214,12 +249,13 @@ function write(fd: number, bytes: Uint8Array, position?: Position): number {
   if (!(file.flags & (O_WRONLY | O_RDWR))) fail('EBADF', 'write');
   if (inode.device) return inode.device.fd ? write(inode.device.fd, bytes) : bytes.length;
   if (bytes.length === 0) return 0;
+  failIfFaulty('write', file.path, inode);
   if (file.flags & O_APPEND) file.position = inode.size;
   return transfer(file, file.flags & O_APPEND ? null : position, (offset) => {
     const isFull = faultOf('fullDisk') && !inode.isRecord;
     const capacity = isFull
       ? Math.ceil(inode.size / BLOCK_BYTES) * BLOCK_BYTES - offset
-      : bytes.length;
+      : transferLength('shortFileWrite', file, bytes.length);
     if (capacity <= 0) fail('ENOSPC', 'write');
     const part = bytes.subarray(0, capacity);
     rejectIfTooLarge(file, Math.max(inode.size, offset + part.length));
@@ -303,7 +339,9 @@ const statWith =
   (lookUp: typeof inodeAt) =>
   (path: Path, useBigInt: boolean, _: unknown, mustExist = true) => {
     try {
-      return stats(lookUp(path), useBigInt);
+      const inode = lookUp(path);
+      failIfFaulty('stat', path, inode);
+      return stats(inode, useBigInt);
     } catch (error) {
       if (!mustExist && error instanceof Errno && NO_ENTRY.includes(error.code)) return;
       throw error;
@@ -311,8 +349,10 @@ const statWith =
   };
 
 function remove(path: Path, errorCode: (inode: Inode) => string | false): void {
-  const code = errorCode(entryAt(path));
+  const inode = entryAt(path);
+  const code = errorCode(inode);
   if (code) fail(code);
+  failIfFaulty('unlink', path, inode);
   beforeChange().set(absolute(path), undefined);
 }
 
@@ -325,7 +365,13 @@ const realPath = (path: Path): string =>
 function listFolder(path: Path): ReturnType<MemoryDisk['list']> {
   const folder = inodeAt(path);
   if (folder.entries) folder.checkAccess(R_OK);
-  return disk().list(folder);
+  failIfFaulty('readdir', path, folder);
+  const entries = disk().list(folder);
+  const random =
+    entries.length > 1 && drawRareResult(currentProgram(), 'unsortedFolder', pathToString(path));
+  if (!random) return entries;
+  const remaining = [...entries];
+  return entries.flatMap(() => remaining.splice(random.below(remaining.length), 1));
 }
 
 function rename(from: Path, to: Path): void {
@@ -335,6 +381,7 @@ function rename(from: Path, to: Path): void {
   if (realPath(to).startsWith(`${realPath(from)}/`)) fail('EINVAL');
   const errorCode = old && (inode.entries ? errorIfNotEmpty : errorIfFolder)(old);
   if (errorCode) fail(errorCode);
+  failIfFaulty('rename', from, inode);
   beforeChange().set(absolute(to), inode, absolute(from));
 }
 

@@ -12,6 +12,7 @@ import { hashOf } from '../core/hash.ts';
 import { builtIn, errno, internalBinding, replace } from '../core/seams.ts';
 import type { ProgramWorld, SimProgram, WorldMachine } from '../core/simProgram.ts';
 import { MAX_STALL_MS } from '../process/eventLoop.ts';
+import { drawRareResult } from './callResults.ts';
 import { reportMongodbHost } from './mongodb.ts';
 
 export const isLoopback = (address: string): boolean =>
@@ -21,6 +22,9 @@ export const isWildcard = (address: string): boolean => address === '0.0.0.0' ||
 
 /** The former address of a machine that has moved. It drops all packets. */
 export const STALE_ADDRESS = '10.255.255.1';
+
+/** An IPv6 address, on machines that route only IPv4. */
+export const UNROUTABLE_ADDRESS = '2001:db8::1';
 
 const MAX_UNKNOWN_HOSTS = 3;
 const MAX_HOST_LENGTH = 100;
@@ -171,6 +175,18 @@ function resolve(program: SimProgram, name: string): readonly string[] | string 
   );
 }
 
+/** A machine's own address stays first, because `listen` tries no other. */
+function withRareAddress(
+  program: SimProgram,
+  name: string,
+  addresses: readonly string[],
+): readonly string[] {
+  const random = !addresses.some(isLoopback) && drawRareResult(program, 'unroutableAddress', name);
+  if (!random) return addresses;
+  const isLast = addresses.includes(program.machine.address) || random.happens(0.5);
+  return isLast ? [...addresses, UNROUTABLE_ADDRESS] : [UNROUTABLE_ADDRESS, ...addresses];
+}
+
 /** Returns the names of an address, or an error. */
 function reverse({ world, machine }: SimProgram, address: string): readonly string[] | string {
   if (address === '127.0.0.1' || address === '::1') return ['localhost'];
@@ -191,6 +207,7 @@ export function simulateDns(): void {
   const binding = internalBinding<{ ChannelWrap: { prototype: object } }>('cares_wrap');
   replace(binding, 'getaddrinfo', ({ program }, query: Query, name: string, family: number) => {
     let result = resolve(program, name);
+    if (family === 0 && typeof result !== 'string') result = withRareAddress(program, name, result);
     if (family === 6 && typeof result !== 'string')
       result = result[0] === '127.0.0.1' ? ['::1'] : 'EAI_NONAME';
     return lookUp(program, query, name, typeof result === 'string' ? result : [result]);

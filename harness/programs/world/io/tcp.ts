@@ -13,17 +13,20 @@ import type { FaultKind } from '../../scenario.ts';
 import { Errno, type Inode, SOCKET } from '../core/inode.ts';
 import { builtIn, errno, internalBinding, running } from '../core/seams.ts';
 import type { Handle, SimProgram, WorldMachine } from '../core/simProgram.ts';
+import { drawError, drawRareResult, shorterLength } from './callResults.ts';
 import { simulateDescriptors } from './descriptors.ts';
 import { Endpoint, MAX_READ } from './endpoint.ts';
 import { reportMongodbPort } from './mongodb.ts';
 import {
   CONNECT_RETRY,
   isLoopback,
+  isTls,
   isWildcard,
   latencyOf,
   machineAt,
   STALE_ADDRESS,
   simulateDns,
+  UNROUTABLE_ADDRESS,
   whenReachable,
 } from './network.ts';
 import { simulateUdp } from './udp.ts';
@@ -58,11 +61,17 @@ interface Address {
 /** A write that the kernel has not accepted in full, or the shutdown that waits behind one. */
 interface PendingWrite {
   rest: Buffer | 'end';
+  /** The caller's buffers, if `rest` must be read from them again: libuv does not copy them. */
+  readonly buffers?: readonly Uint8Array[] | undefined;
   readonly callback: (status: number) => void;
 }
 
 /** Connecting to an address that no machine has fails after this time. */
 const UNREACHABLE_MS = 3_000;
+/** `connect` returns these errors at once, and others through its callback. */
+const LOCAL_CONNECT_ERRORS = ['ENETUNREACH', 'EADDRNOTAVAIL', 'EMFILE'];
+/** The delays of a late write. They are short, because no deadline allows for them. */
+const LATE_WRITE_MS = [0, 0.25, 2];
 /** Linux's range of ephemeral ports. */
 const MIN_PORT = 32_768;
 const MAX_PORT = 60_999;
@@ -89,7 +98,7 @@ function listenersOn(machine: WorldMachine): Listeners {
 }
 
 export class Tcp extends JSStream {
-  onconnection?: (status: number, accepted: Tcp) => void;
+  onconnection?: (status: number, accepted?: Tcp) => void;
   readonly #program = running.program as SimProgram;
   readonly #handle: Handle & Pick<Tcp, 'breakOff' | 'blackhole'>;
   readonly #endpoint = new Endpoint(this.#program, () => this.#poll());
@@ -146,6 +155,10 @@ export class Tcp extends JSStream {
 
   get peerMachine(): WorldMachine | undefined {
     return this.#endpoint.peerMachine;
+  }
+
+  get #peerName(): string {
+    return this.peerMachine?.config.name ?? '';
   }
 
   open(fd: number): never {
@@ -254,12 +267,16 @@ export class Tcp extends JSStream {
   connect(request: Request, target: string, port?: number): number {
     const { world, machine } = this.#program;
     const address = port === undefined ? target : destinationOf(target);
+    if (address === UNROUTABLE_ADDRESS && world.config.rareResults) return errno('ENETUNREACH');
     const to = port === undefined ? machine : machineAt(this.#program, address, port);
     reportMongodbPort(this.#program, to, port);
     const key = port ?? socketFileAt(machine, address);
     if (this.#state === 'connecting') return errno('EALREADY');
     if (this.#state === 'open') return errno('EISCONN');
     if (this.#isAddressTaken) return errno('EADDRINUSE');
+    const failure =
+      port === undefined ? undefined : drawError(this.#program, 'connect', `${address}:${port}`);
+    if (failure !== undefined && LOCAL_CONNECT_ERRORS.includes(failure)) return errno(failure);
     this.#state = 'connecting';
     this.#remote = addressOf(address, port ?? 0);
     if (port !== undefined && isWildcard(this.#local.address)) {
@@ -277,7 +294,8 @@ export class Tcp extends JSStream {
     });
     const finish = (code?: string, reason?: string, delay = 0): void =>
       void world.schedule(this.#program, delay, 'connect', () => complete(code, reason));
-    if (typeof key === 'string') finish(key);
+    if (failure !== undefined) finish(failure);
+    else if (typeof key === 'string') finish(key);
     else if (typeof key === 'object' && !(key.mode & constants.S_IWUSR)) finish('EACCES');
     else if (address === STALE_ADDRESS) finish('ETIMEDOUT', '', CONNECT_RETRY.timeoutMs);
     else if (to === undefined) finish('EHOSTUNREACH', '', UNREACHABLE_MS);
@@ -344,15 +362,30 @@ export class Tcp extends JSStream {
     socket.#local = isProxied ? this.#local : (client.#remote as Address);
     socket.#remote = isProxied ? addressOf(this.#local.address, this.#freePort()) : client.#local;
     this.#program.world.schedule(this.#program, 0, 'accept', () => {
-      if (this.#state === 'listening') this.onconnection?.(0, socket);
+      if (this.#state === 'listening') this.#emitConnection(socket);
       else socket.reset();
     });
+  }
+
+  #emitConnection(socket: Tcp): void {
+    const failure = drawError(this.#program, 'accept', socket.#peerName);
+    if (failure === 'ECONNRESET') {
+      // Linux still accepts a connection that was reset in the backlog, but it has no remote address.
+      socket.#remote = undefined;
+      socket.#endpoint.abort(failure);
+      socket.#endpoint.sendReset();
+    } else if (failure !== undefined) {
+      socket.reset();
+      this.onconnection?.(errno(failure));
+      return;
+    }
+    this.onconnection?.(0, socket);
   }
 
   // The write methods that `net.Socket` calls. A write completes synchronously unless the peer's window is full.
 
   writeBuffer(request: Request | null, bytes: Uint8Array) {
-    return this.#write(request, Buffer.from(bytes));
+    return this.#write(request, Buffer.from(bytes), [bytes]);
   }
 
   writeUtf8String(request: Request | null, text: string) {
@@ -379,13 +412,17 @@ export class Tcp extends JSStream {
         typeof chunk === 'string' ? Buffer.from(chunk, chunks[index + 1] as BufferEncoding) : chunk,
       ];
     });
-    return this.#write(request, Buffer.concat(buffers));
+    return this.#write(request, Buffer.concat(buffers), buffers);
   }
 
   /** Newer versions of Node pass no request, and expect one to be returned if the write is asynchronous. */
-  #write(nodeRequest: Request | null, bytes: Buffer): number | Request {
+  #write(
+    nodeRequest: Request | null,
+    bytes: Buffer,
+    buffers?: readonly Uint8Array[],
+  ): number | Request {
     const request: Request = nodeRequest ?? { writeStatus: null };
-    const status = this.#writeOrQueue(bytes, (result) => request.oncomplete?.(result));
+    const status = this.#writeOrQueue(bytes, (result) => request.oncomplete?.(result), buffers);
     state[stateIndexes.kBytesWritten] = bytes.length;
     state[stateIndexes.kLastWriteWasAsync] = status === 'waits' ? 1 : 0;
     state[stateIndexes.kLastWriteErr] = 0;
@@ -401,17 +438,40 @@ export class Tcp extends JSStream {
     return status === 'waits' ? 0 : status;
   }
 
-  #writeOrQueue(bytes: Buffer, callback: (status: number) => void): number | 'waits' {
+  #writeOrQueue(
+    bytes: Buffer,
+    callback: (status: number) => void,
+    buffers?: readonly Uint8Array[],
+  ): number | 'waits' {
     if (this.#state !== 'open') return errno(this.#state === 'closed' ? 'EBADF' : 'EPIPE');
-    const count = this.#pendingWrites.length > 0 ? 0 : this.#endpoint.write(bytes);
+    const count = this.#pendingWrites.length > 0 ? 0 : this.#writeNow(bytes);
     if (typeof count === 'string') return errno(count);
     this.bytesWritten += bytes.length;
     if (count === bytes.length) return 0;
     this.#pendingWrites.push({
       rest: bytes.subarray(count),
+      buffers: this.#program.world.config.rareResults?.lateSocketWrite ? buffers : undefined,
       callback: AsyncResource.bind(callback),
     });
     return 'waits';
+  }
+
+  /** A kernel that is short of memory accepts a part of the bytes, or none, even if the window has space. */
+  #writeNow(bytes: Buffer): number | string {
+    const random =
+      bytes.length > 1 && drawRareResult(this.#program, 'lateSocketWrite', this.#peerName);
+    if (!random) return this.#endpoint.write(bytes);
+    // An endpoint recognises TLS by its first packet, which must not be cut.
+    const acceptsNone = random.happens(0.5) || isTls(bytes);
+    const length = acceptsNone ? 0 : shorterLength(random, bytes.length, this.#endpoint.carriesTls);
+    this.#scheduleDrain(random.pick(LATE_WRITE_MS));
+    return this.#endpoint.write(bytes.subarray(0, length));
+  }
+
+  #scheduleDrain(delay: number): void {
+    if (this.#isDrainScheduled) return;
+    this.#isDrainScheduled = true;
+    this.#program.world.schedule(this.#program, delay, 'drain', () => this.#drain());
   }
 
   /** Schedules a step for what the socket is ready to do, as the event loop's poll would. */
@@ -423,10 +483,7 @@ export class Tcp extends JSStream {
       this.#isReadScheduled = true;
       world.schedule(this.#program, 0, action, () => this.#read());
     }
-    if (this.#pendingWrites.length > 0 && this.#endpoint.isWritable && !this.#isDrainScheduled) {
-      this.#isDrainScheduled = true;
-      world.schedule(this.#program, 0, 'drain', () => this.#drain());
-    }
+    if (this.#pendingWrites.length > 0 && this.#endpoint.isWritable) this.#scheduleDrain(0);
   }
 
   /** One read in each step, so that the program can stop reading after it. */
@@ -434,7 +491,7 @@ export class Tcp extends JSStream {
     this.#isReadScheduled = false;
     if (this.#state !== 'open' || !this.#isReading) return;
     const userBuffer: Uint8Array | null = this.#owner && Reflect.get(this.#owner, USER_BUFFER);
-    const result = this.#endpoint.read(userBuffer?.length || MAX_READ);
+    const result = this.#endpoint.read(this.#readLength(userBuffer?.length || MAX_READ));
     this.#hasEnded = typeof result === 'string';
     this.#poll();
     if (typeof result === 'object') this.#emitData(result);
@@ -443,6 +500,13 @@ export class Tcp extends JSStream {
       const fields = { errno: errno(result), code: result, syscall: 'read' };
       this.#owner?.destroy(Object.assign(new Error(`read ${result}`), fields));
     }
+  }
+
+  #readLength(capacity: number): number {
+    if (!this.#program.world.config.rareResults?.shortSocketRead) return capacity;
+    const length = Math.min(capacity, this.#endpoint.unreadBytes);
+    const random = length > 1 && drawRareResult(this.#program, 'shortSocketRead', this.#peerName);
+    return random ? shorterLength(random, length, this.#endpoint.carriesTls) : capacity;
   }
 
   #emitData(bytes: Buffer): void {
@@ -461,6 +525,7 @@ export class Tcp extends JSStream {
     let status = 0;
     if (write.rest === 'end') this.#endpoint.shutdown();
     else {
+      if (write.buffers) write.rest = Buffer.concat(write.buffers).subarray(-write.rest.length);
       const count = this.#endpoint.write(write.rest);
       if (typeof count === 'string') status = errno(count);
       else if (count < write.rest.length) {
