@@ -19,6 +19,8 @@ export type ProbeScope =
   | 'server'
   /** The hosts of a service, and what only their servers and clients add. */
   | `${'replica' | 'store' | 'table'}${'' | 'Server'}`
+  /** States of the hash table's client library that only campaigns of hosts must reach. */
+  | 'tableClient'
   /** Limits that determine the store's replies. Checkers need their values. */
   | 'storeReplies'
   /** Limits that reject a command, disconnect a client or end a wait. */

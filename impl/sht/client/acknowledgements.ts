@@ -4,10 +4,21 @@
  * A client accepts a host's answers in sequence number order. Acknowledgements are cumulative, so one covers several
  * answers. It may be piggybacked on the next request.
  */
+import { Limit } from '../../framework/probes.ts';
 
 /** An acknowledgement is due after this many answers, bytes or milliseconds. */
-const ACK_EVERY = 64;
-const ACK_BYTES = 256 * 1024;
+const ACK_EVERY = new Limit(64, {
+  name: 'ackAnswers',
+  scope: 'tableClient',
+  small: [1, 3],
+  goal: 'a client acknowledges early because of many answers',
+});
+const ACK_BYTES = new Limit(256 * 1024, {
+  name: 'ackBytes',
+  scope: 'tableClient',
+  small: [1, 200],
+  goal: 'a client acknowledges early because of long answers',
+});
 const ACK_MS = 100;
 
 const NEVER = Number.POSITIVE_INFINITY;
@@ -37,7 +48,10 @@ export class Acknowledgements {
 
   /** True if so much is unacknowledged that an acknowledgement should be sent now, unless it can be piggybacked. */
   get isOverThreshold(): boolean {
-    return this.#accepted - this.#acknowledged >= ACK_EVERY || this.#bytes >= ACK_BYTES;
+    return (
+      ACK_EVERY.isReachedBy(this.#accepted - this.#acknowledged)
+      || ACK_BYTES.isReachedBy(this.#bytes)
+    );
   }
 
   /** True if an answer has arrived while an earlier one is missing. */

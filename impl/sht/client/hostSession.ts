@@ -20,8 +20,10 @@
  *
  * This holds for every host. The differences between kinds of hosts are in `hostKinds.ts`.
  */
+
 import type { ClientNetwork } from '../../client/network.ts';
 import { Alarm, Backoff, inTransitUntil } from '../../client/retry.ts';
+import { Probe } from '../../framework/probes.ts';
 import { atEndOfTurn, type Timers } from '../../framework/timers.ts';
 import type { Hello } from '../../network/hello.ts';
 import { type Message, marshal } from '../messages.ts';
@@ -54,6 +56,13 @@ export interface HostSessionSettings extends InFlightLimits {
 }
 
 const NEVER = Number.POSITIVE_INFINITY;
+
+const ANSWER_MISSING = new Probe(
+  'tableClient',
+  'a client receives an answer before an earlier one',
+);
+const RENUMBERED = new Probe('tableClient', 'a forgotten client renumbers its requests');
+const RENEWS = new Probe('tableClient', 'a client replaces a silent connection');
 
 /** `numbers`: fetching the host's sequence numbers. `nonce`: skipping answers to earlier programs. `open`: ready. */
 type Stage = 'numbers' | 'nonce' | 'open';
@@ -275,6 +284,7 @@ export class HostSession {
       return;
     }
     if (seqno > next) {
+      ANSWER_MISSING.hit();
       this.counters.gaps++;
       if (this.#kind.resendsAnswers) {
         this.#acks.recordOutOfOrder(last);
@@ -346,6 +356,7 @@ export class HostSession {
     if (this.#stage === 'numbers' || last < this.#queue.next) return;
     const lost = this.#queue.settleBelow(Math.max(seqno, this.#queue.sentAgainBelow));
     this.#resetSeqnos(last, last);
+    RENUMBERED.hitIf(this.#queue.inFlight > 0);
     this.#finish(lost, { type: 'lost' });
   }
 
@@ -433,6 +444,7 @@ export class HostSession {
     if (!this.#connected) return;
     this.counters.retries++;
     if (isSilent) {
+      RENEWS.hit();
       this.#isRenewing = true;
       this.#network.renew(this.#host);
     }

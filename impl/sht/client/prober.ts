@@ -4,6 +4,7 @@
  * Tracks whether a host responds and which keys it has recently claimed, and queries it for the owners of keys. At most
  * one probe is outstanding, so probes neither pile up at a dead host nor crowd out the calls to a healthy one.
  */
+import { Probe } from '../../framework/probes.ts';
 import type { ShtCall } from './call.ts';
 import type { HostSession } from './hostSession.ts';
 import type { ShtHosts } from './hosts.ts';
@@ -28,6 +29,9 @@ const MAX_CLAIM_MS = 2000;
 
 /** Stands for an owner that is not in the service file. */
 const UNKNOWN_HOST = -1;
+
+const PROBE_LOST = new Probe('tableClient', 'a client loses the answer to a probe');
+const CLAIM_REFRESHED = new Probe('tableClient', 'a client refreshes the claims of a host');
 
 /** The answer to a probe. */
 export interface ProbeResult {
@@ -144,7 +148,8 @@ export class Prober {
     if (claims === undefined || now >= claims.expiresAt) return false;
     // With more ranges than fit into one status, the cache must do for the others.
     if (covers(claims, key) && ownerIn(claims.ranges, key) !== this.#host) return false;
-    if (now >= claims.refreshAt && !this.#isProbing) this.#requestStatus(key);
+    if (CLAIM_REFRESHED.hitIf(now >= claims.refreshAt && !this.#isProbing))
+      this.#requestStatus(key);
     return true;
   }
 
@@ -175,6 +180,7 @@ export class Prober {
     const from = key < this.#firstPageEnd ? KEY_ZERO : key;
     const sentAt = this.#hosts.timers.now();
     this.#sendProbe(statusRequest(from, 0), (status) => {
+      PROBE_LOST.hitIf(status.type === 'lost');
       if (status.type !== 'status') return undefined;
       if (from === KEY_ZERO) this.#firstPageEnd = status.until;
       const claims = this.#claimsOf(status, from, sentAt);

@@ -1,6 +1,6 @@
 import fc from 'fast-check';
 import { expect, test } from 'vitest';
-import { getRequest, shardCommand } from './messages.ts';
+import { getRequest, setRequest, shardCommand } from './messages.ts';
 import { type QueuedRequest, ShtRequestQueue } from './requestQueue.ts';
 
 const event = fc.oneof(
@@ -57,3 +57,18 @@ test('after a long answer, the get that settles a shard command is still admitte
   queue.admit(Number.POSITIVE_INFINITY);
   expect(queue.inFlight).toBe(2);
 });
+
+test.each([{ type: 'done' }, { type: 'refusal', reason: 'the store is full' }] as const)(
+  'the late answer to an abandoned long set is not taken for that of the next set: $type',
+  (answer) => {
+    const queue = new ShtRequestQueue({ inFlight: 9, inFlightBytes: 2 ** 30 });
+    const long = { content: setRequest(1n, new Uint8Array(2 ** 20)), ended() {} };
+    const next = { content: setRequest(2n, undefined), ended() {} };
+    queue.begin(long);
+    queue.begin(next);
+    queue.markSentBelow(queue.next);
+    expect(Array.from({ length: 5 }, () => queue.onHangUp()).at(-1)).toBe(long);
+    expect(queue.settle(answer)?.question).not.toBe(next);
+    expect(queue.settle({ type: 'done' })).toEqual({ question: next, unanswered: [] });
+  },
+);

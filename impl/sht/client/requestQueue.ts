@@ -8,7 +8,7 @@
 
 import { LinkedList, type ListNode } from '../../client/linkedList.ts';
 import { NumberedQueue } from '../../client/numberedQueue.ts';
-import { Limit } from '../../framework/probes.ts';
+import { Knob, Limit, Probe } from '../../framework/probes.ts';
 import type { Hello } from '../../network/hello.ts';
 import {
   getRequest,
@@ -17,6 +17,7 @@ import {
   kindOf,
   type Reason,
   type ShtAnswer,
+  setRequest,
   valueIn,
 } from './messages.ts';
 
@@ -56,6 +57,8 @@ export function rejectionOf(
 export interface QueuedRequest {
   /** The encoded payload. */
   readonly content: Uint8Array;
+  /** True for the get that replaces an abandoned set. The host may have accepted that set, and then answers it instead. */
+  readonly replacesSet?: boolean;
   /** The request's entry in the waiting list. Set by the queue. */
   entry?: ListNode<QueuedRequest> | undefined;
   /** Called when the request gets its sequence number. From then on it may take effect. */
@@ -85,10 +88,18 @@ const MAX_EXPECTED_ANSWER_BYTES = new Limit(4 * 1024 * 1024, {
 });
 
 /** Every host accepts messages of this length, in bytes. */
-const SAFE_MESSAGE_BYTES = 1024 * 1024;
+export const SAFE_MESSAGE_BYTES = new Limit(1024 * 1024, {
+  name: 'safeMessageBytes',
+  scope: 'tableClient',
+  small: [1, 36],
+  goal: 'a client loses a connection that carried a long set',
+});
 
 /** After how many hang-ups in a row a long set is not sent again. */
-const MAX_HANG_UPS = 5;
+const MAX_HANG_UPS = new Knob(5, { name: 'hangUps', scope: 'tableClient', small: [1, 2] });
+
+const SET_ABANDONED = new Probe('tableClient', 'a client abandons a long set');
+const BYTES_IN_FLIGHT = new Probe('tableClient', 'a request waits because of the bytes in flight');
 
 /** The reasons for rejecting a set. All others apply to shard commands. */
 const SET_REJECTIONS: readonly Reason[] = ['the value is too long', 'the store is full'];
@@ -222,7 +233,7 @@ export class ShtRequestQueue {
     for (let next = this.#waiting.first; next !== undefined; next = this.#waiting.first) {
       if (this.inFlight >= window && !this.#needsSuccessor(maxInFlight)) return;
       const bytes = this.#bytes + next.item.content.length;
-      if (this.inFlight > 0 && bytes > this.#limits.inFlightBytes) return;
+      if (this.inFlight > 0 && BYTES_IN_FLIGHT.hitIf(bytes > this.#limits.inFlightBytes)) return;
       this.#waiting.delete(next);
       this.begin(next.item);
     }
@@ -265,7 +276,7 @@ export class ShtRequestQueue {
     let seqno = this.oldest;
     let request = this.#inFlight.at(seqno);
     // Nearly always it is the oldest.
-    while (request !== undefined && !matches(request.content, answer)) {
+    while (request !== undefined && !mayAnswer(answer, request)) {
       request = this.#inFlight.at(++seqno);
     }
     if (request === undefined) return undefined;
@@ -303,18 +314,21 @@ export class ShtRequestQueue {
    */
   onHangUp(end = this.cursor): QueuedRequest | undefined {
     let longest: number | undefined;
-    let length = SAFE_MESSAGE_BYTES - 1;
+    let length = SAFE_MESSAGE_BYTES.value - 1;
     for (let seqno = this.oldest; seqno < end; seqno++) {
       const content = this.contentOf(seqno);
       if (content.length <= length || kindOf(content) !== KIND.set) continue;
       longest = seqno;
       length = content.length;
     }
-    if (longest === undefined || ++this.#hangUps < MAX_HANG_UPS) return undefined;
+    if (longest === undefined) return undefined;
+    SAFE_MESSAGE_BYTES.hit();
+    if (++this.#hangUps < MAX_HANG_UPS.value) return undefined;
+    SET_ABANDONED.hit();
     this.#hangUps = 0;
     const request = this.#inFlight.at(longest);
     const content = getRequest(keyOf(this.contentOf(longest)));
-    this.#inFlight.replace(longest, { content, ended() {} });
+    this.#inFlight.replace(longest, { content, replacesSet: true, ended() {} });
     this.#bytes += content.length - length;
     return request;
   }
@@ -338,6 +352,13 @@ function lengthOf(answer: ShtAnswer | undefined, { content }: QueuedRequest): nu
   if (answer?.type === 'reply') return answer.length;
   return answer?.type === 'done' ? content.length : 0;
 }
+
+const mayAnswer = (
+  answer: ShtAnswer | undefined,
+  { content, replacesSet }: QueuedRequest,
+): boolean =>
+  matches(content, answer)
+  || (replacesSet === true && matches(setRequest(keyOf(content), undefined), answer));
 
 /** True if `answer` can belong to `request`. An unparsable answer matches anything but a shard command. */
 function matches(request: Uint8Array, answer: ShtAnswer | undefined): boolean {

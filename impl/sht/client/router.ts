@@ -15,8 +15,10 @@
  * A write can still be stuck, until its timeout, if its key moves *and* the former owner stops while the claim is
  * valid. Hosts in compatible mode report no ranges, so any recent answer counts as their claim to the cached keys.
  */
+
 import type { LinkedList } from '../../client/linkedList.ts';
 import { Alarm } from '../../client/retry.ts';
+import { Probe } from '../../framework/probes.ts';
 import type { Timers } from '../../framework/timers.ts';
 import type { ShtCall } from './call.ts';
 import type { ShtHosts } from './hosts.ts';
@@ -35,6 +37,9 @@ const MAX_BACKOFF_MS = 64;
 
 export const backoffMs = (extraHops: number): number =>
   Math.min(MIN_BACKOFF_MS * 2 ** Math.max(extraHops, 0), MAX_BACKOFF_MS);
+
+const BACKS_OFF = new Probe('tableClient', 'a search for an owner backs off');
+const CALL_MOVED = new Probe('tableClient', 'a client moves a queued call to another host');
 
 /** The search for the owner of one key. */
 interface Search {
@@ -223,6 +228,7 @@ export class Router {
       this.#probe(search);
       return;
     }
+    BACKS_OFF.hit();
     search.isBackingOff = true;
     this.#timers.after(backoffMs(extraHops), () => {
       search.isBackingOff = false;
@@ -238,6 +244,7 @@ export class Router {
         if (call.host === host || !call.isMovable) continue;
         this.#hosts.conversations[call.host]?.abandon(call);
         call.abandoned();
+        CALL_MOVED.hit();
       }
       this.#send(call, host);
     }
