@@ -127,7 +127,7 @@ export class CallerWorld<Impl extends Host, State, Message, Ghost, Spec> extends
     const about = `the request ${caller?.formatRequest(ofBytes(request))} of ${client}`;
     throw this.#violation(index, clause, about).withDetails([
       ...(error === undefined ? [] : [`    error     ${error}`]),
-      ...(caller?.connections.formatEvents() ?? []),
+      ...(caller?.formatEvents() ?? []),
     ]);
   }
 
@@ -185,12 +185,14 @@ export class CallerWorld<Impl extends Host, State, Message, Ghost, Spec> extends
     this.listener?.event({ type: 'step', host: index, parcel: message, clock, move });
     this.lastAction = message === undefined ? (move?.action ?? 'timer fires') : 'receives';
     try {
-      const update = this.#membershipUpdateFor(caller);
-      if (update !== undefined) connections.changeMembers(update);
-      caller.advanceTo(clock);
-      if (message !== undefined) connections.deliverToClient(host);
-      else if (move !== undefined) caller.act(move);
-      caller.endStep();
+      caller.probes.during(() => {
+        const update = this.#membershipUpdateFor(caller);
+        if (update !== undefined) connections.changeMembers(update);
+        caller.advanceTo(clock);
+        if (message !== undefined) connections.deliverToClient(host);
+        else if (move !== undefined) caller.act(move);
+        caller.endStep();
+      });
     } catch (error) {
       throw this.#violation(index, 'a client library throws no exception of its own', `${error}`);
     }

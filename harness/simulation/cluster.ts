@@ -260,6 +260,7 @@ export class Cluster<Impl extends Host, State, Message, Ghost, Spec>
     this.#durable?.recoverCopies();
     this.#io.finishWriting(this.seen.steps);
     this.#recorder?.check();
+    for (const waiver of this.#recorder?.waived ?? []) this.waived.add(waiver);
   }
 
   override sometimes(): Readonly<Record<string, boolean>> {

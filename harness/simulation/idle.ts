@@ -8,6 +8,8 @@ import { plural } from '../../impl/commandLine/counts.ts';
 import type { EndPoint } from '../../spec/framework/environment.ts';
 import type { LivenessCheck } from './liveness.ts';
 
+export const IDLE = 'without requests, queues, timers and traffic return to idle in time';
+
 export interface IdleRules {
   /** The names of the hosts that must become idle, by index. Steps of the others do not count. */
   readonly hosts: ReadonlyMap<number, EndPoint>;
@@ -50,7 +52,7 @@ export function expectIdle(rules: IdleRules): LivenessCheck<never> {
     },
   };
   return {
-    law: 'without requests, queues, timers and traffic return to idle in time',
+    law: IDLE,
     bound: rules.bound + 2 * windowMs,
     client: timer,
     observe(host, action, now) {

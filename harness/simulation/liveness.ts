@@ -75,7 +75,7 @@ export type CheckSequence<Payload> = Generator<
   HealedConditions
 >;
 
-const PASSED: LivenessCheck<never> = {
+export const PASSED: LivenessCheck<never> = {
   law: 'nothing more is required',
   bound: 0,
   observe: () => {},

@@ -14,6 +14,7 @@
  * nothing) or healthy, and stays so until the behaviour ends. The callers know what they happened to learn while keys
  * moved, except for a new one, which has never connected before.
  */
+import { AnswerLostError } from '../../../impl/sht/client/errors.ts';
 import { getRequest, setRequest } from '../../../impl/sht/client/messages.ts';
 import { type Host, ownsKey } from '../../../protocol/sht/host.ts';
 import type { EndPoint } from '../../../spec/framework/environment.ts';
@@ -22,6 +23,9 @@ import { callsOf, type SimulatedCaller } from '../../simulation/clients/caller.t
 import type { HealedConditions, LivenessCheck } from '../../simulation/liveness.ts';
 import { Random } from '../../simulation/random.ts';
 import type { ActionChoice } from '../../simulation/worldEvent.ts';
+import { forgetsClients, isNeverFull, type ShtConfig } from './configuration.ts';
+import { keysOf } from './keys.ts';
+import { SHT_WAIVERS } from './waivers.ts';
 
 export const AVAILABLE = 'a key is served while its owner is reachable';
 
@@ -31,7 +35,7 @@ const SERVED_WITHIN_MS = 5_000;
 type Condition = 'down' | 'silent' | 'healthy';
 const CONDITIONS: readonly Condition[] = ['down', 'down', 'silent', 'silent', 'healthy'];
 
-/** Every host accepts an empty value. */
+/** Every host accepts an empty value, unless it is full. */
 const OPERATIONS = [
   { name: 'get', encode: getRequest },
   { name: 'set', encode: (key: Key) => setRequest(key, new Uint8Array(0)) },
@@ -55,6 +59,8 @@ export class Availability {
   readonly #newCaller: SimulatedCaller | undefined;
   readonly #hosts: readonly EndPoint[];
   readonly #keys: readonly Key[];
+  readonly #operations: readonly (typeof OPERATIONS)[number][];
+  readonly #forgetsClients: boolean;
   /** The outages during which all requests were served. */
   #served: readonly Outage[] = [];
 
@@ -63,19 +69,22 @@ export class Availability {
     callers: readonly SimulatedCaller[],
     newCaller: SimulatedCaller | undefined,
     hosts: readonly EndPoint[],
-    keys: readonly Key[],
+    config: ShtConfig,
   ) {
     this.#callers = callers;
     this.#newCaller = newCaller;
     this.#hosts = hosts;
-    this.#keys = keys;
+    this.#keys = keysOf(config.keys);
+    this.#operations = OPERATIONS.filter(({ name }) => name !== 'set' || isNeverFull(config));
+    this.#forgetsClients = forgetsClients(config);
   }
 
   /** Starts the check. No delegation may be in flight in `states`. */
   begin(states: readonly Host[], { clocks }: HealedConditions): LivenessCheck<never> {
     // The clocks differ between behaviours, and are the same when one is replayed.
     const random = new Random(Math.floor(clocks.reduce((sum, clock) => sum + clock, 0)));
-    const callers = this.#callers.filter(({ isClosed }) => !isClosed);
+    const open = this.#callers.filter(({ isClosed }) => !isClosed);
+    const callers = this.#forgetsClients ? open.slice(0, 1) : open;
     const outages = callers.flatMap((caller) => this.#chooseOutage(caller, states, random) ?? []);
     for (const outage of outages) outage.caller.follow(this.#movesInto(outage, random));
     return {
@@ -84,6 +93,7 @@ export class Availability {
       observe: () => {},
       waitsFor: () =>
         outages.flatMap(({ caller }) => (caller.hasFinishedScript ? [] : caller.name)),
+      waived: () => (this.#forgetsClients ? [SHT_WAIVERS.competingClients] : []),
       after: () => this.#expectServed(outages, OPERATIONS.length, random),
     };
   }
@@ -151,7 +161,7 @@ export class Availability {
   /** Expects that each caller gets the reply to one request, and repeats that for a number of rounds. */
   #expectServed(outages: readonly Outage[], rounds: number, random: Random): LivenessCheck<never> {
     const calls = outages.map((outage) => {
-      const { name, encode } = random.pick(OPERATIONS);
+      const { name, encode } = random.pick(this.#operations);
       const key = random.pick(outage.keys);
       const request = encode(key);
       outage.caller.follow([callsOf([request])]);
@@ -163,14 +173,17 @@ export class Availability {
       bound: SERVED_WITHIN_MS,
       observe: () => {},
       waitsFor: () => {
-        const unserved = calls.filter(
-          ({ caller, request }) => caller.outcomeOf(request) !== 'reply',
-        );
+        const unserved = calls.filter(({ caller, request }) => !this.#isServed(caller, request));
         if (unserved.length === 0 && rounds === 1) this.#served = outages;
         return unserved.map(({ description }) => description);
       },
       ...(rounds > 1 && { after: () => this.#expectServed(outages, rounds - 1, random) }),
     };
+  }
+
+  #isServed(caller: SimulatedCaller, request: Uint8Array): boolean {
+    const outcome = caller.outcomeOf(request);
+    return outcome === 'reply' || (this.#forgetsClients && outcome instanceof AnswerLostError);
   }
 
   #describe({ owner, conditions }: Outage): string {

@@ -9,10 +9,7 @@ import {
 } from '../../../protocol/sht/configuration.ts';
 import { PARAMETERS } from '../../../spec/sht/parameters.ts';
 import { behavioursOf, protocolBehavioursOf } from '../../search/campaign/behaviour/behaviour.ts';
-import {
-  LIBRARY_EVERY,
-  withClientLibrary,
-} from '../../search/campaign/generation/clientLibrary.ts';
+import { withClientLibrary } from '../../search/campaign/generation/clientLibrary.ts';
 import {
   arbitraryParameters,
   fixedParameters,
@@ -46,6 +43,12 @@ import {
 } from './configuration.ts';
 import { shtHosts, shtProtocol } from './hosts.ts';
 import { MAX_KEYS } from './keys.ts';
+import {
+  withOneTightClientLimit,
+  withOneTightParameter,
+  withQuietPhases,
+  withWorkload,
+} from './variations.ts';
 
 const SHT_SETTINGS = {
   clients: { takes: 'count', about: 'how many clients use the service (default: 1 to 6)' },
@@ -201,16 +204,21 @@ export const shtProtocolCampaign: CampaignService<ShtConfig, ShtSettings> = {
     }));
     return fc
       .record({ config, plan: longPlans(steps) })
+      .map((testCase) => (fixesNothing(options) ? withOneTightParameter(testCase) : testCase))
       .map(withNewerParameters(PARAMETERS, fixed))
       .map(withExtremeParameters(PARAMETERS, fixed))
       .map(withFullRecipient(options))
-      .map(withServersPeerLimit);
+      .map(withServersPeerLimit)
+      .map(withWorkload);
   },
   behaviours: (config) => protocolBehavioursOf(shtProtocol(config)),
 };
 
+/** One in this many behaviours uses the client library, which has about as much code as the hosts. */
+const LIBRARY_EVERY = 4;
+
 /** One in this many behaviours with client libraries has hosts that often forget clients. */
-const FORGETTING_EVERY = 4;
+const FORGETTING_EVERY = 3;
 
 /** Limits peers to all hosts and one client. Uses other digits of the seed than `withClientLibrary`. */
 const withForgetting =
@@ -271,10 +279,10 @@ const MAX_IDLE_STEPS = 150;
 const withLessIdling =
   (options: CampaignOptions<ShtSettings>) =>
   ({ config, plan }: TestCase<ShtConfig>): TestCase<ShtConfig> => {
-    if (config.clientLibrary !== undefined || !mayCutIdling(options, plan)) return { config, plan };
+    if (!mayCutIdling(options, plan)) return { config, plan };
     return {
       config: { ...config, clientsBackOff: true },
-      plan: { ...plan, maxIdleSteps: MAX_IDLE_STEPS },
+      plan: config.clientLibrary ? plan : { ...plan, maxIdleSteps: MAX_IDLE_STEPS },
     };
   };
 
@@ -285,11 +293,14 @@ export const shtHostCampaign: CampaignService<ShtConfig, ShtSettings> = {
   shapes: (options) =>
     shtProtocolCampaign
       .shapes(options)
-      .map(withClientLibrary)
+      .map((testCase) => withClientLibrary(testCase, LIBRARY_EVERY))
       .map(withForgetting(options))
       .map(withLongValues(options))
       .map(withLongLives(options))
-      .map(withLessIdling(options)),
+      .map(withLessIdling(options))
+      .map(withWorkload)
+      .map(withOneTightClientLimit)
+      .map((testCase) => (fixesNothing(options) ? withQuietPhases(testCase) : testCase)),
   config: shtHostConfig,
   behaviours: (config) => behavioursOf(shtHosts(config)),
 };

@@ -17,6 +17,7 @@ import type { Random } from '../../simulation/random.ts';
 import { type ClientProfile, type NextShtRequest, SimulatedShtClient } from './client.ts';
 import type { ShtConfig, ShtNames } from './configuration.ts';
 import { keysOf, randomHugeValue, randomRange, randomValue } from './keys.ts';
+import { requestGenerator } from './workload.ts';
 
 /** The probability that all clients act in lockstep, and the possible intervals. */
 const LOCKSTEP_RATE = 0.3;
@@ -40,12 +41,14 @@ export class ReadWriteProfile implements ClientProfile {
   readonly #readRate: number;
   /** How many keys it sets before anything else, one after the other. */
   readonly #prefillCount: number;
+  readonly #generate: ReturnType<typeof requestGenerator> | undefined;
   #count = 0;
 
-  constructor(name: EndPoint, { keys, parameters }: ShtConfig, random: Random) {
+  constructor(name: EndPoint, { keys, parameters, workload }: ShtConfig, random: Random) {
     this.#name = name;
     this.#keys = keysOf(keys);
     this.#maxValueBytes = parameters.maxValueBytes;
+    this.#generate = workload && requestGenerator(workload, name, this.#keys, this.#maxValueBytes);
     this.#readRate = random.pick([0.1, 0.5, 0.9]);
     this.#prefillCount = random.happens(PREFILL_RATE) ? keys : 0;
     this.mayForget = !parameters.compatible;
@@ -55,6 +58,7 @@ export class ReadWriteProfile implements ClientProfile {
     const isFilling = this.#count < this.#prefillCount;
     const key = isFilling ? (this.#keys[this.#count] as Key) : random.pick(this.#keys);
     if (random.happens(STATUS_RATE)) return { content: statusRequest(this.#keys, random) };
+    if (!isFilling && this.#generate) return { content: this.#generate(random, ++this.#count) };
     if (!isFilling && random.happens(this.#readRate)) return { content: { type: 'get', key } };
     const value = randomValue(this.#name, ++this.#count, this.#maxValueBytes, random);
     return { content: { type: 'set', key, value } };

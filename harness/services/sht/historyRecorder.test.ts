@@ -205,3 +205,15 @@ describe('a history recorder', () => {
     expect(recorder.stats).toEqual({ calls: 2, undecided: 0 });
   });
 });
+
+test('the replies to a client that was forgotten are checked', () => {
+  const recorder = recorderOf([
+    ['01', 'sends', 1, set(5n, 'x')],
+    ['01', 'receives', 1, reply(5n, 'x')],
+  ]);
+  const answer = (msg: Uint8Array) => recorder.answered({ src: 'a0', dst: '01', msg });
+  answer(writeMessage({ type: 'beginAfter', seqno: 2, last: 100 }, false));
+  recorder.asked({ src: '01', dst: 'a0', msg: single(101, get(5n)) });
+  answer(single(101, reply(5n)));
+  expect(() => recorder.check()).toThrow(LINEARIZABLE);
+});

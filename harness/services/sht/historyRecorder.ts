@@ -9,7 +9,7 @@
  * them in that order, so an answer belongs to the first request that it matches. Only requests that never get an answer
  * can be skipped: accepted shard commands, meaningless messages, and some more in compatible mode. If a client uses one
  * sequence number for two different requests, it is unknown which was accepted, and all later answers from that host to
- * that client are ambiguous.
+ * that client are ambiguous. A host that has forgotten a client continues after a number that it announces.
  */
 
 import type { Content } from '../../../protocol/sht/messages.ts';
@@ -26,6 +26,7 @@ import type { EndPoint, Packet } from '../../../spec/framework/environment.ts';
 import { HistoryRecorder } from '../../simulation/clients/historyRecorder.ts';
 import type { ReportedCalls } from '../../simulation/clients/reportedCalls.ts';
 import { mayAnswer } from './client.ts';
+import { SHT_WAIVERS } from './waivers.ts';
 
 interface RecordedCall {
   readonly invoked: number;
@@ -47,12 +48,24 @@ class Session {
   /** The host's replies by sequence number, and the number up to which they have no gaps. */
   readonly replies = new Map<number, Uint8Array>();
   lastReply = 0;
+
+  /** Skips to the numbers after `last`. Earlier requests stay unanswered. */
+  beginAfter(last: number): void {
+    this.lastReply = last;
+    this.next = last + 1;
+    this.ambiguousFrom = Number.POSITIVE_INFINITY;
+    for (const [seqno, { conflicting }] of this.calls) {
+      if (seqno > last && conflicting.length > 0)
+        this.ambiguousFrom = Math.min(this.ambiguousFrom, seqno);
+    }
+  }
 }
 
 /** A single message starts with three words: its tag, its sequence number, and the length of the destination. */
 const WORD_BYTES = 8;
 const TAG_OFFSET = WORD_BYTES - 1;
 const SINGLE = 0;
+const BEGIN_AFTER = 4;
 const ANSWER = 6;
 
 const isSingle = (bytes: Uint8Array): boolean => bytes[TAG_OFFSET] === SINGLE;
@@ -79,6 +92,8 @@ export class ShtHistoryRecorder extends HistoryRecorder {
   readonly #compatible: boolean;
   /** Keyed by client, then by host. */
   readonly #sessions = new Map<EndPoint, Map<EndPoint, Session>>();
+  /** Each host with each number that it has announced in a `beginAfter`. */
+  readonly #announced = new Set<string>();
 
   constructor(compatible: boolean, reported?: ReportedCalls) {
     super(reported);
@@ -121,10 +136,15 @@ export class ShtHistoryRecorder extends HistoryRecorder {
   }
 
   answered({ src, dst, msg: bytes }: Packet<Uint8Array>): void {
+    if (bytes[TAG_OFFSET] === BEGIN_AFTER)
+      this.#announced.add(`${src} ${wordAt(bytes, 2 * WORD_BYTES)}`);
     if (this.reported.programs.has(dst)) return;
     const session = this.#sessionOf(dst, src);
     const { replies } = session;
     for (const [seqno, reply] of repliesIn(bytes)) {
+      const last = seqno - 1;
+      if (last > session.lastReply && this.#announced.has(`${src} ${last}`))
+        session.beginAfter(last);
       const first = replies.get(seqno);
       if (first === undefined) replies.set(seqno, reply);
       else if (!bytesEqual(first, reply)) {
@@ -206,6 +226,7 @@ export class ShtHistoryRecorder extends HistoryRecorder {
         this.#throwViolation(src, dst, 'requests are answered in the order of their numbers');
       }
     }
+    this.waived.add(SHT_WAIVERS.reusedSeqno);
   }
 
   /** True if `answer` belongs to `request`, the oldest request that is still open. */

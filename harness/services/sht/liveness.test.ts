@@ -2,7 +2,7 @@ import { describe, expect, test } from 'vitest';
 import { DEFAULT, type Parameters } from '../../../protocol/sht/configuration.ts';
 import { type Host, peerAt } from '../../../protocol/sht/host.ts';
 import { KEY_INF, KEY_ZERO } from '../../../protocol/sht/keys.ts';
-import type { Content, Message } from '../../../protocol/sht/messages.ts';
+import type { Content } from '../../../protocol/sht/messages.ts';
 import { sht } from '../../../protocol/sht/sht.ts';
 import { nextMessage } from '../../../protocol/sht/singleDelivery.ts';
 import { OrderedMap } from '../../../spec/framework/orderedMap.ts';
@@ -97,13 +97,11 @@ describe('the liveness check', () => {
   };
 
   test('waits for pending messages, shard commands and acknowledgements', () => {
-    const parameters = { ...DEFAULT, maxPeers: 4, compatible: true };
-    const crowded = { ...CONFIG, parameters };
     const [first, second, third] = statesOf() as [Host, Host, Host];
     const orders = [{ range, recipient: 'c' }];
     const msg = { type: 'single', seqno: 1, dst: 'c', content: DELEGATE_ALL } as const;
     const received = { src: 'a', dst: 'c', msg };
-    const waits = (...states: readonly Host[]) => begin(crowded, states).waitsFor();
+    const waits = (...states: readonly Host[]) => begin(CONFIG, states).waitsFor();
     expect(waits(first, second, third)).toEqual([]);
     expect(waits(withDelegations(first, 'client1', 2), second, third)).toEqual([]);
     expect(waits(withDelegations(first, 'b', 2), { ...second, orders }, third)).toEqual([
@@ -114,45 +112,4 @@ describe('the liveness check', () => {
       "c's handling of the message that it has accepted",
     ]);
   });
-
-  test('has a newcomer that adopts the sequence numbers of a host that forgets clients', () => {
-    const { client } = begin({ ...CONFIG, parameters: { ...DEFAULT, maxPeers: 4 } }, statesOf());
-    if (client === undefined) throw new Error('no newcomer');
-    const sentAt = (now: number) => client.act(now).map(({ dst, msg }) => [dst, show(msg)]);
-    expect(sentAt(0)).toEqual([['c', 'set 1']]);
-    client.hear({ src: 'c', dst: client.name, msg: { type: 'beginAfter', seqno: 1, last: 9 } }, 1);
-    expect(client.wakeAt).toBe(2);
-    expect(sentAt(2)).toEqual([
-      ['c', 'ack 9'],
-      ['c', 'set 10'],
-    ]);
-  });
-
-  test('waits for a newcomer that follows redirects, if hosts have capacity for it', () => {
-    const { client, waitsFor, bound } = begin(CONFIG, statesOf());
-    if (client === undefined) throw new Error('no newcomer');
-    expect(bound).toBeGreaterThan(deliveryBound(statesOf(), healed()));
-    const sentAt = (now: number) => client.act(now).map(({ dst, msg }) => [dst, show(msg)]);
-    const deliver = (src: string, seqno: number, content: Content) =>
-      client.hear({ src, dst: client.name, msg: { type: 'single', seqno, dst: '', content } }, 1);
-    expect(sentAt(0)).toEqual([['c', 'set 1']]);
-    expect(sentAt(50)).toEqual([['c', 'set 1']]);
-    deliver('c', 1, { type: 'redirect', key: 1n << 63n, owner: 'a' });
-    expect(sentAt(51)).toEqual([
-      ['c', 'ack 1'],
-      ['a', 'set 1'],
-    ]);
-    expect(waitsFor()).toEqual(["newcomer's set", "newcomer's get"]);
-    deliver('a', 1, { type: 'reply', key: 1n << 63n, value: 'n' });
-    expect(sentAt(52)).toContainEqual(['a', 'get 2']);
-    deliver('a', 2, { type: 'reply', key: 1n << 63n, value: 'n' });
-    expect(waitsFor()).toEqual([]);
-    sentAt(53);
-    expect(client.wakeAt).toBe(Number.POSITIVE_INFINITY);
-  });
 });
-
-const show = (msg: Message): string =>
-  msg.type === 'single'
-    ? `${msg.content.type} ${msg.seqno}`
-    : `${msg.type} ${'seqno' in msg && msg.seqno}`;

@@ -16,68 +16,41 @@
  *   arrives within another L. That is M = 2(P + R) + 2L + R. A message that waits only for the window to open is sent
  *   within R of the preceding acknowledgement.
  * - *All messages* from one host to another, unacknowledged or still to be sent, take M each. A shard command produces
- *   at most one chunk for each entry in its range, and one if the range has none; the newcomer's key may add one. An
+ *   at most one chunk for each entry in its range, and one if the range has none; a pending set may add one. An
  *   accepted command may also be pending, and no new ones are issued. Let m be the maximum over all pairs of hosts.
  *   Then everything has arrived within D = F + R + m·M.
  * - *A host that is over its budget* acknowledges nothing, so the others keep their remaining keys. It must still accept
  *   every delegation that they have sent, because no other host serves those keys. Each resend delivers at least the next
  *   one, so these take M each as well.
- * - *A client* starts at some host and follows redirects. Each redirect leads to a later owner of the key, so once all
- *   delegations have arrived the client visits at most n hosts, after one that never had the key. Each visit takes one
- *   retry period (A), since a request may overtake the last acknowledgement (L), and then a round trip (2L + R), or two
- *   if the host first replies with the sequence number to start from. That is C = A + 5L + 2R. The client sets a key
- *   and then gets it: 2(n + 1)C.
  *
  * This assumes that all hosts run. `availability.ts` states what holds while some stay down or silent.
  */
 import { plural } from '../../../impl/commandLine/counts.ts';
 import { isOverBudget } from '../../../protocol/sht/budget.ts';
 import { type Host, peerAt } from '../../../protocol/sht/host.ts';
-import type { Content, Message } from '../../../protocol/sht/messages.ts';
+import type { Message } from '../../../protocol/sht/messages.ts';
 import { lastSent } from '../../../protocol/sht/singleDelivery.ts';
-import type { EndPoint, Packet } from '../../../spec/framework/environment.ts';
-import type { SimulatedClient } from '../../simulation/clients/client.ts';
+import type { EndPoint } from '../../../spec/framework/environment.ts';
 import type {
   BoundedLiveness,
   HealedConditions,
   LivenessCheck,
 } from '../../simulation/liveness.ts';
-import { SimulatedSession } from './client.ts';
-import {
-  fitsAllPeers,
-  forgetsClients,
-  isNeverFull,
-  type ShtConfig,
-  type ShtNames,
-} from './configuration.ts';
-import { keysOf } from './keys.ts';
+import type { ShtConfig, ShtNames } from './configuration.ts';
 
-/** The client's retry period, A above. */
-const RETRY_MS = 50;
-
-/** Expects that all delegations complete, and that a new client is served. */
+/** Expects that all delegations complete. */
 export function expectDelegationsComplete(
-  config: ShtConfig,
-  names: ShtNames,
+  _config: ShtConfig,
+  _names: ShtNames,
   states: readonly Host[],
 ): BoundedLiveness<Message> {
   const begin = (healed: HealedConditions): LivenessCheck<Message> => {
-    const bound = deliveryBound(states, healed);
     const pendingWork = new PendingWork(states);
-    const waitsFor = (): readonly string[] => pendingWork.first;
-    const delivery = { bound, observe: () => {}, waitsFor };
-    // Hosts that do not forget clients, like the original's, ignore newcomers once they reach `maxPeers`.
-    if (!fitsAllPeers(config) && !forgetsClients(config)) {
-      const law = 'once the network delivers, all that hosts hand on lands in time';
-      return { law, ...delivery };
-    }
-    const client = new Newcomer(config, names);
     return {
-      law: 'once the network delivers, all that hosts hand on lands in time, and clients are served',
-      ...delivery,
-      bound: bound + servingBound(states.length, healed),
-      client,
-      waitsFor: () => (client.waitsFor.length > 0 ? client.waitsFor : waitsFor()),
+      law: 'once the network delivers, all that hosts hand on lands in time',
+      bound: deliveryBound(states, healed),
+      observe: () => {},
+      waitsFor: () => pendingWork.first,
     };
   };
   // No host may stay silent: a delegation to it would never complete.
@@ -173,78 +146,4 @@ function maxMessagesPerLink(states: readonly Host[]): number {
     }
   }
   return max;
-}
-
-/** How long it takes a client to be served after that, in milliseconds, as derived above. */
-const servingBound = (
-  hosts: number,
-  { latency: L, reaction: R }: Pick<HealedConditions, 'latency' | 'reaction'>,
-): number => 2 * (hosts + 1) * (RETRY_MS + 5 * L + 2 * R);
-
-const VALUE = 'n';
-
-/** A client that sets a key and then gets it. It follows redirects, and retries until it is answered. */
-class Newcomer implements SimulatedClient<Message> {
-  readonly name: EndPoint;
-  wakeAt = 0;
-  readonly #sessions: ReadonlyMap<EndPoint, SimulatedSession>;
-  /** The remaining requests, in order. */
-  #requests: readonly Content[];
-  #waitsFor: readonly string[];
-  #host: EndPoint;
-
-  constructor(config: ShtConfig, { hosts, newcomer }: ShtNames) {
-    const { keys, parameters, lastHost = parameters } = config;
-    const key = keysOf(keys).at(-1) as bigint;
-    // Choose a value that every host answers: the original ignores one that is too long or does not fit.
-    const isAnswered = !parameters.compatible || isNeverFull(config);
-    const longest = Math.min(parameters.maxValueBytes, lastHost.maxValueBytes);
-    const value = isAnswered ? VALUE.slice(0, longest) : undefined;
-    this.name = newcomer;
-    this.#sessions = new Map(hosts.map((host) => [host, new SimulatedSession(host)]));
-    this.#requests = [
-      { type: 'set', key, value },
-      { type: 'get', key },
-    ];
-    this.#host = hosts.at(-1) as EndPoint;
-    this.#waitsFor = this.#requests.map(({ type }) => `${newcomer}'s ${type}`);
-  }
-
-  get waitsFor(): readonly string[] {
-    return this.#waitsFor;
-  }
-
-  act(now: number): readonly Packet<Message>[] {
-    const { name: src } = this;
-    const sends: Packet<Message>[] = [];
-    for (const [dst, { lastReceived }] of this.#sessions) {
-      if (lastReceived === 0) continue;
-      sends.push({ src, dst, msg: { type: 'ack', seqno: lastReceived } });
-    }
-    const [content] = this.#requests;
-    this.wakeAt = content === undefined ? Number.POSITIVE_INFINITY : now + RETRY_MS;
-    if (content === undefined) return sends;
-    const dst = this.#host;
-    const session = this.#sessions.get(dst) as SimulatedSession;
-    sends.push({ src, dst, msg: (session.inFlight[0] ?? session.enqueue(content)).msg });
-    return sends;
-  }
-
-  hear({ src, msg }: Packet<Message>, now: number): void {
-    if (msg.type === 'beginAfter') {
-      this.#sessions.get(src)?.beginAfter(msg);
-      this.wakeAt = now + 1;
-    }
-    if (msg.type !== 'single') return;
-    const { content } = msg;
-    const answered = this.#sessions.get(src)?.receive(msg);
-    if (answered === undefined) return;
-    if (content.type === 'redirect') this.#host = content.owner;
-    else this.#completeRequest();
-    this.wakeAt = now + 1;
-  }
-  #completeRequest(): void {
-    this.#requests = this.#requests.slice(1);
-    this.#waitsFor = this.#waitsFor.slice(1);
-  }
 }

@@ -8,7 +8,7 @@ import {
   testSimulation,
 } from '../../testing/checkers/simulationSuite.ts';
 import { shtProtocolCampaign } from './campaign.ts';
-import { hasUnboundedCounters, type ShtConfig } from './configuration.ts';
+import type { ShtConfig } from './configuration.ts';
 import { MUTATIONS } from './mistakes.ts';
 
 const mutated = (config: ShtConfig, change: ProtocolChange<Host, Message>) =>
@@ -21,7 +21,7 @@ describe('the simulated protocol of the hash table', () => {
     runs: 6,
     steps: 300,
     livenessRuns: 10,
-    expectsProgress: hasUnboundedCounters,
+    expectsProgress: () => true,
   });
 });
 

@@ -56,7 +56,7 @@ export function expectServedAgain(
         ...check,
         failure: `${caller.formatRequest(wrong.request)} of ${caller.name} failed with ${wrong.error}`,
         waitsFor: () => missing,
-        story: () => caller.connections.formatEvents(),
+        story: () => caller.formatEvents(),
       };
     },
   };
@@ -79,6 +79,6 @@ export function expectLibrariesIdle(
       const busy = firstBusy();
       return busy === undefined ? [] : [`the end of ${busy.name}'s ${busy.activity}`];
     },
-    story: () => firstBusy()?.connections.formatEvents() ?? [],
+    story: () => firstBusy()?.formatEvents() ?? [],
   };
 }

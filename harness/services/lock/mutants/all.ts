@@ -79,7 +79,7 @@ export const mutants: SystemMutants['mutants'] = [
         ),
       ],
       B2: [patch(HOST_STEP, '    this.#checkOrder(location, io);\n', '')],
-      liveness: [patch('harness/services/lock/hosts.ts', '(isLive && {', '(false && {')],
+      liveness: [patch('harness/services/lock/hosts.ts', 'expect: (states)', 'unused: (states)')],
     },
     { settings: { durable: true } },
   ),
@@ -92,7 +92,7 @@ export const mutants: SystemMutants['mutants'] = [
         '    }\n',
       ),
     ],
-    liveness: [patch('harness/services/lock/hosts.ts', '(isLive && {', '(false && {')],
+    liveness: [patch('harness/services/lock/hosts.ts', 'expect: (states)', 'unused: (states)')],
   }),
 ];
 

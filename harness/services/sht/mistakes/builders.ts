@@ -1,9 +1,11 @@
 /** # Builders, expected violations and campaign options shared by the hash table's mutations */
+
 import type { Host } from '../../../../protocol/sht/host.ts';
 import type { Message } from '../../../../protocol/sht/messages.ts';
 import { type Mutation, mutations } from '../../../search/campaign/generation/mutation.ts';
 import type { CampaignOptions } from '../../../search/campaign/generation/settings.ts';
 import type { ProtocolChange } from '../../../simulation/mutation/protocolChanges.ts';
+import { CLIENTS_SERVED } from '../audit.ts';
 
 export type ShtMutation = Mutation<Host, Message>;
 export type ShtChange = ProtocolChange<Host, Message>;
@@ -14,9 +16,9 @@ export const SPEC_STEP = 'the specification allows the step';
 /** The clause of B4. */
 export const EXECUTED = 'what a server replies was executed';
 
-/** The clauses of the liveness checks. Which applies depends on whether hosts can admit a new client. */
+/** The clauses of the liveness checks. Which applies depends on whether a move or a client is stuck. */
 export const PROGRESS: readonly string[] = [
-  'once the network delivers, all that hosts hand on lands in time, and clients are served',
+  CLIENTS_SERVED,
   'once the network delivers, all that hosts hand on lands in time',
 ];
 

@@ -3,6 +3,7 @@
  *
  * The checks of steps and of packets between hosts are disabled, which leaves only B7.
  */
+
 import {
   bugsIn,
   killedBy,
@@ -10,13 +11,11 @@ import {
   patch,
   type ServiceMutant,
 } from '../../../../testing/mutants/mutant.ts';
+import { PROGRESS } from '../../mistakes/builders.ts';
 import { MOVING, PEER, PROCESSING, RECEIVING, TABLE } from './sourcePaths.ts';
 
 /** The clauses of B7. */
 const LINEARIZABLE = 'the history is linearizable';
-/** Liveness: a client that is answered with another value than it set keeps retrying. */
-const SERVED =
-  'once the network delivers, all that hosts hand on lands in time, and clients are served';
 const IN_ORDER = 'requests are answered in the order of their numbers';
 const SAME_REPLY = 'a repeated reply is the same as the first';
 const WAS_REQUESTED = 'every reply answers a request';
@@ -92,7 +91,7 @@ const mutants: readonly ServiceMutant[] = [
   }),
   ...bugsIn(
     TABLE,
-    { ...killedBy([LINEARIZABLE, SERVED]), refusedBy: undefined },
+    { ...killedBy([LINEARIZABLE, ...PROGRESS]), refusedBy: undefined },
     {
       'unseen: clears one key too many': [
         '    this.#seek(high);\n    const last = this.#blockIndex;',

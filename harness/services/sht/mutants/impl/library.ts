@@ -5,7 +5,10 @@
  */
 
 import type { CampaignOptions } from '../../../../search/campaign/generation/settings.ts';
+import { ENDS_WHEN_DUE, NO_EARLY_TIMEOUT } from '../../../../simulation/clients/caller.ts';
+import { LIBRARY_IDLE, SERVED_AGAIN } from '../../../../simulation/clients/callerAudit.ts';
 import { RESPECTS_HELLO, SENDS_PROMPTLY } from '../../../../simulation/clients/connectionRules.ts';
+import { IDLE } from '../../../../simulation/idle.ts';
 import {
   AT_MOST_ONCE,
   NO_EFFECT_IF_UNEXECUTED,
@@ -42,7 +45,10 @@ const LINEARIZABLE = ['the history is linearizable', AT_MOST_ONCE, NO_EFFECT_IF_
 /** For mutants that match an answer to the wrong request. */
 const MATCHING_ANSWER = [...LINEARIZABLE, 'a set is answered with the value set'];
 
-const STALLS = { ...killedBy(REQUESTS_COMPLETE, CONTENDED), refusedBy: 'liveness' } as const;
+/** A stuck session shows in a pending call, in an abandoned request, or in the next call. */
+const STUCK = [REQUESTS_COMPLETE, LIBRARY_IDLE, SERVED_AGAIN];
+
+const STALLS = { ...killedBy(STUCK, CONTENDED), refusedBy: 'liveness' } as const;
 
 const HOSTS_RESEND = {
   class: 'out of scope',
@@ -54,7 +60,7 @@ export const library: readonly ServiceMutant[] = [
     name: 'client library: sends a request again under a new number',
     // B7 or liveness.
     refusedBy: undefined,
-    clauses: [...LINEARIZABLE, REQUESTS_COMPLETE],
+    clauses: [...LINEARIZABLE, ...STUCK],
     options: CONTENDED,
     patches: [
       patch(
@@ -115,7 +121,7 @@ export const library: readonly ServiceMutant[] = [
       '',
     ],
   }),
-  ...bugsIn(SESSION, killedBy([SENDS_PROMPTLY, REQUESTS_COMPLETE], CONTENDED), {
+  ...bugsIn(SESSION, killedBy([SENDS_PROMPTLY, ...STUCK], CONTENDED), {
     'client library: does not use a connection again that was full when it broke': [
       '    this.#isFull = false;\n    this.#backoff.onMessage();',
       '    this.#backoff.onMessage();',
@@ -138,6 +144,15 @@ export const library: readonly ServiceMutant[] = [
       'const sentTo = this.#isInFlight ?',
       'const sentTo = false ?',
     ],
+  }),
+  ...bugsIn(CLIENT, killedBy(ENDS_WHEN_DUE), {
+    'client library: forgets the later timeouts when one expires': [
+      '    this.#alarm.set(next);\n',
+      '',
+    ],
+  }),
+  ...bugsIn(CLIENT, killedBy(NO_EARLY_TIMEOUT), {
+    'client library: lets all calls time out with the first': ['now < call.deadline', 'false'],
   }),
   ...bugsIn(ERRORS, killedBy(LINEARIZABLE), {
     'client library: reports not executed for an abandoned request': [
@@ -170,11 +185,36 @@ export const library: readonly ServiceMutant[] = [
 ];
 
 export const staleOwners: readonly ServiceMutant[] = [
-  ...bugsIn(CLIENT, killedBy(REQUESTS_COMPLETE, FREQUENT_MOVES), {
+  ...bugsIn(CLIENT, killedBy(STUCK, FREQUENT_MOVES), {
     'client library: never updates the cached owner of a key': [
       ['    this.#owners.applyRedirect(call.key, owner);\n', ''],
       ['    this.#learner.learn(from, call.key);\n', ''],
       ['this.#sendTo(call, owner);', 'this.#sendTo(call, this.#owners.ownerOf(call.key));'],
+    ],
+  }),
+];
+
+/** Damage that only the audit shows. */
+export const lastingDamage: readonly ServiceMutant[] = [
+  ...bugsIn(PROBER, killedBy(STUCK), {
+    'client library: never probes again after a lost probe': [
+      'if (result !== undefined) this.#onResult(result);',
+      'if (result === undefined) return;\n      this.#onResult(result);',
+    ],
+  }),
+  ...bugsIn(CLIENT, killedBy(SERVED_AGAIN), {
+    'client library: leaks the queue capacity of a call that fails in flight': [
+      'this.#openBytes -= ',
+      'if (!call.isInFlight) this.#openBytes -= ',
+    ],
+  }),
+  ...bugsIn(ROUTER, killedBy(LIBRARY_IDLE), {
+    'client library: keeps checking hosts without calls': ['if (this.#openCalls.length > 0) ', ''],
+  }),
+  ...bugsIn(SESSION, killedBy(IDLE), {
+    'client library: never acknowledges its last answers': [
+      'if (now >= this.#acks.due) this.#acknowledge();',
+      'if (now >= this.#acks.due && this.hasPending) this.#acknowledge();\n    if (now >= this.#acks.due) this.#acks.defer();',
     ],
   }),
 ];

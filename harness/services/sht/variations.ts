@@ -1,0 +1,83 @@
+/**
+ * # Variations of generated configurations
+ *
+ * Limits that are all small hide each other: the first that is reached keeps a behaviour from the others. So some
+ * behaviours have one tight limit, and defaults otherwise. The plan's seed decides, as it does for the workload.
+ */
+import { DEFAULT, type Parameters } from '../../../protocol/sht/configuration.ts';
+import type { TestCase } from '../../search/campaign/services.ts';
+import { Random } from '../../simulation/random.ts';
+import type { ShtConfig } from './configuration.ts';
+import { randomWorkload } from './workload.ts';
+
+type ShtTestCase = TestCase<ShtConfig>;
+
+/** Mixed into the seed, so that the variations are independent. */
+const SALTS = {
+  parameter: 0x51ed_270b,
+  workload: 0x2545_f491,
+  clientLimit: 0x68e3_1da4,
+  quiet: 0x1b56_c4e9,
+} as const;
+
+const TIGHT_PARAMETER_RATE = 0.25;
+const WORKLOAD_RATE = 0.5;
+const CLIENT_LIMIT_RATE = 0.4;
+const QUIET_RATE = 0.1;
+const MAX_QUIET_PHASES = 2;
+
+const TIGHT_PARAMETERS = {
+  maxValueBytes: [1, 20, 256],
+  maxStoreBytes: [150, 300, 900],
+  maxDelegationKeys: [1, 2, 4],
+  maxDelegationBytes: [1, 12, 100],
+  maxDelegationsUnderWay: [1],
+  maxOrders: [1, 2],
+  maxRanges: [2, 4],
+  maxUnacked: [1, 2, 4],
+  maxUnackedBytes: [1, 10, 100],
+  maxPeers: [3, 5],
+  maxResent: [1, 2],
+} satisfies Partial<Record<keyof Parameters, readonly number[]>>;
+
+const TIGHT_CLIENT_LIMITS = {
+  inFlightBytes: [1, 100],
+  maxRequests: [2, 6],
+  maxRequestBytes: [96, 256],
+} satisfies Record<keyof NonNullable<ShtConfig['clientLimits']>, readonly number[]>;
+
+function pickOne(choices: Readonly<Record<string, readonly number[]>>, random: Random) {
+  const [name, values] = random.pick(Object.entries(choices));
+  return { [name]: random.pick(values) };
+}
+
+export function withOneTightParameter({ config, plan }: ShtTestCase): ShtTestCase {
+  const random = new Random(plan.seed ^ SALTS.parameter);
+  const { compatible, resendPeriod } = config.parameters;
+  if (compatible || !random.happens(TIGHT_PARAMETER_RATE)) return { config, plan };
+  const { lastHost: _, ...uniform } = config;
+  const parameters = { ...DEFAULT, resendPeriod, ...pickOne(TIGHT_PARAMETERS, random) };
+  return { config: { ...uniform, parameters }, plan };
+}
+
+/** Programs always get a workload. In the other behaviours without one, each client has its own mix. */
+export function withWorkload({ config, plan }: ShtTestCase): ShtTestCase {
+  const random = new Random(plan.seed ^ SALTS.workload);
+  const isChosen = random.happens(WORKLOAD_RATE) || config.clientLibrary !== undefined;
+  if (!isChosen || config.longValues) return { config, plan };
+  return { config: { ...config, workload: randomWorkload(random) }, plan };
+}
+
+export function withQuietPhases({ config, plan }: ShtTestCase): ShtTestCase {
+  const random = new Random(plan.seed ^ SALTS.quiet);
+  const isSpecial = (config.clientLibrary ?? config.longValues) !== undefined;
+  if (isSpecial || !random.happens(QUIET_RATE)) return { config, plan };
+  return { config: { ...config, quietPhases: 1 + random.below(MAX_QUIET_PHASES) }, plan };
+}
+
+export function withOneTightClientLimit({ config, plan }: ShtTestCase): ShtTestCase {
+  const random = new Random(plan.seed ^ SALTS.clientLimit);
+  if (config.clientLibrary === undefined || !random.happens(CLIENT_LIMIT_RATE))
+    return { config, plan };
+  return { config: { ...config, clientLimits: pickOne(TIGHT_CLIENT_LIMITS, random) }, plan };
+}

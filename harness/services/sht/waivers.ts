@@ -1,0 +1,33 @@
+/** # The checks that some behaviours of the hash table skip */
+import type { Waiver } from '../../simulation/waivers.ts';
+
+export const SHT_WAIVERS = {
+  exhausted: {
+    check: 'the rest of the audit',
+    when: 'a host has run out of sequence numbers or delegations',
+    reason: 'Such a host stops answering. The audit runs until that happens.',
+  },
+  turnedAway: {
+    check: 'progress of clients',
+    when: 'a host has `maxPeers` peers and forgets none',
+    reason:
+      'It ignores new clients for ever. Moves must still finish, and the other hosts must serve a new client.',
+  },
+  sampledKeys: {
+    check: 'the final read of every key',
+    when: 'there are too many keys',
+    reason: 'That would take longer than the behaviour. Evenly spaced keys are read instead.',
+  },
+  competingClients: {
+    check: 'availability for several clients at once',
+    when: 'hosts forget clients',
+    reason:
+      'Clients then displace each other, and lose answers. One client must get its reply, or an `AnswerLostError`.',
+  },
+  reusedSeqno: {
+    check: "linearizability of a sender's later replies",
+    when: 'it has used one sequence number for two requests',
+    reason:
+      'The packets do not show which request was accepted. Its calls count as unanswered, and B4 checks the replies.',
+  },
+} as const satisfies Readonly<Record<string, Waiver>>;
