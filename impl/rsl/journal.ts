@@ -20,10 +20,16 @@ import {
   tuple,
   u64,
 } from '../framework/marshal.ts';
+import { Probe } from '../framework/probes.ts';
 import { isBelow } from './ballot.ts';
 import { BATCH, type Batch } from './batch.ts';
 import { BALLOT, type Ballot, type Vote } from './messages.ts';
 import type { Parameters } from './parameters.ts';
+
+const ADOPTS_BEFORE_SAVING = new Probe(
+  'replica',
+  'a replica adopts a snapshot while its own is due',
+);
 
 const EXECUTED_BATCH = tuple({ operation: u64, batch: lengthPrefixed(BATCH) });
 
@@ -105,6 +111,7 @@ export class Journal {
 
   /** The adopted snapshot is on disk, and covers all batches executed so far. */
   onStateAdopted(): void {
+    ADOPTS_BEFORE_SAVING.hitIf(this.captured !== undefined);
     this.#executed.clear();
     // A snapshot of an earlier state would replace the record of this one.
     this.captured?.return?.();

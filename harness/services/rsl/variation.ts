@@ -7,8 +7,12 @@
  */
 import { DEFAULT, type Parameters } from '../../../protocol/rsl/configuration.ts';
 import { LIBRARY_EVERY } from '../../search/campaign/generation/clientLibrary.ts';
+import { calmFaults } from '../../search/campaign/generation/plans.ts';
 import { type CampaignOptions, fixesNothing } from '../../search/campaign/generation/settings.ts';
 import type { TestCase } from '../../search/campaign/services.ts';
+import { NO_FAULTS } from '../../simulation/faults/faults.ts';
+import type { Plan } from '../../simulation/faults/plan.ts';
+import { randomDiskSettings } from '../../simulation/hosts/diskSettings.ts';
 import { Random } from '../../simulation/random.ts';
 import type { RequestMix, RslConfig } from './configuration.ts';
 
@@ -27,16 +31,26 @@ const TIGHT_VALUES = {
 } satisfies Partial<Record<keyof Parameters, readonly number[]>>;
 
 const TIGHT_RATE = 0.25;
+/** A few operations, which are sent one at a time. */
+const SHORT_CATCH_UP_BYTES = 2_400;
 /** These two decide whether a replica catches up from votes, decisions or a snapshot, so they are tight more often. */
 const WINDOWS = [1, 2, 4, 16, DEFAULT.maxLogLength];
-const CATCH_UP_BYTES = [0, 0, 2_000, 8_000, DEFAULT.maxCatchUpBytes];
+const CATCH_UP_BYTES = [
+  0,
+  0,
+  SHORT_CATCH_UP_BYTES,
+  SHORT_CATCH_UP_BYTES,
+  12_000,
+  DEFAULT.maxCatchUpBytes,
+];
 
 /** The share of behaviours with quiet phases, among those with fixed members. */
-const QUIET_RATE = 0.3;
+const QUIET_RATE = 0.4;
 const MAX_QUIET_PHASES = 3;
 /** More transactions have too many interleavings for the linearizability check. */
-const CLIENTS = { kv: [2, 6, 12], store: [2, 4] } as const;
-const MAX_LATENCY_MS = 5;
+const CLIENTS = { kv: [2, 8, 16], store: [2, 4] } as const;
+const FAULT_FACTORS = [0.1, 0.1, 0.5];
+const STEPS_PER_PHASE = [150, 300, 600];
 
 /** Three replicas, each of whose parameters is tight or not, independently. Audits interrupt their faults. */
 export const withQuietPhases =
@@ -58,15 +72,58 @@ export const withQuietPhases =
     const application = config.application === 'store' ? 'store' : 'kv';
     const clients = random.pick(CLIENTS[application]);
     const quietPhases = 1 + random.below(MAX_QUIET_PHASES);
-    // An audit would wait for every clock that was set back.
-    const faults = {
-      ...plan.faults,
-      jump: 0,
-      latency: Math.min(plan.faults.latency, MAX_LATENCY_MS),
-    };
+    const faults = calmFaults(plan.faults, random.pick(FAULT_FACTORS));
+    const steps = options.steps ?? (1 + quietPhases) * random.pick(STEPS_PER_PHASE);
     return {
       config: { replicas: 3, application, parameters, clients, steadyClients: true, quietPhases },
-      plan: { ...plan, faults },
+      plan: { ...plan, faults, steps },
+    };
+  };
+
+/** One in this many behaviours has many state transfers. */
+const LAGGING_EVERY = 8;
+const LAGGING_STEPS = 1_500;
+const FAST_DISKS = [0.1, 0.1, 0.1];
+
+export const isLagging = (options: CampaignOptions, { seed }: Plan): boolean =>
+  fixesNothing(options) && (seed >>> 0) % LAGGING_EVERY === 2;
+
+/**
+ * A majority works well, while one follower is overloaded and quickly requests a state transfer. The records on its
+ * disk then supersede one another.
+ */
+export const withLagging =
+  (options: CampaignOptions) =>
+  ({ config, plan }: RslTestCase): RslTestCase => {
+    if (!isLagging(options, plan)) return { config, plan };
+    const random = new Random(plan.seed ^ STREAMS.parameters);
+    const parameters = {
+      ...DEFAULT,
+      durable: true,
+      maxLogLength: random.pick([4, 8, 16]),
+      maxBatchSize: random.pick([1, 4]),
+      retryPeriod: 3,
+      maxCatchUpBytes: random.pick([0, 0, 0, SHORT_CATCH_UP_BYTES]),
+    };
+    const overloadedHost = {
+      host: 1 + random.below(2),
+      loss: random.pick([0.4, 0.6, 0.6]),
+      delayMs: random.pick([10, 300, 300]),
+    };
+    const faults = { ...NO_FAULTS, restart: random.pick([0, 0.01]) };
+    const disks = { ...randomDiskSettings(random, 3), latencyFactors: FAST_DISKS };
+    const { application } = config;
+    return {
+      config: {
+        replicas: 3,
+        clients: 3,
+        steadyClients: true,
+        application,
+        parameters,
+        overloadedHost,
+        disks,
+      },
+      plan: { ...plan, faults, steps: options.steps ?? LAGGING_STEPS },
     };
   };
 
@@ -74,21 +131,16 @@ const randomMix = (random: Random): RequestMix => ({
   readRate: random.pick([0, 0, 0.5, 0.9]),
   hotKeyRate: random.pick([0, 0, 0.9]),
   // Only an occasional value is long, so that a limit lies between the sizes of two requests.
-  maxValueBytes: random.pick([0, 0, 100, 2_000]),
+  maxValueBytes: random.pick([0, 0, 100, 3_000]),
 });
 
-/** From a snapshot after every few records, to hardly any. */
-const SNAPSHOT_AFTER_BYTES = [300, 1_500, 1_500, 6_000];
-
-/** Draws the mix of requests, and the length of the log on disk. */
+/** Draws the mix of requests, and the disks. */
 export function withMix({ config, plan }: RslTestCase): RslTestCase {
   if (config.availability) return { config, plan };
   const random = new Random(plan.seed ^ STREAMS.mix);
-  const disk = config.parameters.durable && {
-    snapshotAfterBytes: random.pick(SNAPSHOT_AFTER_BYTES),
-  };
+  const disk = config.parameters.durable && { disks: randomDiskSettings(random, config.replicas) };
   const requests = config.application !== 'counter' && { mix: randomMix(random) };
-  return { config: { ...config, ...disk, ...requests }, plan };
+  return { config: { ...disk, ...requests, ...config }, plan };
 }
 
 /** Adds an audit. The write of the liveness check must succeed before it, too, so either may come first. */

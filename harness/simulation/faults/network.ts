@@ -4,6 +4,7 @@
  * Decides whether each packet is lost or duplicated, how long it takes, and whether its link is cut when it arrives. A
  * packet that a host sends to itself does not cross the network: it may be delayed, but is never lost.
  */
+import { z } from '../../../impl/zod.ts';
 import type { ChannelGuarantees } from '../../../protocol/framework/described/network.ts';
 import type { Random } from '../random.ts';
 import type { SimPacket } from '../worldEvent.ts';
@@ -20,10 +21,21 @@ const MAX_LOSS = 0.9;
 /** How many packets strangers remember. */
 const MAX_CAPTURED = 64;
 
+/** A host that falls behind while the others work well. */
+export const overloadedHost = z.strictObject({
+  host: z.int().min(0),
+  /** The share of packets from other hosts that it loses. */
+  loss: z.number().min(0).max(1),
+  /** Packets to itself, with which it starts background work, take up to this much longer. */
+  delayMs: z.int().min(0),
+});
+export type OverloadedHost = Readonly<z.infer<typeof overloadedHost>>;
+
 export class FaultyNetwork<P extends SimPacket<unknown>> {
   readonly links: LinkCuts;
   /** The packets that strangers have captured by eavesdropping. */
   readonly captured: P[] = [];
+  overloaded: OverloadedHost | undefined;
   readonly #plan: FaultPlan;
   readonly #random: Random;
   readonly #faults: FaultCounts;
@@ -68,13 +80,17 @@ export class FaultyNetwork<P extends SimPacket<unknown>> {
       this.#faults['a packet was repeated']++;
       copies.push(this.latency());
     }
-    return copies;
+    const { overloaded } = this;
+    if (overloaded === undefined || packet.src !== packet.dst) return copies;
+    if (overloaded.host !== this.destinationOf(packet)) return copies;
+    return copies.map((latency) => latency + this.#random.below(overloaded.delayMs + 1));
   }
 
   #lossOf({ src, dst }: P): number {
     const from = this.#indexOf.get(src);
     const to = this.#indexOf.get(dst);
     if (from === undefined || to === undefined) return this.#plan.loss;
+    if (to === this.overloaded?.host && from !== to) return this.overloaded.loss;
     return this.#loss[from * this.#indexOf.size + to] as number;
   }
 

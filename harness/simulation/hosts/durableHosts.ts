@@ -20,6 +20,7 @@ import { Random } from '../random.ts';
 import { LARGE_DISK, type Waiver } from '../waivers.ts';
 import type { Machines } from '../world.ts';
 import type { FramedPacket, WorldEvent } from '../worldEvent.ts';
+import type { DiskSettings } from './diskSettings.ts';
 import type { RecoveryCheck, StepWrites } from './hostStorage.ts';
 import {
   DISK_LOST,
@@ -59,7 +60,7 @@ export interface DurableHostMonitor<Impl> {
 /** See `SimulatedService`. */
 interface DiskOptions {
   readonly recoversAfter?: readonly string[];
-  readonly snapshotAfterBytes?: number | undefined;
+  readonly disks?: DiskSettings | undefined;
 }
 
 /** The probability of a trial recovery after any step. */
@@ -73,6 +74,7 @@ const NEW_SNAPSHOT = 'a snapshot has replaced its log';
 
 export class DurableHosts<Impl extends DurableHost> implements Machines {
   readonly goals: MachineGoals = emptyMachineGoals();
+  readonly latencyFactors: readonly number[];
   onRestart: (host: number) => void = () => {};
   readonly #names: readonly EndPoint[];
   readonly #monitor: DurableHostMonitor<Impl>;
@@ -100,8 +102,9 @@ export class DurableHosts<Impl extends DurableHost> implements Machines {
   constructor(
     names: readonly EndPoint[],
     monitor: DurableHostMonitor<Impl>,
-    { recoversAfter = [], snapshotAfterBytes }: DiskOptions = {},
+    { recoversAfter = [], disks = {} }: DiskOptions = {},
   ) {
+    this.latencyFactors = disks.latencyFactors ?? [];
     this.#recoversAfter = recoversAfter;
     this.#names = names;
     this.#monitor = monitor;
@@ -109,13 +112,7 @@ export class DurableHosts<Impl extends DurableHost> implements Machines {
     this.#crashes = names.map(() => []);
     this.#machines = names.map((name, host) => {
       const create = (storage: Storage) => monitor.create(host, storage);
-      return new SimulatedMachine(
-        name,
-        create,
-        () => this.#checkUnsent(host),
-        this.goals,
-        snapshotAfterBytes,
-      );
+      return new SimulatedMachine(name, create, () => this.#checkUnsent(host), this.goals, disks);
     });
     for (const [host, machine] of this.#machines.entries()) {
       for (const other of this.#machines.slice(host + 1)) machine.exchangeHellos(other);

@@ -69,23 +69,26 @@ const LONG_LIVED_PERIOD = 7;
 export const isLongLived = (options: CampaignOptions, { seed }: Plan, count = 1): boolean =>
   fixesNothing(options) && ((seed >>> 0) + 3) % LONG_LIVED_PERIOD < count;
 
+const CALM_LATENCY_MS = 5;
+
+/** A fast network, on which the faults that stop progress are rarer by `factor`. Clocks do not jump. */
+export const calmFaults = (faults: FaultPlan, factor: number): FaultPlan => ({
+  ...faults,
+  loss: factor * faults.loss,
+  straggling: factor * faults.straggling,
+  partition: factor * faults.partition,
+  pause: factor * faults.pause,
+  latency: CALM_LATENCY_MS,
+  jump: 0,
+  restart: factor * faults.restart,
+  restartAfterSending: factor * (faults.restartAfterSending ?? 0),
+});
+
 /** Long-lived hosts see faults this much less often. */
 const CALM_FACTOR = 0.25;
-const CALM_LATENCY_MS = 5;
 
 /** A plan without crashes and with few other faults, in which state from earlier roles can accumulate. */
 export function longLivedPlan(plan: Plan, steps: number): Plan {
-  const { loss, straggling, partition, pause } = plan.faults;
-  const faults = {
-    ...plan.faults,
-    loss: CALM_FACTOR * loss,
-    straggling: CALM_FACTOR * straggling,
-    partition: CALM_FACTOR * partition,
-    pause: CALM_FACTOR * pause,
-    latency: CALM_LATENCY_MS,
-    jump: 0,
-    restart: 0,
-    restartAfterSending: 0,
-  };
+  const faults = { ...calmFaults(plan.faults, CALM_FACTOR), restart: 0, restartAfterSending: 0 };
   return { ...plan, steps, faults };
 }
