@@ -35,7 +35,10 @@ export function isSettled(cache: ReplyCache, client: EndPoint, seqno: number): b
   return latest !== undefined && latest.seqno >= seqno;
 }
 
-/** The reply as it is sent: only its length, if it is too long for a message. */
+/**
+ * The reply as it is sent: only its length, if it is too long for a message. The application of compatible replicas has
+ * no such replies: see `refinement/rsl/servedApplication.ts`.
+ */
 export const replyOrLength = (reply: Bytes, { compatible }: Parameters): ReplyOrLength =>
   reply.length > MAX_REPLY_BYTES && !compatible ? reply.length : reply;
 

@@ -31,6 +31,7 @@ import type { Refinement } from '../framework/monitor.ts';
 import type { RslGhost } from './ghost.ts';
 import { readerOf } from './messages.ts';
 import { replicaComparison } from './replica.ts';
+import { servedApplication } from './servedApplication.ts';
 import { rslRefinement } from './service.ts';
 import { INVALID, wireOf } from './wire.ts';
 
@@ -70,7 +71,12 @@ export const replicaRefinement = (
   parameters: HostParameters,
   members?: MembershipOptions,
 ): Refinement<ReplicaState, Replica, Message, RslGhost, State> => ({
-  ...rslRefinement(application, replicas, protocolParameters(parameters), members),
+  ...rslRefinement(
+    servedApplication(application, parameters),
+    replicas,
+    protocolParameters(parameters),
+    members,
+  ),
   ...messageReaders({ service, application }, parameters),
   compare: withDecodedDifferences(application, replicaComparison(application)),
   decode: (diff) => withDecodedFields(application, diff),

@@ -5,6 +5,7 @@
  * packets through the protocol to compute the complete state, and compares each number with it. An error that a summary
  * does not show is detected later, in the packets that the replica sends.
  */
+
 import type { ReplicaSummary } from '../../impl/rsl/summary.ts';
 import type { Ballot } from '../../protocol/rsl/ballot.ts';
 import type { MembershipOptions } from '../../protocol/rsl/configuration.ts';
@@ -24,6 +25,7 @@ import {
   protocolParameters,
   type ReplicatedApplication,
 } from './host.ts';
+import { servedApplication } from './servedApplication.ts';
 import { rslRefinement } from './service.ts';
 
 const pair = ({ seqno, proposer }: Ballot): readonly [number, number] => [seqno, proposer];
@@ -78,7 +80,12 @@ export const summaryRefinement = (
 ): Refinement<ReplicaSummary, Replica, Message, RslGhost, State> => {
   const { application } = replicated;
   return {
-    ...rslRefinement(application, replicas, protocolParameters(parameters), members),
+    ...rslRefinement(
+      servedApplication(application, parameters),
+      replicas,
+      protocolParameters(parameters),
+      members,
+    ),
     ...messageReaders(replicated, parameters),
     compare: compareSummary,
     choiceOf: (step) => {
