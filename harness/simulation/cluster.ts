@@ -176,10 +176,13 @@ export class Cluster<Impl extends Host, State, Message, Ghost, Spec>
       io: io.operations,
       recorded: this.#durable?.writesOf(host),
     });
-    if (flow.hasNewHolds)
-      flow.check({ ...context, action }, clock, this.protocol.hosts, io.operations);
     this.#checkFrames(host, io);
     this.#checkStep({ host, action, io: io.operations, time: this.time }, impl, context);
+    if (flow.hasNewHolds) {
+      const isWaiting = (client: EndPoint): boolean =>
+        this.#service.hasPendingRequest?.(this.monitor.states[host] as State, client) ?? false;
+      flow.check({ ...context, action }, clock, this.protocol.hosts, io.operations, isWaiting);
+    }
     return !io.hasQueuedPacket;
   }
 

@@ -6,6 +6,7 @@
  * relevant events, in the simplest configuration.
  */
 
+import { RESTART } from '../../../refinement/framework/systemRefinement.ts';
 import type { BoundaryViolation } from '../../../refinement/framework/violation.ts';
 import {
   isTerminationClause,
@@ -22,7 +23,7 @@ import { addAimCounts } from './coverage/aims.ts';
 import { addCounts, addCoverage, type CampaignTally, emptyCoverage } from './coverage/coverage.ts';
 import { addExercised } from './coverage/gaps.ts';
 import { type SearchRequest, search, unlessStopped } from './search.ts';
-import type { AnyCampaignService, TestCase } from './services.ts';
+import { type AnyCampaignService, type TestCase, usualFor } from './services.ts';
 
 type StopSignal = Pick<AbortSignal, 'aborted'>;
 
@@ -67,6 +68,9 @@ const ZERO_COUNTS = {
   behaviours: 0,
   steps: 0,
   anyStateSteps: 0,
+  loneHosts: 0,
+  loneSteps: 0,
+  loneRestarts: 0,
   specSteps: 0,
   proofSteps: 0,
   trialRecoveries: 0,
@@ -101,13 +105,13 @@ export function runBatch(service: AnyCampaignService, request: BatchRequest): Ba
     ...(request.again && { reached }),
     ...(feedback.length > 0 && { feedback }),
   });
-  for (const { shape: testCase, outcome, repeated, failed, never, reached: cells } of search(
-    service,
-    request,
-  )) {
+  for (const result of search(service, request)) {
+    const { repeated, never, reached: cells, lone } = result;
+    const { shape: testCase, outcome, failed } = lone?.failed ? lone : result;
     tally.behaviours++;
     if (repeated) tally.repeated++;
-    addOutcome(tally, outcome, never);
+    addOutcome(tally, result.outcome, never);
+    if (lone !== undefined) addLoneHost(tally, lone.outcome);
     request.onBehaviour?.(tally);
     if (request.planned?.length) feedback.push(failed ? undefined : outcome.feedback);
     if (!failed) {
@@ -193,7 +197,7 @@ function shrinkFailure(
   // An aborted replay counts as having no violation.
   const stopped = { ...outcome, refusal: undefined };
   const stoppable = {
-    ...service,
+    usual: usualFor(service, config),
     behaviours: (simpler: unknown): Behaviours => {
       const behaviours = service.behaviours(simpler);
       return {
@@ -301,6 +305,13 @@ function addOptional(
   if (counts === undefined) return;
   tally[table] ??= {};
   addCounts(tally[table], counts);
+}
+
+/** Lone hosts count towards no coverage goal, so that they cannot hide a gap in the behaviours of clusters. */
+function addLoneHost(tally: CampaignTally, { seen }: BehaviourOutcome): void {
+  tally.loneHosts++;
+  tally.loneSteps += seen.steps;
+  tally.loneRestarts += seen.actions[RESTART] ?? 0;
 }
 
 export function addTally(into: CampaignTally, from: CampaignTally): void {

@@ -153,6 +153,11 @@ function checksOf(
   };
 }
 
+export const hasPendingRequest = ({ election }: ProtocolReplica, name: EndPoint): boolean =>
+  [...election.receivedEarlier, ...election.receivedThisEpoch].some(
+    ({ client }) => client === name,
+  );
+
 /** The two levels differ in the names of participants and in the timing of replicas. */
 function simulatedSystem(config: RslConfig, level: Level): RslSystem {
   const { application: name, parameters, stateBytes = NO_BUDGET, clientLibrary, founders } = config;
@@ -186,6 +191,7 @@ function simulatedSystem(config: RslConfig, level: Level): RslSystem {
     createHost: createReplica,
     ...(parameters.durable && { createDurable: createReplica }),
     isWholeState: isSupply,
+    hasPendingRequest,
     recoversAfter: [completeCheckpoint.name, completeTruncation.name, adoptState.name],
     disks: config.disks,
     overloadedHost: config.overloadedHost,

@@ -3,12 +3,14 @@
 import { withFaultSetting } from '../../search/campaign/generation/faultSetting.ts';
 import { withProofSetting } from '../../search/campaign/generation/proofSetting.ts';
 import { withWrongSetting } from '../../search/campaign/generation/wrongSetting.ts';
+import { withLoneHosts } from '../../search/campaign/loneHosts.ts';
 import { type AnyCampaignService, anyService } from '../../search/campaign/services.ts';
 import { withSmallLimits } from '../../search/campaign/smallLimits.ts';
 import type { System } from '../../system/system.ts';
 import { rslHostCampaign, rslProtocolCampaign } from './campaign.ts';
 import { CATALOGUE } from './catalogue.ts';
 import { CALL_MODELS } from './historyRecorder.ts';
+import { loneReplicas } from './lone/campaign.ts';
 import { REPLICA_STORES } from './stores.ts';
 import { REPLICA_TRACES } from './trace.ts';
 
@@ -18,15 +20,24 @@ const PROOF_SAMPLE = { every: 101, steps: 300 };
 const withSettings = (campaign: AnyCampaignService): AnyCampaignService =>
   withProofSetting(withFaultSetting(withWrongSetting(campaign, CATALOGUE)), PROOF_SAMPLE);
 
+/** Rare enough to take about 4 % of the campaign's time. */
+const LONE_HOSTS = {
+  service: withSmallLimits(loneReplicas, { scopes: ['memory', 'replica'] }),
+  every: 20,
+};
+
 export const system: System = {
   name: 'rsl',
   about: 'replicas run one application, with Multi-Paxos',
   campaigns: [
-    withSmallLimits(withSettings(anyService(rslHostCampaign)), {
-      scopes: ['memory', 'replica', 'store'],
-      further: ['disk'],
-      mayLower: (config) => !config['availability'],
-    }),
+    withLoneHosts(
+      withSmallLimits(withSettings(anyService(rslHostCampaign)), {
+        scopes: ['memory', 'replica', 'store'],
+        further: ['disk'],
+        mayLower: (config) => !config['availability'],
+      }),
+      LONE_HOSTS,
+    ),
     withSettings(anyService(rslProtocolCampaign)),
   ],
   exploration: async () => (await import('./explorer/exploration.ts')).exploration,

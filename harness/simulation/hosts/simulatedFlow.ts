@@ -2,8 +2,8 @@
  * # Flow control and connection status of a simulated host
  *
  * A host can hold a client, that is, stop reading from it. As in a real server, the client's packets wait until the
- * host releases it. Two rules are checked: a host holds only clients that it has just received from or replied to, and
- * it releases them in time.
+ * host releases it. Two rules are checked: a host holds only clients that it has just received from or replied to, or
+ * whose requests are pending; and it releases them in time.
  *
  * Packets that a host wants redelivered go through the network again like any others.
  *
@@ -118,11 +118,13 @@ export class SimulatedFlow implements FlowControl {
     clock: number,
     hosts: readonly EndPoint[],
     operations: readonly ObservedIo[],
+    isWaiting: (client: EndPoint) => boolean = () => false,
   ): void {
     for (const client of this.#newlyHeld) {
       this.held.set(client, clock);
       const isClient = !hosts.includes(client);
       if (isClient && operations.some((operation) => peerOf(operation) === client)) continue;
+      if (isClient && isWaiting(client)) continue;
       const because = [{ failed: `it holds ${client}` }];
       const failed = 'a host holds only clients that it hears or answers in the same step';
       throw new HostViolation(location, { failed, because });

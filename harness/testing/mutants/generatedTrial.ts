@@ -20,6 +20,8 @@ export interface BehaviourSample {
   readonly seed: number;
   readonly count: number;
   readonly options?: CampaignOptions;
+  /** Samples the campaign's lone hosts instead. */
+  readonly isLone?: boolean;
   /** The step budget for one mutant. */
   readonly maxSteps: number;
 }
@@ -54,7 +56,8 @@ export async function runJob({
   trial,
 }: GeneratedMutantJob): Promise<string | undefined | MutantCoverage> {
   shareActiveMutant();
-  const service = campaignAt(await loadSystem(sample.service), sample.level);
+  const campaign = campaignAt(await loadSystem(sample.service), sample.level);
+  const service = (sample.isLone && campaign.loneHosts?.service) || campaign;
   const key = JSON.stringify(sample);
   const isFirstJob = !testCaseCache.has(key);
   const testCases =

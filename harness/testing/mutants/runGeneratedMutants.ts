@@ -253,7 +253,8 @@ async function hostSamples(
       // Protocol-level campaigns run no code from `impl/`.
       if (path.startsWith('impl') && campaign.level === 'protocol') continue;
       if (level !== '' && campaign.level !== level) continue;
-      samples.push({ service: name, level: campaign.level, seed, ...HOST_SAMPLE });
+      const sample = { service: name, level: campaign.level, seed, ...HOST_SAMPLE };
+      samples.push(sample, ...(campaign.loneHosts ? [{ ...sample, isLone: true }] : []));
     }
   }
   if (samples.length === 0) throw new RangeError(`nothing of ${path} runs at the level "${level}"`);

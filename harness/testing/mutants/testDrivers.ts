@@ -126,7 +126,10 @@ export function testDriverOf(
   registry: SystemMutants | undefined,
 ): TestDriver {
   if (driver === undefined) return withChange(campaignAt(system, level), change);
-  const testDriver = registry?.testDrivers?.[driver];
+  const testDriver =
+    driver === 'lone hosts'
+      ? campaignAt(system, level).loneHosts?.service
+      : registry?.testDrivers?.[driver];
   if (testDriver !== undefined) return testDriver;
   throw new RangeError(`${system.name} has no test driver "${driver}"`);
 }

@@ -4,6 +4,7 @@
  * A signal may end a campaign at any time. So a failure is saved before it is shrunk, and it is run again to show its
  * steps only if that does not delay the end.
  */
+
 import { statSync } from 'node:fs';
 import { join, parse } from 'node:path';
 import { shellQuote } from '../../../../impl/commandLine/shellQuote.ts';
@@ -20,6 +21,7 @@ import {
 } from '../../../search/campaign/counterexamples/explainFailure.ts';
 import { headline } from '../../../search/campaign/report.ts';
 import type { AnyCampaignService } from '../../../search/campaign/services.ts';
+import { usualFor } from '../../../search/campaign/services.ts';
 import { isOfClass } from '../../../simulation/isOfClass.ts';
 import {
   AttemptTimeoutError,
@@ -125,7 +127,7 @@ export async function showFailure(
   );
   if (withSteps !== undefined) return withSteps;
   const text = [
-    headline(failure, service.usual, service.programs),
+    headline(failure, usualFor(service, failure.config), service.programs),
     '',
     failure.refusal.message,
     '',

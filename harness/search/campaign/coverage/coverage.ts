@@ -37,6 +37,10 @@ export interface CampaignTally extends Coverage {
   waived?: Record<string, number>;
   /** Single steps from arbitrary states. */
   anyStateSteps: number;
+  /** Lone hosts, with their steps and restarts. No other field includes them. */
+  loneHosts: number;
+  loneSteps: number;
+  loneRestarts: number;
   specSteps: number;
   /** Steps in which the conditions of the system's proof were evaluated. */
   proofSteps: number;

@@ -18,7 +18,7 @@ import { CATALOGUE } from '../catalogue.ts';
 import { instanceRefinement, lockModel } from '../explorer/model.ts';
 import { clauseMutations } from '../mistakes/clauses.ts';
 import { MUTATIONS } from '../mistakes.ts';
-import { durable, order, wire } from './host.ts';
+import { durable, large, order, wire } from './host.ts';
 import { abstraction, bothLevels, determinism, liveness, packets } from './system.ts';
 
 const HOST_STEP = 'refinement/framework/hostStep.ts';
@@ -36,6 +36,7 @@ export const mutants: SystemMutants['mutants'] = [
   ...killedAt('B3', abstraction),
   ...killedAt('B4', packets),
   ...killedAt('B5', durable),
+  ...killedAt('B5', large),
   ...protocolMutants(MUTATIONS),
   ...hostMutants(CATALOGUE),
   ...protocolMutants(clauseMutations),

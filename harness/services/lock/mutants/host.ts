@@ -155,3 +155,15 @@ export const durable: readonly ServiceMutant[] = [
     ],
   }),
 ];
+
+/** Killed at B5, with large epochs only. */
+export const large: readonly ServiceMutant[] = bugsIn(
+  'impl/lock/record.ts',
+  killedBy(RECOVERS, {}, 'lone hosts'),
+  {
+    'large: recovers 32 bits of its epoch': [
+      'epoch: parsed.epoch }',
+      'epoch: parsed.epoch >>> 0 }',
+    ],
+  },
+);
