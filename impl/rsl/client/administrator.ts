@@ -17,7 +17,7 @@ import { transientIdentity } from '../../identity/transientIdentity.ts';
 import { COMMAND_RESULTS, encodeCommand, type MembershipCommand } from '../configuration.ts';
 import { type ChangeOptions, changeMembers, type MemberChange } from './changeMembers.ts';
 import { MemberLinks } from './memberLinks.ts';
-import type { MemberSurvey } from './memberStatus.ts';
+import { confirmedLeader, type MemberSurvey } from './memberStatus.ts';
 import { ImpossibleMembersError } from './memberSteps.ts';
 
 const TIMEOUT_MS = 10_000;
@@ -119,11 +119,11 @@ export class RslAdministrator {
           `${survey.service.friendlyName} has no member with index ${successor}`,
         );
       }
-      if (target.status?.leads) return survey;
-      const leader = [...survey.servers.values()].find(({ status }) => status?.leads);
+      const leader = confirmedLeader(survey);
+      if (leader === target) return survey;
       const refusal =
         leader === undefined
-          ? 'no server leads'
+          ? 'no server leads a majority that can be reached'
           : await this.#links.requestTransfer(leader.server, target.server);
       if (this.now() - startedAt < this.timeout) continue;
       const problem = `${target.server.friendlyName} does not lead`;

@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import { UsageError } from '../../../../impl/commandLine/usageError.ts';
 import { createCerts } from '../../../../impl/identity/createCerts.ts';
-import { add, remove, replace } from './rslAdminCommand.ts';
+import { add, lead, remove, replace } from './rslAdminCommand.ts';
 
 let outputdir: string;
 let service: object;
@@ -21,6 +21,7 @@ afterAll(() => rmSync(outputdir, { recursive: true, force: true }));
 test.each([
   [{ Administrators: undefined }, remove, ['1'], 'because it has no administrators: create a new'],
   [{ UseSsl: false }, remove, ['1'], 'because it has no TLS'],
+  [{ UseSsl: false }, lead, ['1'], 'recognise administrators only over TLS'],
   [{ ServiceType: 'IronSHT' }, remove, ['1'], 'only replicated services have members'],
   [{}, remove, ['1'], 'may change its members (Kv.IronRSLKV.admin1): give the private key'],
   [{}, replace, ['port=1'], 'The server is missing'],

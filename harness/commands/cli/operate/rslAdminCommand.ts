@@ -23,7 +23,7 @@ import {
   requireMembers,
   type ServerAddress,
 } from '../../../../impl/rsl/client/joiningServer.ts';
-import type { MemberSurvey } from '../../../../impl/rsl/client/memberStatus.ts';
+import { confirmedLeader, type MemberSurvey } from '../../../../impl/rsl/client/memberStatus.ts';
 import { ImpossibleMembersError, nameOf } from '../../../../impl/rsl/client/memberSteps.ts';
 import { printReport } from '../output/printReport.ts';
 import { type ProgressDisplay, showProgress } from '../output/progress.ts';
@@ -89,12 +89,17 @@ export function lead(args: readonly string[]): Promise<ExitCode> {
   const options = parseKeyValues(rest, SHOW_OPTIONS);
   const service = readServiceIdentity(path);
   requireReplicated(service);
+  if (!service.useSsl)
+    throw new UsageError(
+      `The leader of ${service.friendlyName} cannot be chosen, because its servers recognise administrators only over TLS: `
+        + 'stop the leader instead, which then hands over',
+    );
   requireKey(service, options, 'choose its leader');
   return administrate(service, options, async (administrator, signal) => {
     const cluster = await waitUntilServing(administrator, signal);
     const index = resolveServer(name, cluster.service, 'server');
     await administrator.transferLeadership(index, signal);
-    const hasLed = cluster.servers.get(index)?.status?.leads === true;
+    const hasLed = confirmedLeader(cluster)?.status?.place === index;
     const leader = nameOf(cluster, index);
     printReport(hasLed ? `Nothing to do: ${leader} leads` : `Done: ${leader} leads`);
     return 0;
