@@ -21,10 +21,16 @@ import {
   ReplyUnavailableError,
   RequestTimeoutError,
 } from '../../client/errors.ts';
+import { Probe } from '../../framework/probes.ts';
 import type { SubmitOptions } from '../../rsl/client/client.ts';
 import { LockTurn } from './lockTurn.ts';
 import { errorOf, type StoreRequests } from './storeRequests.ts';
 import type { Watches } from './storeWatch.ts';
+
+const QUEUED = new Probe('storeServer', 'a client waits in the queue of a lock');
+const HANDED_OVER = new Probe('storeServer', 'a waiter learns that it holds the lock');
+const WITHDRAWN = new Probe('storeServer', 'a waiter gives up');
+const RENEWED = new Probe('storeServer', 'a holder renews its lock');
 
 /** The options of {@link StoreClient.lock} and {@link StoreClient.tryLock}. See the example of {@link StoreLock}. */
 export interface LockOptions {
@@ -131,8 +137,10 @@ export class StoreLock {
           options,
         );
         if (ticket !== undefined) {
+          QUEUED.hit();
           const holder = await turn.wait(ticket, lock.#untilRenewalMs);
           if (!holder?.value.equals(lock.#value)) continue;
+          HANDED_OVER.hit();
           holds = true;
           revision = holder.revision;
         }
@@ -183,6 +191,7 @@ export class StoreLock {
 
   /** Leaves the queue, and releases the lock in case it was handed over already. */
   async #withdraw(): Promise<void> {
+    WITHDRAWN.hit();
     const key = this.#key;
     const value = this.#value;
     const batch = batchOf({ type: 'dequeue', key, value }, this.#ifHeld({ type: 'delete', key }));
@@ -267,6 +276,7 @@ export class StoreLock {
     while (this.isHeld) {
       await this.#requests.sleep(this.#untilRenewalMs, signal);
       if (!this.isHeld) return;
+      RENEWED.hit();
       try {
         const { holds } = await this.#claim('renew', { timeout: this.#remainingMs, signal });
         if (!holds) this.#markLost('its key is gone, or has another value');

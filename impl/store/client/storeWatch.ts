@@ -16,10 +16,18 @@ import {
   type UserRequest,
 } from '../../apps/storeMessages.ts';
 import { ReplyUnavailableError } from '../../client/errors.ts';
+import { Probe } from '../../framework/probes.ts';
 import type { SubmitOptions } from '../../rsl/client/client.ts';
 import type { PollStream } from '../../rsl/client/polls.ts';
 import { POLL_MS } from '../../rsl/pollFrames.ts';
 import { errorOf, type StoreRequests } from './storeRequests.ts';
+
+const POLL_FAILED = new Probe('storeServer', 'a watcher falls back to an ordinary read');
+const READ_FORGOTTEN = new Probe(
+  'storeServer',
+  'a watcher reads changes that the store has forgotten',
+);
+const LEADER_CHECKED = new Probe('storeServer', 'an idle watcher looks for the leader');
 
 /**
  * The options of {@link StoreClient.watch}.
@@ -217,9 +225,11 @@ export class Watches {
   ): Promise<StoreReply & { readonly type: 'changed' }> {
     const requests = this.#requests;
     const { since } = request;
+    POLL_FAILED.hit();
     const unchanged = { type: 'changed', revision: since, changes: [] } as const;
     const reply = (await this.#read(request, signal)) ?? unchanged;
     if (reply.type === 'forgotten') {
+      READ_FORGOTTEN.hit();
       const retried = await pollPastForgotten(requests, request, signal);
       if (retried) return retried;
       throw new ChangesForgottenError(
@@ -242,6 +252,7 @@ export class Watches {
     const now = this.#requests.client.timers.now();
     if (now - this.#checkedAt < POLL_MS.value) return;
     this.#checkedAt = now;
+    LEADER_CHECKED.hit();
     const { rollbacks } = this.#requests.client;
     const { count } = rollbacks;
     this.#requests.expect('status', { type: 'status' }, { timeout: 2 * POLL_MS.value }).then(
