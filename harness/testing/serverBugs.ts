@@ -133,3 +133,75 @@ export const RARE_BUGS = {
     replace: 'series === undefined',
   },
 } as const satisfies Readonly<Record<string, Patch>>;
+
+/** Bugs that no client notices. The audit finds them, or the comparison of a command's report with the servers. */
+export const SILENT_BUGS = {
+  'one follower drops all packets': {
+    file: 'impl/rsl/replica.ts',
+    find: 'return receive(this, io);',
+    replace: "return this.constants.index === 2 && io.receive() ? 'idle' : receive(this, io);",
+  },
+  'followers lose their keys': {
+    file: 'impl/rsl/replica.ts',
+    find: 'return receive(this, io);',
+    replace:
+      'return this.leads || this.executor.replyCache.size === 0 || (this.executor.app = this.service.initialize()), receive(this, io);',
+  },
+  'a Redis client counts against maxclients after it has left': {
+    file: 'impl/resp/admission.ts',
+    find: 'this.#admitted.delete(connection);',
+    replace: '',
+  },
+  'an answered poll is still charged to its client': {
+    file: 'impl/store/watchers.ts',
+    find: 'this.#counts.delete(client);',
+    replace: '{}',
+  },
+  'each Redis command leaves a timer': {
+    file: 'impl/resp/respServer.ts',
+    find: 'this.#bufferedBytes += bytes;',
+    replace:
+      'this.#bufferedBytes += bytes; for (const ms of [1e6, 2e6, 3e6, 4e6]) setTimeout(() => {}, ms).unref();',
+  },
+  'a store without timers gets ticks': {
+    file: TIMEKEEPER,
+    find: 'time.size + time.waiters.size > 0',
+    replace: 'time.timersSet > 0',
+  },
+  'a server polls its capacity in a busy loop': {
+    file: 'impl/server/capacityWatch.ts',
+    find: 'setInterval(poll, POLL_MS)',
+    replace: 'setInterval(poll, 4)',
+  },
+  'keys in transit count as moved': {
+    file: 'impl/sht/client/arrange.ts',
+    find: 'isDone = false;',
+    replace: 'isDone &&= segment.owner === undefined;',
+  },
+  'members count as changed before the change is in force': {
+    file: 'impl/rsl/client/changeMembers.ts',
+    find: "if (step.type === 'done')",
+    replace: "if (step.type === 'done' || cluster.members?.voters.includes(goal.joining))",
+  },
+  'rsl-admin does not wait for the new leader': {
+    file: 'harness/commands/cli/operate/rslAdminCommand.ts',
+    find: 'await administrator.transferLeadership(index, signal);',
+    replace: 'administrator.transferLeadership(index, signal).catch(() => {});',
+  },
+  'a backup has the state of the first one': {
+    file: 'impl/rsl/replica.ts',
+    find: 'pieces: snapshotOf(this.executor.app)',
+    replace:
+      'pieces: (this.cached ??= [...{ [Symbol.iterator]: () => snapshotOf(this.executor.app) }]).values()',
+  },
+  'an import drops a key that a client changes meanwhile': {
+    file: 'harness/commands/transfer/importer.ts',
+    find: 'failed.push(write);',
+    replace: 'counts.replaced++;',
+  },
+  'an export reports another revision': {
+    file: 'harness/commands/cli/operate/storeExportCommand.ts',
+    find: ' at revision ',
+    replace: ' at revision 1',
+  },
+} as const satisfies Readonly<Record<string, Patch>>;

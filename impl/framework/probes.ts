@@ -152,6 +152,12 @@ export class Tap<Args extends readonly unknown[]> {
   }
 }
 
+/** Amounts by their descriptions, such as "pending logins". Each is 0 in an idle server without clients. */
+export type Gauges = Readonly<Record<string, number>>;
+
+/** Emitted once by each long-lived part of a server that queues work or counts resources. */
+export const GAUGES = new Tap<[read: () => Gauges]>('gauges');
+
 /**
  * State of a module. Simulated processes share their modules, so each has its own value, which is lost when it ends.
  */

@@ -19,7 +19,7 @@ import type { EndPoint } from '../../spec/framework/environment.ts';
 import { isLong } from '../framework/allocate.ts';
 import { Fifo } from '../framework/fifo.ts';
 import type { FlowControl, ReceivedPacket } from '../framework/io.ts';
-import { Limit, Probe } from '../framework/probes.ts';
+import { GAUGES, Limit, Probe } from '../framework/probes.ts';
 import {
   BULK_BYTES,
   FRAME_OVERHEAD,
@@ -121,6 +121,17 @@ export class Inboxes implements FlowControl {
   constructor(limits: TransportLimits, counters: TransportCounters) {
     this.#limits = limits;
     this.#counters = counters;
+    GAUGES.emit(() => ({
+      'bytes in inboxes': this.#totalBytes - this.#resumableBytes(),
+      'held peers': this.#onHold.size,
+    }));
+  }
+
+  /** The incomplete messages of servers. They are kept for a while, because a transfer may resume. */
+  #resumableBytes(): number {
+    return [...this.#peers.values()]
+      .flatMap(({ standing, open }) => (standing === 'server' ? [...open] : []))
+      .reduce((sum, { incomplete }) => sum + incomplete, 0);
   }
 
   /** The limit on the bytes in all inboxes. */

@@ -5,6 +5,7 @@
  * connection gives way to a new one. So silent connections cannot keep a client out, however many there are.
  */
 import type { Socket } from 'node:net';
+import { GAUGES } from '../framework/probes.ts';
 import type { RespConnection } from './connection.ts';
 import { ErrorReply } from './replies.ts';
 
@@ -31,6 +32,10 @@ export class RespAdmission {
   constructor(maxClients: number, onLimit: (text: string) => void) {
     this.#maxClients = maxClients;
     this.#onLimit = onLimit;
+    GAUGES.emit(() => ({
+      'entries in the admission of Redis clients':
+        this.#pending.size + this.#admitted.size + this.#unproven.size,
+    }));
     this.#full = new ErrorReply(`ERR max number of clients reached (maxclients=${maxClients})`);
   }
 

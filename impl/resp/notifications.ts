@@ -10,6 +10,7 @@
  * A subscriber gets every change after its subscription's reply, in order, or it is disconnected.
  */
 
+import { GAUGES } from '../framework/probes.ts';
 import { literalPrefix } from './glob.ts';
 import type { KeyEvent, StoreFeatures } from './keyspace.ts';
 import type { RespReply } from './replies.ts';
@@ -34,6 +35,10 @@ export class Notifications {
 
   constructor(store: StoreFeatures) {
     this.#store = store;
+    GAUGES.emit(() => ({
+      subscribers: this.#subscribers.size,
+      'watches for subscribers': Number(this.#watchController !== undefined),
+    }));
   }
 
   /** A watch that is running may be past `revision`, but only by changes that precede the subscription's reply. */

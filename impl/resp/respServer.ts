@@ -9,7 +9,7 @@ import { createServer, type Server, type Socket } from 'node:net';
 import { createServer as createTlsServer } from 'node:tls';
 import { UsageError } from '../commandLine/usageError.ts';
 import { VERSION } from '../commandLine/version.ts';
-import { Limit } from '../framework/probes.ts';
+import { GAUGES, Limit } from '../framework/probes.ts';
 import { listenAt } from '../network/extraPort.ts';
 import { limitWarner } from '../network/limitWarner.ts';
 import { DEFAULT_LIMITS } from '../network/transportLimits.ts';
@@ -92,6 +92,11 @@ export class RespServer implements ConnectionOwner {
     this.notifications = store && new Notifications(store);
     this.#settings = settings;
     this.#keys = keys;
+    GAUGES.emit(() => ({
+      'Redis connections': this.#connections.size,
+      'Redis sockets': this.#sockets.size,
+      'bytes charged to Redis clients': this.#bufferedBytes,
+    }));
     this.password = password === undefined ? undefined : new Password(password);
     this.#server = createListener(tls, renewals, (socket) => this.#accept(socket));
     this.#server.on('connection', (socket: Socket) => {

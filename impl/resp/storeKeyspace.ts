@@ -16,6 +16,7 @@ import {
   type UserRequest,
 } from '../apps/storeMessages.ts';
 import type { Settlement } from '../client/caller.ts';
+import { GAUGES } from '../framework/probes.ts';
 import type { RslClient } from '../rsl/client/client.ts';
 import type { Keyspace, KeyspaceOwner, StoreFeatures } from './keyspace.ts';
 import {
@@ -53,6 +54,10 @@ export class StoreKeyspace implements KeyspaceOwner, GroupSender {
     this.store = store;
     this.#clients = clients;
     this.#idleClients = [...clients.singles];
+    GAUGES.emit(() => ({
+      'queued Redis requests': this.#ready.length + this.#writes.length,
+      'Redis transactions in flight': clients.singles.length - this.#idleClients.length,
+    }));
   }
 
   connect(): Keyspace {

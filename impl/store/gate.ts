@@ -12,6 +12,7 @@ import { MANAGEMENT, REQUESTS } from '../../spec/apps/storeMessages.ts';
 import type { EndPoint } from '../../spec/framework/environment.ts';
 import type { StoreStateMachine } from '../apps/store.ts';
 import { encodeRequest } from '../apps/storeMessages.ts';
+import { GAUGES } from '../framework/probes.ts';
 import { proofSigner, verifyProof } from '../identity/proof.ts';
 import type { Gate } from '../network/gate.ts';
 import type { Hello } from '../network/hello.ts';
@@ -60,6 +61,9 @@ export class StoreGate implements Gate {
     const { administrators = [], clients } = transport.service;
     this.#administrators = new Set(administrators.map(({ endPoint }) => endPoint));
     this.#hasUsers = clients !== undefined;
+    GAUGES.emit(() => ({
+      'roles of clients': [...this.#roles.values()].filter((role) => role !== 'server').length,
+    }));
   }
 
   /**

@@ -22,7 +22,7 @@ import {
   keyPoll,
 } from '../apps/storeMessages.ts';
 import { Fifo } from '../framework/fifo.ts';
-import { Limit } from '../framework/probes.ts';
+import { GAUGES, type Gauges, Limit } from '../framework/probes.ts';
 import type { Transport } from '../network/transport.ts';
 import { POLL_MS, pollFrame, STREAM_LENGTH } from '../rsl/pollFrames.ts';
 
@@ -117,6 +117,7 @@ export class Watchers {
   constructor(network: Network, store: () => StoreStateMachine | undefined) {
     this.#network = network;
     this.#store = store;
+    GAUGES.emit(() => this.#gauges());
   }
 
   /** `user` is the key of the client's user. Without one, the poll may name any user. */
@@ -160,6 +161,21 @@ export class Watchers {
     clearTimeout(this.#sweep);
   }
 
+  /** A poll is held until its deadline, even if its client has disconnected. */
+  #gauges(): Gauges {
+    const held = this.#sweep === undefined ? 0 : this.#parked().length;
+    const charged = [...this.#counts.values()].reduce((sum, count) => sum + count, 0);
+    return {
+      'polls that no timer will answer': this.#count - held,
+      'polls that are charged to clients but not held': charged - held,
+      'bytes of excess polls': this.#excessBytes,
+    };
+  }
+
+  #parked(): readonly Poll[] {
+    return [...this.#waiting.values()].flatMap((byPrefix) => [...byPrefix.values()].flat());
+  }
+
   /** Marks the polls with a new change as due. Returns true if any are due. */
   #wake(): boolean {
     const changes = this.#store()?.changes;
@@ -191,7 +207,7 @@ export class Watchers {
   }
 
   #wakeIf(isDue: (poll: Poll) => boolean): void {
-    const all = [...this.#waiting.values()].flatMap((byPrefix) => [...byPrefix.values()].flat());
+    const all = this.#parked();
     this.#waiting = new Map();
     for (const poll of all) {
       if (isDue(poll)) this.#makeDue(poll);

@@ -10,6 +10,7 @@ import type { StoreOperation, StoreReply, Transaction } from '../../../impl/apps
 import type { SubmitOptions } from '../../../impl/client/caller.ts';
 import { plural, showBytes, showCount } from '../../../impl/commandLine/counts.ts';
 import type { Warn } from '../../../impl/commandLine/typedPath.ts';
+import { Probe } from '../../../impl/framework/probes.ts';
 import { isLockValue } from '../../../impl/store/client/lock.ts';
 import { errorOf, type StoreRequests } from '../../../impl/store/client/storeRequests.ts';
 import { MAX_TTL } from '../../../spec/apps/storeMessages.ts';
@@ -39,6 +40,8 @@ interface Skip {
 
 /** How often the import reads and writes a key that clients change in between. */
 const MAX_ATTEMPTS = 50;
+
+const BATCH_BEGUN = new Probe('transfer', 'an import begins a batch');
 
 const entryBytes = ({ key, value }: Write): number => key.length + value.length;
 
@@ -155,6 +158,7 @@ export class Importer {
   }
 
   async #writeBatch(batch: readonly Write[], send: Send): Promise<void> {
+    BATCH_BEGUN.hit();
     const keys = this.#rules.ifMissing ? [] : batch.map(({ key }) => key);
     const lengths = keys.length > 0 ? await readLengths(send, keys) : new Map<Buffer, number>();
     // The existing values may be read and compared, so they count towards the size.

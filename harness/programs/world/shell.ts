@@ -119,6 +119,11 @@ export class Shell {
     this.#machine(name).staleUntil = this.#program.world.time + duration;
   }
 
+  /** Gives a checker direct access to a machine and its processes. */
+  inspect(name: string): WorldMachine {
+    return this.#machine(name);
+  }
+
   addressOf(name: string): string {
     return this.#machine(name).address;
   }

@@ -12,6 +12,7 @@ import { type CheckSummary, ProgramChecker } from '../../programs/programChecker
 import type { Exit, ProgramStep, StepOutput } from '../../programs/worldMessages.ts';
 import { OPERATOR, STATE_TRANSFER } from '../servers/deployments.ts';
 import { SERVER_ROLES } from '../servers/serverChecker.ts';
+import { SERVER_WAIVERS, WAIVED, type WaiverName } from '../servers/waivers.ts';
 import { GOALS, type GoalName } from './goals.ts';
 import { type Candidates, REPORT, type Report, type TimedCall } from './reports.ts';
 import { CLAUSES, type Load, Requirements, SMALL_BYTES } from './requirements.ts';
@@ -41,6 +42,7 @@ export class AvailabilityChecker extends ProgramChecker {
   readonly #requirements: Requirements;
   readonly #pending = new Map<string, PendingCall>();
   readonly #met = new Set<string>();
+  readonly #waived = new Set<WaiverName>();
   readonly #started = new Set<string>();
   readonly #restarted = new Set<string>();
   /** The end of the latest disruption's recovery, and of the latest calm period. */
@@ -87,6 +89,8 @@ export class AvailabilityChecker extends ProgramChecker {
     if (output.type === 'exit') this.#checkExit(program, output);
     if (output.type === 'observed' && output.name === REPORT)
       this.#onReport(output.value as Report, time);
+    if (output.type === 'observed' && output.name === WAIVED)
+      this.#waived.add(output.value as WaiverName);
     if (output.type === 'note') this.#met.add(output.text);
     if (output.type === 'note' && output.text === STATE_TRANSFER && this.#restarted.has(program))
       this.#meet('snapshot');
@@ -151,6 +155,7 @@ export class AvailabilityChecker extends ProgramChecker {
     const wasDisrupted = this.#candidates === 'any' || call.calledAt <= disruptedUntil;
     if (!(call.isConcurrent && wasDisrupted))
       throw this.#callViolation(CLAUSES.succeeds, call, time, [`error     ${error}`]);
+    this.#waived.add('concurrentCall');
   }
 
   #checkExit(program: string, { code, wasStopRequested, detail }: Exit): void {
@@ -221,6 +226,7 @@ export class AvailabilityChecker extends ProgramChecker {
     const goals = Object.values(GOALS).map(({ text }) => [text, this.#met.has(text)]);
     return {
       checked: {},
+      waived: Array.from(this.#waived, (name) => SERVER_WAIVERS[name]),
       sometimes: Object.fromEntries(goals),
       promise: 'kept',
       testimony: undefined,

@@ -22,14 +22,14 @@ export class ExpiryCheck {
   }
 
   /**
-   * Checks a read that was made after its `value` had to have expired. Returns whether it had, or `undefined` if the
-   * guarantee does not apply.
+   * Checks a read that was made after its `value` had to have expired. Returns whether it had, 'disrupted' outside quiet
+   * periods, or `undefined` for other calls.
    */
   isInTime(
     read: ClientCall<ScriptRequest>,
     callsByName: ReadonlyMap<string, ClientCall<ScriptRequest>>,
     timeOf: (call: ClientCall) => number,
-  ): boolean | undefined {
+  ): boolean | 'disrupted' | undefined {
     const { key, value, op } = read.request;
     if (op !== 'get' || value === '') return undefined;
     const calls = [...callsByName.values()];
@@ -40,7 +40,8 @@ export class ExpiryCheck {
         && (request.op === 'expire' || request.op === 'persist')
         && endStep >= (set?.startStep ?? 0),
     );
-    if (set === undefined || isExtended || timeOf(set) < this.#quietFrom) return undefined;
+    if (set === undefined || isExtended) return undefined;
+    if (timeOf(set) < this.#quietFrom) return 'disrupted';
     return read.reply !== value;
   }
 }

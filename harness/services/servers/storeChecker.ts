@@ -25,6 +25,7 @@ import type { ServerScenario } from './scenario.ts';
 import { ServerChecker } from './serverChecker.ts';
 import { checkSessions } from './sessions/check.ts';
 import { SessionFault, StreamFault, sessionHistoryOf } from './sessions/history.ts';
+import { projected } from './sessions/projection.ts';
 import { findEarlyTick } from './tickCheck.ts';
 import { clockRates } from './timeScenario.ts';
 
@@ -122,6 +123,9 @@ export class StoreChecker extends ServerChecker {
   }
 
   #checkProperties(): void {
+    const { timeline } = this;
+    if (timeline.calls.some(({ client, start }) => !timeline.isCalm(client, start)))
+      this.waived.add('lockDeadlines');
     for (const [clause, counterexamples] of Object.entries(SAFETY))
       for (const calls of counterexamples(this.timeline))
         throw this.#violation(RuntimeViolation, clause, calls);
@@ -169,6 +173,11 @@ export class StoreChecker extends ServerChecker {
     const { limits = {}, sessions } = this.timeline.scenario.setup;
     const login = sessions?.login ?? 'none';
     const history = { login, limits, ...sessionHistoryOf(this.steps, [...this.calls.values()]) };
+    if (projected(history).isPartial) this.waived.add('foreignKeys');
+    if (
+      history.events.some(({ type, step }) => type === 'disconnected' && step >= history.calmUntil)
+    )
+      this.waived.add('disconnection');
     try {
       const isDecided = checkSessions(history, (goal) => this.goals.evaluate(`judge ${goal}`));
       this.addStats({ calls: history.calls.length, undecided: Number(!isDecided) });

@@ -2,6 +2,7 @@
 import type { Random } from '../../simulation/random.ts';
 import type { SmallLimits } from '../../simulation/smallLimits.ts';
 import { randomAimedFaults } from './aimedFaults.ts';
+import { withAudit, withSlowTasks } from './audit/scenario.ts';
 import { KEYS, OPERATOR, type ServiceDeployment } from './deployments.ts';
 import { limitsIn, randomServerLimits, scopesOf } from './limits.ts';
 import { withLockClients } from './locks/workload.ts';
@@ -23,6 +24,8 @@ import { ROUND_MS, roundTimes, withSessions } from './sessions/workload.ts';
 
 /** Lengths on both sides of the small limits. */
 const VALUE_BYTES = [100, 200, 201, 600, 601, 1_000, 3_000];
+/** Each behaviour draws the share of writes that have such a length. */
+const LONG_VALUE_SHARES = [0.1, 0.4, 0.4, 0.9];
 const MAX_FITTING_BYTES = 601;
 
 const BURST_CLIENTS = ['library2', 'relayed2', 'redis1', 'redis2', 'redis3'];
@@ -71,6 +74,15 @@ export function randomVariant(
   served: ServiceDeployment,
   options: ServerScenarioOptions,
 ): ServerScenario {
+  const workload = randomWorkload(random, served, options);
+  return withAudit(random, withSlowTasks(random, workload, options.kinds));
+}
+
+function randomWorkload(
+  random: Random,
+  served: ServiceDeployment,
+  options: ServerScenarioOptions,
+): ServerScenario {
   if (plannedTasks(served, options).length > 0 && random.happens(0.15))
     return randomCalmScenario(random, served, options);
   const groups: readonly ClientGroup[] =
@@ -109,10 +121,13 @@ function withSetup(
   const tuning = earlier === undefined && random.happens(0.3) && randomTuning(random, served);
   const sessions = !isAlone && randomLogin(random, earlier);
   const hasBurst = isSmall && groups.includes('keys');
+  const longShare = random.pick(LONG_VALUE_SHARES);
   const variant = {
     ...base,
     calls: hasBurst
-      ? withBurst(random, served, base).map((call) => withLongValue(random, call, limits))
+      ? withBurst(random, served, base).map((call) =>
+          withLongValue(random, call, limits, longShare),
+        )
       : base.calls,
     setup: {
       ...base.setup,
@@ -200,8 +215,9 @@ function withLongValue(
   random: Random,
   call: ScheduledCall,
   { storeBytes }: SmallLimits,
+  share: number,
 ): ScheduledCall {
-  if (call.bytes === undefined && !(call.op === 'set' && random.happens(0.4))) return call;
+  if (call.bytes === undefined && !(call.op === 'set' && random.happens(share))) return call;
   const bytes = random.pick(VALUE_BYTES);
   if (storeBytes === undefined || bytes <= MAX_FITTING_BYTES) return { ...call, bytes };
   const mayFail =

@@ -100,7 +100,7 @@ function listenersOn(machine: WorldMachine): Listeners {
 export class Tcp extends JSStream {
   onconnection?: (status: number, accepted?: Tcp) => void;
   readonly #program = running.program as SimProgram;
-  readonly #handle: Handle & Pick<Tcp, 'breakOff' | 'blackhole'>;
+  readonly #handle: Handle & Pick<Tcp, 'breakOff' | 'blackhole'> & { readonly socket: Tcp };
   readonly #endpoint = new Endpoint(this.#program, () => this.#poll());
   #local: Address = { address: '0.0.0.0', port: 0, family: 'IPv4' };
   #remote: Address | undefined;
@@ -120,6 +120,7 @@ export class Tcp extends JSStream {
     super();
     Object.defineProperty(this, 'bytesWritten', { value: 0, writable: true });
     this.#handle = {
+      socket: this,
       hasRef: () => this.#keepsProgramAlive,
       release: (hasPower) => this.#release(hasPower),
       breakOff: (peer, kind) => this.breakOff(peer, kind),

@@ -1,5 +1,6 @@
 /** # The operator: deploys the service, and runs the episodes beside a sequential client and a lock holder */
 import type { Shell } from '../../../programs/world/shell.ts';
+import { Audit } from '../../servers/audit/audit.ts';
 import type { AvailabilityScenario, Episode } from '../scenario.ts';
 import { Clients } from './clients.ts';
 import { Cluster } from './cluster.ts';
@@ -29,6 +30,8 @@ const RUNNERS = {
   move,
 };
 
+const IDLE_MS = 500;
+
 type Runner = (context: EpisodeContext, episode: Episode) => Promise<void>;
 
 export async function main({ scenario, cli, client }: OperatorConfig, shell: Shell): Promise<void> {
@@ -51,6 +54,7 @@ export async function main({ scenario, cli, client }: OperatorConfig, shell: She
     await observeCalm(context);
   }
   await clients.stop(prober, ...(holder ? [holder] : []));
+  await new Audit(shell, cluster.members).checkAll(IDLE_MS);
   reporter.report({ type: 'elections', candidates: 'any' });
   await Promise.all(cluster.members.map((name) => cluster.stop(name)));
 }

@@ -1,6 +1,7 @@
-/** # The operator: announces the servers to the clients, and stops them at the end */
+/** # The operator: announces the servers to the clients, and audits and stops them at the end */
 import type { Shell } from '../../../programs/world/shell.ts';
 import { HOME } from '../../../programs/worldMessages.ts';
+import { Audit } from '../../servers/audit/audit.ts';
 import { DIRECTORY_FILE, type ServiceDirectory, serverNames } from '../../servers/deployments.ts';
 import { type ScriptConfig, sleepUntil } from '../../servers/scripts/script.ts';
 
@@ -22,5 +23,13 @@ export async function main({ setup, clients, healsAt }: ScriptConfig, shell: She
   for (const client of clients) shell.signal(client, 'SIGHUP');
   await sleepUntil(healsAt + 1);
   for (const client of clients) await shell.waitForExit(client);
+  if (setup.audit) {
+    // A server without data does not start again.
+    const audit = new Audit(
+      shell,
+      servers.filter((name) => setup.data || shell.isRunning(name)),
+    );
+    await audit.checkAll(setup.audit.idleMs, setup.limits);
+  }
   await Promise.all(servers.map((server) => shell.stop(server)));
 }

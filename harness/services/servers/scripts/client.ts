@@ -1,6 +1,9 @@
 /** # The client script: performs the scheduled calls of one client, through the interface of its kind */
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { Shell } from '../../../programs/world/shell.ts';
+import { PAUSING_KINDS, pauseForAudit } from '../audit/openClients.ts';
+import { viewsOf } from '../audit/serverView.ts';
+import { ownersOf } from '../audit/states.ts';
 import {
   CLIENTS,
   type ClientKind,
@@ -49,6 +52,7 @@ export async function main(script: ScriptConfig, shell: Shell): Promise<void> {
   }
   await pending;
   await Promise.all(client.background);
+  if (script.setup.audit) await client.callAfterAudit();
   // A closed library client leaves no handles open, so the script exits by itself.
   client.close();
 }
@@ -66,6 +70,7 @@ export class ScriptedClient {
   /** Redis only: the server to use instead of a random one, and the server of the current connection. */
   readonly #pinnedServer: string | undefined;
   #server: string | undefined;
+  #lastRead = KEYS[0] ?? '';
 
   constructor(script: ScriptConfig, shell: Shell, kind: ClientKind, server?: string) {
     this.#script = script;
@@ -106,6 +111,7 @@ export class ScriptedClient {
       this.background.push(recordCall(this.#shell, [op, ttl && `for ${ttl} ms`], { op }, execute));
       return;
     }
+    if (op === 'get') this.#lastRead = key;
     if (op !== 'probe') {
       const isAnswered = await this.request(
         op as ClientOperation,
@@ -153,6 +159,28 @@ export class ScriptedClient {
     if (!(await this.request('set', key, value, ttl))) throw new Error('no reply');
     await this.#readAroundExpiry(key, value, startedAt + 0.9 * ttl, ttl);
     while ((await this.#open?.store?.get(key)) !== undefined) await sleep(MAX_EXPIRY_DELAY_MS);
+  }
+
+  /** A client that has stayed open must be served again. In the hash table, that holds for each host that owns a key. */
+  async callAfterAudit(): Promise<void> {
+    if (!PAUSING_KINDS.includes(this.#kind)) return;
+    await pauseForAudit();
+    const shell = this.#shell;
+    const views = viewsOf(shell, this.#directory.servers);
+    const keysByOwner = new Map(KEYS.map((key) => [ownersOf(views, BigInt(key)).join(), key]));
+    await recordCall(shell, ['be served again'], { op: 'probe' }, async () => {
+      // A cache would repeat its reply to the client's last read.
+      await this.readAll([this.#lastRead]);
+      for (const key of keysByOwner.values())
+        await retryUntilSuccess(async () => {
+          if (!(await this.write(key))) throw new Error('no reply');
+        });
+    });
+  }
+
+  /** Sets a key to a new value. Returns whether that was answered. */
+  write(key: string): Promise<boolean> {
+    return this.request('set', key, `${this.#shell.name}@${performance.now().toFixed(1)}`);
   }
 
   /** Reads each key, retrying until it is answered. */

@@ -13,8 +13,8 @@ import {
 } from '../../../../spec/apps/storeMessages.ts';
 import type { Shell } from '../../../programs/world/shell.ts';
 import { RecordedStore } from '../../rsl/recordedStore.ts';
-import { type DeployedServiceName, serviceFile } from '../deployments.ts';
-import { FORGOTTEN, GRANTER, type LockAction } from '../locks/calls.ts';
+import { type DeployedServiceName, RECOVERY_MS, serviceFile } from '../deployments.ts';
+import { FORGOTTEN, GRANTER, KEYS, type LockAction } from '../locks/calls.ts';
 import { promptMs } from '../locks/timeline.ts';
 import { CallReporter } from './callReporter.ts';
 import {
@@ -72,6 +72,10 @@ export async function main(script: ScriptConfig, shell: Shell): Promise<void> {
     if (shell.name === GRANTER) await started.at(-1);
   }
   await Promise.all(started);
+  if (script.setup.audit) {
+    await sleepUntil(script.healsAt);
+    await client?.requireService();
+  }
   // A lock call that gave up is still cleaning up.
   await sleep(promptMs(script));
   client?.close();
@@ -132,6 +136,21 @@ class Client {
 
   close(): void {
     this.#unrecorded.close();
+  }
+
+  /** A client that is still open after the last fault must be served again. */
+  async requireService(): Promise<void> {
+    const deadline = performance.now() + RECOVERY_MS;
+    for (;;) {
+      const outcome = await this.perform({ op: 'get', key: KEYS[0] ?? '', id: 0 });
+      if (!(outcome instanceof Error) || this.#store.client.closed.aborted) return;
+      this.#reporter.require(
+        performance.now() < deadline,
+        'a client is served again after the last fault',
+        `${outcome}`,
+      );
+      await sleep(RETRY_MS);
+    }
   }
 
   async perform(call: PlannedCall): Promise<unknown> {

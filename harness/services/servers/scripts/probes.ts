@@ -3,13 +3,20 @@
 import { UNNUMBERED_WRITE } from '../../../../impl/apps/store.ts';
 import { CHANGE_KEPT, REVISIONS_SKIPPED } from '../../../../impl/apps/storeChanges.ts';
 import { STEP_TAKEN } from '../../../../impl/framework/hostRunner.ts';
-import type { Knob, Probe, ProbeListener, Tap } from '../../../../impl/framework/probes.ts';
+import {
+  GAUGES,
+  type Knob,
+  type Probe,
+  type ProbeListener,
+  type Tap,
+} from '../../../../impl/framework/probes.ts';
 import { REQUEST_EXECUTED } from '../../../../impl/rsl/executor.ts';
 import { REPLICA_CREATED } from '../../../../impl/rsl/replica.ts';
 import { SHT_HOST_CREATED } from '../../../../impl/sht/pacedHost.ts';
 import { TICK_SUBMITTED } from '../../../../impl/store/timekeeper.ts';
 import type { Shell } from '../../../programs/world/shell.ts';
 import type { SmallLimits } from '../../../simulation/smallLimits.ts';
+import { ServerView } from '../audit/serverView.ts';
 import { STATE_TRANSFER } from '../deployments.ts';
 import { TICK } from '../tickCheck.ts';
 import { reportStates } from '../twins/agreement.ts';
@@ -32,6 +39,7 @@ export const createListener = (config: ProbeConfig, shell: Shell): ProbeListener
   new Listener(config, shell);
 
 class Listener implements ProbeListener {
+  readonly view: ServerView;
   readonly #shell: Shell;
   readonly #limits: Map<string, number>;
   /** The small limits that this process has not reached yet. */
@@ -42,18 +50,21 @@ class Listener implements ProbeListener {
   #isObserved = true;
 
   constructor({ limits, twins, reportsChanges }: ProbeConfig, shell: Shell) {
+    this.view = new ServerView(shell.name, (run) => this.#unobserved(run));
     this.#shell = shell;
     this.#limits = new Map(Object.entries(limits));
     this.#unreached = new Set(this.#limits.keys());
     this.#onTransfer = transferListener(shell);
     this.#on(STEP_TAKEN, (action) => {
+      this.view.onStep(action);
       if (action === 'adoptState') shell.addOutput({ type: 'note', text: STATE_TRANSFER });
       shell.mark(`takes ${action}`);
     });
     this.#on(TICK_SUBMITTED, (from, to) =>
       shell.addOutput({ type: 'observed', name: TICK, value: { from, to } }),
     );
-    if (twins !== 'none') this.#attachTwins(twins === 'hosts');
+    this.#on(GAUGES, (read) => this.view.gauges.push(read));
+    this.#observeHosts(twins);
     if (reportsChanges) this.#reportChanges();
   }
 
@@ -85,29 +96,34 @@ class Listener implements ProbeListener {
     this.#handlers.set(name, handler);
   }
 
-  #attachTwins(includesHosts: boolean): void {
+  #unobserved<Result>(run: () => Result): Result {
+    const wasObserved = this.#isObserved;
+    this.#isObserved = false;
+    try {
+      return run();
+    } finally {
+      this.#isObserved = wasObserved;
+    }
+  }
+
+  #observeHosts(twins: ProbeConfig['twins']): void {
     const context: TwinContext = {
       report: (output) => this.#shell.addOutput(output),
-      unobserved: (run) => {
-        const wasObserved = this.#isObserved;
-        this.#isObserved = false;
-        try {
-          return run();
-        } finally {
-          this.#isObserved = wasObserved;
-        }
-      },
+      unobserved: this.view.unobserved,
     };
     const twin = new Twin(context.report);
-    this.#on(REQUEST_EXECUTED, (...args) => context.unobserved(() => twin.onExecuted(...args)));
-    if (!includesHosts) return;
+    if (twins !== 'none')
+      this.#on(REQUEST_EXECUTED, (...args) => context.unobserved(() => twin.onExecuted(...args)));
     this.#on(REPLICA_CREATED, (replica, args, service) => {
+      this.view.attachReplica(replica);
+      if (twins !== 'hosts') return;
       // Only a durable host is ever rebuilt.
       if (replica.journal) attachTwin(replica, replicaPart(replica, args), context);
       reportStates(replica, service, context);
     });
     this.#on(SHT_HOST_CREATED, (host, args) => {
-      if (host.storage) attachTwin(host, shtPart(host, args), context);
+      this.view.table = host;
+      if (twins === 'hosts' && host.storage) attachTwin(host, shtPart(host, args), context);
     });
   }
 

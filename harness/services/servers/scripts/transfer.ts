@@ -3,13 +3,15 @@
  *
  * The operator has keys of its own, which it changes while the export reads its pages. So it knows their exact state at
  * the export's revision. The clients' keys in the export enter the history, as reads. Then the operator damages its
- * keys, and repairs them by an import. Either command may be interrupted first.
+ * keys, and repairs them by an import, with which it races. Either command may be interrupted first.
  */
 
 import { setTimeout as sleep } from 'node:timers/promises';
 import { StoreClient } from '../../../../impl/store/client/storeClient.ts';
 import type { Shell } from '../../../programs/world/shell.ts';
 import { HOME } from '../../../programs/worldMessages.ts';
+import { TRUE_REPORT } from '../audit/reports.ts';
+import { refuseIfAny } from '../audit/verdicts.ts';
 import { type DeployedServiceName, serviceFile } from '../deployments.ts';
 import type { ExportReply } from '../histories.ts';
 import { printable } from '../twins/hostTwin.ts';
@@ -24,7 +26,12 @@ import {
   retryUntilSuccess,
   type ScriptConfig,
 } from './script.ts';
-import { type Interruption, PAGE_SIGNAL, transferEnvironment } from './transferProbes.ts';
+import {
+  BATCH_SIGNAL,
+  type Interruption,
+  PAGE_SIGNAL,
+  transferEnvironment,
+} from './transferProbes.ts';
 
 export interface TransferOperator {
   task(text: string, work: () => Promise<unknown>): Promise<void>;
@@ -47,6 +54,16 @@ interface Version {
   readonly after: number;
   readonly by: number;
 }
+
+interface RaceOutcome {
+  readonly key: string;
+  readonly entry: Entry;
+  /** Whether the write preceded the import's. Unknown if its reply is lost. */
+  readonly hasWon: boolean | undefined;
+}
+
+/** An import reads and writes a batch within about this many packet delays. */
+const RACE_PACKETS = 6;
 
 const FILE = 'keys.jsonl';
 const OLD_FILE = Buffer.from('{"key":"an earlier","value":"export"}\n');
@@ -132,19 +149,30 @@ export class Transfer {
         ['export all keys'],
         { op: 'export', key: '', value: '', service: this.#service },
         async (): Promise<ExportReply> => {
-          checkExitCode(await this.#run('export', ['--overwrite']));
+          await this.#runExport([]);
           exported = parseExport(this.#readFile())?.entries;
           return Array.from(exported ?? [], ([key, { value }]) => [key, value]);
         },
         () => `${exported?.size} keys`,
       );
       if (exported) return;
-      await operator.task('export own keys', async () =>
-        checkExitCode(await this.#run('export', ['--overwrite', '--prefix', this.#prefix])),
-      );
+      await operator.task('export own keys', () => this.#runExport(['--prefix', this.#prefix]));
     });
     await operator.checkDurable('kv export');
     return this.#checkExport();
+  }
+
+  async #runExport(args: readonly string[]): Promise<void> {
+    const result = await this.#run('export', ['--overwrite', ...args]);
+    checkExitCode(result);
+    const file = parseExport(this.#readFile());
+    const report = result.stderr.findLast((line) => line.startsWith('Exported')) ?? '';
+    const [keys, revision] = report.replaceAll(',', '').match(/\d+/g)?.map(Number) ?? [];
+    if (file && (keys !== file.entries.size || revision !== file.revision))
+      this.#require(TRUE_REPORT, [
+        `It prints "${report}".`,
+        `The file has ${file.entries.size} keys of revision ${file.revision}.`,
+      ]);
   }
 
   /** Changes a key whenever the export is about to read a page. */
@@ -197,16 +225,52 @@ export class Transfer {
     const args = ['--prefix', this.#prefix];
     if (ifMissing) args.push('--if-missing');
     if (randomBelow(3) > 0) await this.#interrupt('import', args);
-    await operator.task('import the keys', async () =>
-      checkExitCode(await this.#run('import', args)),
+    const contested = [...exported.keys()].filter((key) =>
+      ifMissing ? !before.has(key) : before.get(key)?.value !== exported.get(key)?.value,
     );
+    let race: Promise<readonly RaceOutcome[]> | undefined;
+    const onBatch = (): void => {
+      race ??= Promise.all(contested.map((key) => this.#race(key)));
+    };
+    process.on(BATCH_SIGNAL, onBatch);
+    await operator.task('import the keys', () => this.#runImport(args, exported.size));
+    const outcomes = (await race) ?? [];
     await operator.maybeCutPower();
-    await operator.task('read the imported keys', async () =>
+    await operator.task('read the imported keys', async () => {
+      const actual = await this.#readStore();
+      for (const { key, entry, hasWon } of ifMissing ? outcomes : [])
+        if (hasWon ?? actual.get(key)?.value === entry.value) expected.set(key, entry);
       this.#require(
         `\`kv import${ifMissing ? ' --if-missing' : ''}\` stores the keys, values and times to live of its file`,
-        differences(expected, await this.#readStore(), 'the store'),
-      ),
-    );
+        differences(expected, actual, 'the store'),
+      );
+    });
+  }
+
+  async #runImport(args: readonly string[], keys: number): Promise<void> {
+    const result = await this.#run('import', args);
+    checkExitCode(result);
+    const report = result.stdout.join(' ');
+    const countOf = (verb: string): number =>
+      Number(new RegExp(`${verb} (\\d+)`).exec(report)?.[1] ?? 0);
+    if (countOf('Imported') + countOf('kept') !== keys)
+      this.#require(TRUE_REPORT, [
+        `It prints "${report}".`,
+        `The file has ${keys} keys with the prefix.`,
+      ]);
+  }
+
+  /** Writes a key unless the import has written it. So the import must replace this write, or keep it with `--if-missing`. */
+  async #race(key: string): Promise<RaceOutcome> {
+    await sleep(randomBelow(RACE_PACKETS * this.#script.latency));
+    const old = this.#entries.get(key);
+    const value = `w${++this.#writes}`;
+    const ttl = this.#script.isTimed ? DAY_MS : undefined;
+    const hasWon = await this.#store
+      .compareAndSet(bytesOf(key), old && bytesOf(old.value), value, { ttl })
+      .catch(() => undefined);
+    if (hasWon) this.#note('writes a key during its import');
+    return { key, entry: { value, days: daysOf(ttl) }, hasWon };
   }
 
   /** Sets or deletes keys. `quartersDeleted` is the probability of a deletion. */
@@ -256,7 +320,10 @@ export class Transfer {
         ...args,
         ...keyOption(this.#script, this.#service),
       ]),
-      env: transferEnvironment(interruption),
+      env: transferEnvironment(
+        interruption,
+        !interruption && this.#script.setup.audit !== undefined,
+      ),
     });
   }
 
@@ -265,7 +332,7 @@ export class Transfer {
   }
 
   #require(clause: string, problems: readonly string[]): void {
-    if (problems.length > 0) this.#shell.addOutput({ type: 'refused', clause, detail: problems });
+    refuseIfAny(this.#shell, clause, problems);
   }
 
   #note(text: string): void {

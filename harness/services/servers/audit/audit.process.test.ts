@@ -1,0 +1,150 @@
+import { expect, test } from 'vitest';
+import { withPatchedServers } from '../../../../dist/harness/testing/mutants/patchedServers.js';
+import { run } from '../../../programs/behaviour.ts';
+import { SILENT_BUGS } from '../../../testing/serverBugs.ts';
+import { serverPrograms } from '../campaign.ts';
+import { scenario } from '../scenario.ts';
+import { SERVER_WAIVERS } from '../waivers.ts';
+
+const SERVERS = ['server1', 'server2', 'server3'];
+const call = (client, at, op, key) => ({ client, at, op, key });
+const fault = (kind, program, at, duration, peer) => ({
+  kind,
+  program,
+  peer,
+  at,
+  for: duration,
+  by: 0,
+});
+
+function runOf(
+  { service = 'store', calls, faults = [], healsAt = 1_000, setup, seed = 1 },
+  modules,
+) {
+  const config = scenario.parse({
+    latency: 2,
+    healsAt,
+    faults,
+    calls: calls.map((each, id) => ({ ...each, id })),
+    setup: {
+      servers: 3,
+      tls: false,
+      data: false,
+      trace: false,
+      option: 'window=8',
+      audit: { idleMs: 1_500 },
+      ...setup,
+    },
+  });
+  return run(serverPrograms(service, { traces: {}, stores: {} }, modules), config, seed, undefined);
+}
+
+const CLIENTS = {
+  setup: { servers: 1 },
+  calls: [
+    call('library1', 100, 'watch'),
+    ...[200, 220, 240].map((at) => call('redis1', at, 'set', '1')),
+    { ...call('library1', 300, 'set', '14'), ttl: 100 },
+  ],
+};
+const WRITE = { service: 'kv', calls: [call('library1', 500, 'set', '1')] };
+const LEAD = {
+  service: 'kv',
+  setup: { tls: true },
+  calls: [call('operator', 500, 'lead', 'server2')],
+};
+const TRANSFER = {
+  setup: { servers: 1 },
+  calls: [...CLIENTS.calls, call('operator', 500, 'transfer')],
+};
+
+/** For each bug, a behaviour that reaches it, and the expected violation. */
+const REPRODUCTIONS = {
+  'followers lose their keys': [WRITE, /server1 and server2 differ in the state of the service/],
+  'one follower drops all packets': [
+    WRITE,
+    /every member catches up[\s\S]*server3 has executed \d+ operations?, and server1 \d/,
+  ],
+  'a Redis client counts against maxclients after it has left': [
+    CLIENTS,
+    /server1 still has entries in the admission of Redis clients/,
+  ],
+  'an answered poll is still charged to its client': [
+    CLIENTS,
+    /server1 still has polls that are charged/,
+  ],
+  'each Redis command leaves a timer': [CLIENTS, /server1 has \d+ timers, of .*1000000/],
+  'a store without timers gets ticks': [CLIENTS, /server1 keeps taking the action execute/],
+  'a server polls its capacity in a busy loop': [
+    CLIENTS,
+    /become idle\s+They have run \d+ callbacks/,
+  ],
+  'keys in transit count as moved': [
+    {
+      service: 'sht',
+      setup: { option: 'delegationkeys=1' },
+      calls: [call('operator', 400, 'move', '1')],
+      faults: [fault('cut', 'server1', 400, 600, 'server2')],
+    },
+    /It prints "Done[\s\S]*The keys from 1 on belong to no host/,
+  ],
+  'members count as changed before the change is in force': [
+    {
+      service: 'kv',
+      setup: { tls: true, option: 'window=128' },
+      calls: [call('operator', 300, 'replace')],
+    },
+    /The voters in force are server1, server2, server3,/,
+  ],
+  'rsl-admin does not wait for the new leader': [
+    LEAD,
+    /server2 has not led since the command began/,
+  ],
+  'a backup has the state of the first one': [
+    {
+      setup: { servers: 1, data: true },
+      calls: [...CLIENTS.calls, call('operator', 150, 'backups')],
+    },
+    /The backup differs from the state of server1/,
+  ],
+  'an import drops a key that a client changes meanwhile': [
+    TRANSFER,
+    /`kv import` stores the keys/,
+  ],
+  'an export reports another revision': [TRANSFER, /It prints "Exported[\s\S]*The file has/],
+};
+
+/** Some bugs need a race. */
+const MAX_SEEDS = 8;
+
+test.for(Object.keys(SILENT_BUGS))('detects the bug: %s', { tags: 'deep' }, (name) =>
+  withPatchedServers([SILENT_BUGS[name]], (modules) => {
+    const [behaviour, expected] = REPRODUCTIONS[name];
+    for (let seed = 1; seed <= MAX_SEEDS; seed++) {
+      const { violation } = runOf({ ...behaviour, seed }, modules);
+      if (violation === undefined) continue;
+      expect(violation.message).toMatch(expected);
+      expect(runOf({ ...behaviour, seed }).violation?.message).toBeUndefined();
+      return;
+    }
+    expect.unreachable('no behaviour had a violation');
+  }),
+);
+
+test('a half-open connection is counted as a waiver, and the server releases it after a reset', () => {
+  const { violation, checker } = runOf({
+    ...CLIENTS,
+    faults: [fault('halfOpen', 'redis1', 500, 0)],
+  });
+  expect(violation?.message).toBeUndefined();
+  expect(checker.summary().waived).toContain(SERVER_WAIVERS.halfOpen);
+});
+
+test('rsl-admin does not report that a deposed leader leads', () => {
+  const faults = SERVERS.slice(1).flatMap((peer) => [
+    fault('cut', 'server1', 300, 4_000, peer),
+    fault('cut', peer, 300, 4_000, 'server1'),
+  ]);
+  const calls = [call('library1', 400, 'set', '1'), call('operator', 3_000, 'lead', 'server1')];
+  expect(runOf({ ...LEAD, faults, calls, healsAt: 4_300 }).violation?.message).toBeUndefined();
+});

@@ -1,0 +1,154 @@
+/**
+ * # The audit at the end of a behaviour
+ *
+ * A request repairs much: it wakes a lagging replica, starts an election, or flushes a queue. So the audit sends none.
+ * It reads the servers' memory until each condition holds, or the time for recovery is over.
+ */
+import { setTimeout as sleep } from 'node:timers/promises';
+import type { StoreStateMachine } from '../../../../impl/apps/store.ts';
+import type { SimProgram } from '../../../programs/world/core/simProgram.ts';
+import type { Shell } from '../../../programs/world/shell.ts';
+import type { SmallLimits } from '../../../simulation/smallLimits.ts';
+import { RECOVERY_MS } from '../deployments.ts';
+import { leakedHandles, resetHalfOpen } from './handles.ts';
+import { type ServerView, unobserved, viewsOf } from './serverView.ts';
+import { backlogs, differingReplicas, laggingReplicas, unfinishedMoves } from './states.ts';
+import { refuseIfAny, waive } from './verdicts.ts';
+
+/** The operator's note before each condition. It restarts the checker's deadline. */
+export const AUDIT_NOTE = 'audits that ';
+
+/** A prime, so that the samples do not always fall into the same phase of a server's timer. */
+const POLL_MS = 37;
+
+/** The actions of a host that has nothing to do. */
+const IDLE_ACTIONS = /Heartbeat$|^(?:idle|startEpoch)$/;
+
+/** For each ordered pair of servers. Heartbeats and ticks need less than a third of this. */
+const MAX_PACKETS_PER_MS = 0.08;
+const MAX_EVENTS_PER_MS = 0.15;
+
+/** With these limits, a snapshot takes thousands of events. */
+const TINY_WRITES = ['flushBytes', 'snapshotWriteBytes'];
+
+/** A connection that is not half open usually closes within this time. */
+const CLOSING_MS = 200;
+
+const SHOWN_ACTIONS = 6;
+
+export class Audit {
+  readonly #shell: Shell;
+  readonly #members: readonly string[];
+
+  constructor(shell: Shell, members: readonly string[]) {
+    this.#shell = shell;
+    this.#members = members;
+  }
+
+  get #views(): readonly ServerView[] {
+    return viewsOf(this.#shell, this.#members);
+  }
+
+  get #programs(): readonly SimProgram[] {
+    return this.#members.flatMap((name) => this.#shell.inspect(name).program ?? []);
+  }
+
+  /** Call when all clients have exited. */
+  async checkAll(idleMs: number, limits?: SmallLimits): Promise<void> {
+    await this.checkConvergence();
+    await this.checkRelease();
+    await this.#checkIdleness(idleMs, limits);
+  }
+
+  /** Call when no client writes. Needs replicas or hosts of the hash table. */
+  async checkConvergence(): Promise<void> {
+    await this.#eventually('every member catches up without a further write', () => {
+      const views = this.#views.filter(
+        ({ name, replica, table }) => (replica ?? table) && this.#shell.isRunning(name),
+      );
+      const absent = this.#members.filter((member) => !views.some(({ name }) => name === member));
+      if (absent.length > 0) return absent.map((name) => `${name} has not started.`);
+      const problems = [...laggingReplicas(views), ...unfinishedMoves(views)];
+      if (problems.length > 0) return problems;
+      return unobserved(this.#shell, () => [...differingReplicas(views)]);
+    });
+  }
+
+  /** Call when all clients have disconnected. */
+  async checkRelease(): Promise<void> {
+    const resetAt = performance.now() + CLOSING_MS;
+    await this.#eventually(
+      'a server without clients empties its queues and closes its handles',
+      () => {
+        for (const server of performance.now() >= resetAt ? this.#programs : [])
+          if (resetHalfOpen(server)) waive(this.#shell, 'halfOpen');
+        const leaks = this.#programs.flatMap((server) => [...leakedHandles(server, this.#members)]);
+        return [...backlogs(this.#views), ...leaks];
+      },
+    );
+  }
+
+  /** The servers must stay idle for `durationMs`. */
+  async #checkIdleness(durationMs: number, limits: SmallLimits = {}): Promise<void> {
+    const { world } = this.#shell.inspect(this.#shell.name).program as SimProgram;
+    const pairMs = durationMs * this.#members.length ** 2;
+    const writesSlowly = TINY_WRITES.some((limit) => limit in limits);
+    await this.#eventually('servers without clients become idle', async () => {
+      const before = { events: world.events, packets: world.packets };
+      const isTicking = this.#views.some(hasTimers);
+      if (isTicking) waive(this.#shell, 'ticking');
+      this.#clearActions();
+      await sleep(durationMs);
+      const events = world.events - before.events;
+      const packets = world.packets - before.packets;
+      if (packets > MAX_PACKETS_PER_MS * pairMs)
+        return [`They have sent ${packets} packets in ${durationMs} ms.`];
+      if (events > MAX_EVENTS_PER_MS * pairMs) {
+        if (!writesSlowly) return [`They have run ${events} callbacks in ${durationMs} ms.`];
+        waive(this.#shell, 'slowSnapshot');
+      }
+      return (isTicking ? [] : this.#views).flatMap(({ name, actions }) =>
+        [...actions.keys()]
+          .filter((action) => !IDLE_ACTIONS.test(action))
+          .map((action) => `${name} keeps taking the action ${action}.`),
+      );
+    });
+  }
+
+  #clearActions(): void {
+    for (const { actions } of this.#views) actions.clear();
+  }
+
+  async #eventually(
+    clause: string,
+    findProblems: () => readonly string[] | Promise<readonly string[]>,
+  ): Promise<void> {
+    this.#shell.addOutput({ type: 'note', text: AUDIT_NOTE + clause });
+    this.#clearActions();
+    const deadline = performance.now() + RECOVERY_MS;
+    let problems = await findProblems();
+    while (problems.length > 0 && performance.now() < deadline) {
+      await sleep(POLL_MS);
+      problems = await findProblems();
+    }
+    if (problems.length === 0) return;
+    refuseIfAny(this.#shell, clause, [
+      ...problems,
+      `The audit has waited for ${RECOVERY_MS / 1_000} s. The hosts' most frequent recent actions:`,
+      ...this.#views.map(formatActions),
+    ]);
+  }
+}
+
+function hasTimers({ replica }: ServerView): boolean {
+  const { time } = (replica?.executor.app ?? {}) as Partial<StoreStateMachine>;
+  return time !== undefined && time.size + time.waiters.size > 0;
+}
+
+function formatActions({ name, actions, replica }: ServerView): string {
+  const counts = [...actions]
+    .sort(([, a], [, b]) => b - a)
+    .slice(0, SHOWN_ACTIONS)
+    .map(([action, count]) => `${action} ${count}`);
+  return `  ${name}${replica?.leads ? ' (leader)' : ''}: ${counts.join(', ') || 'none'}`;
+}

@@ -1,0 +1,50 @@
+/** # The connections, timers and open files that a server may have once its clients have exited */
+import type { SimProgram } from '../../../programs/world/core/simProgram.ts';
+import type { Tcp } from '../../../programs/world/io/tcp.ts';
+
+/** In each direction: one of the host, four of the Redis port's clients, and a few from overlapping attempts. */
+const MAX_CONNECTIONS_PER_PEER = 16;
+const MAX_TIMERS = 14;
+const MAX_TIMERS_PER_PEER = 6;
+const MAX_FILES = 8;
+
+const socketsOf = ({ handles }: SimProgram): readonly Tcp[] =>
+  [...handles].flatMap((handle) => ('socket' in handle ? (handle.socket as Tcp) : []));
+
+/** The faults after which one end of a connection may never learn that the other has closed it. */
+const LOSSY_FAULTS: readonly string[] = ['halfOpen', 'powerCut'];
+
+/** Resets the connections to clients that a fault may have left half open. Returns true if there are any. */
+export function resetHalfOpen(server: SimProgram): boolean {
+  const { faults, hasScriptedFaults } = server.world.config;
+  const sockets = socketsOf(server).filter(({ peerMachine }) => {
+    const peer = peerMachine?.config;
+    return (
+      peer?.group === 'client'
+      && (hasScriptedFaults
+        || faults.some(
+          ({ kind, program, after }) =>
+            LOSSY_FAULTS.includes(kind) && (program === peer.name || after !== undefined),
+        ))
+    );
+  });
+  for (const socket of sockets) socket.breakOff(undefined, 'halfOpen');
+  return sockets.length > 0;
+}
+
+export function* leakedHandles(server: SimProgram, members: readonly string[]): Iterable<string> {
+  const { name } = server.machine.config;
+  const peers = socketsOf(server).flatMap(({ peerMachine }) => peerMachine?.config ?? []);
+  for (const peer of new Set(peers)) {
+    const count = peers.filter((each) => each === peer).length;
+    const max = peer.group === 'server' && peer.name !== name ? MAX_CONNECTIONS_PER_PEER : 0;
+    if (count > max)
+      yield `${name} has connections with ${peer.name}: ${count}, not at most ${max}.`;
+  }
+  const timers = [...server.handles].flatMap((handle) =>
+    '_idleTimeout' in handle ? Math.round(Number(handle._idleTimeout)) : [],
+  );
+  if (timers.length > MAX_TIMERS + MAX_TIMERS_PER_PEER * (members.length - 1))
+    yield `${name} has ${timers.length} timers, of ${[...new Set(timers)].join(', ')} ms.`;
+  if (server.files.size > MAX_FILES) yield `${name} has ${server.files.size} open files.`;
+}

@@ -1,0 +1,110 @@
+/** # The checks that campaigns of whole servers skip in some behaviours */
+import type { Waiver } from '../../simulation/waivers.ts';
+
+export const SERVER_WAIVERS = {
+  untraced: {
+    check: 'B0 to B6 on traces',
+    when: 'servers record no trace',
+    reason:
+      'Some behaviours run without `trace=`, as do restored services and `coordination`, and an upgrade may end a trace. Histories and states are still checked.',
+  },
+  recovery: {
+    check: 'the success of a call',
+    when: 'it begins within 30 s of a fault or the start of a server',
+    reason: 'The call must still end, and its client must be served again after the last fault.',
+  },
+  lostReply: {
+    check: 'the success of a call',
+    when: 'a small reply cache or outbox loses its reply',
+    reason: 'The call must still end, and take effect at most once.',
+  },
+  cancelledCall: {
+    check: 'the success of a call',
+    when: 'a lock gives it up, or a server disconnects its session',
+    reason: 'The properties of locks and the model of sessions decide whether that is allowed.',
+  },
+  newRequest: {
+    check: 'the success of a call',
+    when: 'the earlier release lacks its request',
+    reason: 'Servers reject it until all are upgraded. Afterwards the operator must be served.',
+  },
+  forgottenChanges: {
+    check: 'the success of a watch or an export',
+    when: 'a small store has forgotten changes',
+    reason: 'The watch starts again, and an export of fewer keys must succeed.',
+  },
+  lateExpiry: {
+    check: 'prompt expiry',
+    when: 'a fault, an election or a small limit may delay a tick',
+    reason: 'No key may expire early, and a key must still expire after the last fault.',
+  },
+  lockDeadlines: {
+    check: "the deadlines of the locks' clients",
+    when: 'faults, small limits, long timeouts or other clients slow the servers',
+    reason: 'They apply until the first fault. Every call must still end within 30 s of the last.',
+  },
+  disconnection: {
+    check: 'the reason for closing a Redis connection',
+    when: 'a fault or a restart precedes it',
+    reason: 'Either may break a connection. A subscriber must still miss nothing before that.',
+  },
+  foreignKeys: {
+    check: '`DBSIZE`, and the reason for a failed `EXEC`',
+    when: 'sessions share the store with other clients',
+    reason:
+      'Their model does not know the other keys. `EXEC` may fail without a conflict only if the store may have forgotten changes.',
+  },
+  stalledStop: {
+    check: 'the exit within 10 s of SIGTERM',
+    when: 'the server is paused, or it or its disk is slow',
+    reason: 'It is then killed, and must recover as from a crash.',
+  },
+  earlierRelease: {
+    check: "a server's ticks, state and start without DNS",
+    when: 'it runs an earlier release',
+    reason:
+      'That release has no listener for its probes, and may exit if its name does not resolve. Its replies and data are checked.',
+  },
+  restartedServer: {
+    check: "a command's report",
+    when: 'a server restarts during the command',
+    reason: 'The state that it reported may be gone. The audit still checks the final state.',
+  },
+  abandonedMove: {
+    check: 'the end of all moves after `rebalance`',
+    when: 'an earlier attempt has failed',
+    reason: 'Hosts continue the moves of that attempt. They must have ended by the audit.',
+  },
+  unreachableMember: {
+    check: 'that a replaced server is no longer needed',
+    when: 'it is stopped, or a fault may hide it',
+    reason:
+      '`rsl-admin` does not wait for a server that it cannot reach. The change must still be in force.',
+  },
+  halfOpen: {
+    check: 'that a server closes the connection of a client that has exited',
+    when: 'a fault may have hidden the exit',
+    reason:
+      'TCP keep-alive takes minutes. The audit resets the connection, and the server must then release all that it holds for it.',
+  },
+  ticking: {
+    check: 'that idle servers exchange only heartbeats',
+    when: 'a key has a time to live',
+    reason: 'The leader then submits ticks. The rates of packets and callbacks are still bounded.',
+  },
+  slowSnapshot: {
+    check: 'the rate of callbacks in idle servers',
+    when: 'they write a snapshot a few bytes at a time',
+    reason: 'Such a snapshot has no deadline. Packets and actions are still checked.',
+  },
+  concurrentCall: {
+    check: 'the success of a call',
+    when: "it overlaps another of its client's, and its leader or connection fails",
+    reason: 'Replicas cache only the latest reply to a client. The call must still end in time.',
+  },
+} as const satisfies Readonly<Record<string, Waiver>>;
+
+export type WaiverName = keyof typeof SERVER_WAIVERS;
+
+/** The name of the observation with which a script reports a `WaiverName`. */
+export const WAIVED = 'waived';
