@@ -15,6 +15,7 @@ import type { Plan } from '../../simulation/faults/plan.ts';
 import { randomDiskSettings } from '../../simulation/hosts/diskSettings.ts';
 import { Random } from '../../simulation/random.ts';
 import type { RequestMix, RslConfig } from './configuration.ts';
+import { executesOnce } from './hosts.ts';
 
 type RslTestCase = TestCase<RslConfig>;
 
@@ -49,35 +50,45 @@ const QUIET_RATE = 0.4;
 const MAX_QUIET_PHASES = 3;
 /** More transactions have too many interleavings for the linearizability check. */
 const CLIENTS = { kv: [2, 8, 16], store: [2, 4] } as const;
+const CALLERS = 2;
 const FAULT_FACTORS = [0.1, 0.1, 0.5];
 const STEPS_PER_PHASE = [150, 300, 600];
 
-/** Three replicas, each of whose parameters is tight or not, independently. Audits interrupt their faults. */
-export const withQuietPhases =
+/** Three replicas with few faults. Each of their parameters is tight or not, independently. */
+function roomyService({ config, plan }: RslTestCase, random: Random): RslTestCase {
+  const tight = Object.entries(TIGHT_VALUES)
+    .filter(() => random.happens(TIGHT_RATE))
+    .map(([name, values]) => [name, random.pick(values)]);
+  const parameters = {
+    ...DEFAULT,
+    ...Object.fromEntries(tight),
+    maxLogLength: random.pick(WINDOWS),
+    maxCatchUpBytes: random.pick(CATCH_UP_BYTES),
+    durable: random.happens(0.5),
+  };
+  const application = config.application === 'store' ? 'store' : 'kv';
+  return {
+    config: { replicas: 3, application, parameters, clients: random.pick(CLIENTS[application]) },
+    plan: { ...plan, faults: calmFaults(plan.faults, random.pick(FAULT_FACTORS)) },
+  };
+}
+
+/** Gives some behaviours a roomy service: with quiet phases, or for client libraries that could not use the generated one. */
+export const withRoomyService =
   (options: CampaignOptions) =>
-  ({ config, plan }: RslTestCase): RslTestCase => {
-    const random = new Random(plan.seed ^ STREAMS.parameters);
-    const isPlain = config.founders === undefined && plan.seed % LIBRARY_EVERY !== 0;
-    if (!fixesNothing(options) || !isPlain || !random.happens(QUIET_RATE)) return { config, plan };
-    const tight = Object.entries(TIGHT_VALUES)
-      .filter(() => random.happens(TIGHT_RATE))
-      .map(([name, values]) => [name, random.pick(values)]);
-    const parameters = {
-      ...DEFAULT,
-      ...Object.fromEntries(tight),
-      maxLogLength: random.pick(WINDOWS),
-      maxCatchUpBytes: random.pick(CATCH_UP_BYTES),
-      durable: random.happens(0.5),
-    };
-    const application = config.application === 'store' ? 'store' : 'kv';
-    const clients = random.pick(CLIENTS[application]);
+  (testCase: RslTestCase): RslTestCase => {
+    if (!fixesNothing(options)) return testCase;
+    const random = new Random(testCase.plan.seed ^ STREAMS.parameters);
+    const isQuiet = random.happens(QUIET_RATE) && testCase.config.founders === undefined;
+    const { config, plan } = roomyService(testCase, random);
+    if (plan.seed % LIBRARY_EVERY === 0)
+      return executesOnce(testCase.config)
+        ? testCase
+        : { config: { ...config, clients: CALLERS }, plan };
+    if (!isQuiet) return testCase;
     const quietPhases = 1 + random.below(MAX_QUIET_PHASES);
-    const faults = calmFaults(plan.faults, random.pick(FAULT_FACTORS));
     const steps = options.steps ?? (1 + quietPhases) * random.pick(STEPS_PER_PHASE);
-    return {
-      config: { replicas: 3, application, parameters, clients, steadyClients: true, quietPhases },
-      plan: { ...plan, faults, steps },
-    };
+    return { config: { ...config, steadyClients: true, quietPhases }, plan: { ...plan, steps } };
   };
 
 /** One in this many behaviours has many state transfers. */

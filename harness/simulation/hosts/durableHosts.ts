@@ -74,7 +74,7 @@ const NEW_SNAPSHOT = 'a snapshot has replaced its log';
 
 export class DurableHosts<Impl extends DurableHost> implements Machines {
   readonly goals: MachineGoals = emptyMachineGoals();
-  readonly latencyFactors: readonly number[];
+  readonly disks: DiskSettings;
   onRestart: (host: number) => void = () => {};
   readonly #names: readonly EndPoint[];
   readonly #monitor: DurableHostMonitor<Impl>;
@@ -104,7 +104,7 @@ export class DurableHosts<Impl extends DurableHost> implements Machines {
     monitor: DurableHostMonitor<Impl>,
     { recoversAfter = [], disks = {} }: DiskOptions = {},
   ) {
-    this.latencyFactors = disks.latencyFactors ?? [];
+    this.disks = disks;
     this.#recoversAfter = recoversAfter;
     this.#names = names;
     this.#monitor = monitor;
