@@ -5,7 +5,7 @@
  * cannot apply directly to the world or the network are delegated to the simulator.
  */
 
-import type { MachineFault } from '../hosts/machine.ts';
+import { type MachineFault, randomImminentFault } from '../hosts/machine.ts';
 import type { Random } from '../random.ts';
 import type { SimWorld } from '../world.ts';
 import type { SimPacket } from '../worldEvent.ts';
@@ -78,6 +78,13 @@ export class Adversary<Payload, P extends SimPacket<Payload>> {
       const at = now + (isImmediate ? 0 : random.below(MAX_PAUSE_MS));
       if (this.#world.mayRestart(host)) this.#injector.restart(host, at);
     }
+  }
+
+  /** May let one of the host's next disk operations fail. It then restarts immediately. */
+  afterStep(host: number, now: number): void {
+    const rate = this.#plan.restart > 0 ? (this.#world.machines?.disks?.failureRate ?? 0) : 0;
+    if (this.#random.happens(rate))
+      this.#injector.restart(host, now, randomImminentFault(this.#random));
   }
 
   /**

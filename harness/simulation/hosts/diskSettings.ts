@@ -7,8 +7,8 @@ export const diskSettings = z.strictObject({
   snapshotAfterBytes: z.int().min(1).optional(),
   /** How much of a snapshot one disk operation writes. */
   chunkBytes: z.int().min(1).optional(),
-  /** The share of crashes that are power cuts, before the kind of the others is drawn. */
-  powerCutRate: z.number().min(0).max(1).optional(),
+  /** If hosts may crash: the probability, per step, that one of the host's next disk operations stops it. */
+  failureRate: z.number().min(0).max(1).optional(),
   /** For each host, the factor on its disk's latency until the faults end. */
   latencyFactors: z.array(z.number().min(0).max(1_000)).readonly().optional(),
 });
@@ -21,8 +21,8 @@ const SNAPSHOT_AFTER_BYTES = [300, 300, 1_500, 6_000];
 /** A snapshot overlaps many steps, or hardly any. */
 const CHUNK_BYTES = [64, 4_096, 4_096];
 
-/** A power cut seldom keeps the record that it interrupts. The other crashes do. */
-const POWER_CUT_RATES = [0, 0, 0.7];
+/** Other crashes come at a rate per time, so they seldom interrupt a busy disk. */
+const FAILURE_RATES = [0, 0, 0.005, 0.03];
 
 const FAST = 0.2;
 const SLOW = 3;
@@ -33,7 +33,7 @@ export function randomDiskSettings(random: Random, hosts: number): DiskSettings 
   const common = {
     snapshotAfterBytes: random.pick(SNAPSHOT_AFTER_BYTES),
     chunkBytes: random.pick(CHUNK_BYTES),
-    powerCutRate: random.pick(POWER_CUT_RATES),
+    failureRate: random.pick(FAILURE_RATES),
   };
   if (!random.happens(UNEVEN_RATE)) return common;
   const slow = random.below(hosts);

@@ -63,7 +63,7 @@ interface DiskOptions {
   readonly disks?: DiskSettings | undefined;
 }
 
-/** The probability of a trial recovery after any step. */
+/** The probability of a trial recovery after any step or disk operation. */
 const TRIAL_RATE = 0.01;
 
 const MAX_SHOWN_CRASHES = 3;
@@ -145,7 +145,7 @@ export class DurableHosts<Impl extends DurableHost> implements Machines {
     const received = machine.next();
     const takesStep = arrived === undefined || received !== undefined;
     const sent = takesStep ? this.#takeStep(host, machine, received) : undefined;
-    if (sent !== undefined) this.#recoverCopyIfDue(host, machine);
+    if (sent !== undefined) this.#recoverCopyIfDue(host, this.#monitor.lastAction ?? 'a step');
     if (machine.host.nextDeadline() > clock) machine.endTurn();
     this.#recoverIfStopped(host, machine);
     return sent;
@@ -208,6 +208,7 @@ export class DurableHosts<Impl extends DurableHost> implements Machines {
     }
     if (machine.pendingSnapshot !== undefined && !machine.isBusy && machine.stopped === undefined)
       throw this.#violation(host, 'saves', { failed: 'a snapshot that has begun is completed' });
+    this.#recoverCopyIfDue(host, 'a disk operation');
     this.#recoverIfStopped(host, machine);
   }
 
@@ -226,10 +227,10 @@ export class DurableHosts<Impl extends DurableHost> implements Machines {
       if (machine.isQuiet && machine.hasWritten) this.#recoverCopy(host, 'its last step');
   }
 
-  #recoverCopyIfDue(host: number, machine: SimulatedMachine<Impl>): void {
-    const { lastAction = '' } = this.#monitor;
-    const isChosen = this.#recoversAfter.includes(lastAction) || this.#random.happens(TRIAL_RATE);
-    const cause = this.#dueTrials.get(host) ?? (isChosen ? lastAction : undefined);
+  #recoverCopyIfDue(host: number, event: string): void {
+    const machine = this.#at(host);
+    const isChosen = this.#recoversAfter.includes(event) || this.#random.happens(TRIAL_RATE);
+    const cause = this.#dueTrials.get(host) ?? (isChosen ? event : undefined);
     if (cause === undefined) return;
     this.#dueTrials.set(host, cause);
     if (!machine.isQuiet) return;
