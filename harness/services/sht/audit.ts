@@ -153,10 +153,12 @@ export const expectHostsIdle =
       actions: ['idle'],
       maxSteps: MAX_IDLE_STEPS,
       backlog: () =>
-        states.flatMap((h, index) => [
-          ...unackedBy(h, [...hosts, ...clients]),
-          ...(healed.backlogOf?.(index) ?? []).map((item) => `${h.constants.me}'s ${item}`),
-        ]),
+        states
+          .flatMap((h, index) => [
+            ...unackedBy(h, [...hosts, ...clients]),
+            ...(healed.backlogOf?.(index) ?? []).map((item) => `${h.constants.me}'s ${item}`),
+          ])
+          .slice(0, 1),
     });
   };
 

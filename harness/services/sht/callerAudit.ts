@@ -124,7 +124,10 @@ function roundsOf(
     const key = keys[index % keys.length];
     if (key === undefined) return [];
     const requests = [getRequest(key), encodeRequest({ type: 'set', key, value })];
-    return { caller, requests, remark: `for key ${key}, which ${h.constants.me} owns` };
+    const remark = `for key ${key}, which ${h.constants.me} owns`;
+    // Either call could repair what blocks the other, so callers differ in which comes first.
+    const ordered = index % 2 === 0 ? requests : requests.toReversed();
+    return ordered.map((request) => ({ caller, requests: [request], remark }));
   });
   const { maxRequests = Number.POSITIVE_INFINITY, maxRequestBytes = Number.POSITIVE_INFINITY } =
     config.clientLimits ?? {};

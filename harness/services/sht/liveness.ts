@@ -38,7 +38,7 @@ import type {
 } from '../../simulation/liveness.ts';
 import type { ShtConfig, ShtNames } from './configuration.ts';
 
-/** Expects that all delegations complete. */
+/** Expects that all delegations complete. The unused parameters are part of a released signature. */
 export function expectDelegationsComplete(
   _config: ShtConfig,
   _names: ShtNames,

@@ -11,7 +11,6 @@ import {
   patch,
   type ServiceMutant,
 } from '../../../../testing/mutants/mutant.ts';
-import { PROGRESS } from '../../mistakes/builders.ts';
 import { MOVING, PEER, PROCESSING, RECEIVING, TABLE } from './sourcePaths.ts';
 
 /** The clauses of B7. */
@@ -37,6 +36,8 @@ const DISABLE_STEP_CHECKS: readonly Patch[] = [
     'ARBITRARY_STATES_EVERY = 4',
     'ARBITRARY_STATES_EVERY = Infinity',
   ),
+  // The audit reads the hosts' protocol states, which are then not updated.
+  patch('harness/services/sht/hosts.ts', 'expect: (states) => {', 'unused: (states) => {'),
 ];
 
 /** All clients share a few keys, which move often. No host restarts, because its recovery would be checked. */
@@ -89,16 +90,12 @@ const mutants: readonly ServiceMutant[] = [
       'if (value !== undefined) h',
     ],
   }),
-  ...bugsIn(
-    TABLE,
-    { ...killedBy([LINEARIZABLE, ...PROGRESS]), refusedBy: undefined },
-    {
-      'unseen: clears one key too many': [
-        '    this.#seek(high);\n    const last = this.#blockIndex;',
-        '    this.#seek(high + 1n);\n    const last = this.#blockIndex;',
-      ],
-    },
-  ),
+  ...bugsIn(TABLE, killedBy(LINEARIZABLE), {
+    'unseen: clears one key too many': [
+      '    this.#seek(high);\n    const last = this.#blockIndex;',
+      '    this.#seek(high + 1n);\n    const last = this.#blockIndex;',
+    ],
+  }),
   ...bugsIn(PROCESSING, killedBy([WAS_REQUESTED, LINEARIZABLE]), {
     'unseen: answers with the value of a neighbouring key': [
       'value: h.table.get(key) }',

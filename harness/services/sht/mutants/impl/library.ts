@@ -46,7 +46,7 @@ const LINEARIZABLE = ['the history is linearizable', AT_MOST_ONCE, NO_EFFECT_IF_
 const MATCHING_ANSWER = [...LINEARIZABLE, 'a set is answered with the value set'];
 
 /** A stuck session shows in a pending call, in an abandoned request, or in the next call. */
-const STUCK = [REQUESTS_COMPLETE, LIBRARY_IDLE, SERVED_AGAIN];
+export const STUCK = [REQUESTS_COMPLETE, LIBRARY_IDLE, SERVED_AGAIN];
 
 const STALLS = { ...killedBy(STUCK, CONTENDED), refusedBy: 'liveness' } as const;
 
@@ -185,7 +185,7 @@ export const library: readonly ServiceMutant[] = [
 ];
 
 export const staleOwners: readonly ServiceMutant[] = [
-  ...bugsIn(CLIENT, killedBy(STUCK, FREQUENT_MOVES), {
+  ...bugsIn(CLIENT, killedBy([...STUCK, AVAILABLE], FREQUENT_MOVES), {
     'client library: never updates the cached owner of a key': [
       ['    this.#owners.applyRedirect(call.key, owner);\n', ''],
       ['    this.#learner.learn(from, call.key);\n', ''],

@@ -4,6 +4,7 @@ import type { CampaignOptions } from '../../../../search/campaign/generation/set
 import { RECOVERS } from '../../../../testing/mutants/clauses.ts';
 import { bugsIn, killedBy, type ServiceMutant } from '../../../../testing/mutants/mutant.ts';
 import { DURABLE, FREQUENT_MOVES, PROGRESS } from '../../mistakes/builders.ts';
+import { STUCK } from './library.ts';
 import {
   DEFAULT_MODE,
   HOST,
@@ -145,7 +146,7 @@ export const pacing: readonly ServiceMutant[] = [
 
 /** Killed by the liveness check. */
 export const pacingLiveness: readonly ServiceMutant[] = [
-  ...bugsIn(PACING, killedBy(RELEASED, LONG_VALUES), {
+  ...bugsIn(PACING, killedBy([RELEASED, ...PROGRESS, ...STUCK], LONG_VALUES), {
     'pacing: sleeps while a client is to be released': [
       'return Math.min(this.#deadline, super.nextDeadline());',
       'return super.nextDeadline();',
