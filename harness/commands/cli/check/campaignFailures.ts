@@ -20,8 +20,7 @@ import {
   markIfFlaky,
 } from '../../../search/campaign/counterexamples/explainFailure.ts';
 import { headline } from '../../../search/campaign/report.ts';
-import type { AnyCampaignService } from '../../../search/campaign/services.ts';
-import { usualFor } from '../../../search/campaign/services.ts';
+import { type AnyCampaignService, usualFor } from '../../../search/campaign/services.ts';
 import { isOfClass } from '../../../simulation/isOfClass.ts';
 import {
   AttemptTimeoutError,
