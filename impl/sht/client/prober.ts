@@ -213,6 +213,7 @@ export class Prober {
   #requestValue(key: bigint): void {
     const wasIdle = !this.#hasAnsweredRecently(this.#hosts.timers.now());
     this.#sendProbe(getRequest(key), (answer) => {
+      PROBE_LOST.hitIf(answer.type === 'lost');
       if (answer.type !== 'reply' && answer.type !== 'redirect') return undefined;
       this.cancel(key);
       const owner = answer.type === 'reply' ? this.#host : this.#hosts.numberOf(answer.owner);
