@@ -2,7 +2,7 @@
  * # Waivers
  *
  * Some guarantees do not hold in every behaviour. A check that is skipped for that reason names its waiver, and the
- * report counts the behaviours that had each.
+ * report counts the behaviours that had each. Each service has its rows in a `waivers.ts`, and the manual has the table of all.
  */
 
 export interface Waiver {
@@ -17,14 +17,15 @@ export interface Waiver {
 /** The name of a waiver in reports. */
 export const formatWaiver = ({ check, when }: Waiver): string => `${check}, if ${when}`;
 
-export const CUT_SHORT: Waiver = {
-  check: 'progress',
-  when: 'a guided search cuts the behaviour short',
-  reason: 'The time goes to other behaviours.',
-};
-
-export const LARGE_DISK: Waiver = {
-  check: 'some trial recoveries',
-  when: 'a disk is large',
-  reason: 'They would take most of the time. Those after snapshots and at the end remain.',
-};
+export const SIMULATOR_WAIVERS = {
+  cutShort: {
+    check: 'progress',
+    when: 'a guided search cuts the behaviour short',
+    reason: 'The time goes to other behaviours.',
+  },
+  largeDisk: {
+    check: 'some trial recoveries',
+    when: 'a disk is large',
+    reason: 'They would take most of the time. Those after snapshots and at the end remain.',
+  },
+} as const satisfies Readonly<Record<string, Waiver>>;

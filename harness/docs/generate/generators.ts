@@ -6,6 +6,7 @@ import { errorPages } from './errors.ts';
 import { formatPages } from './formats.ts';
 import { messagePages } from './messages.ts';
 import { metricPages } from './metrics.ts';
+import { waiverPages } from './waivers.ts';
 import { counterexamplePages, invariantsPage } from './whyPages.ts';
 
 /** Returns markdown by its path from the project root, without the first line that marks it as generated. */
@@ -18,6 +19,7 @@ const GENERATORS: readonly Generator[] = [
   messagePages,
   metricPages,
   formatPages,
+  waiverPages,
   apiPages,
   counterexamplePages,
   invariantsPage,

@@ -17,7 +17,7 @@ import { RecoveryViolation } from '../../../refinement/framework/violation.ts';
 import type { EndPoint } from '../../../spec/framework/environment.ts';
 import type { Violation } from '../../../spec/framework/verdict.ts';
 import { Random } from '../random.ts';
-import { LARGE_DISK, type Waiver } from '../waivers.ts';
+import { SIMULATOR_WAIVERS, type Waiver } from '../waivers.ts';
 import type { Machines } from '../world.ts';
 import type { FramedPacket, WorldEvent } from '../worldEvent.ts';
 import type { DiskSettings } from './diskSettings.ts';
@@ -245,7 +245,7 @@ export class DurableHosts<Impl extends DurableHost> implements Machines {
   }
 
   #isSmall({ isSmall }: SimulatedMachine<Impl>): boolean {
-    if (!isSmall) this.#monitor.waived?.add(LARGE_DISK);
+    if (!isSmall) this.#monitor.waived?.add(SIMULATOR_WAIVERS.largeDisk);
     return isSmall;
   }
 

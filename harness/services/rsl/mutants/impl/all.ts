@@ -4,6 +4,7 @@ import type { Mutant, ServiceMutant } from '../../../../testing/mutants/mutant.t
 import { availability } from './availability.ts';
 import { blackBox } from './blackBox.ts';
 import { durable } from './durable.ts';
+import { latent } from './latent.ts';
 import { library } from './library.ts';
 import { clocks, liveness, membership, membershipDecoding, order } from './order.ts';
 import { steps } from './steps.ts';
@@ -21,4 +22,5 @@ export const replicaMutants: readonly ServiceMutant[] = [
   ...killedAt('B5', durable),
   ...killedAt('B7', blackBox, library),
   ...killedAt('liveness', liveness, availability),
+  ...latent,
 ];

@@ -1,0 +1,59 @@
+import { afterEach, expect, test, vi } from 'vitest';
+import { Journal } from '../../../impl/rsl/journal.ts';
+import { BackPressure } from '../../../impl/rsl/pendingRequests.ts';
+import { DEFAULT } from '../../../protocol/rsl/configuration.ts';
+import { runBatch } from '../../search/campaign/batch.ts';
+import { anyService } from '../../search/campaign/services.ts';
+import { NO_FAULTS } from '../../simulation/faults/faults.ts';
+import { IDLE } from '../../simulation/idle.ts';
+import { rslHostCampaign } from './campaign.ts';
+
+const CONFIG = {
+  replicas: 3,
+  clients: 2,
+  application: 'kv',
+  parameters: { ...DEFAULT, durable: true, maxLogLength: 4 },
+  audit: 'beforeWrite',
+  quietPhases: 1,
+};
+const PLAN = { seed: 1, steps: 200, faults: NO_FAULTS };
+
+afterEach(() => vi.restoreAllMocks());
+
+test('each audit reads at every replica, and a behaviour with a quiet phase replays', () => {
+  const behaviours = rslHostCampaign.behaviours(CONFIG);
+  const outcome = behaviours.run(PLAN, { schedule: true, digest: true, story: true });
+  expect(outcome).toMatchObject({ refusal: undefined, promise: 'kept' });
+  expect(outcome.schedule.events.filter((event) => 'heal' in event)).toHaveLength(2);
+  const readers = outcome.story.filter(({ action }) => action === 'answerReads');
+  expect(new Set(readers.map(({ host }) => host)).size).toBe(3);
+  expect(behaviours.replay(outcome.schedule, { digest: true }).digest).toBe(outcome.digest);
+});
+
+test('a leak is refused in the quiet phase, and its schedule reproduces that', () => {
+  vi.spyOn(BackPressure.prototype, 'onRemoved').mockImplementation(() => {});
+  const behaviours = rslHostCampaign.behaviours({ ...CONFIG, replicas: 1 });
+  const { refusal, schedule } = behaviours.run(PLAN, { schedule: true });
+  expect(refusal.clause).toContain(IDLE);
+  expect(refusal.message).toMatch(/a0's [\d,]+ pending bytes/);
+  expect(schedule.events.some((event) => 'heal' in event)).toBe(false);
+  expect(behaviours.replay(schedule).refusal.clause).toBe(refusal.clause);
+});
+
+test('a missing record is refused without a crash or a snapshot', () => {
+  vi.spyOn(Journal.prototype, 'write').mockImplementation(() => {});
+  const config = { ...CONFIG, disks: { snapshotAfterBytes: 1e9 } };
+  const { refusal, checked } = rslHostCampaign.behaviours(config).run(PLAN);
+  expect(refusal.boundary).toBe('B5');
+  expect(`${refusal.message} ${refusal.story}`).toContain('a copy of its disk');
+  expect(checked.B5).toBe(0);
+});
+
+test('a campaign counts the behaviours that waive a check', () => {
+  const options = { compatible: true, hosts: 1, steps: 20, settings: { maxInteger: 5 } };
+  const { tally } = runBatch(anyService(rslHostCampaign), { options, seed: 1, runs: 2 });
+  expect(tally.waived).toEqual({
+    'linearizability, if replicas may forget a client': 2,
+    'progress, if ballots and operations are bounded': 2,
+  });
+});

@@ -1,0 +1,66 @@
+/** # Mutants whose damage the next write or snapshot would repair, or hide. A default campaign must kill them. */
+import { IDLE } from '../../../../simulation/idle.ts';
+import { SENDS } from '../../../../testing/mutants/clauses.ts';
+import { patch, type ServiceMutant } from '../../../../testing/mutants/mutant.ts';
+import { CATCHES_UP } from '../../audit.ts';
+import { CATCH_UP, EXECUTOR, HEARTBEAT, JOURNAL, READS, RETRY } from './sourcePaths.ts';
+
+export const latent: readonly ServiceMutant[] = [
+  {
+    name: 'saves its own older snapshot after it has adopted one',
+    patches: [patch(JOURNAL, 'this.captured?.return?.();\n    this.captured = undefined;', '')],
+    refusedBy: 'B5',
+    clauses: [],
+  },
+  {
+    name: 'caches the replies to reads until it executes, also across a state transfer',
+    patches: [
+      patch(EXECUTOR, 'r.journal?.onExecuted(', 'e.readReplies = {}; r.journal?.onExecuted('),
+      patch(
+        READS,
+        'applyRequest(r, client, request)',
+        '((r.executor.readReplies ??= {})[request.join()] ??= applyRequest(r, client, request))',
+      ),
+    ],
+    refusedBy: 'B1',
+    clauses: [SENDS],
+  },
+  {
+    name: 'both levels: never sends a decision that is longer than a message',
+    patches: [
+      patch(CATCH_UP, '(bytes > maxBytes && decisions.length > 0)', 'bytes > maxBytes'),
+      patch(
+        CATCH_UP,
+        'if (decisions.length === 0)',
+        'if (!r.catchUp.log.some((each) => each.operation === operation - 1))',
+      ),
+      patch('protocol/rsl/catchUp.ts', 'Math.max(1, count)', 'count'),
+    ],
+    refusedBy: 'liveness',
+    clauses: [],
+  },
+  {
+    name: 'once idle, catches up only when a request or a vote arrives',
+    patches: [
+      patch(
+        RETRY,
+        'return isWaiting(r) ?',
+        'return isWaiting(r) && (r.learner.tallies.size > 0 || !r.election.waiting.isEmpty) ?',
+      ),
+    ],
+    refusedBy: 'liveness',
+    clauses: [],
+  },
+  {
+    name: 'keeps charging a client for reads that it has given up',
+    patches: [patch(READS, 'this.#forget(waiting);', '')],
+    refusedBy: 'liveness',
+    clauses: [IDLE],
+  },
+  {
+    name: 'takes a checkpoint only after many operations',
+    patches: [patch(HEARTBEAT, '= checkpoint < executor.operationsComplete;', '= false;')],
+    refusedBy: 'liveness',
+    clauses: [IDLE, CATCHES_UP],
+  },
+];
