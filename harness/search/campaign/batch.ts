@@ -23,7 +23,7 @@ import { addAimCounts } from './coverage/aims.ts';
 import { addCounts, addCoverage, type CampaignTally, emptyCoverage } from './coverage/coverage.ts';
 import { addExercised } from './coverage/gaps.ts';
 import { type SearchRequest, search, unlessStopped } from './search.ts';
-import { type AnyCampaignService, type TestCase, usualFor } from './services.ts';
+import { type AnyCampaignService, defaultConfigFor, type TestCase } from './services.ts';
 
 type StopSignal = Pick<AbortSignal, 'aborted'>;
 
@@ -197,7 +197,7 @@ function shrinkFailure(
   // An aborted replay counts as having no violation.
   const stopped = { ...outcome, refusal: undefined };
   const stoppable = {
-    usual: usualFor(service, config),
+    usual: defaultConfigFor(service, config),
     behaviours: (simpler: unknown): Behaviours => {
       const behaviours = service.behaviours(simpler);
       return {

@@ -42,7 +42,7 @@ interface LoneHostDefinition<Config, Impl extends Host, State, Message> {
   rounds(config: Config): number;
   readonly config: z.ZodType<Config>;
   /** Counterexamples are shrunk towards this configuration. */
-  readonly usual: Config;
+  readonly defaults: Config;
   randomConfig(common: LoneConfig, random: Random): Config;
   create(config: Config, me: EndPoint, hosts: readonly EndPoint[]): LoneHost<Impl, State, Message>;
 }
@@ -50,6 +50,7 @@ interface LoneHostDefinition<Config, Impl extends Host, State, Message> {
 /** Returns a service whose behaviours are all lone hosts. */
 export function loneCampaign<Config extends LoneConfig, Impl extends Host, State, Message>({
   rounds,
+  defaults,
   randomConfig,
   create,
   ...service
@@ -66,6 +67,7 @@ export function loneCampaign<Config extends LoneConfig, Impl extends Host, State
   };
   return anyService<Config>({
     ...service,
+    usual: defaults,
     level: 'impl',
     runs: 1,
     settings: {},

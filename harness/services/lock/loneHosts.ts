@@ -30,7 +30,7 @@ export const loneLocks = loneCampaign({
   name: 'lock',
   rounds: () => 50,
   config: loneConfig.safeExtend(lockConfig.omit({ hosts: true }).shape),
-  usual: { loneHost: 0, hosts: 1, ...DEFAULT_OPTIONS, durable: false },
+  defaults: { loneHost: 0, hosts: 1, ...DEFAULT_OPTIONS, durable: false },
   randomConfig(common, random) {
     const mode = random.pick(['compatible', 'volatile', 'durable']);
     return {

@@ -20,7 +20,7 @@ import {
   markIfFlaky,
 } from '../../../search/campaign/counterexamples/explainFailure.ts';
 import { headline } from '../../../search/campaign/report.ts';
-import { type AnyCampaignService, usualFor } from '../../../search/campaign/services.ts';
+import { type AnyCampaignService, defaultConfigFor } from '../../../search/campaign/services.ts';
 import { isOfClass } from '../../../simulation/isOfClass.ts';
 import {
   AttemptTimeoutError,
@@ -126,7 +126,7 @@ export async function showFailure(
   );
   if (withSteps !== undefined) return withSteps;
   const text = [
-    headline(failure, usualFor(service, failure.config), service.programs),
+    headline(failure, defaultConfigFor(service, failure.config), service.programs),
     '',
     failure.refusal.message,
     '',

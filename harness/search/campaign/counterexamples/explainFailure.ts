@@ -10,7 +10,7 @@ import { type TranscriptStep, transcriptOf } from '../../../evidence/record/tran
 import { legend } from '../../../simulation/names.ts';
 import type { CampaignFailure } from '../behaviour/failure.ts';
 import { formatStepTable, headline, nameOf } from '../report.ts';
-import { type AnyCampaignService, usualFor } from '../services.ts';
+import { type AnyCampaignService, defaultConfigFor } from '../services.ts';
 import { rerun } from './rerun.ts';
 import { formatSourceLocations, locateText } from './sourceLocation.ts';
 
@@ -61,7 +61,7 @@ export function explainFailure(
   if (saved.refusal.boundary === 'determinism') {
     const outcome =
       differs?.message ?? `All runs of it are the same now. Before:\n${saved.refusal.message}`;
-    const text = `${headline(failure, usualFor(service, config), service.programs)}\n\n${outcome}`;
+    const text = `${headline(failure, defaultConfigFor(service, config), service.programs)}\n\n${outcome}`;
     return { text, refusal: differs, story: [], record, place: undefined };
   }
   const rows = transcriptOf(record);
@@ -84,7 +84,7 @@ export function explainFailure(
     refusal === undefined ? [] : formatSourceLocations(refusal, failure.service)
   ).filter((line) => record.level !== 'program' || line.startsWith(CLAUSE_PREFIX));
   const text = [
-    headline(failure, usualFor(service, config), service.programs),
+    headline(failure, defaultConfigFor(service, config), service.programs),
     ...(names === '' ? [] : [`Names: ${names}.`]),
     ...initialStates(record),
     '',

@@ -71,7 +71,7 @@ export const loneReplicas = loneCampaign({
     /** Invented ballots, operations and sequence numbers start here. */
     base: z.int().min(0),
   }),
-  usual: { loneHost: 0, hosts: 1, parameters: DEFAULT, base: 0 },
+  defaults: { loneHost: 0, hosts: 1, parameters: DEFAULT, base: 0 },
   randomConfig(common, random) {
     const far = random.happens(RATES.far) ? farNumber(random) : 0;
     const parameters = randomParameters(far, random);

@@ -1,7 +1,7 @@
 /**
  * # Invented packets for a lone replica
  *
- * Most are what the replica waits for, such as the promises of a quorum, so that it passes through all its roles. The
+ * Many are what the replica waits for, such as the promises of a quorum, so that it passes through all its roles. The
  * others miss narrowly.
  */
 import type { Ballot } from '../../../../protocol/rsl/ballot.ts';
@@ -27,7 +27,7 @@ const CLIENTS = listOf(4, (index) => hexClientName(index + 1));
 const READ = '';
 const REPLY_BYTES = 8;
 
-/** The probability of each unexpected value, such as another ballot or a client in the place of a replica. */
+/** The probability of each unexpected value, such as another ballot or a client instead of a replica. */
 const ODD_RATE = 0.12;
 /** The probability of the packets that the replica needs in order to advance. */
 const AWAITED_RATE = 0.4;

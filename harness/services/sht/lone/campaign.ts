@@ -63,13 +63,13 @@ export const loneTables = loneCampaign({
     durable: z.boolean(),
     /** Sequence numbers and the count of delegations start here. */
     base: z.int().min(0),
-    /** Most invented keys are near this power of two. */
+    /** Invented keys cluster near this power of two. */
     keyBits: z
       .int()
       .min(0)
       .max(Math.max(...KEY_BITS)),
   }),
-  usual: { loneHost: 0, hosts: 1, parameters: DEFAULT, durable: false, base: 0, keyBits: 0 },
+  defaults: { loneHost: 0, hosts: 1, parameters: DEFAULT, durable: false, base: 0, keyBits: 0 },
   randomConfig(common, random) {
     const base = random.happens(RATES.far) ? farNumber(random) : 0;
     const parameters = randomParameters(common.hosts, base, random);

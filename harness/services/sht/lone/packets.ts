@@ -1,7 +1,7 @@
 /**
  * # Invented packets for a lone host of the hash table
  *
- * Most have the sequence number that the host expects, and keys near a power of two or near the bounds of its ranges.
+ * They typically have the sequence number that the host expects, and keys near a power of two or near the bounds of its ranges.
  */
 import { type Host, peerAt } from '../../../../protocol/sht/host.ts';
 import { KEY_INF, KEY_ZERO, type Key, type KeyRange } from '../../../../protocol/sht/keys.ts';
