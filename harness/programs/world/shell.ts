@@ -119,7 +119,7 @@ export class Shell {
     this.#machine(name).staleUntil = this.#program.world.time + duration;
   }
 
-  /** Gives a checker direct access to a machine and its processes. */
+  /** Returns a machine with its processes, for a checker to read. */
   inspect(name: string): WorldMachine {
     return this.#machine(name);
   }

@@ -20,7 +20,7 @@ export const SERVER_WAIVERS = {
   },
   cancelledCall: {
     check: 'the success of a call',
-    when: 'a lock gives it up, or a server disconnects its session',
+    when: 'a lock aborts it, or a server disconnects its session',
     reason: 'The properties of locks and the model of sessions decide whether that is allowed.',
   },
   newRequest: {

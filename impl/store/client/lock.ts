@@ -29,7 +29,7 @@ import type { Watches } from './storeWatch.ts';
 
 const QUEUED = new Probe('storeServer', 'a client waits in the queue of a lock');
 const HANDED_OVER = new Probe('storeServer', 'a waiter learns that it holds the lock');
-const WITHDRAWN = new Probe('storeServer', 'a waiter gives up');
+const WITHDRAWN = new Probe('storeServer', 'a waiter withdraws its request for a lock');
 const RENEWED = new Probe('storeServer', 'a holder renews its lock');
 
 /** The options of {@link StoreClient.lock} and {@link StoreClient.tryLock}. See the example of {@link StoreLock}. */

@@ -1,7 +1,7 @@
 /**
  * # What a command reports is true when it reports it
  *
- * Each report is compared with the servers' memory in the step that prints it. A moment later, the servers would have
+ * Each report is compared with the servers' memory in the step that prints it. Soon after, the servers would have
  * finished by themselves what the command has claimed too early.
  */
 import { restoreFrom } from '../../../../impl/apps/snapshots.ts';
