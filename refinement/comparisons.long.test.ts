@@ -4,7 +4,6 @@ import { expect, test } from 'vitest';
 import { arbitraryReplicas } from '../harness/services/rsl/arbitraryReplicas.ts';
 import { rslProtocolCampaign } from '../harness/services/rsl/campaign.ts';
 import { rslProtocol } from '../harness/services/rsl/hosts.ts';
-import { serviceOf } from '../harness/services/rsl/testing/services.ts';
 import { arbitraryHosts } from '../harness/services/sht/arbitraryHosts.ts';
 import { shtHostCampaign } from '../harness/services/sht/campaign.ts';
 import { shtProtocol } from '../harness/services/sht/hosts.ts';
@@ -12,6 +11,7 @@ import { ValueMutator } from '../harness/simulation/mutation/valueMutator.ts';
 import { Random } from '../harness/simulation/random.ts';
 import { simulate } from '../harness/testing/checkers/simulate.ts';
 import { CounterService } from '../impl/apps/counter.ts';
+import { beginCheckpoint } from '../protocol/rsl/backgroundWrites.ts';
 import { counter } from '../spec/apps/counter.ts';
 import { difference, show } from '../spec/framework/difference.ts';
 import { kindOf } from '../spec/framework/kind.ts';
@@ -23,7 +23,6 @@ const BEHAVIOURS = 12;
 const configsOf = (campaign) =>
   fc.sample(campaign.shapes({}), { seed: 1, numRuns: 100 }).map(({ config }) => config);
 const [RSL_CONFIGS, SHT_CONFIGS] = [rslProtocolCampaign, shtHostCampaign].map(configsOf);
-const DURABLE = rslProtocol(serviceOf(3));
 
 const withSeeds = (protocols) => [...protocols.slice(0, BEHAVIOURS).entries()];
 
@@ -35,8 +34,7 @@ const HOSTS = [
   [
     'replica',
     (random) => arbitraryReplicas({ service: CounterService, application: counter }, random),
-    // The last two have pending checkpoints.
-    [...withSeeds(RSL_CONFIGS.map(rslProtocol)), ...withSeeds([DURABLE, DURABLE])],
+    withSeeds(RSL_CONFIGS.map(rslProtocol)),
     undefined,
   ],
   // A host only receives what was sent to itself.
@@ -71,6 +69,8 @@ test.each(HOSTS)(
       for (const { impl, state } of situations) {
         states++;
         alterations.learn(state);
+        // Behaviours seldom take this optional action.
+        if ('pendingCheckpoint' in state) alterations.learn(beginCheckpoint.step(state).state);
         const { constants: _, ...variables } = state;
         for (const field of fieldsOf(variables)) fields.add(field);
         for (let remaining = ALTERATIONS_PER_STATE; remaining > 0; remaining--) {

@@ -68,41 +68,6 @@ export interface BoundedLiveness<Payload> {
   begin(healed: HealedConditions): LivenessCheck<Payload>;
 }
 
-/** Yields checks, and is resumed with the conditions after each. Returns the last conditions. */
-export type CheckSequence<Payload> = Generator<
-  LivenessCheck<Payload>,
-  HealedConditions,
-  HealedConditions
->;
-
-export const PASSED: LivenessCheck<never> = {
-  law: 'nothing more is required',
-  bound: 0,
-  observe: () => {},
-  waitsFor: () => [],
-};
-
-/** Returns a function that begins the checks of a sequence, each after the previous has passed. */
-export const inSequence =
-  <Payload>(sequence: (healed: HealedConditions) => CheckSequence<Payload>) =>
-  (start: HealedConditions): LivenessCheck<Payload> => {
-    const checks = sequence(start);
-    const next = (healed: HealedConditions): LivenessCheck<Payload> => {
-      const { done, value } = checks.next(healed);
-      return done ? PASSED : { ...value, after: next };
-    };
-    return next(start);
-  };
-
-/** A check and those after it, as a sequence. `adapt` changes the conditions that they see. */
-export function* checksFrom<Payload>(
-  check: LivenessCheck<Payload>,
-  adapt = (healed: HealedConditions) => healed,
-): CheckSequence<Payload> {
-  const healed = yield check;
-  return check.after === undefined ? healed : yield* checksFrom(check.after(adapt(healed)), adapt);
-}
-
 /**
  * Builds the violation for a check that missed its deadline. `busyAt` is set if time stood still because a host was
  * always busy.

@@ -1,12 +1,41 @@
 /** # Combining chains of liveness checks */
-import {
-  checksFrom,
-  type HealedConditions,
-  inSequence,
-  type LivenessCheck,
-  PASSED,
-} from './liveness.ts';
+import type { HealedConditions, LivenessCheck } from './liveness.ts';
 import type { Waiver } from './waivers.ts';
+
+/** Yields checks, and is resumed with the conditions after each. Returns the last conditions. */
+export type CheckSequence<Payload> = Generator<
+  LivenessCheck<Payload>,
+  HealedConditions,
+  HealedConditions
+>;
+
+export const PASSED: LivenessCheck<never> = {
+  law: 'nothing more is required',
+  bound: 0,
+  observe: () => {},
+  waitsFor: () => [],
+};
+
+/** Returns a function that begins the checks of a sequence, each after the previous has passed. */
+export const inSequence =
+  <Payload>(sequence: (healed: HealedConditions) => CheckSequence<Payload>) =>
+  (start: HealedConditions): LivenessCheck<Payload> => {
+    const checks = sequence(start);
+    const next = (healed: HealedConditions): LivenessCheck<Payload> => {
+      const { done, value } = checks.next(healed);
+      return done ? PASSED : { ...value, after: next };
+    };
+    return next(start);
+  };
+
+/** A check and those after it, as a sequence. `adapt` changes the conditions that they see. */
+export function* checksFrom<Payload>(
+  check: LivenessCheck<Payload>,
+  adapt = (healed: HealedConditions) => healed,
+): CheckSequence<Payload> {
+  const healed = yield check;
+  return check.after === undefined ? healed : yield* checksFrom(check.after(adapt(healed)), adapt);
+}
 
 /** Starts a chain of checks. */
 export type Stage<Payload> = (healed: HealedConditions) => LivenessCheck<Payload>;

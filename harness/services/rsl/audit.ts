@@ -22,14 +22,12 @@ import type { RslGhost } from '../../../refinement/rsl/ghost.ts';
 import type { EndPoint } from '../../../spec/framework/environment.ts';
 import { PersistentClient } from '../../simulation/clients/requestClient.ts';
 import { expectIdle } from '../../simulation/idle.ts';
-import {
-  type BoundedLiveness,
-  type CheckSequence,
-  checksFrom,
-  type HealedConditions,
-  inSequence,
-  type LivenessCheck,
+import type {
+  BoundedLiveness,
+  HealedConditions,
+  LivenessCheck,
 } from '../../simulation/liveness.ts';
+import { type CheckSequence, checksFrom, inSequence } from '../../simulation/livenessChain.ts';
 import type { RslConfig } from './configuration.ts';
 import {
   catchUpBound,

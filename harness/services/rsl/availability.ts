@@ -26,13 +26,12 @@ import { keyValue } from '../../../spec/apps/keyValue.ts';
 import { encodeRequest } from '../../../spec/apps/keyValueMessages.ts';
 import type { EndPoint, Packet } from '../../../spec/framework/environment.ts';
 import type { SimulatedClient } from '../../simulation/clients/client.ts';
-import {
-  type BoundedLiveness,
-  checksFrom,
-  type HealedConditions,
-  inSequence,
-  type LivenessCheck,
+import type {
+  BoundedLiveness,
+  HealedConditions,
+  LivenessCheck,
 } from '../../simulation/liveness.ts';
+import { checksFrom, inSequence } from '../../simulation/livenessChain.ts';
 import { Random } from '../../simulation/random.ts';
 import { formatReplicas } from './liveness.ts';
 import {

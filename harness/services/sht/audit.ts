@@ -19,8 +19,8 @@ import type { Message, Request } from '../../../protocol/sht/messages.ts';
 import { canAdmit } from '../../../protocol/sht/senders.ts';
 import type { EndPoint } from '../../../spec/framework/environment.ts';
 import { expectIdle } from '../../simulation/idle.ts';
-import { type BoundedLiveness, type HealedConditions, PASSED } from '../../simulation/liveness.ts';
-import { inStages, type Stage, untilWaived } from '../../simulation/livenessChain.ts';
+import type { BoundedLiveness, HealedConditions } from '../../simulation/liveness.ts';
+import { inStages, PASSED, type Stage, untilWaived } from '../../simulation/livenessChain.ts';
 import { Auditor, batchSizeOf } from './auditor.ts';
 import {
   hasUnboundedCounters,

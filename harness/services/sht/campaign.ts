@@ -44,6 +44,7 @@ import {
 import { shtHosts, shtProtocol } from './hosts.ts';
 import { MAX_KEYS } from './keys.ts';
 import {
+  withDisks,
   withOneTightClientLimit,
   withOneTightParameter,
   withQuietPhases,
@@ -299,6 +300,7 @@ export const shtHostCampaign: CampaignService<ShtConfig, ShtSettings> = {
       .map(withLongLives(options))
       .map(withLessIdling(options))
       .map(withWorkload)
+      .map(withDisks)
       .map(withOneTightClientLimit)
       .map((testCase) => (fixesNothing(options) ? withQuietPhases(testCase) : testCase)),
   config: shtHostConfig,

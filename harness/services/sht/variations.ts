@@ -6,6 +6,7 @@
  */
 import { DEFAULT, type Parameters } from '../../../protocol/sht/configuration.ts';
 import type { TestCase } from '../../search/campaign/services.ts';
+import { randomDiskSettings } from '../../simulation/hosts/diskSettings.ts';
 import { Random } from '../../simulation/random.ts';
 import type { ShtConfig } from './configuration.ts';
 import { randomWorkload } from './workload.ts';
@@ -17,6 +18,7 @@ const SALTS = {
   parameter: 0x51ed_270b,
   workload: 0x2545_f491,
   clientLimit: 0x68e3_1da4,
+  disks: 0x297a_2d39,
   quiet: 0x1b56_c4e9,
 } as const;
 
@@ -66,6 +68,12 @@ export function withWorkload({ config, plan }: ShtTestCase): ShtTestCase {
   const isChosen = random.happens(WORKLOAD_RATE) || config.clientLibrary !== undefined;
   if (!isChosen || config.longValues) return { config, plan };
   return { config: { ...config, workload: randomWorkload(random) }, plan };
+}
+
+export function withDisks({ config, plan }: ShtTestCase): ShtTestCase {
+  if (!config.durable) return { config, plan };
+  const disks = randomDiskSettings(new Random(plan.seed ^ SALTS.disks), config.hosts);
+  return { config: { ...config, disks }, plan };
 }
 
 export function withQuietPhases({ config, plan }: ShtTestCase): ShtTestCase {

@@ -5,30 +5,12 @@
  * would have about the average mix.
  */
 import { getRequest, setRequest } from '../../../impl/sht/client/messages.ts';
-import { z } from '../../../impl/zod.ts';
 import type { Key } from '../../../protocol/sht/keys.ts';
 import type { Request } from '../../../protocol/sht/messages.ts';
 import { ofBytes } from '../../../refinement/framework/byteStrings.ts';
 import type { Random } from '../../simulation/random.ts';
+import type { ShtWorkload } from './configuration.ts';
 import { randomValue } from './keys.ts';
-
-const probability = z.number().min(0).max(1);
-
-export const shtWorkload = z.strictObject({
-  readRate: probability,
-  /** The probability that a write is turned into a deletion. */
-  deleteRate: probability,
-  /** The probability that a client uses its previous key again. */
-  repeatRate: probability,
-  /** The number of keys that get most requests; 0 for a uniform choice. */
-  hotKeys: z.int().min(0),
-  /** Values are padded to a random length up to this, if hosts allow it. */
-  valueBytes: z.int().min(0),
-  /** The maximum number of calls that a program makes at once. */
-  burst: z.int().min(1),
-});
-
-export type ShtWorkload = Readonly<z.infer<typeof shtWorkload>>;
 
 export const randomWorkload = (random: Random): ShtWorkload => ({
   readRate: random.pick([0.05, 0.3, 0.5, 0.5, 0.9]),

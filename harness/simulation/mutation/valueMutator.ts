@@ -78,7 +78,7 @@ export class ValueMutator {
     const { entries = [] } = contentsOf(value) ?? {};
     const size = this.#sizes.has(field) ? this.#sizes.get(field) : entries.length;
     this.#sizes.set(field, size === entries.length ? size : undefined);
-    for (const [key, part] of isRecord(value) ? entries : entries.slice(0, MAX_ENTRIES)) {
+    for (const [key, part] of entries.slice(0, MAX_ENTRIES)) {
       if (hasKeys(value)) this.learn(key, keyFieldOf(field));
       this.learn(part, fieldOf(value, field, key));
     }
