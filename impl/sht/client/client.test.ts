@@ -1,4 +1,4 @@
-import { describe, expect, test } from 'vitest';
+import { describe, expect, onTestFinished, test, vi } from 'vitest';
 import { VirtualTimers } from '../../../harness/simulation/clients/virtualTimers.ts';
 import {
   HOST_NAMES,
@@ -12,6 +12,7 @@ import { COMPATIBLE } from '../parameters.ts';
 import { ShtClient, type ShtClientOptions } from './client.ts';
 import { requestFromHost, ShtHosts } from './hosts.ts';
 import { KEY_INF, KEY_ZERO, shardCommand } from './messages.ts';
+import { OwnerCache } from './owners.ts';
 
 describe.each([
   ['support batches', true],
@@ -95,6 +96,16 @@ describe.each([
     expect(redirects).toBeGreaterThan(10);
     expect(redirects).toBeLessThan(60);
     expect(Buffer.from((await settled(value)) as Uint8Array).toString()).toBe('seven');
+  });
+
+  test('follows a redirect after backing off, even if its cache has evicted the key', async () => {
+    const { timers, client, settled, move } = setUp({}, { hostDelay: 4000 });
+    const ownerOf = vi.spyOn(OwnerCache.prototype, 'ownerOf').mockReturnValue(0);
+    onTestFinished(() => ownerOf.mockRestore());
+    move(KEY_ZERO, KEY_INF, 0, 1);
+    const value = client.get(7);
+    timers.pass(60_000);
+    expect(await settled(value)).toBeUndefined();
   });
 
   test('fails when redirected to an unknown host', async () => {
