@@ -26,6 +26,7 @@ import type { RecoveryCheck } from './hosts/hostStorage.ts';
 import type { RecoveryReport } from './hosts/machine.ts';
 import { SimulatedFlow, withReleaseCheck } from './hosts/simulatedFlow.ts';
 import { frameOf, SimulatedIo, type StepContext, takeStep } from './hosts/simulatedIo.ts';
+import { SnapshotIsolation } from './hosts/snapshotIsolation.ts';
 import type { BoundedLiveness } from './liveness.ts';
 import type { Random } from './random.ts';
 import type { SimulatedService } from './service.ts';
@@ -36,6 +37,12 @@ import type { ActionChoice, FramedPacket } from './worldEvent.ts';
 const MAX_PAYLOAD = 1 << 20;
 /** One in this many packets on a link arrives in two chunks. */
 const SPLIT_EVERY = 8;
+/**
+ * On a real connection a long message has a buffer of its own, which a host may keep instead of copying from it. So do
+ * payloads of this length, except for one in a few.
+ */
+const OWN_BUFFER_BYTES = 150;
+const SHARED_BUFFER_EVERY = 3;
 /**
  * The probability that a stranger forges a message instead of sending malformed bytes, if the service supports forging.
  */
@@ -62,6 +69,7 @@ export class Cluster<Impl extends Host, State, Message, Ghost, Spec>
   readonly #recorder: HistoryRecorder | undefined;
   /** Snapshots that were sent to durable hosts and have not arrived, oldest first. */
   readonly #pendingSnapshots = new Set<FramedPacket>();
+  readonly #isolation: SnapshotIsolation<Impl> | undefined;
   readonly #io = new SimulatedIo();
   #isHealed = false;
   #applicationGoals: Readonly<Record<string, boolean>> | undefined;
@@ -75,6 +83,7 @@ export class Cluster<Impl extends Host, State, Message, Ghost, Spec>
     super(service);
     this.#service = service;
     this.#callers = callers;
+    this.#isolation = service.snapshotOf && new SnapshotIsolation(service.snapshotOf);
     this.strangers = service.strangers ?? STRANGERS;
     this.boundaries = [
       ...(service.isSilent
@@ -169,6 +178,7 @@ export class Cluster<Impl extends Host, State, Message, Ghost, Spec>
       clock,
       isToStop: isStopping,
     };
+    const checkSnapshot = this.#isolation?.begin(impl);
     const action = takeStep(impl, io, received, context);
     this.lastAction = action;
     this.listener?.told({
@@ -176,6 +186,7 @@ export class Cluster<Impl extends Host, State, Message, Ghost, Spec>
       io: io.operations,
       recorded: this.#durable?.writesOf(host),
     });
+    checkSnapshot?.({ host: context.host, step: steps, action });
     this.#checkFrames(host, io);
     this.#checkStep({ host, action, io: io.operations, time: this.time }, impl, context);
     if (flow.hasNewHolds) {
@@ -401,7 +412,8 @@ export class Cluster<Impl extends Host, State, Message, Ghost, Spec>
     }
     const payload = reader.next() ?? EMPTY;
     this.monitor.observeFrame(host, frame, payload);
-    return payload;
+    const ownsBuffer = payload.length >= OWN_BUFFER_BYTES && index % SHARED_BUFFER_EVERY !== 0;
+    return ownsBuffer ? new Uint8Array(payload) : payload;
   }
 }
 

@@ -36,7 +36,7 @@ type LoneCluster<Impl extends Host, State, Message> = Cluster<
 export interface LoneHost<Impl extends Host, State, Message>
   extends Pick<
     LoneService<Impl, State, Message>,
-    'createHost' | 'createDurable' | 'hasPendingRequest'
+    'createHost' | 'createDurable' | 'hasPendingRequest' | 'snapshotOf'
   > {
   readonly me: EndPoint;
   /** Its protocol includes the peers. */
@@ -91,6 +91,7 @@ export function loneService<Impl extends Host, State, Message>({
   createHost,
   createDurable,
   hasPendingRequest,
+  snapshotOf,
 }: LoneHost<Impl, State, Message>): LoneService<Impl, State, Message> {
   const { protocol, read, readAsImpl, invalid, compare, decode, choiceOf } = refinement;
   return {
@@ -106,7 +107,8 @@ export function loneService<Impl extends Host, State, Message>({
       ...(choiceOf && { choiceOf }),
     },
     createHost,
-    ...(createDurable && { createDurable }),
+    ...(createDurable && { createDurable, disks: DISKS }),
+    ...(snapshotOf && { snapshotOf }),
     ...(hasPendingRequest && { hasPendingRequest }),
     roles: new Map(
       protocol.hosts.map((host) => [host, host === me ? 'lone host' : 'invented peer']),
@@ -128,8 +130,10 @@ const EARLY_WAKE_RATE = 0.03;
 const WAKE_RATES = [0.4, 0.8, 0.95];
 /** The probability that a packet from the host to itself arrives. */
 const LOOPBACK_RATE = 0.9;
-/** Snapshots advance by fewer disk operations than this per round. */
-const MAX_DISK_OPERATIONS = 16;
+/** A snapshot is nearly always due, and advances only in some rounds. So most steps change a state that is being saved. */
+const DISKS = { snapshotAfterBytes: 200, chunkBytes: 256 };
+const SAVING_RATE = 0.15;
+const MAX_DISK_OPERATIONS = 100;
 
 /** A host that is too busy to receive a queued packet within this many steps and disk operations is restarted. */
 const MAX_TURNS = 500;
@@ -175,7 +179,8 @@ export class LoneHostDriver<Impl extends Host, State, Message> {
     }
     const { machines } = world;
     if (machines === undefined) return;
-    for (let left = random.below(MAX_DISK_OPERATIONS); left > 0; left--) machines.work(HOST);
+    const operations = random.happens(SAVING_RATE) ? random.below(MAX_DISK_OPERATIONS) : 0;
+    for (let left = operations; left > 0; left--) machines.work(HOST);
     if (!random.happens(FAULT_RATE)) return;
     const fault = randomMachineFault(random, false, machines.hasWritten(HOST));
     if (fault !== undefined) world.restart?.(HOST, fault);

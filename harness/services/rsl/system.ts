@@ -23,7 +23,7 @@ const withSettings = (campaign: AnyCampaignService): AnyCampaignService =>
 /** Rare enough to take less than 4 % of the campaign's time. */
 const LONE_HOSTS = {
   service: withSmallLimits(loneReplicas, { scopes: ['memory', 'replica'] }),
-  every: 20,
+  every: 6,
 };
 
 export const system: System = {

@@ -24,9 +24,9 @@ import { inStages, PASSED, type Stage, untilWaived } from '../../simulation/live
 import { Auditor, batchSizeOf } from './auditor.ts';
 import {
   hasUnboundedCounters,
-  isNeverFull,
   type ShtConfig,
   type ShtNames,
+  safeValueBytes,
 } from './configuration.ts';
 import { keysOf } from './keys.ts';
 import { deliveryBound } from './liveness.ts';
@@ -177,9 +177,8 @@ export const ownedKeys = ({ keys }: ShtConfig, h: Host): readonly Key[] =>
 
 /** Shortens a value until every host must accept it. If a host may be full, only a deletion is certain to fit. */
 export function acceptedValue(config: ShtConfig, value: string): string | undefined {
-  const { parameters, lastHost = parameters } = config;
-  const maxBytes = Math.min(parameters.maxValueBytes, lastHost.maxValueBytes);
-  return isNeverFull(config) ? value.slice(0, maxBytes) : undefined;
+  const maxBytes = safeValueBytes(config);
+  return maxBytes >= 0 ? value.slice(0, maxBytes) : undefined;
 }
 
 /** Runs a stage until a host lacks a delegation for a move, or a sequence number for a host or one of `clients`. */

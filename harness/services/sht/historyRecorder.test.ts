@@ -192,6 +192,20 @@ describe('a history recorder', () => {
     expect(catchViolation(() => recorderOf(events).check()).clause).toContain('is answered');
   });
 
+  test('does not take the reply to a get for that to a set which a full host has dropped', () => {
+    const events: readonly CallEvent[] = [
+      ['01', 'sends', 1, set(5n, 'x')],
+      ['01', 'sends', 2, get(5n)],
+      ['02', 'sends', 1, set(5n, 'x')],
+      ['02', 'receives', 1, reply(5n, 'x')],
+      ['01', 'receives', 1, reply(5n, 'x')],
+    ];
+    const recorder = recorderOf(events, true);
+    recorder.check();
+    expect([...recorder.waived]).toMatchObject([{ when: 'one reply fits two of its requests' }]);
+    expect(recorderOf(events).waived.size).toBe(0);
+  });
+
   test('counts calls, and ignores malformed packets', () => {
     const recorder = recorderOf([
       ['01', 'sends', 1, set(5n, 'x')],

@@ -9,7 +9,8 @@
  * them in that order, so an answer belongs to the first request that it matches. Only requests that never get an answer
  * can be skipped: accepted shard commands, meaningless messages, and some more in compatible mode. If a client uses one
  * sequence number for two different requests, it is unknown which was accepted, and all later answers from that host to
- * that client are ambiguous. A host that has forgotten a client continues after a number that it announces.
+ * that client are ambiguous. So they are after an answer that fits both a set that may have been dropped, and a later request.
+ * A host that has forgotten a client continues after a number that it announces.
  */
 
 import type { Content } from '../../../protocol/sht/messages.ts';
@@ -90,13 +91,16 @@ function repliesIn(bytes: Uint8Array): readonly (readonly [seqno: number, reply:
 
 export class ShtHistoryRecorder extends HistoryRecorder {
   readonly #compatible: boolean;
+  readonly #safeValueBytes: number;
   /** Keyed by client, then by host. */
   readonly #sessions = new Map<EndPoint, Map<EndPoint, Session>>();
   /** Each host with each number that it has announced in a `beginAfter`. */
   readonly #announced = new Set<string>();
 
-  constructor(compatible: boolean, reported?: ReportedCalls) {
+  /** A compatible host may drop a set whose value is longer than `safeValueBytes`. By default it may drop any. */
+  constructor(compatible: boolean, reported?: ReportedCalls, safeValueBytes = -1) {
     super(reported);
+    this.#safeValueBytes = safeValueBytes;
     this.#compatible = compatible;
   }
 
@@ -218,6 +222,10 @@ export class ShtHistoryRecorder extends HistoryRecorder {
         return;
       }
       if (this.#isAnswer(answer, call.content)) {
+        if (this.#mayAnswerLater(session, seqno, answer)) {
+          session.ambiguousFrom = seqno;
+          break;
+        }
         call.answer = { completed: this.reported.tick(), reply: toBytes(reply) };
         session.next = seqno + 1;
         return;
@@ -226,7 +234,18 @@ export class ShtHistoryRecorder extends HistoryRecorder {
         this.#throwViolation(src, dst, 'requests are answered in the order of their numbers');
       }
     }
-    this.waived.add(SHT_WAIVERS.reusedSeqno);
+    this.waived.add(SHT_WAIVERS.ambiguousReply);
+  }
+
+  /** True if the host may have dropped the request with this number, and `answer` fits a later one too. */
+  #mayAnswerLater({ calls }: Session, seqno: number, answer: Content): boolean {
+    const request = calls.get(seqno)?.content;
+    if (!this.#compatible || request?.type !== 'set') return false;
+    if (request.value === undefined || request.value.length <= this.#safeValueBytes) return false;
+    return [...calls].some(
+      ([later, { content, conflicting }]) =>
+        later > seqno && (conflicting.length > 0 || mayAnswer(answer, content)),
+    );
   }
 
   /** True if `answer` belongs to `request`, the oldest request that is still open. */

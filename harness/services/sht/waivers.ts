@@ -24,10 +24,10 @@ export const SHT_WAIVERS = {
     reason:
       'Clients then displace each other, and lose answers. One client must get its reply, or an `AnswerLostError`.',
   },
-  reusedSeqno: {
+  ambiguousReply: {
     check: "linearizability of a sender's later replies",
-    when: 'it has used one sequence number for two requests',
+    when: 'one reply fits two of its requests',
     reason:
-      'The packets do not show which request was accepted. Its calls count as unanswered, and B4 checks the replies.',
+      'It has reused a sequence number, or a compatible host may have dropped its set. Its calls count as unanswered, and B4 checks the replies.',
   },
 } as const satisfies Readonly<Record<string, Waiver>>;

@@ -4,6 +4,7 @@ import { CounterService } from '../../../../impl/apps/counter.ts';
 import type { Storage } from '../../../../impl/framework/durable.ts';
 import { NO_FLOW_CONTROL } from '../../../../impl/framework/io.ts';
 import { Replica } from '../../../../impl/rsl/replica.ts';
+import { createSnapshot } from '../../../../impl/rsl/snapshot.ts';
 import { z } from '../../../../impl/zod.ts';
 import { COMPATIBLE, DEFAULT, type Parameters } from '../../../../protocol/rsl/configuration.ts';
 import type { Replica as State } from '../../../../protocol/rsl/replica.ts';
@@ -89,7 +90,9 @@ export const loneReplicas = loneCampaign({
       me,
       refinement: replicaRefinement(COUNTER, replicas, parameters, members),
       createHost,
-      ...(parameters.durable && { createDurable: createHost }),
+      ...(parameters.durable
+        ? { createDurable: createHost }
+        : { snapshotOf: (host: Replica) => createSnapshot(host) }),
       hasPendingRequest,
       // The compatible wire format cannot represent every message.
       encode: wireOf(COUNTER.application, false).write,

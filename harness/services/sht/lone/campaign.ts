@@ -3,6 +3,7 @@ import type { Storage } from '../../../../impl/framework/durable.ts';
 import { NO_FLOW_CONTROL } from '../../../../impl/framework/io.ts';
 import { PacedHost } from '../../../../impl/sht/pacedHost.ts';
 import { Peer } from '../../../../impl/sht/peer.ts';
+import { snapshotOf } from '../../../../impl/sht/snapshot.ts';
 import { z } from '../../../../impl/zod.ts';
 import { COMPATIBLE, DEFAULT, type Parameters } from '../../../../protocol/sht/configuration.ts';
 import type { Host } from '../../../../protocol/sht/host.ts';
@@ -90,7 +91,9 @@ export const loneTables = loneCampaign({
       me,
       refinement: { ...refinement, protocol: { ...refinement.protocol, init: () => initial } },
       createHost,
-      ...(durable && { createDurable: createHost }),
+      ...(durable
+        ? { createDurable: createHost }
+        : { snapshotOf: (host: PacedHost) => snapshotOf(host) }),
       encode: (msg: Message) => writeMessage(msg, false),
       invent: (state: Host, random: Random) => new TablePackets(state, keyBits, random).invent(),
     };

@@ -25,8 +25,9 @@ const VALUE_LENGTHS = [0, 1, 4, SHORT_VALUE_BYTES, SHORT_VALUE_BYTES + 1];
 const CLIENTS = listOf(4, (index) => hexClientName(index + 1));
 /** Only the last hosts send and receive keys, so that each of them does so repeatedly. */
 const ACTIVE_PEERS = 3;
-/** The number of keys around each point of interest. */
-const KEY_SPREAD = 12;
+/** The number of keys around each point of interest. The wider spread leaves gaps between keys. */
+const KEY_SPREADS = [12, 12, 200];
+const DENSE_LENGTHS = [1, 6, 10];
 const MAX_ITEMS = 4;
 const SAMPLE_COUNTS = [0, 1, 3, MAX_SAMPLES, MAX_SAMPLES + 1];
 
@@ -81,6 +82,7 @@ export class TablePackets {
             listOf(count, () => this.#key()),
           ),
         ]),
+      () => this.#singles(peer, [this.#denseDelegation(random.pick(DENSE_LENGTHS))]),
       () => this.#singles(client, [this.#isOdd() ? { type: 'done' } : this.#statusRequest()]),
       () => this.#ack(peer),
       () =>
@@ -170,6 +172,13 @@ export class TablePackets {
     };
   }
 
+  /** A narrow range, all of whose keys have values. */
+  #denseDelegation(count: number): Content {
+    const low = this.#key();
+    const keys = listOf(count, (index) => wrapped(low + BigInt(index)));
+    return this.#delegation({ low, high: wrapped(low + BigInt(count)) }, keys);
+  }
+
   #range(): KeyRange {
     const one = this.#key();
     const other = this.#key();
@@ -181,7 +190,8 @@ export class TablePackets {
   #key(): Key {
     const random = this.#random;
     const near = this.#isOdd() ? random.pick(this.#host.delegationMap).low : this.#centre;
-    return wrapped(near + BigInt(random.below(KEY_SPREAD) - KEY_SPREAD / 2));
+    const spread = random.pick(KEY_SPREADS);
+    return wrapped(near + BigInt(random.below(spread) - spread / 2));
   }
 
   #value(): string {

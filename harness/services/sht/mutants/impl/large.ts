@@ -1,4 +1,5 @@
 /** # Mutants of a hash table host that need large numbers, many ranges or long queues */
+import { ISOLATED } from '../../../../simulation/hosts/snapshotIsolation.ts';
 import { RECOVERS, SENDS, STATE } from '../../../../testing/mutants/clauses.ts';
 import { bugsIn, killedBy, type ServiceMutant } from '../../../../testing/mutants/mutant.ts';
 import { PEER, PROCESSING } from './sourcePaths.ts';
@@ -26,13 +27,17 @@ export const largeSteps: readonly ServiceMutant[] = [
 ];
 
 /** Killed at B5. */
-export const largeRecovery: readonly ServiceMutant[] = bugsIn(
-  'impl/sht/snapshot.ts',
-  killedBy(RECOVERS, {}, 'lone hosts'),
-  {
+export const largeRecovery: readonly ServiceMutant[] = [
+  ...bugsIn('impl/sht/snapshot.ts', killedBy(RECOVERS, {}, 'lone hosts'), {
     'large: saves 32 bits of the forgotten sequence numbers': [
       'last: forgotten }',
       'last: forgotten >>> 0 }',
     ],
-  },
-);
+  }),
+  ...bugsIn('impl/sht/table.ts', killedBy([ISOLATED, RECOVERS], {}, 'lone hosts'), {
+    'large: splits a block that a snapshot shares, to insert a delegation': [
+      'const left = this.#writableBlockAt(blockIndex);\n      after.halves',
+      'const left = this.#blockAt(blockIndex); if (left.packed) unpack(left); after.halves',
+    ],
+  }),
+];

@@ -1,0 +1,41 @@
+/**
+ * # A snapshot does not change while it is written
+ *
+ * A snapshot shares memory with its host, which must copy a part before it changes it. Only the first change after a
+ * snapshot tests that, and real snapshots are rare. So this check takes two before a step, and reads one of them after it.
+ */
+import type { SnapshotChunk } from '../../../impl/framework/durable.ts';
+import { RecoveryViolation, type StepLocation } from '../../../refinement/framework/violation.ts';
+
+export const ISOLATED = 'a step does not change a snapshot that began before it';
+
+/** After a snapshot, one step is skipped for each this many of its bytes. That bounds the cost per step. */
+const BYTES_PER_STEP = 4_000;
+
+const bytesOf = (chunks: Iterator<SnapshotChunk>): Buffer =>
+  Buffer.concat([...{ [Symbol.iterator]: () => chunks }].flat());
+
+export class SnapshotIsolation<Impl> {
+  readonly #snapshotOf: (host: Impl) => Iterator<SnapshotChunk>;
+  #stepsToSkip = 0;
+
+  constructor(snapshotOf: (host: Impl) => Iterator<SnapshotChunk>) {
+    this.#snapshotOf = snapshotOf;
+  }
+
+  /** Call before a step. Returns the check to call after it, if one is due. */
+  begin(host: Impl): ((location: StepLocation) => void) | undefined {
+    if (this.#stepsToSkip-- > 0) return undefined;
+    const expected = bytesOf(this.#snapshotOf(host));
+    const unread = this.#snapshotOf(host);
+    this.#stepsToSkip = Math.floor(expected.length / BYTES_PER_STEP);
+    return (location) => {
+      const actual = bytesOf(unread);
+      if (actual.equals(expected)) return;
+      const sizes = `${expected.length} bytes if it is read before the step, and ${actual.length} after it`;
+      throw new RecoveryViolation(location, { failed: ISOLATED }).withDetails([
+        `    snapshot  ${sizes}`,
+      ]);
+    };
+  }
+}
