@@ -25,7 +25,8 @@ class Link {
     Object.assign(this, { bytesPerMs, roundTripMs });
   }
 
-  connect() {
+  /** Without `transferMs`, the test ends each chunked transfer itself. */
+  connect(transferMs) {
     const parts = new PartReader();
     const connection = { received: [], transfers: [], bytes: 0 };
     const receive = (frame) => {
@@ -48,7 +49,16 @@ class Link {
     const long = {
       accepts: ({ length }) => length >= LONG,
       hasBodyOf: () => false,
-      sendLong: (_, onEnd) => connection.transfers.push(onEnd),
+      sendLong: (message, onEnd) => {
+        if (transferMs === undefined) return connection.transfers.push(onEnd);
+        const arrive = () => {
+          connection.received.push({ message, at: this.now });
+          onEnd();
+        };
+        this.#at(this.now + transferMs, () =>
+          this.#at(Math.max(this.#freeAt, this.now) + this.roundTripMs, arrive),
+        );
+      },
     };
     const queue = new SendQueue(
       writer,
@@ -81,14 +91,17 @@ class Link {
 const bulk = (count) => Array.from({ length: count }, (_, id) => message(ORDERED, id, 500_000));
 
 test('ordered messages arrive whole, once and in order, whatever their sizes and the link', () => {
-  const sizes = fc.array(fc.oneof(fc.nat(100), fc.nat(40_000), fc.nat(300_000)), { maxLength: 12 });
+  const sizes = fc.array(
+    fc.oneof(fc.nat(100), fc.nat(40_000), fc.nat(300_000), fc.constant(LONG)),
+    { maxLength: 12 },
+  );
   const property = fc.property(
     sizes,
     fc.integer({ min: 50, max: 1e5 }),
     fc.nat(200),
     (all, rate, ms) => {
       const link = new Link(rate, ms);
-      const { queue, received } = link.connect();
+      const { queue, received } = link.connect(20);
       const sent = all.map((size, id) => message(ORDERED, id, size));
       for (const each of sent) {
         queue.push([each]);

@@ -8,7 +8,8 @@
  *
  * A disk may be wrong only briefly, until the next snapshot, and a crash seldom hits that time. So *trial recoveries* read
  * a copy of it while the host keeps running, and make the same comparison: when a snapshot starts and when it is complete,
- * after the actions that the service names, at random steps, and at the end of each phase.
+ * after the actions that the service names, at random steps, and at the end of each phase. Before each flush of the
+ * folder, also during a start, the files of a copy must at least be readable.
  */
 import type { DurableHost, Storage } from '../../../impl/framework/durable.ts';
 import type { ReceivedPacket } from '../../../impl/framework/io.ts';
@@ -289,10 +290,18 @@ export class DurableHosts<Impl extends DurableHost> implements Machines {
   }
 
   #recoverIfStopped(host: number, machine: SimulatedMachine<Impl>): void {
+    this.#requireReadable(host, machine);
     if (machine.stopped === undefined || this.gone.has(host)) return;
     if (machine.stopped === 'lost' && !this.#rejoinsWithEmptyDisk(host, machine))
       this.gone.add(host);
     else this.#recover(host, machine);
+  }
+
+  #requireReadable(host: number, { unreadable }: SimulatedMachine<Impl>): void {
+    if (unreadable === undefined) return;
+    const source =
+      'a copy of its disk, as if the power went before its folder was flushed, now or in a start after a kill';
+    throw this.#unrecoverable(host, unreadable, [`    from      ${source}`]);
   }
 
   #rejoinsWithEmptyDisk(host: number, machine: SimulatedMachine<Impl>): boolean {
@@ -314,6 +323,7 @@ export class DurableHosts<Impl extends DurableHost> implements Machines {
       `${CRASH_DESCRIPTIONS[stoppedBy]} at step ${this.#monitor.seen.steps}`,
     );
     const result = this.#tryRecovery(host, () => machine.restart());
+    this.#requireReadable(host, machine);
     const { kept, savedUpTo } = result;
     this.#catchUpBatch = kept;
     const catchUp = (received: ReceivedPacket | undefined): void => {
@@ -342,12 +352,16 @@ export class DurableHosts<Impl extends DurableHost> implements Machines {
       return start();
     } catch (error) {
       if (error instanceof RecoveryViolation) throw error.withDetails(details);
-      const because = [{ failed: String(error) }];
-      const failed = 'a host can recover from what its disk has kept';
-      const crashes = this.#crashes[host]?.slice(-MAX_SHOWN_CRASHES) ?? [];
-      if (crashes.length > 0) details.push(`    crashes   it ${crashes.join(', and then ')}`);
-      throw this.#violation(host, RESTART, { failed, because }).withDetails(details);
+      throw this.#unrecoverable(host, error, details);
     }
+  }
+
+  #unrecoverable(host: number, error: unknown, details: string[]): RecoveryViolation {
+    const because = [{ failed: String(error) }];
+    const failed = 'a host can recover from what its disk has kept';
+    const crashes = this.#crashes[host]?.slice(-MAX_SHOWN_CRASHES) ?? [];
+    if (crashes.length > 0) details.push(`    crashes   it ${crashes.join(', and then ')}`);
+    return this.#violation(host, RESTART, { failed, because }).withDetails(details);
   }
 
   /** Other hosts may learn of a step only once it is durable. */

@@ -46,6 +46,14 @@ export class SimulatedDisk implements Disk {
     return contentsOf(this.#files);
   }
 
+  /** Returns a copy on which the same changes are unflushed. It shares the existing files, which no caller can reopen. */
+  afterKill(hooks: DiskHooks): SimulatedDisk {
+    const copy = new SimulatedDisk(hooks);
+    for (const [name, file] of this.#files) copy.#files.set(name, file);
+    copy.#durableNames = this.#durableNames;
+    return copy;
+  }
+
   /** Returns the files as they could be found after a power cut now. */
   afterPowerCut(random: Random): ReadonlyMap<string, Uint8Array> {
     const survivors = new Map<string, Uint8Array>();

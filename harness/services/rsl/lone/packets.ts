@@ -61,6 +61,7 @@ export class ReplicaPackets {
     if (random.happens(AWAITED_RATE)) return this.#awaited();
     return random.pick([
       () => this.#votes(),
+      () => this.#fromOne(this.#snapshot(this.#operation())),
       () => this.#heartbeats(),
       () => this.#fromOne(this.#proposal(this.#operation())),
       () => this.#few(() => this.#fromClient(this.#request())),
@@ -165,7 +166,11 @@ export class ReplicaPackets {
     const replies = served.map(
       ({ client, seqno }) => [client, { seqno, reply: REPLY_BYTES }] as const,
     );
-    const known = durable ? [] : (executor.configurations ?? []);
+    const known = durable
+      ? []
+      : (executor.configurations ?? []).map((each, index, all) =>
+          index === all.length - 1 ? this.#changed(each) : each,
+        );
     return {
       type: 'appStateSupply',
       ballot: this.#ballot(election.view),
@@ -176,6 +181,18 @@ export class ReplicaPackets {
         configurations: known.length > 0 ? known : [this.#allJoined(members.founders)],
       }),
     };
+  }
+
+  /** Any one field may differ, because the sender may have executed changes that undo each other. */
+  #changed(known: MemberConfiguration): MemberConfiguration {
+    const changes = [
+      {},
+      { number: known.number + 2 },
+      { from: known.from + 1 },
+      { file: `${known.file}.` },
+      { learners: known.learners.slice(1) },
+    ];
+    return { ...known, ...this.#random.pick(changes) };
   }
 
   #allJoined(founders: number): MemberConfiguration {

@@ -13,6 +13,18 @@ export const latent: readonly ServiceMutant[] = [
     clauses: [],
   },
   {
+    name: 'removes unlisted files at its start, before the manifest is durable',
+    patches: [
+      patch(
+        'impl/storage/durableStore.ts',
+        'disk.names.flushNow();\n    for (const name of unlisted) disk.remove(name);',
+        'for (const name of unlisted) disk.remove(name);\n    disk.names.flushNow();',
+      ),
+    ],
+    refusedBy: 'B5',
+    clauses: [],
+  },
+  {
     name: 'caches the replies to reads until it executes, also across a state transfer',
     patches: [
       patch(EXECUTOR, 'r.journal?.onExecuted(', 'e.readReplies = {}; r.journal?.onExecuted('),
