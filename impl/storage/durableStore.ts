@@ -155,10 +155,7 @@ export class DurableStore implements Storage {
    * Restores the host's state and prepares the store for writing. Calls `progress` with the number of chunks and
    * batches read so far. Throws a {@link UsageError} if the store is damaged.
    */
-  recover(
-    host: Pick<DurableHost, 'restore' | 'redo' | 'restarted'>,
-    progress: (read: number) => void = () => {},
-  ): void {
+  recover(host: DurableHost, progress: (read: number) => void = () => {}): void {
     this.#startNewLog(recoverHost(this.#disk, this.#manifest, host, progress));
     if (!this.isNew) host.restarted();
   }

@@ -6,20 +6,22 @@ import { openManifest, recoverHost } from '../../../impl/storage/recovery.ts';
 import type { Random } from '../random.ts';
 import { SimulatedDisk } from './simulatedDisk.ts';
 
-type RecoveringHost = Pick<DurableHost, 'restore' | 'redo' | 'restarted'>;
-
 /** Reads everything, and keeps nothing. */
-const READER: RecoveringHost = { restore: (chunks) => [...chunks], redo() {}, restarted() {} };
+const READER: DurableHost = {
+  restore: (chunks) => [...chunks],
+  redo() {},
+  restarted() {},
+  recordOf: () => undefined,
+  step: () => 'idle',
+  nextDeadline: () => Number.POSITIVE_INFINITY,
+  snapshot: () => ({}),
+};
 
 /** A start takes several times as long as reading. */
 const START_RATE = 0.1;
 
 /** Loads into `host` a state that could be recovered after a power cut. */
-export function recoverAfterPowerCut(
-  disk: SimulatedDisk,
-  host: RecoveringHost,
-  random: Random,
-): void {
+export function recoverAfterPowerCut(disk: SimulatedDisk, host: DurableHost, random: Random): void {
   const copy = new SimulatedDisk({}, disk.afterPowerCut(random));
   const manifest = openManifest(copy);
   if (manifest !== undefined) recoverHost(copy, manifest, host);

@@ -1,9 +1,9 @@
 /** # The useful work of default campaigns, beside an earlier commit */
 import { join } from 'node:path';
 import { pathToFileURL } from 'node:url';
-import fc from 'fast-check';
 import { addCounts } from '../../search/campaign/coverage/coverage.ts';
-import type { AnyCampaignService, TestCase } from '../../search/campaign/services.ts';
+import type { search as Search, TestCaseResult } from '../../search/campaign/search.ts';
+import type { AnyCampaignService } from '../../search/campaign/services.ts';
 import { type Benchmark, beside, type Row } from './benchmark.ts';
 import { buildCommit, CURRENT_BUILD } from './earlierBuild.ts';
 import { processorTime } from './processors.ts';
@@ -21,26 +21,28 @@ async function loadCampaign(build: string, system: string) {
   const { loadSystem } = await load('registry/load.js');
   const { campaignAt } = await load('system/system.js');
   const campaign: AnyCampaignService = campaignAt(await loadSystem(system), 'impl');
-  const run = ({ config, plan }: TestCase<unknown>): Counts => {
-    const startedAt = processorTime();
-    const { seen, work, refusal: violation } = campaign.behaviours(config).run(plan);
-    if (violation !== undefined && build === CURRENT_BUILD) throw violation;
-    return { ...work, steps: seen.steps, behaviours: 1, seconds: processorTime() - startedAt };
-  };
-  return { testCases: campaign.shapes({}), run };
+  const { search }: { search: typeof Search } = await load('search/campaign/search.js');
+  return (seed: number, runs: number) => search(campaign, { options: {}, seed, runs });
 }
 
 type Campaign = Awaited<ReturnType<typeof loadCampaign>>;
 
+/** Runs the next behaviour, with its repetition and its lone host if it has them. */
+function runNext(results: ReturnType<Campaign>): Counts {
+  const startedAt = processorTime();
+  const { seen, work, refusal: violation } = (results.next().value as TestCaseResult).outcome;
+  if (violation !== undefined) throw violation;
+  return { ...work, steps: seen.steps, behaviours: 1, seconds: processorTime() - startedAt };
+}
+
 /** Returns each campaign's counts per second. They alternate after every behaviour, as the machine's speed varies. */
-function measureRates(campaigns: readonly Campaign[], seed: number, numRuns: number): Counts[] {
-  const sides = campaigns.map(({ testCases, run }) => {
+function measureRates(campaigns: readonly Campaign[], seed: number, runs: number): Counts[] {
+  const sides = campaigns.map((campaign) => {
     const totals: Counts = {};
-    return { sample: fc.sample(testCases, { seed, numRuns }), run, totals };
+    return { results: campaign(seed, runs), totals };
   });
-  for (let index = 0; index < numRuns; index++) {
-    for (const { sample, run, totals } of sides)
-      addCounts(totals, run(sample[index] as TestCase<unknown>));
+  for (let index = 0; index < runs; index++) {
+    for (const { results, totals } of sides) addCounts(totals, runNext(results));
   }
   return sides.map(({ totals: { seconds = 0, ...counts } }) =>
     Object.fromEntries(Object.entries(counts).map(([name, count]) => [name, count / seconds])),
