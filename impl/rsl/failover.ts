@@ -21,6 +21,8 @@ export interface FailoverContext extends ElectionContext {
   };
   readonly executor: ElectionContext['executor'] & { readonly maxBallotReflected: Ballot };
   nextHeartbeat: number;
+  /** How many operations it had executed when it last handed over because it lacked the state. */
+  yieldedAt?: number | undefined;
 }
 
 /** True if a replica has working links to a majority, and this one has a working link to it. */
@@ -147,6 +149,8 @@ function bestNextView(r: ElectionContext): Ballot | undefined {
 function viewWithState(r: FailoverContext): Ballot | undefined {
   const { logTruncationPoint } = r.acceptor;
   if (r.executor.operationsComplete >= logTruncationPoint || !isLeading(r)) return undefined;
+  // The successor may have been removed in an operation that this replica lacks, and then hands back at once.
+  if (r.yieldedAt === r.executor.operationsComplete) return undefined;
   const view =
     hasNextView(r) && !r.constants.parameters.compatible ? bestSuccessorView(r) : undefined;
   return view && checkpointOf(r, view.proposer) >= logTruncationPoint ? view : undefined;
@@ -157,6 +161,7 @@ export const mayYieldLeadership = (r: FailoverContext): boolean => viewWithState
 /** Hands over instead of fetching the state, during which no request would be answered. */
 export function yieldLeadership(r: FailoverContext, io: Io): string {
   enterView(r, viewWithState(r) ?? r.election.view, io.readClock());
+  r.yieldedAt = r.executor.operationsComplete;
   return 'nominate';
 }
 

@@ -180,6 +180,7 @@ export class Replica implements DurableHost, ReplicaState {
   readonly forwarding = new Forwarding();
   readonly readiness = new Readiness();
   successor: number | undefined;
+  yieldedAt: number | undefined;
   readonly preparedStates = new WeakMap<Uint8Array, Service>();
   readonly unwritten = new WeakSet<Uint8Array>();
   readonly journal: Journal | undefined;

@@ -54,9 +54,7 @@ export function testSimulation<Config, ServiceSettings extends CampaignSettings>
       expect(replayed.refusal).toBeUndefined();
       expect(replayed.story).toEqual(original.story);
       expect(replayed.schedule).toEqual(original.schedule);
-      // A replay omits the trial recoveries around a quiet phase that has passed.
-      const { trialRecoveries } = replayed.seen;
-      expect(replayed.seen).toEqual({ ...original.seen, trialRecoveries });
+      expect(replayed.seen).toEqual(original.seen);
     }
   });
 
