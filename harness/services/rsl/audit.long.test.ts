@@ -1,6 +1,7 @@
-import { afterEach, expect, test, vi } from 'vitest';
+import { afterEach, describe, expect, test, vi } from 'vitest';
 import { Journal } from '../../../impl/rsl/journal.ts';
 import { BackPressure } from '../../../impl/rsl/pendingRequests.ts';
+import { Replica } from '../../../impl/rsl/replica.ts';
 import { DEFAULT } from '../../../protocol/rsl/configuration.ts';
 import { runBatch } from '../../search/campaign/batch.ts';
 import { anyService } from '../../search/campaign/services.ts';
@@ -47,6 +48,43 @@ test('a missing record is refused without a crash or a snapshot', () => {
   expect(refusal.boundary).toBe('B5');
   expect(`${refusal.message} ${refusal.story}`).toContain('a copy of its disk');
   expect(checked.B5).toBe(0);
+});
+
+describe('a leader without the state, whose successor has been removed', () => {
+  const config = {
+    replicas: 6,
+    founders: 3,
+    clients: 2,
+    application: 'counter',
+    parameters: { ...DEFAULT, durable: true, maxLogLength: 2, maxCatchUpBytes: 0 },
+    disks: { chunkBytes: 4_096, latencyFactors: [0.2, 0.2, 0.2, 0.2, 3, 0.2] },
+    audit: 'beforeWrite',
+  };
+  const faults = {
+    ...NO_FAULTS,
+    loss: 0.048,
+    straggling: 0.099,
+    partition: 0.0025,
+    pause: 0.031,
+    skew: 10,
+    drift: 0.182,
+    jump: 0.0025,
+    restartAfterSending: 0.006,
+  };
+  const run = () => rslHostCampaign.behaviours(config).run({ seed: 15, steps: 1_000, faults });
+
+  test('fetches the state', () => {
+    expect(run()).toMatchObject({ refusal: undefined, promise: 'kept' });
+  });
+
+  test('is refused if it keeps handing over', { tags: 'deep' }, () => {
+    const { step } = Replica.prototype;
+    vi.spyOn(Replica.prototype, 'step').mockImplementation(function (...args) {
+      this.yieldedAt = undefined;
+      return step.apply(this, args);
+    });
+    expect(run().refusal.message).toContain('the view has changed over 200 times');
+  });
 });
 
 test('a campaign counts the behaviours that waive a check', () => {

@@ -201,6 +201,18 @@ class Audit {
   }
 }
 
+/** Each view doubles a timeout, so `liveness.ts` allows for far fewer. In a round, each replica may lead once. */
+const MAX_ROUNDS_OF_VIEWS = 200;
+
+export function watchViews(states: readonly Replica[]): () => string | undefined {
+  const round = (): number => Math.max(...states.map(({ election }) => election.view.seqno));
+  const first = round();
+  return () =>
+    round() - first > MAX_ROUNDS_OF_VIEWS
+      ? `the view has changed over ${MAX_ROUNDS_OF_VIEWS} times`
+      : undefined;
+}
+
 /** Describes what a running replica still holds or waits for. */
 export function backlogOf(r: RunningReplica): readonly string[] {
   const { proposer, executor, backPressure, membership, constants } = r;

@@ -60,7 +60,7 @@ import type { Level } from '../../simulation/simulatedLevel.ts';
 import { checkApplication } from '../apps/guidedTrials.ts';
 import { administratorsOf } from './administrator.ts';
 import { arbitraryReplicas } from './arbitraryReplicas.ts';
-import { backlogOf, withAudit } from './audit.ts';
+import { backlogOf, watchViews, withAudit } from './audit.ts';
 import { withAvailability } from './availability.ts';
 import { rslCallers } from './callers.ts';
 import { clausesFor, hasNoReads } from './clauses.ts';
@@ -135,7 +135,7 @@ function checksOf(
   config: RslConfig,
   isImpl: boolean,
   clientName: (index: number) => EndPoint,
-): Pick<RslSystem, 'boundaries' | 'waived' | 'expect' | 'quietPhases'> {
+): Pick<RslSystem, 'boundaries' | 'waived' | 'expect' | 'quietPhases' | 'watchLivelock'> {
   const { application, availability, audit, quietPhases, parameters } = config;
   const boundaries: readonly Boundary[] = executesOnce(config) ? ['B6', 'B7'] : ['B6'];
   const waived = isImpl && !executesOnce(config) ? [RSL_WAIVERS.repeatedRequests] : [];
@@ -145,6 +145,7 @@ function checksOf(
     boundaries: [...boundaries, 'liveness'],
     waived: isImpl && parameters.compatible ? [...waived, RSL_WAIVERS.compatibleReplicas] : waived,
     quietPhases,
+    ...(audit && { watchLivelock: watchViews }),
     expect: (states, _clock, monitor) => {
       const reply = expectReply(application, clientName(1), states, isImpl ? IMPL_TIMING : {});
       const progress = availability ? withAvailability(reply, clientName(2), states) : reply;

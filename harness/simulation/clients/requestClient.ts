@@ -7,7 +7,8 @@
  * with requests still in flight.
  *
  * A host does not answer a request once it has executed a later one, so most of such a client's packets become
- * duplicates. A *steady* client abandons those requests, resends only after a timeout, and never stops.
+ * duplicates. A *steady* client abandons those requests, resends only after a timeout that grows, continues with the host
+ * that has replied, and never stops.
  */
 import type { EndPoint, Packet } from '../../../spec/framework/environment.ts';
 import type { Random } from '../random.ts';
@@ -25,6 +26,7 @@ export interface RequestFormat<Payload> {
 const STALE_RESEND_RATE = 0.05;
 /** How many answered requests it remembers. */
 const MAX_ANSWERED = 8;
+const MAX_BACKOFF = 8;
 
 interface Request<Payload> {
   readonly seqno: number;
@@ -52,6 +54,8 @@ export class RequestClient<Payload> implements SimulatedClient<Payload> {
   #hasNewReply = false;
   /** The number of turns until it stops. */
   #turnsLeft: number;
+  /** The factor on its timeout. */
+  #backoff = 1;
   #seqno = 0;
   #hostIndex: number;
   #inFlight: Request<Payload>[] = [];
@@ -72,11 +76,11 @@ export class RequestClient<Payload> implements SimulatedClient<Payload> {
     this.#format = format;
     this.#random = random;
     this.#maxInFlight = random.pick([1, 2, 4]);
-    this.#timeout = random.pick([20, 100, 2_000]);
+    this.#timeout = random.pick(isSteady ? [50, 100] : [20, 100, 2_000]);
     this.#pause = random.pick([0, 0, 30]);
-    this.#broadcastRate = random.pick([0, 0, 0.1, 1]);
+    this.#broadcastRate = random.pick([0, 0, 0.1, isSteady ? 0.3 : 1]);
     this.#turnsLeft = random.pick([5, 20, Number.POSITIVE_INFINITY, Number.POSITIVE_INFINITY]);
-    this.#rotates = random.happens(0.3);
+    this.#rotates = random.happens(0.3) && !isSteady;
     this.#hostIndex = random.below(hosts.length);
     this.wakeAt = random.below(50);
   }
@@ -94,11 +98,13 @@ export class RequestClient<Payload> implements SimulatedClient<Payload> {
     if (old.length > 0 && random.happens(STALE_RESEND_RATE))
       this.#send(random.pick(old).msg, sends);
     if (!this.#isSteady) this.#turnsLeft--;
-    this.#scheduleWake(now + 1 + random.below(this.#timeout));
+    this.#backoff =
+      this.#isSteady && resent.length > 0 ? Math.min(2 * this.#backoff, MAX_BACKOFF) : 1;
+    this.#scheduleWake(now + 1 + random.below(this.#backoff * this.#timeout));
     return sends;
   }
 
-  hear({ msg }: Packet<Payload>, now: number): void {
+  hear({ src, msg }: Packet<Payload>, now: number): void {
     const seqno = this.#format.answered(msg);
     const request = this.#inFlight.find((each) => each.seqno === seqno);
     if (request === undefined) return;
@@ -106,6 +112,7 @@ export class RequestClient<Payload> implements SimulatedClient<Payload> {
       this.#isSteady ? each.seqno > request.seqno : each !== request,
     );
     this.#hasNewReply = true;
+    if (this.#isSteady && this.#hosts.includes(src)) this.#hostIndex = this.#hosts.indexOf(src);
     if (this.#answered.length === MAX_ANSWERED) this.#answered.shift();
     this.#answered.push(request);
     this.#scheduleWake(now + 1 + this.#random.below(this.#pause + 1));

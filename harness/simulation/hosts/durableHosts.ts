@@ -8,7 +8,7 @@
  *
  * A disk may be wrong only briefly, until the next snapshot, and a crash seldom hits that time. So *trial recoveries* read
  * a copy of it while the host keeps running, and make the same comparison: when a snapshot starts and when it is complete,
- * after the actions that the service names, at random steps, and at the end of each phase. Before each flush of the
+ * after the actions that the service names, at random steps, and at the end. Before each flush of the
  * folder, also during a start, the files of a copy must at least be readable.
  */
 import type { DurableHost, Storage } from '../../../impl/framework/durable.ts';

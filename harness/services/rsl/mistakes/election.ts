@@ -22,6 +22,7 @@ import {
   CAUGHT_UP,
   killedBy,
   mutationGroup,
+  QUIESCENT,
   type RslChange,
   STUCK,
   withCampaign,
@@ -138,7 +139,7 @@ const pendingRequests = [
     ),
   }),
   ...mutationGroup(
-    { ...STUCK, clauses: [ANSWERED_VIA_ANY], options: { hosts: 3, compatible } },
+    { ...STUCK, clauses: [ANSWERED_VIA_ANY, QUIESCENT], options: { hosts: 3, compatible } },
     {
       'passes no requests on': silent('startEpoch suspect'),
       'tells only the leader of a request that waits too long': forwardsOnlyToLeader,

@@ -66,7 +66,7 @@ const execution = [
       ),
     },
   ),
-  ...mutationGroup(killedBy('R22 R25', { compatible }), {
+  ...mutationGroup(killedBy('R22 R24 R25', { compatible }), {
     'executes a batch from its end': mutateBatch((batch) => batch.toReversed()),
   }),
   ...mutationGroup(killedBy('R22'), {

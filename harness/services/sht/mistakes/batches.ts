@@ -89,7 +89,7 @@ const execution: readonly ShtMutation[] = [
 ];
 
 const answers: readonly ShtMutation[] = [
-  ...mutationGroup(killedBy('S24'), {
+  ...mutationGroup(killedBy(['S24', SPEC_STEP]), {
     'serve: says that a get is done': answersWith((answer) =>
       answer.type === 'reply' ? { type: 'done' } : answer,
     ),

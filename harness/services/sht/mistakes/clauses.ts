@@ -8,8 +8,10 @@ import {
   expectedWithoutClause,
 } from '../../../search/campaign/generation/mutation.ts';
 import { falsifiableClauses } from '../../../simulation/goals/guardClauses.ts';
+import { IDLE } from '../../../simulation/idle.ts';
 import { CLAUSES, EXEMPT } from '../clauses.ts';
 import {
+  EXECUTED,
   type ExpectedShtViolation,
   FEW_PEERS,
   killedBy,
@@ -35,7 +37,8 @@ const NEEDED_FOR: Readonly<Record<string, ExpectedShtViolation>> = {
     ],
   },
   'few replies to its sender are unacknowledged': killedBy('S20 S27'),
-  'no request before it is missing': killedBy(['S17', 'S24', 'S28', SPEC_STEP]),
+  'no request before it is missing': killedBy(['S17', 'S24', 'S28', SPEC_STEP, EXECUTED]),
+  'it acknowledges nothing new': { ...STUCK, clauses: [IDLE, ...PROGRESS] },
   'the message was accepted before': killedBy('S19'),
   'its sender may have been forgotten': { ...STUCK, options: FEW_PEERS },
   'it is not the next message from its sender': { ...STUCK, options: FEW_PEERS },
@@ -83,7 +86,6 @@ const NOT_NEEDED: Readonly<Record<string, Readonly<Record<string, string>>>> = {
     'accept does not take the message': LOST,
     'the message was not accepted before': LOST,
     'its sender is not told where to begin': LOST,
-    'it acknowledges nothing new': LOST,
     'it is no request for numbers': LOST,
     'serve does not take the message': LOST,
   },

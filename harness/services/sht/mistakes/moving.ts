@@ -278,7 +278,7 @@ const mapMutations: readonly ShtMutation[] = [
       high: KEY_INF,
     })),
   }),
-  ...mutationGroup(killedBy('S1 S15'), {
+  ...mutationGroup(killedBy('S1 S15 S29'), {
     'a map does not join ranges': leaves('adopt', ({ delegationMap }) => ({
       delegationMap: delegationMap.flatMap(({ low, owner }) => [
         { low, owner },

@@ -2,7 +2,14 @@
 import { ownerOf } from '../../../../protocol/sht/delegationMap.ts';
 import { clearPending, ownsKey, sendTo } from '../../../../protocol/sht/host.ts';
 import { asIf, does, keeps, lacks, leaves } from '../../../simulation/mutation/protocolChanges.ts';
-import { killedBy, mutationGroup, type ShtMutation, SPEC_STEP, WRONG_REPLY } from './builders.ts';
+import {
+  EXECUTED,
+  killedBy,
+  mutationGroup,
+  type ShtMutation,
+  SPEC_STEP,
+  WRONG_REPLY,
+} from './builders.ts';
 import {
   ANSWER_ACTIONS,
   altersContent,
@@ -75,6 +82,8 @@ const replyMutations: readonly ShtMutation[] = [
   }),
   ...mutationGroup(WRONG_REPLY, {
     'answers for another key': altersContent('get', 'reply', ({ key }) => ({ key: key ^ 1n })),
+  }),
+  ...mutationGroup(killedBy([EXECUTED, SPEC_STEP]), {
     'answers what was never asked': does('redirect', (_, h) =>
       sendTo(clearPending(h), h.received?.src ?? '', { type: 'reply', key: 0n, value: undefined }),
     ),
