@@ -21,6 +21,8 @@ export type ProbeScope =
   | `${'replica' | 'store' | 'table'}${'' | 'Server'}`
   /** States of the hash table's client library that only campaigns of hosts must reach. */
   | 'tableClient'
+  /** The same for replicas and their client library. */
+  | 'replicaRare'
   /** Limits that determine the store's replies. Checkers need their values. */
   | 'storeReplies'
   /** Limits that reject a command, disconnect a client or end a wait. */

@@ -27,7 +27,7 @@ import { BALLOT, type Ballot, type Vote } from './messages.ts';
 import type { Parameters } from './parameters.ts';
 
 const ADOPTS_BEFORE_SAVING = new Probe(
-  'replica',
+  'replicaRare',
   'a replica adopts a snapshot while its own is due',
 );
 

@@ -32,7 +32,7 @@ export const system: System = {
   campaigns: [
     withLoneHosts(
       withSmallLimits(withSettings(anyService(rslHostCampaign)), {
-        scopes: ['memory', 'replica', 'store'],
+        scopes: ['memory', 'replica', 'replicaRare', 'store'],
         further: ['disk'],
         mayLower: (config) => !config['availability'],
       }),

@@ -2,7 +2,7 @@
  * # What varies between behaviours of running replicas
  *
  * Small limits hide each other's bugs: a short log is soon replaced by a snapshot, and a short timeout ends every wait.
- * Frequent writes do the same. So some behaviours have the servers' defaults with a few tight parameters, and most draw
+ * Frequent writes do the same. So some behaviours have the servers' defaults with a few tight parameters, and nearly all draw
  * their mix of requests. The plan's seed decides.
  */
 import { DEFAULT, type Parameters } from '../../../protocol/rsl/configuration.ts';
@@ -73,7 +73,7 @@ function roomyService({ config, plan }: RslTestCase, random: Random): RslTestCas
   };
 }
 
-/** Gives some behaviours a roomy service: with quiet phases, or for client libraries that could not use the generated one. */
+/** Some behaviours get a roomy service: with quiet phases, or for client libraries that could not use the generated one. */
 export const withRoomyService =
   (options: CampaignOptions) =>
   (testCase: RslTestCase): RslTestCase => {

@@ -28,7 +28,7 @@ export const MAX_IN_FLIGHT_BYTES = new Limit(32 * 1024 * 1024, {
 });
 
 const OVERTAKEN = new Probe(
-  'replica',
+  'replicaRare',
   'a client library receives the reply to a later request first',
 );
 
