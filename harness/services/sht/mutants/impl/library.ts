@@ -189,7 +189,10 @@ export const staleOwners: readonly ServiceMutant[] = [
     'client library: never updates the cached owner of a key': [
       ['    this.#owners.applyRedirect(call.key, owner);\n', ''],
       ['    this.#learner.learn(from, call.key);\n', ''],
-      ['this.#sendTo(call, owner);', 'this.#sendTo(call, this.#owners.ownerOf(call.key));'],
+      [
+        'this.#router.route(call, host,',
+        'this.#router.route(call, this.#owners.ownerOf(call.key),',
+      ],
     ],
   }),
 ];

@@ -120,7 +120,7 @@ export const encoding: readonly ServiceMutant[] = [
       'all.length + 1',
     ),
   }),
-  ...bugsIn(MESSAGES, killedBy(SENDS_VALID_MESSAGES), {
+  ...bugsIn(MESSAGES, killedBy(SENDS_VALID_MESSAGES, { settings: { durable: false } }), {
     'writes one entry too few of a delegation': [
       ['entries: ENTRIES }', 'entries: ENTRIES, }'],
       writesCount('entries', 'ENTRIES', 'Math.max(all.length - 1, 0)'),
