@@ -20,6 +20,8 @@ export interface IdleRules {
   readonly actions: readonly string[];
   /** How many of them a host may take in one window. */
   readonly maxSteps: number;
+  /** An action that it may take any number of times. */
+  readonly uncounted?: string;
   /** Describes each queue that is not empty. Called at the end of a window. */
   backlog?(): readonly string[];
   story?(): readonly string[];
@@ -57,7 +59,7 @@ export function expectIdle(rules: IdleRules): LivenessCheck<never> {
     client: timer,
     observe(host, action, now) {
       const name = hosts.get(host);
-      if (name === undefined) return;
+      if (name === undefined || action === rules.uncounted) return;
       const count = (steps.get(host) ?? 0) + 1;
       steps.set(host, count);
       if (!actions.includes(action)) restartWindow(now, `${name}'s action ${action}`);

@@ -56,10 +56,6 @@ const LOST_BEFORE_HELLO = new Probe(
   'server',
   'a client library loses a connection before its hello',
 );
-const CONNECTION_REPLACED = new Probe(
-  'replicaServer',
-  'a client library replaces an open connection',
-);
 const HELLO_LATE = new Probe('server', 'a client library gets a hello after its timeout');
 const PARTIAL_MESSAGE = new Probe('server', 'a client library has received a part of a message');
 
@@ -235,7 +231,6 @@ export class ServerLink implements HandshakeListener {
     }
     this.#opening = undefined;
     const { socket, reader } = opened;
-    CONNECTION_REPLACED.hitIf(this.#connection !== undefined);
     this.#drop(true);
     const drained = (): void => {
       if (this.#connection === connection && connection.writer.backlog === 0) {

@@ -41,13 +41,13 @@ import {
 import { clientProtocolFor, WORKLOADS } from './requests.ts';
 
 export const CATCHES_UP = 'without further writes, every member catches up in time';
-const ELECTS = 'without further writes, a leader is elected in time';
+export const ELECTS = 'without further writes, a leader is elected in time';
 const READS = 'without further writes, the leader answers reads in time';
 
 /** Longer than a read takes, so that it is sent once. */
 const READ_RETRY_MS = 1_000;
 
-const IDLE_ACTIONS = [IDLE, 'sendHeartbeat', 'onHeartbeat', 'startEpoch', 'ignore'];
+const IDLE_ACTIONS = [IDLE, 'sendHeartbeat', 'onHeartbeat', 'startEpoch'];
 /** A timer may wake an idle replica this often for each heartbeat or epoch. */
 const STEPS_PER_TIMER = 3;
 
@@ -169,6 +169,8 @@ class Audit {
       bound: this.#bound(healed),
       windowMs,
       actions: IDLE_ACTIONS,
+      // A replica that was removed may keep sending until it is stopped.
+      uncounted: 'ignore',
       maxSteps: states.length * timers(heartbeatPeriod) + timers(baselineViewTimeout),
       backlog: () =>
         this.#members().flatMap((index) =>

@@ -1,4 +1,5 @@
 /** # Mutations of elections, heartbeats and retries */
+
 import { recordCheckpoint } from '../../../../protocol/rsl/acceptor.ts';
 import { isBelow, isSame, NO_BALLOT } from '../../../../protocol/rsl/ballot.ts';
 import type { Message } from '../../../../protocol/rsl/messages.ts';
@@ -15,6 +16,7 @@ import {
   sends,
   silent,
 } from '../../../simulation/mutation/protocolChanges.ts';
+import { ELECTS } from '../audit.ts';
 import type { RslSettings } from '../campaign.ts';
 import {
   ANSWERED_VIA_ANY,
@@ -139,7 +141,7 @@ const pendingRequests = [
     ),
   }),
   ...mutationGroup(
-    { ...STUCK, clauses: [ANSWERED_VIA_ANY, QUIESCENT], options: { hosts: 3, compatible } },
+    { ...STUCK, clauses: [ANSWERED_VIA_ANY, QUIESCENT, ELECTS], options: { hosts: 3, compatible } },
     {
       'passes no requests on': silent('startEpoch suspect'),
       'tells only the leader of a request that waits too long': forwardsOnlyToLeader,

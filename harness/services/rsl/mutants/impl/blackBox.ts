@@ -65,7 +65,7 @@ const paxos: readonly ServiceMutant[] = [
   ...bugsIn(CONSTANTS, killedBy([ONE_ANSWER, LINEARIZABLE], UNSTABLE_LEADERS), {
     'unseen: treats one replica as a quorum': ['Math.floor(replicas.length / 2) + 1', '1'],
   }),
-  ...bugsIn(ACCEPTOR, killedBy([ONE_ANSWER, LINEARIZABLE], UNSTABLE_LEADERS), {
+  ...bugsIn(ACCEPTOR, killedBy([ONE_ANSWER, ONE_COUNT, LINEARIZABLE], UNSTABLE_LEADERS), {
     'unseen: omits its votes from promises': [
       'const votes = acceptor.votesFrom(logTruncationPoint);',
       'const votes: [] = [];',

@@ -10,7 +10,7 @@ import { RECOVERS } from '../../../../testing/mutants/clauses.ts';
 import { bugsIn, killedBy, type ServiceMutant } from '../../../../testing/mutants/mutant.ts';
 import { EXECUTOR, JOURNAL, RECOVERY, SNAPSHOT } from './sourcePaths.ts';
 
-const CAN_RECOVER = 'a host can recover from what its disk has kept';
+export const CAN_RECOVER = 'a host can recover from what its disk has kept';
 
 const PEERS = 'impl/storage/peerStores.ts';
 

@@ -1,16 +1,20 @@
 /** # Mutants whose damage the next write or snapshot would repair, or hide. A default campaign must kill them. */
 import { IDLE } from '../../../../simulation/idle.ts';
-import { SENDS } from '../../../../testing/mutants/clauses.ts';
+import { RECOVERS, SENDS } from '../../../../testing/mutants/clauses.ts';
 import { patch, type ServiceMutant } from '../../../../testing/mutants/mutant.ts';
 import { CATCHES_UP } from '../../audit.ts';
+import { CAUGHT_UP, QUIESCENT } from '../../mistakes/builders.ts';
+import { CAN_RECOVER } from './durable.ts';
 import { CATCH_UP, EXECUTOR, HEARTBEAT, JOURNAL, READS, RETRY } from './sourcePaths.ts';
+
+const STAYS_BEHIND = [CATCHES_UP, CAUGHT_UP, QUIESCENT];
 
 export const latent: readonly ServiceMutant[] = [
   {
     name: 'saves its own older snapshot after it has adopted one',
     patches: [patch(JOURNAL, 'this.captured?.return?.();\n    this.captured = undefined;', '')],
     refusedBy: 'B5',
-    clauses: [],
+    clauses: [CAN_RECOVER, RECOVERS],
   },
   {
     name: 'removes unlisted files at its start, before the manifest is durable',
@@ -22,7 +26,7 @@ export const latent: readonly ServiceMutant[] = [
       ),
     ],
     refusedBy: 'B5',
-    clauses: [],
+    clauses: [CAN_RECOVER],
   },
   {
     name: 'caches the replies to reads until it executes, also across a state transfer',
@@ -49,7 +53,7 @@ export const latent: readonly ServiceMutant[] = [
       patch('protocol/rsl/catchUp.ts', 'Math.max(1, count)', 'count'),
     ],
     refusedBy: 'liveness',
-    clauses: [],
+    clauses: STAYS_BEHIND,
   },
   {
     name: 'once idle, catches up only when a request or a vote arrives',
@@ -61,7 +65,7 @@ export const latent: readonly ServiceMutant[] = [
       ),
     ],
     refusedBy: 'liveness',
-    clauses: [],
+    clauses: STAYS_BEHIND,
   },
   {
     name: 'keeps charging a client for reads that it has given up',

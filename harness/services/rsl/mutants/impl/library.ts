@@ -93,8 +93,11 @@ export const library: readonly ServiceMutant[] = [
   }),
   ...bugsIn(SESSION, killedBy([IN_ORDER, SENDS_PROMPTLY], SMALL), {
     'client library: does not resend requests after a reconnection': [
-      'isTarget: false,\n      full: false,\n      next: this.#requests.oldest,',
-      'isTarget: true,\n      full: false,',
+      [
+        'isTarget: false,\n      full: false,\n      next: this.#requests.oldest,',
+        'isTarget: true,\n      full: false,',
+      ],
+      ['if (isTarget && !link.isTarget)', 'if (isTarget && !link.isTarget && link.connected)'],
     ],
   }),
   ...bugsIn(CLIENT, killedBy(RESPECTS_HELLO, { hosts: 1, settings: { application: 'kv' } }), {

@@ -1,6 +1,7 @@
 /** # Mutants of the replica implementation: I/O order, scheduling and membership */
 
 import type { CampaignOptions } from '../../../../search/campaign/generation/settings.ts';
+import { IDLE } from '../../../../simulation/idle.ts';
 import {
   PARSES_CORRECTLY,
   REQUESTS_COMPLETE,
@@ -125,7 +126,7 @@ export const liveness: readonly ServiceMutant[] = [
       ),
     ],
   },
-  ...bugsIn(IN_FLIGHT, killedBy([...PROGRESS, REQUESTS_COMPLETE]), {
+  ...bugsIn(IN_FLIGHT, killedBy([...PROGRESS, IDLE, REQUESTS_COMPLETE]), {
     'never releases a client whose requests were in flight': [
       [
         'this.#operations.get(client) ?? -1;\n      if (this.#blockingOperation >= complete) return true;',
