@@ -1,7 +1,7 @@
 /**
  * # Lone hosts in campaigns
  *
- * A lone host (see `simulation/loneHost.ts`) is a behaviour with its own kind of configuration. So it is shrunk, saved and
+ * A lone host (see `harness/simulation/loneHost.ts`) is a behaviour with its own kind of configuration. So it is shrunk, saved and
  * replayed like any other. The `steps` of its plan count rounds of invented packets.
  */
 import fc from 'fast-check';

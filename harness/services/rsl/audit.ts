@@ -15,7 +15,7 @@ import { IDLE_HEARTBEAT_PERIODS } from '../../../impl/rsl/links.ts';
 import type { Replica as RunningReplica } from '../../../impl/rsl/replica.ts';
 import { isWaiting } from '../../../impl/rsl/retry.ts';
 import { IDLE } from '../../../protocol/framework/action.ts';
-import { isSame } from '../../../protocol/rsl/ballot.ts';
+import { type Ballot, isBelow, isSame } from '../../../protocol/rsl/ballot.ts';
 import type { Message } from '../../../protocol/rsl/messages.ts';
 import type { Replica } from '../../../protocol/rsl/replica.ts';
 import type { RslGhost } from '../../../refinement/rsl/ghost.ts';
@@ -27,7 +27,12 @@ import type {
   HealedConditions,
   LivenessCheck,
 } from '../../simulation/liveness.ts';
-import { type CheckSequence, checksFrom, inSequence } from '../../simulation/livenessChain.ts';
+import {
+  type CheckSequence,
+  checksFrom,
+  inSequence,
+  untilWaived,
+} from '../../simulation/livenessChain.ts';
 import type { RslConfig } from './configuration.ts';
 import {
   catchUpBound,
@@ -39,6 +44,7 @@ import {
   requiredReplicas,
 } from './liveness.ts';
 import { clientProtocolFor, WORKLOADS } from './requests.ts';
+import { RSL_WAIVERS } from './waivers.ts';
 
 export const CATCHES_UP = 'without further writes, every member catches up in time';
 export const ELECTS = 'without further writes, a leader is elected in time';
@@ -101,7 +107,11 @@ class Audit {
       healed = yield this.#expectLeader(healed);
       healed = yield* this.#readAtLeader(healed);
     }
-    return yield this.#expectIdle(healed);
+    const hasOrphan = (): boolean =>
+      this.#members().some((index) => hasOrphanedVote(this.#state(index)));
+    return yield untilWaived(RSL_WAIVERS.orphanedVote, hasOrphan, (now) => this.#expectIdle(now))(
+      healed,
+    );
   }
 
   #expectCaughtUp(healed: HealedConditions): Check {
@@ -201,6 +211,16 @@ class Audit {
   #name(index: number): EndPoint {
     return this.#state(index).constants.me;
   }
+}
+
+/** True if the replica knows a vote of an earlier view, for an operation that it has not executed. */
+function hasOrphanedVote({ acceptor, learner, election, executor }: Replica): boolean {
+  const isOrphan = (operation: number, ballot: Ballot): boolean =>
+    operation >= executor.operationsComplete && isBelow(ballot, election.view);
+  return (
+    [...acceptor.votes].some(([operation, { ballot }]) => isOrphan(operation, ballot))
+    || [...learner.tallies.keys()].some((operation) => isOrphan(operation, learner.maxBallotSeen))
+  );
 }
 
 /** Each view doubles a timeout, so `liveness.ts` allows for far fewer. In a round, each replica may lead once. */

@@ -29,6 +29,12 @@ export const RSL_WAIVERS = {
     when: 'all members that it knows are silent',
     reason: 'It cannot learn of the others.',
   },
+  orphanedVote: {
+    check: 'that replicas become idle',
+    when: 'a new leader has not learned of a vote',
+    reason:
+      'A replica that knows the vote keeps requesting the outcome, with its longest back-off, until the next write.',
+  },
   silentReplica: {
     check: 'that client libraries become idle',
     when: 'a replica stays silent',
