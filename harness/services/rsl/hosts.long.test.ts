@@ -51,8 +51,11 @@ describe('simulated implementation replicas', () => {
     )) {
       const faults = { ...plan.faults, stranger: 0.3 };
       const { schedule = EMPTY_SCHEDULE, story: steps } = run(
-        // With the client library, clients take steps of their own.
-        { config: { ...config, clientLibrary: undefined }, plan: { ...plan, faults } },
+        // With the client library, clients take steps of their own. An audit has its own client.
+        {
+          config: { ...config, clientLibrary: undefined, audit: undefined },
+          plan: { ...plan, faults },
+        },
         { schedule: true, story: true },
       );
       for (const event of schedule.events) if ('from' in event) senders.add(event.from);

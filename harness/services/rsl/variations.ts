@@ -54,6 +54,10 @@ const CALLERS = 2;
 const FAULT_FACTORS = [0.1, 0.1, 0.5];
 const STEPS_PER_PHASE = [150, 300, 600];
 
+/** Steady clients leave many calls without a reply. Among transactions, that is too much for the linearizability check. */
+const steadyClientsFor = ({ application }: RslConfig) =>
+  application === 'store' ? {} : ({ steadyClients: true } as const);
+
 /** Three replicas with few faults. Each of their parameters is tight or not, independently. */
 function roomyService({ config, plan }: RslTestCase, random: Random): RslTestCase {
   const tight = Object.entries(TIGHT_VALUES)
@@ -88,7 +92,10 @@ export const withRoomyService =
     if (!isQuiet) return testCase;
     const quietPhases = 1 + random.below(MAX_QUIET_PHASES);
     const steps = options.steps ?? (1 + quietPhases) * random.pick(STEPS_PER_PHASE);
-    return { config: { ...config, steadyClients: true, quietPhases }, plan: { ...plan, steps } };
+    return {
+      config: { ...config, ...steadyClientsFor(config), quietPhases },
+      plan: { ...plan, steps },
+    };
   };
 
 /** One in this many behaviours has many state transfers. */
@@ -128,7 +135,7 @@ export const withLagging =
       config: {
         replicas: 3,
         clients: 3,
-        steadyClients: true,
+        ...steadyClientsFor(config),
         application,
         parameters,
         overloadedHost,

@@ -54,7 +54,9 @@ export function testSimulation<Config, ServiceSettings extends CampaignSettings>
       expect(replayed.refusal).toBeUndefined();
       expect(replayed.story).toEqual(original.story);
       expect(replayed.schedule).toEqual(original.schedule);
-      expect(replayed.seen).toEqual(original.seen);
+      // A replay does not pause for trial recoveries where the faults ended.
+      const { trialRecoveries } = replayed.seen;
+      expect(replayed.seen).toEqual({ ...original.seen, trialRecoveries });
     }
   });
 
