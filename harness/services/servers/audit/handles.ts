@@ -23,8 +23,8 @@ export function resetHalfOpen(server: SimProgram): boolean {
       peer?.group === 'client'
       && (hasScriptedFaults
         || faults.some(
-          ({ kind, program, after }) =>
-            LOSSY_FAULTS.includes(kind) && (program === peer.name || after !== undefined),
+          ({ kind, program, after, aim }) =>
+            LOSSY_FAULTS.includes(kind) && (program === peer.name || (after ?? aim) !== undefined),
         ))
     );
   });
