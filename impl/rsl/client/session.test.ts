@@ -41,6 +41,43 @@ describe('a session', () => {
     expect(sentNow()).toEqual(['0: 1', '1: 1', '2: 1']);
   });
 
+  describe('without a guess', () => {
+    const long = new Uint8Array(100_000);
+    const ignore = () => undefined;
+
+    async function searching() {
+      const fixture = scene();
+      await fixture.warmUp();
+      fixture.replicas.disconnect(0);
+      return fixture;
+    }
+
+    test('sends a long request only to the server that answered an earlier one', async () => {
+      const { client, replicas, sentNow, submit, timers } = await searching();
+      replicas.setLeader(2);
+      submit(1);
+      client.submit(long).catch(ignore);
+      submit(1);
+      expect(sentNow()).toEqual(['1: 1', '2: 1']);
+      timers.pass(3 * DELAY);
+      expect(sentNow()).toEqual(['2: 2 3']);
+    });
+
+    test('sends a long request to all servers once the earlier ones have ended', async () => {
+      const { client, replicas, sentNow, timers } = await searching();
+      replicas.setLeader(undefined);
+      const controller = new AbortController();
+      const { signal } = controller;
+      for (const options of [{ signal }, { signal }, { timeout: 10 }, {}])
+        client.submit(long, options).catch(ignore);
+      expect(sentNow()).toEqual(['1: 1', '2: 1']);
+      controller.abort();
+      expect(sentNow()).toEqual(['1: 3', '2: 3']);
+      timers.pass(10);
+      expect(sentNow()).toEqual(['1: 4', '2: 4']);
+    });
+  });
+
   test('resends to all servers after the retry time', async () => {
     const { client, replicas, sentNow, submit, timers, warmUp } = scene({ retry: 700 });
     await warmUp();

@@ -193,6 +193,7 @@ export class RslSession implements NetworkListener {
     if (this.inFlight > 0) this.#unansweredAt = this.#timers.now();
     this.#requests.remove(request);
     this.#notifyAbandoned([request]);
+    this.#route();
     this.#admit();
     this.#setAlarm();
   }
@@ -334,6 +335,7 @@ export class RslSession implements NetworkListener {
       const request = this.#requests.get(link.next);
       if (request === undefined) continue;
       const isNew = request.asked.length === 0;
+      if (isNew && this.#waitsForGuess(request)) return;
       if (isNew) request.sentAt = this.#timers.now();
       else this.counters.resent++;
       if (!request.asked.includes(server)) request.asked.push(server);
@@ -355,6 +357,12 @@ export class RslSession implements NetworkListener {
       if (!link.full) this.#rewind(server);
     }
     this.#route();
+  }
+
+  /** Without a guess, every server would receive a long request and forward it. An earlier request finds one server first. */
+  #waitsForGuess({ number, message, waiter }: SessionRequest): boolean {
+    if (this.guess.target !== undefined || message.length <= LONG_MESSAGE_BYTES.value) return false;
+    return number !== this.#requests.oldest || waiter.signal?.aborted === true;
   }
 
   /** Moves a link's cursor to the oldest request in flight. It does not move back while the connection holds data. */
@@ -397,6 +405,7 @@ export class RslSession implements NetworkListener {
     if (this.inFlight > 0) this.#unansweredAt = now;
     const failed = this.#requests.expire(now, this.guess.trialMs);
     this.#notifyAbandoned(failed.map(([request]) => request));
+    if (failed.length > 0) this.#route();
     if (now >= this.guess.suspicionDeadline) {
       this.guess.suspect();
       this.#route();
