@@ -1,6 +1,8 @@
 import { describe, expect, test } from 'vitest';
+import { VirtualTimers } from '../../../harness/simulation/clients/virtualTimers.ts';
 import { DELAY, clientFixture as scene } from '../../../harness/testing/rsl/clientFixture.ts';
-import { replyMessage, replyTo } from '../../../harness/testing/rsl/fakeReplicas.ts';
+import { FakeReplicas, replyMessage, replyTo } from '../../../harness/testing/rsl/fakeReplicas.ts';
+import { RslClient } from './client.ts';
 
 describe('a session', () => {
   test('starts with the first server, and then follows the leader', async () => {
@@ -61,6 +63,18 @@ describe('a session', () => {
       expect(sentNow()).toEqual(['1: 1', '2: 1']);
       timers.pass(3 * DELAY);
       expect(sentNow()).toEqual(['2: 2 3']);
+    });
+
+    test('tries one server with a long first request, and then all', () => {
+      const timers = new VirtualTimers();
+      const replicas = new FakeReplicas({ servers: 3, allReply: false, delay: DELAY }, timers, 7);
+      const client = RslClient.over(replicas.network, timers, {});
+      for (const server of [1, 2]) replicas.connect(server);
+      replicas.setLeader(2);
+      client.submit(long).catch(ignore);
+      expect(replicas.sent.map(({ server }) => server)).toEqual([1]);
+      timers.pass(5_000);
+      expect(client.counters).toMatchObject({ retries: 1, replies: 1 });
     });
 
     test('sends a long request to all servers once the earlier ones have ended', async () => {

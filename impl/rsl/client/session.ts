@@ -317,7 +317,7 @@ export class RslSession implements NetworkListener {
   #route(): void {
     if (this.#requests.inFlight === 0) return;
     const { guess } = this;
-    if (guess.target !== undefined && !this.#isAvailable(guess.target)) guess.forget();
+    if (guess.target !== undefined && !this.#isAvailable(guess.target)) this.#replaceGuess();
     for (let server = 0; server < this.#links.length; server++) {
       const link = this.#links[server] as Link;
       const isTarget = link.member && (guess.target === undefined || guess.target === server);
@@ -325,6 +325,15 @@ export class RslSession implements NetworkListener {
       link.isTarget = isTarget;
       if (isTarget) this.#pump(server);
     }
+  }
+
+  /** A long first request goes to one other server, because each server that receives it would forward it. */
+  #replaceGuess(): void {
+    this.guess.forget();
+    const first = this.#requests.get(0);
+    if (first?.asked.length !== 0 || first.message.length <= LONG_MESSAGE_BYTES.value) return;
+    const server = this.#links.findIndex((_, index) => this.#isAvailable(index));
+    if (server >= 0) this.guess.tryFollower(server);
   }
 
   /** Sends requests from the link's cursor on, until its buffer is full. */
