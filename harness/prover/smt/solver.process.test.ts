@@ -89,6 +89,12 @@ test.each([
   await expect(answer).rejects.toThrow(message);
 });
 
+test('a wrapper may read all of its input before it starts Z3', async () => {
+  const solver = await open({ program: fakeZ3(folder, 'all=$(cat); echo "$all" | z3 "$@"') });
+  expect(await solver.check(query('(assert false)', ['x']))).toEqual({ status: 'unsat' });
+  expect(await solver.check(query(''))).toEqual({ status: 'sat', values: [] });
+});
+
 test('closing rejects running, queued and later queries', async () => {
   const solver = await open({ program: 'z3' });
   const check = () => solver.check(query(pigeons(30), [], 1e9)).catch(({ message }) => message);
