@@ -8,7 +8,9 @@ import {
   inProof,
   type Locate,
 } from '../symbolic/context.ts';
+import { asBool, iterate, mapItems } from '../symbolic/control.ts';
 import { interpret, reflect } from '../symbolic/heap.ts';
+import { all } from '../symbolic/items.ts';
 import { strictEquals } from '../symbolic/operators.ts';
 import type { Type } from '../symbolic/types.ts';
 import type { Value } from '../symbolic/values.ts';
@@ -76,6 +78,13 @@ export const unlessFailed = (failures: readonly Failure[], holds: Bool): Bool =>
 
 export const isTrue = (condition: unknown, ...args: readonly unknown[]): Bool =>
   inProof(() => strictEquals(interpret(condition, ...args), true));
+
+/** Whether a condition holds for every element. */
+export const every = (elements: Value, holds: (element: Value) => Bool): Bool =>
+  all(
+    mapItems(iterate(elements), ({ value }) => holds(value)),
+    ({ value }) => asBool(value),
+  );
 
 export const asPremise = ({ result, failures }: Execution<Bool>): Bool =>
   unlessFailed(failures, result);

@@ -1,36 +1,17 @@
 /** # The parts of the induction: see refinement/framework/proof/layeredProof.ts */
 
-import {
-  and,
-  apply,
-  type Bool,
-  conjuncts,
-  eq,
-  forall,
-  isBelow,
-  ite,
-  not,
-  type Term,
-  variable,
-} from '../smt/terms.ts';
-import { type Execution, execute, inRegion } from '../symbolic/context.ts';
-import { asBool, iterate, mapItems } from '../symbolic/control.ts';
-import { lift } from '../symbolic/heap.ts';
-import { all, samePrimitive } from '../symbolic/items.ts';
+import { isStated } from '../../../refinement/framework/proof/conditions.ts';
+import { and, type Bool, conjuncts, eq, ite, not } from '../smt/terms.ts';
+import { type Execution, execute } from '../symbolic/context.ts';
+import { iterate } from '../symbolic/control.ts';
+import { samePrimitive } from '../symbolic/items.ts';
 import { getProperty } from '../symbolic/members.ts';
 import { strictEquals, typeOf } from '../symbolic/operators.ts';
-import {
-  Collection,
-  type FunctionValue,
-  type Item,
-  NO_VALUE,
-  type RecordValue,
-  type Value,
-} from '../symbolic/values.ts';
+import { NO_VALUE, type Value } from '../symbolic/values.ts';
 import type { UnusedAnnotation } from './annotations.ts';
 import {
   asGoal,
-  asPremise,
+  every,
   type Goal,
   goalsBy,
   goalsOf,
@@ -39,20 +20,14 @@ import {
   type Part,
   premiseOf,
 } from './checks.ts';
-import { majoritiesIntersect } from './majorities.ts';
+import { Premises, srcOf } from './premises.ts';
+import { StatementObligations } from './statementObligations.ts';
 import type { AnyProof } from './subject.ts';
 import type { RecordedStep, Situation, SymbolicSystem } from './symbolicSystem.ts';
 
 export const INITIAL_STATE = 'the initial state';
 const ABSTRACT_STEP = 'a step of the abstract protocol';
 export const OWN_NAME = 'a host sends only under its own name';
-
-/** Whether a condition holds for every element. */
-const every = (elements: Value, holds: (element: Value) => Bool): Bool =>
-  all(
-    mapItems(iterate(elements), ({ value }) => holds(value)),
-    ({ value }) => asBool(value),
-  );
 
 /** The goals of the local part. `sends` and `state` are the step's. */
 export function stepGoals(
@@ -81,14 +56,12 @@ export function stepGoals(
   ];
 }
 
-const srcOf = (packet: RecordValue): Term => packet.fields['src'] as Term;
-
 export class Obligations {
   readonly #proof: AnyProof;
   readonly #system: SymbolicSystem;
   readonly #situation: Situation;
-  readonly #lemmas: Bool;
-  readonly #anyStep: { readonly next: RecordValue; readonly premises: Bool };
+  readonly #premises: Premises;
+  readonly #statement: StatementObligations | undefined;
   /** The premises of every action. */
   readonly #local: Bool;
   /** The formulas that are goals for a step that changes nothing. They hold by induction. */
@@ -99,13 +72,15 @@ export class Obligations {
     this.#proof = proof;
     this.#system = system;
     this.#situation = situation;
-    this.#lemmas = and(system.premises, premiseOf(proof.lemmas, history));
+    this.#premises = new Premises(proof, system, situation);
+    this.#statement = isStated(proof)
+      ? new StatementObligations(proof, system, this.#premises)
+      : undefined;
     this.#local = and(
-      this.#lemmas,
+      this.#premises.lemmas,
       system.hosts.has(me.name),
       premiseOf(proof.hostInvariants, history, me.state),
     );
-    this.#anyStep = this.#buildAnyStep();
     const held = [
       ...goalsOf(proof.lemmas, history),
       ...goalsOf(proof.hostInvariants, history, me.state),
@@ -125,13 +100,17 @@ export class Obligations {
       ...Object.entries(lemmas).map(([name, lemma]) => this.#preserved(name, lemma, true)),
       ...Object.keys(invariants).map((name) => this.#invariant(name)),
       ...Object.entries(theorems).map(([name, theorem]) => this.#theorem(name, theorem)),
+      ...(this.#statement?.parts ?? []),
     ];
   }
 
   /** The entries of `uses` that do not name exactly one condition. */
   get unmatched(): readonly UnusedAnnotation[] {
     const { lemmas, invariants, corollaries, theorems, uses = {} } = this.#proof;
-    const names = Object.keys({ ...lemmas, ...invariants, ...corollaries, ...theorems });
+    const names = [
+      ...Object.keys({ ...lemmas, ...invariants, ...corollaries, ...theorems }),
+      ...(this.#statement?.names ?? []),
+    ];
     return Object.entries(uses)
       .flat(2)
       .filter((words) => names.filter((name) => name.includes(words)).length !== 1)
@@ -209,21 +188,10 @@ export class Obligations {
     };
   }
 
-  /** Any step of a host that follows the rules. */
-  #buildAnyStep(): { readonly next: RecordValue; readonly premises: Bool } {
-    const { history, me } = this.#situation;
-    const next = this.#system.anyHistory('next.');
-    const isStep = and(
-      this.#system.hosts.has(me.name),
-      premiseOf(this.#proof.rules, history, next, me.name),
-    );
-    return { next, premises: and(this.#lemmas, isStep) };
-  }
-
   #stableHosts(): Part {
     const { history, me } = this.#situation;
     const { hostInvariants } = this.#proof;
-    const { next, premises } = this.#anyStep;
+    const { next, premises } = this.#premises.anyStep;
     const other = this.#system.anyHost('other');
     const isOther = and(this.#system.hosts.has(other.name), not(eq(me.name, other.name)));
     return this.#part(
@@ -236,7 +204,7 @@ export class Obligations {
   #stablePacket(message: SymbolicSystem['messages'][number]): Part {
     const { packetInvariants } = this.#proof;
     const packet = this.#system.anyPacket(message);
-    const { next, premises } = this.#anyStep;
+    const { next, premises } = this.#premises.anyStep;
     const wasSent = and(
       this.#system.hosts.has(srcOf(packet)),
       premiseOf(packetInvariants, this.#situation.history, packet),
@@ -251,54 +219,28 @@ export class Obligations {
     };
   }
 
-  /** The conditions that the proof of another one uses. */
-  #usedBy(
-    name: string,
-    conditions: Readonly<Record<string, object>> = {},
-  ): readonly (readonly [string, object])[] {
-    const [, used] =
-      Object.entries(this.#proof.uses ?? {}).find(([words]) => name.includes(words)) ?? [];
-    return Object.entries(conditions).filter(
-      ([other]) => other === name || (used?.some((words) => other.includes(words)) ?? true),
-    );
-  }
-
-  #invariantsFor(name: string): Bool {
-    const used = Object.fromEntries(this.#usedBy(name, this.#proof.invariants));
-    return and(this.#lemmas, majoritiesIntersect(), premiseOf(used, this.#situation.history));
-  }
-
   #corollary(name: string, corollary: object): Part {
-    const { next, premises } = this.#anyStep;
+    const { next, premises } = this.#premises.anyStep;
     return this.#part(
       ABSTRACT_STEP,
-      and(premises, this.#invariantsFor(name)),
+      and(premises, this.#premises.invariantsFor(name)),
       goalsOf({ [name]: corollary }, this.#situation.history, next),
     );
   }
 
   #preserved(name: string, invariant: object, isKnownAfter: Bool): Part {
-    const { next, premises } = this.#anyStep;
-    const corollaries = Object.fromEntries(this.#usedBy(name, this.#proof.corollaries));
-    const isStep = and(premises, premiseOf(corollaries, this.#situation.history, next));
     return this.#part(
       ABSTRACT_STEP,
-      and(isStep, this.#invariantsFor(name), isKnownAfter),
-      goalsOf({ [name]: invariant }, next),
+      and(this.#premises.stepFor(name), isKnownAfter),
+      goalsOf({ [name]: invariant }, this.#premises.anyStep.next),
     );
   }
 
   /** An invariant may also use that the lemmas and the earlier invariants hold after the step. */
   #invariant(name: string): Part {
     const { lemmas, invariants } = this.#proof;
-    const { next } = this.#anyStep;
-    const used = this.#usedBy(name, invariants);
-    const earlier = Object.fromEntries(
-      used.slice(
-        0,
-        used.findIndex(([other]) => other === name),
-      ),
-    );
+    const { next } = this.#premises.anyStep;
+    const earlier = this.#premises.earlierUsedBy(name, invariants);
     return this.#preserved(
       name,
       invariants[name] as object,
@@ -306,50 +248,14 @@ export class Obligations {
     );
   }
 
-  /** An unbounded array, and the premise that all its elements satisfy the conditions. */
-  #allOf(
-    items: readonly Item[],
-    conditions: AnyProof['hostInvariants' | 'packetInvariants'],
-  ): readonly [Collection, Bool] {
-    const array = new Collection('array', items);
-    const { history } = this.#situation;
-    const holds = Object.values(conditions).map((condition) =>
-      asPremise(execute(() => every(array, (each) => isTrue(condition, history, each)))),
-    );
-    return [array, and(...holds)];
-  }
-
-  #theorem(name: string, theorem: AnyProof['theorems'][string]): Part {
-    const system = this.#system;
-    const { hosts } = system;
-    const { arity } = lift(theorem) as FunctionValue;
-    const itemOf = (label: string, build: (index: Term) => Value): Item => {
-      const index = variable('number');
-      const guard = apply({ name: label, sort: 'boolean', isTrigger: true }, [index]);
-      return {
-        variables: [index],
-        guard,
-        value: execute(() => inRegion([index], false, () => build(index))).result,
-      };
-    };
-    const host = itemOf('isHost', (index) => system.anyState(hosts.nameOf(index), 'host'));
-    const packets = system.messages.map((message) =>
-      itemOf('isSent', () => system.anyPacket(message)),
-    );
-    const [states, know] = this.#allOf(
-      arity > 1 ? [{ ...host, count: hosts.count }] : [],
-      this.#proof.hostInvariants,
-    );
-    const [sent, say] = this.#allOf(arity > 2 ? packets : [], this.#proof.packetInvariants);
-    const index = host.variables[0] as Term;
-    const areHosts = forall([index], eq(host.guard, isBelow(index, hosts.count)));
-    const areFromHosts = all(sent.items, ({ value }) => hosts.has(srcOf(value as RecordValue)));
+  #theorem(name: string, theorem: object): Part {
+    const { hosts, sent, premises } = this.#premises.systemFor(theorem);
     // A theorem may call the specification, whose loops are obligations of their own.
     const { result: holds, failures } = execute(() =>
-      system.inClaim(() => isTrue(theorem, this.#situation.history, states, sent)),
+      this.#system.inClaim(() => isTrue(theorem, this.#situation.history, hosts, sent)),
     );
     const goal = { name, locate: () => locationOf(theorem), holds };
-    const premises = and(this.#invariantsFor(name), areHosts, know, areFromHosts, say);
-    return { ...this.#part('the theorems', premises, [goal]), failures };
+    const known = and(this.#premises.invariantsFor(name), premises);
+    return { ...this.#part('the theorems', known, [goal]), failures };
   }
 }

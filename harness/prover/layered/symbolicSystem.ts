@@ -8,7 +8,7 @@ import { getProperty } from '../symbolic/members.ts';
 import { type CollectionType, formatType, type Type } from '../symbolic/types.ts';
 import { fresh } from '../symbolic/unknowns.ts';
 import { Collection, kindOf, NO_VALUE, RecordValue, type Value } from '../symbolic/values.ts';
-import { joinTypes, partsOf } from '../symbolic/valueTypes.ts';
+import { joinTypes, type Position, partsOf } from '../symbolic/valueTypes.ts';
 import type { Annotations } from './annotations.ts';
 import { premiseOf } from './checks.ts';
 import { anyFacts } from './factSets.ts';
@@ -117,6 +117,11 @@ export class SymbolicSystem {
     if (!('element' in type)) return type;
     const upTo = type.kind === 'array' ? this.#types.maxLengthAt(field) : undefined;
     return { ...type, element: this.#bounded(type.element, ''), upTo };
+  }
+
+  /** See `maxLengths` of the subject. */
+  boundOf(array: Collection, position: Position): number | undefined {
+    return this.#types.boundOf(array, position);
   }
 
   /** What the wire format has, and what hosts send. */

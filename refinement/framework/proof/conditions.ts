@@ -5,26 +5,39 @@
  * counterexamples with it.
  */
 import type { EndPoint, Packet } from '../../../spec/framework/environment.ts';
-import type { Conditions, HostStep, LayeredProof } from './layeredProof.ts';
+import type { Conditions, GhostState, HostStep, LayeredProof } from './layeredProof.ts';
+import type { Observed, stated, Types } from './statement.ts';
+
+export type StatedProof = ReturnType<typeof stated<Observed<Types>, unknown, Types>>;
+
+export const isStated = (proof: object): proof is StatedProof => 'statement' in proof;
+
+type AnyGhost = GhostState<Observed<Types>, unknown, unknown>;
+
+const NO_GHOST: AnyGhost = { initial: () => undefined, advance: () => undefined, invariants: {} };
+
+export const ghostOf = ({ ghost }: StatedProof['abstraction']): AnyGhost => ghost ?? NO_GHOST;
+
+type ProofTable =
+  | 'rules'
+  | 'lemmas'
+  | 'invariants'
+  | 'hostInvariants'
+  | 'packetInvariants'
+  | 'steps'
+  | 'theorems';
 
 /** A condition that is false, and the table that has it. */
-export interface FalseCondition {
-  readonly table:
-    | 'rules'
-    | 'lemmas'
-    | 'invariants'
-    | 'hostInvariants'
-    | 'packetInvariants'
-    | 'steps'
-    | 'theorems';
+export interface FalseCondition<Table = ProofTable> {
+  readonly table: Table;
   readonly name: string;
 }
 
-export function firstFalse<Args extends readonly unknown[]>(
-  table: FalseCondition['table'],
+export function firstFalse<const Table, Args extends readonly unknown[]>(
+  table: Table,
   conditions: Conditions<Args> | undefined,
   ...args: Args
-): FalseCondition | undefined {
+): FalseCondition<Table> | undefined {
   const [name] = Object.entries(conditions ?? {}).find(([, holds]) => !holds(...args)) ?? [];
   return name === undefined ? undefined : { table, name };
 }
@@ -49,7 +62,7 @@ export function falseGoal<History, Host, Message>(
   hostStep: HostStep<Host, Message>,
 ): FalseCondition | undefined {
   const { state, sends } = hostStep.step;
-  let failed =
+  let failed: FalseCondition | undefined =
     firstFalse('rules', rules, h, next, me)
     ?? firstFalse('steps', steps, h, hostStep, next)
     ?? firstFalse('hostInvariants', hostInvariants, next, state);

@@ -17,6 +17,8 @@
  * 2. *Stable.* Such a step preserves what other hosts know and what packets say.
  * 3. *Local.* Each real action follows the rules, and preserves what its host knows. Its packets say what is true.
  *
+ * An *abstraction function* then maps each history to a state of the specification, for the theorem of `statement.ts`.
+ *
  * No part has more than one host's state or one received packet, so the number of hosts does not matter.
  *
  * A history is plain data. A field that no step changes is a constant, and may contain functions. Any other field that
@@ -56,6 +58,23 @@ export interface Link<History, Host, Message> {
   readonly packetInvariants: Conditions<[h: History, packet: Packet<Message>]>;
   /** They hold for every step. `h` is the history before it. */
   readonly steps?: Conditions<[h: History, step: HostStep<Host, Message>, next: History]>;
+}
+
+/**
+ * State that the abstraction function needs besides the history, such as the order of a log. It follows the steps of
+ * the abstract protocol, so no obligation of an action has it. It is plain data, and its arrays keep their order.
+ */
+export interface GhostState<History, Ghost, Sample> {
+  initial(h: History): Ghost;
+  /** In `uses`, its loops have the name `the ghost state advances`. */
+  advance(ghost: Ghost, h: History, next: History): Ghost;
+  readonly invariants: Conditions<[ghost: Ghost, h: History, samples: readonly Sample[]]>;
+}
+
+/** Maps histories to states of the specification: see `statement.ts`. */
+export interface Abstraction<History, Ghost, State, Sample> {
+  stateOf(h: History, ghost: Ghost): State;
+  readonly ghost?: GhostState<History, Ghost, Sample>;
 }
 
 /**
@@ -106,7 +125,10 @@ export interface LayeredProof<History, Host, Message>
   extends AbstractProtocol<History>,
     Link<History, Host, Message>,
     Annotations<History> {
-  /** What the proof is for. They follow from the inductive invariant. `sent` has all packets that hosts have sent. */
+  /**
+   * Consequences of the inductive invariant, in the proof's own terms. They are no part of the statement. `sent` has all
+   * packets that hosts have sent.
+   */
   readonly theorems: Conditions<
     [h: History, hosts: readonly Host[], sent: readonly Packet<Message>[]]
   >;

@@ -1,0 +1,106 @@
+/** # What the parts of a proof may assume of an arbitrary history */
+import { and, apply, type Bool, eq, forall, isBelow, type Term, variable } from '../smt/terms.ts';
+import { execute, inRegion } from '../symbolic/context.ts';
+import { lift } from '../symbolic/heap.ts';
+import { all } from '../symbolic/items.ts';
+import {
+  Collection,
+  type FunctionValue,
+  type Item,
+  type RecordValue,
+  type Value,
+} from '../symbolic/values.ts';
+import { asPremise, every, isTrue, premiseOf } from './checks.ts';
+import { majoritiesIntersect } from './majorities.ts';
+import type { AnyProof } from './subject.ts';
+import type { Situation, SymbolicSystem } from './symbolicSystem.ts';
+
+type Table = Readonly<Record<string, object>>;
+
+export const srcOf = (packet: RecordValue): Term => packet.fields['src'] as Term;
+
+function anyElements(label: string, build: (index: Term) => Value): Item {
+  const index = variable('number');
+  return {
+    variables: [index],
+    guard: apply({ name: label, sort: 'boolean', isTrigger: true }, [index]),
+    value: execute(() => inRegion([index], false, () => build(index))).result,
+  };
+}
+
+export class Premises {
+  readonly history: RecordValue;
+  /** The settings are valid, and the lemmas hold. */
+  readonly lemmas: Bool;
+  /** Any step of a host that follows the rules. */
+  readonly anyStep: { readonly next: RecordValue; readonly premises: Bool };
+  readonly #proof: AnyProof;
+  readonly #system: SymbolicSystem;
+
+  constructor(proof: AnyProof, system: SymbolicSystem, { history, me }: Situation) {
+    this.#proof = proof;
+    this.#system = system;
+    this.history = history;
+    this.lemmas = and(system.premises, premiseOf(proof.lemmas, history));
+    const next = system.anyHistory('next.');
+    const isStep = and(system.hosts.has(me.name), premiseOf(proof.rules, history, next, me.name));
+    this.anyStep = { next, premises: and(this.lemmas, isStep) };
+  }
+
+  /** The conditions of a table that the proof of another one uses. */
+  usedBy(name: string, table: Table = {}): Table {
+    const [, used] =
+      Object.entries(this.#proof.uses ?? {}).find(([words]) => name.includes(words)) ?? [];
+    const entries = Object.entries(table).filter(
+      ([other]) => other === name || (used?.some((words) => other.includes(words)) ?? true),
+    );
+    return Object.fromEntries(entries);
+  }
+
+  /** Those of them that precede the condition in its own table. */
+  earlierUsedBy(name: string, table: Table = {}): Table {
+    const used = Object.entries(this.usedBy(name, table));
+    const index = used.findIndex(([other]) => other === name);
+    return Object.fromEntries(used.slice(0, index));
+  }
+
+  invariantsFor(name: string): Bool {
+    const used = this.usedBy(name, this.#proof.invariants);
+    return and(this.lemmas, majoritiesIntersect(), premiseOf(used, this.history));
+  }
+
+  /** `anyStep` is taken, with the corollaries and the invariants before it that a condition uses. */
+  stepFor(name: string): Bool {
+    const { next, premises } = this.anyStep;
+    const corollaries = this.usedBy(name, this.#proof.corollaries);
+    return and(premises, premiseOf(corollaries, this.history, next), this.invariantsFor(name));
+  }
+
+  /** The states of all hosts and all their packets, as far as a theorem has parameters for them. */
+  systemFor(theorem: object): { hosts: Collection; sent: Collection; premises: Bool } {
+    const system = this.#system;
+    const { hosts } = system;
+    const { arity } = lift(theorem) as FunctionValue;
+    const host = anyElements('isHost', (index) => system.anyState(hosts.nameOf(index), 'host'));
+    const packets = system.messages.map((message) =>
+      anyElements('isSent', () => system.anyPacket(message)),
+    );
+    const states = new Collection('array', [{ ...host, count: hosts.count }]);
+    const sent = new Collection('array', packets);
+    const index = host.variables[0] as Term;
+    const premises = and(
+      forall([index], eq(host.guard, isBelow(index, hosts.count))),
+      arity <= 1 || this.#holdFor(states, this.#proof.hostInvariants),
+      arity <= 2 || all(packets, ({ value }) => hosts.has(srcOf(value as RecordValue))),
+      arity <= 2 || this.#holdFor(sent, this.#proof.packetInvariants),
+    );
+    return { hosts: states, sent, premises };
+  }
+
+  #holdFor(elements: Collection, table: Table): Bool {
+    const holds = Object.values(table).map((condition) =>
+      asPremise(execute(() => every(elements, (each) => isTrue(condition, this.history, each)))),
+    );
+    return and(...holds);
+  }
+}
