@@ -4,6 +4,7 @@
  * Interprets one action again, for a few hosts and small collections. Loops are unrolled and quantifiers become finite, so the
  * solver finds models. A model is only a candidate: `confirmation.ts` runs the real code on it.
  */
+
 import { and, type Bool, eq, implies, not, or, type Term } from '../smt/terms.ts';
 import { execute } from '../symbolic/context.ts';
 import { interpret, lift } from '../symbolic/heap.ts';
@@ -20,6 +21,7 @@ import {
 import type { Annotations } from './annotations.ts';
 import { asGoal, type Goal, goalsOf, isTrue } from './checks.ts';
 import type { Candidate } from './confirmation.ts';
+import { withConstantsOf } from './hostSettings.ts';
 import { INITIAL_STATE, stepGoals } from './obligations.ts';
 import { anyValue, type Bounds, hasSortedKeys, occurs, type SmallModels } from './smallModels.ts';
 import type { LayeredSubject } from './subject.ts';
@@ -59,7 +61,6 @@ export class CandidateSearch {
   readonly #models: SmallModels;
   readonly #bounds: Bounds;
   readonly #hosts: readonly string[];
-  readonly #settings: Value;
   readonly #me: Value;
   readonly #protocol: SymbolicProtocol;
 
@@ -73,13 +74,12 @@ export class CandidateSearch {
     this.#models = models;
     this.#bounds = bounds;
     this.#hosts = HOST_NAMES.slice(0, bounds.hosts);
-    this.#settings = arbitrary(subject.settings, 'settings', 1);
     this.#me = arbitrary(union(this.#hosts.map(constant)), 'me');
     this.#protocol = new SymbolicProtocol(
       subject,
       annotations,
       lift(this.#hosts) as Collection,
-      this.#settings,
+      (label) => arbitrary(subject.settings, label, 1),
     );
   }
 
@@ -93,7 +93,9 @@ export class CandidateSearch {
     );
     const none = new RecordValue({});
     const values = {
-      settings: this.#settings,
+      settings: protocol.settings.reference,
+      hostSettings: protocol.settings.acting,
+      restartSettings: protocol.settings.restarted,
       host: this.#me,
       state: none,
       history: none,
@@ -145,7 +147,8 @@ export class CandidateSearch {
       target.message
       && new RecordValue({ src, dst: me, msg: anyValue(target.message, 'msg', bounds) });
     let goals: readonly Goal[] = [];
-    const { result, failures } = this.#protocol.take(action, before, packet, (step) => {
+    const retuned = withConstantsOf(this.#protocol.initAfter(action, me), before);
+    const { result, failures } = this.#protocol.take(action, retuned, packet, (step) => {
       if (step === NO_VALUE) return;
       const hostStep = new RecordValue({ action: action.name, before, packet, step });
       goals = stepGoals(proof, h, me, hostStep, interpret(proof.record, h, hostStep));

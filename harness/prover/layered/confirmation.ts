@@ -1,4 +1,5 @@
 /** # Runs the real action on a candidate, and evaluates the conditions in Node */
+
 import { choicesOf, guardOf, stepOf } from '../../../protocol/framework/steps.ts';
 import {
   type FalseCondition,
@@ -9,6 +10,8 @@ import {
 import type { HostStep } from '../../../refinement/framework/proof/layeredProof.ts';
 import { RESTART } from '../../../refinement/framework/systemRefinement.ts';
 import type { Packet } from '../../../spec/framework/environment.ts';
+import { equal } from '../../../spec/framework/equal.ts';
+import { kindOf } from '../../../spec/framework/kind.ts';
 import {
   RERUN_STEP_TIMEOUT_MS,
   withinProcessorTime,
@@ -21,7 +24,10 @@ type Fields = Readonly<Record<string, unknown>>;
 
 export interface Candidate {
   readonly hosts: readonly string[];
+  /** The reference settings, those of the host, and those that it has after a restart. */
   readonly settings: unknown;
+  readonly hostSettings: unknown;
+  readonly restartSettings: unknown;
   readonly host: string;
   /** The fields that steps change. */
   readonly state: Fields;
@@ -60,6 +66,23 @@ function confirmInitial(
     falsePremise(subject.proof, history, after, undefined)
     ?? firstFalse('invariants', subject.proof.invariants, history);
   return failed && { ...violationOf(subject, failed), after, sends: [] };
+}
+
+/** The system as the candidate's host runs it. */
+function instanceOf({ build }: LayeredSubject, candidate: Candidate): Instance {
+  const { hosts, settings, hostSettings } = candidate;
+  const { protocol } = build(hosts, hostSettings as never);
+  return { ...build(hosts, settings as never), protocol };
+}
+
+/** The instance with a `restart` that changes to the candidate's next settings. */
+function withRetuning(subject: LayeredSubject, instance: Instance, candidate: Candidate): Instance {
+  const { hosts, host, restartSettings } = candidate;
+  const { init, restart } = subject.build(hosts, restartSettings as never).protocol;
+  const { constants } = init(host);
+  if (restart === undefined || !subject.hostSettings?.tunable.length) return instance;
+  const retuning = (state: Fields): unknown => restart({ ...state, constants });
+  return { ...instance, protocol: { ...instance.protocol, restart: retuning } };
 }
 
 /** The steps of the action, with their choices. */
@@ -124,10 +147,20 @@ function confirm(
   part: string,
   candidate: Candidate,
 ): Confirmed | undefined {
-  const { hosts, settings, host, history, packet, now } = candidate;
-  const shown = { verdict: 'counterexample', part, hosts, settings, host, history } as const;
+  const { hosts, settings, hostSettings, restartSettings, host, history, packet, now } = candidate;
+  const shown = {
+    verdict: 'counterexample',
+    part,
+    hosts,
+    settings,
+    hostSettings,
+    ...(part === RESTART && { restartSettings }),
+    host,
+    history,
+  } as const;
   const run = (): Confirmed | undefined => {
-    const instance = subject.build(hosts, settings as never);
+    const own = instanceOf(subject, candidate);
+    const instance = part === RESTART ? withRetuning(subject, own, candidate) : own;
     if (part === INITIAL_STATE) {
       const effect = confirmInitial(subject, instance, host);
       return effect && { ...shown, ...effect };
@@ -169,6 +202,33 @@ function* simplifications(value: unknown, initial?: unknown): Generator<unknown>
   }
 }
 
+/** The settings with one more value that is as in `target`, in every way. */
+function* alignments(settings: unknown, target: unknown): Generator<unknown> {
+  if (equal(settings, target)) return;
+  yield target;
+  if (kindOf(settings) !== 'record' || kindOf(target) !== 'record') return;
+  for (const [name, field] of Object.entries(settings as Fields))
+    for (const aligned of alignments(field, (target as Fields)[name]))
+      yield { ...(settings as Fields), [name]: aligned };
+}
+
+/** Candidates with less data, or with fewer differences between their settings. */
+function* simplerCandidates(
+  subject: LayeredSubject,
+  part: string,
+  candidate: Candidate,
+): Generator<Candidate> {
+  const { settings, hostSettings, restartSettings, hosts, ...changeable } = candidate;
+  for (const aligned of alignments(settings, hostSettings))
+    yield { ...candidate, settings: aligned };
+  for (const aligned of alignments(restartSettings, hostSettings))
+    yield { ...candidate, restartSettings: aligned };
+  if (part === INITIAL_STATE) return;
+  const state = subject.build(hosts, hostSettings as never).protocol.init(candidate.host);
+  for (const simpler of simplifications(changeable, { state }))
+    yield { ...candidate, ...(simpler as typeof changeable) };
+}
+
 /** Confirms a candidate, and removes all from it that the violation does not need. */
 export function confirmAndShrink(
   subject: LayeredSubject,
@@ -176,11 +236,8 @@ export function confirmAndShrink(
   candidate: Candidate,
 ): Confirmed | undefined {
   const confirmed = confirm(subject, part, candidate);
-  if (confirmed === undefined || part === INITIAL_STATE) return confirmed;
-  const { settings, hosts, ...changeable } = candidate;
-  const state = subject.build(hosts, settings as never).protocol.init(candidate.host);
-  for (const simpler of simplifications(changeable, { state })) {
-    const next = { ...(simpler as typeof changeable), settings, hosts };
+  if (confirmed === undefined) return undefined;
+  for (const next of simplerCandidates(subject, part, candidate)) {
     if (confirm(subject, part, next)?.condition === confirmed.condition)
       return confirmAndShrink(subject, part, next);
   }

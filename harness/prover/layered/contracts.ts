@@ -120,21 +120,19 @@ export class Contracts {
       );
     this.#called.set(name, declared);
     if (this.isInProtocol) this.recent.add(name);
-    const { requires, ensures, reads, mutates } = this.#contracts[name] as Contract;
+    const { requires, ensures, reads, readsOf, mutates } = this.#contracts[name] as Contract;
     const isUnfolded = this.#contracts[this.#checking.at(-1) ?? '']?.unfolds?.includes(name);
     // Outside of its precondition, the unknown function need not be the real one.
     if (isUnfolded && requires)
       reject(`unfolding \`${name}\`, which has a precondition`, 'Remove one of the two.');
     if (this.readsCode || isUnfolded) return declared.run(...given);
     this.#noteAssumed(name);
-    const [first, ...rest] = given;
-    const visible = reads
-      ? restricted(
-          first,
-          reads.map((path) => path.split('.')),
-        )
-      : first;
-    const args = given.length === 0 ? [] : [mutates ? copyOf(first) : visible, ...rest];
+    const [first] = given;
+    const args = given.map((value, index) => {
+      if (index === 0 && mutates) return copyOf(value);
+      const paths = (index === 0 ? reads : readsOf?.[index])?.map((path) => path.split('.'));
+      return paths ? restricted(value, paths) : value;
+    });
     const record = new RecordValue(Object.fromEntries(args.entries()));
     const { version } = this.#types;
     this.#types.observe(`${name} takes`, record);

@@ -35,6 +35,9 @@ export interface StepCounterexample extends FailedObligation {
   readonly hosts: readonly string[];
   readonly host: string;
   readonly settings: unknown;
+  /** The host's own settings and, if it restarts, its next ones. */
+  readonly hostSettings: unknown;
+  readonly restartSettings?: unknown;
   /** The fields that steps change. */
   readonly history: Readonly<Record<string, unknown>>;
   /** Absent if the initial state violates the condition. */

@@ -1,10 +1,12 @@
 /** # A protocol and its layered proof, as the prover needs them */
+
 import type { Protocol } from '../../../protocol/framework/action.ts';
 import type { LayeredProof } from '../../../refinement/framework/proof/layeredProof.ts';
 import type { Grammar } from '../../../refinement/framework/wire.ts';
 import type { EndPoint } from '../../../spec/framework/environment.ts';
 import type { Type } from '../symbolic/types.ts';
 import type { FunctionValue } from '../symbolic/values.ts';
+import type { HostSettings } from './hostSettings.ts';
 
 // biome-ignore-start lint/suspicious/noExplicitAny: the prover infers these types from the code
 export type AnyProof = LayeredProof<any, any, any>;
@@ -59,6 +61,8 @@ export interface LayeredSubject {
   readonly proof: AnyProof;
   /** The type of everything that configures the system, besides its hosts. The proof covers all its values. */
   readonly settings: Type;
+  /** The settings that may differ between hosts. Default: none. */
+  readonly hostSettings?: HostSettings;
   /** Excludes settings that the protocol rejects. */
   readonly isValid?: (hosts: readonly EndPoint[], settings: never) => boolean;
   /**

@@ -1,4 +1,5 @@
 /** # A protocol's own constructor, initial state and actions, interpreted */
+
 import { RESTART } from '../../../refinement/framework/systemRefinement.ts';
 import { and, type Bool, not, or, type Term } from '../smt/terms.ts';
 import {
@@ -10,7 +11,7 @@ import {
   type Locate,
   reject,
 } from '../symbolic/context.ts';
-import { asBool, branch, call, iterate, split, splitCases, under } from '../symbolic/control.ts';
+import { asBool, branch, iterate, split, splitCases, under } from '../symbolic/control.ts';
 import { interpret } from '../symbolic/heap.ts';
 import { isBounded } from '../symbolic/items.ts';
 import { callMethod, getProperty } from '../symbolic/members.ts';
@@ -30,6 +31,7 @@ import {
 } from '../symbolic/values.ts';
 import type { Annotations } from './annotations.ts';
 import { isTrue } from './checks.ts';
+import { settingsOfHost, withPaths } from './hostSettings.ts';
 import type { LayeredSubject } from './subject.ts';
 
 export interface SymbolicAction {
@@ -91,69 +93,158 @@ function actionsOf(protocol: Value): readonly SymbolicAction[] {
       ),
     );
   }
-  split(getProperty(protocol, 'restart'), (restart) => {
-    if (restart === undefined) return undefined;
-    const step = new FunctionValue(
-      (state) => new RecordValue({ state: call(restart, state), sends: tuple() }),
-    );
-    const definition = new RecordValue({ guard: new FunctionValue(() => undefined), step });
-    actions.push({ name: RESTART, takesPacket: false, exists: context.path.since(), definition });
-    return undefined;
-  });
   return actions;
 }
 
-export class SymbolicProtocol {
+/** The result of the constructor for some settings. */
+interface Built {
+  readonly settings: Value;
+  readonly instance: Value;
+  readonly protocol: Value;
   /** The settings are valid, and the constructor does not throw. */
+  readonly isAccepted: Bool;
+  /** The constructor's other failures. */
+  readonly failures: readonly Failure[];
+}
+
+const canRestart = ({ protocol }: Built): Bool =>
+  execute(() => not(isNullish(getProperty(protocol, 'restart')))).result;
+
+/** Has the actions of one arbitrary host, the *acting* one. See `hostSettings.ts` for its settings. */
+export class SymbolicProtocol {
+  /** The constructor accepts the reference settings, and those of the acting host. */
   readonly premises: Bool;
-  /** The constructor's other failures, and those of the initial history. */
+  /** Those of the constructor for any settings that it accepts, and those of the initial history. */
   readonly failures: readonly Failure[];
   readonly actions: readonly SymbolicAction[];
   readonly initialHistory: RecordValue;
-  readonly #protocol: Value;
+  readonly #subject: LayeredSubject;
   readonly #annotations: Annotations;
+  readonly #hosts: Collection;
+  readonly #anySettings: (label: string) => Value;
+  readonly #reference: Built;
+  readonly #acting: Built;
+  readonly #restarted: Built;
 
   constructor(
-    { build, isValid }: LayeredSubject,
+    subject: LayeredSubject,
     annotations: Annotations,
     hosts: Collection,
-    settings: Value,
+    anySettings: (label: string) => Value,
   ) {
-    annotations.contracts.readsCode = true;
-    const { result, failures } = execute(() => {
-      const holds = isValid === undefined || isTrue(isValid, hosts, settings);
-      const instance = under(holds, () =>
-        annotations.contracts.inProtocol(true, () => interpret(build, hosts, settings)),
-      );
-      const protocol = getProperty(instance, 'protocol');
-      if (getProperty(protocol, 'hosts') !== hosts)
-        reject('a protocol with other hosts than it was given', 'Keep the list as it is.');
-      return { holds, instance, protocol, actions: actionsOf(protocol) };
-    });
+    this.#subject = subject;
+    this.#annotations = annotations;
+    this.#hosts = hosts;
+    this.#anySettings = anySettings;
+    const reference = this.#build(anySettings('settings'));
+    this.#reference = reference;
+    this.#acting = subject.hostSettings ? this.#build(this.#anyHostSettings('me')) : reference;
+    this.#restarted = this.#buildRestarted();
     const history = execute(() =>
-      annotations.contracts.inProtocol(true, () =>
-        inProof(() => callMethod(result.instance, 'initialHistory')),
-      ),
+      this.#inConstructor(() => inProof(() => callMethod(reference.instance, 'initialHistory'))),
     );
-    annotations.contracts.readsCode = false;
+    const actions = execute(() => actionsOf(this.#acting.protocol));
+    this.premises = and(reference.isAccepted, this.#acting.isAccepted);
+    this.failures = [...reference.failures, ...actions.failures, ...history.failures];
+    this.actions = [...actions.result, ...this.#restartActions()];
+    this.initialHistory = recordOf(history.result, 'a history');
+  }
+
+  /** The reference settings, and those of the acting host before and after a restart. */
+  get settings(): Readonly<Record<'reference' | 'acting' | 'restarted', Value>> {
+    return {
+      reference: this.#reference.settings,
+      acting: this.#acting.settings,
+      restarted: this.#restarted.settings,
+    };
+  }
+
+  #inConstructor<Result>(run: () => Result): Result {
+    const { contracts } = this.#annotations;
+    contracts.readsCode = true;
+    try {
+      return contracts.inProtocol(true, run);
+    } finally {
+      contracts.readsCode = false;
+    }
+  }
+
+  #construct(settings: Value): Value {
+    return this.#inConstructor(() => interpret(this.#subject.build, this.#hosts, settings));
+  }
+
+  #build(settings: Value): Built {
+    const { isValid } = this.#subject;
+    const { result, failures } = execute(() => {
+      const holds = isValid === undefined || isTrue(isValid, this.#hosts, settings);
+      const instance = under(holds, () => this.#construct(settings));
+      const protocol = getProperty(instance, 'protocol');
+      if (getProperty(protocol, 'hosts') !== this.#hosts)
+        reject('a protocol with other hosts than it was given', 'Keep the list as it is.');
+      return { holds, instance, protocol };
+    });
     // After code outside of the subset, it is not known whether the constructor throws.
     const returns = failures.reduceRight<Bool>((rest, { kind, condition }) => {
       if (kind === 'throws') return and(not(condition), rest);
       return kind === 'excluded' ? rest : or(condition, rest);
     }, true);
-    this.premises = and(result.holds, returns);
-    this.failures = [...failures.filter(({ kind }) => kind !== 'throws'), ...history.failures];
-    this.actions = result.actions;
-    this.initialHistory = recordOf(history.result, 'a history');
-    this.#protocol = result.protocol;
-    this.#annotations = annotations;
+    return {
+      settings,
+      instance: result.instance,
+      protocol: result.protocol,
+      isAccepted: and(result.holds, returns),
+      failures: failures.filter(({ kind }) => kind !== 'throws'),
+    };
   }
 
-  init(me: Value): RecordValue {
+  #anyHostSettings(label: string): Value {
+    const { hostSettings } = this.#subject;
+    const { settings } = this.#reference;
+    return hostSettings
+      ? settingsOfHost(hostSettings, settings, this.#anySettings(`settings.${label}`))
+      : settings;
+  }
+
+  #buildRestarted(): Built {
+    const tunable = this.#subject.hostSettings?.tunable ?? [];
+    if (tunable.length === 0) return this.#acting;
+    const source = this.#anySettings('settings.restarted');
+    return this.#build(withPaths(this.#acting.settings, source, tunable));
+  }
+
+  #restartActions(): readonly SymbolicAction[] {
+    const exists = and(canRestart(this.#acting), this.#restarted.isAccepted);
+    if (exists === false) return [];
+    const step = new FunctionValue((state) => {
+      const restarted = callMethod(this.#restarted.protocol, 'restart', state);
+      return new RecordValue({ state: restarted, sends: tuple() });
+    });
+    const definition = new RecordValue({ guard: new FunctionValue(() => undefined), step });
+    return [{ name: RESTART, takesPacket: false, exists, definition }];
+  }
+
+  #initOf(protocol: Value, me: Value): RecordValue {
     return recordOf(
-      this.#annotations.contracts.inProtocol(true, () => callMethod(this.#protocol, 'init', me)),
+      this.#annotations.contracts.inProtocol(true, () => callMethod(protocol, 'init', me)),
       'an initial state',
     );
+  }
+
+  /** The initial state of the acting host. */
+  init(me: Value): RecordValue {
+    return this.#initOf(this.#acting.protocol, me);
+  }
+
+  /** The initial state of a host with settings of its own. They may differ for each element of the enclosing loops. */
+  initOfAny(name: Value, label: string): RecordValue {
+    const instance = this.#construct(this.#anyHostSettings(label));
+    return this.#initOf(getProperty(instance, 'protocol'), name);
+  }
+
+  /** The initial state for the settings that the acting host has after an action, if that may change them. */
+  initAfter({ name }: SymbolicAction, me: Value): RecordValue | undefined {
+    if (name !== RESTART || this.#restarted === this.#acting) return undefined;
+    return execute(() => this.#initOf(this.#restarted.protocol, me)).result;
   }
 
   /** Takes an action at any time, with any of its choices. `after` runs on the path of the step. */

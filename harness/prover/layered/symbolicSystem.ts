@@ -1,4 +1,5 @@
 /** # Arbitrary histories, hosts and packets of a protocol, and its steps on them */
+
 import { and, type Bool, lt, or, type Term } from '../smt/terms.ts';
 import { type Execution, execute, inProof, reject, unchecked } from '../symbolic/context.ts';
 import { iterate, mapItems, split, unsupported } from '../symbolic/control.ts';
@@ -12,6 +13,7 @@ import { joinTypes, type Position, partsOf } from '../symbolic/valueTypes.ts';
 import type { Annotations } from './annotations.ts';
 import { premiseOf } from './checks.ts';
 import { anyFacts } from './factSets.ts';
+import { withConstantsOf } from './hostSettings.ts';
 import type { Hosts } from './hosts.ts';
 import type { InferredTypes } from './inferredTypes.ts';
 import type { LayeredSubject } from './subject.ts';
@@ -89,11 +91,8 @@ export class SymbolicSystem {
     annotations: Annotations,
   ) {
     this.hosts = hosts;
-    this.protocol = new SymbolicProtocol(
-      subject,
-      annotations,
-      hosts.names,
-      havoc(subject.settings, 'settings'),
+    this.protocol = new SymbolicProtocol(subject, annotations, hosts.names, (label) =>
+      havoc(subject.settings, label),
     );
     this.premises = and(lt(0, hosts.count), this.protocol.premises);
     this.#subject = subject;
@@ -158,8 +157,12 @@ export class SymbolicSystem {
 
   /** The failures of `init` are ruled out once, with the initial state. */
   anyState(name: Value, label: string): RecordValue {
+    const initial = unchecked(() => this.protocol.initOfAny(name, label));
+    return this.#withAnyVariables(initial, label);
+  }
+
+  #withAnyVariables(initial: RecordValue, label: string): RecordValue {
     const variables = this.variablesOf('state');
-    const initial = unchecked(() => this.protocol.init(name));
     return initial.map((constant, field) =>
       variables.has(field) ? havoc(variables.get(field) as Type, `${label}.${field}`) : constant,
     );
@@ -168,6 +171,13 @@ export class SymbolicSystem {
   anyHost(label: string): SymbolicHost {
     const name = fresh(label, 'string');
     return { name, state: execute(() => this.anyState(name, label)).result };
+  }
+
+  /** Any host with the settings for which `protocol` has the actions. */
+  actingHost(): SymbolicHost {
+    const name = fresh('me', 'string');
+    const { result: state } = execute(() => this.#withAnyVariables(this.protocol.init(name), 'me'));
+    return { name, state };
   }
 
   anyPacket({ type }: MessageType, dst: Value = fresh('dst', 'string')): RecordValue {
@@ -242,9 +252,11 @@ export class SymbolicSystem {
     const { recent } = this.#annotations.contracts;
     recent.clear();
     this.#annotations.history = history;
-    const { result, failures } = this.protocol.take(action, me.state, packet, (step) => {
+    const retuned = this.protocol.initAfter(action, me.name);
+    const state = withConstantsOf(retuned, me.state);
+    const { result, failures } = this.protocol.take(action, state, packet, (step) => {
       if (step === NO_VALUE || message?.isOversized) return;
-      this.#observe('state', me.state, getProperty(step, 'state'));
+      this.#observe('state', retuned ?? state, getProperty(step, 'state'));
       mapItems(iterate(getProperty(step, 'sends')), ({ value }) => void this.#observeSent(value));
       hostStep = new RecordValue({ action: action.name, before: me.state, packet, step });
       const { record } = this.#subject.proof;

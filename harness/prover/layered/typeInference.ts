@@ -47,7 +47,7 @@ class TypeInference {
     const system = this.#system;
     while (this.#attempt?.version !== this.#types.version) {
       const { version } = this.#types;
-      const me = system.anyHost('me');
+      const me = system.actingHost();
       this.#attempt = { version, history: system.anyHistory(''), me, steps: new Map() };
       await this.allowPossible(system.init(me.name).failures, system.hosts.has(me.name));
     }

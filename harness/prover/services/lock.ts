@@ -1,36 +1,43 @@
 /** # The lock as the subject of a proof, in each of its modes */
+import { TUNABLE } from '../../../impl/main/lock/serverOptions.ts';
 import type { Parameters } from '../../../protocol/lock/host.ts';
 import { RESTART } from '../../../refinement/framework/systemRefinement.ts';
 import { invariants } from '../../../refinement/lock/invariants.ts';
 import { initialHistory, lockProof } from '../../../refinement/lock/proof.ts';
 import { GRAMMAR, lockSystem, readMessage } from '../../../refinement/lock/service.ts';
 import { LOG } from '../layered/modelled.ts';
-import { NATURAL, optional, settingsOf } from '../layered/shorthands.ts';
+import { BOOLEAN, NATURAL, optional, settingsOf } from '../layered/shorthands.ts';
 import type { LayeredSubject } from '../layered/subject.ts';
 import { reject } from '../symbolic/context.ts';
 import { constant } from '../symbolic/types.ts';
 import { covered, irrelevant, type PartTable, requireListed } from '../systems/parts.ts';
 
 type Mode = Required<Pick<Parameters, 'compatible' | 'durable'>>;
-type Limits = Omit<Parameters, keyof Mode>;
+type Settings = Omit<Parameters, 'compatible'>;
 type LockSystem = ReturnType<typeof lockSystem>;
 
 export interface LockSubject extends LayeredSubject {
   readonly mode: Mode;
 }
 
-const LIMITS = { maxEpoch: NATURAL, retryPeriod: NATURAL };
-const WITHOUT_RESTARTS = settingsOf<Omit<Parameters, 'compatible'>>({
-  ...LIMITS,
-  durable: optional(constant(false)),
-});
+/** The parameters whose server options have other names. */
+const PARAMETER_OF_OPTION: Readonly<Record<string, keyof Parameters>> = { retry: 'retryPeriod' };
 
 const lockSubject = (name: string, mode: Mode): LockSubject => ({
   name,
   mode,
   proof: lockProof,
-  settings: mode.durable ? settingsOf<Limits>(LIMITS) : WITHOUT_RESTARTS,
-  build(hosts, settings: Limits) {
+  settings: settingsOf<Settings>({
+    maxEpoch: NATURAL,
+    retryPeriod: NATURAL,
+    // Durable servers accept others that are not.
+    durable: optional(mode.durable ? BOOLEAN : constant(false)),
+  }),
+  hostSettings: {
+    tunable: TUNABLE.map((option) => PARAMETER_OF_OPTION[option] ?? option),
+    fixed: ['durable'],
+  },
+  build(hosts, settings: Settings) {
     const system = lockSystem(hosts, { ...mode, ...settings });
     return { protocol: system.protocol, initialHistory: () => initialHistory(system) };
   },

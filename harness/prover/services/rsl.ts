@@ -1,4 +1,5 @@
 /** # RSL as the subject of a proof: any replicas, any parameters, any application */
+import { PARAMETERS as SERVER_PARAMETERS } from '../../../impl/rsl/parameters.ts';
 import {
   configurationErrors,
   DEFAULT,
@@ -12,6 +13,7 @@ import { wireOf } from '../../../refinement/rsl/wire.ts';
 import type { Application, HandleResult } from '../../../spec/apps/application.ts';
 import { u64 } from '../../../spec/framework/bytes.ts';
 import type { EndPoint } from '../../../spec/framework/environment.ts';
+import { PARAMETERS } from '../../../spec/rsl/parameters.ts';
 import { LOG } from '../layered/modelled.ts';
 import {
   arrayOf,
@@ -27,6 +29,7 @@ import {
 import type { Instance, LayeredSubject, Unread } from '../layered/subject.ts';
 import { withRecord } from '../symbolic/members.ts';
 import { HAS_MORE_FIELDS, RecordValue, UNLISTED, type Value } from '../symbolic/values.ts';
+import { pathsOf, tunablePaths } from './serverParameters.ts';
 
 interface Settings {
   /** The application's first state. A string stands for any: see `rslClaim`. */
@@ -137,6 +140,9 @@ const MEMBERS = settingsOf<MembershipOptions>({
   administrators: arrayOf(STRING),
 });
 
+/** Compatible servers do not compare their parameters. Their members never change. */
+const IF_COMPATIBLE = { when: 'parameters.compatible', fixed: pathsOf(PARAMETERS) };
+
 const subjectOf = (hasMembers: boolean): LayeredSubject => ({
   name: hasMembers ? 'changing members' : 'fixed replicas',
   proof: rslProof(hasMembers),
@@ -147,6 +153,11 @@ const subjectOf = (hasMembers: boolean): LayeredSubject => ({
     parameters: parametersLike(DEFAULT),
     ...(hasMembers && { members: MEMBERS }),
   }),
+  hostSettings: {
+    tunable: tunablePaths(SERVER_PARAMETERS),
+    fixed: ['parameters.durable'],
+    ...(!hasMembers && { conditional: IF_COMPATIBLE }),
+  },
   isValid,
   build,
   wire: [true, false].map((compatible) => wireOf(applicationOf({ initial: '' }), compatible)),

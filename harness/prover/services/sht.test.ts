@@ -15,7 +15,6 @@ const parameters = fc
 const name = fc.constantFrom('a', 'b', 'c');
 const settings = fc.record({
   parameters,
-  misconfigured: fc.option(fc.map(name, parameters, { maxKeys: 2 }), { nil: undefined }),
   durable: fc.boolean(),
 });
 

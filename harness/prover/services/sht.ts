@@ -1,4 +1,6 @@
 /** # The sharded hash table as the subject of a proof */
+
+import { PARAMETERS } from '../../../impl/sht/parameters.ts';
 import {
   DEFAULT,
   type Parameters,
@@ -11,7 +13,6 @@ import { initialHistory, shtProof } from '../../../refinement/sht/proof/proof.ts
 import { GRAMMAR, readMessage } from '../../../refinement/sht/wire.ts';
 import type { EndPoint } from '../../../spec/framework/environment.ts';
 import type { Parameter } from '../../../spec/framework/parameter.ts';
-import { PARAMETERS } from '../../../spec/sht/parameters.ts';
 import { LOG } from '../layered/modelled.ts';
 import {
   arrayOf,
@@ -23,18 +24,17 @@ import {
   settingsOf,
 } from '../layered/shorthands.ts';
 import type { LayeredSubject } from '../layered/subject.ts';
+import { tunablePaths } from './serverParameters.ts';
 import { shtFormulas } from './shtFormulas.ts';
 import { shtUnread } from './shtUnread.ts';
 
-/** A misconfigured host overrides all parameters here. That includes overriding some, since the others may be equal. */
-export interface Settings extends Omit<ShtConfiguration, 'hosts'> {
-  readonly misconfigured?: ReadonlyMap<EndPoint, Parameters> | undefined;
+/** `hostSettings` takes the place of `misconfigured`. */
+export interface Settings extends Omit<ShtConfiguration, 'hosts' | 'misconfigured'> {
   readonly parameters: Parameters;
 }
 
 const SETTINGS = settingsOf<Settings>({
   parameters: parametersLike(DEFAULT),
-  misconfigured: optional(mapOf(STRING, parametersLike(DEFAULT))),
   administrators: optional(arrayOf(STRING)),
   aliases: optional(mapOf(STRING, STRING)),
   durable: optional(BOOLEAN),
@@ -42,18 +42,14 @@ const SETTINGS = settingsOf<Settings>({
 
 const ROWS = Object.entries(PARAMETERS) as [keyof typeof PARAMETERS, Parameter][];
 
-const areValid = (hosts: readonly EndPoint[], parameters: Parameters): boolean =>
+/** The proof does not depend on it. It keeps counterexamples among the settings that `sht` accepts. */
+const isValid = (hosts: readonly EndPoint[], { parameters }: Settings): boolean =>
   parameters.maxPeers >= hosts.length
   && ROWS.every(
     ([name, { least = 1, original = 0, originalRule }]) =>
       parameters[name] >= least
       && (!parameters.compatible || originalRule === undefined || parameters[name] <= original),
   );
-
-/** The proof does not depend on it. It keeps counterexamples among the settings that `sht` accepts. */
-const isValid = (hosts: readonly EndPoint[], { parameters, misconfigured }: Settings): boolean =>
-  areValid(hosts, parameters)
-  && [...(misconfigured ?? [])].every(([, each]) => areValid(hosts, each));
 
 const hasValidKey = (content: Content): boolean =>
   (content.type !== 'get' && content.type !== 'set') || isKey(content.key);
@@ -68,6 +64,11 @@ export const shtSubjects: readonly LayeredSubject[] = [
     name: 'all modes',
     proof: shtProof,
     settings: SETTINGS,
+    // Compatible servers compare none of their settings. The proof needs no agreement in other modes either.
+    hostSettings: {
+      tunable: tunablePaths(PARAMETERS),
+      fixed: ['parameters', 'administrators', 'aliases', 'durable'],
+    },
     isValid,
     build: (hosts, { parameters, ...configuration }: Settings) => ({
       protocol: sht({ hosts, ...configuration }, parameters),

@@ -150,6 +150,7 @@ function formatStep(counterexample: StepCounterexample): readonly string[] {
   const state = [
     `hosts: ${hosts.join(', ')}`,
     ...outline('settings', settings),
+    ...outlineChanges(settings, counterexample.hostSettings, `on ${host}, settings`),
     ...outline('history', history),
     ...outline(`state of ${host}`, before ?? after, CONSTANTS),
   ];
@@ -165,7 +166,9 @@ function formatStep(counterexample: StepCounterexample): readonly string[] {
 function formatEffects(counterexample: StepCounterexample): readonly string[] {
   const { hosts, history, before, packet, now, choice, after, sends, nextHistory } = counterexample;
   const nameOf = (name: string): string => (hosts.includes(name) ? name : `${name} (not a host)`);
+  const { hostSettings, restartSettings = hostSettings } = counterexample;
   const input = [
+    ...outlineChanges(hostSettings, restartSettings, 'settings'),
     ...(packet ? formatPacket(`receives from ${nameOf(packet.src)}`, packet) : []),
     ...outline('clock', now),
     ...outline('choice', choice),

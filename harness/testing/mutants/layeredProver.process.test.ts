@@ -183,8 +183,8 @@ const IN_OBLIGATIONS: Readonly<Record<string, Mistake<FlawName>>> = {
   'no restart is checked': [
     'a restart that forgets',
     'layered/symbolicProtocol',
-    'if (restart === undefined) return undefined;',
-    'if (restart) return undefined;',
+    'if (exists === false) return [];',
+    'if (exists) return [];',
   ],
   'an action takes its first choice': [
     'a wrong step for the last choice',

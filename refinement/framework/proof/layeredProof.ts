@@ -99,6 +99,8 @@ export interface Contract {
   readonly ensures?: (result: never, ...args: never[]) => boolean;
   /** The only parts of its first argument that it may read, such as `constants.parameters`. Default: all. */
   readonly reads?: readonly string[];
+  /** The same for later arguments, by their indices. */
+  readonly readsOf?: Readonly<Record<number, readonly string[]>>;
   /** True if it mutates its first argument. Then `result` is the new value, and `args` has the old one. */
   readonly mutates?: boolean;
   /** Other functions with contracts, whose code is read while this one is checked. They may have no precondition. */

@@ -125,6 +125,7 @@ const cacheContracts: Annotations<History>['contracts'] = {
   /** The cache gets the client's reply, and evicts in the order in which clients were last served. */
   cacheReply: {
     mutates: true,
+    readsOf: { 3: ['compatible', 'maxCachedReplies', 'maxCachedBytes'] },
     ensures: (
       after: ReplyCache,
       before: ReplyCache,
@@ -152,7 +153,8 @@ const membershipContracts: Annotations<History>['contracts'] = {
 
   changeMembers: {
     reads: [
-      'constants.parameters',
+      'constants.parameters.maxLogLength',
+      'constants.parameters.maxInteger',
       'constants.replicas',
       'executor.operationsComplete',
       'executor.configurations',

@@ -10,7 +10,7 @@ import type { Solver } from '../../smt/solver.ts';
 import { and, type Bool, cached, eq, not, or } from '../../smt/terms.ts';
 import type { Execution } from '../../symbolic/context.ts';
 import { getProperty } from '../../symbolic/members.ts';
-import { NO_VALUE, type Value } from '../../symbolic/values.ts';
+import { NO_VALUE } from '../../symbolic/values.ts';
 import { Annotations } from '../annotations.ts';
 import { Discharger } from '../discharge.ts';
 import { InferredTypes } from '../inferredTypes.ts';
@@ -42,19 +42,17 @@ function wrongStep(real: RealStep): RealStep['step'] {
 
 class PinnedSystem {
   readonly #system: SymbolicSystem;
-  readonly #settings: Value;
   readonly #start: Omit<Situation, 'steps'>;
   readonly #steps = new Map<string, readonly Execution<RecordedStep>[]>();
 
-  constructor(system: SymbolicSystem, settings: Value) {
+  constructor(system: SymbolicSystem) {
     this.#system = system;
-    this.#settings = settings;
-    this.#start = { history: system.anyHistory(''), me: system.anyHost('me') };
+    this.#start = { history: system.anyHistory(''), me: system.actingHost() };
   }
 
   /** Whether the input of the real step may have this result. */
   allows(real: RealStep, result: RealStep['step']): Bool {
-    const { hosts, premises } = this.#system;
+    const { hosts, premises, protocol } = this.#system;
     const { me } = this.#start;
     const isTaken = ({ result: symbolic, failures }: Execution<RecordedStep>): Bool =>
       symbolic.step !== NO_VALUE
@@ -70,7 +68,7 @@ class PinnedSystem {
     return and(
       premises,
       denotes(hosts.names, HOSTS),
-      denotes(this.#settings, real.settings),
+      ...Object.values(protocol.settings).map((settings) => denotes(settings, real.settings)),
       eq(me.name, real.me),
       denotes(me.state, real.before),
       or(...this.#stepsOf(real).map(isTaken)),
@@ -92,29 +90,16 @@ class PinnedSystem {
   }
 }
 
-/** Its formula reveals the symbolic settings. */
-const reveal = (settings: never): never => settings;
-
 export function compareSteps(
-  original: LayeredSubject,
+  subject: LayeredSubject,
   steps: readonly RealStep[],
   solver: Solver,
 ): Promise<StepsComparison> {
-  let settings: Value;
-  const remember = (value: Value): Value => {
-    settings = value;
-    return value;
-  };
-  const subject: LayeredSubject = {
-    ...original,
-    build: (hosts, given) => original.build(hosts, reveal(given)),
-    formulas: new Map([...(original.formulas ?? []), [reveal, remember]]),
-  };
   const types = new InferredTypes(subject.maxLengths);
   const annotations = new Annotations(subject, types, false);
   return withHooks(annotations, async () => {
     const { system } = await buildParts(subject, types, annotations, new Discharger(solver, 1));
-    const pinned = new PinnedSystem(system, settings);
+    const pinned = new PinnedSystem(system);
     const disagreements: string[] = [];
     const imprecise: string[] = [];
     for (const real of steps) {

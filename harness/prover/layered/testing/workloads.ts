@@ -10,9 +10,7 @@ import { HOSTS, type Workload } from './realSteps.ts';
 const LOCK_LIMITS = { maxEpoch: 50, retryPeriod: 3 };
 
 export const lockWorkload = (isDurable: boolean): Workload => ({
-  settings: isDurable
-    ? [LOCK_LIMITS]
-    : [false, undefined].map((durable) => ({ ...LOCK_LIMITS, durable })),
+  settings: [isDurable, undefined].map((durable) => ({ ...LOCK_LIMITS, durable })),
   load: 0.05,
   request: (_host, now, random) => ({
     src: 'stranger',
@@ -93,7 +91,6 @@ export const SHT_WORKLOAD: Workload = {
   settings: [shtParameters.DEFAULT, shtParameters.COMPATIBLE].flatMap((mode) =>
     [true, false].map((durable) => ({
       parameters: { ...mode, ...SHT_LIMITS },
-      misconfigured: undefined,
       administrators: durable ? ['alice'] : undefined,
       aliases: undefined,
       durable,
