@@ -27,6 +27,7 @@ import type { SystemRefinement } from '../framework/systemRefinement.ts';
 import { withSharedStates } from '../replication/sharedStates.ts';
 import { RslGhost } from './ghost.ts';
 import { invariants } from './invariants.ts';
+import { sessionsOf } from './statement.ts';
 
 /** The ghost state decides for itself whether a command is valid. The proof leaves that to the protocol. */
 export const COMMAND_RESULT = 'a change of members is accepted if and only if it is valid';
@@ -91,8 +92,7 @@ export function rslRefinement(
 ): SystemRefinement<Replica, Message, RslGhost, service.State> {
   const application = withSharedStates(baseApplication);
   const servers = new Set(replicas);
-  // Administrators occupy entries of the reply cache, which leaves fewer for clients.
-  const sessions = parameters.maxCachedReplies - (members?.administrators.length ?? 0);
+  const sessions = sessionsOf({ parameters, ...(members && { members }) });
   return {
     protocol: rsl(application, replicas, parameters, members),
     begin: () => new RslGhost({ application, replicas, parameters, members }),

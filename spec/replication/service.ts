@@ -96,14 +96,16 @@ export const next = (s: State, t: State, application: Application): Verdict =>
 /** Running the application from `s` on the new requests produces their replies and the state of `t`. */
 function batchIsExecuted(s: State, t: State, application: Application): Verdict {
   let app = s.app;
-  const violation = forAll(t.executed.from(s.executed.length), ({ request, reply }) => {
+  for (let index = s.executed.length; index < t.executed.length; index++) {
+    const { request, reply } = t.executed.at(index) as ExecutedRequest;
     const tooLong = clause('no request exceeds 128 MiB', request.length <= MAX_REQUEST_BYTES);
     if (tooLong) return tooLong;
     const handled = application.handle(app, request);
+    const wrongReply = clause('the application gives this reply', handled.reply === reply);
+    if (wrongReply) return wrongReply;
     app = handled.state;
-    return clause('the application gives this reply', handled.reply === reply);
-  });
-  return violation ?? clause('the batch leads to the new application state', equal(app, t.app));
+  }
+  return clause('the batch leads to the new application state', equal(app, t.app));
 }
 
 /** The stronger next-state relation: a request of one of the last `sessions` clients takes effect at most once. */

@@ -2,14 +2,17 @@
 import {
   added,
   ageOf,
+  countKeys,
   foldPrefix,
   has,
   identical,
   isMajority,
   keeps,
+  pigeonhole,
   withFacts,
 } from '../../../refinement/framework/proof/facts.ts';
 import {
+  add,
   and,
   type Bool,
   cached,
@@ -20,6 +23,7 @@ import {
   le,
   lt,
   not,
+  or,
   subtract,
 } from '../smt/terms.ts';
 import { assume, execute, inProof, inRegion, reject } from '../symbolic/context.ts';
@@ -43,7 +47,7 @@ import {
   isPrefix,
   lengthOf,
 } from '../symbolic/items.ts';
-import { isTruthy } from '../symbolic/operators.ts';
+import { isTruthy, sizeOf } from '../symbolic/operators.ts';
 import {
   Collection,
   type FunctionValue,
@@ -60,12 +64,21 @@ import { hasMajority } from './majorities.ts';
 
 type Formulas = ReadonlyMap<unknown, FunctionValue['call']>;
 
-const withArray = (value: Value, run: (array: Collection) => Value): Value =>
+const KINDS = { array: 'an array', map: 'a Map', set: 'a Set' };
+
+const withKind = (
+  kind: keyof typeof KINDS,
+  value: Value,
+  run: (collection: Collection) => Value,
+): Value =>
   split(value, (single) =>
-    single instanceof Collection && single.kind === 'array'
+    single instanceof Collection && single.kind === kind
       ? run(single)
-      : unexpected(single, 'an array'),
+      : unexpected(single, KINDS[kind]),
   );
+
+const withArray = (value: Value, run: (array: Collection) => Value): Value =>
+  withKind('array', value, run);
 
 const ofArrays =
   (run: (a: Items, b: Items) => Value): FunctionValue['call'] =>
@@ -116,6 +129,20 @@ const ageFormula: FunctionValue['call'] = (map, key) =>
       : unexpected(single, 'a Map and a key'),
   );
 
+function assumePigeonhole(map: Collection, set: Collection, list: Collection): boolean {
+  const isCovered = all(map.items, ({ key }) =>
+    or(hasKey(set.items, key), hasFact(list.items, key)),
+  );
+  const capacity = add(sizeOf(set) as Int, sizeOf(list) as Int);
+  assume(implies(isCovered, le(orderOf(map).size, capacity)));
+  return true;
+}
+
+const pigeonholeFormula: FunctionValue['call'] = (first, second, third) =>
+  withKind('map', first, (map) =>
+    withKind('set', second, (set) => withArray(third, (list) => assumePigeonhole(map, set, list))),
+  );
+
 /** Duplicates matter only in an array whose length is known. */
 const union = (old: Items, recorded: Items): Items =>
   hasLength(old)
@@ -150,6 +177,8 @@ export const unboundedFormulas = (types: InferredTypes, contracts: Contracts): F
     [isMajority, (voters, holds) => withArray(voters, (list) => majorityFormula(list, holds))],
     [foldPrefix, foldFormula(types, contracts)],
     [ageOf, ageFormula],
+    [countKeys, (map) => withKind('map', map, (single) => orderOf(single).size)],
+    [pigeonhole, pigeonholeFormula],
   ]);
 
 const haveSameContents = (a: Value, b: Value): Bool =>

@@ -8,7 +8,9 @@ import {
 } from '../../../protocol/rsl/configuration.ts';
 import { encodeCommand, type MembershipCommand } from '../../../protocol/rsl/membership.ts';
 import { rsl } from '../../../protocol/rsl/rsl.ts';
+import { observedFrom, stated } from '../../../refinement/framework/proof/statement.ts';
 import { initialHistory, rslProof } from '../../../refinement/rsl/proof/proof.ts';
+import { rslStatement } from '../../../refinement/rsl/statement.ts';
 import { wireOf } from '../../../refinement/rsl/wire.ts';
 import type { Application, HandleResult } from '../../../spec/apps/application.ts';
 import { u64 } from '../../../spec/framework/bytes.ts';
@@ -64,7 +66,10 @@ const applicationOf = ({
 }: Omit<Settings, 'parameters'>): Application =>
   withUnknownMembers({
     initial,
-    handle,
+    handle: (before: string, request: string) => {
+      const { state, reply } = handle(before, request);
+      return { state: !lacksReads && reads(request) ? before : state, reply };
+    },
     reads: lacksReads ? undefined : reads,
     minCachedReplies: lacksMinimum ? undefined : minCachedReplies,
     serialize,
@@ -75,9 +80,10 @@ function build(replicas: readonly EndPoint[], settings: Settings): Instance {
   const { parameters, members } = settings;
   const application = applicationOf(settings);
   const protocol = rsl(application, replicas, parameters, members);
+  const setting = { replicas, parameters, members, application };
   return {
     protocol,
-    initialHistory: () => initialHistory({ replicas, parameters, members, application }, protocol),
+    initialHistory: () => observedFrom(initialHistory(setting, protocol), setting),
   };
 }
 
@@ -145,7 +151,7 @@ const IF_COMPATIBLE = { when: 'parameters.compatible', fixed: pathsOf(PARAMETERS
 
 const subjectOf = (hasMembers: boolean): LayeredSubject => ({
   name: hasMembers ? 'changing members' : 'fixed replicas',
-  proof: rslProof(hasMembers),
+  proof: stated(rslStatement, rslProof(hasMembers)),
   settings: record({
     initial: STRING,
     lacksReads: BOOLEAN,

@@ -44,7 +44,7 @@ import {
   type ReplicatedApplication,
   replicaRefinement,
 } from '../../../refinement/rsl/host.ts';
-import type { Setting } from '../../../refinement/rsl/proof/history.ts';
+import type { Setting } from '../../../refinement/rsl/statement.ts';
 import { wireOf } from '../../../refinement/rsl/wire.ts';
 import { counter } from '../../../spec/apps/counter.ts';
 import type { EndPoint } from '../../../spec/framework/environment.ts';

@@ -9,10 +9,11 @@ import type { Protocol } from '../../../protocol/framework/action.ts';
 import type { Message } from '../../../protocol/rsl/messages.ts';
 import type { Replica } from '../../../protocol/rsl/replica.ts';
 import { ProofMonitor } from '../../../refinement/framework/proof/monitor.ts';
+import { observedFrom, stated } from '../../../refinement/framework/proof/statement.ts';
 import type { ProofCheck } from '../../../refinement/framework/systemRefinement.ts';
 import { withSharedStates } from '../../../refinement/replication/sharedStates.ts';
-import type { Setting } from '../../../refinement/rsl/proof/history.ts';
 import { initialHistory, rslProof } from '../../../refinement/rsl/proof/proof.ts';
+import { rslStatement, type Setting } from '../../../refinement/rsl/statement.ts';
 import type { Application, AppState } from '../../../spec/apps/application.ts';
 import type { Packet } from '../../../spec/framework/environment.ts';
 import { equal } from '../../../spec/framework/equal.ts';
@@ -69,9 +70,10 @@ export function rslProofCheck(
 ): ProofCheck<Replica, Message> {
   const representatives = new Representatives();
   const application = representatives.inApplication(setting.application);
+  const shared = { ...setting, application };
   const monitor = new ProofMonitor(
-    rslProof(setting.members !== undefined),
-    initialHistory({ ...setting, application }, protocol),
+    stated(rslStatement, rslProof(setting.members !== undefined)),
+    observedFrom(initialHistory(shared, protocol), shared),
   );
   const replicaOf = (replica: Replica) => representatives.inReplica(replica);
   const packetOf = (packet: Packet<Message>) => representatives.inPacket(packet);

@@ -61,6 +61,18 @@ export const isMajority = (voters: readonly number[], holds: (voter: number) => 
 export const ageOf = <Key>(map: ReadonlyMap<Key, unknown>, key: Key): number =>
   [...map.keys()].reverse().indexOf(key);
 
+/** The size of a Map. Its formula is cheaper than that of `size`, and says only that all ages are lower. */
+export const countKeys = (map: ReadonlyMap<unknown, unknown>): number => map.size;
+
+/** Always true. The solver cannot count, so it learns this for the collections with which a condition calls it. */
+export const pigeonhole = <Key>(
+  map: ReadonlyMap<Key, unknown>,
+  set: ReadonlySet<Key>,
+  list: readonly Key[],
+): boolean =>
+  [...map.keys()].some((key) => !set.has(key) && !list.includes(key))
+  || map.size <= set.size + list.length;
+
 /** The state after the first `count` elements of a list. Passing the same function `step` yields the same formula. */
 export const foldPrefix = <State, Element>(
   list: readonly Element[],

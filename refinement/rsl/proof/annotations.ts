@@ -20,13 +20,16 @@ import type {
 import type { Replica } from '../../../protocol/rsl/replica.ts';
 import type { AppState } from '../../../spec/apps/application.ts';
 import type { EndPoint, Packet } from '../../../spec/framework/environment.ts';
-import { ageOf, identical, withFacts } from '../../framework/proof/facts.ts';
+import { ageOf, countKeys, identical, withFacts } from '../../framework/proof/facts.ts';
 import type { Annotations } from '../../framework/proof/layeredProof.ts';
+import { mayBeCommand } from '../statement.ts';
 import { atMost, same } from '../values.ts';
+import { abstractionLoops, abstractionUses } from './abstraction.ts';
 import type { History } from './history.ts';
 import { areRequested, areWellFormed, hasLoggedReplies, isLogged } from './knowledge.ts';
 import { executionOf } from './record.ts';
-import { afterPrefix, entriesOf, keepsWindow, remembers } from './stateMachine.ts';
+import { evictsOldest } from './sessions.ts';
+import { afterPrefix, entriesOf, keepsWindow } from './stateMachine.ts';
 
 /** The variables of `executeBatch`. */
 interface Executing {
@@ -110,7 +113,8 @@ const loops: Annotations<History>['loops'] = {
     __,
     { cache: before }: { cache: ReplyCache },
   ) =>
-    [...cache, ...before].every(
+    countKeys(cache) === countKeys(before)
+    && [...cache, ...before].every(
       ([client]) =>
         isSameOrShortened(cache.get(client), before.get(client))
         && ageOf(cache, client) === ageOf(before, client),
@@ -136,7 +140,7 @@ const cacheContracts: Annotations<History>['contracts'] = {
       [...after].every(([each, cached]) =>
         isSameOrShortened(cached, each === client ? latest : before.get(each)),
       )
-      && (maxCachedReplies < 1 || remembers(maxCachedReplies, before, after, client)),
+      && (maxCachedReplies < 1 || evictsOldest(maxCachedReplies, before, after, client)),
   },
 };
 
@@ -144,11 +148,8 @@ const cacheContracts: Annotations<History>['contracts'] = {
 const membershipContracts: Annotations<History>['contracts'] = {
   parseCommand: {
     reads: ['members'],
-    ensures: (
-      command: MembershipCommand | undefined,
-      { members }: Constants,
-      { client }: Request,
-    ) => command === undefined || members?.administrators.includes(client) === true,
+    ensures: (command: MembershipCommand | undefined, constants: Constants, request: Request) =>
+      command === undefined || mayBeCommand(constants, request),
   },
 
   changeMembers: {
@@ -190,7 +191,6 @@ const uses: Annotations<History>['uses'] = {
   'name the same voters': ['reaches a known state'],
   'named by a state': [],
   'one set of voters': ['named by a state', 'name the same voters'],
-  'requests of decided batches': [],
   'a vote is for a proposal': [],
   'promised the ballot of a proposal': [],
   'blocks all lower ones': ['a vote is for a proposal', 'promised the ballot of a proposal'],
@@ -217,20 +217,10 @@ const uses: Annotations<History>['uses'] = {
     'one set of voters',
   ],
   'same application state and voters': ['lead to the same state'],
-  'starts in its initial state': ['or the result of a decided batch'],
-  'that clients sent': ['requests of decided batches', 'a decided batch is chosen'],
-  'is a step of spec/replication': [
-    'requests of decided batches',
-    'a decided batch is chosen',
-    'no request exceeds',
-  ],
-  'at most once': ['requests of decided batches'],
-  'every reply is that of': ['does not precede its round', 'only reads of clients'],
-  'before the read arrived': ['does not precede its round', 'have no gaps'],
 };
 
 export const annotationsFor = (hasMembers: boolean): Annotations<History> => ({
-  loops,
-  uses,
+  loops: { ...loops, ...abstractionLoops },
+  uses: { ...uses, ...abstractionUses },
   contracts: { ...cacheContracts, ...(hasMembers && membershipContracts) },
 });

@@ -5,7 +5,6 @@
  * of it. There may be any number of replicas, ballots and operations. Replicas are named by their indices.
  */
 import type { Ballot } from '../../../protocol/rsl/ballot.ts';
-import type { Constants } from '../../../protocol/rsl/configuration.ts';
 import type {
   Batch,
   MemberConfiguration,
@@ -13,14 +12,11 @@ import type {
   ReplyCache,
   Request,
 } from '../../../protocol/rsl/messages.ts';
-import type { Application, AppState } from '../../../spec/apps/application.ts';
+import type { AppState } from '../../../spec/apps/application.ts';
 import type { Bytes } from '../../../spec/framework/bytes.ts';
 import { isMajority } from '../../framework/proof/facts.ts';
-
-/** What all replicas share. */
-export interface Setting extends Pick<Constants, 'replicas' | 'parameters' | 'members'> {
-  readonly application: Application;
-}
+import type { Observed } from '../../framework/proof/statement.ts';
+import type { RslTypes, Setting } from '../statement.ts';
 
 /** The voters of an operation, as a replica has used them. */
 export interface Electorate {
@@ -96,8 +92,7 @@ export interface Answer {
   readonly state: ReplicatedState;
 }
 
-export interface History {
-  readonly setting: Setting;
+export interface History extends Observed<RslTypes> {
   /** The state after one more request of a batch: see `stateMachine.ts`. */
   readonly execute: (state: ReplicatedState, request: Request) => ReplicatedState;
   /** The requests that replicas have received from their clients, and those among them that were marked as reads. */

@@ -10,7 +10,8 @@ import type { Reads } from '../../../protocol/rsl/reads.ts';
 import type { Replica } from '../../../protocol/rsl/replica.ts';
 import { withFacts } from '../../framework/proof/facts.ts';
 import type { HostStep } from '../../framework/proof/layeredProof.ts';
-import { type Execution, type History, type Round, type Setting, votersOf } from './history.ts';
+import type { Setting } from '../statement.ts';
+import { type Execution, type History, type Round, votersOf } from './history.ts';
 import { isWithinLimit } from './paxos.ts';
 import { entriesOf } from './stateMachine.ts';
 

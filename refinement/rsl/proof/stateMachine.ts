@@ -18,15 +18,14 @@ import type {
   Batch,
   MemberConfiguration,
   Operation,
-  ReplyCache,
   Request,
 } from '../../../protocol/rsl/messages.ts';
 // biome-ignore lint/style/noRestrictedImports: see the header
 import { cacheReply, replyOrLength } from '../../../protocol/rsl/replyCache.ts';
 import { type Bytes, u64 } from '../../../spec/framework/bytes.ts';
-import type { EndPoint } from '../../../spec/framework/environment.ts';
-import { added, ageOf, foldPrefix, identical, keeps } from '../../framework/proof/facts.ts';
+import { added, foldPrefix, identical, keeps } from '../../framework/proof/facts.ts';
 import type { AbstractProtocol } from '../../framework/proof/layeredProof.ts';
+import type { Setting } from '../statement.ts';
 import { atMost } from '../values.ts';
 import {
   type Electorate,
@@ -35,7 +34,6 @@ import {
   type LogEntry,
   type Proposal,
   type ReplicatedState,
-  type Setting,
   termsOf,
   votersOf,
 } from './history.ts';
@@ -46,8 +44,12 @@ export function isRepeated({ replyCache }: ReplicatedState, { client, seqno }: R
   return latest !== undefined && seqno <= latest.seqno;
 }
 
+export const isCommand = (setting: Setting, state: ReplicatedState, request: Request): boolean =>
+  state.configurations !== undefined
+  && parseCommand(setting as Setting & Constants, request) !== undefined;
+
 /** The effect of a request on the application or the members. */
-function effectOf(
+export function effectOf(
   setting: Setting,
   state: ReplicatedState,
   request: Request,
@@ -77,12 +79,9 @@ export function afterRequest(
   const { application, parameters } = setting;
   const { app, configurations, reply } = effectOf(setting, state, request);
   if (parameters.compatible) return { ...state, app, configurations };
-  const isCommand =
-    configurations !== undefined
-    && parseCommand(setting as Setting & Constants, request) !== undefined;
   const latest = {
     seqno: request.seqno,
-    reply: isCommand ? reply : replyOrLength(reply, parameters),
+    reply: isCommand(setting, state, request) ? reply : replyOrLength(reply, parameters),
   };
   const replyCache = new Map(state.replyCache);
   cacheReply(replyCache, request.client, latest, parameters, application.minCachedReplies?.(app));
@@ -108,26 +107,6 @@ export const entriesOf = (h: History, state: ReplicatedState, batch: Batch): rea
     .map((request, index) => ({ before: afterPrefix(h, state, batch, index), index, request }))
     .filter(({ before, request }) => !isRepeated(before, request))
     .map((entry) => ({ ...entry, reply: effectOf(h.setting, entry.before, entry.request).reply }));
-
-/**
- * The age of a client in the cache counts the other clients that were served after it, each once. Serving a client keeps that
- * true, and evicts only clients whose age reaches `sessions`.
- */
-export const remembers = (
-  sessions: number,
-  before: ReplyCache,
-  after: ReplyCache,
-  served: EndPoint,
-): boolean =>
-  after.has(served)
-  && ageOf(after, served) === 0
-  && [...before.keys()].every((client) => {
-    const wasCounted = before.has(served) && ageOf(before, served) < ageOf(before, client);
-    const age = ageOf(before, client) + (wasCounted ? 0 : 1);
-    return (
-      client === served || (after.has(client) ? ageOf(after, client) === age : age >= sessions)
-    );
-  });
 
 type Configurations = readonly MemberConfiguration[] | undefined;
 
@@ -173,12 +152,18 @@ const isSuccessor = (h: History, { state, reflected }: Execution): boolean =>
       ),
   );
 
-/** The entry is a request of a decided batch, with the reply that it gets after all requests before it. */
-export const isExecuted = (h: History, { before, index, request, reply }: LogEntry): boolean =>
+/** The entry is a request of a batch that is now executed, with the reply that it gets after all requests before it. */
+const isExecuted = (
+  h: History,
+  next: History,
+  { before, index, request, reply }: LogEntry,
+): boolean =>
   someStep(
     h,
     ({ state }, { batch }) =>
-      identical(request, batch[index]) && identical(before, afterPrefix(h, state, batch, index)),
+      identical(request, batch[index])
+      && identical(before, afterPrefix(h, state, batch, index))
+      && next.executions.some((later) => later.state.operation > state.operation),
   )
   && !isRepeated(before, request)
   && reply === effectOf(h.setting, before, request).reply;
@@ -205,7 +190,7 @@ export const stateMachine: AbstractProtocol<History> = {
       return executions.every((a) => executions.every((b) => identical(a, b)));
     },
     'only a request of a decided batch takes effect': (h, next) =>
-      added(h.log, next.log).every((entry) => isExecuted(h, entry)),
+      added(h.log, next.log).every((entry) => isExecuted(h, next, entry)),
   },
 
   lemmas: {},
@@ -266,7 +251,5 @@ export const stateMachine: AbstractProtocol<History> = {
       h.electorates.every((a) =>
         h.electorates.every((b) => a.operation !== b.operation || identical(a.voters, b.voters)),
       ),
-    'the log has only requests of decided batches': (h) =>
-      h.log.every((entry) => isExecuted(h, entry)),
   },
 };
