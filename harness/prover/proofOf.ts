@@ -1,12 +1,12 @@
 /** # The proof of a system: a built-in service for any number of hosts, or a description in its configurations */
 import { UsageError } from '../../impl/commandLine/usageError.ts';
 import type { System } from '../system/system.ts';
-import type { Outcome } from './proof/outcome.ts';
 import { formatSuggestion, proveOrSuggest } from './suggest/report.ts';
 import { type Claim, claimOf, type ProofSelection } from './verdict/claim.ts';
 import type { ExplainedCounterexample } from './verdict/counterexample.ts';
 import type { ProofSolverOptions } from './verdict/proofSolver.ts';
-import { type OnProgress, proveClaim } from './verdict/proveClaim.ts';
+import { proveClaim } from './verdict/proveClaim.ts';
+import type { OnProgress, VerdictName } from './verdict/proveInTurn.ts';
 import { proveService } from './verdict/proveService.ts';
 import { formatVerdict, verdictJson } from './verdict/report.ts';
 import { type ServiceClaim, serviceClaimOf } from './verdict/serviceClaim.ts';
@@ -14,7 +14,7 @@ import { formatServiceVerdict, serviceVerdictJson } from './verdict/serviceRepor
 
 interface ProofVerdict {
   /** What `--json` prints. */
-  readonly json: { readonly verdict: Outcome['verdict'] };
+  readonly json: { readonly verdict: VerdictName };
   readonly counterexample: ExplainedCounterexample | undefined;
   format(showsTypes: boolean, isBrief?: boolean): string;
 }
@@ -25,15 +25,26 @@ interface Proof {
   run(options: ProofSolverOptions, onProgress?: OnProgress): Promise<ProofVerdict>;
 }
 
+/** The options that only the command has. */
+interface CommandOptions extends Pick<ServiceClaim, 'only'> {
+  readonly suggest?: boolean | undefined;
+}
+
 /** Throws a UsageError if the prover cannot read this kind of system, or if the selection is invalid. */
 export async function proofOf(
   system: System,
   selection: ProofSelection,
-  suggests = false,
+  { suggest = false, only }: CommandOptions = {},
 ): Promise<Proof> {
   const claim = await serviceClaimOf(system, selection);
-  if (claim === undefined) return describedProof(claimOf(system, selection), suggests);
-  if (!suggests) return serviceProof(claim);
+  if (claim === undefined) {
+    const described = claimOf(system, selection);
+    if (only === undefined) return describedProof(described, suggest);
+    throw new UsageError(
+      `--only is for lock, rsl and sht; to prove less of ${system.name}, fix --hosts or its settings`,
+    );
+  }
+  if (!suggest) return serviceProof({ ...claim, only });
   throw new UsageError(
     `--suggest needs a description made with defineSystem; prove ${system.name} without it`,
   );

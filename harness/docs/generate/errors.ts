@@ -53,6 +53,11 @@ const VERDICTS = [
     '`prove` proved the listed conditions, under the listed assumptions.',
   ],
   [
+    'PARTIAL',
+    'prover/verdict/serviceReport.ts',
+    '`prove --only` found that the selected parts hold. Only a run without it is a proof.',
+  ],
+  [
     'COUNTEREXAMPLE',
     'prover/verdict/counterexample.ts',
     '`prove` found a reachable violation. Fix the protocol, or the violated condition.',

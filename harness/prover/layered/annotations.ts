@@ -45,6 +45,7 @@ export class Annotations implements Hooks {
   readonly #formulas: ReadonlyMap<unknown, Call>;
   readonly #used = new Set<Unread | string>();
   readonly #parameterNames = new Map<object, string>();
+  #onSkippedInvariant: (() => void) | undefined;
 
   /** With `isBounded`, the code runs on small collections, and needs neither contracts nor loop invariants. */
   constructor(subject: LayeredSubject, types: InferredTypes, isBounded: boolean) {
@@ -139,12 +140,30 @@ export class Annotations implements Hooks {
     return new FunctionValue((...args) => callModel(name, model, [collection, ...args]));
   }
 
+  /** Runs code with `true` for each loop invariant. `isDraft` says whether it had any. */
+  withoutLoopInvariants<Result>(run: () => Result): { result: Result; isDraft: boolean } {
+    let isDraft = false;
+    this.#onSkippedInvariant = () => {
+      isDraft = true;
+    };
+    try {
+      const result = run();
+      return { result, isDraft };
+    } finally {
+      this.#onSkippedInvariant = undefined;
+    }
+  }
+
   loopInvariant(
     name: string,
   ): ((variables: Value, seen: Value, atFirst: Value) => Bool) | undefined {
     const { loops = {} } = this.#subject.proof;
     if (this.unrollsLoops || !Object.hasOwn(loops, name)) return undefined;
     this.#used.add(name);
+    if (this.#onSkippedInvariant) {
+      this.#onSkippedInvariant();
+      return () => true;
+    }
     const history = this.contracts.isChecking ? undefined : this.history;
     return (variables, seen, atFirst) =>
       this.contracts.inProtocol(false, () =>

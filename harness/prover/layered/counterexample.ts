@@ -1,7 +1,5 @@
 /** # The search for a counterexample to an obligation that is not proved */
 import type { Solver } from '../smt/solver.ts';
-import { TooLarge } from '../smt/terms.ts';
-import { Unsupported } from '../symbolic/context.ts';
 import { Annotations } from './annotations.ts';
 import { findCallCounterexample } from './callCounterexample.ts';
 import { CandidateSearch, type Target } from './candidates.ts';
@@ -29,7 +27,10 @@ export interface Suspects {
   readonly call?: TriedCall | undefined;
 }
 
-/** Tries the steps in their order, with ever larger collections. A call is tried before the larger ones, which take long. */
+/**
+ * Tries the steps in their order, with ever larger collections. A call is tried before the larger ones, which take long.
+ * If nothing is found and a search has failed, this throws its error.
+ */
 export async function findCounterexample(
   subject: LayeredSubject,
   { steps, call }: Suspects,
@@ -54,16 +55,12 @@ export async function findCounterexample(
   };
   const inCall = async () => call && findCallCounterexample(call, models);
   return withHooks(annotations, async () => {
+    const errors: unknown[] = [];
     for (const search of [inSteps(SMALLEST), inCall, ...LARGER.map(inSteps)]) {
-      const found = await search().catch(ignoreUnsupported);
+      const found = await search().catch((error) => void errors.push(error));
       if (found) return found;
     }
+    if (errors.length > 0) throw errors[0];
     return undefined;
   });
-}
-
-/** The obligation stays unproved. */
-function ignoreUnsupported(error: unknown): undefined {
-  if (error instanceof Unsupported || error instanceof TooLarge) return undefined;
-  throw error;
 }

@@ -88,12 +88,16 @@ export class Obligations {
     this.#unchanged = new Set(held.flatMap(({ holds }) => conjuncts(holds)));
   }
 
+  get actionParts(): readonly Part[] {
+    return this.#situation.steps.map((step) => this.#action(step));
+  }
+
   /** The abstract parts come last, so that a changed protocol fails early. */
   get parts(): readonly Part[] {
     const { lemmas, invariants, corollaries = {}, theorems } = this.#proof;
     return [
       this.#initial(),
-      ...this.#situation.steps.map((step) => this.#action(step)),
+      ...this.actionParts,
       this.#stableHosts(),
       ...this.#system.messages.map((message) => this.#stablePacket(message)),
       ...Object.entries(corollaries).map(([name, corollary]) => this.#corollary(name, corollary)),

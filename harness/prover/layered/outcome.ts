@@ -2,7 +2,11 @@
 import type { Packet } from '../../../spec/framework/environment.ts';
 import type { Undecided } from '../proof/outcome.ts';
 
-export type LayeredOutcome = LayeredProved | LayeredCounterexample | LayeredUndecided;
+export type LayeredOutcome =
+  | LayeredProved
+  | LayeredPartial
+  | LayeredCounterexample
+  | LayeredUndecided;
 
 export type LayeredCounterexample = StepCounterexample | CallCounterexample;
 
@@ -15,6 +19,15 @@ export interface LayeredProved {
   /** The numbers of proof obligations, and of those that needed the solver. */
   readonly obligations: number;
   readonly queries: number;
+}
+
+/** The obligations of some parts hold. That proves no theorem. */
+export interface LayeredPartial extends Pick<LayeredProved, 'types' | 'obligations' | 'queries'> {
+  readonly verdict: 'partial';
+  /** The names of actions and other parts. */
+  readonly checked: readonly string[];
+  /** All names that could be selected. It is complete unless only actions were. */
+  readonly known: readonly string[];
 }
 
 /** An obligation that is not proved. Locations are `file:line`, with an absolute path. */

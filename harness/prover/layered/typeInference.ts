@@ -1,7 +1,11 @@
-/** # Interprets all actions until their types are a fixpoint */
+/**
+ * # Interprets all actions until their types are a fixpoint
+ *
+ * Loop invariants take half of the time and rarely matter to types. So an action is first interpreted without them, as a *draft*.
+ */
 import { and, type Bool } from '../smt/terms.ts';
 import { type Execution, type Failure, reject } from '../symbolic/context.ts';
-import type { Contracts } from './contracts.ts';
+import type { Annotations } from './annotations.ts';
 import type { InferredTypes } from './inferredTypes.ts';
 import type { SymbolicAction } from './symbolicProtocol.ts';
 import type { RecordedStep, Situation, SymbolicSystem } from './symbolicSystem.ts';
@@ -15,17 +19,29 @@ type Refute = (label: string, formula: Bool) => Promise<boolean>;
 interface Attempt extends Omit<Situation, 'steps'> {
   readonly version: number;
   readonly steps: Map<SymbolicAction, readonly Execution<RecordedStep>[]>;
+  readonly drafts: Set<SymbolicAction>;
 }
+
+/** Whether a loop invariant may rule out an alternative that would widen a type. */
+const dependsOnInvariant = ({ failures }: Execution<RecordedStep>): boolean =>
+  failures.some(({ position, iteration }) => position !== undefined && iteration !== undefined);
 
 class TypeInference {
   readonly #system: SymbolicSystem;
   readonly #types: InferredTypes;
+  readonly #annotations: Annotations;
   readonly #refutes: Refute;
   #attempt: Attempt | undefined;
 
-  constructor(system: SymbolicSystem, types: InferredTypes, refutes: Refute) {
+  constructor(
+    system: SymbolicSystem,
+    types: InferredTypes,
+    annotations: Annotations,
+    refutes: Refute,
+  ) {
     this.#system = system;
     this.#types = types;
+    this.#annotations = annotations;
     this.#refutes = refutes;
   }
 
@@ -48,44 +64,60 @@ class TypeInference {
     while (this.#attempt?.version !== this.#types.version) {
       const { version } = this.#types;
       const me = system.actingHost();
-      this.#attempt = { version, history: system.anyHistory(''), me, steps: new Map() };
+      this.#attempt = {
+        version,
+        history: system.anyHistory(''),
+        me,
+        steps: new Map(),
+        drafts: new Set(),
+      };
       await this.allowPossible(system.init(me.name).failures, system.hosts.has(me.name));
     }
     return this.#attempt;
   }
 
   /** If a type grows meanwhile, the steps are left in an attempt that is no longer current. */
-  async interpret(action: SymbolicAction): Promise<void> {
+  async interpret(action: SymbolicAction, allowsDraft: boolean): Promise<void> {
     const attempt = await this.current();
-    if (attempt.steps.has(action)) return;
-    const steps = this.#system
-      .inputsOf(action)
-      .map((message) => this.#system.step(attempt, action, message));
+    if (attempt.steps.has(action) && (allowsDraft || !attempt.drafts.has(action))) return;
+    const run = () =>
+      this.#system.inputsOf(action).map((message) => this.#system.step(attempt, action, message));
+    const { result: steps, isDraft } = allowsDraft
+      ? this.#annotations.withoutLoopInvariants(run)
+      : { result: run(), isDraft: false };
+    if (isDraft && steps.some(dependsOnInvariant)) return this.interpret(action, false);
+    if (isDraft) attempt.drafts.add(action);
+    else attempt.drafts.delete(action);
     attempt.steps.set(
       action,
       steps.filter(({ result, failures }) => result.isEnabled !== false || failures.length > 0),
     );
     const failures = steps.flatMap((step) => step.failures);
     if (await this.allowPossible(failures, this.#system.hosts.has(attempt.me.name)))
-      await this.interpret(action);
+      await this.interpret(action, allowsDraft);
   }
 }
 
-/** Returns steps that start from arbitrary values of the final types, and that widen none of them. */
+/** Returns the steps of the selected actions. They start from arbitrary values of the final types, and no action widens any of them. */
 export async function inferTypes(
   system: SymbolicSystem,
   types: InferredTypes,
-  contracts: Contracts,
+  annotations: Annotations,
   refutes: Refute,
+  selected: readonly SymbolicAction[],
 ): Promise<Situation> {
-  const inference = new TypeInference(system, types, refutes);
+  const inference = new TypeInference(system, types, annotations, refutes);
   const { actions } = system.protocol;
   for (let round = 0; round < MAX_ROUNDS; round++) {
-    for (const action of actions) await inference.interpret(action);
-    for (const { failures } of contracts.parts()) await inference.allowPossible(failures, true);
-    const { history, me, steps } = await inference.current();
-    if (steps.size === actions.length)
-      return { history, me, steps: actions.flatMap((action) => steps.get(action) ?? []) };
+    for (const action of actions) await inference.interpret(action, true);
+    for (const { failures } of annotations.contracts.parts())
+      await inference.allowPossible(failures, true);
+    const { history, me, steps, version } = await inference.current();
+    if (steps.size < actions.length) continue;
+    for (const action of selected)
+      if (version === types.version) await inference.interpret(action, false);
+    if (version === types.version)
+      return { history, me, steps: selected.flatMap((action) => steps.get(action) ?? []) };
   }
   return reject(
     'a state whose type keeps growing',

@@ -45,6 +45,7 @@ import type { Counterexample, Outcome, Proved, Undecided } from './outcome.ts';
 import { negationOf, Queries } from './queries.ts';
 import { proveRanges } from './ranges.ts';
 import { formatTypes, inferTypes, type Sample, sampleSteps, statesOf } from './samples.ts';
+import { formatSearchError } from './searchError.ts';
 import { withOtherUnsupported } from './subsetScan.ts';
 import { findMisspelling, findTautologies } from './vacuity.ts';
 import { inputsOf, packetGoals, validate } from './validation.ts';
@@ -82,6 +83,12 @@ async function decide(
 ): Promise<Candidate | Undecided | undefined> {
   const { facts, label } = obligation;
   const negation = negationOf(facts, [goal]);
+  const search = (sizes: readonly number[]) =>
+    findCandidate(queries, obligation, goal.name, sizes).catch((error) => {
+      if (error instanceof Unsupported || error instanceof TooLarge) throw error;
+      const crash = formatSearchError('a counterexample', error);
+      throw new SolverError(`There is no proof for "${goal.name}" and ${label}. ${crash}`);
+    });
   const isDeep = depthOf(facts) >= DEEP_QUANTIFIERS;
   if (isDeep && (await queries.refutesDirectly(`${label}: ${goal.name}`, facts, negation)))
     return undefined;
@@ -91,18 +98,13 @@ async function decide(
   ] as const) {
     if (await queries.refutes(`${label}: ${goal.name}`, facts, negation, attempts))
       return undefined;
-    const candidate = await findCandidate(queries, obligation, goal.name, sizes);
+    const candidate = await search(sizes);
     if (candidate) return candidate;
   }
   const failure = goal.failures.find(({ kind }) => kind === 'unsupported');
   if (failure && !(await queries.refutes(label, facts, failure.condition, 2, 'counterexample')))
     return outsideSubset(failure.what, failure.hint, failure.locate());
-  const candidate = await findCandidate(
-    queries,
-    obligation,
-    goal.name,
-    largerSizes(obligation, goal),
-  );
+  const candidate = await search(largerSizes(obligation, goal));
   return (
     candidate
     ?? solverLimit(

@@ -43,4 +43,6 @@ export interface Undecided extends Finding {
   readonly cause: 'unsupported' | 'solver' | 'mismatch' | 'overflow' | 'vacuous';
   /** Further code outside the subset. */
   readonly others?: readonly Finding[];
+  /** Why the searches after the failed proof did not finish, as sentences. */
+  readonly searchErrors?: readonly string[];
 }

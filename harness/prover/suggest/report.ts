@@ -1,5 +1,6 @@
 /** # What `--suggest` adds to a verdict. The verdict and the exit code remain those of the unchanged description. */
 import { endOutsideCalls } from '../../simulation/supervision/outsideCalls.ts';
+import { formatSearchError } from '../proof/searchError.ts';
 import type { Claim } from '../verdict/claim.ts';
 import { openProofSolver } from '../verdict/proofSolver.ts';
 import { type ClaimResult, proveClaim } from '../verdict/proveClaim.ts';
@@ -29,6 +30,9 @@ export async function proveOrSuggest(
       onProgress: (note) => onProgress?.(undefined, `suggesting invariants: ${note}`),
     });
     return { ...result, suggestion };
+  } catch (error) {
+    const message = formatSearchError('invariants', error);
+    return { ...result, suggestion: { message, hint: 'The verdict above still applies.' } };
   } finally {
     solver.close();
     endOutsideCalls();

@@ -106,16 +106,29 @@ export function explainReachable(
   return { ...search, isReachable: true, record, text: [text, '', verdict, WRONG].join('\n') };
 }
 
+export const counterexampleJson = (
+  { failure, isReachable, text, error }: ExplainedCounterexample,
+  condition: string | undefined,
+) => ({
+  verdict: 'counterexample',
+  condition: failure?.refusal.clause ?? condition,
+  reachability: isReachable ? 'reachable' : 'unknown',
+  counterexample: text.split('\n'),
+  ...(error !== undefined && { searchErrors: [error] }),
+});
+
 export function adviceFor({
   states,
   behaviours,
   exploredViolation,
   isExhaustive,
+  error,
 }: Reachability): readonly string[] {
   if (exploredViolation !== undefined)
     return [
       '`ironfleet explore`, whose timers fire at any time, reaches a violation. No further invariant can help.',
     ];
+  if (error !== undefined) return [error, 'The state may be unreachable.', MISSING];
   if (isExhaustive)
     return [`A complete search of ${plural(states, 'state')} found no violation.`, UNREACHABLE];
   const explored = states > 0 ? `${showCount(states)} explored states and ` : '';

@@ -1,8 +1,7 @@
-/** # Proves the configurations of a claim in turn, until one fails */
+/** # Proves the configurations of a claim */
 
-import { endOutsideCalls } from '../../simulation/supervision/outsideCalls.ts';
 import { validateDescription } from '../../system/validateDescription.ts';
-import { type ProofOptions, proveSubject, withTerms } from '../proof/induction.ts';
+import { proveSubject, withTerms } from '../proof/induction.ts';
 import type { Outcome } from '../proof/outcome.ts';
 import { CapturedData } from '../symbolic/captures.ts';
 import { codeOf } from '../systems/described.ts';
@@ -13,16 +12,18 @@ import {
   explainCounterexample,
   explainSearch,
 } from './counterexample.ts';
-import { openProofSolver, type ProofSolverOptions } from './proofSolver.ts';
+import type { ProofSolverOptions } from './proofSolver.ts';
+import { type OnProgress, proveInTurn, type TaskContext, type TaskResults } from './proveInTurn.ts';
 import {
   DEFAULT_SEARCH,
   FIRST_SEARCH,
   NO_SEARCH,
   type Reachability,
   type SearchLimits,
+  searchAfterFailure,
   searchReachable,
+  withSearchError,
 } from './reachability.ts';
-import { prepareSmtFolder, withSmtFiles } from './smtFiles.ts';
 
 export interface ConfigurationResult {
   readonly configuration: Configuration;
@@ -35,16 +36,9 @@ export interface ConfigurationResult {
   readonly counterexample?: ExplainedCounterexample;
 }
 
-export interface ClaimResult {
+export interface ClaimResult extends TaskResults<ConfigurationResult> {
   readonly claim: Claim;
-  readonly solver: string;
-  readonly results: readonly ConfigurationResult[];
-  /** The last result, unless all configurations are proved. */
-  readonly unproved: ConfigurationResult | undefined;
 }
-
-/** Receives the number of finished configurations, with a fraction for the current one. */
-export type OnProgress = (done: number | undefined, note: string) => void;
 
 /** A violation that a search has reached is the answer, whatever a proof would say. */
 function violationFound(
@@ -66,21 +60,27 @@ function violationFound(
 async function proveConfiguration(
   claim: Claim,
   configuration: Configuration,
-  options: ProofOptions,
-  onNote: (note: string) => void,
+  captured: CapturedData | undefined,
+  { solver, effort, onProgress }: TaskContext,
 ): Promise<ConfigurationResult> {
   const search = (limits: SearchLimits) =>
     searchReachable(claim.searchedSystem(), configuration.campaignOptions, limits);
-  onNote('searching for a violation');
+  onProgress(0, 'searching for a violation');
   const atOnce = violationFound(claim, configuration, await search(FIRST_SEARCH));
   if (atOnce) return atOnce;
-  onNote('reading the code');
+  onProgress(0, 'reading the code');
   let subject: Subject | undefined;
   const createSubject = (): Subject => {
     subject = configuration.subject();
     return subject;
   };
-  const outcome = await proveSubject(createSubject, options);
+  const outcome = await proveSubject(createSubject, {
+    solver,
+    effort,
+    captured,
+    onProgress: (done, total) =>
+      onProgress(done / Math.max(1, total), `${done} of ${total} checks`),
+  });
   const result = { configuration, outcome, scope: subject?.scope ?? [] };
   if (outcome.verdict === 'proved') return result;
   // Code outside the subset may hang, or be impure.
@@ -89,11 +89,16 @@ async function proveConfiguration(
     && (outcome.cause === 'unsupported' || outcome.cause === 'vacuous')
   )
     return result;
-  options.solver.close();
-  onNote('not proved; searching for a reachable violation');
-  const found = 'state' in outcome && !outcome.step ? NO_SEARCH : await search(DEFAULT_SEARCH);
-  const reached = violationFound(claim, configuration, found);
-  if (reached || outcome.verdict === 'undecided') return reached ?? result;
+  solver.close();
+  onProgress(undefined, 'not proved; searching for a reachable violation');
+  const isInitial = 'state' in outcome && !outcome.step;
+  const { search: found, reached } = await searchAfterFailure(
+    async () => (isInitial ? NO_SEARCH : search(DEFAULT_SEARCH)),
+    (each) => violationFound(claim, configuration, each),
+  );
+  if (reached) return reached;
+  if (outcome.verdict === 'undecided')
+    return { ...result, outcome: withSearchError(outcome, found) };
   const counterexample = explainCounterexample(
     claim,
     configuration,
@@ -107,36 +112,15 @@ async function proveConfiguration(
 export async function proveClaim(
   claim: Claim,
   options: ProofSolverOptions,
-  onProgress: OnProgress = () => {},
+  onProgress?: OnProgress,
 ): Promise<ClaimResult> {
-  const { effort = 1, smt } = options;
-  const solver = await openProofSolver(options);
-  const results: ConfigurationResult[] = [];
-  try {
-    if (smt !== undefined) prepareSmtFolder(smt);
-    const captured = await withTerms(
-      async () => new CapturedData(codeOf(validateDescription(claim.description))),
-    );
-    for (const [index, configuration] of claim.configurations.entries()) {
-      const { name } = configuration;
-      const proofOptions = {
-        solver:
-          smt === undefined ? solver : withSmtFiles(solver, smt, `${claim.system.name}, ${name}`),
-        effort,
-        captured: captured instanceof CapturedData ? captured : undefined,
-        onProgress: (done: number, total: number) =>
-          onProgress(index + done / Math.max(1, total), `${name}: ${done} of ${total} checks`),
-      };
-      const result = await proveConfiguration(claim, configuration, proofOptions, (note) =>
-        onProgress(index, `${name}: ${note}`),
-      );
-      results.push(result);
-      if (result.outcome.verdict !== 'proved') break;
-    }
-  } finally {
-    solver.close();
-    endOutsideCalls();
-  }
-  const unproved = results.find(({ outcome }) => outcome.verdict !== 'proved');
-  return { claim, solver: solver.name, results, unproved };
+  const data = await withTerms(
+    async () => new CapturedData(codeOf(validateDescription(claim.description))),
+  );
+  const captured = data instanceof CapturedData ? data : undefined;
+  const tasks = claim.configurations.map((configuration) => ({
+    name: configuration.name,
+    run: (context: TaskContext) => proveConfiguration(claim, configuration, captured, context),
+  }));
+  return { claim, ...(await proveInTurn(claim.system.name, tasks, options, onProgress)) };
 }

@@ -15,6 +15,8 @@ import { type FirstStatesResult, firstStates } from '../../search/explorer/first
 import { STEP_TIMEOUT_MS } from '../../simulation/supervision/stepTimeout.ts';
 import { campaignAt, type System } from '../../system/system.ts';
 import { unlessHanging } from '../proof/concrete.ts';
+import type { Undecided } from '../proof/outcome.ts';
+import { formatIncompleteSearch, formatSearchError } from '../proof/searchError.ts';
 
 const MAX_MS_PER_STATE = 5;
 /** These are reached only if states grow with each step, or the invariants read a long history. */
@@ -41,6 +43,8 @@ export interface Reachability {
   readonly exploredViolation?: string | undefined;
   /** True if the explorer has visited every reachable state. */
   readonly isExhaustive: boolean;
+  /** Why the search did not finish, as a sentence. */
+  readonly error?: string | undefined;
 }
 
 export const NO_SEARCH: Reachability = {
@@ -50,6 +54,32 @@ export const NO_SEARCH: Reachability = {
   isExhaustive: false,
 };
 
+const NOT_RUNNABLE: Reachability = {
+  ...NO_SEARCH,
+  error: formatIncompleteSearch('a reachable violation', 'a function is impure or does not return'),
+};
+
+/** Wrong code may crash the simulator. The failed proof must still be shown. */
+export async function searchAfterFailure<Explained>(
+  run: () => Promise<Reachability>,
+  explain: (search: Reachability) => Explained | undefined,
+): Promise<{ readonly search: Reachability; readonly reached?: Explained | undefined }> {
+  try {
+    const search = await run();
+    return { search, reached: explain(search) };
+  } catch (error) {
+    return { search: { ...NO_SEARCH, error: formatSearchError('a reachable violation', error) } };
+  }
+}
+
+export const withSearchError = <Outcome extends Pick<Undecided, 'searchErrors'>>(
+  outcome: Outcome,
+  { error }: Reachability,
+): Outcome =>
+  error === undefined
+    ? outcome
+    : { ...outcome, searchErrors: [...(outcome.searchErrors ?? []), error] };
+
 export async function searchReachable(
   system: System,
   options: CampaignOptions,
@@ -57,7 +87,7 @@ export async function searchReachable(
 ): Promise<Reachability> {
   const first = maxStates > 0 ? await exploreFirst(system, options, maxStates) : NOT_EXPLORED;
   // The interpreter names the code that hangs or is impure.
-  if (first === undefined || first.impurity !== undefined) return NO_SEARCH;
+  if (first === undefined || first.impurity !== undefined) return NOT_RUNNABLE;
   const { explored, failure: shortest, report, isExhaustive = false } = first;
   const request = { ...BATCH, runs: behaviours, options: { ...options, ...(steps && { steps }) } };
   const batch = shortest

@@ -5,6 +5,7 @@ import { plural } from '../../../impl/commandLine/counts.ts';
 import { firstItems } from '../../search/campaign/firstItems.ts';
 import type { Proved, Undecided } from '../proof/outcome.ts';
 import { STRANGER_SCOPE } from '../systems/subject.ts';
+import { counterexampleJson } from './counterexample.ts';
 import type { ClaimResult, ConfigurationResult } from './proveClaim.ts';
 
 export const trustInProver = (solver: string): string =>
@@ -32,6 +33,17 @@ const MAX_BRIEF_ITEMS = 6;
 export const briefSection: typeof section = (heading, items) =>
   section(heading, firstItems(items, MAX_BRIEF_ITEMS));
 
+/** Lists the items of several proofs. An item that some lack gets the labels of those that have it. */
+export const mergeItems = <Proof>(
+  proofs: readonly Proof[],
+  itemsOf: (proof: Proof) => readonly string[],
+  labelOf: (proof: Proof) => string | number,
+): readonly string[] =>
+  [...new Set(proofs.flatMap(itemsOf))].map((item) => {
+    const having = proofs.filter((proof) => itemsOf(proof).includes(item));
+    return having.length === proofs.length ? item : `${item} [${having.map(labelOf).join(', ')}]`;
+  });
+
 /** The word PROVED appears only if every configuration is proved. */
 export function formatVerdict(result: ClaimResult, showsTypes = false, isBrief = false): string {
   const { claim, results, unproved } = result;
@@ -56,16 +68,9 @@ function formatProved(
   const proofs = results.flatMap(({ configuration: { name }, scope, outcome }) =>
     outcome.verdict === 'proved' ? { name, scope, ...outcome } : [],
   );
-  /** An item that is missing in some configurations names those that have it, by their numbers. */
   const merge = (
     itemsOf: (proof: Proved & Pick<ConfigurationResult, 'scope'>) => readonly string[],
-  ) =>
-    [...new Set(proofs.flatMap(itemsOf))].map((item) => {
-      const numbers = proofs.flatMap((proof, index) =>
-        itemsOf(proof).includes(item) ? index + 1 : [],
-      );
-      return numbers.length === proofs.length ? item : `${item} [${numbers.join(', ')}]`;
-    });
+  ) => mergeItems(proofs, itemsOf, (proof) => proofs.indexOf(proof) + 1);
   const steps = proofs.reduce((sum, { validation }) => sum + validation.steps, 0);
   const extent = proofs.length > 1 ? plural(proofs.length, 'configuration') : proofs[0]?.name;
   const longSection = isBrief ? briefSection : section;
@@ -120,10 +125,12 @@ export const CAUSES: Readonly<Record<Undecided['cause'], string>> = {
 const formatUndecided = (title: string, outcome: Undecided): string =>
   section(
     `UNDECIDED: ${title}: ${CAUSES[outcome.cause]}.`,
-    [outcome, ...(outcome.others ?? [])].flatMap(({ message, hint, location }) => [
-      location === undefined ? message : `${relative('.', location)}: ${message}`,
-      hint,
-    ]),
+    [outcome, ...(outcome.others ?? [])]
+      .flatMap(({ message, hint, location }) => [
+        location === undefined ? message : `${relative('.', location)}: ${message}`,
+        hint,
+      ])
+      .concat(outcome.searchErrors ?? []),
   ).join('\n');
 
 export const verdictJson = (result: ClaimResult) => ({
@@ -142,12 +149,7 @@ export const verdictJson = (result: ClaimResult) => ({
 function configurationJson(result: ConfigurationResult | undefined): object {
   if (result === undefined) return { verdict: 'not tried' };
   const { outcome, scope, counterexample } = result;
-  if (outcome.verdict !== 'counterexample') return { ...outcome, scope };
-  return {
-    verdict: outcome.verdict,
-    condition: counterexample?.failure?.refusal.clause ?? outcome.condition,
-    reachability: counterexample?.isReachable ? 'reachable' : 'unknown',
-    counterexample: counterexample?.text.split('\n'),
-    scope,
-  };
+  return counterexample && outcome.verdict === 'counterexample'
+    ? { ...counterexampleJson(counterexample, outcome.condition), scope }
+    : { ...outcome, scope };
 }

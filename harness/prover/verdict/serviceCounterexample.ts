@@ -8,7 +8,6 @@ import {
   formatLocation,
   loadedSources,
 } from '../../search/campaign/counterexamples/sourceLocation.ts';
-import type { CampaignOptions } from '../../search/campaign/generation/settings.ts';
 import type {
   CallCounterexample,
   FailedObligation,
@@ -25,7 +24,13 @@ import {
   WRONG,
 } from './counterexample.ts';
 import { dataOf, outline, outlineChanges, outlineWhole } from './outline.ts';
-import { NO_SEARCH, type Reachability, searchReachable } from './reachability.ts';
+import {
+  NO_SEARCH,
+  type Reachability,
+  searchAfterFailure,
+  searchReachable,
+  withSearchError,
+} from './reachability.ts';
 import { section } from './report.ts';
 import type { ServiceClaim, Variant } from './serviceClaim.ts';
 
@@ -40,37 +45,59 @@ const CONSTANTS = ['constants'];
 const CONTRACT_ADVICE =
   'Correct the function. If no host can pass these arguments, exclude them in `requires` of its contract.';
 
-/**
- * Shows a reachable violation if a short search finds one, and otherwise the counterexample to induction. Returns
- * `undefined` if there is neither.
- */
+export interface ServiceCounterexample extends ExplainedCounterexample {
+  readonly hosts: number;
+}
+
+type FailedOutcome = LayeredCounterexample | LayeredUndecided;
+
+const isInitial = (outcome: LayeredCounterexample): boolean =>
+  'host' in outcome && outcome.before === undefined;
+
+/** Shows a reachable violation if a short search finds one, and otherwise the counterexample to induction, if any. */
 export async function explainFailedProof(
   claim: ServiceClaim,
   variant: Variant,
-  outcome: LayeredCounterexample | LayeredUndecided,
-): Promise<(ExplainedCounterexample & { readonly hosts: number }) | undefined> {
-  const title = `${claim.system.name}, ${variant.subject.name}`;
+  outcome: FailedOutcome,
+): Promise<{ readonly outcome: FailedOutcome; readonly counterexample?: ServiceCounterexample }> {
+  const { system } = claim;
+  const title = `${system.name}, ${variant.subject.name}`;
   const isCounterexample = outcome.verdict === 'counterexample';
   const obligation = isCounterexample ? outcome : outcome.obligation;
-  const isInitial = isCounterexample && 'host' in outcome && outcome.before === undefined;
-  const isSearched = isCounterexample ? !isInitial : outcome.cause === 'unproved';
-  let search = NO_SEARCH;
+  const isSearched = isCounterexample ? !isInitial(outcome) : outcome.cause === 'unproved';
+  let total = NO_SEARCH;
   for (const hosts of isSearched ? claim.sizes : []) {
-    const options = { ...variant.campaignOptions, hosts };
-    search = together(search, await searchIfRunnable(claim, options));
-    if (search.failure === undefined) continue;
     const sized = `${title}, ${plural(hosts, 'host')}`;
-    const explained = explainReachable(claim.system, sized, search, search.failure);
+    const { search, reached } = await searchAfterFailure(
+      () => searchReachable(system, { ...variant.campaignOptions, hosts }, claim.search),
+      (each) => each.failure && explainReachable(system, sized, each, each.failure),
+    );
+    total = together(total, search);
+    if (reached === undefined) continue;
     const failed = obligation
-      ? [...section('The proof fails:', formatObligation(claim.system.name, obligation)), '']
+      ? [...section('The proof fails:', formatObligation(system.name, obligation)), '']
       : [];
-    return { ...explained, hosts, text: [...failed, explained.text].join('\n') };
+    const text = [...failed, reached.text].join('\n');
+    return { outcome, counterexample: { ...reached, hosts, text } };
   }
-  if (!isCounterexample) return undefined;
+  return isCounterexample
+    ? { outcome, counterexample: explainUnreached(claim, title, outcome, total) }
+    : { outcome: withSearchError(outcome, total) };
+}
+
+function explainUnreached(
+  claim: ServiceClaim,
+  title: string,
+  outcome: LayeredCounterexample,
+  search: Reachability,
+): ServiceCounterexample {
   const failed = ['', ...formatObligation(claim.system.name, outcome), ''];
   if ('callee' in outcome) {
     const verdict = `COUNTEREXAMPLE to a contract: ${title}.`;
-    const text = [...formatCall(outcome), ...failed, verdict, CONTRACT_ADVICE].join('\n');
+    const errors = search.error === undefined ? [] : [search.error];
+    const text = [...formatCall(outcome), ...failed, verdict, ...errors, CONTRACT_ADVICE].join(
+      '\n',
+    );
     return {
       ...search,
       hosts: claim.sizes[0] as number,
@@ -78,29 +105,16 @@ export async function explainFailedProof(
       text,
     };
   }
-  const verdict = isInitial
+  const verdict = isInitial(outcome)
     ? [`COUNTEREXAMPLE: ${title}: an initial state has this violation.`, WRONG]
     : [`COUNTEREXAMPLE to induction: ${title}.`, ...adviceFor(search)];
   return {
     ...search,
     hosts: outcome.hosts.length,
-    isReachable: isInitial || search.exploredViolation !== undefined,
+    isReachable: isInitial(outcome) || search.exploredViolation !== undefined,
     record: recordOfStep(claim.system.name, outcome),
     text: [...formatStep(outcome), ...failed, ...verdict].join('\n'),
   };
-}
-
-/** Code that does not have its declared types may crash the simulator. The failed proof must still be shown. */
-async function searchIfRunnable(
-  claim: ServiceClaim,
-  options: CampaignOptions,
-): Promise<Reachability> {
-  try {
-    return await searchReachable(claim.system, options, claim.search);
-  } catch (error) {
-    if (error instanceof TypeError) return NO_SEARCH;
-    throw error;
-  }
 }
 
 const together = (earlier: Reachability, later: Reachability): Reachability => ({
@@ -109,6 +123,7 @@ const together = (earlier: Reachability, later: Reachability): Reachability => (
   failure: later.failure,
   exploredViolation: earlier.exploredViolation ?? later.exploredViolation,
   isExhaustive: false,
+  error: earlier.error ?? later.error,
 });
 
 const located = (location: string | undefined): string =>

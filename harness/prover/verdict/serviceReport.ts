@@ -5,8 +5,10 @@ import { RESTART } from '../../../refinement/framework/systemRefinement.ts';
 import { MODELLED } from '../layered/modelled.ts';
 import type { LayeredProved, LayeredUndecided } from '../layered/outcome.ts';
 import { LOSSY_SCOPE, NO_EXCEPTION, STRANGER_SCOPE } from '../systems/subject.ts';
+import { counterexampleJson } from './counterexample.ts';
+import type { VerdictName } from './proveInTurn.ts';
 import type { ServiceResult, VariantResult } from './proveService.ts';
-import { briefSection, CAUSES, section, trustInProver } from './report.ts';
+import { briefSection, CAUSES, mergeItems, section, trustInProver } from './report.ts';
 import type { ServiceClaim, Variant } from './serviceClaim.ts';
 import { formatObligation } from './serviceCounterexample.ts';
 
@@ -60,16 +62,37 @@ export function formatServiceVerdict(
   isBrief = false,
 ): string {
   const { claim, results, unproved } = result;
-  if (unproved === undefined) return formatProved(result, showsTypes, isBrief).join('\n');
+  if (verdictOf(result) === 'proved') return formatProved(result, showsTypes, isBrief).join('\n');
+  if (unproved === undefined) return formatPartial(result, showsTypes).join('\n');
+  const conditions = claim.only ? 'selected conditions' : 'conditions';
   const { variant, outcome, counterexample } = unproved;
   const untried = claim.variants.slice(results.length).map(({ subject }) => subject.name);
   return [
-    ...results.slice(0, -1).map((each) => `The conditions hold with ${each.variant.subject.name}.`),
+    ...results
+      .slice(0, -1)
+      .map((each) => `The ${conditions} hold with ${each.variant.subject.name}.`),
     ...(counterexample === undefined && outcome.verdict === 'undecided'
       ? formatUndecided(claim.system.name, variant, outcome)
       : [counterexample?.text]),
     ...(untried.length > 0 ? [`Not tried: ${untried.join(', ')}.`] : []),
   ].join('\n');
+}
+
+const nameOf = ({ variant }: VariantResult): string => variant.subject.name;
+
+function formatPartial({ claim, results }: ServiceResult, showsTypes: boolean): readonly string[] {
+  const merge = (list: 'checked' | 'types') =>
+    mergeItems(
+      results,
+      ({ outcome }) => (outcome.verdict === 'partial' ? outcome[list] : []),
+      nameOf,
+    );
+  return [
+    ...section('The obligations of these parts hold:', merge('checked')),
+    ...section('The inferred types:', showsTypes ? merge('types') : []),
+    '',
+    `PARTIAL: ${claim.system.name}: the other parts were not checked. For a proof, leave out --only.`,
+  ];
 }
 
 function formatProved(
@@ -82,13 +105,8 @@ function formatProved(
     outcome.verdict === 'proved' ? { variant, outcome } : [],
   );
   type Proof = (typeof proofs)[number];
-  /** An item that some variants lack names those that have it. */
   const merge = (itemsOf: (proof: Proof) => readonly string[]) =>
-    [...new Set(proofs.flatMap(itemsOf))].map((item) => {
-      const having = proofs.filter((proof) => itemsOf(proof).includes(item));
-      const names = having.map(({ variant }) => variant.subject.name);
-      return having.length === proofs.length ? item : `${item} [${names.join(', ')}]`;
-    });
+    mergeItems(proofs, itemsOf, nameOf);
   const total = (count: 'obligations' | 'queries'): number =>
     proofs.reduce((sum, { outcome }) => sum + outcome[count], 0);
   const extent = proofs.length > 1 ? '' : `, ${proofs[0]?.variant.subject.name}`;
@@ -142,19 +160,21 @@ function formatUndecided(
   { subject }: Variant,
   outcome: LayeredUndecided,
 ): readonly string[] {
-  const { cause, message, hint, location, obligation } = outcome;
+  const { cause, message, hint, location, obligation, searchErrors } = outcome;
   const located = location === undefined ? message : `${relative('.', location)}: ${message}`;
   return section(`UNDECIDED: ${system}, ${subject.name}: ${SERVICE_CAUSES[cause]}.`, [
     // The obligation says the same.
     ...(cause === 'unproved' && obligation ? [] : [located]),
     ...(obligation ? formatObligation(system, obligation) : []),
-    ...(cause === 'unproved' ? [NOT_REACHED] : []),
+    ...(searchErrors ?? (cause === 'unproved' ? [NOT_REACHED] : [])),
     hint,
   ]);
 }
 
-const verdictOf = ({ outcome, counterexample }: VariantResult) =>
-  counterexample ? 'counterexample' : outcome.verdict;
+function verdictOf({ results, unproved }: ServiceResult): VerdictName {
+  if (unproved) return unproved.counterexample ? 'counterexample' : unproved.outcome.verdict;
+  return results.every(({ outcome }) => outcome.verdict === 'proved') ? 'proved' : 'partial';
+}
 
 /**
  * Has the fields of a description's verdict. So it has a configuration for each searched number of hosts, although
@@ -162,7 +182,7 @@ const verdictOf = ({ outcome, counterexample }: VariantResult) =>
  */
 export const serviceVerdictJson = (result: ServiceResult) => ({
   system: result.claim.system.name,
-  verdict: result.unproved ? verdictOf(result.unproved) : 'proved',
+  verdict: verdictOf(result),
   solver: result.solver,
   anyHosts: true,
   configurations: result.claim.variants.flatMap(({ subject: { name }, settings }, index) => {
@@ -190,19 +210,17 @@ function variantJson(result: VariantResult | undefined): object {
       ...NO_SAMPLES,
     };
   }
+  if (outcome.verdict === 'partial') return { ...outcome, known: undefined, scope };
   if (counterexample === undefined) return { ...outcome, scope };
   const failed = outcome.verdict === 'counterexample' ? outcome : outcome.obligation;
   return {
-    verdict: 'counterexample',
-    condition: counterexample.failure?.refusal.clause ?? failed?.condition,
+    ...counterexampleJson(counterexample, failed?.condition),
     obligation: failed && {
       part: failed.part,
       partLocation: failed.partLocation,
       condition: failed.condition,
       conditionLocation: failed.conditionLocation,
     },
-    reachability: counterexample.isReachable ? 'reachable' : 'unknown',
-    counterexample: counterexample.text.split('\n'),
     scope,
   };
 }

@@ -1,12 +1,14 @@
 /** # The worker entry point for proofs of a changed protocol */
 import type { LayeredOutcome, LayeredUndecided } from '../../prover/layered/outcome.ts';
 import { proveLayered } from '../../prover/layered/proveLayered.ts';
+import { requireKnownParts } from '../../prover/layered/selection.ts';
 import type { LayeredSubject } from '../../prover/layered/subject.ts';
 import { withTerms } from '../../prover/proof/induction.ts';
 import { lockSubjects } from '../../prover/services/lock.ts';
 import { rslSubjects } from '../../prover/services/rsl.ts';
 import { shtSubjects } from '../../prover/services/sht.ts';
 import { openSolver } from '../../prover/smt/solver.ts';
+import { tuneCompiler } from '../../prover/tuneCompiler.ts';
 import { MutantThread } from './thread.ts';
 
 /** The entry point for `PatchedBuild`. */
@@ -23,6 +25,8 @@ export interface ProofJob {
   readonly service: ServiceName;
   /** The name of a subject. Default: the first. */
   readonly subject: string | undefined;
+  /** The parts to check, as for `--only`. If they hold, the verdict is `partial`. */
+  readonly only?: readonly string[] | undefined;
   /** A Z3 executable. */
   readonly solver: string | undefined;
 }
@@ -36,7 +40,7 @@ export interface ProofResult {
 
 function summarize(outcome: LayeredOutcome): ProofResult {
   const { verdict } = outcome;
-  if (verdict === 'proved') return { verdict };
+  if (verdict === 'proved' || verdict === 'partial') return { verdict };
   return verdict === 'counterexample'
     ? { verdict, detail: `${outcome.part}: ${outcome.condition}` }
     : { verdict, cause: outcome.cause, detail: outcome.message };
@@ -48,7 +52,10 @@ export async function runJob(job: ProofJob): Promise<ProofResult> {
   if (subject === undefined) throw new Error(`${job.service} has no proof for ${job.subject}`);
   const solver = await openSolver({ program: job.solver });
   try {
-    return summarize(await withTerms(() => proveLayered(subject, { solver })));
+    tuneCompiler();
+    const outcome = await withTerms(() => proveLayered(subject, { solver, only: job.only }));
+    requireKnownParts(job.only, [outcome]);
+    return summarize(outcome);
   } finally {
     solver.close();
   }

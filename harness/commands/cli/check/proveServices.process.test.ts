@@ -33,6 +33,21 @@ test.each([
   expect(code).toBe(0);
 });
 
+test('--only checks the named parts in the modes that have them, and proves nothing', async () => {
+  const { code, stdout } = await prove(
+    'lock',
+    '--solver',
+    'z3',
+    '--only',
+    'accept',
+    '--only',
+    'restart',
+  );
+  expect(stdout).toMatch(/hold:\n {2}accept\n {2}restart \[durable hosts\]\n\nPARTIAL: lock/);
+  expect(stdout).not.toContain('PROVED');
+  expect(code).toBe(0);
+});
+
 test('a fixed mode is proved alone, as JSON and as files', { tags: 'deep' }, async () => {
   const smt = join(folder, 'smt');
   const options = ['--hosts', '2,3', '--solver', 'z3', '--seed', '7', '--smt', smt, '--json'];

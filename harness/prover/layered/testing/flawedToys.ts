@@ -28,7 +28,7 @@ interface Flaw extends ToyChanges {
 
 /** The verdict or its cause, and the obligation or the message. */
 export function summaryOf(outcome: LayeredOutcome): string {
-  if (outcome.verdict === 'proved') return 'proved';
+  if (outcome.verdict === 'proved' || outcome.verdict === 'partial') return outcome.verdict;
   if (outcome.verdict === 'counterexample')
     return `counterexample: ${outcome.part}: ${outcome.condition}`;
   const { cause, obligation, message } = outcome;
