@@ -120,8 +120,9 @@ export function choiceFromSends({
   | Forwarding
   | undefined {
   if (action === 'requestSnapshot') return stateSourceChoice(sends);
+  if (action !== 'forwardPending') return undefined;
   const [first] = sends;
-  if (action !== 'forwardPending' || first === undefined) return undefined;
+  if (first === undefined) return undefined;
   const { receivedEarlier, receivedThisEpoch } = before.election;
   const skip = receivedEarlier.length + receivedThisEpoch.length - sends.length;
   const isChoice = skip >= 0 && before.constants.replicas.includes(first.dst);

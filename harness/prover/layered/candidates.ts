@@ -23,6 +23,7 @@ import { asGoal, type Goal, goalsOf, isTrue } from './checks.ts';
 import type { Candidate } from './confirmation.ts';
 import { withConstantsOf } from './hostSettings.ts';
 import { INITIAL_STATE, stepGoals } from './obligations.ts';
+import { DECLARES_PERSISTS, persistenceGoal } from './persistence.ts';
 import { anyValue, type Bounds, hasSortedKeys, occurs, type SmallModels } from './smallModels.ts';
 import type { LayeredSubject } from './subject.ts';
 import { SymbolicProtocol } from './symbolicProtocol.ts';
@@ -79,7 +80,7 @@ export class CandidateSearch {
       subject,
       annotations,
       lift(this.#hosts) as Collection,
-      (label) => arbitrary(subject.settings, label, 1),
+      (type, label) => arbitrary(type, label, type === subject.settings ? 1 : bounds.entries),
     );
   }
 
@@ -101,6 +102,7 @@ export class CandidateSearch {
       history: none,
       packet: undefined,
       now: 0,
+      choice: undefined,
     };
     if (target.action === INITIAL_STATE) {
       const first = protocol.initialHistory;
@@ -152,6 +154,8 @@ export class CandidateSearch {
       if (step === NO_VALUE) return;
       const hostStep = new RecordValue({ action: action.name, before, packet, step });
       goals = stepGoals(proof, h, me, hostStep, interpret(proof.record, h, hostStep));
+      if (target.condition === DECLARES_PERSISTS)
+        goals = [persistenceGoal(this.#protocol, action, before, step)];
     });
     const hold = (conditions: object, ...args: Value[]): Bool =>
       and(
@@ -181,7 +185,7 @@ export class CandidateSearch {
     ];
     return {
       violations: violations.map((violation) => and(premises, violation)),
-      values: { state, history, packet, now: result.now },
+      values: { state, history, packet, now: result.now, choice: result.choice },
     };
   }
 

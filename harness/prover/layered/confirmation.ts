@@ -18,6 +18,7 @@ import {
 } from '../../simulation/supervision/stepTimeout.ts';
 import { INITIAL_STATE, OWN_NAME } from './obligations.ts';
 import type { StepCounterexample } from './outcome.ts';
+import { DECLARES_PERSISTS, declaresPersists } from './persistence.ts';
 import type { Instance, LayeredSubject } from './subject.ts';
 
 type Fields = Readonly<Record<string, unknown>>;
@@ -34,6 +35,8 @@ export interface Candidate {
   readonly history: Fields;
   readonly packet: Packet<unknown> | undefined;
   readonly now: number;
+  /** Used only for an action in `inferredChoices`. Otherwise all listed choices are tried. */
+  readonly choice: unknown;
 }
 
 /** `check` is the function of the false condition, if it is one of the proof. */
@@ -87,21 +90,32 @@ function withRetuning(subject: LayeredSubject, instance: Instance, candidate: Ca
 
 /** The steps of the action, with their choices. */
 function stepsOf(
+  { inferredChoices }: LayeredSubject,
   { protocol }: Instance,
   name: string,
   before: unknown,
-  input: Pick<Candidate, 'packet' | 'now'>,
+  input: Pick<Candidate, 'packet' | 'now' | 'choice'>,
 ) {
   if (name === RESTART)
     return protocol.restart
-      ? [{ choice: undefined, step: { state: protocol.restart(before), sends: [] } }]
+      ? [
+          {
+            definition: { persists: true },
+            choice: undefined,
+            step: { state: protocol.restart(before), sends: [] },
+          },
+        ]
       : [];
   return protocol.actions
     .filter((action) => action.name === name)
     .flatMap((action) =>
-      [...choicesOf(action, before, input)]
+      (inferredChoices?.[name] ? [input.choice] : [...choicesOf(action, before, input)])
         .filter((choice) => guardOf(action, before, input, choice) === undefined)
-        .map((choice) => ({ choice, step: stepOf(action, before, input, choice) })),
+        .map((choice) => ({
+          definition: action,
+          choice,
+          step: stepOf(action, before, input, choice),
+        })),
     );
 }
 
@@ -123,11 +137,11 @@ function confirmStep(
     return undefined;
   let steps: ReturnType<typeof stepsOf>;
   try {
-    steps = stepsOf(instance, action, before, candidate);
+    steps = stepsOf(subject, instance, action, before, candidate);
   } catch (error) {
     return thrown(error);
   }
-  for (const { choice, step } of steps) {
+  for (const { definition, choice, step } of steps) {
     const hostStep: HostStep<unknown, unknown> = { action, before, packet, step };
     const next = proof.record(h, hostStep);
     const nextHistory = Object.fromEntries(
@@ -137,6 +151,8 @@ function confirmStep(
     if (step.sends.some(({ src }) => src !== host)) return { ...effect, condition: OWN_NAME };
     const failed = falseGoal(proof, h, next, host, hostStep);
     if (failed) return { ...effect, ...violationOf(subject, failed) };
+    if (!declaresPersists(instance.protocol, definition, before, step.state))
+      return { ...effect, condition: DECLARES_PERSISTS };
   }
   return undefined;
 }

@@ -20,6 +20,7 @@ import {
   type Part,
   premiseOf,
 } from './checks.ts';
+import { persistenceGoal } from './persistence.ts';
 import { Premises, srcOf } from './premises.ts';
 import { StatementObligations } from './statementObligations.ts';
 import type { AnyProof } from './subject.ts';
@@ -181,11 +182,12 @@ export class Obligations {
     const goals = execute(() =>
       stepGoals(this.#proof, history, me.name, hostStep, next, (run) => this.#system.inClaim(run)),
     ).result;
+    const persistence = persistenceGoal(this.#system.protocol, action, me.state, step);
     const isOpen = (conjunct: Bool): boolean => !this.#unchanged.has(conjunct);
     return {
       ...part,
       premises,
-      goals: goals.map((goal) => ({
+      goals: [...goals, persistence].map((goal) => ({
         ...goal,
         holds: and(...conjuncts(goal.holds).filter(isOpen)),
       })),

@@ -1,4 +1,5 @@
 /** # Small real values that satisfy a formula */
+
 import { Model } from '../smt/model.ts';
 import { withDefinitions } from '../smt/quantifiers.ts';
 import { Script } from '../smt/script.ts';
@@ -22,7 +23,7 @@ import { STARTS_WITH, STRING_LENGTH } from '../symbolic/approximation.ts';
 import type { Failure } from '../symbolic/context.ts';
 import { lower } from '../symbolic/heap.ts';
 import { arbitrary } from '../symbolic/inputs.ts';
-import type { Type } from '../symbolic/types.ts';
+import { isSealedType, type Type } from '../symbolic/types.ts';
 import {
   alternativesOf,
   Collection,
@@ -46,7 +47,7 @@ const MAX_NUMBERS = [9, 2 ** 40];
 const EFFORT = 10_000_000;
 
 export function anyValue(type: Type, name: string, bounds: Bounds): Value {
-  if (type.kind === 'record')
+  if (type.kind === 'record' && !isSealedType(type))
     return newRecord(
       Object.fromEntries(
         type.fields.map(([field, part]) => [field, anyValue(part, `${name}.${field}`, bounds)]),

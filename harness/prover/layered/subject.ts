@@ -70,6 +70,11 @@ export interface LayeredSubject {
    * Settings for which it throws are not part of the claim.
    */
   build(hosts: readonly EndPoint[], settings: never): Instance;
+  /**
+   * The actions whose choice B1 infers with `choiceOf`, and then accepts even if `choices` does not list it. The proof covers
+   * every value of this type that the guard allows.
+   */
+  readonly inferredChoices?: Readonly<Record<string, Type>>;
   readonly wire: readonly WireFormat[];
   readonly unread: readonly Unread[];
   /**

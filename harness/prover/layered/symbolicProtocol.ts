@@ -11,11 +11,20 @@ import {
   type Locate,
   reject,
 } from '../symbolic/context.ts';
-import { asBool, branch, iterate, split, splitCases, under } from '../symbolic/control.ts';
+import {
+  asBool,
+  branch,
+  iterate,
+  split,
+  splitCases,
+  under,
+  unsupported,
+} from '../symbolic/control.ts';
 import { interpret } from '../symbolic/heap.ts';
 import { isBounded } from '../symbolic/items.ts';
 import { callMethod, getProperty } from '../symbolic/members.ts';
-import { isNullish } from '../symbolic/operators.ts';
+import { isNullish, isTruthy } from '../symbolic/operators.ts';
+import { hasType, type Type } from '../symbolic/types.ts';
 import { fresh } from '../symbolic/unknowns.ts';
 import {
   type Collection,
@@ -32,7 +41,7 @@ import {
 import type { Annotations } from './annotations.ts';
 import { isTrue } from './checks.ts';
 import { settingsOfHost, withPaths } from './hostSettings.ts';
-import type { LayeredSubject } from './subject.ts';
+import type { AnyFunction, LayeredSubject } from './subject.ts';
 
 export interface SymbolicAction {
   readonly name: string;
@@ -121,7 +130,7 @@ export class SymbolicProtocol {
   readonly #subject: LayeredSubject;
   readonly #annotations: Annotations;
   readonly #hosts: Collection;
-  readonly #anySettings: (label: string) => Value;
+  readonly #anyValue: (type: Type, label: string) => Value;
   readonly #reference: Built;
   readonly #acting: Built;
   readonly #restarted: Built;
@@ -130,13 +139,13 @@ export class SymbolicProtocol {
     subject: LayeredSubject,
     annotations: Annotations,
     hosts: Collection,
-    anySettings: (label: string) => Value,
+    anyValue: (type: Type, label: string) => Value,
   ) {
     this.#subject = subject;
     this.#annotations = annotations;
     this.#hosts = hosts;
-    this.#anySettings = anySettings;
-    const reference = this.#build(anySettings('settings'));
+    this.#anyValue = anyValue;
+    const reference = this.#build(anyValue(subject.settings, 'settings'));
     this.#reference = reference;
     this.#acting = subject.hostSettings ? this.#build(this.#anyHostSettings('me')) : reference;
     this.#restarted = this.#buildRestarted();
@@ -201,14 +210,18 @@ export class SymbolicProtocol {
     const { hostSettings } = this.#subject;
     const { settings } = this.#reference;
     return hostSettings
-      ? settingsOfHost(hostSettings, settings, this.#anySettings(`settings.${label}`))
+      ? settingsOfHost(
+          hostSettings,
+          settings,
+          this.#anyValue(this.#subject.settings, `settings.${label}`),
+        )
       : settings;
   }
 
   #buildRestarted(): Built {
     const tunable = this.#subject.hostSettings?.tunable ?? [];
     if (tunable.length === 0) return this.#acting;
-    const source = this.#anySettings('settings.restarted');
+    const source = this.#anyValue(this.#subject.settings, 'settings.restarted');
     return this.#build(withPaths(this.#acting.settings, source, tunable));
   }
 
@@ -219,7 +232,11 @@ export class SymbolicProtocol {
       const restarted = callMethod(this.#restarted.protocol, 'restart', state);
       return new RecordValue({ state: restarted, sends: tuple() });
     });
-    const definition = new RecordValue({ guard: new FunctionValue(() => undefined), step });
+    const definition = new RecordValue({
+      guard: new FunctionValue(() => undefined),
+      step,
+      persists: true,
+    });
     return [{ name: RESTART, takesPacket: false, exists, definition }];
   }
 
@@ -247,6 +264,26 @@ export class SymbolicProtocol {
     return execute(() => this.#initOf(this.#restarted.protocol, me)).result;
   }
 
+  /** Evaluates a predicate whose first argument is the acting host's protocol. */
+  satisfies(predicate: AnyFunction, ...args: readonly Value[]): Bool {
+    return this.#annotations.contracts.inProtocol(true, () =>
+      isTruthy(interpret(predicate, this.#acting.protocol, ...args)),
+    );
+  }
+
+  /** Any choice that is listed, or that B1 may infer. */
+  #anyChoice(action: string, choices: Value): Pick<Item, 'guard' | 'value'> {
+    const listed = anyElement(choices);
+    const type = this.#subject.inferredChoices?.[action];
+    if (type === undefined) return listed;
+    unsupported(
+      'a choice that does not have its declared type',
+      'Correct `inferredChoices` in harness/prover/services.',
+      and(listed.guard, not(hasType(listed.value, type))),
+    );
+    return itemOf(this.#anyValue(type, 'choice'));
+  }
+
   /** Takes an action at any time, with any of its choices. `after` runs on the path of the step. */
   take(
     action: SymbolicAction,
@@ -267,7 +304,7 @@ export class SymbolicProtocol {
         () => run('choices', now, ...(packet ? [packet] : [])),
         () => tuple(undefined),
       );
-      const choice = anyElement(choices);
+      const choice = this.#anyChoice(name, choices);
       const input = new RecordValue({
         now,
         choice: choice.value,

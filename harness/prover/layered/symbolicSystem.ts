@@ -91,9 +91,7 @@ export class SymbolicSystem {
     annotations: Annotations,
   ) {
     this.hosts = hosts;
-    this.protocol = new SymbolicProtocol(subject, annotations, hosts.names, (label) =>
-      havoc(subject.settings, label),
-    );
+    this.protocol = new SymbolicProtocol(subject, annotations, hosts.names, havoc);
     this.premises = and(lt(0, hosts.count), this.protocol.premises);
     this.#subject = subject;
     this.#types = types;

@@ -1,12 +1,16 @@
 /** # RSL as the subject of a proof: any replicas, any parameters, any application */
+
 import { PARAMETERS as SERVER_PARAMETERS } from '../../../impl/rsl/parameters.ts';
+import type { StateSource } from '../../../protocol/rsl/catchUp.ts';
 import {
   configurationErrors,
   DEFAULT,
   type MembershipOptions,
   type Parameters,
 } from '../../../protocol/rsl/configuration.ts';
+import type { Abandoned, Forwarding } from '../../../protocol/rsl/forwarding.ts';
 import { encodeCommand, type MembershipCommand } from '../../../protocol/rsl/membership.ts';
+import type { EvictionChoice } from '../../../protocol/rsl/replyCache.ts';
 import { rsl } from '../../../protocol/rsl/rsl.ts';
 import { observedFrom, stated } from '../../../refinement/framework/proof/statement.ts';
 import { initialHistory, rslProof } from '../../../refinement/rsl/proof/proof.ts';
@@ -30,12 +34,16 @@ import {
 } from '../layered/shorthands.ts';
 import type { Instance, LayeredSubject, Unread } from '../layered/subject.ts';
 import { withRecord } from '../symbolic/members.ts';
+import { SEALED, SEALED_NAME } from '../symbolic/sealed.ts';
 import { HAS_MORE_FIELDS, RecordValue, UNLISTED, type Value } from '../symbolic/values.ts';
 import { pathsOf, tunablePaths } from './serverParameters.ts';
 
+/** The states of the application in counterexamples. The proof covers any values. */
+type Register = string | null;
+
 interface Settings {
-  /** The application's first state. A string stands for any: see `rslClaim`. */
-  readonly initial: string;
+  /** The application's first state. */
+  readonly initial: Register;
   /** Whether the application lacks these optional functions. */
   readonly lacksReads?: boolean;
   readonly lacksMinimum?: boolean;
@@ -43,15 +51,15 @@ interface Settings {
   readonly members?: MembershipOptions;
 }
 
-/** The application of counterexamples is a register: `r` reads it, and any other request replaces it. */
+/** The application of counterexamples is a register: `r` reads it, `n` sets it to `null`, and any other request replaces it. */
 const reads = (request: string): boolean => request === 'r';
-const handle = (state: string, request: string): HandleResult<string> => ({
-  state: request === 'r' ? state : request,
-  reply: state,
-});
+function handle(state: Register, request: string): HandleResult<Register> {
+  const written = request === 'n' ? null : request;
+  return { state: request === 'r' ? state : written, reply: state ?? 'n' };
+}
 const minCachedReplies = (): number => 0;
-const serialize = (state: string): string => state;
-const deserialize = (bytes: string): string => bytes;
+const serialize = (state: Register): string => state ?? 'n';
+const deserialize = (bytes: string): Register => (bytes === 'n' ? null : bytes);
 
 /** To the prover, the result has further members that no code may read. */
 const withUnknownMembers = (members: object): Application => members as Application;
@@ -66,7 +74,7 @@ const applicationOf = ({
 }: Omit<Settings, 'parameters'>): Application =>
   withUnknownMembers({
     initial,
-    handle: (before: string, request: string) => {
+    handle: (before: Register, request: string) => {
       const { state, reply } = handle(before, request);
       return { state: !lacksReads && reads(request) ? before : state, reply };
     },
@@ -149,11 +157,24 @@ const MEMBERS = settingsOf<MembershipOptions>({
 /** Compatible servers do not compare their parameters. Their members never change. */
 const IF_COMPATIBLE = { when: 'parameters.compatible', fixed: pathsOf(PARAMETERS) };
 
+/** Gives the states in messages their type. */
+const SEALING_APPLICATION: Application = {
+  ...applicationOf({ initial: '' }),
+  deserialize: (bytes) => ({ [SEALED_NAME]: bytes }),
+};
+
+const INFERRED_CHOICES = {
+  execute: settingsOf<EvictionChoice>({ forget: arrayOf(STRING) }),
+  requestSnapshot: settingsOf<StateSource>({ ask: STRING }),
+  forwardPending: settingsOf<Forwarding>({ to: STRING, skip: INTEGER }),
+  dropRequests: settingsOf<Abandoned>({ client: STRING, seqno: INTEGER }),
+};
+
 const subjectOf = (hasMembers: boolean): LayeredSubject => ({
   name: hasMembers ? 'changing members' : 'fixed replicas',
   proof: stated(rslStatement, rslProof(hasMembers)),
   settings: record({
-    initial: STRING,
+    initial: SEALED,
     lacksReads: BOOLEAN,
     lacksMinimum: BOOLEAN,
     parameters: parametersLike(DEFAULT),
@@ -166,14 +187,15 @@ const subjectOf = (hasMembers: boolean): LayeredSubject => ({
   },
   isValid,
   build,
-  wire: [true, false].map((compatible) => wireOf(applicationOf({ initial: '' }), compatible)),
+  inferredChoices: INFERRED_CHOICES,
+  wire: [true, false].map((compatible) => wireOf(SEALING_APPLICATION, compatible)),
   unread: hasMembers ? [...UNREAD, ...UNREAD_BYTES] : UNREAD,
   parameters: [
-    [handle, settingsOf<HandleResult<string>>({ state: STRING, reply: STRING })],
+    [handle, settingsOf<HandleResult<Register>>({ state: SEALED, reply: STRING })],
     [reads, BOOLEAN],
     [minCachedReplies, optional(INTEGER)],
     [serialize, STRING],
-    [deserialize, optional(STRING)],
+    [deserialize, SEALED],
     [encodeNatural, STRING],
   ],
   formulas: new Map([[withUnknownMembers, markAsPartial]]),
@@ -185,9 +207,9 @@ export const rslSubjects: readonly LayeredSubject[] = [subjectOf(false), subject
 export const rslClaim = {
   assumed: [
     'the application is deterministic, mutates nothing, does not throw, and its reads change no state',
-    'the protocol only stores application states and passes them on, so strings can stand for them',
-    'an application state that is serialized and restored behaves as the original',
-    'all replicas have the same list of replicas, parameters and application',
+    'application states that are `equal` behave alike, and so does a state that is serialized and restored',
+    'all replicas have the same list of replicas, administrators, application and value of `compatible`',
+    'replicas that are not compatible differ only in `durable` and tunable parameters, which servers check when they connect',
   ],
   tested: [
     'liveness',

@@ -1,4 +1,5 @@
 /** # Pure operations on the items of collections: order, indices, keys and equality */
+
 import {
   add,
   and,
@@ -21,6 +22,8 @@ import {
   variable,
 } from '../smt/terms.ts';
 import { reject } from './context.ts';
+import { isSealed } from './sealed.ts';
+import { fresh } from './unknowns.ts';
 import {
   alternativesOf,
   Collection,
@@ -268,6 +271,7 @@ export function equalValues(a: Value, b: Value): Bool {
       if (!(isPrimitive(each) || each instanceof RecordValue || each instanceof Collection))
         reject('comparing functions', 'Compare data.');
     }
+    if (isSealed(x) !== isSealed(y)) return fresh('isEqual', 'boolean');
     if (kindOf(x) !== kindOf(y)) return false;
     if (x instanceof RecordValue && y instanceof RecordValue) {
       return and(

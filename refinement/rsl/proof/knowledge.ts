@@ -214,6 +214,8 @@ const executor: Knowledge = {
         batch: e.decided.batch,
       })),
   'the state of the executor is in the history (R22, R25)': (h, r) => isReached(h, r.executor),
+  'a durable replica has a checkpoint': (_, { constants, executor }) =>
+    !constants.parameters.durable || executor.checkpoint !== undefined,
   'the checkpoint is in the history (R22)': (h, { executor: { checkpoint, operationsComplete } }) =>
     checkpoint === undefined
     || (isReached(h, checkpoint) && checkpoint.operationsComplete <= operationsComplete),

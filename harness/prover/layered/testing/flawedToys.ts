@@ -244,7 +244,7 @@ const WRONG_PROTOCOLS = {
     expected: /^counterexample: receive: what it has received was announced$/,
   },
   'a restart that forgets': {
-    restart: (host) => ({ ...host, count: 0 }),
+    restart: (host) => ({ ...host, count: 0, received: new Map() }),
     expected: /^counterexample: restart: counts grow$/,
   },
   'a wrong step with 100 hosts': {
@@ -270,6 +270,29 @@ const WRONG_PROTOCOLS = {
       }),
     ],
     expected: /^counterexample: choose: its maximum was announced$/,
+  },
+  'a wrong step for a choice that is not listed': {
+    actions: [
+      local('choose', {
+        choices: () => [0],
+        step: (host, { choice }) => ({ state: { ...host, best: choice as number }, sends: [] }),
+      }),
+    ],
+    subject: { inferredChoices: { choose: INTEGER } },
+    expected: /^counterexample: choose: its maximum was announced$/,
+  },
+  'a listed choice outside of the declared type': {
+    actions: [local('choose', { choices: () => [0, 'all'] })],
+    subject: { inferredChoices: { choose: INTEGER } },
+    expected: /^unproved: choose: never a choice that does not have its declared type$/,
+  },
+  'a change of durable state without `persists`': {
+    actions: [{ ...summarize, persists: false }],
+    expected: /^counterexample: summarize: an action that changes durable state declares/,
+  },
+  'a restart that keeps what no action persists': {
+    restart: (host) => host,
+    expected: /^counterexample: receive: an action that changes durable state declares/,
   },
   'a step that throws': {
     actions: [

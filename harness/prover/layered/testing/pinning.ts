@@ -1,4 +1,5 @@
 /** # Asking the solver whether symbolic values can be given real ones */
+import { inspect } from 'node:util';
 import { Log } from '../../../../spec/framework/log.ts';
 import { withDefinitions } from '../../smt/quantifiers.ts';
 import { Script } from '../../smt/script.ts';
@@ -14,6 +15,7 @@ import {
   samePrimitive,
   valueAt,
 } from '../../symbolic/items.ts';
+import { isSealed, SEALED_NAME } from '../../symbolic/sealed.ts';
 import {
   alternativesOf,
   Collection,
@@ -32,6 +34,7 @@ export const denotes = (value: Value, real: unknown): Bool =>
   or(...alternativesOf(value).map((each) => and(each.guard, singleDenotes(each.value, real))));
 
 function singleDenotes(value: Single, real: unknown): Bool {
+  if (isSealed(value)) return denotes((value as RecordValue).fields[SEALED_NAME], inspect(real));
   if (value === NEGATIVE_ZERO || Object.is(real, -0))
     return value === NEGATIVE_ZERO && Object.is(real, -0);
   if (value instanceof Opaque) return true;

@@ -46,6 +46,7 @@ function maximum(values: readonly number[]): number {
 
 export const announce: LocalAction<Host, Message> = {
   name: 'announce',
+  persists: true,
   takes: 'nothing',
   readsClock: false,
   guard: () => undefined,
@@ -73,6 +74,7 @@ export const receive: PacketAction<Host, Message> = {
 
 export const summarize: LocalAction<Host, Message> = {
   name: 'summarize',
+  persists: true,
   takes: 'nothing',
   readsClock: false,
   guard: () => undefined,

@@ -303,6 +303,40 @@ const settings = plant(
   },
 );
 
+const deployment = plant(
+  { ...FIXED, isBug: true },
+  {
+    executor: {
+      'keeps the old state if the new one is null': [
+        'app = handled.state;',
+        'app = handled.state ?? app;',
+      ],
+      'resets the state if it evicts a client that the batch leaves room for': [
+        '    const executor: Executor = {\n      app,',
+        'const hasRoom = r.executor.replyCache.size + batch.length <= r.constants.parameters.maxCachedReplies; const executor: Executor = { app: hasRoom && forget.length > 0 ? application.initial : app,',
+      ],
+      'takes a checkpoint without `persists`': ['  persists: true,\n', ''],
+    },
+    proposal: {
+      'a durable leader votes without `persists`': [
+        'if (r.constants.parameters.durable) return { state, sends };',
+        '',
+      ],
+    },
+  },
+);
+
+const tunable = (
+  kind: typeof FIXED | typeof MEMBERS,
+  file: string,
+  option: string,
+): PlantedChange => ({
+  ...kind,
+  name: `servers may differ in ${option}`,
+  isBug: true,
+  patches: [patch(file, `name: '${option}',`, `name: '${option}', isTunable: true,`)],
+});
+
 /** The change of the manual's page on these proofs, without and with the repair of its proof. */
 const ANNOUNCES_AGAIN = patch(
   'protocol/rsl/retry.ts',
@@ -336,6 +370,10 @@ export const rsl: readonly PlantedChange[] = [
   ...reads,
   ...members,
   ...settings,
+  ...deployment,
+  tunable(FIXED, 'spec/rsl/parameters.ts', 'cachedReplies'),
+  tunable(MEMBERS, 'spec/rsl/parameters.ts', 'window'),
+  tunable(FIXED, 'impl/rsl/parameters.ts', 'storeBytes'),
   ...refactorings,
   ...manual,
 ];

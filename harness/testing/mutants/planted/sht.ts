@@ -214,11 +214,17 @@ const refactorings = plant(
   },
 );
 
+const durability = plant(
+  { service: 'sht', isBug: true },
+  { batchedRequests: { 'serves a batch without `persists`': ['  persists: true,\n', ''] } },
+);
+
 export const sht: readonly PlantedChange[] = [
   ...ownership,
   ...delegationMap,
   ...replies,
   ...batches,
   ...atMostOnce,
+  ...durability,
   ...refactorings,
 ];
