@@ -102,6 +102,24 @@ test.each([
   expect(code).toBe(2);
 });
 
+test('a solver that crashes in the search for a counterexample leaves the obligation', {
+  tags: 'deep',
+}, async () => {
+  const solver = fakeZ3(
+    folder,
+    `grep -q get-value && kill -KILL $$; echo 'unknown (:reason-unknown "")'`,
+  );
+  const { code, stdout } = await prove('--wrong', 'weak', '--solver', solver);
+  expect(stdout).toMatch(/no proof for ".+" and .+ A crash ended the search .*SIGKILL/);
+  expect(code).toBe(2);
+});
+
+test('--only is rejected for a description', async () => {
+  const { code, stderr } = await prove('--only', 'tell');
+  expect(stderr).toContain('fix --hosts or its settings');
+  expect(code).toBe(2);
+});
+
 /** A zombie has an empty command line. */
 function isRunning(pid: string): boolean {
   try {
