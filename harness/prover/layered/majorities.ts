@@ -1,8 +1,9 @@
 /**
  * # Majorities
  *
- * Solvers cannot count unbounded sets. So a majority is an uninterpreted set of numbers, with two axioms: a collection with
- * more than half of a list contains one of the list's majorities, and two majorities of one list intersect.
+ * Solvers cannot count unbounded sets. So a majority is an uninterpreted set of numbers, with three axioms. A collection with
+ * more than half of a list contains one of the list's majorities. Two majorities of one list intersect. And a collection with at
+ * least half of the hosts intersects each of their majorities.
  */
 import {
   and,
@@ -13,6 +14,7 @@ import {
   type Int,
   implies,
   isBelow,
+  le,
   lt,
   multiply,
   not,
@@ -48,6 +50,13 @@ export function hasMajority(list: Int, holds: (member: Term) => Bool): Bool {
   return exists([set, same], and(isMajorityWith(set, same, holds), samePrimitive(same, list)));
 }
 
+/** Makes the members of majorities triggers for something that is true of all numbers. */
+export function forAllMembers(holds: (member: Term) => Bool): Bool {
+  const set = variable('number');
+  const member = variable('number');
+  return forall([set, member], implies(apply(IS_MEMBER, [set, member]), holds(member)));
+}
+
 /** The pigeonhole principle. */
 export function majoritiesIntersect(): Bool {
   const a = variable('number');
@@ -63,7 +72,7 @@ export function majoritiesIntersect(): Bool {
 }
 
 /** What follows from the size of a filtered list of numbers, or of a Map or Set of hosts or their indices. */
-export function majorityAxiom(hosts: Hosts, { items, isKeyed }: Collection, size: Term): Bool {
+export function majorityAxiom(hosts: Hosts, { items, isKeyed }: Collection, size: Int): Bool {
   const set = fresh('majority', 'number');
   const source = filtered.get(items);
   const [whole] = source?.length === 1 ? source : [];
@@ -80,8 +89,13 @@ export function majorityAxiom(hosts: Hosts, { items, isKeyed }: Collection, size
   );
   const isIncluded = (member: Term): Bool =>
     and(isBelow(member, hosts.count), hasKey(items, hasNames ? hosts.nameOf(member) : member));
+  const twice = multiply(size, 2);
+  const missesMajority = hasMajority(hosts.indices, (member) => not(isIncluded(member)));
   return implies(
-    and(lt(hosts.count, multiply(size, 2)), areHosts),
-    isMajorityWith(set, hosts.indices, isIncluded),
+    areHosts,
+    and(
+      implies(lt(hosts.count, twice), isMajorityWith(set, hosts.indices, isIncluded)),
+      implies(le(hosts.count, twice), not(missesMajority)),
+    ),
   );
 }

@@ -7,11 +7,12 @@ import {
   Collection,
   type FunctionValue,
   type Item,
+  instantiate,
   type RecordValue,
   type Value,
 } from '../symbolic/values.ts';
 import { asPremise, every, isTrue, premiseOf } from './checks.ts';
-import { majoritiesIntersect } from './majorities.ts';
+import { forAllMembers, majoritiesIntersect } from './majorities.ts';
 import type { AnyProof } from './subject.ts';
 import type { Situation, SymbolicSystem } from './symbolicSystem.ts';
 
@@ -88,8 +89,11 @@ export class Premises {
     const states = new Collection('array', [{ ...host, count: hosts.count }]);
     const sent = new Collection('array', packets);
     const index = host.variables[0] as Term;
+    const definesHost = (each: Term): Bool =>
+      eq(instantiate(host, [each]).guard, isBelow(each, hosts.count));
     const premises = and(
-      forall([index], eq(host.guard, isBelow(index, hosts.count))),
+      forall([index], definesHost(index)),
+      forAllMembers(definesHost),
       arity <= 1 || this.#holdFor(states, this.#proof.hostInvariants),
       arity <= 2 || all(packets, ({ value }) => hosts.has(srcOf(value as RecordValue))),
       arity <= 2 || this.#holdFor(sent, this.#proof.packetInvariants),

@@ -89,7 +89,7 @@ const IN_APPROXIMATIONS: Readonly<Record<string, Mistake<CornerName>>> = {
   'sorting keeps the order': [
     'the first element after sorting',
     'symbolic/arrays',
-    'return permuted(self, comparator);',
+    'return sortedIntegers(self.items, comparator) ?? permuted(self, comparator);',
     'return self.items;',
   ],
   'the least element is the greatest': [
