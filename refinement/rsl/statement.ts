@@ -6,6 +6,7 @@ import type { Application, AppState } from '../../spec/apps/application.ts';
 import type { Packet } from '../../spec/framework/environment.ts';
 import * as service from '../../spec/replication/service.ts';
 import type { Statement, Types } from '../framework/proof/statement.ts';
+import { eventsOf, type SurvivalEvent, survival } from './survival.ts';
 
 /** What all replicas share. */
 export interface Setting extends Pick<Constants, 'replicas' | 'parameters' | 'members'> {
@@ -24,6 +25,7 @@ export interface RslTypes extends Types {
   readonly state: service.State & { readonly commands: readonly service.ExecutedRequest[] };
   readonly request: service.RequestMessage;
   readonly reply: service.ReplyMessage;
+  readonly event: SurvivalEvent;
   readonly sample: Sample;
 }
 
@@ -59,6 +61,7 @@ export const rslStatement: Statement<RslTypes> = {
     correspondence: 'the log has only requests that clients sent, and every reply to a write',
   },
 
+  eventsOf,
   samplesOf: (received, { app }) =>
     received
       .filter(({ msg }) => msg.isRead === true)
@@ -85,5 +88,7 @@ export const rslStatement: Statement<RslTypes> = {
             mayBeCommand(setting, command)
             && service.requestWasSent(command, received, state) === undefined,
         ),
+
+    ...survival,
   },
 };

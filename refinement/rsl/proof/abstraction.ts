@@ -16,7 +16,8 @@ import type {
   Annotations,
 } from '../../framework/proof/layeredProof.ts';
 import { mayBeCommand, type RslTypes, type Sample } from '../statement.ts';
-import type { Execution, History, LogEntry, ReplicatedState } from './history.ts';
+import type { ReplicatedState } from '../survival.ts';
+import type { Execution, History, LogEntry } from './history.ts';
 import { hasCountedOthers, isCacheOfLog, repeatsOnlyDisplaced, type Sessions } from './sessions.ts';
 import {
   afterBatch,

@@ -28,8 +28,10 @@ import { abstractionLoops, abstractionUses } from './abstraction.ts';
 import type { History } from './history.ts';
 import { areRequested, areWellFormed, hasLoggedReplies, isLogged } from './knowledge.ts';
 import { executionOf } from './record.ts';
+import { recovery } from './recovery.ts';
 import { evictsOldest } from './sessions.ts';
 import { afterPrefix, entriesOf, keepsWindow } from './stateMachine.ts';
+import { truncation } from './truncation.ts';
 
 /** The variables of `executeBatch`. */
 interface Executing {
@@ -221,6 +223,6 @@ const uses: Annotations<History>['uses'] = {
 
 export const annotationsFor = (hasMembers: boolean): Annotations<History> => ({
   loops: { ...loops, ...abstractionLoops },
-  uses: { ...uses, ...abstractionUses },
+  uses: { ...uses, ...abstractionUses, ...truncation.uses, ...recovery.uses },
   contracts: { ...cacheContracts, ...(hasMembers && membershipContracts) },
 });

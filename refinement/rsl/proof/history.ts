@@ -5,18 +5,13 @@
  * of it. There may be any number of replicas, ballots and operations. Replicas are named by their indices.
  */
 import type { Ballot } from '../../../protocol/rsl/ballot.ts';
-import type {
-  Batch,
-  MemberConfiguration,
-  Operation,
-  ReplyCache,
-  Request,
-} from '../../../protocol/rsl/messages.ts';
-import type { AppState } from '../../../spec/apps/application.ts';
+import type { Batch, Message, Operation, Request } from '../../../protocol/rsl/messages.ts';
 import type { Bytes } from '../../../spec/framework/bytes.ts';
+import type { Packet } from '../../../spec/framework/environment.ts';
 import { isMajority } from '../../framework/proof/facts.ts';
 import type { Observed } from '../../framework/proof/statement.ts';
 import type { RslTypes, Setting } from '../statement.ts';
+import type { ReplicatedState } from '../survival.ts';
 
 /** The voters of an operation, as a replica has used them. */
 export interface Electorate {
@@ -41,15 +36,6 @@ export interface VoteFact {
   readonly acceptor: number;
   readonly ballot: Ballot;
   readonly operation: Operation;
-}
-
-/** What is the same on all replicas that have executed the operations before `operation`. */
-export interface ReplicatedState {
-  readonly operation: Operation;
-  readonly app: AppState;
-  /** Empty for compatible replicas, which do not replicate it. */
-  readonly replyCache: ReplyCache;
-  readonly configurations: readonly MemberConfiguration[] | undefined;
 }
 
 /** A state that a replica has reached. None of its operations was decided in a ballot above `reflected`. */
@@ -92,6 +78,12 @@ export interface Answer {
   readonly state: ReplicatedState;
 }
 
+/** A replica has reported that no restart takes it back before this operation. */
+export interface Checkpoint {
+  readonly replica: number;
+  readonly operation: Operation;
+}
+
 export interface History extends Observed<RslTypes> {
   /** The state after one more request of a batch: see `stateMachine.ts`. */
   readonly execute: (state: ReplicatedState, request: Request) => ReplicatedState;
@@ -110,7 +102,16 @@ export interface History extends Observed<RslTypes> {
   readonly precedences: readonly Precedence[];
   readonly confirmations: readonly Confirmation[];
   readonly answers: readonly Answer[];
+  readonly checkpoints: readonly Checkpoint[];
+  /** The votes for operations before this one may be dropped: see `truncation.ts`. */
+  readonly truncatable: Operation;
 }
+
+export const senderOf = (h: History, { src }: Packet<Message>): number =>
+  h.setting.replicas.indexOf(src);
+
+export const isReplicaIndex = (h: History, index: number): boolean =>
+  0 <= index && index < h.setting.replicas.length;
 
 /** The voters of the operations from `from` up to, but not including, `until`. */
 export interface Term {

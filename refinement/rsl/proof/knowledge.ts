@@ -26,15 +26,10 @@ import { has } from '../../framework/proof/facts.ts';
 import type { Conditions } from '../../framework/proof/layeredProof.ts';
 import { promisesCover, reportsOnlyLowerVotes } from '../definitions.ts';
 import { atMost, below, same } from '../values.ts';
-import type { Answer, History, LogEntry } from './history.ts';
+import { type Answer, type History, isReplicaIndex, type LogEntry, senderOf } from './history.ts';
 import { hasVoted, isDecidedBefore } from './paxos.ts';
 import { areReads, hasBegun, hasConfirmed } from './reads.ts';
 import { executionOf, roundOf } from './record.ts';
-
-const senderOf = (h: History, { src }: Packet<Message>): number => h.setting.replicas.indexOf(src);
-
-const isReplicaIndex = (h: History, index: number): boolean =>
-  0 <= index && index < h.setting.replicas.length;
 
 /** From the truncation point on, `votes` has the acceptor's highest vote among those that are `included`. */
 const hasHighestVotes = (

@@ -12,7 +12,9 @@
  * 6. `knowledge.ts`: what a replica knows, and what its packets say
  * 7. `abstraction.ts`: which state of the specification a history is
  * 8. `sessions.ts`: why a request takes effect at most once
- * 9. `annotations.ts`: loop invariants and contracts
+ * 9. `truncation.ts`: why logs drop only what checkpoints have
+ * 10. `recovery.ts`: why a decided operation survives
+ * 11. `annotations.ts`: loop invariants and contracts
  */
 import type { Protocol } from '../../../protocol/framework/action.ts';
 import type { Message } from '../../../protocol/rsl/messages.ts';
@@ -28,7 +30,9 @@ import { hostInvariants, packetInvariants } from './knowledge.ts';
 import { everyPair, haveSameBatch, isChosen, paxos } from './paxos.ts';
 import { reads } from './reads.ts';
 import { executionOf, record } from './record.ts';
+import { recovery } from './recovery.ts';
 import { afterRequest, stateMachine } from './stateMachine.ts';
+import { truncation } from './truncation.ts';
 
 type RslProof = ServiceProof<History, Ghost, RslTypes>;
 
@@ -51,6 +55,8 @@ export const initialHistory = (
   precedences: [],
   confirmations: [],
   answers: [],
+  checkpoints: [],
+  truncatable: 0,
 });
 
 const theorems: RslProof['theorems'] = {
@@ -80,19 +86,28 @@ const theorems: RslProof['theorems'] = {
 };
 
 export const rslProof = (hasMembers: boolean): RslProof => ({
-  rules: { ...paxos.rules, ...stateMachine.rules, ...reads.rules, ...reception.rules },
-  lemmas: { ...paxos.lemmas, ...stateMachine.lemmas, ...reads.lemmas },
+  rules: {
+    ...paxos.rules,
+    ...stateMachine.rules,
+    ...reads.rules,
+    ...reception.rules,
+    ...truncation.rules,
+    ...recovery.rules,
+  },
+  lemmas: { ...paxos.lemmas, ...stateMachine.lemmas, ...reads.lemmas, ...truncation.lemmas },
   invariants: {
     ...stateMachine.invariants,
     ...paxos.invariants,
     ...reads.invariants,
     ...reception.invariants,
+    ...truncation.invariants,
+    ...recovery.invariants,
   },
   corollaries: { ...stateMachine.corollaries },
   abstraction,
   record,
-  hostInvariants,
-  packetInvariants,
+  hostInvariants: { ...hostInvariants, ...truncation.hostInvariants },
+  packetInvariants: { ...packetInvariants, ...truncation.packetInvariants },
   ...annotationsFor(hasMembers),
   theorems,
 });

@@ -11,19 +11,15 @@ import type { Replica } from '../../../protocol/rsl/replica.ts';
 import { withFacts } from '../../framework/proof/facts.ts';
 import type { HostStep } from '../../framework/proof/layeredProof.ts';
 import type { Setting } from '../statement.ts';
+import { replicatedStateOf } from '../survival.ts';
 import { type Execution, type History, type Round, votersOf } from './history.ts';
 import { isWithinLimit } from './paxos.ts';
 import { entriesOf } from './stateMachine.ts';
 
 type ReplicaStep = HostStep<Replica, Message>;
 
-export const executionOf = ({ parameters }: Setting, e: ExecutedState): Execution => ({
-  state: {
-    operation: e.operationsComplete,
-    app: e.app,
-    replyCache: parameters.compatible ? new Map() : e.replyCache,
-    configurations: e.configurations,
-  },
+export const executionOf = (setting: Setting, e: ExecutedState): Execution => ({
+  state: replicatedStateOf(setting, e),
   reflected: e.maxBallotReflected,
 });
 
@@ -167,13 +163,43 @@ function recordReads(h: History, replicaStep: ReplicaStep): History {
   };
 }
 
+/** A replica reports a checkpoint in a heartbeat. It may also count its own without a packet. */
+function recordCheckpoints(h: History, replicaStep: ReplicaStep): History {
+  const { before, packet, step } = replicaStep;
+  const { index: replica } = before.constants;
+  const ownOf = ({ acceptor }: Replica): Operation => acceptor.lastCheckpointed[replica] ?? 0;
+  const counted =
+    packet === undefined && ownOf(step.state) !== ownOf(before) ? [ownOf(step.state)] : [];
+  const sent = fromSends(replicaStep, (msg) => msg.type === 'heartbeat' && msg.checkpoint);
+  const reported = [...counted, ...sent]
+    .filter((operation) => operation !== 0)
+    .map((operation) => ({ replica, operation }));
+  return { ...h, checkpoints: withFacts(h.checkpoints, reported) };
+}
+
+/** A replica chooses a truncation point, for now or for a background write. Votes and packets only pass one on. */
+function recordTruncation(h: History, replicaStep: ReplicaStep): History {
+  const { before, packet, step } = replicaStep;
+  if (packet !== undefined || operationOf(replicaStep) !== undefined) return h;
+  const { logTruncationPoint } = step.state.acceptor;
+  const [pending] = fromSends(replicaStep, (msg) => msg.type === 'truncate' && msg.operation);
+  if (pending === undefined && logTruncationPoint === before.acceptor.logTruncationPoint) return h;
+  const point = pending ?? logTruncationPoint;
+  if (point <= h.truncatable) return h;
+  return withElectorate({ ...h, truncatable: point }, before, point);
+}
+
 export function record(h: History, replicaStep: ReplicaStep): History {
   const {
     before,
     step: { state },
   } = replicaStep;
   const { nextOperation } = before.proposer;
-  const next = recordPaxos(recordExecution(recordReads(h, replicaStep), replicaStep), replicaStep);
+  const truncated = recordTruncation(recordCheckpoints(h, replicaStep), replicaStep);
+  const next = recordPaxos(
+    recordExecution(recordReads(truncated, replicaStep), replicaStep),
+    replicaStep,
+  );
   if (state.proposer.nextOperation !== nextOperation)
     return withElectorate(next, before, nextOperation);
   const decides = before.executor.decided === undefined && state.executor.decided !== undefined;

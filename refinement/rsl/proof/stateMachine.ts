@@ -26,6 +26,7 @@ import { type Bytes, u64 } from '../../../spec/framework/bytes.ts';
 import { added, foldPrefix, identical, keeps } from '../../framework/proof/facts.ts';
 import type { AbstractProtocol } from '../../framework/proof/layeredProof.ts';
 import type { Setting } from '../statement.ts';
+import type { ReplicatedState } from '../survival.ts';
 import { atMost } from '../values.ts';
 import {
   type Electorate,
@@ -33,7 +34,6 @@ import {
   type History,
   type LogEntry,
   type Proposal,
-  type ReplicatedState,
   termsOf,
   votersOf,
 } from './history.ts';

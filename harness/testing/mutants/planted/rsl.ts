@@ -233,6 +233,89 @@ const members = plant(
   },
 );
 
+/** With these, replicas still agree, but a power cut or the loss of a minority erases decided operations. */
+const survival = plant(
+  { ...FIXED, isBug: true },
+  {
+    acceptor: {
+      'truncates at the checkpoint of a minority': ['[quorum - 1] ?? 0', '[quorum - 2] ?? 0'],
+      'truncates at the checkpoint of half of the replicas': [
+        'b - a)[quorum - 1]',
+        'a - b)[quorum - 1]',
+      ],
+      'truncates one operation too many': [
+        'withLogFrom(r.acceptor, latestCheckpoint(r))',
+        'withLogFrom(r.acceptor, latestCheckpoint(r) + 1)',
+      ],
+      'a vote truncates one operation too many': ['maxLogLength + 1;', 'maxLogLength + 2;'],
+    },
+    backgroundWrites: {
+      'truncates one operation too many in the background': [
+        'operation: latestCheckpoint(r)',
+        'operation: latestCheckpoint(r) + 1',
+      ],
+    },
+    proposer: {
+      'proposes beyond the window': [
+        'nextOperation < windowEnd(r)',
+        'nextOperation <= windowEnd(r)',
+      ],
+    },
+    executor: {
+      'reports what it has not saved': [
+        'checkpoint?.operationsComplete ?? operationsComplete;',
+        'operationsComplete;',
+      ],
+      'an older pending checkpoint replaces a newer one': [
+        '      pendingCheckpoint: undefined,\n',
+        '',
+      ],
+    },
+    replica: {
+      'reports a pending checkpoint': [
+        '= stableCheckpoint(r.executor);',
+        '= r.pendingCheckpoint?.operationsComplete ?? stableCheckpoint(r.executor);',
+      ],
+      'takes the checkpoint of another replica for its own': [
+        'recordCheckpoint(r.acceptor, from,',
+        'recordCheckpoint(r.acceptor, constants.index,',
+      ],
+    },
+    rsl: {
+      'a restart loses the checkpoint': [
+        'restart: restartReplica',
+        'restart: (r) => ({ ...restartReplica(r), executor: initReplica(r.constants, application).executor })',
+      ],
+    },
+    stateTransfer: {
+      'counts an adopted state that it has not saved': [
+        'catchUp: initCatchUp(),',
+        'catchUp: initCatchUp(), acceptor: { ...r.acceptor, lastCheckpointed: r.acceptor.lastCheckpointed.with(r.constants.index, operation) },',
+      ],
+      'drops its checkpoint for an adopted state': [
+        'checkpoint: r.executor.checkpoint',
+        'checkpoint: undefined',
+      ],
+    },
+  },
+);
+
+const survivalWithMembers = plant(
+  { ...MEMBERS, isBug: true },
+  {
+    acceptor: {
+      'counts the checkpoints of learners': [
+        'isQuorum(r, operation, replicasThatReached(operation))',
+        'r.executor.configurations.length > 0 && r.executor.configurations.every(({ voters }) => 2 * replicasThatReached(operation).size > voters.length)',
+      ],
+      'counts the checkpoints of the old voters': [
+        'isQuorum(r, operation, replicas',
+        'isQuorum(r, r.executor.operationsComplete, replicas',
+      ],
+    },
+  },
+);
+
 const refactorings = plant(
   { ...FIXED, isBug: false },
   {
@@ -369,6 +452,8 @@ export const rsl: readonly PlantedChange[] = [
   ...execution,
   ...reads,
   ...members,
+  ...survival,
+  ...survivalWithMembers,
   ...settings,
   ...deployment,
   tunable(FIXED, 'spec/rsl/parameters.ts', 'cachedReplies'),
