@@ -10,7 +10,7 @@ import { headerSchema as backupHeader } from '../../impl/storage/backup.ts';
 import { storedActionNames } from '../../impl/trace/storedActionNames.ts';
 import { z } from '../../impl/zod.ts';
 import type { Grammar } from '../../refinement/framework/wire.ts';
-import { GRAMMAR as LOCK_GRAMMAR } from '../../refinement/lock/service.ts';
+import { GRAMMAR as LOCK_GRAMMAR } from '../../refinement/lock/wire.ts';
 import { wireOf } from '../../refinement/rsl/wire.ts';
 import { GRAMMAR as SHT_GRAMMAR } from '../../refinement/sht/wire.ts';
 import { counter } from '../../spec/apps/counter.ts';

@@ -3,11 +3,14 @@ import { Random } from '../../harness/simulation/random.ts';
 import { stepsOf } from '../../protocol/framework/steps.ts';
 import type { Host, Message } from '../../protocol/lock/host.ts';
 import type { Packet } from '../../spec/framework/environment.ts';
-import { falseGoal, firstFalse } from '../framework/proof/conditions.ts';
+import { falseGoal } from '../framework/proof/conditions.ts';
 import type { HostStep } from '../framework/proof/layeredProof.ts';
+import { ProofMonitor } from '../framework/proof/monitor.ts';
+import { observedFrom, stated } from '../framework/proof/statement.ts';
 import { RESTART } from '../framework/systemRefinement.ts';
 import { initialHistory, lockProof } from './proof.ts';
 import { lockSystem } from './service.ts';
+import { lockStatement } from './statement.ts';
 
 const RING = ['a', 'b', 'c'];
 const system = lockSystem(RING, { maxEpoch: 99, retryPeriod: 0, compatible: false, durable: true });
@@ -35,19 +38,16 @@ test('the conditions of the proof hold in a behaviour that takes every action', 
   const hosts = RING.map(init);
   const sent: Packet<Message>[] = [];
   const taken = new Set<string>();
-  let h = initialHistory(system);
+  const first = observedFrom(initialHistory(system), { ring: RING });
+  const monitor = new ProofMonitor(stated(lockStatement, lockProof), first);
   for (let count = 0; count < 500; count++) {
     const index = count % RING.length;
     const step = random.pick(stepsFrom(hosts[index], [FORGED, ...sent]));
-    const next = lockProof.record(h, step);
-    expect(falseGoal(lockProof, h, next, RING[index], step)).toBeUndefined();
-    h = next;
+    expect(monitor.checkStep(RING[index], step, step.step.sends)).toBeUndefined();
     hosts[index] = step.step.state;
     sent.push(...step.step.sends);
     taken.add(step.action);
-    expect(firstFalse('lemmas', lockProof.lemmas, h)).toBeUndefined();
-    expect(firstFalse('invariants', lockProof.invariants, h)).toBeUndefined();
-    expect(firstFalse('theorems', lockProof.theorems, h, hosts, sent)).toBeUndefined();
+    expect(monitor.checkState(hosts)).toBeUndefined();
   }
   expect(taken).toEqual(new Set([RESTART, ...actions.map(({ name }) => name)]));
 });

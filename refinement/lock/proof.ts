@@ -1,7 +1,7 @@
 /**
  * # The proof of the lock
  *
- * For any number of hosts, the invariants L1 to L8 are inductive, and the protocol refines the lock service.
+ * For any number of hosts, the invariants L1 to L8 are inductive, and imply `statement.ts`.
  *
  * The abstract protocol is the service itself, with one more rule: only the last holder in history appends to it. That
  * rule makes the invariants stable. A step of one host cannot falsify what another host knows, because that host either
@@ -15,21 +15,23 @@ import type { Packet } from '../../spec/framework/environment.ts';
 import { equal } from '../../spec/framework/equal.ts';
 import type { State } from '../../spec/lock/service.ts';
 import { statementsOf } from '../framework/invariantTables.ts';
-import type { Conditions, HostStep, LayeredProof } from '../framework/proof/layeredProof.ts';
+import type { Conditions, HostStep } from '../framework/proof/layeredProof.ts';
+import type { Observed, ServiceProof } from '../framework/proof/statement.ts';
 import { SENT } from '../framework/quantifiers.ts';
 import { RESTART, type SystemRefinement } from '../framework/systemRefinement.ts';
 import { invariants } from './invariants.ts';
+import type { LockTypes } from './statement.ts';
 
 type LockSystem = SystemRefinement<Host, Message, State, State>;
 
 /** The ghost state, and the refinement that maintains it. */
-export interface History extends State {
+export interface History extends State, Observed<LockTypes> {
   readonly system: LockSystem;
 }
 
-export const initialHistory = (system: LockSystem): History => ({ ...system.begin(), system });
+export const initialHistory = (system: LockSystem) => ({ ...system.begin(), system });
 
-const ghostOf = ({ system: _system, ...ghost }: History): State => ghost;
+const ghostOf = ({ system, setting, received, events, ...ghost }: History): State => ghost;
 const specOf = (h: History): State => h.system.spec(ghostOf(h));
 const indexOf = (h: History, host: Host): number =>
   h.system.protocol.hosts.indexOf(host.constants.me);
@@ -92,13 +94,11 @@ const theorems: readonly { readonly number: string; readonly holds: Theorem }[] 
     number,
     holds: (h: History, hosts: readonly Host[]) => holds(hosts, ghostOf(h)) === undefined,
   })),
-  {
-    number: REFINES,
-    holds: ({ system }: History) => system.init(system.spec(system.begin())) === undefined,
-  },
 ].sort((a, b) => a.number.localeCompare(b.number, 'en', { numeric: true }));
 
-export const lockProof: LayeredProof<History, Host, Message> = {
+export const lockProof: ServiceProof<History, undefined, LockTypes> = {
+  abstraction: { stateOf: specOf },
+
   rules: {
     [REFINES]: refines,
     'only the last holder changes the history': (h, next, me) =>
@@ -108,6 +108,8 @@ export const lockProof: LayeredProof<History, Host, Message> = {
   lemmas: byNumber(ofHistory, ({ holds }, h: History) => holds([], ghostOf(h)) === undefined),
 
   invariants: {
+    'campaigns accept the initial state': ({ system }) =>
+      system.init(system.spec(system.begin())) === undefined,
     'campaigns check the invariants of this proof': ({ system }) =>
       system.packetInvariants === invariants.packetInvariants
       && system.hostInvariants === invariants.hostInvariants
@@ -119,8 +121,8 @@ export const lockProof: LayeredProof<History, Host, Message> = {
   },
 
   record: (h, step) => ({
+    ...h,
     ...h.system.act(ghostOf(h), { ...step, host: indexOf(h, step.before) }),
-    system: h.system,
   }),
 
   hostInvariants,

@@ -17,22 +17,10 @@ import { Log } from '../../spec/framework/log.ts';
 import type { Verdict } from '../../spec/framework/verdict.ts';
 import * as service from '../../spec/lock/service.ts';
 import { compareFields, same } from '../framework/comparison.ts';
-import { COUNT, decode, messages } from '../framework/formats.ts';
 import type { Refinement } from '../framework/monitor.ts';
 import type { SystemRefinement } from '../framework/systemRefinement.ts';
 import { invariants } from './invariants.ts';
-
-const FORMAT = messages<Message>([
-  ['transfer', { epoch: COUNT }],
-  ['locked', { epoch: COUNT }],
-]);
-const INVALID: Message = { type: 'invalid' };
-
-/** The grammar of the bytes that {@link readMessage} accepts. */
-export const GRAMMAR = FORMAT.grammar;
-
-/** Decodes bytes with the reference wire format. */
-export const readMessage = (bytes: Uint8Array): Message => decode(FORMAT, bytes) ?? INVALID;
+import { INVALID, readMessage } from './wire.ts';
 
 /** Decodes bytes with the implementation's parser. */
 export const readMessageAsImpl = (bytes: Uint8Array): Message => {
@@ -77,8 +65,9 @@ export const corresponds = ({ src, dst, msg }: Packet<Message>, s: service.State
 export const lockSystem = (
   ring: readonly EndPoint[],
   parameters: Parameters,
+  protocol = lock(ring, parameters),
 ): SystemRefinement<Host, Message, service.State, service.State> => ({
-  protocol: lock(ring, parameters),
+  protocol,
   begin: () => initialService(ring),
   copy: (s) => s,
   act: (s, { action, step }) => advanceService(s, action, step),

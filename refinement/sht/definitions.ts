@@ -1,5 +1,5 @@
 /**
- * # Definitions for the invariants
+ * # Definitions for the invariants and the statement
  *
  * Range membership, key ownership and administrator rights, each defined in its simplest form, however slow. The
  * protocol has equivalent functions, but an invariant that called them would share their bugs. So invariants import
@@ -8,10 +8,16 @@
 import type { Constants } from '../../protocol/sht/configuration.ts';
 import type { DelegationMap } from '../../protocol/sht/delegationMap.ts';
 import type { Host } from '../../protocol/sht/host.ts';
-import { KEY_INF, type Key, type KeyRange, type Value } from '../../protocol/sht/keys.ts';
-import type { Content, ShardCommand } from '../../protocol/sht/messages.ts';
+import {
+  type Bound,
+  KEY_INF,
+  type Key,
+  type KeyRange,
+  type Value,
+} from '../../protocol/sht/keys.ts';
+import type { Content, Message, ShardCommand, SingleMessage } from '../../protocol/sht/messages.ts';
 import type { Peer } from '../../protocol/sht/singleDelivery.ts';
-import type { EndPoint } from '../../spec/framework/environment.ts';
+import type { EndPoint, Packet } from '../../spec/framework/environment.ts';
 import { OrderedMap } from '../../spec/framework/orderedMap.ts';
 
 export const contains = ({ low, high }: KeyRange, key: Key): boolean => key >= low && key < high;
@@ -94,3 +100,20 @@ export const sharesNoKey = (
   index: number,
 ): boolean =>
   orders.every((other, otherIndex) => otherIndex === index || !overlap(other.range, range));
+
+/** Returns the single message in a packet, or one for each item of a batch. */
+export function singlesIn({ dst, msg }: Packet<Message>): readonly SingleMessage[] {
+  if (msg.type === 'single') return [msg];
+  if (msg.type !== 'ask' && msg.type !== 'answer') return [];
+  const contents: readonly Content[] = msg.type === 'ask' ? msg.requests : msg.contents;
+  return contents.map((content, index) => ({
+    type: 'single',
+    seqno: msg.seqno + index,
+    dst,
+    content,
+  }));
+}
+
+export const boundsOfMap = (map: DelegationMap): readonly Bound[] => map.map(({ low }) => low);
+
+export const keysOf = (table: OrderedMap<Value>): readonly Key[] => [...table].map(([key]) => key);

@@ -4,27 +4,15 @@
  * Indexed by sender, destination and sequence number. The set only grows. Each item of a batch counts as a separate
  * message.
  */
-import type { Content, Message, SingleMessage } from '../../protocol/sht/messages.ts';
+import type { Message, SingleMessage } from '../../protocol/sht/messages.ts';
 import type { EndPoint, Packet } from '../../spec/framework/environment.ts';
 import { equal } from '../../spec/framework/equal.ts';
+import { singlesIn } from './definitions.ts';
 
 /** Messages by sequence number. There is nearly always just one. */
 type BySeqno = Map<number, readonly SingleMessage[]>;
 
 const EMPTY: readonly never[] = [];
-
-/** Returns the single message in a packet, or one for each item of a batch. */
-export function singlesIn({ dst, msg }: Packet<Message>): readonly SingleMessage[] {
-  if (msg.type === 'single') return [msg];
-  if (msg.type !== 'ask' && msg.type !== 'answer') return EMPTY;
-  const contents: readonly Content[] = msg.type === 'ask' ? msg.requests : msg.contents;
-  return contents.map((content, index) => ({
-    type: 'single',
-    seqno: msg.seqno + index,
-    dst,
-    content,
-  }));
-}
 
 export class SentMessages {
   #messages = new Map<EndPoint, Map<EndPoint, BySeqno>>();

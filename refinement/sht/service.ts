@@ -22,11 +22,11 @@ import type { HostRefinement } from '../framework/hostStep.ts';
 import type { Refinement } from '../framework/monitor.ts';
 import { onlyRow } from '../framework/onlyRow.ts';
 import type { SystemRefinement } from '../framework/systemRefinement.ts';
+import { singlesIn } from './definitions.ts';
 import { Ghost, isReply, type SingleReply } from './ghost.ts';
 import { hostComparison } from './host.ts';
 import { invariants } from './invariants.ts';
 import { readMessageAsImpl } from './messages.ts';
-import { singlesIn } from './sentMessages.ts';
 import { INVALID, readMessage } from './wire.ts';
 
 /**

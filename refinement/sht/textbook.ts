@@ -19,10 +19,9 @@ import { Log } from '../../spec/framework/log.ts';
 import { OrderedMap } from '../../spec/framework/orderedMap.ts';
 import type { Verdict } from '../../spec/framework/verdict.ts';
 import * as service from '../../spec/sht/service.ts';
-import { contains, ownerAt, peerOf } from './definitions.ts';
+import { contains, ownerAt, peerOf, singlesIn } from './definitions.ts';
 import type { ShtSetting } from './ghost.ts';
 import type { Delegation } from './keyLocations.ts';
-import { singlesIn } from './sentMessages.ts';
 
 /** A behaviour so far: all packets sent, the current states of the hosts, and the requests that were replied to. */
 export interface BehaviourPrefix {

@@ -57,6 +57,13 @@ export function stepGoals(
   ];
 }
 
+const unmatchedIn = (table: string, phrases: readonly string[], names: readonly string[]) =>
+  phrases
+    .filter((words) => names.filter((name) => name.includes(words)).length !== 1)
+    .map((words) => ({
+      message: `"${words}" in \`${table}\` is not part of exactly one condition`,
+    }));
+
 export class Obligations {
   readonly #proof: AnyProof;
   readonly #system: SymbolicSystem;
@@ -109,17 +116,27 @@ export class Obligations {
     ];
   }
 
-  /** The entries of `uses` that do not name exactly one condition. */
+  /** The entries of `uses` and `usesRules` that do not name exactly one condition. */
   get unmatched(): readonly UnusedAnnotation[] {
-    const { lemmas, invariants, corollaries, theorems, uses = {} } = this.#proof;
+    const {
+      rules,
+      lemmas,
+      invariants,
+      corollaries,
+      theorems,
+      uses = {},
+      usesRules = {},
+    } = this.#proof;
     const names = [
       ...Object.keys({ ...lemmas, ...invariants, ...corollaries, ...theorems }),
       ...(this.#statement?.names ?? []),
     ];
-    return Object.entries(uses)
-      .flat(2)
-      .filter((words) => names.filter((name) => name.includes(words)).length !== 1)
-      .map((words) => ({ message: `"${words}" in \`uses\` is not part of exactly one condition` }));
+    const ruleNames = Object.keys({ ...rules, ...lemmas });
+    return [
+      ...unmatchedIn('uses', Object.entries(uses).flat(2), names),
+      ...unmatchedIn('usesRules', Object.keys(usesRules), names),
+      ...unmatchedIn('usesRules', Object.values(usesRules).flat(), ruleNames),
+    ];
   }
 
   #part(name: string, premises: Bool, goals: readonly Goal[]): Part {

@@ -29,6 +29,9 @@ function anyElements(label: string, build: (index: Term) => Value): Item {
   };
 }
 
+const entryOf = (uses: AnyProof['uses'], name: string): readonly string[] | undefined =>
+  Object.entries(uses ?? {}).find(([words]) => name.includes(words))?.[1];
+
 export class Premises {
   readonly history: RecordValue;
   /** The settings are valid, and the lemmas hold. */
@@ -37,10 +40,12 @@ export class Premises {
   readonly anyStep: { readonly next: RecordValue; readonly premises: Bool };
   readonly #proof: AnyProof;
   readonly #system: SymbolicSystem;
+  readonly #me: Term;
 
   constructor(proof: AnyProof, system: SymbolicSystem, { history, me }: Situation) {
     this.#proof = proof;
     this.#system = system;
+    this.#me = me.name;
     this.history = history;
     this.lemmas = and(system.premises, premiseOf(proof.lemmas, history));
     const next = system.anyHistory('next.');
@@ -49,16 +54,20 @@ export class Premises {
   }
 
   /** The conditions of a table that the proof of another one uses. */
-  usedBy(name: string, table: Table = {}): Table {
-    const [, used] =
-      Object.entries(this.#proof.uses ?? {}).find(([words]) => name.includes(words)) ?? [];
+  usedBy(name: string, table: Table = {}, uses = this.#proof.uses): Table {
+    const used = entryOf(uses, name);
     const entries = Object.entries(table).filter(
       ([other]) => other === name || (used?.some((words) => other.includes(words)) ?? true),
     );
     return Object.fromEntries(entries);
   }
 
-  /** Those of them that precede the condition in its own table. */
+  /** Like `usedBy`, but a condition without an entry uses none. */
+  namedBy(name: string, table: Table): Table {
+    return entryOf(this.#proof.uses, name) ? this.usedBy(name, table) : {};
+  }
+
+  /** The used conditions that precede the condition in its own table. */
   earlierUsedBy(name: string, table: Table = {}): Table {
     const used = Object.entries(this.usedBy(name, table));
     const index = used.findIndex(([other]) => other === name);
@@ -66,15 +75,35 @@ export class Premises {
   }
 
   invariantsFor(name: string): Bool {
+    return and(this.lemmas, this.#usedInvariants(name));
+  }
+
+  #usedInvariants(name: string): Bool {
     const used = this.usedBy(name, this.#proof.invariants);
-    return and(this.lemmas, majoritiesIntersect(), premiseOf(used, this.history));
+    return and(majoritiesIntersect(), premiseOf(used, this.history));
   }
 
   /** `anyStep` is taken, with the corollaries and the invariants before it that a condition uses. */
   stepFor(name: string): Bool {
-    const { next, premises } = this.anyStep;
+    const { next } = this.anyStep;
     const corollaries = this.usedBy(name, this.#proof.corollaries);
-    return and(premises, premiseOf(corollaries, this.history, next), this.invariantsFor(name));
+    return and(
+      this.#rulesFor(name),
+      premiseOf(corollaries, this.history, next),
+      this.#usedInvariants(name),
+    );
+  }
+
+  #rulesFor(name: string): Bool {
+    const { next, premises } = this.anyStep;
+    const { rules, lemmas, usesRules } = this.#proof;
+    if (entryOf(usesRules, name) === undefined) return premises;
+    return and(
+      this.#system.premises,
+      this.#system.hosts.has(this.#me),
+      premiseOf(this.usedBy(name, lemmas, usesRules), this.history),
+      premiseOf(this.usedBy(name, rules, usesRules), this.history, next, this.#me),
+    );
   }
 
   /** The states of all hosts and all their packets, as far as a theorem has parameters for them. */

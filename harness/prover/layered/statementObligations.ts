@@ -178,7 +178,9 @@ export class StatementObligations {
     const [name, condition] = entry;
     const { hosts, sent, premises } = this.#premises.systemFor(condition);
     const known = and(this.#premises.invariantsFor(name), this.#invariantsFor(name, this.#before));
-    return this.#claim(entry, and(known, premises), [this.#before], hosts, sent);
+    const theorems = this.#premises.namedBy(name, this.#proof.theorems);
+    const proved = premiseOf(theorems, this.#premises.history, hosts, sent);
+    return this.#claim(entry, and(known, premises, proved), [this.#before], hosts, sent);
   }
 
   /** The loops of the specification are obligations of their own. */

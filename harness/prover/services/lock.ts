@@ -1,10 +1,13 @@
 /** # The lock as the subject of a proof, in each of its modes */
 import { TUNABLE } from '../../../impl/main/lock/serverOptions.ts';
-import type { Parameters } from '../../../protocol/lock/host.ts';
+import { lock, type Parameters } from '../../../protocol/lock/host.ts';
+import { observedFrom, stated } from '../../../refinement/framework/proof/statement.ts';
 import { RESTART } from '../../../refinement/framework/systemRefinement.ts';
 import { invariants } from '../../../refinement/lock/invariants.ts';
 import { initialHistory, lockProof } from '../../../refinement/lock/proof.ts';
-import { GRAMMAR, lockSystem, readMessage } from '../../../refinement/lock/service.ts';
+import { lockSystem } from '../../../refinement/lock/service.ts';
+import { lockStatement } from '../../../refinement/lock/statement.ts';
+import { GRAMMAR, readMessage } from '../../../refinement/lock/wire.ts';
 import { LOG } from '../layered/modelled.ts';
 import { BOOLEAN, NATURAL, optional, settingsOf } from '../layered/shorthands.ts';
 import type { LayeredSubject } from '../layered/subject.ts';
@@ -26,7 +29,7 @@ const PARAMETER_OF_OPTION: Readonly<Record<string, keyof Parameters>> = { retry:
 const lockSubject = (name: string, mode: Mode): LockSubject => ({
   name,
   mode,
-  proof: lockProof,
+  proof: stated(lockStatement, lockProof),
   settings: settingsOf<Settings>({
     maxEpoch: NATURAL,
     retryPeriod: NATURAL,
@@ -38,8 +41,13 @@ const lockSubject = (name: string, mode: Mode): LockSubject => ({
     fixed: ['durable'],
   },
   build(hosts, settings: Settings) {
-    const system = lockSystem(hosts, { ...mode, ...settings });
-    return { protocol: system.protocol, initialHistory: () => initialHistory(system) };
+    const parameters = { ...mode, ...settings };
+    const protocol = lock(hosts, parameters);
+    return {
+      protocol,
+      initialHistory: () =>
+        observedFrom(initialHistory(lockSystem(hosts, parameters, protocol)), { ring: hosts }),
+    };
   },
   wire: [{ grammar: GRAMMAR, read: readMessage }],
   unread: [LOG],
@@ -84,8 +92,10 @@ const ACTION_PARTS: PartTable<LockSystem['protocol']['actions'][number]> = {
 
 /** A refinement of the lock in this mode. The proof shows that all others have the same invariants. */
 export function exampleOf(mode: Mode): LockSystem {
+  const ring = ['a', 'b'];
+  const parameters = { maxEpoch: 1_000, retryPeriod: 3, ...mode };
   try {
-    return lockSystem(['a', 'b'], { maxEpoch: 1_000, retryPeriod: 3, ...mode });
+    return { ...lockSystem(ring, parameters), protocol: lock(ring, parameters) };
   } catch (error) {
     return reject(`a lock that throws for two hosts (${error})`, 'Correct protocol/lock/host.ts.');
   }

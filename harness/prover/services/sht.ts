@@ -8,8 +8,10 @@ import {
 } from '../../../protocol/sht/configuration.ts';
 import type { Content, Message } from '../../../protocol/sht/messages.ts';
 import { sht } from '../../../protocol/sht/sht.ts';
-import { isKey } from '../../../refinement/sht/proof/keys.ts';
+import { observedFrom, stated } from '../../../refinement/framework/proof/statement.ts';
 import { initialHistory, shtProof } from '../../../refinement/sht/proof/proof.ts';
+import { shtStatement } from '../../../refinement/sht/statement.ts';
+import { isKey } from '../../../refinement/sht/vocabulary.ts';
 import { GRAMMAR, readMessage } from '../../../refinement/sht/wire.ts';
 import type { EndPoint } from '../../../spec/framework/environment.ts';
 import type { Parameter } from '../../../spec/framework/parameter.ts';
@@ -62,7 +64,7 @@ function hasValidKeys(msg: Message): boolean {
 export const shtSubjects: readonly LayeredSubject[] = [
   {
     name: 'all modes',
-    proof: shtProof,
+    proof: stated(shtStatement, shtProof),
     settings: SETTINGS,
     // Compatible servers compare none of their settings. The proof needs no agreement in other modes either.
     hostSettings: {
@@ -70,10 +72,10 @@ export const shtSubjects: readonly LayeredSubject[] = [
       fixed: ['parameters', 'administrators', 'aliases', 'durable'],
     },
     isValid,
-    build: (hosts, { parameters, ...configuration }: Settings) => ({
-      protocol: sht({ hosts, ...configuration }, parameters),
-      initialHistory: () => initialHistory(hosts),
-    }),
+    build(hosts, { parameters, ...configuration }: Settings) {
+      const protocol = sht({ hosts, ...configuration }, parameters);
+      return { protocol, initialHistory: () => observedFrom(initialHistory(hosts), protocol) };
+    },
     wire: [
       { grammar: GRAMMAR, read: (bytes) => readMessage(bytes, false), guarantees: hasValidKeys },
     ],

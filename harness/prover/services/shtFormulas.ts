@@ -1,10 +1,5 @@
-/** # Formulas for the quantifiers and other helpers of the hash table's proof */
-
-import { ofType } from '../../../refinement/sht/proof/contents.ts';
-import { everyHost, isHost } from '../../../refinement/sht/proof/history.ts';
-import { everyKey, isKey, KEYS } from '../../../refinement/sht/proof/keys.ts';
-import { isSortedCopy, sortedByTime } from '../../../refinement/sht/proof/specification.ts';
-import { isTrue } from '../layered/checks.ts';
+/** # Formulas for the functions of refinement/sht/vocabulary.ts */
+import { everyHost, everyKey, isKey, KEYS, ofType } from '../../../refinement/sht/vocabulary.ts';
 import {
   and,
   apply,
@@ -19,14 +14,11 @@ import {
   type Unknown,
   variable,
 } from '../smt/terms.ts';
-import { assume } from '../symbolic/context.ts';
-import { split, unexpected } from '../symbolic/control.ts';
-import { havoc } from '../symbolic/encoding.ts';
+import { asBool, split, unexpected } from '../symbolic/control.ts';
 import { hooks } from '../symbolic/hooks.ts';
 import { callMethod, getProperty } from '../symbolic/members.ts';
 import { strictEquals } from '../symbolic/operators.ts';
 import { Collection, isBigInteger, merge, type Value } from '../symbolic/values.ts';
-import { typeOfValue } from '../symbolic/valueTypes.ts';
 
 /** Whether `holds` is true for all values of a sort that are in a domain. */
 function forAll(sort: Sort, isInDomain: (value: Term) => Bool, holds: Value): Value {
@@ -63,15 +55,8 @@ const narrow = (content: Value, type: Value): Value =>
       : merge(strictEquals(getProperty(single, 'type'), type), single, undefined),
   );
 
-/** Every finite set of rows has a sorted copy. */
-function anySortedCopy(rows: Value): Value {
-  const sorted = havoc(
-    typeOfValue(rows, { covers: () => true, boundOf: () => undefined }),
-    'sorted',
-  );
-  assume(isTrue(isSortedCopy, sorted, rows));
-  return sorted;
-}
+const isHost = (h: Value, name: Term): Bool =>
+  asBool(callMethod(getProperty(h, 'hosts'), 'includes', name));
 
 export const shtFormulas = new Map<unknown, (...args: Value[]) => Value>([
   [everyKey, (_, holds) => forAll('bigint', keyFormula, holds)],
@@ -81,6 +66,5 @@ export const shtFormulas = new Map<unknown, (...args: Value[]) => Value>([
       split(key, (each) => (isBigInteger(each) ? keyFormula(each) : unexpected(each, 'a bigint'))),
   ],
   [ofType, narrow],
-  [sortedByTime, anySortedCopy],
-  [everyHost, (h, holds) => forAll('string', (name) => isTrue(isHost, h, name), holds)],
+  [everyHost, (h, holds) => forAll('string', (name) => isHost(h, name), holds)],
 ]);

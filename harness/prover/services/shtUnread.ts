@@ -2,7 +2,7 @@
 import { tableBytes } from '../../../protocol/sht/budget.ts';
 import { configurationErrors } from '../../../protocol/sht/configuration.ts';
 import type { Key, Value } from '../../../protocol/sht/keys.ts';
-import { isKey } from '../../../refinement/sht/proof/keys.ts';
+import { isKey } from '../../../refinement/sht/vocabulary.ts';
 import { withEntry } from '../../../spec/framework/insertionOrderMap.ts';
 import { OrderedMap } from '../../../spec/framework/orderedMap.ts';
 import { arrayOf, BIGINT, INTEGER } from '../layered/shorthands.ts';

@@ -8,7 +8,7 @@ import { type Host, peerAt } from '../../../protocol/sht/host.ts';
 import type { Message, Request, SingleMessage } from '../../../protocol/sht/messages.ts';
 import { canAdmit } from '../../../protocol/sht/senders.ts';
 import { lastSent } from '../../../protocol/sht/singleDelivery.ts';
-import { singlesIn } from '../../../refinement/sht/sentMessages.ts';
+import { singlesIn } from '../../../refinement/sht/definitions.ts';
 import type { EndPoint, Packet } from '../../../spec/framework/environment.ts';
 import type { SimulatedClient } from '../../simulation/clients/client.ts';
 import { mayAnswer } from './client.ts';

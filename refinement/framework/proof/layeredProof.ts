@@ -119,8 +119,12 @@ export interface Annotations<History> {
   /**
    * For an invariant or a theorem, the other invariants and the corollaries that its proof needs, like `BY` in a TLA+ proof. Each is named by
    * some words that only its sentence has. One without an entry may use all invariants.
+   *
+   * A guarantee of the statement may also name theorems.
    */
   readonly uses?: Readonly<Record<string, readonly string[]>>;
+  /** Likewise the rules and lemmas that a step needs, if the others lead the solver astray. */
+  readonly usesRules?: Readonly<Record<string, readonly string[]>>;
 }
 
 export interface LayeredProof<History, Host, Message>

@@ -33,7 +33,8 @@ test.each([
   ['rsl', rslProof(true)],
   ['sht', shtProof],
 ])('the tables of the proof of %s have every condition of its modules', (service, proof) => {
-  const entries = TABLES.flatMap((table) => Object.entries<unknown>(proof[table] ?? {}));
+  const tables = [...TABLES.map((table) => proof[table]), proof.abstraction.ghost?.invariants];
+  const entries = tables.flatMap((table) => Object.entries<unknown>(table ?? {}));
   // One condition may be in two tables.
   const merged = entries
     .filter((entry, index) => entries.findIndex((other) => isSame(entry, other)) === index)

@@ -24,10 +24,9 @@ import {
   SENT,
 } from '../../framework/quantifiers.ts';
 import type { SystemStep } from '../../framework/systemRefinement.ts';
-import { contains, lastSent, peerOf } from '../definitions.ts';
+import { contains, lastSent, peerOf, singlesIn } from '../definitions.ts';
 import { type Ghost, servedIn } from '../ghost.ts';
 import { claimsKey, type HostKeys } from '../keyLocations.ts';
-import { singlesIn } from '../sentMessages.ts';
 
 type ShtStatement = QuantifiedStatement<Host, Message, Ghost>;
 export type ShtInvariants = Invariants<Host, Message, Ghost>;

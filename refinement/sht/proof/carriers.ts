@@ -8,7 +8,7 @@ import type { Bound, Key, KeyRange } from '../../../protocol/sht/keys.ts';
 import type { EndPoint } from '../../../spec/framework/environment.ts';
 import type { Contract } from '../../framework/proof/layeredProof.ts';
 import { contains } from '../definitions.ts';
-import { everyKey } from './keys.ts';
+import { everyKey } from '../vocabulary.ts';
 
 /** Identifies a delegation: its channel, and its number in that channel. */
 export interface Carrier {

@@ -11,8 +11,8 @@ import { KEY_INF, type Key, type KeyRange } from '../../../protocol/sht/keys.ts'
 import type { OwnedRange } from '../../../protocol/sht/messages.ts';
 import type { EndPoint } from '../../../spec/framework/environment.ts';
 import type { Contract } from '../../framework/proof/layeredProof.ts';
-import { contains, ownerAt } from '../definitions.ts';
-import { boundsOfMap, everyKey, KEYS } from './keys.ts';
+import { boundsOfMap, contains, ownerAt } from '../definitions.ts';
+import { everyKey, KEYS } from '../vocabulary.ts';
 
 /** The first range starts at the first key (S1), and the lower bounds increase. */
 export const isWellFormed = (map: DelegationMap): boolean =>

@@ -5,16 +5,15 @@
  * times. It must have received them, and must own their keys.
  *
  * The rules restate `next` of `spec/sht/service.ts` for a log that is a set of rows with times: the value of a key is
- * that of its latest set. `specification.ts` proves that they imply `next` itself.
+ * that of its latest set. `abstraction.ts` proves that they imply `next` itself.
  */
 import type { EndPoint } from '../../../spec/framework/environment.ts';
-import { OrderedMap } from '../../../spec/framework/orderedMap.ts';
 import { type Key, requestWasSent, type Value } from '../../../spec/sht/service.ts';
 import { added, keeps } from '../../framework/proof/facts.ts';
 import type { AbstractProtocol } from '../../framework/proof/layeredProof.ts';
-import { contains } from '../definitions.ts';
-import { type Execution, type History, isHost, owns } from './history.ts';
-import { everyKey, isKey, KEYS, keysOf } from './keys.ts';
+import { keysOf } from '../definitions.ts';
+import { everyKey, isKey } from '../vocabulary.ts';
+import { type Execution, type History, owns } from './history.ts';
 
 type Table = History['table'];
 
@@ -37,13 +36,13 @@ function isValueAt(
 }
 
 /** Distinct rows have distinct times. Between one client and one server, both sequence numbers increase with time. */
-function areOrdered(a: Execution, b: Execution): boolean {
+export function areOrdered(a: Execution, b: Execution): boolean {
   const isSamePair = a.client === b.client && a.server === b.server;
   if (a.time < b.time) return !isSamePair || (a.seqno < b.seqno && a.replySeqno < b.replySeqno);
   return a.time > b.time || isSameRow(a, b);
 }
 
-const isSameRow = (a: Execution, b: Execution): boolean =>
+export const isSameRow = (a: Execution, b: Execution): boolean =>
   a.client === b.client
   && a.server === b.server
   && a.seqno === b.seqno
@@ -81,29 +80,10 @@ export const leadTo = (
     (key) => isValueAt(rows, time, key, before.get(key), after.get(key)),
   );
 
-/** What the specification says of its log and its table. */
-const linearizability = {
-  'only hosts execute requests, and only for keys': (h: History) =>
-    h.executions.every(({ server, request }) => isHost(h, server) && contains(KEYS, request.key)),
-
-  'an executed request was received from that client under that number': (h: History) =>
-    h.executions.every((row) => requestWasSent(row, h.requests) === undefined),
-
-  'a get returns the value of the latest set of its key, and a set its own': (h: History) =>
-    haveRightReplies(h.executions, OrderedMap.empty()),
-
-  'only executed sets change the table': (h: History) =>
-    leadTo(h.executions, h.clock, OrderedMap.empty(), h.table),
-
-  'a request takes effect at most once, and each reply has its own number': ({
-    executions,
-  }: History) => executions.every((a) => executions.every((b) => areOrdered(a, b))),
-};
-
 export const execution: AbstractProtocol<History> = {
   rules: {
     'the log only grows': (h, next) =>
-      keeps(h.requests, next.requests)
+      keeps(h.received, next.received)
       && keeps(h.executions, next.executions)
       && h.clock <= next.clock
       && newRows(h, next).every(({ time }) => h.clock <= time && time < next.clock),
@@ -112,7 +92,7 @@ export const execution: AbstractProtocol<History> = {
       newRows(h, next).every((row) => mayExecute(h, me, row)),
 
     'a host executes only requests that it has received': (h, next) =>
-      newRows(h, next).every((row) => requestWasSent(row, next.requests) === undefined),
+      newRows(h, next).every((row) => requestWasSent(row, next.received) === undefined),
 
     'a host replies with the value that the key then has': (h, next) =>
       haveRightReplies(newRows(h, next), h.table),
@@ -129,5 +109,11 @@ export const execution: AbstractProtocol<History> = {
       h.executions.every(({ time }) => time < h.clock),
   },
 
-  invariants: linearizability,
+  invariants: {
+    'an executed request was received from that client under that number': (h) =>
+      h.executions.every((row) => requestWasSent(row, h.received) === undefined),
+
+    'a request takes effect at most once, and each reply has its own number': ({ executions }) =>
+      executions.every((a) => executions.every((b) => areOrdered(a, b))),
+  },
 };

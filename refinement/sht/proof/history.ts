@@ -5,11 +5,13 @@
  * values are in one table, wherever their keys are.
  */
 import type { Bound, Key, Value } from '../../../protocol/sht/keys.ts';
-import type { EndPoint, Packet } from '../../../spec/framework/environment.ts';
+import type { EndPoint } from '../../../spec/framework/environment.ts';
 import { OrderedMap } from '../../../spec/framework/orderedMap.ts';
-import type { ExecutedRequest, RequestMessage } from '../../../spec/sht/service.ts';
+import type { ExecutedRequest } from '../../../spec/sht/service.ts';
+import type { Observed } from '../../framework/proof/statement.ts';
+import { keysOf } from '../definitions.ts';
+import type { ShtTypes } from '../statement.ts';
 import { boundsOfCarriers, type Carrier, type Carriers, carrierOf } from './carriers.ts';
-import { keysOf } from './keys.ts';
 
 /** How many delegations from one host to another have reached each stage. They are numbered from 1. */
 export interface Channel {
@@ -23,39 +25,34 @@ export interface Execution extends ExecutedRequest {
   readonly time: number;
 }
 
-export interface History {
+export interface History extends Observed<ShtTypes> {
   readonly hosts: readonly EndPoint[];
   /** By sender, then by recipient. */
   readonly channels: ReadonlyMap<EndPoint, ReadonlyMap<EndPoint, Channel>>;
   readonly carriers: Carriers;
   /** The specification's table. */
   readonly table: OrderedMap<Value>;
-  /** The gets and sets that hosts have received. */
-  readonly requests: readonly Packet<RequestMessage>[];
   readonly executions: readonly Execution[];
   /** A logical clock, later than all executions. */
   readonly clock: number;
 }
 
 /** The first host owns all keys, as if it had sent them to itself in a delegation with number 0. */
-export function initialHistory(hosts: readonly EndPoint[]): History {
+export function initialHistory(
+  hosts: readonly EndPoint[],
+): Omit<History, keyof Observed<ShtTypes>> {
   const [first = ''] = hosts;
   return {
     hosts,
     channels: new Map(),
     carriers: { initial: { src: first, dst: first, seqno: 0 }, moves: [] },
     table: OrderedMap.empty(),
-    requests: [],
     executions: [],
     clock: 0,
   };
 }
 
 export const isHost = (h: History, id: EndPoint): boolean => h.hosts.includes(id);
-
-/** The prover quantifies over names here, not over their indices. */
-export const everyHost = (h: History, holds: (host: EndPoint) => boolean): boolean =>
-  h.hosts.every((host) => holds(host));
 
 export const channelOf = (h: History, src: EndPoint, dst: EndPoint): Channel =>
   h.channels.get(src)?.get(dst) ?? { sent: 0, accepted: 0, adopted: 0 };

@@ -16,29 +16,22 @@ import { replyWasExecuted } from '../../../spec/sht/service.ts';
 import { has } from '../../framework/proof/facts.ts';
 import type { Conditions } from '../../framework/proof/layeredProof.ts';
 import {
+  boundsOfMap,
   contains,
   hasNoGaps,
   isEmpty,
+  keysOf,
   lastSent,
   ownerAt,
   peerOf,
   sharesNoKey,
+  singlesIn,
 } from '../definitions.ts';
-import { singlesIn } from '../sentMessages.ts';
+import { replyIn, requestsIn } from '../statement.ts';
+import { everyHost, everyKey, isKey, ofType } from '../vocabulary.ts';
 import { type Carrier, carrierOf, isSameCarrier } from './carriers.ts';
-import { ofType, replyIn } from './contents.ts';
 import { isWellFormed } from './delegationMap.ts';
-import {
-  boundsOf,
-  channelOf,
-  everyHost,
-  type History,
-  isAdopted,
-  isHost,
-  owns,
-} from './history.ts';
-import { boundsOfMap, everyKey, isKey, keysOf } from './keys.ts';
-import { requestsIn } from './record.ts';
+import { boundsOf, channelOf, type History, isAdopted, isHost, owns } from './history.ts';
 
 /** The highest number of the messages from `src` that a host has processed. */
 export const lastProcessed = (host: Host, src: EndPoint): number =>
@@ -146,7 +139,7 @@ export const hostInvariants: Conditions<[h: History, host: Host]> = {
 
   'a pending request was received (S7)': (h, { received }) =>
     received === undefined
-    || requestsIn(received).every((each) => isKey(each.msg.request.key) && has(h.requests, each)),
+    || requestsIn(received).every((each) => isKey(each.msg.request.key) && has(h.received, each)),
 
   'an order moves own keys to another host (S18)': (h, { constants: { me }, orders }) =>
     orders.every(

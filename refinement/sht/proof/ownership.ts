@@ -8,9 +8,9 @@
  */
 import type { EndPoint } from '../../../spec/framework/environment.ts';
 import type { AbstractProtocol } from '../../framework/proof/layeredProof.ts';
+import { everyHost, everyKey } from '../vocabulary.ts';
 import { carrierOf, isSameCarrier } from './carriers.ts';
-import { boundsOf, channelOf, everyHost, type History, isHost, owns } from './history.ts';
-import { everyKey } from './keys.ts';
+import { boundsOf, channelOf, type History, isHost, owns } from './history.ts';
 
 const everyChannel = (h: History, holds: (src: EndPoint, dst: EndPoint) => boolean): boolean =>
   everyHost(h, (src) => everyHost(h, (dst) => holds(src, dst)));

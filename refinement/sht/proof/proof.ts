@@ -5,18 +5,17 @@
  * refine the one table of `spec/sht/service.ts`. `refinement/framework/proof/layeredProof.ts` explains the method. Read the modules
  * in this order:
  *
- * 1. `theorems.ts`: what is proved
+ * 1. `../statement.ts`: what is proved
  * 2. `history.ts`: the state of the abstract protocol
  * 3. `ownership.ts`: how keys move
  * 4. `execution.ts`: how requests take effect
  * 5. `record.ts`: which abstract step each action of a host is
  * 6. `link.ts`: what hosts know and what packets say
- * 7. `specification.ts`: why the history is a state of the specification
+ * 7. `abstraction.ts`: the state of the specification
+ * 8. `theorems.ts`: where each key is
  *
  * Look these up when you need them:
  *
- * - `keys.ts`: the quantifier over keys
- * - `contents.ts`: the contents of messages, by type
  * - `carriers.ts`: the last delegation of each key
  * - `delegationMap.ts`: the contracts of the delegation map
  * - `loops.ts`: loop invariants
@@ -27,9 +26,9 @@
  * packets instead of two layers. New are chunks, batches, forgotten clients, restarts, and that a request takes effect at
  * most once.
  */
-import type { Host } from '../../../protocol/sht/host.ts';
-import type { Message } from '../../../protocol/sht/messages.ts';
-import type { LayeredProof } from '../../framework/proof/layeredProof.ts';
+import type { ServiceProof } from '../../framework/proof/statement.ts';
+import type { ShtTypes } from '../statement.ts';
+import { abstraction, abstractionLoops, type Ghost } from './abstraction.ts';
 import { carrierContracts } from './carriers.ts';
 import { delegationMapContracts, delegationMapLoops } from './delegationMap.ts';
 import { execution } from './execution.ts';
@@ -38,12 +37,12 @@ import { hostInvariants, packetInvariants } from './link.ts';
 import { loops, packingContract } from './loops.ts';
 import { ownership } from './ownership.ts';
 import { record } from './record.ts';
-import { specificationLoops } from './specification.ts';
 import { theorems } from './theorems.ts';
 
 export { initialHistory } from './history.ts';
 
-export const shtProof: LayeredProof<History, Host, Message> = {
+export const shtProof: ServiceProof<History, Ghost, ShtTypes> = {
+  abstraction,
   theorems,
   rules: { ...ownership.rules, ...execution.rules },
   lemmas: { ...ownership.lemmas, ...execution.lemmas },
@@ -51,31 +50,43 @@ export const shtProof: LayeredProof<History, Host, Message> = {
   record,
   hostInvariants,
   packetInvariants,
-  loops: { ...loops, ...delegationMapLoops, ...specificationLoops },
+  loops: { ...loops, ...delegationMapLoops, ...abstractionLoops },
   contracts: {
     ...carrierContracts,
     ...delegationMapContracts,
     packAnswers: packingContract,
-    indexOfTime: {},
   },
   uses: {
-    'only hosts execute': [],
     'request was received from': [],
-    'a get returns': ['only hosts execute', 'only executed sets'],
-    'only executed sets': [],
     'effect at most once': [],
-    'no two hosts': [],
     'no host claims': [],
     'at most one delegation': [],
     'every key is claimed': [],
-    'a host has the values of the one': [],
     'in flight has the values': [],
-    'reachable state': [
-      'only hosts execute',
-      'a get returns',
-      'only executed sets',
-      'effect at most once',
+    'the ghost state advances': ['order of their times'],
+    'order of their times': [],
+    'has every execution': ['effect at most once'],
+    'numbers increase': ['effect at most once'],
+    '`next`': ['has every execution', 'numbers increase'],
+    '`correspondence`': [
+      'order of their times',
+      'request was received from',
+      'has every execution',
     ],
-    'every reply': ['request was received from', 'effect at most once'],
+    'no two hosts': [],
+    'every key survives': ['every key is claimed'],
+    'each such copy': [],
+  },
+  usesRules: {
+    'the ghost state advances': ['log only grows', 'clock is later'],
+    'has every execution': ['log only grows'],
+    'numbers increase': ['log only grows'],
+    '`next`': [
+      'log only grows',
+      'clock is later',
+      'for keys that it owns',
+      'key then has',
+      'only the sets of a step',
+    ],
   },
 };

@@ -8,15 +8,14 @@ import type { Key } from '../../../protocol/sht/keys.ts';
 import type { Content, Message, SingleMessage } from '../../../protocol/sht/messages.ts';
 import type { EndPoint, Packet } from '../../../spec/framework/environment.ts';
 import { OrderedMap } from '../../../spec/framework/orderedMap.ts';
-import type { Request, RequestMessage } from '../../../spec/sht/service.ts';
+import type { Request } from '../../../spec/sht/service.ts';
 import { withFacts } from '../../framework/proof/facts.ts';
 import type { HostStep } from '../../framework/proof/layeredProof.ts';
 import { lastSent, peerOf } from '../definitions.ts';
-import { singlesIn } from '../sentMessages.ts';
+import { requestsOf } from '../statement.ts';
+import { isKey, ofType } from '../vocabulary.ts';
 import { withCarrier } from './carriers.ts';
-import { ofType } from './contents.ts';
 import { type Channel, channelOf, type Execution, type History, isHost, owns } from './history.ts';
-import { isKey } from './keys.ts';
 
 /** Counts one more delegation at a stage of a channel. */
 function advance(h: History, src: EndPoint, dst: EndPoint, stage: keyof Channel): History {
@@ -34,29 +33,6 @@ function recordDelegation(h: History, packet: Packet<Message> | undefined): Hist
   const carriers = withCarrier(h.carriers, delegation.range, { src, dst, seqno: packet.msg.seqno });
   return { ...advance(h, src, dst, 'sent'), carriers };
 }
-
-/** The request of the specification that a content is, if any. */
-function requestsOf(content: Content | undefined): readonly Request[] {
-  const get = ofType(content, 'get');
-  if (get !== undefined) return [{ type: 'get', key: get.key }];
-  const set = ofType(content, 'set');
-  return set === undefined ? [] : [{ type: 'set', key: set.key, value: set.value }];
-}
-
-/** The gets and sets in a packet, as messages of the specification. */
-export const requestsIn = (packet: Packet<Message>): readonly Packet<RequestMessage>[] =>
-  singlesIn(packet).flatMap(({ seqno, content }) =>
-    requestsOf(content).map((request) => ({
-      src: packet.src,
-      dst: packet.dst,
-      msg: { type: 'request', seqno, request },
-    })),
-  );
-
-const recordRequests = (h: History, packet: Packet<Message>): History => ({
-  ...h,
-  requests: withFacts(h.requests, requestsIn(packet)),
-});
 
 /** A request took effect if its answer is `reply` or `done`. `done` stands for a reply with the value that was set. */
 function executionOf(
@@ -120,7 +96,7 @@ function recordBatch(h: History, { before, packet, step }: HostStep<Host, Messag
   if (packet?.msg.type !== 'ask') return h;
   const executions = executionsOfBatch(h, before, step.state, packet.src, packet.msg);
   return {
-    ...recordRequests(h, packet),
+    ...h,
     table: tableWith(h, step.state),
     executions: withFacts(h.executions, executions),
     clock: h.clock + peerOf(step.state, packet.src).unacked.length,
@@ -130,9 +106,8 @@ function recordBatch(h: History, { before, packet, step }: HostStep<Host, Messag
 export function record(h: History, hostStep: HostStep<Host, Message>): History {
   const { action, before, packet, step } = hostStep;
   const { me } = before.constants;
-  if (action === 'accept' && packet !== undefined) {
-    const received = recordRequests(h, packet);
-    return isHost(h, packet.src) ? advance(received, packet.src, me, 'accepted') : received;
+  if (action === 'accept' && packet !== undefined && isHost(h, packet.src)) {
+    return advance(h, packet.src, me, 'accepted');
   }
   if (action === 'adopt' && before.received !== undefined) {
     return advance(h, before.received.src, me, 'adopted');

@@ -1,26 +1,22 @@
 /**
  * # The theorems
  *
- * Every key is in exactly one place (S4), with the value that the specification's table has for it. Every reply is the
- * one that the specification gives.
+ * Besides the statement: a key in a packet in flight is nowhere else (S4), and has the value of the one table. One theorem
+ * names the hosts that retain a key, of which the statement says only that they exist.
  */
 import type { Host } from '../../../protocol/sht/host.ts';
-import type { Bound, Key } from '../../../protocol/sht/keys.ts';
+import type { Key } from '../../../protocol/sht/keys.ts';
 import type { Content, Message, SingleMessage } from '../../../protocol/sht/messages.ts';
 import type { EndPoint, Packet } from '../../../spec/framework/environment.ts';
 import type { LayeredProof } from '../../framework/proof/layeredProof.ts';
-import { contains, ownerAt, peerOf } from '../definitions.ts';
+import { contains, keysOf, peerOf } from '../definitions.ts';
+import { boundsOfHosts, claims } from '../statement.ts';
+import { everyKey, ofType } from '../vocabulary.ts';
 import { carrierOf, isSameCarrier } from './carriers.ts';
-import { ofType } from './contents.ts';
-import { boundsOf, type History, isHost } from './history.ts';
-import { boundsOfMap, everyKey, keysOf } from './keys.ts';
+import { boundsOf, type History } from './history.ts';
 import { lastProcessed } from './link.ts';
-import { corresponds, isReachable } from './specification.ts';
 
 type Packets = readonly Packet<Message>[];
-
-const claims = ({ constants, delegationMap }: Host, key: Key): boolean =>
-  ownerAt(delegationMap, key) === constants.me;
 
 /** A delegation that a host has sent and its recipient has not yet adopted. */
 interface InFlight extends Extract<Content, { readonly type: 'delegate' }> {
@@ -57,8 +53,11 @@ function retained(sender: Host, recipient: Host, seqno: number): SingleMessage |
 /** Whether the recipient of a key's last delegation claims the key, or either host retains the delegation. */
 function isRetained(h: History, hosts: readonly Host[], key: Key): boolean {
   const { src, dst, seqno } = carrierOf(h.carriers, key);
+  // A lookup in this Set gives the solver a trigger for that host.
+  const indices = new Set(hosts.keys());
   const holdsAt = (name: EndPoint, holds: (host: Host) => boolean): boolean =>
-    isHost(h, name) && hosts.every((host) => host.constants.me !== name || holds(host));
+    indices.has(h.hosts.indexOf(name))
+    && hosts.every((host) => host.constants.me !== name || holds(host));
   const hasKey = (msg: SingleMessage | undefined): boolean => {
     const delegation = ofType(msg?.content, 'delegate');
     return delegation !== undefined && contains(delegation.range, key);
@@ -68,21 +67,7 @@ function isRetained(h: History, hosts: readonly Host[], key: Key): boolean {
   );
 }
 
-const boundsOfHosts = (hosts: readonly Host[]): readonly Bound[] =>
-  hosts.flatMap(({ delegationMap, table }) => [...boundsOfMap(delegationMap), ...keysOf(table)]);
-
 export const theorems: LayeredProof<History, Host, Message>['theorems'] = {
-  'no two hosts claim a key': (_, hosts) =>
-    everyKey(
-      () => boundsOfHosts(hosts),
-      (key) =>
-        hosts.every((a) =>
-          hosts.every(
-            (b) => a.constants.me === b.constants.me || !claims(a, key) || !claims(b, key),
-          ),
-        ),
-    ),
-
   'no host claims a key of a delegation in flight': (_, hosts, sent) =>
     everyInFlight(hosts, sent, ({ range }) =>
       everyKey(
@@ -109,14 +94,6 @@ export const theorems: LayeredProof<History, Host, Message>['theorems'] = {
       (key) => isRetained(h, hosts, key),
     ),
 
-  'a host has the values of the one table for the keys that it claims, and no others': (h, hosts) =>
-    hosts.every((host) =>
-      everyKey(
-        () => [...boundsOf(h), ...boundsOfHosts([host])],
-        (key) => host.table.get(key) === (claims(host, key) ? h.table.get(key) : undefined),
-      ),
-    ),
-
   'a delegation in flight has the values of the one table for its range, and no others': (
     h,
     hosts,
@@ -128,10 +105,4 @@ export const theorems: LayeredProof<History, Host, Message>['theorems'] = {
         (key) => table.get(key) === (contains(range, key) ? h.table.get(key) : undefined),
       ),
     ),
-
-  'the table and the log are a reachable state of the specification, so no request takes effect twice':
-    isReachable,
-
-  'every reply, individual or batched, is in the log, and the log has only requests that were received':
-    (h, _, sent) => corresponds(h, sent),
 };
