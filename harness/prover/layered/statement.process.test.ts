@@ -1,0 +1,19 @@
+import { afterAll, expect, test } from 'vitest';
+import { openSolver } from '../smt/solver.ts';
+import { proveLayered } from './proveLayered.ts';
+import { summaryOf } from './testing/flawedToys.ts';
+import { EVASIONS, statedToy } from './testing/statedToys.ts';
+
+const solver = await openSolver();
+afterAll(() => solver.close());
+
+const prove = async (attempt: Parameters<typeof statedToy>[0]) =>
+  summaryOf(await proveLayered(statedToy(attempt), { solver, effort: 0.02 }));
+
+test('a true statement is proved', async () => {
+  expect(await prove({})).toBe('proved');
+});
+
+test.each(Object.entries(EVASIONS))('a false statement is not proved by %s', async (_, attempt) => {
+  expect(await prove(attempt)).toMatch(attempt.expected);
+});
