@@ -192,6 +192,13 @@ export const CORNERS = {
   'a fact that is recorded twice': { source: '({ n }) => withFacts([], [n, 2]).length' },
   'a majority of strings': { source: "() => isMajority(['a'], () => true)" },
   'a majority with a truthy condition': { source: '({ xs }) => !isMajority(xs, () => 1)' },
+  'the number of keys': { source: '({ m }) => [countKeys(m), countKeys(new Map(m).set(9, 0))]' },
+  'keys that a Set and a list just cover': {
+    source: '({ m }) => [pigeonhole(m, new Set([1]), [2]), countKeys(m)]',
+  },
+  'keys that nothing covers': {
+    source: '({ m }) => [pigeonhole(m, new Set([1]), []), countKeys(m)]',
+  },
   'a Set and its array': { source: '({ keys }) => identical([...keys], keys)' },
   'a fact that a list already has': { source: '({ xs }) => withFacts(xs, [1]).length' },
   bigints: { source: '({ big }) => [...big].map(([key, value]) => value - key + 1n)' },

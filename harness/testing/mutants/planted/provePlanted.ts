@@ -8,9 +8,10 @@ import { PROOF_TRIAL, type ProofResult, proveInThread } from '../proofTrial.ts';
 import { tryAll } from '../tryAll.ts';
 import type { PlantedChange } from './change.ts';
 import { rsl } from './rsl.ts';
+import { rslEvasions } from './rslEvasions.ts';
 import { sht } from './sht.ts';
 
-export const PLANTED_CHANGES: readonly PlantedChange[] = [...rsl, ...sht];
+export const PLANTED_CHANGES: readonly PlantedChange[] = [...rsl, ...rslEvasions, ...sht];
 
 interface Selection {
   readonly service: string;
