@@ -76,6 +76,12 @@ export const unlessFailed = (failures: readonly Failure[], holds: Bool): Bool =>
     holds,
   );
 
+/** What code lets later checks assume, once another part has ruled out its failures. */
+export const assumptionsOf = (...executions: readonly Execution<unknown>[]): readonly Failure[] =>
+  executions
+    .flatMap(({ failures }) => failures)
+    .filter(({ kind, iteration }) => kind === 'excluded' && iteration === undefined);
+
 export const isTrue = (condition: unknown, ...args: readonly unknown[]): Bool =>
   inProof(() => strictEquals(interpret(condition, ...args), true));
 

@@ -7,13 +7,13 @@
 import { ghostOf, type StatedProof } from '../../../refinement/framework/proof/conditions.ts';
 import { momentOf, theoremOf } from '../../../refinement/framework/proof/statement.ts';
 import { and, type Bool } from '../smt/terms.ts';
-import { type Execution, execute, type Failure, inProof, reject } from '../symbolic/context.ts';
+import { type Execution, execute, inProof, reject } from '../symbolic/context.ts';
 import { havoc } from '../symbolic/encoding.ts';
 import { interpret } from '../symbolic/heap.ts';
 import type { CollectionType, Type } from '../symbolic/types.ts';
 import { Collection, RecordValue, tuple, type Value } from '../symbolic/values.ts';
 import { joinTypes, NEVER, type TypePolicy, typeOfValue } from '../symbolic/valueTypes.ts';
-import { goalsOf, isTrue, locationOf, type Part, premiseOf } from './checks.ts';
+import { assumptionsOf, goalsOf, isTrue, locationOf, type Part, premiseOf } from './checks.ts';
 import { anyFacts } from './factSets.ts';
 import type { Premises } from './premises.ts';
 import { recordOf } from './symbolicProtocol.ts';
@@ -32,12 +32,6 @@ interface Abstracted {
   readonly ghost: Value;
   readonly moment: RecordValue;
 }
-
-/** What code lets later checks assume, once another part has ruled out its failures. */
-const assumptionsOf = (...executions: readonly Execution<unknown>[]): readonly Failure[] =>
-  executions
-    .flatMap(({ failures }) => failures)
-    .filter(({ kind, iteration }) => kind === 'excluded' && iteration === undefined);
 
 /** The arguments of the ghost state's invariants. */
 const argumentsOf = ({ ghost, history, moment }: Abstracted): readonly Value[] => [

@@ -1,6 +1,8 @@
 /** # A protocol and its layered proof, as the prover needs them */
 
 import type { Protocol } from '../../../protocol/framework/action.ts';
+import type { Proofs } from '../../../refinement/framework/liveness/proof.ts';
+import type { Liveness } from '../../../refinement/framework/liveness/theorem.ts';
 import type { LayeredProof } from '../../../refinement/framework/proof/layeredProof.ts';
 import type { Grammar } from '../../../refinement/framework/wire.ts';
 import type { EndPoint } from '../../../spec/framework/environment.ts';
@@ -10,6 +12,7 @@ import type { HostSettings } from './hostSettings.ts';
 
 // biome-ignore-start lint/suspicious/noExplicitAny: the prover infers these types from the code
 export type AnyProof = LayeredProof<any, any, any>;
+export type SubjectLiveness = Liveness<any> & { readonly proofs: Proofs<any> };
 export type AnyFunction = (...args: any[]) => unknown;
 
 /** The system for one list of hosts and one choice of settings. */
@@ -59,6 +62,8 @@ export interface LayeredSubject {
   /** Such as `fixed replicas`. */
   readonly name: string;
   readonly proof: AnyProof;
+  /** Its proofs share the types, contracts and loop invariants of `proof`. */
+  readonly liveness?: SubjectLiveness | undefined;
   /** The type of everything that configures the system, besides its hosts. The proof covers all its values. */
   readonly settings: Type;
   /** The settings that may differ between hosts. Default: none. */

@@ -126,6 +126,10 @@ export class SymbolicSystem {
     return byName(this.#types.typeOf('message'), false);
   }
 
+  get receivable(): readonly MessageType[] {
+    return [...this.messages, ...this.#oversized];
+  }
+
   /** The fields of the state or the history that some step changes, with their types. */
   variablesOf(root: 'state' | 'history'): ReadonlyMap<string, Type> {
     const prefix = `${root}.`;
@@ -269,6 +273,6 @@ export class SymbolicSystem {
 
   /** The types of the messages that an action may receive, or `undefined` for one that receives none. */
   inputsOf({ takesPacket }: SymbolicAction): readonly (MessageType | undefined)[] {
-    return takesPacket ? [...this.messages, ...this.#oversized] : [undefined];
+    return takesPacket ? this.receivable : [undefined];
   }
 }

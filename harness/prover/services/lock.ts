@@ -4,6 +4,8 @@ import { lock, type Parameters } from '../../../protocol/lock/host.ts';
 import { observedFrom, stated } from '../../../refinement/framework/proof/statement.ts';
 import { RESTART } from '../../../refinement/framework/systemRefinement.ts';
 import { invariants } from '../../../refinement/lock/invariants.ts';
+import { lockLiveness } from '../../../refinement/lock/liveness.ts';
+import { lockLivenessProofs } from '../../../refinement/lock/livenessProof.ts';
 import { initialHistory, lockProof } from '../../../refinement/lock/proof.ts';
 import { lockSystem } from '../../../refinement/lock/service.ts';
 import { lockStatement } from '../../../refinement/lock/statement.ts';
@@ -29,6 +31,7 @@ const PARAMETER_OF_OPTION: Readonly<Record<string, keyof Parameters>> = { retry:
 const lockSubject = (name: string, mode: Mode): LockSubject => ({
   name,
   mode,
+  liveness: mode.compatible ? undefined : { ...lockLiveness, proofs: lockLivenessProofs },
   proof: stated(lockStatement, lockProof),
   settings: settingsOf<Settings>({
     maxEpoch: NATURAL,

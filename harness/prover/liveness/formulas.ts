@@ -1,0 +1,182 @@
+/** # The obligations of one theorem of liveness, as parts for the solver. They presuppose the safety proof. */
+import type { Sort } from '../../../refinement/framework/liveness/theorem.ts';
+import { asGoal, asPremise, isTrue, locationOf, type Part } from '../layered/checks.ts';
+import { majoritiesIntersect } from '../layered/majorities.ts';
+import { srcOf } from '../layered/premises.ts';
+import type { AnyProof } from '../layered/subject.ts';
+import type { SymbolicSystem } from '../layered/symbolicSystem.ts';
+import { and, type Bool, cached, implies, ite, type Term } from '../smt/terms.ts';
+import { execute, inProof } from '../symbolic/context.ts';
+import { interpret } from '../symbolic/heap.ts';
+import { fresh } from '../symbolic/unknowns.ts';
+import { RecordValue, tuple, type Value } from '../symbolic/values.ts';
+import { anyWorld, onlyHostsAreLive } from './liveHosts.ts';
+import type { Binding, Condition, Derivation, Obligation } from './obligation.ts';
+import { MalformedProof } from './scope.ts';
+import type { SymbolicTransition, Transitions } from './transitions.ts';
+
+export interface LivenessPart extends Part {
+  readonly obligation: Obligation;
+  readonly transition: SymbolicTransition;
+}
+
+const CITABLE = ['rules', 'lemmas', 'invariants', 'hostInvariants', 'packetInvariants'] as const;
+
+function anyOfSort(name: string, sort: Sort): Value {
+  if (typeof sort !== 'object') return fresh(name, sort === 'host' ? 'string' : sort);
+  const fields = Object.entries(sort).map(([field, part]) => [field, anyOfSort(field, part)]);
+  return new RecordValue(Object.fromEntries(fields));
+}
+
+export class Formulas {
+  readonly #proof: AnyProof;
+  readonly #system: SymbolicSystem;
+  readonly #transitions: Transitions;
+  /** The arguments of bindings. */
+  readonly #values: readonly Value[];
+  readonly #constants = new Map<Binding, Value>();
+  readonly #premises = new Map<object, Map<unknown, Bool>>();
+
+  constructor(
+    proof: AnyProof,
+    system: SymbolicSystem,
+    transitions: Transitions,
+    { constants }: Derivation,
+  ) {
+    this.#proof = proof;
+    this.#system = system;
+    this.#transitions = transitions;
+    this.#values = [
+      anyWorld(system.hosts, system.protocol.initialHistory.fields['setting']),
+      tuple(...constants.map(({ name, sort }) => anyOfSort(name, sort))),
+    ];
+  }
+
+  /** All steps with the formula of stuttering share its part, because they may assume all that it may. */
+  partsOf(obligation: Obligation): readonly LivenessPart[] {
+    this.#requireCitable(obligation);
+    const { ranges, stuttering } = this.#transitions;
+    const parts: LivenessPart[] = [];
+    let shared: readonly Bool[] = [];
+    for (const transition of ranges[obligation.range]) {
+      const given = this.#assume(obligation, obligation.given, transition.value);
+      if (given === false) continue;
+      const goal = asGoal(this.#evaluate(obligation, obligation.goal, transition.value));
+      if (implies(given, goal) === true || (given === shared[0] && goal === shared[1])) continue;
+      if (transition === stuttering) shared = [given, goal];
+      parts.push(this.#part(obligation, transition, given, goal));
+    }
+    return parts;
+  }
+
+  #part(
+    obligation: Obligation,
+    transition: SymbolicTransition,
+    given: Bool,
+    holds: Bool,
+  ): LivenessPart {
+    const { sentences, demands, near } = obligation;
+    const locate = () => near && locationOf(near);
+    return {
+      obligation,
+      transition,
+      name: transition.name,
+      message: transition.message?.name,
+      locate: transition.locate ?? (() => undefined),
+      premises: and(this.#inState(obligation, transition), this.#inStep(obligation, transition)),
+      failures: [],
+      applies: given,
+      goals: [{ name: `${sentences.join(' › ')}: ${demands}`, locate, holds }],
+    };
+  }
+
+  #inState(obligation: Obligation, { before }: SymbolicTransition): Bool {
+    const { hosts, premises } = this.#system;
+    const { me, host, history } = before.fields;
+    const invariants = this.#cite(obligation, 'invariants', history);
+    return and(
+      premises,
+      hosts.has(me as Term),
+      onlyHostsAreLive(hosts),
+      this.#cite(obligation, 'lemmas', history),
+      invariants === true || and(invariants, majoritiesIntersect()),
+      this.#cite(obligation, 'hostInvariants', history, host),
+      this.#assume(obligation, obligation.known.states, before),
+    );
+  }
+
+  #inStep(obligation: Obligation, transition: SymbolicTransition): Bool {
+    const { occurs, before, after, own, packet, message, value } = transition;
+    const { me, history } = before.fields;
+    const { states, steps, packets } = obligation.known;
+    const isRecorded = own !== undefined && !message?.isOversized;
+    const wasSent = (): Bool =>
+      !message?.isOversized
+      && and(
+        this.#cite(obligation, 'packetInvariants', history, packet),
+        this.#assume(obligation, packets, packet),
+      );
+    return and(
+      occurs,
+      packet === undefined
+        || ite(this.#system.hosts.has(srcOf(packet)), wasSent(), this.#system.wasDecoded(packet)),
+      own === undefined || this.#assume(obligation, steps, value),
+      !isRecorded || this.#cite(obligation, 'rules', history, after.fields['history'], me),
+      this.#assume(obligation, states, after),
+    );
+  }
+
+  #requireCitable(obligation: Obligation): void {
+    const names = CITABLE.flatMap((table) => Object.keys(this.#proof[table]));
+    const unknown = obligation.using.find((words) => !names.some((name) => name.includes(words)));
+    if (unknown !== undefined)
+      throw new MalformedProof(
+        obligation,
+        `uses "${unknown}", which the safety proof does not have`,
+      );
+  }
+
+  /** The second argument, or else the first, determines the others. */
+  #cite({ using }: Obligation, table: (typeof CITABLE)[number], ...args: readonly Value[]): Bool {
+    const cited = Object.entries<object>(this.#proof[table]).filter(([name]) =>
+      using.some((words) => name.includes(words)),
+    );
+    return and(
+      ...cited.map(([, holds]) =>
+        this.#once(holds, args[1] ?? args[0], () =>
+          asPremise(execute(() => isTrue(holds, ...args))),
+        ),
+      ),
+    );
+  }
+
+  #assume(obligation: Obligation, conditions: readonly Condition<never>[], subject: Value): Bool {
+    return and(
+      ...conditions.map((condition) =>
+        this.#once(condition, subject, () =>
+          asPremise(this.#evaluate(obligation, condition, subject)),
+        ),
+      ),
+    );
+  }
+
+  #once(condition: object, subject: Value, build: () => Bool): Bool {
+    return cached(
+      cached(this.#premises, condition, () => new Map()),
+      subject,
+      build,
+    );
+  }
+
+  #evaluate(obligation: Obligation, { binding, holds }: Condition<never>, subject: Value) {
+    const c = cached(this.#constants, binding, () => {
+      const { result, failures } = execute(() =>
+        inProof(() => interpret(binding, ...this.#values)),
+      );
+      if (failures.length > 0)
+        throw new MalformedProof(obligation, 'applies a lemma to a value that may be undefined');
+      return result;
+    });
+    return execute(() => isTrue(holds, subject, c));
+  }
+}

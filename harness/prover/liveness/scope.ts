@@ -1,0 +1,190 @@
+/**
+ * # What the lines of a proof have established so far
+ *
+ * A scope describes one behaviour, and one value for each constant. Each fact keeps the constants of its own line, so
+ * that a later declaration cannot change its meaning.
+ */
+import type { Fact, Lines } from '../../../refinement/framework/liveness/proof.ts';
+import type {
+  Liveness,
+  OfStep,
+  Sort,
+  Sorts,
+  Theorem,
+} from '../../../refinement/framework/liveness/theorem.ts';
+import type { Packet } from '../../../spec/framework/environment.ts';
+import type {
+  Binding,
+  Condition,
+  Constants,
+  Derivation,
+  Known,
+  Moment,
+  Obligation,
+  Range,
+  Transition,
+  Untyped,
+} from './obligation.ts';
+
+/** A fact whose `state` is about the hosts `at`: see `isAt`. */
+export interface Claim extends Fact<Untyped> {
+  readonly at?: string | undefined;
+  readonly always?: boolean | undefined;
+}
+
+/** Something occurs again and again at one live host. */
+export interface Recurring {
+  readonly isHost: Condition<Moment>;
+  readonly occurs: Condition<Transition>;
+}
+
+export interface Lemma extends Omit<Lines<Untyped>['lemma'], 'proof'> {
+  readonly binding: Binding;
+  readonly conclusion: Claim;
+}
+
+export interface Scope extends Pick<Obligation, 'sentences' | 'near' | 'using'> {
+  readonly derivation: Derivation;
+  readonly fairness: Liveness<Untyped>['fairness'];
+  readonly theorem: Theorem<Untyped> & { readonly binding: Binding };
+  readonly binding: Binding;
+  readonly sorts: Sorts;
+  readonly always: Known;
+  /** What holds from some time on. That includes `always`. */
+  readonly eventually: Known;
+  readonly lemmas: Readonly<Record<string, Lemma>>;
+  /** Those of the latest lines that have one. */
+  readonly claim?: Claim;
+  readonly event?: Recurring;
+  readonly delivery?: Recurring;
+}
+
+/** A proof does not have the form that its rules need. */
+export class MalformedProof extends Error {
+  readonly near: object | undefined;
+
+  constructor({ sentences, near }: Pick<Scope, 'sentences' | 'near'>, problem: string) {
+    super(`"${sentences.join(' › ')}" ${problem}.`);
+    this.near = near;
+  }
+}
+
+/** The only entry whose sentence has these words. */
+export function entryOf<Entry>(
+  scope: Pick<Scope, 'sentences' | 'near'>,
+  table: Readonly<Record<string, Entry>>,
+  words: string,
+  kind: string,
+): readonly [sentence: string, entry: Entry] {
+  const [only, other] = Object.entries(table).filter(([sentence]) => sentence.includes(words));
+  if (only !== undefined && other === undefined) return only;
+  throw new MalformedProof(scope, `names "${words}", which is not part of exactly one ${kind}`);
+}
+
+export const bind = <Subject>(
+  { binding }: Pick<Scope, 'binding'>,
+  holds: Condition<Subject>['holds'],
+): Condition<Subject> => ({ binding, holds });
+
+/** Whether a host is the named one, a live one, or any. */
+export const isAt = (at: string | undefined, me: string, c: Constants): boolean =>
+  at === undefined || (at === 'live' ? c.isLive(me) : me === c[at]);
+
+/** Rules rely on it that a named host exists, and is live. */
+export function hostNamed(scope: Scope, name: string): Condition<Moment> {
+  if (scope.sorts[name] !== 'host')
+    throw new MalformedProof(scope, `names \`${name}\`, which is no host`);
+  return bind(scope, ({ me }, c) => me === c[name]);
+}
+
+export function hasSort(sort: Sort, value: unknown, c: Constants): boolean {
+  if (typeof sort === 'object')
+    return (
+      Object.keys(value as Constants).length === Object.keys(sort).length
+      && Object.entries(sort).every(([name, part]) => hasSort(part, (value as Constants)[name], c))
+    );
+  if (sort === 'host') return typeof value === 'string' && c.isLive(value);
+  return sort === 'number' ? Number.isInteger(value) : typeof value === sort;
+}
+
+export const NOTHING: Known = { states: [], steps: [], packets: [] };
+
+const joined = (
+  known: Known,
+  { states = [], steps = [], packets = [] }: Partial<Known>,
+): Known => ({
+  states: [...known.states, ...states],
+  steps: [...known.steps, ...steps],
+  packets: [...known.packets, ...packets],
+});
+
+const knowing = (scope: Scope, more: Partial<Known>, always: boolean | undefined): Scope => ({
+  ...scope,
+  always: always === true ? joined(scope.always, more) : scope.always,
+  eventually: joined(scope.eventually, more),
+});
+
+export const withState = (
+  scope: Scope,
+  holds: Condition<Moment>['holds'],
+  always?: boolean,
+): Scope => knowing(scope, { states: [bind(scope, holds)] }, always);
+
+export const withPackets = (scope: Scope, holds: Condition<Packet<unknown>>['holds']): Scope =>
+  knowing(scope, { packets: [bind(scope, holds)] }, true);
+
+export function withSteps(scope: Scope, { at, always }: Claim, step: OfStep<Untyped>): Scope {
+  const holds = ({ me, own }: Transition, c: Constants): boolean =>
+    own === undefined || !isAt(at, me, c) || step(own, c);
+  return knowing(scope, { steps: [bind(scope, holds)] }, always);
+}
+
+/** Whether all parts of a claim hold at a moment. */
+export const truthOf =
+  ({ at, state, history, constants }: Claim): Condition<Moment>['holds'] =>
+  (moment, c) =>
+    (constants === undefined || constants(c) === true)
+    && (history === undefined || history(moment.history, c) === true)
+    && (state === undefined
+      || !isAt(at, moment.me, c)
+      || state(moment.host, c, moment.history) === true);
+
+/** What is true of the constants at some time is always true. */
+export function withClaim(scope: Scope, claim: Claim): Scope {
+  const { constants, ...timed } = claim;
+  const withConstants = constants ? withState(scope, truthOf({ constants }), true) : scope;
+  return { ...withState(withConstants, truthOf(timed), claim.always), claim };
+}
+
+const RESERVED = ['live', 'setting', 'hosts', 'isLive', 'isLiveAt', 'everyLive', 'isMajorityLive'];
+
+function withConstant(scope: Scope, [name, sort]: readonly [string, Sort]): Scope {
+  if (RESERVED.includes(name) || name in scope.sorts)
+    throw new MalformedProof(scope, `declares \`${name}\` again`);
+  const index = scope.derivation.constants.push({ name, sort }) - 1;
+  const outer = scope.binding;
+  const binding: Binding = (world, values) => ({ ...outer(world, values), [name]: values[index] });
+  const declared = { ...scope, binding, sorts: { ...scope.sorts, [name]: sort } };
+  return withState(declared, (_, c) => hasSort(sort, c[name], c), true);
+}
+
+export const declare = (scope: Scope, sorts: Sorts): Scope =>
+  Object.entries(sorts).reduce(withConstant, scope);
+
+/** For what is to hold at all times. */
+export const atAnyTime = (scope: Scope): Scope => ({ ...scope, eventually: scope.always });
+
+interface Demand extends Pick<Obligation, 'demands' | 'given'> {
+  readonly in: Range;
+  readonly goal: Condition<Transition> | Condition<Transition>['holds'];
+}
+
+export function obligationOf(scope: Scope, { in: range, goal, ...demand }: Demand): Obligation {
+  const { sentences, near, using, eventually: known } = scope;
+  const bound = typeof goal === 'function' ? bind(scope, goal) : goal;
+  return { ...demand, sentences, near, using, known, range, goal: bound };
+}
+
+export function oblige(scope: Scope, demand: Demand): void {
+  scope.derivation.obligations.push(obligationOf(scope, demand));
+}

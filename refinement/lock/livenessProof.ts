@@ -1,0 +1,118 @@
+/** # Why the lock is passed on for ever: see refinement/framework/liveness/proof.ts */
+import type { Host } from '../../protocol/lock/host.ts';
+import type { EndPoint } from '../../spec/framework/environment.ts';
+import type { Proof, Proofs } from '../framework/liveness/proof.ts';
+import type { LockLiveness } from './liveness.ts';
+import type { History } from './proof.ts';
+
+interface Lock extends LockLiveness {
+  readonly history: History;
+  readonly constants: LockLiveness['constants'] & {
+    readonly limit: number;
+    readonly last: number;
+    readonly holder: EndPoint;
+    readonly giver: EndPoint;
+  };
+}
+
+const successorOf = ({ constants: { me, ring } }: Host) => ring[ring.indexOf(me) + 1] ?? ring[0];
+
+const isGiver = ({ history }: History, c: Lock['constants']): boolean =>
+  c.last >= 2 && history.at(c.last - 2) === c.giver;
+
+const transfer: Proof<Lock> = {
+  'it has never accepted': {
+    at: 'holder',
+    never: (host, c) => host.epoch >= c.last,
+    otherwise: { 'it would remember that': { at: 'holder', hence: 'impossible' } },
+  },
+  'so nothing ends the offer': {
+    invariant: {
+      packet: ({ src, msg }, c) => src !== c.holder || msg.type !== 'locked' || msg.epoch < c.last,
+      state: (host, c) =>
+        host.held
+        || host.epoch === 0
+        || host.epoch !== c.last - 1
+        || successorOf(host) !== c.holder
+        || host.offeredAt !== undefined,
+    },
+  },
+  'some host has granted the lock': {
+    at: 'holder',
+    pick: 'giver',
+    sort: 'host',
+    among: (_, c, h) => [h.history.at(c.last - 2)],
+    suchThat: (_, c, h) => isGiver(h, c),
+    using: ['L6'],
+  },
+  'the history names that host': { at: 'holder', hence: { history: isGiver } },
+  'that host offers the lock again and again': {
+    at: 'giver',
+    to: 'holder',
+    sends: (msg, c) => msg.type === 'transfer' && msg.epoch === c.last,
+    by: {
+      fair: 'offer',
+      due: ({ offeredAt = 0, constants }) =>
+        Math.max(0, offeredAt) + constants.parameters.retryPeriod,
+    },
+    using: ['L'],
+  },
+  'an offer arrives, and is accepted': {
+    at: 'holder',
+    repeats: 'impossible',
+    by: 'delivery',
+    using: ['L4'],
+  },
+};
+
+export const lockLivenessProofs: Proofs<Lock> = {
+  'every epoch begins': {
+    'the first holder knows that it is': {
+      invariant: {
+        state: (host, _, h) => host.epoch >= (h.history.at(0) === host.constants.me ? 1 : 0),
+      },
+      using: ['L6'],
+    },
+    'the lock comes from a host': {
+      invariant: {
+        history: ({ history, hosts }) =>
+          history.length < 2 || hosts.has(history.at(history.length - 2) ?? ''),
+      },
+      using: ['L6'],
+    },
+    'no host reaches the epoch, so the history is bounded': {
+      bound: { as: 'limit', history: (h) => [h.history.length] },
+      invariant: { history: (h, c) => h.history.length <= Math.max(c.limit, c.epoch) },
+      using: ['L'],
+    },
+    'some epoch is the last': {
+      at: 'any',
+      settles: (_, __, h) => h.history.length,
+      upTo: (c) => Math.max(c.limit, c.epoch),
+      as: 'last',
+    },
+    'it has a holder': {
+      at: 'any',
+      pick: 'holder',
+      sort: 'host',
+      among: (_, __, h) => [h.history.last],
+      suchThat: (_, c, h) => h.history.last === c.holder,
+      using: ['L6'],
+    },
+    'the history ends there': {
+      at: 'any',
+      hence: { history: (h, c) => h.history.length === c.last && h.history.last === c.holder },
+    },
+    'the holder accepts the lock': {
+      at: 'holder',
+      eventually: (host, c) => host.epoch >= c.last,
+      otherwise: transfer,
+    },
+    'the holder grants it, which begins another epoch': {
+      at: 'holder',
+      repeats: 'impossible',
+      by: { fair: 'grants' },
+      using: ['L'],
+    },
+  },
+};
