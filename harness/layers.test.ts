@@ -84,10 +84,11 @@ test('the checker imports no built-in service', () => {
   expect(IMPORTS.filter(([from, to]) => isChecker(from) && BUILT_IN_SERVICE.test(to))).toEqual([]);
 });
 
-test('only its command imports the prover', () => {
+test('only its command and the page of its theorems import the prover', () => {
   const isProver = (path: string) => path.startsWith('harness/prover/');
   const importers = IMPORTS.filter(([from, to]) => isProver(to) && !isProver(from));
-  expect(importers.filter(([from]) => !from.endsWith('/check/proveCommand.ts'))).toEqual([]);
+  const allowed = /\/(?:check\/proveCommand|docs\/generate\/theorems)\.ts$/;
+  expect(importers.filter(([from]) => !allowed.test(from))).toEqual([]);
 });
 
 test('sibling folders form no cycle, at any depth', () => {

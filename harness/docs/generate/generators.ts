@@ -6,6 +6,7 @@ import { errorPages } from './errors.ts';
 import { formatPages } from './formats.ts';
 import { messagePages } from './messages.ts';
 import { metricPages } from './metrics.ts';
+import { theoremPages } from './theorems.ts';
 import { waiverPages } from './waivers.ts';
 import { counterexamplePages, invariantsPage } from './whyPages.ts';
 
@@ -19,6 +20,7 @@ const GENERATORS: readonly Generator[] = [
   messagePages,
   metricPages,
   formatPages,
+  theoremPages,
   waiverPages,
   apiPages,
   counterexamplePages,

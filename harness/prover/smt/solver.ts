@@ -7,7 +7,8 @@
 import { type ChildProcess, fork } from 'node:child_process';
 import { fileURLToPath } from 'node:url';
 import { findZ3 } from './findZ3.ts';
-import type { SolverReply, SolverSetup } from './solverProcess.ts';
+import type { SolverSetup } from './solverProcess.ts';
+import type { SolverReply } from './z3Program.ts';
 
 export interface Query {
   /** Names the query in files and messages. */

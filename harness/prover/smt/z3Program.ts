@@ -4,7 +4,12 @@
  * Starting Z3 takes longer than most queries do, so one process answers many. `reset` gives each a fresh context.
  */
 import { type ChildProcessWithoutNullStreams, spawn } from 'node:child_process';
-import type { SolverReply, SolverSetup } from './solverProcess.ts';
+
+export interface SolverReply {
+  readonly output: string;
+  /** Completes a sentence about the solver, such as "crashed (SIGSEGV)". */
+  readonly failure?: string;
+}
 
 const END_OF_REPLY = 'end of reply';
 const MAX_OUTPUT_LENGTH = 2 ** 24;
@@ -19,7 +24,7 @@ export class Z3Program {
   #onReply: ((reply: SolverReply) => void) | undefined;
   #timer: NodeJS.Timeout | undefined;
 
-  constructor({ path, memoryMb }: SolverSetup) {
+  constructor(path: string, memoryMb: number) {
     this.#child = spawn(path, ['-in', `-memory:${memoryMb}`])
       .on('error', ({ message }) => this.#crashed(message))
       .on('close', (code, signal) => this.#exited(code, signal));

@@ -30,7 +30,7 @@ export const section = (heading: string, items: readonly string[]): readonly str
 
 const MAX_BRIEF_ITEMS = 6;
 
-export const briefSection: typeof section = (heading, items) =>
+const briefSection: typeof section = (heading, items) =>
   section(heading, firstItems(items, MAX_BRIEF_ITEMS));
 
 /** Lists the items of several proofs. An item that some lack gets the labels of those that have it. */

@@ -1,16 +1,25 @@
 /** # The verdict on a built-in service: what is proved, what is assumed, and what is only tested */
-import { relative } from 'node:path';
+import { posix, relative } from 'node:path';
 import { plural } from '../../../impl/commandLine/counts.ts';
 import { RESTART } from '../../../refinement/framework/systemRefinement.ts';
 import { MODELLED } from '../layered/modelled.ts';
 import type { LayeredProved, LayeredUndecided } from '../layered/outcome.ts';
-import { LOSSY_SCOPE, NO_EXCEPTION, STRANGER_SCOPE } from '../systems/subject.ts';
+import { LOSSY_SCOPE, STRANGER_SCOPE } from '../systems/subject.ts';
 import { counterexampleJson } from './counterexample.ts';
 import type { VerdictName } from './proveInTurn.ts';
 import type { ServiceResult, VariantResult } from './proveService.ts';
-import { briefSection, CAUSES, mergeItems, section, trustInProver } from './report.ts';
+import { CAUSES, mergeItems, section, trustInProver } from './report.ts';
 import type { ServiceClaim, Variant } from './serviceClaim.ts';
 import { formatObligation } from './serviceCounterexample.ts';
+import {
+  formatProvedInvariants,
+  formatTested,
+  formatTheorem,
+  INVARIANTS_HEADING,
+  invariantsOf,
+  sentencesOf,
+  THEOREM_HEADING,
+} from './serviceTheorem.ts';
 
 const ANY_SIZE =
   "Any number of hosts, any clocks, and any settings with natural numbers that the protocol's constructor accepts.";
@@ -44,10 +53,11 @@ function unreadIn({ variants }: ServiceClaim) {
 const formatUnread = (claim: ServiceClaim): readonly string[] =>
   unreadIn(claim).map(({ name, file, assumption }) => `${name} (${file}): ${assumption}`);
 
-const conditionsOf = ({ subject: { proof } }: Variant): readonly string[] => [
-  ...Object.keys({ ...proof.theorems, ...proof.steps }),
-  NO_EXCEPTION,
-];
+/** The theorem, and the consequences that the proof states in its own terms. */
+function conditionsOf(variant: Variant): readonly string[] {
+  const { theorems, steps } = variant.subject.proof;
+  return [...Object.keys({ ...theorems, ...steps }), ...sentencesOf(variant.subject)];
+}
 
 function formatActions({ subject }: Variant, { actions }: LayeredProved): string {
   const count = actions.filter((name) => name !== RESTART).length;
@@ -95,6 +105,14 @@ function formatPartial({ claim, results }: ServiceResult, showsTypes: boolean): 
   ];
 }
 
+/** Joins the files of a folder as a shell does: `a/{b,c}.ts`. */
+const byFolder = (paths: readonly string[]): readonly string[] =>
+  [...new Set(paths.map(posix.dirname))].flatMap((folder) => {
+    const own = paths.filter((path) => posix.dirname(path) === folder);
+    if (own.length === 1 || !own.every((path) => path.endsWith('.ts'))) return own;
+    return `${folder}/{${own.map((path) => posix.basename(path, '.ts')).join(',')}}.ts`;
+  });
+
 function formatProved(
   result: ServiceResult,
   showsTypes: boolean,
@@ -104,18 +122,13 @@ function formatProved(
   const proofs = results.flatMap(({ variant, outcome }) =>
     outcome.verdict === 'proved' ? { variant, outcome } : [],
   );
-  type Proof = (typeof proofs)[number];
-  const merge = (itemsOf: (proof: Proof) => readonly string[]) =>
-    mergeItems(proofs, itemsOf, nameOf);
+  const types = showsTypes ? mergeItems(proofs, ({ outcome }) => outcome.types, nameOf) : [];
   const total = (count: 'obligations' | 'queries'): number =>
     proofs.reduce((sum, { outcome }) => sum + outcome[count], 0);
   const extent = proofs.length > 1 ? '' : `, ${proofs[0]?.variant.subject.name}`;
   return [
-    ...(isBrief ? briefSection : section)(
-      'These conditions hold in every behaviour, of any length:',
-      merge(({ variant }) => conditionsOf(variant)),
-    ),
-    ...section('So do the inferred types:', showsTypes ? merge((each) => each.outcome.types) : []),
+    ...section(THEOREM_HEADING, formatTheorem(claim)),
+    ...section('States and messages have the inferred types:', types),
     ...section('Scope:', [
       ANY_SIZE,
       ...(claim.hasSelectedSizes ? [HOSTS_NOTE] : []),
@@ -125,7 +138,9 @@ function formatProved(
       STRANGER_SCOPE,
     ]),
     ...formatAssumptions(result, isBrief),
-    ...section('Only tested, not proved:', claim.tested),
+    ...section('Trusted files:', isBrief ? [byFolder(claim.trusted).join(' ')] : claim.trusted),
+    ...section(INVARIANTS_HEADING, formatProvedInvariants(claim)),
+    ...section('Only tested, not proved:', formatTested(claim)),
     `The proof has ${plural(total('obligations'), 'obligation')}, and took ${plural(total('queries'), 'solver call')}.`,
     '',
     `PROVED: ${claim.system.name}${extent}, any number of hosts.`,
@@ -190,9 +205,14 @@ export const serviceVerdictJson = (result: ServiceResult) => ({
     const sizes = own?.counterexample ? [own.counterexample.hosts] : result.claim.sizes;
     return sizes.map((hosts) => ({ name, hosts, settings, ...variantJson(own) }));
   }),
+  ...(verdictOf(result) === 'proved' && {
+    theorem: formatTheorem(result.claim),
+    invariants: invariantsOf(result.claim),
+  }),
+  trusted: result.claim.trusted,
   assumptions: [...assumedIn(result), ...formatUnread(result.claim)],
   unread: unreadIn(result.claim),
-  notProved: [...result.claim.tested, ...(result.claim.omitsModes ? ['other modes'] : [])],
+  notProved: [...formatTested(result.claim), ...(result.claim.omitsModes ? ['other modes'] : [])],
 });
 
 /** Such a proof takes no random steps, so it has nothing to report about them. */

@@ -10,8 +10,12 @@ import { ALLOWED } from '../../../refinement/framework/systemMonitor.ts';
 import { COMMAND_RESULT } from '../../../refinement/rsl/service.ts';
 import type { LayeredSubject } from '../../prover/layered/subject.ts';
 import { lockSubjects } from '../../prover/services/lock.ts';
+import type { NumberedInvariants } from '../../prover/services/numberedInvariants.ts';
 import { rslSubjects } from '../../prover/services/rsl.ts';
+import { rslNumbered } from '../../prover/services/rslDerivations.ts';
 import { shtSubjects } from '../../prover/services/sht.ts';
+import { shtNumbered } from '../../prover/services/shtDerivations.ts';
+import { sentencesOf } from '../../prover/verdict/serviceTheorem.ts';
 import type { CampaignOptions } from '../../search/campaign/generation/settings.ts';
 import type { GeneratedMutant } from './generatedMutants.ts';
 import { applyPatch, patch } from './mutant.ts';
@@ -41,6 +45,9 @@ interface ProvedService {
   readonly invariants?: readonly string[];
 }
 
+const derivedIn = ({ derivations }: NumberedInvariants): readonly string[] =>
+  Object.entries(derivations).flatMap(([number, { omitsModes }]) => (omitsModes ? [] : number));
+
 const PROOF_STEPS = 300;
 
 const SERVICES: Readonly<Record<ServiceName, ProvedService>> = {
@@ -55,14 +62,14 @@ const SERVICES: Readonly<Record<ServiceName, ProvedService>> = {
       const members = subject.name === 'changing members';
       return { subject, options: { settings: { members, proofSteps: PROOF_STEPS } } };
     }),
-    invariants: 'R2 R3 R5 R6 R7 R8 R9 R10 R11 R12 R13 R23 R24 R26 R27 R38'.split(' '),
+    invariants: derivedIn(rslNumbered),
   },
   sht: {
     variants: shtSubjects.map((subject) => ({
       subject,
       options: { settings: { proofSteps: PROOF_STEPS } },
     })),
-    invariants: ['S4', 'S26'],
+    invariants: derivedIn(shtNumbered),
   },
 };
 
@@ -73,12 +80,14 @@ const MAX_SAMPLES = 8;
 /** The prefixes of the violations that the proof excludes. A `RangeError` may be a rejected configuration. */
 function harmsOf(
   invariants: ProvedService['invariants'],
-  { proof }: LayeredSubject,
+  subject: LayeredSubject,
 ): readonly string[] {
+  const { proof } = subject;
   const { rules, lemmas, hostInvariants, packetInvariants, steps, theorems } = proof;
   const conditions = [rules, lemmas, hostInvariants, packetInvariants, steps, theorems];
   const clauses = [
     ALLOWED,
+    ...sentencesOf(subject),
     ...(invariants?.map((number) => `${number}:`) ?? ['']),
     ...[...conditions, proof.invariants].flatMap((table) => Object.keys(table ?? {})),
   ];

@@ -12,7 +12,12 @@ const prove = (...args: readonly string[]) => ironfleet('prove', ...args, '--job
 
 test('the lock is proved in all modes, and the verdict states its claim', async () => {
   const { code, stdout } = await prove('lock', '--hosts', '2', '--show-types');
-  expect(stdout).toMatch(/B3 .*B4 .*L1\n.*L8\n.*inferred types:.*epoch.*Scope:/s);
+  expect(stdout).toMatch(
+    /^Theorem.*`init`.*`next`.*`correspondence`.*at most one host holds.*inferred types:.*epoch.*Scope:/s,
+  );
+  expect(stdout).toMatch(
+    /Trusted files:\n {2}refinement\/lock\/statement\.ts\n.*L7, L8: as campaigns/s,
+  );
   expect(stdout).toContain('do not limit this claim');
   expect(stdout).toContain('With durable hosts: all 6 actions, and restarts at any time.');
   expect(stdout).toContain('With compatible hosts: all 3 actions, and no restarts.');
@@ -29,7 +34,9 @@ test.each([
   const { code, stdout } = await prove(name, ...byTier({ gate: ['--solver', 'z3'], deep: [] }));
   expect(stdout).toMatch(new RegExp(`\\nPROVED: ${name}, .*any number of hosts\\.\\n$`));
   expect(stdout).toMatch(scope);
-  expect(stdout).toMatch(/Assumptions:.*does not read.*Only tested.*the implementation/s);
+  expect(stdout).toMatch(
+    /Assumptions:.*does not read.*Only tested.*the implementation.*the invariants [RS]\d/s,
+  );
   expect(code).toBe(0);
 });
 
@@ -57,6 +64,9 @@ test('a fixed mode is proved alone, as JSON and as files', { tags: 'deep' }, asy
     system: 'lock',
     verdict: 'proved',
     anyHosts: true,
+    theorem: expect.arrayContaining([expect.stringContaining('`correspondence`')]),
+    trusted: expect.arrayContaining(['spec/']),
+    invariants: { proved: expect.arrayContaining(['L1', 'L8']), tested: [] },
     configurations: [
       { ...mode, hosts: 2, conditions: expect.arrayContaining(['L1', 'L8']) },
       { ...mode, hosts: 3 },

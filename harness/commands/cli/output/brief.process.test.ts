@@ -24,7 +24,10 @@ test.each([
   ['campaign lock --seed 1 --runs 1 --require-coverage', /B1 \(.*\nNOT GREEN: .*never happened/s],
   ['explore lock', /146 states +complete, live.*B3 \(.*the search was complete\.\n$/s],
   ['explore sht --max-states 20 --jobs 1', /cut by .*the search was incomplete/s],
-  ['prove lock --compatible --solver z3', /Assumptions: \d+.*Only tested.*\nPROVED: [^\n]*\n$/s],
+  [
+    'prove lock --compatible --solver z3',
+    /at most one host holds.*Assumptions: \d+.*Only tested.*\nPROVED: [^\n]*\n$/s,
+  ],
 ])('%s fits into 30 rows', (command, expected) => {
   const { stdout, rows } = onTerminal(command);
   expect(stdout).toMatch(expected);

@@ -1,0 +1,45 @@
+import { readFileSync } from 'node:fs';
+import { posix } from 'node:path';
+import { describe, expect, test } from 'vitest';
+import { TRUSTED_FILES } from './trustedFiles.ts';
+
+const read = (path: string) => readFileSync(new URL(`../../../${path}`, import.meta.url), 'utf8');
+
+const TYPE_IMPORT = /^(?:import|export) type [^;]*;/gm;
+const IMPORT = /(?:from |import[ (]\s*)'(\.[^']+)'/g;
+const PROOF_FILE = /^refinement\/(?!framework\/)\w+\/proof\b/;
+
+/** These files, and all whose code they import, directly or not. */
+function importsOf(roots: readonly string[], sourceOf = read): readonly string[] {
+  const files = new Set(roots);
+  for (const file of files)
+    for (const [, target] of sourceOf(file).replace(TYPE_IMPORT, '').matchAll(IMPORT))
+      files.add(posix.join(file, '..', target));
+  return [...files];
+}
+
+const isFolder = (path: string) => path.endsWith('/');
+
+describe.each(Object.entries(TRUSTED_FILES))('the trusted files of %s', (_, trusted) => {
+  const imported = importsOf(trusted.filter((path) => !isFolder(path)));
+
+  test('import only each other', () => {
+    const isListed = (file: string) => trusted.some((path) => file.startsWith(path));
+    expect(imported.filter((file) => !isListed(file))).toEqual([]);
+  });
+
+  test('include no file of a proof', () => {
+    expect(imported.filter((file) => PROOF_FILE.test(file))).toEqual([]);
+  });
+});
+
+test('an indirect import of a proof is detected', () => {
+  const planted = (path: string) =>
+    path === 'refinement/sht/definitions.ts'
+      ? "import { record } from './proof/record.ts';"
+      : read(path);
+  const imported = importsOf(['refinement/sht/statement.ts'], planted);
+  expect(imported.filter((file) => PROOF_FILE.test(file))).toContain(
+    'refinement/sht/proof/record.ts',
+  );
+});

@@ -1,0 +1,36 @@
+/**
+ * # The files on which the theorem of a service depends
+ *
+ * An error in one of these can make a wrong protocol PROVED. An error in a proof cannot. A path that ends with `/` is a folder.
+ */
+
+const SHARED = [
+  'spec/',
+  'refinement/framework/proof/statement.ts',
+  'refinement/framework/proof/facts.ts',
+  'refinement/framework/proof/conditions.ts',
+  'refinement/framework/wire.ts',
+  'refinement/framework/formats.ts',
+  'refinement/framework/byteStrings.ts',
+  'harness/prover/',
+];
+
+/** The wire format determines what strangers can send. */
+const filesOf = (service: string, ...imported: readonly string[]): readonly string[] => [
+  `refinement/${service}/statement.ts`,
+  `refinement/${service}/wire.ts`,
+  ...imported,
+  ...SHARED,
+];
+
+export const TRUSTED_FILES = {
+  lock: filesOf('lock'),
+  rsl: filesOf('rsl', 'refinement/rsl/survival.ts', 'refinement/rsl/values.ts'),
+  sht: filesOf(
+    'sht',
+    'refinement/sht/definitions.ts',
+    'refinement/sht/vocabulary.ts',
+    'protocol/sht/keys.ts',
+    'protocol/sht/messages.ts',
+  ),
+};
