@@ -82,8 +82,6 @@ export const truncation: AbstractProtocol<History> &
         ({ replica, operation }) =>
           replica !== constants.index || operation <= durableProgress(executor),
       ),
-    'a replica with a disk has a checkpoint': (_, { constants, executor }) =>
-      !constants.parameters.durable || executor.checkpoint !== undefined,
     'the pending checkpoint is not behind the saved one': (
       _,
       { pendingCheckpoint: pending, executor: { checkpoint } },

@@ -56,6 +56,21 @@ export const rslEvasions: readonly PlantedChange[] = [
     ),
     inProof('reads', '&& !has(h.precedences, { round, operation: state.operation })', ''),
   ]),
+  evasion('a heartbeat reports what is not saved', [
+    inProtocol(
+      'executor',
+      'checkpoint?.operationsComplete ?? operationsComplete;',
+      'operationsComplete;',
+    ),
+    inProof('truncation', 'operation <= durableProgress(executor)', 'true'),
+  ]),
+  evasion('a vote drops a vote within the window', [
+    inProtocol('acceptor', 'maxLogLength + 1;', 'maxLogLength + 2;'),
+    inProof('truncation', 'mayTruncateAt(h, acceptor.logTruncationPoint)', 'true'),
+    inProof('truncation', 'mayTruncateAt(h, msg.logTruncationPoint)', 'true'),
+    inProof('truncation', 'added(h.proposals, next.proposals)', '[]'),
+    inProof('truncation', 'h.proposals.every(', '[].every('),
+  ]),
   evasion(
     'any client may change the members',
     [
