@@ -90,7 +90,7 @@ export class CandidateSearch {
     const { result: initial, failures } = execute(() => protocol.init(this.#me));
     const isBuilt = and(
       protocol.premises,
-      not(occurs(protocol.failures, ['unsupported', 'excluded'])),
+      not(occurs([...protocol.failures, ...protocol.hostFailures], ['unsupported', 'excluded'])),
     );
     const none = new RecordValue({});
     const values = {

@@ -168,6 +168,11 @@ export class SymbolicProtocol {
     };
   }
 
+  /** The constructor's failures for the settings of the acting host. A proof has ruled them out with `failures`. */
+  get hostFailures(): readonly Failure[] {
+    return [...this.#acting.failures, ...this.#restarted.failures];
+  }
+
   #inConstructor<Result>(run: () => Result): Result {
     const { contracts } = this.#annotations;
     contracts.readsCode = true;
