@@ -56,6 +56,31 @@ test.each<[string, string, Parts]>([
   expect(outcome).not.toHaveProperty('step');
 });
 
+test('`ghost.sent` does not get the packets of a loop statement by statement', async () => {
+  const limit = 1_000;
+  const outcome = await prove({
+    actions: {
+      append: ({ state: { n, list }, update }) => update({ list: [n, ...list], word: 'low' }),
+      announce({ state: { list }, me, send, update }) {
+        for (const n of list) {
+          if (n <= limit) send(me, { type: 'value', n });
+          else send(me, { type: 'parts' });
+        }
+        update({ word: list.some((n) => n > limit) ? 'high' : 'low' });
+      },
+    },
+    ghost: {
+      initial: () => 0,
+      sent: (ghost, { msg }) => (msg.type === 'value' ? Math.min(ghost, 0) : Math.max(ghost, 1)),
+    },
+    invariants: { last: ({ hosts, ghost }) => hosts[0].state.word === 'low' || ghost >= 1 },
+  });
+  expect(outcome).toMatchObject({
+    verdict: 'undecided',
+    message: expect.stringContaining('depend on each other'),
+  });
+});
+
 test('a contradictory packet invariant proves nothing', async () => {
   const outcome = await prove({
     actions: { announce: ({ me, send }) => send(me, { type: 'value', n: 0 }) },

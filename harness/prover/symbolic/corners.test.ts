@@ -91,6 +91,8 @@ test.each(
   const p = {}, l = [p, {}, p] ¦ l[a] === p
   { const p = { ...x.row }, q = p; if (a > 0) q.a = b; q.c = 1; return [p, x.row]; }
   { const p = a > 0 ? { c: 1 } : { c: 2 }; p.c += b; return Object.assign(p, { d: a }); }
+  [...x.smallSet].flatMap((k) => x.list.flatMap((v) => [k, v])).includes(a)
+  { for (const v of new Set([...x.set, ...[9, 'p'].sort((p) => (p === 9 ? 1 : -1))])) return v === 'p'; }
   ({ constructor: a }).constructor
   [Array(3).fill(a), new Array(x.n).fill(b), [...Array(x.small)], Array(a, b)]
   Array(a).fill(0)
@@ -179,6 +181,8 @@ test.each(
   Array(2).map(() => 1) → holes
   JSON.stringify(a) === '1' → JSON.stringify
   JSON.stringify(x.row) === JSON.stringify(x.rows[0]) → any order
+  JSON.stringify(Object.assign({}, a > 0 ? { a, b } : { b, a })) === JSON.stringify({ a, b }) → any order
+  { let r = { l: [{ a, b }] }; for (const v of x.list) r = { l: [{ b, a }] }; return Object.keys(r.l[0]); } → depend on each other
   JSON.stringify(x.set) === JSON.stringify(x.map) → a Set
   { const c = 1; c = 2; } → constant
   { { const c = a, a = 1; } } → before its declaration

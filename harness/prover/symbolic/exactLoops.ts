@@ -10,6 +10,9 @@
  * - or else leave the loop, with effects only in the iteration that leaves it.
  *
  * What other iterations may have changed is replaced by *hidden* unknowns. Nothing that leaves the body may mention them.
+ *
+ * The elements of several items may be interleaved, as after `flatMap`. The body then runs once for each item, and these
+ * runs must commute. What one of them changes is hidden from all, and all must move a number or flag in one direction.
  */
 
 import { rewriting } from '../smt/rewriting.ts';
@@ -18,6 +21,7 @@ import {
   and,
   apply,
   type Bool,
+  cached,
   type Expression,
   eq,
   exists,
@@ -45,7 +49,17 @@ import {
   rollBack,
 } from './context.ts';
 import { branch, mutate, search, split, unsupported } from './control.ts';
-import { entriesAt, hasKey, type Items, isIdentical, isSingle, valueAt } from './items.ts';
+import {
+  areInLockstep,
+  entriesAt,
+  hasKey,
+  type Items,
+  interleaved,
+  isIdentical,
+  isSingle,
+  type Segment,
+  valueAt,
+} from './items.ts';
 import { type Cell, read, write } from './loopState.ts';
 import { addTo, type Exit, foldBy, type Iteration, leaves } from './loopSummary.ts';
 import { binary, isTruthy } from './operators.ts';
@@ -85,25 +99,66 @@ interface Change {
   readonly after: Value;
 }
 
+/** One run of the body, for an arbitrary element of an item. */
 interface Run {
+  readonly item: Item;
   readonly exits: readonly Exit[];
   readonly changes: ReadonlyMap<Cell, Change>;
+  readonly filled: ReadonlyMap<Collection, Items>;
   readonly effects: readonly Effect[];
+  /** The conditions under which it changes a cell or sends. */
+  readonly effectsWhen: readonly Bool[];
 }
 
+/** The input that selects an exit, if the elements of interleaved items would leave a loop in different ways. */
+export const FIRST_EXIT = 'firstExit';
+
+const areAlike = (exits: readonly Exit[]): boolean =>
+  exits.every(({ kind, value }) => kind === exits[0]?.kind && value === exits[0].value);
+
+/** Any of the possible exits may come first. */
+function inAnyOrder(exits: readonly Exit[]): readonly Exit[] {
+  if (areAlike(exits)) return [{ ...(exits[0] as Exit), when: leaves(exits) }];
+  const first = apply(
+    { name: FIRST_EXIT, sort: 'number', read: (inputs) => inputs.get(FIRST_EXIT) },
+    context.region.variables,
+  );
+  const selected = exits.map((exit, index) => ({
+    ...exit,
+    when: and(exit.when, eq(first, index)),
+  }));
+  return [...selected, ...exits];
+}
+
+/** Whether it makes no difference which element of the item leaves the loop. */
+const leavesUniformly = ({ exits, effectsWhen }: Run): boolean =>
+  effectsWhen.length === 0
+  && areAlike(exits)
+  && exits.every(({ value }) => value === null || typeof value !== 'object');
+
+const haveSameTraits = ({ traits: a }: RecordValue, { traits: b }: RecordValue): boolean =>
+  a.identity === b.identity && Boolean(a.isOrdered) === Boolean(b.isOrdered);
+
 class ExactLoop {
-  readonly #item: Item;
+  readonly #items: Items;
+  /** The item of the latest run. */
+  #item: Item;
   readonly #iteration: Iteration;
   readonly #path = context.path;
   readonly #cells = new Set<Cell>();
   /** The collections that the body adds to and does not read, with the entries of one iteration. */
   readonly #filled = new Map<Collection, Item[]>();
+  /** Counts the additions to `#cells` and `#filled`. */
+  #discoveries = 0;
   readonly #hidden = new Set<Unknown>();
+  /** For a number or flag, whether the loop raises it. */
+  readonly #rises = new Map<Cell, boolean>();
   /** The conditions under which the body changes a cell. */
   #changesWhen: Bool[] = [];
 
-  constructor(item: Item, iteration: Iteration) {
-    this.#item = item;
+  constructor(segment: Segment, iteration: Iteration) {
+    this.#items = segment.map(renamed);
+    this.#item = segment[0];
     this.#iteration = iteration;
   }
 
@@ -133,6 +188,7 @@ class ExactLoop {
         guard: and(reached, entry.guard),
         key: entry.key,
         value: entry.value,
+        order: entry.order,
         variables: [...variables, ...entry.variables],
         count: isOneEach && !collection.isKeyed ? count : undefined,
       });
@@ -143,23 +199,53 @@ class ExactLoop {
   run(): readonly Exit[] {
     const start = context.failures.length;
     const sent = context.effects.length;
-    const first = this.#runBody((before) => before);
-    if (first.exits.length > 0) {
+    const undo = (): void => {
+      context.failures.length = start;
+      rollBack(sent);
+    };
+    let runs: readonly Run[];
+    let known: number;
+    do {
+      undo();
+      known = this.#discoveries;
+      runs = this.#items.map((item) => this.#runBody(item, (before) => before));
+    } while (runs.length > 1 && known < this.#discoveries);
+    if (runs.some(({ exits }) => exits.length > 0)) {
       relaxFailures(start, 'mayThrow');
       rollBack(sent);
-      return this.#exit(first);
+      return this.#exit(runs);
     }
-    if (this.#cells.size === 0) return this.#finish(first);
-    context.failures.length = start;
-    rollBack(sent);
-    const run = this.#runBody((before, cell) => this.#probe(before, cell));
+    if (this.#cells.size > 0) {
+      undo();
+      runs = this.#items.map((item) => this.#changeCells(item));
+    }
+    this.#finish(runs);
+    return [];
+  }
+
+  /** Runs the body with hidden cells, and gives these their values after all elements of the item. */
+  #changeCells(item: Item): Run {
+    const start = context.failures.length;
+    const known = this.#discoveries;
+    const run = this.#runBody(item, (before, cell) => this.#probe(before, cell));
     if (run.exits.length > 0) rejectExit();
+    // The earlier runs may have read what this one changes.
+    if (item !== this.#items[0] && known < this.#discoveries) rejectDependent();
     for (const { condition } of context.failures.slice(start)) this.#requireIndependent(condition);
-    return this.#finish(run);
+    const results = Array.from(
+      run.changes,
+      ([cell, change]) => [cell, this.#result(change, cell)] as const,
+    );
+    for (const [cell, value] of results) {
+      if (cell instanceof Collection) mutate(cell, (value as Collection).items);
+      else cell.value = merge(changeCondition(cell.owner, cell), value, cell.value);
+    }
+    return run;
   }
 
   /** Runs the body until it changes no further cell. It leaves the cells as they were. */
-  #runBody(probeOf: (before: Value, cell: Cell) => Value): Run {
+  #runBody(item: Item, probeOf: (before: Value, cell: Cell) => Value): Run {
+    this.#item = item;
     const saved = { ...context };
     const start = context.failures.length;
     const sent = context.effects.length;
@@ -176,18 +262,22 @@ class ExactLoop {
       }
       this.#changesWhen = [];
       try {
-        const body = () => this.#iteration(this.#item);
-        const exits = inRegion(this.#item.variables, true, body, this);
+        const exits = inRegion(item.variables, true, () => this.#iteration(item), this);
+        const effects = context.effects.slice(sent);
         return {
+          item,
           // An exception is a failure already.
           exits: exits.filter(({ value }) => value !== NO_VALUE),
           changes: new Map(
             inputs.map(({ cell, ...rest }) => [cell, { ...rest, after: read(cell) }]),
           ),
-          effects: context.effects.slice(sent),
+          filled: new Map(this.#filled),
+          effects,
+          effectsWhen: [...this.#changesWhen, ...effects.map(({ path }) => path.since(this.#path))],
         };
       } catch (thrown) {
         if (thrown !== this) throw thrown;
+        this.#discoveries++;
         saved.failures.length = start;
         rollBack(sent);
       } finally {
@@ -199,43 +289,43 @@ class ExactLoop {
   }
 
   /** The exits of the whole loop. The iterations before the one that leaves it must have no effect. */
-  #exit({ exits, effects }: Run): readonly Exit[] {
-    const { variables, count } = this.#item;
-    const [{ kind, value }] = exits as [Exit];
-    const effectsWhen = [
-      ...this.#changesWhen,
-      ...effects.map(({ path }) => path.since(this.#path)),
-    ];
-    const isConstant = value === null || typeof value !== 'object';
-    const areAlike = exits.every((each) => each.kind === kind && each.value === value);
-    if (effectsWhen.length === 0 && isConstant && areAlike)
-      return [{ kind, value, when: exists(variables, leaves(exits)) }];
+  #exit(runs: readonly Run[]): readonly Exit[] {
+    if (runs.every(leavesUniformly)) {
+      return inAnyOrder(
+        runs.flatMap(({ item, exits }) =>
+          exits
+            .slice(0, 1)
+            .map((exit) => ({ ...exit, when: exists(item.variables, leaves(exits)) })),
+        ),
+      );
+    }
+    if (runs.length > 1) return rejectExit();
+    const [{ item, exits, effectsWhen }] = runs as [Run];
+    const { variables, count } = item;
     const isAtExit = (when: Bool): boolean => exits.some((exit) => exit.when === when);
     if (count === undefined || !effectsWhen.every(isAtExit)) return rejectExit();
     const leaving = { guard: leaves(exits), value: undefined, variables };
     const found = search(0, count, 1, (index) => instantiate(leaving, [index]).guard);
-    return this.#iteration(instantiate(this.#item, [found]));
+    return this.#iteration(instantiate(item, [found]));
   }
 
-  #finish({ changes, effects }: Run): readonly Exit[] {
-    for (const { item } of effects)
-      this.#requireIndependent(new Collection('array', [item as Item]));
-    const results = Array.from(changes, ([cell, change]) => [cell, this.#result(change)] as const);
-    for (const [cell, value] of results) {
-      if (cell instanceof Collection) mutate(cell, (value as Collection).items);
-      else cell.value = merge(changeCondition(cell.owner, cell), value, cell.value);
+  /** Orders the packets, and fills the collections. */
+  #finish(runs: readonly Run[]): void {
+    const inOrder = (items: Items): Items => {
+      this.#requireIndependent(new Collection('array', items));
+      return interleaved(items, areInLockstep(this.#items));
+    };
+    const packets = runs.flatMap(({ effects }) => effects.map(({ item }) => item as Item));
+    for (const [index, { order }] of inOrder(packets).entries())
+      Object.assign(packets[index] as Item, { order });
+    for (const collection of this.#filled.keys()) {
+      const entries = runs.flatMap(({ filled }) => filled.get(collection) ?? []);
+      addTo(collection, inOrder(entries).map(renamed));
     }
-    for (const [collection, entries] of this.#filled) {
-      this.#requireIndependent(new Collection('array', entries));
-      // The entries of several statements are interleaved.
-      const isInterleaved = entries.length > 1 && !collection.isKeyed;
-      const order = { group: {}, rank: 0 };
-      addTo(
-        collection,
-        entries.map((each) => renamed(isInterleaved ? { ...each, count: undefined, order } : each)),
-      );
-    }
-    return [];
+  }
+
+  #requireOneDirection(cell: Cell, rises: boolean): void {
+    if (cached(this.#rises, cell, () => rises) !== rises) rejectDependent();
   }
 
   #hide(sort: Sort, ...args: readonly Term[]): Term {
@@ -270,7 +360,9 @@ class ExactLoop {
 
   get #key(): Term {
     const [key, other] = this.#item.variables;
-    return key !== undefined && other === undefined ? key : rejectDependent();
+    return key !== undefined && other === undefined && areInLockstep(this.#items)
+      ? key
+      : rejectDependent();
   }
 
   #probeAtKey(before: Collection): Collection {
@@ -288,23 +380,24 @@ class ExactLoop {
   }
 
   /** The value after the whole loop. */
-  #result({ before, probe, after }: Change): Value {
-    if (isIdentical(probe, after)) return before;
+  #result({ before, probe, after }: Change, cell: Cell): Value {
+    if (probe === after) return before;
     if (before instanceof RecordValue && probe instanceof RecordValue) {
       if (!(after instanceof RecordValue) || kindOf(after) !== kindOf(before)) rejectDependent();
       const { fields } = after as RecordValue;
       return before.map((field, name) =>
-        this.#result({ before: field, probe: probe.fields[name], after: fields[name] }),
+        this.#result({ before: field, probe: probe.fields[name], after: fields[name] }, cell),
       );
     }
+    if (isIdentical(probe, after, haveSameTraits)) return before;
     if (probe instanceof Collection && probe.isKeyed && after instanceof Collection)
       return this.#resultAtKeys(before as Collection, probe, after);
     const isAccumulator = isTerm(probe) && this.#hidden.has(probe.unknown as Unknown);
     if (!isAccumulator || kindOf(after as Term) !== probe.sort) return rejectDependent();
     this.#requireIndependent(after, probe);
     return probe.sort === 'boolean'
-      ? this.#flag(before as Bool, probe, after as Bool)
-      : this.#extremum(before, probe, after as Int);
+      ? this.#flag(before as Bool, probe, after as Bool, cell)
+      : this.#extremum(before, probe, after as Int, cell);
   }
 
   #resultAtKeys(before: Collection, probe: Collection, after: Collection): Value {
@@ -331,15 +424,16 @@ class ExactLoop {
     return result;
   }
 
-  #flag(before: Bool, flag: Term, after: Bool): Value {
+  #flag(before: Bool, flag: Term, after: Bool, cell: Cell): Value {
     const { variables } = this.#item;
     const from = (value: boolean) =>
       rewriting((term) => (term === flag ? value : undefined))(after);
+    this.#requireOneDirection(cell, from(true) === true);
     if (from(true) === true) return or(before, exists(variables, from(false)));
     return from(false) === false ? and(before, forall(variables, from(true))) : rejectDependent();
   }
 
-  #extremum(before: Value, best: Term, after: Int): Value {
+  #extremum(before: Value, best: Term, after: Int, cell: Cell): Value {
     const { variables } = this.#item;
     const [candidate, ...others] = new Set(branchesOf(after).filter((each) => each !== best));
     if (candidate === undefined || others.length > 0) return rejectDependent();
@@ -351,6 +445,7 @@ class ExactLoop {
       )(after) === best;
     const isMax = staysAtInfinity(1);
     if (!isMax && !staysAtInfinity(0)) return rejectDependent();
+    this.#requireOneDirection(cell, isMax);
     const worse = add(candidate, isMax ? -1 : 1);
     const guard = eq(rewriting((term) => (term === best ? worse : undefined))(after), candidate);
     const differs = not(eq(after, ite(guard, (isMax ? max : min)(best, candidate), best)));
@@ -381,13 +476,13 @@ const branchesOf = (root: Int): readonly Int[] =>
     ? root.args.slice(1).flatMap((each) => branchesOf(each as Int))
     : [root];
 
-/** Runs a loop over the elements of one unbounded item. Returns the exits, of which at most one is taken. */
-export const runExactLoop = (item: Item, iteration: Iteration): readonly Exit[] =>
-  new ExactLoop(renamed(item), iteration).run();
+/** Runs a loop over an unbounded segment. Returns the exits, of which the first that applies is taken. */
+export const runExactLoop = (segment: Segment, iteration: Iteration): readonly Exit[] =>
+  new ExactLoop(segment, iteration).run();
 
-/** `reduce`, over the elements of one unbounded item. */
+/** `reduce`, over an unbounded segment. */
 export const foldExactly = (
-  item: Item,
+  segment: Segment,
   initial: Value,
   step: (total: Value, item: Item) => Value,
-): Value => foldBy((iteration) => runExactLoop(item, iteration), initial, step);
+): Value => foldBy((iteration) => runExactLoop(segment, iteration), initial, step);

@@ -93,20 +93,43 @@ function groupsOf(items: Items): readonly Items[] {
   return groups;
 }
 
+function orderedGroup(group: Items): Items {
+  if (group.length > 1 && !isBounded(group)) rejectUnbounded('the order');
+  const positions = group.map((_, j) => countTrue(group.map((_other, i) => precedes(group, i, j))));
+  return group.map((_, position) => ({
+    ...group.reduceRight((rest, item, index) =>
+      mergeItem(eq(positions[index] as Int, position), item, rest),
+    ),
+    order: undefined,
+  }));
+}
+
 /** Lists the items in their real order. Formulas grow by that, so only operations that observe the order do it. */
-export const ordered = (items: Items): Items =>
-  groupsOf(items).flatMap((group) => {
-    if (group.length > 1 && !isBounded(group)) rejectUnbounded('the order');
-    const positions = group.map((_, j) =>
-      countTrue(group.map((_other, i) => precedes(group, i, j))),
-    );
-    return group.map((_, position) => ({
-      ...group.reduceRight((rest, item, index) =>
-        mergeItem(eq(positions[index] as Int, position), item, rest),
-      ),
-      order: undefined,
-    }));
-  });
+export const ordered = (items: Items): Items => groupsOf(items).flatMap(orderedGroup);
+
+/** Consecutive elements: a single one, or those of unbounded items that may be interleaved. */
+export type Segment = readonly [Item, ...Item[]];
+
+/** The segments in their real order. */
+export const segmentsOf = (items: Items): readonly Segment[] =>
+  groupsOf(items).flatMap((group) =>
+    group.some(isSingle) ? orderedGroup(group).map((item): Segment => [item]) : [group as Segment],
+  );
+
+export const areInLockstep = (group: Items): boolean =>
+  group.length === 1 || group.every(({ order }) => order?.isLockstep);
+
+/** Marks the unbounded items that the iterations of one loop yield. `isLockstep` is that of the items it runs over. */
+export const interleaved = (items: Items, isLockstep: boolean, group?: object): Items => {
+  if (items.length === 1 && group === undefined)
+    return items.map((item) => ({ ...item, order: undefined }));
+  const order = { group: group ?? {}, rank: 0 };
+  return items.map((item) => ({
+    ...item,
+    count: undefined,
+    order: { ...order, isLockstep: isLockstep && item.order === undefined },
+  }));
+};
 
 /** The items in any order, which may depend on the variables. */
 export function shuffled(items: Items, variables: readonly Term[]): Items {
@@ -187,6 +210,15 @@ export const valueAt = (items: Items, key: Value, otherwise?: Value): Value =>
     otherwise,
   );
 
+/** The items that an iterator visits. Of a key that several items of a Set have, only the first occurrence counts. */
+export function visitedItems({ kind, items }: Collection): Items {
+  if (kind !== 'set' || items.length === 1 || isBounded(items)) return items;
+  return items.map(renamed).map((item, index) => ({
+    ...item,
+    guard: and(item.guard, not(hasKey(items.slice(0, index), item.key))),
+  }));
+}
+
 export const withoutKey = (items: Items, key: Value): Items =>
   items
     .map(renamed)
@@ -210,14 +242,13 @@ function withEntry(kind: 'map' | 'set', items: Items, entry: Item): Items {
   if (
     only
     && updated.length === 1
-    && !only.order
     && isKeyedByVariable(only)
     && isExpression(entry.key)
     && kindOf(entry.key) === kindOf(only.key as Term)
   ) {
     // The order is unknown anyway, and one item needs fewer quantifiers than two.
     const item = renamed(only);
-    return [{ ...item, guard: or(item.guard, hasKey([entry], item.key)) }];
+    return [{ ...item, order: undefined, guard: or(item.guard, hasKey([entry], item.key)) }];
   }
   const added = renamed(entry);
   const guard = and(
@@ -229,14 +260,15 @@ function withEntry(kind: 'map' | 'set', items: Items, entry: Item): Items {
 
 /** Inserts entries into a Map or Set. An existing key keeps its position. */
 export function withEntries(kind: 'map' | 'set', items: Items, entries: Items): Items {
-  const commutes = (group: Items): boolean =>
+  // An unbounded item absorbs the keys of its kind, which would move them before the others.
+  const commute = (a: Value, b: Value): boolean =>
+    samePrimitive(a, b) === false && kindOf(a as Single) === kindOf(b as Single);
+  const mayStayAsListed = (group: Items): boolean =>
     isBounded(group)
-      ? group.every((a, index) =>
-          group.slice(0, index).every((b) => samePrimitive(a.key, b.key) === false),
-        )
-      : kind === 'set' && !group.some(isSingle);
+      ? group.every((a, index) => group.slice(0, index).every((b) => commute(a.key, b.key)))
+      : !group.some(isSingle) && (kind === 'set' || areInLockstep(group));
   return groupsOf(regroup(entries))
-    .flatMap((group) => (commutes(group) ? group : ordered(group)))
+    .flatMap((group) => (group.length > 1 && mayStayAsListed(group) ? group : ordered(group)))
     .reduce((result, entry) => withEntry(kind, result, { ...entry, count: undefined }), items);
 }
 
@@ -293,8 +325,12 @@ export function equalValues(a: Value, b: Value): Bool {
   });
 }
 
-/** A syntactic test that implies equality. */
-export function isIdentical(a: Value, b: Value): boolean {
+/** A syntactic test that implies equality. Records must also satisfy `areAlike`. */
+export function isIdentical(
+  a: Value,
+  b: Value,
+  areAlike: (x: RecordValue, y: RecordValue) => boolean = () => true,
+): boolean {
   const pairwise = <T>(
     xs: readonly T[],
     ys: readonly T[],
@@ -304,13 +340,16 @@ export function isIdentical(a: Value, b: Value): boolean {
     return pairwise(
       a.alternatives,
       b.alternatives,
-      (x, y) => x.guard === y.guard && isIdentical(x.value, y.value),
+      (x, y) => x.guard === y.guard && isIdentical(x.value, y.value, areAlike),
     );
   }
   if (a instanceof RecordValue && b instanceof RecordValue) {
     return (
       kindOf(a) === kindOf(b)
-      && Object.keys(a.fields).every((name) => isIdentical(a.fields[name], b.fields[name]))
+      && areAlike(a, b)
+      && Object.keys(a.fields).every((name) =>
+        isIdentical(a.fields[name], b.fields[name], areAlike),
+      )
     );
   }
   if (!(a instanceof Collection && b instanceof Collection)) return a === b && isPrimitive(a);
@@ -321,7 +360,12 @@ export function isIdentical(a: Value, b: Value): boolean {
     && (a.isKeyed || (hasOrder(a) && hasOrder(b)))
     && pairwise(a.items.map(renamed), b.items, (x, other) => {
       const y = haveSameVariables(x, other) && instantiate(other, x.variables);
-      return y && x.guard === y.guard && isIdentical(x.key, y.key) && isIdentical(x.value, y.value);
+      return (
+        y
+        && x.guard === y.guard
+        && isIdentical(x.key, y.key)
+        && isIdentical(x.value, y.value, areAlike)
+      );
     })
   );
 }

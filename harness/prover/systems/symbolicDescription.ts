@@ -16,7 +16,7 @@ import { context, type Execution, execute, recovering, reject } from '../symboli
 import { asBool, branch, split, stored, throws, under } from '../symbolic/control.ts';
 import { foldExactly } from '../symbolic/exactLoops.ts';
 import { interpret, lift, reflect } from '../symbolic/heap.ts';
-import { equalValues, type Items, isSingle } from '../symbolic/items.ts';
+import { equalValues, type Items, isBounded, isSingle, segmentsOf } from '../symbolic/items.ts';
 import { isTruthy, strictEquals } from '../symbolic/operators.ts';
 import { THROW_WITH_EFFECT } from '../symbolic/statements.ts';
 import { childrenOf } from '../symbolic/syntax.ts';
@@ -325,11 +325,11 @@ export class SymbolicDescription implements SymbolicSystem {
           ),
         ),
       );
-    return (sent ? sends : []).reduce(
-      (ghost, item) =>
-        isSingle(item)
-          ? record(ghost, item.guard, sent, item.value)
-          : foldExactly(item, ghost, (total, { value }) => this.#callGhost(sent, total, value)),
+    return segmentsOf(sent ? sends : []).reduce(
+      (ghost, segment) =>
+        isBounded(segment)
+          ? record(ghost, segment[0].guard, sent, segment[0].value)
+          : foldExactly(segment, ghost, (total, { value }) => this.#callGhost(sent, total, value)),
       record(state.ghost, isChanged, changed, change),
     );
   }

@@ -3,6 +3,11 @@
 import { Command } from 'commander';
 import { showCount } from '../../../impl/commandLine/counts.ts';
 import { wholeNumber } from '../../commands/cli/keyValueArguments.ts';
+import {
+  compareRandomCombination,
+  programOf,
+  randomCombination,
+} from '../../prover/layered/testing/collectionPrograms.ts';
 import { compareRandomProgram } from '../../prover/layered/testing/comparePrograms.ts';
 import { randomProgram } from '../../prover/layered/testing/loopPrograms.ts';
 import { openSolver } from '../../prover/smt/solver.ts';
@@ -12,7 +17,7 @@ import { compareProver, UNPROVABLE } from './compareProver.ts';
 import { generate } from './generate.ts';
 import { compareVariants, variantsOf } from './metamorphic.ts';
 
-type Flag = 'print' | 'prover' | 'loops' | 'variants';
+type Flag = 'print' | 'prover' | 'loops' | 'collections' | 'variants';
 
 const {
   seed: first,
@@ -20,6 +25,7 @@ const {
   print,
   prover,
   loops,
+  collections,
   variants,
 } = new Command('npm run differential --')
   .description(
@@ -30,11 +36,17 @@ const {
   .option('--print', 'print the first description as a module and exit')
   .option('--prover', 'compare the prover with the explorer instead')
   .option('--loops', "compare the prover's approximations with Node instead, on random programs")
+  .option(
+    '--collections',
+    'compare the prover with Node instead, on programs that build and consume collections',
+  )
   .option('--variants', 'compare each checker with itself instead, on variants of a description')
   .parse()
   .opts<{ seed: number; count: number } & Partial<Record<Flag, true>>>();
 
-if (print && loops) {
+if (print && collections) {
+  process.stdout.write(`${programOf(randomCombination(new Random(first)))}\n`);
+} else if (print && loops) {
   const { source, invariant = '' } = randomProgram(new Random(first));
   process.stdout.write(`${source}\n${invariant}\n`);
 } else if (print) {
@@ -45,9 +57,10 @@ if (print && loops) {
   process.stdout.write(`${head}\nexport default ${system(original)}`);
   if (pair) process.stdout.write(`export const variant = ${system(pair.variant)}`);
 } else {
-  const solver = (prover ?? loops) && (await openSolver());
+  const solver = (prover ?? loops ?? collections) && (await openSolver());
   const compare = (seed: number) => {
     if (variants) return compareVariants(seed, solver);
+    if (collections && solver) return compareRandomCombination(seed, solver);
     return solver
       ? (loops ? compareRandomProgram : compareProver)(seed, solver)
       : compareCheckers(seed);

@@ -3,6 +3,7 @@ import { createRequire } from 'node:module';
 import { fileURLToPath } from 'node:url';
 import { afterAll, describe, expect, test } from 'vitest';
 import { PatchedBuild } from '../../../dist/harness/testing/mutants/patchedBuild.js';
+import type { BUILDERS } from '../../prover/layered/testing/collectionPrograms.ts';
 import type { CornerName } from '../../prover/layered/testing/cornerPrograms.ts';
 import type { FlawName } from '../../prover/layered/testing/flawedToys.ts';
 import { openSolver } from '../../prover/smt/solver.ts';
@@ -115,6 +116,52 @@ const IN_APPROXIMATIONS: Readonly<Record<string, Mistake<CornerName>>> = {
     'symbolic/values',
     'ite(condition, tokenOf(a), tokenOf(b))',
     'tokenOf(a)',
+  ],
+};
+
+/** With these, an exact formula is wrong for some consumer of the named builder. */
+const IN_ORDERS: Readonly<Record<string, Mistake<keyof typeof BUILDERS>>> = {
+  '`flatMap` yields its items one after the other': [
+    'flatMap',
+    'symbolic/arrays',
+    'return interleaved(',
+    'return nested ?? interleaved(',
+  ],
+  'a loop adds its entries statement by statement': [
+    'Set from a loop',
+    'symbolic/exactLoops',
+    'inOrder(entries)',
+    'entries',
+  ],
+  'interleaved items may set and clear a flag': [
+    'flatMap',
+    'symbolic/exactLoops',
+    '!== rises)',
+    '=== undefined)',
+  ],
+  'interleaved items leave a loop as they are listed': [
+    'flatMap',
+    'symbolic/exactLoops',
+    '[...selected, ...exits]',
+    'exits',
+  ],
+  'an item may read what a later one adds': [
+    'flatMap',
+    'symbolic/exactLoops',
+    'this.#discoveries++;',
+    '',
+  ],
+  'ranked elements are in lockstep': [
+    'flatMap of ranked elements',
+    'symbolic/items',
+    ' && item.order === undefined',
+    '',
+  ],
+  'a loop visits a key of a Set twice': [
+    'union of Sets',
+    'symbolic/items',
+    'items.slice(0, index), item.key',
+    '[], item.key',
   ],
 };
 
@@ -244,7 +291,7 @@ const someOf = <Name>(mistakes: Readonly<Record<string, Mistake<Name>>>) =>
 const load = (main: URL) => createRequire(main)(fileURLToPath(main));
 
 test('every mistake applies to the source', () => {
-  for (const mistake of Object.values({ ...IN_APPROXIMATIONS, ...IN_OBLIGATIONS })) {
+  for (const mistake of Object.values({ ...IN_APPROXIMATIONS, ...IN_ORDERS, ...IN_OBLIGATIONS })) {
     const edit = patchOf(mistake);
     const source = readFileSync(new URL(`../../../${edit.file}`, import.meta.url), 'utf8');
     expect(applyPatch(edit, source)).not.toBe(source);
@@ -259,6 +306,19 @@ describe('a mistake in an approximation contradicts Node', () => {
       (main: URL) => load(main).compareCorner(mistake[0], solver),
     );
     expect(disagreement).toBeDefined();
+  });
+});
+
+describe('a mistake about an order contradicts Node', { tags: 'deep' }, () => {
+  const build = new PatchedBuild('harness/prover/layered/testing/collectionPrograms.js');
+  test.each(Object.entries(IN_ORDERS))('%s', async (_, mistake) => {
+    const isFound = await build.with([patchOf(mistake)], (main: URL) => {
+      const { combinationsOf, compareExactly } = load(main);
+      return combinationsOf(mistake[0]).some((each: unknown) =>
+        compareExactly(each).disagreement?.includes('Node:'),
+      );
+    });
+    expect(isFound).toBe(true);
   });
 });
 

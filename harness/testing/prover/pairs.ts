@@ -371,6 +371,35 @@ const DATA = {
     },
     ...always(({ n, set }) => [...set].every((each) => each < n)),
   })),
+  'a loop over interleaved elements': pair(SAFE, 'check', (bug) => ({
+    actions: {
+      append({ state: { n, list }, update }) {
+        if (list.length < 3 || n >= FAR) update({ list: [...list, n], word: 'low' });
+      },
+      check({ state: { n, list }, update }) {
+        const checks = list.flatMap((each) => [
+          { applies: each > FAR, word: 'high' },
+          { applies: each <= FAR && bug(n), word: 'checked' },
+        ]);
+        const firstWord = (): string => {
+          for (const { applies, word } of checks) if (applies) return word;
+          return 'checked';
+        };
+        update({ word: firstWord() });
+      },
+    },
+    ...always(({ list, word }) => word !== 'checked' || list.every((each) => each <= FAR)),
+  })),
+  'a Set of two unbounded arrays': pair(SAFE, 'add', (bug) => ({
+    actions: {
+      add({ state: { n, list: before }, update }) {
+        const list = [...before, n];
+        const set = new Set([...list, ...before.map((each) => each + 1), bug(n) ? 0 : n + 1]);
+        if (list.length < 3 || n >= FAR) update({ list, set });
+      },
+    },
+    ...always(({ list, set }) => list.every((each) => [...set].includes(each + 1))),
+  })),
   'two elements of an unbounded Set': pair(SAFE, 'add', (bug) => ({
     actions: {
       add({ state: { n, set }, update }) {

@@ -3,13 +3,16 @@ import { Log } from '../../../../spec/framework/log.ts';
 import type { Random } from '../../../simulation/random.ts';
 import type { Model } from '../../smt/model.ts';
 import type { Execution, Failure } from '../context.ts';
+import { FIRST_EXIT } from '../exactLoops.ts';
 import { lower } from '../heap.ts';
 import { modelOf } from '../inputs.ts';
-import { hasLength } from '../items.ts';
+import { hasLength, isSingle } from '../items.ts';
 import type { Type } from '../types.ts';
 import { alternativesOf, Collection, RecordValue, type Value } from '../values.ts';
 
 export const MAX_SIZE = 3;
+/** The formula of a loop may leave open which exit comes first. One of the choices must yield Node's result. */
+const MAX_EXITS = 8;
 
 export const range = (from: number, to: number): number[] =>
   Array.from({ length: to - from + 1 }, (_, index) => from + index);
@@ -69,7 +72,8 @@ function format(real: unknown, symbolic: readonly Value[] = []): string {
     real instanceof Map
       ? [...real].map(([key, value]) => `${format(key)} => ${format(value, values)}`)
       : Array.from(real as unknown[], (each) => format(each, values));
-  return `${real.constructor.name}[${hasLength(items) ? elements : [...new Set(elements)].sort()}]`;
+  const hasOrder = hasLength(items) && items.every((item) => isSingle(item) || !item.order);
+  return `${real.constructor.name}[${hasOrder ? elements : [...new Set(elements)].sort()}]`;
 }
 
 export type Comparison =
@@ -83,12 +87,22 @@ export function compare(
   run: (input: never) => unknown,
   input: unknown,
 ): Comparison {
+  let mismatch: unknown;
   // Quantifiers must range over all keys that the code computes. Few usually suffice, which is much faster.
-  try {
-    return compareIn(modelOf(new Map([['x', input]]), range(-3, 5)), execution, run, input);
-  } catch {
-    return compareIn(modelOf(new Map([['x', input]]), range(-60, 60)), execution, run, input);
+  for (const domain of [range(-3, 5), range(-60, 60)]) {
+    for (const exit of range(0, MAX_EXITS - 1)) {
+      const inputs = new Map([
+        ['x', input],
+        [FIRST_EXIT, exit],
+      ]);
+      try {
+        return compareIn(modelOf(inputs, domain), execution, run, input);
+      } catch (error) {
+        mismatch = error;
+      }
+    }
   }
+  throw mismatch;
 }
 
 function compareIn(
