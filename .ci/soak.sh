@@ -23,6 +23,7 @@ add_random_jobs() {
   queue+=(
     "node dist/harness/testing/differential/main.js --seed $((seed % 1000000 * 400)) --count 400"
     "node dist/harness/testing/differential/main.js --loops --seed $((seed % 1000000 * 200)) --count 200"
+    "node dist/harness/testing/differential/main.js --collections --seed $((seed % 1000000 * 200)) --count 200"
     "node dist/harness/testing/differential/main.js --variants --seed $((seed % 1000000 * 300)) --count 300"
     "$cli induction rsl --states 500 --seed $seed"
     "$mutants --ordinary protocol/rsl --prove harmful --every 50 --seed $seed"

@@ -24,6 +24,7 @@ import { strictEquals } from '../symbolic/operators.ts';
 import {
   Collection,
   HAS_MORE_FIELDS,
+  NO_VALUE,
   RecordValue,
   UNLISTED,
   type Value,
@@ -82,6 +83,8 @@ export class Contracts {
   readonly #assumed = new Map<string, Set<string>>();
   /** The functions whose check assumes that a loop ends. Their postconditions hold only for calls that really run. */
   readonly #mayNotReturn = new Set<string>();
+  /** The functions that a proof calls, directly or not. No host runs these calls, so their loops must be shown to end. */
+  readonly #mustReturn = new Set<string>();
   readonly #folds = new Map<string, () => Value>();
 
   constructor(contracts: Readonly<Record<string, Contract>>, types: InferredTypes) {
@@ -126,7 +129,8 @@ export class Contracts {
     if (isUnfolded && requires)
       reject(`unfolding \`${name}\`, which has a precondition`, 'Remove one of the two.');
     if (this.readsCode || isUnfolded) return declared.run(...given);
-    this.#noteAssumed(name);
+    this.noteAssumed(name);
+    if (context.mustEnd) this.#mustReturn.add(name);
     const [first] = given;
     const args = given.map((value, index) => {
       if (index === 0 && mutates) return copyOf(value);
@@ -146,8 +150,12 @@ export class Contracts {
         not(isAllowed),
       );
     const { value } = this.#types.applyFunction(name, record);
-    // For the calls of a proof, the verdict lists it as an assumption that they return.
-    const learn = this.#mayNotReturn.has(name) && !context.isInProof ? assumeIfRun : assume;
+    if (value === NO_VALUE)
+      return unsupported(
+        `a call of \`${name}\`, which never returns`,
+        'Correct the function or its precondition.',
+      );
+    const learn = this.#mayNotReturn.has(name) && !context.mustEnd ? assumeIfRun : assume;
     if (ensures)
       under(
         isAllowed,
@@ -158,8 +166,8 @@ export class Contracts {
     return undefined;
   }
 
-  /** Rejects circular reasoning, through code or through conditions. */
-  #noteAssumed(name: string): void {
+  /** Rejects circular reasoning, through code, conditions or folds. */
+  noteAssumed(name: string): void {
     const user = this.#checking.at(-1);
     if (user === undefined) return;
     cached(this.#assumed, user, () => new Set()).add(name);
@@ -167,7 +175,7 @@ export class Contracts {
     for (const each of reached) for (const next of this.#assumed.get(each) ?? []) reached.add(next);
     if (reached.has(user))
       reject(
-        `the contract of \`${user}\`, which depends on itself`,
+        `${this.has(user) ? partNameOf(user) : 'a fold'}, which depends on itself`,
         'Write a loop, or use `unfolds`.',
       );
   }
@@ -197,7 +205,14 @@ export class Contracts {
   }
 
   /** The checks of all functions that were called. */
-  *parts(callersOf: (name: string) => readonly TriedStep[] = () => []): Generator<Part> {
+  parts(callersOf: (name: string) => readonly TriedStep[] = () => []): readonly Part[] {
+    const { size } = this.#mustReturn;
+    const parts = [...this.#checks(callersOf)];
+    // A later check may have found that an earlier function must return.
+    return size === this.#mustReturn.size ? parts : this.parts(callersOf);
+  }
+
+  *#checks(callersOf: (name: string) => readonly TriedStep[]): Generator<Part> {
     for (const [name, { real }] of this.#called) {
       const call = {
         name,
@@ -252,6 +267,7 @@ export class Contracts {
   #run(name: string, args: readonly Value[]): Bool {
     const { run } = this.#called.get(name) as DeclaredFunction;
     const { requires, ensures, mutates } = this.#contracts[name] as Contract;
+    context.mustEnd = this.#mustReturn.has(name);
     const isAllowed =
       requires === undefined || this.inProtocol(false, () => isTrue(requires, ...args));
     const holds = under(isAllowed, () => {

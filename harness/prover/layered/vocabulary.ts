@@ -89,7 +89,11 @@ const ofArrays =
 function foldFormula(types: InferredTypes, contracts: Contracts): FunctionValue['call'] {
   const names = new Map<Value, string>();
   const fold = (list: Collection, count: Int, initial: Value, step: Value): Value => {
+    // The variables that `step` captures can still change there.
+    if (contracts.readsCode)
+      reject('`foldPrefix` in the constructor or the initial history', 'Use `reduce`.');
     const name = cached(names, step, () => `fold${names.size + 1}`);
+    contracts.noteAssumed(name);
     const args = (length: Int): Value => new RecordValue({ initial, length, list: tokenOf(list) });
     const { version } = types;
     types.observe(`${name} returns`, initial);

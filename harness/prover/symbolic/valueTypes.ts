@@ -85,7 +85,7 @@ function typeOfCollection(collection: Collection, policy: TypePolicy, position: 
   const isRecord = (type: Type): boolean => partsOf(type).every((part) => part.kind === 'record');
   const isPair =
     kind === 'array' && isFixed(items) && items.length === 2 && !isRecord(elements[0] as Type);
-  return isPair && isRecord(elements[1] as Type)
+  return isPair && isRecord(elements[1] as Type) && partsOf(elements[1] as Type).length > 0
     ? { kind: 'tuple', parts: elements }
     : { kind, element: joinTypes(elements), upTo };
 }
