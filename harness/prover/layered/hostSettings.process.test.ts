@@ -32,10 +32,10 @@ function build(hosts, settings) {
   };
 }
 
-function prove(differences: Partial<HostSettings>, add: ToyChanges['add']) {
+function prove(differences: Partial<HostSettings>, add: ToyChanges['add'], others = {}) {
   const settings = record({ limit: NATURAL, isLax: BOOLEAN });
   const hostSettings = { tunable: [], fixed: [], ...differences };
-  return proveToy({ add, subject: { settings, hostSettings, build } }, solver);
+  return proveToy({ add, subject: { settings, hostSettings, build, ...others } }, solver);
 }
 
 const FIXED = { fixed: ['limit'] };
@@ -57,6 +57,20 @@ test.each([
   [{ tunable: ['other'] }, {}, /^unsupported: servers that differ in `other`/],
 ])('hosts that differ in %j: case %#', async (differences, add, expected) => {
   expect(summaryOf(await prove(differences, add))).toMatch(expected);
+});
+
+test('a counterexample avoids settings whose rejection the prover cannot read', async () => {
+  const checking = (hosts, settings) => {
+    const errors = settings.limit < 7 ? [`${settings.limit} is too low`] : [];
+    if (errors.length > 0) throw new RangeError(errors[0]);
+    return build(hosts, settings);
+  };
+  const unread = [
+    { name: 'build', file: '', assumption: '', real: checking, model: build, example: checking },
+  ];
+  const subject = { build: checking, unread };
+  const outcome = await prove(TUNABLE, { hostInvariants: { keepsLimit } }, subject);
+  expect(summaryOf(outcome)).toBe('counterexample: restart: keepsLimit');
 });
 
 test('a restart may change a tunable setting, and the counterexample shows it', async () => {
