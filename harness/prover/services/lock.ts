@@ -63,7 +63,7 @@ export const lockSubjects: readonly LockSubject[] = [
 ];
 
 export const lockClaim = {
-  assumed: [],
+  assumed: ['hosts differ only in `durable` and tunable parameters'],
   tested: ['progress', 'the implementation'],
 };
 

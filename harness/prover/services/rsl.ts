@@ -208,7 +208,7 @@ export const rslClaim = {
   assumed: [
     'the application is deterministic, mutates nothing, does not throw, and its reads change no state',
     'application states that are `equal` behave alike, and so does a state that is serialized and restored',
-    'all replicas have the same list of replicas, administrators, application and value of `compatible`',
+    'all replicas have the same founders, administrators, application and value of `compatible`',
     'replicas that are not compatible differ only in `durable` and tunable parameters, which servers check when they connect',
   ],
   tested: [

@@ -85,10 +85,7 @@ export const shtSubjects: readonly LayeredSubject[] = [
 ];
 
 export const shtClaim = {
-  assumed: [
-    'the key of a get or a set has 64 bits, as the wire format guarantees',
-    'only durable hosts restart, with the state that `restartHost` returns',
-  ],
+  assumed: ['the key of a get or a set has 64 bits, as the wire format guarantees'],
   tested: [
     'liveness: requests are answered, and moves finish',
     'bounds on memory and messages',
