@@ -31,7 +31,7 @@ type CauseWith<Key extends string> = Extract<Cause<Untyped>, Record<Key, unknown
  * set back, so `due` never gets ahead of it again. So H stays enabled, which weak fairness excludes.
  */
 function byFairness(scope: Scope, host: Host, { fair, due = () => 0 }: CauseWith<'fair'>): Helpful {
-  const [sentence, { actions, when }] = entryOf(scope, scope.fairness, fair, 'fair group');
+  const [sentence, { actions, when, at }] = entryOf(scope, scope.fairness, fair, 'fair group');
   scope.derivation.fair.add(sentence);
   const dueAt = (moment: Moment, c: Constants): number => due(moment.host, c, moment.history);
   const isHelpful = ({ own }: Transition): boolean =>
@@ -42,7 +42,7 @@ function byFairness(scope: Scope, host: Host, { fair, due = () => 0 }: CauseWith
     given: [host],
     goal: (t, c) =>
       Number.isInteger(dueAt(t, c))
-      && (t.now < dueAt(t, c) || ((when?.(t.host) ?? true) && t.mayTake(actions))),
+      && (t.now < dueAt(t, c) || ((when?.(t.host, c) ?? true) && t.mayTake(actions))),
   });
   oblige(scope, {
     demands: 'no other step postpones the timer',
@@ -53,7 +53,10 @@ function byFairness(scope: Scope, host: Host, { fair, due = () => 0 }: CauseWith
       || dueAt(t.after, c) <= dueAt(t, c)
       || (t.own !== undefined && dueAt(t.after, c) <= Math.max(t.now, 0)),
   });
-  return bind(scope, isHelpful);
+  const occurs = bind(scope, isHelpful);
+  if (at === undefined) return occurs;
+  const isHost: Host = bind(scope.theorem, ({ me }, c) => isAt(at, me, c));
+  return recurringAt(scope, host, { isHost, occurs });
 }
 
 /** □◇H is known of a host, which must be this one. */

@@ -93,6 +93,8 @@ export interface Lines<T extends ProofTypes> {
   eventually: At<T> & { readonly eventually: OfState<T> } & Reason<T>;
   /** It would stay true at any time, and cannot be true for ever. So it is always false. */
   never: At<T> & { readonly never: OfState<T>; readonly otherwise: Proof<T> };
+  /** From some time on it would stay true, and it cannot be true for ever. So it is false from that time on. */
+  ceases: At<T> & { readonly ceases: OfState<T>; readonly otherwise: Proof<T> };
   /** Such steps occur again and again. */
   repeats: At<T> & { readonly repeats: OfStep<T> | 'impossible' } & Reason<T>;
   /** Such messages are sent again and again. */

@@ -85,7 +85,9 @@ export interface Theorem<T extends Types> {
 export interface FairGroup<Host> {
   readonly actions: readonly string[];
   /** Lets an implementation wait on purpose. */
-  readonly when?: (host: Host) => boolean;
+  readonly when?: (host: Host, world: World<unknown>) => boolean;
+  /** A theorem assumes it only of the host that it gives this name. Default: of all live hosts. */
+  readonly at?: string;
 }
 
 /** Each entry stands under a sentence that states it. */
