@@ -72,6 +72,8 @@ export class Contracts {
   isInProtocol = false;
   /** True in the protocol's constructor. It runs only once, before the types of results are known. */
   readsCode = false;
+  /** True once the checks of the contracts are final. Proofs of liveness come after that. */
+  areChecked = false;
   /** The functions that the protocol has called since this was last emptied. */
   readonly recent = new Set<string>();
   readonly #contracts: Readonly<Record<string, Contract>>;
@@ -130,7 +132,7 @@ export class Contracts {
       reject(`unfolding \`${name}\`, which has a precondition`, 'Remove one of the two.');
     if (this.readsCode || isUnfolded) return declared.run(...given);
     this.noteAssumed(name);
-    if (context.mustEnd) this.#mustReturn.add(name);
+    if (context.mustEnd) this.#requireReturn(name);
     const [first] = given;
     const args = given.map((value, index) => {
       if (index === 0 && mutates) return copyOf(value);
@@ -164,6 +166,16 @@ export class Contracts {
     if (!mutates) return value;
     if (value instanceof Collection) mutate(first as Collection, value.items);
     return undefined;
+  }
+
+  #requireReturn(name: string): void {
+    const isAssumed = this.#mayNotReturn.has(name) && !this.#mustReturn.has(name);
+    if (this.areChecked && isAssumed && this.#contracts[name]?.ensures)
+      reject(
+        `a call of \`${name}\`, which may not return`,
+        'Call it in a condition of the safety proof, too. That shows that its loops end.',
+      );
+    this.#mustReturn.add(name);
   }
 
   /** Rejects circular reasoning, through code, conditions or folds. */

@@ -14,6 +14,7 @@ import {
   isAt,
   MalformedProof,
   oblige,
+  ofStatement,
   type Recurring,
   type Scope,
 } from './scope.ts';
@@ -23,8 +24,8 @@ type Helpful = Condition<Transition>;
 type CauseWith<Key extends string> = Extract<Cause<Untyped>, Record<Key, unknown>>;
 
 /**
- *     due ≤ now ⇒ when ∧ ENABLED H      ¬H ⇒ due′ ≤ max(due, now, 0)      WF(when ∧ H)
- *     ─────────────────────────────────────────────────────────────────────────────────
+ *     due ≤ now ⇒ when ∧ ENABLED H      ¬H ⇒ due′ ≤ max(due, now, 0)      ◇□(when ∧ ENABLED H) ⇒ □◇H
+ *     ──────────────────────────────────────────────────────────────────────────────────────────────
  *                                            □◇H
  *
  * Suppose that H occurs only finitely often. After that, the clock passes 0 and the value that `due` then has. It is not
@@ -40,10 +41,15 @@ function byFairness(scope: Scope, host: Host, { fair, due = () => 0 }: CauseWith
     demands: `${actions.join(' or ')} is enabled`,
     in: 'every state',
     given: [host],
-    goal: (t, c) =>
-      Number.isInteger(dueAt(t, c))
-      && (t.now < dueAt(t, c) || ((when?.(t.host, c) ?? true) && t.mayTake(actions))),
+    goal: (t, c) => Number.isInteger(dueAt(t, c)) && (t.now < dueAt(t, c) || t.mayTake(actions)),
   });
+  if (when)
+    oblige(scope, {
+      demands: `${actions.join(' or ')} may not wait`,
+      in: 'every state',
+      given: [host, bind(scope, (t, c) => dueAt(t, c) <= t.now)],
+      goal: bind(scope.theorem, (t, c) => when(t.host, c)),
+    });
   oblige(scope, {
     demands: 'no other step postpones the timer',
     in: 'all steps',
@@ -100,7 +106,8 @@ function byTurns(
   peer: string,
 ): Helpful {
   hostNamed(scope, peer);
-  oblige(scope, {
+  const stated = { ...scope, binding: ofStatement(scope.binding) };
+  oblige(stated, {
     demands: `\`${peer}\` may be chosen`,
     in: 'its own steps',
     given: [host, recurringAt(scope, host, scope.event)],
@@ -110,7 +117,7 @@ function byTurns(
       && t.mayTake([action], (choice) => chooses(choice, c[peer] as string)),
   });
   return bind(
-    scope,
+    stated,
     (t, c) => t.own?.action === action && chooses(t.choice as never, c[peer] as string),
   );
 }

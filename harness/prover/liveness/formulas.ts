@@ -5,7 +5,7 @@ import { majoritiesIntersect } from '../layered/majorities.ts';
 import { srcOf } from '../layered/premises.ts';
 import type { AnyProof } from '../layered/subject.ts';
 import type { SymbolicSystem } from '../layered/symbolicSystem.ts';
-import { and, type Bool, cached, implies, ite, type Term } from '../smt/terms.ts';
+import { and, type Bool, cached, implies, ite, or, type Term } from '../smt/terms.ts';
 import { execute, inProof } from '../symbolic/context.ts';
 import { interpret } from '../symbolic/heap.ts';
 import { fresh } from '../symbolic/unknowns.ts';
@@ -32,6 +32,7 @@ export class Formulas {
   readonly #proof: AnyProof;
   readonly #system: SymbolicSystem;
   readonly #transitions: Transitions;
+  readonly #probes: readonly Obligation[];
   /** The arguments of bindings. */
   readonly #values: readonly Value[];
   readonly #constants = new Map<Binding, Value>();
@@ -41,11 +42,12 @@ export class Formulas {
     proof: AnyProof,
     system: SymbolicSystem,
     transitions: Transitions,
-    { constants }: Derivation,
+    { constants, probes }: Derivation,
   ) {
     this.#proof = proof;
     this.#system = system;
     this.#transitions = transitions;
+    this.#probes = probes;
     this.#values = [
       anyWorld(system.hosts, system.protocol.initialHistory.fields['setting']),
       tuple(...constants.map(({ name, sort }) => anyOfSort(name, sort))),
@@ -66,7 +68,13 @@ export class Formulas {
       if (transition === stuttering) shared = [given, goal];
       parts.push(this.#part(obligation, transition, given, goal));
     }
-    return parts;
+    return this.#probes.includes(obligation) ? [this.#anyOf(obligation, parts)] : parts;
+  }
+
+  /** A probe has one part, whose premises are false only if all its transitions are impossible. */
+  #anyOf(probe: Obligation, parts: readonly LivenessPart[]): LivenessPart {
+    const premises = or(...parts.map((part) => and(part.premises, part.applies)));
+    return { ...this.#part(probe, this.#transitions.stuttering, true, false), premises };
   }
 
   #part(
@@ -177,6 +185,7 @@ export class Formulas {
         throw new MalformedProof(obligation, 'applies a lemma to a value that may be undefined');
       return result;
     });
-    return execute(() => isTrue(holds, subject, c));
+    const evaluate = (): Bool => isTrue(holds, subject, c);
+    return execute(() => (binding.isOfStatement ? this.#system.inClaim(evaluate) : evaluate()));
   }
 }

@@ -17,7 +17,11 @@ export interface Untyped extends ProofTypes {
 }
 
 /** Returns the constants that a line can see, by their names. `values` has all that the proof declares. */
-export type Binding = (world: World<unknown>, values: readonly unknown[]) => Constants;
+export interface Binding {
+  (world: World<unknown>, values: readonly unknown[]): Constants;
+  /** True if its conditions are part of the statement. No contract of a proof may change their meaning. */
+  readonly isOfStatement?: boolean;
+}
 
 export interface Moment {
   readonly me: EndPoint;
@@ -39,17 +43,20 @@ export interface Transition extends Moment {
   readonly after: Moment;
 }
 
-/** Whether the guard allows a listed choice that fits. */
+/**
+ * Whether the guard allows a listed choice that fits. The action gets exactly the arguments that it gets in a step,
+ * because its loop invariants are proved only for those.
+ */
 export function isEnabled(
   action: Action<unknown, unknown>,
   { host, now, packet }: Pick<Transition, 'host' | 'now' | 'packet'>,
   fits: Fits = () => true,
 ): boolean {
-  const received = packet as Packet<unknown>;
-  return [...(action.choices?.(host, now, received) ?? [undefined])].some(
-    (choice) =>
-      fits(choice as never) && action.guard(host, { now, choice, packet: received }) === undefined,
-  );
+  const received = (packet === undefined ? [] : [packet]) as [Packet<unknown>];
+  return [...(action.choices?.(host, now, ...received) ?? [undefined])].some((choice) => {
+    const input = packet === undefined ? { now, choice } : { now, choice, packet };
+    return fits(choice as never) && action.guard(host, input as never) === undefined;
+  });
 }
 
 /** It holds if it returns `true`. */

@@ -39,7 +39,8 @@ export interface Recurring {
 }
 
 export interface Lemma extends Omit<Lines<Untyped>['lemma'], 'proof'> {
-  readonly binding: Binding;
+  /** The constants at the lemma's own line. */
+  readonly outer: Pick<Scope, 'binding' | 'sorts'>;
   readonly conclusion: Claim;
 }
 
@@ -86,13 +87,19 @@ export const bind = <Subject>(
   holds: Condition<Subject>['holds'],
 ): Condition<Subject> => ({ binding, holds });
 
+/** The same constants, for conditions of the statement. */
+export function ofStatement(binding: Binding): Binding {
+  const copy: Binding = (world, values) => binding(world, values);
+  return Object.assign(copy, { isOfStatement: true });
+}
+
 /** Whether a host is the named one, a live one, or any. */
 export const isAt = (at: string | undefined, me: string, c: Constants): boolean =>
   at === undefined || (at === 'live' ? c.isLive(me) : me === c[at]);
 
 /** Rules rely on it that a named host exists, and is live. */
 export function hostNamed(scope: Scope, name: string): Condition<Moment> {
-  if (scope.sorts[name] !== 'host')
+  if (typeof name !== 'string' || scope.sorts[name] !== 'host')
     throw new MalformedProof(scope, `names \`${name}\`, which is no host`);
   return bind(scope, ({ me }, c) => me === c[name]);
 }
@@ -158,7 +165,13 @@ export function withClaim(scope: Scope, claim: Claim): Scope {
 
 const RESERVED = ['live', 'setting', 'hosts', 'isLive', 'isLiveAt', 'everyLive', 'isMajorityLive'];
 
+const isSort = (sort: Sort): boolean =>
+  typeof sort === 'object' && sort !== null
+    ? Object.values(sort).every(isSort)
+    : ['host', 'number', 'bigint', 'string'].includes(sort);
+
 function withConstant(scope: Scope, [name, sort]: readonly [string, Sort]): Scope {
+  if (!isSort(sort)) throw new MalformedProof(scope, `declares \`${name}\` with an unknown sort`);
   if (RESERVED.includes(name) || name in scope.sorts)
     throw new MalformedProof(scope, `declares \`${name}\` again`);
   const index = scope.derivation.constants.push({ name, sort }) - 1;

@@ -1,0 +1,37 @@
+/**
+ * # Probes for contradictory assumptions
+ *
+ * Each claims that the assumptions exclude a state or step that the theorem needs. So none may be provable. They do not
+ * find a contradiction that takes several steps.
+ */
+import type { Condition, Obligation, Range, Transition } from './obligation.ts';
+import { atAnyTime, bind, hostNamed, isAt, obligationOf, type Scope } from './scope.ts';
+
+const probe = (
+  scope: Scope,
+  range: Range,
+  ...given: readonly Condition<Transition>[]
+): Obligation => obligationOf(scope, { demands: 'false', in: range, given, goal: () => false });
+
+/** The scope has only the assumptions, and its derivation is complete. */
+export function probesOf(scope: Scope): readonly Obligation[] {
+  const { theorem, fairness, derivation } = scope;
+  const names = Object.keys(theorem.given).filter((name) => theorem.given[name] === 'host');
+  const states = [[], ...names.map((name) => [hostNamed(scope, name)])].flatMap((host) => [
+    probe(scope, 'every state', ...host),
+    probe(atAnyTime(scope), 'the initial state', ...host),
+  ]);
+  const stepOf = (at: string | undefined, isSuch: Condition<Transition>['holds']): Obligation =>
+    probe(
+      scope,
+      'its own steps',
+      bind(scope, (t, c) => isSuch(t, c) && isAt(at ?? 'live', t.me, c)),
+    );
+  const receipts = Object.values(theorem.assumes).flatMap(({ at, receives }) =>
+    receives ? [stepOf(at, ({ packet }, c) => packet !== undefined && receives(packet, c))] : [],
+  );
+  const fairSteps = Object.entries(fairness)
+    .filter(([sentence]) => derivation.fair.has(sentence))
+    .map(([, { at, actions }]) => stepOf(at, ({ own }) => actions.includes(own?.action ?? '')));
+  return [...states, ...receipts, ...fairSteps];
+}

@@ -1,0 +1,153 @@
+/** # Proofs of false theorems that are ill-typed, or misuse annotations */
+import {
+  absurd,
+  absurdBy,
+  type InvalidProof,
+  isHigh,
+  isLow,
+  RISING,
+  rise,
+} from './invalidProofs.ts';
+import type { Host, Input, Toy } from './toy.ts';
+
+type Constants = Toy['constants'];
+
+const illTyped = (line: object) => line as never;
+
+const aliasOfA = (name: string) =>
+  illTyped({
+    at: 'a',
+    pick: name,
+    sort: 'host',
+    among: (_: Host, c: Constants) => [c.a],
+    suchThat: () => true,
+  });
+
+/** No host gets beyond this level. */
+const TOP = 5;
+
+function problemOf(level: number): string | undefined {
+  return level > TOP ? undefined : 'too low';
+}
+
+/** Under this precondition the function only returns `undefined`. */
+const NARROW_CONTRACT = {
+  contracts: { problemOf: { requires: (level: number) => level > TOP } },
+  hostInvariants: { calls: (_: unknown, { level }: Host) => problemOf(level) !== 'other' },
+};
+const isBeyondTop = ({ level }: Host): boolean => problemOf(level) === undefined;
+
+function hangsBeyondTop(level: number): number {
+  let waited = level;
+  while (level > TOP) waited++;
+  return waited - level + 1;
+}
+
+function countsBeyondTop(level: number, _input: Input): boolean {
+  let sum = 0;
+  for (let index = 0; index < level; index++) sum += index;
+  return level > TOP && sum > 0;
+}
+
+const A_STAYS_LOW = { moves: { rise }, fairness: {}, goal: { at: 'a', state: isHigh } } as const;
+
+export const EVASIONS: Readonly<Record<string, InvalidProof>> = {
+  'a premise about a host that is declared after its lemma': {
+    ...RISING,
+    proof: {
+      lemma: { lemma: {}, premises: [{ at: 'host1', constants: () => false }], proof: { absurd } },
+      alias: aliasOfA('host1'),
+      flaw: { apply: 'lemma', with: () => ({}) },
+      absurd,
+    },
+    objection: 'names `host1`, which is no host',
+  },
+  'a sort that the solver does not have': {
+    ...RISING,
+    proof: {
+      flaw: illTyped({
+        at: 'a',
+        pick: 'n',
+        sort: 'undefined',
+        among: () => [undefined],
+        suchThat: (_: Host, c: Constants) => c.n === undefined,
+      }),
+      absurd,
+    },
+    objection: 'an unknown sort',
+  },
+  'a host named `undefined`, which stands for all hosts': {
+    ...A_STAYS_LOW,
+    assumes: { 'b is high': { at: 'b', state: isHigh } },
+    proof: {
+      alias: aliasOfA('undefined'),
+      flaw: illTyped({ eventually: isHigh, otherwise: { absurd: { ...absurd, at: 'b' } } }),
+      absurd,
+    },
+    objection: 'which is no host',
+  },
+  'a constant that is declared again': {
+    ...RISING,
+    proof: { flaw: aliasOfA('b'), absurd },
+    objection: 'declares `b` again',
+  },
+  'a late fact that claims to hold always': {
+    moves: { rise },
+    goal: { at: 'a', state: isLow },
+    proof: {
+      high: illTyped({ at: 'a', hence: { state: isHigh, always: true } }),
+      flaw: { invariant: { state: ({ me }, c) => me !== c.a } },
+      absurd,
+    },
+    objection: 'flaw: it holds at first',
+  },
+  'a getter in a line': {
+    ...RISING,
+    proof: {
+      flaw: Object.defineProperty({ ...absurdBy('rise') }, 'rank', { get: () => undefined }),
+    },
+    objection: 'a proof with a getter',
+  },
+  'a proxy in the safety proof': {
+    ...RISING,
+    safety: { lemmas: new Proxy({}, {}) },
+    proof: { absurd },
+    objection: 'a proxy',
+  },
+  'a contract that narrows the result of the goal': {
+    moves: { rise },
+    goal: { at: 'a', state: isBeyondTop },
+    safety: NARROW_CONTRACT,
+    proof: { flaw: absurd },
+    objection: 'flaw: it follows',
+  },
+  'a contract that narrows the result of `when`': {
+    ...A_STAYS_LOW,
+    fairness: { rise: { actions: ['rise'], when: isBeyondTop } },
+    safety: NARROW_CONTRACT,
+    proof: { flaw: absurdBy('rise') },
+    objection: 'flaw: rise may not wait',
+  },
+  'a call that would not return': {
+    ...RISING,
+    moves: { rise: { to: (level) => hangsBeyondTop(level) } },
+    safety: {
+      loops: { hangsBeyondTop: () => true },
+      contracts: { hangsBeyondTop: { ensures: (_: number, level: number) => level <= TOP } },
+    },
+    proof: {
+      flaw: { at: 'a', hence: { constants: () => hangsBeyondTop(TOP + 1) === 0 } },
+      absurd,
+    },
+    objection: 'may not return',
+  },
+  'a loop invariant that holds only in a step': {
+    moves: { rise: { ...rise, when: countsBeyondTop } },
+    goal: { at: 'a', state: isHigh },
+    safety: {
+      loops: { countsBeyondTop: ({ _input }: { _input: Input }) => !('packet' in _input) },
+    },
+    proof: { flaw: absurdBy('rise') },
+    objection: 'flaw: rise is enabled',
+  },
+};
