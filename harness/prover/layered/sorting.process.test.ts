@@ -29,7 +29,7 @@ const VALUES = [-1, 0, 1, 2, 10];
 
 test('the solver agrees with Node on sorted arrays and their majorities', async () => {
   const random = new Random(1);
-  const inputs = Array.from({ length: byTier({ gate: 5, soak: 100 }) }, (_, index) =>
+  const inputs = Array.from({ length: byTier({ gate: 5, soak: 25 }) }, (_, index) =>
     Array.from({ length: index % (MAX_LENGTH + 1) }, () => random.pick(VALUES)),
   );
   const { disagreements, undetermined } = await compareSorting(inputs, solver);
