@@ -5,7 +5,7 @@ import type { Bound, Key } from '../../protocol/sht/keys.ts';
 import type { Content, Message, SingleMessage } from '../../protocol/sht/messages.ts';
 import type { Packet } from '../../spec/framework/environment.ts';
 import * as service from '../../spec/sht/service.ts';
-import type { Moment, Statement, Types } from '../framework/proof/statement.ts';
+import type { Observation, Statement, Types } from '../framework/proof/statement.ts';
 import { boundsOfMap, contains, keysOf, ownerAt, peerOf, singlesIn } from './definitions.ts';
 import { type ContentOf, everyKey, ofType } from './vocabulary.ts';
 
@@ -55,7 +55,7 @@ export const claims = ({ constants, delegationMap }: Host, key: Key): boolean =>
  * of a host that claims the key, or in a delegation that awaits adoption.
  */
 function someCopy(
-  { setting: { restart } }: Moment<ShtTypes>,
+  { setting: { restart } }: Observation<ShtTypes>,
   running: readonly Host[],
   key: Key,
   holds: (value: service.Value | undefined) => boolean,

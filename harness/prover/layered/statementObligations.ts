@@ -5,7 +5,7 @@
  * induction of their own, over the steps of the abstract protocol.
  */
 import { ghostOf, type StatedProof } from '../../../refinement/framework/proof/conditions.ts';
-import { momentOf, theoremOf } from '../../../refinement/framework/proof/statement.ts';
+import { observationOf, theoremOf } from '../../../refinement/framework/proof/statement.ts';
 import { and, type Bool } from '../smt/terms.ts';
 import { type Execution, execute, inProof, reject } from '../symbolic/context.ts';
 import { havoc } from '../symbolic/encoding.ts';
@@ -26,18 +26,18 @@ const ADVANCES = 'the ghost state advances';
 
 const MAX_ROUNDS = 10;
 
-/** A history with its ghost state, and the moment that the statement sees. */
+/** A history with its ghost state, and the observation that the statement sees. */
 interface Abstracted {
   readonly history: RecordValue;
   readonly ghost: Value;
-  readonly moment: RecordValue;
+  readonly observation: RecordValue;
 }
 
 /** The arguments of the ghost state's invariants. */
-const argumentsOf = ({ ghost, history, moment }: Abstracted): readonly Value[] => [
+const argumentsOf = ({ ghost, history, observation }: Abstracted): readonly Value[] => [
   ghost,
   history,
-  moment.fields['samples'],
+  observation.fields['samples'],
 ];
 
 export class StatementObligations {
@@ -98,14 +98,17 @@ export class StatementObligations {
     const state = this.#run(abstraction.stateOf, history, ghost);
     // This rejects functions, with which a state could answer the specification as it likes.
     typeOfValue(state, this.#policy);
-    const moment = this.#run(momentOf, statement, history, state, earlierSamples);
-    return { history, ghost, moment: recordOf(moment, 'a moment') };
+    const observation = this.#run(observationOf, statement, history, state, earlierSamples);
+    return { history, ghost, observation: recordOf(observation, 'an observation') };
   }
 
   /** Also widens the types, so that they cover the result. */
   #reach(history: RecordValue, ghost: Value, earlierSamples: Value): Abstracted {
     const reached = this.#abstract(history, ghost, earlierSamples);
-    const samples = typeOfValue(reached.moment.fields['samples'], this.#policy) as CollectionType;
+    const samples = typeOfValue(
+      reached.observation.fields['samples'],
+      this.#policy,
+    ) as CollectionType;
     const types = this.#types;
     types.ghost = joinTypes([types.ghost, typeOfValue(ghost, this.#policy)]);
     types.sample = joinTypes([types.sample, samples.element]);
@@ -125,8 +128,8 @@ export class StatementObligations {
       });
       if (types.ghost !== this.#types.ghost || types.sample !== this.#types.sample) continue;
       const before = execute(() => {
-        const { moment } = this.#abstract(history, ghost, tuple());
-        return { history, ghost, moment: new RecordValue({ ...moment.fields, samples }) };
+        const { observation } = this.#abstract(history, ghost, tuple());
+        return { history, ghost, observation: new RecordValue({ ...observation.fields, samples }) };
       });
       return [before, after];
     }
@@ -181,10 +184,10 @@ export class StatementObligations {
   #claim(
     [name, condition]: readonly [string, object],
     premises: Bool,
-    moments: readonly Execution<Abstracted>[],
+    observations: readonly Execution<Abstracted>[],
     ...others: readonly Value[]
   ): Part {
-    const args = [...moments.map(({ result }) => result.moment), ...others];
+    const args = [...observations.map(({ result }) => result.observation), ...others];
     const { result: holds, failures } = execute(() =>
       this.#system.inClaim(() => isTrue(condition, ...args)),
     );
@@ -192,7 +195,7 @@ export class StatementObligations {
       name: STATEMENT,
       locate: () => undefined,
       premises,
-      failures: [...assumptionsOf(...moments), ...failures],
+      failures: [...assumptionsOf(...observations), ...failures],
       applies: true,
       goals: [{ name, locate: () => locationOf(condition), holds }],
     };

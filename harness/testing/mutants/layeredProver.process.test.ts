@@ -199,7 +199,7 @@ const IN_OBLIGATIONS: Readonly<Record<string, Mistake<FlawName>>> = {
   ],
   'an invariant assumes the later ones after a step': [
     'two false invariants that imply each other',
-    'layered/obligations',
+    'layered/premises',
     'used.findIndex(([other]) => other === name)',
     'used.length',
   ],

@@ -16,7 +16,13 @@ import {
   type StatedProof,
 } from './conditions.ts';
 import type { LayeredProof } from './layeredProof.ts';
-import { type Moment, momentOf, type Observed, type Types, theoremOf } from './statement.ts';
+import {
+  type Observation,
+  type Observed,
+  observationOf,
+  type Types,
+  theoremOf,
+} from './statement.ts';
 
 type Failed = FalseCondition<string> | undefined;
 
@@ -30,23 +36,23 @@ const verdictOf = (condition: Failed): Verdict =>
 class StatementMonitor {
   readonly #proof: StatedProof;
   readonly #theorem: ReturnType<typeof theoremOf<Types>>;
-  readonly #first: Moment<Types>;
+  readonly #first: Observation<Types>;
   #history: Observed<Types>;
   #ghost: unknown;
-  #now: Moment<Types>;
+  #now: Observation<Types>;
 
   constructor(proof: StatedProof, history: unknown) {
     this.#proof = proof;
     this.#theorem = theoremOf(proof.statement);
     this.#history = history as Observed<Types>;
     this.#ghost = ghostOf(proof.abstraction).initial(this.#history);
-    this.#first = this.#momentAfter([]);
+    this.#first = this.#observe([]);
     this.#now = this.#first;
   }
 
-  #momentAfter(samples: readonly unknown[]): Moment<Types> {
+  #observe(samples: readonly unknown[]): Observation<Types> {
     const { statement, abstraction } = this.#proof;
-    return momentOf(
+    return observationOf(
       statement,
       this.#history,
       abstraction.stateOf(this.#history, this.#ghost),
@@ -59,7 +65,7 @@ class StatementMonitor {
     const before = this.#now;
     this.#ghost = ghostOf(this.#proof.abstraction).advance(this.#ghost, this.#history, next);
     this.#history = next;
-    this.#now = this.#momentAfter(before.samples);
+    this.#now = this.#observe(before.samples);
     return firstFalse('statement', this.#theorem.inEachStep, before, this.#now);
   }
 

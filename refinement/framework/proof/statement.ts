@@ -1,11 +1,11 @@
 /**
  * # What `ironfleet prove` proves of a service
  *
- * Take any behaviour of the protocol. Then there is a state of the specification for each of its moments, such that
+ * Take any behaviour of the protocol. Then each of its states maps to a state of the specification, such that
  *
  * 1. the first state satisfies `init`;
  * 2. each step of a host satisfies `next`, or leaves the state unchanged;
- * 3. at each moment, `correspondence` holds of the state, all requests received, and all replies sent.
+ * 3. `correspondence` always holds of the state, all requests received, and all replies sent.
  *
  * A proof names these states, and gives the solver reasons. It has no other influence on the theorem: the setting and
  * the packets are recorded here and by the prover, and the relations are those of `spec/`. So a wrong proof can only
@@ -42,10 +42,11 @@ export interface Observed<T extends Types> {
   readonly events: readonly T['event'][];
 }
 
-export interface Moment<T extends Types> extends Observed<T> {
+/** What the statement sees of one state of a behaviour. */
+export interface Observation<T extends Types> extends Observed<T> {
   /** The state of the specification. This alone comes from the proof, and must be plain data. */
   readonly state: T['state'];
-  /** `samplesOf` this moment and all earlier ones. */
+  /** `samplesOf` this state and all earlier ones. */
   readonly samples: readonly T['sample'][];
 }
 
@@ -62,27 +63,29 @@ export interface Statement<T extends Types> {
   correspondence(packets: Visible<T>, s: T['state']): Verdict;
   /** The three relations in words, for the verdict. */
   readonly meaning: Readonly<Record<'init' | 'next' | 'correspondence', string>>;
-  /** What else holds at each moment, of the states of all hosts and all packets that they have sent. */
-  readonly guarantees?: Conditions<[now: Moment<T>, hosts: readonly T['host'][], sent: Sent<T>]>;
-  /** What the guarantees need to know of earlier steps and moments. */
+  /** What else always holds, of the states of all hosts and all packets that they have sent. */
+  readonly guarantees?: Conditions<
+    [now: Observation<T>, hosts: readonly T['host'][], sent: Sent<T>]
+  >;
+  /** What the guarantees need to know of earlier steps and states. */
   eventsOf?(step: HostStep<T['host'], T['message']>, setting: T['setting']): readonly T['event'][];
   samplesOf?(received: Observed<T>['received'], s: T['state']): readonly T['sample'][];
 }
 
 export const theoremOf = <T extends Types>(statement: Statement<T>) => ({
   initially: {
-    [`the specification's \`init\` holds: ${statement.meaning.init}`]: (first: Moment<T>) =>
+    [`the specification's \`init\` holds: ${statement.meaning.init}`]: (first: Observation<T>) =>
       statement.init(first.state, first.setting) === undefined,
   },
   inEachStep: {
     [`each step stutters or is its \`next\`: ${statement.meaning.next}`]: (
-      { state: s, setting }: Moment<T>,
-      { state: t }: Moment<T>,
+      { state: s, setting }: Observation<T>,
+      { state: t }: Observation<T>,
     ) => statement.next(s, t, setting) === undefined || equal(s, t),
   },
   always: {
     [`its \`correspondence\` holds: ${statement.meaning.correspondence}`]: (
-      { received, state }: Moment<T>,
+      { received, state }: Observation<T>,
       _hosts: readonly T['host'][],
       sent: Sent<T>,
     ) => {
@@ -93,12 +96,12 @@ export const theoremOf = <T extends Types>(statement: Statement<T>) => ({
   },
 });
 
-export const momentOf = <T extends Types>(
+export const observationOf = <T extends Types>(
   { samplesOf }: Statement<T>,
   { setting, received, events }: Observed<T>,
   state: T['state'],
   earlierSamples: readonly T['sample'][],
-): Moment<T> => {
+): Observation<T> => {
   const samples = withFacts(earlierSamples, samplesOf?.(received, state) ?? []);
   return { setting, received, events, state, samples };
 };

@@ -2,7 +2,7 @@
  * # The state of the specification
  *
  * A request takes effect when the first replica executes it. So the ghost state is the latest state that any replica has
- * reached, with a row for each request that has led to it. A read sees a state that was the latest at some moment of
+ * reached, with a row for each request that has led to it. A read sees a state that was the latest at some time in
  * its round: the next operation of that state was not decided when the round began.
  */
 import type { Batch, Request } from '../../../protocol/rsl/messages.ts';
