@@ -156,3 +156,20 @@ test('a replica catches up after a slow snapshot, although the others have trunc
   expect(cluster.hosts[2].executor.operationsComplete).toBe(550);
   expect(cluster.count('adoptState', 2)).toBe(1);
 });
+
+test('a leader answers a client that the snapshot with its request has evicted', () => {
+  const cluster = new RunningReplicas(3, { ...DEFAULT, maxCachedReplies: 1 }, CounterService);
+  cluster.settle();
+  cluster.isLost = ({ dst, bytes }) => dst === 'a0' && parse(bytes, false)?.type === '2b';
+  cluster.send('01', 'a0', request(1));
+  cluster.settle();
+  cluster.send('02', 'a0', request(1));
+  cluster.advance(10 * DEFAULT.retryPeriod);
+  expect(cluster.count('adoptState', 0)).toBe(1);
+  expect(cluster.replies()).toEqual([]);
+
+  cluster.isLost = () => false;
+  cluster.send('01', 'a0', request(1));
+  cluster.settle();
+  expect(cluster.replies()).toMatchObject([{ client: '01', src: 'a0' }]);
+});

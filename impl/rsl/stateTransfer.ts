@@ -201,7 +201,7 @@ export function adoptState(
   r.earlyVotes.forgetBefore(msg.operation);
   r.earlyVotes.deliver(msg.operation, msg.operation + voteLookahead(r));
   if (!compatible) r.election.removeSettled(executor.replyCache);
-  proposer.onStateAdopted(msg.operation, executor.replyCache);
+  proposer.onStateAdopted(msg, executor.replyCache);
   return 'adoptState';
 }
 

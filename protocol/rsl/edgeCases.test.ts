@@ -245,3 +245,26 @@ describe('a replica that waits', () => {
     }
   });
 });
+
+test.each([
+  { reflected: VIEW, remembered: ['y'] },
+  { reflected: ballot(3, 0), remembered: ['x', 'y'] },
+])('a snapshot settles proposals even if it has evicted their clients: %j', (example) => {
+  const proposer = {
+    phase: 2,
+    maxBallotSent1a: VIEW,
+    highestRequested: new Map(['x', 'y'].map((client) => [client, 1])),
+    proposed: new Map(['x', 'y'].map((client, operation) => [operation, [request(client, 1)]])),
+  };
+  const leader = replica({ proposer });
+  const [src] = leader.constants.replicas;
+  const msg = {
+    type: 'appStateSupply',
+    ballot: example.reflected,
+    operation: 1,
+    app: counter.initial,
+    replyCache: [],
+  };
+  const { state } = adoptState.step(leader, { packet: { src, dst: leader.constants.me, msg } });
+  expect([...state.proposer.highestRequested.keys()]).toEqual(example.remembered);
+});

@@ -14,14 +14,14 @@
  * as there, a replica that is behind a new leader broadcasts its request, and keeps its own, older cache.
  */
 import { clause } from '../../spec/framework/verdict.ts';
-import { isBelow } from './ballot.ts';
+import { type Ballot, isBelow } from './ballot.ts';
 import { initCatchUp } from './catchUp.ts';
 import { removeSettled } from './election.ts';
 import type { Executor } from './executor.ts';
 import { forgetBefore } from './learner.ts';
 import { toMembers } from './membership.ts';
-import { send } from './messages.ts';
-import { forgetProposed, forgetRequested } from './proposerState.ts';
+import { type Batch, type Operation, send } from './messages.ts';
+import { forgetProposed, forgetRequested, type Proposer } from './proposerState.ts';
 import { fromReplica } from './receiving.ts';
 import type { Replica } from './replica.ts';
 import type { RoleReceiver } from './role.ts';
@@ -71,6 +71,15 @@ export const supplyState: RoleReceiver<Replica> = fromReplica('appStateRequest',
 });
 
 /**
+ * The requests that this leader has proposed and a snapshot has executed. Its reply cache may have evicted their clients.
+ * If the snapshot reflects a higher ballot, other batches may have been chosen, and this leader is replaced anyway.
+ */
+const skippedRequests = (p: Proposer, reflected: Ballot, before: Operation): Batch =>
+  isBelow(p.maxBallotSent1a, reflected)
+    ? []
+    : [...p.proposed].filter(([operation]) => operation < before).flatMap(([, batch]) => batch);
+
+/**
  * Adopts the state of a replica that is ahead. Requests that its reply cache shows as executed are no longer pending.
  */
 export const adoptState: RoleReceiver<Replica> = fromReplica('appStateSupply', {
@@ -99,7 +108,8 @@ export const adoptState: RoleReceiver<Replica> = fromReplica('appStateSupply', {
       checkpoint: r.executor.checkpoint,
     };
     const settled = [...adopted].map(([client, { seqno }]) => ({ client, seqno }));
-    const proposer = forgetRequested(r.proposer, r.constants, settled);
+    const skipped = skippedRequests(r.proposer, ballot, operation);
+    const proposer = forgetRequested(r.proposer, r.constants, [...settled, ...skipped]);
     return {
       state: {
         ...r,
