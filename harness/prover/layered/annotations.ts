@@ -2,7 +2,7 @@
 import { Log } from '../../../spec/framework/log.ts';
 import { Model } from '../smt/model.ts';
 import { type Bool, cached } from '../smt/terms.ts';
-import { reject } from '../symbolic/context.ts';
+import { mode, reject } from '../symbolic/context.ts';
 import { unsupported } from '../symbolic/control.ts';
 import { interpret, lift, lower } from '../symbolic/heap.ts';
 import type { DeclaredFunction, Hooks } from '../symbolic/hooks.ts';
@@ -33,6 +33,18 @@ const callModel = (name: string, model: AnyFunction, args: readonly Value[]): Va
     ? unsupported(`an argument of \`${name}\` that its model lacks`, MODEL_HINT)
     : interpret(model, ...args);
 
+const keepingOrder =
+  (run: Call): Call =>
+  (...args) => {
+    const { keepsOrder } = mode;
+    mode.keepsOrder = true;
+    try {
+      return run(...args);
+    } finally {
+      mode.keepsOrder = keepsOrder;
+    }
+  };
+
 export class Annotations implements Hooks {
   readonly unrollsLoops: boolean;
   readonly contracts: Contracts;
@@ -44,6 +56,7 @@ export class Annotations implements Hooks {
   readonly #types: InferredTypes;
   readonly #formulas: ReadonlyMap<unknown, Call>;
   readonly #used = new Set<Unread | string>();
+  readonly #ordered = new Set<string>();
   readonly #parameterNames = new Map<object, string>();
   #onSkippedInvariant: (() => void) | undefined;
 
@@ -61,7 +74,7 @@ export class Annotations implements Hooks {
   /** The annotations that have matched nothing. */
   get unused(): readonly UnusedAnnotation[] {
     const { unread, proof } = this.#subject;
-    const { loops = {}, contracts = {} } = proof;
+    const { loops = {}, contracts = {}, needOrder = [] } = proof;
     const isUnused = (annotation: Unread | string): boolean => !this.#used.has(annotation);
     return [
       ...unread.filter(isUnused).map(({ name, file }) => ({
@@ -82,6 +95,9 @@ export class Annotations implements Hooks {
             near: ensures,
           })),
       ),
+      ...needOrder
+        .filter((name) => !this.#ordered.has(name))
+        .map((name) => ({ message: `\`${name}\` is in \`needOrder\`, but is never called` })),
       ...this.contracts.uncalled.map((name) => ({
         message: `\`${name}\` has a contract, but is never called`,
         near: contracts[name]?.ensures ?? contracts[name]?.requires,
@@ -115,7 +131,7 @@ export class Annotations implements Hooks {
   }
 
   intercept(declared: DeclaredFunction): Call | undefined {
-    const { name, locate, run } = declared;
+    const { name, locate } = declared;
     const entry = this.#subject.unread.find(
       (each) =>
         each.real === undefined
@@ -124,7 +140,10 @@ export class Annotations implements Hooks {
     );
     if (entry) return this.#modelOf(entry);
     if (this.contracts.has(name)) return (...args) => this.contracts.call(declared, args);
-    if (!/(?:^|\.)step$/.test(name)) return undefined;
+    const isOrdered = !this.unrollsLoops && this.#subject.proof.needOrder?.includes(name);
+    if (isOrdered) this.#ordered.add(name);
+    const run = isOrdered ? keepingOrder(declared.run) : declared.run;
+    if (!/(?:^|\.)step$/.test(name)) return isOrdered ? run : undefined;
     return (...args) => {
       this.calledSteps.push(declared);
       return run(...args);

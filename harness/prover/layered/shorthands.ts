@@ -34,12 +34,16 @@ function typeOfParameter(name: string, value: unknown): Type {
   );
 }
 
-/** Any natural numbers and booleans, under the names that these parameters have. None may be optional. */
+/** Any natural numbers and booleans, under the names that these parameters have. None may be optional. `types` overrides some. */
 export const parametersLike = <Parameters extends object>(
   parameters: Parameters & Required<Parameters>,
+  types: Readonly<Record<string, Type>> = {},
 ): Type =>
   record(
     Object.fromEntries(
-      Object.entries(parameters).map(([name, value]) => [name, typeOfParameter(name, value)]),
+      Object.entries(parameters).map(([name, value]) => [
+        name,
+        types[name] ?? typeOfParameter(name, value),
+      ]),
     ),
   );

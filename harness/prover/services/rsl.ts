@@ -13,6 +13,8 @@ import { encodeCommand, type MembershipCommand } from '../../../protocol/rsl/mem
 import type { EvictionChoice } from '../../../protocol/rsl/replyCache.ts';
 import { rsl } from '../../../protocol/rsl/rsl.ts';
 import { observedFrom, stated } from '../../../refinement/framework/proof/statement.ts';
+import { rslLiveness } from '../../../refinement/rsl/liveness.ts';
+import { rslLivenessProofs } from '../../../refinement/rsl/livenessProof/proof.ts';
 import { initialHistory, rslProof } from '../../../refinement/rsl/proof/proof.ts';
 import { rslStatement } from '../../../refinement/rsl/statement.ts';
 import { wireOf } from '../../../refinement/rsl/wire.ts';
@@ -35,6 +37,7 @@ import {
 import type { Instance, LayeredSubject, Unread } from '../layered/subject.ts';
 import { withRecord } from '../symbolic/members.ts';
 import { SEALED, SEALED_NAME } from '../symbolic/sealed.ts';
+import { constant, union } from '../symbolic/types.ts';
 import { HAS_MORE_FIELDS, RecordValue, UNLISTED, type Value } from '../symbolic/values.ts';
 import { pathsOf, tunablePaths } from './serverParameters.ts';
 
@@ -98,6 +101,7 @@ function build(replicas: readonly EndPoint[], settings: Settings): Instance {
 /** What the proof needs of `configurationErrors`. */
 const isValid = (_: readonly EndPoint[], { parameters, members }: Settings): boolean =>
   parameters.maxLogLength >= 1
+  && parameters.maxBatchSize >= 1
   && parameters.maxCachedReplies >= 1
   && (members === undefined || members.founders >= 1);
 
@@ -106,7 +110,7 @@ const UNREAD: readonly Unread[] = [
     name: 'configurationErrors',
     file: 'protocol/rsl/configuration.ts',
     assumption:
-      'only makes the constructor throw, at least for an empty window, an empty reply cache, and no founders',
+      'only makes the constructor throw, at least for an empty window, batch or reply cache, and no founders',
     real: configurationErrors,
     model: () => [],
     isForConstructor: true,
@@ -170,14 +174,18 @@ const INFERRED_CHOICES = {
   dropRequests: settingsOf<Abandoned>({ client: STRING, seqno: INTEGER }),
 };
 
+/** The theorems of liveness are about counters without a limit, and need safety for these. */
+const ANY_LIMIT = union([NATURAL, constant(Number.POSITIVE_INFINITY)]);
+
 const subjectOf = (hasMembers: boolean): LayeredSubject => ({
   name: hasMembers ? 'changing members' : 'fixed replicas',
   proof: stated(rslStatement, rslProof(hasMembers)),
+  liveness: hasMembers ? undefined : { ...rslLiveness, proofs: rslLivenessProofs },
   settings: record({
     initial: SEALED,
     lacksReads: BOOLEAN,
     lacksMinimum: BOOLEAN,
-    parameters: parametersLike(DEFAULT),
+    parameters: parametersLike(DEFAULT, hasMembers ? {} : { maxInteger: ANY_LIMIT }),
     ...(hasMembers && { members: MEMBERS }),
   }),
   hostSettings: {
@@ -212,7 +220,8 @@ export const rslClaim = {
     'replicas that are not compatible differ only in `durable` and tunable parameters, which servers check when they connect',
   ],
   tested: [
-    'liveness',
+    'liveness if replicas are compatible or members may change, and how long an answer takes',
+    'that a read is answered without the log: the theorem of liveness relies on the client’s retry',
     'bounds on memory',
     'which changes of members are accepted, and the replies to administrators',
     'the implementation, with its disks and its wire format',

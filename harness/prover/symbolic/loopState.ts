@@ -76,6 +76,8 @@ export function write(cell: Cell, value: Value): void {
 
 export class LoopState {
   readonly #cells = new Map<Cell, { readonly before: Value; summary: Summary }>();
+  /** The value of each cell before and after an arbitrary iteration. */
+  protected readonly changes = new Map<Cell, { readonly start: Value; readonly end: Value }>();
 
   has(cell: Cell): boolean {
     return this.#cells.has(cell);
@@ -114,7 +116,9 @@ export class LoopState {
 
   #attempt<Result>(body: () => Result): Result {
     for (const [cell, { summary }] of this.#cells) write(cell, anyValue(summary));
+    const starts = [...this.#cells.keys()].map((cell) => ({ cell, start: read(cell) }));
     const result = body();
+    for (const { cell, start } of starts) this.changes.set(cell, { start, end: read(cell) });
     let isStable = true;
     for (const [cell, known] of this.#cells) {
       const summary = widen(known.summary, read(cell));
@@ -124,10 +128,10 @@ export class LoopState {
     return isStable ? result : this.restart();
   }
 
-  /** Gives the cells any values that they may have after some iterations. */
-  forget(): void {
+  /** Gives the cells any values that they may have after some iterations, or else the `known` ones. */
+  forget(known?: ReadonlyMap<Cell, Value>): void {
     for (const [cell, { summary }] of this.#cells) {
-      const value = anyValue(summary);
+      const value = known?.get(cell) ?? anyValue(summary);
       if (cell instanceof Collection) mutate(cell, (value as Collection).items);
       else cell.value = merge(changeCondition(cell.owner, cell), value, cell.value);
     }

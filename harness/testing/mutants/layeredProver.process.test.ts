@@ -18,8 +18,20 @@ const IN_APPROXIMATIONS: Readonly<Record<string, Mistake<CornerName>>> = {
   'a loop changes nothing': [
     'a variable that a loop changes',
     'symbolic/loopSummary',
-    'this.forget();',
+    'this.forget(exits.length === 0 ? this.#counters() : undefined);',
     '',
+  ],
+  'a counter rises after its loop has ended': [
+    'a counter in a loop that breaks',
+    'symbolic/loopSummary',
+    'exits.length === 0 ? this',
+    'true ? this',
+  ],
+  'objects with equal contents are the same': [
+    'an object that may be replaced by a changed copy',
+    'symbolic/sameObject',
+    'implies(isSame, agree(a, b))',
+    'implies(agree(a, b), isSame)',
   ],
   'one iteration yields all types': [
     'a type that grows in each iteration',
@@ -84,7 +96,7 @@ const IN_APPROXIMATIONS: Readonly<Record<string, Mistake<CornerName>>> = {
   'objects are the same only if their symbolic values are': [
     'an object that is read twice',
     'symbolic/operators',
-    "fresh('isSameObject', 'boolean')",
+    'isSameObject(x, y)',
     'false',
   ],
   'sorting keeps the order': [

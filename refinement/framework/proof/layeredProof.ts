@@ -116,6 +116,8 @@ export interface Contract {
 export interface Annotations<History> {
   readonly loops?: Readonly<Record<string, LoopInvariant<History>>>;
   readonly contracts?: Readonly<Record<string, Contract>>;
+  /** Like `needsOrder`, for functions without a contract. */
+  readonly needOrder?: readonly string[];
   /**
    * For an invariant or a theorem, the other invariants and the corollaries that its proof needs, like `BY` in a TLA+ proof. Each is named by
    * some words that only its sentence has. One without an entry may use all invariants.

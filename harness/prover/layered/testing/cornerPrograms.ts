@@ -29,6 +29,29 @@ interface Corner extends Program {
 
 export const CORNERS = {
   'a variable that a loop changes': { source: COUNTING },
+  'a counter that rises on a condition': {
+    source: '({ xs }) => { let a = 5; for (const x of xs) if (x === 1) a++; return a; }',
+  },
+  'a counter that its own condition reads': {
+    source: '({ xs }) => { let a = 0; for (const x of xs) if (a < 2) a++; return a; }',
+  },
+  'a counter in a loop that breaks': {
+    source: `({ xs }) => {
+      let a = 0;
+      for (const x of xs) { if (x === 1) a++; if (x === 3) break; }
+      return a;
+    }`,
+  },
+  'a counter of equal elements': {
+    source: '({ xs }) => xs.reduce((a, x) => (x === 3 ? a + 1 : a), 0)',
+  },
+  'an object that may be replaced by a changed copy': {
+    source: `({ n, xs, keys }) => {
+      const a = { n, xs, keys };
+      const changed = { n: n + 1, xs: [...xs, 0], keys: new Set(keys).add(9) };
+      return [(n > 5 ? changed : a) === a, (n > 1 ? changed : a) === a, { ...a } === a];
+    }`,
+  },
   'a type that grows in each iteration': {
     source: `({ xs }) => {
       let tag = 'a';

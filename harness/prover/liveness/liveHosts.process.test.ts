@@ -1,0 +1,58 @@
+import { afterAll, expect, test } from 'vitest';
+import type { World } from '../../../refinement/framework/liveness/theorem.ts';
+import { Random } from '../../simulation/random.ts';
+import { byTier } from '../../testing/tiers.ts';
+import { withAnyNumbers } from '../layered/testing/compareSorting.ts';
+import { denotes, isRefuted } from '../layered/testing/pinning.ts';
+import { openSolver } from '../smt/solver.ts';
+import { and, eq } from '../smt/terms.ts';
+import { counting } from '../symbolic/approximation.ts';
+import { execute } from '../symbolic/context.ts';
+import { interpret } from '../symbolic/heap.ts';
+import { anyWorld, liveMajorityAxiom, onlyHostsAreLive } from './liveHosts.ts';
+
+const solver = await openSolver();
+afterAll(() => solver.close());
+
+const MAX_HOSTS = 4;
+
+/** The hosts with a positive number are live. */
+const isDescribed = (numbers: readonly number[], world: World<unknown>): boolean =>
+  world.isMajorityLive && numbers.every((number, index) => world.isLiveAt(index) === number > 0);
+
+function isMostlyOdd(numbers: readonly number[]): boolean {
+  let count = 0;
+  for (const number of numbers) if (number === 1 || number === -1) count++;
+  return 2 * count > numbers.length;
+}
+
+const isPossible = (input: readonly number[], claimed: boolean): Promise<boolean> =>
+  withAnyNumbers(async (numbers, hosts) => {
+    counting.axiomOf = (collection, size) => liveMajorityAxiom(hosts, collection, size);
+    const world = anyWorld(hosts, undefined);
+    const resultOf = (compute: object) => execute(() => interpret(compute, numbers, world)).result;
+    const formula = and(
+      denotes(numbers, input),
+      eq(hosts.count, input.length),
+      onlyHostsAreLive(hosts),
+      denotes(resultOf(isDescribed), true),
+      denotes(resultOf(isMostlyOdd), claimed),
+    );
+    return !(await isRefuted(solver, formula));
+  });
+
+test('a live majority never contradicts what Node counts', async () => {
+  const random = new Random(1);
+  for (let run = 0; run < byTier({ gate: 12, soak: 200 }); run++) {
+    const length = 1 + (run % MAX_HOSTS);
+    const input = Array.from({ length }, (_, index) =>
+      random.pick(2 * index <= length ? [1, 2] : [-2, -1, 1, 2]),
+    );
+    expect(await isPossible(input, isMostlyOdd(input)), `${input}`).toBe(true);
+  }
+});
+
+test('all live hosts are a majority, and dead ones are none', async () => {
+  expect(await isPossible([1, 1, -2], false)).toBe(false);
+  expect(await isPossible([2, 2, 2, -1, -1], true)).toBe(false);
+});

@@ -1,0 +1,69 @@
+/** # The loop invariants and contracts that only liveness needs: see `../proof/annotations.ts` */
+import type { Batch, ReplyCache } from '../../../protocol/rsl/messages.ts';
+import type { Proposer } from '../../../protocol/rsl/proposerState.ts';
+import type { Replica } from '../../../protocol/rsl/replica.ts';
+import { countKeys } from '../../framework/proof/facts.ts';
+import type { Annotations, LoopInvariant } from '../../framework/proof/layeredProof.ts';
+import { hasRequest, isCached } from '../liveness.ts';
+import type { History } from '../proof/history.ts';
+
+type Requested = Pick<Proposer, 'highestRequested'>;
+
+const isPrefix = (before: Batch, after: Batch): boolean =>
+  before.every(
+    ({ client, seqno }, index) => after[index]?.client === client && after[index]?.seqno === seqno,
+  );
+
+const loops: Readonly<Record<string, LoopInvariant<History>>> = {
+  /** Unless the cache is full, it has all its earlier requests and those of the batch so far. */
+  executeBatch: ({ r, replyCache }: { r: Replica; replyCache: ReplyCache }, seen: Batch) =>
+    r.constants.parameters.compatible
+    || countKeys(replyCache) >= r.constants.parameters.maxCachedReplies
+    || (seen.every((request) => isCached(replyCache, request))
+      && [...r.executor.replyCache].every(([client, { seqno }]) =>
+        isCached(replyCache, { client, seqno }),
+      )),
+
+  /** Entries are only deleted. */
+  forgetRequested: ({ highestRequested }: Requested, _, __, atFirst: Requested) =>
+    [...highestRequested].every(
+      ([client, seqno]) => atFirst.highestRequested.get(client) === seqno,
+    ),
+
+  /** Requests are only appended, and one that newly counts as queued is in the queue. */
+  'giveUpReads.step': ({ r, state: { proposer, election } }: { r: Replica; state: Replica }) =>
+    isPrefix(r.proposer.requestQueue, proposer.requestQueue)
+    && (r.constants.parameters.maxInteger !== Number.POSITIVE_INFINITY
+      || isPrefix(r.election.receivedThisEpoch, election.receivedThisEpoch))
+    && [...proposer.highestRequested].every(
+      ([client, seqno]) =>
+        r.proposer.highestRequested.get(client) === seqno
+        || hasRequest(proposer.requestQueue, { client, seqno }),
+    ),
+};
+
+const contracts: Annotations<History>['contracts'] = {
+  /** Two guards call it, and get the same result. */
+  isBatchFull: {
+    reads: [
+      'proposer.requestQueue',
+      'constants.parameters.maxBatchSize',
+      'constants.parameters.maxBatchBytes',
+    ],
+  },
+};
+
+/** Adds them to the annotations of the safety proof, which then proves them. */
+export function withLivenessAnnotations(safety: Annotations<History>): Annotations<History> {
+  const joined = { ...safety.loops };
+  for (const [name, holds] of Object.entries(loops)) {
+    const other = joined[name];
+    joined[name] = other ? (...args) => other(...args) && holds(...args) : holds;
+  }
+  return {
+    ...safety,
+    loops: joined,
+    contracts: { ...safety.contracts, ...contracts },
+    needOrder: ['afterExecuting', 'supplyDecisions.step'],
+  };
+}

@@ -1,0 +1,70 @@
+/**
+ * # Why a request is answered
+ *
+ * The proofs of `../liveness.ts`. refinement/framework/liveness/proof.ts explains the method. Read them in this order:
+ *
+ * 1. `election.ts`: views stop changing, and the last leader is live
+ * 2. `phase1.ts`: that leader gets the promises of a quorum
+ * 3. `catchUp.ts`: no live replica stays behind
+ * 4. `phase2.ts`: the leader's proposals are executed
+ * 5. `proposal.ts`: the leader proposes the request
+ * 6. `reply.ts`: the contact answers from its cache
+ *
+ * The sentences call an arbitrary live replica *the peer*. `terms.ts` has the other names.
+ */
+import type { Proof, Proofs } from '../../framework/liveness/proof.ts';
+import { executed } from '../liveness.ts';
+import { below, same } from '../values.ts';
+import { catchUp } from './catchUp.ts';
+import { election, timeouts } from './election.ts';
+import { phase1 } from './phase1.ts';
+import { phase2 } from './phase2.ts';
+import { proposal } from './proposal.ts';
+import { execution, noCachedReply } from './reply.ts';
+import { type Rsl, saved } from './terms.ts';
+
+const invariants: Proof<Rsl> = {
+  'a replica leads exactly if it has begun the ballot of its view': {
+    invariant: {
+      state: ({ constants, proposer: p, election: { view } }) =>
+        p.maxBallotSent1a.proposer === constants.index
+        && view.seqno >= 1
+        && (p.phase === 0
+          ? below(p.maxBallotSent1a, view)
+          : same(p.maxBallotSent1a, view) && (p.phase === 1 || p.phase === 2))
+        && (p.phase !== 2 || p.received1bs.size >= constants.quorum),
+    },
+  },
+  'a pending checkpoint lies between the saved one and the current state': {
+    invariant: {
+      state: (r) =>
+        r.constants.parameters.durable === (r.executor.checkpoint !== undefined)
+        && 0 <= saved(r)
+        && saved(r) <= executed(r)
+        && (r.pendingCheckpoint === undefined
+          || (r.constants.parameters.durable
+            && saved(r) < r.pendingCheckpoint.operationsComplete
+            && r.pendingCheckpoint.operationsComplete <= executed(r))),
+    },
+  },
+  'the counters of a replica are not negative': {
+    invariant: {
+      state: (r) =>
+        r.retry.tries >= 0 && r.acceptor.logTruncationPoint >= 0 && r.proposer.nextOperation >= 0,
+    },
+  },
+};
+
+export const rslLivenessProofs: Proofs<Rsl> = {
+  'is answered': {
+    ...invariants,
+    ...election,
+    ...phase1,
+    ...catchUp,
+    ...phase2,
+    ...noCachedReply,
+    ...proposal,
+    ...execution,
+  },
+  'timeouts alone': timeouts,
+};

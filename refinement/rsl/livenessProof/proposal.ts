@@ -1,0 +1,163 @@
+/** # Why the last leader proposes a request whose reply no live replica has cached */
+import type { Operation } from '../../../protocol/rsl/messages.ts';
+import type { Replica } from '../../../protocol/rsl/replica.ts';
+import type { Cause, Proof } from '../../framework/liveness/proof.ts';
+import { covers, hasRequest, knownCheckpoint, windowEnd } from '../liveness.ts';
+import type { History, Proposal } from '../proof/history.ts';
+import {
+  ALL_CHECKPOINTS,
+  becomesOverdue,
+  type Constants,
+  endOfEpoch,
+  HEARTBEAT,
+  isView,
+  REQUEST,
+  type Rsl,
+} from './terms.ts';
+
+const TIMEOUT = endOfEpoch('at the contact');
+const TRUNCATION: Cause<Rsl> = { fair: 'truncates' };
+
+const proposesRequest = ({ ballot, batch }: Proposal, c: Constants): boolean =>
+  isView(ballot, c) && hasRequest(batch, c);
+
+const isProposed = (_: Replica, c: Constants, h: History): boolean =>
+  h.proposals.some((each) => proposesRequest(each, c));
+
+/** From this operation on, each proposal takes at least one request from the queue. */
+const firstFree = (r: Replica, c: Constants): Operation =>
+  Math.max(r.proposer.nextOperation, c.firstNew);
+
+const forwarding: Proof<Rsl> = {
+  'the contact is not the leader': {
+    holds: (c) => c.contact !== c.leader,
+    otherwise: {
+      'the leader receives the request from the client, and queues it': {
+        at: 'leader',
+        repeats: 'impossible',
+        by: REQUEST,
+      },
+    },
+  },
+  ...becomesOverdue('contact', TIMEOUT),
+  'the contact forwards the request to the leader at the end of every epoch': {
+    at: 'contact',
+    to: 'leader',
+    sends: (msg, c) => msg.type === 'passedRequest' && covers(msg.request, c),
+    by: TIMEOUT,
+  },
+  'the leader receives the request from the contact, and queues it': {
+    at: 'leader',
+    repeats: 'impossible',
+    by: 'delivery',
+  },
+};
+
+const truncation: Proof<Rsl> = {
+  'the leader learns that every live replica has saved all proposed operations': {
+    forEachLive: 'peer',
+    proof: {
+      'the peer catches up with the leader': {
+        apply: 'catches up',
+        with: (c) => ({ replica: c.peer, source: c.leader, target: c.next }),
+      },
+      'the peer saves these operations in a checkpoint': {
+        apply: 'saves all',
+        with: (c) => ({ replica: c.peer, target: c.next }),
+      },
+      'the peer reports its checkpoint in every heartbeat': {
+        at: 'peer',
+        to: 'leader',
+        sends: (msg, c) => msg.type === 'heartbeat' && msg.checkpoint >= c.next,
+        by: HEARTBEAT,
+      },
+      'the leader receives one, and records the checkpoint': {
+        at: 'leader',
+        eventually: (r, c) => knownCheckpoint(r, c.peer) >= c.next,
+        by: 'delivery',
+        using: ALL_CHECKPOINTS,
+      },
+    },
+  },
+  'the live replicas are a quorum, so the leader keeps writing a new truncation point': {
+    at: 'leader',
+    to: 'leader',
+    sends: (msg, c) => msg.type === 'truncate' && msg.operation >= c.next,
+    by: TRUNCATION,
+    using: ALL_CHECKPOINTS,
+  },
+  'the leader is durable, or else it would truncate its log in one step': {
+    at: 'leader',
+    eventually: (r) => r.constants.parameters.durable,
+    by: TRUNCATION,
+    using: ALL_CHECKPOINTS,
+  },
+  'one write completes, which moves the window': {
+    at: 'leader',
+    repeats: 'impossible',
+    by: 'delivery',
+  },
+};
+
+const queueing: Proof<Rsl> = {
+  'the leader takes the request for a duplicate only if it is queued or proposed': {
+    invariant: {
+      state: (r, c, h) =>
+        r.proposer.phase === 0
+        || !isView(r.proposer.maxBallotSent1a, c)
+        || (r.proposer.highestRequested.get(c.client) ?? c.seqno - 1) < c.seqno
+        || hasRequest(r.proposer.requestQueue, c)
+        || isProposed(r, c, h),
+    },
+  },
+  'the leader queues the request': {
+    at: 'leader',
+    eventually: (r, c) => hasRequest(r.proposer.requestQueue, c),
+    otherwise: forwarding,
+  },
+  'no other request overtakes it, so only finitely many proposals come first': {
+    at: 'leader',
+    pick: 'latest',
+    sort: 'number',
+    among: (r, c) => [firstFree(r, c) + r.proposer.requestQueue.length],
+    suchThat: (r, c) =>
+      r.proposer.requestQueue.some(
+        (request, index) => covers(request, c) && firstFree(r, c) + index < c.latest,
+      ),
+    using: ['(R21)'],
+  },
+  'so the leader stops proposing': {
+    at: 'leader',
+    settles: (r) => r.proposer.nextOperation,
+    upTo: (c) => c.latest,
+    as: 'next',
+  },
+  'the leader executes all its proposals': {
+    apply: 'leader executes all',
+    with: (c) => ({ target: c.next }),
+  },
+  'the window includes the next operation': {
+    at: 'leader',
+    eventually: (r, c) => c.next < windowEnd(r),
+    otherwise: truncation,
+  },
+  'the leader proposes again, at the latest when the batch timer expires': {
+    at: 'leader',
+    repeats: 'impossible',
+    by: { fair: 'proposes', due: (r) => r.proposer.batchDeadline ?? 0 },
+    rank: (r) => (r.proposer.batchDeadline === undefined ? 1 : 0),
+    using: ['(R16, R34)'],
+  },
+};
+
+export const proposal: Proof<Rsl> = {
+  'the leader proposes the request': { at: 'leader', eventually: isProposed, otherwise: queueing },
+  'that proposal is for some operation': {
+    at: 'leader',
+    pick: 'slot',
+    sort: 'number',
+    among: (_, __, h) => h.proposals.map(({ operation }) => operation),
+    suchThat: (_, c, h) =>
+      h.proposals.some((each) => each.operation === c.slot && proposesRequest(each, c)),
+  },
+};

@@ -1,0 +1,94 @@
+/** # What the parts of the proof share */
+import type { Ballot } from '../../../protocol/rsl/ballot.ts';
+import type { Operation } from '../../../protocol/rsl/messages.ts';
+import type { Replica } from '../../../protocol/rsl/replica.ts';
+import type { EndPoint } from '../../../spec/framework/environment.ts';
+import type { Cause, Line, Proof } from '../../framework/liveness/proof.ts';
+import { executed, hasRequest, type RslLiveness, viewOf } from '../liveness.ts';
+import type { History } from '../proof/history.ts';
+import { atMost, same } from '../values.ts';
+
+/** The constants that lines of the proof name. */
+interface Named {
+  /** The leader of the last view. */
+  readonly leader: EndPoint;
+  /** Any live replica. */
+  readonly peer: EndPoint;
+  /** In lemmas, a replica reaches a ballot or a target, which a source has reached. */
+  readonly replica: EndPoint;
+  readonly source: EndPoint;
+  readonly ballot: Ballot;
+  readonly target: Operation;
+  /** Exceeds the numbers of all ballots from the time before the assumptions hold. */
+  readonly limit: number;
+  /** No earlier leader proposes this operation, or a later one. */
+  readonly firstNew: Operation;
+  /** The operations at which a replica stops executing, saving and proposing. */
+  readonly stuck: Operation;
+  readonly lastSaved: Operation;
+  readonly next: Operation;
+  /** The checkpoint that is being written. */
+  readonly pending: Operation;
+  /** The request is proposed as `slot`, which is before `latest`. */
+  readonly slot: Operation;
+  readonly latest: Operation;
+  /** The state before this operation has the reply in its cache. */
+  readonly cachedAt: Operation;
+}
+
+export type Constants = RslLiveness['constants'] & Named;
+
+export interface Rsl extends RslLiveness {
+  readonly history: History;
+  readonly constants: Constants;
+}
+
+type Host = 'contact' | 'leader' | 'peer' | 'replica';
+
+export const saved = (r: Replica): Operation =>
+  r.executor.checkpoint?.operationsComplete ?? executed(r);
+
+export const isView = (ballot: Ballot, c: Constants): boolean => same(ballot, viewOf(c));
+export const isAtMostView = (ballot: Ballot, c: Constants): boolean => atMost(ballot, viewOf(c));
+
+export const HEARTBEAT: Cause<Rsl> = { fair: 'heartbeats', due: (r) => r.nextHeartbeat };
+export const RETRY: Cause<Rsl> = { fair: 'retries', due: (r) => r.retry.time };
+export const REQUEST: Cause<Rsl> = { assumption: 'keeps sending' };
+export const endOfEpoch = (fair: string): Cause<Rsl> => ({ fair, due: (r) => r.election.epochEnd });
+
+/** Invariants of the safety proof. */
+export const ALL_CHECKPOINTS = ['a checkpoint for each replica'];
+export const ONLY_PROPOSALS = ['(R12)', 'has a proposal (R7)', 'remembers only its proposals'];
+
+export const noticesNoProgress = (at: Host): Line<Rsl> => ({
+  at,
+  eventually: ({ retry }, c) => isView(retry.view, c) && retry.operation === c.stuck,
+  by: RETRY,
+});
+
+export const decidesAndExecutes = (at: Host): Proof<Rsl> => ({
+  [`the ${at} decides the operation`]: {
+    at,
+    eventually: (r) => r.executor.decided !== undefined,
+    by: { fair: 'decides' },
+  },
+  [`the ${at} executes the operation, so it has not stopped`]: {
+    at,
+    repeats: 'impossible',
+    by: { fair: 'executes' },
+  },
+});
+
+export const becomesOverdue = (at: Host, by: Cause<Rsl>): Proof<Rsl> => ({
+  [`the ${at} keeps the request among its pending ones`]: {
+    at,
+    eventually: ({ election }, c) =>
+      hasRequest(election.receivedEarlier, c) || hasRequest(election.receivedThisEpoch, c),
+    by: REQUEST,
+  },
+  'an epoch ends, after which the request is overdue': {
+    at,
+    eventually: (r, c) => hasRequest(r.election.receivedEarlier, c),
+    by,
+  },
+});
