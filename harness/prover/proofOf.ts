@@ -9,7 +9,7 @@ import { proveClaim } from './verdict/proveClaim.ts';
 import type { OnProgress, VerdictName } from './verdict/proveInTurn.ts';
 import { proveService } from './verdict/proveService.ts';
 import { formatVerdict, verdictJson } from './verdict/report.ts';
-import { type ServiceClaim, serviceClaimOf } from './verdict/serviceClaim.ts';
+import { type ServiceClaim, serviceClaimOf, triedVariants } from './verdict/serviceClaim.ts';
 import { formatServiceVerdict, serviceVerdictJson } from './verdict/serviceReport.ts';
 
 interface ProofVerdict {
@@ -36,9 +36,16 @@ export async function proofOf(
   selection: ProofSelection,
   { suggest = false, only }: CommandOptions = {},
 ): Promise<Proof> {
+  const { property = 'safety' } = selection;
+  if (property !== 'safety' && property !== 'liveness')
+    throw new UsageError(`the property must be safety or liveness, not ${String(property)}`);
   const claim = await serviceClaimOf(system, selection);
   if (claim === undefined) {
     const described = claimOf(system, selection);
+    if (property === 'liveness')
+      throw new UsageError(
+        `liveness is proved only for lock, rsl and sht; check that of ${system.name} with \`ironfleet explore\``,
+      );
     if (only === undefined) return describedProof(described, suggest);
     throw new UsageError(
       `--only is for lock, rsl and sht; to prove less of ${system.name}, fix --hosts or its settings`,
@@ -51,7 +58,7 @@ export async function proofOf(
 }
 
 const serviceProof = (claim: ServiceClaim): Proof => ({
-  parts: claim.variants.length,
+  parts: triedVariants(claim).length,
   async run(options, onProgress) {
     const result = await proveService(claim, options, onProgress);
     return {

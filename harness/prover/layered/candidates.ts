@@ -51,19 +51,33 @@ function anyFacts({ element }: CollectionType, name: string, bounds: Bounds): Va
   return new Collection('array', facts);
 }
 
+const hold = (conditions: object, ...args: Value[]): Bool =>
+  and(
+    ...Object.values(conditions).map((condition) =>
+      asGoal(execute(() => isTrue(condition, ...args))),
+    ),
+  );
+
+type Values<Found = Candidate> = Readonly<
+  Record<
+    Exclude<keyof Found, 'hosts' | 'host' | 'settings' | 'hostSettings' | 'restartSettings'>,
+    Value
+  >
+>;
+
 /** The formulas of a violation, the most specific first, and the values to read from a model. */
 interface Problem {
   readonly violations: readonly Bool[];
-  readonly values: Readonly<Record<Exclude<keyof Candidate, 'hosts'>, Value>>;
+  readonly values: Values;
 }
 
 export class CandidateSearch {
-  readonly #subject: LayeredSubject;
+  readonly subject: LayeredSubject;
   readonly #models: SmallModels;
   readonly #bounds: Bounds;
-  readonly #hosts: readonly string[];
-  readonly #me: Value;
-  readonly #protocol: SymbolicProtocol;
+  readonly hosts: readonly string[];
+  readonly me: Value;
+  readonly protocol: SymbolicProtocol;
 
   constructor(
     subject: LayeredSubject,
@@ -71,67 +85,45 @@ export class CandidateSearch {
     models: SmallModels,
     bounds: Bounds,
   ) {
-    this.#subject = subject;
+    this.subject = subject;
     this.#models = models;
     this.#bounds = bounds;
-    this.#hosts = HOST_NAMES.slice(0, bounds.hosts);
-    this.#me = arbitrary(union(this.#hosts.map(constant)), 'me');
-    this.#protocol = new SymbolicProtocol(
+    this.hosts = HOST_NAMES.slice(0, bounds.hosts);
+    this.me = arbitrary(union(this.hosts.map(constant)), 'me');
+    this.protocol = new SymbolicProtocol(
       subject,
       annotations,
-      lift(this.#hosts) as Collection,
+      lift(this.hosts) as Collection,
       (type, label) => arbitrary(type, label, type === subject.settings ? 1 : bounds.entries),
     );
   }
 
   *#problems(target: Target): Generator<Problem> {
-    const protocol = this.#protocol;
-    const { lemmas, invariants, hostInvariants } = this.#subject.proof;
-    const { result: initial, failures } = execute(() => protocol.init(this.#me));
-    const isBuilt = and(
-      protocol.premises,
-      not(occurs([...protocol.failures, ...protocol.hostFailures], ['unsupported', 'excluded'])),
-    );
-    const none = new RecordValue({});
-    const values = {
-      settings: protocol.settings.reference,
-      hostSettings: protocol.settings.acting,
-      restartSettings: protocol.settings.restarted,
-      host: this.#me,
-      state: none,
-      history: none,
-      packet: undefined,
-      now: 0,
-      choice: undefined,
-    };
-    if (target.action === INITIAL_STATE) {
-      const first = protocol.initialHistory;
-      const goals = [
-        ...goalsOf(lemmas, first),
-        ...goalsOf(invariants, first),
-        ...goalsOf(hostInvariants, first, initial),
-      ];
-      yield {
-        violations: [
-          and(isBuilt, or(occurs(failures, ['throws']), ...goals.map(({ holds }) => not(holds)))),
-        ],
-        values,
-      };
-    }
-    for (const action of protocol.actions) {
-      if (action.name !== target.action) continue;
-      const problem = this.#stepProblem(target, action, initial);
-      yield {
-        violations: problem.violations.map((violation) => and(isBuilt, violation)),
-        values: { ...values, ...problem.values },
-      };
-    }
+    if (target.action === INITIAL_STATE) yield this.#initialProblem();
+    for (const action of this.protocol.actions)
+      if (action.name === target.action) yield this.#stepProblem(target, action);
   }
 
-  #stepProblem(target: Target, action: SymbolicProtocol['actions'][number], initial: RecordValue) {
-    const { proof } = this.#subject;
+  #initialProblem(): Problem {
+    const { lemmas, invariants, hostInvariants } = this.subject.proof;
+    const { result: initial, failures } = execute(() => this.protocol.init(this.me));
+    const first = this.protocol.initialHistory;
+    const goals = [
+      ...goalsOf(lemmas, first),
+      ...goalsOf(invariants, first),
+      ...goalsOf(hostInvariants, first, initial),
+    ];
+    const none = new RecordValue({});
+    return {
+      violations: [or(occurs(failures, ['throws']), ...goals.map(({ holds }) => not(holds)))],
+      values: { state: none, history: none, packet: undefined, now: 0, choice: undefined },
+    };
+  }
+
+  /** Any small state, history and packet of these types. */
+  anyStart(target: Pick<Target, 'state' | 'history' | 'message'>, dst: Value) {
     const bounds = this.#bounds;
-    const me = this.#me;
+    const { result: initial } = execute(() => this.protocol.init(this.me));
     const recordOf = (types: Target['state'], build: (type: Type, name: string) => Value) =>
       new RecordValue(
         Object.fromEntries([...types].map(([name, type]) => [name, build(type, name)])),
@@ -143,38 +135,45 @@ export class CandidateSearch {
         : anyValue(type, name, { ...bounds, entries: bounds.facts }),
     );
     const before = newRecord({ ...initial.fields, ...state.fields }, false);
-    const h = new RecordValue({ ...this.#protocol.initialHistory.fields, ...history.fields });
+    const h = new RecordValue({ ...this.protocol.initialHistory.fields, ...history.fields });
     const src = arbitrary({ kind: 'string' }, 'src') as Term;
     const packet =
-      target.message
-      && new RecordValue({ src, dst: me, msg: anyValue(target.message, 'msg', bounds) });
+      target.message && new RecordValue({ src, dst, msg: anyValue(target.message, 'msg', bounds) });
+    const isDecodable =
+      packet === undefined
+      || or(
+        ...this.subject.wire.map(({ guarantees }) =>
+          hold(guarantees ? { guarantees } : {}, packet.fields['msg']),
+        ),
+      );
+    return {
+      before,
+      h,
+      packet,
+      isFromHost: or(...this.hosts.map((host) => eq(src, host))),
+      isWellFormed: and(isDecodable, ...[state, history, packet].map(hasSortedKeys)),
+      values: { state, history, packet },
+    };
+  }
+
+  #stepProblem(target: Target, action: SymbolicProtocol['actions'][number]): Problem {
+    const { proof } = this.subject;
+    const { me } = this;
+    const { before, h, packet, isFromHost, isWellFormed, values } = this.anyStart(target, me);
     let goals: readonly Goal[] = [];
-    const retuned = withConstantsOf(this.#protocol.initAfter(action, me), before);
-    const { result, failures } = this.#protocol.take(action, retuned, packet, (step) => {
+    const retuned = withConstantsOf(this.protocol.initAfter(action, me), before);
+    const { result, failures } = this.protocol.take(action, retuned, packet, (step) => {
       if (step === NO_VALUE) return;
       const hostStep = new RecordValue({ action: action.name, before, packet, step });
       goals = stepGoals(proof, h, me, hostStep, interpret(proof.record, h, hostStep));
       if (target.condition === DECLARES_PERSISTS)
-        goals = [persistenceGoal(this.#protocol, action, before, step)];
+        goals = [persistenceGoal(this.protocol, action, before, step)];
     });
-    const hold = (conditions: object, ...args: Value[]): Bool =>
-      and(
-        ...Object.values(conditions).map((condition) =>
-          asGoal(execute(() => isTrue(condition, ...args))),
-        ),
-      );
-    const isFromHost = or(...this.#hosts.map((host) => eq(src, host)));
     const premises = and(
       hold(proof.lemmas, h),
       hold(proof.hostInvariants, h, before),
       packet === undefined || implies(isFromHost, hold(proof.packetInvariants, h, packet)),
-      packet === undefined
-        || or(
-          ...this.#subject.wire.map(({ guarantees }) =>
-            hold(guarantees ? { guarantees } : {}, packet.fields['msg']),
-          ),
-        ),
-      ...[state, history, packet].map(hasSortedKeys),
+      isWellFormed,
       not(occurs(failures, ['unsupported', 'excluded'])),
     );
     const fails = (some: readonly Goal[]): Bool =>
@@ -185,17 +184,36 @@ export class CandidateSearch {
     ];
     return {
       violations: violations.map((violation) => and(premises, violation)),
-      values: { state, history, packet, now: result.now, choice: result.choice },
+      values: { ...values, now: result.now, choice: result.choice },
     };
   }
 
+  /** Yields the real values in some models of a violation, with their hosts and settings. */
+  async *solutionsOf<Found extends Candidate>(
+    part: string,
+    violation: Bool,
+    values: Values<Found>,
+  ): AsyncGenerator<Found> {
+    const { premises, failures, hostFailures, settings } = this.protocol;
+    const isBuilt = and(
+      premises,
+      not(occurs([...failures, ...hostFailures], ['unsupported', 'excluded'])),
+    );
+    const all = new RecordValue({
+      settings: settings.reference,
+      hostSettings: settings.acting,
+      restartSettings: settings.restarted,
+      host: this.me,
+      ...values,
+    });
+    const label = `a counterexample for ${part}`;
+    for await (const real of this.#models.valuesFor(label, and(isBuilt, violation), all))
+      yield { ...(real as Found), hosts: this.hosts };
+  }
+
   async *candidates(target: Target): AsyncGenerator<Candidate> {
-    for (const { violations, values } of this.#problems(target)) {
-      for (const violation of violations) {
-        const label = `a counterexample for ${target.action}`;
-        for await (const real of this.#models.valuesFor(label, violation, new RecordValue(values)))
-          yield { ...(real as Omit<Candidate, 'hosts'>), hosts: this.#hosts };
-      }
-    }
+    for (const { violations, values } of this.#problems(target))
+      for (const violation of violations)
+        yield* this.solutionsOf<Candidate>(target.action, violation, values);
   }
 }

@@ -88,8 +88,16 @@ function withRetuning(subject: LayeredSubject, instance: Instance, candidate: Ca
   return { ...instance, protocol: { ...instance.protocol, restart: retuning } };
 }
 
+export function instanceFor(subject: LayeredSubject, part: string, candidate: Candidate): Instance {
+  const own = instanceOf(subject, candidate);
+  return part === RESTART ? withRetuning(subject, own, candidate) : own;
+}
+
+export const isDecodable = ({ wire }: LayeredSubject, packet: Candidate['packet']): boolean =>
+  packet === undefined || wire.some(({ guarantees }) => guarantees?.(packet.msg as never) ?? true);
+
 /** The steps of the action, with their choices. */
-function stepsOf(
+export function stepsOf(
   { inferredChoices }: LayeredSubject,
   { protocol }: Instance,
   name: string,
@@ -129,10 +137,7 @@ function confirmStep(
   const { proof } = subject;
   const { hosts, host, packet } = candidate;
   const h = { ...(instance.initialHistory() as Fields), ...candidate.history };
-  const isDecodable =
-    packet === undefined
-    || subject.wire.some(({ guarantees }) => guarantees?.(packet.msg as never) ?? true);
-  if (!isDecodable) return undefined;
+  if (!isDecodable(subject, packet)) return undefined;
   if (falsePremise(proof, h, before, packet && hosts.includes(packet.src) ? packet : undefined))
     return undefined;
   let steps: ReturnType<typeof stepsOf>;
@@ -175,8 +180,7 @@ function confirm(
     history,
   } as const;
   const run = (): Confirmed | undefined => {
-    const own = instanceOf(subject, candidate);
-    const instance = part === RESTART ? withRetuning(subject, own, candidate) : own;
+    const instance = instanceFor(subject, part, candidate);
     if (part === INITIAL_STATE) {
       const effect = confirmInitial(subject, instance, host);
       return effect && { ...shown, ...effect };
@@ -185,6 +189,10 @@ function confirm(
     const effect = confirmStep(subject, instance, part, candidate, before);
     return effect && { ...shown, before, packet, now, ...effect };
   };
+  return unlessThrown(run);
+}
+
+export function unlessThrown<Result>(run: () => Result): Result | undefined {
   try {
     return withinProcessorTime(RERUN_STEP_TIMEOUT_MS, run);
   } catch {
@@ -229,7 +237,7 @@ function* alignments(settings: unknown, target: unknown): Generator<unknown> {
 }
 
 /** Candidates with less data, or with fewer differences between their settings. */
-function* simplerCandidates(
+export function* simplerCandidates(
   subject: LayeredSubject,
   part: string,
   candidate: Candidate,

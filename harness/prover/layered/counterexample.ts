@@ -22,15 +22,40 @@ const LARGER: readonly Bounds[] = [
 ];
 
 /** Where an obligation that is not proved may be violated. */
-export interface Suspects {
+interface Suspects {
   readonly steps: readonly Suspect[];
   readonly call?: TriedCall | undefined;
 }
 
+type Search<Input> = (input: Input) => Promise<LayeredCounterexample | undefined>;
+
 /**
- * Tries the steps in their order, with ever larger collections. A call is tried before the larger ones, which take long.
+ * Searches ever larger systems. `inCall` is tried before the larger ones, which take long.
  * If nothing is found and a search has failed, this throws its error.
  */
+export function searchSmallSystems(
+  subject: LayeredSubject,
+  solver: Solver,
+  effort: number,
+  inSystem: Search<CandidateSearch>,
+  inCall?: Search<SmallModels>,
+): Promise<LayeredCounterexample | undefined> {
+  const annotations = new Annotations(subject, new InferredTypes(), true);
+  const models = new SmallModels(subject, solver, effort);
+  const within = (bounds: Bounds) => async () =>
+    inSystem(new CandidateSearch(subject, annotations, models, bounds));
+  return withHooks(annotations, async () => {
+    const errors: unknown[] = [];
+    for (const search of [within(SMALLEST), async () => inCall?.(models), ...LARGER.map(within)]) {
+      const found = await search().catch((error) => void errors.push(error));
+      if (found) return found;
+    }
+    if (errors.length > 0) throw errors[0];
+    return undefined;
+  });
+}
+
+/** Tries the steps in their order. */
 export async function findCounterexample(
   subject: LayeredSubject,
   { steps, call }: Suspects,
@@ -38,10 +63,7 @@ export async function findCounterexample(
   effort: number,
 ): Promise<LayeredCounterexample | undefined> {
   if (steps.length === 0 && call === undefined) return undefined;
-  const annotations = new Annotations(subject, new InferredTypes(), true);
-  const models = new SmallModels(subject, solver, effort);
-  const inSteps = (bounds: Bounds) => async (): Promise<StepCounterexample | undefined> => {
-    const candidates = new CandidateSearch(subject, annotations, models, bounds);
+  const inSteps = async (candidates: CandidateSearch): Promise<StepCounterexample | undefined> => {
     for (const suspect of steps) {
       for await (const candidate of candidates.candidates(suspect)) {
         const confirmed = confirmAndShrink(subject, suspect.action, candidate);
@@ -53,14 +75,6 @@ export async function findCounterexample(
     }
     return undefined;
   };
-  const inCall = async () => call && findCallCounterexample(call, models);
-  return withHooks(annotations, async () => {
-    const errors: unknown[] = [];
-    for (const search of [inSteps(SMALLEST), inCall, ...LARGER.map(inSteps)]) {
-      const found = await search().catch((error) => void errors.push(error));
-      if (found) return found;
-    }
-    if (errors.length > 0) throw errors[0];
-    return undefined;
-  });
+  const inCall = async (models: SmallModels) => call && findCallCounterexample(call, models);
+  return searchSmallSystems(subject, solver, effort, inSteps, inCall);
 }

@@ -8,7 +8,17 @@ export type LayeredOutcome =
   | LayeredCounterexample
   | LayeredUndecided;
 
-export type LayeredCounterexample = StepCounterexample | CallCounterexample;
+export type LayeredCounterexample =
+  | StepCounterexample
+  | CallCounterexample
+  | LivenessCounterexample;
+
+export type Property = 'safety' | 'liveness';
+
+interface Failed {
+  /** Set if it is the proof of liveness that fails. Then all checked obligations of safety hold. */
+  readonly property?: 'liveness' | undefined;
+}
 
 export interface LayeredProved {
   readonly verdict: 'proved';
@@ -19,10 +29,13 @@ export interface LayeredProved {
   /** The numbers of proof obligations, and of those that needed the solver. */
   readonly obligations: number;
   readonly queries: number;
+  /** False if liveness was left out, or if the subject has no theorem of it. */
+  readonly checksLiveness: boolean;
 }
 
 /** The obligations of some parts hold. That proves no theorem. */
-export interface LayeredPartial extends Pick<LayeredProved, 'types' | 'obligations' | 'queries'> {
+export interface LayeredPartial
+  extends Pick<LayeredProved, 'types' | 'obligations' | 'queries' | 'checksLiveness'> {
   readonly verdict: 'partial';
   /** The names of actions and other parts. */
   readonly checked: readonly string[];
@@ -35,6 +48,8 @@ export interface FailedObligation {
   /** An action, or another part of the proof, such as `the initial state` or `the contract of assign`. */
   readonly part: string;
   readonly partLocation: string | undefined;
+  /** For liveness: the theorem, and the lines that enclose the condition. */
+  readonly within?: readonly string[];
   readonly condition: string;
   readonly conditionLocation: string | undefined;
 }
@@ -43,7 +58,7 @@ export interface FailedObligation {
  * The real action was run on this state and input. Node found all premises true, and the condition false. The state may
  * be unreachable.
  */
-export interface StepCounterexample extends FailedObligation {
+export interface StepCounterexample extends FailedObligation, Failed {
   readonly verdict: 'counterexample';
   readonly hosts: readonly string[];
   readonly host: string;
@@ -64,8 +79,17 @@ export interface StepCounterexample extends FailedObligation {
   readonly nextHistory?: Readonly<Record<string, unknown>>;
 }
 
+/** Likewise for an obligation of liveness. `after` is absent if it is about a state, and not about a step. */
+export interface LivenessCounterexample extends StepCounterexample {
+  readonly live: readonly string[];
+  /** Those that the theorem and earlier lines have named. */
+  readonly constants: Readonly<Record<string, unknown>>;
+  /** The actions of which one had to be enabled, each with the false clause of its real guard. */
+  readonly disabled: Readonly<Record<string, string>>;
+}
+
 /** The real function was called with these arguments, which satisfy its precondition. No host may ever pass them. */
-export interface CallCounterexample extends FailedObligation {
+export interface CallCounterexample extends FailedObligation, Failed {
   readonly verdict: 'counterexample';
   readonly callee: string;
   readonly args: readonly unknown[];
@@ -73,11 +97,12 @@ export interface CallCounterexample extends FailedObligation {
   readonly result?: unknown;
 }
 
-export interface LayeredUndecided extends Omit<Undecided, 'cause'> {
+export interface LayeredUndecided extends Omit<Undecided, 'cause'>, Failed {
   /**
    * `unproved`: an obligation has neither a proof nor a counterexample. `annotation`: a loop invariant, a contract or an
    * entry of the unread code matches nothing. `contradiction`: the premises of an obligation imply false.
+   * `malformed`: a proof of liveness breaks a rule, or uses a name that matches nothing.
    */
-  readonly cause: Undecided['cause'] | 'unproved' | 'annotation' | 'contradiction';
+  readonly cause: Undecided['cause'] | 'unproved' | 'annotation' | 'contradiction' | 'malformed';
   readonly obligation?: FailedObligation;
 }

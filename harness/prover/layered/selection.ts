@@ -6,7 +6,7 @@ import type { LayeredOutcome } from './outcome.ts';
 /** A shell would run what stands in backquotes. */
 const asArgument = (name: string): string => name.replaceAll('`', '');
 
-const isAmong = (names: readonly string[], name: string): boolean =>
+export const isAmong = (names: readonly string[], name: string): boolean =>
   names.map(asArgument).includes(asArgument(name));
 
 /** An action selects the contracts of the functions that it calls, too. */

@@ -22,7 +22,7 @@ export interface LivenessPart extends Part {
 
 const CITABLE = ['rules', 'lemmas', 'invariants', 'hostInvariants', 'packetInvariants'] as const;
 
-function anyOfSort(name: string, sort: Sort): Value {
+export function anyOfSort(name: string, sort: Sort): Value {
   if (typeof sort !== 'object') return fresh(name, sort === 'host' ? 'string' : sort);
   const fields = Object.entries(sort).map(([field, part]) => [field, anyOfSort(field, part)]);
   return new RecordValue(Object.fromEntries(fields));

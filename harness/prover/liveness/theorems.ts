@@ -6,7 +6,7 @@ import type { LayeredSubject, SubjectLiveness } from '../layered/subject.ts';
 import type { Situation, SymbolicSystem } from '../layered/symbolicSystem.ts';
 import { reject } from '../symbolic/context.ts';
 import { Formulas, type LivenessPart } from './formulas.ts';
-import type { Derivation, Untyped } from './obligation.ts';
+import type { Derivation, Obligation, Untyped } from './obligation.ts';
 import { derive } from './rules.ts';
 import { MalformedProof } from './scope.ts';
 import { Transitions } from './transitions.ts';
@@ -21,7 +21,7 @@ export interface TheoremParts {
 }
 
 /** The protocol as the safety proof has read it, with the steps of all actions. */
-interface Reading {
+export interface Reading {
   readonly system: SymbolicSystem;
   readonly situation: Situation;
   readonly types: InferredTypes;
@@ -55,6 +55,7 @@ function requireActions({ fairness }: SubjectLiveness, { protocol }: SymbolicSys
 export function* theoremsOf(
   { proof, liveness }: LayeredSubject,
   { system, situation, types }: Reading,
+  isNeeded: (obligation: Obligation) => boolean,
 ): Generator<TheoremParts> {
   if (liveness === undefined) return;
   requireActions(liveness, system);
@@ -63,8 +64,8 @@ export function* theoremsOf(
   for (const sentence of Object.keys(liveness.theorems)) {
     const derivation = derive(liveness, sentence, proofOf(liveness, sentence));
     const formulas = new Formulas(proof, system, transitions, derivation);
-    const parts = derivation.obligations.flatMap((each) => formulas.partsOf(each));
-    const probes = derivation.probes.flatMap((each) => formulas.partsOf(each));
+    const parts = derivation.obligations.filter(isNeeded).flatMap((each) => formulas.partsOf(each));
+    const probes = derivation.probes.filter(isNeeded).flatMap((each) => formulas.partsOf(each));
     if (version !== types.version)
       reject(
         'a proof of liveness that widens a type',

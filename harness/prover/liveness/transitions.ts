@@ -31,6 +31,28 @@ type Details = Partial<Omit<SymbolicTransition, 'name' | 'value'>> & {
   readonly choice?: Value;
 };
 
+/** The safety proof rules out the failures of guards. */
+export function mayTakeSome(
+  protocol: SymbolicSystem['protocol'],
+  input: RecordValue,
+  names: Value,
+  fits: Value,
+): Bool {
+  const actions = protocol.actions.filter(
+    ({ name, takesPacket }) =>
+      name !== RESTART
+      && takesPacket === (input.fields['packet'] !== undefined)
+      && (names === undefined || iterate(names).some(({ value }) => value === name)),
+  );
+  const mayTake = (definition: Value): Value =>
+    outsideProof(() => unchecked(() => interpret(isEnabled, definition, input, fits)));
+  return or(
+    ...actions.map(({ exists, definition }) =>
+      and(exists, asBool(under(exists, () => mayTake(definition)))),
+    ),
+  );
+}
+
 export class Transitions {
   readonly ranges: Readonly<Record<Range, readonly SymbolicTransition[]>>;
   /** Nothing changes. */
@@ -74,26 +96,11 @@ export class Transitions {
     const { before = this.#before, after = before, occurs = true } = details;
     const { packet, own, choice, now = fresh('now', 'number') } = details;
     const input = new RecordValue({ ...before.fields, now, packet });
-    const mayTake = new FunctionValue((names, fits) => this.#mayTake(input, names, fits));
+    const mayTake = new FunctionValue((names, fits) =>
+      mayTakeSome(this.#system.protocol, input, names, fits),
+    );
     const value = new RecordValue({ ...input.fields, mayTake, own, choice, after });
     return { ...details, name, occurs, before, after, value };
-  }
-
-  /** The safety proof rules out the failures of guards. */
-  #mayTake(input: RecordValue, names: Value, fits: Value): Bool {
-    const actions = this.#system.protocol.actions.filter(
-      ({ name, takesPacket }) =>
-        name !== RESTART
-        && takesPacket === (input.fields['packet'] !== undefined)
-        && (names === undefined || iterate(names).some(({ value }) => value === name)),
-    );
-    const mayTake = (definition: Value): Value =>
-      outsideProof(() => unchecked(() => interpret(isEnabled, definition, input, fits)));
-    return or(
-      ...actions.map(({ exists, definition }) =>
-        and(exists, asBool(under(exists, () => mayTake(definition)))),
-      ),
-    );
   }
 
   /** The safety proof shows that a step has a result, and that one with too long a message changes nothing. */

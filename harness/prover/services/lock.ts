@@ -64,7 +64,7 @@ export const lockSubjects: readonly LockSubject[] = [
 
 export const lockClaim = {
   assumed: ['hosts differ only in `durable` and tunable parameters'],
-  tested: ['progress', 'the implementation'],
+  tested: ['the implementation'],
 };
 
 const UNCOVERED = 'Extend refinement/lock/proof.ts.';

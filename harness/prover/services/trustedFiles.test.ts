@@ -1,13 +1,13 @@
 import { readFileSync } from 'node:fs';
 import { posix } from 'node:path';
 import { describe, expect, test } from 'vitest';
-import { TRUSTED_FILES } from './trustedFiles.ts';
+import { TRUSTED_FILES, TRUSTED_FOR_LIVENESS } from './trustedFiles.ts';
 
 const read = (path: string) => readFileSync(new URL(`../../../${path}`, import.meta.url), 'utf8');
 
 const TYPE_IMPORT = /^(?:import|export) type [^;]*;/gm;
 const IMPORT = /(?:from |import[ (]\s*)'(\.[^']+)'/g;
-const PROOF_FILE = /^refinement\/(?!framework\/)\w+\/proof\b/;
+const PROOF_FILE = /^refinement\/(?!framework\/)\w+\/(?:proof|livenessProof)\b/;
 
 /** These files, and all whose code they import, directly or not. */
 function importsOf(roots: readonly string[], sourceOf = read): readonly string[] {
@@ -20,7 +20,14 @@ function importsOf(roots: readonly string[], sourceOf = read): readonly string[]
 
 const isFolder = (path: string) => path.endsWith('/');
 
-describe.each(Object.entries(TRUSTED_FILES))('the trusted files of %s', (_, trusted) => {
+const LISTS = Object.entries(TRUSTED_FILES).flatMap(
+  ([service, files]): [string, readonly string[]][] => [
+    [service, files],
+    [`${service} with liveness`, [...files, ...TRUSTED_FOR_LIVENESS[service]]],
+  ],
+);
+
+describe.each(LISTS)('the trusted files of %s', (_, trusted) => {
   const imported = importsOf(trusted.filter((path) => !isFolder(path)));
 
   test('import only each other', () => {

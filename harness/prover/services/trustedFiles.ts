@@ -34,3 +34,16 @@ export const TRUSTED_FILES = {
     'protocol/sht/messages.ts',
   ),
 };
+
+const livenessFilesOf = (service: string, ...imported: readonly string[]): readonly string[] => [
+  `refinement/${service}/liveness.ts`,
+  'refinement/framework/liveness/theorem.ts',
+  ...imported,
+];
+
+/** The theorems of liveness depend on these, too. */
+export const TRUSTED_FOR_LIVENESS = {
+  lock: livenessFilesOf('lock'),
+  rsl: livenessFilesOf('rsl', 'refinement/framework/systemRefinement.ts'),
+  sht: livenessFilesOf('sht', 'protocol/sht/budget.ts'),
+};

@@ -23,6 +23,11 @@ export interface ProofSelection {
   readonly hosts?: number | readonly number[] | undefined;
   /** Fixes these settings. The others take all their values, or only the first if they are `onlyIfAsked`. */
   readonly settings?: Readonly<Record<string, number | string | boolean | undefined>> | undefined;
+  /**
+   * Proves only one of the two. Default: both for the lock, RSL and SHT, and safety for a description. Liveness alone
+   * presupposes the safety proof, so its verdict is `PARTIAL`.
+   */
+  readonly property?: 'safety' | 'liveness' | undefined;
 }
 
 export interface Configuration {

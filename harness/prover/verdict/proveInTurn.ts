@@ -18,16 +18,18 @@ export interface TaskContext {
   readonly onProgress: OnProgress;
 }
 
-/** A configuration of a description, or a variant of a service. It runs only if no earlier task has failed. */
+/** A configuration of a description, or a variant of a service. It runs only if no earlier task has ended the proof. */
 export interface ProofTask<Result> {
   readonly name: string;
   run(context: TaskContext): Promise<Result>;
+  /** Whether the later tasks run after this failure. */
+  continuesAfter?(result: Result): boolean;
 }
 
 export interface TaskResults<Result> {
   readonly solver: string;
   readonly results: readonly Result[];
-  /** The last result, if its task has failed. */
+  /** The result of the last task that has failed. */
   readonly unproved: Result | undefined;
 }
 
@@ -49,7 +51,7 @@ export async function proveInTurn<
   const results: Result[] = [];
   try {
     if (smt !== undefined) prepareSmtFolder(smt);
-    for (const [index, { name, run }] of tasks.entries()) {
+    for (const [index, { name, run, continuesAfter }] of tasks.entries()) {
       const result = await run({
         solver: smt === undefined ? solver : withSmtFiles(solver, smt, `${system}, ${name}`),
         effort,
@@ -57,9 +59,10 @@ export async function proveInTurn<
           onProgress(done === undefined ? undefined : index + done, `${name}: ${note}`),
       });
       results.push(result);
-      if (!hasPassed(result.outcome)) return { solver: solver.name, results, unproved: result };
+      if (!hasPassed(result.outcome) && !continuesAfter?.(result)) break;
     }
-    return { solver: solver.name, results, unproved: undefined };
+    const unproved = results.findLast(({ outcome }) => !hasPassed(outcome));
+    return { solver: solver.name, results, unproved };
   } finally {
     solver.close();
     endOutsideCalls();

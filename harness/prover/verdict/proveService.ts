@@ -12,8 +12,12 @@ import {
   type TaskContext,
   type TaskResults,
 } from './proveInTurn.ts';
-import type { ServiceClaim, Variant } from './serviceClaim.ts';
-import { explainFailedProof, type ServiceCounterexample } from './serviceCounterexample.ts';
+import { type ServiceClaim, triedVariants, type Variant } from './serviceClaim.ts';
+import {
+  explainFailedProof,
+  explainLiveness,
+  type ServiceCounterexample,
+} from './serviceCounterexample.ts';
 
 export interface VariantResult {
   readonly variant: Variant;
@@ -25,6 +29,9 @@ export interface VariantResult {
 export interface ServiceResult extends TaskResults<VariantResult> {
   readonly claim: ServiceClaim;
 }
+
+export const failsLiveness = ({ outcome }: VariantResult): boolean =>
+  !hasPassed(outcome) && outcome.property === 'liveness';
 
 /** About this part of a proof's time passes before its first obligation is proved. */
 const READING_SHARE = 0.25;
@@ -41,11 +48,17 @@ async function proveVariant(
       solver,
       effort,
       only: claim.only,
-      onProgress: (done, total, note) =>
-        onProgress(READING_SHARE + ((1 - READING_SHARE) * done) / Math.max(1, total), note),
+      property: claim.property,
+      onProgress: (done, note) => onProgress(READING_SHARE + (1 - READING_SHARE) * done, note),
     });
   });
   if (hasPassed(outcome)) return { variant, outcome };
+  if (outcome.property === 'liveness')
+    return {
+      variant,
+      outcome,
+      counterexample: 'live' in outcome ? explainLiveness(claim, variant, outcome) : undefined,
+    };
   solver.close();
   onProgress(undefined, 'not proved; searching for a reachable violation');
   return { variant, ...(await explainFailedProof(claim, variant, outcome)) };
@@ -56,9 +69,17 @@ export async function proveService(
   options: ProofSolverOptions,
   onProgress?: OnProgress,
 ): Promise<ServiceResult> {
-  const tasks = claim.variants.map((variant) => ({
+  // After liveness has failed, the safety of the other variants still matters.
+  let { property } = claim;
+  const tasks = triedVariants(claim).map((variant) => ({
     name: variant.subject.name,
-    run: (context: TaskContext) => proveVariant(claim, variant, context),
+    async run(context: TaskContext) {
+      const result = await proveVariant({ ...claim, property }, variant, context);
+      if (failsLiveness(result)) property = 'safety';
+      return result;
+    },
+    continuesAfter: (result: VariantResult) =>
+      failsLiveness(result) && claim.property === undefined,
   }));
   const result = await proveInTurn(claim.system.name, tasks, options, onProgress);
   requireKnownParts(

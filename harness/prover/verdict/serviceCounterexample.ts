@@ -13,6 +13,7 @@ import type {
   FailedObligation,
   LayeredCounterexample,
   LayeredUndecided,
+  LivenessCounterexample,
   StepCounterexample,
 } from '../layered/outcome.ts';
 import type { AnyPacket, ConcreteState, Fields } from '../systems/subject.ts';
@@ -117,6 +118,49 @@ function explainUnreached(
   };
 }
 
+const LIVENESS_ADVICE = [
+  'The state may be unreachable, and the protocol may make progress in another way.',
+  'If no host can be in this state, cite more of the safety proof in `using`, or add an invariant before this line.',
+];
+
+export function explainLiveness(
+  { system }: ServiceClaim,
+  { subject }: Variant,
+  outcome: LivenessCounterexample,
+): ServiceCounterexample {
+  const { hosts, host, live, constants, disabled, part, after } = outcome;
+  const text = [
+    ...section('The premises of the line hold in this state (without empty parts):', [
+      ...formatState(outcome),
+      `live: ${live.join(', ')}`,
+      ...outline('constants of the proof', constants),
+      ...(after === undefined ? formatInput(outcome) : []),
+    ]),
+    ...section(
+      `\nThe real code of ${part} ran on ${host}:`,
+      after === undefined ? [] : formatEffects(outcome),
+    ),
+    ...section(
+      `\nThe real guards ran on ${host}, and these clauses are false:`,
+      Object.entries(disabled).map(([action, clause]) => `${action}: ${clause}`),
+    ),
+    '',
+    ...formatObligation(system.name, outcome),
+    '',
+    `COUNTEREXAMPLE to the proof of liveness: ${system.name}, ${subject.name}.`,
+    ...LIVENESS_ADVICE,
+  ].join('\n');
+  const shown =
+    after === undefined ? { ...outcome, before: undefined, after: outcome.before } : outcome;
+  return {
+    ...NO_SEARCH,
+    hosts: hosts.length,
+    isReachable: false,
+    record: recordOfStep(system.name, shown),
+    text,
+  };
+}
+
 const together = (earlier: Reachability, later: Reachability): Reachability => ({
   states: earlier.states + later.states,
   behaviours: earlier.behaviours + later.behaviours,
@@ -140,8 +184,9 @@ function locateNumbered(system: string, condition: string): string | undefined {
 }
 
 export function formatObligation(system: string, failed: FailedObligation): readonly string[] {
-  const { condition, conditionLocation, part, partLocation } = failed;
+  const { condition, conditionLocation, part, partLocation, within = [] } = failed;
   return [
+    ...within.map((sentence, depth) => (depth === 0 ? `Theorem: ${sentence}` : `› ${sentence}`)),
     `✗ ${condition}${located(locateNumbered(system, condition) ?? conditionLocation)}`,
     `  in ${part}${located(partLocation)}`,
   ];
@@ -160,15 +205,20 @@ function formatCall(counterexample: CallCounterexample): readonly string[] {
   ]);
 }
 
-function formatStep(counterexample: StepCounterexample): readonly string[] {
-  const { hosts, host, settings, history, before, after, part } = counterexample;
-  const state = [
+function formatState(counterexample: StepCounterexample): readonly string[] {
+  const { hosts, host, settings, history, before, after } = counterexample;
+  return [
     `hosts: ${hosts.join(', ')}`,
     ...outline('settings', settings),
     ...outlineChanges(settings, counterexample.hostSettings, `on ${host}, settings`),
     ...outline('history', history),
     ...outline(`state of ${host}`, before ?? after, CONSTANTS),
   ];
+}
+
+function formatStep(counterexample: StepCounterexample): readonly string[] {
+  const { host, before, part } = counterexample;
+  const state = formatState(counterexample);
   if (before === undefined)
     return section('This is an initial state (without empty parts):', state);
   return [
@@ -178,21 +228,28 @@ function formatStep(counterexample: StepCounterexample): readonly string[] {
   ];
 }
 
-function formatEffects(counterexample: StepCounterexample): readonly string[] {
-  const { hosts, history, before, packet, now, choice, after, sends, nextHistory } = counterexample;
-  const nameOf = (name: string): string => (hosts.includes(name) ? name : `${name} (not a host)`);
+const nameOf = (hosts: readonly string[], name: string): string =>
+  hosts.includes(name) ? name : `${name} (not a host)`;
+
+function formatInput(counterexample: StepCounterexample): readonly string[] {
+  const { hosts, packet, now, choice } = counterexample;
   const { hostSettings, restartSettings = hostSettings } = counterexample;
-  const input = [
+  return [
     ...outlineChanges(hostSettings, restartSettings, 'settings'),
-    ...(packet ? formatPacket(`receives from ${nameOf(packet.src)}`, packet) : []),
+    ...(packet ? formatPacket(`receives from ${nameOf(hosts, packet.src)}`, packet) : []),
     ...outline('clock', now),
     ...outline('choice', choice),
   ];
+}
+
+function formatEffects(counterexample: StepCounterexample): readonly string[] {
+  const { hosts, history, before, after, sends, nextHistory } = counterexample;
+  const input = formatInput(counterexample);
   if (after === undefined) return [...input, 'throws'];
   const effects = [
     ...outlineChanges(before, after, 'state'),
     ...outlineChanges(history, nextHistory ?? history, 'history'),
-    ...sends.flatMap((sent) => formatPacket(`sends to ${nameOf(sent.dst)}`, sent)),
+    ...sends.flatMap((sent) => formatPacket(`sends to ${nameOf(hosts, sent.dst)}`, sent)),
   ];
   return [...input, ...(effects.length > 0 ? effects : ['changes nothing, and sends nothing'])];
 }

@@ -1,4 +1,5 @@
 /** # The verdict on a built-in service: what is proved, what is assumed, and what is only tested */
+
 import { posix, relative } from 'node:path';
 import { plural } from '../../../impl/commandLine/counts.ts';
 import { RESTART } from '../../../refinement/framework/systemRefinement.ts';
@@ -6,10 +7,16 @@ import { MODELLED } from '../layered/modelled.ts';
 import type { LayeredProved, LayeredUndecided } from '../layered/outcome.ts';
 import { LOSSY_SCOPE, STRANGER_SCOPE } from '../systems/subject.ts';
 import { counterexampleJson } from './counterexample.ts';
-import type { VerdictName } from './proveInTurn.ts';
-import type { ServiceResult, VariantResult } from './proveService.ts';
+import {
+  formatLiveness,
+  GENERAL_ASSUMPTIONS,
+  includesLiveness,
+  livenessTheoremsOf,
+} from './livenessTheorems.ts';
+import { hasPassed, type VerdictName } from './proveInTurn.ts';
+import { failsLiveness, type ServiceResult, type VariantResult } from './proveService.ts';
 import { CAUSES, mergeItems, section, trustInProver } from './report.ts';
-import type { ServiceClaim, Variant } from './serviceClaim.ts';
+import { type ServiceClaim, triedVariants, type Variant } from './serviceClaim.ts';
 import { formatObligation } from './serviceCounterexample.ts';
 import {
   formatProvedInvariants,
@@ -19,6 +26,7 @@ import {
   invariantsOf,
   sentencesOf,
   THEOREM_HEADING,
+  trustedIn,
 } from './serviceTheorem.ts';
 
 const ANY_SIZE =
@@ -42,6 +50,9 @@ const assumedIn = (result: ServiceResult): readonly string[] => [
   'an optional setting that is absent has the same effect as `undefined`',
   'the operands of any `>>` are below 2^31',
   'two majorities of the same hosts intersect, where the proof counts hosts',
+  ...(includesLiveness(result.claim)
+    ? ['the rules of proofs of liveness are valid, and so are the axioms on a live majority']
+    : []),
   ...result.claim.assumed,
 ];
 
@@ -75,14 +86,14 @@ export function formatServiceVerdict(
 ): string {
   const { claim, results, unproved } = result;
   if (verdictOf(result) === 'proved') return formatProved(result, showsTypes, isBrief).join('\n');
+  if (isLiveIfSafe(result)) return formatLiveIfSafe(result, showsTypes, isBrief).join('\n');
   if (unproved === undefined) return formatPartial(result, showsTypes).join('\n');
-  const conditions = claim.only ? 'selected conditions' : 'conditions';
   const { variant, outcome, counterexample } = unproved;
-  const untried = claim.variants.slice(results.length).map(({ subject }) => subject.name);
+  const untried = triedVariants(claim)
+    .slice(results.length)
+    .map(({ subject }) => subject.name);
   return [
-    ...results
-      .slice(0, -1)
-      .map((each) => `The ${conditions} hold with ${each.variant.subject.name}.`),
+    ...formatPassed(result),
     ...(counterexample === undefined && outcome.verdict === 'undecided'
       ? formatUndecided(claim.system.name, variant, outcome)
       : [counterexample?.text]),
@@ -91,6 +102,56 @@ export function formatServiceVerdict(
 }
 
 const nameOf = ({ variant }: VariantResult): string => variant.subject.name;
+
+/** Whether all variants are proved to be safe, even if they are not proved to be live. */
+const isSafe = ({ claim, results }: ServiceResult): boolean =>
+  claim.only === undefined
+  && claim.property !== 'liveness'
+  && results.length === claim.variants.length
+  && results.every((each) => hasPassed(each.outcome) || failsLiveness(each));
+
+const isLiveIfSafe = ({ claim, unproved }: ServiceResult): boolean =>
+  unproved === undefined && claim.only === undefined && claim.property === 'liveness';
+
+/** The part of a failed proof that holds. */
+function formatPassed(result: ServiceResult): readonly string[] {
+  const { claim, results, unproved } = result;
+  if (isSafe(result))
+    return [
+      `Safety holds with ${results.map(nameOf).join(', ')}. The proof of liveness fails.`,
+      '',
+    ];
+  const conditions = claim.only ? 'selected conditions' : 'conditions';
+  const property = claim.property ?? (results.some(failsLiveness) ? 'safety' : undefined);
+  const passed = results.filter(
+    (each) => each !== unproved || (property === 'safety' && failsLiveness(each)),
+  );
+  const extent = property ? ` of ${property}` : '';
+  return passed.map((each) => `The ${conditions}${extent} hold with ${nameOf(each)}.`);
+}
+
+function formatLiveIfSafe(
+  result: ServiceResult,
+  showsTypes: boolean,
+  isBrief: boolean,
+): readonly string[] {
+  const { claim, results } = result;
+  const types = mergeItems(
+    results,
+    ({ outcome }) => (hasPassed(outcome) ? outcome.types : []),
+    nameOf,
+  );
+  return [
+    ...formatLiveness(claim, isBrief),
+    ...section('The inferred types:', showsTypes ? types : []),
+    ...section('Scope:', [ANY_SIZE, `With ${results.map(nameOf).join(', ')}.`]),
+    ...formatAssumptions(result, isBrief),
+    ...formatTrusted(claim, isBrief),
+    ...section('Only tested, not proved:', formatTested(claim)),
+    '',
+    `PARTIAL: ${claim.system.name}: liveness follows from the safety proof, which was not checked. For both, leave out --property.`,
+  ];
+}
 
 function formatPartial({ claim, results }: ServiceResult, showsTypes: boolean): readonly string[] {
   const merge = (list: 'checked' | 'types') =>
@@ -115,6 +176,11 @@ const byFolder = (paths: readonly string[]): readonly string[] =>
     return `${folder}/{${own.map((path) => posix.basename(path, '.ts')).join(',')}}.ts`;
   });
 
+function formatTrusted(claim: ServiceClaim, isBrief: boolean): readonly string[] {
+  const files = trustedIn(claim);
+  return section('Trusted files:', isBrief ? [byFolder(files).join(' ')] : files);
+}
+
 function formatProved(
   result: ServiceResult,
   showsTypes: boolean,
@@ -128,8 +194,10 @@ function formatProved(
   const total = (count: 'obligations' | 'queries'): number =>
     proofs.reduce((sum, { outcome }) => sum + outcome[count], 0);
   const extent = proofs.length > 1 ? '' : `, ${proofs[0]?.variant.subject.name}`;
+  const property = claim.property === 'safety' ? ', safety only' : '';
   return [
     ...section(THEOREM_HEADING, formatTheorem(claim)),
+    ...formatLiveness(claim, isBrief),
     ...section('States and messages have the inferred types:', types),
     ...section('Scope:', [
       ANY_SIZE,
@@ -140,12 +208,12 @@ function formatProved(
       STRANGER_SCOPE,
     ]),
     ...formatAssumptions(result, isBrief),
-    ...section('Trusted files:', isBrief ? [byFolder(claim.trusted).join(' ')] : claim.trusted),
+    ...formatTrusted(claim, isBrief),
     ...section(INVARIANTS_HEADING, formatProvedInvariants(claim)),
     ...section('Only tested, not proved:', formatTested(claim)),
     `The proof has ${plural(total('obligations'), 'obligation')}, and took ${plural(total('queries'), 'solver call')}.`,
     '',
-    `PROVED: ${claim.system.name}${extent}, any number of hosts.`,
+    `PROVED: ${claim.system.name}${extent}${property}, any number of hosts.`,
   ];
 }
 
@@ -167,6 +235,7 @@ const SERVICE_CAUSES: Readonly<Record<LayeredUndecided['cause'], string>> = {
   unproved: 'a condition has neither a proof nor a counterexample',
   annotation: 'the proof refers to code that the protocol does not have',
   contradiction: 'the premises of the proof contradict each other',
+  malformed: 'the proof of liveness is malformed',
 };
 
 const NOT_REACHED =
@@ -177,13 +246,14 @@ function formatUndecided(
   { subject }: Variant,
   outcome: LayeredUndecided,
 ): readonly string[] {
-  const { cause, message, hint, location, obligation, searchErrors } = outcome;
+  const { cause, message, hint, location, obligation, searchErrors, property } = outcome;
+  const title = `${system}, ${subject.name}${property ? `, ${property}` : ''}`;
   const located = location === undefined ? message : `${relative('.', location)}: ${message}`;
-  return section(`UNDECIDED: ${system}, ${subject.name}: ${SERVICE_CAUSES[cause]}.`, [
+  return section(`UNDECIDED: ${title}: ${SERVICE_CAUSES[cause]}.`, [
     // The obligation says the same.
     ...(cause === 'unproved' && obligation ? [] : [located]),
     ...(obligation ? formatObligation(system, obligation) : []),
-    ...(searchErrors ?? (cause === 'unproved' ? [NOT_REACHED] : [])),
+    ...(searchErrors ?? (cause === 'unproved' && !property ? [NOT_REACHED] : [])),
     hint,
   ]);
 }
@@ -202,20 +272,30 @@ export const serviceVerdictJson = (result: ServiceResult) => ({
   verdict: verdictOf(result),
   solver: result.solver,
   anyHosts: true,
-  configurations: result.claim.variants.flatMap(({ subject: { name }, settings }, index) => {
-    const own = result.results[index];
+  configurations: result.claim.variants.flatMap(({ subject: { name }, settings }) => {
+    const own = result.results.find((each) => nameOf(each) === name);
     const sizes = own?.counterexample ? [own.counterexample.hosts] : result.claim.sizes;
     return sizes.map((hosts) => ({ name, hosts, settings, ...variantJson(own) }));
   }),
+  isSafetyProved: isSafe(result),
   ...(verdictOf(result) === 'proved' && {
     theorem: formatTheorem(result.claim),
     invariants: invariantsOf(result.claim),
   }),
-  trusted: result.claim.trusted,
+  ...livenessJson(result),
+  trusted: trustedIn(result.claim),
   assumptions: [...assumedIn(result), ...formatUnread(result.claim)],
   unread: unreadIn(result.claim),
   notProved: [...formatTested(result.claim), ...(result.claim.omitsModes ? ['other modes'] : [])],
 });
+
+function livenessJson(result: ServiceResult) {
+  const holds = verdictOf(result) === 'proved' || isLiveIfSafe(result);
+  if (!holds || !includesLiveness(result.claim)) return {};
+  return {
+    liveness: { theorems: livenessTheoremsOf(result.claim), assumptions: GENERAL_ASSUMPTIONS },
+  };
+}
 
 /** Such a proof takes no random steps, so it has nothing to report about them. */
 const NO_SAMPLES = { neverTaken: [], notChecked: [], validation: { steps: 0, neverFalse: [] } };
@@ -237,7 +317,9 @@ function variantJson(result: VariantResult | undefined): object {
   const failed = outcome.verdict === 'counterexample' ? outcome : outcome.obligation;
   return {
     ...counterexampleJson(counterexample, failed?.condition),
+    property: outcome.property,
     obligation: failed && {
+      within: failed.within,
       part: failed.part,
       partLocation: failed.partLocation,
       condition: failed.condition,

@@ -1,9 +1,11 @@
 /** # What the proof of a service shows, as sentences for its verdict and for the manual */
+
 import { isStated } from '../../../refinement/framework/proof/conditions.ts';
 import { theoremOf } from '../../../refinement/framework/proof/statement.ts';
 import type { LayeredSubject } from '../layered/subject.ts';
 import { type InvariantStatus, statusOf } from '../services/numberedInvariants.ts';
 import { NO_EXCEPTION } from '../systems/subject.ts';
+import { formatUnprovedLiveness, includesLiveness } from './livenessTheorems.ts';
 import { mergeItems } from './report.ts';
 import type { ServiceClaim } from './serviceClaim.ts';
 
@@ -48,5 +50,14 @@ export function formatProvedInvariants(claim: ServiceClaim): readonly string[] {
 
 export function formatTested(claim: ServiceClaim): readonly string[] {
   const { tested } = invariantsOf(claim);
-  return [...claim.tested, ...(tested.length === 0 ? [] : [`the invariants ${tested.join(', ')}`])];
+  return [
+    ...formatUnprovedLiveness(claim),
+    ...claim.tested,
+    ...(tested.length === 0 ? [] : [`the invariants ${tested.join(', ')}`]),
+  ];
 }
+
+export const trustedIn = (claim: ServiceClaim): readonly string[] => [
+  ...claim.trusted,
+  ...(includesLiveness(claim) ? claim.trustedForLiveness : []),
+];

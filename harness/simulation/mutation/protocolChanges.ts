@@ -55,14 +55,14 @@ interface ActionChange<State, Message> {
 }
 
 /** Changes the guard or step of some actions. Here and below, `names` is a space-separated list of action names. */
-export const changes =
-  <State, Message>(
-    names: string,
-    { guard, step }: ActionChange<State, Message>,
-  ): ProtocolChange<State, Message> =>
-  (protocol) => {
+export function changes<State, Message>(
+  names: string,
+  { guard, step }: ActionChange<State, Message>,
+): ProtocolChange<State, Message> {
+  const listed = names.split(' ');
+  return (protocol) => {
     const change = (action: Action<State, Message>): Action<State, Message> => {
-      if (!names.split(' ').includes(action.name)) return action;
+      if (!listed.includes(action.name)) return action;
       // The cast is safe: actions without a packet are called the same way, with no packet in their input.
       const original = action as PacketAction<State, Message>;
       const changed: typeof original = {
@@ -85,6 +85,7 @@ export const changes =
     };
     return { ...protocol, actions: protocol.actions.map(change) };
   };
+}
 
 /** Returns true if the change affects a step, the initial state or the restart, rather than only guards. */
 export function changesSteps<State, Message>(
@@ -198,7 +199,7 @@ export const asIf = <State extends object, Message>(
   );
 
 /** Restores, recursively, every field that still has its overridden value. */
-function undoOverride<T extends object>(after: T, overridden: T, before: T): T {
+export function undoOverride<T extends object>(after: T, overridden: T, before: T): T {
   const entries = Object.entries(after).map(([name, value]) => {
     const [actual, assumed] = [before, overridden].map((all) => all[name as keyof T] as unknown);
     if (value === assumed) return [name, actual];

@@ -1,5 +1,5 @@
 /** # The worker entry point for proofs of a changed protocol */
-import type { LayeredOutcome, LayeredUndecided } from '../../prover/layered/outcome.ts';
+import type { LayeredOutcome, LayeredUndecided, Property } from '../../prover/layered/outcome.ts';
 import { proveLayered } from '../../prover/layered/proveLayered.ts';
 import { requireKnownParts } from '../../prover/layered/selection.ts';
 import type { LayeredSubject } from '../../prover/layered/subject.ts';
@@ -27,6 +27,8 @@ export interface ProofJob {
   readonly subject: string | undefined;
   /** The parts to check, as for `--only`. If they hold, the verdict is `partial`. */
   readonly only?: readonly string[] | undefined;
+  /** Default: both. */
+  readonly property?: Property | undefined;
   /** A Z3 executable. */
   readonly solver: string | undefined;
 }
@@ -53,8 +55,9 @@ export async function runJob(job: ProofJob): Promise<ProofResult> {
   const solver = await openSolver({ program: job.solver });
   try {
     tuneCompiler();
-    const outcome = await withTerms(() => proveLayered(subject, { solver, only: job.only }));
-    requireKnownParts(job.only, [outcome]);
+    const { only, property } = job;
+    const outcome = await withTerms(() => proveLayered(subject, { solver, only, property }));
+    requireKnownParts(only, [outcome]);
     return summarize(outcome);
   } finally {
     solver.close();

@@ -160,7 +160,7 @@ export async function proveGeneratedMutants(options: Options): Promise<void> {
   const files = proofs.filesIn(folder);
   const proveMutant = (id: number, subject: LayeredSubject | undefined) =>
     proofs.withSources(instrumentAll(files, switchesFor(id)).sources, (main) =>
-      proveInThread(main, { service, subject: subject?.name, solver }),
+      proveInThread(main, { service, subject: subject?.name, solver, property: 'safety' }),
     );
   const { invariants, variants } = SERVICES[service];
   const widest = variants.at(-1)?.subject;

@@ -18,6 +18,10 @@ test('the lock is proved in all modes, and the verdict states its claim', async 
   expect(stdout).toMatch(
     /Trusted files:\n {2}refinement\/lock\/statement\.ts\n.*L7, L8: as campaigns/s,
   );
+  expect(stdout).toMatch(
+    /every epoch begins.*all hosts are live.*grants the lock \(grant\).*fair loss.*lock\/liveness\.ts/s,
+  );
+  expect(stdout).toMatch(/Only tested.*liveness with compatible hosts/s);
   expect(stdout).toContain('do not limit this claim');
   expect(stdout).toContain('With durable hosts: all 6 actions, and restarts at any time.');
   expect(stdout).toContain('With compatible hosts: all 3 actions, and no restarts.');

@@ -3,11 +3,13 @@ import { type Edit, type Patch, patch } from '../mutant.ts';
 
 export interface PlantedChange {
   readonly name: string;
-  readonly service: 'rsl' | 'sht';
+  readonly service: 'lock' | 'rsl' | 'sht';
   /** False for a refactoring, which must still be proved. */
   readonly isBug: boolean;
   /** The name of the subject that it concerns, if the service has several. */
   readonly subject?: string | undefined;
+  /** Set if only safety is to be checked. */
+  readonly property?: 'safety';
   readonly patches: readonly Patch[];
 }
 

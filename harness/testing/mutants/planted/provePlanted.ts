@@ -3,15 +3,24 @@
  *
  * No bug may be proved, and every refactoring must be. The summary counts the bugs that have a counterexample.
  */
+
 import { PatchedBuild } from '../patchedBuild.ts';
 import { PROOF_TRIAL, type ProofResult, proveInThread } from '../proofTrial.ts';
 import { tryAll } from '../tryAll.ts';
 import type { PlantedChange } from './change.ts';
+import { lockLiveness } from './lockLiveness.ts';
 import { rsl } from './rsl.ts';
 import { rslEvasions } from './rslEvasions.ts';
 import { sht } from './sht.ts';
 
-export const PLANTED_CHANGES: readonly PlantedChange[] = [...rsl, ...rslEvasions, ...sht];
+/** A failed proof of liveness must not hide that the proof of safety has missed a bug. */
+const forSafety = (change: PlantedChange): PlantedChange =>
+  change.isBug ? { ...change, property: 'safety' } : change;
+
+export const PLANTED_CHANGES: readonly PlantedChange[] = [
+  ...[...rsl, ...rslEvasions, ...sht].map(forSafety),
+  ...lockLiveness,
+];
 
 interface Selection {
   readonly service: string;
@@ -65,7 +74,12 @@ export async function provePlanted({
   if (selected.length === 0) throw new RangeError('there is no such change');
   const build = new PatchedBuild(PROOF_TRIAL);
   const run = async (change: PlantedChange): Promise<Result> => {
-    const job = { service: change.service, subject: change.subject, solver };
+    const job = {
+      service: change.service,
+      subject: change.subject,
+      property: change.property,
+      solver,
+    };
     const outcome = await build.with(change.patches, (main) => proveInThread(main, job));
     return { outcome, complaint: complaintOf(change, outcome) };
   };

@@ -325,9 +325,6 @@ const refactorings = plant(
         'return new Map([...votes].filter(([each]) => each >= from));',
       ],
     },
-    configuration: {
-      'a larger quorum': ['Math.floor(replicas / 2) + 1', 'Math.floor((2 * replicas) / 3) + 1'],
-    },
     proposer: {
       'the last of equal votes, and `every` for a loop': [
         ['isBelow(highest.ballot, vote.ballot)', '!isBelow(vote.ballot, highest.ballot)'],
@@ -359,6 +356,16 @@ const refactorings = plant(
         ['const isUndecided =', 'const isOpen ='],
         ['isUndecided(r, operation))', 'isOpen(r, operation))'],
       ],
+    },
+  },
+);
+
+/** A live majority is no longer enough. */
+const safeButNotLive = plant(
+  { ...FIXED, isBug: false, property: 'safety' },
+  {
+    configuration: {
+      'a larger quorum': ['Math.floor(replicas / 2) + 1', 'Math.floor((2 * replicas) / 3) + 1'],
     },
   },
 );
@@ -460,5 +467,6 @@ export const rsl: readonly PlantedChange[] = [
   tunable(MEMBERS, 'spec/rsl/parameters.ts', 'window'),
   tunable(FIXED, 'impl/rsl/parameters.ts', 'storeBytes'),
   ...refactorings,
+  ...safeButNotLive,
   ...manual,
 ];
