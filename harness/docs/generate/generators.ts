@@ -1,9 +1,11 @@
 /** # The pages that `npm run reference` generates */
+
 import { PAGES } from '../../testing/pages.ts';
 import { apiPages } from './api/apiPages.ts';
 import { commandPages } from './commands/pages.ts';
 import { errorPages } from './errors.ts';
 import { formatPages } from './formats.ts';
+import { livenessProofsPage } from './livenessProofs.ts';
 import { messagePages } from './messages.ts';
 import { metricPages } from './metrics.ts';
 import { theoremPages } from './theorems.ts';
@@ -21,6 +23,7 @@ const GENERATORS: readonly Generator[] = [
   metricPages,
   formatPages,
   theoremPages,
+  livenessProofsPage,
   waiverPages,
   apiPages,
   counterexamplePages,
