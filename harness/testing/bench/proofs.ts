@@ -9,6 +9,9 @@ import { summariseField } from './stats.ts';
 
 const MAX_MEGABYTES = 2_000;
 const SAMPLE_MS = 100;
+/** Liveness may add this fraction of the time of safety. */
+const MAX_LIVENESS_SHARE = 0.5;
+const ONLY_SAFETY = ['--property', 'safety'];
 
 interface Subject {
   readonly name: string;
@@ -58,10 +61,18 @@ async function prove(args: readonly string[]): Promise<ProofRun> {
   return { verdict, seconds: treeCpuSeconds() - before, megabytes: bytes / 1e6 };
 }
 
-const COST_COLUMNS = ['processor seconds', 'limit', 'ratio', 'peak MB', 'limit', 'ratio'];
+const COST_COLUMNS = [
+  'property',
+  'processor seconds',
+  'limit',
+  'ratio',
+  'peak MB',
+  'limit',
+  'ratio',
+];
 
 /** The ratios are those of the worst run. */
-function costsOf(runs: readonly ProofRun[], { maxSeconds }: Subject): Row {
+function costsOf(runs: readonly ProofRun[], maxSeconds: number): Row {
   const seconds = summariseField(runs, 'seconds');
   const megabytes = summariseField(runs, 'megabytes');
   return [
@@ -74,16 +85,39 @@ function costsOf(runs: readonly ProofRun[], { maxSeconds }: Subject): Row {
   ];
 }
 
+/** Both proofs share one reading of the code, so the time of liveness is a difference. */
+function rowsOf(
+  { maxSeconds }: Subject,
+  safety: readonly ProofRun[],
+  both: readonly ProofRun[],
+): readonly Row[] {
+  const first = ['safety', ...costsOf(safety, maxSeconds)];
+  if (both.length === 0) return [first];
+  const { median } = summariseField(safety, 'seconds');
+  const added = both.map((run) => ({ ...run, seconds: run.seconds - median }));
+  return [first, ['liveness', ...costsOf(added, MAX_LIVENESS_SHARE * median)]];
+}
+
+async function repeatProof(
+  { name, args }: Subject,
+  runs: number,
+  ...options: readonly string[]
+): Promise<readonly ProofRun[]> {
+  const all: ProofRun[] = [];
+  while (all.length < runs) {
+    const run = await prove([...args, ...options]);
+    if (run.verdict !== 'proved') throw new Error(`${name}: ${run.verdict}, not proved`);
+    all.push(run);
+  }
+  return all;
+}
+
 async function measureCosts({ quick, runs }: BenchOptions): Promise<Table> {
   const rows: Row[] = [];
   for (const subject of [...SERVICES, paxosModel(quick ? 2 : 3)]) {
-    const all: ProofRun[] = [];
-    while (all.length < runs) {
-      const run = await prove(subject.args);
-      if (run.verdict !== 'proved') throw new Error(`${subject.name}: ${run.verdict}, not proved`);
-      all.push(run);
-    }
-    rows.push([subject.name, ...costsOf(all, subject)]);
+    const safety = await repeatProof(subject, runs, ...ONLY_SAFETY);
+    const both = SERVICES.includes(subject) ? await repeatProof(subject, runs) : [];
+    rows.push(...rowsOf(subject, safety, both).map((row) => [subject.name, ...row]));
   }
   return { caption: 'The cost of a proof', columns: ['system', ...COST_COLUMNS], rows };
 }
@@ -103,7 +137,8 @@ async function compareSolvers(seeds: number): Promise<Table> {
         if (run.verdict !== 'proved') unproved.push(result);
         runs.push(run);
       }
-      rows.push([subject.name, solver.name, ...costsOf(runs, subject)]);
+      const safety = await repeatProof(subject, 1, ...solver.args, ...ONLY_SAFETY);
+      rows.push(...rowsOf(subject, safety, runs).map((row) => [subject.name, solver.name, ...row]));
     }
   }
   if (unproved.length > 0) throw new Error(unproved.join('; '));
@@ -123,8 +158,10 @@ export const PROOFS: Benchmark = {
     inference of types. For the model it also includes the comparison of the formulas with real steps. Memory is the sum
     of the peak resident sizes of both processes. A ratio compares the worst run with the limit.
 
+    Safety is a run with \`--property safety\`. Liveness is the time that a full run adds, and its limit is half of safety's.
+
     With \`proofs=5\`, each service is proved with five seeds of the solver, both by the package z3-solver and by the
-    executable \`z3\`. The benchmark fails unless every run is a proof.`,
+    executable \`z3\`. The benchmark fails unless every run is a proof. Safety alone runs once, with the default seed.`,
   async measure(options) {
     const [seeds] = options.numbers;
     return [await (seeds === undefined ? measureCosts(options) : compareSolvers(Math.ceil(seeds)))];
