@@ -21,6 +21,7 @@ import { formatIncompleteSearch, formatSearchError } from '../proof/searchError.
 const MAX_MS_PER_STATE = 5;
 /** These are reached only if states grow with each step, or the invariants read a long history. */
 const MAX_EXPLORER_SECONDS = 10;
+const MAX_SHRINK_SECONDS = 10;
 const MAX_CAMPAIGN_SECONDS = 30;
 const BATCH = { seed: 1, patience: STEP_TIMEOUT_MS, shrinkSignal: { aborted: false } };
 
@@ -120,7 +121,9 @@ async function exploreFirst(
   if (exploration === undefined) return NOT_EXPLORED;
   try {
     const explore = (keepsOrder: boolean) => {
-      const limits = { maxStates, maxSeconds: MAX_EXPLORER_SECONDS, keepsOrder };
+      // Without a limit, shrinking a long counterexample would be taken for a hang.
+      const signal = timeLimit(MAX_EXPLORER_SECONDS + MAX_SHRINK_SECONDS);
+      const limits = { maxStates, maxSeconds: MAX_EXPLORER_SECONDS, keepsOrder, signal };
       return unlessHanging(
         () => firstStates(exploration, campaignAt(system, 'protocol'), options, limits),
         Math.max(STEP_TIMEOUT_MS, maxStates * MAX_MS_PER_STATE),
