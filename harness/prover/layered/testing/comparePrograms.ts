@@ -7,6 +7,7 @@
 import { inspect } from 'node:util';
 import { runInThisContext } from 'node:vm';
 import * as facts from '../../../../refinement/framework/proof/facts.ts';
+import { Log } from '../../../../spec/framework/log.ts';
 import { Random } from '../../../simulation/random.ts';
 import type { Solver } from '../../smt/solver.ts';
 import { and, type Bool, not, or } from '../../smt/terms.ts';
@@ -18,6 +19,7 @@ import type { Value } from '../../symbolic/values.ts';
 import { Annotations } from '../annotations.ts';
 import { unlessFailed } from '../checks.ts';
 import { InferredTypes } from '../inferredTypes.ts';
+import { LOG } from '../modelled.ts';
 import { withHooks } from '../session.ts';
 import { INPUT, type Program, randomProgram } from './loopPrograms.ts';
 import { denotes, isRefuted } from './pinning.ts';
@@ -31,7 +33,7 @@ export interface ProgramComparison {
 
 export const CONTROL = 'a wrong result is refuted';
 
-const VOCABULARY = { ...facts };
+const VOCABULARY = { ...facts, Log };
 
 /** The source may use the vocabulary of proofs. Its function has the name `run`, by which loops find their invariant. */
 const compile = (source: string): ((input: unknown) => unknown) =>
@@ -83,7 +85,11 @@ export function compareProgram(
   const run = compile(source);
   const loops = invariant === undefined ? {} : { run: compile(invariant) as () => boolean };
   const random = new Random(1);
-  const annotations = new Annotations(toySubject({ proof: { loops } }), new InferredTypes(), false);
+  const annotations = new Annotations(
+    toySubject({ proof: { loops }, subject: { unread: [LOG] } }),
+    new InferredTypes(),
+    false,
+  );
   const compare = async (): Promise<ProgramComparison> => {
     const symbolic = havoc(INPUT, 'input');
     const execution = interpretOn(symbolic, run, needsOrder);

@@ -224,6 +224,12 @@ export const CORNERS = {
   },
   'a Set and its array': { source: '({ keys }) => identical([...keys], keys)' },
   'a fact that a list already has': { source: '({ xs }) => withFacts(xs, [1]).length' },
+  'a comparison of two Logs that is approximated for each element': {
+    source: `({ xs, rows }) => Log.from(xs).isPrefixOf(
+      Log.from(xs.map((x) => x + 9)),
+      (a, b) => a === b || (rows[0] === (a > 1 ? rows[0] : rows[1])) === a > 1,
+    )`,
+  },
   bigints: { source: '({ big }) => [...big].map(([key, value]) => value - key + 1n)' },
   'a remainder': { source: '({ n, xs }) => [n % xs.length, (n + 1) % xs.length]' },
 } satisfies Record<string, Corner>;
