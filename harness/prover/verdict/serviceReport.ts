@@ -41,7 +41,7 @@ const assumedIn = (result: ServiceResult): readonly string[] => [
   'the formulas that stand for helpers of the proof, such as `identical`, are right',
   'a packet that names a host as its sender was sent by that host',
   'each step of a host is atomic, and makes a choice that its action lists or that B1 infers',
-  "the protocol's loops end, in a function with a contract for all arguments that it allows",
+  "the protocol's loops end",
   'memory and the call stack suffice',
   'all hosts run the same protocol with the same list of hosts: none runs another release, or the original IronFleet',
   'only durable hosts restart, with the state that `restart` returns, and a restart changes only tunable settings',
