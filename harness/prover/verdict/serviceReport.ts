@@ -49,7 +49,7 @@ const assumedIn = (result: ServiceResult): readonly string[] => [
   'the constants of modules have the same values in every process',
   'an optional setting that is absent has the same effect as `undefined`',
   'the operands of any `>>` are below 2^31',
-  'two majorities of the same hosts intersect, where the proof counts hosts',
+  'the axioms of counting hold, such as that two majorities intersect',
   ...(includesLiveness(result.claim)
     ? ['the rules of proofs of liveness are valid, and so are the axioms on a live majority']
     : []),
