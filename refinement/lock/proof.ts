@@ -94,6 +94,10 @@ const theorems: readonly { readonly number: string; readonly holds: Theorem }[] 
     number,
     holds: (h: History, hosts: readonly Host[]) => holds(hosts, ghostOf(h)) === undefined,
   })),
+  {
+    number: REFINES,
+    holds: ({ system }: History) => system.init(system.spec(system.begin())) === undefined,
+  },
 ].sort((a, b) => a.number.localeCompare(b.number, 'en', { numeric: true }));
 
 export const lockProof: ServiceProof<History, undefined, LockTypes> = {
@@ -108,8 +112,6 @@ export const lockProof: ServiceProof<History, undefined, LockTypes> = {
   lemmas: byNumber(ofHistory, ({ holds }, h: History) => holds([], ghostOf(h)) === undefined),
 
   invariants: {
-    'campaigns accept the initial state': ({ system }) =>
-      system.init(system.spec(system.begin())) === undefined,
     'campaigns check the invariants of this proof': ({ system }) =>
       system.packetInvariants === invariants.packetInvariants
       && system.hostInvariants === invariants.hostInvariants
