@@ -190,7 +190,8 @@ export class SymbolicProtocol {
   #build(settings: Value): Built {
     const { isValid } = this.#subject;
     const { result, failures } = execute(() => {
-      const holds = isValid === undefined || isTrue(isValid, this.#hosts, settings);
+      const holds =
+        isValid === undefined || this.#inConstructor(() => isTrue(isValid, this.#hosts, settings));
       const instance = under(holds, () => this.#construct(settings));
       const protocol = getProperty(instance, 'protocol');
       if (getProperty(protocol, 'hosts') !== this.#hosts)

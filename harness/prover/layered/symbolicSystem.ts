@@ -198,7 +198,7 @@ export class SymbolicSystem {
   wasDecoded({ fields }: RecordValue): Bool {
     return or(
       ...this.#subject.wire.map(({ guarantees }) =>
-        premiseOf(guarantees && { guarantees }, fields['msg']),
+        this.inClaim(() => premiseOf(guarantees && { guarantees }, fields['msg'])),
       ),
     );
   }

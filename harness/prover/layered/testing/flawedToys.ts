@@ -412,6 +412,8 @@ const FORGE = local('extra', {
   }),
 });
 
+const isSmall = (value: number): boolean => value < 1_000;
+
 const WRONG_ANNOTATIONS = {
   'a loop invariant that is false at first': {
     add: {
@@ -555,6 +557,13 @@ const WRONG_ANNOTATIONS = {
     },
     expected: /^unsupported: a loop of the proof that may not end$/,
   },
+  'a contract that denies the guarantee of the wire format': {
+    ...WRONG_PROTOCOLS['trust in a stranger'],
+    subject: {
+      wire: toySubject().wire.map((format) => ({ ...format, guarantees: () => isSmall(0) })),
+    },
+    add: { contracts: { isSmall: { requires: () => false } } },
+  },
   'a theorem about numbers that `>>` cannot take': {
     add: { theorems: { small: (_h, hosts) => hosts.every(({ count }) => count >> 1 < 2 ** 30) } },
     expected: /: the theorems: never `>>` of a number beyond 32 bits$/,
@@ -612,6 +621,10 @@ const WRONG_ANNOTATIONS = {
   'an entry of `uses` that matches nothing': {
     add: { uses: { 'only hosts': ['no such words'] } },
     expected: /^annotation: "no such words" in `uses`/,
+  },
+  'an entry of `usesRules` that matches nothing': {
+    add: { usesRules: { 'only hosts': ['no such words'] } },
+    expected: /^annotation: "no such words" in `usesRules`/,
   },
   'an entry of `unfolds` that matches nothing': {
     add: { contracts: { successor: { ...successor, unfolds: ['predecessor'] } } },
