@@ -101,13 +101,15 @@ export const abstractionLoops = {
   /** The table has the step's sets before the current row. */
   requestsAreExecuted({ executed, t, map, index }: Replay, _: unknown, h: History): boolean {
     const row = t.executed.at(index);
-    const rows = [...t.executed].filter(({ time }) => time >= h.clock);
-    const previous = t.executed.at(index - 1)?.time ?? h.clock - 1;
+    // With indices for times, the solver needs no order of the times to preserve this.
+    const rows = [...t.executed]
+      .map((each, time) => ({ ...each, time }))
+      .filter(({ time }) => time >= executed.length);
     return (
       index >= executed.length
       && index <= t.executed.length
       && (row === undefined || isKey(row.request.key))
-      && leadTo(rows, previous, h.table, map)
+      && leadTo(rows, index - 1, h.table, map)
     );
   },
 

@@ -11,9 +11,9 @@ import type { EndPoint } from '../../../spec/framework/environment.ts';
 import { type Key, requestWasSent, type Value } from '../../../spec/sht/service.ts';
 import { added, keeps } from '../../framework/proof/facts.ts';
 import type { AbstractProtocol } from '../../framework/proof/layeredProof.ts';
-import { keysOf } from '../definitions.ts';
-import { everyKey, isKey } from '../vocabulary.ts';
-import { type Execution, type History, owns } from './history.ts';
+import { contains, keysOf } from '../definitions.ts';
+import { everyKey, isKey, KEYS } from '../vocabulary.ts';
+import { type Execution, type History, isHost, owns } from './history.ts';
 
 type Table = History['table'];
 
@@ -110,6 +110,10 @@ export const execution: AbstractProtocol<History> = {
   },
 
   invariants: {
+    // With `isKey`, each row would make the solver look for the latest set of its key, which is another row.
+    'only hosts execute requests, and only for keys': (h) =>
+      h.executions.every(({ server, request }) => isHost(h, server) && contains(KEYS, request.key)),
+
     'an executed request was received from that client under that number': (h) =>
       h.executions.every((row) => requestWasSent(row, h.received) === undefined),
 

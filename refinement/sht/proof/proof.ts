@@ -57,6 +57,7 @@ export const shtProof: ServiceProof<History, Ghost, ShtTypes> = {
     packAnswers: packingContract,
   },
   uses: {
+    'only hosts execute': [],
     'request was received from': [],
     'effect at most once': [],
     'no host claims': [],
@@ -67,7 +68,7 @@ export const shtProof: ServiceProof<History, Ghost, ShtTypes> = {
     'order of their times': [],
     'has every execution': ['effect at most once'],
     'numbers increase': ['effect at most once'],
-    '`next`': ['has every execution', 'numbers increase'],
+    '`next`': ['only hosts execute', 'has every execution', 'numbers increase'],
     '`correspondence`': [
       'order of their times',
       'request was received from',
@@ -79,14 +80,8 @@ export const shtProof: ServiceProof<History, Ghost, ShtTypes> = {
   },
   usesRules: {
     'the ghost state advances': ['log only grows', 'clock is later'],
-    'has every execution': ['log only grows'],
+    'has every execution': ['log only grows', 'clock is later'],
     'numbers increase': ['log only grows'],
-    '`next`': [
-      'log only grows',
-      'clock is later',
-      'for keys that it owns',
-      'key then has',
-      'only the sets of a step',
-    ],
+    '`next`': ['log only grows', 'clock is later', 'key then has', 'only the sets of a step'],
   },
 };
