@@ -125,7 +125,7 @@ export interface Annotations<History> {
    * A guarantee of the statement may also name theorems.
    */
   readonly uses?: Readonly<Record<string, readonly string[]>>;
-  /** Likewise the rules and lemmas that a step needs, if the others lead the solver astray. */
+  /** Likewise the rules and lemmas that a step needs, if the others slow the solver down. */
   readonly usesRules?: Readonly<Record<string, readonly string[]>>;
 }
 
