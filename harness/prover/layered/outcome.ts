@@ -48,6 +48,8 @@ export interface FailedObligation {
   /** An action, or another part of the proof, such as `the initial state` or `the contract of assign`. */
   readonly part: string;
   readonly partLocation: string | undefined;
+  /** If the part is that one of some actions is enabled: their names. */
+  readonly guards?: readonly string[] | undefined;
   /** For liveness: the theorem, and the lines that enclose the condition. */
   readonly within?: readonly string[];
   readonly condition: string;

@@ -64,6 +64,8 @@ export interface LayeredSubject {
   readonly proof: AnyProof;
   /** Its proofs share the types, contracts and loop invariants of `proof`. */
   readonly liveness?: SubjectLiveness | undefined;
+  /** Returns the `setting` that theorems of liveness see in a counterexample, if they assume one that the constructor rejects. */
+  readonly idealize?: (setting: never) => unknown;
   /** The type of everything that configures the system, besides its hosts. The proof covers all its values. */
   readonly settings: Type;
   /** The settings that may differ between hosts. Default: none. */

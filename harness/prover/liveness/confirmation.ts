@@ -61,7 +61,7 @@ function confirm(
   const instance = instanceFor(subject, action, candidate);
   const host = { ...instance.protocol.init(me), ...state };
   const history = { ...Object(instance.initialHistory()), ...candidate.history };
-  const world = worldOf(hosts, live, history.setting);
+  const world = worldOf(hosts, live, history.setting, subject.idealize);
   const constantsOf = (binding: Binding) => binding(world, values);
   const input = { me, host, history, now, packet };
   const steps = action ? stepsOf(subject, instance, action, host, candidate) : [NO_STEP];

@@ -104,7 +104,13 @@ async function* candidatesOf(search: CandidateSearch, suspect: Suspect) {
   const values = tuple(...suspect.constants.map(({ name, sort }) => anyOfSort(name, sort)));
   const resultOf = (compute: object, ...args: readonly unknown[]): Value =>
     execute(() => inProof(() => interpret(compute, ...args))).result;
-  const world = resultOf(worldOf, hosts, live, protocol.initialHistory.fields['setting']);
+  const world = resultOf(
+    worldOf,
+    hosts,
+    live,
+    protocol.initialHistory.fields['setting'],
+    search.subject.idealize,
+  );
   const constants = new Map<Binding, Value>();
   const constantsOf = (binding: Binding): Value =>
     cached(constants, binding, () => resultOf(binding, world, values));

@@ -8,7 +8,7 @@ import type { EndPoint } from '../../../spec/framework/environment.ts';
 import type { Target } from '../layered/candidates.ts';
 import type { Candidate } from '../layered/confirmation.ts';
 import type { FailedObligation } from '../layered/outcome.ts';
-import type { AnyFunction, AnyProof } from '../layered/subject.ts';
+import type { AnyFunction, AnyProof, LayeredSubject } from '../layered/subject.ts';
 import type { Binding, Condition, Derivation, Obligation } from './obligation.ts';
 
 /** An obligation that is not proved, and the transition to try. */
@@ -31,11 +31,12 @@ export function worldOf(
   hosts: readonly EndPoint[],
   live: readonly boolean[],
   setting: unknown,
+  idealize: LayeredSubject['idealize'],
 ): World<unknown> {
   const isLiveAt = (index: number): boolean =>
     live.some((isLive, each) => isLive && each === index);
   return {
-    setting,
+    setting: idealize ? idealize(setting as never) : setting,
     hosts,
     isLiveAt,
     isLive: (host) => isLiveAt(hosts.indexOf(host)),

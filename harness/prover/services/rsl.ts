@@ -177,10 +177,19 @@ const INFERRED_CHOICES = {
 /** The theorems of liveness are about counters without a limit, and need safety for these. */
 const ANY_LIMIT = union([NATURAL, constant(Number.POSITIVE_INFINITY)]);
 
+/** In a counterexample, the default limit stands for none. Its counters are far below that. */
+function idealize(setting: Pick<Settings, 'parameters'>): unknown {
+  const { parameters } = setting;
+  const isUnlimited = parameters.maxInteger === DEFAULT.maxInteger;
+  const maxInteger = isUnlimited ? Number.POSITIVE_INFINITY : parameters.maxInteger;
+  return { ...setting, parameters: { ...parameters, maxInteger } };
+}
+
 const subjectOf = (hasMembers: boolean): LayeredSubject => ({
   name: hasMembers ? 'changing members' : 'fixed replicas',
   proof: stated(rslStatement, rslProof(hasMembers)),
   liveness: hasMembers ? undefined : { ...rslLiveness, proofs: rslLivenessProofs },
+  idealize,
   settings: record({
     initial: SEALED,
     lacksReads: BOOLEAN,
@@ -220,7 +229,7 @@ export const rslClaim = {
     'replicas that are not compatible differ only in `durable` and tunable parameters, which servers check when they connect',
   ],
   tested: [
-    'liveness if replicas are compatible or members may change, and how long an answer takes',
+    'liveness of compatible replicas',
     'that a read is answered without the log: the theorem of liveness relies on the client’s retry',
     'bounds on memory',
     'which changes of members are accepted, and the replies to administrators',

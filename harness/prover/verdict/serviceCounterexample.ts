@@ -5,6 +5,7 @@ import { plural } from '../../../impl/commandLine/counts.ts';
 import type { Packet } from '../../../spec/framework/environment.ts';
 import type { BehaviourRecord } from '../../evidence/record/record.ts';
 import {
+  findAction,
   formatLocation,
   loadedSources,
 } from '../../search/campaign/counterexamples/sourceLocation.ts';
@@ -183,12 +184,20 @@ function locateNumbered(system: string, condition: string): string | undefined {
   return undefined;
 }
 
+function formatGuards(system: string, actions: readonly string[]): readonly string[] {
+  const sources = loadedSources(system);
+  return actions.map((action) => {
+    const found = findAction(sources, action);
+    return `  in the guard of ${action}${located(found && join(ROOT, formatLocation(found)))}`;
+  });
+}
+
 export function formatObligation(system: string, failed: FailedObligation): readonly string[] {
-  const { condition, conditionLocation, part, partLocation, within = [] } = failed;
+  const { condition, conditionLocation, part, partLocation, guards, within = [] } = failed;
   return [
     ...within.map((sentence, depth) => (depth === 0 ? `Theorem: ${sentence}` : `› ${sentence}`)),
     `✗ ${condition}${located(locateNumbered(system, condition) ?? conditionLocation)}`,
-    `  in ${part}${located(partLocation)}`,
+    ...(guards ? formatGuards(system, guards) : [`  in ${part}${located(partLocation)}`]),
   ];
 }
 

@@ -320,6 +320,7 @@ function variantJson(result: VariantResult | undefined): object {
     property: outcome.property,
     obligation: failed && {
       within: failed.within,
+      guards: failed.guards,
       part: failed.part,
       partLocation: failed.partLocation,
       condition: failed.condition,
