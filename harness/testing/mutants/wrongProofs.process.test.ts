@@ -29,12 +29,6 @@ const ANNOUNCES_NEXT_EPOCH = [
 
 const CHEAP: readonly WrongProof[] = [
   {
-    name: 'a host announces the next epoch, and no invariant restricts `locked`',
-    service: 'lock',
-    patches: ANNOUNCES_NEXT_EPOCH,
-    refusedBy: '`correspondence`',
-  },
-  {
     name: 'all hosts hold a lock that cannot move, and the invariants overlook it',
     service: 'lock',
     patches: [
@@ -50,6 +44,12 @@ const CHEAP: readonly WrongProof[] = [
 ];
 
 const SLOW: readonly WrongProof[] = [
+  {
+    name: 'a host announces the next epoch, and no invariant restricts `locked`',
+    service: 'lock',
+    patches: ANNOUNCES_NEXT_EPOCH,
+    refusedBy: '`correspondence`',
+  },
   {
     name: 'a host announces the next epoch, and the abstraction has no hosts',
     service: 'lock',
