@@ -67,10 +67,14 @@ export class Transitions {
     this.#me = me.name;
     this.#before = this.#moment(me.state, history);
     this.stuttering = this.#transition('a state', {});
-    const first = this.#moment(system.init(me.name).result, system.protocol.initialHistory);
+    const init = system.init(me.name);
+    const isInitial = and(...assumptionsOf(init).map(({ condition }) => not(condition)));
+    const first = this.#moment(init.result, system.protocol.initialHistory);
     const own = situation.steps.flatMap((step) => this.#ownStep(step));
     this.ranges = {
-      'the initial state': [this.#transition('the initial state', { before: first })],
+      'the initial state': [
+        this.#transition('the initial state', { before: first, occurs: isInitial }),
+      ],
       'every state': [this.stuttering],
       'every packet': system.receivable.map((message) =>
         this.#transition('a packet', { message, packet: system.anyPacket(message, me.name) }),

@@ -49,7 +49,7 @@ export type Cause<T extends ProofTypes> =
 /** Why something happens. */
 export type Reason<T extends ProofTypes> =
   /** Until it does, the steps of `by` lower a natural number that no step raises. Without one, they make it happen. */
-  | { readonly by: Cause<T>; readonly rank?: OfState<T, number> }
+  | { readonly by: Cause<T>; readonly rank?: OfState<T, number | bigint> }
   /** The opposite leads to a contradiction. */
   | { readonly otherwise: Proof<T> };
 
@@ -97,6 +97,12 @@ export interface Lines<T extends ProofTypes> {
   ceases: At<T> & { readonly ceases: OfState<T>; readonly otherwise: Proof<T> };
   /** Such steps occur again and again. */
   repeats: At<T> & { readonly repeats: OfStep<T> | 'impossible' } & Reason<T>;
+  /** Each step of the latest event is such a step for some index below a bound. Names an index for which they repeat. */
+  pigeonhole: {
+    readonly pigeonhole: OfStep<T>;
+    readonly below: OfConstants<T, number>;
+    readonly as: Name<T>;
+  };
   /** Such messages are sent again and again. */
   sends: At<T> & {
     readonly to: Name<T>;

@@ -293,6 +293,20 @@ const EVENTS: InvalidProofs = {
     proof: { flaw: { ...absurdBy('count'), rank: ({ level }) => 0 - level } },
     objection: 'flaw: the step makes progress',
   },
+  'a pigeonhole with too few indices': {
+    ...COUNTING,
+    proof: {
+      counts: { at: 'a', repeats: takes('count'), by: { fair: 'count' } },
+      flaw: { pigeonhole: ({ before }, c) => before.level === c.n, below: () => 9, as: 'n' },
+      absurd: {
+        at: 'a',
+        repeats: 'impossible',
+        by: 'event',
+        rank: ({ level }, c) => (level <= c.n ? 1n : 0n),
+      },
+    },
+    objection: 'flaw: there is such an index',
+  },
   'a rank that another action raises': {
     moves: { rise, lower: { to: (level) => level - 1, when: (level) => level > 0 } },
     goal: UNREACHABLE,
