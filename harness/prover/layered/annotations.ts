@@ -7,8 +7,9 @@ import { unsupported } from '../symbolic/control.ts';
 import { interpret, lift, lower } from '../symbolic/heap.ts';
 import type { DeclaredFunction, Hooks } from '../symbolic/hooks.ts';
 import { arbitrary } from '../symbolic/inputs.ts';
+import { sortedMaps } from '../symbolic/mapOrder.ts';
 import type { Type } from '../symbolic/types.ts';
-import { type Collection, FunctionValue, RecordValue, type Value } from '../symbolic/values.ts';
+import { Collection, FunctionValue, RecordValue, type Value } from '../symbolic/values.ts';
 import { isTrue } from './checks.ts';
 import { Contracts } from './contracts.ts';
 import type { InferredTypes } from './inferredTypes.ts';
@@ -156,7 +157,12 @@ export class Annotations implements Hooks {
     if (entry === undefined) return undefined;
     this.#used.add(entry);
     const model = entry.methods?.[name] as AnyFunction;
-    return new FunctionValue((...args) => callModel(name, model, [collection, ...args]));
+    return new FunctionValue((...args) => {
+      const result = callModel(name, model, [collection, ...args]);
+      const isMap = result instanceof Collection && result.kind === 'map';
+      if (entry.isSorted && isMap) sortedMaps.add(result);
+      return result;
+    });
   }
 
   /** Runs code with `true` for each loop invariant. `isDraft` says whether it had any. */

@@ -60,6 +60,9 @@ const copyOf = (value: Value): Collection =>
     ? new Collection(value.kind, value.items)
     : reject('this argument of a function that mutates it', 'Pass one Map, Set or array.');
 
+const isTransparent = (contract: Contract): boolean =>
+  contract.isTransparent === true && !contract.mutates;
+
 /** Runs a condition, and returns what may be assumed of it. */
 function assumable(condition: unknown, ...args: readonly Value[]): Bool {
   const start = context.failures.length;
@@ -125,7 +128,8 @@ export class Contracts {
       );
     this.#called.set(name, declared);
     if (this.isInProtocol) this.recent.add(name);
-    const { requires, ensures, reads, readsOf, mutates } = this.#contracts[name] as Contract;
+    const contract = this.#contracts[name] as Contract;
+    const { requires, ensures, reads, readsOf, mutates } = contract;
     const isUnfolded = this.#contracts[this.#checking.at(-1) ?? '']?.unfolds?.includes(name);
     // Outside of its precondition, the unknown function need not be the real one.
     if (isUnfolded && requires)
@@ -151,7 +155,9 @@ export class Contracts {
         'Correct the call or the contract.',
         not(isAllowed),
       );
-    const { value } = this.#types.applyFunction(name, record);
+    const value = isTransparent(contract)
+      ? declared.run(...given)
+      : this.#types.applyFunction(name, record, contract.hidesArguments).value;
     if (value === NO_VALUE)
       return unsupported(
         `a call of \`${name}\`, which never returns`,
@@ -278,7 +284,8 @@ export class Contracts {
   /** Returns whether the postcondition holds. */
   #run(name: string, args: readonly Value[]): Bool {
     const { run } = this.#called.get(name) as DeclaredFunction;
-    const { requires, ensures, mutates } = this.#contracts[name] as Contract;
+    const contract = this.#contracts[name] as Contract;
+    const { requires, ensures, by, mutates } = contract;
     context.mustEnd = this.#mustReturn.has(name);
     const isAllowed =
       requires === undefined || this.inProtocol(false, () => isTrue(requires, ...args));
@@ -296,7 +303,8 @@ export class Contracts {
           not(strictEquals(returned, undefined)),
         );
       const result = changed ?? returned;
-      this.#types.observe(`${name} returns`, result);
+      if (!isTransparent(contract)) this.#types.observe(`${name} returns`, result);
+      if (by) this.inProtocol(false, () => isTrue(by, result, ...args));
       const start = context.failures.length;
       const isEnsured =
         ensures === undefined || this.inProtocol(false, () => isTrue(ensures, result, ...args));

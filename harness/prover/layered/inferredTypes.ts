@@ -37,9 +37,12 @@ function requireImpossible(what: string, hint: string, when: Bool, position?: st
   context.failures.push(position === undefined ? failure : { ...failure, position });
 }
 
+const fieldAt = (path: string): string => path.slice(path.lastIndexOf('.') + 1);
+
 export class InferredTypes implements TypePolicy {
   /** Counts the changes of types. */
   version = 0;
+  optionalFields: readonly string[] = [];
   readonly #maxLengths: Readonly<Record<string, number>>;
   readonly #slots = new Map<string, Type>();
   /** The positions that may be `undefined` or `null`. */
@@ -78,6 +81,7 @@ export class InferredTypes implements TypePolicy {
 
   covers(value: Single, { path, occurs }: Position): boolean {
     if (isExpression(value) || !(isPrimitive(value) || value instanceof Opaque)) return true;
+    if (value === undefined && this.optionalFields.includes(fieldAt(path))) return true;
     const isAbsent = value === undefined || value === null;
     const what = `${value instanceof Opaque ? value.what : `\`${value}\``} in \`${path}\``;
     if (this.#optional.has(what)) return true;
@@ -99,18 +103,27 @@ export class InferredTypes implements TypePolicy {
   }
 
   maxLengthAt(path: string): number | undefined {
-    const field = path.slice(path.lastIndexOf('.') + 1);
+    const field = fieldAt(path);
     return Object.hasOwn(this.#maxLengths, field) ? this.#maxLengths[field] : undefined;
   }
 
   /** An unknown function from the slot `<name> takes` to the slot `<name> returns`. */
-  applyFunction(name: string, args: Value): { readonly value: Value; readonly isClosed: boolean } {
+  applyFunction(
+    name: string,
+    args: Value,
+    hidesArguments = false,
+  ): { readonly value: Value; readonly isClosed: boolean } {
     const { leaves } = leavesOf(args, this.typeOf(`${name} takes`));
     const value = valueFrom(this.typeOf(`${name} returns`), (path, sort, isNatural = false) => {
       // The leaves change with the types, so each version has its own unknowns.
       const key = `${name}${path} ${sort} ${this.version}`;
       return apply(
-        cached(this.#functions, key, () => ({ name: name + path, sort, isNatural })),
+        cached(this.#functions, key, () => ({
+          name: name + path,
+          sort,
+          isNatural,
+          hidesArguments,
+        })),
         leaves,
       );
     });

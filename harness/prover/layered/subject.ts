@@ -47,6 +47,8 @@ export interface Unread {
   /** For a class whose instances are modelled as Maps. The first argument of a method is the Map. A counterexample builds Maps with bigint keys by its `from`. */
   readonly statics?: Readonly<Record<string, AnyFunction>>;
   readonly methods?: Readonly<Record<string, AnyFunction>>;
+  /** True if the instances that its methods return have their keys in ascending order. */
+  readonly isSorted?: boolean;
 }
 
 /** The definition of a wire format. The types of messages are derived from it. */
@@ -91,6 +93,8 @@ export interface LayeredSubject {
   readonly parameters?: readonly (readonly [example: AnyFunction, result: Type])[];
   /** Formulas for functions of the proof that cannot be read for unbounded data. Counterexamples use their code. */
   readonly formulas?: ReadonlyMap<unknown, FunctionValue['call']>;
+  /** Fields of these names may be `undefined`. Inference would find that out, but needs a round for each place. */
+  readonly optionalFields?: readonly string[];
   /** Bounds on the arrays in fields of these names, in the states and packets of hosts. They are proved. */
   readonly maxLengths?: Readonly<Record<string, number>>;
 }

@@ -35,6 +35,8 @@ const realOf = (arg) => (arg instanceof Map ? OrderedMap.from(arg) : arg);
 /** The operations that the prover reads as those of a Map. */
 function expectSameMap(real, model, probes) {
   expect(new Map(real)).toEqual(model);
+  if (real instanceof OrderedMap)
+    expect([...real]).toEqual([...model].sort(([a], [b]) => (a < b ? -1 : 1)));
   expect([real.size, [...real].length]).toEqual([model.size, model.size]);
   const keys = [...model.keys(), ...probes];
   const lookUp = (map) => keys.map((each) => [map.has(each), map.get(each)]);

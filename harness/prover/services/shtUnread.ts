@@ -24,8 +24,9 @@ const ORDERED_MAP: Unread = {
   name: 'OrderedMap',
   file: 'spec/framework/orderedMap.ts',
   assumption:
-    'behaves like an immutable Map; no code mixes up the two, or expects the order of insertion',
+    'behaves like an immutable Map with ascending keys; no code mixes up the two, or expects the order of insertion',
   real: OrderedMap,
+  isSorted: true,
   statics: {
     empty: (): Table => new Map(),
     from(entries: Iterable<readonly [Key, Value]>): Table {

@@ -26,6 +26,20 @@ export interface MapOrder {
 /** By the items of a Map. */
 export const orders = new WeakMap<object, MapOrder>();
 
+/** For a Map that is one of two, of which at most one has a known order: the items of both. */
+export const branches = new WeakMap<object, readonly [condition: Bool, a: object, b: object]>();
+
+/** The size of a Map in the branches whose order is known, and `otherwise` in the others. */
+export function knownSize(items: object, otherwise: Int): Int {
+  const branch = branches.get(items);
+  if (branch === undefined) return orders.get(items)?.size ?? otherwise;
+  const [condition, a, b] = branch;
+  return ite(condition, knownSize(a, otherwise), knownSize(b, otherwise));
+}
+
+/** The Maps that stand for an immutable sorted tree. A loop visits their keys in ascending order. */
+export const sortedMaps = new WeakSet<object>();
+
 export const afterSet = (
   { size, ageOf }: MapOrder,
   key: Expression,

@@ -97,12 +97,18 @@ export interface Contract {
   /** Proved at each call by the protocol. */
   readonly requires?: (...args: never[]) => boolean;
   readonly ensures?: (result: never, ...args: never[]) => boolean;
+  /** Calls lemmas: functions whose contracts the proof of `ensures` needs. Its result is ignored. */
+  readonly by?: (result: never, ...args: never[]) => unknown;
   /** The only parts of its first argument that it may read, such as `constants.parameters`. Default: all. */
   readonly reads?: readonly string[];
   /** The same for later arguments, by their indices. */
   readonly readsOf?: Readonly<Record<number, readonly string[]>>;
   /** True if it mutates its first argument. Then `result` is the new value, and `args` has the old one. */
   readonly mutates?: boolean;
+  /** True if callers still read its code, so that `ensures` only adds to what they know. Not with `mutates`. */
+  readonly isTransparent?: boolean;
+  /** True if callers need not know the contents of the collections that they pass. Their queries are then smaller. */
+  readonly hidesArguments?: boolean;
   /** Other functions with contracts, whose code is read while this one is checked. They may have no precondition. */
   readonly unfolds?: readonly string[];
   /** True if its check must know that `filter` keeps the order of the elements. */

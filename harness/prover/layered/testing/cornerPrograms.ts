@@ -216,6 +216,12 @@ export const CORNERS = {
   'a majority of strings': { source: "() => isMajority(['a'], () => true)" },
   'a majority with a truthy condition': { source: '({ xs }) => !isMajority(xs, () => 1)' },
   'the number of keys': { source: '({ m }) => [countKeys(m), countKeys(new Map(m).set(9, 0))]' },
+  'the size of a Map that is filtered in one branch': {
+    source: `({ n, m }) => {
+      const few = new Map([...m].filter(([key]) => key > 1));
+      return [countKeys(m), (n > 1 ? m : few).size, (n > 2 ? m : few).size, (n > 1 ? few : m).size];
+    }`,
+  },
   'keys that a Set and a list just cover': {
     source: '({ m }) => [pigeonhole(m, new Set([1]), [2]), countKeys(m)]',
   },

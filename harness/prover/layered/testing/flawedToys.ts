@@ -445,6 +445,25 @@ const WRONG_ANNOTATIONS = {
     },
     expected: /^counterexample: the contract of `successor`: its postcondition$/,
   },
+  'a false postcondition of a transparent contract, with a false lemma': {
+    add: {
+      contracts: {
+        successor: {
+          isTransparent: true,
+          ensures: (next: number, host: Host) => next > host.count + 1,
+          by: () => false,
+        },
+      },
+    },
+    expected: /: the contract of `successor`: its postcondition$/,
+  },
+  'a contract that is its own lemma': {
+    actions: [extra(({ count }) => ({ count: zero(count) }))],
+    add: {
+      contracts: { zero: { ensures: () => false, by: (_: number, value: number) => zero(value) } },
+    },
+    expected: /^unsupported: .*depends on itself$/,
+  },
   'a contract that omits a field': {
     add: { contracts: { successor: { ...successor, reads: ['count'] } } },
     expected: /`settings`, a field that the proof does not list$/,
