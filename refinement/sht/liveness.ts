@@ -9,7 +9,7 @@
 import { tableBytes } from '../../protocol/sht/budget.ts';
 import type { Host } from '../../protocol/sht/host.ts';
 import type { Key } from '../../protocol/sht/keys.ts';
-import type { Message } from '../../protocol/sht/messages.ts';
+import type { Content, Message } from '../../protocol/sht/messages.ts';
 import type { EndPoint } from '../../spec/framework/environment.ts';
 import type { Liveness, Theorem, World } from '../framework/liveness/theorem.ts';
 import { lastSent, ownerAt, peerOf } from './definitions.ts';
@@ -72,16 +72,33 @@ const resendsAll: Assumptions = {
   },
 };
 
+const notCompatible: Assumptions = {
+  'the host is not compatible': {
+    at: 'host',
+    always: true,
+    state: ({ constants }) => !constants.parameters.compatible,
+  },
+};
+
 const hasCapacity = ({ constants: { parameters }, table }: Host): boolean =>
   parameters.compatible || tableBytes(table) <= parameters.maxStoreBytes;
 
 const hasFreeSlot = ({ constants, peers }: Host): boolean =>
   peers.size < constants.parameters.maxPeers;
 
-/** Whether a message has the request with this number, singly or in a batch. */
-const hasRequest = (msg: Message, seqno: number): boolean =>
+/** A shard command is answered only if it is rejected. */
+export const isAlwaysAnswered = ({ type }: Content): boolean =>
+  type === 'get' || type === 'set' || type === 'statusRequest';
+
+/** Whether a message has the request `latest`, singly or in a batch of unanswered requests. */
+const hasLatest = (msg: Message, { seqno, latest }: ShtLiveness['constants']): boolean =>
   msg.type === 'ask'
-    ? msg.seqno <= seqno && seqno < msg.seqno + msg.requests.length
+    ? seqno <= msg.seqno && msg.seqno <= latest && latest < msg.seqno + msg.requests.length
+    : msg.type === 'single' && msg.seqno === latest;
+
+const endsWith = (msg: Message, seqno: number): boolean =>
+  msg.type === 'ask'
+    ? msg.seqno + msg.requests.length - 1 === seqno
     : msg.type === 'single' && msg.seqno === seqno;
 
 /** The number of the last answer that a message acknowledges, or 0. */
@@ -99,7 +116,7 @@ const clientWaits: Assumptions = {
     step: ({ packet }, c) =>
       packet?.src !== c.client
       || packet.msg.type !== 'single'
-      || ['get', 'set', 'statusRequest'].includes(packet.msg.content.type),
+      || isAlwaysAnswered(packet.msg.content),
   },
   'it has the answers before `seqno`, and keeps acknowledging them': {
     at: 'host',
@@ -108,7 +125,7 @@ const clientWaits: Assumptions = {
     receives: ({ src, msg }, c) =>
       src === c.client
       && acknowledgedBy(msg) === c.seqno - 1
-      && (msg.type === 'ack' || hasRequest(msg, c.latest)),
+      && (msg.type === 'ack' || (msg.type === 'ask' && hasLatest(msg, c))),
   },
   'it acknowledges no other answer': {
     at: 'host',
@@ -119,7 +136,7 @@ const clientWaits: Assumptions = {
     {
       at: 'host',
       state: (host, c) => c.latest === Math.max(c.seqno, peerOf(host, c.client).accepted),
-      receives: ({ src, msg }, c) => src === c.client && hasRequest(msg, c.latest),
+      receives: ({ src, msg }, c) => src === c.client && hasLatest(msg, c),
     },
 };
 
@@ -140,10 +157,13 @@ export const shtLiveness: Liveness<ShtLiveness> = {
     },
     'a host resends unacknowledged messages': { actions: ['resend'] },
     // A server also limits the bytes in flight, and keeps the keys of a recipient that is down.
-    'a host delegates the next chunk, once a recipient has acknowledged all earlier ones': {
+    'a host delegates the next chunk, once a live recipient has acknowledged all earlier ones': {
       actions: ['delegate'],
-      when: (host) =>
-        host.orders.some(({ recipient }) => peerOf(host, recipient).unacked.length === 0),
+      when: (host, world) =>
+        host.orders.some(
+          ({ recipient }) =>
+            world.isLive(recipient) && peerOf(host, recipient).unacked.length === 0,
+        ),
     },
   },
 
@@ -184,12 +204,11 @@ export const shtLiveness: Liveness<ShtLiveness> = {
         ...clientWaits,
         ...processesFirst,
         ...mayDelegate,
-        'the host is not compatible, and does not reach `maxSeqno`': {
+        ...notCompatible,
+        'the host does not reach `maxSeqno`': {
           at: 'host',
           always: true,
-          state: (host, c) =>
-            !host.constants.parameters.compatible
-            && lastSent(peerOf(host, c.client)) < host.constants.parameters.maxSeqno,
+          state: (host, c) => lastSent(peerOf(host, c.client)) < host.constants.parameters.maxSeqno,
         },
         'the host knows the client, or has fewer than `maxPeers` peers': {
           at: 'host',
@@ -206,6 +225,54 @@ export const shtLiveness: Liveness<ShtLiveness> = {
         step: ({ step }, c) =>
           step.sends.some(
             ({ dst, msg }) => dst === c.client && msg.type === 'single' && msg.seqno === c.seqno,
+          ),
+      },
+    },
+
+    'a forgotten client is told where its sequence numbers begin': {
+      given: { host: 'host', client: 'string', latest: 'number' },
+      assumes: {
+        ...notCompatible,
+        ...processesFirst,
+        ...mayDelegate,
+        'the host has forgotten the client, and all numbers up to `latest`': {
+          at: 'host',
+          constants: (c) => !c.hosts.includes(c.client) && c.latest >= 1,
+          state: ({ peers, forgotten }, c) => !peers.has(c.client) && c.latest < forgotten,
+        },
+        'the client keeps sending its last request, `latest`': {
+          at: 'host',
+          receives: ({ src, msg }, c) => src === c.client && endsWith(msg, c.latest),
+        },
+      },
+      goal: {
+        at: 'host',
+        step: ({ before, step }, c) =>
+          step.sends.some(
+            ({ dst, msg }) =>
+              dst === c.client && msg.type === 'beginAfter' && msg.last === before.forgotten,
+          ),
+      },
+    },
+
+    'a client that has lost its sequence numbers gets them': {
+      given: { host: 'host', client: 'string' },
+      assumes: {
+        ...notCompatible,
+        'the client keeps requesting them': {
+          at: 'host',
+          receives: ({ src, msg }, c) => src === c.client && msg.type === 'numbersRequest',
+        },
+      },
+      goal: {
+        at: 'host',
+        step: ({ before, step }, c) =>
+          step.sends.some(
+            ({ dst, msg }) =>
+              dst === c.client
+              && msg.type === 'numbers'
+              && msg.accepted === peerOf(before, dst).accepted
+              && msg.acked === peerOf(before, dst).acked,
           ),
       },
     },

@@ -9,6 +9,8 @@ import {
 import type { Content, Message } from '../../../protocol/sht/messages.ts';
 import { sht } from '../../../protocol/sht/sht.ts';
 import { observedFrom, stated } from '../../../refinement/framework/proof/statement.ts';
+import { shtLiveness } from '../../../refinement/sht/liveness.ts';
+import { shtLivenessProofs } from '../../../refinement/sht/livenessProof/proofs.ts';
 import { initialHistory, shtProof } from '../../../refinement/sht/proof/proof.ts';
 import { shtStatement } from '../../../refinement/sht/statement.ts';
 import { isKey } from '../../../refinement/sht/vocabulary.ts';
@@ -44,7 +46,7 @@ const SETTINGS = settingsOf<Settings>({
 
 const ROWS = Object.entries(PARAMETERS) as [keyof typeof PARAMETERS, Parameter][];
 
-/** The proof does not depend on it. It keeps counterexamples among the settings that `sht` accepts. */
+/** The settings that `sht` accepts. Liveness needs their lower bounds. */
 const isValid = (hosts: readonly EndPoint[], { parameters }: Settings): boolean =>
   parameters.maxPeers >= hosts.length
   && ROWS.every(
@@ -65,6 +67,7 @@ export const shtSubjects: readonly LayeredSubject[] = [
   {
     name: 'all modes',
     proof: stated(shtStatement, shtProof),
+    liveness: { ...shtLiveness, proofs: shtLivenessProofs },
     settings: SETTINGS,
     // Compatible servers compare none of their settings. The proof needs no agreement in other modes either.
     hostSettings: {
@@ -81,15 +84,17 @@ export const shtSubjects: readonly LayeredSubject[] = [
     ],
     unread: [...shtUnread, LOG],
     formulas: shtFormulas,
+    optionalFields: ['value', 'reply', 'reason', 'received', 'administrators', 'aliases'],
   },
 ];
 
 export const shtClaim = {
   assumed: ['the key of a get or a set has 64 bits, as the wire format guarantees'],
   tested: [
-    'liveness: requests are answered, and moves finish',
+    'liveness of requests to compatible hosts, of clients that send shard commands, and of new clients at `maxPeers`',
+    'a move finishes while further shard commands keep arriving, or while the recipient of another is down or full',
     'bounds on memory and messages',
-    'the contents of redirects, rejections and status replies',
+    'the contents of rejections and status replies',
     'only administrators move keys',
     'the implementation, with its disk',
   ],

@@ -30,6 +30,8 @@ export interface History extends Observed<ShtTypes> {
   /** By sender, then by recipient. */
   readonly channels: ReadonlyMap<EndPoint, ReadonlyMap<EndPoint, Channel>>;
   readonly carriers: Carriers;
+  /** The same for the delegations of each sender alone. Redirects follow these. */
+  readonly carriersBySender: ReadonlyMap<EndPoint, Carriers>;
   /** The specification's table. */
   readonly table: OrderedMap<Value>;
   readonly executions: readonly Execution[];
@@ -38,14 +40,18 @@ export interface History extends Observed<ShtTypes> {
 }
 
 /** The first host owns all keys, as if it had sent them to itself in a delegation with number 0. */
+function initialCarriers([first = '']: readonly EndPoint[]): Carriers {
+  return { initial: { src: first, dst: first, seqno: 0 }, moves: [] };
+}
+
 export function initialHistory(
   hosts: readonly EndPoint[],
 ): Omit<History, keyof Observed<ShtTypes>> {
-  const [first = ''] = hosts;
   return {
     hosts,
     channels: new Map(),
-    carriers: { initial: { src: first, dst: first, seqno: 0 }, moves: [] },
+    carriers: initialCarriers(hosts),
+    carriersBySender: new Map(),
     table: OrderedMap.empty(),
     executions: [],
     clock: 0,
@@ -56,6 +62,9 @@ export const isHost = (h: History, id: EndPoint): boolean => h.hosts.includes(id
 
 export const channelOf = (h: History, src: EndPoint, dst: EndPoint): Channel =>
   h.channels.get(src)?.get(dst) ?? { sent: 0, accepted: 0, adopted: 0 };
+
+export const sentBy = (h: History, src: EndPoint): Carriers =>
+  h.carriersBySender.get(src) ?? initialCarriers(h.hosts);
 
 export const isAdopted = (h: History, { src, dst, seqno }: Carrier): boolean =>
   seqno <= channelOf(h, src, dst).adopted;

@@ -1,7 +1,7 @@
 /**
  * # Loop invariants
  *
- * For the loops of `protocol/sht` whose results matter, except those of the delegation map.
+ * For the loops of `protocol/sht` whose results matter, except those of the delegation map and of `unackedBytes`.
  */
 import type { Host } from '../../../protocol/sht/host.ts';
 import type { Content, Message, Request, SingleMessage } from '../../../protocol/sht/messages.ts';
@@ -16,6 +16,7 @@ import { haveRightReplies, leadTo, mayExecute } from './execution.ts';
 import type { History } from './history.ts';
 import { isLogged } from './link.ts';
 import { type Batch, executionsOfBatch } from './record.ts';
+import { miscountedBytes } from './unackedBytes.ts';
 
 interface Eviction {
   readonly h: Host;
@@ -53,6 +54,7 @@ function hasServed({ state, admitted, src, peer }: Serving, count: number): bool
     && now.accepted === peer.accepted + count
     && now.unacked.length === peer.unacked.length + count
     && hasNoGaps(now)
+    && miscountedBytes(now) === miscountedBytes(peer)
     && [...admitted.peers].every(([id]) => state.peers.has(id))
     && [...state.peers].every(([id, each]) => id === src || identical(each, admitted.peers.get(id)))
   );
@@ -120,7 +122,9 @@ export const loops = {
         h.constants.hosts.includes(id) || (highest >= peer.accepted && highest >= lastSent(peer)),
     ),
 
-  acknowledge: ({ index }: { readonly index: number }) => index >= 0,
+  /** So a chunk ends after the first key at the earliest. */
+  firstChunk: ({ keys }: { readonly keys: number }, seen: readonly unknown[]) =>
+    keys === seen.length,
 
   packAnswers: ({ packets, src, dst, answers, first }: Packing) =>
     (first === 0 || (first > 0 && first < answers.length)) && arePacked(packets, src, dst, answers),

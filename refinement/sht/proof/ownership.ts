@@ -7,10 +7,11 @@
  * Each key has exactly one last delegation. So it is either in that delegation or at its recipient, and nowhere else.
  */
 import type { EndPoint } from '../../../spec/framework/environment.ts';
+import { identical } from '../../framework/proof/facts.ts';
 import type { AbstractProtocol } from '../../framework/proof/layeredProof.ts';
 import { everyHost, everyKey } from '../vocabulary.ts';
 import { carrierOf, isSameCarrier } from './carriers.ts';
-import { boundsOf, channelOf, type History, isHost, owns } from './history.ts';
+import { boundsOf, channelOf, type History, isHost, owns, sentBy } from './history.ts';
 
 const everyChannel = (h: History, holds: (src: EndPoint, dst: EndPoint) => boolean): boolean =>
   everyHost(h, (src) => everyHost(h, (dst) => holds(src, dst)));
@@ -37,6 +38,9 @@ export const ownership: AbstractProtocol<History> = {
         const after = channelOf(next, src, dst).adopted;
         return after === adopted || (dst === me && after === adopted + 1 && after <= accepted);
       }),
+
+    'a host adds only to its own list of delegations': (h, next, me) =>
+      everyHost(h, (src) => src === me || identical(sentBy(next, src), sentBy(h, src))),
 
     'only its owner moves a key, in a new delegation to a host': (h, next, me) =>
       everyKey(

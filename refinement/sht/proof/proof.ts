@@ -19,6 +19,8 @@
  * - `carriers.ts`: the last delegation of each key
  * - `delegationMap.ts`: the contracts of the delegation map
  * - `loops.ts`: loop invariants
+ * - `steps.ts`: what single steps do with redirects and shard commands
+ * - `unackedBytes.ts`: the size of the unacknowledged messages
  *
  * ## Departures from IronFleet
  *
@@ -37,7 +39,9 @@ import { hostInvariants, packetInvariants } from './link.ts';
 import { loops, packingContract } from './loops.ts';
 import { ownership } from './ownership.ts';
 import { record } from './record.ts';
+import { steps } from './steps.ts';
 import { theorems } from './theorems.ts';
+import { bytesContracts, bytesLoops } from './unackedBytes.ts';
 
 export { initialHistory } from './history.ts';
 
@@ -50,11 +54,15 @@ export const shtProof: ServiceProof<History, Ghost, ShtTypes> = {
   record,
   hostInvariants,
   packetInvariants,
-  loops: { ...loops, ...delegationMapLoops, ...abstractionLoops },
+  steps,
+  loops: { ...loops, ...delegationMapLoops, ...abstractionLoops, ...bytesLoops },
   contracts: {
+    ...bytesContracts,
     ...carrierContracts,
     ...delegationMapContracts,
     packAnswers: packingContract,
+    // The solver cannot count the keys, but must know that all guards get the same result.
+    fitsOneDelegation: { reads: ['constants.parameters', 'table'] },
   },
   uses: {
     'only hosts execute': [],

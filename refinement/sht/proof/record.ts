@@ -15,7 +15,15 @@ import { lastSent, peerOf } from '../definitions.ts';
 import { requestsOf } from '../statement.ts';
 import { isKey, ofType } from '../vocabulary.ts';
 import { withCarrier } from './carriers.ts';
-import { type Channel, channelOf, type Execution, type History, isHost, owns } from './history.ts';
+import {
+  type Channel,
+  channelOf,
+  type Execution,
+  type History,
+  isHost,
+  owns,
+  sentBy,
+} from './history.ts';
 
 /** Counts one more delegation at a stage of a channel. */
 function advance(h: History, src: EndPoint, dst: EndPoint, stage: keyof Channel): History {
@@ -30,8 +38,13 @@ function recordDelegation(h: History, packet: Packet<Message> | undefined): Hist
   const delegation = ofType(packet.msg.content, 'delegate');
   if (delegation === undefined) return h;
   const { src, dst } = packet;
-  const carriers = withCarrier(h.carriers, delegation.range, { src, dst, seqno: packet.msg.seqno });
-  return { ...advance(h, src, dst, 'sent'), carriers };
+  const carrier = { src, dst, seqno: packet.msg.seqno };
+  const ofSender = withCarrier(sentBy(h, src), delegation.range, carrier);
+  return {
+    ...advance(h, src, dst, 'sent'),
+    carriers: withCarrier(h.carriers, delegation.range, carrier),
+    carriersBySender: new Map(h.carriersBySender).set(src, ofSender),
+  };
 }
 
 /** A request took effect if its answer is `reply` or `done`. `done` stands for a reply with the value that was set. */

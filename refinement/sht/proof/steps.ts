@@ -1,0 +1,73 @@
+/**
+ * # What single steps do with redirects and shard commands
+ *
+ * The theorems of `../liveness.ts` speak of delegation maps and of `orders`. These conditions tie them to the messages.
+ */
+import type { Host } from '../../../protocol/sht/host.ts';
+import type { Content, Message, ShardCommand } from '../../../protocol/sht/messages.ts';
+import type { Packet } from '../../../spec/framework/environment.ts';
+import { identical } from '../../framework/proof/facts.ts';
+import type { Conditions, HostStep } from '../../framework/proof/layeredProof.ts';
+import { isEmpty, lastSent, ownerAt, peerOf, resolveAlias } from '../definitions.ts';
+import { requestsOf } from '../statement.ts';
+import { ofType } from '../vocabulary.ts';
+import type { History } from './history.ts';
+
+const contentOf = (packet: Packet<Message> | undefined): Content | undefined =>
+  packet?.msg.type === 'single' ? packet.msg.content : undefined;
+
+/** The order without the chunk that a packet delegates from it. */
+function restOf(
+  { range, recipient }: ShardCommand,
+  sent: Packet<Message> | undefined,
+): ShardCommand {
+  const chunk = ofType(contentOf(sent), 'delegate')?.range;
+  const low = sent?.dst === recipient && chunk?.low === range.low ? chunk.high : range.low;
+  return { range: { low, high: range.high }, recipient };
+}
+
+export const steps: Conditions<[h: History, step: HostStep<Host, Message>]> = {
+  'a redirect names the owner in the delegation map, which is another host': (
+    _,
+    { action, before, step },
+  ) => {
+    if (action !== 'redirect') return true;
+    const redirect = ofType(contentOf(step.sends[0]), 'redirect');
+    return (
+      redirect !== undefined
+      && requestsOf(contentOf(before.received)).some(({ key }) => key === redirect.key)
+      && redirect.owner !== before.constants.me
+      && redirect.owner === ownerAt(before.delegationMap, redirect.key)
+    );
+  },
+
+  'a shard command becomes an order or is rejected, unless the host is compatible or at `maxSeqno`':
+    (_, { before, packet, step }) => {
+      const { constants, received } = before;
+      if (packet !== undefined || received === undefined) return true;
+      const command = ofType(received.msg.content, 'shard');
+      if (command === undefined || step.state.received !== undefined) return true;
+      const order = { range: command.range, recipient: resolveAlias(constants, command.recipient) };
+      return (
+        constants.parameters.compatible
+        || lastSent(peerOf(before, received.src)) >= constants.parameters.maxSeqno
+        || contentOf(step.sends[0])?.type === 'refusal'
+        || identical(step.state.orders.at(-1), order)
+      );
+    },
+
+  'keys leave an order only in a delegation to its recipient': (_, { before, step }) => {
+    const { orders } = step.state;
+    return (
+      identical(orders, before.orders)
+      || before.orders.every((order, index) => {
+        const rest = restOf(order, step.sends[0]);
+        return (
+          isEmpty(rest.range)
+          || identical(orders[index], rest)
+          || identical(orders[index - 1], rest)
+        );
+      })
+    );
+  },
+};

@@ -1,0 +1,102 @@
+/**
+ * # `unackedBytes` is the size of the unacknowledged messages
+ *
+ * Liveness needs this: bytes that stayed counted would close a client's window for ever. The solver cannot add up a list,
+ * so `haveSameBytes` is a lemma whose loop is the induction.
+ */
+// biome-ignore lint/style/noRestrictedImports: any measure will do, if the protocol subtracts what it has added
+import { bytesOf, type SingleMessage } from '../../../protocol/sht/messages.ts';
+import type { Peer } from '../../../protocol/sht/singleDelivery.ts';
+import { foldPrefix } from '../../framework/proof/facts.ts';
+import type { Contract } from '../../framework/proof/layeredProof.ts';
+
+type Messages = readonly SingleMessage[];
+
+const addBytes = (sum: number, { content }: SingleMessage): number => sum + bytesOf(content);
+
+const bytesBefore = (messages: Messages, end: number): number =>
+  foldPrefix(messages, end, 0, addBytes);
+
+const totalBytes = (messages: Messages): number => bytesBefore(messages, messages.length);
+
+export const miscountedBytes = ({ unacked, unackedBytes }: Peer): number =>
+  unackedBytes - totalBytes(unacked);
+
+/** `part` has the messages of `whole` from index `start` on. */
+interface Slice {
+  readonly whole: Messages;
+  readonly part: Messages;
+  readonly start: number;
+}
+
+const isSlice = (whole: Messages, part: Messages, start: number): boolean =>
+  start >= 0
+  && start + part.length <= whole.length
+  && part.every(
+    ({ content }, index) =>
+      bytesOf(content) === bytesOf((whole[start + index] as SingleMessage).content),
+  );
+
+const agreeUpTo = ({ whole, part, start }: Slice, end: number): boolean =>
+  bytesBefore(whole, start + end) === bytesBefore(whole, start) + bytesBefore(part, end);
+
+function haveSameBytes(whole: Messages, part: Messages, start: number): boolean {
+  for (let index = 0; index < part.length; index++) {
+    if (!agreeUpTo({ whole, part, start }, index)) return false;
+  }
+  return true;
+}
+
+interface Sent {
+  readonly peer: Peer;
+}
+
+const unfolds = ['totalBytes'];
+
+export const bytesContracts: Readonly<Record<string, Contract>> = {
+  bytesOf: { hidesArguments: true },
+
+  totalBytes: {
+    ensures: (sum: number, messages: Messages) => messages.length > 0 || sum === 0,
+    hidesArguments: true,
+  },
+
+  haveSameBytes: {
+    ensures: (_: boolean, whole: Messages, part: Messages, start: number) =>
+      agreeUpTo({ whole, part, start }, part.length) || !isSlice(whole, part, start),
+  },
+
+  nextMessage: {
+    ensures: ({ peer: after }: Sent, before: Peer) =>
+      miscountedBytes(after) === miscountedBytes(before),
+    by: ({ peer: after }: Sent, before: Peer) => haveSameBytes(after.unacked, before.unacked, 0),
+    isTransparent: true,
+    unfolds,
+  },
+
+  acknowledge: {
+    ensures: (after: Peer, before: Peer, seqno: number) =>
+      seqno < before.acked || miscountedBytes(after) === miscountedBytes(before),
+    by: ({ unacked: rest }: Peer, { unacked }: Peer) =>
+      haveSameBytes(unacked, rest, unacked.length - rest.length),
+    isTransparent: true,
+    unfolds,
+  },
+};
+
+interface Acknowledging {
+  readonly peer: Peer;
+  readonly count: number;
+  readonly index: number;
+  readonly unackedBytes: number;
+}
+
+export const bytesLoops = {
+  haveSameBytes: ({ whole, part, start, index }: Slice & { readonly index: number }) =>
+    index <= part.length
+    && (agreeUpTo({ whole, part, start }, index) || !isSlice(whole, part, start)),
+
+  acknowledge: ({ peer, count, index, unackedBytes }: Acknowledging) =>
+    index <= Math.max(count, 0)
+    && unackedBytes === peer.unackedBytes - bytesBefore(peer.unacked, index),
+};
