@@ -12,6 +12,7 @@ import { lockLiveness } from './lockLiveness.ts';
 import { rsl } from './rsl.ts';
 import { rslEvasions } from './rslEvasions.ts';
 import { sht } from './sht.ts';
+import { shtLiveness } from './shtLiveness.ts';
 
 /** A failed proof of liveness must not hide that the proof of safety has missed a bug. */
 const forSafety = (change: PlantedChange): PlantedChange =>
@@ -20,6 +21,7 @@ const forSafety = (change: PlantedChange): PlantedChange =>
 export const PLANTED_CHANGES: readonly PlantedChange[] = [
   ...[...rsl, ...rslEvasions, ...sht].map(forSafety),
   ...lockLiveness,
+  ...shtLiveness,
 ];
 
 interface Selection {
