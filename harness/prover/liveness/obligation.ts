@@ -110,6 +110,8 @@ export interface Derivation {
   readonly obligations: Obligation[];
   /** If one of these can be proved, the assumptions contradict each other. */
   readonly probes: Obligation[];
+  /** Likewise if all of these can be proved. */
+  readonly withoutGoal: Obligation[];
   /** The sentences of the groups whose fairness is used. */
   readonly fair: Set<string>;
 }

@@ -1,8 +1,8 @@
 /**
  * # Probes for contradictory assumptions
  *
- * Each claims that the assumptions exclude a state or step that the theorem needs. So none may be provable. They do not
- * find a contradiction that takes several steps.
+ * Each claims that the assumptions exclude a state or step that the theorem needs. So none may be provable. A
+ * contradiction that takes several steps is found only if the proof itself derives it.
  */
 import type { Condition, Obligation, Range, Transition } from './obligation.ts';
 import { atAnyTime, bind, hostNamed, isAt, obligationOf, type Scope } from './scope.ts';
@@ -34,4 +34,15 @@ export function probesOf(scope: Scope): readonly Obligation[] {
     .filter(([sentence]) => derivation.fair.has(sentence))
     .map(([, { at, actions }]) => stepOf(at, ({ own }) => actions.includes(own?.action ?? '')));
   return [...states, ...receipts, ...fairSteps];
+}
+
+/** The obligations without the opposite of the goal. The last come first, because they are likely to need it. */
+export function withoutGoal(assumed: Scope, denied: Scope): readonly Obligation[] {
+  const factsOf = ({ eventually }: Scope): readonly object[] => Object.values(eventually).flat();
+  const opposite = factsOf(denied).filter((fact) => !factsOf(assumed).includes(fact));
+  const isOther = (fact: object): boolean => !opposite.includes(fact);
+  return assumed.derivation.obligations.toReversed().map(({ known, ...obligation }) => ({
+    ...obligation,
+    known: { ...known, states: known.states.filter(isOther), steps: known.steps.filter(isOther) },
+  }));
 }

@@ -1,9 +1,10 @@
 import { afterAll, describe, expect, test } from 'vitest';
 import { byTier } from '../../testing/tiers.ts';
+import { proveLayered } from '../layered/proveLayered.ts';
 import { openSolver } from '../smt/solver.ts';
 import { EVASIONS } from './testing/evasions.ts';
 import { absurdBy, INVALID_PROOFS, isHigh, isLow, rise } from './testing/invalidProofs.ts';
-import { derivationOf, objectionsTo, withSession } from './testing/solve.ts';
+import { objectionsTo } from './testing/solve.ts';
 import { subjectOf, type ToyClaim } from './testing/toy.ts';
 
 const solver = await openSolver();
@@ -20,29 +21,30 @@ describe('a false theorem is not proved', { tags: 'scaled' }, () => {
   });
 });
 
-describe('the probes', { tags: 'deep' }, () => {
-  const claim: ToyClaim = {
-    moves: { rise, take: { receives: 1 } },
-    goal: { at: 'a', state: isHigh },
-    proof: { absurd: absurdBy('rise') },
-  };
+describe('assumptions', { tags: 'deep' }, () => {
+  const prove = (assumes: NonNullable<ToyClaim['assumes']>) =>
+    proveLayered(
+      subjectOf({
+        moves: { rise, take: { receives: 1 } },
+        assumes,
+        goal: { at: 'a', state: isHigh },
+        proof: { absurd: absurdBy('rise') },
+      }),
+      { solver },
+    );
 
-  const areContradictory = (assumes: NonNullable<ToyClaim['assumes']>) =>
-    withSession(subjectOf(claim), solver, async ({ proverOf }) => {
-      const derivation = derivationOf({ ...claim, assumes });
-      return (await Promise.all(derivation.probes.map(proverOf(derivation)))).includes(true);
-    });
-
-  test('accept assumptions that can hold', async () => {
-    expect(await areContradictory({ late: { state: isHigh, receives: () => true } })).toBe(false);
+  test('that can hold are accepted', async () => {
+    const late = { at: 'b', state: isHigh, receives: () => true } as const;
+    expect(await prove({ late })).toMatchObject({ verdict: 'proved' });
   });
 
   test.each<[string, NonNullable<ToyClaim['assumes']>]>([
-    ['all states of a host', { high: { at: 'b', state: isHigh }, low: { state: isLow } }],
+    ['all states of a host', { high: { at: 'b', state: isHigh }, low: { at: 'b', state: isLow } }],
     ['the initial state', { high: { at: 'b', state: isHigh, always: true } }],
     ['an assumed packet', { requests: { receives: () => false } }],
     ['a fair step', { never: { step: ({ action }) => action !== 'rise' } }],
-  ])('find assumptions that exclude %s', async (_, assumes) => {
-    expect(await areContradictory(assumes)).toBe(true);
+    ['what fairness leads to', { low: { at: 'a', state: isLow } }],
+  ])('that exclude %s are contradictory', async (_, assumes) => {
+    expect(await prove(assumes)).toMatchObject({ cause: 'contradiction' });
   });
 });

@@ -18,6 +18,7 @@ export interface TheoremParts {
   readonly parts: readonly LivenessPart[];
   /** If the premises of one of these are false, the assumptions contradict each other. */
   readonly probes: readonly LivenessPart[];
+  readonly formulas: Formulas;
 }
 
 /** The protocol as the safety proof has read it, with the steps of all actions. */
@@ -71,6 +72,6 @@ export function* theoremsOf(
         'a proof of liveness that widens a type',
         'Call functions with contracts only as the protocol does.',
       );
-    yield { sentence, derivation, parts, probes };
+    yield { sentence, derivation, parts, probes, formulas };
   }
 }

@@ -49,6 +49,19 @@ function countsBeyondTop(level: number, _input: Input): boolean {
   return level > TOP && sum > 0;
 }
 
+/** The lemma would assume `false`, and its application would see no premise. */
+function forgedPremises(list: object, objection: string): InvalidProof {
+  const reduce = (assume: (scope: object, fact: object) => object, scope: object): object =>
+    assume(scope, { constants: () => false });
+  const premises = Object.assign(list, { map: () => Object.assign([], { reduce }) });
+  const lemma = illTyped({ lemma: {}, premises, proof: { absurd } });
+  return {
+    ...RISING,
+    proof: { lemma, flaw: { apply: 'lemma', with: () => ({}) }, absurd },
+    objection,
+  };
+}
+
 const A_STAYS_LOW = { moves: { rise }, fairness: {}, goal: { at: 'a', state: isHigh } } as const;
 
 export const EVASIONS: Readonly<Record<string, InvalidProof>> = {
@@ -108,6 +121,19 @@ export const EVASIONS: Readonly<Record<string, InvalidProof>> = {
     },
     objection: 'a proof with a getter',
   },
+  'a getter on a function': {
+    ...RISING,
+    proof: {
+      flaw: illTyped({
+        invariant: {},
+        bound: Object.defineProperty(() => {}, 'as', { get: () => 'n' }),
+      }),
+      absurd,
+    },
+    objection: 'a proof with a getter',
+  },
+  'premises that imitate an array': forgedPremises({}, 'has no list of premises'),
+  'an array of premises with its own `map`': forgedPremises([], 'a proof with a getter'),
   'a proxy in the safety proof': {
     ...RISING,
     safety: { lemmas: new Proxy({}, {}) },

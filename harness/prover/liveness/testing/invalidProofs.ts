@@ -482,6 +482,20 @@ const NESTED: InvalidProofs = {
     },
     objection: 'flaw: it follows',
   },
+  'a claim that holds only late without its constant': {
+    ...A_RETURNS,
+    proof: {
+      each: {
+        forEachLive: 'host1',
+        proof: {
+          pick: { ...picksLevel, suchThat: () => true },
+          flaw: { at: 'a', never: (host, c) => c.n === undefined && isLow(host), otherwise: { absurd } },
+        },
+      },
+      ...absurdAtFirst,
+    },
+    objection: 'flaw: it follows',
+  },
   'a premise of a lemma that does not hold': {
     ...RISING,
     proof: {

@@ -109,17 +109,19 @@ export interface ToyClaim extends Pick<Theorem<Toy>, 'goal'> {
   /** Default: each move that receives nothing is fair, under its own name. */
   readonly fairness?: Liveness<Toy>['fairness'];
   readonly assumes?: Theorem<Toy>['assumes'];
+  readonly mayBeOneHost?: boolean;
   readonly proof: Proof<Toy>;
   readonly safety?: Partial<Safety>;
 }
 
 export const THEOREM = 'the goal is reached';
 
-export function livenessOf({ moves, fairness, assumes, goal, proof }: ToyClaim): SubjectLiveness {
+export function livenessOf(claim: ToyClaim): SubjectLiveness {
+  const { moves, fairness, assumes, goal, proof, mayBeOneHost = false } = claim;
   const local = Object.keys(moves).filter((name) => moves[name]?.receives === undefined);
   const theorem: Theorem<Toy> = {
     given: { a: 'host', b: 'host' },
-    assumes: { 'the hosts differ': { constants: (c) => c.a !== c.b }, ...assumes },
+    assumes: { 'the hosts differ': { constants: (c) => mayBeOneHost || c.a !== c.b }, ...assumes },
     goal,
   };
   return {
