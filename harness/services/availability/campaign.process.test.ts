@@ -68,6 +68,12 @@ test('the hash table stays available while keys move', () => {
   );
 });
 
+test('a client that reaches only a new member is answered', { tags: 'deep' }, () => {
+  const replace = { kind: 'members', sizes: [1], how: 'replace', removesLeader: false };
+  const episodes = [replace, { kind: 'lag', follower: 1 }];
+  expect(goalsMetIn(scenarioOf(episodes, { isScaled: true }))).toContain('joined');
+});
+
 test('a behaviour over TLS and thin links is deterministic', { tags: 'deep' }, () => {
   const behaviours = behavioursOf(availabilityPrograms(), scenarioOf([RESTART]));
   const digest = () => behaviours.run({ seed: 1 }, { digest: true }).digest;

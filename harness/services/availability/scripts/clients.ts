@@ -1,5 +1,6 @@
 /** # The operator's control of clients. Each runs on a machine of its own, with keys of its own. */
 import type { Shell } from '../../../programs/world/shell.ts';
+import { HOME } from '../../../programs/worldMessages.ts';
 import { commandFor } from './command.ts';
 import { type Activity, CONNECTED, type Workload } from './workload.ts';
 
@@ -27,9 +28,11 @@ export const clientName = (number: number): string => `client${number}`;
 export class Clients {
   readonly #shell: Shell;
   readonly #script: string;
+  readonly #serviceFile: string;
   #count = 0;
 
-  constructor(shell: Shell, script: string) {
+  constructor(shell: Shell, script: string, serviceFile: string) {
+    this.#serviceFile = `${HOME}/${serviceFile}`;
     this.#shell = shell;
     this.#script = script;
   }
@@ -45,10 +48,17 @@ export class Clients {
       server: redisAt,
       firstKey: client.firstKey,
     };
+    if (cutFrom) this.#updateServiceFile(client);
     if (cutFrom && !isCutLater) await this.cut(client, cutFrom);
     this.#shell.start(client.name, commandFor(this.#script, [JSON.stringify(workload)]));
     await this.#shell.waitForLine(client.name, new RegExp(`^${CONNECTED}$`));
     return client;
+  }
+
+  /** The first service file may list none of the servers that the client reaches. */
+  #updateServiceFile({ name }: RunningClient): void {
+    const shell = this.#shell;
+    shell.write(name, this.#serviceFile, shell.read(shell.name, this.#serviceFile) ?? Buffer.of());
   }
 
   /** Runs a client whose activity ends. */

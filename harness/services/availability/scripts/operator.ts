@@ -38,7 +38,7 @@ export async function main({ scenario, cli, client }: OperatorConfig, shell: She
   const { setup, calls: episodes } = scenario;
   const reporter = new Reporter(shell);
   const cluster = new Cluster(shell, scenario, cli);
-  const clients = new Clients(shell, client);
+  const clients = new Clients(shell, client, cluster.file);
   await reporter.task('start the servers', async () => {
     await Promise.all(cluster.members.map((name) => cluster.start(name)));
     await cluster.settle();
