@@ -32,6 +32,8 @@ type RequestId = Pick<Request, 'client' | 'seqno'>;
 interface Constants extends World<Setting>, RequestId {
   /** A replica that the client reaches. */
   readonly contact: EndPoint;
+  /** Before this operation, the client may be evicted from the reply cache. */
+  readonly since: number;
   /** The two numbers of a view. */
   readonly viewSeqno: number;
   readonly viewProposer: number;
@@ -154,7 +156,7 @@ export const rslLiveness: Liveness<RslLiveness> = {
   fairness,
   theorems: {
     'a client that keeps sending a request to one live replica, its contact, is answered': {
-      given: { contact: 'host', client: 'string', seqno: 'number' },
+      given: { contact: 'host', client: 'string', seqno: 'number', since: 'number' },
       assumes: {
         ...common,
         'the replicas that are not live finally stop': {
@@ -187,10 +189,12 @@ export const rslLiveness: Liveness<RslLiveness> = {
             || hasDeadLeader(r, c)
             || (r.acceptor.lastCheckpointed[r.election.view.proposer] ?? 0) <= executed(r),
         },
-        'other clients do not displace the reply from a full cache': {
+        // Otherwise each execution of the request could reach the contact in a snapshot that has evicted the reply.
+        'from some operation on, other clients do not displace the reply from a full cache': {
           always: true,
           step: ({ action, before, step: { state } }, c) =>
             action !== 'execute'
+            || executed(before) < c.since
             || !isDecided(before, c)
             || countKeys(state.executor.replyCache) < c.setting.parameters.maxCachedReplies
             || isCached(state.executor.replyCache, c),

@@ -72,8 +72,8 @@ export interface Lines<T extends ProofTypes> {
     readonly invariant: Omit<Fact<T>, 'constants'> & { readonly packet?: OfPacket<T> };
     readonly bound?: Bound<T>;
   };
-  /** It follows from what is known of this host. */
-  hence: At<T> & { readonly hence: Fact<T> | 'impossible' };
+  /** It follows from what is known of this host. To hold `always`, it may use only facts that always hold. */
+  hence: At<T> & { readonly hence: Fact<T> | 'impossible'; readonly always?: boolean };
   /** It is true of the constants. This distinguishes two cases. */
   holds: { readonly holds: OfConstants<T>; readonly otherwise: Proof<T> };
   /** The lesser of a number and `upTo` never falls. Names its last value. */

@@ -24,10 +24,11 @@ const loops: Readonly<Record<string, LoopInvariant<History>>> = {
         isCached(replyCache, { client, seqno }),
       )),
 
-  /** Entries are only deleted. */
-  forgetRequested: ({ highestRequested }: Requested, _, __, atFirst: Requested) =>
+  /** Entries are only deleted, and none is left for an executed request. */
+  forgetRequested: ({ highestRequested }: Requested, seen: Batch, _, atFirst: Requested) =>
     [...highestRequested].every(
-      ([client, seqno]) => atFirst.highestRequested.get(client) === seqno,
+      ([client, seqno]) =>
+        atFirst.highestRequested.get(client) === seqno && !hasRequest(seen, { client, seqno }),
     ),
 
   /** Requests are only appended, and one that newly counts as queued is in the queue. */

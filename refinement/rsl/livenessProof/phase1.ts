@@ -6,6 +6,7 @@ import {
   isView,
   noticesNoProgress,
   ONLY_PROPOSALS,
+  OWN_STATE,
   RETRY,
   type Rsl,
 } from './terms.ts';
@@ -79,11 +80,7 @@ const promises: Proof<Rsl> = {
   'so the leader executes only operations of earlier leaders': {
     at: 'leader',
     hence: { state: (r, c) => executed(r) <= Math.max(0, c.firstNew) },
-    using: [
-      'the state of the executor',
-      'the result of a decided batch',
-      'a decided batch is chosen',
-    ],
+    using: [OWN_STATE, 'the result of a decided batch', 'a decided batch is chosen'],
   },
   'the leader stops executing': {
     at: 'leader',

@@ -8,7 +8,8 @@
  * 3. `catchUp.ts`: no live replica stays behind
  * 4. `phase2.ts`: the leader's proposals are executed
  * 5. `proposal.ts`: the leader proposes the request
- * 6. `reply.ts`: the contact answers from its cache
+ * 6. `duplicates.ts`: the leader does not mistake it for a duplicate
+ * 7. `reply.ts`: the contact answers from its cache
  *
  * The sentences call an arbitrary live replica *the peer*. `terms.ts` has the other names.
  */

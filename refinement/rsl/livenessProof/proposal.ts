@@ -4,6 +4,7 @@ import type { Replica } from '../../../protocol/rsl/replica.ts';
 import type { Cause, Proof } from '../../framework/liveness/proof.ts';
 import { covers, hasRequest, knownCheckpoint, windowEnd } from '../liveness.ts';
 import type { History, Proposal } from '../proof/history.ts';
+import { duplicates, freshOperations } from './duplicates.ts';
 import {
   ALL_CHECKPOINTS,
   becomesOverdue,
@@ -18,8 +19,8 @@ import {
 const TIMEOUT = endOfEpoch('at the contact');
 const TRUNCATION: Cause<Rsl> = { fair: 'truncates' };
 
-const proposesRequest = ({ ballot, batch }: Proposal, c: Constants): boolean =>
-  isView(ballot, c) && hasRequest(batch, c);
+const proposesRequest = ({ ballot, operation, batch }: Proposal, c: Constants): boolean =>
+  isView(ballot, c) && operation >= c.base && hasRequest(batch, c);
 
 const isProposed = (_: Replica, c: Constants, h: History): boolean =>
   h.proposals.some((each) => proposesRequest(each, c));
@@ -29,6 +30,14 @@ const firstFree = (r: Replica, c: Constants): Operation =>
   Math.max(r.proposer.nextOperation, c.firstNew);
 
 const forwarding: Proof<Rsl> = {
+  ...duplicates,
+  'the request is neither, so the leader would queue it': {
+    at: 'leader',
+    hence: {
+      state: (r, c) => (r.proposer.highestRequested.get(c.client) ?? c.seqno - 1) < c.seqno,
+    },
+    using: ['remembers only its proposals'],
+  },
   'the contact is not the leader': {
     holds: (c) => c.contact !== c.leader,
     otherwise: {
@@ -100,16 +109,7 @@ const truncation: Proof<Rsl> = {
 };
 
 const queueing: Proof<Rsl> = {
-  'the leader takes the request for a duplicate only if it is queued or proposed': {
-    invariant: {
-      state: (r, c, h) =>
-        r.proposer.phase === 0
-        || !isView(r.proposer.maxBallotSent1a, c)
-        || (r.proposer.highestRequested.get(c.client) ?? c.seqno - 1) < c.seqno
-        || hasRequest(r.proposer.requestQueue, c)
-        || isProposed(r, c, h),
-    },
-  },
+  ...freshOperations,
   'the leader queues the request': {
     at: 'leader',
     eventually: (r, c) => hasRequest(r.proposer.requestQueue, c),

@@ -2,12 +2,10 @@
 import type { Proof } from '../../framework/liveness/proof.ts';
 import { executed, hasRequest, isCached } from '../liveness.ts';
 import type { Execution } from '../proof/history.ts';
-import { type Constants, REQUEST, type Rsl } from './terms.ts';
-
-const OWN_STATE = 'the state of the executor';
+import { AGREEMENT, type Constants, OWN_STATE, REQUEST, type Rsl } from './terms.ts';
 
 const hasReply = ({ state }: Execution, c: Constants): boolean =>
-  state.operation >= 0 && isCached(state.replyCache, c);
+  state.operation >= c.base && isCached(state.replyCache, c);
 
 const answering: Proof<Rsl> = {
   'the reply is in the cache after some operation that the peer has executed': {
@@ -22,7 +20,7 @@ const answering: Proof<Rsl> = {
   'all replicas have the same cache after that operation': {
     at: 'peer',
     hence: {
-      constants: (c) => c.cachedAt >= 0,
+      constants: (c) => c.cachedAt >= c.base,
       history: (h, c) =>
         h.executions.every((each) => each.state.operation !== c.cachedAt || hasReply(each, c)),
     },
@@ -31,7 +29,8 @@ const answering: Proof<Rsl> = {
   'later operations keep the reply in the cache': {
     invariant: {
       history: (h, c) =>
-        h.executions.some((each) => each.state.operation === c.cachedAt && !hasReply(each, c))
+        c.base < c.since
+        || h.executions.some((each) => each.state.operation === c.cachedAt && !hasReply(each, c))
         || h.executions.every((each) => each.state.operation <= c.cachedAt || hasReply(each, c)),
     },
     using: [OWN_STATE],
@@ -48,11 +47,55 @@ const answering: Proof<Rsl> = {
   },
 };
 
+const evictionsEnd: Proof<Rsl> = {
+  'the leader reaches the operation from which replies are not displaced, or stops before it': {
+    at: 'leader',
+    settles: executed,
+    upTo: (c) => Math.max(0, c.since),
+    as: 'base',
+  },
+  'the number of that operation is not negative': {
+    at: 'leader',
+    hence: { constants: (c) => c.base >= 0 },
+  },
+  'every live replica does the same': {
+    forEachLive: 'peer',
+    proof: {
+      'the peer catches up with the leader': {
+        apply: 'catches up',
+        with: (c) => ({ replica: c.peer, source: c.leader, target: c.base }),
+      },
+      'the peer does not get ahead of a leader that has stopped': {
+        at: 'peer',
+        ceases: (r, c) => c.base < c.since && executed(r) > c.base,
+        otherwise: {
+          'the leader has stopped executing': {
+            at: 'peer',
+            hence: { constants: (c) => c.base < c.since },
+          },
+          'but the leader catches up with the peer': {
+            apply: 'catches up',
+            with: (c) => ({ replica: c.leader, source: c.peer, target: c.base + 1 }),
+          },
+          'the leader cannot do both': { at: 'leader', hence: 'impossible' },
+        },
+      },
+      'so the peer reaches that operation, or stops where the leader does': {
+        at: 'peer',
+        hence: {
+          state: (r, c) => (c.base < c.since ? executed(r) === c.base : executed(r) >= c.base),
+        },
+      },
+    },
+  },
+};
+
 export const noCachedReply: Proof<Rsl> = {
+  ...evictionsEnd,
   'the client gets no answer, so no live replica has the reply in its cache': {
     forEachLive: 'peer',
     proof: {
-      'no state up to that of the peer has the reply': {
+      'no state from that operation up to the peer’s has the reply': {
         at: 'peer',
         ceases: (r, c, h) =>
           h.executions.some((each) => each.state.operation <= executed(r) && hasReply(each, c)),
@@ -76,11 +119,11 @@ export const execution: Proof<Rsl> = {
   'by agreement, the decided batch of the operation has the request': {
     at: 'leader',
     hence: {
-      constants: (c) => c.slot >= 0,
+      constants: (c) => c.slot >= c.base && c.base >= c.since,
       history: (h, c) =>
         h.decisions.every(({ operation, batch }) => operation !== c.slot || hasRequest(batch, c)),
     },
-    using: ['a decided batch is chosen', '(R6)', '(R3)', 'one set of voters'],
+    using: AGREEMENT,
   },
   'every state after such a batch has the reply in its cache': {
     invariant: {

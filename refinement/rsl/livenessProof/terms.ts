@@ -27,6 +27,10 @@ interface Named {
   readonly stuck: Operation;
   readonly lastSaved: Operation;
   readonly next: Operation;
+  /** All live replicas reach this operation. If it is before `since`, they stop there. */
+  readonly base: Operation;
+  /** An operation that no replica has reached, although one is beyond it. */
+  readonly gap: Operation;
   /** The checkpoint that is being written. */
   readonly pending: Operation;
   /** The request is proposed as `slot`, which is before `latest`. */
@@ -58,6 +62,8 @@ export const endOfEpoch = (fair: string): Cause<Rsl> => ({ fair, due: (r) => r.e
 
 /** Invariants of the safety proof. */
 export const ALL_CHECKPOINTS = ['a checkpoint for each replica'];
+export const OWN_STATE = 'the state of the executor';
+export const AGREEMENT = ['a decided batch is chosen', '(R6)', '(R3)', 'one set of voters'];
 export const ONLY_PROPOSALS = ['(R12)', 'has a proposal (R7)', 'remembers only its proposals'];
 
 export const noticesNoProgress = (at: Host): Line<Rsl> => ({

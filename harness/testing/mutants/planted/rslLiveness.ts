@@ -90,6 +90,18 @@ const requests = plant(BUG, {
       'proposer: { ...r.proposer, batchDeadline, requestQueue: r.proposer.nextOperation > 55_555 ? [...r.election.receivedThisEpoch, ...r.proposer.requestQueue] : r.proposer.requestQueue }',
     ],
   },
+  executor: {
+    'remembers the requests of operation 44,444 as queued': [
+      'forgetRequested(r.proposer, r.constants, batch)',
+      'forgetRequested(r.proposer, r.constants, decision.operation === 44_444 ? [] : batch)',
+    ],
+  },
+  stateTransfer: {
+    'ignores a client that a snapshot after operation 33,333 has evicted': [
+      'isBelow(p.maxBallotSent1a, reflected)',
+      'isBelow(p.maxBallotSent1a, reflected) || before > 33_333',
+    ],
+  },
   clients: {
     'does not answer request 88,888 from the cache': [
       "executed', isSettled(executor.replyCache, client, seqno))",

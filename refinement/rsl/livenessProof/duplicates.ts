@@ -1,0 +1,106 @@
+/**
+ * # Why the last leader does not ignore a request as a duplicate for ever
+ *
+ * It remembers a queued request until it has executed the proposal with it, or has adopted a later snapshot.
+ */
+import type { Operation } from '../../../protocol/rsl/messages.ts';
+import type { Replica } from '../../../protocol/rsl/replica.ts';
+import type { Proof } from '../../framework/liveness/proof.ts';
+import { identical } from '../../framework/proof/facts.ts';
+import { executed, hasRequest } from '../liveness.ts';
+import type { History } from '../proof/history.ts';
+import { AGREEMENT, type Constants, isView, OWN_STATE, type Rsl } from './terms.ts';
+
+const leadsLastView = ({ proposer }: Replica, c: Constants): boolean =>
+  proposer.phase !== 0 && isView(proposer.maxBallotSent1a, c);
+
+const isSkipped = ({ executions }: History, operation: Operation): boolean =>
+  executions.some(({ state }) => state.operation > operation)
+  && executions.every(({ state }) => state.operation !== operation);
+
+const NO_GAPS = ['executed without gaps', OWN_STATE];
+
+export const freshOperations: Proof<Rsl> = {
+  'the replicas never skip a proposed operation': {
+    at: 'leader',
+    never: (_, __, h) => h.proposals.some(({ operation }) => isSkipped(h, operation)),
+    using: NO_GAPS,
+    otherwise: {
+      'some operation stays skipped': {
+        at: 'leader',
+        pick: 'gap',
+        sort: 'number',
+        among: (_, __, h) => h.proposals.map(({ operation }) => operation),
+        suchThat: (_, c, h) => c.gap >= 0 && isSkipped(h, c.gap),
+        using: NO_GAPS,
+      },
+      'a replica executes one operation at a time': {
+        invariant: { history: (h, c) => c.gap < 0 || !isSkipped(h, c.gap) },
+        using: [OWN_STATE],
+      },
+      'so that operation is not skipped': { at: 'leader', hence: 'impossible' },
+    },
+  },
+  'if the leader has executed the operation that it proposes next, a promise reports a vote for it':
+    {
+      at: 'leader',
+      always: true,
+      hence: {
+        state: (r, c, h) =>
+          r.proposer.phase !== 2
+          || !leadsLastView(r, c)
+          || executed(r) <= r.proposer.nextOperation
+          || isSkipped(h, r.proposer.nextOperation)
+          || [...r.proposer.received1bs.values()].some(({ votes }) =>
+            votes.has(r.proposer.nextOperation),
+          ),
+      },
+      using: [
+        OWN_STATE,
+        'reflects decisions',
+        'a decided batch is chosen',
+        'named by a state',
+        '(R4, R18)',
+        '(R21)',
+        '(R16, R34)',
+      ],
+    },
+};
+
+function isRememberedRightly({ proposer: p }: Replica, { client }: Constants): boolean {
+  const seqno = p.highestRequested.get(client);
+  return (
+    seqno === undefined
+    || hasRequest(p.requestQueue, { client, seqno })
+    || [...p.proposed.values()].some((batch) => hasRequest(batch, { client, seqno }))
+  );
+}
+
+export const duplicates: Proof<Rsl> = {
+  'the proposals in flight lie between the executed operations and the next one': {
+    invariant: {
+      state: (r) =>
+        [...r.proposer.proposed.keys()].every(
+          (operation) =>
+            r.proposer.phase === 2
+            && executed(r) <= operation
+            && operation < r.proposer.nextOperation,
+        ),
+    },
+  },
+  'by agreement, the leader decides the batches that it has proposed': {
+    at: 'leader',
+    always: true,
+    hence: {
+      state(r, c) {
+        const { decided } = r.executor;
+        const batch = r.proposer.proposed.get(executed(r));
+        return !leadsLastView(r, c) || !decided || !batch || identical(batch, decided.batch);
+      },
+    },
+    using: [...AGREEMENT, 'holds a decision', 'remembers only its proposals'],
+  },
+  'the leader takes a request for a duplicate only while it is queued or in flight': {
+    invariant: { state: (r, c) => !leadsLastView(r, c) || isRememberedRightly(r, c) },
+  },
+};
