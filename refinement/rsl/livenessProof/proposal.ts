@@ -31,7 +31,7 @@ const firstFree = (r: Replica, c: Constants): Operation =>
 
 const forwarding: Proof<Rsl> = {
   ...duplicates,
-  'the request is neither, so the leader would queue it': {
+  'the request is neither queued nor in flight, so the leader does not take it for a duplicate': {
     at: 'leader',
     hence: {
       state: (r, c) => (r.proposer.highestRequested.get(c.client) ?? c.seqno - 1) < c.seqno,

@@ -11,6 +11,7 @@ import type { PlantedChange } from './change.ts';
 import { lockLiveness } from './lockLiveness.ts';
 import { rsl } from './rsl.ts';
 import { rslEvasions } from './rslEvasions.ts';
+import { rslLiveness } from './rslLiveness.ts';
 import { sht } from './sht.ts';
 import { shtLiveness } from './shtLiveness.ts';
 
@@ -22,6 +23,7 @@ export const PLANTED_CHANGES: readonly PlantedChange[] = [
   ...[...rsl, ...rslEvasions, ...sht].map(forSafety),
   ...lockLiveness,
   ...shtLiveness,
+  ...rslLiveness,
 ];
 
 interface Selection {
