@@ -9,6 +9,7 @@ import {
   propagateConjuncts,
   simplifyGoal,
   withDefinitions,
+  withoutOffsets,
 } from './quantifiers.ts';
 import { Script } from './script.ts';
 import { openSolver } from './solver.ts';
@@ -240,6 +241,22 @@ test('`propagateConjuncts` keeps the meaning of true and of false formulas', () 
     if (result !== and(...conjuncts(formula))) simplified++;
   }
   expect(simplified).toBeGreaterThan(10 * FORMULAS);
+});
+
+test('`withoutOffsets` keeps the meaning of a quantifier over a slice', () => {
+  const random = new Random(1);
+  const start = apply({ name: 'start', sort: 'number' });
+  const index = variable('number');
+  const element = apply({ name: 'element', sort: 'boolean' }, [add(start, index)]);
+  const formula = forall([index], implies(and(le(0, index), lt(index, 2)), element));
+  const shifted = withoutOffsets(formula);
+  expect(shifted).not.toBe(formula);
+  for (let run = 0; run < 50; run++) {
+    const list = Array.from({ length: 3 }, () => random.happens(0.7));
+    const from = random.pick([0, 1]);
+    const model = new Model(({ name }, [at]) => (name === 'start' ? from : list[at]), DOMAIN);
+    expect(model.holds(shifted)).toBe(list.slice(from, from + 2).every(Boolean));
+  }
 });
 
 test('a goal that is false in a model is never proved, and scripts mean what their terms mean', async () => {

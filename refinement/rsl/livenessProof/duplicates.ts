@@ -69,11 +69,10 @@ export const freshOperations: Proof<Rsl> = {
 
 function isRememberedRightly({ proposer: p }: Replica, { client }: Constants): boolean {
   const seqno = p.highestRequested.get(client);
-  return (
-    seqno === undefined
-    || hasRequest(p.requestQueue, { client, seqno })
-    || [...p.proposed.values()].some((batch) => hasRequest(batch, { client, seqno }))
-  );
+  // The solver does not find a new proposal among the others, so the latest one is named.
+  const latest = p.proposed.get(p.nextOperation - 1) ?? [];
+  const batches = [p.requestQueue, latest, ...p.proposed.values()];
+  return seqno === undefined || batches.some((batch) => hasRequest(batch, { client, seqno }));
 }
 
 export const duplicates: Proof<Rsl> = {
