@@ -100,7 +100,7 @@ export class Monitor<Impl, State, Message, Ghost, Spec> {
     if (before === undefined) {
       throw new HostViolation(location, { failed: 'the step is taken by a configured host' });
     }
-    const { packet, now, step } = this.#checker.check(
+    const { packet, now, choice, step } = this.#checker.check(
       location,
       location.host,
       before,
@@ -108,7 +108,7 @@ export class Monitor<Impl, State, Message, Ghost, Spec> {
       impl,
       this.comparesOnlyChanges && location.step % FULL_COMPARISON_INTERVAL !== 0,
     );
-    const systemStep = { host, action, before, packet, now, time, step };
+    const systemStep = { host, action, before, packet, now, time, choice, step };
     this.#system.observe(systemStep);
     this.seen.messages = this.#checker.messages;
     return systemStep;

@@ -11,6 +11,8 @@
  */
 import type { Ballot } from '../../protocol/rsl/ballot.ts';
 import type { StateSource } from '../../protocol/rsl/catchUp.ts';
+import type { ReplicaChoice } from '../../protocol/rsl/failover.ts';
+import type { Abandoned } from '../../protocol/rsl/forwarding.ts';
 import type { Batch, Message, ReplyCache, Request } from '../../protocol/rsl/messages.ts';
 import type { Replica } from '../../protocol/rsl/replica.ts';
 import { MAX_REQUEST_BYTES } from '../../spec/apps/application.ts';
@@ -83,11 +85,8 @@ const isTheRequest: OfPacket<RslLiveness> = ({ src, msg }, c) =>
   && msg.request.length <= MAX_REQUEST_BYTES;
 
 /** A replica drops requests only if their client seems to have given up. */
-const keepsRequest: OfStep<RslLiveness> = ({ action, before, step }, c) =>
-  action !== 'dropRequests'
-  || (['receivedEarlier', 'receivedThisEpoch'] as const).every(
-    (list) => !hasRequest(before.election[list], c) || hasRequest(step.state.election[list], c),
-  );
+const keepsRequest: OfStep<RslLiveness> = ({ action, choice }, c) =>
+  action !== 'dropRequests' || !covers(choice as Abandoned, c);
 
 const fairness: Liveness<RslLiveness>['fairness'] = {
   'a replica sends heartbeats': { actions: ['sendHeartbeat'] },
@@ -143,12 +142,10 @@ const common: Readonly<Record<string, Assumption<RslLiveness>>> = {
   },
   'while the leader is dead, the suspicions of live replicas are finally not withdrawn': {
     at: 'live',
-    step: ({ action, before, step }, c) =>
+    step: ({ action, before, choice }, c) =>
       action !== 'withdrawSuspicion'
       || !hasDeadLeader(before, c)
-      || [...before.election.suspectors].every(
-        (index) => !c.isLiveAt(index) || step.state.election.suspectors.has(index),
-      ),
+      || !c.isLiveAt((choice as ReplicaChoice).replica),
   },
 };
 
@@ -171,9 +168,9 @@ export const rslLiveness: Liveness<RslLiveness> = {
         },
         'finally no leader hands over, and no dead replica is nominated': {
           at: 'live',
-          step: ({ action, before, step }, c) =>
+          step: ({ action, before, choice }, c) =>
             action === 'nominate'
-              ? isFollower(before) && !hasDeadLeader(step.state, c)
+              ? isFollower(before) && c.isLiveAt((choice as ReplicaChoice).replica)
               : action !== 'handOver',
         },
         'the client keeps sending the request, and does not seem to have given up': {

@@ -141,8 +141,8 @@ export const withPackets = (scope: Scope, holds: Condition<Packet<unknown>>['hol
   knowing(scope, { packets: [bind(scope, holds)] }, true);
 
 export function withSteps(scope: Scope, { at, always }: Claim, step: OfStep<Untyped>): Scope {
-  const holds = ({ me, own }: Transition, c: Constants): boolean =>
-    own === undefined || !isAt(at, me, c) || step(own, c);
+  const holds = ({ me, own, choice }: Transition, c: Constants): boolean =>
+    own === undefined || !isAt(at, me, c) || step({ ...own, choice }, c);
   return knowing(scope, { steps: [bind(scope, holds)] }, always);
 }
 

@@ -40,7 +40,7 @@ export type Sort = 'host' | 'number' | 'bigint' | 'string' | Sorts;
 export type Sorts = { readonly [name: string]: Sort };
 
 export type OfStep<T extends Types> = (
-  step: HostStep<T['host'], T['message']>,
+  step: HostStep<T['host'], T['message']> & { readonly choice?: unknown },
   c: T['constants'],
 ) => boolean;
 export type OfPacket<T extends Types> = (

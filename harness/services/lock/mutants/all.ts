@@ -67,9 +67,9 @@ export const mutants: SystemMutants['mutants'] = [
         patch(
           HOST_STEP,
           'this.#matchAction(location, before, observed, impl, onlyChanges)',
-          `((action) =>
-          action ? stepOf(action, before, { now: 0, ...observed }, undefined) : unchanged(before)
-        )(this.#actionOf(location, observed))`,
+          `((action) => ({
+          step: action ? stepOf(action, before, { now: 0, ...observed }, undefined) : unchanged(before)
+        }))(this.#actionOf(location, observed))`,
         ),
       ],
       B5: [

@@ -31,6 +31,14 @@ const elections = plant(BUG, {
     ],
   },
   failover: {
+    'nominates replica 0 in place of replica 64': [
+      '  proposer: replica,',
+      '  proposer: replica === 64 ? 0 : replica,',
+    ],
+    'withdraws all suspicions with that of replica 50': [
+      'new Set(r.election.suspectors);',
+      'new Set(choice.replica === 50 ? [] : r.election.suspectors);',
+    ],
     'does not follow a promise for ballot 3,000': [
       'isBelow(election.view, acceptor.maxBallot))',
       'isBelow(election.view, acceptor.maxBallot) && acceptor.maxBallot.seqno !== 3000)',
@@ -100,6 +108,12 @@ const requests = plant(BUG, {
     'ignores a client that a snapshot after operation 33,333 has evicted': [
       'isBelow(p.maxBallotSent1a, reflected)',
       'isBelow(p.maxBallotSent1a, reflected) || before > 33_333',
+    ],
+  },
+  forwarding: {
+    'drops the requests of all clients with request 22,222': [
+      'client === choice.client && seqno <= choice.seqno',
+      '(client === choice.client || choice.seqno === 22_222) && seqno <= choice.seqno',
     ],
   },
   clients: {
